@@ -130,9 +130,10 @@ func Check(ctx context.Context, recording *Recording, expectations Expectations)
 	return c.Assessment
 }
 
-// CheckTimeline adds the verdict on the timeline of the named run, which has the given number of
-// entries. It comes after Check, because narration may wait for a violation. failure says which
-// entry does not fit the run, from the given step on; it is zero if all entries fit.
+// CheckTimeline adds a verdict on whether the named run followed its scenario's timeline, the list
+// of faults and commentary. entries is the length of that list. failure describes the first entry
+// that does not match the run, or is zero if all match, and step is where the mismatch begins. Call
+// CheckTimeline after Check, because commentary may refer to a violation that Check finds.
 func (a *Assessment) CheckTimeline(run string, entries int, failure i18n.Message, step uint64) {
 	v := Verdict{Run: run, Property: property.Timeline, Status: verdict.Holds, Exercised: uint64(entries)}
 	if !failure.IsZero() {

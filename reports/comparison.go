@@ -45,8 +45,9 @@ type Configuration struct {
 // history.
 func (c *Configuration) isInComparison() bool { return c.FaultTarget != "" }
 
-// shortName returns the name of this configuration in plots and in the summary tables. The title of
-// a scenario's run is a whole sentence, so its ID stands in for it.
+// shortName returns the name of this protocol configuration in plots and summary tables. In the
+// built-in comparison of protocols, that is its title. A configuration from a scenario is named by
+// its ID, because its title is a whole sentence.
 func (c *Configuration) shortName() i18n.Message {
 	if c.isInComparison() {
 		return c.Title

@@ -10,8 +10,9 @@ import (
 	"quorumlab/reports/internal/charts"
 )
 
-// plottedSamples returns the measurements of a row's main phase, one for each seed. row must be an
-// element of r.Rows.
+// plottedSamples returns the measurements to plot for one protocol configuration, one sample for
+// each seed. They come from its runs with a partition, or else from the first fault situation in
+// row.Phases. row must point into r.Rows.
 func (m *Measurements) plottedSamples(r *Report, row *RowReport) []sample {
 	for i := range r.Rows {
 		if &r.Rows[i] == row {
@@ -21,8 +22,8 @@ func (m *Measurements) plottedSamples(r *Report, row *RowReport) []sample {
 	return nil
 }
 
-// timePanel returns a panel with time on its horizontal axis, in which the faults of the given run
-// are shaded.
+// timePanel returns one panel of a plot over time, which shows series under the name of the
+// protocol configuration in row. The periods in which the given run had a fault are shaded.
 func (r *Report) timePanel(row *RowReport, run *sample, series []charts.Series) charts.Panel {
 	panel := charts.Panel{Title: r.translate(row.shortName()), Series: series}
 	for _, f := range run.faults {
@@ -31,7 +32,8 @@ func (r *Report) timePanel(row *RowReport, run *sample, series []charts.Series) 
 	return panel
 }
 
-// bandName returns the name of the shaded periods in the legend of a plot over time.
+// bandName returns the legend's text for the shaded bands that mark the periods of faults in a plot
+// over time.
 func (r *Report) bandName() string {
 	if r.isComparison() {
 		return r.legend("partition")[0]
@@ -39,8 +41,9 @@ func (r *Report) bandName() string {
 	return r.legend("fault")[0]
 }
 
-// availabilityPlot returns the plot of the share of answered requests in each second, with a panel
-// for each row that had more than a few. It returns nil if every request was answered.
+// availabilityPlot returns the plot of the share of requests that were answered in each second. It
+// has a panel for each protocol configuration in rows, except those with too few requests to plot.
+// It returns nil if every request was answered.
 func (m *Measurements) availabilityPlot(r *Report, rows []*RowReport) *plot {
 	chart := &charts.Lines{X: r.axis("time"), Y: r.percentAxis("answered"), BandName: r.bandName()}
 	var outages []rowValue
@@ -70,15 +73,18 @@ func (m *Measurements) availabilityPlot(r *Report, rows []*RowReport) *plot {
 	return &plot{describeOutages(outages), i18n.New("report.plot.availability.caption", "Percent", formatPercent(minAvailability)), "availability.svg", chart}
 }
 
-// hasLoss reports whether a line in a panel of the plot of availability falls below 100%.
+// hasLoss reports whether availability ever falls below 100% in the given panel of the availability
+// plot.
 func hasLoss(panel charts.Panel) bool {
 	return slices.ContainsFunc(panel.Series, func(s charts.Series) bool {
 		return slices.ContainsFunc(s.Points, func(at charts.Point) bool { return at.Y < 100 })
 	})
 }
 
-// describeOutages returns the finding of the plot of availability, given for each row the number of
-// seconds in which some clients had no service.
+// describeOutages returns the title of the plot of availability, which says how many protocol
+// configurations had an outage, and how long the longest total was. outages holds, for each
+// configuration, the number of seconds in which some group of clients had too few requests
+// answered.
 func describeOutages(outages []rowValue) i18n.Message {
 	affected := slices.DeleteFunc(slices.Clone(outages), func(v rowValue) bool { return v.value == 0 })
 	if len(affected) == 0 {
@@ -118,8 +124,9 @@ const (
 	plottedMillisMin = 0.1
 )
 
-// latencyPlot returns the plot of the latency and the outcome of each operation in the first run of
-// each row. It returns nil if there are only a few operations, or if they have no times.
+// latencyPlot returns a scatter plot of each operation's latency and outcome over time. It has a
+// panel for each protocol configuration in rows, which shows that configuration's first run. It
+// returns nil if there are only a few operations, or if they have no timestamps.
 func (m *Measurements) latencyPlot(r *Report, rows []*RowReport) *plot {
 	chart := &charts.Lines{X: r.axis("time"), Y: r.logAxis("latency"), BandName: r.bandName()}
 	var slowest []rowValue
@@ -151,8 +158,9 @@ func (m *Measurements) latencyPlot(r *Report, rows []*RowReport) *plot {
 	return &plot{title, i18n.New("report.plot.latency.caption"), "latency.svg", chart}
 }
 
-// stalenessPlot returns the plot of the cumulative distribution of the age of stale reads, with a
-// line for each row that had such reads. It returns nil if there are too few for a distribution.
+// stalenessPlot returns the plot of the cumulative distribution of how out of date the stale reads
+// were. It has a line for each protocol configuration in rows that had stale reads. It returns nil
+// if there are too few for a distribution.
 func (m *Measurements) stalenessPlot(r *Report, rows []*RowReport) *plot {
 	var panel charts.Panel
 	var oldest []rowValue
@@ -189,9 +197,9 @@ func (m *Measurements) stalenessPlot(r *Report, rows []*RowReport) *plot {
 	return &plot{i18n.New("report.plot.staleness.title", "Range", describeRange(oldest, describeMillis)), caption, "staleness.svg", chart}
 }
 
-// visibilityPlot returns the plot of the probability that a read sees a write, by the time since the
-// write was acknowledged. The rows whose reads all saw it share one line. It returns nil if that is
-// true of all rows.
+// visibilityPlot plots the probability that a read sees a write, against the time since the write
+// was acknowledged. Each protocol configuration in rows gets a line, but those without any stale
+// read share one. It returns nil if no configuration had a stale read.
 func (r *Report) visibilityPlot(rows []*RowReport) *plot {
 	var panel charts.Panel
 	var misses []rowValue
@@ -239,8 +247,9 @@ func hasDip(s charts.Series) bool {
 	return !slices.IsSortedFunc(s.Points, func(a, b charts.Point) int { return cmp.Compare(a.Y, b.Y) })
 }
 
-// visibilitySeries returns a line with a point, and its confidence interval, in the middle of each
-// bucket.
+// visibilitySeries returns a chart line for the percentage of reads that see a write, against the
+// time since the write was acknowledged. Each bucket gives one point, in the middle of its time
+// range, with a confidence interval.
 func visibilitySeries(name string, buckets []VisibilityBucket) charts.Series {
 	series := charts.Series{Name: name}
 	for _, b := range buckets {

@@ -54,12 +54,14 @@ type link struct {
 	Path string
 }
 
-// unfoldedRowsMax is the largest number of rows for which a report shows its plots without folding
-// them. With more rows, the page would have more than 1,500 words.
+// unfoldedRowsMax is the largest number of protocol configurations for which a report's section of
+// plots is initially expanded. With more, the section is collapsed, because the page would show
+// more than 1,500 words.
 const unfoldedRowsMax = 11
 
 // sections returns the content of the report's page: first the overview, which fits a laptop's
-// screen, then the other plots, and last the folded details. The overview takes the first plot.
+// screen, then the plots, and last the details, which are collapsed. The plot whose file is
+// tradeoffFile goes into the overview.
 func (r *Report) sections(plots []plot) []section {
 	all := []section{r.titleSection()}
 	for _, bug := range r.Bugs {

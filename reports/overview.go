@@ -40,9 +40,10 @@ type service struct {
 	anomalies int
 }
 
-// overviewKinds returns the kinds of operation by which the overview measures this configuration, or
-// nil for all kinds. In the built-in comparison, they are those that the whole group supports and
-// exists for: reads and writes for a store, and transfers between two nodes for a commit protocol.
+// overviewKinds returns the kinds of operation that the report's overview counts for this protocol
+// configuration, or nil for all kinds. Only the built-in comparison of all protocols restricts
+// them, so that similar protocols are compared on the same work: reads and writes for a store, and
+// transfers between two nodes for a commit protocol.
 func (r *RowReport) overviewKinds() []history.Kind {
 	switch {
 	case !r.isInComparison():
@@ -53,8 +54,10 @@ func (r *RowReport) overviewKinds() []history.Kind {
 	return []history.Kind{history.Read, history.Write}
 }
 
-// service counts the requests of the given kinds in this configuration's main phase. side selects a
-// group of clients, or all clients if it is "". If kinds is empty, all supported kinds count.
+// service counts how many requests this protocol configuration received and answered during the
+// partition, or during its first simulated fault if there is no partition. side selects a group of
+// clients, such as "minority", or all clients if it is "". kinds selects the operations; if it is
+// empty, all supported ones count.
 func (r *RowReport) service(side string, kinds ...history.Kind) (sum service) {
 	for _, s := range r.mainPhase().Sides {
 		for _, k := range s.Kinds {
@@ -102,13 +105,14 @@ var overviewCells = map[string]func(*RowReport) i18n.Message{
 	"strongest":        (*RowReport).strongestModel,
 }
 
-// findVerdict returns this configuration's verdict on the named model, or nil if it was not checked.
+// findVerdict returns the result of checking this protocol configuration against the named
+// consistency model, such as linearizability, or nil if it was not checked.
 func (r *RowReport) findVerdict(model string) *VerdictReport {
 	return find(r.Verdicts, func(v *VerdictReport) bool { return v.Model == model })
 }
 
-// describeAsCell says in one word whether the model held. It returns a dash if v is nil or no run
-// exercised the model.
+// describeAsCell returns a one-word table cell that says whether the consistency model that v is
+// about held. It returns a dash if v is nil or no run exercised the model.
 func (v *VerdictReport) describeAsCell() i18n.Message {
 	switch {
 	case v == nil || v.Runs == 0:
@@ -121,8 +125,9 @@ func (v *VerdictReport) describeAsCell() i18n.Message {
 	return i18n.New("report.unknown")
 }
 
-// answeredCell returns the percentage of requests that were answered in time on the named side, or
-// on all sides if side is "".
+// answeredCell returns a table cell with the percentage of requests that were answered in time.
+// side names a group of clients, such as the minority side of a partition, or is "" for all
+// clients.
 func (r *RowReport) answeredCell(side string) i18n.Message {
 	s := r.service(side, r.overviewKinds()...)
 	return percentCell(s.Answered, s.Total)
@@ -144,8 +149,9 @@ func secondsCell(millis *Figure) i18n.Message {
 	return i18n.Plain(formatSeconds(millis.Median))
 }
 
-// overviewTables returns the tables of the first screen, one for each group of rows, and a note
-// that explains their columns.
+// overviewTables returns the summary tables at the top of the report, one for the replicated stores
+// and one for the commit protocols, followed by a note that explains their columns. Empty tables
+// are omitted.
 func (r *Report) overviewTables() (tables []section) {
 	add := func(rows []*RowReport, heading string, names ...string) {
 		if len(rows) > 0 {
@@ -173,8 +179,9 @@ func (r *Report) overviewTables() (tables []section) {
 	return append(tables, section{Note: note})
 }
 
-// overviewTable returns a table with the named columns of overviewCells, without those for which no
-// row has a value. heading names the first column, which holds the names of the rows.
+// overviewTable returns a summary table with one line for each protocol configuration in rows. The
+// first column holds the configuration's name, and `heading` selects its title. `names` lists the
+// other columns, as keys of overviewCells. A column without any value is omitted.
 func overviewTable(rows []*RowReport, heading string, names []string) section {
 	names = slices.DeleteFunc(names, func(name string) bool {
 		return !slices.ContainsFunc(rows, func(row *RowReport) bool { return !overviewCells[name](row).Equal(noValue) })
@@ -190,8 +197,9 @@ func overviewTable(rows []*RowReport, heading string, names []string) section {
 	return t
 }
 
-// sentenceSection returns the list with a sentence on what each configuration gave up. If it gave
-// up consistency, a link leads to the moment at which that shows.
+// sentenceSection returns a list with one sentence for each protocol configuration, which says what
+// it gave up, such as consistency or availability. If a configuration violated linearizability, its
+// entry links to a replay of the violation.
 func (r *Report) sentenceSection() section {
 	s := section{Class: "sentences"}
 	if len(r.Rows) > 2*unfoldedRowsMax {

@@ -20,7 +20,8 @@ type plot struct {
 	Chart charts.Chart
 }
 
-// tradeoffFile is the name of the plot on the report's first screen.
+// tradeoffFile is the file name of the chart at the top of a report, which shows how many requests
+// were answered during the fault.
 const tradeoffFile = "tradeoff.svg"
 
 // drawPlots returns all plots of the report r in its language. It omits those that would show
@@ -53,17 +54,19 @@ func (r *Report) axis(name string) charts.Axis {
 	return charts.Axis{Label: r.translate(i18n.New("report.axis." + name))}
 }
 
-// percentAxis returns an axis from 0 to 100 with the same label as axis.
+// percentAxis returns a chart axis from 0 to 100. Its label is the translation of the message
+// "report.axis." followed by name.
 func (r *Report) percentAxis(name string) charts.Axis {
 	return charts.Axis{Label: r.axis(name).Label, IsPercent: true}
 }
 
-// logAxis returns a logarithmic axis with the same label as axis.
+// logAxis returns a logarithmic chart axis. name selects its translated label, as in Report.axis.
 func (r *Report) logAxis(name string) charts.Axis {
 	return charts.Axis{Label: r.axis(name).Label, IsLog: true}
 }
 
-// legend returns the texts of the messages "report.legend." followed by each of the names.
+// legend returns translated labels for a chart's legend or columns, one for each name. The label
+// for the name "minority" has the translation ID "report.legend.minority".
 func (r *Report) legend(names ...string) (texts []string) {
 	for _, name := range names {
 		texts = append(texts, r.translate(i18n.New("report.legend."+name)))
@@ -71,13 +74,15 @@ func (r *Report) legend(names ...string) (texts []string) {
 	return texts
 }
 
-// rowValue is a measured value of one row, from which a plot's title is made.
+// rowValue pairs a protocol configuration (a row of the report) with one of its measurements, such
+// as its median latency. Plots use these pairs to name the extremes in their titles.
 type rowValue struct {
 	row   *RowReport
 	value float64
 }
 
-// compareValues orders the values of two rows, the lower first.
+// compareValues compares the measurements of two protocol configurations, for sorting in ascending
+// order.
 func compareValues(a, b rowValue) int { return cmp.Compare(a.value, b.value) }
 
 // describeRange returns a phrase that gives the highest and the lowest of the values with the names
@@ -99,8 +104,9 @@ func describeMillis(millis float64) i18n.Message {
 	return i18n.New("report.millis", "Value", formatBriefly(millis))
 }
 
-// tradeoffPlot returns the chart of the first screen: what became of the requests of each group of
-// clients during the fault. It returns nil if there were no requests.
+// tradeoffPlot returns the bar chart at the top of the report. For each protocol configuration and
+// group of clients, it shows which share of the requests during the fault was answered, answered
+// with an anomaly, or not answered. It returns nil if there were no requests.
 func (r *Report) tradeoffPlot() *plot {
 	chart := &charts.Bars{X: r.percentAxis("requests"), Parts: r.legend("answered", "anomaly", "unanswered"), Columns: []string{""}}
 	if r.isComparison() {
@@ -135,7 +141,9 @@ func (r *Report) tradeoffPlot() *plot {
 	return &plot{Title: r.describeTradeoffs(), File: tradeoffFile, Chart: chart}
 }
 
-// describeGroup returns the heading below which the chart of the first screen shows this row.
+// describeGroup returns the heading under which the report's opening chart lists this protocol
+// configuration. The chart groups configurations into commit protocols, linearizable stores,
+// non-linearizable stores, and those whose linearizability is undecided.
 func (r *RowReport) describeGroup() i18n.Message {
 	switch v := r.linearizability(); {
 	case r.IsCommitProtocol && r.isInComparison():
@@ -150,8 +158,9 @@ func (r *RowReport) describeGroup() i18n.Message {
 	return i18n.New("report.group.undecided")
 }
 
-// serviceBar returns a bar that divides the requests on the named side into those that were
-// answered, those whose answer was an anomaly, and those without an answer.
+// serviceBar returns a stacked bar with the percentages of requests that were answered correctly,
+// answered with an anomaly (a stale read or a write that was later lost), and not answered in time.
+// side names the group of clients to count, such as those in the minority of a partition.
 func (r *RowReport) serviceBar(side string) charts.Bar {
 	s := r.service(side, r.overviewKinds()...)
 	if s.Total == 0 {
@@ -164,8 +173,10 @@ func (r *RowReport) serviceBar(side string) charts.Bar {
 	}
 }
 
-// describeTradeoffs returns the finding of the first screen: how many rows gave up consistency, and
-// how many availability. The built-in comparison counts only its stores, if it has any.
+// describeTradeoffs returns the title of the chart at the top of the report. The title says how
+// many protocol configurations violated linearizability, and how many lost availability. In the
+// built-in comparison of protocols, commit protocols are counted only if the report has no
+// replicated store.
 func (r *Report) describeTradeoffs() i18n.Message {
 	rows, commit := r.groups()
 	if len(rows) == 0 || !r.isComparison() {
@@ -203,8 +214,9 @@ func (r *Report) describeTradeoffs() i18n.Message {
 	return i18n.New("report.plot.tradeoff.stores", "Total", len(rows), "Losses", losses)
 }
 
-// readWriteBars returns a chart with a bar for the reads and one for the writes of each row, and the
-// values of those bars. valueOf returns nil for a value that was not measured.
+// readWriteBars returns a bar chart that compares one measurement for reads and for writes, with a
+// pair of bars for each protocol configuration in rows. It also returns the plotted values. axis
+// selects the label of the axis. valueOf returns the measurement, or nil if there is none.
 func (r *Report) readWriteBars(rows []*RowReport, axis string, valueOf func(*RowReport, history.Kind) *float64) (chart *charts.Bars, reads, writes []rowValue) {
 	chart = &charts.Bars{X: r.axis(axis), Parts: r.legend("read", "write"), Columns: []string{"", ""}}
 	for _, row := range rows {
@@ -223,8 +235,8 @@ func (r *Report) readWriteBars(rows []*RowReport, axis string, valueOf func(*Row
 	return chart, reads, writes
 }
 
-// spread returns the difference between the highest and the lowest of the values, or 0 if a chart
-// would label them all alike.
+// spread returns the difference between the highest and the lowest of the values. It returns 0 if
+// all values are equal after rounding for a chart's labels.
 func spread(values []rowValue) (difference float64) {
 	for _, a := range values {
 		for _, b := range values {
@@ -236,8 +248,8 @@ func spread(values []rowValue) (difference float64) {
 	return difference
 }
 
-// baselinePlot returns the plot of each row's latency before any fault, or nil if the rows differ by
-// less than a millisecond.
+// baselinePlot plots the median read and write latency of each protocol configuration in rows,
+// before any fault. It returns nil if the configurations differ by less than a millisecond.
 func (r *Report) baselinePlot(rows []*RowReport) *plot {
 	chart, reads, writes := r.readWriteBars(rows, "baseline", func(row *RowReport, kind history.Kind) *float64 { return row.BaselineLatency[kind].P50 })
 	var title i18n.Message
@@ -269,9 +281,9 @@ func (r *Report) costPlot(rows []*RowReport) *plot {
 	return &plot{i18n.New("report.plot.cost.title", "Range", describeRange(writes, messages)), i18n.New("report.plot.cost.caption"), "cost.svg", chart}
 }
 
-// inDoubtPlot returns the plot of how long the participants of the commit protocols were in doubt
-// after a crash and in a partition. It returns nil outside the built-in comparison, or if there are
-// no such protocols.
+// inDoubtPlot plots how long the participants of each atomic commit protocol were in doubt
+// (prepared, but without a decision), after a crash of the coordinator and during a partition. It
+// returns nil unless rows includes a commit protocol from the built-in comparison of protocols.
 func (r *Report) inDoubtPlot(rows []*RowReport) *plot {
 	chart := &charts.Bars{X: r.axis("in-doubt"), Parts: r.legend("median-run", "worst-run"), Columns: r.legend("coordinator-crash", "partition")}
 	var crashes []rowValue

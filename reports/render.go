@@ -24,7 +24,8 @@ var (
 // translate returns the text of a message in the report's language.
 func (r *Report) translate(m i18n.Message) string { return render.In(r.Lang, m) }
 
-// label returns the term of a list's entry in the report's language, with the colon after it.
+// label returns the lead-in for an item of a bulleted list: term, translated into the report's
+// language and followed by a colon.
 func (r *Report) label(term i18n.Message) string {
 	return r.translate(i18n.New("report.term", "Term", term))
 }

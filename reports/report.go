@@ -213,9 +213,10 @@ type StalenessReport struct {
 	ReadsByVersion int `json:"reads_by_version"`
 }
 
-// VisibilityBucket is one point of the curve of how soon writes become visible. It counts the reads
-// that began within one range of times after a write was acknowledged, and how many of them saw it.
-// All buckets of a curve have one read of each of the same writes.
+// VisibilityBucket is one point of the curve that shows how soon writes become visible. It counts
+// the reads that began within one range of times after a write was acknowledged, and how many of
+// them returned the written value. Every measured write contributes exactly one read to each bucket
+// of the curve.
 type VisibilityBucket struct {
 	// FromMillis is the exclusive lower bound of the time from the acknowledgement to the read.
 	FromMillis float64 `json:"from_ms"`
@@ -252,8 +253,9 @@ type LostWritesReport struct {
 	CheckedByReads int `json:"checked_by_reads"`
 }
 
-// count returns the number of lost writes. The state of the nodes decides if it could be inspected,
-// because a final read that misses a write may only be stale.
+// count returns the number of acknowledged writes that were lost. If the nodes' stored state could
+// be inspected after a run, the number comes from there. Otherwise it comes from the clients' final
+// reads, which is less reliable, because a read that misses a write may only be stale.
 func (l *LostWritesReport) count() int {
 	if l.InspectedRuns > 0 {
 		return l.Lost

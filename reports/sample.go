@@ -29,8 +29,8 @@ const (
 	sideAll        = "all"         // There is no fault, or it affects no particular node.
 )
 
-// standardSides lists the standard groups of clients, first those whose service is expected to
-// continue.
+// standardSides lists the groups into which a report divides clients, by how a fault affects their
+// node. The groups that should still get answers during the fault come first.
 var standardSides = []string{sideMajority, sideOtherNodes, sideAll, sideMinority, sideFaultyNode}
 
 // sample holds the measurements of a single run: one protocol configuration in one situation, such

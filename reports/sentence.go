@@ -63,9 +63,10 @@ func (r *RowReport) describeLostConsistency() []i18n.Message {
 	return []i18n.Message{i18n.New("report.loss.consistency", "Evidence", i18n.List(evidence...))}
 }
 
-// describeLostIsolation returns a phrase that names the weakest violated isolation level, or nil if
-// none was violated. The built-in comparison leaves it out for a store that is not linearizable,
-// because both follow from the same stale reads and lost writes.
+// describeLostIsolation returns a phrase that names the weakest isolation level that this protocol
+// configuration violated, or nil if it violated none. In the built-in comparison of protocols, it
+// also returns nil for a store that is not linearizable. The same stale reads and lost writes cause
+// both violations, so the phrase would add nothing.
 func (r *RowReport) describeLostIsolation() []i18n.Message {
 	if r.isInComparison() && r.linearizability().Status == verdict.Violated {
 		return nil
@@ -78,9 +79,10 @@ func (r *RowReport) describeLostIsolation() []i18n.Message {
 	return nil
 }
 
-// describeLostAvailability returns a phrase about the groups of clients whose requests were not all
-// answered in time, or nil if there is none. The built-in comparison names only the sides that were
-// not available by the threshold of PACELC, because any failover costs a few requests.
+// describeLostAvailability returns a phrase that names the groups of clients, such as the minority
+// in a partition, whose requests were not all answered in time. It returns nil if there are none.
+// In the built-in comparison of all protocols, a group is named only if its share of answers was
+// below minAvailability, because any failover costs a few requests.
 func (r *RowReport) describeLostAvailability() []i18n.Message {
 	var sides []string
 	var places []i18n.Message
@@ -104,8 +106,10 @@ func (r *RowReport) describeLostAvailability() []i18n.Message {
 	return []i18n.Message{i18n.New("report.loss.availability", "Places", i18n.And(places...))}
 }
 
-// isAvailableOn reports whether the named group of clients had the service that the overview measures:
-// at least 80% of each of its kinds of operation were answered in time.
+// isAvailableOn reports whether the system counts as available to the group of clients that `side`
+// names, such as the minority side of a partition. For each kind of operation in the report's
+// overview, such as reads and writes, at least 80% of the group's requests must have been answered
+// in time.
 func (r *RowReport) isAvailableOn(side string) bool {
 	return !slices.ContainsFunc(r.overviewKinds(), func(kind history.Kind) bool {
 		ratio, ok := r.service(side, kind).Ratio()
@@ -113,8 +117,8 @@ func (r *RowReport) isAvailableOn(side string) bool {
 	})
 }
 
-// describeService says in a few words how many requests were answered in time on the named side, or
-// on all sides if side is "".
+// describeService says in a few words which share of the requests was answered in time. side names
+// a group of clients, such as the minority side of a partition, or is "" for all clients.
 func (r *RowReport) describeService(side string) i18n.Message {
 	all, reads, writes := r.service(side, r.overviewKinds()...), r.service(side, history.Read), r.service(side, history.Write)
 	switch {
@@ -128,8 +132,10 @@ func (r *RowReport) describeService(side string) i18n.Message {
 	return i18n.New("report.service.some", "Percent", percentCell(all.Answered, all.Total))
 }
 
-// describeRecovery returns a clause on how this configuration coped with losing its leader or
-// coordinator in the built-in comparison. It returns the zero Message if there is nothing to add.
+// describeRecovery returns a clause for the report's summary on how this protocol configuration
+// coped with losing its leader or coordinator: how long failover took, or how long prepared
+// participants were blocked. It returns the zero Message if neither applies, or if the report is
+// not the built-in comparison of all protocols.
 func (r *RowReport) describeRecovery() i18n.Message {
 	if !r.isInComparison() {
 		return i18n.Message{}

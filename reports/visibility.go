@@ -11,13 +11,13 @@ import (
 	"quorumlab/checker/measure"
 )
 
-// These constants give the experiment that measures how soon a write becomes visible. A client
-// writes a new key, and from that moment another node is asked for the key at regular intervals.
-// Each read has a client of its own, so that a slow read does not delay the next.
+// These constants define the experiment that measures how soon a write becomes visible. A client
+// writes a new key, and from that moment the key is read at another node at regular intervals. Each
+// read has its own client, so that a slow read does not delay the next.
 //
-// The ordinary workload cannot measure this. In it, the reads that come long after a write are those
-// of other keys and of other periods of the fault than the reads that come soon after one, so a
-// curve through them shows these differences and not the effect of time.
+// The ordinary workload cannot measure this. Its early and late reads after a write are for
+// different keys and fall into different periods of the fault, so comparing them would not isolate
+// the effect of time.
 const (
 	visibilityIntervalMillis = 40
 	// visibilityPoints is the number of intervals after a write's acknowledgement that are reported.
@@ -28,9 +28,10 @@ const (
 	visibilityRoundMillis   = 1500
 )
 
-// visibilityClients returns the clients of the visibility experiment: at each node one writer, whose
-// name begins with w, and many readers. The clients of the ordinary registers run beside them, so
-// that a single run has enough operations to expose a rare stale read.
+// visibilityClients returns the clients for the experiment that measures how soon a write becomes
+// visible at other nodes. Each node has one writer, whose name begins with w, and many readers.
+// Clients from the report's usual workload are included too, so that a single run has enough
+// operations to expose a rare stale read.
 func visibilityClients() (clients []comparisonClient) {
 	for _, c := range comparisonClients() {
 		if strings.HasPrefix(c.Name, "c") {
@@ -46,8 +47,9 @@ func visibilityClients() (clients []comparisonClient) {
 	return clients
 }
 
-// visibilitySchedule returns the requests of the visibility experiment. It has one write for each
-// ordered pair of nodes: the first node gets the write, and the second gets all reads of it.
+// visibilitySchedule returns the requests for the experiment that measures how soon a write becomes
+// visible at other nodes. For each ordered pair of nodes, a new key is written at the first node,
+// and read at regular intervals at the second.
 func visibilitySchedule() (writes, reads []probe) {
 	for round := range comparisonNodes - 1 {
 		for writer := range comparisonNodes {
@@ -62,17 +64,20 @@ func visibilitySchedule() (writes, reads []probe) {
 	return writes, reads
 }
 
-// visibilityKeyPrefix begins the name of each key of the visibility experiment.
+// visibilityKeyPrefix begins each key in the experiment that measures how soon a write becomes
+// visible at other nodes.
 const visibilityKeyPrefix = "v"
 
-// measureVisibility returns the result of the visibility experiment in one run's history.
+// measureVisibility measures how soon writes became visible to reads in one run. It uses only the
+// operations in ops that were issued for this purpose, whose keys begin with visibilityKeyPrefix.
+// measure.Visibility describes the result.
 func measureVisibility(ops history.History) []measure.Share {
 	ops = slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return !strings.HasPrefix(op.Key, visibilityKeyPrefix) })
 	return measure.Visibility(ops, int64(visibilityIntervalMillis*time.Millisecond), visibilityPoints)
 }
 
-// summarizeVisibility adds up the results of the visibility experiment in several runs. It returns
-// an empty list if no write was measured.
+// summarizeVisibility adds up, over several runs, how many reads saw a write at each delay after
+// its acknowledgement. It returns an empty list if no write was measured.
 func summarizeVisibility(samples []sample) []VisibilityBucket {
 	buckets := []VisibilityBucket{}
 	for i := range visibilityPoints {

@@ -12,8 +12,9 @@ import (
 // This file draws the text below the panels: the scenario's narration or question, and the violations
 // of the current step.
 
-// captionLines draws the whole text below the panels. A violation follows the narration of its step,
-// so that it never covers an explanation.
+// captionLines draws the text below the panels: the scenario's commentary or question, or else a
+// description of the current step. New property violations are printed after the commentary, so
+// that they never hide it. They are withheld while a question is unanswered.
 func (m *Model) captionLines(width int) (lines []string) {
 	n, violations := m.controller.Narration(), m.controller.NewViolations()
 	switch {
@@ -62,8 +63,9 @@ func (m *Model) questionLines(n *stepper.Narration, width int) []string {
 	return lines
 }
 
-// narrationLines draws the text below the panels in the room that the layout gives it. A text that
-// does not fit ends with a hint that the key t shows all of it.
+// narrationLines draws the commentary on the current step, which appears below the panels. If the
+// text is longer than the layout allows, its last visible line ends with "… (t)", because pressing
+// t shows all of it.
 func (m *Model) narrationLines() []string {
 	lines := m.captionLines(m.width)
 	if n := m.layout.narrationHeight; len(lines) > n {
@@ -73,7 +75,9 @@ func (m *Model) narrationLines() []string {
 	return lines
 }
 
-// captionBorder draws the line above the text of the simple screen, which counts the run's stops.
+// captionBorder draws the horizontal line above the commentary in the simplified view for lessons.
+// If the current step has commentary or a question, the line shows its number and how many the run
+// has.
 func (m *Model) captionBorder() string {
 	title := ""
 	if n := m.controller.Narration(); n.IsAtStop {

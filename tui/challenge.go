@@ -15,8 +15,9 @@ import (
 	"quorumlab/scenarios/challenge"
 )
 
-// challengeScreen is the overlay in which a student plays a challenge. It fills the screen, because
-// the stepper has no run open meanwhile.
+// challengeScreen is the terminal screen on which a student plays a challenge, a puzzle whose goal
+// is to make a protocol violate a property. It is an overlay that fills the whole terminal, because
+// the debugger beneath it has no run open.
 type challengeScreen struct {
 	game *challenge.Game
 	view *challenge.View
@@ -60,7 +61,9 @@ func challengeItems(m *Model) (items []menuItem) {
 	return items
 }
 
-// openChallenge shows a game in its current position.
+// openChallenge switches the terminal to the screen on which a student plays a challenge, a puzzle
+// about breaking a protocol. game may already have moves; if it has none, the screen starts with
+// the introduction.
 func (m *Model) openChallenge(game *challenge.Game) tea.Cmd {
 	game.Language = m.options.Lang
 	s := &challengeScreen{game: game, showsIntroduction: len(game.Submission().Moves) == 0}
@@ -68,7 +71,8 @@ func (m *Model) openChallenge(game *challenge.Game) tea.Cmd {
 	return s.refresh(m)
 }
 
-// refresh updates the screen after the game has changed, and records a solution.
+// refresh updates the screen after the game has changed. If the challenge is now solved, it is
+// marked as completed in the user's progress.
 func (s *challengeScreen) refresh(m *Model) tea.Cmd {
 	view, err := s.game.View(m.ctx)
 	if err != nil {
@@ -85,8 +89,8 @@ func (s *challengeScreen) refresh(m *Model) tea.Cmd {
 	return nil
 }
 
-// listedMoves returns the moves that have a line of their own. A drop shares the line of the
-// message's delivery.
+// listedMoves returns the possible moves that get a line in the menu. If a message can be either
+// delivered or dropped, only the delivery is listed, and that line serves for both moves.
 func (s *challengeScreen) listedMoves() []challenge.Move {
 	return slices.DeleteFunc(slices.Clone(s.view.Moves), func(move challenge.Move) bool {
 		return move.Kind == challenge.Drop && s.findMove(challenge.Deliver, move.Message) != ""
@@ -103,7 +107,8 @@ func (s *challengeScreen) findMove(kind challenge.MoveKind, message string) stri
 	return ""
 }
 
-// handleKey implements overlay.
+// handleKey reacts to a key that the student presses during a challenge, for example by playing a
+// move, taking one back or searching for a hint. It implements the interface overlay.
 func (s *challengeScreen) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch key := msg.String(); {
 	case key == "q" || key == "esc" && !s.showsIntroduction:
@@ -132,7 +137,8 @@ func (s *challengeScreen) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-// leave returns to the table of contents, or quits if the game was opened without one.
+// leave closes the challenge and shows the course's table of contents. If the program was started
+// without a course, leave quits it.
 func (s *challengeScreen) leave(m *Model) tea.Cmd {
 	if len(m.options.Course) == 0 {
 		return tea.Quit
@@ -200,8 +206,8 @@ func (s *challengeScreen) searchHint(m *Model) tea.Cmd {
 	}
 }
 
-// save writes the game's link to a new file in the current folder, and returns a notice that names the
-// file or the error.
+// save writes a link that encodes the student's moves so far to a new file in the current folder.
+// It returns a notice for the student that names the file or the error.
 func (s *challengeScreen) save() i18n.Message {
 	name := s.saved.Challenge + ".txt"
 	for n := 2; ; n++ {

@@ -40,7 +40,8 @@ func (m *Model) ruleLine(title i18n.Message, width int) string {
 	return m.theme.faint.Render(text + strings.Repeat("─", max(0, width-Columns(text))))
 }
 
-// headingLines draws the challenge's title and goal, and the score until the challenge is solved.
+// headingLines draws the challenge's title and goal. Beside the title it shows the score, or a
+// check mark once the challenge is solved.
 func (s *challengeScreen) headingLines(m *Model, width int) []string {
 	text, score := s.game.Challenge.Text(m.options.Lang), " "+m.render(s.view.Score)
 	if s.view.IsSolved {
@@ -67,7 +68,8 @@ func (s *challengeScreen) clusterLines(m *Model, width int) []string {
 	return lines
 }
 
-// playedLines draws the move with the given index and its consequences.
+// playedLines draws one move that the student has played in a challenge, and below it the events
+// that the move caused. index counts the played moves from 0.
 func (s *challengeScreen) playedLines(m *Model, index, width int) []string {
 	move := s.view.Played[index]
 	lines := wrapIndented(fmt.Sprintf("%d. %s", index+1, m.render(move.Text)), width, 3)
@@ -77,8 +79,9 @@ func (s *challengeScreen) playedLines(m *Model, index, width int) []string {
 	return lines
 }
 
-// moveLines draws the last moves, the possible moves and the hint in at most height lines. The last
-// moves get the lines that the others leave.
+// moveLines draws the moves that the student can play next, the hint if there is one, and the moves
+// already played, in at most height lines. If space is short, the oldest played moves are left out
+// first.
 func (s *challengeScreen) moveLines(m *Model, width, height int) []string {
 	var list, hint, played []string
 	for i, move := range s.listedMoves() {
@@ -103,13 +106,15 @@ func (s *challengeScreen) moveLines(m *Model, width, height int) []string {
 	return lines
 }
 
-// solvedLines draws the checker's account of the violation, and the challenge's explanation.
+// solvedLines draws the text that a student sees after solving a challenge: how the moves violated
+// the safety property, and why the solution works.
 func (s *challengeScreen) solvedLines(m *Model, width int) []string {
 	return slices.Concat(applyStyle(m.theme.violated, wrapStyled(m.render(s.view.Violation), width)), []string{""},
 		wrapStyled(s.game.Challenge.Text(m.options.Lang).Explanation, width), []string{""})
 }
 
-// footer implements overlay.
+// footer returns the bottom line of the challenge screen, which lists the keys that the student can
+// press now. It implements overlay.
 func (s *challengeScreen) footer(m *Model) string {
 	id := "challenge.terminal.keys.playing"
 	switch {

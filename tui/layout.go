@@ -57,13 +57,14 @@ type layout struct {
 	isSimple               bool // isSimple is true for the layout of the simple screen.
 }
 
-// minDiagramHeight is the smallest height, with the title, at which the simple screen shows its lower
-// panel.
+// minDiagramHeight is the number of lines, including the title, that the diagram below the picture
+// of the nodes needs on the screen for lessons. With less room, the diagram is left out.
 const minDiagramHeight = 3
 
-// newSimpleLayout divides the simple screen, on which lessons open. It has the picture of the nodes,
-// which wants pictureHeight lines, then lowerPanel, and then a text that wants textHeight lines. If
-// not all fits, the lower panel gives way first.
+// newSimpleLayout divides the terminal for the simplified view in which lessons open. From top to
+// bottom, the view has the picture of the nodes, the panel lowerPanel, and the lesson's text.
+// pictureHeight and textHeight are the numbers of lines that the picture and the text need. If
+// space is short, lowerPanel shrinks or disappears first.
 func newSimpleLayout(width, height, pictureHeight, textHeight int, lowerPanel panel) layout {
 	const minTextHeight = 4     // Most captions fit into this, so that the panels rarely change their size.
 	room := height - fixedLines // The border above the text takes the place of the progress bar.

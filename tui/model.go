@@ -63,9 +63,13 @@ type Model struct {
 	exitText      string // exitText is printed after the screen has closed.
 }
 
-// notableKey identifies a run and its verdicts, which together determine the steps that are not routine.
+// notableKey is the cache key for the list of steps that the diagram shows when it hides routine
+// steps, such as heartbeats. The list must be computed again when the key changes.
 type notableKey struct {
-	branch    *stepper.Branch
+	// branch is the run that is being viewed.
+	branch *stepper.Branch
+	// isChecked is true once the run's properties have been checked, which may add steps to the
+	// list.
 	isChecked bool
 }
 
@@ -260,11 +264,14 @@ func (m *Model) updateLayout() {
 	}
 }
 
-// setSimple switches to the simple screen, which hides routine steps, or to the debugger's screen.
+// setSimple switches to the simplified view for lessons, which hides routine steps such as
+// heartbeats. If isSimple is false, it switches to the full debugger.
 func (m *Model) setSimple(isSimple bool) { m.isSimple, m.hidesRoutine = isSimple, isSimple }
 
-// shownSteps returns the steps that the diagram lists, in ascending order: those that match the
-// user's filter, or else those that are not routine. It returns false if the diagram lists all steps.
+// shownSteps returns the numbers of the steps that the space-time diagram lists, in ascending
+// order. These are the steps that match the user's filter or, without a filter, all but routine
+// steps such as heartbeats. It returns false if nothing is hidden, so that the diagram lists all
+// steps.
 func (m *Model) shownSteps() ([]int, bool) {
 	if query, matches := m.controller.Filter(); query != "" || !m.hidesRoutine {
 		return matches, query != ""

@@ -29,8 +29,9 @@ type logGrid struct {
 	widths []int  // widths holds the width of each column.
 }
 
-// cellText returns a cell as in "[✓x=A @2]". A zxid names its epoch and differs from node to node,
-// so it is shown in the cell instead of the term.
+// cellText formats a log entry for the terminal. For example, "[✓x=A @2]" is a committed write of
+// x=A from term 2. A Zab entry shows its zxid instead of a term, since the zxid includes the epoch.
+// If removed is true, the entry is marked as deleted from the log.
 func cellText(cell display.Cell, removed bool) string {
 	glyph, text := " ", Clip(cell.Text, maxCellText)
 	switch {
@@ -49,10 +50,12 @@ func cellText(cell display.Cell, removed bool) string {
 	return "[" + glyph + text + "]"
 }
 
-// isZxid reports whether the position of a cell is a zxid, and not an index.
+// isZxid reports whether a log entry is identified by a zxid, Zab's epoch:counter pair, and not by
+// a plain index.
 func isZxid(cell display.Cell) bool { return strings.Contains(cell.Position, ":") }
 
-// newLogGrid returns the grid of as many of the last columns of the nodes' logs as fit into width.
+// newLogGrid lays out the nodes' logs as a grid, with one column for each log position. If the logs
+// are wider than `width` terminal columns, the grid omits their oldest positions.
 func newLogGrid(nodes []stepper.SceneNode, width int) (g logGrid) {
 	widths := map[uint64]int{}
 	var indexes []uint64
@@ -77,7 +80,8 @@ func newLogGrid(nodes []stepper.SceneNode, width int) (g logGrid) {
 	return g
 }
 
-// row draws one line of the grid. draw returns the text of the column with the given index.
+// row draws one line of the table that shows the nodes' logs, which has a column for each log
+// index. draw returns the text for one log index, and row pads or cuts it to the column's width.
 func (g *logGrid) row(draw func(index uint64) string) (line string) {
 	for i, width := range g.widths {
 		line += fit(draw(g.first+uint64(i)), width)
@@ -85,7 +89,8 @@ func (g *logGrid) row(draw func(index uint64) string) (line string) {
 	return line
 }
 
-// findCell returns the cell with the given index, and whether there is one.
+// findCell returns the displayed log entry with the given log index, and whether cells contains
+// one.
 func findCell(cells []display.Cell, index uint64) (display.Cell, bool) {
 	if i := slices.IndexFunc(cells, func(c display.Cell) bool { return c.Index == index }); i >= 0 {
 		return cells[i], true
@@ -93,8 +98,10 @@ func findCell(cells []display.Cell, index uint64) (display.Cell, bool) {
 	return display.Cell{}, false
 }
 
-// logLines draws a node's log. Removed cells stay in their places. If a new cell has taken the place
-// of one, the removed cells are drawn in the second result instead, which is otherwise "".
+// logLines draws the log of node n as one line of the grid g. Entries that the node has just lost,
+// for example by truncation, are marked as removed in their old columns. If a new entry occupies
+// one of these columns, all removed entries go on a second line, `replaced`. Otherwise `replaced`
+// is "".
 func (m *Model) logLines(g *logGrid, n *stepper.SceneNode) (log, replaced string) {
 	drawRemoved := func(index uint64) string {
 		if cell, ok := findCell(n.Removed, index); ok {
@@ -180,8 +187,9 @@ func (m *Model) nodeHeadings(nodes []stepper.SceneNode) []string {
 	return headings
 }
 
-// pictureLines draws the nodes and clients of the current step in at most height lines. It leaves out
-// facts that need a line of their own if there is no room for them, and then the last nodes.
+// pictureLines draws the nodes and clients of the current step in at most `height` lines. If they
+// do not fit, it first omits the extra lines with a node's further values, such as "x = A", and
+// then the last nodes.
 func (m *Model) pictureLines(width, height int) []string {
 	s := m.controller.Scene()
 	clients := m.clientLines(s, width)
@@ -195,8 +203,9 @@ func (m *Model) pictureLines(width, height int) []string {
 	return append(lines, clients...)
 }
 
-// nodeLines draws a line for each node. Facts that do not fit beside the log go to a line of their
-// own if wrapFacts is true, and are otherwise cut off.
+// nodeLines draws a line for each node, with its log and its named values, such as "x: A". Values
+// that do not fit beside the log go to a line of their own if wrapFacts is true, and are otherwise
+// cut off.
 func (m *Model) nodeLines(s *stepper.Scene, width int, wrapFacts bool) (lines []string) {
 	headings := m.nodeHeadings(s.Nodes)
 	indent := strings.Repeat(" ", Columns(headings[0]))

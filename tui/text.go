@@ -65,8 +65,9 @@ func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string, verbose
 	return out.Flush()
 }
 
-// stopLines returns the lines that show a stop in plain text: its narration, or its question with
-// the choices and the right answer. The stop is the one with the given number among count stops.
+// stopLines formats one piece of a scenario's commentary as plain text. A question is followed by
+// its choices and the right answer. `number` is the position of the piece in the run, and `count`
+// is the total number of pieces.
 func stopLines(stop stepper.Stop, number, count int) []i18n.Message {
 	text := i18n.New("timeline.stop", "Number", number, "Count", count, "Text", stop.Text)
 	if !stop.IsQuestion() {

@@ -135,14 +135,16 @@ func (k *keyHistory) measureRead(read *history.Operation, writtenBy int64) ReadS
 	return r
 }
 
-// Visibility measures how soon writes become visible (t-visibility in Bailis et al.). Each key in
-// ops must be written once, and be read every `interval` nanoseconds. Element i of the result is
-// about the reads that began between i and i+1 intervals after their key's write was acknowledged:
-// Total counts them, and Answered counts those that returned the written value.
+// Visibility measures how soon writes become visible to reads (t-visibility in Bailis et al.). Each
+// key in ops must be written once, and be read every `interval` nanoseconds.
 //
-// A write counts only if it has a successful read in each of the `count` intervals, and only the
-// first such read counts. All elements therefore describe the same writes, and differ in nothing but
-// the time.
+// The result has `count` elements. Element i covers the reads that began between i and i+1
+// intervals after the write of their key was acknowledged. Its field Total counts these reads, and
+// Answered counts those that returned the written value.
+//
+// A write is included only if each of the `count` intervals has a successful read of its key, and
+// only the first read of each interval is used. All elements therefore describe the same set of
+// writes.
 func Visibility(ops history.History, interval int64, count int) []Share {
 	shares := make([]Share, count)
 	for _, write := range ops {

@@ -134,5 +134,6 @@ func Types() protocols.Types {
 // IsRoutine reports true, so that pictures hide a Hello that changes nothing.
 func (Hello) IsRoutine() bool { return true }
 
-// IsRoutine reports true, so that pictures hide a Progress message that changes nothing.
+// IsRoutine marks Progress as background traffic. Pictures of a run hide such a message unless it
+// changes something.
 func (Progress) IsRoutine() bool { return true }

@@ -17,9 +17,10 @@ type Describer interface {
 	// DescribeNode returns the node's role, term and log. The argument disk serves protocols that
 	// keep no log in memory, such as two-phase commit.
 	DescribeNode(disk DiskLog, f Formatter) Node
-	// DescribeMessage returns a short label with the message's name and what it carries, such as
-	// "Accept 1.1: x=A". It returns the zero Message if a label made from the message's fields will
-	// do. DescribeMessage is called on the nil node in Protocol.Types, and must not use its receiver.
+	// DescribeMessage returns a short label with the message's name and content, such as "Accept
+	// 1.1: x=A". If it returns the zero i18n.Message, the caller builds a label from the message's
+	// fields. The method must not use its receiver, because it is called on the nil pointer with
+	// which the node's type is registered in Protocol.Types.
 	DescribeMessage(message protocols.Message, f Formatter) i18n.Message
 }
 
@@ -31,24 +32,28 @@ type DiskLog struct {
 	Unsynced []protocols.Record
 }
 
-// Abbreviator is a command of a state machine that has a short form for the cells of a log, or a
-// message that has one for its label if no Describer labels it.
+// Abbreviator is implemented by commands and messages that have a short text for pictures of a run.
+// A command's text appears in its log entry. A message's text is its label, unless the protocol's
+// Describer supplies one.
 type Abbreviator interface {
 	// Abbreviate returns the command or message in one or two words.
 	Abbreviate() string
 }
 
-// TermNamer is a node that has its own word for the number in the Term field of some notes.
+// TermNamer is implemented by a node that has its own word for the number in protocols.Note.Term. A
+// Note is an event that a node reports, such as an election won. Zab, for example, wants the number
+// displayed as "epoch".
 type TermNamer interface {
 	// TermName returns a word such as "epoch", or "" if the node has no word for this kind of note.
-	// TermName is called on the nil node in Protocol.Types, and must not use its receiver.
+	// It is called on a nil pointer, and must not use its receiver.
 	TermName(kind protocols.NoteKind) string
 }
 
-// ValueAbbreviator is an application that encodes several fields in the values that it stores.
+// ValueAbbreviator is implemented by a program that runs on top of the replicated store, such as a
+// job scheduler, and stores values that are too long for a picture, such as JSON records.
 type ValueAbbreviator interface {
-	// AbbreviateValue returns one word for a stored value, or "" if the value is not in the application's
-	// encoding. AbbreviateValue is called on the nil node in Protocol.Types, and must not use its receiver.
+	// AbbreviateValue returns one word for a stored value, or "" if the value is not in this
+	// program's format. It is called on a nil pointer, and must not use its receiver.
 	AbbreviateValue(value string, f Formatter) string
 }
 
@@ -59,8 +64,9 @@ type Routine interface {
 	IsRoutine() bool
 }
 
-// Response is a Routine message that is routine only if it answers another routine message, like an
-// acknowledgement that serves both for heartbeats and for new entries.
+// Response marks a type of reply that pictures of the cluster hide only if they also hide the
+// request that it answers. An example is an acknowledgement that serves both for heartbeats, which
+// are hidden, and for new log entries, which are shown. The type must also implement Routine.
 type Response interface {
 	// IsResponse is a marker method and is never called.
 	IsResponse()
@@ -82,8 +88,9 @@ type Node struct {
 	// Role is the node's role as the protocol's paper calls it, such as "leader" or "acceptor", or "".
 	// Function Word translates it.
 	Role string
-	// ContactRole, if it is set, replaces Role once a client has sent a request to the node. It is
-	// for a node whose own state does not show its role, such as a coordinator after a crash.
+	// ContactRole, if it is set, is shown in place of Role once a client has sent a request to the
+	// node. For example, the node that a client contacts in a commit protocol is the coordinator,
+	// even if a crash has erased that fact from the node's own state.
 	ContactRole string
 	// Leads is true if the node believes that it is the leader, primary or coordinator.
 	Leads bool
@@ -121,7 +128,8 @@ type Cell struct {
 	Snapshot bool
 }
 
-// The texts of cells that hold no client's command.
+// These are the texts that the picture of a log shows for entries that hold no command from a
+// client.
 const (
 	NoOp     = "no-op"    // NoOp is an entry that changes nothing.
 	Members  = "members"  // Members is an entry that changes the cluster's members.
@@ -148,8 +156,9 @@ func Word(english string) i18n.Message {
 // Colours is the number of colours that a picture needs for the cells of logs.
 const Colours = 6
 
-// Colour returns the number, from 0 to Colours-1, of the colour for a term, an epoch or a ballot.
-// Successive terms differ in colour, and so do the first two ballots of three proposers.
+// Colour returns the number, from 0 to Colours-1, of the colour in which pictures draw the log
+// entries of a term, an epoch or a Paxos ballot. Successive terms get different colours. With three
+// Paxos proposers, the six ballots of their first two rounds all do too.
 func Colour(term uint64) int {
 	if b := protocols.Ballot(term); b.Count() != 0 {
 		term = b.Count() + 2*uint64(b.Leader()) - 2
@@ -163,7 +172,9 @@ func NumberedCell(index, term uint64, text string, commitIndex uint64) Cell {
 	return Cell{Index: index, Position: fmt.Sprint(index), Term: term, Text: text, Committed: index <= commitIndex}
 }
 
-// SnapshotCell returns the cell that stands for a snapshot of all entries up to the given one.
+// SnapshotCell returns the box that stands for a snapshot in the picture of a node's log. index and
+// term are those of the last entry that the snapshot covers, and position is that entry's place as
+// the protocol writes it, such as a zxid.
 func SnapshotCell(index, term uint64, position string) Cell {
 	return Cell{Index: index, Position: position, Term: term, Text: Snapshot, Committed: true, Snapshot: true}
 }
@@ -176,10 +187,12 @@ func Range(first, last uint64) string {
 	return fmt.Sprintf("%d–%d", first, last)
 }
 
-// MaxCells is the number of cells at the end of a log that a description of a node includes.
+// MaxCells is the largest number of log entries in the description of a node (Node.Log). Of a
+// longer log, only the last entries are included.
 const MaxCells = 64
 
-// FirstShown returns the offset of the first entry to describe in a log of the given length.
+// FirstShown returns how many entries to skip at the start of a log of the given length, so that a
+// picture of the node shows only the last MaxCells.
 func FirstShown(length int) int { return max(0, length-MaxCells) }
 
 // maxListed is the number of entries that a message's label shows before it abbreviates.

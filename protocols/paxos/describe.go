@@ -52,7 +52,9 @@ func valueText(value protocols.Record, f display.Formatter) string {
 	return f.Command(value)
 }
 
-// slotsText returns the slots from first to last for a label, or "" if that is only slot 1.
+// slotsText formats the range of log slots from `first` to `last` for the label of a message. It
+// returns "" if the range ends at or before slot 1, so that labels in single-decree Paxos mention
+// no slot.
 func slotsText(first, last uint64) string {
 	if last <= 1 {
 		return ""
@@ -115,12 +117,14 @@ func (m Promise) label(f display.Formatter) i18n.Message {
 	return i18n.New("display.paxos.promise", "Ballot", m.Ballot, "Chosen", m.Chosen, "Votes", i18n.List(votes...))
 }
 
-// IsRoutine reports true, so that pictures hide a Heartbeat that changes nothing.
+// IsRoutine marks Heartbeat as background traffic. Pictures of a run hide such a message unless it
+// changes something.
 func (Heartbeat) IsRoutine() bool { return true }
 
-// IsRoutine reports true, so that pictures hide a HeartbeatReply that changes nothing.
+// IsRoutine marks HeartbeatReply as background traffic. Pictures of a run hide such a message
+// unless it changes something.
 func (HeartbeatReply) IsRoutine() bool { return true }
 
-// IsRoutine reports true, because a node without a leader sends a LearnRequest at every tick. Pictures
-// show it if it is answered.
+// IsRoutine marks LearnRequest as background traffic, because a node without a leader sends one at
+// every tick. Pictures of a run show the request only if it is answered.
 func (LearnRequest) IsRoutine() bool { return true }

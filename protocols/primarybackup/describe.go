@@ -54,5 +54,6 @@ func (Heartbeat) IsRoutine() bool { return true }
 // IsRoutine reports true, so that pictures hide an Ack that answers a heartbeat.
 func (Ack) IsRoutine() bool { return true }
 
-// IsResponse marks the message for pictures, which show it if it answers new entries.
+// IsResponse marks Ack as a display.Response. Pictures of a run therefore show an Ack that answers
+// new log entries, although they hide one that answers a heartbeat.
 func (Ack) IsResponse() {}

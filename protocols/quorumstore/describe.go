@@ -30,8 +30,9 @@ func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node
 	return d
 }
 
-// timestampText returns the highest timestamp of the versions, or "" if they have none. A timestamp
-// that is too large for a logical clock is the reading of a real one, and is shown as a time.
+// timestampText formats the highest timestamp among the versions of a value, or returns "" if they
+// have none. A small timestamp is taken to come from a logical clock, and is shown as a number. One
+// of a million or more is taken to be nanoseconds on a real clock, and is shown as a duration.
 func timestampText(versions []Version) string {
 	switch stamp := time.Duration(maxTimestamp(versions)); {
 	case stamp == 0:
@@ -83,8 +84,10 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 	return i18n.Message{}
 }
 
-// IsRoutine reports true, so that pictures hide a Digest that changes nothing.
+// IsRoutine marks Digest, a message of anti-entropy, as background traffic. Pictures of a run hide
+// such a message unless it changes something.
 func (Digest) IsRoutine() bool { return true }
 
-// IsRoutine reports true, so that pictures hide a TreesEqual that changes nothing.
+// IsRoutine marks TreesEqual, a message of anti-entropy, as background traffic. Pictures of a run
+// hide such a message unless it changes something.
 func (TreesEqual) IsRoutine() bool { return true }

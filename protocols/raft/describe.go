@@ -87,9 +87,11 @@ func (m AppendEntries) IsRoutine() bool { return len(m.Entries) == 0 }
 // heartbeat.
 func (m AppendReply) IsRoutine() bool { return m.Rejected == 0 }
 
-// IsResponse marks the message for pictures, which show it if it answers new entries.
+// IsResponse implements display.Response. Pictures of the cluster therefore show an AppendReply
+// that acknowledges new entries, although they hide one that acknowledges a heartbeat.
 func (AppendReply) IsResponse() {}
 
-// IsResponse marks the message for pictures, which show it even without entries if it answers a
-// rejection.
+// IsResponse marks AppendEntries as a display.Response. Pictures of a run normally hide an
+// AppendEntries without entries, because it is a heartbeat. The marker makes them show one that the
+// leader sends in answer to a follower's rejection.
 func (AppendEntries) IsResponse() {}

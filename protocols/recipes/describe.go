@@ -33,8 +33,8 @@ func (b *Bank) DescribeNode(display.DiskLog, display.Formatter) display.Node {
 	return d
 }
 
-// DescribeMessage returns the zero Message. Applications run beside any protocol, so their messages
-// label themselves with Abbreviate.
+// DescribeMessage implements display.Describer, but supplies no label. The bank can run on top of
+// any protocol, so its messages provide their own labels through their method Abbreviate.
 func (*Bank) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {
 	return i18n.Message{}
 }
@@ -51,7 +51,8 @@ func (b *Broker) DescribeNode(display.DiskLog, display.Formatter) display.Node {
 	return display.Node{Facts: []display.Fact{postingsFact("stored", postings)}}
 }
 
-// DescribeMessage returns the zero Message, for the same reason as Bank.DescribeMessage.
+// DescribeMessage implements display.Describer, but supplies no label. The broker can run on top of
+// any protocol, so its messages provide their own labels through their method Abbreviate.
 func (*Broker) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {
 	return i18n.Message{}
 }
@@ -78,12 +79,14 @@ func (r PostingResponse) Abbreviate() string {
 // Abbreviate returns the message's label in a picture, such as "Publish points+20".
 func (p Publish) Abbreviate() string { return "Publish " + postingLabel(p.Request.Posting) }
 
-// postingsFact returns a fact with the given English name whose value lists the postings.
+// postingsFact returns a named value for the picture of a node, which lists the given debits and
+// credits. name is in English, and is translated for display.
 func postingsFact(name string, postings []Posting) display.Fact {
 	return display.Fact{Name: display.Word(name), Value: i18n.Plain(display.List(postings, postingLabel))}
 }
 
-// postingLabel returns a posting's account and amount, such as "shelf-20".
+// postingLabel formats a debit or credit as the account followed by the signed amount. For example,
+// "shelf-20" takes 20 from the account "shelf".
 func postingLabel(p Posting) string { return fmt.Sprintf("%s%+d", p.Account, p.Amount) }
 
 // DescribeNode returns what a picture shows of a client of a lock: whether it believes that it holds
@@ -108,7 +111,9 @@ func (c *LockClient) DescribeNode(display.DiskLog, display.Formatter) (d display
 	return d
 }
 
-// DescribeMessage returns the zero Message, for the same reason as Bank.DescribeMessage.
+// DescribeMessage returns the zero Message, which means no label. A lock client can run on top of
+// any protocol, so its messages supply their own labels for pictures, with their Abbreviate
+// methods.
 func (*LockClient) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {
 	return i18n.Message{}
 }
@@ -126,8 +131,9 @@ func (*LockClient) AbbreviateValue(value string, f display.Formatter) string {
 	return f.NodeName(owner)
 }
 
-// AbbreviateValue returns the worker that a job's Row names, or else "idle", and the due time of the
-// run, as in "ann@5s". It implements display.ValueAbbreviator.
+// AbbreviateValue shortens the stored JSON record of a scheduled job (a Row) for display. "ann@5s"
+// means that the worker ann is executing the run that was due at 5s, and "idle@5s" that no worker
+// is running the job. It returns "" for any other value. It implements display.ValueAbbreviator.
 func (*Worker) AbbreviateValue(value string, f display.Formatter) string {
 	row, err := ParseRow(value)
 	if err != nil || value == "" {
@@ -139,7 +145,9 @@ func (*Worker) AbbreviateValue(value string, f display.Formatter) string {
 	return "idle@" + row.Instant.String()
 }
 
-// TermName returns "token" for the note about a refused Write. It implements display.TermNamer.
+// TermName returns the word to display for the Term field of a note, an event that the node
+// reports. That is "token" for TokenRejected, where the field holds a fencing token, and otherwise
+// "". It implements display.TermNamer.
 func (*Resource) TermName(kind protocols.NoteKind) string {
 	if kind == TokenRejected {
 		return "token"
@@ -147,8 +155,9 @@ func (*Resource) TermName(kind protocols.NoteKind) string {
 	return ""
 }
 
-// addDisplayTypes adds to a protocol's types those of an application that the narration of a run
-// looks for there.
+// addDisplayTypes copies from `application` to `protocol` the registered types that affect how
+// values and terms are displayed (display.ValueAbbreviator and display.TermNamer). This is needed
+// because the code that describes a run looks for them only among the protocol's types.
 func addDisplayTypes(protocol, application protocols.Types) {
 	for _, name := range slices.Sorted(maps.Keys(application)) {
 		switch value := application[name]; value.(type) {

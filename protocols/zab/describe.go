@@ -103,26 +103,33 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 	return i18n.Message{}
 }
 
-// IsRoutine reports true, so that pictures hide a Ping that changes nothing.
+// IsRoutine marks Ping as background traffic. Pictures of a run hide such a message unless it
+// changes something.
 func (Ping) IsRoutine() bool { return true }
 
 // IsRoutine reports true, so that pictures hide a Pong that changes nothing.
 func (Pong) IsRoutine() bool { return true }
 
-// IsRoutine reports true, so that pictures hide a Touch that changes nothing.
+// IsRoutine marks Touch, which only keeps clients' sessions alive, as background traffic. Pictures
+// of a run hide such a message unless it changes something.
 func (Touch) IsRoutine() bool { return true }
 
-// IsRoutine reports whether no client waits for the answer. A ZooKeeper server sends such a ReadIndex
-// at every tick, to check that its leader still has a quorum.
+// IsRoutine reports whether m is background traffic, which pictures of a run may hide. That is so
+// if m is not sent on behalf of a client. A ZooKeeper server sends such a ReadIndex at every tick,
+// to check that its leader still has a quorum.
 func (m ReadIndex) IsRoutine() bool { return m.Client == 0 }
 
-// IsRoutine reports true, so that pictures hide the answer to a routine ReadIndex.
+// IsRoutine reports true, so that pictures of the cluster hide this reply whenever they hide the
+// ReadIndex that it answers.
 func (ReadIndexReply) IsRoutine() bool { return true }
 
-// IsResponse marks a ReadIndexReply as routine only if the ReadIndex was.
+// IsResponse implements display.Response. Pictures of the cluster therefore hide a ReadIndexReply
+// only if they also hide the ReadIndex that it answers.
 func (ReadIndexReply) IsResponse() {}
 
-// TermName returns "epoch" for the notes that a Zab node reports. It implements display.TermNamer.
+// TermName returns the word to display for the Term field of a note, an event that the node
+// reports. That is "epoch" for the kinds of note in which Zab stores an epoch there, and otherwise
+// "". It implements display.TermNamer.
 func (*Node) TermName(kind protocols.NoteKind) string {
 	switch kind {
 	case protocols.Role, protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Restored, protocols.Synchronized,

@@ -28,11 +28,14 @@ func (s *Server) DescribeNode(disk display.DiskLog, f display.Formatter) (d disp
 	return d
 }
 
-// maxZnodeFacts is the number of facts about znodes that a picture shows of one server.
+// maxZnodeFacts is the number of znodes whose details, such as the list of ephemeral children, the
+// picture of the cluster shows for one server.
 const maxZnodeFacts = 2
 
-// znodeFacts lists the ephemeral znodes below each parent in the order of their creation, which is
-// the queue of a lock. It also says how often each znode without data has been written.
+// znodeFacts returns at most maxZnodeFacts details of the tree for the picture of a server. For a
+// znode that has been rewritten but holds no data, it gives the number of writes. For a znode with
+// ephemeral children, it lists them in the order of their creation, which for a lock is the order
+// of its queue.
 func znodeFacts(t *tree.Tree) (facts []display.Fact) {
 	ephemerals := map[string][]tree.Znode{}
 	for z := range t.Znodes() {
@@ -95,7 +98,8 @@ func (r Response) label(f display.Formatter) i18n.Message {
 	return i18n.Plain(r.Describe())
 }
 
-// shortPath returns the short name of a znode if it has one, and otherwise its whole path.
+// shortPath returns the text that pictures show for a znode. If tree.ShortName can shorten the last
+// element of the path, as in "lock-7", the text is that short name. Otherwise it is the whole path.
 func shortPath(znodePath string) string {
 	if name := tree.ShortName(znodePath); name != path.Base(znodePath) {
 		return name
@@ -103,7 +107,9 @@ func shortPath(znodePath string) string {
 	return znodePath
 }
 
-// TermName says what the Term field of a note about a session holds. It implements display.TermNamer.
+// TermName returns the word to display for the Term field of a note, an event that a node reports.
+// ZooKeeper's notes use that field for a session ID ("session") or for the number of a sequential
+// znode ("number"). For other kinds of note the result is "". It implements display.TermNamer.
 func (*Server) TermName(kind protocols.NoteKind) string {
 	switch kind {
 	case ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired:

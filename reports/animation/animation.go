@@ -27,8 +27,9 @@ const (
 	maxClientsPerNode = 3
 	// maxRows is the number of messages that are shown on one link at a time.
 	maxRows = 4
-	// maxNotableSteps is the length up to which a run is shown in full. Of a longer one, the
-	// animation shows only the narrated steps and the faults.
+	// maxNotableSteps is the number of steps, not counting routine ones such as heartbeats, up to
+	// which a run is shown in full. For a longer run, the animation shows only the main steps, such
+	// as those with commentary.
 	maxNotableSteps = 250
 )
 
@@ -60,11 +61,13 @@ type element struct {
 type flight struct {
 	interval
 	message stepper.SceneMessage
-	// row is 0, or the message's position in the stack of those that use the same link at the same time.
+	// row keeps the labels of simultaneous messages on one link from overlapping. The labels travel
+	// in parallel rows, and this is the number of this message's row, from 0.
 	row int
 }
 
-// animation is a run that has been laid out in space and in playing time.
+// animation is a simulated run that is being turned into an animated SVG image. It records where
+// and when each part of the image is shown.
 type animation struct {
 	// lang is the code of the reader's language.
 	lang string
@@ -72,9 +75,10 @@ type animation struct {
 	title string
 	// layout holds the positions of the nodes.
 	layout layout
-	// duration is the playing time that has been laid out so far, and finally that of one loop.
+	// duration is the length of the animation so far. Once all steps are added, it is the time
+	// after which the animation repeats.
 	duration time.Duration
-	// elements holds the states of the nodes and links, and the captions.
+	// elements holds the parts of the image that do not move: nodes, links and captions.
 	elements []element
 	// flights holds the messages in the order in which they are sent.
 	flights []*flight
@@ -82,16 +86,17 @@ type animation struct {
 	inFlight map[string]*flight
 	// captionLines is the number of lines of the longest caption.
 	captionLines int
-	// still is the instant that is shown when the image does not play.
+	// still is the moment of the animation that is shown as a fixed picture when the animation does
+	// not play.
 	still time.Duration
 	// stillMessages is the number of messages in flight at that instant.
 	stillMessages int
 }
 
-// Write writes the run that is selected in t as an animated SVG image, in the language lang. It
-// leaves out the lesson's questions, which nobody could answer, and moves t to another step. If the
-// run has no narration, or does not do what its narration says, Write returns an error and writes
-// nothing. The run's properties must have been checked.
+// Write writes the current run of t, with its scenario's commentary as captions, as an animated SVG
+// image in the language lang. Quiz questions are left out, since an image cannot take answers. If
+// the run has no commentary, or does not match it, Write returns an error and writes nothing. The
+// run's properties must have been checked before the call. Write changes the current step of t.
 func Write(w io.Writer, t *stepper.Tree, lang string) error {
 	stops := slices.DeleteFunc(t.Branch().Stops(), stepper.Stop.IsQuestion)
 	first := t.Scene()
@@ -110,8 +115,10 @@ func Write(w io.Writer, t *stepper.Tree, lang string) error {
 // render returns the text of a message in the reader's language.
 func (a *animation) render(message i18n.Message) string { return render.In(a.lang, message) }
 
-// shownSteps returns the steps of a run, from first to last, that the animation shows. Routine steps
-// are among them, because a node sends many messages when an fsync completes.
+// shownSteps selects the steps of the run b that the animation shows, between the steps `first` and
+// `last`. Normally it selects all, even fsync completions, because nodes send many messages in
+// those. If more than maxNotableSteps steps are notable, it selects only the key steps, such as
+// those with commentary or a fault (see Branch.KeySteps).
 func shownSteps(b *stepper.Branch, first, last int) (steps []int) {
 	isOutside := func(step int) bool { return step < first || step > last }
 	if len(slices.DeleteFunc(b.NotableSteps(), isOutside)) > maxNotableSteps {
@@ -123,8 +130,9 @@ func shownSteps(b *stepper.Branch, first, last int) (steps []int) {
 	return steps
 }
 
-// addSteps lays out the steps of t from the first stop to the last. Playing time is not
-// virtual time: it passes only for reading a caption, for a message's flight, and for a change.
+// addSteps adds the steps of the run in t to the animation, from the first caption in stops to the
+// last. The animation's clock is unrelated to the simulator's. It advances only to let the viewer
+// read a caption, follow a message, or notice a change in the picture.
 func (a *animation) addSteps(t *stepper.Tree, stops []stepper.Stop) {
 	var picture []string
 	var caption string
@@ -184,7 +192,9 @@ func hasEnded(id string, scene *stepper.Scene) bool {
 	return !slices.ContainsFunc(scene.Messages, func(m stepper.SceneMessage) bool { return m.ID == id && isTravelling(m, scene.Step) })
 }
 
-// timeUntilArrival returns how much longer the messages that end by the scene's step must travel.
+// timeUntilArrival returns how long the animation must wait before it shows scene. The wait ensures
+// that each message that has arrived or been lost by then was seen travelling for at least
+// minFlightTime.
 func (a *animation) timeUntilArrival(scene *stepper.Scene) (wait time.Duration) {
 	for id, f := range a.inFlight {
 		if hasEnded(id, scene) {
@@ -222,7 +232,9 @@ func (a *animation) updateFlights(scene *stepper.Scene) {
 	}
 }
 
-// isRowTaken reports whether another message is in flight on the same link and in the same row as f.
+// isRowTaken reports whether the label of the message f would overlap that of another message in
+// flight. Labels on the same link travel in parallel rows, so that is the case if another message
+// has the same sender, receiver and row.
 func (a *animation) isRowTaken(f *flight) bool {
 	for _, other := range a.inFlight {
 		if other.message.From.Node == f.message.From.Node && other.message.To.Node == f.message.To.Node && other.row == f.row {

@@ -14,7 +14,8 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// These limits are in columns of text.
+// These are the widths, in characters, at which the texts of the animation are wrapped or cut: a
+// caption, a line in a node's box, a message's label, a log entry, and a client's state.
 const (
 	captionColumns = 84
 	nodeColumns    = (nodeWidth - 16) / columnWidth
@@ -26,7 +27,8 @@ const (
 // captionLineHeight is the distance between the lines of a caption, in pixels.
 const captionLineHeight = 22
 
-// drawText returns a line of text whose baseline begins at p, unless class aligns it otherwise.
+// drawText returns an SVG text element with the given CSS class. p is the left end of the text's
+// baseline, unless the class centres the text or aligns it to the right.
 func drawText(p point, class, text string) string {
 	return fmt.Sprintf(`<text x="%.0f" y="%.0f" class="%s">%s</text>`, p.x, p.y, class, html.EscapeString(text))
 }
@@ -47,7 +49,8 @@ func (a *animation) drawLinks() string {
 	return `<path class="link" d="` + path.String() + `"/>`
 }
 
-// drawScene returns the parts of a scene that do not move: the cuts, the nodes and the clients.
+// drawScene returns the SVG for everything in a scene that does not move: the crosses on cut links,
+// the nodes and the clients.
 func (a *animation) drawScene(scene *stepper.Scene) (markups []string) {
 	if hidden := len(scene.Nodes) - maxNodes; hidden > 0 {
 		markups = append(markups, drawText(point{imageWidth - margin, titleHeight + lineHeight}, "end soft", a.render(i18n.New("animation.more-nodes", "Count", hidden))))
@@ -76,7 +79,9 @@ func (a *animation) drawScene(scene *stepper.Scene) (markups []string) {
 	return markups
 }
 
-// drawClient returns the state of a client, in the given line above the top node or below another.
+// drawClient returns the SVG text with a client's name and latest operation. home is the centre of
+// the client's node. The text goes below that node, or above it if it is the top node. `line` is
+// the distance from the node in lines of text, from 1.
 func (a *animation) drawClient(client stepper.SceneClient, home point, line int) string {
 	text := truncate(client.Name+": "+a.render(client.State), clientColumns)
 	halfWidth := textWidth(text) / 2
@@ -121,8 +126,9 @@ func (a *animation) drawNode(n *stepper.SceneNode) string {
 	return markup
 }
 
-// drawLog returns as many of the last cells of a node's log as fit, from corner to the right. A cell
-// has the colour of its term, and is filled once it is committed. A removed cell is crossed out.
+// drawLog returns the SVG for a node's log: a row of boxes that starts at the point corner, with as
+// many of the latest entries as fit. A box has the colour of its entry's term, and is filled once
+// the entry is committed. An entry that the node has just deleted is crossed out.
 func (a *animation) drawLog(n *stepper.SceneNode, corner point) (markup string) {
 	cells := slices.Concat(n.Removed, n.Log)
 	slices.SortStableFunc(cells, func(a, b display.Cell) int { return cmp.Compare(a.Index, b.Index) })
@@ -150,7 +156,8 @@ func (a *animation) drawLog(n *stepper.SceneNode, corner point) (markup string) 
 	return markup
 }
 
-// drawCaption returns the narration of the stop with the given number, from 1 to count.
+// drawCaption returns the SVG for a caption below the cluster, and for a counter such as "2 / 7",
+// which shows number and count.
 func (a *animation) drawCaption(text string, number, count int) string {
 	markup := drawText(point{imageWidth - margin, 28}, "end soft", fmt.Sprintf("%d / %d", number, count))
 	lines := wrap(text, captionColumns)

@@ -88,9 +88,10 @@ func (l layout) route(from, to protocols.NodeID, size point, keepsRight bool) (s
 	return p.towards(q, max(clearance(1), minFraction)), q.towards(p, max(clearance(-1), minFraction))
 }
 
-// clientRoute returns where the centre of the label of a client's request starts and ends on its way
-// to a node. size is the size of the label. The request comes from the middle of the image or, for
-// the top node, from the right.
+// clientRoute returns the path along which the label of a client's request moves to a node. start
+// and end are positions of the label's centre, and size is its width and height. The label moves
+// horizontally, from the middle of the image outwards. For the node at the top it comes from the
+// right.
 func (l layout) clientRoute(to protocols.NodeID, size point) (start, end point) {
 	const length = 110
 	centre, direction := l.centres[to-1], 1.0

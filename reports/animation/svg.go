@@ -69,7 +69,8 @@ func (a *animation) visibilityFrames(intervals []interval) string {
 	return frames
 }
 
-// percent returns an instant as the selector of a keyframe.
+// percent formats the time t as a percentage of the animation's length, such as "12.5%", which is
+// how CSS keyframes give times.
 func (a *animation) percent(t time.Duration) string {
 	return strconv.FormatFloat(float64(t*100_000/a.duration)/1000, 'f', -1, 64) + "%"
 }

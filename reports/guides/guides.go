@@ -92,8 +92,8 @@ func (p *publisher) pagePath(name string) (string, error) {
 	return path.Join(folder, strings.TrimSuffix(name, ".md")+".html"), nil
 }
 
-// link publishes the file or folder target, and returns the URL of its page relative to the page of
-// the file from.
+// link returns the relative URL that leads from the web page of the source file `from` to the page
+// of the file or folder `target`. It queues the target's page for generation if necessary.
 func (p *publisher) link(from, target string) (string, error) {
 	page, err := p.publish(target)
 	return siteRoot(path.Join(folder, from)) + page, err
@@ -102,7 +102,8 @@ func (p *publisher) link(from, target string) (string, error) {
 // siteRoot returns the URL of the site's folder, relative to a page.
 func siteRoot(page string) string { return strings.Repeat("../", strings.Count(page, "/")) }
 
-// writePage makes the page of a document, a source file or a folder.
+// writePage renders the document, source file or folder with the given path as an HTML page of the
+// site, and stores it in p.pages.
 func (p *publisher) writePage(name string) error {
 	page, err := p.pagePath(name)
 	if err != nil {

@@ -33,8 +33,9 @@ var (
 	changedLine = regexp.MustCompile(`(?m)^[-+].*`)
 )
 
-// renderMarkdown returns the title and the HTML of the document name, whose content is text. It
-// publishes what the document links to.
+// renderMarkdown converts a Markdown document to HTML, and returns its title too. name is the
+// document's path, and text is its content. The files that the document links to are added to the
+// site.
 func (p *publisher) renderMarkdown(name string, text []byte) (title, body string, err error) {
 	markdown := goldmark.New(
 		goldmark.WithExtensions(extension.Table),
@@ -58,8 +59,9 @@ func (p *publisher) renderMarkdown(name string, text []byte) (title, body string
 	return title, diffBlock.ReplaceAllStringFunc(body, markChangedLines), err
 }
 
-// resolve returns the URL that replaces address in the page of the document name. A picture is
-// embedded, because pages may load nothing.
+// resolve converts the target of a Markdown link or image, `address`, to a URL for the generated
+// web page. `name` is the path of the Markdown file. A relative link leads to the page generated
+// for its target. A local image becomes a data: URL, because the pages must not load other files.
 func (p *publisher) resolve(name, address string, isPicture bool) (string, error) {
 	parsed, err := url.Parse(address)
 	if err != nil || parsed.IsAbs() || parsed.Path == "" {
@@ -77,7 +79,8 @@ func (p *publisher) resolve(name, address string, isPicture bool) (string, error
 	return "data:image/svg+xml;base64," + base64.StdEncoding.EncodeToString(picture), err
 }
 
-// markChangedLines wraps the added and removed lines of a diffBlock in the elements ins and del.
+// markChangedLines highlights a diff in an HTML code block. It wraps each added line in <ins>, and
+// each removed line in <del>.
 func markChangedLines(block string) string {
 	openingTag, lines, _ := strings.Cut(block, ">")
 	return openingTag + ">" + changedLine.ReplaceAllStringFunc(lines, func(line string) string {

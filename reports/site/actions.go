@@ -13,7 +13,10 @@ import (
 // of the node's links.
 const maxNodesWithLinkActions = 7
 
-// actions answers the request GetActions. It leaves out what is impossible at the current step.
+// actions returns the menu of what the user can do to the node request.Node, or to the message
+// whose ID is request.Text. If neither is set, the menu offers to partition or heal the network.
+// Actions that are impossible at the current step are omitted. The web page asks for this menu with
+// GetActions.
 func (b *viewBuilder) actions(request stepper.Command) []stepper.MenuEntry {
 	var entries []stepper.MenuEntry
 	switch t := b.controller.Tree; {
@@ -39,7 +42,9 @@ func action(name string, command stepper.Command, arguments ...any) stepper.Menu
 	return stepper.MenuEntry{Label: i18n.New("page.action."+name, arguments...), Command: command}
 }
 
-// nodeActions returns the menu entries for a node and its links, including the impossible ones.
+// nodeActions returns the menu of what the user can do to a node and its links, such as crashing
+// the node or cutting a link. It includes actions that are not possible now, such as restarting a
+// running node.
 func (b *viewBuilder) nodeActions(node protocols.NodeID) (entries []stepper.MenuEntry) {
 	for _, name := range []stepper.CommandName{stepper.Crash, stepper.Restart, stepper.Pause, stepper.Resume, Write, Read} {
 		entries = append(entries, action(string(name), stepper.Command{Name: name, Node: node}))
@@ -66,8 +71,8 @@ func (b *viewBuilder) nodeActions(node protocols.NodeID) (entries []stepper.Menu
 	return append(entries, action("heal-all", stepper.Command{Name: stepper.HealLinks}))
 }
 
-// messageActions returns the menu entries for the message of the current scene with the given ID,
-// including the impossible ones.
+// messageActions returns the menu of what the user can do to the message in flight with the given
+// ID, such as dropping it. It includes actions that are not possible now.
 func (b *viewBuilder) messageActions(id string) (entries []stepper.MenuEntry) {
 	for _, m := range b.controller.Scene().Messages {
 		if m.ID != id || m.Item < 0 {

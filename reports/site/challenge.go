@@ -14,7 +14,7 @@ import (
 
 // These are the requests with which the web page plays a challenge, besides stepper.Undo and GetActions.
 const (
-	// PlayMove plays the move whose ID is Text.
+	// PlayMove plays the move whose ID is in the request's field Text.
 	PlayMove stepper.CommandName = "move"
 	// RestartChallenge takes back all moves.
 	RestartChallenge stepper.CommandName = "start-over"
@@ -22,7 +22,9 @@ const (
 	GetHint stepper.CommandName = "hint"
 )
 
-// Challenge is what the web page shows of a challenge beside the picture, in the reader's language.
+// Challenge is what the web page shows beside the picture of the cluster during a challenge, in the
+// reader's language. A challenge is a puzzle in which a student makes moves, such as delivering a
+// message, to violate a safety property.
 type Challenge struct {
 	// Address is the fragment of the page's URL that holds the moves so far. It is also the solution that
 	// a student hands in.
@@ -31,19 +33,19 @@ type Challenge struct {
 	Goal string
 	// Introduction explains the bug and the starting position.
 	Introduction string
-	// Score compares the number of moves with par.
+	// Score compares the number of moves played with that of a shortest solution.
 	Score string
 	// Limits says how many faults and timeouts are left, or is "".
 	Limits string
-	// Moves lists the moves that the student has.
+	// Moves lists the moves that the student can play next.
 	Moves []Move
 	// Played describes each move so far, followed by its consequences.
 	Played [][]string
 	// Hint is the advice that the student has just asked for, or "".
 	Hint string
-	// IsSolved is true if the checker finds the violation.
+	// IsSolved is true if the moves so far have violated the property.
 	IsSolved bool
-	// Violation is the checker's account of the violation, or "".
+	// Violation describes how the property was violated, or is "".
 	Violation string
 	// Explanation says why the solution works. It is "" until the challenge is solved.
 	Explanation string
@@ -51,13 +53,15 @@ type Challenge struct {
 
 // Move is a move of a challenge that the web page offers as a button.
 type Move struct {
-	// ID is the Text of the request PlayMove.
+	// ID identifies the move. To play it, the page sends the request PlayMove with this ID in the
+	// field Text.
 	ID string
 	// Kind says what the move does.
 	Kind challenge.MoveKind
 	// Label describes the move.
 	Label string
-	// Message is the ID of the picture's message that is delivered or dropped, or "".
+	// Message is the ID, in the page's picture, of the message that the move delivers or drops. It
+	// is "" for other moves.
 	Message string
 	// IsHinted is true if the hint suggests this move.
 	IsHinted bool
@@ -69,7 +73,7 @@ type challengeEntry struct {
 	Name string
 	// Title is the challenge's title.
 	Title string
-	// Par gives the length of the shortest solution in words.
+	// Par is a translated phrase that gives the number of moves in the shortest solution.
 	Par string
 }
 
@@ -133,8 +137,9 @@ func (s *Session) doInChallenge(command stepper.Command) (response any, err erro
 	return s.challengeView(hint)
 }
 
-// movesOf returns the menu of the moves that concern the message with the ID command.Text, or else the
-// node command.Node.
+// movesOf returns the menu that opens when a student selects a message or a node in a challenge:
+// the possible moves that involve it. command.Text is the message's ID, or "" if the node
+// command.Node was selected. If there is no such move, the error tells the student so.
 func (s *Session) movesOf(command stepper.Command) (menu []MenuEntry, err error) {
 	position, err := s.game.View(context.Background())
 	if err != nil {

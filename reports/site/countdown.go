@@ -13,9 +13,10 @@ import (
 // electionTimer is the name of the timer whose expiry makes a node start an election.
 const electionTimer = "election"
 
-// Countdown says when a node's election timer expires unless the node restarts or cancels it. A run
-// records the random duration of a timer only if the timer does expire. For any other timer, the
-// countdown gives the range that the node has asked for. All times are virtual, in milliseconds.
+// Countdown tells the web page when a node's election timer will expire, unless the node resets or
+// cancels it first. The timeout is random, and a run records its exact length only if the timer
+// does expire. Otherwise the countdown gives the range from which the timeout is drawn. All times
+// are virtual, in milliseconds.
 type Countdown struct {
 	// Set is the time at which the node set the timer.
 	Set int64
@@ -29,9 +30,9 @@ type Countdown struct {
 	Text string
 }
 
-// addCountdowns gives a Countdown to each running node of p, the picture of the current step, whose
-// election timer is set and which does not lead. Only the playground shows countdowns, because in a
-// lesson they could give away the answer to a question.
+// addCountdowns adds to p, the picture of the current step, the time that is left on each node's
+// election timer. It skips leaders, and nodes that are down or paused. Only the free-form
+// playground shows countdowns, because in a lesson they could give away the answer to a question.
 func (b *viewBuilder) addCountdowns(p *Picture) {
 	now, inbox := b.controller.Scene().Time, b.controller.Inbox()
 	p.Time = now.Milliseconds()

@@ -18,10 +18,11 @@ type demoFrame struct {
 	Picture Picture
 }
 
-// demoPart is a part of the home page's run, with one caption.
+// demoPart is one captioned part of the demonstration of Raft that the site's home page plays.
 type demoPart struct {
 	caption i18n.Message
-	command stepper.Command // command begins the part.
+	// command is the user action that begins the part, such as a write or a crash.
+	command stepper.Command
 	// isOver reports whether a picture shows what the caption says, which ends the part.
 	isOver func(p *Picture) bool
 }
@@ -29,12 +30,14 @@ type demoPart struct {
 // demoSeed is the seed of the home page's run. With it, each election has only one candidate.
 const demoSeed = 3
 
-// maxDemoRounds is the number of rounds of messages within which each part of the home page's run must
-// have shown what its caption says.
+// maxDemoRounds limits each part of the scripted demonstration on the home page. A part must reach
+// its goal, such as the election of a new leader, within this many rounds of messages.
 const maxDemoRounds = 40
 
-// demoParts returns the parts of the home page's run after the first election, which the node leader has
-// won: a write is committed, a second one is stranded by a partition, and its entry is replaced.
+// demoParts returns the script of the demonstration on the home page, starting after the first
+// election. `leader` is the winner of that election. A first write is committed. Then the leader is
+// cut off, and cannot commit a second write. The other nodes elect a new leader, and when the
+// partition heals, the old leader's uncommitted entry is replaced.
 func demoParts(leader protocols.NodeID) []demoPart {
 	// holders returns the number of nodes whose log has a cell with the given text that satisfies test.
 	holders := func(p *Picture, text string, test func(Cell) bool) (count int) {
@@ -61,8 +64,9 @@ func demoParts(leader protocols.NodeID) []demoPart {
 	}
 }
 
-// playDemo plays the home page's run in the playground, and returns its frames in the language with the
-// given code. It returns an error if the run does not show what a caption says.
+// playDemo simulates the demonstration of Raft that the site's home page plays, and returns its
+// pictures with captions in the language lang. It returns an error if what a caption describes does
+// not happen.
 func playDemo(lab *scenarios.Lab, lang string) (frames []demoFrame, err error) {
 	s := &Session{lab: lab, views: viewBuilder{lang: lang}}
 	if err := s.openLink(&Link{Playground: Playground{Protocol: "raft", Nodes: 5}, Seed: demoSeed}); err != nil {

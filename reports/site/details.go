@@ -70,7 +70,7 @@ type InboxItem struct {
 
 // Property says whether one checked property holds at the step being viewed.
 type Property struct {
-	// State says whether the property holds so far, is violated or is open.
+	// State says whether the property holds so far, is violated, or cannot be decided.
 	State stepper.PropertyState
 	// Text describes the state.
 	Text string
@@ -118,15 +118,17 @@ const (
 	maxInboxItems         = 40
 )
 
-// These are the levels of detail that the web page can request for its views with SetDetail.
+// These levels say how much of a step's tables (Details) is sent to the web page. The page selects
+// one with the command SetDetail.
 const (
 	noDetails     = iota // Views have no Details.
 	withDetails          // Views have Details, without the fields of the nodes.
 	withFullState        // Views have all Details.
 )
 
-// details returns the tables for the current step, and the rows of the space-time diagram unless the
-// view is for an exported page.
+// details returns the web page's tables about the current step, such as the nodes' state, the
+// checked properties and the clients' operations. It adds the nearby rows of the space-time
+// diagram, except for a page that is exported to a file, which stores all rows separately.
 func (b *viewBuilder) details() *Details {
 	c, t := b.controller, b.controller.Tree
 	branch, step := t.Branch(), t.Step()

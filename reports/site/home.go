@@ -63,7 +63,8 @@ func Files(lab *scenarios.Lab, program, runtime []byte) (map[string][]byte, erro
 	return map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulator}, nil
 }
 
-// newHomeContent returns the texts and the run of the home page in the language with the given code.
+// newHomeContent returns the content of the site's home page in the language lang: its labels, its
+// lists of lessons, challenges and scenarios, and the pictures of its demonstration of Raft.
 func newHomeContent(lab *scenarios.Lab, lang string) (content *homeContent, err error) {
 	content = &homeContent{Labels: newLabels(lab, lang)}
 	if content.Chapters, err = course.Chapters(lab, lang); err != nil {

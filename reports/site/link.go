@@ -19,7 +19,8 @@ import (
 // Link identifies one step of a run, with all that is needed to execute the run again. The web page
 // keeps it in its URL, so that the URL can be shared.
 type Link struct {
-	// Scenario is the name of a built-in scenario, or "" in the playground.
+	// Scenario is the name of a built-in scenario. It is "" in the playground, where the user
+	// experiments freely with a cluster.
 	Scenario string `json:"scenario"`
 	// Playground holds the playground's settings. It is the zero value if Scenario is set.
 	Playground
@@ -29,14 +30,15 @@ type Link struct {
 	Seed uint64 `json:"seed,string"`
 	// Step is the number of the step to show, where 0 is the start of the run.
 	Step int `json:"step,string"`
-	// Stop is the number, from 1, of the narration or question to show, or 0 for the step's first. A
-	// step can have several.
+	// Stop selects one of the comments and questions of the run, by its number from 1, since a step
+	// can have several. 0 selects the first one of Step.
 	Stop int `json:"stop,string"`
 	// Branch holds the user's manual actions in the run, such as crashing a node, as JSON in
 	// URL-safe base64. It is "" if there are none.
 	Branch string `json:"branch"`
-	// Challenge is the name of the challenge that is played, or "". If it is set, Moves and Hints take
-	// the place of all fields above.
+	// Challenge is the name of the challenge (a puzzle about breaking a protocol) that is being
+	// played, or "". If it is set, Moves and Hints describe the game, and the fields above are not
+	// used.
 	Challenge string `json:"challenge"`
 	// Moves holds the IDs of the challenge's moves so far, separated by commas.
 	Moves string `json:"moves"`
@@ -141,8 +143,8 @@ func (s *Session) loadScenario(name string) (*spec.Scenario, error) {
 	return course.Translate(scenario, cmp.Or(s.views.lang, course.English))
 }
 
-// execute returns a new debugger at the start of the source's run with the given index, which it has
-// executed and checked.
+// execute simulates one run of a scenario, checks its properties, and returns a new debugger
+// positioned at its start. run is an index into the runs of source.
 func (s *Session) execute(source *stepper.Source, run int) (*stepper.Controller, error) {
 	c := stepper.NewController(context.Background(), stepper.Config{
 		Source: source, Course: s.course, Language: cmp.Or(s.views.lang, course.English), Render: s.views.render,

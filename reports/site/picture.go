@@ -12,14 +12,17 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// Picture is a stepper.Scene in the reader's language, without the messages that the web page hides.
-// Nodes and clients are identified by keys such as "n1" and "c2", which contain their IDs.
+// Picture is the drawing of the cluster at one step, in the form that the web page receives. It is
+// made from a stepper.Scene by translating the texts and leaving out hidden messages, such as
+// heartbeats. Nodes and clients are identified by keys such as "n1" and "c2".
 type Picture struct {
 	// Step is the step that the picture shows.
 	Step int
-	// Time is the virtual time of the step in milliseconds. It is set only in the playground.
+	// Time is the virtual time of the step in milliseconds. It is set only in the playground, the
+	// page for free experiments.
 	Time int64 `json:",omitempty"`
-	// Nodes lists the nodes in the order of their IDs. It is empty for a model without nodes.
+	// Nodes lists the nodes in the order of their IDs. It is empty if the run comes from an
+	// abstract specification, which has only variables.
 	Nodes []Node
 	// Clients lists the clients.
 	Clients []Client
@@ -29,7 +32,7 @@ type Picture struct {
 	Cut []network.Pair
 	// Legend explains the cells of the logs.
 	Legend LogLegend
-	// Variables holds the name and the value of each variable of a model without nodes.
+	// Variables holds the name and the value of each variable of such a specification.
 	Variables [][2]string
 }
 
@@ -109,9 +112,9 @@ type Client struct {
 type Message struct {
 	// ID identifies the message at all steps of a run.
 	ID string
-	// From is the key of the sender.
+	// From identifies the sending node or client, as in "n1" or "c2".
 	From string
-	// To is the key of the receiver.
+	// To identifies the receiver, in the same form as From.
 	To string
 	// Label gives the message's name and what it carries.
 	Label string
@@ -121,7 +124,7 @@ type Message struct {
 	Detail string
 	// IsRoutine is true for a message, such as a heartbeat, that is shown only at the user's request.
 	IsRoutine bool
-	// Progress is the share of its time in flight that the message has behind it, from 0 to 1.
+	// Progress is the fraction of the message's travel time that has passed, from 0 to 1.
 	Progress float64
 	// EndStep is the step in which the message arrives or is lost, or 0 if that is not known.
 	EndStep int
@@ -179,8 +182,10 @@ func (b *viewBuilder) picture(scene *stepper.Scene, withArrivals bool) Picture {
 	return p
 }
 
-// startedNodes returns the nodes of a scene. The first steps of a simulated run only start its nodes, so
-// until these steps are over, it returns the nodes as they are afterwards, with their roles and values.
+// startedNodes returns the nodes to draw for scene, which are normally scene.Nodes. However, a
+// simulated run begins with steps that only start its nodes. For these steps, startedNodes returns
+// the nodes as they are once all have started, so that the picture already has their roles and
+// values.
 func (b *viewBuilder) startedNodes(scene *stepper.Scene) []stepper.SceneNode {
 	t, started := b.controller.Tree, 0
 	for t.IsSimulated() && started < min(len(scene.Nodes), t.StepCount()) && t.Branch().Outline(started+1).Kind == stepper.StepStart {
@@ -194,8 +199,9 @@ func (b *viewBuilder) startedNodes(scene *stepper.Scene) []stepper.SceneNode {
 	return later.Scene().Nodes
 }
 
-// logLegend returns the legend for the logs of the current protocol. The catalogue has Raft's words, and
-// other words for the protocols that need them.
+// logLegend returns the legend for the nodes' logs: the current protocol's words for a committed
+// entry, an uncommitted entry and a term. Raft's words are used unless the translations have
+// special ones for this protocol.
 func (b *viewBuilder) logLegend() LogLegend {
 	protocol, _, _ := strings.Cut(b.controller.Tree.World().Setup().Protocol.Name, " ") // The name may go on "with applications".
 	word := func(id string) string {
@@ -235,7 +241,8 @@ func (b *viewBuilder) cells(log []display.Cell) (cells []Cell) {
 	return cells
 }
 
-// nameEndings holds the characters that may follow the name in a message's label.
+// nameEndings holds the characters that can end the message's name at the start of a label, such as
+// the space in "Accept 1.1: x=A". It includes the Chinese colon and comma.
 const nameEndings = " :,：，"
 
 // message converts a message of a scene to the web page's form.

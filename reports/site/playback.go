@@ -7,19 +7,24 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// playback decides which steps of a run the web page animates. It skips idle time and routine steps, and
-// shows the other steps in rounds. In one round, messages that are in flight together arrive together.
+// playback decides which steps of a run the web page animates. It skips idle time and routine
+// steps, such as heartbeats, and shows the other steps in rounds. In one round, messages that are
+// in flight together arrive together.
 type playback struct {
 	showsRoutine bool // showsRoutine is true if no step is skipped for being routine.
 
-	branch  *stepper.Branch // branch is the run to which notable and stops belong.
-	notable []int           // notable lists the steps that are not routine, and those that caused them.
+	// branch is the run for which the fields notable and stops were computed. The field stops holds
+	// that run's commentary and questions.
+	branch  *stepper.Branch
+	notable []int // notable lists the steps that are not routine, and those that caused them.
 	stops   []stepper.Stop
 }
 
-// A run may have thousands of notable steps between two narrations. If there are too many, playback shows
-// the first and the last few, and crosses the rest in a few jumps. The limit is higher in a run whose
-// narration is anchored to events, because such a run was written to be watched message by message.
+// These constants limit how many steps the web page animates between two stops, the points at which
+// a scenario shows commentary. A run may have thousands. Above the limit, the page shows a few
+// steps after one stop and a few before the next, and crosses the rest in a few jumps. The limit is
+// higher if the commentary is anchored, that is, tied to events and not only to times, because such
+// a run was written to be watched message by message.
 const (
 	maxStepsBetweenStops         = 14
 	maxStepsBetweenAnchoredStops = 40
@@ -28,11 +33,15 @@ const (
 	jumpsBetweenStops            = 2
 )
 
-// minRoundDuration is the virtual time within which steps may belong to one round even if the first of
-// them is not the arrival of a message.
+// minRoundDuration is the least virtual time that one jump of automatic play may span. A jump shows
+// a round of nearly simultaneous steps at once, such as the arrivals of one broadcast. If the
+// round's first step has an earlier cause, such as the sending of a message, the delay since then
+// is added.
 const minRoundDuration = 3 * time.Millisecond
 
-// load finds the notable steps and the stops of a run, unless it has done so last time.
+// load caches two lists for the run b: the steps worth showing, which excludes routine ones such as
+// heartbeats, and the scenario's comments and questions. It does nothing if b is the run that is
+// already cached.
 func (p *playback) load(b *stepper.Branch) {
 	if p.branch == b {
 		return
@@ -64,16 +73,18 @@ func (p *playback) stepsBetween(b *stepper.Branch, first, last int) (steps []int
 	return p.notable[from:max(from, to)]
 }
 
-// isAboutMessage reports whether a run needs a routine message to be seen, because its arrival changes
-// something or a narration is shown when it is sent or arrives.
+// isAboutMessage reports whether the web page should show m, a routine message such as a heartbeat,
+// which it would normally hide. That is so if m's arrival changes something, or if the run b has
+// commentary at the step in which m is sent or arrives.
 func (p *playback) isAboutMessage(b *stepper.Branch, m *stepper.SceneMessage) bool {
 	p.load(b)
 	hasStop := slices.ContainsFunc(p.stops, func(s stepper.Stop) bool { return s.Step == m.SentStep || s.Step == m.EndStep && m.EndStep > 0 })
 	return hasStop || m.EndStep > 0 && !b.IsRoutine(m.EndStep)
 }
 
-// resolve returns the debugger command that carries out a request of the web page. That is the request
-// itself, unless it is Advance.
+// resolve translates a request of the web page into a debugger command. Advance, which asks for the
+// next part of the animation, becomes a jump to the end of that part, or stepper.Next if that
+// command would go no further. All other requests are returned unchanged.
 func (p *playback) resolve(c *stepper.Controller, request stepper.Command) stepper.Command {
 	if request.Name != Advance {
 		return request
@@ -84,7 +95,9 @@ func (p *playback) resolve(c *stepper.Controller, request stepper.Command) stepp
 	return stepper.Command{Name: stepper.Next}
 }
 
-// target is like stepper.Controller.Target, but also accepts Advance, which never passes a stop.
+// target returns the step to which a navigation command would move the debugger. Unlike
+// stepper.Controller.Target, it also accepts Advance, the command for automatic play. Advance moves
+// ahead in smaller jumps than Next, and never skips a comment or a question.
 func (p *playback) target(c *stepper.Controller, command stepper.CommandName) int {
 	if command != Advance {
 		return c.Target(command)
@@ -106,9 +119,10 @@ func (p *playback) target(c *stepper.Controller, command stepper.CommandName) in
 	return endOfRound(b, step, ahead)
 }
 
-// stretchAround returns the steps of the last narration up to step and of the first one after it, or the
-// start or the end of the run if there is none. In a run that has no narration, or that the user has
-// changed, all steps at which the command Next stops count instead.
+// stretchAround returns the part of the run, between two of the scenario's comments, that contains
+// the given step. start is the step of the last comment at or before it, or the start of the run.
+// end is the step of the next comment, or the end of the run. If the run has no comments, or the
+// user has changed it, b.KeySteps serve as the boundaries instead.
 func (p *playback) stretchAround(b *stepper.Branch, step int) (start, end int) {
 	p.load(b)
 	bounds := b.KeySteps()
@@ -123,9 +137,10 @@ func (p *playback) stretchAround(b *stepper.Branch, step int) (start, end int) {
 	return bounds[after-1], bounds[min(after, len(bounds)-1)]
 }
 
-// endOfRound returns the last step of the round that follows the step start. ahead lists the steps after
-// start that playback shows, and must not be empty. The round ends before a fault, before the arrival
-// of a message that was sent during the round, and before a step that comes much later than its first.
+// endOfRound returns the last step of the next round, a group of steps of the run b that the web
+// page animates together. `start` is the current step. `ahead` lists the later steps that are to be
+// shown, and must not be empty. The round ends before a fault, before the arrival of a message that
+// was sent during the round, and before a step that is much later than the round's first step.
 func endOfRound(b *stepper.Branch, start int, ahead []int) int {
 	isFault := func(o stepper.Outline) bool {
 		return slices.Contains([]stepper.StepKind{stepper.StepFault, stepper.StepCrash, stepper.StepPause}, o.Kind)
@@ -144,11 +159,13 @@ func endOfRound(b *stepper.Branch, start int, ahead []int) int {
 	return end
 }
 
-// stepsAhead returns the steps that playback shows after the current one in a run without stops, such
-// as the playground's. The last step of the run does not count, because such a run can be extended.
+// stepsAhead returns the steps after the current one that automatic play would show. It is meant
+// for a run without commentary, such as that of the playground, the page for free experiments. The
+// run's last step is left out, because such a run can be extended.
 func (p *playback) stepsAhead(t *stepper.Tree) []int {
 	return p.stepsBetween(t.Branch(), t.Step()+1, t.StepCount()-1)
 }
 
-// isIdle reports whether playback has nothing more to show in a run without stops.
+// isIdle reports whether no step is left to animate after the current one. It is meant for runs
+// without commentary.
 func (p *playback) isIdle(t *stepper.Tree) bool { return len(p.stepsAhead(t)) == 0 }

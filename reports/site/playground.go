@@ -13,17 +13,20 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Playground describes a cluster without a lesson, to which the user sends requests. The playground is
-// an ordinary scenario that is written from these settings. When they change, it is executed again with
-// the same seed, which leaves the past as it was.
+// Playground holds the settings of the web page for free experiments, on which the user sends
+// requests to a cluster. An ordinary scenario is generated from these settings. When the user adds
+// a request, the scenario is simulated again with the same seed, so the steps already seen stay the
+// same.
 type Playground struct {
 	// Protocol is the name of the protocol.
 	Protocol string `json:"protocol"`
 	// Nodes is the size of the cluster.
 	Nodes int `json:"nodes,string"`
-	// Requests lists the user's requests in the form of playgroundRequest.String, separated by dots.
+	// Requests lists the user's requests, separated by dots. For example, "w2-1500000000" is a
+	// write at node 2 at 1.5 s.
 	Requests string `json:"requests"`
-	// Seconds is the length of the run in virtual time. It is 0 until the run has been extended.
+	// Seconds is the length of the run in virtual time, or 0 for the initial length. It grows as
+	// the user nears the end of the run.
 	Seconds int `json:"seconds,string"`
 }
 
@@ -106,7 +109,8 @@ func (p Playground) document(isSharded bool, requests []playgroundRequest) strin
 	return yaml.String()
 }
 
-// nthValue returns the value of the playground's write with the given index: A to Z, then AA, AB and so on.
+// nthValue returns the value that the user's nth write stores in the browser's playground, where n
+// is `index` and counts from 0. The values are A to Z, then AA, AB and so on.
 func nthValue(index int) string {
 	letter := string(rune('A' + index%26))
 	if index < 26 {
@@ -143,8 +147,9 @@ func (s *Session) openPlayground(link *Link, interventions []trace.Intervention)
 	}, 0)
 }
 
-// doInPlayground executes a command while the playground is open. The playground has no stops, so Next and
-// Previous move by what playback shows. Afterwards it extends the run if its end is near.
+// doInPlayground executes a user's command in the playground, the page for free experiments. There
+// is no commentary to jump to, so Next and Previous move between the steps that automatic play
+// would show. Afterwards the run is made longer if the user is near its end.
 func (s *Session) doInPlayground(command stepper.Command) error {
 	c, playback := s.views.controller, &s.views.playback
 	t, step := c.Tree, c.Tree.Step()
@@ -172,7 +177,9 @@ func (s *Session) doInPlayground(command stepper.Command) error {
 	return s.extendPlayground()
 }
 
-// extendPlayground makes the playground's run longer if less than playgroundLookahead of it is left.
+// extendPlayground lengthens the simulated run of the browser's playground if less than
+// playgroundLookahead of virtual time remains after the current step. The run never grows beyond
+// maxPlaygroundSeconds.
 func (s *Session) extendPlayground() error {
 	link, t := s.views.link(), s.views.controller.Tree
 	now := t.Branch().Time(t.Step())
@@ -183,8 +190,9 @@ func (s *Session) extendPlayground() error {
 	return s.openLink(&link)
 }
 
-// sendRequest executes the command Write or Read, and moves to the step in which the client sends the
-// request. If the user has gone back in time, it discards the later requests and faults.
+// sendRequest adds a client's write or read to the playground, the simulated cluster that the user
+// controls in the browser. It then moves to the step in which the client sends the request. If the
+// user has gone back in time, the requests and faults after the current step are discarded.
 func (s *Session) sendRequest(command stepper.Command) error {
 	link, t := s.views.link(), s.views.controller.Tree
 	now := t.Branch().Time(t.Step())

@@ -11,8 +11,9 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// recording is the part of a run that an exported page shows. The page has no simulator, so the
-// recording holds every view, and where each command leads from it.
+// recording is the part of a run that is exported as a self-contained web page. That page has no
+// simulator, so the recording holds every screen (view) precomputed, and the view to which each
+// navigation command leads.
 type recording struct {
 	// Labels holds the fixed texts of the page.
 	Labels Labels
@@ -20,13 +21,14 @@ type recording struct {
 	At int
 	// Rows holds all rows of the space-time diagram.
 	Rows []Row
-	// Patches holds the views in order, each as a patch to the one before (see makePatch). A step has
-	// a view for each of its narrations, and at least one.
+	// Patches holds the views in order, each as its difference from the one before (see makePatch).
+	// A step has one view for each of the scenario's comments on it, and at least one.
 	Patches []any
 	// Targets[command][i] is the index of the view to which a command leads from view i.
 	Targets map[stepper.CommandName][]int
-	// Answers[question][i] is the narration after the reader has answered a question with choice i,
-	// counted from 1. Choice 0 only reveals the answer.
+	// Answers[question][i] is the commentary that is shown after the reader has answered a quiz
+	// question with choice i, counted from 1. The key is the question's text. Index 0 is for
+	// revealing the answer without choosing.
 	Answers map[string][]Narration
 }
 
@@ -70,7 +72,9 @@ func (e *excerpt) record() *recording {
 	return r
 }
 
-// commandsToVisit returns a command for each view of the exported page, which moves the debugger there.
+// commandsToVisit returns the debugger commands that visit, in order, everything that a static
+// export of the steps e.From to e.To must show. There is one command for each step, or, if a step
+// has commentary, one for each comment or question.
 func (e *excerpt) commandsToVisit() (commands []stepper.Command) {
 	first, stops := e.From, e.tree.Branch().Stops()
 	if first == 1 {
@@ -90,8 +94,10 @@ func (e *excerpt) commandsToVisit() (commands []stepper.Command) {
 	return commands
 }
 
-// targetView returns the index of the view to which a command leads from the view with the index from.
-// steps holds the step of each view, and targetStep is the step to which the command leads.
+// targetView returns the index of the screen to which a navigation command leads in an exported
+// page, which holds a list of precomputed screens (views). A step of the run may have several
+// screens, and steps[i] is the step of screen i. The command is given on the screen with the index
+// `from`, and leads to the step targetStep.
 func targetView(steps []int, from int, command stepper.CommandName, targetStep int) int {
 	last := len(steps) - 1
 	first, _ := slices.BinarySearch(steps, targetStep)

@@ -84,7 +84,7 @@ func (s *Session) Handle(requestJSON []byte) []byte {
 // refusal is an error that the web page shows in the reader's language.
 type refusal struct{ reason i18n.Message }
 
-// Error returns the reason in English.
+// Error returns, in English, the reason why the user's request was refused.
 func (r refusal) Error() string { return render.English(r.reason) }
 
 // respond executes a decoded request from the debugger's web page, and returns the value to encode

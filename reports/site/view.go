@@ -171,8 +171,9 @@ func (b *viewBuilder) view() *View {
 	return v
 }
 
-// event says what happened in the step being viewed. For an fsync or a timer, which the picture does not
-// show, it says what the event means, and names the message that the node sends as a result.
+// event returns a sentence on what happened in the step being viewed. The picture does not show a
+// completed fsync or an expired timer. For these, the sentence explains what the event means, and
+// names the first message that the node sends as a result.
 func (b *viewBuilder) event() i18n.Message {
 	t, scene := b.controller.Tree, b.controller.Scene()
 	if scene.Step == 0 || len(scene.Nodes) == 0 {

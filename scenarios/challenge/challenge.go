@@ -18,7 +18,8 @@ import (
 //go:embed library/*.yaml
 var files embed.FS
 
-// Challenge is the content of a challenge's file.
+// Challenge is a puzzle in which a student makes a protocol violate a property, by choosing moves
+// such as delivering a message or crashing a node. It is decoded from a YAML file.
 type Challenge struct {
 	// Name identifies the challenge in commands and links.
 	Name string `yaml:"name" jsonschema:"required"`
@@ -29,12 +30,13 @@ type Challenge struct {
 	Violate string `yaml:"violate" jsonschema:"required"`
 	// Mutant names the bug that is planted in all nodes, or is "" if the protocol is unchanged.
 	Mutant string `yaml:"mutant,omitempty"`
-	// Fix lists overrides of the scenario, each of the form path=value, that remove the weakness of
-	// a challenge without a mutant. A test checks that the challenge then has no solution.
+	// Fix lists changes to Scenario, each of the form path=value, that make the violation
+	// impossible. It is for a challenge that exploits a weak configuration, and not a planted bug.
+	// A test checks that the changed challenge has no solution.
 	Fix []string `yaml:"fix,omitempty"`
-	// Scenario is the YAML text of a scenario without the key `name`. The game starts in the state
-	// that the simulator reaches at the time check.from, and the clients' later operations become
-	// moves.
+	// Scenario is the YAML text of the scenario that sets up the cluster and its clients, without
+	// the key `name`. The simulator runs it up to the time in its key check.from, and the game
+	// starts in that state. The clients' later operations become moves.
 	Scenario string `yaml:"scenario" jsonschema:"required"`
 	// Opening lists the IDs of moves that are played before the student's first. They may crash any
 	// node and fire any timer, and do not count against the limits in Rules.
@@ -102,7 +104,8 @@ func (c *Challenge) Text(lang string) Text {
 	return c.Texts[course.English]
 }
 
-// All returns the built-in challenges, ordered by par.
+// All returns the built-in challenges, ordered by the length of their shortest solution
+// (Challenge.Par).
 func All() ([]*Challenge, error) {
 	names, err := fs.Glob(files, "library/*.yaml")
 	if err != nil {

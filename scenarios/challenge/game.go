@@ -8,7 +8,9 @@ import (
 	"quorumlab/scenarios"
 )
 
-// Game is one student's attempt at a challenge. It is not safe for concurrent use.
+// Game is one student's attempt at a challenge: a puzzle in which the student makes moves, such as
+// delivering a message or crashing a node, to violate a safety property. It is not safe for
+// concurrent use.
 type Game struct {
 	// Challenge is the challenge that is played.
 	Challenge *Challenge
@@ -20,25 +22,32 @@ type Game struct {
 
 	lab   *scenarios.Lab
 	model *model
-	path  explore.Path // all steps so far, including the opening and the automatic ones
-	turns []turn       // the student's moves so far
-	// hopeless holds the states from which a search has found the goal to be unreachable.
+	// path holds all of the model checker's steps so far: those that set up the starting position,
+	// the student's moves, and the steps that followed each move automatically.
+	path  explore.Path
+	turns []turn // the student's moves so far
+	// hopeless holds the states from which a search for a hint has shown that the challenge cannot
+	// be solved. Its keys come from stateKey.
 	hopeless map[string]bool
 }
 
 // turn is a move that has been played.
 type turn struct {
 	option
-	stepsBefore int // the number of steps in Game.path before the move
+	// stepsBefore is the number of model checker steps in Game.path before the move.
+	stepsBefore int
 }
 
 // maxMoves limits the length of a game, and so the work of checking a submission.
 const maxMoves = 200
 
-// NewGame starts a game of the challenge c.
+// NewGame starts an attempt at the challenge c, a puzzle in which a student makes a protocol
+// violate a property. lab supplies the protocol.
 func NewGame(lab *scenarios.Lab, c *Challenge) (*Game, error) { return newGame(lab, c, c.Mutant, nil) }
 
-// newGame starts a game of the challenge c with the given planted bug and overrides of its scenario.
+// newGame starts a game of the challenge c, and plays the moves in c.Opening. mutant names a bug to
+// plant in the protocol, or is "". overrides lists changes to the challenge's scenario, each of the
+// form path=value.
 func newGame(lab *scenarios.Lab, c *Challenge, mutant string, overrides []string) (*Game, error) {
 	m, err := newModel(lab, c, mutant, overrides)
 	if err != nil {
@@ -70,7 +79,8 @@ func (g *Game) stateAfter(moveCount int) []uint32 {
 // position.
 func (g *Game) IsSolved() bool { return g.model.isSolved(g.state()) }
 
-// options returns the moves that the student has in the current position.
+// options returns the moves that the student can play next. There are none once the challenge is
+// solved, or after maxMoves moves.
 func (g *Game) options() []option {
 	if g.IsSolved() || len(g.turns) >= maxMoves {
 		return nil
@@ -87,7 +97,9 @@ func (g *Game) Play(id string) error {
 	return g.playOneOf(g.options(), id)
 }
 
-// playOneOf plays the option that has the given ID, and the automatic steps that follow it.
+// playOneOf plays the move in options that has the given ID, or returns an error if there is none.
+// It then takes the steps that the challenge's rules make automatic, such as the delivery of
+// certain messages.
 func (g *Game) playOneOf(options []option, id string) error {
 	at := slices.IndexFunc(options, func(o option) bool { return o.id == id })
 	if at < 0 {

@@ -7,7 +7,8 @@ import (
 	"quorumlab/scenarios"
 )
 
-// Grade is the result of checking one submission.
+// Grade is the result of checking a student's solution of a challenge: a list of moves that should
+// make a protocol violate a given property.
 type Grade struct {
 	// Challenge is the built-in challenge that the submission names, or nil if it names none.
 	Challenge *Challenge
@@ -18,12 +19,13 @@ type Grade struct {
 	Moves int
 	// Hints is the number of hints that the submission reports, or UnknownHints.
 	Hints int
-	// Err says why the submission is not a game of a challenge. It is nil for a valid game, even an
-	// unfinished one.
+	// Err says why the submission is invalid, for example because it cannot be parsed or has an
+	// impossible move. It is nil for legal moves, even if they do not solve the challenge.
 	Err error
 }
 
-// Grader checks submissions. It is not safe for concurrent use.
+// Grader checks the solutions that students hand in for challenges, by replaying their moves. It is
+// not safe for concurrent use.
 type Grader struct {
 	lab   *scenarios.Lab
 	games map[string]*Game // a game for each challenge that has been graded, to reuse its model
@@ -32,8 +34,9 @@ type Grader struct {
 // NewGrader returns a Grader for the built-in challenges.
 func NewGrader(lab *scenarios.Lab) *Grader { return &Grader{lab: lab, games: map[string]*Game{}} }
 
-// Grade reads a submission as ReadSubmission does, and plays its moves. It repeats a solution in the
-// simulator, which must agree with the model checker after every step.
+// Grade reads a student's submission from r (see ReadSubmission), and plays its moves to find out
+// whether they solve the challenge. A solution counts only if a replay in the simulator agrees with
+// the model checker after every step.
 func (g *Grader) Grade(r io.Reader) Grade {
 	s, err := ReadSubmission(r)
 	grade := Grade{Moves: len(s.Moves), Hints: s.Hints, Err: err}
@@ -57,7 +60,8 @@ func (g *Grader) Grade(r io.Reader) Grade {
 	return grade
 }
 
-// gameOf returns a game of the named challenge, in any position.
+// gameOf returns the cached game for the named challenge, and creates it on first use. The game may
+// still hold the moves of the submission that was graded before.
 func (g *Grader) gameOf(name string) (*Game, error) {
 	if game := g.games[name]; game != nil {
 		return game, nil

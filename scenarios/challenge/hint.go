@@ -28,9 +28,9 @@ type Hint struct {
 // that no built-in challenge has this many positions.
 const maxSearchStates = 30_000
 
-// Hint searches for a shortest solution from the current position, and counts the hint. If the goal
-// is out of reach, it finds the latest earlier position that has a solution. It returns the zero
-// Hint if the challenge is solved.
+// Hint suggests the first move of a shortest solution from the game's current state, and increments
+// g.Hints. If the challenge can no longer be solved, the hint says how many moves to take back.
+// Hint returns the zero Hint if the challenge is already solved.
 func (g *Game) Hint(ctx context.Context) (Hint, error) {
 	if g.IsSolved() {
 		return Hint{}, nil
@@ -53,8 +53,9 @@ func (g *Game) Hint(ctx context.Context) (Hint, error) {
 	return Hint{Text: i18n.New("challenge.hint.unsolvable")}, nil
 }
 
-// solve returns a shortest solution from a state, or nil if it finds none. isComplete is true if the
-// search has shown that there is none.
+// solve uses the model checker to find a shortest list of moves that solves the challenge from the
+// state start. solution is nil if it finds none. isComplete is then true if no solution exists, and
+// false if the search stopped at its limit.
 func (g *Game) solve(ctx context.Context, start []uint32) (solution []option, isComplete bool, err error) {
 	var visited []string
 	result, err := explore.Run(ctx, &moveModel{Model: g.model.nodes, game: g, start: start}, explore.Options{
@@ -90,18 +91,21 @@ func stateKey(state []uint32) string {
 	return string(key)
 }
 
-// moveModel presents a game to the model checker, with one step for each move of the student. It is
-// its own explore.Expander, so a search must use a single worker.
+// moveModel lets the model checker search for a solution of a challenge, to give the student a
+// hint. Each transition is one move that the student could play. moveModel computes successor
+// states itself (it is its own explore.Expander), so a search must use a single worker.
 type moveModel struct {
 	explore.Model
 	game  *Game
 	start []uint32 // the state in which the search starts
 }
 
-// Expander returns m.
+// Expander implements explore.Model. It returns m itself, whose method Expand generates the
+// successors of a state.
 func (m *moveModel) Expander() explore.Expander { return m }
 
-// Properties returns the one property that a solution violates.
+// Properties returns the only property that the search for a hint checks: the invariant that the
+// student must violate to solve the challenge.
 func (m *moveModel) Properties() []explore.Property {
 	return []explore.Property{{Name: m.game.Challenge.Violate, Expectation: explore.Always}}
 }
@@ -112,9 +116,10 @@ func (m *moveModel) Initial(batch *explore.Batch) {
 	batch.Add(0)
 }
 
-// Expand adds the position after each move to the batch. It leaves out a move that only removes a
-// datagram, because leaving the datagram in flight is as good and takes no move. That is not so if
-// timeouts wait until the network is idle.
+// Expand adds to batch the state after each move that the student may play in `state`. It skips a
+// move that only removes a datagram from the network, because leaving the datagram in flight has
+// the same effect and saves a move. Such moves are kept if the rules allow timeouts only when the
+// network is idle.
 func (m *moveModel) Expand(state []uint32, batch *explore.Batch) {
 	model := m.game.model
 	if model.isSolved(state) || m.game.hopeless[stateKey(state)] {
@@ -129,7 +134,8 @@ func (m *moveModel) Expand(state []uint32, batch *explore.Batch) {
 	}
 }
 
-// Matches returns 1 if the challenge is solved in the state, and otherwise 0.
+// Matches returns the bit mask of the properties that the state violates. The model has only one,
+// so the result is 1 if the state solves the challenge, and otherwise 0.
 func (m *moveModel) Matches(state []uint32) uint64 {
 	if m.game.model.isSolved(state) {
 		return 1

@@ -42,43 +42,61 @@ var moveKinds = map[string]MoveKind{
 	"cut": Isolate, "heal": Heal,
 }
 
-// model is the model checker's model of a challenge's cluster, with the steps divided into moves and
-// automatic steps. It is not safe for concurrent use.
+// model is the state machine on which a challenge is played. It wraps the model checker's model of
+// the cluster, and divides the transitions into moves that the student chooses and steps that
+// happen automatically. It is not safe for concurrent use.
 type model struct {
 	challenge *Challenge
-	nodes     *nodes.Model
-	settings  map[string]string // the settings with which nodes was built
-	setup     *sim.Setup
-	links     protocols.LinkKind
-	stepper   *explore.Stepper
-	expander  explore.Expander
-	goal      int                     // the index of Challenge.Violate among the model's properties
-	steps     map[explore.Label]*step // caches the results of classify
-	// err is set if the automatic steps after some move did not end.
+	// nodes is the model checker's model of the cluster.
+	nodes    *nodes.Model
+	settings map[string]string // the settings with which nodes was built
+	setup    *sim.Setup
+	links    protocols.LinkKind
+	stepper  *explore.Stepper
+	expander explore.Expander
+	// goal is the index, among the properties of nodes, of the one that the student must violate.
+	goal  int
+	steps map[explore.Label]*step // caches the results of classify
+	// err is set if the automatic steps after a move were still going on at the limit
+	// maxAutomaticSteps.
 	err error
 }
 
-// step describes one step of the model checker in the terms of a challenge.
+// step is a transition of the model checker, such as a delivery or a crash, together with how a
+// challenge treats it: as a move that the student may play, as something that happens
+// automatically, or as forbidden.
 type step struct {
 	nodes.Action
+	// label is the model checker's identifier for the transition.
 	label explore.Label
-	kind  MoveKind // is "" if the step is never a move
-	// id is the ID of the move, unless several possible moves share it.
+	// kind is the kind of move, or "" if a student can never play this transition.
+	kind MoveKind
+	// id names the move, as in "deliver.n1.n2.Prepare". It is not unique if, say, two such messages
+	// are in flight.
 	id string
-	// key orders the steps in the same way in every process, which their labels do not.
-	key         string
+	// key is a description of the transition, used for sorting. Labels cannot serve for that,
+	// because their order may differ between runs of the program.
+	key string
+	// isAutomatic is true if the transition happens without the student choosing it.
 	isAutomatic bool
-	isAllowed   bool // is true if the rules offer the step to the student
+	// isAllowed is false if the challenge's rules forbid the transition.
+	isAllowed bool
 }
 
-// option is a move that is possible in some state.
+// option is a move, such as the delivery of a message, that is possible in one particular state of
+// a challenge.
 type option struct {
 	*step
-	id   string   // is unique among the options of the state
-	next []uint32 // the state after the move's first step, before the automatic ones
+	// id names the move, and is unique among the moves of that state.
+	id string
+	// next is the model checker's state right after the move, before the steps that follow it
+	// automatically.
+	next []uint32
 }
 
-// newModel builds the model of a challenge with the given planted bug and overrides of its scenario.
+// newModel builds the model checker's model in which the challenge c is played. mutant names a bug
+// to plant in the protocol, or is "". overrides lists changes to the challenge's scenario, each of
+// the form path=value.
 func newModel(lab *scenarios.Lab, c *Challenge, mutant string, overrides []string) (*model, error) {
 	scenario, err := lab.Parse("the scenario of "+c.Name, strings.NewReader(c.Scenario+"\nname: "+c.Name+"\n"), overrides...)
 	if err != nil {
@@ -111,8 +129,9 @@ func newModel(lab *scenarios.Lab, c *Challenge, mutant string, overrides []strin
 	return m, nil
 }
 
-// withOnlyInvariant returns a copy of the lab's runner in which no protocol has any invariant but the
-// named one. Searches are then faster, because states need not record what the others have seen.
+// withOnlyInvariant returns a copy of lab.Runner in which the protocols have no invariant except
+// the named one. This speeds up the model checker, whose states then need not include the history
+// that the other invariants keep.
 func withOnlyInvariant(lab *scenarios.Lab, name string) *runner.Runner {
 	reduced := *lab.Runner
 	reduced.Catalog = slices.Clone(reduced.Catalog)
@@ -123,8 +142,9 @@ func withOnlyInvariant(lab *scenarios.Lab, name string) *runner.Runner {
 	return &reduced
 }
 
-// settings translates the challenge's rules into settings of the model checker. Each budget includes
-// the moves of the opening.
+// settings translates the challenge's rules into settings of the model checker. The limits on
+// crashes, partitions, timeouts and lost messages are raised by the number of such moves in
+// c.Opening, the scripted moves before the student's first.
 func (c *Challenge) settings(links protocols.LinkKind) map[string]string {
 	budget := func(limit int, kind MoveKind) string { return strconv.Itoa(limit + countMoves(c.Opening, kind)) }
 	settings := protocols.ParseSettings("clients=4 operations=8 endings=0 disks=prompt hints=any calls=prompt effectless=delivered " +
@@ -153,7 +173,9 @@ func countMoves(ids []string, kind MoveKind) (count int) {
 	return count
 }
 
-// classify says whether a step of the model checker is a move, is automatic, or is left out.
+// classify returns the model checker's transition with the given label, and how the challenge
+// treats it: as a move that the student may play, as something that happens automatically, or as
+// forbidden. The result is cached.
 func (m *model) classify(label explore.Label) *step {
 	if known := m.steps[label]; known != nil {
 		return known
@@ -200,8 +222,9 @@ func (r *Rules) withholds(messageType, from, to string) bool {
 func (m *model) isSolved(state []uint32) bool { return m.expander.Matches(state)>>m.goal&1 != 0 }
 
 // options returns the moves that are possible in a state, in the order in which they are offered.
-// It includes those that only the opening may play. If several moves would have the same ID, the
-// second gets the suffix ".2", and so on.
+// It includes moves that are forbidden to the student, because the challenge's scripted first moves
+// (Challenge.Opening) may use them. If several moves would have the same ID, the second gets the
+// suffix ".2", and so on.
 func (m *model) options(state []uint32) (options []option) {
 	states, labels := m.stepper.Successors(state)
 	for i, label := range labels {
@@ -225,12 +248,15 @@ func (m *model) options(state []uint32) (options []option) {
 	return options
 }
 
-// maxAutomaticSteps limits the automatic steps after one move, in case the nodes never stop sending
-// automatic messages.
+// maxAutomaticSteps limits the steps that happen by themselves after a student's move, such as
+// deliveries that the student does not control. Without it, nodes that answer each other forever
+// would hang the game.
 const maxAutomaticSteps = 1000
 
-// settle takes automatic steps from a state until there is none, and returns the resulting state.
-// It appends the steps to path, unless that is nil.
+// settle takes the steps that happen without a move by the student, such as the delivery of the
+// messages that the challenge's rules list as automatic. It starts in `state`, continues until no
+// such step is possible, and returns the resulting state. If path is not nil, the steps are
+// appended to it.
 func (m *model) settle(state []uint32, path *explore.Path) []uint32 {
 	for range maxAutomaticSteps {
 		var first *step

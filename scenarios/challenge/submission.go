@@ -24,7 +24,8 @@ type Submission struct {
 	Hints int
 }
 
-// UnknownHints is the value of Submission.Hints if a link does not give the number.
+// UnknownHints is the value of Submission.Hints if the submitted link does not say how many hints
+// the student used.
 const UnknownHints = -1
 
 // Link returns the submission as the fragment of a URL, beginning with "#". Appended to the address
@@ -40,15 +41,18 @@ func (s Submission) Link() string {
 // MaxSubmissionBytes is the size of the largest file or link that is read as a submission.
 const MaxSubmissionBytes = 64 << 10
 
-// linkPattern finds the parameters of a link in a text. They follow a "#", or stand alone.
+// linkPattern finds a link to a challenge in the text that a student hands in, and captures the
+// link's parameters, such as "challenge=NAME&moves=A,B". The parameters may follow the "#" of a
+// URL, or appear without a URL.
 var linkPattern = regexp.MustCompile(`(?:^|[#\s])((?:\w+=[\w.,%-]*&)*challenge=[^\s<>"')\]]*)`)
 
 // IsLink reports whether a text contains a link to a challenge.
 func IsLink(text string) bool { return linkPattern.MatchString(text) }
 
-// ReadSubmission reads a text that contains one link to a challenge, with or without the address of
-// a site. It ignores the rest of the text, such as the student's name. Along with an error it returns
-// the name of the challenge, if that could be read.
+// ReadSubmission parses a solution that a student hands in. The text must contain one link that
+// encodes a challenge's name and the moves played, either as a full URL or only as the part from
+// "#" on. The rest of the text, such as the student's name, is ignored. On an error, the result
+// still has the challenge's name if that could be read.
 func ReadSubmission(r io.Reader) (Submission, error) {
 	unread := Submission{Hints: UnknownHints}
 	data, err := io.ReadAll(io.LimitReader(r, MaxSubmissionBytes+1))
@@ -75,7 +79,8 @@ func ReadSubmission(r io.Reader) (Submission, error) {
 	return parseLink(links[0])
 }
 
-// parseLink parses the parameters of a link.
+// parseLink decodes a student's submission from the parameters of a link, such as
+// "challenge=NAME&hints=0&moves=A,B". It rejects unknown and repeated parameters.
 func parseLink(parameters string) (Submission, error) {
 	values, err := url.ParseQuery(parameters)
 	s := Submission{Challenge: values.Get("challenge"), Hints: UnknownHints}
@@ -109,7 +114,8 @@ func parseLink(parameters string) (Submission, error) {
 // maxQuotedRunes is how much of a submission's text an error repeats.
 const maxQuotedRunes = 60
 
-// clip shortens a text from a submission to maxQuotedRunes.
+// clip cuts a text that a student has handed in after maxQuotedRunes characters, and appends "…" if
+// it was longer.
 func clip(text string) string {
 	if utf8.RuneCountInString(text) > maxQuotedRunes {
 		return string([]rune(text)[:maxQuotedRunes]) + "…"
@@ -117,6 +123,6 @@ func clip(text string) string {
 	return text
 }
 
-// quote prepares a text from a submission for an error. It shortens the text, and escapes control
-// characters.
+// quote makes a text that a student has handed in safe to show in an error message. It shortens the
+// text, puts it in quotes, and escapes control characters.
 func quote(text string) string { return strconv.Quote(clip(text)) }

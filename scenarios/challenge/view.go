@@ -15,25 +15,28 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// View is what the terminal and the browser show of one position.
+// View is what the terminal and the browser show of a challenge in progress. A challenge is a
+// puzzle in which a student makes moves, such as delivering a message or crashing a node, to
+// violate a safety property.
 type View struct {
-	// Tree holds the game as a run of the stepper, positioned at its last step.
+	// Tree holds the game so far as a run that the interactive debugger can show, positioned at its
+	// last step.
 	Tree *stepper.Tree
-	// Scene is the picture of the position.
+	// Scene is the picture of the cluster after the latest move.
 	Scene *stepper.Scene
-	// Moves lists the moves that the student has.
+	// Moves lists the moves that the student can play next.
 	Moves []Move
 	// Played lists the student's moves so far.
 	Played []PlayedMove
-	// Score compares the number of moves with par.
+	// Score compares the number of moves played with that of a shortest solution.
 	Score i18n.Message
 	// Limits says how many faults and timeouts the student has left. It is zero if the rules allow
 	// none.
 	Limits i18n.Message
-	// IsSolved is true if the position solves the challenge.
+	// IsSolved is true if the moves so far have violated the property.
 	IsSolved bool
-	// Violation is the checker's account of the violation, in which a step is a move. It is zero
-	// until the challenge is solved.
+	// Violation describes how the property was violated. Its step numbers count the student's
+	// moves. It is zero until the challenge is solved.
 	Violation i18n.Message
 }
 
@@ -151,7 +154,8 @@ func (g *Game) describePlayed() (played []PlayedMove, err error) {
 	return played, nil
 }
 
-// numberByMoves returns a copy of a message in which each number of a model's step is replaced by the
+// numberByMoves returns a copy of the text m that counts in the student's moves instead of the
+// model checker's steps. One move can cause several steps. Each step number in m is replaced by the
 // number of the move that caused the step.
 func (g *Game) numberByMoves(m i18n.Message) i18n.Message {
 	m.Args = slices.Clone(m.Args)
@@ -164,8 +168,9 @@ func (g *Game) numberByMoves(m i18n.Message) i18n.Message {
 	return m
 }
 
-// scene returns the picture of the position at which tree stands. It leaves out the messages that
-// the rules withhold, and shows the links between disconnected nodes as cut.
+// scene returns the picture of the cluster at the current step of tree, the game's run in the
+// debugger. It hides the messages that the challenge's rules never deliver, and shows the links
+// between the nodes in Rules.Disconnected as cut.
 func (g *Game) scene(tree *stepper.Tree) *stepper.Scene {
 	rules, s := &g.Challenge.Rules, tree.Scene()
 	s.Messages = slices.DeleteFunc(s.Messages, func(m stepper.SceneMessage) bool { return rules.withholds(m.Type, s.Name(m.From), s.Name(m.To)) })
@@ -177,7 +182,8 @@ func (g *Game) scene(tree *stepper.Tree) *stepper.Scene {
 	return s
 }
 
-// describeScore compares the number of moves with par.
+// describeScore says how many moves and hints the student has used, and compares the moves with
+// par, the length of a shortest solution.
 func (g *Game) describeScore() i18n.Message {
 	id := "challenge.score.playing"
 	if g.IsSolved() {

@@ -160,9 +160,10 @@ func (l *eventLog) condensed(citedSteps []uint64) (events []Event) {
 	return events
 }
 
-// events returns the human-readable log of a run that has ended, ordered by SortEvents. It has the
-// narration that playback found to be true. Repetitive lines are abridged, except those of
-// citedSteps, the simulator steps that verdicts refer to.
+// events returns the human-readable log of a run that has ended, ordered by SortEvents. The log
+// includes the scenario's commentary as far as it was true, which the argument playback tells.
+// Repetitive lines are abridged, except those of citedSteps, the simulator steps that verdicts
+// refer to.
 func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64) []Event {
 	var events []Event
 	for i, firing := range playback.Firings[:playback.ValidEntries] {
@@ -193,9 +194,9 @@ func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64) []Ev
 // IsNarration reports whether the event is commentary or a question by the scenario's author.
 func (e *Event) IsNarration() bool { return e.Kind == NarrationEvent || e.Kind == QuestionEvent }
 
-// SortEvents orders the lines of a run's log by time. If the run's timeline is anchored, the lines
-// of one instant are ordered by step, and narration follows the step that it describes. Otherwise
-// they keep their order.
+// SortEvents sorts the lines of a run's log by time. Lines with the same time keep their order,
+// unless the scenario's timeline is tied to events (spec.Run.IsAnchored). Then they are sorted by
+// simulator step, and commentary comes after the step that it describes.
 func SortEvents(run *spec.Run, events []Event) {
 	isAnchored := run.IsAnchored()
 	rank := func(e *Event) uint64 {

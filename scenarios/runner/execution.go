@@ -168,7 +168,8 @@ func (x *Execution) Interventions() []nemesis.InterventionResult {
 	return x.nemesis.InterventionResults()
 }
 
-// Playback says when each entry of the timeline took place, as far as that is known before Check.
+// Playback says when each of the scenario's faults and lines of commentary took place in this run.
+// It leaves out what depends on a violation of a property, which only Check can find.
 func (x *Execution) Playback() nemesis.Playback { return x.nemesis.Playback() }
 
 // Execute executes the run to its end. If a node panics, the run ends early, but Execute does not

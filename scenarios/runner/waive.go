@@ -104,8 +104,9 @@ func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 	}
 }
 
-// waiveTimeline stops requiring that the narration of a run is true, for the reason with the given
-// message ID. The narration is still shown only as far as it is true.
+// waiveTimeline changes the expectations of `run`, so that it does not fail if the scenario's
+// commentary turns out to be false. reasonID is the translation ID of the reason that is given to
+// the user. Commentary is still shown only up to its first false statement.
 func waiveTimeline(run *spec.Run, reasonID string) {
 	if !run.IsAnchored() {
 		return
@@ -118,8 +119,9 @@ func waiveTimeline(run *spec.Run, reasonID string) {
 	})
 }
 
-// waiveChangedTimeline stops requiring that the narration of a run is true if the options change
-// the run, or keep its timeline from being checked.
+// waiveChangedTimeline turns off the requirement that a scenario's commentary matches its run, if
+// options make it a different run from the one that the author described. They do so if they use
+// real processes, plant a bug, or add manual actions such as a crash.
 func waiveChangedTimeline(run *spec.Run, options Options) {
 	switch {
 	case options.NewBackend != nil:
@@ -131,8 +133,9 @@ func waiveChangedTimeline(run *spec.Run, options Options) {
 	}
 }
 
-// waiveOverriddenTimelines stops requiring that the narration of a scenario is true if an override
-// (path=value) changes more than its expectations.
+// waiveOverriddenTimelines turns off the requirement that a scenario's commentary matches its runs,
+// if the user has overridden a setting that may change what happens. Each override has the form
+// path=value. Overrides that only change the expected results do not count.
 func waiveOverriddenTimelines(scenario *spec.Scenario, overrides []string) {
 	if !slices.ContainsFunc(overrides, func(override string) bool { return !OverridesExpectation(override) }) {
 		return

@@ -41,8 +41,9 @@ func (e *Entry) Notation(run *Run) string {
 	return strings.Join(namesOf(keys, (*entry).notation), ", ")
 }
 
-// Summary identifies e in an error message: it is the beginning of its narration, or else its
-// Notation.
+// Summary returns a short text that identifies the timeline entry e in an error message. For
+// commentary or a question, it quotes the beginning of the text. For any other entry it is
+// e.Notation.
 func (e *Entry) Summary(run *Run) string {
 	if text, _, ok := e.Narration(); ok {
 		return formKey(e.Action) + ": " + quote(text)

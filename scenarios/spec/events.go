@@ -107,8 +107,8 @@ var eventForms = []form{
 // messageKeys lists the YAML keys that restrict an event about a message.
 var messageKeys = []string{"node", "from", "to", "with"}
 
-// Subject returns the kind of the event and the name that follows its key, such as "send" and
-// "Prepare".
+// Subject returns the kind of the event and the name of what it is about. For the YAML {send:
+// Prepare}, these are "send" and "Prepare".
 func (e *Event) Subject() (kind EventKind, name string) {
 	names := []string{e.Send, e.Receive, e.Lose, e.Note, e.Timer, e.Truncate, e.Fsync, e.Crash, e.Restart, e.Invoke, e.Return, e.Violation}
 	for i, name := range names { // The names are in the order of eventForms.
@@ -158,8 +158,9 @@ func (e *Event) decode(d *decoder, t *tree) {
 	}
 }
 
-// validateEnds reports an error if the event, which is about a message, names two different nodes
-// for the same end of the link. No message could match it. t is the event's YAML mapping.
+// validateEnds reports an error if a pattern for a message event contradicts itself, so that no
+// message could match. The YAML key `node` means the same as `from` for a send, and as `to`
+// otherwise, so the two must not name different nodes. t is the event's YAML mapping.
 func (e *Event) validateEnds(d *decoder, t *tree) {
 	key, end := "to", e.To
 	if e.Send != "" {
@@ -177,8 +178,9 @@ var (
 	slotSyntax = regexp.MustCompile(`^\d+(:\d+|\.\d+( of n\d+)?)?$`)
 )
 
-// validateNumbers reports an error if the event gives a term or a slot that no note can have. In
-// `never`, such an event would make a claim that cannot fail. t is the event's YAML mapping.
+// validateNumbers reports an error if the term or the log position (slot) in this event pattern is
+// malformed. Such a pattern would match nothing, so an assertion that the event never happens would
+// always pass. t is the event's YAML mapping.
 func (e *Event) validateNumbers(d *decoder, t *tree) {
 	if e.Term != "" && !termSyntax.MatchString(e.Term) {
 		d.fail(child(t, "term").position, quote(e.Term), "a term such as 2, or a ballot such as 1.1", "")
@@ -196,8 +198,10 @@ func (d *decoder) validateNameOrAny(where position, noun, name string, knownName
 	}
 }
 
-// validateMessage reports an error if neither the protocol nor the applications have a type of the
-// given name, or if that type lacks a field that the YAML mapping `with` names. with may be nil.
+// validateMessage checks a message type that a scenario names. It reports an error if neither the
+// protocol nor the applications that run on top of it, such as a lock client, have a type with that
+// name. The parameter `with` is an optional YAML mapping from field names to values, and the type
+// must have all of these fields.
 func (d *decoder) validateMessage(where position, name string, with *tree) {
 	var known []string
 	var types []reflect.Type // Types of different packages may share a name.
@@ -255,8 +259,9 @@ func withoutPointer(t reflect.Type) reflect.Type {
 	return t
 }
 
-// Claims holds what a line of narration or a question says about the run. A false claim violates
-// the verdict `timeline`.
+// Claims holds the assertions that a scenario attaches to a line of commentary or to a question, so
+// that the text can be checked against what really happens in the run. If one is false, the check
+// named `timeline` fails.
 type Claims struct {
 	// Shows lists events that happened after the previous narration or question, up to this one.
 	Shows []Event `yaml:"shows,omitempty" as:"several"`
@@ -296,7 +301,9 @@ type NodeState struct {
 	Facts map[string]string `yaml:"facts,omitempty"`
 }
 
-// validate checks the claims in the YAML mapping t, an entry of the timeline.
+// validate reports mistakes in the claims that a scenario's commentary makes about the run: an
+// unknown node or an empty claim under the key `state`, and a count under the key `never`. t is the
+// YAML of the timeline entry that has the claims.
 func (c *Claims) validate(d *decoder, t *tree) {
 	if state := child(t, "state"); state != nil {
 		d.validateKeys(state, "node", d.run.Cluster.Names())
@@ -311,17 +318,21 @@ func (c *Claims) validate(d *decoder, t *tree) {
 	}
 }
 
-// IsAnchored reports whether the run's timeline is tied to events, and not only to times: some entry
-// waits for the one before it, or has Claims. Such a timeline is played in the order of its list,
-// and has the verdict `timeline`.
+// IsAnchored reports whether the run's timeline, its list of faults and commentary, is tied to what
+// happens and not only to fixed times. That is so if some entry waits for the previous one, or has
+// Claims (assertions about the run). The entries must then take place in the listed order, which
+// the check named `timeline` verifies.
 func (r *Run) IsAnchored() bool { return slices.ContainsFunc(r.Timeline, isAnchored) }
 
-// isAnchored reports whether an entry waits for the one before it, or has Claims.
+// isAnchored reports whether an entry of a scenario's timeline is tied to the course of the run,
+// and not only to a fixed time: it waits for the previous entry, or sets any field of its Claims
+// (assertions about the run).
 func isAnchored(e Entry) bool { return e.FollowsPrevious || e.Claims.HasClaims() || e.Claims.Explains }
 
-// orderEntries gives each entry that follows its predecessor the earliest time at which it can take
-// place. It reports entries that cannot be played in the order of the list. items[i] is the YAML
-// from which entries[i] was decoded.
+// orderEntries checks that the entries of a scenario's timeline can take place in the order of
+// their list, and reports an error for each that cannot. An entry without a time waits for the
+// previous entry. The time At of every waiting entry is raised to at least that of its predecessor.
+// items[i] is the YAML from which entries[i] was decoded.
 func (d *decoder) orderEntries(entries []Entry, items []*tree) {
 	var previous Entry
 	isAfterViolation := false

@@ -240,7 +240,9 @@ func (c *Controller) next() []Task {
 	return nil
 }
 
-// previous moves to the previous stop or key step. Of several stops on that step it shows the last.
+// previous moves the debugger back to the previous comment or question of the scenario, or to the
+// previous important step (see Branch.KeySteps). If that step has several comments, it shows the
+// last.
 func (c *Controller) previous() {
 	if number := c.stopOnSameStep(-1); number > 0 {
 		c.goToStop(number)

@@ -23,7 +23,8 @@ type Stop struct {
 	Choices []spec.Choice
 }
 
-// IsQuestion reports whether the stop asks the reader to predict something.
+// IsQuestion reports whether s is a question that asks the reader to predict what the run does, and
+// not plain commentary.
 func (s Stop) IsQuestion() bool { return s.Choices != nil }
 
 // correctChoice returns the number of the right answer to a question, from 1.
@@ -31,8 +32,9 @@ func (s Stop) correctChoice() int {
 	return 1 + slices.IndexFunc(s.Choices, func(c spec.Choice) bool { return c.Correct })
 }
 
-// Explain returns the reply to a reader who picks the answer with the given number, from 1: whether
-// it is right, and why. For the number 0 it gives the right answer. The stop must be a question.
+// Explain returns the feedback on the reader's answer to a multiple-choice question: whether the
+// answer is right, and why. `chosen` is the number of the answer, from 1. If it is 0, the feedback
+// only reveals the right answer. s must be a question.
 func (s Stop) Explain(chosen int) i18n.Message {
 	correct := s.Choices[s.correctChoice()-1]
 	switch chosen {
@@ -67,8 +69,9 @@ func (b *Branch) Stops() []Stop {
 	return stops
 }
 
-// stepAfterFaultsAt returns the step at which narration for the given time is shown, in a timeline
-// that is not anchored. Such narration describes the faults of the same time, so it follows them.
+// stepAfterFaultsAt returns the step that the run has reached at the virtual time `at`, once the
+// faults of that same time have been injected. Commentary that is scheduled only by time is shown
+// at this step, because it describes these faults.
 func (b *Branch) stepAfterFaultsAt(at time.Duration) int {
 	step := b.StepAt(at)
 	for at > 0 && b.Time(min(step+1, b.Len())) == at && b.FaultsAt(step+1).Step == step+1 {
@@ -77,8 +80,9 @@ func (b *Branch) stepAfterFaultsAt(at time.Duration) int {
 	return step
 }
 
-// plannedAt returns the number of steps before the fault with index i in the scenario's timeline,
-// and the fault's time. It returns false for a fault whose event never comes.
+// plannedAt returns when the fault in entry i of the scenario's timeline is due: after how many
+// steps, and at which virtual time. ok is false if the fault waits for an event that never happens
+// in this run.
 func (b *Branch) plannedAt(i int) (step int, at time.Duration, ok bool) {
 	if entry := &b.Run.Timeline[i]; !entry.FollowsPrevious {
 		return b.StepAt(entry.At), entry.At, true
@@ -93,8 +97,9 @@ func (b *Branch) isAfterIntervention(step int) bool {
 	return len(b.Interventions) > 0 && step >= int(b.Interventions[0].After)
 }
 
-// StopAt returns the scenario's commentary or question that is shown after the given step: the first
-// stop of that step, or else the last one before it. It returns false if there is none.
+// StopAt returns the scenario's comment or question that is shown after the given step. That is the
+// first one attached to this step, or else the latest one from an earlier step. It returns false if
+// none is shown.
 func (b *Branch) StopAt(step int) (Stop, bool) {
 	stops := b.Stops()
 	if number := b.stopNumberAt(stops, step); number > 0 {
@@ -103,9 +108,10 @@ func (b *Branch) StopAt(step int) (Stop, bool) {
 	return Stop{}, false
 }
 
-// stopNumberAt returns the position in stops, from 1, of the stop that is shown after the given
-// step. It returns 0 before the first stop, once the user has changed the run by hand, and once the
-// narration has stopped being true. A question is shown only until the next key step.
+// stopNumberAt returns which of the scenario's comments and questions (stops) is shown after the
+// given step, as a position in stops from 1. It returns 0 if none is: before the first stop, after
+// the user has changed the run by hand, and once the commentary no longer matches the run. A
+// question also disappears at the next of the KeySteps.
 func (b *Branch) stopNumberAt(stops []Stop, step int) int {
 	number := 0
 	for i, stop := range stops {

@@ -44,12 +44,14 @@ type SceneNode struct {
 	Name string
 	// Status says whether the node is down, paused or the leader.
 	Status NodeStatus
-	// IsApplication is true if the node is a program that uses the service, and not one of its servers.
+	// IsApplication is true if the node runs a program that uses the replicated service, such as
+	// the client of a lock, and is not one of the service's servers.
 	IsApplication bool
 	// Node holds the role, the term, the log and further facts.
 	display.Node
-	// Removed holds the cells that the log has lost since the last key step, because they were
-	// truncated, overwritten or not synced before a crash. Cell.Index says where they were.
+	// Removed holds the log entries that the node has recently lost, because they were truncated,
+	// overwritten or not synced before a crash. It goes back to the last step with commentary, a
+	// fault or a violation (see Branch.KeySteps). Cell.Index says where the entries were.
 	Removed []display.Cell
 	// Acted is true if the step happened at this node.
 	Acted bool
@@ -141,7 +143,9 @@ func (s *Scene) Name(e Endpoint) string {
 	return s.Clients[e.Client-1].Name
 }
 
-// describeEvent returns the sentence for s.Event. The rest of s must be complete.
+// describeEvent returns a sentence that says what happened in the step that s shows, such as which
+// message a node received. The caller stores it in s.Event, and must have filled in the other
+// fields of s.
 func (t *Tree) describeEvent(s *Scene) i18n.Message {
 	for _, m := range s.Messages {
 		switch {
@@ -195,8 +199,9 @@ func (t *Tree) sceneNodes(narrator *narrate.Narrator) []SceneNode {
 	return nodes
 }
 
-// startsLater reports whether the last crash of a node, up to the step that the user is viewing, was at
-// time 0. That is how a scenario makes an application start later than the others.
+// startsLater reports whether the node's most recent crash, as of the step that the user is
+// viewing, was at time 0. Such a crash is not meant as a failure: a scenario delays a node's start
+// by crashing it at time 0 and restarting it later.
 func (t *Tree) startsLater(node protocols.NodeID) bool {
 	for step := t.at.Step; step > 0; step-- {
 		if outline := t.at.Branch.Outline(step); outline.Kind == StepCrash && outline.Node == node {
@@ -206,8 +211,9 @@ func (t *Tree) startsLater(node protocols.NodeID) bool {
 	return false
 }
 
-// addFacts adds the first keys of the store to the facts of a running node. If the node does not
-// describe itself, addFacts also adds the fields that its protocol selects for a summary.
+// addFacts adds to the picture of a running node the values of the first few keys in its key-value
+// store. If the node does not implement display.Describer, addFacts also adds the fields of its
+// state that its protocol lists in SummaryFields.
 func addFacts(n *SceneNode, w *sim.World, narrator *narrate.Narrator) {
 	node := w.Nodes[n.ID-1].Node
 	if _, describes := protocols.As[display.Describer](node); !describes {
@@ -228,8 +234,9 @@ func addFacts(n *SceneNode, w *sim.World, narrator *narrate.Narrator) {
 	}
 }
 
-// alignLogs moves logs to the right, so that cells with the same position are in the same column.
-// That is needed for Zab, whose nodes number the records of their logs differently after a snapshot.
+// alignLogs shifts the displayed logs of the nodes to the right, so that the same entry is in the
+// same column for every node. Zab needs this: after a snapshot, the entry with a given zxid may
+// have a different index on each node.
 func alignLogs(nodes []SceneNode) {
 	columns := map[string]uint64{}
 	for i := range nodes {
@@ -317,8 +324,9 @@ func (t *Tree) sceneMessages(narrator *narrate.Narrator) []SceneMessage {
 	return messages
 }
 
-// messagesInFlight describes the messages in flight in w, the cluster's state after the given step,
-// without their times and ends.
+// messagesInFlight describes the messages that are in flight in w, including the clients' requests
+// and the responses to them. w is the cluster's state after the given step. The fields SentAt,
+// EndStep, EndAt, Lost and Item of the results are not set.
 func (b *Branch) messagesInFlight(w *sim.World, step int, narrator *narrate.Narrator) (messages []SceneMessage) {
 	for i := range w.Network.Links {
 		link := &w.Network.Links[i]

@@ -130,8 +130,9 @@ func (b *Branch) lastReplyBetween(requestStep, responseStep int, node protocols.
 // fsync, the first start of a node, or a tick or heartbeat that leads to nothing but more heartbeats.
 func (b *Branch) IsRoutine(step int) bool { return step >= 1 && b.steps.at(step).routine }
 
-// NotableSteps returns the steps that views show and playback visits, in ascending order: those that
-// are not routine, and the key steps.
+// NotableSteps returns the steps of the run that are worth showing, in ascending order. It omits
+// routine steps, such as heartbeats, unless KeySteps lists them, for example because they have
+// commentary.
 func (b *Branch) NotableSteps() []int {
 	steps := b.KeySteps()
 	for step := 1; step <= b.Len(); step++ {
@@ -143,8 +144,9 @@ func (b *Branch) NotableSteps() []int {
 	return slices.Compact(steps)
 }
 
-// recordRoutine stores which of the packets that a step sends are routine, and reports whether the
-// step itself is.
+// recordRoutine reports whether a step is routine, such as the delivery of a heartbeat that changes
+// nothing, so that the debugger may hide it. It also records which of the packets sent in the step
+// are routine.
 func (r *branchRecorder) recordRoutine(step *sim.Step) bool {
 	packets, routine := r.branch.routinePackets, false
 	switch event := step.Event.(type) {
@@ -173,9 +175,11 @@ func (r *branchRecorder) recordRoutine(step *sim.Step) bool {
 	return routine && !hasNews
 }
 
-// recordSends stores which of the packets that a step sends are routine. It reports whether the step
-// has any effect other than routine messages and timers. A message that cannot be sent for lack of a
-// connection does not count, because nodes keep trying to reach a peer that is down.
+// recordSends records which of the packets that a step sends are routine, such as heartbeats, so
+// that views can hide them. It returns true if the step does something worth showing: it sends
+// another kind of message, writes to disk, answers a client or reports a milestone. A message that
+// cannot be sent for lack of a connection is ignored, because nodes keep trying to reach a peer
+// that is down.
 func (r *branchRecorder) recordSends(step *sim.Step) (hasNews bool) {
 	sent := step.Sent
 	_, isTick := step.Event.(protocols.TimerFired)

@@ -116,14 +116,15 @@ func (c *Controller) Narration() Narration {
 	return n
 }
 
-// stopID identifies a stop by its run and its position among the run's stops, from 1.
+// stopID identifies one piece of commentary or one question (a Stop). branch is the run that shows
+// it, and number is its position among that run's stops, from 1.
 type stopID struct {
 	branch *Branch
 	number int
 }
 
-// currentStop returns the stops of the current run, and the position among them, from 1, of the one
-// that is shown. The position is 0 if none is shown.
+// currentStop returns the scenario's comments and questions (stops) for the current run, and the
+// position among them, from 1, of the one that is shown. The position is 0 if none is shown.
 func (c *Controller) currentStop() (stops []Stop, number int) {
 	b, step := c.Tree.Branch(), c.Tree.Step()
 	stops = b.Stops()
@@ -133,8 +134,9 @@ func (c *Controller) currentStop() (stops []Stop, number int) {
 	return stops, b.stopNumberAt(stops, step)
 }
 
-// stopOnSameStep returns the number of the stop that follows the current one (offset 1) or precedes
-// it (offset -1), if both belong to the current step. Otherwise it returns 0.
+// stopOnSameStep helps to page through several comments or questions (stops) that a scenario
+// attaches to one step. It returns the number, from 1, of the stop after the one shown (offset 1)
+// or before it (offset -1). It returns 0 unless both stops belong to the current step.
 func (c *Controller) stopOnSameStep(offset int) int {
 	stops, number := c.currentStop()
 	other, step := number+offset, c.Tree.Step()

@@ -15,8 +15,9 @@ import (
 // This file says what a picture of a run shows of nodes, messages and commands. It asks the protocol
 // if that implements display.Describer.
 
-// implementers returns the types of the protocol that implement the interface T, each as a zero value
-// or a nil pointer. A protocol that wraps another one has the types of both. cache keeps the result.
+// implementers returns those values in `types` that implement the interface T. `types` is a
+// protocol's registry of types, each represented by a zero value or a nil pointer, and includes
+// those of any protocol that it wraps. The result is computed once and kept in *cache.
 func implementers[T any](types protocols.Types, cache *[]T) []T {
 	if *cache == nil {
 		*cache = []T{}
@@ -29,7 +30,9 @@ func implementers[T any](types protocols.Types, cache *[]T) []T {
 	return *cache
 }
 
-// abbreviateValue returns the short form of a value that an application has stored, or else the value.
+// abbreviateValue shortens a stored value for display, for example a lease to the name of its
+// holder. It asks each registered display.ValueAbbreviator, and returns the value unchanged if none
+// of them has a short form.
 func (n *Narrator) abbreviateValue(value string) string {
 	for _, abbreviator := range implementers(n.types, &n.abbreviators) {
 		if short := abbreviator.AbbreviateValue(value, n.formatter()); short != "" {
@@ -82,8 +85,9 @@ func (n *Narrator) DescribeNode(w *sim.World, id protocols.NodeID) display.Node 
 	return d
 }
 
-// recoveredNode returns the node that would run on machine just after a restart, without changing w.
-// It returns nil if that node would refuse to start or panic, as one with a planted bug may.
+// recoveredNode builds the node that would run on machine after a restart, from the machine's disk
+// and without changing w. It returns nil if that node would refuse to start or would panic, which
+// can happen in a protocol with a deliberately planted bug.
 func recoveredNode(w *sim.World, machine *sim.Machine) (node protocols.Node) {
 	defer func() {
 		if recover() != nil {

@@ -110,7 +110,9 @@ type Action struct {
 	IsVariant bool
 }
 
-// Action decodes the step that label identifies.
+// Action decodes label, the model checker's compact encoding of a transition. The result gives the
+// kind of transition, such as a delivery or a crash, and the nodes, message, timer or client
+// involved.
 func (m *Model) Action(label explore.Label) Action {
 	a, b, c := operands(label)
 	action := Action{Kind: kinds[label.Kind()].name, Node: protocols.NodeID(a)}

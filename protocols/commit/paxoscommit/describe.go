@@ -86,8 +86,10 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 	return txnmanager.MessageLabel(message, f)
 }
 
-// IsRoutine reports true, because the message only helps an acceptor to forget a transaction.
+// IsRoutine reports true, so that pictures of the cluster hide this message. It only lets an
+// acceptor discard its state for a finished transaction.
 func (AskFinished) IsRoutine() bool { return true }
 
-// IsRoutine reports true, because the message only helps an acceptor to forget a transaction.
+// IsRoutine reports true, so that pictures of the cluster hide this message. It only lets an
+// acceptor discard its state for a finished transaction.
 func (Finished) IsRoutine() bool { return true }

@@ -107,7 +107,9 @@ type legendEntry struct {
 	drawSymbol func(box draw.Canvas)
 }
 
-// layOutLegend returns the left end of each entry and the number of its line, from 0.
+// layOutLegend places the entries of a chart's legend from left to right, and starts a new line
+// when one is full. For each entry it returns the x coordinate of its left edge, and its line
+// number from 0.
 func layOutLegend(entries []legendEntry) (lefts []vg.Length, lines []int) {
 	x, line := margin, 0
 	for _, entry := range entries {
@@ -159,7 +161,9 @@ func area(c draw.Canvas, left, bottom, width, height vg.Length) draw.Canvas {
 // therefore a private-use character that precedes the text until svgRewriter replaces it.
 type alignment string
 
-// These are the alignments of a text.
+// alignLeft, alignCenter and alignRight align a text in a chart. The last two are private-use
+// characters that are put before the text, and that svgRewriter later turns into SVG's attribute
+// text-anchor.
 const alignLeft, alignCenter, alignRight alignment = "", "\uE000", "\uE001"
 
 // svgRewriter adds to gonum's SVG the alignment of texts, and fonts that every system has.

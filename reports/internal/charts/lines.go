@@ -122,7 +122,8 @@ func (l *Lines) names() (names []string) {
 	return names
 }
 
-// legend returns an entry for each name of a series that has points, and one for the bands.
+// legend returns the entries of the chart's legend: one for each distinct name among the series
+// with drawable points, and one for the shaded ranges, if there are any.
 func (l *Lines) legend() (entries []legendEntry) {
 	var all []Series
 	hasBands := false
@@ -150,8 +151,10 @@ func (l *Lines) legend() (entries []legendEntry) {
 	return entries
 }
 
-// hasMarkers reports whether the series with the given style is drawn with markers. In small panels,
-// lines have them only when the dashes no longer suffice.
+// hasMarkers reports whether the points of s are drawn with markers, such as circles. position is
+// the index of the series' line style. Scatter plots and charts with one panel always have markers.
+// In the smaller panels of other charts, a line gets them only when the distinct dash patterns have
+// run out.
 func (l *Lines) hasMarkers(s Series, position int) bool {
 	return s.IsScatter || len(l.Panels) == 1 || position >= len(dashes)
 }

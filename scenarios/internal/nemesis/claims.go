@@ -9,28 +9,30 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Playback says how the timeline of a run was played: when each entry took place, and how far the
-// narration is true.
+// Playback says how a run followed its scenario's timeline, the list of faults and commentary: when
+// each entry took place, and up to which entry the commentary matches what happened.
 type Playback struct {
 	// Firings holds one element for each entry of the timeline.
 	Firings []Firing
 	// ValidEntries is the number of entries at the start of the timeline that took place in order,
-	// with true claims. Later narration must not be shown.
+	// and whose assertions about the run are true. Commentary from later entries must not be shown.
 	ValidEntries int
-	// Failure says what is wrong with the entry after those, and what happened instead. It is zero
-	// if nothing is known to be wrong.
+	// Failure says what is wrong with the first invalid entry, and what happened instead. It is
+	// zero if nothing is known to be wrong.
 	Failure i18n.Message
 	// FailureStep is the step from which the narration no longer fits the run, if Failure is set.
 	FailureStep uint64
 }
 
-// Playback returns how the timeline has been played, as far as that is known before the run's
-// properties are checked. Narration from the first entry that waits for a violation on is not valid
-// yet.
+// Playback reports when each entry of the scenario's timeline took place, and how many entries went
+// as the scenario says. It is for use before the run's properties are checked, so its count of
+// valid entries stops at the first entry that waits for a property violation. CheckedPlayback
+// covers the rest.
 func (n *Nemesis) Playback() Playback { return n.playback(false) }
 
-// CheckedPlayback returns how the timeline of a finished run was played, given the verdicts on the
-// run's properties.
+// CheckedPlayback reports when each entry of the scenario's timeline took place in a finished run,
+// and how many entries went as the scenario says. Unlike Playback, it covers the entries that wait
+// for a property violation, which it looks up in verdicts.
 func (n *Nemesis) CheckedPlayback(verdicts []verdict.Verdict) Playback {
 	if s := n.sequence; s != nil {
 		s.violations = nil
@@ -46,8 +48,10 @@ func (n *Nemesis) CheckedPlayback(verdicts []verdict.Verdict) Playback {
 	return n.playback(true)
 }
 
-// playback checks the entries of the timeline in order, up to the first that fails. isChecked says
-// whether the run's violations are known.
+// playback compares the entries of the scenario's timeline with what happened in the run. It stops
+// at the first entry that did not take place in order, or whose commentary makes a false claim. If
+// isChecked is false, the run's properties have not been checked yet, so it also stops at the first
+// entry that waits for a violation.
 func (n *Nemesis) playback(isChecked bool) Playback {
 	p, s := Playback{Firings: slices.Clone(n.firings)}, n.sequence
 	if s == nil { // On real processes, narration ends where it waits for an event or makes a claim.
@@ -83,8 +87,8 @@ func (n *Nemesis) playback(isChecked bool) Playback {
 // stepRange holds the steps from first to last, inclusive.
 type stepRange struct{ first, last uint64 }
 
-// checkOrder says why entry i did not take place after the entry before it. It returns the zero
-// Message if it did.
+// checkOrder checks that entry i of the scenario's timeline took place, and no earlier than entry
+// i-1. It returns the zero Message if so, and otherwise says what went wrong.
 func (s *sequence) checkOrder(i int) i18n.Message {
 	entry, firing, before := &s.entries[i], s.nemesis.firings[i], s.stepBefore(i)
 	switch {
@@ -100,14 +104,16 @@ func (s *sequence) checkOrder(i int) i18n.Message {
 	return i18n.Message{}
 }
 
-// hasCome reports whether entry i is a fault whose event has come, and which now waits for a leader.
+// hasCome reports whether entry i of the scenario's timeline is a fault that is due but still
+// queued. That happens if the fault needs a leader and the cluster has none.
 func (s *sequence) hasCome(i int) bool {
 	return slices.ContainsFunc(s.nemesis.tasks, func(t task) bool { return t.entry == i+1 })
 }
 
-// checkClaims describes the first false claim of entry i, or returns the zero Message if all are
-// true. The claims about events refer to the given steps. Claims about violations are skipped
-// unless isChecked is true.
+// checkClaims verifies what the commentary in entry i of the timeline asserts: that certain events
+// did or did not happen within steps, and that the nodes are in certain states. It describes the
+// first false assertion, or returns the zero Message. isChecked says that the run is over and its
+// properties have been checked. Until then, assertions that a property was violated are skipped.
 func (s *sequence) checkClaims(i int, steps stepRange, isChecked bool) i18n.Message {
 	claims, run := &s.entries[i].Claims, s.nemesis.run
 	for k := range claims.Shows {
@@ -162,11 +168,13 @@ func (s *sequence) find(pattern *spec.Event, steps stepRange) (found []event) {
 	return found
 }
 
-// maxEventsListed is the most events that the description of a failed timeline lists.
+// maxEventsListed limits how many events are listed in the error that says that a run does not
+// match its scenario's commentary.
 const maxEventsListed = 3
 
-// describeInstead says what happened in place of the events that pattern asks for in the given
-// steps: too few of them, the same event at another step, or similar events.
+// describeInstead helps to explain why an event that a scenario expects, given by pattern, is
+// missing from a range of steps. It describes what happened instead: the event happened too few
+// times, it happened at another step, or only other events of its kind did.
 func (s *sequence) describeInstead(pattern *spec.Event, steps stepRange) i18n.Message {
 	if found := s.find(pattern, steps); found != nil {
 		return i18n.New("timeline.instead.only", "Events", describeEvents(found))
@@ -208,7 +216,8 @@ func describeEvents(events []event) i18n.Message {
 	return i18n.List(listed...)
 }
 
-// describe returns the event with its fields and its step.
+// describe formats the event for an error message, with its details and the number of the simulator
+// step in which it happened.
 func (e *event) describe() i18n.Message {
 	return i18n.New("timeline.event", "Event", e.detail, "Step", e.step)
 }

@@ -18,13 +18,15 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// event is one thing that happened in a run, in the terms in which a timeline describes events.
+// event is one thing that happened in a simulated run, such as the arrival of a message. The
+// entries of a scenario's timeline can wait for events, which they describe by patterns
+// (spec.Event).
 type event struct {
 	kind spec.EventKind
 	// name is the message type, note kind, timer, node, client or property that the event is about.
 	name string
 	step uint64
-	// patterns holds the events of the timeline that this one matches.
+	// patterns holds those of the timeline's patterns that match this event.
 	patterns []*spec.Event
 	// detail shows the event with its fields. It is set only if the timeline mentions an event of
 	// the same kind and name.
@@ -33,31 +35,36 @@ type event struct {
 	isUsed bool
 }
 
-// eventFields holds the properties of an event that a timeline can ask for, besides its kind and
-// name.
+// eventFields holds the details of something that happened in a run, such as the sender of a
+// message. A scenario that waits for an event can require particular values for them. Fields that
+// do not apply to the event are zero.
 type eventFields struct {
 	node, from, to protocols.NodeID
 	message        protocols.Message
-	note           *protocols.Note
-	operation      string
-	outcome        string
-	// value is the value of an operation or a note.
+	// note is a milestone that a node has reported, such as an election won.
+	note      *protocols.Note
+	operation string
+	outcome   string
+	// value is the value that a client's operation reads or writes, or that the note carries.
 	value string
 }
 
-// sentMessage is a message in flight whose loss the timeline may ask about.
+// sentMessage is a message in flight. It is remembered because the scenario's timeline waits for
+// the loss of a message of this type, or makes a claim about such a loss.
 type sentMessage struct {
 	sim.PacketRef
 	message protocols.Message
 }
 
-// eventRecorder turns the steps of a run into events, and notes which events of the timeline each
-// matches.
+// eventRecorder turns the steps of a simulated run into a list of events, such as a message sent or
+// a crash. For each event it records which of the scenario's event patterns match.
 type eventRecorder struct {
 	narrator *narrate.Narrator
-	// patterns holds all events that the timeline waits for or makes claims about.
+	// patterns describes the events that the scenario's timeline waits for, or asserts to happen or
+	// not to happen.
 	patterns []*spec.Event
-	// events holds the events so far. Within a step, the event that caused it comes first.
+	// events holds the events so far, in order. A step's trigger, such as the arrival of a message,
+	// comes before the step's other events.
 	events []event
 	// stepTimes[i] is the time of step i. Step 0 is the start of the run.
 	stepTimes []time.Duration
@@ -146,8 +153,9 @@ func (r *eventRecorder) recordClient(c *sim.ClientStep) {
 	}
 }
 
-// recordEffects appends the events for what a node did in a step: its messages, notes and
-// truncations.
+// recordEffects records an event for each message that a node sent in a simulator step, each
+// milestone that it reported (protocols.Note), and each truncation of its log. A message that never
+// entered the network is also recorded as lost.
 func (r *eventRecorder) recordEffects(step *sim.Step) {
 	packets := slices.Clone(step.Sent)
 	for _, effect := range step.Effects {
@@ -185,12 +193,14 @@ func (r *eventRecorder) addLoss(m sentMessage) {
 	r.add(spec.EventLose, narrate.TypeName(m.message), eventFields{node: m.To, from: m.From, to: m.To, message: m.message})
 }
 
-// add appends an event of the latest step.
+// add records an event as part of the latest simulator step. name says which message type, timer or
+// the like the event is about.
 func (r *eventRecorder) add(kind spec.EventKind, name string, fields eventFields) {
 	r.events = append(r.events, r.newEvent(kind, name, r.lastStep(), fields))
 }
 
-// newEvent returns an event, with the events of the timeline that it matches.
+// newEvent builds the record of something that happened in the given simulator step. The record
+// lists the matching event patterns (spec.Event) of the scenario's timeline.
 func (r *eventRecorder) newEvent(kind spec.EventKind, name string, step uint64, fields eventFields) event {
 	e := event{kind: kind, name: name, step: step}
 	if !r.isMentioned(kind, name) {
@@ -234,7 +244,8 @@ func (r *eventRecorder) matches(p *spec.Event, f *eventFields) bool {
 		(p.Operation == spec.AnyOperation || isZeroOr(string(p.Operation), f.operation)) && (p.Value == nil || *p.Value == f.value)
 }
 
-// isZeroOr reports whether want, a restriction, is absent or equal to got.
+// isZeroOr reports whether want is the zero value or equals got. It implements optional filters,
+// for which zero matches everything.
 func isZeroOr[T comparable](want, got T) bool {
 	var zero T
 	return want == zero || want == got

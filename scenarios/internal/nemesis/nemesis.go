@@ -174,12 +174,12 @@ func New(config Config) (*Nemesis, error) {
 	return n, n.validateInterventions()
 }
 
-// scheduleFault schedules the entry of the timeline with index i, which is not narration, for the
-// given time.
+// scheduleFault schedules entry i of the scenario's timeline for the time `at`. The entry must be
+// an action, such as a crash, and not commentary.
 func (n *Nemesis) scheduleFault(i int, at time.Duration) { n.schedule(n.faultTask(i, at)) }
 
-// faultTask returns the task that carries out the entry of the timeline with index i at the given
-// time, and records when it did.
+// faultTask returns a task that is due at the time `at`. The task injects the fault in entry i of
+// the scenario's timeline, and records the actual time and step of the injection in n.firings.
 func (n *Nemesis) faultTask(i int, at time.Duration) task {
 	action := n.run.Timeline[i].Action
 	inject := func() error { return n.perform(action) }
@@ -334,8 +334,8 @@ func (n *Nemesis) stopCondition(ctx context.Context) func() bool {
 	}
 }
 
-// faultIsDue reports whether a fault's event has happened, so that the fault must be injected before
-// the next step.
+// faultIsDue reports whether a fault must be injected before the next step, because the event that
+// it was waiting for, such as the arrival of a certain message, has happened.
 func (n *Nemesis) faultIsDue() bool { return n.sequence != nil && len(n.sequence.dueFaults) > 0 }
 
 // isWaitingForLeader reports whether a scheduled fault is due but cannot be injected yet, because

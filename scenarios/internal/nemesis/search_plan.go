@@ -94,8 +94,9 @@ func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
 	return p
 }
 
-// addAwaitingEntry adds an entry that waits for an event to the plan for a model-checking search.
-// The search injects such a fault at any time if it can, and otherwise lists it in p.Omitted.
+// addAwaitingEntry adds to the model checker's plan a fault that the scenario triggers by an event,
+// such as the arrival of a message. The model checker ignores the trigger, and tries the fault at
+// any time. If it cannot model the fault, the entry is listed in p.Omitted.
 func (p *SearchPlan) addAwaitingEntry(run *spec.Run, entry spec.Entry) {
 	omitted := p.Omitted
 	if p.addLaterEntry(run, entry) || len(p.Omitted) > len(omitted) {
@@ -103,10 +104,10 @@ func (p *SearchPlan) addAwaitingEntry(run *spec.Run, entry spec.Entry) {
 	}
 }
 
-// PrefixTimeline returns the timeline with which the simulator executes a run up to start, the time
-// at which the model checker takes over. It lacks the entries that wait for events, because the
-// model checker injects those faults itself. It returns an error if one of them could take place
-// before start.
+// PrefixTimeline returns the faults and commentary for the simulated first part of a run, which
+// ends at the time start, when the model checker takes over. Entries that wait for an event instead
+// of a fixed time are left out, because the model checker injects such faults itself.
+// PrefixTimeline returns an error if such a fault could take place before start.
 func PrefixTimeline(run *spec.Run, start time.Duration) ([]spec.Entry, error) {
 	var timeline []spec.Entry
 	for i, needsEvent := range dependsOnEvent(run.Timeline) {

@@ -9,20 +9,23 @@ import (
 	"quorumlab/sim"
 )
 
-// Firing says when an entry of the timeline took place.
+// Firing says when an entry of a scenario's timeline, such as a fault or a line of commentary, took
+// place in a run.
 type Firing struct {
 	// HasFired is false if the entry did not take place. The other fields are then zero.
 	HasFired bool
-	// Step is the number of steps that the run had taken by then. The steps of a fault come after
-	// it. Step is 0 on real processes, and for narration in a timeline that is not anchored.
+	// Step is the number of simulator steps that the run had taken when the entry took place. If
+	// the entry is a fault, injecting it takes further steps. Step is 0 in a run on real processes,
+	// and for commentary in a timeline that uses only fixed times (see spec.Run.IsAnchored).
 	Step uint64
 	// Time is the virtual time at which the entry took place.
 	Time time.Duration
 }
 
-// sequence plays an anchored timeline (spec.Run.IsAnchored) in the simulator, in which an entry may
-// wait for the entry before it and then for an event. Narration fires during the step that it waits
-// for, and a fault right after that step.
+// sequence executes a scenario's timeline, its list of faults and commentary, if that list is tied
+// to events and not only to times (spec.Run.IsAnchored). An entry may wait first for the previous
+// entry, and then for an event such as the arrival of a message. Then the entry fires: commentary
+// in the simulator step of the event, and a fault right after that step.
 type sequence struct {
 	*eventRecorder
 	nemesis *Nemesis
@@ -33,7 +36,8 @@ type sequence struct {
 	dueFaults []int
 	// isCancelled[i] is true if a user has cancelled entry i. The entry then fires without effect.
 	isCancelled []bool
-	// stateChecks[i] holds the results of checking the claim `state` of entry i, ordered by step.
+	// stateChecks[i] records whether the nodes were in the state that entry i claims with its YAML
+	// key `state`. The results are ordered by step.
 	stateChecks [][]stateCheck
 	// violationWaits holds the indexes of the entries that wait for a violation. These entries, and
 	// those that follow them, fire only once the run has been checked.
@@ -42,25 +46,29 @@ type sequence struct {
 	violations []event
 }
 
-// wait is an entry of the timeline that waits for an event.
+// wait tracks an entry of the scenario's timeline, such as a fault, that is waiting for an event,
+// such as the third Prepare message. The field entry is its index in the timeline.
 type wait struct {
 	entry int
-	// next is the index of the first event that the entry has not yet examined.
+	// next is the index of the first recorded event that has not yet been compared with the awaited
+	// one.
 	next int
 	// missing is the number of matching events that must still come.
 	missing int
 }
 
-// stateCheck is the result of checking a claim about the nodes' state. It is valid from its step
-// until the next stateCheck.
+// stateCheck records whether, at one simulator step, the nodes were in the state that the
+// scenario's commentary claims. The result also holds for later steps, up to the next stateCheck of
+// the same claim.
 type stateCheck struct {
 	step uint64
 	// failure says how the state differs from the claim. It is zero if the claim is true.
 	failure i18n.Message
 }
 
-// newSequence schedules the entries of n's timeline that have a time of their own, and starts the
-// first entry.
+// newSequence returns a sequence that plays n's timeline, the scenario's list of faults and
+// commentary. It activates the first entry, and every entry that does not have to wait for the one
+// before it.
 func newSequence(n *Nemesis) *sequence {
 	count := len(n.run.Timeline)
 	s := &sequence{
@@ -86,8 +94,9 @@ func (s *sequence) followsPrevious(i int) bool {
 	return entry.FollowsPrevious || entry.At == previous.At && previous.On == nil && disk.Older == 0
 }
 
-// begin starts entry i, whose predecessor fired after the given step. If the entry waits for an
-// event, the events from index firstEvent on count.
+// begin activates entry i of the timeline: the entry takes place now, is scheduled for its time, or
+// starts to wait for its event. step is the simulator step after which the previous entry took
+// place. A waiting entry considers only the events in s.events[firstEvent:].
 func (s *sequence) begin(i int, step uint64, firstEvent int) {
 	n, entry := s.nemesis, &s.entries[i]
 	switch {
@@ -109,8 +118,9 @@ func (s *sequence) begin(i int, step uint64, firstEvent int) {
 	}
 }
 
-// fire makes entry i take place after the given step. Narration fires at once, and a fault is
-// queued. firstEvent is the index of the first event for which the next entry may wait.
+// fire triggers entry i of the scenario's timeline after the given simulator step. A fault is
+// queued in s.dueFaults. Commentary takes place at once, and then the next entry may begin to wait
+// for its event. That entry ignores the events before s.events[firstEvent].
 func (s *sequence) fire(i int, step uint64, firstEvent int) {
 	entry := &s.entries[i]
 	if !entry.IsNarration() {
@@ -127,8 +137,10 @@ func (s *sequence) fire(i int, step uint64, firstEvent int) {
 	}
 }
 
-// injectFault calls inject to carry out entry i, unless a user has cancelled it, and starts the next
-// entry. That entry may wait for an event of the fault itself, such as the crash.
+// injectFault calls inject to carry out the fault in entry i of the scenario's timeline, unless the
+// user has cancelled the fault. If entry i+1 follows entry i, it is activated too. An entry that
+// waits for an event is activated before the injection, so that it can match the fault's own
+// events, such as the crash.
 func (s *sequence) injectFault(i int, inject func() error) (err error) {
 	follows := s.followsPrevious(i + 1)
 	if follows && s.entries[i+1].On != nil {
@@ -145,8 +157,8 @@ func (s *sequence) injectFault(i int, inject func() error) (err error) {
 	return err
 }
 
-// injectDueFault injects the first of s.dueFaults. If the fault needs a leader and there is none, it
-// is scheduled instead.
+// injectDueFault removes the first fault from s.dueFaults and injects it. If the fault needs a
+// leader and the cluster has none, it is queued to wait for one.
 func (s *sequence) injectDueFault() error {
 	n, i := s.nemesis, s.dueFaults[0]
 	s.dueFaults = s.dueFaults[1:]
@@ -158,23 +170,26 @@ func (s *sequence) injectDueFault() error {
 	return t.do()
 }
 
-// cancel keeps entry i from having an effect, and reports whether it is a fault that was still to
-// come.
+// cancel disables entry i of the scenario's timeline. It reports whether the entry is a fault that
+// had been neither injected nor cancelled yet.
 func (s *sequence) cancel(i int) bool {
 	isPending := !s.entries[i].IsNarration() && !s.nemesis.firings[i].HasFired && !s.isCancelled[i]
 	s.isCancelled[i] = true
 	return isPending
 }
 
-// Observe records the events of a step, and fires the entries that waited for them.
+// Observe records what happened in a step of the simulator, such as the arrival of a message. It
+// then triggers the faults and commentary of the scenario's timeline that were waiting for those
+// events.
 func (s *sequence) Observe(w *sim.World, step *sim.Step) {
 	s.recordStep(w, step)
 	s.checkStatesAfterViolations()
 	s.matchEvents()
 }
 
-// matchEvents fires the waiting entries whose events have come. An entry that fires may start
-// another wait, which can end at another event of the same step.
+// matchEvents triggers each entry of the timeline that was waiting for an event, such as the
+// arrival of a message, that has now happened. The next entry may then begin to wait, and may be
+// triggered in the same call by another event of the same step.
 func (s *sequence) matchEvents() {
 	for i := 0; i < len(s.waits); {
 		w := &s.waits[i]
@@ -194,9 +209,10 @@ func (s *sequence) matchEvents() {
 	}
 }
 
-// markUsed keeps later entries from waiting for the events of a step that match pattern, and for
-// the message or timer that caused the step. A broadcast thus ends only one wait. markUsed returns
-// the index of the step's first event.
+// markUsed consumes the events that have just triggered an entry of the timeline, so that they
+// cannot trigger a later entry too. These are all events of the given step that match pattern, such
+// as every send of one broadcast, and the message, timer or fsync that caused the step. markUsed
+// returns the index in s.events of the step's first event.
 func (s *sequence) markUsed(step uint64, pattern *spec.Event) (first int) {
 	first = s.firstEventOf(step)
 	for k := first; k < len(s.events) && s.events[k].step == step; k++ {
@@ -207,8 +223,9 @@ func (s *sequence) markUsed(step uint64, pattern *spec.Event) (first int) {
 	return first
 }
 
-// checkState checks the claim `state` of entry i against the nodes as they are now, and records the
-// result if it has changed.
+// checkState compares the nodes as they are now with what entry i of the timeline asserts about
+// them under the YAML key `state`, such as their roles. It records the result, unless that equals
+// the entry's previous result.
 func (s *sequence) checkState(i int) {
 	check := stateCheck{s.lastStep(), s.compareState(s.entries[i].Claims.State)}
 	if checks := s.stateChecks[i]; checks == nil || !checks[len(checks)-1].failure.Equal(check.failure) {
@@ -216,8 +233,10 @@ func (s *sequence) checkState(i int) {
 	}
 }
 
-// checkStatesAfterViolations checks the claims `state` of the entries that fire at or after a
-// violation. It is called at every step, because the step of a violation is known only afterwards.
+// checkStatesAfterViolations checks what the scenario's commentary claims about the nodes' state
+// (the YAML key `state`). It covers the timeline entries that wait for a property violation, and
+// those that follow them. It must be called at every step, because the step of a violation is known
+// only after the run.
 func (s *sequence) checkStatesAfterViolations() {
 	for _, first := range s.violationWaits {
 		for i := first; i == first || s.followsPrevious(i); i++ {
@@ -226,8 +245,9 @@ func (s *sequence) checkStatesAfterViolations() {
 	}
 }
 
-// fireAtViolations fires the entries that wait for a violation, and the narration that follows
-// them. s.violations must be complete.
+// fireAtViolations triggers the timeline entries that wait for a property violation, and the
+// commentary that follows them. It runs after the run has been checked, when s.violations lists all
+// violations.
 func (s *sequence) fireAtViolations() {
 	for len(s.violationWaits) > 0 {
 		i := s.violationWaits[0]
@@ -244,7 +264,8 @@ func (s *sequence) fireAtViolations() {
 	}
 }
 
-// stepBefore returns the step at which the entry before entry i fired, or 0 if there is none.
+// stepBefore returns the simulator step at which entry i-1 of the scenario's timeline took place,
+// or 0 if i is 0.
 func (s *sequence) stepBefore(i int) uint64 {
 	if i == 0 {
 		return 0
@@ -252,8 +273,10 @@ func (s *sequence) stepBefore(i int) uint64 {
 	return s.nemesis.firings[i-1].Step
 }
 
-// dependsOnEvent reports, for each entry of a timeline, whether it waits for an event or follows an
-// entry that does. The other entries take place at their time At.
+// dependsOnEvent reports, for each entry of a scenario's timeline (its list of faults and
+// commentary), whether the entry's time is unknown before the run. That is so if the entry waits
+// for an event, such as the arrival of a message, or directly follows an entry whose time is
+// unknown. All other entries take place at the fixed time Entry.At.
 func dependsOnEvent(timeline []spec.Entry) []bool {
 	depends := make([]bool, len(timeline))
 	for i, entry := range timeline {

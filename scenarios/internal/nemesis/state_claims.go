@@ -52,8 +52,10 @@ func statusOf(machine *sim.Machine) string {
 	return "up"
 }
 
-// compareNode returns the first YAML key of claim that is false for a node with the given picture
-// and status, with the claimed and the actual value. The key is "" if the whole claim is true.
+// compareNode checks a scenario's assertion about a node, claim, against the node's displayed role,
+// term, log and other values, and against its status, such as being down. For the first mismatch it
+// returns the assertion's YAML key, the asserted value and the actual value. key is "" if
+// everything matches.
 func compareNode(claim *spec.NodeState, node *display.Node, status string) (key, want string, got i18n.Message) {
 	var texts, terms []string
 	committed := 0

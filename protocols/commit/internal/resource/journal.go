@@ -155,7 +155,8 @@ func (a *IDAllocator) Reserve() (Reservation, bool) {
 // disk, so that those IDs may be issued.
 func (a *IDAllocator) ConfirmReservation() { a.Reserved = a.Requested }
 
-// HasAllocated reports whether an ID has been issued since the last reservation was requested.
+// HasAllocated reports whether the coordinator has issued a transaction ID since it last asked to
+// reserve a block of IDs on disk.
 func (a *IDAllocator) HasAllocated() bool {
 	return a.Requested > a.Next && a.Requested-a.Next < reservationSize
 }

@@ -19,7 +19,9 @@ import (
 // the record's transaction. The text is "" for a record that pictures leave out.
 type RecordLabeller func(record protocols.Record) (text string, id resource.ID)
 
-// labelRecord labels the log records that all commit protocols share, and passes others to label.
+// labelRecord returns the text that a picture shows for a log record, such as "prepared", and the
+// record's transaction. It handles the records that all commit protocols share, and calls the
+// function label for all others.
 func labelRecord(record protocols.Record, label RecordLabeller) (text string, id resource.ID) {
 	switch r := record.(type) {
 	case resource.Prepared:
@@ -35,9 +37,10 @@ func labelRecord(record protocols.Record, label RecordLabeller) (text string, id
 	return label(record)
 }
 
-// DescribeSite returns the log and the locks of a node, with the role and the state that it had in
-// the last transaction that it remembers. The protocol replaces the last two while a transaction is
-// in progress.
+// DescribeSite returns what the picture of the cluster shows of this node: its log, its locks, and
+// its role and state in the last transaction that it remembers. While a transaction is in progress,
+// the caller overwrites the role and the state. label names the log records that are specific to
+// the caller's protocol.
 func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.Node {
 	d := display.Node{Role: "participant", HasLog: true}
 	var last resource.ID
@@ -82,8 +85,9 @@ func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.
 	return d
 }
 
-// DescribeCoordinator makes d the description of a node that leads a transaction. decision is the
-// transaction's outcome, and activity says what the node does while it is undecided.
+// DescribeCoordinator sets the role in d, the displayed description of a node, to coordinator. The
+// displayed state becomes the transaction's decision or, while there is none, activity, which says
+// what the node is doing.
 func DescribeCoordinator(d *display.Node, decision resource.Decision, activity string) {
 	d.Role, d.Leads, d.State = "coordinator", true, display.Word(activity)
 	if decision != resource.Undecided {

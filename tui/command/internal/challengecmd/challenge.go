@@ -64,7 +64,8 @@ func newChallenge(e *cli.Env) *cobra.Command {
 	return e.WithJSONFlag(cmd)
 }
 
-// printList prints the name, par and title of each challenge.
+// printList prints the name of each built-in challenge, the number of moves in its shortest
+// solution, and its title.
 func printList(e *cli.Env) error {
 	all, err := challenge.All()
 	if err != nil {

@@ -68,8 +68,9 @@ func failedRow(source string, err error) row {
 	return row{source, challenge.Grade{Hints: challenge.UnknownHints, Err: err}}
 }
 
-// gradeAll grades the links, files and folders in args. It returns at least one row for each, unless
-// ctx ends.
+// gradeAll grades the students' solutions in args. Each argument is a link that encodes a solution,
+// a file with such a link, or a folder of such files. gradeAll returns at least one row of results
+// for each argument, unless ctx is cancelled.
 func gradeAll(ctx context.Context, grader *challenge.Grader, args []string) (rows []row) {
 	for i, arg := range args {
 		switch info, err := os.Stat(arg); {
@@ -128,10 +129,12 @@ func gradeFile(grader *challenge.Grader, path string) row {
 	return row{path, grader.Grade(file)}
 }
 
-// columns holds the headings of the table and of the CSV, which are also the keys in JSON.
+// columns holds the column headings of the list of grades, as a table and as CSV. They are also the
+// keys in JSON. "par" is the number of moves in a shortest solution.
 var columns = []string{"file", "challenge", "solved", "moves", "par", "hints", "error"}
 
-// values returns the row's value for each of the columns, or nil where it is unknown.
+// values returns the fields of one line of the table of grades: file, challenge, solved, moves, par
+// (the fewest moves possible), hints and error. A field that is unknown or does not apply is nil.
 func (r *row) values() []any {
 	var name, moves, par, hints, problem any
 	if r.Challenge != nil {
@@ -179,7 +182,8 @@ func escapeFormula(cell string) string {
 	return strings.Join(parts, ";")
 }
 
-// printGrades prints the rows as a table, as CSV or as JSON, and returns how many are solved.
+// printGrades prints the grades of students' submissions, one for each element of rows, as a table,
+// as CSV or as JSON. It returns the number of submissions that solve their challenge.
 func printGrades(e *cli.Env, rows []row, asCSV bool) (solved int) {
 	table, objects := [][]string{columns}, []cli.JSONObject{}
 	for i := range rows {

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// AddSourceFlag adds the flag --lab, whose value is for FindSource, to a command that needs
-// quorumlab's source.
+// AddSourceFlag adds the flag --lab to cmd. With it the user names the folder that holds
+// quorumlab's source code. The value is stored in *folder, and should be passed to FindSource.
 func AddSourceFlag(cmd *cobra.Command, folder *string) {
 	cmd.Flags().StringVar(folder, "lab", "", "the `folder` of quorumlab's source (default: the one that go finds, or this program was built from)")
 }

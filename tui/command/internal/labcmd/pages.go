@@ -179,8 +179,9 @@ func newSite(l *lab) *cobra.Command {
 	return cmd
 }
 
-// site writes the web page, the simulator for browsers and the guides into the folder. source is
-// the value of the flag --lab. It is the body of the command `site`.
+// site implements the command `site`, which writes the project's static web site into folder: the
+// pages, the guides, and the simulator compiled for browsers. source is the folder of quorumlab's
+// source code, or "" to search for it.
 func (l *lab) site(ctx context.Context, folder, source string) error {
 	if _, err := exec.LookPath("go"); err != nil {
 		return cli.UsageError("install Go from https://go.dev/dl, and put it on your PATH", "site needs the go command, to build the simulator for browsers")

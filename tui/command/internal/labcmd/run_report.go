@@ -50,9 +50,10 @@ func (l *lab) printReport(scenario *spec.Scenario, report *runner.Report) {
 	l.printRuns(report, maxListedOperations)
 }
 
-// printLessonIntroduction prints what a reader must know before the narration of a lesson: the
-// introduction on which it builds, that it may not fit a changed run, and that it answers the
-// questions. It prints nothing for other scenarios.
+// printLessonIntroduction prints the preface to a lesson, which is a scenario with commentary for
+// students. The preface is the scenario's description, a warning if the user has changed the run so
+// that the commentary may be wrong, and a warning if the output gives away the answers to the
+// lesson's questions. It prints nothing for other scenarios.
 func (l *lab) printLessonIntroduction(scenario *spec.Scenario, report *runner.Report) {
 	var isLesson, isChanged, hasQuestion bool
 	for i := range report.Runs {
@@ -73,21 +74,23 @@ func (l *lab) printLessonIntroduction(scenario *spec.Scenario, report *runner.Re
 	}
 }
 
-// followsNarration reports whether a run is a lesson that went as its narration says. The narration
-// then tells what matters.
+// followsNarration reports whether the run's scenario has commentary, and the run did all that the
+// commentary says. If so, the commentary already explains the run to the user.
 func followsNarration(result *runner.Result) bool {
 	return slices.ContainsFunc(result.Events, func(e runner.Event) bool { return e.IsNarration() }) &&
 		slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.Timeline && v.Status == verdict.Holds })
 }
 
-// isOmittedFromLesson reports whether the verdict v on a run is left out although it is featured: the
-// run is a lesson that neither exercises the property nor is meant to.
+// isOmittedFromLesson reports whether the verdict v, which would normally be printed, is hidden to
+// keep the output of a lesson (a run with commentary for students) short. It is hidden if the run,
+// as expected, never exercised the checked property. Verbose output hides nothing.
 func (l *lab) isOmittedFromLesson(result *runner.Result, v verdict.Verdict) bool {
 	return !l.Verbose && v.IsFeatured() && v.Status == verdict.Vacuous && v.AsExpected && followsNarration(result)
 }
 
-// isAboutTradeoffs reports whether a run violates a property or has a target for availability. In
-// other lessons, a request that is refused by design must not be reported as lost availability.
+// isAboutTradeoffs reports whether it makes sense to say what a run gave up, consistency or
+// availability. That is so if the run violated a property or was checked for availability. Other
+// runs may refuse requests by design, which must not be reported as lost availability.
 func isAboutTradeoffs(result *runner.Result) bool {
 	return slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
 		return v.Status == verdict.Violated || v.Property == property.Availability
