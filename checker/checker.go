@@ -242,12 +242,10 @@ func isExercisedByApplication(v Verdict) bool {
 	return !v.IsVacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 })
 }
 
-// waiveExpectations makes every result of the checks count as expected. It is called after a user
-// has changed the run interactively, for example by crashing a node, because the scenario's
-// expectations then no longer apply.
-//
-// Checks of how often an event occurred are dropped. If the scenario was meant to show a long wait
-// and there was none, the status of that check becomes Holds.
+// waiveExpectations marks every verdict as expected. It is called after a user has changed the run
+// interactively, for example by crashing a node, because the scenario's expectations then no longer
+// apply. Verdicts on how often an event occurred are dropped. If the scenario expected a long delay
+// as a demonstration, and the measured delay was short, that verdict becomes Holds.
 func (c *runChecker) waiveExpectations() {
 	c.Verdicts = slices.DeleteFunc(c.Verdicts, func(v Verdict) bool { return v.Property == property.Happens })
 	for i := range c.Verdicts {

@@ -15,7 +15,8 @@ import (
 )
 
 // checkConditions checks the scenario's expectations on how often events occur, such as "at least
-// one write succeeds". It counts the events, and adds a verdict for each mandatory expectation.
+// one write succeeds". It counts the events for all of them, but adds a verdict only for those that
+// every run must meet (Expectations.Happens).
 func (c *runChecker) checkConditions() {
 	c.ConditionCounts = map[string]int64{}
 	subjects := c.expect.ConditionSubjects()

@@ -173,8 +173,9 @@ func CheckPath(p Path) []Verdict {
 
 // restateForModelChecker rewrites the results of checking a simulated run so that they match the
 // model checker's output. This is needed when the simulator plays out the rest of a run that the
-// model checker began. Results of measurements are renamed, for example to "availability of side
-// A". One result is added, which says whether acknowledged writes were lost.
+// model checker began. Each measurement's result gets a name that includes what was measured, such
+// as the availability for one group of clients. One result is added, which says whether
+// acknowledged writes were lost.
 func (c *runChecker) restateForModelChecker() {
 	for i := range c.Verdicts {
 		v := &c.Verdicts[i]

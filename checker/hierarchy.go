@@ -172,7 +172,8 @@ func vacuousResult(reason i18n.Message) ModelResult {
 	return ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: reason}, Vacuous: true}
 }
 
-// malformedResult returns the unknown result for a history that a checker has rejected with err.
+// malformedResult returns the result of a consistency check that could not run because the history
+// of client operations is malformed. Its status is Unknown, and its explanation quotes err.
 func malformedResult(err error) ModelResult {
 	return ModelResult{Result: history.Result{Status: verdict.Unknown, Explanation: i18n.New("hierarchy.malformed", "Error", err.Error())}}
 }

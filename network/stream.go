@@ -42,8 +42,8 @@ func (n *Network) Stalled(a, b protocols.NodeID) bool {
 	return n.stalled(a, b) || n.stalled(b, a)
 }
 
-// stalled reports whether the link from one node to another is cut and holds a message of the
-// current connection.
+// stalled reports whether a message is stuck because the link from one node to another is cut.
+// Messages left over from an earlier, broken connection do not count.
 func (n *Network) stalled(from, to protocols.NodeID) bool {
 	link := n.Link(from, to)
 	return !n.Reachable(from, to) && len(link.Queue) > link.current()

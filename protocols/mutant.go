@@ -88,7 +88,8 @@ type MutantCheck struct {
 	Violates string
 	// Steps is the length of a shortest counterexample, counted from where the search starts.
 	Steps int
-	// Protocol names the protocol to check, for a mutant that belongs to no particular one.
+	// Protocol names the protocol in which to plant the bug, if the bug is a generic one that fits
+	// several protocols.
 	Protocol string
 	// SkipReason explains why the model checker cannot find the mutant. It is "" if it can.
 	SkipReason string

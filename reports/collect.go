@@ -21,10 +21,13 @@ import (
 // Measurements holds the raw results of all runs for a report that compares protocols, before they
 // are aggregated over the random seeds.
 type Measurements struct {
-	rows   []Row
+	// rows holds the protocol configurations being compared, with their results.
+	rows []Row
+	// models lists the consistency models that are checked.
 	models []Model
 	seeds  []uint64
-	// isRecorded is true if the rows are recorded histories, which have no seeds.
+	// isRecorded is true if the results come from existing histories of client operations and not
+	// from simulations. There are then no seeds.
 	isRecorded bool
 }
 

@@ -319,9 +319,9 @@ const (
 	crossReadProbe = 5
 )
 
-// probes returns the schedule of the test for lost writes. While a partition or crash lasts, one
-// client at each node writes a new key every second. The keys are read one after another at the end
-// of the run.
+// probes returns the writes and reads with which a report's comparison of protocols tests for lost
+// writes. While a partition or crash lasts, one client at each node writes a new key every second.
+// The keys are read one after another at the end of the run.
 func probes() []probe {
 	var list []probe
 	for i := range probesPerClient {

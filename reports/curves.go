@@ -10,9 +10,10 @@ import (
 	"quorumlab/reports/internal/charts"
 )
 
-// plottedSamples returns the measurements to plot for one protocol configuration, one sample for
-// each seed. They come from its runs with a partition, or else from the first fault situation in
-// row.Phases. row must point into r.Rows.
+// plottedSamples returns the measurements to plot for the protocol configuration that row
+// describes, one sample for each random seed. They come from the runs with a network partition or,
+// if there are none, from the runs with the first kind of fault in row.Phases. row must point into
+// r.Rows.
 func (m *Measurements) plottedSamples(r *Report, row *RowReport) []sample {
 	for i := range r.Rows {
 		if &r.Rows[i] == row {
@@ -22,8 +23,9 @@ func (m *Measurements) plottedSamples(r *Report, row *RowReport) []sample {
 	return nil
 }
 
-// timePanel returns one panel of a plot over time, which shows series under the name of the
-// protocol configuration in row. The periods in which the given run had a fault are shaded.
+// timePanel returns one panel of a plot over time, with the given chart lines (series). The panel's
+// title is the name of the protocol configuration that row describes. The periods in which the
+// given run had a fault are shaded.
 func (r *Report) timePanel(row *RowReport, run *sample, series []charts.Series) charts.Panel {
 	panel := charts.Panel{Title: r.translate(row.shortName()), Series: series}
 	for _, f := range run.faults {
@@ -97,8 +99,9 @@ func describeOutages(outages []rowValue) i18n.Message {
 	return i18n.New("report.plot.availability.outages", "Part", len(affected), "Total", len(outages), "Seconds", formatNumber(longest.value))
 }
 
-// sumTimelines adds up, over several runs, the availability of each group of clients in each second.
-// The groups are in the order of standardSides, after those that a scenario names itself.
+// sumTimelines adds up, over several runs, the availability of each group of clients in each
+// second. In the result, the groups that a scenario defines come first, sorted by name. The
+// built-in groups, such as the majority side of a partition, follow in the order of standardSides.
 func sumTimelines(samples []sample) (sums []measure.SideTimeline) {
 	for i := range samples {
 		for _, t := range samples[i].timeline {

@@ -111,8 +111,9 @@ func (r *Report) titleSection() section {
 	return section{Level: 1, Title: i18n.New("report.heading.comparison"), Note: i18n.Sentences(i18n.New("report.note.setup"), note)}
 }
 
-// explanationSection returns the section that describes each configuration, and gives the reasons
-// for its PACELC label and for measurements that may surprise.
+// explanationSection returns the section of the report that describes each compared protocol
+// configuration. It gives the reasons for the configuration's PACELC class (consistency versus
+// availability or latency), and for measurements that may surprise.
 func (r *Report) explanationSection() section {
 	s := section{Title: i18n.New("report.heading.explanations")}
 	for _, row := range r.Rows {
@@ -148,8 +149,9 @@ func (r *Report) violationSections() []section {
 	return []section{{Title: i18n.New("report.heading.violations"), Parts: all}}
 }
 
-// violationTitle returns the heading for a counterexample. It says that the protocol configuration
-// with the title configuration violates the consistency models named in models.
+// violationTitle returns the heading for a counterexample, which says that a protocol violates some
+// consistency models. The first argument is the display name of the protocol with its parameters,
+// and the second lists the names of the violated models.
 func violationTitle(configuration i18n.Message, models []string) i18n.Message {
 	var names []i18n.Message
 	for _, model := range models {

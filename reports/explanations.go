@@ -22,8 +22,9 @@ const (
 	// longFailoverMillis is the shortest failover time, in milliseconds, that a report gives as the
 	// reason for lost availability.
 	longFailoverMillis = 300
-	// blockedMillis is how long participants must be in doubt in the built-in comparison to count as
-	// waiting for the fault to end. It is half the duration of the faults; a timeout is much shorter.
+	// blockedMillis is how long the participants of a commit protocol must be in doubt for a report
+	// to call the protocol blocking. It is half as long as a fault lasts in the built-in comparison
+	// of protocols, and much longer than a protocol's timeout.
 	blockedMillis = 5000
 )
 

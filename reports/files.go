@@ -77,8 +77,9 @@ type rowWriter struct {
 	// runs caches the runs that were simulated again to produce a trace, by the path of that trace.
 	// One run may violate several consistency models.
 	runs map[string]*stepper.Tree
-	// replayPages holds the paths of the pages written so far, by trace and explanation, because
-	// several models may share a counterexample.
+	// replayPages holds the paths of the HTML pages written so far that replay a counterexample. It
+	// is keyed by the run's trace and the explanation of the violation, so that consistency models
+	// with the same counterexample share one page.
 	replayPages map[string]string
 }
 

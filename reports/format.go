@@ -156,8 +156,8 @@ func (a Availability) describe() i18n.Message {
 	return i18n.New("report.availability", "Percent", a.describePercent(), "Quartiles", a.Percent.formatQuartiles(), "Total", a.Total)
 }
 
-// describe formats the 50th, 99th and 99.9th percentiles of the latency, the quartiles of the
-// single runs' medians, and the number of operations.
+// describe formats latency statistics from several runs: the 50th, 99th and 99.9th percentiles, the
+// quartiles of the per-run medians, and the number of operations.
 func (l Latency) describe() i18n.Message {
 	if l.N == 0 {
 		return noValue

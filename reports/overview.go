@@ -133,7 +133,8 @@ func (r *RowReport) answeredCell(side string) i18n.Message {
 	return percentCell(s.Answered, s.Total)
 }
 
-// latencyCell returns the median latency of a kind of operation before any fault, in milliseconds.
+// latencyCell returns the text for a cell of the report's overview table: the median latency of the
+// given kind of operation before any fault, in milliseconds.
 func (r *RowReport) latencyCell(kind history.Kind) i18n.Message {
 	if median := r.BaselineLatency[kind].P50; median != nil {
 		return i18n.Plain(formatBriefly(*median))
@@ -141,7 +142,8 @@ func (r *RowReport) latencyCell(kind history.Kind) i18n.Message {
 	return noValue
 }
 
-// secondsCell returns the median of a duration in seconds, or a dash if it was not measured.
+// secondsCell returns the text for a table cell: the median of a duration that was measured in
+// milliseconds, shown in seconds. It returns a dash if millis is nil.
 func secondsCell(millis *Figure) i18n.Message {
 	if millis == nil {
 		return noValue

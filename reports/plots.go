@@ -20,8 +20,8 @@ type plot struct {
 	Chart charts.Chart
 }
 
-// tradeoffFile is the file name of the chart at the top of a report, which shows how many requests
-// were answered during the fault.
+// tradeoffFile is the file name of the chart at the top of a report, which shows how many client
+// requests were answered while the injected faults lasted.
 const tradeoffFile = "tradeoff.svg"
 
 // drawPlots returns all plots of the report r in its language. It omits those that would show
@@ -49,13 +49,14 @@ func (m *Measurements) drawPlots(r *Report) (plots []plot) {
 	return plots
 }
 
-// axis returns an axis whose label is the message "report.axis." followed by the given name.
+// axis returns an axis for a plot. Its label is the translated text with the ID
+// "report.axis.<name>".
 func (r *Report) axis(name string) charts.Axis {
 	return charts.Axis{Label: r.translate(i18n.New("report.axis." + name))}
 }
 
-// percentAxis returns a chart axis from 0 to 100. Its label is the translation of the message
-// "report.axis." followed by name.
+// percentAxis returns a chart axis from 0 to 100. Its label is the translatable text with the ID
+// "report.axis."+name.
 func (r *Report) percentAxis(name string) charts.Axis {
 	return charts.Axis{Label: r.axis(name).Label, IsPercent: true}
 }
@@ -264,8 +265,8 @@ func (r *Report) baselinePlot(rows []*RowReport) *plot {
 	return &plot{title, i18n.New("report.plot.baseline.caption"), "baseline.svg", chart}
 }
 
-// costPlot returns the plot of the messages per read and per write, or nil if there is no
-// difference to show.
+// costPlot returns a bar chart of how many messages a read and a write take in each of the compared
+// protocol configurations (rows). It returns nil if a write takes equally many in all of them.
 func (r *Report) costPlot(rows []*RowReport) *plot {
 	costKind := map[history.Kind]string{history.Read: cost.Read, history.Write: cost.Write}
 	chart, _, writes := r.readWriteBars(rows, "messages", func(row *RowReport, kind history.Kind) *float64 {

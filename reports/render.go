@@ -30,7 +30,8 @@ func (r *Report) label(term i18n.Message) string {
 	return r.translate(i18n.New("report.term", "Term", term))
 }
 
-// writeHTML writes the sections as one self-contained HTML page, with the plots inline.
+// writeHTML writes the given sections of the report as one self-contained HTML page, with the plots
+// inline.
 func (r *Report) writeHTML(w io.Writer, sections []section) error {
 	t := template.Must(template.New("report").Funcs(template.FuncMap{
 		"translate": r.translate,
@@ -61,7 +62,8 @@ func inlineSVG(p *plot) template.HTML {
 // markdownCellEscaper escapes the characters that would end a cell or a row of a Markdown table.
 var markdownCellEscaper = strings.NewReplacer("|", `\|`, "\n", "<br>")
 
-// writeMarkdown writes the sections as Markdown, which refers to the plots by their file names.
+// writeMarkdown writes the given sections of the report as Markdown, which refers to the plots by
+// their file names.
 func (r *Report) writeMarkdown(w io.Writer, sections []section) error {
 	var b strings.Builder
 	for _, s := range sections {
@@ -71,8 +73,8 @@ func (r *Report) writeMarkdown(w io.Writer, sections []section) error {
 	return err
 }
 
-// appendMarkdown appends a section and its parts to b. A folded section becomes a details element,
-// which Markdown takes over from HTML.
+// appendMarkdown appends a section of the report and its subsections to b as Markdown. A section
+// that starts out collapsed (s.IsFolded) is wrapped in an HTML <details> element.
 func (r *Report) appendMarkdown(b *strings.Builder, s section) {
 	writeParagraph := func(format, text string) {
 		if text != "" {

@@ -298,8 +298,8 @@ type VerdictReport struct {
 	Unknown int `json:"unknown"`
 	// Exercised counts the operations or dependencies that could have violated the model.
 	Exercised int `json:"exercised"`
-	// ViolatedIn lists the phases of the runs, relative to the injected faults, in which the model
-	// was violated.
+	// ViolatedIn lists the simulated situations, such as a partition, in which the model was
+	// violated, each with the number of violating runs.
 	ViolatedIn []PhaseCount `json:"violated_in"`
 	// Counterexample is nil unless the model was violated.
 	Counterexample *Counterexample `json:"counterexample"`
@@ -423,8 +423,8 @@ func (r *RowReport) partitionPhase() *PhaseReport {
 func (r *RowReport) mainPhase() *PhaseReport { return cmp.Or(r.partitionPhase(), &r.Phases[0]) }
 
 // inDoubt returns how long the prepared participants of an atomic commit protocol were blocked in
-// the named phase. It returns the zero value if there is no such phase, or if this is not such a
-// protocol.
+// the simulated situation that phase names, such as "partition". It returns the zero value if there
+// is no such situation, or if r is about another kind of protocol.
 func (r *RowReport) inDoubt(phase string) InDoubtReport {
 	if p := r.findPhase(phase); p != nil && p.InDoubt != nil {
 		return *p.InDoubt

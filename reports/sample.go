@@ -70,8 +70,10 @@ type sample struct {
 	unsupportedKinds                                  []history.Kind
 	failoverMillis, recoveryMillis, convergenceMillis *float64
 
+	// reads says how stale each read was.
 	reads []measure.ReadStaleness
-	// visibility holds the result of the visibility experiment. It is nil in all other runs.
+	// visibility holds the shares of reads that saw a write, by the time since that write. It is
+	// nil except in the run that measures how soon writes become visible at other nodes.
 	visibility []measure.Share
 	// lostIDs holds the IDs of the acknowledged writes that were lost.
 	lostIDs []int
@@ -111,7 +113,8 @@ type latencyKey struct {
 // period says whether an operation was due before a run's first fault or during its faults.
 type period int
 
-// These are the parts of a run for which latencies are kept apart.
+// A report gives separate latencies for these periods of a run: before and during the injected
+// fault.
 const (
 	beforeFault period = iota // In a run without faults, this is the whole run.
 	duringFault

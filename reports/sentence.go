@@ -33,8 +33,8 @@ func (r *Report) describeTradeoff(row *RowReport) i18n.Message {
 	return i18n.New("report.tradeoff.nothing")
 }
 
-// describeLostConsistency returns a phrase about this configuration's stale reads and lost writes,
-// or nil if linearizability was not violated.
+// describeLostConsistency returns a phrase about the stale reads and lost writes of the protocol
+// configuration whose results r holds, or nil if linearizability was not violated.
 func (r *RowReport) describeLostConsistency() []i18n.Message {
 	if r.linearizability().Status != verdict.Violated {
 		return nil

@@ -129,8 +129,8 @@ func (l *LostWritesReport) add(other LostWritesReport) {
 	l.CheckedByReads += other.CheckedByReads
 }
 
-// supportedKinds reports, for each kind of operation that clients requested, whether this
-// configuration's protocol supports it. A kind counts as unsupported only if, in every run that
+// supportedKinds reports, for each kind of operation that clients requested, whether the protocol
+// in this row of the report supports it. A kind counts as unsupported only if, in every run that
 // tried it, some such operation was rejected as unsupported and none succeeded.
 func (r *Row) supportedKinds() map[history.Kind]bool {
 	isSupported := map[history.Kind]bool{}

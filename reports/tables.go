@@ -184,7 +184,8 @@ func (l *LostWritesReport) describe() i18n.Message {
 	return describeFraction(l.Lost, l.Acknowledged)
 }
 
-// sensitivityTable returns the table of latency without faults at each network delay.
+// sensitivityTable returns the report's table of how each protocol's latency depends on the network
+// delay, in runs without faults.
 func (r *Report) sensitivityTable() section {
 	t := section{Title: i18n.New("report.heading.sensitivity"), Note: i18n.New("report.note.sensitivity"), Columns: columns("protocol", "kind", "sensitivity")}
 	for i := range r.Rows {

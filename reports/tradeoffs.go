@@ -12,12 +12,15 @@ import (
 // the service to count as available to a group of clients, such as one side of a partition.
 const minAvailability = 0.8
 
-// isAvailable reports whether, for this group of clients, at least 80% of each supported kind of
-// operation succeeded in time. A nil group made no requests, and counts as available.
+// isAvailable reports whether the group of clients that s describes, such as those on one side of a
+// partition, found the system available. That requires at least 80% of each supported kind of
+// operation to have succeeded in time. A nil s stands for a group that made no requests, and counts
+// as available.
 func (s *SideReport) isAvailable() bool { return s.findUnavailableKind() == nil }
 
-// findUnavailableKind returns the first supported kind of operation of which less than 80%
-// succeeded in time for this group of clients. It returns nil if there is none or s is nil.
+// findUnavailableKind returns the first supported kind of operation, such as write, of which less
+// than 80% succeeded in time. It considers the group of clients that s describes, such as those on
+// one side of a partition. It returns nil if there is no such kind or s is nil.
 func (s *SideReport) findUnavailableKind() *KindReport {
 	if s == nil {
 		return nil
@@ -28,8 +31,8 @@ func (s *SideReport) findUnavailableKind() *KindReport {
 	})
 }
 
-// isFullyAvailable reports whether this group of clients made requests, and all of them succeeded
-// in time.
+// isFullyAvailable reports whether the group of clients that s describes, such as those on one side
+// of a partition, made requests and all of those requests succeeded in time.
 func (s *SideReport) isFullyAvailable() bool { return s != nil && s.Total.AllAnswered() }
 
 // isFullyWritable reports whether all requests of this group of clients succeeded in time, and some

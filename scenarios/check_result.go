@@ -75,13 +75,14 @@ type PropertyResult struct {
 	Kind string `json:"kind"`
 	// Status says whether the property holds.
 	Status verdict.Status `json:"status"`
-	// Length is the number of steps in Run.
+	// Length is the number of steps in the counterexample or example (the field Run).
 	Length int `json:"length,omitempty"`
 	// Loop is the step after which the remaining steps of Run repeat forever. It is nil if Run ends.
 	Loop *int `json:"loop,omitempty"`
 	// Detail explains the violation, or says why the property was not exercised.
 	Detail i18n.Message `json:"detail,omitzero"`
-	// Run is the path to the state that violates or reaches the property.
+	// Run is the counterexample or example: the steps to a state that violates the property or, for
+	// a reachability goal, satisfies it.
 	Run []explain.Step `json:"run,omitempty"`
 	// Outline holds the events of Run that matter to the property.
 	Outline []nodes.OutlineLine `json:"outline,omitempty"`

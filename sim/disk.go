@@ -68,8 +68,8 @@ func (d *Disk) apply(write protocols.Write) {
 }
 
 // SavesSnapshot reports whether a crash could lose a snapshot that is being written in the
-// background. It assumes that some of the unsynced writes reach the disk before the crash; keep
-// says how many, counted from the oldest.
+// background. It assumes that the oldest unsynced writes reach the disk before the crash. The
+// argument `keep` is the number of those writes.
 func (d *Disk) SavesSnapshot(keep int) bool {
 	saving := d.Saving != nil
 	for _, persist := range d.Pending {

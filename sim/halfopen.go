@@ -106,8 +106,9 @@ func (s *Simulator) delayCrashNotice(next *scheduledChoice) bool {
 	return true
 }
 
-// rescheduleTimers moves the timers of a node whose clock is about to get a new drift, because
-// their remaining time is measured on that clock.
+// rescheduleTimers recomputes when a node's timers will fire, just before the rate of its clock
+// changes to the given drift. This is needed because a timer's remaining time is measured on that
+// clock.
 func (s *Simulator) rescheduleTimers(node protocols.NodeID, drift int64) {
 	now, clock := s.World.Now, s.World.machine(node).Clock
 	after := clock

@@ -25,8 +25,8 @@ func (s *Simulator) Choose(c Choice) (done bool, err error) {
 }
 
 // Submit makes an idle client start an extra operation now, besides those planned for it. The
-// client tries the nodes in contacts, in order. number identifies the operation among those of all
-// clients. Submit panics if the client is busy or has planned operations left.
+// client tries the nodes in contacts, in order. The argument `number` identifies the operation
+// among those of all clients. Submit panics if the client is busy or has planned operations left.
 func (s *Simulator) Submit(id protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	client := s.World.client(id)
 	if client.Open || client.Next < len(client.Script) {
@@ -77,8 +77,8 @@ func (s *Simulator) withhold(next *scheduledChoice) bool {
 	return l.held
 }
 
-// Postpone delays a scheduled event, such as a delivery, a timer or the end of an fsync, by a
-// positive duration. It reports whether the event was scheduled. On a TCP-like link, later packets
+// Postpone delays the pending event c, such as a delivery, a timer or the end of an fsync. It
+// returns false if c is not pending or the delay is not positive. On a TCP-like link, later packets
 // wait for a postponed one.
 func (s *Simulator) Postpone(c Choice, delay time.Duration) bool {
 	if c.Kind == Sync && s.World.Valid(c) {
@@ -101,7 +101,8 @@ func (s *Simulator) Postpone(c Choice, delay time.Duration) bool {
 	return true
 }
 
-// sortQueue restores the heap order after times in the queue have changed.
+// sortQueue restores the heap order of the simulator's event queue after the times of some events
+// have changed.
 func (s *Simulator) sortQueue() { // A sorted slice is a valid heap.
 	slices.SortFunc(s.queue, func(a, b scheduledChoice) int {
 		if a.before(&b) {

@@ -130,7 +130,8 @@ func (s *Simulator) size(packet PacketRef) uint64 {
 	return uint64(overhead + len(encoded))
 }
 
-// scheduleTimer draws the time at which a timer fires.
+// scheduleTimer schedules the firing of timer t, after a delay chosen at random from the range with
+// which the timer was set.
 func (s *Simulator) scheduleTimer(t *PendingTimer) {
 	host, clock := &s.nodes[t.Node-1], s.World.machine(t.Node).Clock
 	wait := t.Min

@@ -57,11 +57,13 @@ type Simulator struct {
 	// links holds the state of each network link, or nil if it has not been used. With n nodes, the
 	// link from a to b is at index (a-1)*n + b-1.
 	links []*link
+	// nodes holds what times each node's events, such as the speed of its CPU and disk.
 	nodes []host
 	// clients supplies the random delays and losses of client requests and replies.
 	clients  Random
 	timeouts []clientTimeout // The timeout of client i is at index i-1.
-	auditor  auditor
+	// auditor spot-checks that the nodes are deterministic.
+	auditor auditor
 	// inCallback is true while an observer or the stop function of RunUntil runs, so that a panic
 	// in one of them is not blamed on a node.
 	inCallback bool

@@ -21,20 +21,28 @@ import (
 type challengeScreen struct {
 	game *challenge.Game
 	view *challenge.View
-	// showsIntroduction is true while the introduction replaces the list of moves.
+	// showsIntroduction is true while the text that introduces the puzzle is shown in place of the
+	// student's possible moves, such as delivering a message or crashing a node.
 	showsIntroduction bool
-	cursor            int // cursor is an index into listedMoves.
-	scroll            int // scroll is the first visible line of the introduction or the explanation.
+	// cursor is the index of the selected move in listedMoves.
+	cursor int
+	// scroll is the first visible line of the text that introduces the puzzle or explains its
+	// solution.
+	scroll int
 	// isSearching is true while another goroutine searches for a hint. The game must not be used then.
 	isSearching bool
-	hint        i18n.Message         // hint is the advice for the current position, if the student has asked for it.
-	saved       challenge.Submission // saved holds the moves that lead to the position on the screen.
+	// hint is the advice on what to do next, if the student has asked for it.
+	hint i18n.Message
+	// saved holds the student's moves up to the state that is on the screen.
+	saved challenge.Submission
 }
 
-// progressName returns the name under which a solved challenge is stored among the completed lessons.
+// progressName returns the key under which the user's saved progress records that the challenge c
+// is solved. It is stored in the same list as the names of completed lessons.
 func progressName(c *challenge.Challenge) string { return "challenge/" + c.Name }
 
-// challengeItems returns the entries for the challenges in the table of contents.
+// challengeItems returns the items of the debugger's table of contents that open a challenge, a
+// puzzle in which the user tries to make a protocol violate a property.
 func challengeItems(m *Model) (items []menuItem) {
 	all, err := challenge.All()
 	if err != nil {
@@ -71,8 +79,9 @@ func (m *Model) openChallenge(game *challenge.Game) tea.Cmd {
 	return s.refresh(m)
 }
 
-// refresh updates the screen after the game has changed. If the challenge is now solved, it is
-// marked as completed in the user's progress.
+// refresh updates the screen after a change, such as a move, in the puzzle (challenge) that the
+// student is playing. If the puzzle is now solved, refresh adds it to the student's list of
+// completed challenges.
 func (s *challengeScreen) refresh(m *Model) tea.Cmd {
 	view, err := s.game.View(m.ctx)
 	if err != nil {
@@ -89,15 +98,18 @@ func (s *challengeScreen) refresh(m *Model) tea.Cmd {
 	return nil
 }
 
-// listedMoves returns the possible moves that get a line in the menu. If a message can be either
-// delivered or dropped, only the delivery is listed, and that line serves for both moves.
+// listedMoves returns the moves that get a line in the menu from which a student picks the next
+// move in a challenge. If a message can be either delivered or dropped, only the delivery is
+// listed, and that line serves for both moves.
 func (s *challengeScreen) listedMoves() []challenge.Move {
 	return slices.DeleteFunc(slices.Clone(s.view.Moves), func(move challenge.Move) bool {
 		return move.Kind == challenge.Drop && s.findMove(challenge.Deliver, move.Message) != ""
 	})
 }
 
-// findMove returns the ID of the move that delivers or drops a message, or "" if there is none.
+// findMove searches the moves that the student can make next in a challenge (a puzzle) for one of
+// the given kind, such as delivering or dropping, that acts on the given message. It returns the
+// move's ID, or "" if there is none.
 func (s *challengeScreen) findMove(kind challenge.MoveKind, message string) string {
 	for _, move := range s.view.Moves {
 		if move.Kind == kind && move.Message == message {
@@ -150,7 +162,9 @@ func (s *challengeScreen) leave(m *Model) tea.Cmd {
 	return nil
 }
 
-// moveCursor selects another move, or scrolls the text that replaces the moves.
+// moveCursor moves the selection by the given number of entries in the list of moves that the
+// student can play, such as crashing a node. If the screen shows a text instead of that list (the
+// challenge's introduction, or its explanation once solved), moveCursor scrolls the text.
 func (s *challengeScreen) moveCursor(by int) {
 	if s.showsIntroduction || s.view.IsSolved {
 		s.scroll = max(0, s.scroll+by)
@@ -159,7 +173,8 @@ func (s *challengeScreen) moveCursor(by int) {
 	}
 }
 
-// playKey plays the move that a key stands for, if there is one.
+// playKey handles a key press in a challenge (an interactive puzzle). If the key selects one of the
+// moves that the user can make, such as delivering a message, playKey makes that move.
 func (s *challengeScreen) playKey(m *Model, key string) tea.Cmd {
 	moves, id := s.listedMoves(), ""
 	switch {
@@ -183,8 +198,9 @@ func (s *challengeScreen) playKey(m *Model, key string) tea.Cmd {
 	return s.refresh(m)
 }
 
-// searchHint returns the Bubble Tea command that searches for a hint in the background, shows it, and
-// selects the suggested move.
+// searchHint returns the Bubble Tea command that searches in the background for a good next move in
+// the student's puzzle (a challenge). The command then shows the hint, and puts the cursor on the
+// suggested move.
 func (s *challengeScreen) searchHint(m *Model) tea.Cmd {
 	s.isSearching, s.hint = true, i18n.New("challenge.hint.searching")
 	return func() tea.Msg {
@@ -206,8 +222,9 @@ func (s *challengeScreen) searchHint(m *Model) tea.Cmd {
 	}
 }
 
-// save writes a link that encodes the student's moves so far to a new file in the current folder.
-// It returns a notice for the student that names the file or the error.
+// save stores a student's progress in a challenge (an interactive puzzle). It writes a link that
+// encodes the moves made so far to a new file in the current folder. It returns a notice for the
+// student that names the file or the error.
 func (s *challengeScreen) save() i18n.Message {
 	name := s.saved.Challenge + ".txt"
 	for n := 2; ; n++ {

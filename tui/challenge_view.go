@@ -11,8 +11,10 @@ import (
 	"quorumlab/scenarios/challenge"
 )
 
-// lines implements overlay. It draws the goal and the cluster, and below them the introduction, the
-// moves, or the explanation of a solved challenge.
+// lines implements overlay. It draws the screen of a challenge, a puzzle in which a student tries
+// to break a protocol. The puzzle's goal and the cluster are at the top. Below them is the
+// introduction, the list of moves that the student can play, or the explanation once the puzzle is
+// solved.
 func (s *challengeScreen) lines(m *Model, width, height int) []string {
 	text := s.game.Challenge.Text(m.options.Lang)
 	top := slices.Concat(s.headingLines(m, width), s.clusterLines(m, width))
@@ -40,8 +42,8 @@ func (m *Model) ruleLine(title i18n.Message, width int) string {
 	return m.theme.faint.Render(text + strings.Repeat("─", max(0, width-Columns(text))))
 }
 
-// headingLines draws the challenge's title and goal. Beside the title it shows the score, or a
-// check mark once the challenge is solved.
+// headingLines draws the title and the goal of the challenge, a puzzle that a student is solving.
+// Beside the title it shows the student's score, or a check mark once the challenge is solved.
 func (s *challengeScreen) headingLines(m *Model, width int) []string {
 	text, score := s.game.Challenge.Text(m.options.Lang), " "+m.render(s.view.Score)
 	if s.view.IsSolved {
@@ -79,9 +81,9 @@ func (s *challengeScreen) playedLines(m *Model, index, width int) []string {
 	return lines
 }
 
-// moveLines draws the moves that the student can play next, the hint if there is one, and the moves
-// already played, in at most height lines. If space is short, the oldest played moves are left out
-// first.
+// moveLines draws the list of moves in a challenge, a puzzle in which the student steers a cluster.
+// In at most height lines, it shows the possible next moves, the hint if there is one, and the
+// moves already played. If space is short, the oldest played moves are left out first.
 func (s *challengeScreen) moveLines(m *Model, width, height int) []string {
 	var list, hint, played []string
 	for i, move := range s.listedMoves() {
@@ -128,8 +130,10 @@ func (s *challengeScreen) footer(m *Model) string {
 	return m.theme.faint.Render(m.render(i18n.New(id)))
 }
 
-// WritePosition prints a game as plain text: its goal, the introduction or the moves so far, the
-// cluster, and the explanation if it is solved. view must describe the game's current position.
+// WritePosition prints the state of a challenge, a puzzle in which the student steers a cluster
+// move by move, as plain text. It prints the goal, the moves played (or an introduction if there
+// are none), the cluster, and an explanation if the puzzle is solved. view must describe the
+// current state of game.
 func WritePosition(ctx context.Context, w io.Writer, game *challenge.Game, view *challenge.View) {
 	const width = 100
 	m, s := NewModel(ctx, Options{Lang: game.Language}), &challengeScreen{game: game, view: view}

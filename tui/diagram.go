@@ -148,9 +148,10 @@ func shortenName(name string, width int) string {
 	return truncate(strings.TrimSpace(stem), width-len(number)) + number
 }
 
-// visibleSteps returns the steps that a diagram of the given height shows, in ascending order. Two
-// thirds of them lie before the current step. The simple screen shows no future step, which might give
-// away the answer to a question.
+// visibleSteps returns, in ascending order, the simulation steps that get a row in a space-time
+// diagram of the given height. About two thirds of them lie before the step that the user is
+// viewing. In the simplified layout for lessons (m.isSimple), an unfiltered diagram shows no future
+// step, which might give away the answer to a quiz question.
 func (m *Model) visibleSteps(height int) []int {
 	current, last := m.tree().Step(), m.tree().StepCount()
 	if m.isSimple && !m.isFiltered() {

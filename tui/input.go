@@ -11,8 +11,8 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// handleKey passes a key press to the open menu, text or prompt if there is one, and otherwise runs
-// the action bound to the key.
+// handleKey passes a key press to the open menu, pop-up text or input prompt if there is one, and
+// otherwise runs the action bound to the key.
 func (m *Model) handleKey(msg tea.KeyPressMsg) tea.Cmd {
 	m.controller.Notice = i18n.Message{} // The user has had a chance to read it.
 	switch key := msg.String(); {
@@ -65,8 +65,9 @@ func (m *Model) closeTree() {
 	m.controller.Close()
 }
 
-// move moves the debugger forward by n steps of the current run, or backward if n is negative. Steps
-// that the diagram hides do not count.
+// move moves the debugger forward by n steps of the current run, or backward if n is negative. It
+// counts only the steps that are shown in the space-time diagram, which may hide some, such as
+// heartbeats.
 func (m *Model) move(n int) tea.Cmd {
 	if !m.hidesRoutine || m.isFiltered() {
 		return m.do(stepper.Command{Name: stepper.Move, Number: n})
@@ -154,8 +155,8 @@ func (m *Model) nextBaseline() tea.Cmd {
 	return m.do(stepper.Command{Name: stepper.NextBaseline})
 }
 
-// choiceCount returns the number of answers that the question at the current step offers, or 0 if
-// there is no such question.
+// choiceCount returns the number of possible answers to the multiple-choice question that a lesson
+// asks at the step being viewed, or 0 if it asks none there.
 func (m *Model) choiceCount() int {
 	if n := m.controller.Narration(); n.IsAtStop && len(n.Choices) > 1 {
 		return len(n.Choices)
@@ -163,8 +164,9 @@ func (m *Model) choiceCount() int {
 	return 0
 }
 
-// handleDigit picks the answer with the given number while a question offers choices, and otherwise
-// focuses the panel with that number.
+// handleDigit handles the press of a digit key. While a lesson shows a multiple-choice question, it
+// picks the answer with that number. Otherwise it moves the focus to the screen's panel with that
+// number.
 func (m *Model) handleDigit(digit string) tea.Cmd {
 	number := int(digit[0] - '0')
 	if m.choiceCount() > 0 {
@@ -186,7 +188,8 @@ func newFilterPrompt(m *Model) *prompt {
 	})
 }
 
-// togglePlayback starts or stops automatic playback. At the end of a run, playback starts over.
+// togglePlayback starts or stops playback, in which the debugger steps through the run
+// automatically. If the user is viewing the last step, playback starts over from the beginning.
 func (m *Model) togglePlayback() tea.Cmd {
 	m.playing = !m.playing
 	m.playbackID++

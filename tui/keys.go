@@ -129,7 +129,7 @@ func viewKeys() []binding {
 // bindings returns all key bindings of the terminal debugger.
 func bindings() []binding { return slices.Concat(movementKeys(), interventionKeys(), viewKeys()) }
 
-// bindingOf returns the binding of a key, or nil if the key does nothing.
+// bindingOf returns what pressing the named key does in the debugger, or nil if it does nothing.
 func bindingOf(key string) *binding {
 	for _, b := range bindings() {
 		if slices.Contains(strings.Fields(b.keys), key) {
@@ -139,7 +139,7 @@ func bindingOf(key string) *binding {
 	return nil
 }
 
-// help returns the description of what the binding's keys do.
+// help returns the help text that tells the user what the keys of this key binding do.
 func (b *binding) help() i18n.Message { return i18n.New("keys.help." + b.name) }
 
 // formatKeys returns the binding's keys in the short form that the help shows, such as "l →".

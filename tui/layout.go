@@ -48,17 +48,20 @@ type box struct {
 	width, height int
 }
 
-// layout is the division of the screen: boxes of the full width, and below them two columns of boxes.
+// layout is the division of the terminal debugger's screen into boxes for panels. Boxes of the full
+// width come first, with two columns of boxes below them.
 type layout struct {
 	fullWidth, left, right []box
 	bodyHeight             int  // bodyHeight is the total height of the boxes with their titles.
 	narrationHeight        int  // narrationHeight is the number of lines for commentary below the boxes.
 	hasScrubber            bool // hasScrubber is true if the progress bar is shown.
-	isSimple               bool // isSimple is true for the layout of the simple screen.
+	// isSimple is true in the simplified view for lessons, as opposed to the full debugger.
+	isSimple bool
 }
 
-// minDiagramHeight is the number of lines, including the title, that the diagram below the picture
-// of the nodes needs on the screen for lessons. With less room, the diagram is left out.
+// minDiagramHeight is the fewest lines, including the title, in which the space-time diagram is
+// drawn. It applies to the simplified layout for lessons, where that diagram is below a drawing of
+// the nodes. With less room, the diagram is left out.
 const minDiagramHeight = 3
 
 // newSimpleLayout divides the terminal for the simplified view in which lessons open. From top to

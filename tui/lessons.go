@@ -196,7 +196,8 @@ func abbreviateNames(names []string) string {
 }
 
 // lastPageLines draws the summary at the end of a run: the guarantees that the protocol gave up,
-// and what to try next. The simple screen shows the last steps above it if there is room.
+// and what to try next. In the simplified layout for lessons, the run's last steps are shown above
+// the summary if there is room.
 func (m *Model) lastPageLines(b box) []string {
 	width := b.width
 	if m.tree().Branch().Result() == nil {

@@ -50,7 +50,8 @@ func (m *Model) currentNode() protocols.NodeID {
 	return 0
 }
 
-// maxPartitionGroups is the number of groups into which the partition menu can sort the nodes.
+// maxPartitionGroups is the largest number of groups into which the user can split the nodes in the
+// menu for creating a network partition.
 const maxPartitionGroups = 3
 
 // newPartitionMenu returns the menu that injects a network partition. The user can sort the nodes

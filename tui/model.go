@@ -283,7 +283,8 @@ func (m *Model) shownSteps() ([]int, bool) {
 	return m.notable, true
 }
 
-// isFiltered reports whether the diagram shows only the steps that match a query.
+// isFiltered reports whether the space-time diagram shows only the steps that match a filter that
+// the user has entered.
 func (m *Model) isFiltered() bool {
 	query, _ := m.controller.Filter()
 	return query != ""
@@ -302,7 +303,7 @@ func (m *Model) showsLastPage() bool {
 	return t != nil && t.Step() == t.StepCount() && !m.isFiltered() && t.IsSimulated()
 }
 
-// focusPanel gives a panel the focus and a place on the screen.
+// focusPanel makes panel p of the terminal debugger visible, and gives it the keyboard focus.
 func (m *Model) focusPanel(p panel) {
 	m.focus = p
 	if p != panelNodes {
@@ -310,8 +311,9 @@ func (m *Model) focusPanel(p panel) {
 	}
 }
 
-// visibleInbox returns the pending events that the screen lists: all of them or, if the user chose
-// a node, those of that node and the scheduled faults.
+// visibleInbox returns the pending events, such as messages in flight and timers, that the debugger
+// lists on screen. If the user has filtered the list by a node, these are only that node's events
+// and the scheduled faults.
 func (m *Model) visibleInbox() []stepper.InboxItem {
 	items := m.controller.Inbox()
 	if m.inboxNode == 0 {

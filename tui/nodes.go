@@ -10,12 +10,15 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// nodeColumn is a column in the table of nodes. It shows one node, or several nodes whose values are equal.
+// nodeColumn is a column in the debugger's table of node states. It shows one node, or several
+// nodes whose values are equal.
 type nodeColumn struct {
 	name       string
-	suffix     string   // suffix follows the name with the glyph of a node that is down or paused.
-	duplicates int      // duplicates counts the further nodes that share the column.
-	values     []string // Each value begins with changedPrefix or with a space.
+	suffix     string // suffix follows the name with the glyph of a node that is down or paused.
+	duplicates int    // duplicates counts the further nodes that share the column.
+	// values holds the column's cells. Each begins with changedPrefix if the last step has changed
+	// it, and otherwise with a space.
+	values []string
 }
 
 // changedPrefix precedes a value in the table of node states if the last step has changed it.

@@ -182,8 +182,8 @@ type textViewer struct {
 	onLetter func(letter string) tea.Cmd
 }
 
-// handleKey scrolls the text or closes the viewer. If the viewer waits for a letter, it passes the
-// letter on.
+// handleKey scrolls the text in this pop-up or closes the pop-up. If the callback v.onLetter is
+// set, a letter that the user types is passed to it.
 func (v *textViewer) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	switch key := msg.String(); {
 	case v.onLetter != nil && len(key) == 1:
@@ -199,14 +199,16 @@ func (v *textViewer) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-// lines draws the title and the visible part of the text in the given size.
+// lines draws a pop-up of scrollable text in a box of the given width and height: its title, and
+// the part of the text that is scrolled into view.
 func (v *textViewer) lines(m *Model, width, height int) []string {
 	lines := wrapStyled(v.text, width)
 	v.top = max(0, min(v.top, len(lines)-height+1))
 	return append([]string{m.theme.strong.Render(m.render(v.title))}, lines[v.top:]...)
 }
 
-// footer returns the last line of the screen while the text is shown.
+// footer returns the hint on which keys to press that is shown in the screen's last line while this
+// text pop-up is open.
 func (v *textViewer) footer(m *Model) string {
 	if v.onLetter != nil {
 		return m.theme.faint.Render(m.render(i18n.New("terminal.hint.letter")))
@@ -248,7 +250,8 @@ func (p *prompt) handleKey(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 // edit passes a key or pasted text to the input field.
 func (p *prompt) edit(msg tea.Msg) { p.input, _ = p.input.Update(msg) }
 
-// lines returns nil, because a prompt does not cover the panels.
+// lines returns the lines to draw over the debugger's panels. A prompt for text input covers no
+// panel, so the result is nil.
 func (p *prompt) lines(*Model, int, int) []string { return nil }
 
 // footer draws the input field, as the last line of the screen.

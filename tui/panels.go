@@ -66,8 +66,9 @@ func (m *Model) wrapMessages(width int, messages ...i18n.Message) (lines []strin
 	return lines
 }
 
-// inspectorLines draws the panel with the full details of the selected pending event, or else of
-// the last step.
+// inspectorLines draws the debugger's panel of details. It describes in full the pending event,
+// such as a message in flight, that the user has selected. Without a selection, it describes the
+// step that was executed last.
 func (m *Model) inspectorLines(b box) []string {
 	if item := m.selection(); item != nil {
 		return m.itemDetailLines(b, item)
@@ -102,8 +103,9 @@ func (m *Model) itemDetailLines(b box, item *stepper.InboxItem) []string {
 	return append(lines, m.wrapMessages(b.width, i18n.Message{}, item.Detail)...)
 }
 
-// verdictLines lists all properties with their states: first the violated ones, then the undecided
-// ones, then those that hold.
+// verdictLines draws the debugger's list of the properties being checked, such as linearizability:
+// first the violated ones, then the undecided ones, then those that hold. b is the area of the
+// screen to fill.
 func (m *Model) verdictLines(b box) (lines []string) {
 	properties := m.tree().Properties()
 	if properties == nil {

@@ -13,14 +13,16 @@ import (
 // This file draws the picture at the top of the simple screen: a line for each node with its role,
 // its term and its log, and a line for the clients.
 
-// The symbols inside a cell of a log, which carry its meaning without colour.
+// These symbols mark a log entry as committed, removed or not yet fsynced in the terminal's picture
+// of the nodes' logs, so that the picture is readable without colour.
 const (
 	glyphCommitted = "✓"
 	glyphRemoved   = "✗"
 	glyphUnsynced  = "~"
 )
 
-// maxCellText is the number of columns after which the content of a log's cell is cut off.
+// maxCellText is the width, in terminal columns, at which the text of one log entry is cut off in
+// the debugger's table of the nodes' logs.
 const maxCellText = 14
 
 // logGrid says which part of the nodes' logs is shown, and how wide its columns are.
@@ -132,8 +134,9 @@ func (m *Model) logLines(g *logGrid, n *stepper.SceneNode) (log, replaced string
 	return margin + log, replaced
 }
 
-// indexLine draws the indexes or slots above the grid. It returns "" for logs whose cells are not
-// known by an index: those of Zab and of the commit protocols.
+// indexLine draws the heading of the table that shows the nodes' logs: the log index or Paxos slot
+// of each column. It returns "" for Zab and the commit protocols, whose log entries are not
+// identified by an index.
 func (g *logGrid) indexLine(s *stepper.Scene) string {
 	line := g.row(func(index uint64) string {
 		for i := range s.Nodes {
@@ -187,9 +190,9 @@ func (m *Model) nodeHeadings(nodes []stepper.SceneNode) []string {
 	return headings
 }
 
-// pictureLines draws the nodes and clients of the current step in at most `height` lines. If they
-// do not fit, it first omits the extra lines with a node's further values, such as "x = A", and
-// then the last nodes.
+// pictureLines draws the nodes and clients, as of the step that the user is viewing, in at most
+// `height` lines of text. If they do not fit, it first omits the lines that show details of a
+// node's state, such as "x = A", and then the last nodes.
 func (m *Model) pictureLines(width, height int) []string {
 	s := m.controller.Scene()
 	clients := m.clientLines(s, width)
@@ -260,7 +263,8 @@ func (m *Model) clientLines(s *stepper.Scene, width int) (lines []string) {
 	return lines
 }
 
-// pictureLegend explains the symbols that occur in the cells of a scene's logs.
+// pictureLegend returns the legend for s, a diagram of the cluster. The legend explains the symbols
+// that occur in the nodes' logs, such as the one for a committed entry.
 func (m *Model) pictureLegend(s *stepper.Scene) string {
 	var cells, removed []display.Cell
 	for i := range s.Nodes {

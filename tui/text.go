@@ -18,8 +18,9 @@ import (
 const maxTextLength = 800
 
 // WriteText prints the run that is selected in t as plain text, in the language lang. It prints one
-// line for each step from firstStep on, with commentary and violations at their steps. Of a lesson, it
-// prints the routine steps only if verbose is true. The run's properties must have been checked.
+// line for each step from firstStep on, with commentary and violations at their steps. If the run's
+// commentary is tied to events, as in a lesson, routine steps such as heartbeats are printed only
+// if verbose is true. The run's properties must have been checked.
 func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string, verbose bool) error {
 	out, b := bufio.NewWriter(w), t.Branch() // A bufio.Writer returns its first error from Flush.
 	title := i18n.Plain(b.Run.Title)

@@ -87,7 +87,8 @@ func (m *Model) scrubberLine() string {
 	return m.theme.faint.Render(string(cells[:current])) + m.theme.selected.Render("┃") + m.theme.faint.Render(string(cells[current+1:]))
 }
 
-// bodyLines draws the panels, or the menu or pop-up that covers them.
+// bodyLines returns the lines of the main area of the debugger's screen: its panels, or the menu or
+// pop-up that covers them.
 func (m *Model) bodyLines() []string {
 	if _, isPrompt := m.overlay.(*prompt); m.overlay != nil && !isPrompt {
 		return fill(m.overlay.lines(m, m.width, m.layout.bodyHeight), m.width, m.layout.bodyHeight)
@@ -175,7 +176,8 @@ func (m *Model) applyScroll(b box, lines []string) []string {
 	return lines[top:]
 }
 
-// checkingText returns the text that stands in for the verdicts until the run has been checked.
+// checkingText returns the placeholder that the debugger shows while it is still checking whether
+// the run's properties hold.
 func (m *Model) checkingText() string { return m.render(i18n.New("terminal.verdicts.checking")) }
 
 // verdictSummaryLine returns the line that names the violated properties and counts the others.

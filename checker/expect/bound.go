@@ -12,7 +12,7 @@ import (
 // Relation is a comparison operator, such as ">=", in a scenario's constraint on a measured number.
 type Relation string
 
-// The comparison operators.
+// These are the operators with which a scenario compares a measurement to a limit, as in ">= 99%".
 const (
 	Equal   Relation = "="
 	AtLeast Relation = ">="
@@ -34,7 +34,7 @@ const (
 	Millionths
 )
 
-// FullShare is 100% in millionths.
+// FullShare stands for 100% where a fraction is stored as an integer in parts per million.
 const FullShare = 1_000_000
 
 // Bound is a constraint on a measured number, such as ">= 4s" or "97% ± 0.5%".

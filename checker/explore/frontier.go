@@ -39,7 +39,7 @@ func (l *stateQueue) at(n int) *block {
 	return nil
 }
 
-// reset empties the queue.
+// reset empties this queue of states that the model checker has yet to expand.
 func (l *stateQueue) reset() { l.blocks, l.fullBytes = l.blocks[:0], 0 }
 
 // add appends a copy of a state, with its ID, to the queue.

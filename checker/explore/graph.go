@@ -53,7 +53,8 @@ type edge struct {
 	to         uint32
 }
 
-// target returns the number of the state to which the edge leads.
+// target returns the number of the state to which this edge of the model checker's state graph
+// leads.
 func (e edge) target() int { return int(e.to) }
 
 // newStateGraph returns a graph that contains only the model's initial states.
@@ -143,7 +144,8 @@ func (g *stateGraph) state(number uint32) []uint32 {
 	return g.words[int(number)*g.width : (int(number)+1)*g.width : (int(number)+1)*g.width]
 }
 
-// edges returns the stored edges that leave the state with the given number.
+// edges returns the transitions that leave one state, in the graph of the states that the model
+// checker has explored. The argument `number` identifies that state.
 func (g *stateGraph) edges(number uint32) []edge { return g.steps[g.starts[number]:g.starts[number+1]] }
 
 // bytes returns the memory that the graph uses.

@@ -28,8 +28,8 @@ func (s *search) insertAll(batches []*Batch, queues []stateQueue) {
 // state need not be expanded, and otherwise the state's ID with the lowest bit set.
 type insertOutcome uint64
 
-// id returns the ID of the state that was inserted into the visited set. It must not be called if k
-// is 0, which means that the state need not be expanded.
+// id returns the ID that a state got when it was inserted into the visited set. k is the result of
+// that insertion. It must not be 0, the result for a state that need not be expanded.
 func (k insertOutcome) id() stateID { return stateID(k) &^ 1 }
 
 // insertShard adds new states to one shard of the visited set, s.shards[shardIndex]. batches holds

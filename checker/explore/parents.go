@@ -72,7 +72,7 @@ func (o *wordLog) add(value uint64) {
 	o.count++
 }
 
-// at returns the value with the given index.
+// at returns the element of this append-only array at the given index.
 func (o *wordLog) at(number int) uint64 { return *o.ref(number) }
 
 // ref returns a pointer to the element at the given index of this growing array of uint64 values.

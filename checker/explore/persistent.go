@@ -222,7 +222,8 @@ func appendKey(key []byte, words []uint32) []byte {
 // mapOverhead estimates how many bytes a Go map uses for each byte of its entries.
 const mapOverhead = 2
 
-// size estimates the memory in bytes of the cached look-ahead results of partial-order reduction.
+// size estimates the memory, in bytes, of the cache in which partial-order reduction remembers
+// whether other processes can affect a process's next steps.
 func (r *reducer) size() uint64 {
 	answers := 0
 	for _, known := range r.affectedCache {

@@ -16,7 +16,8 @@ type workerPool struct {
 	// runJob runs one job of the current phase. It is nil when the helpers must exit.
 	runJob func(worker, job int)
 	jobs   int
-	// shares holds the progress through each worker's range of jobs.
+	// shares counts, for each goroutine of the pool, how many of the jobs assigned to it have been
+	// started.
 	shares []jobRange
 	// phase counts the phases that have been started.
 	phase atomic.Uint64
@@ -25,9 +26,10 @@ type workerPool struct {
 	caller waiter
 }
 
-// jobRange counts how many of the consecutively numbered jobs assigned to one worker have been
-// started. Whenever the pool runs the same number of jobs, a worker is assigned the same ones, so
-// that their data stays in its core's cache.
+// jobRange belongs to one goroutine of the model checker's worker pool. Each worker is assigned a
+// range of consecutively numbered jobs, and jobRange counts how many of them have been started.
+// Whenever the pool runs the same number of jobs, a worker is assigned the same ones, so that their
+// data stays in its core's cache.
 type jobRange struct {
 	started atomic.Int64
 	_       intern.CacheLinePad
@@ -78,7 +80,8 @@ func (s *waiter) notify() {
 	}
 }
 
-// startHelpers starts the given number of helper goroutines.
+// startHelpers starts the given number of goroutines that help the calling goroutine to run the
+// pool's jobs.
 func (c *workerPool) startHelpers(helpers int) {
 	c.caller.wake = make(chan struct{}, 1)
 	c.shares = make([]jobRange, 1+helpers)
@@ -100,8 +103,8 @@ func (c *workerPool) startHelpers(helpers int) {
 	}
 }
 
-// work runs jobs until none is left. It takes the worker's own jobs first, and then steals those of
-// slower workers.
+// work is the loop of one of the model checker's parallel workers, whose index is `worker`. It runs
+// the jobs assigned to that worker, and then steals jobs from slower workers until none is left.
 func (c *workerPool) work(worker int) {
 	for i := range c.shares {
 		owner := (worker + i) % len(c.shares)
@@ -138,7 +141,7 @@ func (c *workerPool) startPhase() {
 	}
 }
 
-// stop makes the helper goroutines exit.
+// stop makes the pool's background goroutines exit.
 func (c *workerPool) stop() {
 	c.runJob = nil
 	c.startPhase()

@@ -50,8 +50,8 @@ type search struct {
 	// discoveries lists the first counterexample or example state of each property, in the order
 	// found.
 	discoveries []discovery
-	// undiscovered has a bit for each invariant or reachability goal that has no counterexample or
-	// example yet.
+	// undiscovered has a bit for each invariant that has no counterexample yet, and for each
+	// reachability goal that no state has met yet.
 	undiscovered uint64
 	// overflow is set if some state has too many successors for their indexes to be stored.
 	overflow atomic.Bool
@@ -329,8 +329,8 @@ func (s *search) countDistinct() (n uint64) {
 	return n
 }
 
-// size returns the number of distinct states, and the memory in bytes that the search and the model
-// use.
+// size returns the number of distinct states that the model checker has visited so far, and the
+// memory in bytes that the search and the model being checked use.
 func (s *search) size() (distinct, bytes uint64) {
 	distinct = s.countDistinct()
 	for g := range s.shards {

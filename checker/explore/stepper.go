@@ -16,7 +16,8 @@ func NewStepper(model Model) *Stepper {
 	return s
 }
 
-// Initial returns the initial states.
+// Initial returns the initial states of the model being checked, each encoded as a vector of
+// numbers.
 func (s *Stepper) Initial() [][]uint32 {
 	s.batch.reset()
 	s.expander.Initial(s.batch)

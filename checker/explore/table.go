@@ -47,8 +47,11 @@ const (
 // movingEntry is a hash table entry that has been removed from its old slot while the table grows,
 // and not yet put into its new slot.
 type movingEntry struct {
+	// hash is a visited state's fingerprint, and second is its other half if fingerprints have 128
+	// bits. number is the state's number, if the table stores such numbers.
 	hash, second, number uint64
-	home                 int
+	// home is the slot of the grown table at which linear probing for this entry begins.
+	home int
 }
 
 // These constants tune the hash table of visited states. When it is four-fifths full, it grows by
@@ -126,7 +129,7 @@ func (t *fingerprintTable) unstash(minSlot int) {
 	t.stash = kept
 }
 
-// extend appends one segment of empty slots to the table.
+// extend grows this hash table of visited states by one segment, a fixed-size block of empty slots.
 func (t *fingerprintTable) extend() {
 	t.slots = append(t.slots, new(segment))
 	if t.wide {
@@ -137,7 +140,7 @@ func (t *fingerprintTable) extend() {
 	}
 }
 
-// slotCount returns the number of slots.
+// slotCount returns the number of slots, used or empty, in this hash table of visited states.
 func (t *fingerprintTable) slotCount() int { return len(t.slots) * segmentSlots }
 
 // reinsert puts back an entry that was taken out while the table grows. It uses the first free slot

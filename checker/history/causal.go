@@ -203,8 +203,9 @@ func (c *causalChecker) checkSession(reads []readFrom) *contradiction {
 	}
 }
 
-// shortestCycle returns a cycle of the relation that is short to explain, preferring direct edges
-// to inferred ones. The relation must have a cycle.
+// shortestCycle returns a cycle in the "must precede" graph o, to show as a counterexample. It
+// picks one that is short to explain, and so prefers direct edges to those that the checker
+// inferred from reads. The graph must have a cycle.
 func (o *partialOrder) shortestCycle() []edge {
 	component := cycles.Components(o.edges, edge.target)
 	var closing []edge
@@ -247,9 +248,10 @@ func (w *contradiction) counterexample(c *causalChecker) History {
 	return c.operationsAt(rests)
 }
 
-// justification explains the edge e, which says that the write e.from must precede the write e.to.
-// It returns a causal path from e.from to a read that returned the value written by e.to. The path
-// uses only edges that were inferred before e, so that the explanation is not circular.
+// justification explains why the check of causal consistency inferred the ordering edge e, which
+// says that the write e.from must precede the write e.to. It returns a causal path from e.from to a
+// read that returned the value written by e.to. The path uses only edges that were inferred before
+// e, so that the explanation is not circular.
 func (w *contradiction) justification(e edge) []edge {
 	earlier := partialOrder{edges: make([][]edge, len(w.order.edges))}
 	for i, out := range w.order.edges {
@@ -262,8 +264,10 @@ func (w *contradiction) justification(e edge) []edge {
 	return earlier.path(e.from, e.read)
 }
 
-// explain describes the violation of causal consistency. For a cycle, it has one sentence for each
-// edge that was inferred from a read, and one for each stretch of direct causal edges.
+// explain describes the violation of causal consistency. If the violation is a cycle in the
+// required order of operations, the text walks along the cycle. It has one sentence for each
+// ordering of two writes that was inferred from a read's result, and one for each chain of direct
+// causal dependencies.
 func (w *contradiction) explain(c *causalChecker) i18n.Message {
 	if len(w.cycle) == 0 {
 		return i18n.New("history.causal.initial-value", "Events", c.describePath(w.stalePath))
@@ -290,7 +294,8 @@ func (w *contradiction) explain(c *causalChecker) i18n.Message {
 	return i18n.Sentences(sentences...)
 }
 
-// describePath describes the operations on a path in order, as "a, then b, then c".
+// describePath describes a chain of client operations, each of which must precede the next, as "a,
+// then b, then c". path holds the edges between these operations.
 func (c *causalChecker) describePath(path []edge) i18n.Message {
 	events := []i18n.Message{c.describe(path[0].from)}
 	for _, l := range path {

@@ -79,7 +79,8 @@ func prefixUntil(ops History, last Operation) History {
 
 // reduce shrinks ops, a history that is not linearizable, by delta debugging (Zeller and
 // Hildebrandt, 2002). It removes operations for as long as the rest still proves the violation. It
-// never removes offenderID, the operation whose response cannot be explained.
+// never removes offenderID, the operation whose response cannot be explained. b limits the number
+// of search steps.
 func reduce(ops History, offenderID int, b *budget) History {
 	for {
 		before := len(ops)
@@ -132,7 +133,8 @@ func (g *grouping[K]) add(key K, id int) {
 	g.ids[at] = append(g.ids[at], id)
 }
 
-// singletonGroups returns one group for each operation, which contains only that operation's ID.
+// singletonGroups returns the ID of each operation in a slice of its own. With these groups,
+// removeGroups can shrink a counterexample by single operations.
 func singletonGroups(ops History) [][]int {
 	groups := make([][]int, len(ops))
 	for i := range ops {

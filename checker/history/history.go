@@ -328,7 +328,8 @@ func (o *Operation) validateOutcome() error {
 	return nil
 }
 
-// returnsValue reports whether the operation is of a kind whose result is a value in Out.
+// returnsValue reports whether operations of this kind, such as reads, return a value to the
+// client. That value is stored in o.Out.
 func (o *Operation) returnsValue() bool {
 	return o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire
 }

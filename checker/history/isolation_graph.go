@@ -27,8 +27,8 @@ const (
 	rt
 )
 
-// dependency is an edge of the dependency graph: it says that one transaction must precede another.
-// Both are given by their index.
+// dependency is an edge of the dependency graph: it says that the transaction `from` must precede
+// the transaction `to`. Both are indexes into the list of transactions that are being checked.
 type dependency struct {
 	from, to int
 	kind     dependencyKind
@@ -86,9 +86,9 @@ func (g *dependencyGraph) addDependency(from, to int, kind dependencyKind, v *ve
 	}
 }
 
-// addRealTimeEdges orders each of the given transactions before those among them that were invoked
-// after it returned. It adds a chain with one vertex per return time, so that it needs O(n) edges
-// instead of O(n²).
+// addRealTimeEdges adds the real-time order of the given transactions to the graph: T1 precedes T2
+// if T1 returned before T2 was invoked. The edges go through a chain with one vertex per return
+// time, so that there are O(n) of them instead of O(n²).
 func (g *dependencyGraph) addRealTimeEdges(txns []int) {
 	ends := slices.DeleteFunc(slices.Clone(txns), func(i int) bool { return g.txns[i].Outcome != OK })
 	slices.SortStableFunc(ends, func(a, b int) int { return cmp.Compare(g.txns[a].Return, g.txns[b].Return) })

@@ -286,8 +286,9 @@ func (g *dependencyGraph) buildPolygraph(part []int, kinds dependencyKind) *poly
 }
 
 // findGSingle looks for Adya's anomaly G-single, a dependency cycle with exactly one
-// anti-dependency, among the transactions with the given indices. The cycle must exist however the
-// keys' versions are ordered. It returns nil if there is none.
+// anti-dependency. part holds the indices of the transactions to search, and kinds selects the
+// types of the cycle's other edges. The cycle must exist however the keys' versions are ordered.
+// findGSingle returns nil if there is none.
 func (g *dependencyGraph) findGSingle(part []int, kinds dependencyKind) *finding {
 	if kinds&rw != 0 {
 		return nil // findCycle would have found such a cycle already.

@@ -66,7 +66,8 @@ func lastWrite(microOps []MicroOp, key string) (text string, wrote bool) {
 
 // txnRead is one read within a successful transaction.
 type txnRead struct {
-	txn   int // txn is the index of the transaction.
+	// txn is the index of the reading transaction among the transactions being checked.
+	txn   int
 	index int // index is the position of the read in the transaction's MicroOps.
 	MicroOp
 }
@@ -93,8 +94,9 @@ func (t *isolationChecker) reads() iter.Seq[txnRead] {
 	}
 }
 
-// findImpossibleRead returns the first read that violates every isolation level, or nil. Such a
-// read returns an unwritten or duplicate element, or misses its own transaction's write.
+// findImpossibleRead returns the first read of a list that violates every isolation level, or nil.
+// Such a read returns an element that nobody appended, returns an element twice, or misses its own
+// transaction's write.
 func (t *isolationChecker) findImpossibleRead() *finding {
 	longestValid := map[string][]string{} // by key, the longest result that has been validated
 	for r := range t.reads() {
@@ -322,14 +324,13 @@ func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
 	return orders
 }
 
-// elementVersionOrders lets the isolation check treat a set like a group of registers. Each element
-// becomes a register with two versions, "absent" and then "present". The result records, for each
-// element, which reads saw which version.
+// elementVersionOrders lets the isolation check treat the set stored under key like a group of
+// registers. Each element becomes a register with two versions, "absent" and then "present". The
+// result records, for each element, which reads saw which version.
 //
-// The argument `key` is the set's key. The map `added` holds the elements that committed
-// transactions added, and is modified. The reads must be sorted by the size of their results. If
-// two reads each contain an element that the other lacks, the function stops early, because these
-// two elements already prove a violation.
+// The map `added` holds the elements that committed transactions added, and is modified. The reads
+// must be sorted by the size of their results. If two reads each contain an element that the other
+// lacks, the function stops early, because these two elements already prove a violation.
 func (t *isolationChecker) elementVersionOrders(key string, added map[string]bool, reads []txnRead) []versionOrder {
 	var orders []versionOrder
 	link := func(text string, without, with []int) {

@@ -92,8 +92,9 @@ func mustModel(name string) Model {
 // isolation levels, such as serializability.
 func (m Model) ChecksIsolation() bool { return m.Property == propertyIsolated }
 
-// ChecksLinearizability reports whether histories of this data type are checked for
-// linearizability. It is true for the zero Model.
+// ChecksLinearizability reports whether linearizability is the property that is checked for client
+// histories of m, a data type such as a register or a queue. That is the default if m names no
+// property.
 func (m Model) ChecksLinearizability() bool {
 	return m.Property == propertyLinearizable || m.Property == ""
 }

@@ -138,9 +138,10 @@ type block struct {
 	maxInvoke int64 // maxInvoke is the latest invocation time among the operations.
 }
 
-// listBlocks groups the operations into blocks, each made of a value's only write and all reads of
-// that value, and computes their time bounds. If no operation writes the initial value, the reads
-// of that value form a block too, which precedes all others.
+// listBlocks groups the operations on a register into blocks, and computes the time bounds of each.
+// A block consists of the write of a value that is written only once, and all reads of that value.
+// If no operation writes the initial value, the reads of that value form a block too, which
+// precedes all others.
 func (n *narrower) listBlocks() {
 	n.blocks = n.blocks[:0]
 	places := map[*valueWriters]int{}

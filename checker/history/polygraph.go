@@ -71,9 +71,10 @@ func mustPrecede(o *partialOrder, a, b *version) bool {
 	return o.before(a.writer, b.writer) || slices.ContainsFunc(b.readers, func(reader int) bool { return o.before(a.writer, reader) })
 }
 
-// solve tries to order all versions of each key so that no forbidden dependency cycle arises. It
-// first makes all forced choices and then searches over the rest. It returns Holds if it finds a
-// solution, Violated if there is none, and Unknown if the budget of search steps runs out.
+// solve tries to order all versions of each key so that the transactions' dependencies form no
+// cycle that the isolation level forbids. It first orders the pairs of versions for which only one
+// order is possible, and then searches over the rest. It returns Holds if it finds a solution,
+// Violated if there is none, and Unknown if it exceeds b, the limit on search steps.
 func (p *polygraph) solve(b *budget) verdict.Status {
 	var o *partialOrder
 	for progress := true; progress; {
@@ -173,9 +174,10 @@ func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 	return status
 }
 
-// findConflict looks for a forbidden dependency cycle in a graph in which all versions of each key
-// have been ordered. It returns nil if there is none. Otherwise it returns a function that reports
-// whether putting version a before version b contributes to such a cycle.
+// findConflict looks for a cycle of transaction dependencies that the isolation level forbids, once
+// an order has been chosen for the versions (written values) of each key. It returns nil if there
+// is none. Otherwise it returns a function that reports whether ordering version a before version b
+// contributes to such a cycle.
 func (p *polygraph) findConflict() func(a, b *version) bool {
 	o := newPartialOrder(p.edges)
 	if o.hasCycle() {
@@ -222,7 +224,8 @@ type partialOrder struct {
 	topological []int
 }
 
-// newPartialOrder returns the relation with the given outgoing edges of each operation.
+// newPartialOrder returns a "must come before" relation on operations. edges[i] holds the edges
+// that start at operation i.
 func newPartialOrder(edges [][]edge) *partialOrder { return &partialOrder{edges: slices.Clone(edges)} }
 
 // hasCycle reports whether the ordering constraints in o form a cycle. If they do not, it leaves a
@@ -250,8 +253,8 @@ func (o *partialOrder) hasCycle() bool {
 	return len(o.topological) < len(o.edges)
 }
 
-// computeClosure computes the transitive closure of the relation, so that any two operations can be
-// compared quickly. It panics if the relation has a cycle.
+// computeClosure computes the transitive closure of the "must precede" edges in o, so that the
+// order of any two operations can be looked up quickly. It panics if the edges form a cycle.
 func (o *partialOrder) computeClosure() {
 	if o.hasCycle() {
 		panic("history: the relation has a cycle")

@@ -51,10 +51,12 @@ type registerInput struct {
 	// in is the value that the operation writes or appends, and expected the value that a CAS
 	// compares with.
 	in, expected valueID
-	// class identifies the operations with which this one is interchangeable, if its outcome is
-	// unknown.
-	class       classMember
-	hasResponse bool // If hasResponse is false, out and swapped are not checked.
+	// class is set if the operation's outcome is unknown. It identifies the other operations with
+	// an unknown outcome that have the same effect, and so are interchangeable with this one.
+	class classMember
+	// hasResponse is true if the operation's response is known. Otherwise out and swapped, which
+	// says whether a CAS succeeded, are not checked.
+	hasResponse bool
 	// out is the value that a read returned.
 	out     valueID
 	swapped bool

@@ -107,7 +107,8 @@ type seenValue struct {
 	// valueIndex.values.
 	value int
 	// fromGuarantee is true if the value counts as seen because of the session guarantee being
-	// checked. It is false if the value counts only because monotonic reads are assumed.
+	// checked, such as read-your-writes. It is false if the value counts only because monotonic
+	// reads are assumed.
 	fromGuarantee bool
 	// evidence holds the indices of the operations through which the session saw the value.
 	evidence []int
@@ -125,8 +126,9 @@ type constraint struct {
 	evidence []int
 }
 
-// target returns the newer of the two values that the constraint orders. It lets the constraint
-// serve as a graph edge from the older value to the newer.
+// target returns the index of the newer value in this constraint, which says that one value of a
+// key is older than another. The method lets the constraint serve as a graph edge from the older
+// value to the newer.
 func (c constraint) target() int { return c.to }
 
 // sessionChecker checks one session guarantee. It visits the operations in the order of their
@@ -148,8 +150,8 @@ type sessionChecker struct {
 	writeConstraints constraintSet
 }
 
-// constraintSet holds "is older than" relations between values, at most one for each pair of an
-// older and a newer value.
+// constraintSet holds relations of the form "value A of a key is older than value B". Its map key
+// is the pair of indices of A and B, so each relation is stored once.
 type constraintSet map[[2]int]constraint
 
 // sessionState records which values one client session has seen and written so far. It leaves out
@@ -291,8 +293,9 @@ func (s *sessionChecker) onReturn(state *sessionState, returned inFlightOp) {
 }
 
 // addSeenValue records that a client's session has seen a value of a key. Each value is recorded
-// once. An existing entry is replaced only if the new one has fromGuarantee set and the existing
-// one does not.
+// once. A value can count as seen because of the session guarantee being checked (fromGuarantee),
+// or only because monotonic reads are assumed. A record of the first kind replaces one of the
+// second.
 func addSeenValue(state *sessionState, key string, new seenValue) {
 	at := slices.IndexFunc(state.seenValues[key], func(old seenValue) bool { return old.value == new.value })
 	switch {
@@ -341,8 +344,9 @@ func (c constraint) isWeakerThan(fromGuarantee bool, evidence []int) bool {
 	return fromGuarantee && !c.fromGuarantee || fromGuarantee == c.fromGuarantee && len(evidence) < len(c.evidence)
 }
 
-// maxCycleCandidates limits the number of edges that are tried in the search for a short cycle to
-// report. It bounds the time spent on a history with very many violations.
+// maxCycleCandidates bounds the time spent on finding a short counterexample in a history with very
+// many consistency violations. A violation is a cycle in a graph of ordering constraints. The
+// search for a short cycle starts from at most this many of the graph's edges.
 const maxCycleCandidates = 1000
 
 // findCycle looks for a violation of the session guarantee: a cycle of "is older than" relations
@@ -366,7 +370,8 @@ func (s *sessionChecker) findCycle() []constraint {
 	return best
 }
 
-// sortedPairs returns the keys of the set in increasing order.
+// sortedPairs returns the map's keys, each a pair of an older and a newer value, in lexicographic
+// order.
 func (s constraintSet) sortedPairs() [][2]int {
 	return slices.SortedFunc(maps.Keys(s), func(a, b [2]int) int {
 		return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1]))
@@ -435,8 +440,9 @@ func evidenceCount(cycle []constraint) int {
 	return n
 }
 
-// counterexample returns the operations from which a cycle of "is older than" relations follows,
-// sorted by invocation.
+// counterexample returns the client operations that prove a violation of a session guarantee,
+// sorted by invocation. Each element of cycle says that one value of a key is older than another,
+// and together they contradict each other.
 func (s *sessionChecker) counterexample(cycle []constraint) History {
 	var places []int
 	for _, st := range cycle {
@@ -445,8 +451,8 @@ func (s *sessionChecker) counterexample(cycle []constraint) History {
 	return s.operationsAt(places)
 }
 
-// explain describes a violation of the session guarantee, with one sentence for each "is older
-// than" relation in the cycle.
+// explain describes a violation of a session guarantee such as read-your-writes. The violation is a
+// cycle of relations "value A is older than value B", and each relation gets one sentence.
 func (s *sessionChecker) explain(cycle []constraint) i18n.Message {
 	key := keyName(s.values[cycle[0].from].key)
 	sentences := []i18n.Message{i18n.New("history.session."+string(s.guarantee), "Key", key)}

@@ -82,8 +82,9 @@ func (b counterBounds) accumulate() {
 	}
 }
 
-// before returns by how much the lowest and the highest possible value of the counter have changed
-// strictly before the given time. The elements of b must already be cumulative sums.
+// before returns the least and the most that clients' additions can have added to a counter
+// strictly before the given time, according to the timeline b. b.accumulate must have been called,
+// so that the elements of b are running totals.
 func (b counterBounds) before(time int64) counterBound {
 	at, _ := slices.BinarySearchFunc(b, time, func(x counterBound, time int64) int { return cmp.Compare(x.time, time) })
 	if at == 0 {
@@ -202,7 +203,8 @@ func (t *totalsChecker) checkBank() (Result, error) {
 	return Result{}, nil
 }
 
-// describeTotal returns a clause that says which total a read of all accounts found, and when.
+// describeTotal returns part of the explanation of a violation in a history of bank transfers. The
+// text says when the given operation read all accounts, and what total their balances had.
 func (t *totalsChecker) describeTotal(read *Operation, total int64) i18n.Message {
 	return i18n.New("history.bank.total", "Client", clientName(read), "Total", total,
 		"Count", len(read.MicroOps), "When", t.clock.when(read))

@@ -34,7 +34,8 @@ const (
 	multipleWriters = -2
 )
 
-// newValueIndex indexes the values of a history whose keys start with the given initial values.
+// newValueIndex returns an index for finding the operations in a client history that wrote a given
+// value to a key. The argument `initial` holds the keys' values before the first operation.
 func newValueIndex(history History, initial map[string]Value) valueIndex {
 	o := valueIndex{ops: sortByInvocation(dropIneffective(history)), ids: map[keyValue]int{}}
 	number := func(v keyValue, writer int) {

@@ -98,8 +98,10 @@ func sortPartials(info porcupine.LinearizationInfo) {
 	}
 }
 
-// annotations returns the extra bars for the HTML timeline: the faults, and the operations that
-// were left out of the search for a linearization, such as failed ones.
+// annotations returns extra bars for Porcupine's HTML timeline of a client history. There is one
+// bar for each fault, and one for each operation in ops that the linearizability check left out,
+// such as a failed one. The argument `searched` holds the operations that were checked, and `rows`
+// maps an operation's ID to its row in the timeline.
 func annotations(ops, searched History, rows map[int]int, faults []Fault, render func(i18n.Message) string) []porcupine.Annotation {
 	used := searched.idSet()
 	end := ops[0].Invoke

@@ -197,8 +197,9 @@ type conservationMonitor struct {
 	hasTotal bool
 }
 
-// onRequest turns off the check that money is conserved, unless the client's command is one that
-// preserves the sum of all account balances, such as a transfer.
+// onRequest is called with each command that a client sends. If the command may change the sum of
+// all account balances, which a transfer does not, onRequest turns off the check that money is
+// conserved.
 func (m *conservationMonitor) onRequest(command protocols.Command) {
 	c, ok := command.(commit.BalancePreserving)
 	m.disabled = m.disabled || !ok || !c.PreservesBalance()
@@ -232,8 +233,9 @@ func (m *conservationMonitor) onTxnStep(s *Set, node protocols.NodeID) {
 	}
 }
 
-// sum returns the sum of all account balances, including the amounts of transactions that are
-// committed but not yet applied. unapplied is the total of those amounts.
+// sum adds up the balances of all bank accounts. Its first result includes the amounts of
+// transactions that are committed but that a participant has not yet applied. Its second result is
+// the total of those amounts alone.
 func (m *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
 	for _, t := range c.unfinished {
 		if !t.isCommitted() {

@@ -39,7 +39,8 @@ type promise struct {
 	slot   uint64
 }
 
-// acceptorSlot identifies an acceptor and the slot that its promises cover. Slot 0 means all slots.
+// acceptorSlot identifies a Paxos acceptor and the log slot that its promises cover. Slot 0 means
+// all slots.
 type acceptorSlot struct {
 	acceptor
 	slot uint64
@@ -164,8 +165,9 @@ func (l *ballotLog) minAllowedBallot(node protocols.NodeID, slot uint64) uint64 
 	return highest
 }
 
-// recordConfiguration remembers which nodes vote from which Paxos slot on, as node has reported in
-// note. If voters are already recorded for the same first slot, the earlier report is kept.
+// recordConfiguration records a Paxos membership change: the set of voters, and the first slot on
+// which they vote. The argument `note` is the report of the change, and `node` is its sender. If
+// voters are already recorded for the same first slot, the earlier report is kept.
 func (l *ballotLog) recordConfiguration(s *Set, node protocols.NodeID, note *protocols.Note) {
 	now, ok := note.Value.(protocols.Reconfigure)
 	at, known := l.findConfiguration(note.Slot)

@@ -34,7 +34,8 @@ type commitTracker struct {
 
 // distributedTxn holds the votes and decisions that nodes have reported for one transaction.
 type distributedTxn struct {
-	// id is the transaction's ID. Nodes put it in the field Slot of the events that they report.
+	// id is the transaction's ID. When a node reports a vote or a decision, it passes this ID in
+	// protocols.Note.Slot.
 	id uint64
 	// started is true once a node has reported the start of the transaction and its participants.
 	started bool
@@ -126,8 +127,9 @@ func (c *commitTracker) isInDoubt(node protocols.NodeID) bool {
 	})
 }
 
-// hasSettled reports whether all nodes are up and connected, and the last fault is long enough ago
-// (minSettleTicks) that progress can be required. It also returns the current time.
+// hasSettled reports whether the cluster is stable enough that transactions must make progress.
+// That is so if all nodes are up and connected, and enough time has passed since the last fault
+// (see minSettleTicks). It also returns the current time.
 func (c *commitTracker) hasSettled(s *Set) (bool, time.Duration) {
 	settle, now := minSettleTicks*s.view.Setup().Tick, max(s.view.Now(), s.step.Time)
 	return s.view.IsHealthy() && len(c.halted) == 0 && now >= c.lastFaultTime+settle, now

@@ -132,9 +132,9 @@ func (s *Set) Pending(index int) (exercised bool, missing i18n.Message) {
 }
 
 // livenessVerdict returns the verdict on a liveness invariant as if the run ended now. The
-// invariant is violated if the faults are long over and a required event is still missing after
-// minSettleTicks timer ticks. If a fault is active or too recent, the invariant counts as not
-// tested.
+// invariant is violated if the faults are long over and an event that it requires has been
+// outstanding for minSettleTicks ticks of the protocol's timer. If a fault is active or too recent,
+// the invariant counts as not tested.
 func (s *Set) livenessVerdict(m livenessMonitor) verdict.Verdict {
 	f := m.base().result
 	if f.Status == verdict.Violated {

@@ -292,8 +292,8 @@ func (dt *deliveryTree) contains(seq position, tx int32) bool {
 	return slices.ContainsFunc(dt.laterPositions[tx], func(p position) bool { return dt.isPrefix(p, seq) })
 }
 
-// firstMissing returns the first transaction of a that b lacks, and false if there is none. Both
-// are sequences of delivered transactions.
+// firstMissing compares two sequences of delivered transactions, `a` and `b`. It returns the first
+// transaction that is in `a` but not in `b`, and false if there is none.
 func (dt *deliveryTree) firstMissing(a, b position) (delivery, bool) {
 	for depth := dt.commonPrefixLen(a, b) + 1; depth <= a.depth; depth++ {
 		if it := dt.deliveryAt(a, depth); !dt.contains(b, it.tx) {

@@ -82,8 +82,9 @@ func (m *primaryIntegrityMonitor) onBroadcast(s *Set, tx int32) {
 	}
 }
 
-// onNewDelivery checks that every primary of a later epoch had delivered the transaction before its
-// first broadcast.
+// onNewDelivery checks Zab's primary integrity for d, a transaction that a node has just delivered.
+// Every primary of an epoch later than the transaction's must have delivered that transaction
+// before its own first broadcast.
 func (m *primaryIntegrityMonitor) onNewDelivery(s *Set, d newDelivery) {
 	h := &s.tree
 	t := &h.transactions[d.tx]

@@ -88,14 +88,16 @@ func newReplayer() *replayer {
 	return &replayer{wantPosition: position{branch: -1}} // No position is cached yet.
 }
 
-// canReplay reports whether the checker can compute the expected state by executing the delivered
-// transactions itself. The run must have a state machine, and the checker must be able to extract
-// the command from every delivered client request.
+// canReplay reports whether the checker can compute the state that a replica should have, by
+// executing the committed client requests on a state machine of its own. That requires that the
+// simulated cluster has a state machine, and that the checker could extract the command from every
+// such request so far.
 func (r *replayer) canReplay(s *Set) bool {
 	return !r.sawOpaqueRequest && s.view.Setup().NewStateMachine != nil
 }
 
-// newReplica returns a model of a correct node, with a state machine that has executed nothing yet.
+// newReplica returns a reference replica with an empty state machine. The checker executes the
+// delivered transactions on it to learn what state a correct node would have.
 func newReplica(s *Set) *replica {
 	return &replica{machine: s.view.Setup().NewStateMachine()}
 }
@@ -156,9 +158,9 @@ func (r *replayer) executeNewDelivery(s *Set, d newDelivery) {
 }
 
 // recordResult stores the result that a correct state machine gives for a delivered transaction, so
-// that the reply to the client can be compared with it. tx is the transaction's index in the
-// deliveryTree's list of transactions. The parameter request is the number, in
-// deliveryTree.requests, of the client request that the transaction executed.
+// that the reply to the client can be compared with it. The arguments `request` and `tx` identify
+// the client's request and the transaction that executed it. Both are indices into the lists that
+// deliveryTree keeps of all requests and transactions.
 func (r *replayer) recordResult(request, tx int32, result protocols.Result) {
 	o := &r.executions[tx]
 	if o.result = result; o.executed {
@@ -172,9 +174,9 @@ func (r *replayer) recordResult(request, tx int32, result protocols.Result) {
 	*last = tx
 }
 
-// firstExecution returns the first transaction that executed a client request, or 0 if none has.
-// Both the request and the transaction are given by the numbers under which the deliveryTree has
-// interned them.
+// firstExecution returns the first delivered transaction that executed the given client request, or
+// 0 if none has. A retried request can occur in several transactions. The argument and the result
+// are numbers that the checker assigns internally to requests and transactions.
 func (r *replayer) firstExecution(request int32) int32 {
 	if int(request) < len(r.firstExecuted) {
 		return r.firstExecuted[request]
@@ -199,8 +201,9 @@ func (r *replayer) replayTo(s *Set, seq position) *replica {
 	return w.replica
 }
 
-// advanceTo executes the rest of seq, a sequence of delivered transactions, on the reference state
-// machine. What the machine has executed so far must be a prefix of seq.
+// advanceTo brings the checker's own copy of the state machine, which computes the expected results
+// of commands, up to the end of seq. seq is a sequence of transactions that a node has delivered.
+// What the copy has executed so far must be a prefix of seq.
 func (r *positionedReplica) advanceTo(s *Set, seq position) {
 	for r.at.depth < seq.depth {
 		r.at.depth++

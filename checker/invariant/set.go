@@ -123,7 +123,8 @@ func (s *Set) subscribeMonitors(v View) {
 	}
 }
 
-// hasSubscribers reports whether any invariant of the Set needs the given group of events.
+// hasSubscribers reports whether any invariant checker in the Set needs to see the events of the
+// topic t, such as deliveries or Paxos votes.
 func (s *Set) hasSubscribers(t topic) bool { return len(s.subscribers[t]) > 0 }
 
 // Verdicts returns the verdict on each invariant as if the run ended now, in the order given to
@@ -340,9 +341,9 @@ func (s *Set) recordDelivery(node protocols.NodeID, note *protocols.Note) {
 }
 
 // detectRetry finds out whether a delivered transaction repeats a client request that was executed
-// in another log slot. tx is the number under which the Set has interned the transaction. The
-// answer is stored for later, because the node's state can be checked only once the node has
-// finished handling the current event.
+// in another log slot. tx is the number that the checker gave the transaction when it first saw it.
+// The answer is kept in s.summary, because the delivering node's state can be checked only once
+// that node has finished handling the current event.
 func (s *Set) detectRetry(tx int32) {
 	if s.replay != nil && s.replay.isRetry(s, tx) {
 		s.summary.deliveredRetry = true

@@ -214,16 +214,17 @@ func (c *commitTracker) appendFacts(f *factList, nodeCount int) {
 	}
 }
 
-// appendFacts adds the first leader of each epoch to f, the encoding by which the model checker
-// tells states apart.
+// appendFacts encodes this checker's state, the first leader of each epoch, into f. The model
+// checker uses that encoding to tell whether it has seen a state before.
 func (m *epochLeaderMonitor) appendFacts(f *factList) {
 	for _, term := range slices.Sorted(maps.Keys(m.leaders)) {
 		f.add("leads", term, m.leaders[term].node)
 	}
 }
 
-// appendFacts adds the acknowledged requests, the terms that have had a leader and the disk losses
-// to f, the encoding by which the model checker tells states apart.
+// appendFacts encodes this checker's state into f, so that the model checker can tell whether it
+// has seen a state before. The state consists of the acknowledged requests, the terms that have had
+// a leader, and the disks that were lost.
 func (m *durabilityMonitor) appendFacts(f *factList) {
 	for _, a := range m.acks {
 		f.add("acked", a.client, a.number, a.term)

@@ -41,9 +41,10 @@ const compareInterval = 16
 // first delivery changes the state, and every reply carries the result of that delivery.
 type exactlyOnceMonitor struct{ baseMonitor }
 
-// onStepEnd checks the replies that a node has just sent to clients against a reference execution
-// of the delivered transactions. It also checks the node's state, after a duplicate request and at
-// regular intervals.
+// onStepEnd checks that each client request takes effect exactly once. The checker executes the
+// delivered transactions on its own copy of the state machine, and compares the results with the
+// replies that the node has just sent. After a duplicate request, and at regular intervals, it also
+// compares that copy with the node's state.
 func (m *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	if !s.replay.canReplay(s) {
 		return

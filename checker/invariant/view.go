@@ -38,8 +38,8 @@ type View interface {
 }
 
 // Evidence is a kind of information about a run, such as disk contents or real time, that some
-// invariants need. Not every source of runs has it: for example, the traces of real nodes do not
-// record faults.
+// invariants need. Not every run provides every kind: for example, the traces that real nodes write
+// do not record faults.
 type Evidence int
 
 // The kinds of information about a run that an invariant may need.

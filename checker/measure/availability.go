@@ -11,12 +11,13 @@ import (
 	"quorumlab/checker/history"
 )
 
-// Share counts a set of client operations, and how many of them were answered. It is the measure of
-// availability.
+// Share measures availability: it counts a set of client operations, and how many of them the
+// system served.
 type Share struct {
-	// Answered is the number of operations that were answered.
+	// Answered is the number of operations that got a result, within the latency limit if the
+	// measurement has one.
 	Answered int `json:"answered"`
-	// Total is the number of all operations, answered or not.
+	// Total is the number of all operations, with or without a result.
 	Total int `json:"total"`
 }
 
@@ -36,7 +37,8 @@ func (s *Share) Add(other Share) {
 	s.Total += other.Total
 }
 
-// Ratio returns the answered fraction, from 0 to 1. ok is false if s.Total is 0.
+// Ratio returns the fraction of the client operations that got an answer, from 0 to 1. ok is false
+// if there were no operations.
 func (s Share) Ratio() (ratio float64, ok bool) {
 	if s.Total == 0 {
 		return 0, false
@@ -44,7 +46,8 @@ func (s Share) Ratio() (ratio float64, ok bool) {
 	return float64(s.Answered) / float64(s.Total), true
 }
 
-// AllAnswered reports whether there was at least one operation, and every operation was answered.
+// AllAnswered reports whether s counts at least one client operation, and every one of them got an
+// answer.
 func (s Share) AllAnswered() bool { return s.Total > 0 && s.Answered == s.Total }
 
 // String formats the share without words, as in "9999/10000 (99.9%)". The percentage is rounded

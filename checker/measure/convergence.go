@@ -8,8 +8,8 @@ import (
 	"quorumlab/checker/history"
 )
 
-// DivergenceLevel is one point in a time series of how much the replicas disagree. It applies from
-// its time until that of the next point.
+// DivergenceLevel is one point in a time series of how much the replicas disagree. Its value holds
+// until the time of the next point.
 type DivergenceLevel struct {
 	// At is the time, in nanoseconds, at which the replicas began to disagree by this amount.
 	At int64

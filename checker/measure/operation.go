@@ -67,7 +67,7 @@ type Window struct {
 // Contains reports whether the given time, in nanoseconds, lies in the window.
 func (w Window) Contains(at int64) bool { return at >= w.From && at <= w.To }
 
-// Seconds returns the length of the window in seconds.
+// Seconds returns the length of this time interval in seconds.
 func (w Window) Seconds() float64 { return float64(w.To-w.From) / 1e9 }
 
 // ReplicaValue records that a node's value for a key has changed, or that the node has gone down.

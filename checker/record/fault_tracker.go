@@ -144,8 +144,8 @@ func (t *FaultTracker) addInstant(kind FaultKind, affected target, now time.Dura
 	t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: now})
 }
 
-// setActive records that the fault identified by affected starts now if active is true, and that it
-// ends now otherwise.
+// setActive records that a fault of the given kind starts now if active is true, and that it ends
+// now otherwise. The argument `affected` identifies the fault by what it acts on, such as a node.
 func (t *FaultTracker) setActive(active bool, kind FaultKind, affected target, now time.Duration) {
 	if active {
 		t.begin(kind, affected, now)

@@ -197,8 +197,8 @@ func (r *Recording) InPhase(phase expect.Phase, at time.Duration) bool {
 	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Kind == FaultKind(phase) && f.From <= at && (f.Open || at <= f.To) })
 }
 
-// HadPhase reports whether the run had the given phase. For example, a run whose last fault never
-// ends has no phase after the faults.
+// HadPhase reports whether the run had the given period, such as the time during the faults or
+// after them. For example, a run whose last fault never ends has no period after the faults.
 func (r *Recording) HadPhase(phase expect.Phase) bool {
 	from, to := r.FaultInterval()
 	switch hasFaults := len(r.Faults) > 0; phase {

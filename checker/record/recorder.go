@@ -43,7 +43,8 @@ type Config struct {
 // Recorder observes each step of a simulated run, and collects the data that is needed to check the
 // run, such as the client history and the faults. It implements sim.Observer.
 type Recorder struct {
-	// Faults tracks the faults that have taken effect. A fault injector may query it during the run.
+	// Faults tracks the faults that have taken effect. A fault injector may query it during the
+	// run.
 	Faults FaultTracker
 
 	config Config

@@ -150,7 +150,8 @@ func InitialValues(initial map[string]string) map[string]history.Value {
 	return values
 }
 
-// InitialWrites returns, for each initial value, a write that completed before the run began.
+// InitialWrites expresses the store's initial values, given by key, as a history of client
+// operations. Each value becomes a write that completed before the run began.
 func InitialWrites(initial map[string]string) history.History {
 	return history.InitialWrites(InitialValues(initial), nil)
 }

@@ -37,8 +37,8 @@ func (c *stabilityChecker) shouldCheck(step *sim.Step) bool {
 	return c.violation.IsZero() && step.Time < c.until && len(c.faults.spans) == 0
 }
 
-// observe checks that the server that acted in the given simulator step still follows the leader on
-// which all servers first agreed.
+// observe checks that the leader does not change in a run without faults. The server that acted in
+// the given simulator step must still follow the leader on which all servers first agreed.
 func (c *stabilityChecker) observe(w *sim.World, step *sim.Step) {
 	if !c.shouldCheck(step) || step.Node == 0 || int(step.Node) > w.Setup().Servers() {
 		return
@@ -71,8 +71,9 @@ func (c *stabilityChecker) observeNote(w *sim.World, step *sim.Step, note *proto
 	}
 }
 
-// recordViolation records that a server lost its leader, or a client its connection, in the given
-// simulator step. No later steps are checked.
+// recordViolation records that a cluster which should have stayed stable did not: in the given
+// simulator step, a server lost its leader or a client lost its connection. No later steps are
+// checked.
 func (c *stabilityChecker) recordViolation(step *sim.Step, detail i18n.Message) {
 	c.violation, c.step = detail, step.Number
 }

@@ -18,8 +18,9 @@ type diskLoss struct {
 	node protocols.NodeID
 	// description says when the node restarted, and what its disk lacked.
 	description i18n.Message
-	// replaced is true if the disk was empty, damaged, or an older copy. The traces do not show
-	// whether an operator did that on purpose, so the caller decides whether it is a violation.
+	// replaced is true if the disk was empty, damaged, or restored to an earlier state of itself.
+	// The traces do not show whether an administrator did that on purpose, so the caller decides
+	// whether it is a violation.
 	replaced bool
 }
 

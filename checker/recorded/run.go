@@ -183,7 +183,7 @@ func (r *Run) addNodes(config *trace.Live) error {
 	return nil
 }
 
-// HasSource reports whether a trace was given for the node.
+// HasSource reports whether the replay has a recorded trace of the node with the given ID.
 func (r *Run) HasSource(id protocols.NodeID) bool { return r.nodes[id-1] != nil }
 
 // NewInitialNode returns a new instance of a node, configured as at its latest start and before it
@@ -298,10 +298,11 @@ func (r *Run) keyOf(from, to protocols.NodeID, content protocols.Message) messag
 	return messageKey{from, to, xxhash.Sum64(r.buffer)}
 }
 
-// Next replays the next event in the merged traces of all nodes, and returns it with the node's
-// outputs. The result must not be modified, and is valid until the next call. Next returns io.EOF
-// at the end of the traces, or when gaps in them block all nodes (see MissingRecords). Any other
-// error means that a record is damaged, or that a node behaves differently than recorded.
+// Next replays the next event in the merged traces of all nodes, and returns it with the outputs of
+// the node that handled it. The result must not be modified, and is valid until the next call. Next
+// returns io.EOF at the end of the traces, or when no node can continue because records are missing
+// from them (see MissingRecords). Any other error means that a record is damaged, or that a node
+// behaves differently than recorded.
 func (r *Run) Next() (*sim.Step, error) {
 	if len(r.clientSteps) > 0 {
 		r.step = r.clientSteps[0]

@@ -19,8 +19,9 @@ func MissingEvidence() invariant.MissingEvidence {
 // Setup returns the fixed settings of the recorded cluster, such as its protocol and node names.
 func (r *Run) Setup() *sim.Setup { return r.setup }
 
-// MissingEvidence lists the information that some invariants need but that these traces lack. They
-// never show faults. If the nodes ran on several machines, they also lack a common real time.
+// MissingEvidence lists the information that some invariants need but that the traces recorded by
+// real nodes lack. Such traces never show faults. If the nodes ran on several machines, the traces
+// also lack a common clock.
 func (r *Run) MissingEvidence() invariant.MissingEvidence { return r.missingEvidence }
 
 // Node returns the replayed state of a node. It returns nil if the node is down or has no trace, or

@@ -100,7 +100,8 @@ func (x *stepChecker) checkWrite(write protocols.Write) {
 	}
 }
 
-// actionForRole returns leaderAction if the server is leading, and followerAction otherwise.
+// actionForRole chooses between two actions of Zab's TLA+ specification. It returns leaderAction if
+// the server being checked is leading, and followerAction otherwise.
 func (x *stepChecker) actionForRole(leaderAction, followerAction Action) Action {
 	if x.State == Leading {
 		return leaderAction
@@ -154,8 +155,9 @@ func (x *stepChecker) damageIsOnDisk() bool {
 	return op != nil && op.Kind == OpTruncate
 }
 
-// checkAppend checks that an appended record is the next transaction that the node must write, or
-// a transaction that repairs a damaged log.
+// checkAppend checks a record that a Zab node appends to its log. The record must be the
+// transaction that Zab's TLA+ specification requires the node to write next, or one that repairs a
+// damaged log.
 func (x *stepChecker) checkAppend(record protocols.Record) {
 	t, ok := txnOf(record)
 	did := func() i18n.Message {
@@ -265,9 +267,9 @@ func (x *stepChecker) onRestart(disk *protocols.Disk) {
 	x.loadHistory(disk)
 }
 
-// loadHistory sets the modelled server's transaction history from the node's disk. It takes the log
-// records that follow the snapshot, up to the first unreadable one. It skips older records, which a
-// crash during compaction can leave behind.
+// loadHistory initializes a node's transaction history, as the specification Zab.tla sees it, from
+// the node's disk. It takes the log records that follow the snapshot, up to the first unreadable
+// one. It skips older records, which a crash during compaction can leave behind.
 func (x *stepChecker) loadHistory(disk *protocols.Disk) {
 	skip, afterDamage := 0, false
 	for i, record := range disk.Log {

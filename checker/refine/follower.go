@@ -163,8 +163,9 @@ func (x *stepChecker) checkAckNewLeader(to protocols.NodeID, m zab.AckNewLeader)
 	f.Stage, f.LastAcked, f.NewLeaderZxid = SentACKLD, m.Zxid, 0
 }
 
-// checkAck checks the sending of ACK, which is the action FollowerProcessPROPOSE for one or more
-// transactions. Those transactions must be durable.
+// checkAck checks that Zab's TLA+ specification allows a follower to send the ACK m. Sending it
+// corresponds to the specification's action FollowerProcessPROPOSE, for one or more transactions.
+// Those transactions must be durable.
 func (x *stepChecker) checkAck(to protocols.NodeID, m zab.Ack) {
 	did := func() i18n.Message { return x.describeSend(to, "ACK(%v)", m.Zxid) }
 	f := &x.Follower

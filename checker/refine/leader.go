@@ -150,7 +150,8 @@ func (x *stepChecker) acceptAckEpoch(peerIndex int) {
 	x.reportAction(LeaderProcessACKEPOCH, x.Nodes[peerIndex], p.LastReported)
 }
 
-// isSelf reports whether x.Nodes[nodeIndex] is the node being checked.
+// isSelf reports whether x.Nodes[nodeIndex] is the node whose step is being checked against the
+// specification Zab.tla.
 func (x *stepChecker) isSelf(nodeIndex int) bool { return x.Nodes[nodeIndex] == x.Self }
 
 // checkLeaderInfo checks that the leader may send LEADERINFO to peer. That message announces the

@@ -115,7 +115,8 @@ type Txn struct {
 	Disks []uint64
 }
 
-// equal reports whether two transactions have the same zxid, request and members.
+// equal reports whether two Zab transactions have the same zxid, carry the same client request and,
+// if they change the membership, list the same members.
 func (t *Txn) equal(other *Txn) bool {
 	return t.Zxid == other.Zxid && t.Client == other.Client && t.Request == other.Request &&
 		slices.Equal(t.Members, other.Members)
@@ -324,7 +325,8 @@ func NewServer(self protocols.NodeID, nodeCount int, members []protocols.NodeID)
 	return s
 }
 
-// Types returns the types that a codec needs in order to copy and encode a Server.
+// Types returns the types that a codec needs in order to copy and encode a Server, the state of one
+// node in terms of Zab's TLA+ specification.
 func Types() protocols.Types { return codec.ByGoName((*Server)(nil)) }
 
 // indexOf returns the index of a node in s.Nodes. It reports false if the ID is not in the cluster.
@@ -341,7 +343,7 @@ func (s *Server) lastZxid() zab.Zxid {
 	return s.History[len(s.History)-1].Zxid
 }
 
-// nextIndex returns the index in the log on disk that the next transaction will have.
+// nextIndex returns the index that the next transaction will have in this Zab server's log on disk.
 func (s *Server) nextIndex() uint64 { return s.First + uint64(len(s.History)) }
 
 // countUpTo returns how many transactions in the server's history have a zxid of at most z.
@@ -376,7 +378,8 @@ func isSuccessor(z, previous zab.Zxid) bool {
 	return z > previous && z.Counter() == 1
 }
 
-// appendTxn appends a transaction to the history, and records that the node must write it to disk.
+// appendTxn appends a transaction to the server's history (its log in the specification Zab.tla),
+// and records that the node must write the transaction to disk.
 func (s *Server) appendTxn(t Txn) {
 	s.History = append(s.History, t)
 	s.PendingOps = append(s.PendingOps, LogOp{Kind: OpAppend, Txn: t})

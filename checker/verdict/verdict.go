@@ -86,7 +86,8 @@ func (v *Verdict) Expect(expected string) {
 	v.AsExpected = expected == "any" || expected == string(v.Status) || expected == string(Holds) && v.Status == Vacuous
 }
 
-// Fails reports whether the property is unexpectedly violated, or a measurement is outside its bound.
+// Fails reports whether the property is violated although the scenario did not expect that, or a
+// measurement is outside the range that the scenario expects.
 func (v Verdict) Fails() bool {
 	return !v.AsExpected && (v.Status == Violated || v.Status == Holds && !v.Bound.IsZero())
 }

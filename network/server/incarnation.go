@@ -111,7 +111,9 @@ func (s *server) chooseMachine(parameters map[string]string) (string, error) {
 	return machineKV, err
 }
 
-// newNode constructs the consensus node, with an empty state machine, from the given settings.
+// newNode constructs the consensus node, with an empty state machine. incarnation holds the
+// configuration for this start of the node, such as its ID, its peers and the protocol's
+// parameters.
 func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 	var machine protocols.StateMachine
 	switch {

@@ -57,7 +57,8 @@ type Recorder interface {
 	Close() error
 }
 
-// A FaultInjector injects the faults that cannot be caused from outside a process.
+// A FaultInjector lets a test inject those faults into a real server that cannot be caused from
+// outside its process, such as a wrong clock or a failing fsync.
 type FaultInjector interface {
 	// Clock returns the time that the node's clock shows.
 	Clock() time.Duration

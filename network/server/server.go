@@ -48,7 +48,7 @@ type FailureError struct {
 	Err error
 }
 
-// Error returns the text of the cause.
+// Error returns the message of the underlying error that made the server fail.
 func (e *FailureError) Error() string { return e.Err.Error() }
 
 // Unwrap returns the cause.
@@ -149,8 +149,9 @@ func (s *server) runUnlessDiskHangs(ctx context.Context) error {
 	return <-result
 }
 
-// run starts the node, handles reloads and restarts until ctx is canceled or the node fails, and then
-// closes everything.
+// run starts the node and serves until ctx is canceled or the node fails, and then closes
+// everything. Meanwhile it rereads the configuration file when asked to, as by SIGHUP, and restarts
+// the node if necessary.
 func (s *server) run(ctx context.Context) error {
 	config, log := s.config, s.log
 	defer s.close()

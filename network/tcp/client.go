@@ -95,8 +95,9 @@ type clientTable struct {
 }
 
 // Connect registers client under a temporary node ID, so that the consensus node can exchange
-// messages with it until the returned Link is closed. admission decides when the node gets each of
-// the client's messages. Connect returns ErrBusy if all client IDs are in use.
+// messages with it until the returned Link is closed. The argument `admission` provides flow
+// control: it decides when the node gets each of the client's messages. Connect returns ErrBusy if
+// all client IDs are in use.
 func (d *Driver) Connect(client Client, admission Admission) (*Link, error) {
 	c := &d.clients
 	c.mu.Lock()

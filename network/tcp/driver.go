@@ -343,7 +343,7 @@ func (d *Driver) waitForWork(alarm *time.Timer) {
 	}
 }
 
-// fireTimers passes all timers that are due to the node.
+// fireTimers gives the node an event for each of its timers that has expired.
 func (d *Driver) fireTimers() {
 	if _, first := d.timers.earliest(); first == never {
 		return

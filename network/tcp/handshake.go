@@ -75,8 +75,8 @@ type welcome struct {
 	ProcessID uint64
 }
 
-// probeReply is the answer to a probe, a one-off query for the nodes that a peer knows and for
-// whether another process uses the asker's ID.
+// probeReply answers a probe. A probe is a one-off query in which the dialing node asks a peer
+// which nodes the peer knows, and whether another process uses the dialer's node ID.
 type probeReply struct {
 	// DuplicateID is true if a live process other than the dialer is connected under the dialer's ID.
 	DuplicateID bool
@@ -94,7 +94,8 @@ type refusal struct {
 	Text string
 }
 
-// The codes of a refusal. The values are part of the format on the wire.
+// These codes say why a node refuses a peer's connection during the handshake. The values are part
+// of the format on the wire.
 const (
 	// refuseVersion means that the two nodes have no protocol version in common.
 	refuseVersion byte = 1
@@ -132,7 +133,8 @@ func (w *welcome) fields() []any { return []any{&w.Version, &w.ProcessID} }
 // order on the wire.
 func (r *refusal) fields() []any { return []any{&r.Code, &r.Text} }
 
-// fields returns pointers to the fields of a probe reply in their order on the wire.
+// fields returns pointers to the fields of r, in their order on the wire. r is a peer's reply to a
+// probe, a one-off query for the peer's configuration.
 func (r *probeReply) fields() []any { return []any{&r.DuplicateID, &r.Nodes} }
 
 // encode returns the wire form of a dialer's first handshake frame. That frame either opens a
@@ -154,7 +156,8 @@ func (r *refusal) encode() []byte { return encodeHandshake(kindRefusal, r.fields
 // a peer asks which nodes this node knows, and whether the peer's ID is already in use.
 func (r probeReply) encode() []byte { return encodeHandshake(kindProbeReply, r.fields()) }
 
-// maxTextBytes is the length at which a text in a handshake is cut off.
+// maxTextBytes is the maximum length of a string in the handshake between two nodes. A longer
+// string is truncated.
 const maxTextBytes = 255
 
 // encodeHandshake returns the payload of a handshake frame with the given kind and fields.

@@ -71,7 +71,8 @@ type limitedConn struct {
 	element *list.Element
 }
 
-// Read implements net.Conn. Receiving data makes the connection the last to be evicted.
+// Read implements net.Conn. It also marks the connection as recently active when data arrives. A
+// listener with too many connections closes the one that has been silent longest.
 func (c *limitedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {

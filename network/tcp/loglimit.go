@@ -34,7 +34,8 @@ func NewLimitedLog(log *slog.Logger, level slog.Level, message string, burst int
 	return &LimitedLog{log: log, level: level, message: message, burst: burst}
 }
 
-// Log logs an event with attributes as for slog, unless there have been too many.
+// Log writes l's fixed message to the log, with attributes in the form that slog takes. To prevent
+// a flood, it writes at most l.burst lines in each window of 5 s, and only counts further calls.
 func (l *LimitedLog) Log(attributes ...any) {
 	l.mu.Lock()
 	l.count++

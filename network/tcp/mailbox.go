@@ -73,8 +73,8 @@ func (m *mailbox) post(entry mailboxEntry) bool {
 	return true
 }
 
-// notify puts a token into a channel with a buffer of one, unless the channel already holds a
-// token.
+// notify wakes the goroutine that waits on the channel `wake`, which has a buffer of one. It never
+// blocks: if a wake-up is already pending, it does nothing.
 func notify(wake chan<- struct{}) {
 	select {
 	case wake <- struct{}{}:
@@ -95,7 +95,8 @@ func (m *mailbox) take(previous []mailboxEntry) []mailboxEntry {
 	return taken
 }
 
-// size returns the number of entries in the mailbox.
+// size returns the number of entries, such as peers' messages, that wait in this queue for the
+// node's event loop.
 func (m *mailbox) size() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()

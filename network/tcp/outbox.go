@@ -67,7 +67,8 @@ func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
 	return nil
 }
 
-// newFrame returns an empty frame with room for the header.
+// newFrame returns a buffer in which to encode one message for the peer. Its first bytes are
+// reserved for the frame's header. The buffer of an earlier frame is reused if there is one.
 func (o *outbox) newFrame() []byte {
 	if n := len(o.spare); n > 0 {
 		frame := o.spare[n-1]

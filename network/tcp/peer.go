@@ -83,7 +83,8 @@ type peer struct {
 	stats           PeerStats
 }
 
-// newPeer returns an unconnected peer of the driver.
+// newPeer returns the state that this node keeps for talking to another node, which has the given
+// ID and network address. It does not open a connection.
 func (d *Driver) newPeer(id protocols.NodeID, address string) *peer {
 	return &peer{driver: d, id: id, address: address, out: outbox{maxFrameBytes: d.config.Limits.MaxFrameBytes, maxQueuedBytes: d.config.Limits.MaxQueueBytes}}
 }
@@ -244,8 +245,9 @@ func (p *peer) onDialFailed(reason error) {
 	p.dropQueueAndDisconnect()
 }
 
-// dialErrorLevel returns the log level for a failed attempt to connect. A refusal is a warning,
-// because it lasts until an operator corrects a configuration.
+// dialErrorLevel returns the log level for a failed attempt to connect to a peer. A refused
+// handshake is a warning, because it recurs until an administrator corrects a node's configuration.
+// Other failures are only informational.
 func dialErrorLevel(reason error) slog.Level {
 	if _, refused := errors.AsType[*refusal](reason); refused {
 		return slog.LevelWarn

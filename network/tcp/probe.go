@@ -68,8 +68,9 @@ func (c *Config) configuredNodes() []protocols.NodeID {
 	return append(slices.Sorted(maps.Keys(c.Peers)), c.Self)
 }
 
-// unconfiguredNodes returns, in increasing order, the nodes for which a peer has an address and this
-// configuration has none.
+// unconfiguredNodes returns, in increasing order, the nodes that are missing from this node's
+// configuration c although some peer has an address for them. The argument `replies` holds the
+// peers' answers to a query about their configuration.
 func (c *Config) unconfiguredNodes(replies map[protocols.NodeID]probeReply) []protocols.NodeID {
 	var nodes []protocols.NodeID
 	for _, reply := range replies {

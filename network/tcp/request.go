@@ -71,9 +71,9 @@ func (d *Driver) removeWaiter(id requestID, answer chan Response) {
 	}
 }
 
-// reply passes the node's reply to all callers that wait for the request. If the request was
-// submitted several times and the node refuses it, another submission may still be executed, so all
-// callers get ErrUnknown instead.
+// reply passes the node's reply to all callers that wait for that client request. There is one
+// exception: if the request was submitted several times and the reply is a refusal, another
+// submission may still be executed. All callers then get ErrUnknown instead.
 func (d *Driver) reply(e protocols.Reply) {
 	name := requestID{e.Client, e.Request}
 	answer := Response{Result: e.Result, Refusal: e.Refusal}
@@ -113,9 +113,9 @@ func (l *requestLimiter) release(requests, bytes int) {
 	l.requests, l.bytes = l.requests-requests, l.bytes-bytes
 }
 
-// abandon releases a request whose client has stopped waiting. The node may keep the command for a
-// while, so its bytes count for another ten seconds. Otherwise many impatient clients could fill
-// the memory.
+// abandon stops counting a request as in flight, because its client has stopped waiting. The node
+// may keep the command for a while, so the request's bytes count against the memory limit for
+// another ten seconds. Otherwise many impatient clients could fill the memory.
 func (l *requestLimiter) abandon(bytes int) {
 	if l.release(1, 0); bytes > 0 {
 		time.AfterFunc(10*time.Second, func() { l.release(0, bytes) })

@@ -56,11 +56,11 @@ type linkQueue struct {
 // isEmpty reports whether the queue holds no client connection.
 func (q *linkQueue) isEmpty() bool { return q.head == len(q.links) }
 
-// push adds a client connection at the end of the queue.
+// push adds l, a client's connection, at the end of the queue.
 func (q *linkQueue) push(l *Link) { q.links = append(q.links, l) }
 
-// pop removes and returns the client connection at the front of the queue. The queue must not be
-// empty.
+// pop removes and returns the Link (a client's connection) at the front of the queue. The queue
+// must not be empty.
 func (q *linkQueue) pop() *Link {
 	l := q.links[q.head]
 	if q.head++; 2*q.head >= len(q.links) {
@@ -86,9 +86,9 @@ func (s *scheduler) wake(l *Link, messages []protocols.Message, closed bool) {
 	}
 }
 
-// suspend takes the client l out of the event loop's queues, because it has no message left or flow
-// control holds its next one back. If l has new work by now, such as a message that has just
-// arrived, it is queued again instead.
+// suspend takes the client connection l out of the event loop's queues of clients to serve. It is
+// called when the client has no message left, or flow control holds its next one back. If l has new
+// work by now, such as a message that has just arrived, it is queued again instead.
 func (s *scheduler) suspend(l *Link) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

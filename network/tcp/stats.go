@@ -50,7 +50,8 @@ type PeerStats struct {
 	Queued int
 }
 
-// Stats returns the driver's current counters. Any goroutine may call it.
+// Stats returns the current counters of the node's event loop and its connections, such as the
+// number of requests in flight. Any goroutine may call it.
 func (d *Driver) Stats() Stats {
 	s := Stats{Steps: d.steps.Load(), Accepted: d.acceptor.accepted.Load(), Rejected: d.acceptor.rejected.Load(), Mailbox: d.mailbox.size()}
 	d.requestLimiter.mu.Lock()

@@ -43,8 +43,9 @@ type stream struct {
 	cancel context.CancelCauseFunc
 }
 
-// newStream wraps an established connection with the peer p. dialed is true if this node opened the
-// connection. Nothing is read or written until stream.run is called.
+// newStream wraps an established connection with the peer p. peerProcessID identifies the peer's
+// current process. dialed is true if this node opened the connection. Nothing is read or written
+// until stream.run is called.
 func newStream(p *peer, conn net.Conn, peerProcessID uint64, dialed bool) *stream {
 	s := &stream{peer: p, conn: conn, peerProcessID: peerProcessID, startTime: time.Now(), dialed: dialed, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())

@@ -73,7 +73,8 @@ func (c progressConn) Read(b []byte) (int, error) {
 // deadline.
 const maxWriteBytes = 2 * fullFrameBytes
 
-// Write implements io.Writer.
+// Write writes b to the connection in pieces, and renews the write deadline before each piece. A
+// large message on a slow link therefore does not time out.
 func (c progressConn) Write(b []byte) (written int, err error) {
 	for written < len(b) && err == nil {
 		if err = c.conn.SetWriteDeadline(time.Now().Add(c.timeout)); err == nil {

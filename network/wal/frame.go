@@ -138,8 +138,8 @@ func (p snapshotPointer) encode() []byte {
 	return binary.BigEndian.AppendUint32(encodeUint64s(p.file, p.bytes), p.sum)
 }
 
-// decodePointer decodes the file number, size and checksum of a snapshot from the payload of a
-// frame.
+// decodePointer decodes b, the payload of a log entry that refers to a snapshot file. It returns
+// that file's number, size and checksum.
 func decodePointer(b []byte) (snapshotPointer, error) {
 	if len(b) != 8+8+4 {
 		return snapshotPointer{}, fmt.Errorf("found %d bytes, expected 20", len(b))
@@ -189,8 +189,8 @@ type syncMarker struct {
 	bounds
 }
 
-// syncMarkerBytes is the size of the file that records how far the log was synced. It holds four
-// numbers and their checksum.
+// syncMarkerBytes is the size of the file that records how far the write-ahead log was fsynced. The
+// file holds the four 8-byte numbers of a syncMarker, and a 4-byte checksum.
 const syncMarkerBytes = 4*8 + 4
 
 // encode returns the content of the file that records how far the log was synced.

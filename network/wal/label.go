@@ -121,8 +121,9 @@ func (s *Store) writeLabelFiles(payload []byte) error {
 	return s.fs.SyncFolder(s.dir)
 }
 
-// countWrite increments the count of the node's writes, by which peers detect a rolled-back disk.
-// Counting begins once the node has written the record that identifies its disk.
+// countWrite increments the count of the node's disk writes, by which peers detect that the disk
+// was rolled back to an earlier state. Counting begins once the node has written the record that
+// identifies its disk.
 func (s *Store) countWrite() {
 	if s.hasLabel {
 		s.writes++

@@ -20,7 +20,8 @@ import (
 // write-ahead log is kept.
 const logLocationName = "location-of-log"
 
-// ErrLogMisplaced means that the log is not in the folder that the options name. Nothing was changed.
+// ErrLogMisplaced means that the write-ahead log is not in the folder that is configured for it.
+// The call that returns this error has changed no files.
 var ErrLogMisplaced = errors.New("the log is not where the configuration says")
 
 // logDir returns the folder that holds the log's segment files.

@@ -16,9 +16,10 @@ const DefaultFsyncWarning = time.Second
 // warningInterval is the minimum time between two warnings about a slow disk.
 const warningInterval = 10 * time.Second
 
-// Monitor measures how long a store has been waiting for the file system, and logs when that is
-// too long. It times every fsync, and every write that leads up to one, because a disk that hangs
-// may block either. Its methods never wait for the disk. Successive stores may share a Monitor.
+// Monitor measures how long a Store, a node's write-ahead log on disk, has been waiting for the
+// file system, and logs when that is too long. It times every fsync, and every write that leads up
+// to one, because a disk that hangs may block either. Its methods never wait for the disk. Stores
+// that are opened one after another may share a Monitor.
 type Monitor struct {
 	threshold time.Duration
 	log       *slog.Logger
@@ -56,7 +57,8 @@ type DiskStats struct {
 	SlowCalls uint64
 }
 
-// Describe says in one sentence what the disk is waiting for.
+// Describe returns a sentence that says that the disk is stalled, which file is waiting for an
+// fsync, and for how long.
 func (s DiskStats) Describe() string {
 	return fmt.Sprintf("the disk is stalled: an fsync of %s has been outstanding for %v", s.File, s.Outstanding.Round(100*time.Millisecond))
 }
@@ -81,7 +83,8 @@ func (m *Monitor) Run(ctx context.Context) {
 	}
 }
 
-// Stats returns the current state of the disk. A nil Monitor reports an idle disk.
+// Stats returns the current measurements of how long writes and fsyncs are waiting for the disk. A
+// nil Monitor reports an idle disk.
 func (m *Monitor) Stats() DiskStats {
 	if m == nil {
 		return DiskStats{}

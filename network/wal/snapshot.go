@@ -58,7 +58,8 @@ func (s *Store) saveSnapshot(write protocols.SaveSnapshot) error {
 	return s.installSnapshot()
 }
 
-// awaitSnapshot waits until the snapshot in flight is written or has failed, and returns it.
+// awaitSnapshot waits until the background write of a snapshot has finished or failed, and returns
+// the record of that job.
 func (s *Store) awaitSnapshot() *snapshotJob {
 	v := s.snapshotJob
 	close(v.logIsWaiting)

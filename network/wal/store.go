@@ -185,7 +185,8 @@ func (s *Store) replaceFile(name string, text []byte) error {
 	return s.fs.Rename(s.path(name+".new"), s.path(name))
 }
 
-// lockFolders creates and locks the store's folder and the folder of the log.
+// lockFolders creates the store's main folder and the folder of the write-ahead log, which may be a
+// separate one, and locks them against other processes.
 func (s *Store) lockFolders() (err error) {
 	if s.lock, err = s.lockFolder(s.dir); err != nil {
 		return err
@@ -298,7 +299,8 @@ func (b *bounds) apply(write protocols.Write) {
 	}
 }
 
-// fail ends all writing because of err. Only the first error is reported to the node.
+// fail makes the write-ahead log stop writing, because of the error err. Only the first such error
+// is reported to the node.
 func (s *Store) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -319,7 +321,8 @@ func (s *Store) failLocked(err error) {
 	}
 }
 
-// currentFailure returns the error that ended all writing, or nil.
+// currentFailure returns the error after which the store refuses all further writes, or nil if
+// there has been none.
 func (s *Store) currentFailure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -83,9 +83,9 @@ func (s *Store) reportDurable(mark uint64) {
 	}
 }
 
-// writeBatch writes a batch of requests and waits until it is durable. If snapshotDone is true, a
-// snapshot has just been written in the background, and writeBatch first makes it the current
-// snapshot.
+// writeBatch applies a batch of the node's disk writes to the write-ahead log, and fsyncs it. If
+// snapshotDone is true, a snapshot has just been written in the background, and writeBatch first
+// makes it the current snapshot.
 func (s *Store) writeBatch(batch []protocols.Persist, snapshotDone bool) error {
 	if s.options.BeforeSync != nil {
 		if err := s.options.Monitor.measure(s.dir, s.options.BeforeSync); err != nil {
@@ -225,8 +225,8 @@ func (s *Store) startSegment(damagedIndices ...uint64) error {
 	return err
 }
 
-// sync makes all frames durable, updates the file that records how far the log is synced, and
-// starts to remove obsolete files.
+// sync fsyncs everything that has been appended to the write-ahead log. It then updates the file
+// that records how far the log is synced, and starts to remove obsolete files.
 func (s *Store) sync() error {
 	if err := errors.Join(s.flush(), s.segmentFile.Sync()); err != nil {
 		return err

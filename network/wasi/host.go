@@ -137,8 +137,9 @@ func (h *Host) compile(code []byte) (external.Program, error) {
 // 15 MB.
 const maxCachedPrograms = 16
 
-// compilationCache returns the on-disk cache for one module, and evicts the least recently used
-// modules. The cache only saves time, so the result is nil if it is disabled or fails.
+// compilationCache returns the on-disk cache for the machine code compiled from the WebAssembly
+// module `code`. It also deletes the caches of the least recently used modules if there are too
+// many. The cache only saves time, so the result is nil if caching is disabled or fails.
 func (h *Host) compilationCache(code []byte) wazero.CompilationCache {
 	if h.Cache == "" {
 		return nil
@@ -181,8 +182,8 @@ func (s *outputBuffers) print(text []byte) bool {
 	return true
 }
 
-// log adds text to the collected standard error of a program, and drops the middle of what is
-// collected when that grows long.
+// log appends text, which a WebAssembly program has written to standard error, to a buffer. When
+// the buffer grows too long, only its beginning and end are kept.
 func (s *outputBuffers) log(text []byte) {
 	if s.stderr = append(s.stderr, text[:min(len(text), logKeepBytes)]...); len(text) > logKeepBytes {
 		s.stderr = append(s.stderr, '\n')

@@ -53,7 +53,7 @@ const (
 // writerFunc adapts a function to io.Writer.
 type writerFunc func([]byte)
 
-// Write passes text to the function, and always succeeds.
+// Write implements io.Writer by calling the function w with text. It always succeeds.
 func (w writerFunc) Write(text []byte) (int, error) {
 	w(text)
 	return len(text), nil
@@ -109,7 +109,8 @@ func (p *nativeProcess) print(text []byte) {
 	}
 }
 
-// log collects text that the process has written to its standard error.
+// log stores text that the user's program, running as a native process, has written to its standard
+// error.
 func (p *nativeProcess) log(text []byte) {
 	p.lock.Lock()
 	defer p.lock.Unlock()

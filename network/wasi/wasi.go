@@ -98,7 +98,8 @@ func (m *module) Start(seed uint64) external.Process {
 // instanceKey is the context key under which host functions find the calling instance.
 type instanceKey struct{}
 
-// run instantiates the module and executes its _start function until the program ends.
+// run executes a user's WebAssembly program. It instantiates the compiled module m, calls the
+// module's entry point _start, and returns when the program ends.
 func (p *instance) run(m *module) error {
 	ctx := context.WithValue(context.Background(), instanceKey{}, p)
 	ctx = experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return p }))
@@ -113,8 +114,8 @@ func (p *instance) run(m *module) error {
 	return err
 }
 
-// recordExit records why the program has ended, as a text derived from err, unless a reason is
-// recorded already.
+// recordExit records why the WebAssembly program has ended, such as "exits with code 1", unless a
+// reason is recorded already. err is the error with which the program's execution returned, or nil.
 func (p *instance) recordExit(err error) {
 	exit, exits := errors.AsType[*sys.ExitError](err)
 	switch {
@@ -154,8 +155,9 @@ func (p *instance) Step(in external.Input) external.Output {
 // Stop ends the program and releases its coroutine.
 func (p *instance) Stop() { p.stop() }
 
-// Reallocate grows the program's linear memory to size bytes, on behalf of wazero. If that exceeds
-// the memory limit, it records a failure and returns nil.
+// Reallocate grows the WebAssembly program's linear memory to the given size in bytes. The runtime,
+// wazero, calls it. If the size exceeds the memory limit, Reallocate records that the program has
+// failed, and returns nil.
 func (p *instance) Reallocate(size uint64) []byte {
 	if size > external.MaxMemory {
 		p.failure = tooMuchMemory // The program is aborted at its next call to the host.
@@ -384,7 +386,8 @@ func (p *instance) read(args []uint64) errno {
 	})
 }
 
-// write implements fd_write for standard output, standard error and created files.
+// write implements the WASI system call fd_write, with which a WebAssembly program writes to
+// standard output, standard error or a file that it has created.
 func (p *instance) write(args []uint64) errno {
 	if args[0] != stdout && args[0] != stderr && args[0] != createdFile {
 		return errBadFile

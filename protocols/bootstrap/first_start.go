@@ -53,8 +53,8 @@ func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: Bootstrapped, Value: disks})
 }
 
-// retryBootstrap makes a node that still waits for a new cluster to form contact all its peers
-// again. It reports the members that have not answered whenever their list changes.
+// retryBootstrap contacts all peers again if this node is still waiting for a new cluster to form.
+// Whenever the list of members that have not answered changes, it reports that list.
 func (n *Node) retryBootstrap(out *protocols.Effects) {
 	if n.Label.Complete {
 		return

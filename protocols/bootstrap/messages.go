@@ -78,14 +78,14 @@ const (
 	OtherCluster protocols.NoteKind = "other-cluster"
 )
 
-// These texts say when a node found out that its disk is an older copy. They appear in the node's
-// report of that discovery (RolledBack).
+// These texts say when a node found out that its disk has been rolled back to an earlier state, as
+// by restoring a backup. They appear in the node's report of that discovery (RolledBack).
 const (
-	// BeforeStart means that a node found its disk to be an older copy before the consensus
-	// protocol had used the disk.
+	// BeforeStart means that the rollback was found before the consensus protocol had used the
+	// disk.
 	BeforeStart = "before the protocol started"
-	// WhileRunning means that a node found its disk to be an older copy only after the consensus
-	// protocol had started, so the node may have voted with outdated state.
+	// WhileRunning means that the rollback was found only after the consensus protocol had started,
+	// so the node may have voted with outdated state.
 	WhileRunning = "while the protocol was running"
 )
 
@@ -131,7 +131,8 @@ func Types() protocols.Types {
 	}
 }
 
-// IsRoutine reports true, so that pictures hide a Hello that changes nothing.
+// IsRoutine returns true, which marks Hello as background traffic. Diagrams of a run then hide a
+// Hello that changes nothing.
 func (Hello) IsRoutine() bool { return true }
 
 // IsRoutine marks Progress as background traffic. Pictures of a run hide such a message unless it

@@ -134,7 +134,7 @@ func New(config protocols.Config, inner protocols.Node) *Node {
 	return n
 }
 
-// Unwrap returns the wrapped node, or nil if that node has not been started.
+// Unwrap returns the consensus node that n wraps, or nil if n has not started that node yet.
 func (n *Node) Unwrap() protocols.Node {
 	if n.Phase == Starting {
 		return nil

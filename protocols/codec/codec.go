@@ -138,7 +138,8 @@ func (c *Codec) lookup(t reflect.Type) *shape {
 	panic(&failure{protocols.ContractError(fmt.Sprintf("the type %s is unknown; add it to the Types of its Protocol", t))})
 }
 
-// recoverFailure is deferred to turn a panic with a *failure into an error. Other panics continue.
+// recoverFailure is deferred around encoding and decoding, which abort on bad input by panicking
+// with a *failure. It stops such a panic and stores the error in *err. Other panics continue.
 func recoverFailure(err *error) {
 	if r := recover(); r != nil {
 		f, ok := r.(*failure)
@@ -152,7 +153,7 @@ func recoverFailure(err *error) {
 // failure is the panic value with which the recursive encoder and decoder abort on bad input.
 type failure struct{ error }
 
-// Unwrap returns the error, which may be a protocols.ContractError.
+// Unwrap returns the error that made the codec abort. It may be a protocols.ContractError.
 func (f *failure) Unwrap() error { return f.error }
 
 // fail aborts encoding or decoding with the formatted error.

@@ -212,7 +212,7 @@ func (d *decoder) countOf(n uint64, minSize int) int {
 	return int(n)
 }
 
-// skip consumes one data item of any type, including the items nested in it.
+// skip consumes one CBOR data item of any type, including the items nested in it.
 func (d *decoder) skip() {
 	for items := uint64(1); items > 0; items-- {
 		if d.simple(cborNull) || d.simple(cborTrue) || d.simple(cborFalse) {
@@ -277,8 +277,8 @@ func (d *decoder) shape(depth int) (s *shape, tagged bool) {
 	panic(&failure{&UnknownTypeError{Tag: tag, Inside: depth > 0}})
 }
 
-// value decodes the next CBOR item into v, whose type s describes. The value v must be settable and
-// zero.
+// value decodes the next CBOR item into v, which must be settable and zero. s is the codec's
+// description of v's type.
 func (d *decoder) value(s *shape, v reflect.Value, depth int) {
 	switch s.kind {
 	case boolKind:

@@ -20,7 +20,8 @@ const (
 	Changed Kind = '~'
 )
 
-// String returns "+", "-" or "~".
+// String returns the sign for this kind of difference between two values: "+" for an added part,
+// "-" for a removed one, and "~" for a changed one.
 func (k Kind) String() string { return string(rune(k)) }
 
 // Change is one difference between two values.
@@ -28,7 +29,7 @@ type Change struct {
 	// Path locates the difference in Go's notation: Log[3].Zxid, Sessions[7], Data["x"]. It is
 	// empty if the values differ as a whole.
 	Path string
-	// Kind is the kind of change.
+	// Kind says whether the part at Path was added, removed or changed.
 	Kind Kind
 	// Before is the JSON view of the old value, as by Codec.AppendJSON. It is "" for Added.
 	Before string

@@ -113,8 +113,8 @@ type pieceWriter struct {
 	take func(piece []byte) error
 }
 
-// flush passes buffer to the callback p.take in pieces of p.size bytes. It returns the leftover
-// bytes, which are too few for a piece.
+// flush passes the bytes in buffer to the callback p.take, in pieces of p.size bytes. It returns
+// the leftover bytes, which are too few for a piece.
 func (p *pieceWriter) flush(buffer []byte) []byte {
 	rest := buffer
 	for ; len(rest) >= p.size; rest = rest[p.size:] {

@@ -11,7 +11,8 @@ type Handle struct{ to any }
 // does not copy, encode or compare the object.
 func HandleOf(object any) Handle { return Handle{object} }
 
-// Value returns the object that the handle refers to, or nil if the handle was decoded from bytes.
+// Value returns the in-memory Go object that the handle refers to. The object is not serialized
+// with the handle, so the result is nil if the handle was decoded from bytes.
 func (h Handle) Value() any { return h.to }
 
 // handleType is the reflect.Type of Handle, the reference to an outside object that the codec

@@ -57,8 +57,8 @@ type ValueAbbreviator interface {
 	AbbreviateValue(value string, f Formatter) string
 }
 
-// Routine is a message that may be sent only to show that its sender is alive, such as a heartbeat.
-// Pictures hide such messages unless they change something.
+// Routine is implemented by a message that may be sent only to show that its sender is alive, such
+// as a heartbeat. Diagrams of a run hide such messages unless they change something.
 type Routine interface {
 	// IsRoutine reports whether this message carries nothing that a student needs to see.
 	IsRoutine() bool
@@ -83,7 +83,7 @@ type Formatter struct {
 	Value func(string) string
 }
 
-// Node is what a picture shows of one node.
+// Node describes one node for drawing in a diagram of the cluster: its role, its term and its log.
 type Node struct {
 	// Role is the node's role as the protocol's paper calls it, such as "leader" or "acceptor", or "".
 	// Function Word translates it.
@@ -136,7 +136,8 @@ const (
 	Snapshot = "snapshot" // Snapshot is the text of a cell that stands for a snapshot.
 )
 
-// Fact is one named value of a node, such as a key of its store.
+// Fact is one named value that the debugger's picture of the cluster shows for a node, such as a
+// key of the node's store.
 type Fact struct {
 	// Name is the name of the value.
 	Name i18n.Message
@@ -153,7 +154,8 @@ func Word(english string) i18n.Message {
 	return i18n.Lookup("display.word."+strings.ReplaceAll(english, " ", "-"), english)
 }
 
-// Colours is the number of colours that a picture needs for the cells of logs.
+// Colours is the number of colours in which drawings of a cluster show log entries. An entry's
+// colour depends on its term, epoch or ballot.
 const Colours = 6
 
 // Colour returns the number, from 0 to Colours-1, of the colour in which pictures draw the log
@@ -195,7 +197,8 @@ const MaxCells = 64
 // picture of the node shows only the last MaxCells.
 func FirstShown(length int) int { return max(0, length-MaxCells) }
 
-// maxListed is the number of entries that a message's label shows before it abbreviates.
+// maxListed is how many of the log entries in a message are spelled out when the message is
+// labelled in a diagram. A longer list is abbreviated.
 const maxListed = 3
 
 // List formats the entries that a message carries, as in "x=A, x=B". Of a long list it shows the first
@@ -211,7 +214,7 @@ func List[T any](entries []T, format func(T) string) string {
 	return strings.Join(texts, ", ")
 }
 
-// YesOrNo returns the translatable word for an answer.
+// YesOrNo formats a boolean for the user as the translatable word "yes" or "no".
 func YesOrNo(yes bool) i18n.Message {
 	if yes {
 		return Word("yes")

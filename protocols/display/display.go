@@ -45,8 +45,9 @@ func Enum(value uint8, names ...string) string {
 	return names[value]
 }
 
-// Timer formats a node's timer for display: its name, followed by its Key field if that is not 0. A
-// Key that identifies a transaction is formatted by the function Slot.
+// Timer formats a node's timer for display: its name, followed by its Key field if that is not 0.
+// If the Key is the ID of a distributed transaction, it is shown as the coordinator and a counter,
+// such as "3.17".
 func Timer(timer protocols.Timer) string {
 	switch {
 	case timer.Key == 0:

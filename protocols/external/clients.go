@@ -29,7 +29,7 @@ type Answer struct {
 	Body string
 }
 
-// Describe returns the JSON text of the reply.
+// Describe returns the JSON text of this reply, which an external program gave to a client.
 func (a Answer) Describe() string { return a.Body }
 
 // pendingRequest is a client request that the external program has not answered yet.

@@ -64,12 +64,11 @@ func (t *inputTree) step(previous *recordedStep, input Input) *recordedStep {
 	return next
 }
 
-// replay restores an earlier state of the external program. It starts a new process, and feeds it
-// the recorded inputs up to and including the one in `target`.
+// replay restores an earlier state of an external program that runs as a node. It starts a new
+// process, and feeds it the recorded inputs up to and including the one in `target`.
 //
-// A process's random seed depends on the time of its first input. If there is no recorded input to
-// repeat, the seed comes from nextInput, the input that the caller will send next. nextInput has no
-// other use.
+// A process's random seed depends on the time of its first input. nextInput, the input that the
+// caller will send next, is used only to supply that time if there are no recorded inputs.
 func (t *inputTree) replay(target *recordedStep, nextInput Input) {
 	t.stop()
 	first := nextInput

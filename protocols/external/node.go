@@ -121,8 +121,8 @@ func (n *programNode) Step(now time.Duration, event protocols.Event, out *protoc
 	}
 }
 
-// cluster returns the configuration and the processes that are shared by all nodes that run this
-// external program.
+// cluster returns the configuration and the processes that are shared by all simulated nodes which
+// run the same user-supplied program as n.
 func (n *programNode) cluster() *Cluster { return n.Position.Value().(treePosition).cluster }
 
 // name returns the name by which Maelstrom messages address this node, such as "n1".
@@ -171,7 +171,8 @@ func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
-// deliver writes a message to the program's standard input and runs the program.
+// deliver writes a message to the standard input of the external program that implements this node,
+// and lets the program run.
 func (n *programNode) deliver(m maelstrom.Message, out *protocols.Effects) {
 	n.run(m.Line(n.Inputs), out)
 }

@@ -87,7 +87,8 @@ type Cluster struct {
 	// Seed determines the random numbers of programs and services.
 	Seed uint64
 
-	// trees holds each node's process and its recorded inputs, indexed by node ID - 1.
+	// trees holds, at index ID-1, the process that runs a node's program and the inputs that the
+	// process has been given.
 	trees []inputTree
 }
 
@@ -140,16 +141,16 @@ func (c *Cluster) Protocol() protocols.Protocol {
 	return p
 }
 
-// Stop ends all running processes. The nodes remain usable, and start new processes when they need
-// them.
+// Stop ends the processes of the external program that implements the cluster's nodes. The nodes
+// remain usable, and start new processes when they need them.
 func (c *Cluster) Stop() {
 	for i := range c.trees {
 		c.trees[i].stop()
 	}
 }
 
-// wellBehaved is the name of the invariant that an external program violates when it must be
-// halted, for example because it crashes, writes malformed output or floods the network.
+// wellBehaved is the name of the invariant that a user's own program, running as a node, does not
+// crash, write malformed output or flood the network. A program that violates it is halted.
 const wellBehaved = "well-behaved"
 
 // haltWatcher checks the invariant that a user-supplied node program never misbehaves so that the

@@ -87,7 +87,8 @@ func (d *DiskHealth) Check(now time.Duration, isWriting bool, timeout time.Durat
 	return true
 }
 
-// OnPersisted records that an fsync has returned. It reports whether that ends a stall.
+// OnPersisted records that an fsync has returned. It reports whether the disk had been considered
+// stalled until now.
 func (d *DiskHealth) OnPersisted(out *protocols.Effects) (recovered bool) {
 	if recovered = d.Stalled; recovered {
 		out.Note(protocols.Note{Kind: DiskRecovered})

@@ -40,7 +40,7 @@ type Arg struct {
 	Message Message
 }
 
-// ArgKind is the type of an argument's value.
+// ArgKind is the type of a value that fills a placeholder in a translatable message.
 type ArgKind uint8
 
 // The kinds of argument.
@@ -69,9 +69,10 @@ const (
 	sentencesID = "list.sentences"
 )
 
-// New returns the message with the given ID. The arguments alternate between names and values,
-// as in package log/slog. Messages, durations, Steps and integers keep their kind; any other
-// value is formatted as by fmt.Sprint. New panics if a name is not a string or has no value.
+// New returns the translatable message with the given ID. The further arguments fill the message's
+// placeholders, and alternate between names and values, as in package log/slog. A value that is a
+// Message, a duration, a Step or an integer is stored as such. Any other value is converted to text
+// as by fmt.Sprint. New panics if a name is not a string or has no value.
 func New(id string, namesAndValues ...any) Message {
 	m := Message{ID: id}
 	for pair := range slices.Chunk(namesAndValues, 2) {

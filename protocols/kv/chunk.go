@@ -224,8 +224,8 @@ func SizeOf(value any) int {
 	return 0
 }
 
-// Size returns the approximate size in bytes of the state machine's snapshot. The client sessions
-// are not counted.
+// Size returns the approximate size in bytes of the state machine's snapshot. The client sessions,
+// which are stored with it to detect retried requests, are not counted.
 func (s sessionsSnapshot) Size() int { return SizeOf(s.Machine) }
 
 // Size returns the approximate size in bytes of the snapshot's keys and values.

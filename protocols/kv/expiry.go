@@ -47,7 +47,7 @@ func (t *IdleTracker) Touch(sessions *Sessions, client protocols.ClientID) {
 	}
 }
 
-// markActive records the current tick as the time at which the client was last active.
+// markActive records that the client is active now, so that its session does not count as idle.
 func (t *IdleTracker) markActive(client protocols.ClientID) {
 	if t.LastActive == nil {
 		t.LastActive = map[protocols.ClientID]uint64{}

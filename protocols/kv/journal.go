@@ -80,7 +80,8 @@ func (j *Journal) remove(key string) bool {
 	return found
 }
 
-// NewJournal returns an empty key-value store of the compact kind that real servers use.
+// NewJournal returns an empty Journal, the key-value state machine that real servers use. Unlike
+// the plain store KV, it counts its changes and takes cheap snapshots.
 func NewJournal() *Journal { return &Journal{} }
 
 // Apply executes a key-value command or transaction and returns its result. A Mark command instead

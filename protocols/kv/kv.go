@@ -219,11 +219,12 @@ func (m *KV) remove(key string) bool {
 // writes. Only a store without a total order of writes, such as quorumstore, returns such results.
 const SiblingSeparator = "‖"
 
-// kvPart is one chunk of a snapshot of the key-value store that was split for transfer.
+// kvPart is one chunk of a snapshot of the key-value store. Snapshots are split into chunks for
+// transfer to another node.
 type kvPart struct{ Entries []kvEntry }
 
-// kvEntry is a key with its value, or with a piece of a long value. More is true if the next entry
-// continues the value.
+// kvEntry is one key and its value in a snapshot of the key-value store. A long value may be split
+// over several entries; More is then true in all but the last.
 type kvEntry struct {
 	Key, Value string
 	More       bool

@@ -54,7 +54,8 @@ type EndedSession struct {
 	Request uint64
 }
 
-// NewSessions wraps a state machine, which the caller must not use directly afterwards.
+// NewSessions wraps a state machine with client sessions, so that a retried request is executed
+// only once. The caller must not use the state machine directly afterwards.
 func NewSessions(machine protocols.StateMachine) *Sessions {
 	return &Sessions{Limit: SessionLimit, Machine: machine, Initial: machine.Snapshot()}
 }
@@ -213,7 +214,8 @@ func FindEnded(sessions []EndedSession, client protocols.ClientID) (at int, foun
 type sessionsSnapshot struct {
 	Open  []Session
 	Ended []EndedSession
-	// Forgotten is the highest client ID that was dropped from Ended to bound its size.
+	// Forgotten is the highest client ID that was dropped from the list Ended to keep that list
+	// short.
 	Forgotten protocols.ClientID
 	// Machine is the snapshot of the wrapped state machine.
 	Machine protocols.Record

@@ -40,7 +40,8 @@ func (n *Node) propose(out *protocols.Effects) (sent bool) {
 
 // lastProposableSlot returns the last slot that the leader may propose now to the members of
 // configuration c. Three things limit it: the leader may run at most Options.Alpha slots ahead of
-// the applied ones, the next configuration may begin, and the log may have a maximum length.
+// the applied ones, a membership change may replace c from some slot on, and the log may have a
+// maximum length.
 func (n *Node) lastProposableSlot(c *Configuration) uint64 {
 	last := n.Chosen + n.Options.Alpha
 	if later := n.configurationsFrom(c.From)[1:]; len(later) > 0 {
@@ -146,8 +147,8 @@ func (n *Node) newAccept(firstSlot uint64, values []protocols.Record) Accept {
 // slot. The limit bounds the log. A node ignores proposals beyond it until it has caught up.
 func (n *Node) maxAcceptAhead() uint64 { return 4*n.Options.Alpha + 1024 }
 
-// handle accepts the proposed values unless a higher ballot is promised. The reply Accepted is sent
-// once the votes are on disk.
+// handle makes the acceptor n accept the values that m proposes, unless n has promised a higher
+// ballot. The reply, an Accepted message, is sent once the accepted values are on disk.
 func (m Accept) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
 	if n.rejectIfStale(from, m.Ballot, out) {
 		return
@@ -271,7 +272,8 @@ func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) pr
 	return held.Message
 }
 
-// handle counts an acceptor's votes at the leader, and applies the slots that are now chosen.
+// handle runs on the leader n when an Accepted message (phase 2b) arrives. It counts the sender's
+// votes, and applies the values that are now chosen to the state machine.
 func (m Accepted) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage < Recovering || m.Ballot != proposer.Ballot {
@@ -433,9 +435,9 @@ func (n *Node) openBytes() (bytes int) {
 	return bytes
 }
 
-// stageTimeout returns how many half ticks (heartbeat intervals) a candidate may spend on one stage
-// of becoming the leader (pre-vote, phase 1, or finishing earlier leaders' slots). It grows with
-// the size of the values that are accepted but not yet applied.
+// stageTimeout returns how many heartbeat intervals a candidate may spend on one stage of becoming
+// the leader (pre-vote, phase 1, or finishing earlier leaders' slots). The timeout grows with the
+// size of the values that are accepted but not yet applied.
 func (n *Node) stageTimeout() uint64 {
 	return n.Proposer.Timeout + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
 }

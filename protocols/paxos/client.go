@@ -26,7 +26,7 @@ type PendingWrite struct {
 	// Submitted is true once the command was forwarded to the leader or, at the leader, queued for
 	// proposal. From then on it may take effect.
 	Submitted bool
-	// Age counts the half ticks (heartbeat intervals) since the client last sent the request.
+	// Age counts the heartbeat intervals since the client last sent the request.
 	Age uint64
 	// ForwardedTo is the leader to which the command was last forwarded. It is set only for large
 	// commands (at least maxBatchBytes). Those are resent only rarely, and this field lets the node

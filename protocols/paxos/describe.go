@@ -41,7 +41,8 @@ func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node
 	return d
 }
 
-// valueText returns the value of a slot in a few characters.
+// valueText formats the value in a Paxos log slot, such as a client's command or a no-op, as a
+// short label for a diagram.
 func valueText(value protocols.Record, f display.Formatter) string {
 	switch value.(type) {
 	case Noop:
@@ -62,7 +63,8 @@ func slotsText(first, last uint64) string {
 	return display.Range(first, last)
 }
 
-// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+// DescribeMessage returns the short text with which diagrams of a run label a Paxos message. It
+// implements display.Describer.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	listValues := func(values []protocols.Record) string {
 		return display.List(values, func(value protocols.Record) string { return valueText(value, f) })
@@ -102,7 +104,8 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 // maxLabelledVotes is the number of votes that the label of a Promise shows.
 const maxLabelledVotes = 3
 
-// label returns the label of the promise: its ballot, and what the acceptor has accepted.
+// label returns the short text that diagrams show for this promise: its ballot, and the values that
+// the acceptor has accepted.
 func (m Promise) label(f display.Formatter) i18n.Message {
 	var votes []i18n.Message
 	for _, vote := range m.Accepted[:min(len(m.Accepted), maxLabelledVotes)] {
@@ -117,14 +120,14 @@ func (m Promise) label(f display.Formatter) i18n.Message {
 	return i18n.New("display.paxos.promise", "Ballot", m.Ballot, "Chosen", m.Chosen, "Votes", i18n.List(votes...))
 }
 
-// IsRoutine marks Heartbeat as background traffic. Pictures of a run hide such a message unless it
-// changes something.
+// IsRoutine marks Heartbeat as background traffic. Diagrams of a simulation hide such a message
+// unless its delivery changes something.
 func (Heartbeat) IsRoutine() bool { return true }
 
-// IsRoutine marks HeartbeatReply as background traffic. Pictures of a run hide such a message
-// unless it changes something.
+// IsRoutine marks HeartbeatReply as background traffic. Diagrams of a simulation hide such a
+// message unless its delivery changes something.
 func (HeartbeatReply) IsRoutine() bool { return true }
 
 // IsRoutine marks LearnRequest as background traffic, because a node without a leader sends one at
-// every tick. Pictures of a run show the request only if it is answered.
+// every tick. Diagrams of a simulation show the request only if another node replies to it.
 func (LearnRequest) IsRoutine() bool { return true }

@@ -49,8 +49,9 @@ func (n *Node) resetElectionTimer(out *protocols.Effects) {
 	}
 }
 
-// stepDown ends the node's attempt to lead, or its leadership, for the given reason. Its pending
-// commands may still be chosen, so their clients get no refusal.
+// stepDown ends the node's attempt to lead, or its leadership, for the given reason. The commands
+// that the node has proposed may still be chosen, so it does not tell their clients that they
+// failed.
 func (n *Node) stepDown(reason string, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage == 0 {
@@ -117,8 +118,8 @@ func (m Handover) handle(n *Node, now time.Duration, _ int, out *protocols.Effec
 	}
 }
 
-// handle ends this node's attempt to lead, or its leadership, if m rejects its current ballot. It
-// then schedules another attempt.
+// handle processes m, an acceptor's rejection of a ballot. If that is node n's current ballot, n
+// stops leading or trying to lead, and schedules another attempt.
 func (m Reject) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
 	n.observeBallot(m.Promised)
 	if n.Proposer.Stage < Preparing || m.Ballot != n.Proposer.Ballot || m.Promised <= m.Ballot {

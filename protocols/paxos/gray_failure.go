@@ -65,9 +65,9 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 }
 
 // stepDownWithoutQuorum makes a candidate or leader give up because no quorum has answered in time,
-// and records reason in the trace. If the node was waiting for promises, for votes, or for replies
-// to a test with large messages, the fault may be its own. It may then delay its next attempt to
-// lead, so that another node goes first.
+// and records reason in the trace. The fault may be the node's own if it was waiting for promises,
+// for votes, or for replies to the oversized messages with which it tests the network. The node may
+// then delay its next attempt to lead, so that another node goes first.
 func (n *Node) stepDownWithoutQuorum(reason string, out *protocols.Effects) {
 	proposer := &n.Proposer
 	switch {

@@ -21,7 +21,8 @@ type CatchUp struct {
 	Age uint64
 }
 
-// handle applies the slots that the leader reports as chosen, unless the leader's ballot is stale.
+// handle processes the leader's announcement that slots are chosen: node n applies those slots to
+// its state machine, unless the leader's ballot is stale.
 func (m Commit) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
 	if !n.rejectIfStale(from, m.Ballot, out) {
 		n.follow(from, m.Ballot, out)
@@ -111,8 +112,8 @@ func (n *Node) newLearn(firstSlot uint64) Learn {
 	return m
 }
 
-// handle writes the chosen values to the log and applies them, and requests more if the sender has
-// more.
+// handle processes m, a message that carries chosen values which node n is missing. It writes them
+// to n's log and applies them, and requests more if the sender has more.
 func (m Learn) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	last := m.First + uint64(len(m.Values)) - 1
 	if m.First > n.Chosen+1 {

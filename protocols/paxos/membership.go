@@ -78,7 +78,7 @@ func (n *Node) configurationsFrom(slot uint64) []Configuration {
 // configurationAt returns the configuration that votes on a slot.
 func (n *Node) configurationAt(slot uint64) *Configuration { return &n.configurationsFrom(slot)[0] }
 
-// latestConfiguration returns the last configuration that the node knows of.
+// latestConfiguration returns the most recent membership (set of acceptors) that the node knows of.
 func (n *Node) latestConfiguration() *Configuration {
 	return &n.Configurations[len(n.Configurations)-1]
 }
@@ -93,8 +93,8 @@ func (n *Node) openSlotVoters() uint64 {
 	return voters
 }
 
-// quorumSize returns configured if it is not 0, and otherwise the size of a majority of memberCount
-// members.
+// quorumSize returns the number of acceptors that form a quorum. That is the size that the user set
+// (the argument `configured`) or, if that is 0, a majority of memberCount.
 func quorumSize(configured, memberCount int) int {
 	if configured == 0 {
 		return memberCount/2 + 1
@@ -122,8 +122,8 @@ func (n *Node) Repaired() bool {
 	return n.openLostVotes() == VoteBound{} && n.Disks[n.Position] == n.Incarnation.Disk && (n.isAcceptor(n.Chosen+1) || !n.isMember(n.Position, n.Chosen+1))
 }
 
-// isMember reports whether n.Nodes[position] belongs to the configuration of a slot, even if it has
-// no vote because its disk was replaced.
+// isMember reports whether the node n.Nodes[position] is a member of the cluster at the given slot.
+// A node that has lost its vote because its disk was replaced is still a member.
 func (n *Node) isMember(position int, slot uint64) bool {
 	return n.configurationAt(slot).Voters&bit(position) != 0
 }

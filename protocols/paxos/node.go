@@ -71,9 +71,9 @@ type message interface {
 	handle(n *Node, now time.Duration, from int, out *protocols.Effects)
 }
 
-// onTick runs once per heartbeat interval, which is half of Config.Tick, the unit of the protocol's
-// timeouts. It drives the node's periodic work: catching up, retrying client requests, sending
-// heartbeats and detecting a failed leader.
+// onTick drives the node's periodic work: catching up, retrying client requests, sending heartbeats
+// and detecting a failed leader. It runs once per heartbeat interval. That interval is half of
+// Config.Tick, the unit in which timeouts are configured.
 func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 	n.setTickTimer(out)
 	if n.DivergedFrom != 0 {

@@ -60,8 +60,8 @@ func (n *Node) requestPromises(out *protocols.Effects) {
 	}
 }
 
-// handle promises the ballot if the acceptor may, and replies with its votes once the promise is on
-// disk.
+// handle is the acceptor's part of Paxos phase 1. If the node may promise the ballot in m, it does
+// so. Once the promise is on disk, it replies with the values that it has accepted.
 func (m Prepare) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if !n.tryPromise(now, from, m.Ballot, out) {
 		return
@@ -236,9 +236,9 @@ func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 	}
 }
 
-// continueAttempt advances a candidate's attempt to lead, after it has received a promise or some
-// chosen values that it lacked. With a phase 1 quorum it starts to propose again the values that
-// the promises reported.
+// continueAttempt advances a candidate's attempt to lead, after the candidate has received a
+// promise or some chosen values that it lacked. Once a phase 1 quorum has promised, the candidate
+// starts to propose again the values that the promises reported.
 func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || n.Chosen < proposer.MaxPromiseChosen {
@@ -345,8 +345,9 @@ func (m ContinuePrepare) handle(n *Node, now time.Duration, from int, out *proto
 	}
 }
 
-// handle merges one part of a promise and requests the next. The promise counts once its last part
-// has arrived and no earlier part is missing.
+// handle processes, at the candidate n, one part of a promise that is too large for one message. It
+// merges the votes in that part with those already received, and requests the next part. The
+// promise counts toward a quorum once its last part has arrived and no earlier part is missing.
 func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || proposer.Responders&bit(from) != 0 && proposer.Disks[from] == m.Disk ||

@@ -96,8 +96,9 @@ func (n *Node) requestReadIndex(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// handle supplies a read index at once if the leader holds a lease, and otherwise after the next
-// round of heartbeats.
+// handle makes the leader answer a request for a read index, the log position that a node must
+// apply before it serves a read. The leader answers at once if it holds a lease, and otherwise
+// after the next round of heartbeats.
 func (m ReadIndex) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if !n.isLeader() {
@@ -168,16 +169,18 @@ func (n *Node) sendReadIndex(r UnconfirmedRead, out *protocols.Effects) {
 	}
 }
 
-// handle assigns the read index to the pending reads, unless the reply answers a request from
-// before this node's last restart.
+// handle gives this node's pending client reads the leader's read index, the log position that the
+// node must apply before it answers them. It ignores a reply to a request from before this node's
+// last restart.
 func (m ReadIndexReply) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
 	if n.Options.Reads != ReadLog && m.Incarnation == n.Incarnation && m.Number <= n.LastRead {
 		n.assignReadIndex(m, out)
 	}
 }
 
-// assignReadIndex gives m.Index to the pending reads that had arrived when the index was requested,
-// and answers those that are ready.
+// assignReadIndex records the leader's read index, m.Index, for the client reads that were already
+// waiting when this node requested it. It then answers the reads whose read index this node has
+// applied.
 func (n *Node) assignReadIndex(m ReadIndexReply, out *protocols.Effects) {
 	for i := range n.Reads {
 		if r := &n.Reads[i]; r.Number <= m.Number && !r.HasIndex {
@@ -220,7 +223,8 @@ func (n *Node) readsOnTick(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// sendHeartbeats begins a new round of heartbeats, and counts the leader's own reply.
+// sendHeartbeats makes the leader send a new round of heartbeats to all nodes. The leader counts
+// itself as having acknowledged the round.
 func (n *Node) sendHeartbeats(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	proposer.Round++
@@ -247,7 +251,8 @@ func (m Heartbeat) handle(n *Node, now time.Duration, from int, out *protocols.E
 	n.learnCommit(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
 }
 
-// handle records a follower's reply at the leader, which may extend the lease and confirm reads.
+// handle records at the leader n that the follower n.Nodes[from] has answered a heartbeat. This may
+// extend the leader's lease, and confirm its leadership for waiting reads.
 func (m HeartbeatReply) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage < Recovering || m.Ballot != proposer.Ballot || m.Round > proposer.Round {

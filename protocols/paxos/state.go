@@ -45,11 +45,11 @@ type Node struct {
 	// Chosen is the slot up to which all slots are chosen and applied.
 	Chosen uint64
 	// Lineage is the checksum of the log up to Chosen. Nodes compare it to detect logs that
-	// conflict because a disk was restored from an older copy; see divergence.go.
+	// conflict because a node's disk was restored from an outdated backup; see divergence.go.
 	Lineage protocols.Nonce
 	// DivergedFrom is the peer whose log was found to conflict with this node's, or 0. That can
-	// happen after a disk was restored from an older copy. The peer's snapshot will replace this
-	// node's log.
+	// happen after a node's disk was restored from an outdated backup. The peer's snapshot will
+	// replace this node's log.
 	DivergedFrom protocols.NodeID
 	// CatchUp is this node's unanswered request for chosen values that it lacks.
 	CatchUp CatchUp
@@ -223,7 +223,7 @@ const (
 	Established
 )
 
-// String returns the name of the stage in lower case.
+// String names this stage of a node's attempt to become leader, such as "preparing".
 func (s Stage) String() string {
 	return display.Enum(uint8(s), "none", "pre-voting", "preparing", "recovering", "established")
 }

@@ -50,8 +50,9 @@ func (l *Log) entryAt(slot uint64) *Entry {
 	return &l.Entries[slot-l.First]
 }
 
-// put sets the entry of a slot, and extends the log in either direction if necessary. A slot can
-// lie before the log's start only if the snapshot that covered it was damaged.
+// put stores e in the given slot, and extends the log at its start or its end if the slot lies
+// outside it. Slots before the log's start are covered by a snapshot, so they are written only if
+// that snapshot was damaged.
 func (l *Log) put(slot uint64, e Entry) {
 	if slot < l.First {
 		l.Entries = slices.Insert(l.Entries, 0, make([]Entry, l.First-slot)...)
@@ -72,7 +73,7 @@ type Storage struct {
 	// Next is the index that the next appended record will have.
 	Next uint64
 	// VoteLimit is the value of Meta.VoteLimit that was last queued for writing: an upper bound on
-	// the slots and ballots of all votes.
+	// the slots and ballots in which this acceptor has accepted a value.
 	VoteLimit VoteBound
 	// DurableChosen is the value of Meta.DurableChosen that was last queued for writing: the slot
 	// up to which the log on disk holds chosen values.
@@ -174,7 +175,7 @@ type IncomingSnapshot struct {
 	From int
 	// Assembly collects the parts that have arrived.
 	Assembly kv.Assembly
-	// Age counts the half ticks (heartbeat intervals) since the last part of the snapshot arrived.
+	// Age counts the heartbeat intervals since the last part of the snapshot arrived.
 	Age uint64
 }
 

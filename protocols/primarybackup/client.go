@@ -45,8 +45,8 @@ func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 	}
 }
 
-// submitAll submits all pending requests. It is called when the node has a new link to the primary,
-// or has become the primary.
+// submitAll passes all pending writes and reads of this node's clients to the primary. It is called
+// when the node has a new connection to the primary, or has itself become the primary.
 func (n *Node) submitAll(out *protocols.Effects) {
 	for _, client := range slices.Sorted(maps.Keys(n.Writes)) {
 		n.submit(client, out)

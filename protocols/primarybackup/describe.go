@@ -23,7 +23,8 @@ func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node
 	return d
 }
 
-// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+// DescribeMessage returns the text with which diagrams of a run label a message between nodes. It
+// implements display.Describer.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Follow:
@@ -51,7 +52,8 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 // IsRoutine reports true, so that pictures hide a Heartbeat that changes nothing.
 func (Heartbeat) IsRoutine() bool { return true }
 
-// IsRoutine reports true, so that pictures hide an Ack that answers a heartbeat.
+// IsRoutine reports true, which marks Ack as background traffic. Diagrams of a run then hide an Ack
+// that answers a heartbeat.
 func (Ack) IsRoutine() bool { return true }
 
 // IsResponse marks Ack as a display.Response. Pictures of a run therefore show an Ack that answers

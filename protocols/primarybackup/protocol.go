@@ -142,7 +142,8 @@ func parameters() []protocols.Parameter {
 
 // canProgress reports whether a cluster with these parameters is expected to keep completing
 // writes, given which members are healthy. With replication=sync and wait=all every node must be
-// healthy. Otherwise a primary is enough, which without takeover is always the first node.
+// healthy. Otherwise one healthy node that can be the primary is enough. If backups never take
+// over, that must be the first node.
 func canProgress(parameters map[string]string, members, healthy []protocols.NodeID) bool {
 	if parameters["replication"] == replicationSync && parameters["wait"] == waitAll {
 		return len(healthy) == len(members)

@@ -184,7 +184,8 @@ func (m IncompleteLog) handle(n *Node, from protocols.NodeID, out *protocols.Eff
 // replacement.
 func (n *Node) Repaired() bool { return n.LostUpTo == 0 }
 
-// meta returns the metadata record for the node's current state.
+// meta returns the record in which the node stores on disk its current term, the identity of its
+// disk, and what it has lost to disk damage.
 func (n *Node) meta() Meta {
 	return Meta{Term: n.Term, LostUpTo: n.LostUpTo, TermsLost: n.TermsLost, Disk: n.Disk}
 }

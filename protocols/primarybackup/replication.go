@@ -275,8 +275,8 @@ func (n *Node) sendHeartbeat(backup Backup, out *protocols.Effects) {
 	out.Send(backup.Node, Heartbeat{Term: n.Term, Commit: n.Commit, Shipping: backup.Following})
 }
 
-// backup returns the primary's record of a backup, which the caller may modify. It panics if node
-// is not a backup.
+// backup returns what the primary knows about the replication progress of the given backup node.
+// The caller may modify the result. It panics if node is not a backup.
 func (n *Node) backup(node protocols.NodeID) *Backup {
 	for i := range n.Backups {
 		if n.Backups[i].Node == node {

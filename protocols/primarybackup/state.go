@@ -85,8 +85,8 @@ type Node struct {
 type Settings struct {
 	// Self is the ID of this node.
 	Self protocols.NodeID
-	// Nodes lists all nodes. Terms are assigned to them in this order, in rotation, starting with
-	// term 1.
+	// Nodes lists all nodes. They take turns as the primary in this order: the first node leads
+	// term 1, the second term 2, and so on in rotation.
 	Nodes []protocols.NodeID
 	// Tick is the interval between heartbeats.
 	Tick time.Duration

@@ -267,8 +267,8 @@ func (n *Node) isOwner(o *Operation, node protocols.NodeID) bool {
 	return slices.Contains(o.PreferenceList[:n.Settings.N], node)
 }
 
-// storeAll sends the operation's versions to each replica of its key that is not known to store
-// them.
+// storeAll sends the versions of a value that a client's operation must store to each replica of
+// the operation's key, except to replicas that are known to have them.
 func (n *Node) storeAll(operation *Operation, out *protocols.Effects) {
 	operation.Sent = true
 	o := *operation // A copy, because this node's own acknowledgement may end the operation.

@@ -44,7 +44,9 @@ func timestampText(versions []Version) string {
 	}
 }
 
-// withTimestamp adds the timestamp of the versions that a message carries, if any, to its label.
+// withTimestamp extends label, the caption of a message in a diagram, with the highest timestamp
+// among the versions of a value that the message carries. If they have no timestamp, the caption
+// stays as it is.
 func withTimestamp(label string, versions []Version) i18n.Message {
 	if stamp := timestampText(versions); stamp != "" {
 		return i18n.New("display.quorumstore.timestamp", "Label", label, "Timestamp", stamp)
@@ -52,7 +54,8 @@ func withTimestamp(label string, versions []Version) i18n.Message {
 	return i18n.Plain(label)
 }
 
-// valuesText returns the values of concurrent versions, or a dash if there is no value.
+// valuesText formats the values of a key's concurrent versions for display. It returns a dash if
+// there is no value.
 func valuesText(versions []Version) string {
 	if result, _ := readResult(versions); result.Found {
 		return result.Value
@@ -60,7 +63,8 @@ func valuesText(versions []Version) string {
 	return "–"
 }
 
-// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+// DescribeMessage returns the short text with which the debugger's picture of the cluster labels a
+// message. It implements display.Describer.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Fetch:

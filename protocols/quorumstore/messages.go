@@ -24,7 +24,8 @@ type FetchReply struct {
 	Versions []Version
 }
 
-// handle passes a replica's versions to the operation that requested them.
+// handle passes the versions of a key that a replica has sent to the client operation for which the
+// coordinator n requested them.
 func (m FetchReply) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	n.onFetchReply(now, from, m.Number, m.Versions, out)
 }

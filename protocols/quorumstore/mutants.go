@@ -69,6 +69,7 @@ func stampByClock(n *Node) {
 	}
 }
 
-// reuseNumbers is a planted bug that restarts operation numbers from the same value at each boot,
-// so that a reply from before a crash can match a new operation.
+// reuseNumbers is a planted bug. A node numbers the client operations that it coordinates, in order
+// to match replicas' replies to them. With the bug the numbers start from the same value at each
+// boot, so a reply from before a crash can match a new operation.
 func reuseNumbers(n *Node, _ protocols.Event, _ *protocols.Effects) { n.Incarnation = 1 }

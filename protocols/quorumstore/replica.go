@@ -130,8 +130,8 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	}
 }
 
-// applyWrite makes the versions of a completed disk write visible, and acknowledges them to the
-// requester.
+// applyWrite is called when w, a disk write of new versions of a key, has completed. It makes those
+// versions visible to reads, and acknowledges them to the node that asked to store them.
 func (n *Node) applyWrite(w DiskWrite, out *protocols.Effects) {
 	if w.HintFor == 0 {
 		n.Cells[w.Key] = Cell{Versions: w.Versions, RecordIndex: w.RecordIndex}
@@ -143,8 +143,8 @@ func (n *Node) applyWrite(w DiskWrite, out *protocols.Effects) {
 	}
 }
 
-// acknowledge answers the request store: it tells requester, which may be this node, that the
-// versions to store are on disk. index is the index of the log record that holds them.
+// acknowledge replies to a Store request: it tells requester, which may be this node, that the
+// versions in store.Versions are on disk. index is the index of the log record that holds them.
 func (n *Node) acknowledge(requester protocols.NodeID, store Store, index uint64, out *protocols.Effects) {
 	if requester == n.Settings.Self {
 		n.onStoreReply(requester, store.Number, store.HintFor, out)

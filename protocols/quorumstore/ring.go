@@ -24,7 +24,8 @@ type Token struct {
 // keys more evenly.
 const tokensPerNode = 16
 
-// newRing returns the tokens of all nodes, sorted by position.
+// newRing builds the consistent hashing ring. It returns the tokens (virtual nodes) of all the
+// given nodes, sorted by their position on the ring.
 func newRing(nodes []protocols.NodeID) []Token {
 	ring := make([]Token, 0, len(nodes)*tokensPerNode)
 	for _, node := range nodes {

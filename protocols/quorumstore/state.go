@@ -44,8 +44,8 @@ type Node struct {
 	// NumbersIssued counts the IDs that the node has given to operations, hints and anti-entropy
 	// rounds since it started.
 	NumbersIssued uint64
-	// Damaged is true if the disk was replaced or has lost records. The node answers no Fetch until
-	// anti-entropy has repaired it.
+	// Damaged is true if the disk was replaced or has lost records. Until anti-entropy has repaired
+	// the disk, the node does not answer coordinators' read requests (Fetch).
 	Damaged bool
 	// SyncedPeers has an entry for each peer whose Merkle tree has matched this node's during the
 	// repair of this node's damaged disk. The value is true if that peer's own disk was intact.
@@ -203,8 +203,10 @@ type Snapshot struct {
 // These are the names of the timers. There is one timerResend for each operation, keyed by the
 // operation's number.
 const (
-	timerResend      = "resend"       // An operation retransmits its unanswered messages.
-	timerHandoff     = "handoff"      // The node tries to deliver its hints.
+	timerResend = "resend" // An operation retransmits its unanswered messages.
+	// timerHandoff fires when the node must try to deliver the writes that it keeps for unreachable
+	// replicas (hinted handoff).
+	timerHandoff     = "handoff"
 	timerAntiEntropy = "anti-entropy" // The node compares Merkle trees with the next peer.
 )
 
@@ -258,8 +260,8 @@ func (n *Node) nextNumber() uint64 {
 	return mixBits(n.Disk)>>1 + n.Incarnation*numbersPerIncarnation + n.NumbersIssued
 }
 
-// operation returns the operation with the given number, or nil if it has ended. The pointer is
-// valid until n.Operations changes.
+// operation returns the client's read or write that this node coordinates under the given number,
+// or nil if it has ended. The pointer is valid until n.Operations changes.
 func (n *Node) operation(number uint64) *Operation {
 	at, found := slices.BinarySearchFunc(n.Operations, number, func(o Operation, number uint64) int {
 		return cmp.Compare(o.Number, number)

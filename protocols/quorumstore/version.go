@@ -67,7 +67,8 @@ func (s Stamp) compare(other Stamp) int {
 	)
 }
 
-// isInitial reports whether s is the stamp of a key's initial value, which no client wrote.
+// isInitial reports whether s, which normally identifies a client's write, instead stands for a
+// key's initial value, which no client wrote.
 func (s Stamp) isInitial() bool { return s == Stamp{} }
 
 // vectorCovers reports whether the version vector includes the write that stamp identifies.
@@ -186,7 +187,8 @@ func contextOf(versions []Version) []VectorEntry {
 	return all
 }
 
-// maxTimestamp returns the greatest Stamp.Time of the versions, or 0 if there are none.
+// maxTimestamp returns the greatest timestamp among the given versions of a key, or 0 if there are
+// none.
 func maxTimestamp(versions []Version) int64 {
 	top := int64(0)
 	for i := range versions {

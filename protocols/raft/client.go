@@ -14,7 +14,8 @@ import (
 // A refusal promises that the command has no effect. So a node refuses only commands that it never
 // passed on, and sends no reply for a command whose outcome it does not know.
 
-// maxUncommittedEntries limits the leader's uncommitted entries. Further commands have to wait.
+// maxUncommittedEntries limits the number of uncommitted entries in the leader's log. Further
+// commands from clients have to wait.
 const maxUncommittedEntries = 4096
 
 // Clients holds the client requests that wait for a reply from this node.
@@ -40,8 +41,9 @@ type Write struct {
 	Age uint64
 }
 
-// onRequested handles a client's request. A repeated write is answered from the client's session if
-// possible.
+// onRequested handles a client's read, write, membership change or leadership transfer. If a write
+// is a retry whose result is still stored, it replies with that result instead of executing the
+// write again.
 func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protocols.Effects) {
 	switch command := e.Command.(type) {
 	case protocols.TransferLeadership:

@@ -29,7 +29,7 @@ func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node
 	return d
 }
 
-// text returns the content of the entry in a few characters.
+// text returns the content of the log entry in a few characters, for display in a diagram.
 func (e Entry) text(f display.Formatter) string {
 	switch e.Value.(type) {
 	case Noop:
@@ -40,7 +40,8 @@ func (e Entry) text(f display.Formatter) string {
 	return f.Command(e.Value)
 }
 
-// label returns the position as a picture shows it: "3@1" is the entry at index 3, from term 1.
+// label formats this log position for a picture of the cluster: "3@1" is the entry at index 3, from
+// term 1.
 func (p Position) label() string {
 	if p.Index == 0 {
 		return "0"
@@ -48,7 +49,8 @@ func (p Position) label() string {
 	return fmt.Sprintf("%d@%d", p.Index, p.Term)
 }
 
-// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+// DescribeMessage returns the text with which diagrams of a run label a message between nodes. It
+// implements display.Describer.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case PreVote:
@@ -80,11 +82,12 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 	return i18n.Message{}
 }
 
-// IsRoutine reports whether the message is a heartbeat, which pictures hide if it changes nothing.
+// IsRoutine reports whether the message is a heartbeat. Diagrams of a run hide a heartbeat that
+// changes nothing.
 func (m AppendEntries) IsRoutine() bool { return len(m.Entries) == 0 }
 
-// IsRoutine reports whether the reply is a success. Pictures hide such a reply if it answers a
-// heartbeat.
+// IsRoutine reports whether the follower has accepted the leader's entries or heartbeat. Diagrams
+// of a run hide such a reply if it answers a heartbeat.
 func (m AppendReply) IsRoutine() bool { return m.Rejected == 0 }
 
 // IsResponse implements display.Response. Pictures of the cluster therefore show an AppendReply

@@ -105,8 +105,9 @@ type AppendReply struct {
 	Round uint64
 	// Lease echoes the end of the read lease that the leader requested, and so grants that lease.
 	Lease time.Duration
-	// StarvedBytes reports a link that loses large messages. It is the size from which on the
-	// client writes that the sender forwards to the leader seem to get lost, or 0 if none are lost.
+	// StarvedBytes reports a link that loses large messages. The client writes that the sender
+	// forwards to the leader seem to get lost if they have at least this many bytes. It is 0 if
+	// none are lost.
 	StarvedBytes int
 	// Padding echoes the filler in the request, with which the leader tests whether large messages
 	// get through. It is usually empty.

@@ -97,10 +97,10 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// latencies returns the minimum of the parameter electionTimeout, as a multiple of the commit
-// latency (a round trip plus two fsyncs). With a shorter timeout, even a healthy cluster may lose
-// its leader. An election needs two commit latencies, because the vote is written to the
-// candidate's disk and then to the voters'.
+// latencies returns the lowest workable value of the parameter "electionTimeout", in a map under
+// that name. The unit is the commit latency (a round trip plus two fsyncs). With a shorter timeout,
+// even a healthy cluster may lose its leader. An election needs two commit latencies, because the
+// vote is written to the candidate's disk and then to the voters'.
 func latencies(map[string]string) map[string]int { return map[string]int{"electionTimeout": 2} }
 
 // Options holds the parsed protocol parameters of a Node.

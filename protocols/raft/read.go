@@ -71,7 +71,8 @@ func (n *Node) onRead(now time.Duration, e protocols.Requested, localResult prot
 	n.requestReadIndex(now, out)
 }
 
-// readID returns the ID of this node's read with the given number.
+// readID returns an ID for a client's read that stays unique across restarts. The argument is the
+// read's sequence number at this node since the node last started.
 func (n *Node) readID(number uint64) ReadID { return ReadID{n.Self.Disk, n.Meta.Incarnation, number} }
 
 // requestReadIndex asks the leader, which may be this node, for one read index for all reads that
@@ -148,7 +149,8 @@ func (n *Node) onReadIndexReply(m ReadIndexReply) {
 	}
 }
 
-// answerReads answers the reads whose read index has been applied.
+// answerReads answers the waiting client reads for which the state machine has applied the log up
+// to their read index.
 func (n *Node) answerReads(out *protocols.Effects) {
 	n.Clients.Reads = slices.DeleteFunc(n.Clients.Reads, func(r Read) bool {
 		if r.Index == 0 || r.Index > n.CommitIndex {

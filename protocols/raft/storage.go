@@ -49,7 +49,7 @@ func (n *Node) persist(out *protocols.Effects, writes ...protocols.Write) {
 	out.Persist(n.Storage.IssuedMark, writes...)
 }
 
-// saveMeta starts a write of n.Meta.
+// saveMeta starts writing n.Meta, which holds the node's current term and vote, to disk.
 func (n *Node) saveMeta(out *protocols.Effects) { n.persist(out, protocols.SetMeta{Meta: n.Meta}) }
 
 // sendWhenDurable sends message to receiver once all writes started so far are fsynced. receiver

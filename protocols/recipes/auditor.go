@@ -38,7 +38,8 @@ type Statement struct {
 // debit or credit.
 const MissingPostingFound protocols.NoteKind = "found-missing"
 
-// timerAudit fires when an Auditor must start its next comparison of the banks' ledgers.
+// timerAudit fires when an Auditor, a node in the money-transfer example, must start its next
+// comparison of the banks' ledgers.
 var timerAudit = protocols.Timer{Name: "audit"}
 
 // Step handles one event. The auditor periodically asks all banks for their ledgers, and compares

@@ -91,14 +91,16 @@ type PostingState uint8
 // These are the states of a posting, the debit or credit that a transfer makes to one account. An
 // idempotent bank only moves a posting to a later state.
 const (
-	Unknown   PostingState = iota // The bank has no record of the posting.
-	Reserved                      // The amount is reserved, but the balance is unchanged.
-	Booked                        // The balance has changed.
-	Delivered                     // The posting is booked, and its outbox message is acknowledged.
-	Cancelled                     // The posting was cancelled or compensated.
+	Unknown  PostingState = iota // The bank has no record of the posting.
+	Reserved                     // The amount is reserved, but the balance is unchanged.
+	Booked                       // The balance has changed.
+	// Delivered means that the balance has changed, and that the other bank or the message broker
+	// has acknowledged this bank's message about the transfer (transactional outbox).
+	Delivered
+	Cancelled // The posting was cancelled or compensated.
 )
 
-// String returns the state's name in lower case.
+// String names this state of a debit or credit, such as "reserved" or "cancelled".
 func (s PostingState) String() string {
 	return display.Enum(uint8(s), "unknown", "reserved", "booked", "delivered", "cancelled")
 }
@@ -213,7 +215,7 @@ func (b *Bank) processQueue(out *protocols.Effects) {
 	}
 }
 
-// evaluate decides how to handle request, which reserves, applies or cancels a debit or credit. It
+// evaluate decides how the bank handles a request to reserve, apply or cancel a debit or credit. It
 // returns the record to write to the bank's log, or the zero Posting if the request is a duplicate
 // or is refused. refused is true if the funds are insufficient or the debit or credit was already
 // cancelled.
@@ -338,8 +340,8 @@ func (b *Bank) Resource() commit.Resource { return b }
 // lock.
 func (b *Bank) Locked(transfer uint64) int { return len(b.reservations(transfer)) }
 
-// reservations returns the transfer's debits and credits at this bank whose amounts are reserved,
-// but neither applied nor cancelled yet.
+// reservations returns those debits and credits of the money transfer with the given ID that this
+// bank has reserved, but has neither applied nor cancelled yet.
 func (b *Bank) reservations(transfer uint64) []Posting {
 	return slices.DeleteFunc(slices.Clone(b.Postings), func(p Posting) bool { return p.State != Reserved || uint64(p.Transfer) != transfer })
 }

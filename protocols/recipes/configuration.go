@@ -83,9 +83,9 @@ func (k *KeySource) Step(now time.Duration, event protocols.Event, out *protocol
 	return version, hasVersion
 }
 
-// Request asks the key-value store for the current version of the configuration that is distributed
-// to subscribers. If isPublish is true, it stores the next version instead. It does nothing while
-// an earlier request is in flight.
+// Request asks the key-value store for the version number of a configuration that several
+// applications share. If isPublish is true, it instead publishes a new version, with the next
+// number. It does nothing while an earlier request is in flight.
 func (k *KeySource) Request(isPublish bool, _ time.Duration, out *protocols.Effects) {
 	next := fmt.Sprint(configKey, " ", k.Version+1)
 	switch {
@@ -189,8 +189,10 @@ type ConfigClient struct {
 	Version uint64
 }
 
-// Step handles one event. On a timer, a publisher creates the next version of the configuration and
-// a subscriber polls for it. Each version that is published or learned is reported to the checkers.
+// Step handles one event at an application that publishes, or subscribes to, a shared
+// configuration. When its timer fires, a publisher creates the next version of the configuration,
+// and a subscriber polls for a new version. Each version that is published or learned is reported
+// to the checkers.
 func (c *ConfigClient) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	version, hasVersion := c.Source.Step(now, event, out)
 	_, boots := event.(protocols.Recovered)
@@ -232,9 +234,9 @@ type ConfigCache struct {
 // nothing has changed. The timer's Key is the waiting client's ID.
 const timerLongPoll = "long poll"
 
-// Step handles one event. The cache refreshes its copy of the configuration periodically, and
-// answers each subscriber's read once it has a newer version than the subscriber, or when the long
-// poll times out.
+// Step handles one event at a node that caches shared, versioned settings for subscribing nodes.
+// The cache refreshes its copy periodically. It answers a subscriber's read (a long poll) once it
+// has a newer version than the subscriber, or when the read times out.
 func (c *ConfigCache) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	c.Client.Step(now, event, out)
 	if e, asks := event.(protocols.Requested); asks {
@@ -271,9 +273,9 @@ func (env *Environment) newConfigSource() ConfigSource {
 	return &KeySource{Client: env.newClient(), KeepsEveryVersion: each}
 }
 
-// configRecipes returns the definitions of the three applications that share a configuration:
-// "dump", a caching server; "publisher", which changes the configuration; and "subscriber", which
-// follows the changes.
+// configRecipes returns the definitions of the three example programs that show how to distribute
+// configuration data through the cluster. "dump" is a caching server, "publisher" changes the data,
+// and "subscriber" follows the changes.
 func configRecipes() (dump, publisher, subscriber Recipe) {
 	every := protocols.Parameter{Name: "publish", Default: "20", Help: "ticks between two changes of the configuration"}
 	changes := protocols.Parameter{Name: "changes", Default: "5", Help: "number of times that each publisher changes the configuration"}
@@ -402,8 +404,8 @@ func (v *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, viol
 	return true, i18n.Message{}
 }
 
-// LatestVersionWatcher checks that every subscriber eventually learns the latest version of the
-// configuration.
+// LatestVersionWatcher checks a simulated service that distributes versioned settings: every
+// subscribing node must eventually learn the latest version.
 type LatestVersionWatcher struct {
 	// Version is the highest version that has been published.
 	Version uint64
@@ -427,9 +429,10 @@ func (l *LatestVersionWatcher) Observe(note protocols.NoteEvent) (exercised bool
 	return false, i18n.Message{}
 }
 
-// Pending checks whether every node that subscribes to the shared configuration has learned its
-// latest version. If one has not, Pending returns a text that describes that node, and the time at
-// which the version was published. Otherwise the text is empty.
+// Pending checks a service in which one node publishes versions of a configuration and others
+// subscribe to them. If a subscriber has not learned the latest version, Pending returns a text
+// that describes the subscriber, and the time at which the version was published. Otherwise the
+// text is empty.
 func (l *LatestVersionWatcher) Pending() (missing i18n.Message, since time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(l.InUse)) {
 		if l.InUse[name] < l.Version {

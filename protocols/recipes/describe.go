@@ -12,8 +12,9 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// DescribeNode returns what a picture shows of the bank: its balances, its reservations, and the
-// messages in its outbox.
+// DescribeNode returns what a diagram of the cluster shows for this bank: its account balances, the
+// debits and credits that are reserved but not yet applied, and the messages in its transactional
+// outbox.
 func (b *Bank) DescribeNode(display.DiskLog, display.Formatter) display.Node {
 	var d display.Node
 	for _, account := range slices.Sorted(maps.Keys(b.Balances)) {
@@ -39,7 +40,8 @@ func (*Bank) DescribeMessage(protocols.Message, display.Formatter) i18n.Message 
 	return i18n.Message{}
 }
 
-// DescribeNode returns what a picture shows of the broker: the messages that it still has to deliver.
+// DescribeNode returns what the picture of the cluster shows for this message broker: the messages
+// that it still has to deliver.
 func (b *Broker) DescribeNode(display.DiskLog, display.Formatter) display.Node {
 	if len(b.Queue) == 0 {
 		return display.Node{}
@@ -51,13 +53,15 @@ func (b *Broker) DescribeNode(display.DiskLog, display.Formatter) display.Node {
 	return display.Node{Facts: []display.Fact{postingsFact("stored", postings)}}
 }
 
-// DescribeMessage implements display.Describer, but supplies no label. The broker can run on top of
-// any protocol, so its messages provide their own labels through their method Abbreviate.
+// DescribeMessage implements display.Describer, but returns no text for diagrams. A Broker can run
+// on top of any consensus protocol, so its messages instead label themselves, through their method
+// Abbreviate.
 func (*Broker) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {
 	return i18n.Message{}
 }
 
-// Abbreviate returns the request's label in a picture, such as "Reserve shelf-20".
+// Abbreviate returns a short label for the request, such as "Reserve shelf-20", for diagrams of the
+// messages between nodes.
 func (r PostingRequest) Abbreviate() string {
 	switch r.State {
 	case Reserved:
@@ -68,7 +72,8 @@ func (r PostingRequest) Abbreviate() string {
 	return "Book " + postingLabel(r.Posting)
 }
 
-// Abbreviate returns the response's label in a picture.
+// Abbreviate returns the short label, "OK" or "Refused", with which this message is drawn in a
+// picture of the cluster.
 func (r PostingResponse) Abbreviate() string {
 	if r.Refused {
 		return "Refused"
@@ -76,11 +81,13 @@ func (r PostingResponse) Abbreviate() string {
 	return "OK"
 }
 
-// Abbreviate returns the message's label in a picture, such as "Publish points+20".
+// Abbreviate returns the short label with which this message is drawn in a picture of the cluster.
+// For example, "Publish points+20" asks to credit 20 to the account "points".
 func (p Publish) Abbreviate() string { return "Publish " + postingLabel(p.Request.Posting) }
 
-// postingsFact returns a named value for the picture of a node, which lists the given debits and
-// credits. name is in English, and is translated for display.
+// postingsFact lists a bank's debits and credits (postings) as a labelled value, a display.Fact,
+// that is shown with the node in a drawing of the cluster. name is the label. It is in English, and
+// is translated for display.
 func postingsFact(name string, postings []Posting) display.Fact {
 	return display.Fact{Name: display.Word(name), Value: i18n.Plain(display.List(postings, postingLabel))}
 }
@@ -89,8 +96,9 @@ func postingsFact(name string, postings []Posting) display.Fact {
 // "shelf-20" takes 20 from the account "shelf".
 func postingLabel(p Posting) string { return fmt.Sprintf("%s%+d", p.Account, p.Amount) }
 
-// DescribeNode returns what a picture shows of a client of a lock: whether it believes that it holds
-// the lock, its fencing token, and with ZooKeeper its own znode and the one that it waits for.
+// DescribeNode returns what a drawing of the cluster shows about this client of a distributed lock:
+// whether it believes that it holds the lock, and its fencing token. If the lock is in ZooKeeper,
+// it adds the client's own znode and the one that the client waits for.
 func (c *LockClient) DescribeNode(display.DiskLog, display.Formatter) (d display.Node) {
 	addFact := func(name, value string) {
 		d.Facts = append(d.Facts, display.Fact{Name: display.Word(name), Value: i18n.Plain(value)})
@@ -118,7 +126,8 @@ func (*LockClient) DescribeMessage(protocols.Message, display.Formatter) i18n.Me
 	return i18n.Message{}
 }
 
-// AbbreviateValue returns the holder of a lease, or "free". It implements display.ValueAbbreviator.
+// AbbreviateValue shortens the stored value of a lease for display in a diagram. It returns the
+// lease's holder, or "free". It implements display.ValueAbbreviator.
 func (*LockClient) AbbreviateValue(value string, f display.Formatter) string {
 	var owner protocols.NodeID
 	var token, heartbeats uint64
@@ -145,9 +154,9 @@ func (*Worker) AbbreviateValue(value string, f display.Formatter) string {
 	return "idle@" + row.Instant.String()
 }
 
-// TermName returns the word to display for the Term field of a note, an event that the node
-// reports. That is "token" for TokenRejected, where the field holds a fencing token, and otherwise
-// "". It implements display.TermNamer.
+// TermName returns the label that displays use for the field Term in the events (protocols.Note)
+// that this node reports. In a TokenRejected event that field holds a fencing token, so the label
+// is "token". For other events it is "". TermName implements display.TermNamer.
 func (*Resource) TermName(kind protocols.NoteKind) string {
 	if kind == TokenRejected {
 		return "token"
@@ -155,9 +164,10 @@ func (*Resource) TermName(kind protocols.NoteKind) string {
 	return ""
 }
 
-// addDisplayTypes copies from `application` to `protocol` the registered types that affect how
-// values and terms are displayed (display.ValueAbbreviator and display.TermNamer). This is needed
-// because the code that describes a run looks for them only among the protocol's types.
+// addDisplayTypes copies some registered Go types from `application`, the types of an example
+// client program, to `protocol`, those of the protocol that it runs on. It copies the types that
+// affect how values and terms are displayed (display.ValueAbbreviator and display.TermNamer). This
+// is needed because the code that describes a run looks for them only among the protocol's types.
 func addDisplayTypes(protocol, application protocols.Types) {
 	for _, name := range slices.Sorted(maps.Keys(application)) {
 		switch value := application[name]; value.(type) {

@@ -28,7 +28,7 @@ type Gateway struct {
 	Applications map[protocols.ClientID]protocols.NodeID
 }
 
-// Unwrap returns the node that the gateway wraps.
+// Unwrap returns the server node, such as a replica of a key-value store, that this Gateway wraps.
 func (g *Gateway) Unwrap() protocols.Node { return g.Service }
 
 // Step passes an event to the wrapped server node, and lets other simulated nodes act as that
@@ -88,10 +88,10 @@ type ServiceClient struct {
 	Now time.Duration
 }
 
-// IncarnationRecord is the disk record that counts an application's starts, so that the application
-// has a new client ID after each restart.
+// IncarnationRecord is the disk record in which a simulated client program, such as a lock client,
+// counts its own starts. With this count, the program has a new client ID after each restart.
 type IncarnationRecord struct {
-	// Count is the number of the latest incarnation.
+	// Count is the number of the program's latest start.
 	Count uint32
 }
 
@@ -184,8 +184,9 @@ func (c *ServiceClient) Submit(command protocols.Command, out *protocols.Effects
 	c.send(out)
 }
 
-// send sends the pending command to the next server of the replicated store, and sets the timer for
-// a retry.
+// send sends the client's unanswered command to the replicated store, and sets the timer for a
+// retry. Each attempt goes to the next server in c.Servers, unless the store is ZooKeeper, whose
+// client picks the server itself.
 func (c *ServiceClient) send(out *protocols.Effects) {
 	out.SetTimer(timerRetry, c.Timeout, c.Timeout)
 	if c.ZooKeeper != nil {

@@ -41,14 +41,15 @@ type Worker struct {
 	// RunTime is how long the worker works on a shard before it asks Target to make the run take
 	// effect.
 	RunTime time.Duration
-	// Tick is the interval between polls of the service.
+	// Tick is the interval between the worker's polls of the replicated store.
 	Tick time.Duration
 	// TTL is how long a shard's owner may write no heartbeat before another worker takes over. An
 	// owner that cannot write a heartbeat stops before then.
 	TTL time.Duration
 	// AlertAfter is how long after its due time an unfinished run raises an alert, or 0 for never.
 	AlertAfter time.Duration
-	// Uncoordinated is true if the worker runs every job without consulting the service, like cron.
+	// Uncoordinated is true if the worker runs every job without consulting the replicated store,
+	// like cron.
 	Uncoordinated bool
 	// SkipMissed is true if, of several missed due times, the worker runs the job only for the
 	// last.
@@ -74,7 +75,8 @@ type Worker struct {
 	Alerted bool
 	// Failure says why the finished run failed, and is "" if it succeeded.
 	Failure string
-	// Commands holds the operators' commands that have no reply yet, in order.
+	// Commands holds, in order, the unanswered requests from administrators to pause, resume or
+	// trigger the job.
 	Commands []protocols.Requested
 	// CommandInFlight is true while the write for the first of Commands is in flight.
 	CommandInFlight bool
@@ -89,7 +91,8 @@ type Schedule interface {
 // FixedInterval is a Schedule that is due at every positive multiple of a duration.
 type FixedInterval time.Duration
 
-// Next returns the first positive multiple of the interval that is later than t.
+// Next returns the first time after t at which a periodic job is due. The job is due at every
+// positive multiple of the interval f.
 func (f FixedInterval) Next(t time.Duration) time.Duration {
 	return (max(t, 0)/time.Duration(f) + 1) * time.Duration(f)
 }
@@ -119,7 +122,7 @@ type Row struct {
 	Running time.Duration `json:"running,omitempty"`
 	// Heartbeat is when a worker last wrote the row, by that worker's clock.
 	Heartbeat time.Duration `json:"heartbeat"`
-	// Paused is true if an operator has suspended the schedule.
+	// Paused is true if an administrator has suspended the job's schedule.
 	Paused bool `json:"paused,omitempty"`
 	// Rerun is the due time of a run that an operator wants repeated, or 0.
 	Rerun time.Duration `json:"rerun,omitempty"`
@@ -143,8 +146,8 @@ type Run struct {
 // scheduled job.
 const maxRuns = 20
 
-// ParseRow decodes the stored state of a job's shard from JSON. The empty string gives the zero
-// Row.
+// ParseRow decodes from JSON the record through which workers coordinate a cron-like job. The empty
+// string gives the zero Row.
 func ParseRow(text string) (r Row, err error) {
 	err = json.Unmarshal([]byte(cmp.Or(text, "{}")), &r)
 	return r, err
@@ -217,8 +220,8 @@ const (
 	CommandApplied protocols.NoteKind = "command-applied"
 )
 
-// shardName returns the name of the job's shard with the given index, such as "job 1" for index 0.
-// It is also the key under which the shard's state is stored.
+// shardName returns the name of one shard (an independent part) of a scheduled job, such as "job 1"
+// for index 0. The name is also the key under which the shard's state is stored.
 func shardName(index int) string { return fmt.Sprint("job ", index+1) }
 
 // timerRun fires when a worker must send, or resend, its request to execute one shard of a

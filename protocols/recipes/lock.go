@@ -63,8 +63,8 @@ var (
 	timerHold = protocols.Timer{Name: "hold"}
 )
 
-// lockName is the name under which clients report to the checkers that they acquire or release the
-// lock.
+// lockName is the name of the one distributed lock for which the simulated clients compete. They
+// use it when they report an acquisition or release to the checkers.
 const lockName = "lock"
 
 // Step handles one event. The client acquires a distributed lock and, while it holds the lock,
@@ -187,8 +187,8 @@ func (l *Lease) Step(now time.Duration, event protocols.Event, out *protocols.Ef
 	}
 }
 
-// SetWanted starts acquiring the lease if the argument wanted is true, and releases the lease
-// otherwise.
+// SetWanted makes this client start acquiring the lease-based lock if the argument `wanted` is
+// true, and release the lock otherwise.
 func (l *Lease) SetWanted(wanted bool, _ time.Duration, out *protocols.Effects) {
 	l.Wanted = wanted
 	l.poll(out)
@@ -230,8 +230,9 @@ func (l *Lease) poll(out *protocols.Effects) {
 	l.Client.Submit(command, out)
 }
 
-// onResult handles the store's response to a read or a write of the lease's key. It updates whether
-// this client owns the lease, and restarts the expiry timer if the value has changed.
+// onResult handles the replicated key-value store's response to a read or a write of the key that
+// holds the lease. It updates whether this client owns the lease, and restarts the expiry timer if
+// the key's value has changed.
 func (l *Lease) onResult(r kv.Result, out *protocols.Effects) {
 	value, asked := r.Value, l.Client.Command.(kv.Command)
 	wrote := r.Swapped || asked.Op == kv.Put

@@ -68,8 +68,8 @@ func (p *Proxy) Step(_ time.Duration, event protocols.Event, out *protocols.Effe
 	}
 }
 
-// forward sends a request to the backend that its client ID selects, skipping backends that are
-// down.
+// forward sends a client's request to one of the servers behind this proxy. It picks the server by
+// the client's ID, and skips servers that are down.
 func (p *Proxy) forward(request ServiceRequest, out *protocols.Effects) {
 	isDown := func(id protocols.NodeID) bool { return p.Down[id] && len(p.Down) < len(p.Backends) } // If all are down, try any.
 	list, at := p.Backends, int(request.Client)+len(p.Backends)-1                                   // Client 1 uses the first backend.

@@ -160,8 +160,9 @@ func newServiceNode(service protocols.Protocol, config protocols.Config, servers
 	return &Gateway{Service: node, Servers: slices.Max(servers)}, nil
 }
 
-// Types returns the Go types of all applications' nodes, messages, disk records and reported values
-// by their stable names, for registration with a codec.
+// Types returns the Go types that the simulated applications, such as lock clients and banks, use
+// for their nodes, messages, disk records and reports to the checkers. The types are keyed by the
+// names under which a codec serializes them.
 func Types() protocols.Types {
 	types := protocols.Types{
 		"recipes.Gateway":           (*Gateway)(nil),

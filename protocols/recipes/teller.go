@@ -213,8 +213,9 @@ func (t *Teller) targetState(x *Transfer) (target, assumed PostingState) {
 	return Booked, Unknown
 }
 
-// sendRequests asks the banks to carry out the current phase of a transfer, for its debit and its
-// credit, unless they have already answered.
+// sendRequests asks the banks to carry out the current phase of the money transfer x. It sends one
+// request for the debit and one for the credit, except where the bank has already answered. If the
+// teller's strategy does not reserve money first, the two run one after the other.
 func (t *Teller) sendRequests(x *Transfer, out *protocols.Effects) {
 	state, presumed := t.targetState(x)
 	for _, leg := range x.Legs {
@@ -235,8 +236,9 @@ func (t *Teller) sendRequests(x *Transfer, out *protocols.Effects) {
 	}
 }
 
-// retry resumes a transfer after a restart or a timeout. It cancels an undecided transfer, and
-// repeats the requests of a decided one.
+// retry resumes a money transfer between banks after a restart or a timeout. If the teller, which
+// coordinates the transfer, has not decided its outcome yet, it cancels the transfer. Otherwise it
+// repeats its requests to the banks.
 func (t *Teller) retry(id TransferID, out *protocols.Effects) {
 	at := t.find(id)
 	switch {
@@ -278,8 +280,9 @@ func (t *Teller) onResponse(m PostingResponse, out *protocols.Effects) {
 	}
 }
 
-// forget removes a finished transfer from the teller's memory and disk. If a crash loses the disk
-// write, the teller merely repeats its last requests to the banks.
+// forget removes a finished money transfer from the memory and disk of the teller, the node that
+// coordinates transfers between banks. If a crash loses the disk write, the teller merely repeats
+// its last requests to the banks.
 func (t *Teller) forget(id TransferID, out *protocols.Effects) {
 	at := t.find(id)
 	t.Transfers = slices.Delete(slices.Clone(t.Transfers), at, at+1)

@@ -19,7 +19,8 @@ type WebServer struct {
 	Peers []protocols.NodeID
 }
 
-// SessionUpdate is the message by which a WebServer replicates a change to a peer.
+// SessionUpdate is the message by which a web server copies a change of its users' web sessions to
+// another web server.
 type SessionUpdate struct {
 	// Command is the write to apply.
 	Command protocols.Command

@@ -17,7 +17,7 @@ type Entry struct {
 	Via protocols.NodeID
 	// Client is the client that sent the request.
 	Client protocols.ClientID
-	// Request is the number of the request.
+	// Request is the client's sequence number for the request.
 	Request uint64
 	// Command is the command for the state machine.
 	Command protocols.Command

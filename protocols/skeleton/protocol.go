@@ -102,8 +102,9 @@ type RequestID struct {
 	Request uint64
 }
 
-// Observe checks a node's report that it has applied a log entry. It returns a violation if another
-// request was applied at that index before. exercised is true if the index had been applied before.
+// Observe checks a node's report that it has applied the log entry at some index. It returns a
+// violation if a different client request was applied at that index before. exercised is true if
+// there was an earlier entry at that index to compare with.
 func (w *SameOrder) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	var now RequestID
 	now.Client, now.Request = note.Value.(Entry).Origin()

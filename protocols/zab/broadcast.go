@@ -43,8 +43,8 @@ func (n *Node) sendToLearners(votersOnly bool, message protocols.Message, out *p
 	}
 }
 
-// handleAtLearner appends the proposed transaction to the log. The ACK is sent when the write
-// completes.
+// handleAtLearner handles the leader's proposal at a follower or observer, which appends the
+// transaction to its log. The ACK is sent when the disk write completes.
 func (m Propose) handleAtLearner(n *Node, out *protocols.Effects) {
 	transaction, ok := m.Transaction.(Transaction)
 	if !ok || n.Following.Stage < ReceivingHistory || !transaction.Zxid.follows(n.History.Last()) {
@@ -203,7 +203,8 @@ func (m CommitAndActivate) handleAtLearner(n *Node, out *protocols.Effects) {
 	Commit(m).handleAtLearner(n, out)
 }
 
-// handleAtLearner delivers the transactions up to m.Zxid.
+// handleAtLearner handles the leader's COMMIT at a follower or observer, which delivers (applies)
+// the transactions up to m.Zxid.
 func (m Commit) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage < PersistingHistory || m.Zxid > n.History.Last() {

@@ -76,9 +76,9 @@ func (n *Node) submitWrite(w Write, out *protocols.Effects) {
 	n.Writes = append(n.Writes, w)
 }
 
-// handleAtLeader proposes a write that a follower or observer has forwarded. If the leader is about
-// to end its epoch and name a successor, the write is dropped; the sender resends it in the next
-// epoch.
+// handleAtLeader proposes a write that the follower or observer n.Nodes[position] has forwarded. If
+// the leader is about to end its epoch and name a successor, the write is dropped; the sender
+// resends it in the next epoch.
 func (m Request) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if n.Phase != Broadcast || l.Stage != Serving || n.isHandingOver() {
@@ -103,7 +103,8 @@ func (m Request) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 
 // answerWrite sends result to the client of the delivered transaction t, if that client waits at
 // this node. Only the oldest waiting write can match, because a node's writes are delivered in
-// order of arrival. fresh is false if t repeats a request that was executed before.
+// order of arrival. The parameter `fresh` is false if t repeats a request that was executed before.
+// In that case no reply is sent if the request's stored result has been discarded.
 func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, out *protocols.Effects) {
 	if len(n.Writes) == 0 || n.Writes[0].Client != t.Client || n.Writes[0].Request != t.Request {
 		return
@@ -133,7 +134,8 @@ func (n *Node) touchSession(client protocols.ClientID) {
 	}
 }
 
-// handleAtLeader postpones the expiry of the sessions of m.Clients.
+// handleAtLeader handles a follower's or observer's report that the clients in m.Clients have
+// recently read there. The leader postpones the expiry of their sessions.
 func (m Touch) handleAtLeader(n *Node, _ int, _ *protocols.Effects) {
 	for _, client := range m.Clients {
 		n.touchSession(client)

@@ -36,7 +36,8 @@ func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node
 	return d
 }
 
-// transactionText returns the command of a Transaction in a few characters.
+// transactionText formats the client command in a log record, which holds a Transaction, as a short
+// label for a diagram.
 func transactionText(record protocols.Record, f display.Formatter) string {
 	transaction, _ := record.(Transaction)
 	if _, ok := transaction.Command.(Configuration); ok {
@@ -45,7 +46,8 @@ func transactionText(record protocols.Record, f display.Formatter) string {
 	return f.Command(transaction.Command)
 }
 
-// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+// DescribeMessage returns the short text with which diagrams of a run label a Zab message. It
+// implements display.Describer.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Notification:
@@ -107,7 +109,8 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 // changes something.
 func (Ping) IsRoutine() bool { return true }
 
-// IsRoutine reports true, so that pictures hide a Pong that changes nothing.
+// IsRoutine returns true, because a Pong only answers a heartbeat. Diagrams of a run hide such a
+// message if it changes nothing.
 func (Pong) IsRoutine() bool { return true }
 
 // IsRoutine marks Touch, which only keeps clients' sessions alive, as background traffic. Pictures
@@ -123,8 +126,8 @@ func (m ReadIndex) IsRoutine() bool { return m.Client == 0 }
 // ReadIndex that it answers.
 func (ReadIndexReply) IsRoutine() bool { return true }
 
-// IsResponse implements display.Response. Pictures of the cluster therefore hide a ReadIndexReply
-// only if they also hide the ReadIndex that it answers.
+// IsResponse is a marker method (display.Response). Diagrams of a run hide background messages, and
+// the marker makes them hide a ReadIndexReply only if they also hide the ReadIndex that it answers.
 func (ReadIndexReply) IsResponse() {}
 
 // TermName returns the word to display for the Term field of a note, an event that the node

@@ -22,8 +22,8 @@ import (
 //   - If a learner reports lost writes or aborts a long synchronization, the fault may be the
 //     learner's or the leader's. The leader pads its pings, and backs off if no quorum answers.
 
-// syncTimeout returns how long a leader or follower waits without contact before it gives up:
-// SyncLimit ticks, as a duration.
+// syncTimeout returns how long a leader or follower waits without hearing from the other side
+// before it gives up. It is the option SyncLimit, converted from ticks to a duration.
 func (o *Options) syncTimeout() time.Duration { return time.Duration(o.SyncLimit) * o.Tick }
 
 // commitTimeout returns how long an established leader with uncommitted proposals may go without a
@@ -191,9 +191,9 @@ func (n *Node) probeIfSyncAborted(l *Learner) {
 	}
 }
 
-// pingPadding returns the filler to add to the round of pings that has just begun. It is empty
-// unless the leader is testing whether large messages get through. The first padded round sets the
-// deadline of that test.
+// pingPadding returns the filler bytes that the leader adds to its current round of pings, to test
+// whether large messages still reach its followers. The result is empty unless such a test is
+// running. The first padded round sets the deadline of that test.
 func (n *Node) pingPadding() grayfailure.Padding {
 	leading := &n.Leading
 	switch {

@@ -185,7 +185,8 @@ func (n *Node) truncateDisk(start uint64) {
 	n.Storage.DurableIndex = min(n.Storage.DurableIndex, start-1)
 }
 
-// writeMeta queues a write of the node's current metadata.
+// writeMeta queues a disk write of the node's current metadata, such as its acceptedEpoch and
+// currentEpoch.
 func (n *Node) writeMeta() {
 	n.Storage.MetaWrite = n.Storage.Queue(protocols.SetMeta{Meta: Meta{
 		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: n.CurrentEpoch, Incarnation: n.Incarnation, LastZxidBeforeDamage: n.LastZxidBeforeDamage,

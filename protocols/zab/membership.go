@@ -150,8 +150,9 @@ func (n *Node) Repaired() bool {
 }
 
 // assumeVotingDisks resets this node's record of which disk each member has. A member may vote only
-// while it has the disk with which it was admitted to the cluster. After the reset, every member is
-// assumed to have that disk until the member reports another.
+// while it has the disk with which it joined the cluster, because a new disk lacks what the member
+// has acknowledged. After the reset, every member is assumed to have its original disk until it
+// reports another.
 func (n *Node) assumeVotingDisks() {
 	for _, v := range []*QuorumVerifier{&n.ActiveConfig, &n.PendingConfig} {
 		for p, disk := range v.Voters {

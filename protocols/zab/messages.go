@@ -101,7 +101,8 @@ type AckEpoch struct {
 	Diverged bool
 }
 
-// Diff (DIFF) tells a follower to keep its whole log; proposals follow.
+// Diff (ZooKeeper's DIFF) is the leader's message that tells a joining follower to keep its whole
+// log. The transactions that the follower lacks are sent next, as proposals.
 type Diff struct {
 	// Attempt is the sequence number of the follower's attempt to join the leader. Messages of
 	// earlier attempts are dropped.
@@ -219,7 +220,8 @@ type Ack Commit
 type Commit struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Zxid is the last transaction that is committed or, in an Ack, acknowledged.
+	// Zxid is the last transaction that is committed. In the message Ack, which shares this struct,
+	// it is the last one that is acknowledged.
 	Zxid Zxid
 }
 
@@ -260,8 +262,9 @@ type Ping struct {
 	Padding grayfailure.Padding
 }
 
-// Pong is the answer to PING. It confirms that the sender was still following the leader of Epoch
-// when it received the ping of Round.
+// Pong is a follower's answer to the leader's Ping, whose fields Epoch and Round it repeats. It
+// confirms that the sender was still following that epoch's leader when it received that round of
+// pings.
 type Pong Ping
 
 // Touch tells the leader which clients have recently read at the sending follower or observer, so
@@ -349,8 +352,8 @@ func (m Inform) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch
 func (m CommitAndActivate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which the receiver recognizes a stale message. The epoch is
-// m.Epoch. The second result is 0: only handshake messages carry the number of a follower's attempt
-// to join the leader.
+// m.Epoch. The second result numbers a follower's attempts to join the leader. It is 0 here,
+// because only handshake messages carry that number.
 func (m InformAndActivate) epochAndAttempt() (epoch Epoch, attempt uint64) { return m.Epoch, 0 }
 
 // epochAndAttempt returns the values by which the receiver recognizes a stale message. The epoch is

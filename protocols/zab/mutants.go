@@ -352,9 +352,10 @@ func serveBeforeApplying(n *Node, s mutant.Step) {
 	}
 }
 
-// skipEarlyCommits is a planted bug that makes a follower count transactions as committed, without
-// applying them, if their COMMIT arrives between NEWLEADER and UPTODATE. They are applied when the
-// next COMMIT covers them.
+// skipEarlyCommits is a planted bug in a follower that is still synchronizing with its leader. If a
+// transaction's COMMIT arrives between the leader's messages NEWLEADER and UPTODATE, the follower
+// counts the transaction as committed but does not apply it. It applies the transaction only when
+// the next COMMIT arrives.
 func skipEarlyCommits(n *Node, s mutant.Step) {
 	// lost is the zxid of the first skipped COMMIT in this attempt to follow a leader, or 0.
 	f, attempt, lost, counted := &n.Following, &s.Numbers[0], &s.Numbers[1], Zxid(0)

@@ -206,8 +206,9 @@ func confirmReadByOldRound(n *Node, _ protocols.Event, _ *protocols.Effects) {
 	}
 }
 
-// overflowCounter is a planted bug that makes a leader keep proposing when its epoch's counter is
-// used up, so that the next zxid belongs to the next epoch.
+// overflowCounter is a planted bug that makes a leader keep proposing when the counter in the low
+// bits of its zxids has reached its maximum. The counter overflows into the epoch bits, so the next
+// zxid belongs to the next epoch.
 func overflowCounter(n *Node, s mutant.Step) {
 	counterMax := n.Options.CounterMax
 	n.Options.CounterMax = math.MaxUint32

@@ -126,7 +126,8 @@ func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
 	}
 }
 
-// handleAtLeader records the follower or observer's answer to a round of pings.
+// handleAtLeader records, at the leader, that the follower or observer n.Nodes[position] has
+// answered the round of pings numbered m.Round.
 func (m Pong) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if l.Stage < NewLeaderSent || m.Round > n.Leading.Round || m.Round <= l.AnsweredRound {

@@ -46,7 +46,8 @@ type RepairRequest struct {
 	Count int
 }
 
-// RepairReply answers a RepairRequest.
+// RepairReply answers a RepairRequest, in which a node asks a peer for transactions that are
+// missing from its damaged log.
 type RepairReply struct {
 	// Before is copied from the request. It is the zxid that directly follows the missing
 	// transactions.
@@ -89,7 +90,8 @@ func (n *Node) requestRepair(out *protocols.Effects) {
 	}
 }
 
-// handle replies with the requested transactions, or with none if this node lacks any of them.
+// handle answers a peer that is repairing its damaged log. The reply holds the requested
+// transactions, or none if this node lacks any of them.
 func (m RepairRequest) handle(n *Node, position int, out *protocols.Effects) {
 	out.Send(n.Nodes[position], RepairReply{Before: m.Before, Transactions: n.transactionsBefore(m.Before, m.Count)})
 }
@@ -236,8 +238,9 @@ func (n *Node) damagedLogEnd() Zxid {
 	return last + Zxid(len(records)-readable)
 }
 
-// clearDamageIfRepaired stops treating the log as damaged, once it is intact and has its former
-// length again.
+// clearDamageIfRepaired ends the repair of a log that was found damaged on disk. It does so only
+// once no damaged records remain and the log again reaches the last zxid that it had before the
+// damage.
 func (n *Node) clearDamageIfRepaired() {
 	if n.DamagedTail.Records == nil && n.LastZxidBeforeDamage <= n.History.Last() {
 		n.LastZxidBeforeDamage = 0

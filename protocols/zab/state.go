@@ -324,7 +324,7 @@ type LeaderState struct {
 	Probe Probe
 	// Successor is the node that an operator has asked to become the next leader, or 0.
 	Successor protocols.NodeID
-	// HalfTicks counts the half ticks since the node began to lead. The leader pings at each one.
+	// HalfTicks counts the ping intervals, of half a tick each, since the node began to lead.
 	HalfTicks uint64
 	// PhaseStartTick is the tick from which the time limit for discovery or synchronization
 	// (initLimit) is counted. It is reset when a phase begins, and when a follower makes progress

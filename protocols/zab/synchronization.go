@@ -152,7 +152,8 @@ func (m Diff) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.beginHistory(syncDiff)
 }
 
-// handleAtLearner truncates the follower or observer's log and prepares for the leader's proposals.
+// handleAtLearner handles the leader's TRUNC at a follower or observer. The node removes the
+// transactions after m.Zxid from its log, and prepares to receive the rest of the leader's history.
 func (m Trunc) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Following.Stage != AwaitingSyncMode {
 		n.startLooking("unexpected TRUNC", out)

@@ -30,7 +30,8 @@ type PendingCommand struct {
 	Request uint64
 	// Command is the key-value operation or transaction that the user requested.
 	Command protocols.Command
-	// Xid identifies the request in flight. It is 0 if the command waits for a connection.
+	// Xid identifies the ZooKeeper request that is in flight for the command. It is 0 if the
+	// command waits for a connection.
 	Xid int32
 	// Writing is true if the request in flight is the write, and false if it is the read.
 	Writing bool

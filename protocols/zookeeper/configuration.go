@@ -24,7 +24,8 @@ type ServerSpec struct {
 	Observer bool
 }
 
-// String returns the spec as a server.N line of ZooKeeper's configuration.
+// String formats s, the description of one ZooKeeper server, as a server.N line of ZooKeeper's
+// configuration.
 func (s ServerSpec) String() string {
 	role, client := ":participant", ""
 	if s.Observer {
@@ -114,8 +115,8 @@ func parseSpecs(text string) (all []ServerSpec, ok bool) {
 	return all, true
 }
 
-// formatSpecs returns one line per server spec, which is the content of /zookeeper/config without
-// the version line.
+// formatSpecs formats the given servers' addresses and roles, one server per line. That is the
+// content of the znode /zookeeper/config, without its final version line.
 func formatSpecs(all []ServerSpec) string {
 	var text strings.Builder
 	for _, s := range all {

@@ -41,7 +41,7 @@ func (CloseConnection) Describe() string { return "close the connection" }
 // message says that a client is alive, although its requests are being throttled.
 func (Backlogged) Describe() string { return "the client's requests are being throttled" }
 
-// Describe returns a short description of the requested operation.
+// Describe summarizes a ZooKeeper client's request in a few words, for display to the user.
 func (r Request) Describe() string {
 	switch r.Operation.Op {
 	case Ping:
@@ -105,10 +105,11 @@ func describeOperation(o *tree.Operation) string {
 	return text
 }
 
-// Describe returns a short description of the result.
+// Describe summarizes a ZooKeeper server's response to a client in a few words, for display to the
+// user.
 func (r Response) Describe() string { return describeResult(&r.Result) }
 
-// codeNames holds the descriptions of the common error codes.
+// codeNames holds readable descriptions of ZooKeeper's common error codes.
 var codeNames = map[tree.Code]string{
 	tree.NoNode: "no such znode", tree.NoAuth: "permission denied", tree.BadVersion: "version mismatch",
 	tree.NoChildrenForEphemerals: "ephemeral znodes cannot have children", tree.NodeExists: "the znode already exists",
@@ -146,8 +147,9 @@ func (e WatchEvent) Describe() string {
 	return e.Change.Path + " " + cmp.Or(changeNames[e.Change.Kind], "has changed")
 }
 
-// IsRoutine reports whether the request is a ping, which pictures hide.
+// IsRoutine reports whether the request is a ping. Diagrams of a run leave out such routine
+// messages.
 func (r Request) IsRoutine() bool { return r.Operation.Op == Ping }
 
-// IsRoutine reports whether the response answers a ping. Pictures hide such a response.
+// IsRoutine reports whether the response answers a ping. Diagrams of a run hide such a response.
 func (r Response) IsRoutine() bool { return r.Xid == HeartbeatXid }

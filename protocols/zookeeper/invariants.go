@@ -49,7 +49,7 @@ const (
 // responses and watch events.
 const guaranteesSource = "Apache ZooKeeper: Programmer's Guide, Consistency Guarantees and What ZooKeeper Guarantees about Watches"
 
-// invariants returns the guarantees that the service gives its clients.
+// invariants returns the guarantees that the ZooKeeper-compatible service gives its clients.
 func invariants() []protocols.Invariant {
 	return []protocols.Invariant{{
 		Name:       "single-system-image",
@@ -136,8 +136,10 @@ type OneTimeWatcher struct {
 	Paths map[uint64]map[string]bool
 }
 
-// Observe records a watch that a client has set, or checks that a watch event uses one up. It
-// reports whether an event was checked, and describes any violation.
+// Observe checks that each one-time watch of ZooKeeper fires at most once. If note says that a
+// client has set a watch, Observe records the watch. If note says that a client got a watch event,
+// a matching watch must exist and is used up. Clients with a recursive watch are exempt. exercised
+// is true if an event was checked, and violation describes any failure.
 func (w *OneTimeWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	waits := w.Paths[note.Term]
 	switch {
@@ -233,9 +235,10 @@ type EphemeralWatcher struct {
 	Expired map[uint64]protocols.NodeID
 }
 
-// Observe records that a client has learned of its session's expiry, or checks that a lock owner
-// that the client sees is not that expired session. It reports whether the check applied, and
-// describes any violation.
+// Observe handles a report from a ZooKeeper client. If the client has learned that its session
+// expired, Observe records that. If the client has seen who owns a lock, Observe checks that the
+// owner is not that expired session. It reports whether the check applied, and describes any
+// violation.
 func (w *EphemeralWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
 	if note.Kind == ExpiryLearned {
 		put(&w.Expired, note.Term, note.Node)

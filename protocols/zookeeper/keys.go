@@ -122,7 +122,8 @@ type multiBuilder struct {
 	exists map[string]bool
 }
 
-// create adds to the Multi the operations that create a znode and its missing ancestors.
+// create adds the operations that create a znode and its missing ancestors to the ZooKeeper
+// multi-operation that is being built.
 func (w *multiBuilder) create(path, value string) {
 	if above := parent(path); !w.exists[above] {
 		w.create(above, "")

@@ -14,8 +14,8 @@ import (
 
 // This file says what a picture of a run shows of a server and of the messages of its clients.
 
-// DescribeNode returns the role and the log of the server's consensus protocol, and facts about its
-// znodes. It implements display.Describer.
+// DescribeNode returns what a diagram of the cluster shows of this server: its role and log in the
+// consensus protocol, and a summary of its znodes. It implements display.Describer.
 func (s *Server) DescribeNode(disk display.DiskLog, f display.Formatter) (d display.Node) {
 	if replicator, ok := protocols.As[display.Describer](s.Replicator); ok {
 		d = replicator.DescribeNode(disk, f)
@@ -32,10 +32,10 @@ func (s *Server) DescribeNode(disk display.DiskLog, f display.Formatter) (d disp
 // picture of the cluster shows for one server.
 const maxZnodeFacts = 2
 
-// znodeFacts returns at most maxZnodeFacts details of the tree for the picture of a server. For a
-// znode that has been rewritten but holds no data, it gives the number of writes. For a znode with
-// ephemeral children, it lists them in the order of their creation, which for a lock is the order
-// of its queue.
+// znodeFacts returns up to maxZnodeFacts short labels that describe the znodes in t, to be drawn
+// with a server in a diagram of the cluster. For a znode that has been rewritten but holds no data,
+// the label gives the number of writes. For a znode with ephemeral children, the label lists them
+// in the order of their creation, which for a lock is the order of its queue.
 func znodeFacts(t *tree.Tree) (facts []display.Fact) {
 	ephemerals := map[string][]tree.Znode{}
 	for z := range t.Znodes() {
@@ -59,8 +59,8 @@ func describeWrites(version int32) i18n.Message {
 	return i18n.New("display.zookeeper.writes", "Count", int(version)+1)
 }
 
-// DescribeMessage returns the label of a message between a client and a server. It implements
-// display.Describer.
+// DescribeMessage returns the short text that labels a message between a client and a server in a
+// diagram of a run. It implements display.Describer.
 func (*Server) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Request:
@@ -78,7 +78,8 @@ func (*Server) DescribeMessage(message protocols.Message, f display.Formatter) i
 	return i18n.Message{}
 }
 
-// label returns the label of the response in a picture.
+// label returns the short text that stands for this response to a ZooKeeper client in a diagram of
+// the cluster's messages.
 func (r Response) label(f display.Formatter) i18n.Message {
 	switch result := &r.Result; {
 	case result.Code != tree.OK:
@@ -120,5 +121,6 @@ func (*Server) TermName(kind protocols.NoteKind) string {
 	return ""
 }
 
-// IsRoutine reports true, so that pictures hide a follower's report that its clients are alive.
+// IsRoutine returns true, so that diagrams of a run leave out this message, in which a follower
+// periodically reports that its clients are alive.
 func (TouchSessions) IsRoutine() bool { return true }

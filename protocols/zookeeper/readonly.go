@@ -17,7 +17,8 @@ import (
 // that stayed connected here would never learn that it has lost its locks.
 
 // readOnlyAfter is how long a server must be without a leader before it enters read-only mode. A
-// normal election is shorter, so it does not make clients reconnect twice.
+// normal election ends sooner, so clients are spared reconnecting twice: once to a read-only server
+// and again after the election.
 const readOnlyAfter = 2 * time.Second
 
 // isReadOnly reports whether the server is in read-only mode, which it enters after being without a

@@ -33,8 +33,8 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 	return result
 }
 
-// Restore replaces the tree with a snapshot, and discards the outcomes of earlier operations that
-// the server has not delivered yet.
+// Restore replaces the tree of znodes with a snapshot. It discards the results of operations that
+// were applied before, if the ZooKeeper server has not yet passed them on to its clients.
 func (r *Replica) Restore(snapshot protocols.Record) {
 	r.Tree.Restore(snapshot)
 	r.onStateReplaced()

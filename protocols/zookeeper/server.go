@@ -165,9 +165,10 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 	s.processOutcomes(now, out) // A single server has already committed the batch.
 }
 
-// processOutcomes sends the responses and watch events for the operations applied since its last
-// call, and removes those operations from the replication queue. It then processes the client
-// requests that waited for them.
+// processOutcomes sends clients the responses and watch events for the operations that have been
+// applied since the previous call. It removes those operations from s.Queue, where this server's
+// writes wait to be replicated. It then processes the later requests of the same sessions, which
+// had to wait.
 func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	replica := s.replica()
 	outcomes, applied := replica.Outcomes, 0

@@ -149,8 +149,8 @@ func (s *Session) scheduleTimer(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(timerSession, max(next-now, 0), max(next-now, 0))
 }
 
-// onTimer connects, abandons a silent server or sends a ping, whichever is due, and sets the timer
-// again.
+// onTimer does the periodic work of a ZooKeeper client. Depending on what is due, it connects to a
+// server, abandons a silent server or sends a ping. It then sets the timer again.
 func (s *Session) onTimer(now time.Duration, out *protocols.Effects) (events []SessionEvent) {
 	if s.Server == 0 {
 		s.connect(now, out)
@@ -175,9 +175,9 @@ func (s *Session) connect(now time.Duration, out *protocols.Effects) {
 	})
 }
 
-// secret returns the string that identifies the client's current connection, so that the server's
-// response can be matched to it. For real connections that string is random; in a simulation it is
-// predictable.
+// secret returns the string that identifies this client's current attempt to connect, so that the
+// server's response can be matched to that attempt. Despite the name, the string is predictable: it
+// consists of the client's ID and its count of connections.
 func (s *Session) secret() string { return fmt.Sprint(s.Self, " ", s.ConnectCount) }
 
 // reconnect closes the current connection and tries the next server, after a delay if all servers

@@ -172,9 +172,9 @@ func (s *Server) findDeletions(now time.Duration) {
 	}
 }
 
-// requestDeletions replicates the queued deletions of empty containers and expired TTL znodes.
-// There may be millions, so each batch waits for the reply to the one before it, and clients'
-// writes get their turn in between.
+// requestDeletions submits the queued deletions of empty container znodes and expired TTL znodes
+// for replication. There may be millions, so it submits them in batches, each only after the
+// previous one has been answered. Clients' writes get their turn in between.
 func (s *Server) requestDeletions(now time.Duration, out *protocols.Effects) {
 	for len(s.Deletions) > 0 && s.DeletionRequest == 0 {
 		length := s.batchLength(s.Deletions)

@@ -33,8 +33,9 @@ type Server struct {
 	// LeaderConfirmedAt is when the server sent the latest query whose reply confirmed that the
 	// leader has a quorum.
 	LeaderConfirmedAt time.Duration
-	// Restores counts how often a snapshot or a backup has replaced the tree of znodes, as of the
-	// previous event. When the server sees that this has happened again, it closes all connections.
+	// Restores counts how often a snapshot or a backup had replaced the tree of znodes when the
+	// server finished its previous event. If the tree has been replaced again since then, the
+	// server closes all client connections.
 	Restores uint64
 	// WallClockOffset is added to the node's clock to get Unix time.
 	WallClockOffset WallClock
@@ -142,8 +143,8 @@ type PendingRequest struct {
 	Number uint64
 }
 
-// replica returns the state machine that the consensus node replicates: the tree of znodes, with
-// the results that the server has yet to deliver.
+// replica returns this server's copy of the replicated state machine. It holds the tree of znodes,
+// and the results of applied operations that the server has yet to send to its clients.
 func (s *Server) replica() *Replica { return s.Replicator.StateMachine().(*Replica) }
 
 // tree returns this server's copy of the data tree.

@@ -19,7 +19,7 @@ import (
 	"quorumlab/sim/render"
 )
 
-// These limits keep the image legible and small.
+// These limits keep the animated SVG image of a run legible and small.
 const (
 	// maxNodes is the number of nodes that are shown. Further ones are only counted.
 	maxNodes = 8
@@ -45,7 +45,8 @@ const (
 	changeTime = 250 * time.Millisecond
 )
 
-// interval is a part of the animation's playing time. It includes start, and excludes end.
+// interval is a span of time within the playback of an animated SVG image of a run. It includes
+// start, and excludes end.
 type interval struct{ start, end time.Duration }
 
 // contains reports whether the instant t is in the interval.
@@ -71,7 +72,7 @@ type flight struct {
 type animation struct {
 	// lang is the code of the reader's language.
 	lang string
-	// title is the lesson's title.
+	// title is the title of the lesson or scenario that is animated.
 	title string
 	// layout holds the positions of the nodes.
 	layout layout
@@ -82,14 +83,14 @@ type animation struct {
 	elements []element
 	// flights holds the messages in the order in which they are sent.
 	flights []*flight
-	// inFlight holds the flights that have not ended yet, by the ID of their message.
+	// inFlight holds the messages that are still travelling, by their IDs.
 	inFlight map[string]*flight
 	// captionLines is the number of lines of the longest caption.
 	captionLines int
 	// still is the moment of the animation that is shown as a fixed picture when the animation does
 	// not play.
 	still time.Duration
-	// stillMessages is the number of messages in flight at that instant.
+	// stillMessages is the number of messages in flight in the fixed picture (see the field still).
 	stillMessages int
 }
 
@@ -180,14 +181,15 @@ func (a *animation) show(markups []string, d time.Duration) {
 	}
 }
 
-// isTravelling reports whether the animation shows m on its way in the given step. It leaves out
-// heartbeats, and the messages of nodes that are not shown.
+// isTravelling reports whether the animation shows the message m in flight at the given step of the
+// run. It leaves out heartbeats, and the messages of nodes that are not shown.
 func isTravelling(m stepper.SceneMessage, step int) bool {
 	isLostAtOnce := m.SentStep == step
 	return !m.Routine && max(m.From.Node, m.To.Node) <= maxNodes && (m.EndStep != step || isLostAtOnce)
 }
 
-// hasEnded reports whether the message with the given ID has arrived or been lost by the scene's step.
+// hasEnded reports whether the message with the given ID has arrived or been lost in scene, the
+// picture of the cluster at one step of a run.
 func hasEnded(id string, scene *stepper.Scene) bool {
 	return !slices.ContainsFunc(scene.Messages, func(m stepper.SceneMessage) bool { return m.ID == id && isTravelling(m, scene.Step) })
 }
@@ -204,8 +206,9 @@ func (a *animation) timeUntilArrival(scene *stepper.Scene) (wait time.Duration) 
 	return wait
 }
 
-// updateFlights ends the flights of the messages that have arrived or been lost by the scene's step,
-// and starts those of new messages.
+// updateFlights updates which messages the animation shows travelling between nodes. scene is the
+// picture of the cluster at one step of the run. Messages that have arrived or been lost by that
+// step stop moving, and newly sent ones start.
 func (a *animation) updateFlights(scene *stepper.Scene) {
 	for _, m := range scene.Messages {
 		if f := a.inFlight[m.ID]; f != nil {
@@ -244,7 +247,8 @@ func (a *animation) isRowTaken(f *flight) bool {
 	return false
 }
 
-// hasOncomingTraffic reports whether a message uses f's link in the other direction while f does.
+// hasOncomingTraffic reports whether, while the message f travels between two nodes in the
+// animation, another message travels between the same nodes in the opposite direction.
 func (a *animation) hasOncomingTraffic(f *flight) bool {
 	return slices.ContainsFunc(a.flights, func(other *flight) bool {
 		return other.message.From == f.message.To && other.message.To == f.message.From && other.start < f.end && f.start < other.end

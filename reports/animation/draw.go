@@ -156,8 +156,8 @@ func (a *animation) drawLog(n *stepper.SceneNode, corner point) (markup string) 
 	return markup
 }
 
-// drawCaption returns the SVG for a caption below the cluster, and for a counter such as "2 / 7",
-// which shows number and count.
+// drawCaption returns the SVG for a caption below the picture of the cluster. It includes a counter
+// made of the last two arguments, such as "2 / 7" for the second of seven captions.
 func (a *animation) drawCaption(text string, number, count int) string {
 	markup := drawText(point{imageWidth - margin, 28}, "end soft", fmt.Sprintf("%d / %d", number, count))
 	lines := wrap(text, captionColumns)

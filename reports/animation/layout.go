@@ -11,7 +11,7 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// These sizes are in pixels.
+// These are the sizes, in pixels, of the animated image of a run and of its parts.
 const (
 	imageWidth  = 760
 	margin      = 20
@@ -30,7 +30,7 @@ func (p point) towards(q point, fraction float64) point {
 	return point{p.x + (q.x-p.x)*fraction, p.y + (q.y-p.y)*fraction}
 }
 
-// layout says where the parts of the picture are.
+// layout says where the nodes and the caption are drawn in the SVG animation of a run.
 type layout struct {
 	// centres holds the centre of each node, in the order of their IDs.
 	centres []point
@@ -105,7 +105,7 @@ func (l layout) clientRoute(to protocols.NodeID, size point) (start, end point) 
 	return point{end.x + direction*length, end.y}, end
 }
 
-// columns returns the width of a text, in which a Chinese character counts as two letters.
+// columns returns the width of a text, counted in Latin letters. A Chinese character counts as two.
 func columns(text string) (count int) {
 	for _, r := range text {
 		count++
@@ -116,7 +116,8 @@ func columns(text string) (count int) {
 	return count
 }
 
-// textWidth estimates the width in pixels of a small text. The reader's font is unknown.
+// textWidth returns the approximate width in pixels of a text in the animation's small font. An
+// exact width is impossible, because the viewer's browser chooses the typeface.
 func textWidth(text string) float64 {
 	pixels := columns(text) * columnWidth
 	for _, r := range text {

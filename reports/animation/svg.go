@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// style is the part of the image's style sheet that is the same for all lessons.
+// style is the CSS that is the same in the animated SVG images of all runs.
 //
 //go:embed animation.css
 var style string
 
-// svg returns the whole image. The attributes of its elements describe the still picture, and the
-// keyframes override them while it plays.
+// svg returns the whole animation as an SVG image. The attributes of its elements describe a still
+// picture, and CSS keyframes override them while the animation plays.
 func (a *animation) svg() string {
 	var keyframes, body strings.Builder
 	addGroup := func(name, markup string, intervals ...interval) {

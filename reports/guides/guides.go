@@ -27,7 +27,7 @@ const (
 )
 
 const (
-	// folder is the folder of the site that holds the pages.
+	// folder is the folder of the generated web site that holds the documentation's HTML pages.
 	folder = "docs"
 	// readme is the name of the document that describes a folder.
 	readme = "README.md"
@@ -38,7 +38,8 @@ const (
 //go:embed guides.css
 var style string
 
-// publisher holds the pages that have been made from the source so far.
+// publisher turns documents and source files of this project into HTML pages for its web site. It
+// holds the pages made so far.
 type publisher struct {
 	// source is the root folder of quorumlab's source.
 	source fs.FS
@@ -48,8 +49,9 @@ type publisher struct {
 	pages map[string][]byte
 }
 
-// Pages returns the web pages by their paths in the site. source is the root folder of quorumlab's
-// source. It is an error if a document links to a file that source does not have.
+// Pages converts the project's Markdown documents to web pages, and returns the pages by their
+// paths in the web site. source is the root folder of quorumlab's source code. It is an error if a
+// document links to a file that is not in that folder.
 func Pages(source fs.FS) (map[string][]byte, error) {
 	p := &publisher{source: source, pages: map[string][]byte{}}
 	if _, err := p.publish(readme); err != nil {
@@ -63,8 +65,9 @@ func Pages(source fs.FS) (map[string][]byte, error) {
 	return p.pages, nil
 }
 
-// publish arranges for a file or folder of the source to get a page, and returns the page's path.
-// The page of a folder that has a README is the page of that README.
+// publish queues the named file or folder of the repository to be rendered as a page of the
+// documentation website, and returns the page's path. A folder that has a README gets the page of
+// that README.
 func (p *publisher) publish(name string) (page string, err error) {
 	if _, err := fs.Stat(p.source, path.Join(name, readme)); err == nil {
 		name = path.Join(name, readme)
@@ -78,7 +81,8 @@ func (p *publisher) publish(name string) (page string, err error) {
 	return page, nil
 }
 
-// pagePath returns the path in the site of the page that shows a file or folder of the source.
+// pagePath returns the path, within the generated website, of the HTML page that shows the named
+// file or folder of the repository.
 func (p *publisher) pagePath(name string) (string, error) {
 	info, err := fs.Stat(p.source, name)
 	switch {
@@ -99,7 +103,8 @@ func (p *publisher) link(from, target string) (string, error) {
 	return siteRoot(path.Join(folder, from)) + page, err
 }
 
-// siteRoot returns the URL of the site's folder, relative to a page.
+// siteRoot returns the relative URL that leads from the given page to the root folder of the
+// generated website.
 func siteRoot(page string) string { return strings.Repeat("../", strings.Count(page, "/")) }
 
 // writePage renders the document, source file or folder with the given path as an HTML page of the
@@ -121,7 +126,8 @@ func (p *publisher) writePage(name string) error {
 	return err
 }
 
-// renderBody returns the title and the HTML of a document, a source file or a folder.
+// renderBody returns the title and the HTML content of the documentation website's page for the
+// named document, source file or folder of the repository.
 func (p *publisher) renderBody(name string) (title, body string, err error) {
 	heading := "<h1>" + template.HTMLEscapeString(name) + "</h1>\n"
 	if entries, err := fs.ReadDir(p.source, name); err == nil {

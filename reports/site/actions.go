@@ -36,8 +36,9 @@ func (b *viewBuilder) actions(request stepper.Command) []stepper.MenuEntry {
 	})
 }
 
-// action returns a menu entry for a command. Its label is the message "page.action." followed by name,
-// with the given arguments.
+// action returns an entry for the web page's menu that executes a debugger command. The entry's
+// label is the translatable text with the ID "page.action."+name, whose placeholders are filled
+// from arguments.
 func action(name string, command stepper.Command, arguments ...any) stepper.MenuEntry {
 	return stepper.MenuEntry{Label: i18n.New("page.action."+name, arguments...), Command: command}
 }

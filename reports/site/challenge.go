@@ -12,13 +12,16 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// These are the requests with which the web page plays a challenge, besides stepper.Undo and GetActions.
+// These are the requests that the web page sends while a student solves a challenge, a puzzle whose
+// moves are message deliveries, crashes and the like. The page also uses stepper.Undo and
+// GetActions.
 const (
 	// PlayMove plays the move whose ID is in the request's field Text.
 	PlayMove stepper.CommandName = "move"
 	// RestartChallenge takes back all moves.
 	RestartChallenge stepper.CommandName = "start-over"
-	// GetHint makes the next view include a hint.
+	// GetHint asks for a hint, which is included in the next state of the puzzle that is sent to
+	// the page.
 	GetHint stepper.CommandName = "hint"
 )
 
@@ -51,7 +54,8 @@ type Challenge struct {
 	Explanation string
 }
 
-// Move is a move of a challenge that the web page offers as a button.
+// Move is an action that the web page offers as a button to a student who plays a challenge, a
+// puzzle about breaking a protocol. An example is dropping a message.
 type Move struct {
 	// ID identifies the move. To play it, the page sends the request PlayMove with this ID in the
 	// field Text.
@@ -63,11 +67,12 @@ type Move struct {
 	// Message is the ID, in the page's picture, of the message that the move delivers or drops. It
 	// is "" for other moves.
 	Message string
-	// IsHinted is true if the hint suggests this move.
+	// IsHinted is true if the student has asked for a hint, and the hint suggests this move.
 	IsHinted bool
 }
 
-// challengeEntry is one challenge in the list on the home page.
+// challengeEntry is one item in the home page's list of challenges, the puzzles in which a student
+// tries to break a protocol.
 type challengeEntry struct {
 	// Name identifies the challenge in links.
 	Name string
@@ -77,7 +82,8 @@ type challengeEntry struct {
 	Par string
 }
 
-// listChallenges returns the home page's list of challenges in the language with the given code.
+// listChallenges returns the home page's list of challenges (puzzles about breaking a protocol), in
+// the language with the given code.
 func listChallenges(lang string) (entries []challengeEntry, err error) {
 	all, err := challenge.All()
 	b := viewBuilder{lang: lang}
@@ -87,8 +93,9 @@ func listChallenges(lang string) (entries []challengeEntry, err error) {
 	return entries, err
 }
 
-// openChallenge starts the challenge that a link names, and plays the link's moves. If it fails, the
-// session stays as it was.
+// openChallenge starts the challenge (a puzzle for students) that a URL names, and replays the
+// student's moves that are encoded in that URL. If that fails, the browser tab's session stays as
+// it was.
 func (s *Session) openChallenge(link *Link) error {
 	if other := (Link{Challenge: link.Challenge, Moves: link.Moves, Hints: link.Hints, Lang: link.Lang}); *link != other {
 		return refusal{i18n.New("page.challenge.mixed-link")}
@@ -114,7 +121,9 @@ func (s *Session) openChallenge(link *Link) error {
 	return nil
 }
 
-// doInChallenge executes a request while a challenge is open, and returns the response.
+// doInChallenge executes a command from the web page while the student is playing a challenge, a
+// puzzle about breaking a protocol. The command may, for example, play a move or ask for a hint.
+// The result is the response for the page.
 func (s *Session) doInChallenge(command stepper.Command) (response any, err error) {
 	var hint challenge.Hint
 	switch command.Name {
@@ -159,7 +168,8 @@ func (s *Session) movesOf(command stepper.Command) (menu []MenuEntry, err error)
 	return nil, refusal{i18n.New("page.challenge.no-move-here")}
 }
 
-// challengeView returns what the web page shows of the open challenge, with the given hint.
+// challengeView returns what the web page shows of the challenge (a puzzle about breaking a
+// protocol) that the student is playing, including the given hint.
 func (s *Session) challengeView(hint challenge.Hint) (*View, error) {
 	position, err := s.game.View(context.Background())
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// demoFrame is one picture of the run that the home page plays.
+// demoFrame is one frame of the animated example run on the web site's home page.
 type demoFrame struct {
 	// Caption is the sentence below the picture.
 	Caption string
@@ -27,7 +27,8 @@ type demoPart struct {
 	isOver func(p *Picture) bool
 }
 
-// demoSeed is the seed of the home page's run. With it, each election has only one candidate.
+// demoSeed is the random seed of the Raft demonstration on the web site's home page. With this
+// seed, each election has only one candidate.
 const demoSeed = 3
 
 // maxDemoRounds limits each part of the scripted demonstration on the home page. A part must reach

@@ -10,8 +10,8 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// Details holds the tables and the diagram that the web page shows beside its picture when the reader
-// asks for them.
+// Details holds the optional extra views of one step of a simulated run. When the reader asks for
+// them, the web page shows them beside its drawing of the cluster.
 type Details struct {
 	// Hash is a short hash of the cluster's state. For large states it is omitted from an exported
 	// page, a static file that shows a recorded run.
@@ -22,14 +22,15 @@ type Details struct {
 	Summary []SummaryRow
 	// Inbox lists the pending events, such as messages in flight and timers, up to maxInboxItems.
 	Inbox []InboxItem
-	// Properties gives the state of every property.
+	// Properties says for each checked property, such as linearizability, whether it holds at this
+	// step, is violated, or is undecided.
 	Properties []Property
 	// Operations lists the clients' latest operations.
 	Operations []Operation
 	// Changes lists the fields of the nodes' state that the last step changed, up to maxChanges.
 	Changes []string
-	// Rows holds the rows of the space-time diagram around the step being viewed. An exported page
-	// stores all rows once instead.
+	// Rows holds the rows of the space-time diagram around the step being viewed. In a static
+	// export of a run, the rows are instead stored once for all steps.
 	Rows []Row
 	// CausalPast lists the steps among Rows that causally precede the step being viewed (Lamport's
 	// happened-before).
@@ -112,18 +113,23 @@ type Row struct {
 // These constants limit how much the web page shows at a time: the rows of the space-time diagram,
 // the client operations, the changed fields and the pending events.
 const (
-	rowsBefore, rowsAfter = 40, 30 // The diagram shows this many steps before and after the position.
+	// rowsBefore and rowsAfter are how many steps the diagram shows before and after the step that
+	// the user is viewing.
+	rowsBefore, rowsAfter = 40, 30
 	maxOperations         = 8
 	maxChanges            = 30
 	maxInboxItems         = 40
 )
 
-// These levels say how much of a step's tables (Details) is sent to the web page. The page selects
-// one with the command SetDetail.
+// These levels say how much of Details, the tables that describe one step of a run, is sent to the
+// web page with each step. The page selects a level with the command SetDetail.
 const (
-	noDetails     = iota // Views have no Details.
-	withDetails          // Views have Details, without the fields of the nodes.
-	withFullState        // Views have all Details.
+	// No tables are sent.
+	noDetails = iota
+	// The tables are sent without the fields of the nodes' states.
+	withDetails
+	// All tables are sent.
+	withFullState
 )
 
 // details returns the web page's tables about the current step, such as the nodes' state, the
@@ -159,7 +165,8 @@ func (b *viewBuilder) details() *Details {
 	return v
 }
 
-// fields returns, for each node that the picture shows, a line for each field of its state.
+// fields returns the state of each node in the web page's diagram of the cluster, as one line of
+// text for each field. The states are those at the step that the user is viewing.
 func (b *viewBuilder) fields() (fields [][]string) {
 	t := b.controller.Tree
 	for i := range b.controller.Scene().Nodes {

@@ -36,8 +36,8 @@ func Formats() []Format {
 // Title returns a short, human-readable description of the export format.
 func (f Format) Title() i18n.Message { return i18n.New("page.format." + f.Name) }
 
-// MaxExportedSteps is the maximum number of steps of a run that are exported, unless
-// ExportOptions.To is set together with ExportOptions.From.
+// MaxExportedSteps is the maximum number of a run's steps that are exported to a file. The limit
+// does not apply if both ExportOptions.From and ExportOptions.To are set.
 const MaxExportedSteps = 1500
 
 // ExportOptions selects the part of a run that is exported.
@@ -92,12 +92,14 @@ func (f Format) Write(t *stepper.Tree, options ExportOptions, w io.Writer) error
 // render returns the text of a message in the reader's language.
 func (e *excerpt) render(message i18n.Message) string { return render.In(e.Lang, message) }
 
-// title returns the heading of an export: the names of the scenario and the run, and the seed.
+// title returns the heading of a file to which part of a simulated run is exported. It holds the
+// names of the scenario and the run, and the random seed.
 func (e *excerpt) title() string {
 	return e.render(i18n.List(i18n.Plain(e.tree.Scenario.Name), e.tree.Branch().Title(), e.tree.Describe()))
 }
 
-// writePage writes a self-contained web page for stepping through the exported steps.
+// writePage writes a self-contained web page on which a reader can step through this excerpt of a
+// simulated run.
 func (e *excerpt) writePage(w io.Writer) error {
 	page := stagePage(pageData{Recording: e.record()})
 	page.Title, page.Lang = e.title(), e.Lang

@@ -23,11 +23,13 @@ func (e *excerpt) hostOf(row *stepper.Row) string {
 	return e.tree.World().Setup().Name(row.Node)
 }
 
-// The dimensions of the SVG diagram, in pixels.
+// These are the dimensions, in pixels, of the space-time diagram that is exported as SVG: the width
+// of one node's column, the height of a row, and the widths of the columns for times and for
+// descriptions.
 const laneWidth, rowHeight, timeWidth, labelWidth = 88, 22, 72, 480
 
-// writeDiagram writes a space-time diagram as SVG, with a lane for each node and client, and time
-// running downward.
+// writeDiagram writes the exported part of a run as a space-time diagram in SVG, with a lane for
+// each node and client, and time running downward.
 func (e *excerpt) writeDiagram(w io.Writer) error {
 	lanes := slices.Clone(e.tree.NodeNames())
 	for _, row := range e.rows {
@@ -96,8 +98,9 @@ func (e *excerpt) writeShiViz(w io.Writer) error {
 // The shortest and the longest pause between two lines of an asciicast, in seconds.
 const minPause, maxPause = 0.05, 1.5
 
-// writeAsciicast writes a recording for asciinema (asciicast v2) with a line for each step. The
-// pauses between lines follow virtual time, limited to the range from minPause to maxPause.
+// writeAsciicast exports a part of a simulated run as a terminal recording for asciinema (asciicast
+// v2), with a line for each simulation step. The pause before a line is the simulated time since
+// the previous step, clamped to between minPause and maxPause seconds.
 func (e *excerpt) writeAsciicast(w io.Writer) error {
 	encoder := json.NewEncoder(w)
 	err := encoder.Encode(map[string]any{"version": 2, "width": 100, "height": 30, "title": e.title()})

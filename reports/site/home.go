@@ -15,7 +15,8 @@ import (
 // home is the content of the site's home page. It is embedded in the page, which therefore appears
 // before the simulator has loaded.
 type home struct {
-	// Protocols lists the protocols that the playground offers.
+	// Protocols lists the protocols that a visitor can choose in the playground, the site's
+	// interactive simulated cluster.
 	Protocols []string
 	// Sizes lists the numbers of nodes that the playground offers.
 	Sizes []int
@@ -31,12 +32,12 @@ type homeContent struct {
 	Labels Labels
 	// Chapters lists the lessons of the course.
 	Chapters []course.Chapter
-	// Challenges lists the challenges, from the shortest to the longest.
+	// Challenges lists the puzzles for students, from the shortest to the longest.
 	Challenges []challengeEntry
 	// Library lists all built-in scenarios.
 	Library []runner.LibraryEntry
-	// Demo holds the frames (demoFrame) of the run that the home page plays, each as a patch to the one
-	// before (see makePatch).
+	// Demo holds the frames (demoFrame) of the animated example run on the home page. Each frame is
+	// stored as its difference from the one before (see makePatch).
 	Demo []any
 }
 

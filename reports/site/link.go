@@ -30,8 +30,9 @@ type Link struct {
 	Seed uint64 `json:"seed,string"`
 	// Step is the number of the step to show, where 0 is the start of the run.
 	Step int `json:"step,string"`
-	// Stop selects one of the comments and questions of the run, by its number from 1, since a step
-	// can have several. 0 selects the first one of Step.
+	// Stop selects one of the comments and questions that the scenario shows to the reader, since a
+	// step can have several. They are numbered from 1 through the run. 0 selects the first one at
+	// Step.
 	Stop int `json:"stop,string"`
 	// Branch holds the user's manual actions in the run, such as crashing a node, as JSON in
 	// URL-safe base64. It is "" if there are none.
@@ -40,7 +41,8 @@ type Link struct {
 	// played, or "". If it is set, Moves and Hints describe the game, and the fields above are not
 	// used.
 	Challenge string `json:"challenge"`
-	// Moves holds the IDs of the challenge's moves so far, separated by commas.
+	// Moves holds the IDs of the moves, such as message deliveries, that the student has played in
+	// the challenge, separated by commas.
 	Moves string `json:"moves"`
 	// Hints is the number of hints that the student has asked for, or "".
 	Hints string `json:"hints"`
@@ -48,8 +50,9 @@ type Link struct {
 	Lang string `json:"lang"`
 }
 
-// UnmarshalJSON decodes a link from an object of strings, one for each part of the page's URL. Its
-// error names the part that is unknown or malformed.
+// UnmarshalJSON decodes a shareable link to a simulated run. The JSON is an object that maps the
+// names of the URL's parameters, such as "seed" and "step", to strings. The error names the
+// parameter that is unknown or malformed.
 func (l *Link) UnmarshalJSON(data []byte) error {
 	var parts map[string]string
 	if err := json.Unmarshal(data, &parts); err != nil {
@@ -66,7 +69,8 @@ func (l *Link) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// malformedLink returns the error for a part of a link whose name or value is not valid.
+// malformedLink returns the error for an invalid parameter, with the given name and value, in a URL
+// of the web debugger.
 func malformedLink(name string, value any) error {
 	return refusal{i18n.New("page.link.malformed", "Name", name, "Value", value)}
 }

@@ -82,7 +82,8 @@ type pageData struct {
 	Recording *recording `json:",omitempty"`
 }
 
-// stagePage returns the web page that shows runs, with the given data embedded.
+// stagePage returns the web page on which a user steps through simulated runs. data is embedded in
+// the page for its script to read.
 func stagePage(data pageData) Page {
 	return Page{
 		Title: "quorumlab", Style: template.CSS(joinAssets(".css")), Body: template.HTML(joinAssets(".html")),

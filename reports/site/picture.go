@@ -30,9 +30,11 @@ type Picture struct {
 	Messages []Message
 	// Cut lists the directed links that are cut.
 	Cut []network.Pair
-	// Legend explains the cells of the logs.
+	// Legend holds the protocol's own words for "committed", "uncommitted" and "term", with which
+	// the page explains the drawing of the nodes' logs.
 	Legend LogLegend
-	// Variables holds the name and the value of each variable of such a specification.
+	// Variables holds the name and the value of each variable, if the run comes from an abstract
+	// specification.
 	Variables [][2]string
 }
 
@@ -46,7 +48,7 @@ type LogLegend struct {
 	Term string
 }
 
-// Node is one node in the web page's picture.
+// Node is one node in the web page's picture of the cluster.
 type Node struct {
 	// Key identifies the node in the picture.
 	Key string
@@ -60,7 +62,7 @@ type Node struct {
 	Role string
 	// Leads is true if the node believes that it is the leader.
 	Leads bool
-	// State is the line below the role, such as "term 2".
+	// State is the line of text that is drawn below the role, such as "term 2".
 	State string
 	// Colour is the index of the colour of the node's term, or -1 if it has no term.
 	Colour int
@@ -68,11 +70,12 @@ type Node struct {
 	IsApplication bool
 	// HasLog is true if the node keeps a log, even if Log is empty.
 	HasLog bool
-	// Log holds the last cells of the node's log.
+	// Log holds the last entries of the node's log, each of which is drawn as a cell.
 	Log []Cell
-	// Removed holds the cells that have just been truncated or overwritten.
+	// Removed holds the log entries that have just been truncated or overwritten.
 	Removed []Cell
-	// Facts holds a few further values of the node, such as "x = A".
+	// Facts holds further lines of text about the node's state, each a name and a value, such as "x
+	// = A".
 	Facts []string
 	// Countdown says when the node's election timer expires. It is nil if the picture shows no such timer.
 	Countdown *Countdown `json:",omitempty"`
@@ -108,9 +111,10 @@ type Client struct {
 	State string
 }
 
-// Message is one message, request or response in the web page's picture.
+// Message is a message between nodes, or a client's request or response, as the web page draws it
+// in its animation of a simulated cluster.
 type Message struct {
-	// ID identifies the message at all steps of a run.
+	// ID identifies the message, and stays the same from one simulation step to the next.
 	ID string
 	// From identifies the sending node or client, as in "n1" or "c2".
 	From string
@@ -118,7 +122,7 @@ type Message struct {
 	To string
 	// Label gives the message's name and what it carries.
 	Label string
-	// Name is the first word of Label, which is all that a crowded picture shows.
+	// Name is the first word of Label. It is shown in place of Label when the drawing is crowded.
 	Name string
 	// Detail is the part of Label that follows Name, or "".
 	Detail string
@@ -130,15 +134,17 @@ type Message struct {
 	EndStep int
 	// WillBeLost is true if the message never arrives.
 	WillBeLost bool
-	// Outcome is "arrived" or "lost" if that has happened in this step, and otherwise "".
+	// Outcome is "arrived" or "lost" if that happened to the message in the step being viewed, and
+	// otherwise "".
 	Outcome string
 }
 
-// maxPictureCells is the number of cells at the end of each log that the web page receives.
+// maxPictureCells is how many entries at the end of each node's log are sent to the web page, which
+// draws each entry as a cell.
 const maxPictureCells = 16
 
-// endpointKey returns the key by which the web page's picture refers to a node or a client, or "" for
-// the zero Endpoint.
+// endpointKey returns the key, such as "n1" or "c2", by which the web page's diagram of the cluster
+// refers to a node or a client. It returns "" for the zero Endpoint.
 func endpointKey(e stepper.Endpoint) string {
 	switch {
 	case e.Node != 0:
@@ -149,8 +155,9 @@ func endpointKey(e stepper.Endpoint) string {
 	return ""
 }
 
-// picture returns the drawing of scene, which shows the current step. If withArrivals is true, it includes
-// the message that has just arrived, so that a caption can refer to it.
+// picture converts scene, the debugger's picture of the cluster at the step being viewed, to the
+// data that the web page draws. If withArrivals is true, it includes the message that has just
+// arrived, so that a caption can refer to it.
 func (b *viewBuilder) picture(scene *stepper.Scene, withArrivals bool) Picture {
 	t := b.controller.Tree
 	p := Picture{Step: scene.Step, Cut: scene.Cut, Legend: b.logLegend()}
@@ -210,7 +217,7 @@ func (b *viewBuilder) logLegend() LogLegend {
 	return LogLegend{word("page.log.committed"), word("page.log.uncommitted"), word("page.log.term")}
 }
 
-// node converts a node of a scene to the web page's form.
+// node converts the debugger's description of one cluster node to the form that the web page draws.
 func (b *viewBuilder) node(n *stepper.SceneNode) Node {
 	node := Node{
 		Key: endpointKey(stepper.Endpoint{Node: n.ID}), Name: n.Name, Role: b.render(display.Word(n.Role)), Leads: n.Leads,
@@ -229,7 +236,8 @@ func (b *viewBuilder) node(n *stepper.SceneNode) Node {
 	return node
 }
 
-// cells converts the last maxPictureCells cells of a log to the web page's form.
+// cells converts the boxes that depict a node's log entries to the form that the web page draws. It
+// keeps only the last maxPictureCells boxes.
 func (b *viewBuilder) cells(log []display.Cell) (cells []Cell) {
 	for _, c := range log[max(0, len(log)-maxPictureCells):] {
 		cell := Cell{Index: c.Index, Position: c.Position, Colour: display.Colour(c.Term), Text: b.render(display.Word(c.Text)), Committed: c.Committed}
@@ -245,7 +253,9 @@ func (b *viewBuilder) cells(log []display.Cell) (cells []Cell) {
 // the space in "Accept 1.1: x=A". It includes the Chinese colon and comma.
 const nameEndings = " :,：，"
 
-// message converts a message of a scene to the web page's form.
+// message converts m, a network message in the debugger's picture of the cluster (scene), to the
+// data from which the web page draws it. isRoutine is true for background traffic, such as
+// heartbeats.
 func (b *viewBuilder) message(m *stepper.SceneMessage, scene *stepper.Scene, isRoutine bool) Message {
 	label := b.render(m.Label)
 	message := Message{

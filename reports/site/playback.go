@@ -13,18 +13,18 @@ import (
 type playback struct {
 	showsRoutine bool // showsRoutine is true if no step is skipped for being routine.
 
-	// branch is the run for which the fields notable and stops were computed. The field stops holds
-	// that run's commentary and questions.
+	// branch is the simulated run for which the fields notable and stops were computed. The field
+	// stops holds the points at which that run shows commentary or a question.
 	branch  *stepper.Branch
 	notable []int // notable lists the steps that are not routine, and those that caused them.
 	stops   []stepper.Stop
 }
 
-// These constants limit how many steps the web page animates between two stops, the points at which
-// a scenario shows commentary. A run may have thousands. Above the limit, the page shows a few
-// steps after one stop and a few before the next, and crosses the rest in a few jumps. The limit is
-// higher if the commentary is anchored, that is, tied to events and not only to times, because such
-// a run was written to be watched message by message.
+// These constants keep the web page's animation of a run short. A stop is a step at which the
+// scenario shows commentary, and thousands of steps may lie between two stops. If there are more
+// than the maximum, the page shows a few steps after one stop and a few before the next, and
+// crosses the rest in a few jumps. The maximum is higher if the commentary is anchored, that is,
+// tied to events and not only to times. Such a run was written to be watched message by message.
 const (
 	maxStepsBetweenStops         = 14
 	maxStepsBetweenAnchoredStops = 40
@@ -56,7 +56,8 @@ func (p *playback) load(b *stepper.Branch) {
 	p.branch, p.notable, p.stops = b, slices.Compact(steps), b.Stops()
 }
 
-// stepsBetween returns the steps of a run that playback shows, from first to last inclusive.
+// stepsBetween returns the numbers of the steps of the run b that the web page animates, among the
+// steps numbered `first` to `last` inclusive.
 func (p *playback) stepsBetween(b *stepper.Branch, first, last int) (steps []int) {
 	if p.showsRoutine {
 		for step := first; step <= last; step++ {
@@ -82,9 +83,10 @@ func (p *playback) isAboutMessage(b *stepper.Branch, m *stepper.SceneMessage) bo
 	return hasStop || m.EndStep > 0 && !b.IsRoutine(m.EndStep)
 }
 
-// resolve translates a request of the web page into a debugger command. Advance, which asks for the
-// next part of the animation, becomes a jump to the end of that part, or stepper.Next if that
-// command would go no further. All other requests are returned unchanged.
+// resolve translates a request of the web page into a debugger command. Only the request Advance,
+// which asks for the next part of the animation, needs translating. It becomes a jump to the step
+// at which that part ends, or the debugger's ordinary forward command (stepper.Next) if that stops
+// no later. All other requests are returned unchanged.
 func (p *playback) resolve(c *stepper.Controller, request stepper.Command) stepper.Command {
 	if request.Name != Advance {
 		return request
@@ -166,6 +168,6 @@ func (p *playback) stepsAhead(t *stepper.Tree) []int {
 	return p.stepsBetween(t.Branch(), t.Step()+1, t.StepCount()-1)
 }
 
-// isIdle reports whether no step is left to animate after the current one. It is meant for runs
-// without commentary.
+// isIdle reports whether the web page has no more steps to animate after the one that the user is
+// viewing. It is meant for runs whose scenario has no explanatory text for the reader.
 func (p *playback) isIdle(t *stepper.Tree) bool { return len(p.stepsAhead(t)) == 0 }

@@ -30,37 +30,44 @@ type Playground struct {
 	Seconds int `json:"seconds,string"`
 }
 
-// These constants limit the size of the playground's cluster.
+// These constants limit the number of nodes in the playground, the simulated cluster that the user
+// controls in the browser.
 const (
 	minPlaygroundNodes = 2
 	maxPlaygroundNodes = 7
 )
 
-// playgroundLookahead is how much virtual time the playground's run always has left after the step that
-// is being viewed. It is longer than every timeout, so a cluster that does nothing for so long is idle.
+// playgroundLookahead is how much simulated time a run in the playground, the web page for free
+// experiments, always has left after the step that the user is viewing. It is longer than every
+// timeout, so a cluster that does nothing for so long is idle.
 const playgroundLookahead = 10 * time.Second
 
-// maxPlaygroundSeconds limits the virtual time of the playground's run, so that a link cannot occupy the
-// browser for ever. Playback skips idle time, so watching a run of this length takes many hours.
+// maxPlaygroundSeconds limits the simulated time on the playground, the web page on which users
+// experiment with a cluster. The page's settings can come from a URL, which without this limit
+// could keep the browser busy for ever. Playback skips idle time, so watching a run of this length
+// takes many hours.
 const maxPlaygroundSeconds = 3600
 
-// playgroundRequest is a request that the user has sent in the playground.
+// playgroundRequest is a read or write that the user has sent in the playground, the web page for
+// free experiments with a simulated cluster.
 type playgroundRequest struct {
 	kind rune             // kind is 'w' for a write and 'r' for a read.
 	node protocols.NodeID // node is the node whose client sends the request.
 	at   time.Duration
 }
 
-// requestFormat is the form of a playgroundRequest in a link: its kind, its node and its time in
-// nanoseconds.
+// requestFormat is how a URL encodes one read or write that the user has sent to the simulated
+// cluster in the browser's playground: 'r' or 'w', the node's ID, and the time in nanoseconds.
 const requestFormat = "%c%d-%d"
 
-// String returns the request as it appears in a link, such as "w2-1500000000".
+// String returns the client request as it is encoded in the web page's URL. For example,
+// "w2-1500000000" is a write at node 2 at 1.5 s.
 func (r playgroundRequest) String() string {
 	return fmt.Sprintf(requestFormat, r.kind, int(r.node), int64(r.at))
 }
 
-// requests decodes p.Requests.
+// requests parses p.Requests, the text that lists the requests that the user has sent to the
+// simulated cluster on the web page.
 func (p Playground) requests() (requests []playgroundRequest, err error) {
 	for text := range strings.FieldsFuncSeq(p.Requests, func(r rune) bool { return r == '.' }) {
 		var r playgroundRequest
@@ -73,14 +80,16 @@ func (p Playground) requests() (requests []playgroundRequest, err error) {
 	return requests, nil
 }
 
-// duration returns the length of the playground's run in virtual time.
+// duration returns the simulated length of a run in the playground, the web page on which the user
+// experiments freely with a cluster.
 func (p Playground) duration() time.Duration {
 	return max(time.Duration(p.Seconds)*time.Second, 2*playgroundLookahead)
 }
 
-// document returns the playground's scenario in YAML. Each node has a client. Writes store A, B, C and so
-// on under the key x. If the protocol is sharded, a write is instead a transfer between the first and the
-// last node, because only a transaction that spans nodes needs the protocol.
+// document returns the YAML scenario for the playground, the simulated cluster that the user
+// controls in the browser. Each node has a client. Writes store A, B, C and so on under the key x.
+// If the protocol is sharded (a commit protocol), a write is instead a money transfer between the
+// first and the last node, because only a transaction that spans nodes exercises such a protocol.
 func (p Playground) document(isSharded bool, requests []playgroundRequest) string {
 	var yaml strings.Builder
 	fmt.Fprintf(&yaml, "name: playground\nprotocol: %s\ncluster: {nodes: %d, tick: 100ms}\nuntil: %s\n", p.Protocol, p.Nodes, p.duration())
@@ -119,8 +128,9 @@ func nthValue(index int) string {
 	return nthValue(index/26-1) + letter
 }
 
-// openPlayground returns a new debugger for the playground that a link describes, in which the user has
-// made the given manual changes, such as crashing a node.
+// openPlayground returns a new debugger for the playground, the simulated cluster that the user
+// controls in the browser. link is the parsed URL that gives the cluster's protocol and size.
+// interventions lists the user's manual changes so far, such as crashing a node.
 func (s *Session) openPlayground(link *Link, interventions []trace.Intervention) (*stepper.Controller, error) {
 	protocol, err := s.lab.Catalog.Lookup(link.Protocol)
 	switch {
@@ -219,8 +229,9 @@ func (s *Session) sendRequest(command stepper.Command) error {
 	return nil
 }
 
-// defaultNode returns the node to which a request goes if the user has chosen none: the leader with the
-// highest term, or else the first node that is up.
+// defaultNode returns the node of the web page's simulated cluster that gets a read or write if the
+// user has chosen no node. That is the leader with the highest term, or else the first node that is
+// up.
 func (s *Session) defaultNode() protocols.NodeID {
 	rank := func(n stepper.SceneNode) uint64 {
 		switch {

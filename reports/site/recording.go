@@ -32,11 +32,12 @@ type recording struct {
 	Answers map[string][]Narration
 }
 
-// recordedCommands lists the commands, other than going to a step, with which the reader can move
-// through an exported page.
+// recordedCommands lists the debugger's navigation commands that work in a run that was exported as
+// a static web page, apart from jumping to a step by its number.
 var recordedCommands = []stepper.CommandName{Advance, stepper.Next, stepper.Previous, stepper.NextViolation}
 
-// record visits the exported steps, and returns what the web page shows at each.
+// record moves a debugger through the part of a run that is being exported, and returns what the
+// web page shows at each step.
 func (e *excerpt) record() *recording {
 	c := stepper.NewController(context.Background(), stepper.Config{Source: e.tree.Source, Render: e.render})
 	c.OpenTree(e.tree)
@@ -119,7 +120,8 @@ type patchList struct {
 	last    any // last is the latest value, as decoded JSON.
 }
 
-// add appends a value, which must be plain data that JSON can encode.
+// add appends a value to the sequence that l stores as patches. The value must be plain data that
+// JSON can encode.
 func (l *patchList) add(value any) {
 	var decoded any
 	data, err := json.Marshal(value)

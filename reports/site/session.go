@@ -14,14 +14,15 @@ import (
 )
 
 // These are the requests from the web page that a Session answers itself. It passes all others on
-// to the debugger (stepper.Controller). Number, Node and Text refer to the fields of Request.Command.
+// to the debugger (stepper.Controller). Number, Node and Text refer to the fields of
+// Request.Command. The playground is the page on which the user experiments freely with a cluster.
 const (
 	// SetLanguage switches to the language in Request.Link.Lang. The response is an empty object.
 	SetLanguage stepper.CommandName = "language"
 	// OpenLink opens the run and the step that Request.Link identifies.
 	OpenLink stepper.CommandName = "open"
-	// SetDetail makes later views include no Details if Number is 0, all but the full state of the nodes
-	// if it is 1, and everything if it is 2.
+	// SetDetail sets how much detail about each step later responses include: none if Number is 0,
+	// everything except the nodes' full state if it is 1, and everything if it is 2.
 	SetDetail stepper.CommandName = "details"
 	// ShowRoutine makes pictures and playback include routine steps, such as heartbeats, or turns that
 	// off if Number is 0.

@@ -107,13 +107,15 @@ type viewBuilder struct {
 	controller *stepper.Controller
 	lang       string
 	detail     int // detail is noDetails, withDetails or withFullState.
-	// playground holds the settings of the playground if that is open, and is otherwise the zero value.
+	// playground holds the settings of the page for free experiments with a cluster if that page is
+	// open, and is otherwise the zero value.
 	playground Playground
 	playback   playback
-	// isExport is true if the views are built for an exported page, one step after the other.
+	// isExport is true if a run is being exported to a standalone page, for which the data of its
+	// steps is built in order.
 	isExport bool
-	// previous is the view of the previous step during an export. The formatted state of nodes that
-	// have not changed is copied from it.
+	// previous is the data built for the previous step during an export. The formatted state of
+	// nodes that have not changed is copied from it.
 	previous *View
 }
 
@@ -128,7 +130,7 @@ func (b *viewBuilder) renderAll(messages []i18n.Message) (texts []string) {
 	return texts
 }
 
-// view returns what the web page shows at the current step.
+// view returns what the debugger's web page shows for the step of the run that the user is viewing.
 func (b *viewBuilder) view() *View {
 	c, t := b.controller, b.controller.Tree
 	branch, step := t.Branch(), t.Step()
@@ -196,7 +198,8 @@ func (b *viewBuilder) event() i18n.Message {
 	return event
 }
 
-// explainedTimers lists the timers whose expiry has a sentence of its own in the web page's caption.
+// explainedTimers lists the timers for which the web page has a specific sentence to show when they
+// fire.
 var explainedTimers = []string{electionTimer, "heartbeat", "tick", "notification", "finalize", "sessions"}
 
 // link returns the Link to the run and step being viewed.
@@ -212,7 +215,8 @@ func (b *viewBuilder) link() Link {
 	return link
 }
 
-// narration returns the scenario's commentary on the current step in the web page's form.
+// narration returns the scenario's commentary on the step that the user is viewing, converted for
+// display on the web page.
 func (b *viewBuilder) narration() Narration {
 	narration := b.controller.Narration()
 	explanation := b.render(narration.Explanation)

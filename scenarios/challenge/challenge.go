@@ -47,8 +47,9 @@ type Challenge struct {
 	Texts map[string]Text `yaml:"text" jsonschema:"required"`
 }
 
-// Rules says which moves a challenge allows besides deliveries and clients' requests, and which
-// steps happen automatically.
+// Rules says what a student may do in a challenge, a puzzle in which the student steers a simulated
+// cluster move by move. Delivering a message and sending a client's request are always allowed.
+// Rules also says which steps happen automatically.
 type Rules struct {
 	// Crashes is how many times the student may crash a node.
 	Crashes int `yaml:"crashes,omitempty"`
@@ -68,8 +69,9 @@ type Rules struct {
 	// TimeoutsWhenIdle lets a timer fire only while no message can arrive and no request is left to
 	// send, as in a system whose timeouts are much longer than its delays.
 	TimeoutsWhenIdle bool `yaml:"timeouts-when-idle,omitempty"`
-	// ManualFsync lists the nodes at which the completion of an fsync is a move. Such a node
-	// handles nothing else during its fsync. Once no crash is left, all fsyncs are automatic.
+	// ManualFsync lists the nodes at which the student decides when an fsync completes. Such a node
+	// handles nothing else during its fsync. Once the student has used up all allowed crashes, all
+	// fsyncs complete automatically.
 	ManualFsync []string `yaml:"manual-fsync,omitempty"`
 	// Automatic lists the types of the messages that arrive without a move, as soon as they can.
 	Automatic []string `yaml:"automatic,omitempty"`
@@ -96,7 +98,8 @@ type Text struct {
 	Timers map[string]string `yaml:"timers,omitempty"`
 }
 
-// Text returns the challenge's texts in the language with the code lang, or else in English.
+// Text returns what a student reads about the challenge (an interactive puzzle), in the language
+// with the code lang. It falls back to English if there is no such translation.
 func (c *Challenge) Text(lang string) Text {
 	if text, ok := c.Texts[lang]; ok {
 		return text
@@ -104,8 +107,8 @@ func (c *Challenge) Text(lang string) Text {
 	return c.Texts[course.English]
 }
 
-// All returns the built-in challenges, ordered by the length of their shortest solution
-// (Challenge.Par).
+// All returns the built-in challenges, which are puzzles for students, ordered by the length of
+// their shortest solution (Challenge.Par).
 func All() ([]*Challenge, error) {
 	names, err := fs.Glob(files, "library/*.yaml")
 	if err != nil {
@@ -127,7 +130,7 @@ func All() ([]*Challenge, error) {
 	return all, nil
 }
 
-// Find returns the built-in challenge with the given name.
+// Find returns the built-in challenge (a puzzle about breaking a protocol) with the given name.
 func Find(name string) (*Challenge, error) {
 	all, err := All()
 	if err != nil {

@@ -31,23 +31,26 @@ type Game struct {
 	hopeless map[string]bool
 }
 
-// turn is a move that has been played.
+// turn is a move, such as the delivery of a message, that has been played in a challenge (a puzzle
+// for students).
 type turn struct {
 	option
 	// stepsBefore is the number of model checker steps in Game.path before the move.
 	stepsBefore int
 }
 
-// maxMoves limits the length of a game, and so the work of checking a submission.
+// maxMoves limits how many moves, such as delivering a message or crashing a node, a student may
+// make in a challenge. That bounds the work of checking a submitted solution.
 const maxMoves = 200
 
 // NewGame starts an attempt at the challenge c, a puzzle in which a student makes a protocol
 // violate a property. lab supplies the protocol.
 func NewGame(lab *scenarios.Lab, c *Challenge) (*Game, error) { return newGame(lab, c, c.Mutant, nil) }
 
-// newGame starts a game of the challenge c, and plays the moves in c.Opening. mutant names a bug to
-// plant in the protocol, or is "". overrides lists changes to the challenge's scenario, each of the
-// form path=value.
+// newGame starts a game of the challenge c, an exercise in which a student chooses what happens
+// next in a cluster. It plays the predefined first moves, c.Opening. mutant names a bug to plant in
+// the protocol, or is "". overrides lists changes to the challenge's scenario, each of the form
+// path=value.
 func newGame(lab *scenarios.Lab, c *Challenge, mutant string, overrides []string) (*Game, error) {
 	m, err := newModel(lab, c, mutant, overrides)
 	if err != nil {
@@ -64,10 +67,12 @@ func newGame(lab *scenarios.Lab, c *Challenge, mutant string, overrides []string
 	return g, m.err
 }
 
-// state returns the model's state in the current position.
+// state returns the model checker's state of the cluster after the moves that the student has
+// played so far.
 func (g *Game) state() []uint32 { return g.path.States[len(g.path.Steps)] }
 
-// stateAfter returns the model's state after the first moveCount moves of the student.
+// stateAfter returns the encoded state of the cluster after the student's first moveCount moves in
+// this challenge.
 func (g *Game) stateAfter(moveCount int) []uint32 {
 	if moveCount == len(g.turns) {
 		return g.state()
@@ -75,12 +80,12 @@ func (g *Game) stateAfter(moveCount int) []uint32 {
 	return g.path.States[g.turns[moveCount].stepsBefore]
 }
 
-// IsSolved reports whether the checker finds the challenge's property violated in the current
-// position.
+// IsSolved reports whether the student has won the challenge: the property that the student must
+// break is violated in the game's current state.
 func (g *Game) IsSolved() bool { return g.model.isSolved(g.state()) }
 
-// options returns the moves that the student can play next. There are none once the challenge is
-// solved, or after maxMoves moves.
+// options returns the moves, such as delivering a message, that the student can play next in this
+// puzzle. There are none once the puzzle is solved, or after maxMoves moves.
 func (g *Game) options() []option {
 	if g.IsSolved() || len(g.turns) >= maxMoves {
 		return nil
@@ -88,8 +93,9 @@ func (g *Game) options() []option {
 	return slices.DeleteFunc(g.model.options(g.state()), func(o option) bool { return !o.isAllowed })
 }
 
-// Play plays the move with the given ID. It returns an error, and changes nothing, if the current
-// position has no such move.
+// Play plays the student's move with the given ID, such as delivering a message or crashing a node.
+// It returns an error, and changes nothing, if that move is not available in the game's current
+// state.
 func (g *Game) Play(id string) error {
 	if g.IsSolved() {
 		return fmt.Errorf("move %d, %s, comes after the goal was reached", len(g.turns)+1, quote(id))
@@ -97,9 +103,9 @@ func (g *Game) Play(id string) error {
 	return g.playOneOf(g.options(), id)
 }
 
-// playOneOf plays the move in options that has the given ID, or returns an error if there is none.
-// It then takes the steps that the challenge's rules make automatic, such as the delivery of
-// certain messages.
+// playOneOf plays the student's move with the given ID, such as a crash. It returns an error unless
+// the move is in options, the list of allowed moves. It then takes the steps that the challenge's
+// rules make automatic, such as the delivery of certain messages.
 func (g *Game) playOneOf(options []option, id string) error {
 	at := slices.IndexFunc(options, func(o option) bool { return o.id == id })
 	if at < 0 {
@@ -112,10 +118,12 @@ func (g *Game) playOneOf(options []option, id string) error {
 	return g.model.err
 }
 
-// Undo takes back the last move, if there is one.
+// Undo takes back the student's last move in the challenge, such as crashing a node, if there is
+// one.
 func (g *Game) Undo() { g.keepMoves(max(len(g.turns)-1, 0)) }
 
-// Restart takes back all moves.
+// Restart returns a challenge (an interactive puzzle) to its start, by undoing every move that the
+// student has made, such as delivering a message or crashing a node.
 func (g *Game) Restart() { g.keepMoves(0) }
 
 // keepMoves takes back all but the first moveCount moves.
@@ -126,7 +134,8 @@ func (g *Game) keepMoves(moveCount int) {
 	}
 }
 
-// Submission returns the moves so far, in the form that a student hands in.
+// Submission returns the moves that the student has made so far in a challenge (an interactive
+// puzzle), in the form that is handed in for grading.
 func (g *Game) Submission() Submission {
 	s := Submission{Challenge: g.Challenge.Name, Hints: g.Hints}
 	for _, t := range g.turns {
@@ -135,8 +144,8 @@ func (g *Game) Submission() Submission {
 	return s
 }
 
-// Replay restarts the game and plays the moves of a submission. It stops at the first move that is
-// not possible, and returns an error that names it.
+// Replay restarts the challenge and plays the moves in s, a solution that a student has submitted.
+// It stops at the first move that is not possible, and returns an error that names that move.
 func (g *Game) Replay(s Submission) error {
 	g.Restart()
 	g.Hints = max(s.Hints, 0)

@@ -60,8 +60,9 @@ func (g *Grader) Grade(r io.Reader) Grade {
 	return grade
 }
 
-// gameOf returns the cached game for the named challenge, and creates it on first use. The game may
-// still hold the moves of the submission that was graded before.
+// gameOf returns the Game on which students' solutions to the named challenge are replayed for
+// grading. It is created on first use and then reused, so it may still hold the moves of the
+// solution that was graded before.
 func (g *Grader) gameOf(name string) (*Game, error) {
 	if game := g.games[name]; game != nil {
 		return game, nil

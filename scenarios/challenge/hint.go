@@ -10,7 +10,8 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Hint is the model checker's advice in one position.
+// Hint is advice on the next move in a challenge, a puzzle in which the student steers a cluster to
+// a goal. The model checker computes it by searching from the puzzle's current position.
 type Hint struct {
 	// Move is the ID of the first move of a shortest solution from the position. It is "" if the
 	// search has found none.
@@ -24,13 +25,15 @@ type Hint struct {
 	Text i18n.Message
 }
 
-// maxSearchStates limits one search for a hint, so that the student never waits long. A test checks
-// that no built-in challenge has this many positions.
+// maxSearchStates limits how many states are searched to find a hint for a student who is solving a
+// challenge, so that the student never waits long. A test checks that every built-in challenge has
+// fewer states.
 const maxSearchStates = 30_000
 
-// Hint suggests the first move of a shortest solution from the game's current state, and increments
-// g.Hints. If the challenge can no longer be solved, the hint says how many moves to take back.
-// Hint returns the zero Hint if the challenge is already solved.
+// Hint helps a student with a challenge, a puzzle about breaking a protocol. It suggests the first
+// move of a shortest solution from the game's current state, and increments g.Hints. If the
+// challenge can no longer be solved, the hint says how many moves to take back. Hint returns the
+// zero Hint if the challenge is already solved.
 func (g *Game) Hint(ctx context.Context) (Hint, error) {
 	if g.IsSolved() {
 		return Hint{}, nil
@@ -82,7 +85,7 @@ func (g *Game) solve(ctx context.Context, start []uint32) (solution []option, is
 	return nil, result.IsComplete(), nil
 }
 
-// stateKey encodes a state of the model as a key for a map.
+// stateKey encodes a state vector of the model checker as a string, for use as a map key.
 func stateKey(state []uint32) string {
 	key := make([]byte, 0, 4*len(state))
 	for _, word := range state {
@@ -100,8 +103,8 @@ type moveModel struct {
 	start []uint32 // the state in which the search starts
 }
 
-// Expander implements explore.Model. It returns m itself, whose method Expand generates the
-// successors of a state.
+// Expander returns the object that generates the successors of a state for the model checker, which
+// is m itself. It implements explore.Model.
 func (m *moveModel) Expander() explore.Expander { return m }
 
 // Properties returns the only property that the search for a hint checks: the invariant that the
@@ -110,16 +113,18 @@ func (m *moveModel) Properties() []explore.Property {
 	return []explore.Property{{Name: m.game.Challenge.Violate, Expectation: explore.Always}}
 }
 
-// Initial adds the state in which the search starts to the batch.
+// Initial adds to batch the state from which the model checker searches for a hint for the student.
+// It implements explore.Model.
 func (m *moveModel) Initial(batch *explore.Batch) {
 	copy(batch.Reserve(), m.start)
 	batch.Add(0)
 }
 
-// Expand adds to batch the state after each move that the student may play in `state`. It skips a
-// move that only removes a datagram from the network, because leaving the datagram in flight has
-// the same effect and saves a move. Such moves are kept if the rules allow timeouts only when the
-// network is idle.
+// Expand lets the model checker search for the solution of a challenge, a puzzle in which a student
+// breaks a protocol by moves such as dropping a message. It adds to batch the state after each move
+// that is allowed in `state`. It skips a move that only removes a datagram from the network,
+// because leaving the datagram in flight has the same effect and saves a move. Such moves are kept
+// if the challenge's rules allow timeouts only when the network is idle.
 func (m *moveModel) Expand(state []uint32, batch *explore.Batch) {
 	model := m.game.model
 	if model.isSolved(state) || m.game.hopeless[stateKey(state)] {
@@ -134,8 +139,9 @@ func (m *moveModel) Expand(state []uint32, batch *explore.Batch) {
 	}
 }
 
-// Matches returns the bit mask of the properties that the state violates. The model has only one,
-// so the result is 1 if the state solves the challenge, and otherwise 0.
+// Matches returns the bit mask of the properties that a state violates. This model describes a
+// challenge, a puzzle in which a student must violate one property. The result is therefore 1 if
+// the state solves the puzzle, and otherwise 0.
 func (m *moveModel) Matches(state []uint32) uint64 {
 	if m.game.model.isSolved(state) {
 		return 1

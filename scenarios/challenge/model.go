@@ -16,7 +16,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// MoveKind says what a move does. It is the first part of the move's ID.
+// MoveKind says what a student's move in a challenge does, such as delivering a message or crashing
+// a node. It is the first part of the move's ID.
 type MoveKind string
 
 // The kinds of move.
@@ -33,7 +34,8 @@ const (
 	Drop    MoveKind = "drop"    // A message is lost.
 )
 
-// moveOrder lists the kinds of move in the order in which a position offers them.
+// moveOrder lists the kinds of move that a student can play in a challenge, in the order in which
+// they are offered.
 var moveOrder = []MoveKind{Request, Deliver, Fsync, Timeout, Break, Isolate, Heal, Crash, Restart, Drop}
 
 // moveKinds maps the model checker's name for a kind of step to the kind of move.
@@ -163,7 +165,8 @@ func (c *Challenge) settings(links protocols.LinkKind) map[string]string {
 	return settings
 }
 
-// countMoves returns how many of the moves with the given IDs are of one kind.
+// countMoves returns how many of a student's moves in a challenge are of the given kind. ids holds
+// the IDs of the moves.
 func countMoves(ids []string, kind MoveKind) (count int) {
 	for _, id := range ids {
 		if strings.HasPrefix(id, string(kind)+".") {
@@ -212,19 +215,22 @@ func (m *model) classify(label explore.Label) *step {
 	return s
 }
 
-// withholds reports whether the rules keep a message of the given type between two nodes from ever
-// arriving.
+// withholds reports whether the rules of a challenge, a puzzle in which the student delivers
+// messages by hand, forbid delivering a message of the given type between the two named nodes.
 func (r *Rules) withholds(messageType, from, to string) bool {
 	return slices.Contains(r.Withheld, messageType) || slices.Contains(r.Disconnected, from) && slices.Contains(r.Disconnected, to)
 }
 
-// isSolved reports whether the challenge's property is violated in a state.
+// isSolved reports whether the student has solved a challenge in the given state. A challenge is a
+// puzzle in which the student orders events and faults so as to violate a certain property of a
+// protocol.
 func (m *model) isSolved(state []uint32) bool { return m.expander.Matches(state)>>m.goal&1 != 0 }
 
-// options returns the moves that are possible in a state, in the order in which they are offered.
-// It includes moves that are forbidden to the student, because the challenge's scripted first moves
-// (Challenge.Opening) may use them. If several moves would have the same ID, the second gets the
-// suffix ".2", and so on.
+// options returns the moves, such as delivering a message or crashing a node, that are possible in
+// a state of a challenge (a puzzle for students). They are in the order in which they are offered.
+// The list includes moves that are forbidden to the student, because the challenge's scripted first
+// moves (Challenge.Opening) may use them. If several moves would have the same ID, the second gets
+// the suffix ".2", and so on.
 func (m *model) options(state []uint32) (options []option) {
 	states, labels := m.stepper.Successors(state)
 	for i, label := range labels {

@@ -13,7 +13,9 @@ import (
 	"unicode/utf8"
 )
 
-// Submission is what a student hands in: a list of moves, which need not solve the challenge.
+// Submission is what a student hands in for a challenge, a puzzle whose goal is to make a protocol
+// violate a property. It lists the student's moves, such as message deliveries and crashes, which
+// need not solve the puzzle.
 type Submission struct {
 	// Challenge is the name of the challenge.
 	Challenge string
@@ -38,7 +40,8 @@ func (s Submission) Link() string {
 	return link + "&moves=" + strings.Join(s.Moves, ",")
 }
 
-// MaxSubmissionBytes is the size of the largest file or link that is read as a submission.
+// MaxSubmissionBytes limits the size of a student's solution to a challenge, which is handed in as
+// a file or as a link.
 const MaxSubmissionBytes = 64 << 10
 
 // linkPattern finds a link to a challenge in the text that a student hands in, and captures the
@@ -46,7 +49,7 @@ const MaxSubmissionBytes = 64 << 10
 // URL, or appear without a URL.
 var linkPattern = regexp.MustCompile(`(?:^|[#\s])((?:\w+=[\w.,%-]*&)*challenge=[^\s<>"')\]]*)`)
 
-// IsLink reports whether a text contains a link to a challenge.
+// IsLink reports whether a text contains the URL of a challenge, a puzzle for students.
 func IsLink(text string) bool { return linkPattern.MatchString(text) }
 
 // ReadSubmission parses a solution that a student hands in. The text must contain one link that
@@ -111,7 +114,8 @@ func parseLink(parameters string) (Submission, error) {
 	return s, nil
 }
 
-// maxQuotedRunes is how much of a submission's text an error repeats.
+// maxQuotedRunes is how many characters an error message quotes from the solution that a student
+// has handed in.
 const maxQuotedRunes = 60
 
 // clip cuts a text that a student has handed in after maxQuotedRunes characters, and appends "…" if

@@ -40,7 +40,8 @@ type View struct {
 	Violation i18n.Message
 }
 
-// Move is a move that the student may play.
+// Move is an action that the student may take in a challenge to break a protocol, such as
+// delivering a message or crashing a node.
 type Move struct {
 	// ID is the argument for Game.Play.
 	ID string
@@ -57,7 +58,8 @@ type Move struct {
 	Message string
 }
 
-// PlayedMove describes a move that has been played.
+// PlayedMove describes one action, such as delivering a message or crashing a node, that a student
+// has taken in a challenge (an interactive puzzle).
 type PlayedMove struct {
 	// Text describes the move.
 	Text i18n.Message
@@ -66,7 +68,8 @@ type PlayedMove struct {
 	Consequences []i18n.Message
 }
 
-// View describes the current position. It returns an error if the simulator cannot repeat the game.
+// View returns what the student sees of a challenge (an interactive puzzle) after the moves made so
+// far. It returns an error if those moves cannot be replayed in the simulator.
 func (g *Game) View(ctx context.Context) (*View, error) {
 	m, c := g.model, g.Challenge
 	source, err := stepper.NewModelSource(g.lab, m.nodes, tracefile.New(c.Name, m.nodes, m.settings, c.Mutant, c.Violate, &g.path))
@@ -100,7 +103,8 @@ func (g *Game) View(ctx context.Context) (*View, error) {
 	return v, nil
 }
 
-// describe returns the text of a move.
+// describe returns the text with which the student sees s, one move in a challenge (a puzzle), such
+// as delivering or dropping a message.
 func (g *Game) describe(s *step) i18n.Message {
 	setup := g.model.setup
 	id, node := "challenge.move."+string(s.kind), setup.Name(s.Node)
@@ -117,11 +121,13 @@ func (g *Game) describe(s *step) i18n.Message {
 	return i18n.New(id, "Node", node)
 }
 
-// maxListedArrivals is how many automatic deliveries after one move are listed one by one. If there
-// are more, as in an election, they are only counted.
+// maxListedArrivals limits the description of what follows a student's move in a challenge (an
+// interactive puzzle). Up to this many messages that are then delivered automatically are listed
+// one by one. If there are more, as in an election, only their number is shown.
 const maxListedArrivals = 4
 
-// describePlayed describes the student's moves and their consequences.
+// describePlayed describes the moves that the student has played in the challenge, such as
+// delivering a message, and the consequences of each.
 func (g *Game) describePlayed() (played []PlayedMove, err error) {
 	events, err := g.model.nodes.Events(&g.path, "")
 	if err != nil {
@@ -182,8 +188,8 @@ func (g *Game) scene(tree *stepper.Tree) *stepper.Scene {
 	return s
 }
 
-// describeScore says how many moves and hints the student has used, and compares the moves with
-// par, the length of a shortest solution.
+// describeScore says how many moves and hints the student has used in this puzzle, and compares the
+// number of moves with the length of a shortest solution (par).
 func (g *Game) describeScore() i18n.Message {
 	id := "challenge.score.playing"
 	if g.IsSolved() {
@@ -198,7 +204,8 @@ func (g *Game) describeScore() i18n.Message {
 	return i18n.Clauses(score, i18n.New("challenge.score.hints", "Count", g.Hints))
 }
 
-// describeLimits says how many moves of each limited kind the student has left.
+// describeLimits tells a student how many more moves the challenge allows, for each kind of move
+// that it limits.
 func (g *Game) describeLimits() i18n.Message {
 	rules, played, drop := &g.Challenge.Rules, g.Submission().Moves, Drop
 	if g.model.links == protocols.Stream {

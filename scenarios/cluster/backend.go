@@ -171,9 +171,9 @@ func (b *backend) startNodes(ctx context.Context) error {
 	}
 }
 
-// initialize sets up the state in which the scenario begins: the delay and loss of links, the disk
-// latencies and the clocks. It also writes the initial values of the scenario's keys, through the
-// given client addresses.
+// initialize sets up the state in which the scenario begins on real processes: the delay and loss
+// of links, the disk latencies, and each node's clock skew and drift. It also writes the initial
+// values of the scenario's keys, by connecting as a client to the given addresses.
 func (b *backend) initialize(ctx context.Context, addresses []string) error {
 	run := b.config.Run
 	for _, pair := range network.All(len(run.Cluster.Nodes)) {
@@ -315,14 +315,14 @@ func (b *backend) injectIntoProcesses(f sim.Fault) error {
 	return err
 }
 
-// hasDatagramLinks reports whether the proxy can lose, duplicate and reorder single messages.
-// Otherwise the links behave like TCP streams.
+// hasDatagramLinks reports whether the fault-injecting proxy between the real nodes can lose,
+// duplicate and reorder single messages. Otherwise the links behave like TCP streams.
 func (b *backend) hasDatagramLinks() bool {
 	return b.config.Run.Links.Kind == protocols.Datagram && !b.options.Namespaces
 }
 
-// applyCuts cuts exactly those real links that the scenario's faults have cut by now, and heals all
-// others.
+// applyCuts makes the network between the real server processes match the scenario's current
+// partitions. It cuts the links that the scenario has cut by now, and heals all others.
 func (b *backend) applyCuts() error {
 	b.cutsPending = false
 	var cut, connected []network.Pair

@@ -150,9 +150,10 @@ func (p *Plan) addRun(run spec.Run) {
 	p.Scenario.Runs = append(p.Scenario.Runs, run)
 }
 
-// Play executes a scenario's runs on real processes instead of the simulator, and checks the
-// results. The plan may skip some runs; the report lists their expectations as unchecked. If Play
-// returns an error, the report holds the runs completed so far.
+// Play executes a scenario on real processes instead of the simulator, and checks the results. A
+// scenario consists of several runs. If p skips some of them, the returned report lists their
+// expected results as unchecked. If Play returns an error, the report holds the runs completed so
+// far.
 func (p *Plan) Play(ctx context.Context, options Options) (*runner.Report, error) {
 	report, err := p.runner.Run(ctx, p.Scenario, runner.Options{Seed: p.selection.Seed, NewBackend: p.backendFactory(ctx, options)})
 	report.Mutant = p.selection.Mutant
@@ -160,9 +161,10 @@ func (p *Plan) Play(ctx context.Context, options Options) (*runner.Report, error
 	return report, err
 }
 
-// unchecked lists the expected results of those runs of the scenario that will not be executed on
-// real processes, each with the reason. The list is empty if the user selected a single run by
-// name.
+// unchecked lists the expectations that will go unchecked when a scenario is executed on real
+// processes, each with the reason. A scenario may have several variants (runs), and the plan leaves
+// some out, such as those whose protocol exists only in the simulator. The list is empty if the
+// user selected a single run by name.
 func (p *Plan) unchecked() (unchecked []spec.Unchecked) {
 	for _, run := range p.originalRuns {
 		if p.selection.Run != "" || slices.ContainsFunc(p.Scenario.Runs, func(r spec.Run) bool { return r.Name == run.Name }) {

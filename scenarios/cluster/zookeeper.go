@@ -107,16 +107,16 @@ type lockApplication struct {
 	resource *zkclient.Client
 }
 
-// report prints a lock event as one line of JSON with the current time. path is the znode
-// concerned, and token is the fencing token. version is the resource's version after a write, and
-// otherwise 0.
+// report prints an event of this user of a distributed lock as one line of JSON, with the current
+// time. path is the znode concerned, and token is the fencing token. After a write to the resource
+// that the lock protects, version is that resource's new version; otherwise it is 0.
 func (a *lockApplication) report(kind protocols.NoteKind, path string, token, version uint64) {
 	json.NewEncoder(a.out).Encode(applicationNote{At: time.Now(), Kind: kind, Text: path, Term: token, Slot: version})
 }
 
-// writeFenced writes the fencing token to the resource that the lock protects, and prints that
-// event with the resource's new version. It returns an error if a higher token has been written
-// before.
+// writeFenced writes a lock holder's fencing token to the znode that stands for the resource
+// protected by the lock. It then reports that the token was accepted, along with the znode's new
+// version. It returns an error if a higher token has been written before.
 func (a *lockApplication) writeFenced(token uint64) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*sessionTimeout)
 	defer cancel()

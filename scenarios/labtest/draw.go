@@ -52,8 +52,8 @@ func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, er
 	return p.lab.Parse("drawn.yaml", strings.NewReader(spec.Render(scenario)))
 }
 
-// drawDocument generates the YAML text of a random scenario within s: its parameters, cluster,
-// disks, clocks, links, clients and workload.
+// drawDocument generates the YAML text of a random scenario for a property-based test: its
+// parameters, cluster, disks, clocks, links, clients and workload. s limits what may be generated.
 func (s *Space) drawDocument(t *rapid.T) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }

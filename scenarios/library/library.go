@@ -4,7 +4,8 @@ package library
 
 import "embed"
 
-// Files contains NAME.yaml for each scenario, and zh/NAME.yaml for each translation.
+// Files holds the built-in scenarios: NAME.yaml for each scenario, and zh/NAME.yaml for its Chinese
+// translation.
 //
 //go:embed *.yaml zh/*.yaml
 var Files embed.FS

@@ -48,7 +48,8 @@ type overlapMeter struct {
 	overlap time.Duration
 }
 
-// newApplicationMeter returns a meter for the example applications that has measured nothing yet.
+// newApplicationMeter returns an empty collector of statistics on simulated client applications,
+// such as how often two of them hold the same lock.
 func newApplicationMeter() *applicationMeter {
 	return &applicationMeter{
 		lock: overlapMeter{holders: map[protocols.NodeID]recipes.RunRequest{}}, jobs: overlapMeter{holders: map[protocols.NodeID]recipes.RunRequest{}},

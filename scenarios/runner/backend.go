@@ -25,7 +25,8 @@ type Backend interface {
 	Finish(ctx context.Context) (BackendReport, error)
 }
 
-// BackendReport holds what a backend other than the simulator knows at the end of a run.
+// BackendReport holds the results that are collected at the end of a run that was not simulated but
+// executed by another backend, such as a cluster of real processes.
 type BackendReport struct {
 	// Verdicts holds the results of the protocol's invariants and of the backend's own checks.
 	Verdicts []verdict.Verdict
@@ -81,7 +82,8 @@ func NewFaultTable(world *sim.World, links *spec.Links) *FaultTable {
 	return &FaultTable{World: world, links: links, changedLinks: map[network.Pair]network.Conditions{}}
 }
 
-// Watch adds an observer, which sees each step that is published afterwards.
+// Watch registers an observer of a cluster of real processes. From then on, o is called for each
+// event of that cluster that is passed to t.Publish.
 func (t *FaultTable) Watch(o sim.Observer) { t.observers = append(t.observers, o) }
 
 // Publish reports one event in a cluster of real processes to the observers that were added with

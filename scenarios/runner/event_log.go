@@ -161,9 +161,9 @@ func (l *eventLog) condensed(citedSteps []uint64) (events []Event) {
 }
 
 // events returns the human-readable log of a run that has ended, ordered by SortEvents. The log
-// includes the scenario's commentary as far as it was true, which the argument playback tells.
-// Repetitive lines are abridged, except those of citedSteps, the simulator steps that verdicts
-// refer to.
+// includes the scenario's commentary for the reader, up to the first timeline entry that did not
+// match the run; playback says which entry that is. Repetitive lines are abridged, except those of
+// citedSteps, the simulator steps that verdicts refer to.
 func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64) []Event {
 	var events []Event
 	for i, firing := range playback.Firings[:playback.ValidEntries] {
@@ -194,9 +194,10 @@ func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64) []Ev
 // IsNarration reports whether the event is commentary or a question by the scenario's author.
 func (e *Event) IsNarration() bool { return e.Kind == NarrationEvent || e.Kind == QuestionEvent }
 
-// SortEvents sorts the lines of a run's log by time. Lines with the same time keep their order,
-// unless the scenario's timeline is tied to events (spec.Run.IsAnchored). Then they are sorted by
-// simulator step, and commentary comes after the step that it describes.
+// SortEvents sorts the lines of a run's event log by time. Lines with the same time normally keep
+// their order. But if the scenario ties its faults and commentary to events and not only to fixed
+// times (spec.Run.IsAnchored), such lines are sorted by simulator step. Commentary then comes after
+// the step that it describes.
 func SortEvents(run *spec.Run, events []Event) {
 	isAnchored := run.IsAnchored()
 	rank := func(e *Event) uint64 {

@@ -51,7 +51,8 @@ func convertBound(b spec.Bound, unit expect.Unit) expect.Bound {
 	return expect.Bound{Relation: expect.Relation(b.Relation), Value: b.Value, Tolerance: b.Tolerance, Unit: unit}
 }
 
-// convertAvailability returns the checker's form of a bound on availability.
+// convertAvailability converts a scenario's expectation about the share of successful client
+// operations to the type that package checker uses.
 func convertAvailability(a spec.AvailabilityExpectation) expect.Availability {
 	return expect.Availability{Side: a.Side, Kind: history.Kind(a.Kind), Bound: convertBound(a.Bound, expect.Millionths)}
 }

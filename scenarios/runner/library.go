@@ -27,8 +27,8 @@ type LibraryEntry struct {
 	Title string `json:"title"`
 }
 
-// BuiltinNames returns the sorted names of the built-in scenarios, including those of added
-// protocols.
+// BuiltinNames returns the sorted names of the built-in scenarios, including those that the
+// protocols in r.Catalog bring with them.
 func (r *Runner) BuiltinNames() []string { return slices.Sorted(maps.Keys(r.scenarioFolders)) }
 
 // titleLine matches the line of a built-in scenario that holds its title.

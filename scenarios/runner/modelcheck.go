@@ -164,7 +164,7 @@ func (s searchSimulator) RunPrefix(run *spec.Run, until time.Duration, observer 
 
 // RunWithSteps simulates the given run from start to end. When the simulated time reaches `at`, it
 // calls takeSteps, which executes a sequence of steps that the model checker found. It returns the
-// verdicts on s.properties and on whether a node panicked.
+// verdicts on the properties being model-checked, and on whether a node panicked.
 func (s searchSimulator) RunWithSteps(ctx context.Context, run *spec.Run, at time.Duration, takeSteps nodes.StepTaker) ([]verdict.Verdict, error) {
 	x, err := s.runner.Prepare(nil, run, s.options)
 	if err == nil {

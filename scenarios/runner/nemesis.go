@@ -96,8 +96,8 @@ func (x *Execution) logNemesisEvent(e nemesis.Event) {
 // It implements nemesis.FaultLog.
 type faultLog struct{ *record.FaultTracker }
 
-// RecordAdminRequest records a membership change or a leadership transfer as a fault without
-// duration, at the given time.
+// RecordAdminRequest adds a membership change or a leadership transfer to the run's record of
+// faults. It appears there as a fault that happens at the given time and has no duration.
 func (f faultLog) RecordAdminRequest(kind spec.FaultKind, at time.Duration) {
 	f.RecordInstant(record.FaultKind(kind), at)
 }

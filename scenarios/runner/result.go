@@ -31,7 +31,8 @@ type Result struct {
 	Cost *cost.Cost
 	// Events is the event log, ordered by time.
 	Events []Event
-	// Playback says when each entry of the timeline took place, and how far its narration is true.
+	// Playback says when each fault and comment that the scenario schedules took place, and up to
+	// which of them the scenario's commentary matches what happened.
 	Playback nemesis.Playback
 	// Unplayed describes the scheduled faults and actions that could not be executed, and why.
 	Unplayed []i18n.Message
@@ -132,8 +133,9 @@ type RunCost struct {
 	cost.Cost
 }
 
-// Passed reports whether no verdict contradicts its expectation. An unknown verdict contradicts
-// nothing, so callers should also check Inconclusive.
+// Passed reports whether no checked property came out contrary to what the scenario expects. A
+// property whose verdict is unknown does not count as a failure, so callers should also check
+// Inconclusive.
 func (r *Report) Passed() bool {
 	return !slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status != verdict.Unknown })
 }

@@ -49,8 +49,9 @@ type Runner struct {
 	open func(path string) (external.Program, error)
 }
 
-// New returns a runner for the protocols of a catalog. It returns an error if the description of a
-// protocol is incomplete, or if two protocols or scenarios have the same name.
+// New returns a Runner that can execute scenarios with the protocols in `known`. It returns an
+// error if the description of a protocol is incomplete, or if two protocols or scenarios have the
+// same name.
 func New(known catalog.Catalog) (*Runner, error) {
 	if err := known.Validate(); err != nil {
 		return nil, err

@@ -48,9 +48,10 @@ import (
 func main() { command.Main(skeleton.Protocol()) }
 `
 
-// Files returns the contents of the module's files, by their paths relative to m.Dir. It writes
-// nothing. It returns an error with a hint if the name is malformed or taken, if m.Dir is not empty,
-// or if quorumlab's source cannot be read.
+// Files generates a starter Go module in which a user can write a new protocol. It returns the
+// contents of the files, by their paths relative to m.Dir, and writes nothing. It returns an error
+// with a hint if the protocol's name (m.Name) is malformed or taken, if m.Dir is not empty, or if
+// quorumlab's source cannot be read.
 func (m Module) Files() (map[string][]byte, error) {
 	if err := m.checkName(); err != nil {
 		return nil, err

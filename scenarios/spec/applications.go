@@ -77,9 +77,9 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	return v.WithApplications(protocol, counts), true
 }
 
-// peerGroup finds the nodes that run the same code as the node with ID node, and returns them as
-// the range r.Cluster.Nodes[first:first+count]. For a server, these are all servers. For a node
-// that runs an application, such as a user of a lock, they are all nodes with that application.
+// peerGroup finds the nodes that run the same code as the given node, and returns them as the range
+// r.Cluster.Nodes[first:first+count]. For a server, these are all servers. For a node that runs a
+// client application, such as a user of a lock, they are all nodes with that application.
 func (r *Run) peerGroup(node int) (first, count int) {
 	if first = len(r.Servers()); node <= first {
 		return 0, first

@@ -68,8 +68,9 @@ func (d *decoder) failUnknown(where position, noun, name string, knownNames []st
 	d.fail(where, "the unknown "+noun+" "+quote(name), "one of "+joinNames(knownNames), didYouMean(name, knownNames))
 }
 
-// failIfResolving records an error of the form "found …, expected …", unless the decoder is in its
-// first pass, which checks only syntax and knows no names yet.
+// failIfResolving records an error in a scenario file, of the form "found …, expected …". It does
+// nothing during the decoder's first pass over the file, which checks only syntax and does not yet
+// know the names of nodes and clients.
 func (d *decoder) failIfResolving(where position, found, expected, hint string) {
 	if d.resolving {
 		d.fail(where, found, expected, hint)

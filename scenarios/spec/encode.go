@@ -41,9 +41,9 @@ func (e *Entry) Notation(run *Run) string {
 	return strings.Join(namesOf(keys, (*entry).notation), ", ")
 }
 
-// Summary returns a short text that identifies the timeline entry e in an error message. For
-// commentary or a question, it quotes the beginning of the text. For any other entry it is
-// e.Notation.
+// Summary returns a short text that identifies e, an entry of a scenario's timeline, in an error
+// message. For commentary or a question, it quotes the beginning of the text. For any other entry
+// it gives the action on one line, such as "partition: {isolate: n1}, for: 2s".
 func (e *Entry) Summary(run *Run) string {
 	if text, _, ok := e.Narration(); ok {
 		return formKey(e.Action) + ": " + quote(text)
@@ -51,7 +51,8 @@ func (e *Entry) Summary(run *Run) string {
 	return e.Notation(run)
 }
 
-// formKey returns the YAML key that identifies an action, such as "say".
+// formKey returns the YAML key with which a scenario file writes the given scheduled action, such
+// as "say" for a piece of commentary.
 func formKey(action Action) string { return fieldCache{}.keys(formOf(action))[0] }
 
 // notation formats a YAML key and its value on one line and without quotes, for showing a scheduled

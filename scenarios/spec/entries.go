@@ -36,10 +36,12 @@ type askForm struct {
 	Answer *string `yaml:"answer,omitempty"`
 }
 
-// maxChoices is the most answers that a question may offer. A single digit selects each.
+// maxChoices is the most answers that a multiple-choice question in a scenario may offer, because
+// the reader selects an answer by typing a single digit.
 const maxChoices = 9
 
-// action returns the question that the decoded YAML keys describe.
+// action converts the decoded YAML keys f to the entry of a scenario that asks the reader a
+// multiple-choice question.
 func (f *askForm) action() Action {
 	if f.Answer != nil {
 		return Ask{f.Question, []Choice{{Correct: true, Why: *f.Answer}}}
@@ -73,10 +75,10 @@ func (f *askForm) validate(d *decoder, t *tree) {
 // action returns the flapping partition that the decoded YAML keys describe.
 func (f *flap) action() Action { return Partition(*f) }
 
-// action returns the healing of links that the decoded YAML key describes.
+// action returns the scheduled action, decoded from a scenario file, that ends network partitions.
 func (f *healForm) action() Action { return f.Heal }
 
-// action returns the membership change that the decoded YAML key describes.
+// action returns the membership change that a scenario file gives under the key `reconfigure`.
 func (f *reconfigureForm) action() Action { return f.Reconfigure }
 
 // formOf returns a pointer to a struct whose tagged fields are the YAML keys of a scheduled action,
@@ -101,7 +103,8 @@ func formOf(action Action) any {
 }
 
 // timeline decodes a scenario's section `timeline`, its schedule of faults and commentary, from the
-// YAML list t. It returns the entries sorted by time. An anchored timeline keeps its order.
+// YAML list t. It returns the entries sorted by time. However, it keeps their listed order if some
+// entry waits for the previous one or makes an assertion about the run (see Run.IsAnchored).
 func (d *decoder) timeline(t *tree) []Entry {
 	var entries []Entry
 	var items []*tree // items[i] is the YAML of entries[i].

@@ -66,7 +66,8 @@ type Event struct {
 	Count int `yaml:"count,omitempty" above0:"a count"`
 }
 
-// EventKind is the YAML key that says what kind of thing an Event is, such as "send".
+// EventKind says which kind of occurrence in a run an Event describes. Its values are the YAML keys
+// that scenario files use, such as "send".
 type EventKind string
 
 // The kinds of event for which an entry of a timeline can wait.
@@ -88,7 +89,8 @@ const (
 // AnyName stands for every node, client or property in an Event.
 const AnyName = "any"
 
-// eventForms lists each kind of event with the further YAML keys that it accepts, besides `count`.
+// eventForms lists each kind of event that a scenario can refer to, such as a send or a crash, with
+// the YAML keys that may accompany it. The key `count` is allowed for all kinds, and is not listed.
 var eventForms = []form{
 	{string(EventSend), messageKeys},
 	{string(EventReceive), messageKeys},
@@ -104,7 +106,8 @@ var eventForms = []form{
 	{string(EventViolation), nil},
 }
 
-// messageKeys lists the YAML keys that restrict an event about a message.
+// messageKeys lists the YAML keys with which a scenario's timeline narrows down the message that it
+// waits for, such as by sender or receiver.
 var messageKeys = []string{"node", "from", "to", "with"}
 
 // Subject returns the kind of the event and the name of what it is about. For the YAML {send:
@@ -125,8 +128,9 @@ func (e *Event) Notation(run *Run) string {
 	return encoder{fieldCache{}, run}.encodeStructs(e).notation()
 }
 
-// decode reads an event from the YAML mapping t. It rejects keys that do not fit the kind of event,
-// and names that the run does not have.
+// decode reads an event pattern, such as "n1 receives a Prepare", from the YAML mapping t. It
+// rejects keys that do not fit the kind of event, and names, such as those of nodes, that do not
+// exist in the scenario's run.
 func (e *Event) decode(d *decoder, t *tree) {
 	f, ok := d.chooseForm(t, eventForms)
 	if !ok {
@@ -158,9 +162,9 @@ func (e *Event) decode(d *decoder, t *tree) {
 	}
 }
 
-// validateEnds reports an error if a pattern for a message event contradicts itself, so that no
-// message could match. The YAML key `node` means the same as `from` for a send, and as `to`
-// otherwise, so the two must not name different nodes. t is the event's YAML mapping.
+// validateEnds reports an error if e, a pattern that matches messages, names two different senders
+// or two different receivers. That can happen because the YAML key `node` is a synonym of `from` in
+// a `send` event, and of `to` in other events. t is the event's YAML mapping.
 func (e *Event) validateEnds(d *decoder, t *tree) {
 	key, end := "to", e.To
 	if e.Send != "" {
@@ -273,7 +277,8 @@ type Claims struct {
 	Explains bool `yaml:"explains,omitempty"`
 }
 
-// HasClaims reports whether c says anything about the run that can be checked.
+// HasClaims reports whether c, a part of a scenario's commentary, asserts anything that can be
+// checked against the run, such as that some event happened.
 func (c *Claims) HasClaims() bool { return len(c.Shows)+len(c.Never)+len(c.State) > 0 }
 
 // NodeState is a claim about what the picture of a run shows of one node. Fields that are zero
@@ -324,9 +329,9 @@ func (c *Claims) validate(d *decoder, t *tree) {
 // the check named `timeline` verifies.
 func (r *Run) IsAnchored() bool { return slices.ContainsFunc(r.Timeline, isAnchored) }
 
-// isAnchored reports whether an entry of a scenario's timeline is tied to the course of the run,
-// and not only to a fixed time: it waits for the previous entry, or sets any field of its Claims
-// (assertions about the run).
+// isAnchored reports whether e, a scheduled action or comment in a scenario, depends on what
+// happens in the run and not only on a fixed time. That is so if e waits for the entry before it,
+// or if any field of e.Claims (its assertions about the run) is set.
 func isAnchored(e Entry) bool { return e.FollowsPrevious || e.Claims.HasClaims() || e.Claims.Explains }
 
 // orderEntries checks that the entries of a scenario's timeline can take place in the order of

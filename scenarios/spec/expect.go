@@ -171,7 +171,8 @@ type outcomeForm struct {
 	During Phase `yaml:"during,omitempty"`
 }
 
-// faultForm holds the YAML keys with which a scenario requires a fault of some kind to take effect.
+// faultForm is the struct into which a scenario's expectation is decoded from YAML, if it requires
+// that a fault of some kind takes effect.
 type faultForm struct {
 	conditionBase
 	// Fault is the kind of fault.
@@ -297,8 +298,9 @@ func (a *availabilityBounds) decode(d *decoder, t *tree) {
 	}
 }
 
-// encode returns the expected availability as a YAML mapping from each group of clients to its
-// bound, or to its bounds by kind of operation.
+// encode returns, as YAML, the share of operations that a scenario expects to succeed. The YAML
+// maps each group of clients either to one bound on that share, or to a bound for each kind of
+// operation.
 func (a *availabilityBounds) encode(encoder) *tree {
 	t := newMapping()
 	for _, e := range *a {

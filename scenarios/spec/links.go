@@ -35,7 +35,8 @@ type Links struct {
 type LinkConditions struct {
 	// Pair identifies the link by its sender and receiver.
 	network.Pair
-	// Conditions is Links.Default with the link's own keys applied.
+	// Conditions holds the scenario's default conditions (Links.Default), overridden by those that
+	// the scenario sets for this link.
 	Conditions network.Conditions
 }
 

@@ -76,9 +76,10 @@ func (d *decoder) defaultWorkloadEnd() time.Duration {
 	return d.run.Until
 }
 
-// validateProgramWorkload reports operations and clients that the run's external program cannot
-// serve, and Maelstrom requests in a run without such a program. It must be called before the
-// scripted operations are sorted by time, so that errors point to the right lines.
+// validateProgramWorkload checks that a run's workload suits its nodes. If the nodes are an
+// external program that speaks Maelstrom's protocol, it reports the operations and clients that the
+// program cannot serve. Otherwise it reports any Maelstrom requests. It must be called before the
+// explicitly listed operations are sorted by time, so that errors point to the right lines.
 func (d *decoder) validateProgramWorkload() {
 	p := d.run.Program
 	registers := p != nil && p.Workload == workloads.Registers

@@ -183,8 +183,8 @@ func parseRate(t *tree) (int64, bool) {
 	return int64(gap), err == nil && int64(unit) <= maxDuration
 }
 
-// newRate returns a YAML scalar, such as "1/50ms", for a rate given as the number of nanoseconds
-// between two events.
+// newRate returns the YAML scalar for a rate of one event every `gap` nanoseconds, such as
+// "1/50ms".
 func newRate(gap int64) *tree { return newText("1/" + time.Duration(gap).String()) }
 
 // parseBandwidth parses a bandwidth such as 10MB/s and returns bytes per second. 0 means no limit.

@@ -111,16 +111,17 @@ type Run struct {
 	// Expect holds the expected results: the section `expect.all`, overridden by the run's own.
 	Expect Expectation
 	// Sometimes holds events that need not occur in this run, but should occur with some seed when
-	// the run is repeated with random faults. The field has no key in a file.
+	// the run is repeated with random faults. The field has no YAML key of its own.
 	Sometimes []Condition
-	// Required describes the expectations that were given on the command line, which are enforced
-	// even under random faults. The field has no key in a file.
+	// Required describes the expected results that the user gave on the command line. They are
+	// enforced even under random faults. A scenario file cannot set this field.
 	Required []string
-	// Unchecked lists the expectations that were removed from the run, with the reasons. The field
-	// has no key in a file.
+	// Unchecked lists the expected results that were removed from the run, with the reasons. A
+	// scenario file cannot set this field.
 	Unchecked []Unchecked
-	// IsTimelineWaived is true if the run has been changed so that its narration need not be true.
-	// The run then has no verdict `timeline`. The field has no key in a file.
+	// IsTimelineWaived is true if the run has been changed so that the narration in its Timeline
+	// need not be true. The narration is then not checked against what happens. A scenario file
+	// cannot set this field.
 	IsTimelineWaived bool
 	// Episodic is true if random faults come in bursts, with pauses for recovery between them. It
 	// cannot be set in a scenario file.
@@ -131,7 +132,8 @@ type Run struct {
 type Unchecked struct {
 	// Run is the name of the run. In a report on many seeds it has the form scenario/run.
 	Run string `json:"run"`
-	// Expectation describes what was expected, with its bound.
+	// Expectation describes what was expected, including any limit on a measured value, such as ">=
+	// 99%".
 	Expectation string `json:"expectation"`
 	// Description is Expectation as a message that can be translated. It is empty if there is no
 	// such message, and in a report that was read from JSON.

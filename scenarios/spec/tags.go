@@ -94,8 +94,8 @@ type form struct {
 	fields any // a struct value that declares the variant's keys and holds their defaults
 }
 
-// new returns a pointer to a fresh struct, with its default values, into which this variant of a
-// YAML mapping can be decoded.
+// new returns a pointer to a new struct of the type that f describes, filled with its default
+// values, so that a YAML mapping can be decoded into it.
 func (f form) new() any { return pointerTo(f.fields) }
 
 // pointerTo returns a pointer to a copy of value.

@@ -22,8 +22,9 @@ type Entry struct {
 	Action Action
 }
 
-// writesKey reports whether a YAML key is written when the entry is encoded. The key `at` is omitted
-// if the entry takes place right after the previous one.
+// writesKey reports whether the given YAML key is written when e, a scheduled action of a scenario,
+// is encoded. The key `at`, which gives the time, is omitted if the action takes place right after
+// the previous one.
 func (e *Entry) writesKey(key string) bool { return key != "at" || !e.FollowsPrevious || e.On != nil }
 
 // Action is something that a scenario schedules for a certain time: a fault, a repair, a line of
@@ -298,7 +299,8 @@ func (k FaultKind) choices() []string { return toStrings(FaultKinds()...) }
 // Kind returns "", because a line of commentary is not a fault.
 func (Say) Kind() FaultKind { return "" }
 
-// Kind returns "", because a question to the reader is not a fault.
+// Kind returns the kind of fault that this action of a scenario injects. That is "", because Ask
+// only puts a quiz question to the user.
 func (Ask) Kind() FaultKind { return "" }
 
 // Kind returns "", because ending a network partition is not a fault.
@@ -337,7 +339,8 @@ func (DiskFault) Kind() FaultKind { return FaultDisk }
 // Kind returns FaultLinks. It implements Action.
 func (LinksChange) Kind() FaultKind { return FaultLinks }
 
-// Kind returns FaultEdit. It implements Action.
+// Kind returns FaultEdit, the kind of fault that changes a node's configuration file. It implements
+// Action.
 func (Edit) Kind() FaultKind { return FaultEdit }
 
 // Kind returns FaultMembership, because scenarios count a membership change as a fault.

@@ -163,7 +163,8 @@ type transferArguments struct {
 	AlsoRead string `yaml:"also-read,omitempty"`
 }
 
-// transactionForm holds the YAML key of a list-append transaction.
+// transactionForm is the struct into which a list-append transaction in a scenario's YAML file is
+// decoded.
 type transactionForm struct {
 	// Lists is a sequence of appends to lists and reads of lists that execute atomically. Only
 	// transactions may access a list, and each element may be appended only once.
@@ -402,8 +403,9 @@ func (m *operationMix) encode(encoder) *tree {
 	return t
 }
 
-// validateWorkload checks the limits that apply to all client operations of a run together, and
-// sorts the scripted ones by time.
+// validateWorkload checks that a run's random client operations do not exceed the limits on their
+// total number and on the total size of their values. It also sorts the explicitly listed
+// operations by time.
 func (d *decoder) validateWorkload() {
 	operations, bytes := 0, int64(0)
 	for i, g := range d.run.Random {

@@ -28,8 +28,8 @@ type abstractState struct {
 // the model checker computes its next state.
 func (*abstractState) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
-// initialWorld returns a new simulated cluster in the state from which c, a sequence of steps that
-// the model checker found, starts.
+// initialWorld returns a new simulated cluster in the first state of c, which is a path that the
+// model checker found.
 func (c *ModelRun) initialWorld() (*sim.World, error) {
 	if c.nodes != nil {
 		return c.nodes.StartWorld()

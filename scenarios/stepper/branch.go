@@ -34,7 +34,8 @@ type Branch struct {
 	Fork int
 	// Interventions lists the user's interventions in the order in which they were made.
 	Interventions []trace.Intervention
-	// Run is the scenario's run, with its random workload already drawn.
+	// Run is the scenario's description of the run, with its random client operations already
+	// generated.
 	Run *spec.Run
 
 	source   *Source
@@ -49,23 +50,31 @@ type Branch struct {
 	// customReplay replays one step of a run that the simulator did not produce. It is nil otherwise.
 	customReplay func(w *sim.World, step int, result *sim.Step)
 	steps        stepRecords
-	unseen       []sim.ExternalChange // changes to the cluster between steps, which a replay must repeat
-	snapshots    snapshots
-	faultStates  []FaultState  // one element for each step that injects or repairs a fault
-	endTime      time.Duration // the virtual time at which the run ended
+	// unseen holds the changes that were made to the cluster between steps, which a replay must
+	// repeat.
+	unseen      []sim.ExternalChange
+	snapshots   snapshots
+	faultStates []FaultState  // one element for each step that injects or repairs a fault
+	endTime     time.Duration // the virtual time at which the run ended
 
 	routinePackets map[uint64]bool                         // the IDs of the packets that are heartbeats or replies to them
 	answerSteps    map[uint64]int                          // the step in which each client call was answered, by the call's ID
 	operationEnds  map[protocols.ClientID][]sim.ClientStep // the outcomes of each client's operations, in order
 
-	resumeStep     int // the step at which the run opens: just after the user's last manual change
+	// resumeStep is the step that the debugger shows first for this run: the one just after the
+	// user's last intervention.
+	resumeStep     int
 	maxVisitedStep int // the highest step that the user has visited
 
-	playback nemesis.Playback // when the entries of the timeline took place
+	// playback records when each of the scenario's scheduled actions and commentary took place.
+	playback nemesis.Playback
 
-	execution           *runner.Execution // nil once the branch has been checked
-	result              *runner.Result    // nil until the branch has been checked
-	linearizationPoints map[int]int64     // the linearization point of each operation, by its ID
+	// execution is the finished simulation, which is kept until the run's properties have been
+	// checked. It is nil afterwards.
+	execution *runner.Execution
+	// result holds the verdicts on the run's properties. It is nil until they have been checked.
+	result              *runner.Result
+	linearizationPoints map[int]int64 // the linearization point of each operation, by its ID
 }
 
 // Title returns the name under which this run is shown to the user. A default name such as "branch
@@ -144,8 +153,9 @@ func (b *Branch) Result() *runner.Result { return b.result }
 type branchRecorder struct {
 	branch  *Branch
 	leaders record.LeaderTracker
-	// owesReply holds the links on which the next message that may be routine is not, because it
-	// answers a message that was not routine.
+	// owesReply holds the one-way links whose sender still has to answer a message that was more
+	// than a heartbeat. The next response on such a link must be shown to the user, even if it
+	// looks like the reply to a heartbeat.
 	owesReply map[network.Pair]bool
 }
 
@@ -185,7 +195,9 @@ func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 	r.branch.snapshots.keepIfDue(int(step.Number), w)
 }
 
-// recordClients stores the step in which a client's call is answered, and the outcome of its operation.
+// recordClients records, for the debugger, what a simulator step meant for the clients. For each
+// request that a node answered in the step, it stores the step's number. If a client's operation
+// ended, it stores the outcome.
 func (r *branchRecorder) recordClients(w *sim.World, step *sim.Step) {
 	b := r.branch
 	for i := 0; i < len(w.Calls) && len(step.Calls) > 0; i++ {
@@ -249,8 +261,10 @@ type stepRecord struct {
 	leader       protocols.NodeID // leader is the leader after the step, or 0.
 	handledEvent bool             // handledEvent is true if a node handled an event.
 	replied      bool             // replied is true if the node replied to a client.
-	routine      bool             // routine is true if pictures and playback skip the step; see Branch.IsRoutine.
-	lost         bool             // lost is true if the message, request or response of the step did not arrive.
+	// routine is true if the step is uninteresting to a viewer, so that diagrams and animations
+	// skip it; see Branch.IsRoutine.
+	routine bool
+	lost    bool // lost is true if the message, request or response of the step did not arrive.
 }
 
 // stepRecords holds the steps of a run in order.

@@ -16,15 +16,19 @@ import (
 // step of a run or crashing a node.
 type CommandName string
 
-// The debugger commands that move through the runs. Number, Time and Text refer to the fields of
-// Command. A key step is one with the scenario's commentary, a fault or a violation. An
+// These are the debugger's commands for moving through the runs of a scenario. Number, Time and
+// Text refer to the fields of Command. A stop is a place where the scenario shows commentary or
+// asks the reader a question. A key step is one with such commentary, a fault or a violation. An
 // intervention is a change that the user makes to a run, such as a crash.
 const (
-	GoToStep          CommandName = "go"                 // GoToStep moves to step Number.
-	GoToTime          CommandName = "time"               // GoToTime moves to the last step before Time.
-	GoToStop          CommandName = "stop"               // GoToStop moves to the narration or question with position Number, from 1.
-	Move              CommandName = "move"               // Move moves by Number steps that pass the filter.
-	Next              CommandName = "next"               // Next reveals an answer, or moves to the next stop, key step, run or lesson.
+	GoToStep CommandName = "go"   // GoToStep moves to step Number.
+	GoToTime CommandName = "time" // GoToTime moves to the last step before Time.
+	GoToStop CommandName = "stop" // GoToStop moves to the narration or question with position Number, from 1.
+	// Move moves by Number steps, counting only those that match the user's filter.
+	Move CommandName = "move"
+	// Next reveals the answer to an open question, or else moves to the next stop, key step, run or
+	// lesson.
+	Next              CommandName = "next"
 	Previous          CommandName = "previous"           // Previous moves to the previous stop or key step.
 	NextViolation     CommandName = "next-violation"     // NextViolation moves to the next violation, or else to the first.
 	PreviousViolation CommandName = "previous-violation" // PreviousViolation moves to the previous violation, or else to the first.
@@ -42,7 +46,8 @@ const (
 	// Predict picks the answer with position Number, from 1, to the question that the scenario is
 	// asking. With Number 0 it only reveals the right answer.
 	Predict CommandName = "predict"
-	SetMark CommandName = "mark" // SetMark bookmarks the current position under the name Text.
+	// SetMark bookmarks the step that the user is viewing, under the name Text.
+	SetMark CommandName = "mark"
 	// RenameBranch gives the name Text to the current variation of the run (a branch).
 	RenameBranch CommandName = "rename"
 	SetFilter    CommandName = "filter" // SetFilter shows only the steps that match the query Text.
@@ -56,11 +61,12 @@ const (
 // inbox is the list of pending events, such as messages in flight and timers. Number, Node, Peer
 // and Links refer to the fields of Command.
 const (
-	Deliver      CommandName = "deliver"    // Deliver makes inbox item Number happen now.
-	Drop         CommandName = "drop"       // Drop keeps inbox item Number from ever happening.
-	Duplicate    CommandName = "duplicate"  // Duplicate duplicates the message that is inbox item Number.
-	Delay        CommandName = "delay"      // Delay postpones inbox item Number by half a second.
-	PreventFault CommandName = "prevent"    // PreventFault cancels the last planned fault that has happened.
+	Deliver   CommandName = "deliver"   // Deliver makes inbox item Number happen now.
+	Drop      CommandName = "drop"      // Drop keeps inbox item Number from ever happening.
+	Duplicate CommandName = "duplicate" // Duplicate duplicates the message that is inbox item Number.
+	Delay     CommandName = "delay"     // Delay postpones inbox item Number by half a second.
+	// PreventFault replays the run without the most recent of the scenario's faults.
+	PreventFault CommandName = "prevent"
 	Crash        CommandName = "crash"      // Crash crashes Node.
 	Restart      CommandName = "restart"    // Restart restarts Node.
 	Pause        CommandName = "pause"      // Pause pauses Node.
@@ -77,7 +83,9 @@ const (
 type Command struct {
 	// Name says what to do.
 	Name CommandName `json:"do"`
-	// Number is a step, a number of steps, or the position of a run, stop, answer or pending event.
+	// Number is the command's numeric argument. Depending on Name, it is a step or a number of
+	// steps, or it selects a run, a piece of commentary, an answer to a question or a pending
+	// event.
 	Number int `json:"number,omitempty"`
 	// Time is a virtual time.
 	Time time.Duration `json:"time,omitempty"`
@@ -202,7 +210,7 @@ func lastBelow(sorted []int, n, fallback int) int {
 	return fallback
 }
 
-// move moves the debugger's position in the current run forward by n steps, or backward if n is
+// move shows the user the step that is n steps later in the current run, or earlier if n is
 // negative. If the user has set a search filter, only the matching steps count.
 func (c *Controller) move(n int) {
 	t := c.Tree
@@ -219,8 +227,9 @@ func (c *Controller) move(n int) {
 }
 
 // next advances a lesson of the built-in course, in response to the debugger command Next. If the
-// lesson is asking a question, next reveals the answer. Otherwise it moves to the next stop or
-// key step. At the end of a run it opens the lesson's next run, or else the next lesson.
+// lesson is asking a question, next reveals the answer. Otherwise it moves to the next piece of
+// commentary, or to the next notable step of the run, such as a fault. At the end of a run it opens
+// the lesson's next run, or else the next lesson.
 func (c *Controller) next() []Task {
 	t := c.Tree
 	switch lesson := c.nextLesson(); {
@@ -255,7 +264,8 @@ func (c *Controller) previous() {
 	}
 }
 
-// goToStop moves to the narration or question of the current run with the given position, from 1.
+// goToStop moves the debugger to one of the comments or questions that the scenario shows to the
+// reader. They are numbered from 1 through the run.
 func (c *Controller) goToStop(number int) {
 	b := c.Tree.Branch()
 	stops := b.Stops()
@@ -302,9 +312,9 @@ func (c *Controller) showRun(run int) []Task {
 	return StartTask(c, i18n.New("stepper.activity.executing", "Name", t.Scenario.Runs[run].Name), execute, c.enterBranch)
 }
 
-// switchBranch executes a debugger command that may move to another of the runs already executed,
-// such as Undo or a jump to a bookmark. It returns the reason if there is nowhere to go, and
-// otherwise the zero Message.
+// switchBranch executes a debugger command, such as Undo or a jump to a bookmark, that may switch
+// from the run being viewed to another run that was executed earlier. If there is nowhere to go, it
+// returns the reason, and otherwise the zero Message.
 func (c *Controller) switchBranch(command Command) (failure i18n.Message) {
 	t := c.Tree
 	switch command.Name {
@@ -364,9 +374,9 @@ func (c *Controller) applyFilter() []Task {
 	})
 }
 
-// nextBaseline selects the next state for the debugger to compare with the cluster's current state
-// when it shows what has changed. It cycles through the previous step, the user's bookmarks and the
-// other runs.
+// nextBaseline switches to the next baseline, the state against which the debugger compares the
+// cluster's current state to show what has changed. The baseline cycles through the previous step,
+// each step that the user has bookmarked, and each other run that is open in the debugger.
 func (c *Controller) nextBaseline() {
 	names := append([]string{""}, slices.Sorted(maps.Keys(c.Tree.Marks))...)
 	for _, b := range c.Tree.Branches() {

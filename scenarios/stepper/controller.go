@@ -32,15 +32,16 @@ type Config struct {
 	Render func(i18n.Message) string
 }
 
-// Controller holds the state of the stepper, the interactive tool for stepping through runs, and is
-// the only code that changes that state. A front end passes each of the user's commands to Do, runs
-// the tasks that Do returns, and draws what the controller and its Tree report. A Controller is not
-// safe for concurrent use.
+// Controller holds the state of the interactive debugger, and is the only code that changes that
+// state. A front end passes each of the user's commands to Do, runs the background tasks that Do
+// returns, and draws what the controller and its Tree report. A Controller is not safe for
+// concurrent use.
 type Controller struct {
 	// Config holds the debugger's settings. Its fields Source and CompletedLessons are updated as
 	// the user opens scenarios and finishes lessons of the built-in course.
 	Config
-	// Tree holds the open runs. It is nil while nothing is open. Front ends only read it.
+	// Tree holds the run that the user has opened, and the runs that branch off from it through the
+	// user's actions. It is nil while nothing is open. Front ends only read it.
 	Tree *Tree
 	// Notice is the status message that the last command or task produced, if any. A front end
 	// clears it when the user has seen it.
@@ -52,12 +53,15 @@ type Controller struct {
 	activity   i18n.Message // activity describes the cancellable task in progress, if there is one.
 	cancelTask context.CancelFunc
 
-	openAtViolation bool           // Move to the first violation once it is known.
-	predictions     map[stopID]int // the number of the user's answer to each question, or 0 if it was only revealed
-	selectedStop    stopID         // the stop to show if the current step has several
-	filter          string         // the search query that steps must match to be shown, or ""
-	filteredSteps   []int          // the steps that match filter
-	baseline        string         // the name of the bookmark or run to compare with, or "" for the previous step
+	openAtViolation bool // Move to the first violation once it is known.
+	// predictions holds the number of the user's answer to each quiz question, or 0 if the user
+	// only asked to see the solution.
+	predictions map[stopID]int
+	// selectedStop is the comment or question to show if the step being viewed has several.
+	selectedStop  stopID
+	filter        string // the search query that steps must match to be shown, or ""
+	filteredSteps []int  // the steps that match filter
+	baseline      string // the name of the bookmark or run to compare with, or "" for the previous step
 
 	inbox   cached[Position, []InboxItem]
 	scene   cached[Position, *Scene]
@@ -177,8 +181,8 @@ func (c *Controller) OpenFromLibrary(name string) []Task {
 	})
 }
 
-// Close discards the open runs, with the user's bookmarks, answers and search filter, and cancels
-// the task in progress.
+// Close resets the interactive debugger. It discards the open runs, the user's bookmarks, quiz
+// answers and search filter, and cancels any background task.
 func (c *Controller) Close() {
 	c.CancelTask()
 	*c = *NewController(c.ctx, c.Config)
@@ -246,7 +250,7 @@ func (c *Controller) checkBranch(b *Branch) []Task {
 // onChecked updates the debugger once the properties of run b have been checked. If the user asked
 // to open b at its first violation, it moves there. Otherwise it tells the user whether their last
 // manual change, such as a crash, has caused or prevented a violation. It does nothing if the user
-// has left b.
+// is now viewing another run.
 func (c *Controller) onChecked(b *Branch) {
 	switch {
 	case c.Tree == nil || c.Tree.Branch() != b:
@@ -270,7 +274,8 @@ func (c *Controller) recordProgress() {
 	}
 }
 
-// Complete adds a name to the completed lessons and saves them, unless it is among them already.
+// Complete records that the user has finished the lesson with the given name, and saves the list of
+// finished lessons. It does nothing if the lesson is in that list already.
 func (c *Controller) Complete(name string) {
 	if slices.Contains(c.CompletedLessons, name) {
 		return

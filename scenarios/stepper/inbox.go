@@ -223,7 +223,8 @@ func pendingEvents(w *sim.World) (items []InboxItem) {
 	return items
 }
 
-// packetItem describes, as a pending event, the packet with the given index in a link's queue.
+// packetItem describes the packet link.Queue[index] for the debugger's list of events that can
+// happen next.
 func packetItem(w *sim.World, narrator *narrate.Narrator, link *network.Link, index int) InboxItem {
 	p := &link.Queue[index]
 	item := InboxItem{Kind: ItemDisconnect, Label: ItemDisconnect.Describe(), Node: link.To, From: link.From}

@@ -164,10 +164,10 @@ func (b *Branch) PreventLastFault(maxStep int) (at Position, intervention trace.
 	return at, intervention, 0
 }
 
-// isRepairedAt reports whether `step` results from a repair in the scenario's timeline, such as the
-// healing of a partition. The repair must have the same virtual time as `step`, and lie between the
-// steps `earliest` and `step`. The time alone is not enough, because a fault and its repair may
-// have the same time.
+// isRepairedAt reports whether the given step of the run results from a repair that the scenario
+// schedules, such as the healing of a partition. The repair must happen at the same virtual time as
+// that step, before it, and after the step numbered `earliest`. The time alone is not enough,
+// because a fault and its repair may have the same time.
 func (b *Branch) isRepairedAt(step, earliest int) bool {
 	for i, entry := range b.Run.Timeline {
 		before, time, takesPlace := b.plannedAt(i)

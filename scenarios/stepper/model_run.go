@@ -96,7 +96,8 @@ func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 	return b, nil
 }
 
-// check checks the model's properties on the steps of run b, and stores the verdicts in b.
+// check evaluates the properties of a model-checker model, such as its invariants, on the steps of
+// b, a run that is open in the debugger. It stores the verdicts in b.
 func (c *ModelRun) check(b *Branch) {
 	b.result = &runner.Result{}
 	b.result.Steps = uint64(b.Len())
@@ -201,13 +202,15 @@ func samePairs(a, b []network.Pair) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(p network.Pair) bool { return !slices.Contains(b, p) })
 }
 
-// save writes run b in the model checker's trace format.
+// save writes b, a run of the model that is open in the interactive debugger, to w in the model
+// checker's trace format.
 func (c *ModelRun) save(b *Branch, w io.Writer) error {
 	t := &c.trace
 	return tracefile.New(t.Model, c.model, t.Parameters, t.Mutant, t.Property, b.path).Write(w)
 }
 
-// describeParameters lists the model's parameters as name=value.
+// describeParameters lists, as name=value, the parameters of the model-checker model that is open
+// in the debugger.
 func (c *ModelRun) describeParameters() i18n.Message {
 	var settings []string
 	for _, name := range slices.Sorted(maps.Keys(c.trace.Parameters)) {

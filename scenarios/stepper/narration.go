@@ -27,7 +27,7 @@ type Stop struct {
 // not plain commentary.
 func (s Stop) IsQuestion() bool { return s.Choices != nil }
 
-// correctChoice returns the number of the right answer to a question, from 1.
+// correctChoice returns the number, from 1, of the right answer to the multiple-choice question s.
 func (s Stop) correctChoice() int {
 	return 1 + slices.IndexFunc(s.Choices, func(c spec.Choice) bool { return c.Correct })
 }
@@ -46,10 +46,10 @@ func (s Stop) Explain(chosen int) i18n.Message {
 	return i18n.New("timeline.answer.wrong", "Answer", correct.Text, "Why", s.Choices[chosen-1].Why)
 }
 
-// Stops returns the commentary and the questions that the scenario shows to the reader during this
-// run, in order. They end where the run stops doing what they say. A manual change by the user, such
-// as a crash, may make them untrue as well. For a changed run, Stops therefore omits all questions,
-// and all commentary from the first change on.
+// Stops returns, in order, the comments and questions that the scenario shows to the reader during
+// this run, each with the step at which it appears. The list ends where the run first contradicts
+// such a text. If the user has changed the run by hand, for example by crashing a node, later texts
+// may be untrue too. Stops then omits all questions, and all comments from the first change on.
 func (b *Branch) Stops() []Stop {
 	var stops []Stop
 	isAnchored := b.Run.IsAnchored()
@@ -70,8 +70,8 @@ func (b *Branch) Stops() []Stop {
 }
 
 // stepAfterFaultsAt returns the step that the run has reached at the virtual time `at`, once the
-// faults of that same time have been injected. Commentary that is scheduled only by time is shown
-// at this step, because it describes these faults.
+// faults scheduled for that time have been injected. The debugger shows a scenario's commentary for
+// that time at this step, because the commentary describes those faults.
 func (b *Branch) stepAfterFaultsAt(at time.Duration) int {
 	step := b.StepAt(at)
 	for at > 0 && b.Time(min(step+1, b.Len())) == at && b.FaultsAt(step+1).Step == step+1 {
@@ -108,10 +108,11 @@ func (b *Branch) StopAt(step int) (Stop, bool) {
 	return Stop{}, false
 }
 
-// stopNumberAt returns which of the scenario's comments and questions (stops) is shown after the
-// given step, as a position in stops from 1. It returns 0 if none is: before the first stop, after
-// the user has changed the run by hand, and once the commentary no longer matches the run. A
-// question also disappears at the next of the KeySteps.
+// stopNumberAt returns which of the scenario's comments and questions, listed in `stops`, the
+// debugger shows after the given step. The result is a position in that list, counted from 1. It is
+// 0 if nothing is shown: before the first comment or question, after the user has changed the run
+// by hand, and once the commentary no longer matches the run. A question also disappears at the
+// next of the steps that KeySteps returns.
 func (b *Branch) stopNumberAt(stops []Stop, step int) int {
 	number := 0
 	for i, stop := range stops {
@@ -160,8 +161,10 @@ const maxKeyResponses = 40
 // KeySteps returns the notable steps of this run, at which the debugger's Next and Previous
 // commands stop, in ascending order. They are the start, the steps with commentary, faults or
 // violations, and the end. If the user has changed the run by hand, the later responses to clients
-// are included too. A lesson, whose narration is anchored to events, has fewer: the start, its stops,
-// the first violation and the end.
+// are included too.
+//
+// An unchanged lesson (a scenario whose commentary is tied to events of the run) has fewer key
+// steps: the start, the steps with commentary or a question, the first violation and the end.
 func (b *Branch) KeySteps() []int {
 	steps := []int{0, b.Len()}
 	stops := b.Stops()

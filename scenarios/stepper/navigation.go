@@ -45,8 +45,9 @@ func (t *Tree) GoToStep(step int) {
 	t.at.Branch.maxVisitedStep = max(t.at.Branch.maxVisitedStep, t.at.Step)
 }
 
-// GoTo moves to a step of any executed run. To save memory, it discards the snapshots of all but
-// the most recently viewed runs.
+// GoTo makes the debugger show step p.Step of the run p.Branch, which must have been executed
+// already. To save memory, it discards the cached copies of the cluster's state for all but the
+// most recently viewed runs.
 func (t *Tree) GoTo(p Position) {
 	t.at.Branch = p.Branch
 	t.recentBranches = append(slices.DeleteFunc(t.recentBranches, func(b *Branch) bool { return b == p.Branch }), p.Branch)
@@ -102,8 +103,9 @@ func (t *Tree) Rename(name string) bool {
 	return true
 }
 
-// Undo returns to the position before the user last changed a run by hand or switched to another
-// run. It reports whether there was such a position. The run that it leaves remains available.
+// Undo takes the debugger back to the run and step that the user was viewing before last changing a
+// run by hand or switching to another run. It returns false if there is nothing to undo. The run
+// that was on view until now remains available.
 func (t *Tree) Undo() bool { return t.popPosition(&t.undoStack, &t.redoStack) }
 
 // Redo reverses the last Undo, and reports whether there was one.

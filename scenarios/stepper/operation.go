@@ -32,9 +32,9 @@ type Operation struct {
 	Violates string
 }
 
-// Operations returns the latest client operations that were invoked at or before a step, at most
-// limit of them and oldest first, in the state that they have at that step. It returns nil until
-// the run's properties have been checked.
+// Operations returns the latest client operations of this run that were invoked at or before the
+// given step, at most limit of them and oldest first. An operation that returns only after that
+// step is shown as still in flight. The result is nil until the run's properties have been checked.
 func (b *Branch) Operations(step, limit int) []Operation {
 	if b.result == nil {
 		return nil

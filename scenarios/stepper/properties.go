@@ -21,15 +21,15 @@ const (
 )
 
 // PropertyProgress is the verdict on a property at the end of a run, together with what is known
-// about the property at one step.
+// about the property at the step that the user is viewing in the debugger.
 type PropertyProgress struct {
 	// Verdict is the checker's verdict on the whole run.
 	verdict.Verdict
-	// State is the state of the property at the step.
+	// State is what is known about the property at the step being viewed.
 	State PropertyState
 	// ViolatedAt is the step at which the run violates the property, or 0 if it does not.
 	ViolatedAt int
-	// IsFinal is true if the verdict is already certain at the step.
+	// IsFinal is true if the verdict is already certain at the step being viewed.
 	IsFinal bool
 }
 
@@ -50,8 +50,9 @@ func (p PropertyProgress) Line() i18n.Message {
 	return i18n.New("stepper.property.holds", "Property", name)
 }
 
-// Properties returns, for each property, whether it holds, is violated or is undecided after a
-// step, in the checker's order. It returns nil until the run has been checked.
+// Properties returns, for each property, whether it holds, is violated or is undecided after the
+// given step of this run. The properties are in the order of the run's verdicts. It returns nil
+// until the run has been checked.
 func (b *Branch) Properties(step int) []PropertyProgress {
 	if b.result == nil {
 		return nil
@@ -68,10 +69,10 @@ func (b *Branch) Properties(step int) []PropertyProgress {
 	return all
 }
 
-// violationStep returns the step of this run at which the debugger shows the violation that v
-// reports, or 0 if v reports none. Some violations name no step. An exceeded limit on availability,
-// latency or blocked transactions is then shown at the end of the last outage, and any other
-// violation at the end of the run.
+// violationStep returns the step of this run at which the debugger shows the violation that the
+// verdict v reports, or 0 if v reports none. Some verdicts name no step. If such a verdict is about
+// availability, latency or blocked transactions, the violation is shown at the end of the last
+// outage. Otherwise it is shown at the end of the run.
 func (b *Branch) violationStep(v *verdict.Verdict) int {
 	switch {
 	case v.Status != verdict.Violated:

@@ -108,7 +108,8 @@ func (b *Branch) lostMessage(w *sim.World, step int) protocols.Message {
 	return nil
 }
 
-// newRow returns the diagram row that describes a step which has just been replayed.
+// newRow returns the row of the space-time diagram for a simulation step that has just been
+// replayed. The argument `number` is the step's position in the run.
 func (b *Branch) newRow(narrator *narrate.Narrator, step *sim.Step, number int) Row {
 	if f := step.Fault; f != nil && f.Kind == sim.HealLinks && f.Cut != "" {
 		// The name of a partition means nothing to readers, so list its links instead.
@@ -192,8 +193,8 @@ func (t *Tree) Search(ctx context.Context, query string, render func(i18n.Messag
 	return steps, ctx.Err()
 }
 
-// matches reports whether the step that this row describes matches one lower-case word of a search
-// query.
+// matches reports whether r, the line that describes one step in the debugger's list of steps,
+// matches one lower-case word of the user's search query.
 func (r *Row) matches(word string, setup *sim.Setup, render func(i18n.Message) string) bool {
 	if node, ok := strings.CutPrefix(word, "node:"); ok {
 		return strings.EqualFold(setup.Name(r.Node), node) || strings.EqualFold(setup.Name(r.From), node)

@@ -15,8 +15,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Scene is everything that one picture of a step shows, in the terminal, in the browser or in an
-// animation.
+// Scene holds everything needed to draw the cluster at one step of a run, in the terminal, in the
+// browser or in an animation.
 type Scene struct {
 	// Step is the number of steps that have been executed.
 	Step int
@@ -24,7 +24,8 @@ type Scene struct {
 	Time time.Duration
 	// Event says in one short sentence what happened in the step. It is empty at the start of a run.
 	Event i18n.Message
-	// Nodes holds the nodes in the order of their IDs. It is empty for a model without real nodes.
+	// Nodes holds the nodes in the order of their IDs. It is empty if the run comes from an
+	// abstract specification, which has no protocol nodes.
 	Nodes []SceneNode
 	// Clients holds the clients in the order of their IDs.
 	Clients []SceneClient
@@ -32,11 +33,12 @@ type Scene struct {
 	Messages []SceneMessage
 	// Cut lists the directed links that are cut.
 	Cut []network.Pair
-	// Terms lists the distinct terms of the cells of all logs in ascending order, for a legend.
+	// Terms lists the distinct terms of the entries in all nodes' logs, in ascending order, for the
+	// picture's legend.
 	Terms []uint64
 }
 
-// SceneNode is what a picture shows of one node.
+// SceneNode is what the debugger's picture of the cluster shows of one node, at one step of a run.
 type SceneNode struct {
 	// ID identifies the node.
 	ID protocols.NodeID
@@ -50,14 +52,16 @@ type SceneNode struct {
 	// Node holds the role, the term, the log and further facts.
 	display.Node
 	// Removed holds the log entries that the node has recently lost, because they were truncated,
-	// overwritten or not synced before a crash. It goes back to the last step with commentary, a
-	// fault or a violation (see Branch.KeySteps). Cell.Index says where the entries were.
+	// overwritten or not synced before a crash. "Recently" means since the last step with
+	// commentary, a fault or a violation (see Branch.KeySteps). Cell.Index says where the entries
+	// were.
 	Removed []display.Cell
-	// Acted is true if the step happened at this node.
+	// Acted is true if the pictured step happened at this node.
 	Acted bool
 }
 
-// SceneClient is what a picture shows of one client.
+// SceneClient is what the debugger's picture of the cluster shows of one client, at one step of a
+// run.
 type SceneClient struct {
 	// ID identifies the client.
 	ID protocols.ClientID
@@ -81,7 +85,7 @@ type Endpoint struct {
 
 // SceneMessage is a message between two nodes, a client's request or the response to one.
 type SceneMessage struct {
-	// ID identifies the message in all scenes of a run.
+	// ID identifies the message. It is the same in the picture of every step of a run.
 	ID string
 	// From is the sender.
 	From Endpoint
@@ -104,17 +108,18 @@ type SceneMessage struct {
 	EndAt time.Duration
 	// Lost is true if the message is lost in EndStep.
 	Lost bool
-	// Item is the message's index in Tree.Inbox, or -1 if the message is no longer in flight.
+	// Item is the message's index in the list of pending events that Tree.Inbox returns, or -1 if
+	// the message is no longer in flight.
 	Item int
 
 	choice sim.Choice // choice is the event in which the message arrives.
 }
 
-// Scene returns the picture of the current step. The result is cached until the position changes,
-// and the caller must not modify it.
+// Scene returns the picture of the cluster at the step that the user is viewing. The result is
+// cached until the user moves to another step or run, and the caller must not modify it.
 func (c *Controller) Scene() *Scene { return c.scene.get(c.Tree.Position(), c.Tree.Scene) }
 
-// Scene returns the picture of the step that the user is viewing.
+// Scene returns the picture of the cluster at the step that the user is viewing.
 func (t *Tree) Scene() *Scene {
 	b, w := t.at.Branch, t.World()
 	s := &Scene{Step: t.at.Step, Time: b.Time(t.at.Step), Cut: b.FaultsAt(t.at.Step).Cut}

@@ -40,11 +40,12 @@ type Source struct {
 	title i18n.Message // title replaces the title of a placeholder Scenario.
 }
 
-// IsSimulated reports whether the runs come from the simulator, and not from the model checker
-// or from real nodes.
+// IsSimulated reports whether the runs that s gives the debugger come from the simulator, and not
+// from the model checker or from real nodes.
 func (s *Source) IsSimulated() bool { return s.Model == nil && s.Recorded == nil }
 
-// Title returns the title of the scenario, or a heading for the run of a model or of real nodes.
+// Title returns the heading that the debugger shows. It is the scenario's title, unless the run
+// comes from the model checker or was recorded on real nodes.
 func (s *Source) Title() i18n.Message {
 	if s.Model != nil {
 		return i18n.New("stepper.source.model-title", "Model", s.Scenario.Name)
@@ -52,8 +53,8 @@ func (s *Source) Title() i18n.Message {
 	return i18n.First(s.title, i18n.Plain(s.Scenario.Title), i18n.Plain(s.Scenario.Name))
 }
 
-// Describe returns a short text that says where the runs come from: the simulator's seed, the model
-// checker's parameters, or "real nodes".
+// Describe returns a short text that says how the runs shown in the debugger were produced: the
+// simulator's seed, the model checker's parameters, or "real nodes".
 func (s *Source) Describe() i18n.Message {
 	switch {
 	case s.Recorded != nil:
@@ -148,8 +149,8 @@ func (b *Branch) interventionsUpTo(step int) []trace.Intervention {
 	return slices.DeleteFunc(slices.Clone(b.Interventions), func(d trace.Intervention) bool { return int(d.After)+minStepsOf(&d) > step })
 }
 
-// Save writes run b as a trace that the replay command accepts. It may be called on a background
-// goroutine.
+// Save writes b, a run that is open in the interactive debugger, to w as a trace file that
+// `quorumlab replay` accepts. It may be called on a background goroutine.
 func (s *Source) Save(ctx context.Context, b *Branch, w io.Writer) error {
 	switch {
 	case s.Model != nil:

@@ -131,8 +131,8 @@ func (b *Branch) lastReplyBetween(requestStep, responseStep int, node protocols.
 func (b *Branch) IsRoutine(step int) bool { return step >= 1 && b.steps.at(step).routine }
 
 // NotableSteps returns the steps of the run that are worth showing, in ascending order. It omits
-// routine steps, such as heartbeats, unless KeySteps lists them, for example because they have
-// commentary.
+// routine steps, such as heartbeats. A routine step is kept if the method KeySteps lists it as
+// important, for example because the scenario comments on it.
 func (b *Branch) NotableSteps() []int {
 	steps := b.KeySteps()
 	for step := 1; step <= b.Len(); step++ {

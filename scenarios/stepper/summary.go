@@ -18,8 +18,8 @@ import (
 type SummaryRow struct {
 	// Name is the name of the field or key.
 	Name i18n.Message
-	// Values holds the value on each node, which is empty if the node is down. For a model without
-	// real protocol nodes it has a single element.
+	// Values holds the value on each node; it is empty for a node that is down. When the debugger
+	// shows an abstract specification instead of protocol nodes, Values has a single element.
 	Values []i18n.Message
 	// Changed[i] is true if the last step changed Values[i].
 	Changed []bool
@@ -36,9 +36,9 @@ const (
 	fieldsBeforeKeys = 3
 )
 
-// Summary returns the table that shows the nodes side by side at the current step. Its rows are the
-// fields that the protocol selects, such as the role, the values of the first keys that clients
-// use, and what each node is waiting for.
+// Summary returns the table that shows the nodes side by side at the step that the user is viewing.
+// It has rows for the state that the protocol chooses to show, such as each node's role. Further
+// rows give the values of the first few keys that clients use, and what each node is waiting for.
 func (t *Tree) Summary() []SummaryRow {
 	w := t.World()
 	if state, ok := w.Nodes[0].Node.(*abstractState); ok {
@@ -121,7 +121,8 @@ func (t *Tree) waitingRow() SummaryRow {
 	return row
 }
 
-// describeWaiting returns what a node is waiting for: a start, its disk, its next timer or messages.
+// describeWaiting tells the user what the given simulated node is waiting for: to be started or
+// restarted, for an fsync to complete, for its next timer, or for messages.
 func (t *Tree) describeWaiting(cell *sim.Machine) i18n.Message {
 	switch {
 	case t.IsCrashed(cell.ID):

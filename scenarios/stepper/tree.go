@@ -141,7 +141,8 @@ func (t *Tree) World() *sim.World { return t.worlds.moveTo(t.at).after }
 // or nil at the start of the run.
 func (t *Tree) PreviousWorld() *sim.World { return t.worlds.moveTo(t.at).before }
 
-// LastStep returns the step of the run that the user is viewing, or nil at the start of the run.
+// LastStep returns the simulator step that led to the state that the user is viewing, or nil at the
+// start of the run.
 func (t *Tree) LastStep() *sim.Step {
 	if t.at.Step == 0 {
 		return nil

@@ -28,12 +28,14 @@ func (c *cached[K, V]) get(key K, compute func() V) V {
 	return c.value
 }
 
-// Inbox returns the events that are pending at the current step, such as messages in flight and
-// timers. The result is cached until the position changes, and the caller must not modify it.
+// Inbox returns the events that are pending at the step that the user is viewing, such as messages
+// in flight and timers. The result is cached until the user moves to another step, and the caller
+// must not modify it.
 func (c *Controller) Inbox() []InboxItem { return c.inbox.get(c.Tree.Position(), c.Tree.Inbox) }
 
-// Summary returns the table that shows the main fields of all nodes at the current step. The result
-// is cached until the position changes, and the caller must not modify it.
+// Summary returns the table that shows the main fields of all nodes at the step that the user is
+// viewing. The result is cached until the user moves to another step or run, and the caller must
+// not modify it.
 func (c *Controller) Summary() []SummaryRow { return c.summary.get(c.Tree.Position(), c.Tree.Summary) }
 
 // Filter returns the search query with which the user has filtered the steps of the current run,
@@ -55,8 +57,9 @@ func (c *Controller) Baseline() (Position, i18n.Message) {
 	return Position{here.Branch, here.Step - 1}, i18n.New("stepper.baseline.previous-step")
 }
 
-// Changes returns the fields of the cluster's state that differ from the previous step, or from the
-// bookmark or run that the user chose for comparison.
+// Changes returns the fields of the cluster's state that changed in the step that the user is
+// viewing. If the user has chosen a bookmarked step or another run for comparison, it returns the
+// differences from that state instead.
 func (c *Controller) Changes() []codec.Change {
 	baseline, _ := c.Baseline()
 	if baseline.Step < 0 {
@@ -70,15 +73,18 @@ func (c *Controller) Changes() []codec.Change {
 type Narration struct {
 	// Text is the narration or question that is shown, or "" if there is none.
 	Text string
-	// Number is the position of this stop among those of the run, from 1. It is 0 if Text is "".
+	// Number is the position of Text among all comments and questions of the run, from 1. It is 0
+	// if Text is "".
 	Number int
-	// Count is the number of stops in the run.
+	// Count is the number of comments and questions in the run.
 	Count int
-	// IsAtStop is true if the stop belongs to the current step, and false if it was passed earlier.
+	// IsAtStop is true if Text belongs to the step being viewed, and false if it remains from an
+	// earlier step.
 	IsAtStop bool
 	// IsQuestion is true if Text is a question.
 	IsQuestion bool
-	// Choices holds the possible answers. It is empty for an older question that offers none.
+	// Choices holds the possible answers. It is empty for a question in the older file format,
+	// which has no multiple choice.
 	Choices []string
 	// AwaitsPrediction is true if the question is asked at this step and the user has neither
 	// answered it nor asked to see the answer. The remaining fields are then zero.
@@ -157,8 +163,8 @@ func (c *Controller) NewViolations() (descriptions []i18n.Message) {
 }
 
 // StopsPlayback reports whether automatic playback should pause at the step that the user is
-// viewing, because it is the run's last step, violates a property, has an unanswered question, or
-// has a further stop.
+// viewing. It should if the step is the run's last, violates a property, has an unanswered
+// question, or has more commentary that the user has not seen yet.
 func (c *Controller) StopsPlayback() bool {
 	return c.Tree.Step() == c.Tree.StepCount() || c.NewViolations() != nil || c.Narration().AwaitsPrediction || c.stopOnSameStep(1) > 0
 }

@@ -12,14 +12,18 @@ type worldCache struct {
 	// It is kept because a user who steps back usually keeps stepping back.
 	checkpoint   *sim.World
 	checkpointAt Position
-	keyWorld     cached[Position, *sim.World] // the cluster's state at the last key step before the viewed one
-	hashAt       Position                     // the position that hash and encodedSize belong to
-	hash         uint64
-	encodedSize  int // the length in bytes of the state's canonical encoding
+	// keyWorld is the cluster's state at the last step before the viewed one that has commentary, a
+	// fault or a violation.
+	keyWorld cached[Position, *sim.World]
+	// hashAt is the run and step of the cluster state that hash and encodedSize describe.
+	hashAt      Position
+	hash        uint64
+	encodedSize int // the length in bytes of the state's canonical encoding
 }
 
-// maxIncrementalSteps is the longest move forward for which the cached cluster states are advanced
-// in place. For a longer move they are rebuilt from a snapshot.
+// maxIncrementalSteps is the most steps that the user can jump forward in the debugger with the
+// cached state of the cluster being advanced in place. After a longer jump, that state is rebuilt
+// from a snapshot.
 const maxIncrementalSteps = 100
 
 // moveTo makes the cache hold the cluster's states before and after the step at position p, and
@@ -49,8 +53,8 @@ func (c *worldCache) moveTo(p Position) *worldCache {
 // is kept, which makes stepping back fast.
 const checkpointDistance = 128
 
-// worldAt returns a copy of the cluster's state after the given step of run b. It is faster than
-// Branch.worldAt near recently visited steps.
+// worldAt returns a copy of the cluster's state after the given step of run b. It replays from a
+// cached state, so near recently viewed steps it is faster than Branch.worldAt.
 func (c *worldCache) worldAt(b *Branch, step int) *sim.World {
 	if c.checkpointAt.Branch != b || step < c.checkpointAt.Step || step > c.checkpointAt.Step+2*checkpointDistance {
 		_, kept := b.snapshots.latestUpTo(step)
@@ -67,6 +71,6 @@ func (c *worldCache) keyWorldAt(p Position) *sim.World {
 	return c.keyWorld.get(p, func() *sim.World { return p.Branch.worldAt(p.Step) })
 }
 
-// maxQuickHashBytes is the size of the largest encoded cluster state that can be hashed without
-// delaying a frame.
+// maxQuickHashBytes is the size of the largest encoded cluster state that the debugger can hash
+// without noticeably delaying a redraw of the screen.
 const maxQuickHashBytes = 64 << 10

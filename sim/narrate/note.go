@@ -103,7 +103,8 @@ func (n *Narrator) withTerm(action i18n.Message, note *protocols.Note) i18n.Mess
 	return i18n.New("narrate.note.with-term", "Action", action, "Name", display.Word(n.termName(note)), "Term", display.Term(note.Term))
 }
 
-// termName returns the protocol's English word for the number in note.Term.
+// termName returns the English word, such as "term" or "epoch", that the protocol uses for the
+// number in note.Term.
 func (n *Narrator) termName(note *protocols.Note) string {
 	for _, namer := range implementers(n.types, &n.termNamers) {
 		if name := namer.TermName(note.Kind); name != "" {

@@ -42,7 +42,7 @@ func (n *Narrator) abbreviateValue(value string) string {
 	return value
 }
 
-// abbreviateCommand returns a command with the short forms of its values.
+// abbreviateCommand returns a copy of a key-value command whose values are shortened for display.
 func (n *Narrator) abbreviateCommand(c kv.Command) kv.Command {
 	c.Value, c.Expect = n.abbreviateValue(c.Value), n.abbreviateValue(c.Expect)
 	return c
@@ -115,8 +115,8 @@ func (n *Narrator) MessageLabel(message protocols.Message) i18n.Message {
 	return i18n.Plain(n.labelFromFields(message))
 }
 
-// IsRoutine reports whether a message is of a kind, such as a heartbeat, that pictures hide unless
-// it changes something.
+// IsRoutine reports whether a message is background traffic, such as a heartbeat. Diagrams of a run
+// hide such a message unless it changes something.
 func IsRoutine(message protocols.Message) bool {
 	routine, ok := message.(display.Routine)
 	return ok && routine.IsRoutine()
@@ -157,7 +157,8 @@ func (n *Narrator) ShortCommand(command protocols.Command) string {
 	return text
 }
 
-// shortKVCommand returns a command of the key-value store in a few characters.
+// shortKVCommand formats a command of the key-value store in a few characters, as a label for a
+// diagram.
 func shortKVCommand(c kv.Command) string {
 	switch {
 	case c.Op == kv.Put, c.Op == kv.CAS && c.Absent:

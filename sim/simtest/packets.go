@@ -40,8 +40,8 @@ func (p *player) packetsInFlight(pairs []network.Pair) (packets []packet) {
 }
 
 // selectPackets returns the packets in flight that a test script selects with words of the form
-// "[next|last|all] [TYPE] [LINKS]". The result all is true if the first word is "all". It aborts
-// the script if no packet matches.
+// "[next|last|all] [TYPE] [LINKS]". Its second result is true if the first word is "all".
+// selectPackets aborts the script if no packet matches.
 func (p *player) selectPackets(words []string) (picked []packet, all bool) {
 	which := "next"
 	if len(words) > 0 && slices.Contains([]string{"next", "last", "all"}, words[0]) {
@@ -162,8 +162,8 @@ func (p *player) whyStuck(kind sim.Kind, q packet) string {
 // are released.
 func (p *player) hold(words []string) { p.sim.Hold(p.parseLinks(words)) }
 
-// release executes the script command "release LINKS", which lets the packets flow that "hold" has
-// delayed.
+// release executes the command "release LINKS" of a test script. It lets the packets flow again
+// that an earlier command "hold" has kept back on those links.
 func (p *player) release(words []string) { p.sim.Release(p.parseLinks(words)) }
 
 // cut executes the script command "cut LINKS", which starts a partition that cuts those network

@@ -175,7 +175,8 @@ func (p *player) choose(c sim.Choice) (done bool) {
 	return done
 }
 
-// injectFault injects a fault and then delivers pending client requests and replies.
+// injectFault injects a fault for a test script, and then delivers the pending client requests and
+// replies.
 func (p *player) injectFault(f sim.Fault) {
 	must(p.sim.InjectFault(f))
 	p.deliverClientCalls()

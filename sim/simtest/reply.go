@@ -20,8 +20,9 @@ var replySyntax = map[string]string{
 	"narrate.result.nothing-deleted": "ok, there was nothing",
 }
 
-// formatReply returns a result of narrate.Narrator.Outcome as a script writes it. The results of
-// a transaction's commands are separated by semicolons.
+// formatReply converts the description of a node's reply to a client, which
+// narrate.Narrator.Outcome produces, to the syntax that test scripts use for replies. The results
+// of a transaction's commands are separated by semicolons.
 func formatReply(reply i18n.Message) string {
 	if len(reply.Args) == 0 && (reply.ID == "" || reply.Text != "") {
 		return reply.Text

@@ -178,7 +178,8 @@ func (r *Reader) Comparer() io.Writer { return &comparer{reader: r} }
 // comparer is an io.Writer that compares the lines of a replay's trace with those of the recorded
 // trace, instead of storing them.
 type comparer struct {
-	reader  *Reader
+	reader *Reader
+	// started is true once the replay has written its first line, the header.
 	started bool
 	// verdicts holds the replay's verdict lines that no recorded line has matched yet.
 	verdicts [][]byte

@@ -178,8 +178,8 @@ func appendTimer(b []byte, prefix string, codec *codec.Codec, t protocols.Timer)
 	return appendNonzero(b, `,"key":`, t.Key)
 }
 
-// appendValue appends to b prefix, such as `,"result":`, and value as JSON. It appends nothing if
-// value is nil.
+// appendValue appends one member of a JSON object to b: first the given prefix, such as
+// `,"result":`, and then the value as JSON. It appends nothing if the value is nil.
 func appendValue(b []byte, prefix string, codec *codec.Codec, value any) []byte {
 	if value == nil {
 		return b

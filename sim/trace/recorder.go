@@ -146,7 +146,8 @@ func (r *Recorder) writeJSON(content any) {
 	r.write(append(line, '\n'))
 }
 
-// Hash returns the rolling hash so far, as it appears in the trace.
+// Hash returns the running hash of everything recorded so far, in the form in which it is written
+// to the trace file.
 func (r *Recorder) Hash() string { return string(appendHash(nil, r.hash)) }
 
 // write writes one line to the trace and records any error. It does nothing if there is no writer

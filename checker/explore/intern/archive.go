@@ -45,7 +45,7 @@ func NewArchiveReader(r io.Reader) *Archive {
 	return &Archive{from: bufio.NewReaderSize(r, archiveBuffer), sum: sha256.New()}
 }
 
-// Err returns the first error that occurred, or nil.
+// Err returns the first error that occurred while the archive was being read or written, or nil.
 func (a *Archive) Err() error { return a.err }
 
 // Finish ends the writing or reading of a checkpoint file, and returns the first error that
@@ -72,8 +72,8 @@ func (a *Archive) Finish() error {
 	return a.err
 }
 
-// IsReading reports whether values are being loaded from the checkpoint file, rather than saved to
-// it.
+// IsReading reports whether a is loading values from a checkpoint of the model checker's search,
+// rather than saving them to one.
 func (a *Archive) IsReading() bool { return a.from != nil }
 
 // Bytes writes b to the checkpoint file or, when the file is being read, fills b from it. It does
@@ -136,8 +136,8 @@ func isRaw(t reflect.Type) bool {
 	return t.Kind() <= reflect.Complex128 || t.Kind() == reflect.Array && isRaw(t.Elem())
 }
 
-// slice writes or reads a slice with its length. When reading, it grows the slice gradually, so
-// that a corrupt length cannot exhaust memory.
+// slice serializes the slice v with its length, or deserializes into v if the archive is open for
+// reading. When reading, it grows v gradually, so that a corrupt length cannot exhaust memory.
 func (a *Archive) slice(v reflect.Value) {
 	length := v.Len()
 	if a.Value(&length); a.IsReading() {

@@ -132,10 +132,11 @@ func Bytes[T any](n *Interner[string, T], key []byte, extraBytes int, newValue f
 // At returns the value that is stored with the key that has the given number.
 func (n *Interner[K, T]) At(id uint32) T { return *n.Ref(id) }
 
-// Key returns the key that was interned under a number.
+// Key returns the key to which the interner has assigned the given ID.
 func (n *Interner[K, T]) Key(id uint32) K { return n.items.At(id).key }
 
-// Ref returns a pointer to the value that is stored under a number. The value never moves.
+// Ref returns a pointer to the value that is stored under the given ID. The pointer stays valid as
+// the interner grows.
 func (n *Interner[K, T]) Ref(id uint32) *T { return &n.items.At(id).content }
 
 // Bytes returns the memory that the interned keys, their values and the hash table use. Call it

@@ -121,7 +121,7 @@ func (t *memoTable) doubled() *memoTable {
 	return &next
 }
 
-// Bytes returns the memory that the memo's table uses.
+// Bytes returns the memory that this cache's hash table uses.
 func (m *Memo) Bytes() uint64 {
 	if t := m.current.Load(); t != nil {
 		return uint64(unsafe.Sizeof(memoSlot{})) * uint64(len(*t))
@@ -176,7 +176,8 @@ func (a *Arena[T]) Add() (number uint32, item *T) {
 // Len returns the number of items.
 func (a *Arena[T]) Len() int { return a.count }
 
-// Bytes returns the arena's memory use. It must not be called during an Add.
+// Bytes returns how many bytes the arena has allocated for its items. It must not be called
+// concurrently with Arena.Add.
 func (a *Arena[T]) Bytes() uint64 {
 	if a.count == 0 {
 		return 0

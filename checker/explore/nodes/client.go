@@ -181,7 +181,8 @@ func (m *Model) retry(s *mutableState, client int, c clientState) {
 	s.recordEntry(historyEntry{client: uint8(client), outcome: outcome})
 }
 
-// reply puts a node's reply in flight, if the client is still waiting for it at that node.
+// reply updates the model state s so that r, a node's reply, is on its way to the client. It does
+// nothing unless the client is still waiting for that node to answer that request.
 func (m *Model) reply(s *mutableState, node protocols.NodeID, r reply) {
 	client := m.clientIndex(r.client)
 	if client < 0 {

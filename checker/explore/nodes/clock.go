@@ -28,7 +28,7 @@ func (m *Model) setTimer(c *nodeState, e *protocols.SetTimer) {
 	c.TimerTicks[at] = uint32(max(1, (after+m.config.Tick-1)/m.config.Tick))
 }
 
-// cancelTimer removes a timer from the node state, if that timer is set.
+// cancelTimer removes a timer from the node's pending timers, if it is among them.
 func (c *nodeState) cancelTimer(timer protocols.Timer) {
 	if at, set := slices.BinarySearchFunc(c.Timers, timer, compareTimers); set {
 		c.Timers = slices.Delete(c.Timers, at, at+1)
@@ -38,7 +38,8 @@ func (c *nodeState) cancelTimer(timer protocols.Timer) {
 	}
 }
 
-// dueTimers returns the timers that fire on the next tick of the node's clock.
+// dueTimers returns the node's timers that have one tick left, and so fire the next time that the
+// model checker advances the node's clock.
 func (c *nodeState) dueTimers() (due []protocols.Timer) {
 	for i, timer := range c.Timers {
 		if c.TimerTicks[i] == 1 {
@@ -175,8 +176,9 @@ func (m *Model) afterTick(nodeStateID uint32, ranSlow bool) uint32 {
 	})
 }
 
-// timeCanPass reports whether the clocks may advance by another tick in state. It is false once
-// they have reached the limit Budgets.Ticks.
+// timeCanPass reports whether the nodes' clocks may advance by another tick in the given model
+// state. It is false once they have reached Budgets.Ticks, the model checker's limit on elapsed
+// time.
 func (x *expander) timeCanPass(state []uint32) bool {
 	return x.budgets.Ticks > 0 && int(x.nodeOf(state[0]).Ticks) < x.budgets.Ticks
 }

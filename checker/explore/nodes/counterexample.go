@@ -42,8 +42,8 @@ func (m *Model) DescribeViolation(path *explore.Path, property string) i18n.Mess
 	return reason
 }
 
-// Failure returns the panic with which a path ends, including the stack. It returns nil if no node
-// panics on the path.
+// Failure returns the panic, with its stack, of the node that panics at the end of path, a sequence
+// of steps found by the model checker. It returns nil if no node panics on the path.
 func (m *Model) Failure(path *explore.Path) *sim.Failure {
 	if !m.hasPanicked(path.States[len(path.Steps)]) {
 		return nil

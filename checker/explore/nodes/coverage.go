@@ -28,9 +28,13 @@ type coverageCounts struct {
 // certain type of message. The parts of its name are separate fields, because joining the strings
 // for every transition would take as long as the transition itself.
 type branch struct {
-	category string // the category, such as ofEvent
-	action   string // actionReceived, actionFired or ""
-	name     string // the message type, timer, event, note or milestone
+	// category is the kind of behavior, for example ofEvent for an event that a node handles.
+	category string
+	// action is "received" for a message, "fired" for a timer, and otherwise "".
+	action string
+	// name identifies the message type, timer or other event, or the occurrence that the node
+	// reported.
+	name string
 }
 
 // The verbs with which the coverage report says that a message arrived or a timer fired.
@@ -159,8 +163,8 @@ func collectTypes(v reflect.Value, names map[string]bool) {
 	}
 }
 
-// eventName returns the name under which an event other than a message or a timer appears in
-// coverage reports.
+// eventName returns the name of a node's input event in the model checker's report of how often
+// each kind of event was handled. It is not used for messages and timers.
 func eventName(event protocols.Event) string {
 	switch event.(type) {
 	case protocols.Recovered:

@@ -13,16 +13,17 @@ import (
 // peer are lost. The counts are packed into lossBits bits per peer.
 type lostPackets uint32
 
-// When a node crashes, the model counts the lost packets for each of its peers. lossBits is the
-// number of bits for one such count, and maxLoss is the largest count.
+// When a node crashes, the model checker records for each peer how many packets in flight are lost.
+// lossBits is the number of bits for one such count, and maxLoss is the largest count.
 const (
 	lossBits = 6
 	maxLoss  = 1<<lossBits - 1
 )
 
-// maxLossyPeer is the highest node ID for which a lostPackets value has room to count the packets
-// lost in a crash. The model never loses a crashing node's packets to nodes with higher IDs. The
-// model checker's output mentions this limitation.
+// maxLossyPeer limits which packets a crash can lose during model checking: only those sent to
+// nodes whose ID is at most maxLossyPeer. The reason is that the type lostPackets has only 32 bits
+// for counting the lost packets of all receivers. The model checker's output mentions this
+// limitation.
 const maxLossyPeer = 32 / lossBits
 
 // with returns a copy of these per-peer counts of packets lost in a crash, with the given peer's

@@ -50,8 +50,9 @@ func (m *Model) Differences(before, after []uint32) []explain.Change {
 	return changes
 }
 
-// historyDifferences lists the operations that were invoked or have returned between two client
-// histories, which are given by their IDs.
+// historyDifferences compares two histories of client operations, and lists the invocations and
+// responses that only the later one has. The arguments are the IDs under which m.histories stores
+// the two.
 func (m *Model) historyDifferences(before, after uint32) (changes []explain.Change) {
 	was := m.operations(m.histories.At(before).entries)
 	seen := map[uint64][]history.Operation{} // the operations of each session that are in the earlier history

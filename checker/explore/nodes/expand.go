@@ -69,7 +69,8 @@ func (m *Model) linkIndex(a, b protocols.NodeID) int {
 // state.
 func (m *Model) clientWordIndex(client int) int { return m.nodeCount + m.pairCount() + client }
 
-// client returns the ID of the current state of the client with the given index.
+// client returns the number that stands for one client's current state in this state of the model.
+// The argument is the client's index in Config.Clients.
 func (s *mutableState) client(client int) uint32 { return s.words[s.m.clientWordIndex(client)] }
 
 // setClient stores stateID, the ID of an interned clientState, as the new state of the client with
@@ -81,16 +82,17 @@ func (s *mutableState) setClient(clientIndex int, stateID uint32) {
 // history returns a pointer to the entry of the state vector that identifies the client history.
 func (s *mutableState) history() *uint32 { return &s.words[len(s.words)-3] }
 
-// monitor returns a pointer to the element of the encoded model state that belongs to the invariant
-// checkers. That element is the number under which their state is stored.
+// monitor returns a pointer to the uint32 in the encoded model state that identifies the state of
+// the invariant checkers. Their state itself is stored in a separate table, under that number.
 func (s *mutableState) monitor() *uint32 { return &s.words[len(s.words)-2] }
 
-// budgets returns a pointer to the entry of the state vector that counts the faults and timeouts so
-// far.
+// budgets returns a pointer to the element of the encoded model state that counts how many faults
+// and timeouts have occurred on the way to this state. The search allows only a limited number (a
+// budget) of each.
 func (s *mutableState) budgets() *uint32 { return &s.words[len(s.words)-1] }
 
-// recordEntry appends the invocation or the return of an operation to the client history. Requests
-// for membership changes are not recorded.
+// recordEntry appends the invocation or the return of a client's operation to the history of
+// operations that this state holds. Requests for membership changes are not recorded.
 func (s *mutableState) recordEntry(e historyEntry) {
 	if s.skipChecks || int(e.client) == s.m.operator {
 		return
@@ -167,20 +169,21 @@ type expander struct {
 	// upNodes is the set of running nodes, and blockedNodes the set of those that get no input until
 	// their fsync completes. Node i+1 is bit i.
 	upNodes, blockedNodes uint32
-	// testingActor is true while partial-order reduction tests whether the steps of one node or client
-	// may be explored before all others.
+	// testingActor is true while partial-order reduction tests whether it suffices to explore the
+	// steps of just one actor (a node or a client) in the current state.
 	testingActor bool
 	// onlyNode restricts the expansion to the steps of one node, and frozenNode leaves out the steps
 	// of one node. Both are 0 except during partial-order reduction.
 	onlyNode, frozenNode protocols.NodeID
-	// affectsActor is true once partial-order reduction has found a reason why the steps of the
-	// node or client under test cannot be explored before all others.
+	// affectsActor is true once partial-order reduction has found that exploring only the steps of
+	// the actor (a node or a client) under test would not suffice.
 	affectsActor bool
 	// inWarmUp is true while the model runs the cluster from boot to the state where the search
 	// starts. The limits on faults and timers (budgets) do not apply then.
 	inWarmUp bool
 	budgets  Budgets
-	// skipNoOps is true if a datagram stays in flight while its delivery would change nothing.
+	// skipNoOps is true if the search does not explore the delivery of a datagram that would change
+	// nothing. The datagram then stays in flight.
 	skipNoOps bool
 	// advisoryFirst is true if a message with priority, such as an election vote, is in flight and
 	// must arrive before any other.
@@ -260,8 +263,8 @@ func budgetUsed(faultCounts uint32, counterShift int) int {
 }
 
 // useBudget counts one more fault or timeout in the successor state that is being built, so that
-// the limit on their number can be enforced. The state packs a counter for each kind into one word.
-// counterShift selects the counter by its bit offset, such as usedCrashes.
+// the model checker can limit their number. The state packs a counter for each kind of fault into
+// one uint32. counterShift is the bit offset of the counter to increment, such as usedCrashes.
 func (x *expander) useBudget(counterShift int) { *x.next.budgets() += 1 << counterShift }
 
 // load prepares x to compute the successors of state and to add them to the buffer b.
@@ -362,8 +365,10 @@ func (x *expander) expandNode(id protocols.NodeID) {
 	}
 }
 
-// restart adds the successor state in which the crashed node id has restarted. variant is
-// restartIntact, restartEmptyDisk, restartOlderDisk or restartUpgraded.
+// restart adds the successor state in which the crashed node with the given ID has restarted. The
+// argument `variant` says how: unchanged (restartIntact), with an empty disk (restartEmptyDisk),
+// with its disk rolled back to an earlier state (restartOlderDisk), or with an edited configuration
+// (restartUpgraded).
 func (x *expander) restart(id protocols.NodeID, variant int) {
 	s := x.beginStep()
 	s.apply(id, s.transitionOf(id, input{kind: inputRestart, variant: variant}))

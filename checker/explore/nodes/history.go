@@ -23,7 +23,8 @@ type historyEntry struct {
 // outcome.
 type clientOutcome uint8
 
-// An operation succeeded (ok), certainly had no effect (fail), or may have had one (info).
+// These are the outcomes of a client's operation, named as in Jepsen. It succeeded (ok), certainly
+// had no effect (fail), or may have had one (info).
 const (
 	okOutcome clientOutcome = iota + 1
 	failOutcome
@@ -91,9 +92,10 @@ func (m *Model) checkHistory(entries []historyEntry) *checkedHistory {
 	return checked
 }
 
-// operations returns the client history: the operations from before the search began, continued by
-// the invocations and returns in entries. Its timestamps are logical: they number all invocations
-// and returns in order.
+// operations returns the history of client operations for one explored state. It consists of the
+// operations that were simulated before model checking began, followed by the invocations and
+// returns in the argument `entries`. Its timestamps are logical: they number all invocations and
+// returns in order.
 func (m *Model) operations(entries []historyEntry) history.History {
 	ops := slices.Clone(m.prefixHistory)
 	invoked, open := make([]int, len(m.config.Clients)), make([]int, len(m.config.Clients))

@@ -140,7 +140,8 @@ func (v view) LastRequest(id protocols.ClientID) uint64 {
 	return uint64(len(v.m.setup.Clients[id-1].Script))
 }
 
-// Now returns 0, because explored states have no time.
+// Now gives the invariant checkers the current time. It is always 0, because the model checker's
+// states have no time.
 func (v view) Now() time.Duration { return 0 }
 
 // Clock returns 0 as the reading of any node's clock, because explored states have no time.
@@ -304,8 +305,9 @@ func (m *Model) IsVacuous(property string) bool {
 	return bit == 0 || bit >= bitFirstInvariant && m.exercised.Load()&bit == 0
 }
 
-// WhyVacuous explains why the search never exercised a property that can be checked only at the end
-// of a run, such as a liveness invariant. It returns the zero Message for any other property.
+// WhyVacuous explains to the user why model checking never tested the named property, if that
+// property can be checked only at the end of a run, like a liveness invariant. It returns the zero
+// Message for any other property.
 func (m *Model) WhyVacuous(property string) i18n.Message {
 	if m.isCheckedOnSuffixes(property) {
 		return i18n.New("model.vacuous.suffixes")
@@ -352,8 +354,8 @@ func (s *mutableState) observeAcknowledgement(client int, request uint8) {
 	}
 }
 
-// newAcknowledgement returns the record that tells the invariants that a client's request has
-// succeeded.
+// newAcknowledgement returns the event that tells the invariant checkers that a client's request
+// has succeeded. The argument `request` is the client's sequence number for that request.
 func newAcknowledgement(client protocols.ClientID, request uint64, command protocols.Command) *observation {
 	return &observation{Request: request, Client: sim.ClientStep{Client: client, Returned: true, Outcome: sim.OK, Command: command}}
 }
@@ -488,7 +490,8 @@ func (*nodeView) Step(time.Duration, protocols.Event, *protocols.Effects) {
 	panic("nodes: a nodeView cannot take steps")
 }
 
-// StateMachine returns the state machine of the node that h presents to the invariant checkers.
+// StateMachine returns this node's replicated state machine, so that the invariant checkers can
+// inspect it.
 func (h *nodeView) StateMachine() protocols.StateMachine { return h.Machine }
 
 // CachedResult looks up a client's request in the node's cache of results, which serves to answer
@@ -521,9 +524,9 @@ func (h *nodeView) Locked(transaction uint64) int {
 	return 0
 }
 
-// Balance is a stub that returns 0. It exists only so that nodeView satisfies the interface
-// commit.Resource. The model checker gets the actual value, the sum of a participant's account
-// balances, from the protocol's node itself.
+// Balance always returns 0. It exists only so that nodeView satisfies the interface
+// commit.Resource, where Balance is the sum of the bank accounts that a participant stores. The
+// model checker reads the real sum directly from the protocol's node.
 func (*nodeView) Balance() int64 { return 0 }
 
 // Pending is a stub that returns 0. It exists only so that nodeView satisfies the interface

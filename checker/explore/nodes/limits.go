@@ -83,8 +83,8 @@ func (m *Model) isAdvisory(message uint32) bool {
 	return ok
 }
 
-// dropsAreRedundant reports whether the search can skip the loss of datagrams, because leaving a
-// datagram in flight forever covers the same behaviors.
+// dropsAreRedundant reports whether the model checker need not explore steps that drop a datagram,
+// because leaving the datagram in flight forever covers the same behaviors.
 func (m *Model) dropsAreRedundant() bool {
 	return m.skipsNoOpDatagrams() && m.config.Budgets.IdleTimers == 0
 }
@@ -117,9 +117,10 @@ func (o *transition) isSilent() bool {
 	return o.send(0) == 0 && o.observation == 0 && (o.rareEffects == nil || len(o.replies) == 0 && o.violation.IsZero())
 }
 
-// expandTimers adds a successor state for each timer that may fire. A run has two limits on timer
-// firings. A firing counts against Budgets.IdleTimers if the cluster has nothing else to do and
-// that limit is not yet reached, and against Budgets.Timers otherwise.
+// expandTimers adds a successor state for each timer that may fire. The model checker limits how
+// many timers fire in one run, with two allowances. A firing while the cluster has nothing else to
+// do is charged to Budgets.IdleTimers, until that is used up. Any other firing is charged to
+// Budgets.Timers.
 func (x *expander) expandTimers() {
 	field := usedTimers
 	switch {

@@ -34,8 +34,9 @@ const (
 	linkFlagBits = 2*iota - 1
 )
 
-// linkOf returns the state of a link, given the link's entry in the vector that encodes a model
-// state.
+// linkOf returns the state of the network link between two nodes. A model state is a slice of
+// uint32, in which one element for each link refers to that link's separately stored state. The
+// argument is such an element.
 func (m *Model) linkOf(word uint32) *linkState { return m.linkStates.At(word >> linkFlagBits) }
 
 // linkEvent is something that happens to the network link between two nodes, such as the sending,
@@ -167,8 +168,9 @@ func (v linkEvent) key() uint32 {
 // delivery does to a link, the model checker builds a network of just these two nodes.
 var linkEnds = [2]protocols.NodeID{1, 2}
 
-// computeLinkTransition applies an event to a link by running the simulator's network code on a
-// network of two nodes. The model and the simulator therefore agree on how links behave.
+// computeLinkTransition computes how the network link between two nodes, in state p, reacts to the
+// event v, such as a send or a dropped packet. It runs the simulator's network code on a network of
+// two nodes, so that the model checker and the simulator agree on how links behave.
 func (m *Model) computeLinkTransition(p *linkState, v linkEvent) linkTransition {
 	n := network.New(2, m.config.Protocol.Links)
 	n.Up[0], n.Up[1] = v.up[0], v.up[1]

@@ -31,9 +31,9 @@ import (
 //
 // Datagrams to a crashed node are lost, and no-op datagrams are delivered.
 
-// prepareLiveness sets up the liveness check. It chooses the condition that must eventually hold,
-// and gives each timer a bit in the mask of fairness constraints. It returns an error if the model
-// has no clients.
+// prepareLiveness sets up the model checker's liveness check. It chooses the condition that must
+// eventually hold, which depends on whether the protocol is one for atomic commit. It also prepares
+// to treat each timer as a fairness constraint. It returns an error if the model has no clients.
 func (m *Model) prepareLiveness() error {
 	if len(m.config.Clients) == 0 {
 		return errors.New("eventually needs at least one client, because it checks what becomes of the clients' requests")
@@ -77,7 +77,7 @@ type timerClasses struct {
 	counts []int             // the number of timers that have appeared at each node
 }
 
-// nodeTimer identifies a timer within the cluster.
+// nodeTimer identifies one timer of one node.
 type nodeTimer struct {
 	node  protocols.NodeID
 	timer protocols.Timer
@@ -159,8 +159,8 @@ func (x *expander) Obligations(state []uint32) (owed uint64) {
 	return owed
 }
 
-// dropsForCrashedNodes reports whether a datagram to a crashed node is lost. Otherwise it waits for
-// the restart.
+// dropsForCrashedNodes reports whether, in this model, a datagram that is addressed to a crashed
+// node is lost. If not, the datagram stays in flight until the node restarts.
 func (x *expander) dropsForCrashedNodes() bool {
 	return x.config.CheckLiveness && x.config.Protocol.Links == protocols.Datagram && !x.inWarmUp
 }
@@ -192,8 +192,9 @@ func (x *expander) expandIdle() {
 	}
 }
 
-// expandIdleTimers adds a successor state for the firing of each of a node's timers, when the
-// cluster is idle during a liveness check. These firings do not count against any limit.
+// expandIdleTimers adds one successor state for each pending timer of node id, in which that timer
+// has fired. It is used when the cluster is idle during a liveness check. These firings do not
+// count against the model checker's limit on fired timers.
 func (x *expander) expandIdleTimers(id protocols.NodeID) {
 	for at, timer := range x.node(id).Timers {
 		s, number := x.beginStep(), x.timers.Intern(timer)
@@ -233,9 +234,9 @@ func (x *expander) restartAttempts(s *mutableState, client int) {
 }
 
 // livenessHits checks whether the given state satisfies the condition that the liveness check
-// requires to hold eventually. The condition is that all clients have been served or, for a commit
-// protocol, that no participant is in doubt. If it holds, the result is that property's bit,
-// bitServed or bitNoneInDoubt; otherwise it is 0.
+// requires to hold eventually. Depending on the check, the condition is that all clients have been
+// served, or that no participant of a commit protocol is in doubt. The result is a bit mask of the
+// satisfied properties: bitServed, bitNoneInDoubt, or 0 for neither.
 func (x *expander) livenessHits(state []uint32) (hits uint64) {
 	switch {
 	case !x.checksService && x.noneInDoubt(state):

@@ -17,9 +17,13 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// The bits that stand for properties in the bit sets of violated or reached properties. The
-// built-in properties come first. From bitFirstInvariant on follow the protocol's invariants, and
-// then the consistency models of the client history.
+// The model checker keeps bit sets of the properties that are violated or reached, and these
+// constants are the bits. The first eight are built in. In order, they stand for: a message was
+// sent before a write that it depends on was durable; a node panicked; a client was answered; a
+// node deviated from its formal specification; the total of all account balances changed; the
+// invariant on the locks of in-doubt transactions failed; no transaction is in doubt; and the
+// clients have been served. From bitFirstInvariant on follow the protocol's invariants, and then
+// the consistency models of the client history.
 const (
 	bitFsyncOrder uint64 = 1 << iota
 	bitPanic
@@ -54,16 +58,18 @@ type Model struct {
 
 	// These tables give each distinct value a small ID, by which states, steps and cache keys refer
 	// to it.
-	nodeStates   intern.Interner[string, *nodeState]
-	disks        intern.Interner[string, protocols.Disk]
-	timers       intern.Set[protocols.Timer]
-	messages     intern.Interner[string, protocols.Message]
-	replies      intern.Interner[string, protocols.Reply]
-	linkStates   intern.Interner[string, *linkState]
-	clients      intern.Set[clientState]
-	entries      intern.Set[historyEntry]
-	histories    intern.Interner[string, *checkedHistory]
-	monitors     intern.Interner[string, *monitor]
+	nodeStates intern.Interner[string, *nodeState]
+	disks      intern.Interner[string, protocols.Disk]
+	timers     intern.Set[protocols.Timer]
+	messages   intern.Interner[string, protocols.Message]
+	replies    intern.Interner[string, protocols.Reply]
+	linkStates intern.Interner[string, *linkState]
+	clients    intern.Set[clientState]
+	entries    intern.Set[historyEntry]
+	histories  intern.Interner[string, *checkedHistory]
+	// monitors holds the distinct states of the invariant checkers.
+	monitors intern.Interner[string, *monitor]
+	// observations holds the summaries of steps that the invariant checkers read.
 	observations intern.Interner[string, *observation]
 	values       intern.Interner[string, struct{}]
 	transactions intern.Set[uint64]
@@ -79,8 +85,9 @@ type Model struct {
 	monitorCache     intern.Memo // monitor, observation → monitor
 	abstractionCache intern.Memo // link, direction → link with a placeholder for the packets
 	historyCache     intern.Memo // history, entry → history
-	resourceCache    intern.Memo // node, query → result from the node's resource
-	tickCache        intern.Memo // node, whether its clock runs slow → node after a tick
+	// resourceCache maps a node's state and a query about its part in transactions to the answer.
+	resourceCache intern.Memo
+	tickCache     intern.Memo // node, whether its clock runs slow → node after a tick
 
 	// invariants are those of the protocol's invariants that are checked step by step, with the
 	// simulator's checkers.
@@ -99,7 +106,8 @@ type Model struct {
 	checksExecution  bool  // an invariant re-executes the delivered commands
 	checksService    bool  // the liveness property is that all clients are served
 	initialBalance   int64 // the sum of all account balances at the start of the search
-	timerFairness    timerClasses
+	// timerFairness assigns the nodes' timers to the fairness constraints of the liveness check.
+	timerFairness timerClasses
 
 	// warmUp is the fault-free path from boot to the state where the search starts. It is nil if
 	// the search starts at boot. If the search continues a simulated run, the path consists of the
@@ -129,9 +137,10 @@ const maxCommands = 255
 // has only four bits for that ID.
 const maxIsolatedNode = MaxBudget
 
-// New returns the model that a Config describes. It returns an error if the protocol rejects its
-// parameters, if a limit on faults is out of range, or if the search is to continue a simulated run
-// whose final state the model cannot represent.
+// New returns the model of a cluster that config describes, for the model checker to explore. It
+// returns an error if the protocol rejects its parameters or if a limit on faults is out of range.
+// If the search is to start from the last state of a simulated run, it is also an error if the
+// model cannot represent that state.
 func New(config Config) (*Model, error) {
 	if err := config.validate(); err != nil {
 		return nil, err
@@ -215,9 +224,9 @@ func (m *Model) prepareClients() error {
 	return nil
 }
 
-// Width returns the length of the uint32 vector that encodes a model state. It has one entry for
-// each node, each pair of nodes and each client, followed by one each for the client history, the
-// invariant checkers and the counts of faults.
+// Width returns the length of the uint32 vector that encodes a model state. The vector has one
+// entry for each node, each pair of nodes and each client. Three more entries hold the client
+// history, the state of the invariant checkers, and the numbers of faults injected so far.
 func (m *Model) Width() int { return m.nodeCount + m.pairCount() + len(m.config.Clients) + 3 }
 
 // pairCount returns the number of unordered pairs of nodes, which is the number of links.

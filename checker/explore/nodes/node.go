@@ -25,7 +25,7 @@ type nodeState struct {
 	// checked. It is nil while the node is down, if there is no specification, and after the node
 	// has deviated from it.
 	Spec Spec
-	// Ticks counts the ticks that have passed since the start of the search.
+	// Ticks counts the ticks of this node's clock since the start of the search.
 	Ticks uint32
 	// SlowTicks counts the ticks during which this node's clock ran slow.
 	SlowTicks uint32
@@ -56,7 +56,8 @@ type input struct {
 	instantFsync bool
 }
 
-// inputKind is the kind of an input, such as a message, a timer or a crash.
+// inputKind is the kind of an event that happens to a node in the model checker, such as a message,
+// a timer or a crash.
 type inputKind uint8
 
 // These are the kinds of event that the model checker can give to a node.
@@ -123,7 +124,8 @@ func (m *Model) packSend(e protocols.Send) packedSend {
 // to returns the receiver of the message.
 func (s packedSend) to() protocols.NodeID { return protocols.NodeID(s >> detailBits) }
 
-// message returns the number under which the model checker has stored the message to be sent.
+// message returns the ID of the message that s sends. The model checker stores each distinct
+// message once, and refers to it by this ID.
 func (s packedSend) message() uint32 { return uint32(s) & (1<<detailBits - 1) }
 
 // send returns the i-th message, counted from 0, that a node sent while it handled one event. It
@@ -138,7 +140,8 @@ func (o *transition) send(i int) packedSend {
 	return o.rareEffects.sends[i-len(o.sends)]
 }
 
-// addSend appends an outgoing message to the transition.
+// addSend adds s to the messages that a node sends while it handles one event. o is the model
+// checker's record of that step of the node.
 func (o *transition) addSend(s packedSend) {
 	for i := range o.sends {
 		if o.sends[i] == 0 {
@@ -234,8 +237,9 @@ func inputKey(a input) uint32 {
 	return key
 }
 
-// detailBits is the width of one field in the integer key under which the model caches a node's
-// response to an event. The field holds the ID of the event's message, timer or client request.
+// detailBits is the number of bits for the ID of a message, timer or client request in a cache key.
+// The model checker caches how a node reacts to each event, under a key that is packed into one
+// integer.
 const detailBits = 24
 
 // mustFitDetail checks that the ID of a message, a timer or a request is small enough, and returns
@@ -303,8 +307,8 @@ func (m *Model) computeTransition(before *nodeState, a input) *transition {
 	return o
 }
 
-// completeFsync completes the node's running fsync and starts the next one, if writes are pending.
-// It returns the event for the node.
+// completeFsync completes the fsync in progress at node c, and starts the next one if writes are
+// pending. It returns the Persisted event that tells the node of the completion.
 func (m *Model) completeFsync(c *nodeState) protocols.Event {
 	if m.config.Budgets.DiskLosses > m.diskLosses(c) {
 		disk := c.Disk.Copy()
@@ -446,8 +450,9 @@ var keyBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // looks the value up.
 const memoryPerKeyByte = 5
 
-// internEncoded returns the ID of value in interner, where it is looked up by its canonical
-// encoding. If value is new, the result of newStored is stored under that ID.
+// internEncoded returns the ID under which the given table, `interner`, knows the value. The lookup
+// uses the value's canonical encoding. If the value is new, it gets a new ID, and the table stores
+// the result of calling newStored under that ID.
 func internEncoded[T any](m *Model, interner *intern.Interner[string, T], value any, newStored func() T) uint32 {
 	buffer := keyBuffers.Get().(*[]byte)
 	defer keyBuffers.Put(buffer)

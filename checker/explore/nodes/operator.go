@@ -70,8 +70,8 @@ func (m *Model) addOperator(id protocols.ClientID) error {
 	return nil
 }
 
-// clientCount returns the number of ordinary clients, not counting the one that requests membership
-// changes.
+// clientCount returns the number of ordinary clients in the model. It excludes the special client
+// that acts as an administrator and requests membership changes.
 func (m *Model) clientCount() int {
 	if m.operator >= 0 {
 		return m.operator
@@ -84,11 +84,13 @@ func (m *Model) clientCount() int {
 // in which node i+1 is bit i.
 type operatorView struct{ current, wanted uint8 }
 
-// withoutRequest returns the state of the modelled administrator after a request for a membership
-// change has ended. The result has the current membership of e, but no requested one.
+// withoutRequest returns e as it is after a request for a membership change has ended: the current
+// members are kept, and the requested ones are cleared. e is the state of the special client that
+// requests such changes in the model.
 func (e operatorView) withoutRequest() operatorView { return operatorView{current: e.current} }
 
-// memberBits returns a membership as a bit set. An empty list stands for all servers.
+// memberBits returns a list of voting members as a bit set with one bit for each node. An empty
+// list stands for all servers.
 func (m *Model) memberBits(members []protocols.NodeID) (all uint8) {
 	for _, id := range members {
 		all |= 1 << (id - 1)
@@ -100,7 +102,7 @@ func (m *Model) memberBits(members []protocols.NodeID) (all uint8) {
 }
 
 // serverCount returns the number of nodes that can be cluster members. Any nodes with higher IDs
-// are applications, which use the cluster as a service.
+// run client programs, such as users of a lock, that use the cluster as a service.
 func (m *Model) serverCount() int { return m.nodeCount - m.config.Protocol.Lab.Applications }
 
 // membersOf returns the nodes in a bit set, in ascending order.
@@ -111,8 +113,9 @@ func membersOf(set uint8) (ids []protocols.NodeID) {
 	return ids
 }
 
-// command returns the command in a, a client request that is about to reach a node in the model. It
-// is one of the commands configured for that client, or a membership change.
+// command returns the command that a client's request carries. The argument is that request, as it
+// is about to reach a node in the model. The result is one of the commands configured for that
+// client, or a membership change.
 func (m *Model) command(a input) protocols.Command {
 	if int(a.client)-1 == m.operator {
 		return protocols.Reconfigure{Members: membersOf(a.members)}

@@ -31,8 +31,8 @@ type Prefix struct {
 	MaxOperations int
 }
 
-// StartError reports that the search cannot continue a simulated run, because the run ends in a
-// state that the model cannot represent.
+// StartError reports that the model checker cannot start its search from the last state of a
+// simulated run, because it cannot represent that state.
 type StartError struct {
 	// Reason says which part of the state is the problem.
 	Reason string
@@ -67,7 +67,8 @@ type prefixRecord struct {
 	// omittedClients names the clients that have operations left, but may not invoke them because
 	// of Prefix.MaxClients.
 	omittedClients []string
-	// hasOmittedOperations is true if Prefix.MaxOperations cuts the script of a selected client short.
+	// hasOmittedOperations is true if a client that takes part in the search has more operations
+	// left than Prefix.MaxOperations allows.
 	hasOmittedOperations bool
 	// pausedNodes lists the nodes that are paused when the search begins.
 	pausedNodes []protocols.NodeID
@@ -278,9 +279,9 @@ func updateSlowNodes(slow []protocols.NodeID, f *sim.Fault) []protocols.NodeID {
 	return slow
 }
 
-// observeNode checks one step of a simulated node (machine). The model checker can start from a
-// state that a simulation has reached. The steps of that simulation get the same checks here as the
-// steps that the model checker explores.
+// observeNode checks one step that a node took in a simulation whose final state will be the model
+// checker's initial state. The step gets the same checks as those that the model checker explores
+// itself. machine holds the simulated node.
 func (p *prefixImporter) observeNode(machine *sim.Machine, step *sim.Step) {
 	c := &p.tracked[machine.ID-1]
 	c.ID, c.Node, c.Disk = machine.ID, machine.Node, machine.Disk
@@ -337,7 +338,9 @@ func (p *prefixImporter) observeClient(w *sim.World, c *sim.ClientStep) {
 	}
 }
 
-// importNodes copies the state of each simulated node into s, the start state of the search.
+// importNodes copies the state of each node of the simulated cluster w into s, the state from which
+// the model checker will search. It returns an error for a condition that the model cannot
+// represent, such as a hung disk.
 func (p *prefixImporter) importNodes(w *sim.World, s *mutableState) (err error) {
 	for i, id := range p.ids {
 		cell := &w.Nodes[i]

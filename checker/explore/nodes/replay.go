@@ -13,9 +13,10 @@ import (
 	"quorumlab/sim"
 )
 
-// Replay repeats a path of the model in the simulator, and compares the nodes, disks, timers and
-// packets of the two after every step. An error means that the model is wrong. It names the first
-// step that the simulator cannot take, or after which the two differ.
+// Replay repeats in the simulator a sequence of steps that the model checker found. After every
+// step it compares the model's nodes, disks, timers and packets with the simulator's. An error
+// means that the model is wrong. The error names the first step that the simulator cannot take, or
+// after which the two differ.
 func (m *Model) Replay(path *explore.Path) error {
 	_, err := m.replayObserved(path, ignoreStep)
 	return err
@@ -111,7 +112,8 @@ func (m *Model) adaptClients(w *sim.World) {
 	}
 }
 
-// simClient returns the simulator's counterpart of the model's client with the given index.
+// simClient returns the client in the simulated cluster w that corresponds to one of the model
+// checker's clients. The argument `client` is an index into Config.Clients.
 func (m *Model) simClient(w *sim.World, client int) *sim.Client {
 	return &w.Clients[m.config.Clients[client].id-1]
 }
@@ -181,9 +183,10 @@ func (m *Model) replayMainPart(w *sim.World, label explore.Label, stateBefore []
 	return err
 }
 
-// replayInstantEvents completes, in the simulator w, the fsyncs and replies that the model treats
-// as instantaneous. It calls apply to carry out each of them. stateAfter is the model state that
-// should result, or nil if fsyncs must stay pending.
+// replayInstantEvents helps to replay a path of the model checker in the simulator w. The model
+// checker may treat fsyncs and replies to clients as instantaneous, but the simulator needs a step
+// for each. replayInstantEvents calls apply to take those steps. stateAfter is the model checker's
+// state that should result, or nil if fsyncs must stay pending.
 func (m *Model) replayInstantEvents(w *sim.World, stateAfter []uint32, apply func(sim.Choice, *sim.Fault)) {
 	if stateAfter != nil && m.config.Limits.BlockOnFsync && budgetUsed(stateAfter[len(stateAfter)-1], usedCrashes) >= m.config.Budgets.Crashes {
 		for i := range w.Nodes {

@@ -99,8 +99,8 @@ func (m *Model) totalBalance(state []uint32) (sum int64, known bool) {
 }
 
 // resourceHits checks two invariants of commit protocols in a state: that the total of the account
-// balances is unchanged, and that participants in doubt still hold their locks. It returns the bits
-// of the violated ones.
+// balances is unchanged, and that participants in doubt still hold their locks. It returns a bit
+// set with one bit for each violated invariant.
 func (m *Model) resourceHits(state []uint32) (hits uint64) {
 	if m.checksBalances {
 		if sum, known := m.totalBalance(state); known && sum != m.initialBalance {

@@ -70,9 +70,9 @@ func (m *Model) hasLeader() bool {
 	return leader != 0 && m.nodeOf(words[leader-1]).Up
 }
 
-// electLeader extends the run that leads to the start of the search until there is a leader. It
-// fires one timer of each node in turn, and completes the messages and fsyncs that result. If no
-// leader is elected, it leaves the run as it was.
+// electLeader runs the modeled cluster until it has a leader, so that model checking can start from
+// there. It fires one timer of each node in turn, and completes the messages and fsyncs that
+// result. If no leader is elected, the start state stays as it was.
 func (m *Model) electLeader(stepper *explore.Stepper) error {
 	lastNode, before := 0, *m.warmUp
 	for i := 0; i < maxElectionTimers && !m.hasLeader(); i++ {
@@ -127,8 +127,9 @@ func (m *Model) completeInFlight(stepper *explore.Stepper) error {
 // startState returns the state where the search starts.
 func (m *Model) startState() []uint32 { return m.warmUp.States[len(m.warmUp.Steps)] }
 
-// extendWarmUp appends a step, and the state after it, to the run that leads from boot to the start
-// of the search.
+// extendWarmUp appends a step, and the state after it, to the warm-up run. That run takes the
+// cluster from boot to the state at which model checking starts, such as one with an elected
+// leader.
 func (m *Model) extendWarmUp(state []uint32, label explore.Label) {
 	m.warmUp.States, m.warmUp.Steps = append(m.warmUp.States, state), append(m.warmUp.Steps, label)
 }

@@ -85,7 +85,8 @@ func (m *Model) Kinds() []string {
 	return names
 }
 
-// Action is a step of the model as data, for callers that select among the possible steps.
+// Action describes one step that the model checker can take, such as a delivery or a crash, in
+// fields rather than as text. Callers use it to select among the possible steps.
 type Action struct {
 	// Kind is the step's name in Model.Kinds, such as "deliver".
 	Kind string
@@ -242,7 +243,8 @@ func (m *Model) describeClientStep(label explore.Label) i18n.Message {
 	return i18n.New("model.step.invoke", "Client", client.Name, "Command", m.narrator.Value(client.Commands[b]))
 }
 
-// describeLostPackets says which packets a crash loses. It returns the zero Message if none.
+// describeLostPackets tells the user which packets in flight are lost when a node crashes. It
+// returns the zero Message if none are.
 func (m *Model) describeLostPackets(lost lostPackets) i18n.Message {
 	var parts []i18n.Message
 	for _, peer := range m.ids {

@@ -77,8 +77,9 @@ func (m *Model) SimulateSuffix(ctx context.Context, path *explore.Path) ([]verdi
 	})
 }
 
-// isCheckedOnSuffixes reports whether the named property is checked by running a simulation onward
-// from explored states, as properties that need time to pass are.
+// isCheckedOnSuffixes reports whether the named property is checked by simulations that continue
+// from the states that the model checker has explored. That is needed for properties that depend on
+// time, because the model checker has no clock.
 func (m *Model) isCheckedOnSuffixes(property string) bool {
 	return slices.ContainsFunc(m.config.Suffixes.Properties, func(p explore.Property) bool { return p.Name == property })
 }

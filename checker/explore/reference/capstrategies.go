@@ -200,5 +200,6 @@ func (*CapStrategies) Processes() []string { return []string{"cap-strategies"} }
 // no steps.
 func (*CapStrategies) Actor(explore.Label) int { return 0 }
 
-// DescribeStep returns a placeholder text, because the model has no steps to describe.
+// DescribeStep returns a placeholder text. This model of the CAP theorem consists only of initial
+// states, so it has no transitions to describe.
 func (*CapStrategies) DescribeStep(explore.Label) i18n.Message { return i18n.Plain("strategy") }

@@ -21,8 +21,8 @@ func (s *packedModel) Width() int { return s.width }
 // Kinds returns the names of the model's kinds of step, which TLA+ calls actions.
 func (s *packedModel) Kinds() []string { return s.kinds }
 
-// Bytes returns the memory that the model uses for side tables. It is 0, because these models keep
-// everything in the state vector.
+// Bytes returns the memory that the model uses in addition to the states that the model checker
+// stores. It is 0, because a packedModel keeps everything in those states.
 func (s *packedModel) Bytes() uint64 { return 0 }
 
 // Initial adds the only initial state, in which all bits are 0, to the buffer b.
@@ -31,9 +31,9 @@ func (s *packedModel) Initial(b *explore.Batch) {
 	b.Add(0)
 }
 
-// Project implements explore.Reducible, and does nothing. Other models use it to simplify a state
-// before partial-order reduction explores ahead from there. Models that embed packedModel need no
-// such look-ahead.
+// Project implements explore.Reducible, and does nothing. In other models, partial-order reduction
+// looks ahead from a state, and first calls Project to simplify that state. Models that embed
+// packedModel need no such look-ahead.
 func (s *packedModel) Project([]uint32, int) {}
 
 // decisionProperties returns the properties of the transaction commit models: no resource manager

@@ -138,8 +138,8 @@ func (s *paxosInstance) isMajority(set uint32) bool { return bits.OnesCount32(se
 
 // acceptorsBelow returns the set of acceptors that have promised only ballots lower than the given
 // one. Both results are bit masks of that set. In byAcceptor, bit i stands for acceptor i. In
-// byActor, the bits follow the numbering of all the model's processes that partial-order reduction
-// uses.
+// byActor, bit i stands for process i of the whole model, as partial-order reduction numbers the
+// processes.
 func (s *paxosInstance) acceptorsBelow(state []uint32, ballot int) (byAcceptor, byActor uint32) {
 	for a := range s.acceptors {
 		if s.maxBal(state, a) < ballot {
@@ -238,9 +238,9 @@ func (s *paxosInstance) expandAcceptor(state []uint32, acceptor int, b *explore.
 	}
 }
 
-// canAffectAcceptor answers a question of partial-order reduction: if the given acceptor takes no
-// step, can a leader still enable a new step for it? Only the leaders of ballots from minBallot up
-// are considered.
+// canAffectAcceptor reports whether a leader could still enable a new step of the given acceptor,
+// assuming that the acceptor itself does nothing meanwhile. Partial-order reduction needs to know
+// this. Only the leaders of ballots from minBallot up are considered.
 func (s *paxosInstance) canAffectAcceptor(state []uint32, acceptor, minBallot int) bool {
 	promised := s.maxBal(state, acceptor)
 	for ballot := max(promised, minBallot); ballot < s.ballots; ballot++ {

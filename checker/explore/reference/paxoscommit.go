@@ -44,7 +44,8 @@ const (
 	pcAbort    = 2
 )
 
-// These are the kinds of step that Paxos Commit has in addition to the four phases of Paxos.
+// These are the kinds of step that the model of Paxos Commit has in addition to the Paxos phases
+// 1a, 1b, 2a and 2b. RM stands for resource manager.
 const (
 	pcRMPrepare = paxosActionCount + iota
 	pcRMChooseToAbort
@@ -93,8 +94,8 @@ func (m *PaxosCommit) rmWord(i int) int { return m.rms*m.acceptors + i }
 // have been sent.
 func (m *PaxosCommit) decisionWord() int { return m.rms*m.acceptors + m.rms }
 
-// decideActor returns the number of the process to which partial-order reduction attributes the
-// steps that announce Commit or Abort.
+// decideActor returns the index of the model's process that announces Commit or Abort.
+// Partial-order reduction needs every step to belong to a process.
 func (m *PaxosCommit) decideActor() int { return m.rms * (m.acceptors + m.ballots) }
 
 // Matches evaluates the model's properties in a state. Bit i of the result is set if property i is

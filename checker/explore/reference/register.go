@@ -79,7 +79,7 @@ const (
 	endpointFlagBits = iota
 )
 
-// inboxOf returns the messages in flight to the server or client that s describes.
+// inboxOf returns the messages in flight to s, which is one server or client of the model.
 func (m *Register) inboxOf(s endpoint) inbox { return m.inboxes.At(s.inbox >> endpointFlagBits) }
 
 // transition is the cached effect of delivering one message to a server or client. endpoint is the
@@ -135,8 +135,8 @@ func (m *Register) Bytes() uint64 {
 		m.histories.Bytes() + m.sendCache.Bytes() + m.historyCache.Bytes() + m.transitions.Bytes()
 }
 
-// Archive saves to the checkpoint file a the tables of values to which the model's states refer by
-// number. If a is open for reading, it loads the tables instead.
+// Archive saves the model's lookup tables to a checkpoint file, or loads them if the file is open
+// for reading. A checkpoint needs the tables because states refer to their entries by number.
 func (m *Register) Archive(a *intern.Archive) {
 	m.envelopes.Archive(a)
 	m.actorStates.Archive(a)
@@ -248,9 +248,9 @@ func (m *Register) internEndpoint(stateID uint32, box inbox) uint32 {
 	return m.endpoints.Intern(s, 0, func() (moves atomic.Uint64) { return })
 }
 
-// transitionsAt returns the range m.transitions[first:first+count], which caches the result of
-// delivering each message that one server or client can receive next. The results are computed on
-// first use. endpointID is the ID, in m.endpoints, of that receiver's local state and inbox.
+// transitionsAt finds the outcomes of delivering each message that one server or client can receive
+// next. They are computed on first use, and cached in m.transitions[first:first+count]. endpointID
+// is the ID, in m.endpoints, of that receiver's local state and inbox.
 func (m *Register) transitionsAt(endpointID uint32) (first, count uint32) {
 	known := m.endpoints.Ref(endpointID)
 	moves := known.Load()

@@ -28,7 +28,8 @@ const (
 	abdAckRecord                            // request
 )
 
-// kinds returns the names of the messages that ABD servers send to each other.
+// kinds returns the names of the messages that servers send to each other in ABD, the replicated
+// register of Attiya, Bar-Noy and Dolev.
 func (abd) kinds() []string { return []string{"Query", "AckQuery", "Record", "AckRecord"} }
 
 // stampBits is the number of bits in a stamp. A stamp packs a register's value together with its
@@ -36,8 +37,8 @@ func (abd) kinds() []string { return []string{"Query", "AckQuery", "Record", "Ac
 // newer stamp is a greater number. Messages carry a stamp in their field for the value.
 const stampBits = 31
 
-// stamp returns the register value that an ABD message carries, packed together with its sequence
-// number.
+// stamp returns the register value and its timestamp, packed into one number, from a message of the
+// Attiya, Bar-Noy and Dolev (ABD) algorithm.
 func (e envelope) stamp() uint32 { return e.field(requestBits, stampBits) }
 
 // stampOf packs a register value and its timestamp in the Attiya, Bar-Noy and Dolev (ABD) algorithm

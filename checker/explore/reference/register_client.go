@@ -68,8 +68,8 @@ func (m *Register) actorName(number int) string {
 	return fmt.Sprintf("client %d", number)
 }
 
-// valueName returns the letter that stands for a client's value, or "nothing" for the initial value
-// 0.
+// valueName formats a value of the modeled register for display: "A" for 1, "B" for 2 and so on, or
+// "nothing" for the initial value 0.
 func valueName(value uint32) string {
 	if value == 0 {
 		return "nothing"
@@ -121,7 +121,7 @@ func (m *Register) DescribeState(state []uint32) []string {
 	return lines
 }
 
-// describe formats a client's operations and their results.
+// describe returns, as text, one client's reads and writes of the register and their results.
 func (h *history) describe(client int) string {
 	var parts []string
 	known := h.completed[client]

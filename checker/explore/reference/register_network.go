@@ -2,7 +2,8 @@ package reference
 
 import "slices"
 
-// networkKind says how the network treats messages in flight.
+// networkKind says whether the network in the model of a replicated register keeps messages in
+// order, may reorder them, or may also duplicate them.
 type networkKind uint8
 
 // These are the kinds of network in the register model.
@@ -39,8 +40,8 @@ func (k networkKind) add(box inbox, e envelope) inbox {
 	return slices.Insert(slices.Clone(box), at, e)
 }
 
-// afterDelivery returns the messages that are still in flight to a receiver after box[i] has been
-// delivered. A duplicating network keeps the delivered message.
+// afterDelivery takes the messages in flight to one receiver, and returns those that remain after
+// box[i] has been delivered. A network that duplicates messages keeps the delivered one in flight.
 func (k networkKind) afterDelivery(box inbox, i int) inbox {
 	if k == unorderedDuplicating {
 		return box
@@ -138,7 +139,7 @@ type actorState struct {
 // the server has not responded, and otherwise the encoded response plus 1.
 type responseSet [maxServers]uint32
 
-// count returns the number of servers that have responded.
+// count returns the number of servers whose response to a request is in the set.
 func (a *responseSet) count() (n int) {
 	for _, answer := range a {
 		n += int(min(answer, 1))
@@ -146,10 +147,12 @@ func (a *responseSet) count() (n int) {
 	return n
 }
 
-// highest returns the greatest of the servers' responses. At least one server must have responded.
+// highest returns the greatest of the values that the servers have sent in response to one request.
+// At least one server must have responded.
 func (a *responseSet) highest() uint32 { return slices.Max(a[:]) - 1 }
 
-// These are the largest numbers of servers and clients in a Register.
+// These are the largest numbers of servers and clients in Register, the model of a replicated
+// read/write register.
 const (
 	maxServers = 8
 	maxClients = 8

@@ -19,7 +19,8 @@ func newPaxos(p modeldef.Values) (explore.Model, error) {
 	return newRegister(p, paxos{p.Int("servers")}), nil
 }
 
-// These are the kinds of message between servers, with their payloads.
+// These are the kinds of message between the Paxos servers of the register model. The comment
+// beside each says what the message carries.
 const (
 	paxosPrepare  = firstProtocolKind + iota // ballot
 	paxosPrepared                            // ballot, what was accepted last
@@ -114,8 +115,8 @@ func (p paxos) startPhase2(self int, s *paxosServer, out *outbox) {
 	out.broadcast(p.servers, paxosAccept, ballotPayload(s.ballot, s.proposal))
 }
 
-// decide announces the value that a majority has accepted to the other servers, and acknowledges
-// the write to the client that requested it.
+// decide is called once a majority has accepted a value. It announces that value to the other
+// servers, and acknowledges the write to the client that requested it.
 func (p paxos) decide(s *paxosServer, out *outbox) {
 	s.decided = true
 	out.broadcast(p.servers, paxosDecided, ballotPayload(s.ballot, s.proposal))

@@ -37,6 +37,6 @@ func (singleCopy) kinds() []string { return nil }
 // describeServer formats the value in a server's copy of the register.
 func (singleCopy) describeServer(c *actorState) string { return valueName(c.value) }
 
-// describeMessage would format a message between servers. It returns "", because these servers
-// exchange none.
+// describeMessage formats a message between two servers. It always returns "", because the servers
+// of an unreplicated register send each other no messages.
 func (singleCopy) describeMessage(envelope) string { return "" }

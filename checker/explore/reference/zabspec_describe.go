@@ -23,8 +23,9 @@ var (
 // String formats the zxid as "epoch.counter".
 func (z zxid) String() string { return fmt.Sprintf("%d.%d", z.epoch, z.counter) }
 
-// describeHistory formats the transaction history with the given ID, including the servers that
-// acknowledged each transaction.
+// describeHistory formats a Zab server's history, which is its log of transactions, with the
+// servers that acknowledged each transaction. id is the number under which that history is
+// interned.
 func (m *ZabSpec) describeHistory(id uint32) string {
 	var parts []string
 	for _, t := range m.histories.At(id) {

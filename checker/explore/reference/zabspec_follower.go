@@ -50,8 +50,9 @@ func (x *zabExpander) onCOMMITLD(i, j int, m zabMessage) {
 	x.finishStep(zabFollowerCOMMITLD, i, j)
 }
 
-// onPROPOSE implements the TLA+ action FollowerProcessPROPOSE, in which follower i appends and
-// acknowledges the next transaction.
+// onPROPOSE implements the TLA+ action FollowerProcessPROPOSE. Follower i receives the proposal m
+// from server j. If the proposed transaction is the next one for the follower's history, the
+// follower appends and acknowledges it.
 func (x *zabExpander) onPROPOSE(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
@@ -72,7 +73,7 @@ func (x *zabExpander) onPROPOSE(i, j int, m zabMessage) {
 }
 
 // onCOMMIT implements the TLA+ action FollowerProcessCOMMIT, in which follower i commits its next
-// transaction.
+// transaction on receiving the message m from leader j.
 func (x *zabExpander) onCOMMIT(i, j int, m zabMessage) {
 	s := x.begin()
 	follower := &s.servers[i]

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// onCEPOCH implements the TLA+ action LeaderProcessCEPOCH. Leader i chooses a new epoch once a
-// quorum has reported its accepted epochs.
+// onCEPOCH implements the TLA+ action LeaderProcessCEPOCH, in which leader i receives the message m
+// with the last epoch that follower j has accepted. Once a quorum has sent such a message, the
+// leader chooses a new epoch.
 func (x *zabExpander) onCEPOCH(i, j int, m zabMessage) {
 	if x.maxEpoch > 0 && x.now.epoch >= x.maxEpoch {
 		return
@@ -132,8 +133,9 @@ func compareProposals(a, b zabProposal) int {
 	return cmp.Compare(key(a), key(b))
 }
 
-// onACKLD implements the TLA+ action LeaderProcessACKLD. Once a quorum has acknowledged its
-// history, leader i commits that history and enters the broadcast phase.
+// onACKLD implements the TLA+ action LeaderProcessACKLD: leader i receives m, in which follower j
+// acknowledges the leader's history. Once a quorum has done so, the leader commits that history and
+// enters the broadcast phase.
 func (x *zabExpander) onACKLD(i, j int, m zabMessage) {
 	s := x.begin()
 	leader := &s.servers[i]

@@ -24,7 +24,8 @@ func (x *zabExpander) send(i, j int, m zabMessage) {
 	s.channels[i][j] = x.internChannel(append(before[:len(before):len(before)], m))
 }
 
-// reply removes the first message from server j to server i, and sends m from i to j.
+// reply is the operator Reply of Zab's TLA+ specification: server i consumes the oldest message in
+// flight from server j, and sends m back to j.
 func (x *zabExpander) reply(i, j int, m zabMessage) {
 	x.discard(i, j)
 	x.send(i, j, m)

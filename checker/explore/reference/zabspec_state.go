@@ -98,8 +98,9 @@ type zabServer struct {
 	connectInfo uint8
 }
 
-// zabGlobal holds the variables of the Zab specification that belong to no server or channel: the
-// leader oracle, records for the invariants, and the counters that bound the model.
+// zabGlobal holds the variables of Zab's TLA+ specification that belong to no server or channel.
+// They are the outcome of the leader election, history that only the invariants read, and counters
+// (of timeouts, restarts and so on) that keep the state space finite.
 type zabGlobal struct {
 	// leaderOracle is 1 plus the index of the server that the election has named as leader, or 0 if
 	// there is none.
@@ -127,7 +128,8 @@ type zabProposal struct {
 	data          uint8
 }
 
-// txn returns the transaction that was proposed.
+// txn converts p, the record that a leader has proposed a transaction, to that transaction as it
+// appears in a server's log.
 func (p zabProposal) txn() txn { return txn{zxid: p.zxid, value: p.data} }
 
 // zabState is a state of the Zab model, unpacked from its vector into servers, channels and global

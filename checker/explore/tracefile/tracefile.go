@@ -37,14 +37,16 @@ type Trace struct {
 	Loop int `json:"loop,omitempty"`
 }
 
-// Version is the version of the file format that this package writes and reads.
+// Version is the version of the JSON format in which this package saves the paths that the model
+// checker finds.
 const Version = 2
 
-// header is the text with which every trace file begins, ignoring white space.
+// header is the text with which every JSON file that holds a path found by the model checker
+// begins, ignoring white space.
 const header = `{"check":`
 
-// HasHeader reports whether the beginning of a file looks like a trace, even if a JSON tool has
-// reformatted it.
+// HasHeader reports whether a file that starts with the given text looks like a saved path of the
+// model checker, even if a JSON tool has reformatted it.
 func HasHeader(beginning string) bool {
 	beginning = beginning[:min(len(beginning), 100)]
 	return strings.HasPrefix(strings.Join(strings.Fields(beginning), ""), header)

@@ -80,10 +80,11 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 	return result, err
 }
 
-// ParseInitial parses the initial values that a user gives for the keys of the history ops. model
-// is the data type that the history is checked against. The text is either one value for all keys
-// or, if the data type has several keys, a list of the form KEY=VALUE,KEY=VALUE. It is an error if
-// the data type has no write operation, the list is malformed, or a listed key is not in ops.
+// ParseInitial parses the initial values that a user gives for the keys in ops, a history of client
+// operations. model is the data type that the history is checked against. The text is either one
+// value for all keys or, if the data type has several keys, a list of the form KEY=VALUE,KEY=VALUE.
+// It is an error if the data type has no write operation, the list is malformed, or a listed key is
+// not in ops.
 func ParseInitial(text string, model history.Model, ops history.History) (map[string]history.Value, error) {
 	if !model.Supports(history.Write) {
 		return nil, fmt.Errorf("the model %s has no initial value; only register, cas and kv do", model.Name)

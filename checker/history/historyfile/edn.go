@@ -43,7 +43,8 @@ const endOfInput rune = -1
 // newEDNReader returns a reader that starts at line 1, column 1.
 func newEDNReader(in *bufio.Reader) *ednReader { return &ednReader{in: in, line: 1, column: 1} }
 
-// fail records a syntax error at the given position, unless there was an earlier error.
+// fail records a syntax error at the given line and column of the EDN input, unless there was an
+// earlier error. The last two arguments say what was found there and what was expected instead.
 func (e *ednReader) fail(line, column int, found, expected string) {
 	if e.err == nil {
 		e.err = &SyntaxError{Line: line, Column: column, Found: found, Expected: expected}

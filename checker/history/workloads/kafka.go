@@ -112,8 +112,8 @@ func checkKafka(ch *checker) {
 	}
 }
 
-// firstEntryIn returns the observed entry with the lowest offset in the range [from, to), and
-// whether there is one.
+// firstEntryIn looks among the messages that clients have seen in this Kafka partition for the one
+// with the lowest offset in the range [from, to). The boolean is false if there is none.
 func (p *partition) firstEntryIn(from, to int64) (entry, bool) {
 	if at, _ := slices.BinarySearch(p.offsets, from); at < len(p.offsets) && p.offsets[at] < to {
 		return p.byOffset[p.offsets[at]], true
@@ -121,8 +121,9 @@ func (p *partition) firstEntryIn(from, to int64) (entry, bool) {
 	return entry{}, false
 }
 
-// recordEntry records that a message was observed at an offset of a key. It reports a violation if
-// the message was never sent or the entry contradicts an earlier one.
+// recordEntry records that a client saw a message at some offset in the Kafka-style log named key.
+// It reports a violation if the message was never sent, was seen at another offset, or shares its
+// offset with another message.
 func (kc kafkaChecker) recordEntry(key string, e entry) {
 	kc.exercised++
 	p := kc.partition(key)
@@ -194,8 +195,8 @@ func (kc kafkaChecker) checkPolls() (polls []pollBatch) {
 	return polls
 }
 
-// requestedOffsets returns the offset for each key that a client's poll or commit request names, or
-// nil if the request has no field "offsets".
+// requestedOffsets returns the log offset for each key in a client's poll or commit request of
+// Maelstrom's kafka workload. It returns nil if the request has no field "offsets".
 func requestedOffsets(c call) (offsets map[string]int64) {
 	_ = json.Unmarshal(c.request["offsets"], &offsets) // The field is optional.
 	return offsets

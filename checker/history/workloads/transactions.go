@@ -39,7 +39,8 @@ func transactionGenerator(writeOp string) func(Turn) []string {
 // JSON.
 type microOperation [3]json.RawMessage
 
-// isRead reports whether the micro-operation's function is "r".
+// isRead reports whether m, one operation within a Maelstrom transaction, is a read. A read's JSON
+// array begins with "r".
 func (m microOperation) isRead() bool { return string(m[0]) == `"r"` }
 
 // matchesRequest reports whether m, a read or write in the reply to a transaction, equals the one

@@ -11,12 +11,14 @@ import (
 // nondeterministic.
 type scan struct {
 	module *module
-	row    Row
-	fset   *token.FileSet
-	info   *types.Info
-	// settled holds the syntax nodes that would normally be reported, but that their context makes
-	// deterministic. Examples are maps.Keys inside slices.Sorted, and a floating-point product
-	// inside a conversion.
+	// row holds the rules for the file's package: what it may import, and whether it must be
+	// deterministic.
+	row  Row
+	fset *token.FileSet
+	info *types.Info
+	// settled holds the syntax nodes that look nondeterministic but are not reported, because the
+	// enclosing expression makes them deterministic. Examples are maps.Keys inside slices.Sorted,
+	// and a floating-point product inside a conversion.
 	settled map[ast.Node]bool
 }
 

@@ -361,9 +361,9 @@ func indexOfChain(chains []chain, request requestID) int {
 	return slices.IndexFunc(chains, func(d chain) bool { return d.requestID == request })
 }
 
-// afterMessages returns a deep copy of a, with n added to the number of message delays that each
-// client request in it has taken so far. The copy is the attribution of an event that follows n
-// messages later in the causal chain.
+// afterMessages returns a deep copy of a, which lists the client requests that caused an event and
+// how many message delays each has taken so far. In the copy, n is added to each of those numbers,
+// so it applies to an event that follows n messages later in the causal chain.
 func (a attribution) afterMessages(n int) attribution {
 	if len(a.chains) == 0 {
 		return attribution{accounts: a.accounts}
@@ -375,12 +375,13 @@ func (a attribution) afterMessages(n int) attribution {
 	return attribution{accounts: a.accounts, chains: chains}
 }
 
-// isEmpty reports whether no client request is among the causes, so that the cost is background
-// work.
+// isEmpty reports whether the simulator step that a describes was caused by no client request, so
+// that its cost counts as background work.
 func (a attribution) isEmpty() bool { return a.accounts == 0 && len(a.chains) == 0 }
 
-// merge adds the causes in other to a: whether to charge reads or writes, and which client requests
-// are responsible. If both list a request, the larger count of message delays is kept.
+// merge adds other's record of which client requests caused a simulator step to a. It also merges
+// whether the step's cost is charged to reads or to writes. If both list a request, the larger
+// count of message delays is kept.
 func (a *attribution) merge(other attribution) {
 	a.accounts |= other.accounts
 	for _, d := range other.chains {

@@ -30,7 +30,8 @@ var httpClient = &http.Client{Transport: &http.Transport{
 // (NAME:PASSWORD) for a node's admin API.
 const LoginVariable = "QUORUMLAB_LOGIN"
 
-// loginKey is the context key under which WithLogin stores the login.
+// loginKey is the context key under which WithLogin stores the credentials for requests to the
+// admin API.
 type loginKey struct{}
 
 // WithLogin returns a context that makes requests to a node's admin API authenticate with the given
@@ -98,7 +99,8 @@ func (r request) send(ctx context.Context, address string) error {
 	return r.readResponse(response)
 }
 
-// readResponse stores a successful response in r.response, and turns any other into an error.
+// readResponse reads a node's HTTP response to the admin request r. If the status is 200, it stores
+// the body in the variable that r.response points to. For any other status it returns an error.
 func (r request) readResponse(response *http.Response) error {
 	if stream, ok := r.response.(*io.ReadCloser); ok && response.StatusCode == http.StatusOK {
 		*stream = response.Body
@@ -199,5 +201,6 @@ type RetryOptions struct {
 	SingleRound bool
 }
 
-// attemptTimeout returns AttemptTimeout, or its default.
+// attemptTimeout returns how long one node gets to answer a request: o.AttemptTimeout, or the
+// default if that is not set.
 func (o RetryOptions) attemptTimeout() time.Duration { return cmp.Or(o.AttemptTimeout, 2*time.Second) }

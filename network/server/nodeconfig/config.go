@@ -157,7 +157,8 @@ type Problem struct {
 	Excerpt string
 }
 
-// Error describes the problem in a few lines at most.
+// Error describes a mistake in a node's configuration file: where it is and what is wrong, followed
+// by an excerpt and a hint if there are any.
 func (p *Problem) Error() string {
 	text := p.File
 	if p.Line > 0 {
@@ -220,7 +221,8 @@ const (
 // tooManyEmptyLines matches a run of maxEmptyLines empty lines.
 var tooManyEmptyLines = regexp.MustCompile(fmt.Sprintf(`(\n[ \t\r]*){%d}`, maxEmptyLines))
 
-// checkSize rejects input that would cost the YAML library much memory or time.
+// checkSize rejects a node's configuration file if parsing it would cost the YAML library much
+// memory or time.
 func (c *Config) checkSize() error {
 	if len(c.source) > maxFileBytes {
 		return &Problem{File: c.name, Message: fmt.Sprintf("a configuration has at most %d bytes, this has more", maxFileBytes)}
@@ -444,8 +446,8 @@ func (c *Config) validateOptional() error {
 	return err
 }
 
-// Reread reads the file from which this configuration came again, and returns the configuration
-// that it holds now.
+// Reread reads the configuration file of c again, and returns the configuration that the file holds
+// now.
 func (c *Config) Reread() (*Config, error) { return Read(c.name) }
 
 // EqualExceptPeers reports whether two configurations are equal in everything but the list of

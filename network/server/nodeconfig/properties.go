@@ -114,7 +114,8 @@ var flagVariables = []string{"SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS"}
 var jvmFlag = regexp.MustCompile(`"([^"]*)"|'([^']*)'|([^\s=]*=)(?:"([^"]*)"|'([^']*)')|(\S+)`)
 
 var (
-	// furtherFlag matches the start of a flag inside a quoted text.
+	// furtherFlag matches " -D", which shows that a quoted string holds several JVM flags and not
+	// just one.
 	furtherFlag = regexp.MustCompile(`\s-D`)
 	// quotesToBlanks replaces quotes by spaces, so that a quoted list of JVM flags can be split.
 	quotesToBlanks = strings.NewReplacer(`"`, " ", `'`, " ")

@@ -156,8 +156,8 @@ func classify(p property) (Setting, *Problem) {
 	return setting, nil
 }
 
-// isUnsafeToIgnore reports whether ignoring a property could affect security, quorums or the
-// location of data.
+// isUnsafeToIgnore reports whether ignoring p, a setting in ZooKeeper's configuration file zoo.cfg,
+// could affect security, quorums or the location of data.
 func isUnsafeToIgnore(p property) bool {
 	setting, problem := classify(p)
 	return problem != nil || setting.Support == Honoured && lookUpSetting(p.key).concern != noConcern
@@ -186,7 +186,8 @@ func describeUnknown(key string) (advice string, guarded bool) {
 	return advice, guarded
 }
 
-// isTypoOf reports whether two keys differ only in punctuation and in at most two adjacent letters.
+// isTypoOf reports whether a could be a misspelling of b, where both are keys of a configuration
+// file. That is so if, ignoring punctuation, they differ in at most two adjacent letters.
 func isTypoOf(a, b string) bool {
 	punctuation := strings.NewReplacer(".", "", "_", "", "-", "")
 	a, b = punctuation.Replace(a), punctuation.Replace(b)

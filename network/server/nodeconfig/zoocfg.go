@@ -31,8 +31,9 @@ type ZooCfg struct {
 	origins map[string]property
 }
 
-// origin returns the zoo.cfg line or JVM flag that gave its value to the setting at a YAML path,
-// and reports whether there is one. The receiver may be nil.
+// origin returns the zoo.cfg line or JVM flag from which a setting got its value, and reports
+// whether there is one. yamlPath names the setting as in the server's own YAML configuration, such
+// as $.listen.clients. The receiver may be nil.
 func (z *ZooCfg) origin(yamlPath string) (property, bool) {
 	if z == nil {
 		return property{}, false
@@ -220,8 +221,8 @@ func (p *zooCfgParser) reject(key, hint, format string, args ...any) {
 }
 
 // text returns the value of a zoo.cfg key, or "" if it is not set. yamlPaths name the fields of
-// Config that the value will fill, such as "listen.clients". text remembers them, so that a later
-// error about one of those fields can point to the right line of the zoo.cfg.
+// Config that the value will fill, such as "listen.clients". The parser remembers them, so that a
+// later error about one of those fields can point to the right line of the zoo.cfg.
 func (p *zooCfgParser) text(key string, yamlPaths ...string) string {
 	entry, set := p.properties[key]
 	for _, path := range yamlPaths {

@@ -251,7 +251,8 @@ func (p *zooCfgParser) readStore(keyPrefix string) string {
 	return ""
 }
 
-// readAdmin reads the admin address, and which of its operations are enabled.
+// readAdmin reads the zoo.cfg settings for the administrative HTTP API: its address, and whether it
+// allows backups, restores and membership changes.
 func (p *zooCfgParser) readAdmin() {
 	c := p.config
 	host, port := p.host("admin.serverAddress"), p.port("admin.serverPort", "listen.admin")

@@ -12,7 +12,8 @@ import (
 // ZooKeeper configures the port for ZooKeeper's clients. Omitted settings have ZooKeeper's
 // defaults.
 type ZooKeeper struct {
-	// Words lists the four-letter words that are answered; "*" stands for all.
+	// Words lists the enabled four-letter monitoring commands of ZooKeeper, such as "ruok". "*"
+	// enables all.
 	Words []string `yaml:"words,omitempty,flow"`
 	// SuperDigest is the user:digest of the superuser, who passes all ACLs.
 	SuperDigest string `yaml:"superDigest,omitempty"`

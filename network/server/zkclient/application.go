@@ -74,7 +74,8 @@ type connection struct {
 	isWriting bool
 }
 
-// closeTimeout is how long an Application that stops waits for the server to close its session.
+// closeTimeout is how long a client program, when it stops, waits for the ZooKeeper server to close
+// its session.
 const closeTimeout = 2 * time.Second
 
 // maxResponseBytes is the size of the largest packet that is accepted from a server.
@@ -153,10 +154,10 @@ func (a *Application) withLock(f func()) {
 	}
 }
 
-// runLocked calls f with a.mu held, unless the Application has stopped. It reports whether requests
-// to the ZooKeeper server were queued during the call, which the caller must then flush. Overdue
-// timers fire before f, so that a process that was paused first learns that its ZooKeeper session
-// may have expired.
+// runLocked calls f with a.mu held, unless a has been stopped. It reports whether requests to the
+// ZooKeeper server were queued during the call, which the caller must then flush. Overdue timers
+// fire before f, so that a process that was paused first learns that its ZooKeeper session may have
+// expired.
 func (a *Application) runLocked(f func()) (needsFlush bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -214,8 +215,8 @@ func (a *Application) fireDueTimers() time.Time {
 	}
 }
 
-// step passes an event to the client program, and sends the messages and sets the timers that it
-// requests.
+// step passes an event to the application, a program that runs as a ZooKeeper client. It then sends
+// the messages and sets the timers that the application requests.
 func (a *Application) step(event protocols.Event) {
 	a.apply(func(now time.Duration, out *protocols.Effects) { a.node.Step(now, event, out) })
 }
@@ -321,11 +322,12 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 	}
 }
 
-// decode returns the message in a packet from a ZooKeeper server. A connection's first packet is
-// the response to the session handshake, and has two special effects. First, the given socket is
-// stored in c, so that requests can be sent from now on. Second, the argument secret, which comes
-// from the client's handshake request, is copied into the returned response. The client matches the
-// response to its request by that value, but ZooKeeper's wire format does not carry it.
+// decode returns the message in a packet from a ZooKeeper server.
+//
+// A connection's first packet is the response to the session handshake. For that packet, decode
+// also stores socket in c, so that requests can be sent from now on. It also copies secret, a value
+// from the client's handshake request, into the returned response. The client matches the response
+// to its request by that value, but ZooKeeper's wire format does not carry it.
 func (c *connection) decode(socket net.Conn, packet []byte, secret string) (protocols.Message, error) {
 	if c.socket == nil {
 		c.socket = socket

@@ -15,7 +15,8 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// A Client runs programs in coordination with other processes that use the same servers.
+// A Client runs a user's program under the control of a ZooKeeper ensemble: while holding a lock,
+// as the elected leader, or on a schedule on one machine of many.
 type Client struct {
 	// Servers holds the client addresses of the ZooKeeper servers, as host:port.
 	Servers []string

@@ -67,8 +67,9 @@ type Job struct {
 	AlertCommand string
 }
 
-// RunWorker makes this process one of the workers that compete for the runs of a job, until ctx is
-// canceled. It first creates the job's record in store, so that the job can be paused or triggered.
+// RunWorker makes this process one of the workers that compete to execute a cron-like job whenever
+// it is due. It does so until ctx is canceled. It first creates the job's record in `store`, so
+// that an operator can pause the job or trigger it by hand.
 func (c Client) RunWorker(ctx context.Context, store Store, job Job) error {
 	now := wallClock()
 	if _, err := store.updateRow(ctx, job.Name, func(row *recipes.Row) bool {

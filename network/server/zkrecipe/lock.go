@@ -75,14 +75,16 @@ type StaleTokenError struct {
 	Highest uint64
 }
 
-// Error names the file and both tokens.
+// Error names the file that could not be written, the fencing token that was refused, and the
+// higher token with which the file has already been written.
 func (e *StaleTokenError) Error() string {
 	return fmt.Sprintf("%s refuses token %d: token %d has already written", e.File, e.Token, e.Highest)
 }
 
-// WriteFenced calls write, which must write the named file, unless a writer with a higher fencing
-// token has written it before. The error is then a *StaleTokenError. The highest token is kept in
-// the file name.token, and is on disk before write is called. Concurrent writers take turns.
+// WriteFenced guards a file with a fencing token. It calls the function `write`, which must write
+// the named file, unless a writer with a higher token has written that file before. In that case it
+// returns a *StaleTokenError. The highest token is kept in a second file, with ".token" appended to
+// the name, and is on disk before `write` is called. Concurrent writers take turns.
 func WriteFenced(name string, token uint64, write func() error) error {
 	file, err := os.OpenFile(name+".token", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

@@ -197,8 +197,8 @@ func (s suite) decodeGarbage(t *rapid.T, v any) {
 	}
 }
 
-// diff checks that after one boolean, number, string or byte slice inside a value is changed, Diff
-// reports exactly that change.
+// diff tests codec.Diff. It copies the value `before`, changes one boolean, number, string or byte
+// slice inside the copy, and checks that Diff reports exactly that change.
 func (s suite) diff(t *rapid.T, before any) {
 	after := s.codec.Clone(before)
 	changed, ok := changeOne(t, &after)

@@ -189,8 +189,8 @@ func (a *Acceptor) emitRecoveredNotes(out *protocols.Effects) {
 }
 
 // forgetBelow makes the acceptor discard its state for the given coordinator's transactions with
-// sequence numbers in the range [firstSeq, watermark). The caller must know that those transactions
-// have finished at all participants that write.
+// sequence numbers in the range [firstSeq, watermark). The caller must know that each of those
+// transactions has finished at every participant at which it changes data.
 func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uint64, out *protocols.Effects) {
 	from, _ := n.Acceptors.Search(resource.NewID(coordinator, max(firstSeq, 1)))
 	to, _ := n.Acceptors.Search(resource.NewID(coordinator, max(watermark, 1)))
@@ -202,9 +202,10 @@ func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uin
 	}
 }
 
-// forget logs that the acceptor discards a, its state for a finished transaction, and cancels the
-// transaction's timer. Only an upper bound on the promised ballot is kept, in n.Floors. The caller
-// removes a from n.Acceptors.
+// forget discards a finished transaction at this acceptor; the argument `a` is the acceptor's state
+// for that transaction. forget records this in the log and cancels the transaction's timer. All
+// that remains is an upper bound on the promised ballot, in n.Floors. The caller must remove `a`
+// from n.Acceptors.
 func (n *Node) forget(a *Acceptor, out *protocols.Effects) {
 	if a.Promised > 0 || a.Values != nil {
 		n.Journal.Append(Forgotten{Transaction: a.Transaction})

@@ -59,7 +59,9 @@ func (n *Node) sendRequests(l *Leader, out *protocols.Effects) {
 	l.SetRetryTimer(n.Settings.Timing, out)
 }
 
-// sendRequest sends the request of the leader's current phase to one node.
+// sendRequest sends one node the message that belongs to the current phase of a transaction that
+// this node leads, such as Prepare, Phase1a, Phase2a or Decide. l is this node's state as that
+// leader.
 func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	switch l.Phase {

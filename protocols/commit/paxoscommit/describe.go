@@ -39,8 +39,8 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 	return d
 }
 
-// labelRecord returns the text that a picture shows for a log record, and the record's transaction.
-// The text is "" for a record that pictures leave out.
+// labelRecord returns the text that a diagram of the cluster shows for a log record, and the ID of
+// the record's transaction. The text is "" for a record that is not shown.
 func labelRecord(record protocols.Record) (text string, id resource.ID) {
 	switch r := record.(type) {
 	case Promised:
@@ -51,7 +51,8 @@ func labelRecord(record protocols.Record) (text string, id resource.ID) {
 	return "", 0
 }
 
-// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+// DescribeMessage returns the short text that labels a Paxos Commit message in a diagram of a run.
+// It implements display.Describer.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	describeVotes := func(name string, ballot Ballot, values []Value) i18n.Message {
 		votes := display.List(values, func(v Value) string { return string(v) })

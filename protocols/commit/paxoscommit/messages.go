@@ -33,7 +33,8 @@ type Vote struct {
 	Transaction resource.ID
 	// Vote is NO or read-only.
 	Vote resource.Vote
-	// Answer holds the results of the commands, or the reason for a NO.
+	// Answer holds the results of the commands that the participant executed, or the reason for a
+	// NO.
 	Answer txnmanager.Answer
 	// Forced is true if the sender has written its abort to disk, so that its NO can never become a
 	// YES.
@@ -107,8 +108,8 @@ type Phase2b struct {
 	Ballot Ballot
 	// Values holds the accepted vote, prepared or aborted, for each participant that writes.
 	Values []Value
-	// Answers holds the results of each resource manager's commands. It is set only in ballot 0, and
-	// only for the coordinator.
+	// Answers holds the results of each participant's commands. It is set only in ballot 0, and
+	// only in the message that goes to the coordinator.
 	Answers []txnmanager.Answer
 }
 
@@ -155,8 +156,9 @@ type AskFinished struct {
 	IsManager bool
 }
 
-// Finished tells an acceptor, which has asked, that a transaction has finished at the sender. The
-// sender will never lead a ballot of that transaction.
+// Finished is the reply to an acceptor that asked whether a transaction is over (AskFinished). It
+// says that the sender, a participant or the coordinator, has finished the transaction and will
+// never lead a Paxos ballot for it.
 type Finished struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID

@@ -23,8 +23,8 @@ type Joined struct {
 	Managers []protocols.NodeID
 }
 
-// BallotStarted is the log record that a resource manager (a participant that writes) leads a
-// ballot. It keeps the node from leading the same ballot again after a restart.
+// BallotStarted is the log record that a participant writes before it leads a ballot for a
+// transaction. The record keeps the node from leading the same ballot again after a restart.
 type BallotStarted struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID

@@ -126,8 +126,8 @@ type Process struct {
 	// Managers lists the transaction's resource managers (the participants that write) in
 	// increasing order.
 	Managers []protocols.NodeID
-	// Ballot is the highest ballot that the resource manager (a participant that writes) has led or
-	// has been preempted by.
+	// Ballot is the highest Paxos ballot that this participant has started for the transaction, or
+	// that has preempted one of its own.
 	Ballot Ballot
 	// Watermark is the coordinator's sequence number below which its transactions have finished. It
 	// is passed on to the acceptors, so that they can forget those transactions.
@@ -258,9 +258,9 @@ const (
 	reasonAccepted = "accepted"
 )
 
-// Recovering is the kind of trace note that a node emits when it starts a Paxos ballot above 0 to
-// finish a stalled transaction. The note's Term is the ballot, and its Slot is the transaction's
-// ID.
+// Recovering is the kind of event (protocols.Note) that a node reports when it starts a Paxos
+// ballot above 0 to finish a stalled transaction. The event's field Term holds the ballot, and its
+// field Slot the transaction's ID.
 const Recovering protocols.NoteKind = "recovering"
 
 // Step handles one event, such as a client's request, a message, a timer or a completed disk write,

@@ -64,7 +64,9 @@ func (n *Node) sendRequests(l *Leader, out *protocols.Effects) {
 	l.SetRetryTimer(n.Settings.Timing, out)
 }
 
-// sendRequest sends the request of the leader's current phase to one node.
+// sendRequest sends one participant the message for the current phase of a transaction, such as
+// CanCommit, PreCommit or DoCommit. l is this node's state as the transaction's coordinator or
+// backup coordinator.
 func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	switch l.Phase {
@@ -222,9 +224,9 @@ func (n *Node) forceAbortWithoutVote(id resource.ID, decision resource.Decision,
 	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, txnmanager.ReasonResolved, out)
 }
 
-// announce sends a durable decision to the client and the other nodes, if this node is the
-// transaction's coordinator or backup coordinator. Only the original coordinator waits for
-// acknowledgements.
+// announce sends the decision on a transaction, once it is on disk, to the client and the other
+// nodes. It does so only if this node is the transaction's coordinator or backup coordinator. Only
+// the original coordinator waits for acknowledgements.
 func (n *Node) announce(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil || l.Phase == Announcing {
@@ -257,8 +259,8 @@ func (n *Node) stopAnnouncing(l *Leader, out *protocols.Effects) {
 	n.Leaders.RemoveAndCancel(id, txnmanager.TimerRetry, out)
 }
 
-// onDone records a node's acknowledgement of the decision, and forgets the transaction after the
-// last one.
+// onDone records a node's acknowledgement of the decision on a transaction. The coordinator forgets
+// the transaction once all acknowledgements have arrived.
 func (n *Node) onDone(from protocols.NodeID, m Done, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || l.Phase != Announcing || !l.MarkAnswered(from) {

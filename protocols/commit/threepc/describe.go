@@ -40,7 +40,8 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 	return d
 }
 
-// describeState returns the name that a picture shows for the state of a participant.
+// describeState returns the name under which a participant's state appears in a diagram of the
+// cluster.
 func describeState(state State) i18n.Message {
 	if state == Waiting {
 		return display.Word("voted yes")
@@ -65,7 +66,8 @@ func labelRecord(record protocols.Record) (text string, id resource.ID) {
 	return "", 0
 }
 
-// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+// DescribeMessage returns the short text that labels a message in a diagram of the cluster. It
+// implements display.Describer.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case CanCommit:

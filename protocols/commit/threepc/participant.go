@@ -34,17 +34,18 @@ func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Ef
 	n.participant().Execute(m.Request, out)
 }
 
-// RepeatVote sends this node's YES again if it has voted and has not yet precommitted, preaborted
-// or decided. It implements txnmanager.Voter.
+// RepeatVote sends this participant's YES vote on a transaction again, if it has voted and has not
+// yet precommitted, preaborted or decided. p is the participant's state for that transaction.
+// RepeatVote implements txnmanager.Voter.
 func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	if p.State == Waiting {
 		n.SendWhenDurable(&p.Outbox, p.Transaction.Coordinator(), n.yesMessage(p.Transaction), out)
 	}
 }
 
-// Vote casts this participant's vote on p's transaction, after it has executed its commands
-// successfully. The vote is YES, or read-only if the participant has only read. answer holds the
-// results of the commands. It implements txnmanager.Voter.
+// Vote casts this participant's vote on a transaction whose commands it has executed successfully.
+// p is the node's state for that transaction, and answer holds the commands' results. The vote is
+// YES, or read-only if the participant has only read. The method implements txnmanager.Voter.
 func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effects) {
 	switch {
 	case answer.Vote == resource.Yes:
@@ -106,15 +107,18 @@ func (n *Node) onPreCommit(from protocols.NodeID, m PreCommit, out *protocols.Ef
 	n.predecide(from, m.Transaction, m.Ballot, Precommitted, m.Up, out)
 }
 
-// onPreAbort moves the participant to Preaborted, if the sender's ballot is current.
+// onPreAbort handles a backup coordinator's request to prepare to abort a transaction. The
+// participant moves to the state Preaborted, unless the request's ballot, which numbers the
+// attempts to decide the transaction, is out of date.
 func (n *Node) onPreAbort(from protocols.NodeID, m PreAbort, out *protocols.Effects) {
 	n.predecide(from, m.Transaction, m.Ballot, Preaborted, nil, out)
 }
 
-// predecide handles a coordinator's PreCommit or PreAbort for the transaction with the given ID. It
-// moves this participant to the state target, Precommitted or Preaborted, and acknowledges once
-// that state is durable. The request is ignored if this node has joined a higher ballot than the
-// request's. The argument up lists the participants that the coordinator has not seen fail.
+// predecide handles a coordinator's PreCommit or PreAbort for the transaction with the given ID.
+// The argument `target` is the requested state, Precommitted or Preaborted. This participant moves
+// to that state, and acknowledges once the state is durable. The request is ignored if this node
+// has joined a higher ballot than the request's. The argument `up` lists the participants that the
+// coordinator has not seen fail.
 func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
@@ -174,7 +178,8 @@ func (n *Node) onDoCommit(from protocols.NodeID, m DoCommit, out *protocols.Effe
 	n.onDecision(from, m.Transaction, resource.Commit, m.NeedsDone, out)
 }
 
-// onDoAbort aborts the transaction at this node.
+// onDoAbort handles a coordinator's decision to abort a transaction, by aborting it at this
+// participant.
 func (n *Node) onDoAbort(from protocols.NodeID, m DoAbort, out *protocols.Effects) {
 	n.onDecision(from, m.Transaction, resource.Abort, m.NeedsDone, out)
 }

@@ -151,8 +151,9 @@ func (n *Node) dropFinished(disk protocols.Disk, out *protocols.Effects) {
 	})
 }
 
-// resumeTransactions announces the recovered decisions again, and asks the other participants about
-// each transaction in doubt.
+// resumeTransactions continues unfinished transactions after a restart. It announces again the
+// commit and abort decisions that the node has recovered from disk, and asks the other participants
+// about each transaction in doubt.
 func (n *Node) resumeTransactions(out *protocols.Effects) {
 	for i := range n.Leaders {
 		l := &n.Leaders[i]

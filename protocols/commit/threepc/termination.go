@@ -244,8 +244,10 @@ func (n *Node) terminateE3PC(l *Leader, out *protocols.Effects) {
 	n.startPredeciding(l, all, out)
 }
 
-// startPredeciding asks the given nodes to precommit or preabort, as l.Target says, and decides at
-// once if enough participants are in that state already.
+// startPredeciding begins the last round before the decision in three-phase commit. It asks the
+// given nodes to precommit or to preabort, as l.Target says, and decides at once if enough
+// participants are in that state already. l is this node's state as the transaction's coordinator
+// or backup coordinator.
 func (n *Node) startPredeciding(l *Leader, nodes []protocols.NodeID, out *protocols.Effects) {
 	slices.Sort(nodes)
 	l.Group = nodes

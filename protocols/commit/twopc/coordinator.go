@@ -15,11 +15,11 @@ import (
 // inquire and get a different answer from the presumption.
 
 // HandleDuplicate reports whether the client's request r is a retry that needs no new transaction,
-// because it is in progress or has committed. It implements txnmanager.Protocol.
+// because the original is in progress or has committed. It implements txnmanager.Protocol.
 //
-// For a committed request, the coordinator repeats the reply from n.Replies. That table is logged
-// with each commit, so it survives a restart. The participants could not supply the reply: they
-// keep only the answer to a client's last request, and none if they only read.
+// If the original has committed, the coordinator repeats the reply from n.Replies. That table is
+// logged with each commit, so it survives a restart. The participants could not supply the reply:
+// they keep only the answer to a client's last request, and none if they only read.
 //
 // If r is new, the client has given up its previous request. The coordinator then forgets that
 // request's transaction, if the transaction has a single participant.
@@ -74,8 +74,8 @@ func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
 	n.sendRequests(t, out)
 }
 
-// sendRequests sends Execute or Prepare, depending on the stage, to the participants that have not
-// answered it, and sets the retry timer.
+// sendRequests sends Execute or Prepare, depending on how far transaction t has got, to the
+// participants that have not yet answered that message. It also sets the retry timer.
 func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
 	executed := t.ClientRequest.NeedsExecuteRound()
 	for i := range t.Participants {

@@ -29,8 +29,8 @@ func (n *Node) DescribeNode(disk display.DiskLog, _ display.Formatter) display.N
 	return d
 }
 
-// labelRecord returns the text that a picture shows for a log record, and the record's transaction.
-// The text is "" for a record that pictures leave out.
+// labelRecord returns the text that stands for a log record in a drawing of a node's log, and the
+// ID of the record's transaction. The text is "" for a record that is not drawn.
 func labelRecord(record protocols.Record) (text string, id resource.ID) {
 	switch r := record.(type) {
 	case Collecting:
@@ -43,7 +43,8 @@ func labelRecord(record protocols.Record) (text string, id resource.ID) {
 	return "", 0
 }
 
-// DescribeMessage returns the label of a message in a picture. It implements display.Describer.
+// DescribeMessage returns the short text that labels a message in a diagram of the cluster. It
+// implements display.Describer.
 func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Prepare:

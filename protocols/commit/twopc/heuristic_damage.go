@@ -62,7 +62,8 @@ type Report struct {
 	Step uint64
 }
 
-// add inserts report, unless the set has one with the same node and decision.
+// add inserts a node's report that it has committed or aborted a transaction, unless the set
+// already has one with the same node and decision.
 func (set *ReportSet) add(report Report) {
 	at, known := slices.BinarySearchFunc(*set, report, func(a, p Report) int {
 		return cmp.Or(cmp.Compare(a.Node, p.Node), cmp.Compare(a.Decision, p.Decision))

@@ -44,8 +44,9 @@ type Decide struct {
 	Transaction resource.ID
 	// Decision is Commit or Abort.
 	Decision resource.Decision
-	// Logged is true if the sender claims to have the decision on its disk. It is false for a presumed
-	// decision, and when a participant passes on a decision of the coordinator.
+	// Logged is true if the sender claims to have the decision on its disk. It is false if the
+	// coordinator has no record and only presumes the decision (as in presumed abort), or if a
+	// participant passes on the coordinator's decision.
 	Logged bool
 }
 

@@ -30,9 +30,9 @@ func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.R
 	return outcome
 }
 
-// resume is called when the locks that requests waited for have been released. It queues the
-// messages that carried those requests, so that they are handled again right after the current
-// event.
+// resume retries the given requests, which were waiting for locks that have now been released. It
+// queues the messages that carried those requests, so that they are handled again right after the
+// current event.
 func (n *Node) resume(requests []resource.Request) {
 	for i := range requests {
 		if waiter, waits := n.LockWaiters[requests[i].Transaction]; waits {
@@ -88,9 +88,9 @@ func (n *Node) onUnpreparedTimeout(id resource.ID) {
 	}
 }
 
-// onPrepare executes the participant's part if necessary. It sends a NO or read-only vote at once,
-// and force-writes (fsyncs) the prepared record before a YES. A repeated Prepare gets the same
-// vote.
+// onPrepare handles the coordinator's request for a vote. The participant executes its part of the
+// transaction, unless it has already done so. It sends a NO or read-only vote at once, and
+// force-writes (fsyncs) the prepared record before a YES. A repeated Prepare gets the same vote.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	id := m.Request.Transaction
 	n.advanceWatermark(id.Coordinator(), m.Watermark)
@@ -240,7 +240,8 @@ func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 // In one-phase commit the only participant makes the decision. The coordinator just relays the
 // request and the response, and must never decide in the participant's place.
 
-// sendPerform asks the only participant of t to execute and commit, and sets the retry timer.
+// sendPerform asks the only participant of the transaction t to execute and commit it in one phase,
+// and sets the retry timer.
 func (n *Node) sendPerform(t *Transaction, out *protocols.Effects) {
 	node := t.ClientRequest.Parts[0].Node
 	request := t.ClientRequest.RequestFor(t.ID, node)

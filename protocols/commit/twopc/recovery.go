@@ -276,9 +276,9 @@ func (n *Node) ackHeuristic(h *Heuristic, out *protocols.Effects) {
 	}
 }
 
-// recoverHeuristics restores the participant's unilateral (heuristic) decisions from the snapshot
-// and the log. It reports them in the trace again, because the node may have crashed between
-// writing a record and reporting it.
+// recoverHeuristics restores the participant's unilateral (heuristic) decisions after a restart. It
+// takes them from the snapshot (checkpoint) and from the log's records (found). It reports them in
+// the trace again, because the node may have crashed between writing a record and reporting it.
 func (n *Node) recoverHeuristics(found resource.Recovered, checkpoint Checkpoint, out *protocols.Effects) {
 	for _, h := range checkpoint.Heuristics {
 		n.Heuristics[h.Transaction] = h

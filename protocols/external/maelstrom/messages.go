@@ -153,7 +153,8 @@ type Header struct {
 	Text string
 	// Key is the key of a read, write or cas, or nil.
 	Key json.RawMessage
-	// Keys lists the keys of a poll or commit_offsets that gives no offsets.
+	// Keys lists the keys of a poll or commit_offsets request in Maelstrom's Kafka workload, if
+	// that request gives no offsets.
 	Keys []string
 }
 

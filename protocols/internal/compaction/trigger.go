@@ -63,9 +63,9 @@ func (t *Trigger) Reset(snapshot protocols.Record) {
 	}
 }
 
-// Stagger keeps nodes that apply the same commands from all writing their snapshots at once. It
-// starts the count of logged bytes at a different value on each node. nodeIndex is this node's
-// index, from 0, among nodeCount nodes.
+// Stagger keeps nodes that apply the same commands from all writing their snapshots at once. A
+// snapshot is due after a certain number of logged bytes, so Stagger starts that count at a
+// different value on each node. nodeIndex is this node's index, from 0, among nodeCount nodes.
 func (t *Trigger) Stagger(nodeIndex, nodeCount int) {
 	t.Bytes = cmp.Or(t.Limit/4, defaultLimit) / nodeCount * nodeIndex
 }

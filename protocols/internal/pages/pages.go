@@ -29,8 +29,8 @@ const (
 	// map entries are packed. Two adjacent pages that together have less than half of it are
 	// merged.
 	maxPageSize = 512
-	// maxGroupSize is the maximum number of pages in a group, the slice that is copied when a
-	// shared map changes one of its pages.
+	// maxGroupSize is the maximum number of pages in a group. The copy-on-write map keeps its pages
+	// in groups, so that a change to one page copies only that page's group.
 	maxGroupSize = 32
 )
 

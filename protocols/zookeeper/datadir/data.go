@@ -62,7 +62,8 @@ func (z *znode) setOwner(owner int64) {
 	}
 }
 
-// add stores a znode at path and, if it is ephemeral, records the path for its session.
+// add stores the znode z at path. If z is ephemeral, add also lists the path under the session that
+// owns z.
 func (d *Data) add(path string, z *znode) {
 	d.nodes[path] = z
 	if z.session != 0 {
@@ -87,7 +88,8 @@ func (d *Data) parent(path string) *znode {
 	return d.nodes[path[:slash]]
 }
 
-// Configuration returns the ensemble's configuration, or "" if none.
+// Configuration returns the list of the ensemble's servers as ZooKeeper stores it in the znode
+// /zookeeper/config, or "" if there is none.
 func (d *Data) Configuration() string {
 	if z := d.nodes[configPath]; z != nil {
 		return z.Data

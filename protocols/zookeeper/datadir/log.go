@@ -109,9 +109,10 @@ func (t transaction) parts() (parts []transaction) {
 	return parts
 }
 
-// apply applies a logged transaction other than a Multi. ZooKeeper writes snapshots while
-// transactions continue, so the snapshot may already lack a znode that a later transaction deleted.
-// A change to such a znode is skipped.
+// apply replays on d one transaction from ZooKeeper's transaction log. It does not handle a Multi
+// (a batch of operations). ZooKeeper writes snapshots while transactions continue, so the snapshot
+// from which d was loaded may already lack a znode that a later transaction deleted. A change to
+// such a znode is skipped.
 func (d *Data) apply(t transaction) {
 	switch t.op {
 	case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL:

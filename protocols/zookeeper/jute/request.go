@@ -8,7 +8,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// eventXid is the xid in the header of every watch event.
+// eventXid is the value that a watch event has in the header field xid, where a response has the
+// number of the request that it answers.
 const eventXid = -1
 
 // passwordBytes is the length of ZooKeeper's session passwords.
@@ -58,7 +59,8 @@ func AppendConnectResponse(dst []byte, response zookeeper.ConnectResponse, omits
 	return c.finish(len(dst))
 }
 
-// DecodeConnectResponse decodes a server's first packet.
+// DecodeConnectResponse decodes the first packet that a ZooKeeper server sends on a connection,
+// which answers the client's request for a session.
 func DecodeConnectResponse(packet []byte) (response zookeeper.ConnectResponse, err error) {
 	c := newDecoder(packet)
 	if c.connectResponse(&response); c.in != "" {

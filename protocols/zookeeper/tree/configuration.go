@@ -9,7 +9,8 @@ import (
 // holds the configuration's version, which is the zxid of the operation that wrote it.
 const configPath = "/zookeeper/config"
 
-// versionLine is the prefix of the last line of /zookeeper/config.
+// versionLine is the prefix of the last line in the znode /zookeeper/config, which lists the
+// cluster's members. That line gives the configuration's version.
 const versionLine = "version="
 
 // Configuration returns the list of servers that the znode /zookeeper/config holds, and the list's
@@ -27,8 +28,9 @@ func (t *Tree) MayConfigure(session int64) bool {
 	return isAllowed(n.ACL, Write, t.Sessions[session].Identities)
 }
 
-// reconfigure writes the operation's data and a new version line to /zookeeper/config. The leader
-// checked the client's permission before it changed the members.
+// reconfigure records a membership change in the znode /zookeeper/config. It writes o.Data, the new
+// list of servers, followed by a line that gives the current zxid as the version. It checks no ACL,
+// because the leader checked the client's permission before it changed the members.
 func (c *txn) reconfigure(o Operation) Result {
 	n, _ := c.node(configPath)
 	n.Data = fmt.Sprintf("%s%s%x", o.Data, versionLine, c.Zxid)

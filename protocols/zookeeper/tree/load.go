@@ -55,7 +55,8 @@ type Load struct {
 	Part int
 	// Last is true for the backup's final part.
 	Last bool
-	// Zxid is the highest zxid that the source cluster had assigned.
+	// Zxid is the highest zxid that had been assigned in the cluster from which the backup was
+	// taken.
 	Zxid int64
 	// Time is the latest timestamp of the source cluster's leader, in Unix milliseconds.
 	Time int64
@@ -196,7 +197,8 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 	return nil
 }
 
-// Znodes returns an iterator over all znodes in exported form, each after its parent.
+// Znodes returns an iterator over all znodes, with their paths, data and metadata. Each znode comes
+// after its parent.
 func (t *Tree) Znodes() iter.Seq[Znode] {
 	return func(yield func(Znode) bool) {
 		for key, packed := range t.Nodes.All() {
@@ -219,7 +221,8 @@ func (t *Tree) Znodes() iter.Seq[Znode] {
 	}
 }
 
-// EndSessions closes all sessions and deletes their ephemeral znodes, using one zxid.
+// EndSessions closes all sessions and deletes their ephemeral znodes. All these changes share one
+// zxid.
 func (t *Tree) EndSessions() {
 	if len(t.Sessions) == 0 {
 		return

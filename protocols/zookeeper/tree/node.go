@@ -147,7 +147,8 @@ func normalizeRoot(path string) string {
 	return path
 }
 
-// node returns the unpacked znode at a path, and reports whether it exists.
+// node returns the znode at a path, decoded from the compact form in which the tree stores it, and
+// reports whether it exists.
 func (t *Tree) node(path string) (node, bool) {
 	packed, found := t.Nodes.Get(nodeKey(path))
 	if !found {

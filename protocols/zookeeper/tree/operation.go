@@ -333,9 +333,10 @@ type Outcome struct {
 	ReopenedSession int64
 }
 
-// Abbreviate returns the batch in a few characters, for a cell in the picture of a log. "+lock"
-// creates the znode /a/lock, "-lock" deletes it, and "lock=A" writes it. In "+lock-N", N stands for
-// a sequence number, which is assigned only when the batch is executed.
+// Abbreviate describes a batch of operations in a few characters, for the debugger's picture of a
+// node's log. For example, "+lock" means that the znode /a/lock is created, "-lock" that it is
+// deleted, and "lock=A" that it is written. In "+lock-N", N stands for a sequence number, which is
+// assigned only when the batch is executed.
 func (b Batch) Abbreviate() string {
 	if len(b.Entries) == 0 {
 		return display.NoOp
@@ -375,8 +376,9 @@ func (b Batch) Abbreviate() string {
 // client marks its znode as its own, and the zeros before a sequence number.
 var nameClutter = regexp.MustCompile(`^_c_[0-9a-f-]{16,}-|-[0-9a-f]{16}$|0{5,9}([0-9]+)$`)
 
-// ShortName returns the last element of a znode's path as pictures show it, such as "lock-7" for
-// "/a/_c_0000000000000001-lock-0000000007".
+// ShortName abbreviates a znode's path for diagrams of the cluster, such as "lock-7" for
+// "/a/_c_0000000000000001-lock-0000000007". It keeps only a shortened form of the path's last
+// element.
 func ShortName(znodePath string) string {
 	return nameClutter.ReplaceAllString(path.Base(znodePath), "$1")
 }

@@ -147,8 +147,9 @@ func (t *Tree) ephemerals(session int64, prefix string) []string {
 	return paths
 }
 
-// multiRead executes the parts of a MultiRead, each with its own error code. Parts after the first
-// maxMultiReadBytes of results fail with Throttled.
+// multiRead executes o, a request that bundles several reads. Each read gets its own result and
+// error code. Once the results add up to maxMultiReadBytes, the remaining reads fail with the code
+// Throttled.
 func (t *Tree) multiRead(session int64, identities []Identity, o Operation) Result {
 	results := make([]Result, len(o.Parts))
 	bytes := 0
@@ -171,7 +172,8 @@ func (t *Tree) multiRead(session int64, identities []Identity, o Operation) Resu
 // size of a list of znode names.
 const stringBytes = 16
 
-// Size returns the approximate size in bytes of the result's data, ACL, children and parts.
+// Size returns the approximate size in bytes of the result's data, ACL and names of children. For a
+// Multi it includes the results of the individual operations.
 func (r *Result) Size() int {
 	bytes := len(r.Data) + aclSize(r.ACL)
 	for _, name := range r.Children {

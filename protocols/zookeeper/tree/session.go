@@ -24,12 +24,14 @@ const (
 	// maxSessions limits the open sessions, so that a client that keeps opening them cannot exhaust
 	// memory. It suffices for a large ZooKeeper ensemble, and takes about 20 MB.
 	maxSessions = 100_000
-	// maxIdentityBytes limits the size of a session's identities. It suffices for dozens of users,
-	// or for the longest names in certificates.
+	// maxIdentityBytes limits the total size of the identities, such as user names, under which one
+	// session is authenticated. It suffices for dozens of users, or for the longest names in
+	// certificates.
 	maxIdentityBytes = 4096
 )
 
-// identitiesFit reports whether the identities together take at most maxIdentityBytes.
+// identitiesFit reports whether a client's authenticated identities, such as user names, together
+// take at most maxIdentityBytes.
 func identitiesFit(identities []Identity) bool {
 	bytes := 0
 	for _, identity := range identities {
@@ -43,7 +45,8 @@ func sessionResult(id int64, s Session) Result {
 	return Result{Session: id, Password: s.Password, Timeout: s.Timeout, Attachment: s.Attachment}
 }
 
-// createSession opens a session. Its ID is the operation's zxid, which is unique.
+// createSession opens a ZooKeeper client session. The session's ID is the zxid of the operation o,
+// and is therefore unique.
 func (c *txn) createSession(o Operation) Result {
 	if len(c.Sessions) >= maxSessions || !identitiesFit(o.Identities) {
 		return Result{Code: Throttled}
@@ -56,8 +59,8 @@ func (c *txn) createSession(o Operation) Result {
 	return sessionResult(c.Zxid, s)
 }
 
-// reopenSession moves a session to a new connection, whose timeout and identities replace the old
-// ones.
+// reopenSession moves a ZooKeeper session to the new connection of a client that has reconnected.
+// The session timeout and the authenticated identities (for ACLs) in o replace the old ones.
 func (c *txn) reopenSession(o Operation) Result {
 	s, open := c.Sessions[o.Session]
 	switch {
@@ -99,8 +102,9 @@ func (c *txn) authenticate(o Operation) (result Result) {
 	return result
 }
 
-// AddIdentities returns the union of a client's existing identities and its newly verified ones. If
-// verified is empty or the union is too large, it returns existing and AuthFailed.
+// AddIdentities returns the union of a client's existing authenticated identities and its newly
+// verified ones. If none was verified or the union is too large, it returns the existing ones and
+// the error code AuthFailed.
 func AddIdentities(existing, verified []Identity) ([]Identity, Code) {
 	identities := slices.Clone(existing)
 	for _, identity := range verified {
@@ -165,7 +169,9 @@ func (n *node) isDueForDeletion(now int64) bool {
 	return now-n.Mtime > n.Owner&maxTTL
 }
 
-// deleteContainer deletes a container or TTL znode if it is still due for deletion.
+// deleteContainer deletes a znode that ZooKeeper removes automatically: a container znode whose
+// last child is gone, or a znode whose time to live (TTL) has expired. It does nothing if the znode
+// is no longer due for deletion.
 func (c *txn) deleteContainer(o Operation) Result {
 	n, found := c.node(o.Path)
 	switch {

@@ -28,8 +28,8 @@ type Snapshot struct {
 }
 
 // SnapshotPart is one chunk of a Snapshot that is split for transfer or storage. It holds some of
-// the sessions or some of the znodes, and repeats the snapshot's zxid, time, counts and progress in
-// loading a backup.
+// the sessions or some of the znodes. Its other fields describe the whole snapshot, and are
+// repeated in every chunk.
 type SnapshotPart struct {
 	// Zxid is the zxid of the last operation in the whole snapshot.
 	Zxid int64

@@ -273,8 +273,8 @@ func (c *txn) flush() {
 	}
 }
 
-// recordChange adds a change of the znode n to the operation's outcome, which triggers the watches
-// on its path.
+// recordChange records that the operation being executed has changed the znode n at path. The
+// watches on that path are later triggered from this record.
 func (c *txn) recordChange(kind ChangeKind, path string, n node) {
 	c.changes = append(c.changes, Change{Kind: kind, Path: path, ACL: n.ACL})
 }

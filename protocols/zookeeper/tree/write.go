@@ -9,8 +9,8 @@ import (
 // Each operation first makes all its checks, in ZooKeeper's order, and only then changes
 // anything.
 
-// checkAccess returns the znode at a path. The code is NoNode if the znode does not exist, and
-// NoAuth if the client has none of the wanted permissions on it.
+// checkAccess returns the znode at a path, and a ZooKeeper error code. The code is NoNode if the
+// znode does not exist, and NoAuth if the client has none of the wanted permissions on it.
 func (c *txn) checkAccess(path string, wanted Permissions) (n node, code Code) {
 	n, found := c.node(path)
 	switch {

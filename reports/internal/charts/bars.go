@@ -31,7 +31,8 @@ type BarRow struct {
 
 // Bar is one bar of a bar chart. The zero value leaves its place empty.
 type Bar struct {
-	// Lengths holds the length of each part, in the order of Bars.Parts.
+	// Lengths holds the length of each segment of a stacked bar, in the order in which Bars.Parts
+	// names the segments.
 	Lengths []float64
 	// Text is shown after the end of the bar.
 	Text string
@@ -45,8 +46,8 @@ const (
 	hatchSpacing  vg.Length = 4.5
 )
 
-// drawPart draws one part of a bar in the given box: solid for part 0, hatched for part 1, and as an
-// outline otherwise.
+// drawPart draws one segment of a stacked bar in the given box. The segment's index, part, selects
+// the style: solid for 0, hatched for 1, and only an outline otherwise.
 func drawPart(box draw.Canvas, part int) {
 	outline := draw.LineStyle{Color: gray, Width: 0.8}
 	switch part {

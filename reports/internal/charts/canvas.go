@@ -56,8 +56,9 @@ var (
 // square.
 const firstWideRune = 0x2E80
 
-// fallbackFontFactor is how much wider than Liberation Sans the font may be that a viewer uses in its
-// place. DejaVu Sans, the default on many Linux systems, is among the widest.
+// fallbackFontFactor leaves room in charts for a viewer that lacks the font Liberation Sans and
+// substitutes a wider one. It is the assumed ratio of their widths. DejaVu Sans, the default on
+// many Linux systems, is among the widest.
 const fallbackFontFactor = 1.16
 
 // textWidth returns the width to reserve for a line of text.
@@ -166,7 +167,9 @@ type alignment string
 // text-anchor.
 const alignLeft, alignCenter, alignRight alignment = "", "\uE000", "\uE001"
 
-// svgRewriter adds to gonum's SVG the alignment of texts, and fonts that every system has.
+// svgRewriter post-processes the SVG that the plotting library gonum writes. It turns the alignment
+// marker at the start of a text into a text-anchor attribute, and adds fallback fonts that every
+// system has.
 var svgRewriter = strings.NewReplacer(
 	">"+string(alignCenter), ` text-anchor="middle">`,
 	">"+string(alignRight), ` text-anchor="end">`,

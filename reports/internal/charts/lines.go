@@ -30,7 +30,8 @@ type Axis struct {
 	Label string
 	// IsLog is true if the scale is logarithmic.
 	IsLog bool
-	// IsPercent is true if the axis runs from 0 to 100. Otherwise it fits the points of all panels.
+	// IsPercent is true if the axis runs from 0 to 100. Otherwise its range is chosen to fit all
+	// the data in the chart.
 	IsPercent bool
 }
 
@@ -206,7 +207,8 @@ func (l *Lines) Draw(title string) []byte {
 	})
 }
 
-// build converts a panel to a gonum plot, in which each series looks as it does in the legend.
+// build converts one panel (subplot) of the line chart to a gonum plot. Each series gets the line
+// style that the chart's legend shows for it.
 func (l *Lines) build(panel Panel) *plot.Plot {
 	p := plot.New()
 	p.BackgroundColor = nil

@@ -14,7 +14,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// An Import is the state of an Apache ZooKeeper server, ready to be written as a backup.
+// An Import holds the data read from an Apache ZooKeeper server's files, ready to be written in the
+// format of quorumlab's backups.
 type Import struct {
 	// Data is what the server's files hold, including the sessions, which a backup omits.
 	*datadir.Data
@@ -48,7 +49,8 @@ func ReadZooKeeper(dataDir, logDir string) (*Import, error) {
 	return &Import{Data: data, Znodes: znodes, Ephemerals: ephemerals, backupZxid: uint64(load.Zxid)}, nil
 }
 
-// WriteBackup writes the znodes to w as a backup, which can be restored into a new cluster.
+// WriteBackup writes the znodes that were imported from Apache ZooKeeper to w as a backup, which
+// can be restored into a new cluster.
 func (i *Import) WriteBackup(w io.Writer) error {
 	header := adminapi.BackupHeader{
 		Schema: 1, Cluster: "import", Protocol: "zookeeper", Epoch: i.backupZxid >> 32, Revision: i.backupZxid, Time: time.Now().UTC(),

@@ -56,7 +56,8 @@ func (c Cluster) lockMembers() (io.Closer, error) {
 	return lock, failed(err)
 }
 
-// electionTimeout is how long an operation waits for a leader, if enough nodes run to elect one.
+// electionTimeout is how long an administrative command, such as a membership change, waits for the
+// cluster to elect a leader, provided that enough nodes are running to elect one.
 const electionTimeout = 15 * time.Second
 
 // statusWithLeader returns the status of the cluster, together with an error if it has no leader.
@@ -114,8 +115,8 @@ func (c Cluster) AddNode(ctx context.Context, warn func(error)) error {
 }
 
 const (
-	// reloadTimeout is how long a node may take to accept the request to reload its peers, and how
-	// long it may then take to serve again.
+	// reloadTimeout is how long a node may take to accept a request to reread the list of its peers
+	// from its configuration file, and how long it may then take to serve again.
 	reloadTimeout = 5 * time.Second
 	// joinTimeout is how long a new node may take to start and to catch up with the leader.
 	joinTimeout = 30 * time.Second

@@ -68,7 +68,7 @@ func (r *Result) PerRequest(cpuTime time.Duration) time.Duration {
 	return cpuTime / time.Duration(max(r.Done+r.Failed, 1))
 }
 
-// PerSecond returns the number of successful requests per second.
+// PerSecond returns the throughput of a load test: the number of successful requests per second.
 func (r *Result) PerSecond() float64 { return float64(r.Done) / r.Elapsed.Seconds() }
 
 // Percentile returns the latency that the given percentage of requests did not exceed; 0 if
@@ -186,7 +186,8 @@ func (r *run) awaitDue(ctx context.Context, n uint64) (time.Time, bool) {
 	return due, due.Before(r.end) && (!due.After(now) || tcp.Sleep(ctx, due.Sub(now))) && ctx.Err() == nil
 }
 
-// countLate returns how many requests were due, but not yet sent, when the run ended.
+// countLate returns how many requests of a fixed-rate load test were due, but not yet sent, when
+// the test ended.
 func (r *run) countLate() uint64 {
 	ended := r.lastEnd
 	if time.Now().After(r.end) {

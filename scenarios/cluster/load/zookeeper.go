@@ -33,12 +33,13 @@ type ZooKeeperWorkload struct {
 	ReadPercent int
 }
 
-// setupTimeout is how long the sessions may take to connect before the load begins.
+// setupTimeout is how long the load generator's ZooKeeper sessions may take to connect, before it
+// starts to send requests.
 const setupTimeout = 20 * time.Second
 
-// RunZooKeeper opens the workload's sessions, generates the load and returns its measurements. The
-// workload determines options.Clients and options.Do. The error says why a session could not be
-// opened.
+// RunZooKeeper runs a load test against ZooKeeper servers: it opens the sessions that w asks for,
+// sends the requests and returns the measurements. It overwrites options.Clients and options.Do
+// according to w. The error says why a session could not be opened.
 func RunZooKeeper(ctx context.Context, options Options, w ZooKeeperWorkload) (*Result, error) {
 	clients, errs := make([]*zkclient.Client, w.Sessions), make([]error, w.Sessions)
 	sessionCtx, closeSessions := context.WithCancel(ctx)
@@ -65,7 +66,8 @@ func RunZooKeeper(ctx context.Context, options Options, w ZooKeeperWorkload) (*R
 	return Run(ctx, options), nil
 }
 
-// keySet holds what the clients of a ZooKeeperWorkload share about its znodes.
+// keySet holds what the clients of a ZooKeeper load test share about the znodes that they read and
+// write.
 type keySet struct {
 	// value is the data that each write stores.
 	value string

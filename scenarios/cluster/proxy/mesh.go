@@ -78,7 +78,8 @@ func New(kind protocols.LinkKind, targets map[protocols.NodeID]string) (*Mesh, e
 	return m, nil
 }
 
-// Add connects one more node, whose own address is given as host:port, with all other nodes.
+// Add sets up TCP proxies in both directions between a new node and each node that was added
+// before. address is the new node's own address, as host:port.
 func (m *Mesh) Add(id protocols.NodeID, address string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -174,7 +175,8 @@ func reset(conns ...net.Conn) {
 	}
 }
 
-// Close closes all listeners and connections of the mesh, and waits for its goroutines.
+// Close shuts down the proxy between the nodes: it closes all listeners and connections, and waits
+// for the proxy's goroutines.
 func (m *Mesh) Close() {
 	m.cancel()
 	m.goroutines.Wait()
@@ -233,8 +235,9 @@ type chunk struct {
 	due     time.Time
 }
 
-// maxChunksInFlight is how many reads' worth of data the proxy may hold back in one direction of a
-// connection. Further data waits at the sender.
+// maxChunksInFlight limits the data that the proxy between two nodes holds back in one direction of
+// a connection. A chunk is the data that one read from the socket returned. Further data waits at
+// the sender.
 const maxChunksInFlight = 256
 
 // copyStream copies one direction of a connection until the sender closes it. It ignores write
@@ -250,8 +253,9 @@ func (m *Mesh) copyStream(ctx context.Context, direction network.Pair, from, to 
 	}
 }
 
-// readChunks reads from a sender until its connection ends, and sends each chunk to the channel,
-// with a delay and perhaps a corruption drawn from the link's conditions.
+// readChunks reads from the proxied connection `from` until it ends, and sends each piece of data
+// to the channel `chunks`. Each piece gets a random delay and is perhaps corrupted, according to
+// the settings of the link that `direction` names.
 func (m *Mesh) readChunks(direction network.Pair, from net.Conn, chunks chan<- chunk) {
 	defer close(chunks)
 	buffer := make([]byte, 64<<10)
@@ -267,8 +271,9 @@ func (m *Mesh) readChunks(direction network.Pair, from net.Conn, chunks chan<- c
 	}
 }
 
-// drawTransit draws the loss, corruption, duplication and delay of a packet of the given size in
-// one direction. The delays include the time for which the link is still busy with earlier packets.
+// drawTransit decides at random whether a packet of the given size is lost, corrupted or duplicated
+// on a one-way link, and how long it is delayed. The delay includes the time for which the link is
+// still busy with earlier packets.
 func (m *Mesh) drawTransit(direction network.Pair, bytes int) network.Transit {
 	m.mu.Lock()
 	defer m.mu.Unlock()

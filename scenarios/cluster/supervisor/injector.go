@@ -98,8 +98,10 @@ func (i *Injector) AfterStep() {
 	time.Sleep(slow)
 }
 
-// BeforeSync is called before the log writes and syncs a batch. It sleeps for a slow disk, returns
-// the error of a full or failing disk, and kills the process if a crash is due before this fsync.
+// BeforeSync injects disk faults into a real node. The write-ahead log calls it before writing and
+// fsyncing a batch. Depending on the active faults, it sleeps to imitate a slow disk, returns the
+// error of a full or failing disk, or kills the process because a crash is scheduled before this
+// fsync.
 func (i *Injector) BeforeSync() error {
 	i.mu.Lock()
 	delay := i.syncDelay
@@ -117,8 +119,8 @@ func (i *Injector) BeforeSync() error {
 	return nil
 }
 
-// AfterSync is called after an fsync, before the node learns of it. It kills the process if a crash
-// is due at this point.
+// AfterSync is called after an fsync, before the node learns that it has completed. It kills the
+// process if a fault has scheduled a crash for just after this fsync.
 func (i *Injector) AfterSync() {
 	i.mu.Lock()
 	defer i.mu.Unlock()

@@ -192,8 +192,9 @@ func splitLogin(address string) (login, hostAndPort string) {
 	return "", address
 }
 
-// loadOrCreateLayout adopts the nodes' addresses from the cluster's folder if they are free, and
-// otherwise allocates new ones and saves them.
+// loadOrCreateLayout chooses the network addresses of a local cluster's nodes. It reuses those that
+// an earlier start saved in the cluster's folder, unless they are now in use. Otherwise it
+// allocates new ones and saves them.
 func (s *Supervisor) loadOrCreateLayout() error {
 	o := s.options
 	before, err := ReadLayout(o.Dir)

@@ -55,7 +55,8 @@ func runIP(format string, args ...any) error {
 	return nil
 }
 
-// newNamespaces creates a bridge, and a namespace for each of the given number of nodes.
+// newNamespaces creates a Linux network namespace for each of the given number of nodes, and a
+// network bridge that connects them.
 func newNamespaces(nodes int) (*namespaces, error) {
 	n := &namespaces{prefix: fmt.Sprintf("ql%d", os.Getpid()%100000), nodes: protocols.NodeID(nodes)}
 	err := runIP(`link add %[1]s type bridge
@@ -73,7 +74,7 @@ func newNamespaces(nodes int) (*namespaces, error) {
 	return n, err // The caller must close n even after an error.
 }
 
-// name returns the name of a node's namespace.
+// name returns the name of the Linux network namespace in which a node runs.
 func (n *namespaces) name(id protocols.NodeID) string { return fmt.Sprintf("%sn%d", n.prefix, id) }
 
 // hostOf returns the IP address that node id has in its Linux network namespace. hostOf(254) is the
@@ -127,8 +128,8 @@ func resetConnections(namespace, host string) error {
 	return nil
 }
 
-// close deletes the namespaces and the bridge. It ignores errors, because some of them may never
-// have been created.
+// close deletes the nodes' Linux network namespaces and the bridge device that connects them. It
+// ignores errors, because some of them may never have been created.
 func (n *namespaces) close() {
 	for id := protocols.NodeID(1); id <= n.nodes; id++ {
 		runIP("link delete %s", n.name(id))

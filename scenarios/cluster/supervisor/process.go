@@ -171,7 +171,8 @@ func copyExecutable(from, to string) error {
 // that it handles. It is written only if Options.Trace is set.
 const TraceFileName = "trace.jsonl"
 
-// stateAfter returns the state of a process that has just received a signal.
+// stateAfter returns the state of a node's process that has just received the given signal: Killed
+// after SIGKILL, Paused after SIGSTOP, and otherwise Running.
 func stateAfter(signal syscall.Signal) string {
 	switch signal {
 	case syscall.SIGKILL:

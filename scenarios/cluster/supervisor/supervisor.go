@@ -141,7 +141,7 @@ func (s *Supervisor) setUp() error {
 }
 
 // addNode starts one more node, which does not vote yet. The other nodes know it only after they
-// have reloaded their configurations.
+// have read their configuration files again.
 func (s *Supervisor) addNode() error {
 	id := protocols.NodeID(len(s.Layout().Nodes) + 1)
 	switch {
@@ -252,7 +252,7 @@ func (s *Supervisor) writeConfig(node NodeLayout) error {
 	return c.Write(filepath.Join(dir, configFile))
 }
 
-// LogFile returns the name of a node's log.
+// LogFile returns the path of the file that receives the diagnostic output of a node's process.
 func (s *Supervisor) LogFile(id protocols.NodeID) string { return filepath.Join(s.nodeDir(id), "log") }
 
 // LastLines returns the given number of lines from the end of a log file, or the text of the error

@@ -12,7 +12,7 @@ import (
 // Playback says how a run followed its scenario's timeline, the list of faults and commentary: when
 // each entry took place, and up to which entry the commentary matches what happened.
 type Playback struct {
-	// Firings holds one element for each entry of the timeline.
+	// Firings says, for each entry of the timeline, whether and when it took place.
 	Firings []Firing
 	// ValidEntries is the number of entries at the start of the timeline that took place in order,
 	// and whose assertions about the run are true. Commentary from later entries must not be shown.
@@ -20,7 +20,8 @@ type Playback struct {
 	// Failure says what is wrong with the first invalid entry, and what happened instead. It is
 	// zero if nothing is known to be wrong.
 	Failure i18n.Message
-	// FailureStep is the step from which the narration no longer fits the run, if Failure is set.
+	// FailureStep is the simulation step from which the commentary no longer matches the run, if
+	// Failure is set.
 	FailureStep uint64
 }
 
@@ -30,9 +31,10 @@ type Playback struct {
 // covers the rest.
 func (n *Nemesis) Playback() Playback { return n.playback(false) }
 
-// CheckedPlayback reports when each entry of the scenario's timeline took place in a finished run,
-// and how many entries went as the scenario says. Unlike Playback, it covers the entries that wait
-// for a property violation, which it looks up in verdicts.
+// CheckedPlayback reports, for a finished run, when each entry of the scenario's timeline (its list
+// of faults and commentary) took place, and how many entries went as the scenario says. Unlike the
+// method Playback, it covers the entries that wait for a property to be violated. It finds those
+// violations in verdicts.
 func (n *Nemesis) CheckedPlayback(verdicts []verdict.Verdict) Playback {
 	if s := n.sequence; s != nil {
 		s.violations = nil
@@ -48,10 +50,11 @@ func (n *Nemesis) CheckedPlayback(verdicts []verdict.Verdict) Playback {
 	return n.playback(true)
 }
 
-// playback compares the entries of the scenario's timeline with what happened in the run. It stops
-// at the first entry that did not take place in order, or whose commentary makes a false claim. If
-// isChecked is false, the run's properties have not been checked yet, so it also stops at the first
-// entry that waits for a violation.
+// playback checks that the run went as its scenario's timeline says. The timeline lists actions,
+// such as crashes, and commentary for the reader, which may make checkable claims about the run.
+// playback stops at the first entry that did not happen in order or that makes a false claim.
+// isChecked says whether the run's properties have been checked yet. If not, playback also stops at
+// the first entry that is triggered by the violation of a property.
 func (n *Nemesis) playback(isChecked bool) Playback {
 	p, s := Playback{Firings: slices.Clone(n.firings)}, n.sequence
 	if s == nil { // On real processes, narration ends where it waits for an event or makes a claim.
@@ -143,7 +146,8 @@ func (s *sequence) checkClaims(i int, steps stepRange, isChecked bool) i18n.Mess
 	return i18n.New("timeline.wrong-state", "Step", s.nemesis.firings[i].Step, "Difference", failure)
 }
 
-// eventsIn returns the events in the given steps that are of the same kind as pattern.
+// eventsIn returns the events of a simulated run that happened in the given range of steps and are
+// of the kind that pattern names, such as a send or a crash.
 func (s *sequence) eventsIn(pattern *spec.Event, steps stepRange) (events []event) {
 	kind, _ := pattern.Subject()
 	all := s.violations
@@ -204,7 +208,8 @@ func (s *sequence) describeInstead(pattern *spec.Event, steps stepRange) i18n.Me
 	return i18n.New("timeline.instead.nothing", "Kind", string(kind))
 }
 
-// describeEvents lists the first few of the given events.
+// describeEvents returns a text that lists the first few of the given events of a simulated run,
+// such as arrivals of messages. It ends with "…" if there are more.
 func describeEvents(events []event) i18n.Message {
 	var listed []i18n.Message
 	for _, e := range events[:min(len(events), maxEventsListed)] {

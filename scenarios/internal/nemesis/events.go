@@ -49,8 +49,9 @@ type eventFields struct {
 	value string
 }
 
-// sentMessage is a message in flight. It is remembered because the scenario's timeline waits for
-// the loss of a message of this type, or makes a claim about such a loss.
+// sentMessage is a message in flight whose loss would matter to the scenario. Either a scheduled
+// entry of the scenario waits for the loss of a message of this type, or the scenario asserts
+// something about such a loss.
 type sentMessage struct {
 	sim.PacketRef
 	message protocols.Message
@@ -91,16 +92,18 @@ func newEventRecorder(run *spec.Run, setup *sim.Setup) *eventRecorder {
 	return r
 }
 
-// lastStep returns the number of the latest step that r has recorded.
+// lastStep returns the number of the latest simulator step that r has recorded.
 func (r *eventRecorder) lastStep() uint64 { return uint64(len(r.stepTimes) - 1) }
 
-// firstEventOf returns the index in r.events of the first event at or after the given step.
+// firstEventOf returns the index in r.events of the first event that happened at or after the given
+// simulator step.
 func (r *eventRecorder) firstEventOf(step uint64) int {
 	i, _ := slices.BinarySearchFunc(r.events, step, func(e event, step uint64) int { return cmp.Compare(e.step, step) })
 	return i
 }
 
-// recordStep appends the events of a step that has just happened.
+// recordStep adds to r's list the events of the simulator step that has just happened, such as a
+// message being received or a crash.
 func (r *eventRecorder) recordStep(w *sim.World, step *sim.Step) {
 	r.stepTimes = append(r.stepTimes, step.Time)
 	node := step.Node
@@ -218,18 +221,23 @@ func (r *eventRecorder) newEvent(kind spec.EventKind, name string, step uint64, 
 	return e
 }
 
-// isMentioned reports whether the timeline mentions events of the given kind and name.
+// isMentioned reports whether the scenario waits for, or asserts anything about, events of the
+// given kind and name.
 func (r *eventRecorder) isMentioned(kind spec.EventKind, name string) bool {
 	return slices.ContainsFunc(r.patterns, func(p *spec.Event) bool { return hasSubject(p, kind, name) })
 }
 
-// hasSubject reports whether pattern is about events of the given kind and name.
+// hasSubject reports whether pattern, a scenario's description of an event to watch for, asks for
+// events of the given kind and name. A pattern may accept any name. Its other restrictions, such as
+// the node, are not checked.
 func hasSubject(pattern *spec.Event, kind spec.EventKind, name string) bool {
 	wantedKind, wantedName := pattern.Subject()
 	return wantedKind == kind && (wantedName == name || wantedName == spec.AnyName)
 }
 
-// matches reports whether an event with the given fields meets all restrictions of the pattern p.
+// matches reports whether an event that occurred in a run, with the details f, fits p, a scenario's
+// description of an event to watch for. It checks each restriction that p sets, such as the node,
+// sender, receiver or value, but not the event's kind and name.
 func (r *eventRecorder) matches(p *spec.Event, f *eventFields) bool {
 	for path, want := range p.With {
 		if !containsWords(r.fieldText(f.message, path), want) {
@@ -276,7 +284,8 @@ func containsWords(text, want string) bool {
 	return text == want || strings.TrimSpace(words(want)) != "" && strings.Contains(words(text), words(want))
 }
 
-// describe formats an event in the notation of a timeline, for an error message.
+// describe formats an event of a run for an error message, in the YAML notation with which a
+// scenario file refers to events.
 func (r *eventRecorder) describe(kind spec.EventKind, name string, f *eventFields) string {
 	text, nodeName := fmt.Sprintf("%s: %s", kind, name), r.narrator.NodeName
 	switch {

@@ -32,7 +32,8 @@ func (n *Nemesis) partition(p spec.Partition) error {
 	return n.backend.InjectFault(sim.Fault{Kind: sim.CutLinks, Pairs: pairs, Cut: name})
 }
 
-// waitingCut is a partition that starts when a node receives a message of the type Partition.After.
+// waitingCut is a scheduled network partition that has not started yet. It starts when a node
+// receives a message of the type that the field Partition.After names.
 type waitingCut struct {
 	spec.Partition
 	since time.Duration // the time at which the wait began
@@ -49,9 +50,9 @@ func waitsForMessage(entry spec.Entry) bool {
 // of a certain type is delivered.
 type cutTrigger struct{ *Nemesis }
 
-// Observe starts the network partitions that a scenario triggers by the delivery of a certain
-// message, if the given simulator step delivers that message. A partition's duration is measured
-// from when it began to wait for the message, not from now.
+// Observe starts any network partition that is waiting for the message that the given simulator
+// step delivers. A scenario can make a partition wait for a certain message in this way. The
+// partition's duration counts from when it began to wait, not from now.
 func (n cutTrigger) Observe(w *sim.World, step *sim.Step) {
 	received, ok := step.Event.(protocols.Received)
 	if len(n.waitingCuts) == 0 || !ok {
@@ -104,8 +105,8 @@ func (n *Nemesis) healCut(name string) error {
 	return n.backend.InjectFault(sim.Fault{Kind: sim.HealLinks, Cut: name})
 }
 
-// heal ends the partitions on all links, or on the given ones. A flapping partition does not cut
-// these links again.
+// heal restores the cut network links that h lists, or all of them if h.All is set. A flapping
+// partition, which cuts and restores links periodically, will not cut these links again.
 func (n *Nemesis) heal(h spec.Heal) error {
 	fault := sim.Fault{Kind: sim.HealLinks}
 	if !h.All {

@@ -30,7 +30,8 @@ type configuration struct {
 	previous []protocols.NodeID // the voters before slot, in ascending order
 }
 
-// NewMembership returns a Membership in which all nodes use the initial voters of the run.
+// NewMembership returns a tracker of which set of voters each node uses. At first, all nodes use
+// the initial voters of the given run.
 func NewMembership(run *spec.Run) *Membership {
 	nodes, voters := len(run.Cluster.Nodes), run.Cluster.Voters()
 	return &Membership{configurations: slices.Repeat([]configuration{{members: voters}}, nodes), delivered: make([]uint64, nodes)}
@@ -128,7 +129,8 @@ func (n *Nemesis) reconfigure(r spec.Reconfigure) {
 
 // keepOnlyCore injects a fault that the cluster must survive, to test liveness. It leaves one group
 // of nodes (the core) healthy, and crashes or disconnects all others. The core is the shortest
-// prefix of c.Order that has at least c.Size nodes and contains a quorum with intact disks.
+// prefix of the node list c.Order that has at least c.Size nodes and contains a quorum with intact
+// disks.
 func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	if n.operator != nil {
 		n.operator.wanted = nil

@@ -95,13 +95,17 @@ type Nemesis struct {
 	run     *spec.Run
 	backend Backend
 	world   *sim.World
-	random  sim.Random // draws the choices that the timeline leaves open
+	// random makes the choices that the scenario leaves to chance.
+	random sim.Random
 	// operator requests membership changes and leadership transfers. It is nil if the run has
 	// neither.
 	operator *operator
-	// sequence plays the timeline if it is anchored and the run is simulated. Otherwise it is nil.
+	// sequence injects the scenario's faults in their listed order, if they are tied to events,
+	// such as a message's arrival, and not only to fixed times. It is nil otherwise, and on real
+	// processes.
 	sequence *sequence
-	// firings says when each entry of the timeline took place.
+	// firings says when each entry of the timeline, the scenario's list of faults and commentary,
+	// took place.
 	firings []Firing
 	// tasks holds the work that is still to do, in the order in which it falls due.
 	tasks []task
@@ -113,9 +117,11 @@ type Nemesis struct {
 	flappingCuts []*flappingCut
 	// waitingCuts are the partitions that begin when a message of a certain type arrives.
 	waitingCuts []waitingCut
-	// expiredCuts are the partitions whose message did not arrive before their end.
+	// expiredCuts are the partitions that never began, because the message that they waited for had
+	// not arrived by their scheduled end.
 	expiredCuts []waitingCut
-	// cutIsDue is set when the message of a waiting partition arrives, to interrupt the backend.
+	// cutIsDue is set when a message arrives that one of waitingCuts waits for. It interrupts the
+	// running simulation.
 	cutIsDue    bool
 	linkChanges []linkChange
 	// activeFaults holds the temporary faults of each kind at each node, oldest first.

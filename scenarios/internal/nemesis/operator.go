@@ -154,7 +154,8 @@ func (o *operator) Observe(_ *sim.World, step *sim.Step) {
 	}
 }
 
-// onReconfigureReply handles the success, refusal or timeout of a membership request.
+// onReconfigureReply handles the success, refusal or timeout of a membership change that the
+// simulated administrator has requested.
 func (o *operator) onReconfigureReply(step *sim.Step) {
 	config := &o.nemesis.config
 	isStillWanted := slices.Equal(o.wanted, o.inFlight)

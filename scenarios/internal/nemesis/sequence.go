@@ -83,8 +83,9 @@ func newSequence(n *Nemesis) *sequence {
 	return s
 }
 
-// followsPrevious reports whether entry i waits for the entry before it. That includes an entry
-// with the same time as the one before it, so that the two keep their order.
+// followsPrevious reports whether entry i of the scenario's list of faults and commentary must wait
+// until entry i-1 has taken place. That includes the case that both are scheduled for the same
+// time, so that they keep their order.
 func (s *sequence) followsPrevious(i int) bool {
 	if i >= len(s.entries) {
 		return false
@@ -94,9 +95,10 @@ func (s *sequence) followsPrevious(i int) bool {
 	return entry.FollowsPrevious || entry.At == previous.At && previous.On == nil && disk.Older == 0
 }
 
-// begin activates entry i of the timeline: the entry takes place now, is scheduled for its time, or
-// starts to wait for its event. step is the simulator step after which the previous entry took
-// place. A waiting entry considers only the events in s.events[firstEvent:].
+// begin activates entry i of the scenario's timeline, its list of faults and commentary. The entry
+// takes place now, is scheduled for its time, or starts to wait for a triggering event, such as the
+// arrival of a message. Only events in s.events[firstEvent:] can trigger it. The parameter `step`
+// is the number of the simulator step after which the previous entry took place.
 func (s *sequence) begin(i int, step uint64, firstEvent int) {
 	n, entry := s.nemesis, &s.entries[i]
 	switch {
@@ -118,9 +120,10 @@ func (s *sequence) begin(i int, step uint64, firstEvent int) {
 	}
 }
 
-// fire triggers entry i of the scenario's timeline after the given simulator step. A fault is
-// queued in s.dueFaults. Commentary takes place at once, and then the next entry may begin to wait
-// for its event. That entry ignores the events before s.events[firstEvent].
+// fire triggers entry i of the scenario's timeline after the given simulator step. If the entry is
+// a fault, it is queued in s.dueFaults. If it is commentary (text for the user), it counts as shown
+// at once. Entry i+1 may then begin to wait for the event that triggers it, ignoring the events
+// before s.events[firstEvent].
 func (s *sequence) fire(i int, step uint64, firstEvent int) {
 	entry := &s.entries[i]
 	if !entry.IsNarration() {
@@ -245,9 +248,9 @@ func (s *sequence) checkStatesAfterViolations() {
 	}
 }
 
-// fireAtViolations triggers the timeline entries that wait for a property violation, and the
-// commentary that follows them. It runs after the run has been checked, when s.violations lists all
-// violations.
+// fireAtViolations triggers those entries of a scenario's timeline (its list of faults and
+// commentary) that wait for a property violation, and the commentary that follows them. It is
+// called after the run has been checked, when s.violations lists all violations.
 func (s *sequence) fireAtViolations() {
 	for len(s.violationWaits) > 0 {
 		i := s.violationWaits[0]

@@ -91,7 +91,8 @@ func compareNode(claim *spec.NodeState, node *display.Node, status string) (key,
 	return "", "", got
 }
 
-// describeFacts lists the named values that the picture of a node shows.
+// describeFacts formats a list of names and values that are displayed for a node, such as its vote,
+// as one message for the user.
 func describeFacts(facts []display.Fact) i18n.Message {
 	listed := make([]i18n.Message, len(facts))
 	for i, f := range facts {

@@ -55,7 +55,9 @@ type swarm struct {
 	// messageNames caches spec.MessageNames(protocol), which is slow. It is nil until first needed.
 	messageNames []string
 
-	random      sim.Random // the stream for all draws that have no stream below
+	// random is the source of all random choices except those that have their own stream in the
+	// fields below.
+	random      sim.Random
 	swapStream  sim.Random // decides whether crashed nodes swap their disks
 	extraStream sim.Random // decides on correlated faults and configuration edits
 	cutStream   sim.Random // draws the partitions that a message triggers

@@ -131,8 +131,8 @@ func (s *swarm) drawParameters() {
 	s.run.Parameters = drawn
 }
 
-// drawTiming gives half of the seeds other link delays and disk latencies than the scenario has,
-// because constant timing hides bugs that depend on timing.
+// drawTiming replaces the scenario's link delays and disk latencies with random ones in half of all
+// randomized runs, because constant timing hides bugs that depend on timing.
 func (s *swarm) drawTiming() {
 	if s.below(2) == 0 {
 		return
@@ -167,8 +167,9 @@ func (s *swarm) othersCanRepair(node protocols.NodeID) bool {
 }
 
 // othersGuarantee reports whether the cluster keeps one of the protocol's guarantees, such as
-// making progress, without the given node. The callback decides that. It gets the protocol, its
-// parameters, the voters (members) and the remaining nodes (others).
+// making progress, without the given node. The callback `guarantee` gives the answer. It is passed
+// the protocol, the protocol's parameters, the voters (members) and all nodes but the given one
+// (others).
 func (s *swarm) othersGuarantee(node protocols.NodeID, guarantee func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
 	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
 	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)

@@ -59,7 +59,7 @@ func (s *swarm) drawEpisode(from time.Duration, episodeNumber int) {
 // isSimulatorOnly reports whether a randomly generated fault must be left out of a run on real
 // processes. That applies to edits of a configuration file, to faults that depend on a single
 // message, timer or fsync, and to swapping two nodes' disks. Real nodes do not reliably detect such
-// a swap, because a disk gets its identifying record only when its node first meets a peer.
+// a swap, because a node writes its identity to its disk only when it first meets a peer.
 func isSimulatorOnly(entry spec.Entry) bool {
 	disk, _ := entry.Action.(spec.DiskFault)
 	return disk.Exchanged != spec.Target{} || needsSimulator(entry) || entry.Action.Kind() == spec.FaultEdit

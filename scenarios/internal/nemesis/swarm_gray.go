@@ -26,9 +26,11 @@ const grayRecoveryTicks = 60
 // failures, so that drawing them does not change a seed's other faults.
 func (s *swarm) grayBelow(n int) int { return int(network.Below(&s.grayStream, uint64(n))) }
 
-// drawTemporaryGrayFailure may schedule a gray failure of one server, such as a hung disk,
-// alongside another fault that starts at time at and lasts for duration. The gray failure lasts up
-// to four times as long, so that nodes can detect it, and ends before s.until.
+// drawTemporaryGrayFailure decides at random whether to add a gray failure of one server, such as a
+// hung disk, to a schedule of random faults. The gray failure accompanies another fault, whose
+// start and length are the arguments. It starts at the same time and lasts up to four times as
+// long, so that nodes can detect it. It is left out if it would not end before s.until, the end of
+// the period of faults.
 func (s *swarm) drawTemporaryGrayFailure(at, duration time.Duration) {
 	if len(s.run.Swarm.Gray) == 0 || at < s.grayUntil || s.grayBelow(4) != 0 {
 		return

@@ -33,8 +33,8 @@ type Subject struct {
 	History *nodes.HistoryChecks
 }
 
-// config returns a model configuration in which only the protocol, the planted bug, the codec and
-// the history checks are set.
+// config returns a partial configuration for the model checker. Only the protocol, the planted bug,
+// the codec and the consistency checks on client operations are set.
 func (s *Subject) config() nodes.Config {
 	return nodes.Config{
 		Protocol: s.Protocol, Codec: s.Codec, History: s.History,
@@ -78,8 +78,9 @@ func ProtocolModel(s Subject) *modeldef.Definition {
 // search begins, to the corresponding nodes.Start.
 var starts = map[string]nodes.Start{"boot": nodes.StartAtBoot, "rest": nodes.StartAtRest, "leader": nodes.StartWithLeader}
 
-// newClusterModel returns the model checker's model of a generated cluster. It completes config
-// with the nodes and the clients that the settings in values describe.
+// newClusterModel returns a model of a cluster and its clients for the model checker to explore.
+// values holds the model's settings, such as the numbers of nodes and clients. They are used to
+// fill in the rest of config.
 func newClusterModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
 	protocol, nodeCount, given := config.Protocol, values.Int("nodes"), map[string]string{}
 	for _, p := range protocolSettings(protocol) {

@@ -51,9 +51,9 @@ type Scenario struct {
 }
 
 // ScenarioModel returns a model with which the model checker explores one run of a scenario. The
-// run is first simulated up to the time in the setting "from". From that state on, the model
-// checker tries every order of events, and may inject each of the scenario's later faults at any
-// time and at any node.
+// run is first simulated up to a start time, which the user may set with the model's parameter
+// "from". From that state on, the model checker tries every order of events, and may inject each of
+// the scenario's later faults at any time and at any node.
 func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 	run, protocol := s.Run, &subject.Protocol
 	protocol.Links = run.Links.Kind

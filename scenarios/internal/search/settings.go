@@ -111,8 +111,9 @@ func boundSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	return settings
 }
 
-// protocolSettings returns a protocol's own parameters as settings of the model checker. It leaves
-// out any parameter whose name is taken by another setting.
+// protocolSettings converts a protocol's parameters to settings that a user can give to the model
+// checker. It leaves out any parameter that has the same name as one of the model checker's own
+// settings.
 func protocolSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	taken := slices.Concat(clusterSettings(protocol), boundSettings(protocol))
 	var settings []modeldef.Parameter

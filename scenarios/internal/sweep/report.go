@@ -59,8 +59,9 @@ func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdic
 // Reproducing it then requires refinement checking (Options.Refine).
 func (f *Failure) NeedsRefine() bool { return f.Property == refine.Property }
 
-// key returns the name under which a report counts the failed expectation, in the form
-// "scenario/run: property subject".
+// key returns a string that identifies which expectation of a scenario failed, so that the same
+// failure with different seeds is counted together. It has the form "scenario/run: property
+// subject". The subject, which may be absent, narrows down what the property was checked for.
 func (f *Failure) key() string { return expectationKey(f.Scenario, f.Run, f.Property, f.Subject) }
 
 // expectationKey returns the name under which a report counts one expected result of a run, in the
@@ -132,7 +133,8 @@ type Report struct {
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 }
 
-// newReport returns an empty report whose lists and maps are not nil, so that JSON shows them as empty.
+// newReport returns an empty report on a sweep, the simulation of many random seeds. Its lists and
+// maps are not nil, so that JSON shows them as empty.
 func newReport() *Report {
 	return &Report{Schema: runner.ReportVersion, Failed: []Failure{}, Undecided: []Failure{}, Reached: map[string]uint64{}, Tested: map[string]uint64{}}
 }
@@ -216,8 +218,8 @@ func (r *Report) addVirtualSeconds(seconds float64) {
 	r.VirtualSeconds = (math.Round(r.VirtualSeconds*perSecond) + math.Round(seconds*perSecond)) / perSecond
 }
 
-// addUnchecked records in r.Unchecked that the given expectations of a scenario were not checked,
-// skipping duplicates. runPrefix is prepended to the name of the run to which each expectation
+// addUnchecked records in r.Unchecked that the given expected results of a scenario were not
+// checked, skipping duplicates. runPrefix is prepended to the name of the run to which each of them
 // belongs.
 func (r *Report) addUnchecked(runPrefix string, unchecked []spec.Unchecked) {
 	for _, u := range unchecked {

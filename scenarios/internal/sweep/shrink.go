@@ -20,7 +20,8 @@ import (
 // ShrinkResult is the outcome of minimizing a failing run. It holds the smallest run found that
 // still violates the same property.
 type ShrinkResult struct {
-	// Failure is the original failure, with the smaller run as its Document and that run's verdict.
+	// Failure describes the smallest failing run. It is a copy of the original failure in which the
+	// scenario (the field Document) and the verdict are those of the smaller run.
 	Failure Failure `json:"-"`
 	// Faults is the number of scheduled faults and actions that remain.
 	Faults int `json:"faults"`

@@ -39,8 +39,8 @@ func Generate(run spec.Run, seed uint64) spec.Run {
 	return run
 }
 
-// EstimateOperations returns a generous estimate of how many operations the generators produce, up
-// to maxEstimate.
+// EstimateOperations returns a generous estimate of how many client operations the given generators
+// of random workload produce. The result is capped at maxEstimate.
 func EstimateOperations(random []spec.Generator) int {
 	operations := 0
 	for i := range random {
@@ -51,7 +51,8 @@ func EstimateOperations(random []spec.Generator) int {
 	return min(operations, maxEstimate)
 }
 
-// maxEstimate caps the estimated number of random operations, which is used to reserve memory.
+// maxEstimate caps the estimate of how many random client operations a scenario will generate. The
+// estimate is only used to reserve memory for them.
 const maxEstimate = 1 << 16
 
 // sortByStart returns the operations stably sorted by start time. It sorts indexes, because the

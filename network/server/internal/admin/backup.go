@@ -42,7 +42,8 @@ func (s *Service) serveBackup(r *request) (any, error) {
 // deadlineWriter writes a long HTTP response, and renews the write deadline before each Write.
 type deadlineWriter struct{ w http.ResponseWriter }
 
-// Write implements io.Writer.
+// Write renews the write deadline of an HTTP response, and then writes b to that response. It
+// implements io.Writer.
 func (d deadlineWriter) Write(b []byte) (int, error) {
 	http.NewResponseController(d.w).SetWriteDeadline(time.Now().Add(ioTimeout)) // Not every writer supports deadlines.
 	return d.w.Write(b)
@@ -60,8 +61,8 @@ func (s *Service) CaptureLocalBackup(node protocols.Node) (write func(io.Writer)
 }
 
 // copyState returns a copy of the node's state machine, and the header for a backup of that copy.
-// If local is true, the backup is taken without a quorum, and the copy also includes the
-// uncommitted entries of the node's log.
+// If the argument `local` is true, the backup is taken without a quorum, and the copy also includes
+// the uncommitted entries of the node's log.
 func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeader, machine protocols.StateMachine, err error) {
 	var materialize func() (adminapi.BackupHeader, protocols.StateMachine)
 	if !r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) { materialize = s.captureState(node, local) }) {
@@ -181,8 +182,8 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 }
 
 // restoreTree writes the znodes of the backup in r's body to the cluster, with one log entry for
-// each checksummed part of the backup. It skips the parts that an earlier attempt wrote, according
-// to progress. The cluster accepts no clients until it has all parts.
+// each checksummed part of the backup. The argument progress says which parts an earlier attempt
+// has written; those are skipped. The cluster accepts no clients until it has all parts.
 func (s *Service) restoreTree(r *request, progress tree.LoadStatus) (result adminapi.RestoreResult, err error) {
 	var load tree.Load
 	_, result.Count, err = adminapi.ReadBackup(r.Body, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {

@@ -99,8 +99,9 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 // authorizedKey marks the context of a request that has passed the access check.
 type authorizedKey struct{}
 
-// IsAuthorized reports whether a request at the admin address has passed the login and host checks.
-// The handler of a path that needs no login uses it to decide how much to show.
+// IsAuthorized reports whether a request to the server's admin HTTP API has passed the checks of
+// its login and its Host header. The handler of a path that needs no login uses it to decide how
+// much to show.
 func IsAuthorized(r *http.Request) bool { return r.Context().Value(authorizedKey{}) != nil }
 
 // serveAudited passes an admin request to the handler next, and records the outcome in the server's

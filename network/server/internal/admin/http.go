@@ -168,8 +168,9 @@ func (r *request) decodeBody(v any) error {
 	return nil
 }
 
-// setReadDeadline replaces the deadline for reading the request. With the zero time, a request that has
-// been read completely can outlast the HTTP server's read timeout without being canceled.
+// setReadDeadline replaces the deadline for reading the HTTP request. Passing the zero time removes
+// the deadline. The handler of a request that has been read completely can then run for longer than
+// the HTTP server's read timeout without being canceled.
 func (r *request) setReadDeadline(deadline time.Time) {
 	http.NewResponseController(r.w).SetReadDeadline(deadline) // Not every writer supports deadlines.
 }

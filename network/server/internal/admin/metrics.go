@@ -50,8 +50,9 @@ func newFamily(node protocols.NodeID, kind, name, help string) *family {
 	return &family{kind, name, help, node, prometheus.NewSet()}
 }
 
-// series returns the name of one of the family's Prometheus time series, with the node's ID as a
-// label. A second label may be given as a name followed by a value.
+// series returns the name of a Prometheus time series of the metric f, with the node's ID as a
+// label, as in `name{node="1"}`. The arguments, if any, are the name and the value of a second
+// label.
 func (f *family) series(label ...string) string {
 	if len(label) == 0 {
 		return fmt.Sprintf(`%s{node="%d"}`, f.name, f.node)
@@ -72,7 +73,7 @@ func (f *family) histogram(label ...string) *prometheus.PrometheusHistogram {
 	return f.set.GetOrCreatePrometheusHistogramExt(f.series(label...), latencyBuckets)
 }
 
-// writeHeader writes the family's HELP and TYPE lines in Prometheus' text format.
+// writeHeader writes the HELP and TYPE lines of a metric family in Prometheus' text format.
 func (f *family) writeHeader(w io.Writer) {
 	fmt.Fprintf(w, "# HELP %[1]s %[2]s\n# TYPE %[1]s %[3]s\n", f.name, f.help, f.kind)
 }

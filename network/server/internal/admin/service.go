@@ -137,8 +137,8 @@ func New(config Config) *Service {
 	return s
 }
 
-// SetInitialMembers records the nodes that voted when the cluster was new. It must be called before
-// the node handles its first event.
+// SetInitialMembers tells the admin API which nodes were the voting members when the cluster was
+// first formed. It must be called before the node handles its first event.
 func (s *Service) SetInitialMembers(members []protocols.NodeID) {
 	s.trackRole(protocols.Note{Kind: protocols.MembershipChanged, Value: protocols.Reconfigure{Members: members}})
 }

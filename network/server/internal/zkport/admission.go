@@ -77,8 +77,9 @@ func (b *budget) add(bytes int) {
 	b.waiters, b.isWaiting = nil, nil
 }
 
-// admit reports whether the memory in use is below the limit. If it is not, admit queues the client
-// connection c, to be resumed once memory has been freed. The caller holds c.mu.
+// admit enforces b, a memory limit that all ZooKeeper client connections share. It reports whether
+// the memory in use is below the limit. If it is not, admit queues the connection c, to be resumed
+// once memory has been freed. The caller holds c.mu.
 func (b *budget) admit(c *connection) bool {
 	if !b.isExhausted() {
 		return true
@@ -98,8 +99,8 @@ func (b *budget) admit(c *connection) bool {
 	return false
 }
 
-// hasWaiters reports whether any client connection is waiting for the memory in use to fall below
-// the limit.
+// hasWaiters reports whether any client connection is blocked because the server has reached its
+// limit on memory for client traffic.
 func (b *budget) hasWaiters() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -219,8 +220,8 @@ func (p *Port) countInFlight(r *pendingRequest, sign int) {
 	}
 }
 
-// resume makes the node's event loop retry the connection's next request, if that was held back.
-// The caller holds c.mu.
+// resume makes the node's event loop retry this client connection's next request, if that request
+// had to wait. The caller holds c.mu.
 func (c *connection) resume() {
 	if c.isHeldBack {
 		c.isHeldBack = false

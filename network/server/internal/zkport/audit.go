@@ -52,7 +52,8 @@ type auditBuffer struct {
 	who []auditField
 }
 
-// addLine appends a line with the given result and fields. It leaves out fields without a value.
+// addLine appends one line of the ZooKeeper audit log to the buffer. The line has the operation's
+// result, such as "failure", and the given fields, except those without a value.
 func (a *auditBuffer) addLine(result string, fields ...auditField) {
 	level := "INFO"
 	if result == "failure" {

@@ -47,7 +47,8 @@ type dropError struct {
 // newDropError returns the error with which the server closes a connection for the given reason.
 func newDropError(reason zookeeper.Reason, detail string) error { return &dropError{reason, detail} }
 
-// Error returns the reason followed by the detail.
+// Error says why the server closed or refused a client's connection: a fixed reason, followed by
+// details.
 func (e *dropError) Error() string { return string(e.reason) + ": " + e.detail }
 
 // These constants rate-limit the server's log. Within 5 s, at most maxDropLines lines report
@@ -58,13 +59,15 @@ const (
 	maxExpiryLines = 100
 )
 
-// eventCounter counts all events of one kind, and logs them at a limited rate.
+// eventCounter counts how often one kind of event, such as the expiry of a ZooKeeper session,
+// happens on a server. It also logs these events, at a limited rate.
 type eventCounter struct {
 	count atomic.Int64
 	log   *tcp.LimitedLog
 }
 
-// record counts an event, and logs it with the given attributes unless the rate limit is reached.
+// record adds one to the counter, and writes a log line with the given attributes unless too many
+// such lines have been written recently.
 func (e *eventCounter) record(attributes ...any) {
 	e.count.Add(1)
 	e.log.Log(attributes...)
@@ -109,7 +112,8 @@ func (d *dropCounters) all() map[zookeeper.Reason]*eventCounter {
 	return maps.Clone(d.byReason)
 }
 
-// total returns the number of clients that were dropped for any reason.
+// total returns the number of client connections that the server has closed or refused, summed over
+// all reasons.
 func (d *dropCounters) total() (total int64) {
 	for _, counter := range d.all() {
 		total += counter.count.Load()
@@ -155,8 +159,9 @@ func (p *Port) Observe(step tcp.Step) {
 	}
 }
 
-// Counters calls report once for each Prometheus counter about ZooKeeper's clients: the expired
-// sessions, and the dropped connections by reason. label is empty, or a label's name and value.
+// Counters calls the function `report` once for each Prometheus counter about ZooKeeper's clients:
+// the expired sessions, and the dropped connections by reason. The last argument of `report` is
+// empty, or the name and value of a Prometheus label.
 func (p *Port) Counters(report func(name, help string, value float64, label ...string)) {
 	report("quorumlab_sessions_expired_total", "Sessions that expired while this server was the leader.", float64(p.expiries.count.Load()))
 	drops := p.drops.all()

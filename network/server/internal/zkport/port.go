@@ -219,8 +219,8 @@ func (p *Port) Dial() (net.Conn, error) {
 	return here, p.add(newConnection(p, there), Plain)
 }
 
-// add starts serving a new connection. If the port cannot take it, add closes it and returns the
-// reason.
+// add starts serving a new connection from a ZooKeeper client. If the server cannot take the
+// connection, add closes it and returns the reason.
 func (p *Port) add(c *connection, transport Transport) error {
 	displaced, err := p.register(c)
 	if displaced != nil {
@@ -319,8 +319,9 @@ func (p *Port) forEachConnection(visit func(*connection)) {
 	}
 }
 
-// Close reads no more requests, lets those in progress be answered until the context ends,
-// and closes all connections. The listener must be closed first.
+// Close shuts down the port that serves ZooKeeper clients. It stops reading requests, waits until
+// those in progress are answered or ctx ends, and closes all connections. The caller must close the
+// listener first.
 func (p *Port) Close(ctx context.Context) {
 	defer p.auditServer("serverStop", "invoked")
 	defer p.flushLogs()

@@ -53,8 +53,8 @@ func (c *connection) Send(message protocols.Message) bool {
 	return len(c.out) == 1
 }
 
-// enqueue queues a message to be written to the client, and returns its approximate size in bytes.
-// The caller holds mu.
+// enqueue queues a message to be written to the ZooKeeper client, and returns the message's
+// approximate size in bytes. The caller holds c.mu.
 func (c *connection) enqueue(r outgoingMessage) int {
 	unsent, own := messageSizes(r.message)
 	c.unsentBytes += unsent
@@ -187,12 +187,13 @@ type writer struct {
 	*connection
 	// packets holds the encoded bytes that have yet to be written.
 	packets []byte
-	// batchBytes is how much of the memory that is counted for this client belongs to the messages
-	// being written.
+	// batchBytes is the memory that the messages now being written take. It is a part of the memory
+	// that the server counts against this client.
 	batchBytes int
 }
 
-// writeBatch writes messages, and reports whether one of them ends the connection.
+// writeBatch writes the given responses and watch events to the client. It reports whether one of
+// the messages closes the connection.
 func (w *writer) writeBatch(out []outgoingMessage) (last bool, err error) {
 	for i := range out {
 		switch m := out[i].message.(type) {
@@ -218,7 +219,7 @@ func (w *writer) writeBatch(out []outgoingMessage) (last bool, err error) {
 	return false, w.flush()
 }
 
-// flush writes the encoded packets to the client.
+// flush sends the ZooKeeper client the packets that have been encoded into w's buffer.
 func (w *writer) flush() error {
 	if len(w.packets) == 0 {
 		return nil

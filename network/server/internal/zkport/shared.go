@@ -30,8 +30,9 @@ type sharedBody struct {
 	writers int
 }
 
-// acquire returns a shared copy of the given encoded response. It makes a new copy only if no equal
-// response is being written to another client. The caller must release the copy.
+// acquire returns a copy of content, an encoded response to a client. To save memory, all clients
+// that are being sent an equal response at the same time share one copy. The caller must release
+// the copy.
 func (s *sharedBodies) acquire(content []byte) *sharedBody {
 	hash := maphash.Bytes(s.seed, content)
 	s.mu.Lock()
@@ -46,8 +47,8 @@ func (s *sharedBodies) acquire(content []byte) *sharedBody {
 	return body
 }
 
-// release gives up one connection's use of a shared response, and frees the response if no other
-// connection is writing it.
+// release records that one client connection no longer needs body, an encoded response that several
+// connections share. The response is freed once no connection is sending it.
 func (s *sharedBodies) release(body *sharedBody) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -63,7 +63,7 @@ func (s *requestStats) average() float64 {
 	return float64(s.all.sum.Microseconds()/int64(max(1, s.all.count))) / 1000
 }
 
-// portStats holds the statistics of all connections of a port.
+// portStats holds the statistics of all ZooKeeper client connections to one server.
 type portStats struct {
 	startTime time.Time
 	// throttled counts the requests that a limit has delayed.

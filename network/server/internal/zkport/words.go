@@ -24,7 +24,8 @@ import (
 // tools parse both the number and the build time.
 const version = "3.9.5-quorumlab, built on 02/11/2026 20:18 UTC"
 
-// notServing is the response to most four-letter words while the node serves no requests.
+// notServing is the response to most of ZooKeeper's monitoring commands ("four-letter words") while
+// the node serves no requests.
 const notServing = "This ZooKeeper instance is not currently serving requests\n"
 
 // portStatus holds what ZooKeeper's monitoring commands report: the server's client connections and
@@ -78,10 +79,12 @@ var fourLetterWords = map[string]func(portStatus) string{
 // requests.
 var alwaysAnswered = []string{"ruok", "isro", "envi", "gtmk", "stmk"}
 
-// versionLine is the first line of the responses to srvr and stat.
+// versionLine is the first line of the responses to ZooKeeper's monitoring commands "srvr" and
+// "stat".
 const versionLine = "Zookeeper version: " + version + "\n"
 
-// environment returns lines of name=value about the process.
+// environment returns the body of the reply to ZooKeeper's four-letter command "envi": lines of the
+// form name=value that give the server's version, host name, operating system and so on.
 func environment() string {
 	host, _ := os.Hostname()
 	folder, _ := os.Getwd()
@@ -136,8 +139,9 @@ type inspectableServer interface {
 // the node's state.
 const inspectTimeout = 2 * time.Second
 
-// inspect has the event loop call f with the node between two events, so that f can read the node's
-// state. It reports false if that did not happen within a short timeout.
+// inspect lets f read the state of the ZooKeeper server without a data race: the server's event
+// loop calls f between two events. inspect reports false if that did not happen within a short
+// timeout.
 func (p *Port) inspect(f func(inspectableServer)) bool {
 	driver := p.driver.Load()
 	if driver == nil {
@@ -210,8 +214,8 @@ func sessionLines(l zookeeper.Dump) string {
 	return fmt.Sprintf("%sephemeral nodes dump:\nSessions with Ephemerals (%d):\n%s", text, len(l.Ephemerals), groupLines(l.Ephemerals, "%s:\n"))
 }
 
-// operationNames maps operations to the abbreviations that the four-letter word cons shows. Any
-// other operation is shown as NA.
+// operationNames maps operations to the abbreviations that ZooKeeper's monitoring command "cons"
+// shows. Any other operation is shown as NA.
 var operationNames = map[tree.Op]string{
 	tree.CreateSession: "SESS", tree.CloseSession: "CLOS", zookeeper.Ping: "PING", tree.Create: "CREA", tree.CreateStat: "CREA",
 	tree.Delete: "DELE", tree.Exists: "EXIS", tree.GetData: "GETD", tree.SetData: "SETD", tree.GetACL: "GETA", tree.SetACL: "SETA",

@@ -97,8 +97,9 @@ func (j *Journal) SnapshotDue(interval uint64) (through uint64, due bool) {
 	return through, interval > 0 && through+1 >= j.FirstIndex+interval
 }
 
-// Compact replaces the log up to snapshot.Through with the snapshot. It must be called after an
-// event has been handled completely, so that every durable record has taken effect in memory.
+// Compact writes the snapshot to disk and discards the log records that it covers, those up to the
+// index snapshot.Through. Call it only after the node has completely handled an event, so that
+// every durable record has taken effect in memory.
 func (j *Journal) Compact(snapshot Snapshot, out *protocols.Effects) {
 	j.FirstIndex = snapshot.Through + 1
 	j.flush(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: j.FirstIndex, Redundant: true})
@@ -122,16 +123,18 @@ type IDAllocator struct {
 	Requested uint64
 }
 
-// Init resets the allocator after a restart. reserved is the first sequence number that the disk
-// does not show as reserved; any lower one may have been issued before.
+// Init resets the allocator of transaction IDs after a restart. A coordinator reserves sequence
+// numbers on disk before it uses them. reserved is the first number that the disk does not show as
+// reserved; any lower one may have been issued before.
 func (a *IDAllocator) Init(reserved uint64) {
 	a.Next = max(reserved, 1)
 	a.Reserved, a.Requested = a.Next, a.Next
 }
 
-// Allocate returns a new ID for a transaction of coordinator. It returns false if the sequence
-// numbers reserved on disk are used up. The coordinator must then wait until the next reservation
-// is durable.
+// Allocate returns an ID for a new transaction that the given node coordinates. To avoid reusing an
+// ID after a restart, it issues only sequence numbers from a block that was reserved on disk
+// beforehand. It returns false if that block is used up. The coordinator must then wait until the
+// next reservation is durable.
 func (a *IDAllocator) Allocate(coordinator protocols.NodeID) (ID, bool) {
 	if a.Next >= a.Reserved {
 		return 0, false

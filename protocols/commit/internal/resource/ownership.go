@@ -77,7 +77,7 @@ type Part struct {
 	Indices []int
 }
 
-// IsReadOnly reports whether all of this participant's commands in the transaction are reads.
+// IsReadOnly reports whether p, one participant's share of a transaction, consists only of reads.
 func (p *Part) IsReadOnly() bool { return isReadOnly(p.Commands) }
 
 // Split divides a client's command into one part for each node that owns some of its keys, in

@@ -25,9 +25,9 @@ type Recovered struct {
 }
 
 // Recover loads the empty store s from disk after a restart, and takes the locks of all prepared
-// transactions again. It returns the data on disk that belongs to the commit protocol. It returns
-// an error if the disk is damaged or was replaced. The node must then halt, because no other node
-// has the lost data.
+// transactions again. It returns the rest of the disk's data, which the commit protocol must
+// recover itself. It returns an error if the disk is damaged or was replaced. The node must then
+// halt, because no other node has the lost data.
 func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	if damage := disk.DescribeDamage(); damage != "" {
 		return Recovered{}, errors.New(damage)
@@ -51,7 +51,8 @@ func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	return found, nil
 }
 
-// restore loads a snapshot into a new store.
+// restore loads a snapshot of a participant's keys, client sessions and transactions into s, which
+// must be newly created.
 func (s *Store) restore(snapshot Snapshot) {
 	s.Committed.Values = maps.Clone(snapshot.Values)
 	s.Sessions, s.Finished = maps.Clone(snapshot.Sessions), maps.Clone(snapshot.Finished)

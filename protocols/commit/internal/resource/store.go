@@ -162,7 +162,7 @@ func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
 	return true
 }
 
-// valueIn returns the value of a key, which is the zero Value if the key is absent.
+// valueIn looks up key in the map values. The result's field Present is false if the key is absent.
 func valueIn(values map[string]string, key string) Value {
 	text, present := values[key]
 	return Value{Text: text, Present: present}
@@ -180,7 +180,7 @@ func (s *Store) Prepare(id ID) Prepared {
 	return Prepared{Branch: branch}
 }
 
-// PrepareOnePhase returns the record that commits a transaction with a single participant. The
+// PrepareOnePhase returns the log record that commits a transaction with a single participant. The
 // caller force-writes (fsyncs) the record and then passes it to ApplyOnePhase.
 func (s *Store) PrepareOnePhase(id ID) OnePhase {
 	return OnePhase{Branch: s.Prepare(id).Branch}
@@ -208,8 +208,8 @@ func (s *Store) Resolve(id ID, decision Decision) []Request {
 	return s.finish(id, decision)
 }
 
-// commitBranch commits this node's part of a transaction. It makes the new values the committed
-// ones, and stores the results in the client's session.
+// commitBranch commits this node's part (branch) of a transaction. It makes the new values the
+// committed ones, and stores the results so that a retry by the client can be answered.
 func (s *Store) commitBranch(branch *Branch) {
 	for _, image := range branch.Images {
 		if image.After.Present {
@@ -259,12 +259,12 @@ func (s *Store) Release(id ID) []Request {
 }
 
 // ReleaseReadOnly frees the locks of a transaction on which this participant votes read-only, and
-// marks it as finished with an unknown decision. It returns the waiting requests that should be
-// executed again.
+// marks it as finished with an unknown decision. It returns the requests of other transactions that
+// were waiting for locks and should now be executed again.
 func (s *Store) ReleaseReadOnly(id ID) []Request { return s.finish(id, Undecided) }
 
 // finish marks a transaction as finished with the given decision and releases its locks. It returns
-// the waiting requests that should be executed again.
+// the requests of other transactions that were waiting for locks and should now be executed again.
 func (s *Store) finish(id ID, decision Decision) []Request {
 	s.CancelWait(id)
 	if id.Seq() >= s.Watermarks[id.Coordinator()] {

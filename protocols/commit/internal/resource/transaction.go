@@ -185,7 +185,8 @@ type Resolved struct {
 // OnePhase is the only log record of a transaction with a single participant. It commits or aborts
 // the transaction without a vote.
 type OnePhase struct {
-	// Branch holds the transaction's changes and results.
+	// Branch is this participant's part of the transaction (a branch, in XA's terms): its changes
+	// to the data and the results of its commands.
 	Branch Branch
 	// Refusal is the reason why the transaction aborted, or "" if it committed.
 	Refusal string

@@ -38,7 +38,8 @@ type ClientRequest struct {
 	MayHaveExecuted bool
 }
 
-// Answer is a participant's report on the execution of its commands.
+// Answer is what a participant in a distributed transaction tells the coordinator after trying to
+// execute its share of the transaction's key-value commands.
 type Answer struct {
 	// Results holds the result of each command. For a duplicate, it holds the original results.
 	Results []kv.Result

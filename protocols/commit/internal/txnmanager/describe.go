@@ -19,9 +19,9 @@ import (
 // the record's transaction. The text is "" for a record that pictures leave out.
 type RecordLabeller func(record protocols.Record) (text string, id resource.ID)
 
-// labelRecord returns the text that a picture shows for a log record, such as "prepared", and the
-// record's transaction. It handles the records that all commit protocols share, and calls the
-// function label for all others.
+// labelRecord returns the text, such as "prepared", that stands for a log record in a drawing of a
+// node's log, and the ID of the record's transaction. It handles the records that all commit
+// protocols share, and calls the function `label` for all others.
 func labelRecord(record protocols.Record, label RecordLabeller) (text string, id resource.ID) {
 	switch r := record.(type) {
 	case resource.Prepared:
@@ -37,10 +37,10 @@ func labelRecord(record protocols.Record, label RecordLabeller) (text string, id
 	return label(record)
 }
 
-// DescribeSite returns what the picture of the cluster shows of this node: its log, its locks, and
-// its role and state in the last transaction that it remembers. While a transaction is in progress,
-// the caller overwrites the role and the state. label names the log records that are specific to
-// the caller's protocol.
+// DescribeSite returns what a diagram of the cluster shows of this node: its log, its locks, and
+// its role (coordinator or participant) and state in the last transaction that it remembers. For a
+// transaction in progress, the calling commit protocol overwrites that role and state. The callback
+// `label` supplies the text for log records that are specific to that protocol.
 func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.Node {
 	d := display.Node{Role: "participant", HasLog: true}
 	var last resource.ID
@@ -85,9 +85,9 @@ func (s *Site) DescribeSite(disk display.DiskLog, label RecordLabeller) display.
 	return d
 }
 
-// DescribeCoordinator sets the role in d, the displayed description of a node, to coordinator. The
-// displayed state becomes the transaction's decision or, while there is none, activity, which says
-// what the node is doing.
+// DescribeCoordinator makes d, the description of a node for display, show the node as a
+// coordinator. The state shown is the decision on its transaction. While there is no decision, it
+// is the argument `activity`, which says what the node is doing.
 func DescribeCoordinator(d *display.Node, decision resource.Decision, activity string) {
 	d.Role, d.Leads, d.State = "coordinator", true, display.Word(activity)
 	if decision != resource.Undecided {
@@ -95,8 +95,8 @@ func DescribeCoordinator(d *display.Node, decision resource.Decision, activity s
 	}
 }
 
-// RequestLabel returns the label of a message with the given name that carries a participant's part
-// of a transaction.
+// RequestLabel returns the text that diagrams show for a message which carries one participant's
+// part of a transaction. name is the name of the message.
 func RequestLabel(name string, request *resource.Request, f display.Formatter) i18n.Message {
 	return i18n.Plain(strings.TrimSpace(name + " " + display.List(request.Commands, func(c kv.Command) string { return f.Command(c) })))
 }
@@ -106,14 +106,14 @@ func VoteLabel(vote resource.Vote) i18n.Message {
 	return i18n.Plain("Vote " + strings.ToUpper(string(vote)))
 }
 
-// DecisionLabel returns the label of a message with the given name that carries a decision, such as
-// "Decide COMMIT".
+// DecisionLabel returns the text that diagrams show for a message which carries a decision, such as
+// "Decide COMMIT". name is the name of the message, here "Decide".
 func DecisionLabel(name string, decision resource.Decision) i18n.Message {
 	return i18n.Plain(strings.TrimSpace(name + " " + strings.ToUpper(string(decision))))
 }
 
-// MessageLabel returns the label of a message that all commit protocols share, or else the zero
-// Message.
+// MessageLabel returns the short text that diagrams show for a network message, if its type is one
+// that all commit protocols share. For any other type it returns an empty text.
 func MessageLabel(message protocols.Message, f display.Formatter) i18n.Message {
 	switch m := message.(type) {
 	case Perform:

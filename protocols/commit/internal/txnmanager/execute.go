@@ -109,7 +109,8 @@ func (l *LeaderState) ForwardPerformed(from protocols.NodeID, m Performed, out *
 	return true
 }
 
-// Progress tells a coordinator how to go on after a participant's response.
+// Progress says what a transaction's coordinator must do after a participant's response: keep
+// waiting, abort, or proceed because all participants have succeeded.
 type Progress int
 
 // These are the ways in which a coordinator can go on after a participant's response.
@@ -122,9 +123,9 @@ const (
 	AllSucceeded
 )
 
-// RecordExecuted records a participant's report that it has executed its commands or could not, and
-// returns how the coordinator must go on. It ignores a message that the coordinator is not waiting
-// for.
+// RecordExecuted records m, in which a participant reports whether it could execute its commands.
+// The result tells the coordinator to keep waiting, to abort, or that all participants have
+// succeeded. A message that the coordinator is not waiting for is ignored.
 func (l *LeaderState) RecordExecuted(from protocols.NodeID, m Executed) Progress {
 	if l.Phase != Executing || !l.MarkAnswered(from) {
 		return KeepWaiting

@@ -62,8 +62,9 @@ func (l *LeaderState) CountRetry(timing Timing) bool {
 	return l.Retries >= limit
 }
 
-// MarkAnswered records an answer from a node, and reports whether the leader was still waiting for
-// that node in this phase.
+// MarkAnswered records that a node has replied in the current phase of a transaction's commit
+// protocol. It reports whether the coordinator, or the participant that took over from it, was
+// still waiting for that reply.
 func (l *LeaderState) MarkAnswered(from protocols.NodeID) bool {
 	at := slices.Index(l.Unanswered, from)
 	if at >= 0 {
@@ -86,7 +87,9 @@ type Timing struct {
 	TimeoutTicks int
 }
 
-// ReadTiming reads the parameter "timeout", in ticks. It reports an invalid value through r.
+// ReadTiming returns a commit protocol's timing settings. It reads the protocol's parameter
+// "timeout", which is a number of timer ticks, from r. If the value is invalid, r records the
+// error.
 func ReadTiming(r *protocols.ParameterReader) Timing {
 	return Timing{Tick: r.Tick, TimeoutTicks: int(r.Number("timeout", 2))}
 }
@@ -112,8 +115,9 @@ type Backoff struct {
 // maxDoublings limits how often a Backoff doubles the timeout.
 const maxDoublings = 6
 
-// RecordTimeout records that the leader has abandoned the given ballot because too few nodes
-// answered in time.
+// RecordTimeout records that this node, while trying to decide a transaction, has abandoned the
+// given ballot because too few nodes answered in time. If an answer for that ballot arrives later,
+// the node's timeout is doubled.
 func (b *Backoff) RecordTimeout(ballot protocols.Ballot) { b.TimedOut = ballot }
 
 // RecordLateAnswer is called when a reply arrives for a ballot that this node has already given up.
@@ -135,8 +139,9 @@ func (t Timing) WithBackoff(backoff Backoff) Timing {
 // Timeout returns the time after which a silent node is presumed to have failed.
 func (t Timing) Timeout() time.Duration { return time.Duration(t.TimeoutTicks) * t.Tick }
 
-// TimerRetry names the timer at which a leader repeats its request to the nodes that have not
-// answered. The timer's key is the transaction.
+// TimerRetry names the timer at which a transaction's coordinator, or a participant that took over
+// from it, repeats its request to the nodes that have not answered. The timer's key is the
+// transaction's ID.
 const TimerRetry = "retry"
 
 // SetRetryTimer sets the timer at which the transaction's coordinator, or the node that has taken

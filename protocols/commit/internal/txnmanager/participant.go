@@ -55,8 +55,8 @@ func stateOf[P any](p *P) *ParticipantState {
 	return any(p).(interface{ participantState() *ParticipantState }).participantState()
 }
 
-// add starts to track a transaction in which this node participates. It adds an entry that embeds
-// state to n.Processes, and returns the entry.
+// add starts to track a transaction in which this node participates. It adds an entry with the
+// given state to n.Processes, the table of such transactions, and returns the entry.
 func (n Participant[P]) add(state ParticipantState) *P {
 	var p P
 	*stateOf(&p) = state
@@ -70,8 +70,8 @@ func (n Participant[P]) OnPerform(from protocols.NodeID, m Perform, out *protoco
 	}
 }
 
-// OnExecute executes this participant's commands of a transaction and reports the result to the
-// coordinator. The participant keeps its locks and does not vote yet.
+// OnExecute executes this participant's share of a transaction's commands, and reports the result
+// to the coordinator. The participant keeps its locks and does not vote yet.
 func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protocols.Effects) {
 	if n.Join(from, TaskExecute, ExecuteRequest(m), false, out) != nil {
 		n.Execute(m.Request, out)
@@ -112,9 +112,10 @@ func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest,
 	return nil
 }
 
-// Respond sends r to the transaction's coordinator. The type of message depends on task, which says
-// what the coordinator asked for: a one-phase commit, execution only, or a vote. Respond must not
-// be used for a YES vote, which has to wait until the prepared record is on disk.
+// Respond sends this participant's response r to the transaction's coordinator. The argument `task`
+// says what the coordinator asked for: a one-phase commit, execution only, or a vote. That
+// determines the type of the message. Respond must not be used for the YES vote of a prepared
+// transaction, which has to wait until the prepared record is on disk.
 func (n Participant[P]) Respond(task Task, r Response, out *protocols.Effects) {
 	coordinator := r.Transaction.Coordinator()
 	switch task {
@@ -174,17 +175,18 @@ func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	}
 }
 
-// Resume executes requests again, after the locks that they waited for have been released.
+// Resume retries the coordinators' requests to execute commands that had to wait for locks at this
+// participant. It is called after those locks have been released.
 func (n Participant[P]) Resume(requests []resource.Request, out *protocols.Effects) {
 	for _, r := range requests {
 		n.Execute(r, out)
 	}
 }
 
-// FinishReadOnly ends a transaction in which this participant has only read. It sends the given
-// response to the coordinator and releases the read locks. That is safe because all other
-// participants hold their locks by now. The parameter task says whether the coordinator asked for a
-// vote or for a one-phase commit.
+// FinishReadOnly ends a transaction in which this participant has only read. It sends `answer` to
+// the coordinator and releases the read locks. That does not break two-phase locking, because all
+// other participants have taken their locks by now. The parameter task says whether the coordinator
+// asked for a vote or for a one-phase commit.
 func (n Participant[P]) FinishReadOnly(task Task, answer Response, out *protocols.Effects) {
 	id, release := answer.Transaction, n.Store.Release
 	n.Processes.RemoveAndCancel(id, TimerTimeout, out)
@@ -196,8 +198,9 @@ func (n Participant[P]) FinishReadOnly(task Task, answer Response, out *protocol
 	n.Resume(release(id), out)
 }
 
-// FinishOnePhase commits or aborts a transaction with a single participant once its record is
-// durable, and responds to the coordinator.
+// FinishOnePhase completes a transaction in which this node is the only participant, so that one
+// log record decides it. It is called once that record is durable. It commits or aborts as the
+// record says, and responds to the coordinator.
 func (n Participant[P]) FinishOnePhase(record resource.OnePhase, out *protocols.Effects) {
 	id := record.Branch.Transaction
 	n.Processes.RemoveAndCancel(id, TimerTimeout, out)

@@ -241,7 +241,8 @@ func (s *Table[T]) Add(t T) *T {
 	return &(*s)[at]
 }
 
-// Remove removes a transaction's entry, and reports whether there was one.
+// Remove removes the state that this table holds for transaction id, and reports whether there was
+// any.
 func (s *Table[T]) Remove(id resource.ID) bool {
 	at, found := s.Search(id)
 	if found {
@@ -250,8 +251,8 @@ func (s *Table[T]) Remove(id resource.ID) bool {
 	return found
 }
 
-// RemoveAndCancel removes the entry of transaction id, if there is one, and cancels that
-// transaction's timer named timerName.
+// RemoveAndCancel removes the state that this table holds for transaction id, if there is any, and
+// cancels that transaction's timer named timerName.
 func (s *Table[T]) RemoveAndCancel(id resource.ID, timerName string, out *protocols.Effects) {
 	if s.Remove(id) {
 		out.CancelTimer(TimerOf(timerName, id))

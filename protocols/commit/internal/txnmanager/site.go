@@ -133,8 +133,9 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 	}
 }
 
-// onRecovered restores the store and then the protocol from the disk. It halts the node if the disk
-// is damaged or was replaced.
+// onRecovered runs when the node starts. From the disk it restores the node's key-value store, and
+// then the state of the commit protocol p. It halts the node if the disk is damaged or was
+// replaced.
 func (s *Site) onRecovered(p Protocol, disk protocols.Disk, out *protocols.Effects) {
 	s.Journal.Init(disk)
 	found, err := s.Store.Recover(disk)

@@ -85,8 +85,9 @@ func printList(e *cli.Env) error {
 	return nil
 }
 
-// openGame starts the game that target describes, and plays further moves in it. target is the name
-// of a challenge, a link, or a file that contains a link.
+// openGame starts or resumes a challenge, a puzzle in which a student breaks a protocol, and then
+// plays the given moves in it. target is the name of a challenge, a link that encodes a saved game,
+// or a file that contains such a link.
 func openGame(e *cli.Env, target string, moves []string) (game *challenge.Game, err error) {
 	saved := challenge.Submission{Challenge: target}
 	_, unknown := challenge.Find(target)
@@ -113,7 +114,9 @@ func openGame(e *cli.Env, target string, moves []string) (game *challenge.Game, 
 	return game, nil
 }
 
-// printPosition prints the moves so far, the cluster, the possible moves and, if wanted, a hint.
+// printPosition prints how far a student has got in a challenge (an interactive puzzle): the moves
+// made so far, such as message deliveries and crashes, the state of the cluster, and the possible
+// next moves. It adds a hint if wantsHint is true.
 func printPosition(ctx context.Context, e *cli.Env, game *challenge.Game, wantsHint bool) (err error) {
 	var hint challenge.Hint
 	if wantsHint {

@@ -54,13 +54,15 @@ func newGrade(e *cli.Env) *cobra.Command {
 	return e.WithJSONFlag(cmd)
 }
 
-// row is the grade of one submission.
+// row is one line of the table of grades. It holds the grade of one student's submitted solution to
+// a challenge, a puzzle about breaking a protocol.
 type row struct {
 	source string // the path of the file, or "link N" for a link in the Nth argument
 	challenge.Grade
 }
 
-// failedRow returns the row for a submission that cannot be read.
+// failedRow returns the row of the grading results for a student's submitted solution that cannot
+// be read. source names the submission.
 func failedRow(source string, err error) row {
 	if pathError, ok := errors.AsType[*fs.PathError](err); ok { // The row names the file already.
 		err = pathError.Err
@@ -111,8 +113,8 @@ func gradeFolder(ctx context.Context, grader *challenge.Grader, folder string) (
 	return rows
 }
 
-// gradeFile grades one file. It refuses anything but a regular file, because reading a pipe or a device
-// might never end.
+// gradeFile grades the file in which a student has handed in a solution to a challenge. It refuses
+// anything but a regular file, because reading a pipe or a device might never end.
 func gradeFile(grader *challenge.Grader, path string) row {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -129,12 +131,15 @@ func gradeFile(grader *challenge.Grader, path string) row {
 	return row{path, grader.Grade(file)}
 }
 
-// columns holds the column headings of the list of grades, as a table and as CSV. They are also the
-// keys in JSON. "par" is the number of moves in a shortest solution.
+// columns holds the column headings of the table that grades students' solutions to challenges
+// (puzzles). They are also the headings in CSV and the keys in JSON. "par" is the number of moves
+// in a shortest solution.
 var columns = []string{"file", "challenge", "solved", "moves", "par", "hints", "error"}
 
-// values returns the fields of one line of the table of grades: file, challenge, solved, moves, par
-// (the fewest moves possible), hints and error. A field that is unknown or does not apply is nil.
+// values returns one line of the table that grades students' solutions to challenges (puzzles). Its
+// fields are the solution's file, the challenge, whether it is solved, the number of moves, the
+// fewest moves possible, the hints, and any error. A field that is unknown or does not apply is
+// nil.
 func (r *row) values() []any {
 	var name, moves, par, hints, problem any
 	if r.Challenge != nil {
@@ -151,8 +156,8 @@ func (r *row) values() []any {
 	return []any{r.source, name, r.Solved, moves, par, hints, problem}
 }
 
-// formatCell returns a value of a row as text. It replaces control characters, with which the name of a
-// file could forge a row or command the terminal.
+// formatCell formats one cell of the table of students' grades. It replaces control characters,
+// with which a submitted file's name could forge a row or send escape sequences to the terminal.
 func formatCell(value any) string {
 	switch value {
 	case nil:

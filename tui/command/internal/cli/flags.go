@@ -29,8 +29,9 @@ func Group(cmd *cobra.Command, errorSuffix string, subcommands ...*cobra.Command
 	return cmd
 }
 
-// unknownCommand returns the usage error for a name that is not a subcommand of cmd. It suggests
-// the most similar subcommand.
+// unknownCommand returns the usage error for a name that is not a subcommand of cmd. The message
+// reads `no command "NAME"`, followed by errorSuffix and a suggestion of the most similar
+// subcommand.
 func unknownCommand(cmd *cobra.Command, errorSuffix, name string) error {
 	shown := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden })
 	return UsageError("", "no command %q%s; %s", name, errorSuffix, hint.For(name, Map(shown, (*cobra.Command).Name)))
@@ -174,8 +175,8 @@ func CompleteFlag(cmd *cobra.Command, flag string, choices func() []string) {
 	}
 }
 
-// CompleteFrom returns a function for shell completion. It offers file names, and those words that
-// begin with the typed text among the words that the callback choices returns.
+// CompleteFrom returns a function for shell completion. That function calls choices for a list of
+// words, and offers those that begin with the typed text. It also offers file names.
 func CompleteFrom(choices func() []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		matching := slices.DeleteFunc(choices(), func(name string) bool { return !strings.HasPrefix(name, prefix) })

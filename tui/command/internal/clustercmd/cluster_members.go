@@ -56,7 +56,8 @@ func (a *app) printRemoteMembers(ctx context.Context, c control.Cluster) error {
 	return nil
 }
 
-// newClusterAdd returns the command `cluster add`, which starts another node and gives it a vote.
+// newClusterAdd returns the command `cluster add`, which starts another node and makes it a voting
+// member of the cluster.
 func newClusterAdd(a *app) *cobra.Command {
 	return a.thenPrintStatus(&cobra.Command{
 		Use:   "add",
@@ -74,8 +75,8 @@ func newClusterAdd(a *app) *cobra.Command {
 	})
 }
 
-// newClusterRemove returns the command `cluster remove`, which takes away a node's vote and stops
-// it.
+// newClusterRemove returns the command `cluster remove`, which removes a node from the cluster's
+// voting members and stops its process.
 func newClusterRemove(a *app) *cobra.Command {
 	const long = "Remove takes away a node's vote and stops it. It stays down, also after `cluster down` and `cluster\n" +
 		"up`, and keeps its data. `cluster restart` brings it back without a vote."

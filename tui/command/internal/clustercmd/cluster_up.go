@@ -11,8 +11,8 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newClusterUp returns the command `cluster up`, which starts a cluster on this machine and returns
-// when it serves.
+// newClusterUp returns the command `cluster up`, which starts a cluster on this machine and waits
+// until the cluster is ready to serve clients.
 func newClusterUp(a *app) *cobra.Command {
 	var flags clusterFlags
 	cmd := &cobra.Command{

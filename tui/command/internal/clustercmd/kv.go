@@ -101,10 +101,12 @@ func parseKey(key string) (string, error) {
 
 // kvOutput is the JSON that the subcommands of `kv` print for one key.
 type kvOutput struct {
+	// Schema is the version of this JSON format.
 	Schema int    `json:"schema"`
 	Key    string `json:"key"`
 	Found  bool   `json:"found"`
-	// Done reports whether a write was made: its condition held.
+	// Done reports whether a write took effect. It is false if the write was conditional and its
+	// condition did not hold.
 	Done *bool `json:"done,omitempty"`
 	// Version is how often the value was replaced since the key was made. Only `kv watch` sets it.
 	Version *int32 `json:"version,omitempty"`
@@ -305,7 +307,8 @@ func describeValue(key string, r kv.Result) string {
 	return fmt.Sprintf("/%s = %q", key, r.Value)
 }
 
-// maxValueBytes is the size of the largest value, which is about what servers accept by default.
+// maxValueBytes is the size of the largest value that the command-line client will store under a
+// key. It is about what servers accept by default.
 const maxValueBytes = 1 << 20
 
 // sessionTimeout is the ZooKeeper session timeout of the command-line clients, and so how long the

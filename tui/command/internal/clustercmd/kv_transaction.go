@@ -15,6 +15,7 @@ import (
 // txnOutput is the JSON that `kv txn` prints. If the transaction was aborted, Command is the
 // command whose condition did not hold, and Now is the current value of its key.
 type txnOutput struct {
+	// Schema is the version of this JSON format.
 	Schema  int      `json:"schema"`
 	Aborted bool     `json:"aborted"`
 	Command string   `json:"command,omitzero"`

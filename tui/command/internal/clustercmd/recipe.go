@@ -135,8 +135,8 @@ func checkRunnable(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// withClient calls use with a client for the selected cluster, and with a context that also ends
-// when the terminal hangs up.
+// withClient calls the function `use` with a ZooKeeper client for the cluster that the flags
+// select. The context that it passes is also canceled when the terminal hangs up.
 func (f *recipeFlags) withClient(ctx context.Context, use func(context.Context, zkrecipe.Client) error) error {
 	ctx, end := untilHangup(ctx)
 	defer end()
@@ -155,8 +155,9 @@ func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(ctx, syscall.SIGHUP)
 }
 
-// program returns the user's program with the command line args. It reads from in, and writes to
-// the output streams of this command.
+// program describes the child process that the user wants to run, for example while a lock is held.
+// The argument `args` is its command line, and `in` is its standard input. It writes to the output
+// streams of this command.
 func (a *app) program(args []string, in io.Reader) zkrecipe.Program {
 	program := zkrecipe.Program{Args: args, Stdin: in, Stdout: a.Out, Stderr: a.Err, AtTerminal: cli.IsTerminal(os.Stdin)}
 	if to, ok := a.Out.(*cli.ErrorTrackingWriter); ok {

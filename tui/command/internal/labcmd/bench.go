@@ -52,7 +52,8 @@ func newBench(l *lab) *cobra.Command {
 type benchFunc func(context.Context, bench.Options) ([]bench.Measurement, error)
 
 // completeBenchCommand adds the common flags and help to cmd, a subcommand of `bench`, and returns
-// cmd. When executed, cmd calls measure with options and then prints the measurements.
+// cmd. When executed, cmd runs its benchmark by calling the function `measure` with the given
+// options, and then prints the measurements.
 func (l *lab) completeBenchCommand(measure benchFunc, options *bench.Options, cmd *cobra.Command) *cobra.Command {
 	cmd.Long += "\n\nEach figure is the median of its rounds, with the smallest and the largest."
 	cmd.Example = "  quorumlab bench " + cmd.Use + " --rounds 11 --json"

@@ -28,16 +28,20 @@ import (
 // checkFlags holds the flags of `check`, the command that runs the model checker.
 type checkFlags struct {
 	explore.Options
-	walk      randomwalk.Options
-	sets      []string
-	run       string
+	walk randomwalk.Options
+	// sets holds the arguments of --set, each of which overrides a setting of the model or the
+	// scenario.
+	sets []string
+	run  string
+	// mutant names a known bug to plant in the protocol.
 	mutant    string
 	por       string // The method of partial-order reduction, or "" for none.
 	dfs       bool
 	memory    string
 	trace     string
 	scheduler string // The scheduler of random walks, or "" for an exhaustive search.
-	coverage  bool
+	// coverage is true if the output says how often each kind of step was taken.
+	coverage bool
 
 	checkpoint string        // The file to save the search in.
 	resume     string        // The file of a saved search to continue.

@@ -26,6 +26,7 @@ import (
 type linearizeFlags struct {
 	model   string
 	initial string
+	// order is the order of operations to trust: "real-time", or "session" if clocks were skewed.
 	order   string
 	html    string
 	steps   int

@@ -104,8 +104,9 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 }
 
 // printHiddenCount prints one line that counts, by status, the verdicts that only --verbose would
-// show. total is the number of all checks, whether shown or not. With --verbose it prints nothing.
-// omitted holds the featured verdicts that the caller has left out as well.
+// show. total is the number of all checks, whether shown or not. The argument `omitted` holds
+// further verdicts to count: ones that are normally shown, but that the caller has left out. With
+// --verbose it prints nothing.
 func (l *lab) printHiddenCount(verdicts []verdict.Verdict, total int, omitted ...verdict.Verdict) {
 	counts, hidden := map[verdict.Status]int{}, len(omitted)
 	for _, v := range omitted {

@@ -214,8 +214,8 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 	return nil
 }
 
-// buildSimulator compiles the simulator to WebAssembly. It returns that program, and Go's
-// wasm_exec.js, which a browser needs to run it.
+// buildSimulator compiles the simulator to WebAssembly from the Go source code in the folder
+// `source`. It returns that program, and Go's wasm_exec.js, which a browser needs to run it.
 func buildSimulator(ctx context.Context, source string) (program, runtime []byte, err error) {
 	folder, err := os.MkdirTemp("", "quorumlab-site-")
 	if err != nil {
@@ -235,8 +235,8 @@ func buildSimulator(ctx context.Context, source string) (program, runtime []byte
 	return program, runtime, cmp.Or(err, missing)
 }
 
-// runGoForWasm runs the go command in the folder source, with the browser as its target, and returns
-// its output.
+// runGoForWasm runs the go command with WebAssembly for browsers as the build target, and returns
+// its output. The argument `source` is the working directory.
 func runGoForWasm(ctx context.Context, source string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = source

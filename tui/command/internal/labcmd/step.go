@@ -25,6 +25,8 @@ import (
 // stepFlags holds the flags of `step`, the command that opens a run in the interactive debugger.
 type stepFlags struct {
 	scenarioFlags
+	// at is the number of the step to show first, or "violation". branch lists manual changes to
+	// repeat in the run, such as crashing a node.
 	at, branch string
 }
 

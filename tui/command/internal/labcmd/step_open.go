@@ -90,7 +90,8 @@ func (l *lab) openTraceSource(file *traceFile) (s openedSource, err error) {
 	return s, err
 }
 
-// readTraceIntoMemory reads all of r. It returns an error if r has more than 256 MiB.
+// readTraceIntoMemory reads a whole trace file from r. It returns an error if the file is larger
+// than 256 MiB.
 func readTraceIntoMemory(r io.Reader) ([]byte, error) {
 	const maxBytes = 256 << 20
 	data, err := io.ReadAll(io.LimitReader(r, maxBytes+1))
@@ -140,9 +141,9 @@ func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err
 	return model, cli.WithFileName(name, explainParameterError("", err))
 }
 
-// selectRuns chooses the runs of a scenario or trace that the debugger offers. The result all lists
-// these runs, and the result first is the one to open. Both are indices into s.Scenario.Runs. If
-// name is not "", only the run with that name is offered. start is the step to open at; if it is
+// selectRuns chooses the runs of a scenario or trace that the debugger offers. It returns the run
+// to open first, and the list of all offered runs, as indices into s.Scenario.Runs. If name is not
+// "", only the run with that name is offered. start is the step to open at; if it is
 // stepper.AtViolation, a run that expects a violation is opened by preference.
 func (s *openedSource) selectRuns(name string, start int) (first int, all []int, err error) {
 	var names []string

@@ -24,14 +24,17 @@ type sweepFlags struct {
 	scenarioFlags
 	seeds string
 	jobs  int
+	// shard has the form "i/n", and selects the i-th of n parts of the seeds.
 	shard string
 	keep  string // The folder for the traces of failures, or "".
-	mode  string
+	// mode selects the faults to inject: "scripted" (the scenario's), "swarm" (random ones) or
+	// "both".
+	mode string
 	// mutants is "all" or a comma-separated list of deliberate bugs, for testing that the checks
 	// detect them. It is "" for an ordinary sweep.
 	mutants string
-	// reachAll makes a sweep inconclusive if a milestone of the protocol, such as an election,
-	// never occurred, or if a check never had anything to check.
+	// reachAll makes the result inconclusive if some event that the protocol is expected to report,
+	// such as an election, never occurred, or if some property was never exercised.
 	reachAll bool
 }
 

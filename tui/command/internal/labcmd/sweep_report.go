@@ -84,7 +84,8 @@ func (l *lab) printFailures(status verdict.Status, failures []scenarios.Failure,
 	}
 }
 
-// describeShrinking says how much smaller a failing run has become, and whether it is minimal.
+// describeShrinking tells the user how much smaller a failing run has become by the removal of
+// faults and operations that the failure does not need, and whether the result is minimal.
 func describeShrinking(s *scenarios.ShrinkResult) i18n.Message {
 	size := i18n.New("command.shrink.size", "Faults", count("command.count.faults", s.Faults), "Operations", count("command.count.operations", s.Operations),
 		"FaultsBefore", s.FaultsBefore, "OperationsBefore", s.OperationsBefore, "Runs", count("command.count.runs", s.Tests))

@@ -26,6 +26,8 @@ import (
 // cluster of real processes.
 type tortureFlags struct {
 	scenarioFlags
+	// dir is the folder for the clusters' data and traces. mode selects the faults: "scripted" (the
+	// scenario's) or "swarm" (random ones).
 	dir, mode string
 	duration  time.Duration
 	netns     bool
