@@ -105,7 +105,7 @@ func (s *Session) respond(request *Request) (response any, err error) {
 	case request.Name == GetActions:
 		return s.views.menu(s.views.actions(request.Command)), nil
 	case request.Name == SetDetail:
-		s.views.detail = request.Number
+		s.views.detail = min(max(request.Number, noDetails), withFullState)
 	case request.Name == ShowRoutine:
 		s.views.playback.showsRoutine = request.Number != 0
 	case s.views.playground.Protocol != "":

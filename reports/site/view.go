@@ -157,7 +157,7 @@ func (b *viewBuilder) view() *View {
 	if b.playground.Protocol != "" {
 		b.addCountdowns(&v.Picture)
 	}
-	if b.detail != noDetails {
+	if b.detail >= withDetails {
 		v.Details = b.details()
 	}
 	for i := range v.Branches {
