@@ -80,6 +80,7 @@ network pure:
 network/tcp: protocols/codec protocols/bootstrap network golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
+network/wasi/...:
 network/server/...: protocols/... network network/tcp network/wal network/server/...
 	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
