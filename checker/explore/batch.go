@@ -89,8 +89,14 @@ type Batch struct {
 	// the next search depth.
 	hasNewSuccessor []uint32
 
-	// order lists the indexes of the successors, sorted by the shard of the visited set to which
-	// they belong. Those of shard g are order[shardStart[g]:shardStart[g+1]].
+	// recent, if not nil, holds the fingerprints of earlier successors. It is kept when the buffer is
+	// emptied.
+	recent *recentFingerprints
+	// candidates lists the indexes of the successors that must be looked up in the visited set: all
+	// of them, except duplicates that were found in recent.
+	candidates []uint32
+	// order lists the candidates, sorted by the shard of the visited set to which they
+	// belong. Those of shard g are order[shardStart[g]:shardStart[g+1]].
 	order []uint32
 	// sortedFingerprints holds the successors' fingerprints, sorted by shard of the visited set.
 	// Insertion into that set overwrites each fingerprint with an insertOutcome, which says whether
@@ -101,6 +107,11 @@ type Batch struct {
 	shardStart  [shardCount + 1]uint32
 	isSorted    bool
 }
+
+// recentFingerprints is a direct-mapped cache of fingerprints. States that are expanded one after the
+// other share most of their successors, because independent steps commute. A duplicate that is found
+// here costs no access to the visited set, which is too large for the processor's caches.
+type recentFingerprints [1 << 15]uint64
 
 // initialBatchCapacity is the number of successor states for which a new successor buffer has room.
 const initialBatchCapacity = 64
@@ -191,26 +202,60 @@ func (b *Batch) sortByShard() {
 		return
 	}
 	b.isSorted = true
-	b.shardStart = [shardCount + 1]uint32{}
-	for _, hash := range b.fingerprints {
-		b.shardStart[hash>>shardShift+1]++
-	}
-	for g := range shardCount {
-		b.shardStart[g+1] += b.shardStart[g]
-	}
 	if cap(b.order) < b.count {
+		b.candidates = make([]uint32, b.count, cap(b.fingerprints))
 		b.order = make([]uint32, b.count, cap(b.fingerprints))
 		b.sortedFingerprints = make([]uint64, b.count, cap(b.fingerprints))
 		b.sortedLinks = make([]uint64, b.count, cap(b.fingerprints))
 	}
-	b.order, b.sortedFingerprints, b.sortedLinks = b.order[:b.count], b.sortedFingerprints[:b.count], b.sortedLinks[:b.count]
+	b.selectCandidates()
+	b.shardStart = [shardCount + 1]uint32{}
+	for _, i := range b.candidates {
+		b.shardStart[b.fingerprints[i]>>shardShift+1]++
+	}
+	for g := range shardCount {
+		b.shardStart[g+1] += b.shardStart[g]
+	}
+	n := len(b.candidates)
+	b.order, b.sortedFingerprints, b.sortedLinks = b.order[:n], b.sortedFingerprints[:n], b.sortedLinks[:n]
 	next := b.shardStart
-	for i, hash := range b.fingerprints {
+	for _, i := range b.candidates {
+		hash := b.fingerprints[i]
 		g := hash >> shardShift
 		at := next[g]
 		next[g]++
-		b.order[at], b.sortedFingerprints[at], b.sortedLinks[at] = uint32(i), hash, b.parentLinks[i]
+		b.order[at], b.sortedFingerprints[at], b.sortedLinks[at] = i, hash, b.parentLinks[i]
 	}
+}
+
+// remember adds a visited state to b.recent, so that steps which lead back to it are dropped early.
+func (b *Batch) remember(visited []uint32) {
+	if b.recent != nil {
+		hash := fingerprint.Hash(visited, b.seed)
+		b.recent[hash%uint64(len(b.recent))] = hash
+	}
+}
+
+// selectCandidates fills b.candidates, which must have room for all successors. The first occurrence
+// of a state is always a candidate, so the results of the search do not depend on b.recent.
+func (b *Batch) selectCandidates() {
+	candidates, recent := b.candidates[:b.count], b.recent
+	if recent == nil {
+		for i := range candidates {
+			candidates[i] = uint32(i)
+		}
+		b.candidates = candidates
+		return
+	}
+	n := 0
+	for i, hash := range b.fingerprints {
+		slot := &recent[hash%uint64(len(recent))]
+		candidates[n] = uint32(i)
+		difference := *slot ^ hash
+		n += int((difference | -difference) >> 63) // It adds 1 if they differ, without an unpredictable branch.
+		*slot = hash
+	}
+	b.candidates = candidates[:n]
 }
 
 // addInitial fills this buffer with a model's initial states, which e generates. They are not
@@ -236,7 +281,11 @@ func (b *Batch) HasChange(firstIndex int, state []uint32) bool {
 
 // bytes returns the memory that this buffer of successor states uses.
 func (b *Batch) bytes() uint64 {
-	return uint64(4*(cap(b.words)+cap(b.parents)+cap(b.order)+cap(b.sleepSets)) +
+	recent := 0
+	if b.recent != nil {
+		recent = 8 * len(b.recent)
+	}
+	return uint64(recent + 4*(cap(b.words)+cap(b.parents)+cap(b.candidates)+cap(b.order)+cap(b.sleepSets)) +
 		8*(cap(b.fingerprints)+cap(b.parentLinks)+cap(b.secondHashes)+cap(b.sortedFingerprints)+cap(b.sortedLinks)+cap(b.labels)))
 }
 

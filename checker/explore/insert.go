@@ -41,7 +41,7 @@ func (s *search) insertShard(shardIndex int, batches []*Batch) {
 	if len(s.workers) > 1 {
 		g.prefetch(shardIndex, batches)
 	}
-	plain := !s.options.WideFingerprints && !s.options.PartialOrder && g.audit == nil
+	plain := s.needsOnlyFingerprints()
 	for _, batch := range batches {
 		from, to := batch.shardStart[shardIndex], batch.shardStart[shardIndex+1]
 		hashes, links := batch.sortedFingerprints[from:to], batch.sortedLinks[from:to]
@@ -53,6 +53,12 @@ func (s *search) insertShard(shardIndex int, batches []*Batch) {
 			hashes[i] = uint64(s.insert(shardIndex, batch, at, links[i]))
 		}
 	}
+}
+
+// needsOnlyFingerprints reports whether a successor's 64-bit fingerprint alone decides what happens
+// to it, so that a duplicate has no effect on the search.
+func (s *search) needsOnlyFingerprints() bool {
+	return !s.options.WideFingerprints && !s.options.PartialOrder && !s.options.Audit
 }
 
 // prefetch speeds up the insertion of new states into g, one shard of the model checker's set of
@@ -112,9 +118,9 @@ func (b *Batch) enqueue(l *stateQueue) {
 		known[at] = b.sortedFingerprints[i]
 	}
 	n := 0
-	for at, k := range known {
-		b.order[n] = uint32(at)
-		n += int(k & 1) // branch-free: the outcome is unpredictable
+	for _, at := range b.candidates {
+		b.order[n] = at
+		n += int(known[at] & 1) // branch-free: the outcome is unpredictable
 	}
 	for _, at := range b.order[:n] {
 		l.add(b.state(int(at)), insertOutcome(known[at]).id())

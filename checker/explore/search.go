@@ -215,6 +215,10 @@ func (s *search) canonicalizer(worker int) func([]uint32) {
 	return s.workers[worker].expander.(Symmetric).Canonical
 }
 
+// minGeneratedForCache is the number of generated successors from which a search is large enough to
+// gain from a cache of recent fingerprints in each Batch.
+const minGeneratedForCache = 100_000
+
 // emptyBatch empties and returns s.batches[i], a buffer for successor states, and prepares it to be
 // filled by s.workers[workerIndex].
 func (s *search) emptyBatch(workerIndex, i int) *Batch {
@@ -223,6 +227,9 @@ func (s *search) emptyBatch(workerIndex, i int) *Batch {
 		b = newBatch(s.width, &s.options, nil)
 		b.useSleepSets, b.needsActors = s.useSleepSets, s.useSleepSets
 		s.batches[i] = b
+	}
+	if b.recent == nil && s.generated >= minGeneratedForCache && s.needsOnlyFingerprints() {
+		b.recent = new(recentFingerprints)
 	}
 	b.canonical = s.canonicalizer(workerIndex)
 	b.reset()
@@ -400,6 +407,7 @@ func (s *search) expandBlock(workerIndex int, batch *Batch, b *block, usePersist
 		before := batch.count
 		batch.beginParent(i)
 		batch.parentID = b.ids[i]
+		batch.remember(state)
 		var reduced, terminal bool
 		switch {
 		case s.useSleepSets:

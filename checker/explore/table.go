@@ -57,9 +57,13 @@ type movingEntry struct {
 // These constants tune the hash table of visited states. When it is four-fifths full, it grows by
 // about 1/tableGrowth of its size. Its last tailSlots slots only take the overflow of probes that
 // began earlier.
+//
+// A table of fewer than smallTableSegments segments doubles instead, as soon as it is half full. That
+// shortens the probes and moves each entry less often, and costs less than 32 MB for all shards.
 const (
-	tableGrowth = 4
-	tailSlots   = segmentSlots / 4
+	smallTableSegments = 1 << 10
+	tableGrowth        = 4
+	tailSlots          = segmentSlots / 4
 )
 
 // home returns the slot at which linear probing for a hash begins. The mapping preserves order at
@@ -76,14 +80,22 @@ func (t *fingerprintTable) slot(at int) *uint64 { return slotIn(t.slots, at) }
 // list of fixed-size arrays.
 func slotIn(segments []*segment, at int) *uint64 { return &segments[at>>segmentBits][at&segmentMask] }
 
-// grow enlarges the table by about a quarter, and moves the entries to their new slots in place.
+// grow enlarges the table (see tableGrowth), and moves the entries to their new slots in place.
 func (t *fingerprintTable) grow() {
 	before := len(t.slots)
-	for range 1 + before/tableGrowth {
+	isSmall := before < smallTableSegments
+	added := 1 + before/tableGrowth
+	if isSmall {
+		added = max(1, before)
+	}
+	for range added {
 		t.extend()
 	}
 	t.homeSlots = len(t.slots)*segmentSlots - tailSlots
 	t.limit = t.homeSlots * 4 / 5
+	if len(t.slots) < smallTableSegments {
+		t.limit = t.homeSlots / 2
+	}
 	// The entries move to higher slots, starting with the last. An entry whose new home is below
 	// its current slot waits in the stash until the scan has passed that home.
 	t.stash = t.stash[:0]
