@@ -115,9 +115,9 @@ func disturb(t *rapid.T, s *scene, node protocols.NodeID) {
 		s.injectAt(0, sim.Fault{Kind: sim.BreakStream, Pairs: network.Split([]protocols.NodeID{node}, []protocols.NodeID{next})})
 	case 12:
 		if pairs := network.OneWay(node, next); s.Held(node, next) {
-			s.Release(pairs)
+			s.injectAt(0, sim.Fault{Kind: sim.ReleaseLinks, Pairs: pairs})
 		} else {
-			s.Hold(pairs)
+			s.injectAt(0, sim.Fault{Kind: sim.HoldLinks, Pairs: pairs})
 		}
 	}
 }

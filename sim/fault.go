@@ -22,7 +22,7 @@ type Fault struct {
 	// means all links.
 	Pairs []network.Pair `json:"pairs,omitempty"`
 	// Cut names the partition that CutLinks starts and HealLinks ends. If it is "", HealLinks heals
-	// Pairs in every partition.
+	// Pairs in every partition. Cut also names the hold that HoldLinks starts and ReleaseLinks ends.
 	Cut string `json:"cut,omitzero"`
 	// By is an added delay, the size of a clock's jump, or the age of a restored disk.
 	By time.Duration `json:"by,omitzero"`
@@ -39,8 +39,13 @@ type Fault struct {
 	// dies.
 	Power bool `json:"power,omitzero"`
 	// Count is, for CrashAtSync, the number of the fsync at which the node crashes, where 1 is the
-	// next. For CorruptRecord it is the position of the record in the log, from 0.
+	// next. For CorruptRecord it is the position of the record in the log, from 0. For HoldLinks it
+	// is the most messages that are held on each link, or 0 for no limit.
 	Count uint64 `json:"count,omitzero"`
+	// Message is the name of the only type of message that HoldLinks holds, or "" for all types.
+	Message string `json:"message,omitzero"`
+	// Copy makes HoldLinks hold a duplicate of each datagram, and let the original pass.
+	Copy bool `json:"copy,omitzero"`
 	// On is true to start a full or hung disk (FillDisk, HangDisk), and false to end it.
 	On bool `json:"on,omitzero"`
 	// Conditions holds the delay, loss and other properties that a SetLinks fault gives to links.
@@ -80,6 +85,13 @@ const (
 	// SetLinks gives the links Fault.Pairs the delay, loss and other properties in
 	// Fault.Conditions.
 	SetLinks FaultKind = "links"
+	// HoldLinks keeps the messages on the links Fault.Pairs in flight until ReleaseLinks. Unlike a
+	// partition, it loses nothing and breaks no connection. Fault.Cut names the hold, and
+	// Fault.Message, Fault.Count and Fault.Copy narrow it down.
+	HoldLinks FaultKind = "hold"
+	// ReleaseLinks ends the hold named Fault.Cut on the links Fault.Pairs. Its messages arrive at
+	// once.
+	ReleaseLinks FaultKind = "release"
 	// BreakStream breaks the TCP-like connections between Fault.Pairs, and loses all messages in
 	// flight on them.
 	BreakStream FaultKind = "break"
@@ -159,6 +171,8 @@ var faultTraits = map[FaultKind]FaultTraits{
 	CutLinks:        {Class: "partition", IsOnLinks: true, IsManual: true},
 	HealLinks:       {Class: "partition", IsOnLinks: true, IsManual: true},
 	SetLinks:        {Class: "links", IsOnLinks: true},
+	HoldLinks:       {Class: "hold", IsOnLinks: true},
+	ReleaseLinks:    {Class: "hold", IsOnLinks: true},
 	BreakStream:     {Class: "links", IsOnLinks: true, IsManual: true},
 	CrashNode:       {Class: "crash", IsManual: true},
 	CrashAtSync:     {Class: "crash"},
@@ -300,6 +314,10 @@ func (s *Simulator) injectFault(f Fault) {
 		}
 	case SetLinks:
 		s.setLinks(f.Pairs, f.Conditions)
+	case HoldLinks:
+		s.holdLinks(f)
+	case ReleaseLinks:
+		s.releaseLinks(f.Cut, f.Pairs)
 	case DriftClock:
 		s.rescheduleTimers(f.Node, f.Drift)
 	}

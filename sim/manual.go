@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/network"
 	"quorumlab/protocols"
 )
 
@@ -36,45 +35,6 @@ func (s *Simulator) Submit(id protocols.ClientID, contacts []protocols.NodeID, n
 	s.externalChanges = append(s.externalChanges, ExternalChange{After: s.Steps, Submitted: &submission})
 	s.World.submit(&submission)
 	s.scheduleInvoke(client)
-}
-
-// Hold delays all current and future packets on the given links until Release is called. Unlike a
-// partition, it loses nothing and breaks no connection. A caller can still deliver individual
-// packets by hand, with Choose.
-func (s *Simulator) Hold(pairs []network.Pair) {
-	for _, pair := range pairs {
-		s.link(pair.From, pair.To).held = true
-	}
-}
-
-// Release lets packets flow again on links on which Hold has been delaying them. Packets that
-// became due in the meantime arrive now.
-func (s *Simulator) Release(pairs []network.Pair) {
-	for _, pair := range pairs {
-		l := s.link(pair.From, pair.To)
-		l.held = false
-		for _, d := range l.withheld {
-			s.schedule(s.World.Now, d.choice)
-		}
-		l.withheld = nil
-	}
-}
-
-// Held reports whether all packets on the link between two nodes are being held back, because Hold
-// was called and Release was not.
-func (s *Simulator) Held(from, to protocols.NodeID) bool { return s.link(from, to).held }
-
-// withhold sets aside a packet's delivery that has become due, if a caller of Hold has suspended
-// all deliveries on the packet's link. It reports whether it did.
-func (s *Simulator) withhold(next *scheduledChoice) bool {
-	if next.choice.Kind != Deliver {
-		return false
-	}
-	l := s.link(next.choice.Node, next.choice.Peer)
-	if l.held {
-		l.withheld = append(l.withheld, *next)
-	}
-	return l.held
 }
 
 // Postpone delays the pending event c, such as a delivery, a timer or the end of an fsync. It

@@ -105,10 +105,8 @@ type link struct {
 	// overdue holds the IDs of the packets on a TCP-like link that became due while an earlier
 	// packet was still pending, for example because the receiver was slow or paused.
 	overdue []uint64
-	// held is true while Simulator.Hold suspends all deliveries on the link.
-	held bool
-	// withheld holds the deliveries that became due while Simulator.Hold suspended the link.
-	withheld []scheduledChoice
+	// holds has an element for each HoldLinks fault that is in effect on the link, oldest first.
+	holds []hold
 	// powerLossMarker is the ID of the pseudo-packet that will tell the receiver that the
 	// connection broke when the sender lost power. It is 0 if there is none.
 	powerLossMarker uint64
@@ -283,7 +281,7 @@ func (s *Simulator) deferOrDiscard(next *scheduledChoice) bool {
 	if id == 0 {
 		return false
 	}
-	if s.withhold(next) || next.choice.Kind == Deliver && s.applyMTU(next.choice) {
+	if next.choice.Kind == Deliver && (s.withhold(next.choice) || s.applyMTU(next.choice)) {
 		return true
 	}
 	host, machine := &s.nodes[id-1], s.World.machine(id)

@@ -197,7 +197,7 @@ func TestHeldLinks(t *testing.T) {
 		s.do(ms, 2, say(1, "x"))
 		s.do(500*ms, 1, say(2, "b"))
 		s.boot()
-		s.Hold(pair)
+		s.injectAt(0, sim.Fault{Kind: sim.HoldLinks, Pairs: pair})
 		s.saw(time.Second, "11ms n1<n2 x")
 		if !s.Held(1, 2) || s.Held(2, 1) {
 			t.Error("other links are held")
@@ -205,7 +205,7 @@ func TestHeldLinks(t *testing.T) {
 		if done, err := s.Choose(sim.Choice{Kind: sim.Deliver, Node: 1, Peer: 2, ID: 1}); !done || err != nil {
 			t.Errorf("by hand it does not move: %t, %v", done, err)
 		}
-		s.Release(pair)
+		s.injectAt(time.Second, sim.Fault{Kind: sim.ReleaseLinks, Pairs: pair})
 		s.saw(2*time.Second, "1s n2<n1 a", "1s n2<n1 b")
 	}
 }

@@ -124,6 +124,8 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 		t.updateDegraded(f)
 		t.updateMTUs(f, now)
 		t.setActive(len(t.degraded)+len(t.faultyMTUs) > 0, Links, affected, now)
+	case sim.HoldLinks, sim.ReleaseLinks:
+		t.setActive(f.Kind == sim.HoldLinks, Hold, target{fault: sim.HoldLinks, cut: f.Cut}, now)
 	case sim.CrashAtSync: // The crash is recorded when it happens.
 	default:
 		traits := f.Kind.Traits()
@@ -176,6 +178,11 @@ func (t *FaultTracker) activeSpan(affected target) int {
 	return slices.IndexFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target == affected })
 }
 
+// isActive reports whether a fault of the given kind has begun and not ended.
+func (t *FaultTracker) isActive(kind sim.FaultKind) bool {
+	return slices.ContainsFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target.fault == kind })
+}
+
 // endHealedPartitions records the end of each active partition that no longer cuts any link.
 func (t *FaultTracker) endHealedPartitions(n *network.Network, now time.Duration) {
 	for i := range t.spans {
@@ -202,17 +209,30 @@ func (t *FaultTracker) updateDegraded(f *sim.Fault) {
 }
 
 // isDegraded reports whether a link's current conditions are slower or less reliable than its
-// normal ones. A changed delay counts only if it can exceed the typical delay under normal
-// conditions. A changed MTU does not count.
+// normal ones. A changed MTU does not count.
 func isDegraded(current, normal network.Conditions) bool {
-	d := &current.Delay
-	if d.Kind != network.LogNormal && max(d.Min, d.Max)+d.Spike.Max <= normal.Delay.Typical() {
+	if !isSlower(current.Delay, normal.Delay) {
 		current.Delay = normal.Delay
 	}
 	current.Loss, current.Duplicate = max(current.Loss, normal.Loss), max(current.Duplicate, normal.Duplicate)
 	current.Reorder, current.Corrupt = max(current.Reorder, normal.Reorder), max(current.Corrupt, normal.Corrupt)
 	current.MTU = normal.MTU
 	return current != normal
+}
+
+// isSlower reports whether a link's current delay is worse than its normal one. It is not if it
+// stays below the typical normal delay, or if both are log-normal and no parameter has grown.
+func isSlower(current, normal network.Distribution) bool {
+	limit := normal.Typical() - current.Spike.Max
+	if current.Kind != network.LogNormal {
+		return max(current.Min, current.Max) > limit
+	}
+	hasNoNewSpike := current.Spike == normal.Spike || current.Spike.Chance == 0
+	if normal.Kind == network.LogNormal && current.Median <= normal.Median && current.Sigma <= normal.Sigma && hasNoNewSpike {
+		return false
+	}
+	// All but one delay in 700 are below Median × e^(3σ), which is less than Median × 2^(4.5σ).
+	return current.Median > limit>>((9*current.Sigma+1999)/2000)
 }
 
 // updateMTUs records the limits on message size (MTUs) that the fault f sets on links. They are
@@ -240,8 +260,8 @@ func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 // of nodeCount nodes.
 func (t *FaultTracker) health(nodeCount int) Health {
 	h := Health{
-		LinksDegraded: len(t.degraded) > 0, FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses,
-		DiskHangs: slices.ContainsFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target.fault == sim.HangDisk }),
+		LinksDegraded: len(t.degraded) > 0 || t.isActive(sim.HoldLinks), FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses,
+		DiskHangs: t.isActive(sim.HangDisk),
 	}
 	for from := protocols.NodeID(1); int(from) <= nodeCount; from++ {
 		for to := protocols.NodeID(1); int(to) <= nodeCount; to++ {
@@ -270,7 +290,7 @@ func (t *FaultTracker) faultSpans(w *sim.World) []FaultSpan {
 		switch {
 		case s.target.node != 0:
 			fault.Node = w.Setup().Name(s.target.node)
-		case s.target.cut != "":
+		case s.target.fault == sim.CutLinks && s.target.cut != "":
 			fault.Groups = connectedGroups(w.Setup(), t.cuts[s.target.cut])
 		}
 		faults = append(faults, fault)

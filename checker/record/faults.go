@@ -31,6 +31,8 @@ const (
 	Disk FaultKind = "disk"
 	// Links is a change to the delay, loss rate or MTU of network links.
 	Links FaultKind = "links"
+	// Hold means that messages on some links are kept in flight, to arrive later.
+	Hold FaultKind = "hold"
 	// Edit is a change to a node's configuration, which applies from its next start.
 	Edit FaultKind = "edit"
 )
@@ -63,7 +65,8 @@ func (f *FaultSpan) FormatGroups() string {
 
 // Health describes the links and disks at the end of a run.
 type Health struct {
-	// LinksDegraded is true if some link is still slower or less reliable than at the start.
+	// LinksDegraded is true if some link is still slower or less reliable than at the start, or
+	// still holds messages.
 	LinksDegraded bool
 	// LinksWithMTU lists the links that drop large messages, whether normally or because of a fault.
 	LinksWithMTU []network.Pair

@@ -148,7 +148,7 @@ func RunIndex(scenario *spec.Scenario, name string) (int, error) {
 // for generating random faults. It turns a run whose random faults have been generated into a
 // document that can be saved and replayed.
 func SingleRun(scenario *spec.Scenario, run spec.Run) *spec.Scenario {
-	run.Swarm = spec.Swarm{}
+	run.Swarm, run.Scenario = spec.Swarm{}, scenario.Name
 	s := &spec.Scenario{Heading: scenario.Heading, Runs: []spec.Run{run}}
 	s.Canonical = spec.Render(s)
 	return s

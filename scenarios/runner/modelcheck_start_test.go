@@ -164,7 +164,7 @@ func TestCheckRefusesStatesItCannotRepresent(t *testing.T) {
 		"{at: 5s, crash: n1, on-fsync: 9}",
 		"{at: 5s, edit: n1, newer: true}",
 		"{at: 5s, crash: all}, {at: 6s, pause: leader}",
-		"{at: 5s, partition: {isolate: n1}, after: LeaderInfo}",
+		"{at: 5s, partition: {isolate: n1}, on: {receive: LeaderInfo}, within: 9s}",
 		"{at: 7s, reconfigure: {remove: [n1]}}",
 	} {
 		_, _, err := startWorlds(t, lab, "protocol: zab\ntimeline: ["+timeline+"]", 7*time.Second)

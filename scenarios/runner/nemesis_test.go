@@ -359,27 +359,64 @@ func TestLinkChangesEnd(t *testing.T) {
 	}
 }
 
-// TestCutAfterAMessage checks that a partition with `after` starts in the step after its message,
-// ends at its original time, and is skipped if the message comes too late.
+// TestCutAfterAMessage checks that a partition with `on` and `within` starts in the step after its
+// message, does not wait for the previous entry, and is skipped if the message comes too late.
 func TestCutAfterAMessage(t *testing.T) {
-	const text = "timeline: [{at: 0s, partition: {isolate: n1}, after: LeaderInfo, for: 2s}, " +
-		"{at: 0s, partition: {isolate: n2}, after: AckEpoch, for: 1ms}]}"
+	const text = "timeline: [{at: 0s, partition: {isolate: n2}, on: {receive: AckEpoch}, within: 1ms}, " +
+		"{at: 0s, partition: {isolate: that-node}, on: {receive: LeaderInfo}, within: 2s, for: 2s}]}"
+	var cutAt time.Duration
 	s := newTestRun(t, scenarioHead("zab", 3)+text, Options{Seed: 1})
 	var last protocols.Event
+	var lastNode protocols.NodeID
 	var faults []string
 	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
 		if received, _ := last.(protocols.Received); step.Fault != nil && step.Fault.Kind == sim.CutLinks {
+			cutAt = step.Time
 			faults = append(faults, fmt.Sprintf("cut after %T", received.Message))
+			if !slices.Equal(step.Fault.Pairs, network.Isolate(3, lastNode)) {
+				t.Errorf("node %d has received the message, but the cut links are %v", lastNode, step.Fault.Pairs)
+			}
 		} else if step.Fault != nil && step.Fault.Kind == sim.HealLinks {
-			faults = append(faults, fmt.Sprint("healed at ", step.Time))
+			faults = append(faults, fmt.Sprint("healed after ", step.Time-cutAt))
 		}
-		last = step.Event
+		last, lastNode = step.Event, step.Node
 	}))
 	s.play()
-	if want := []string{"cut after zab.LeaderInfo", "healed at 2s"}; !slices.Equal(faults, want) {
+	if want := []string{"cut after zab.LeaderInfo", "healed after 2s"}; !slices.Equal(faults, want) {
 		t.Errorf("%q, want %q", faults, want)
 	}
-	if got := s.nemesis.Skipped(); len(got) != 1 || !got[0].Has("nemesis.skipped.no-message") {
+	if got := s.nemesis.Skipped(); len(got) != 1 || !got[0].Has("nemesis.skipped.not-in-time") {
 		t.Errorf("skipped: %v, want the partition that waits for AckEpoch", got)
+	}
+}
+
+// TestHoldUntilAnEvent checks that a hold applies to the type of the message that has triggered it,
+// and is released right after its event. The event is the election that follows a crash, whose node
+// restarts by itself.
+func TestHoldUntilAnEvent(t *testing.T) {
+	const text = "timeline: [{at: 3s, on: {send: any, distinct: true, count: 2}, within: 1s, hold: {isolate: that-node}, " +
+		"only: that-type, first: 1, copy: true, for: 8s, until: {note: leading}}, {at: 4s, crash: leader, within: 1s, for: 1s}]}"
+	s := newTestRun(t, scenarioHead("raft", 3)+text, Options{Seed: 1})
+	var electedAt time.Duration
+	var events []string
+	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+		for _, effect := range step.Effects {
+			if note, _ := effect.(protocols.Note); note.Kind == protocols.Leading {
+				electedAt = step.Time
+			}
+		}
+		switch {
+		case step.Fault != nil && step.Fault.Kind == sim.HoldLinks:
+			events = append(events, "hold "+step.Fault.Message)
+		case step.Fault != nil && step.Fault.Kind == sim.ReleaseLinks:
+			events = append(events, fmt.Sprint("release after ", step.Time-electedAt))
+		case step.Choice.Kind == sim.Restart && step.Time > 0:
+			events = append(events, fmt.Sprint("restart at ", step.Time))
+		}
+	}))
+	s.play()
+	slices.Sort(events)
+	if want := []string{"hold AppendReply", "release after 0s", "restart at 5s"}; !slices.Equal(events, want) {
+		t.Errorf("%q, want %q", events, want)
 	}
 }

@@ -58,7 +58,7 @@ func requiredVariants(protocol protocols.Protocol) []string {
 		"bridge", "groups", "cut one way", "cut both ways", "flap", "crash before fsync", "crash after fsync", "crash torn",
 		"crash torn by a power loss", "pause", "slow", "clock back", "clock forward", "drift back", "drift forward",
 		"disk slow", "disk full", "disk fsync fails", "disk rot", "disk lost", "disk older", "disks exchanged", "bandwidth", "corrupt",
-		"edit", "edited peers", "newer version",
+		"hold", "edit", "edited peers", "newer version",
 	}
 	if protocol.SupportsReconfigure {
 		kinds = append(kinds, "membership", "muted leader", "ring") // A ring needs more than three nodes.

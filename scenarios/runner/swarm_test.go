@@ -83,7 +83,7 @@ func TestSwarmsRender(t *testing.T) {
 // normalizeRun removes the differences between empty and absent fields of a run, so that runs can
 // be compared.
 func normalizeRun(run spec.Run) spec.Run {
-	run.Sometimes, run.Unchecked, run.IsTimelineWaived = nil, nil, false // These fields are not written to YAML.
+	run.Scenario, run.Sometimes, run.Unchecked, run.IsTimelineWaived = "", nil, nil, false // These fields are not written to YAML.
 	if len(run.Script) == 0 {
 		run.Script = nil
 	}
@@ -124,6 +124,7 @@ func checkSwarmLimits(t *rapid.T, limits, run spec.Run) {
 			continue
 		}
 		if kind := entry.Action.Kind(); kind != "" && !slices.Contains(s.Faults, kind) &&
+			!(kind == spec.FaultHold && (slices.Contains(s.Faults, spec.FaultPartition) || slices.Contains(s.Faults, spec.FaultLinks))) &&
 			!(kind == spec.FaultCrash && restarts) && !((kind == spec.FaultEdit || kind == spec.FaultHandover) && slices.Contains(s.Faults, spec.FaultCrash)) {
 			t.Fatalf("%+v is not allowed", entry)
 		}
@@ -135,9 +136,24 @@ func checkSwarmLimits(t *rapid.T, limits, run spec.Run) {
 		}
 		forGood := entry.At == s.Until
 		lasts := time.Duration(0)
+		stopFor := func(node spec.Target, length time.Duration) {
+			if lasts = length; node.Node == 0 { // It may hit any node.
+				down = append(down, entry.At+entry.Within+length)
+			} else {
+				down[node.Node] = entry.At + length
+			}
+		}
 		switch a := entry.Action.(type) {
+		case spec.Hold:
+			if entry.At+entry.Within+a.For >= s.Until {
+				t.Fatalf("%+v lasts too long", entry)
+			}
 		case spec.Crash:
-			down[a.Node.Node] = 1 << 62
+			if a.For > 0 {
+				stopFor(a.Node, a.For)
+			} else {
+				down[a.Node.Node] = 1 << 62
+			}
 		case spec.DiskFault:
 			node, other := a.Node.Node, a.Exchanged.Node
 			if lasts = a.For; a.Slow == nil && !a.CorruptsData() {
@@ -151,7 +167,7 @@ func checkSwarmLimits(t *rapid.T, limits, run spec.Run) {
 				disks[node], disks[other] = disks[other], disks[node]
 			}
 		case spec.Pause:
-			down[a.Node.Node], lasts = entry.At+a.For, a.For
+			stopFor(a.Node, a.For)
 		case spec.Restart:
 			if disks[a.Node.Node] == a.Node.Node {
 				down[a.Node.Node] = 0
@@ -173,7 +189,7 @@ func checkSwarmLimits(t *rapid.T, limits, run spec.Run) {
 				}
 			}
 		}
-		if until := entry.At + lasts; lasts > 0 && (lasts < time.Millisecond-time.Microsecond || lasts > 2*s.Length.Max || until >= s.Until) {
+		if until := entry.At + entry.Within + lasts; lasts > 0 && (lasts < time.Millisecond-time.Microsecond || lasts > 2*s.Length.Max || until >= s.Until) {
 			t.Fatalf("%+v lasts too long or too short", entry)
 		}
 		if n := countDown(down, entry.At); n > s.MaxDown {
@@ -258,6 +274,12 @@ func TestSwarmsDrawEverything(t *testing.T) {
 		returned := 0
 		for i, entry := range run.Timeline {
 			seen[describeVariant(entry.Action)]++
+			if entry.On != nil {
+				event, _ := entry.On.Subject()
+				seen[fmt.Sprint(entry.Action.Kind(), " on ", event)]++
+			} else if entry.Within > 0 {
+				seen[fmt.Sprint(entry.Action.Kind(), " of leader")]++
+			}
 			if i > 0 && entry.At > run.Timeline[i-1].At && entry.At < run.Timeline[i-1].At+time.Millisecond {
 				seen["right after another"]++
 			}
@@ -282,7 +304,8 @@ func TestSwarmsDrawEverything(t *testing.T) {
 		"crash keeps 3", "crash keeps all", "crash torn", "crash torn by a power loss", "disk rot meta", "disk rot snapshot", "disk lost", "disk older", "disks exchanged", "clients lose",
 		"crash after fsync", "crash before fsync", "cut both ways", "cut one way",
 		"delay uniform", "delay log-normal", "disk fsync fails", "disk full", "disk rot", "disk slow", "drift back", "drift forward",
-		"flap", "cut after a message", "groups 1", "groups 2", "groups 3", "groups 4", "bridge", "ring", "heal", "pause", "restart", "slow",
+		"hold", "hold one type", "hold until leading", "hold until any", "crash of leader", "crash on note", "crash on send",
+		"partition on receive", "pause on fsync", "crash on snapshot", "flap", "groups 1", "groups 2", "groups 3", "groups 4", "bridge", "ring", "heal", "pause", "restart", "slow",
 		"usual links", "other parameters", "learners", "at the first instant", "right after another", "4 nodes return", "0 links change", "1 links change", "4 links change",
 		"delay of 3 digits", "delay of 4 digits", "delay of 7 digits", "other links uniform", "other links log-normal", "in the end heal", "in the end restart",
 		"in the end core of 3, cut", "in the end core of 4, cut", "in the end core of 3, crash",
@@ -303,18 +326,28 @@ func describeVariant(action spec.Action) string {
 	switch a := action.(type) {
 	case spec.Partition:
 		switch {
-		case a.After != "":
-			return "cut after a message"
 		case a.Every > 0:
 			return "flap"
 		case a.Shape == spec.ShapeGroups:
 			return fmt.Sprint("groups ", len(a.Groups[0]))
 		case a.Shape == spec.ShapePairs && a.Pairs[0].From.Role == spec.Leader:
 			return "muted leader"
+		case a.Shape == spec.ShapePairs && (len(a.Pairs) > 2 || a.Pairs[0].From.Role != "" || a.Pairs[0].To.Role != ""):
+			return "cut around a node"
 		case a.Shape == spec.ShapePairs:
 			return []string{"cut one way", "cut both ways"}[len(a.Pairs)-1]
 		}
 		return string(a.Shape)
+	case spec.Hold:
+		switch {
+		case a.Copy:
+			return "hold copies"
+		case a.Until != nil:
+			return "hold until " + a.Until.Note + a.Until.Restart
+		case a.Only != "":
+			return "hold one type"
+		}
+		return "hold"
 	case spec.Edit:
 		switch {
 		case a.Peers != nil:
@@ -373,6 +406,23 @@ func describeVariant(action spec.Action) string {
 		"Heal": "heal", "Restart": "restart", "Pause": "pause", "Slow": "slow",
 	}
 	return names[reflect.TypeOf(action).Name()]
+}
+
+// TestSwarmsDependOnTheNames checks that one seed draws other faults for another scenario or run.
+func TestSwarmsDependOnTheNames(t *testing.T) {
+	s := newTestRun(t, scenarioHead("zab", 3)+"swarm: {faults: [crash, partition]}}", Options{})
+	run := s.scenario.Runs[0]
+	otherScenario, otherRun := run, run
+	otherScenario.Scenario, otherRun.Name = "other", "other"
+	drawn := s.lab.Swarm(run, 1).Timeline
+	if run.Scenario != s.scenario.Name || !reflect.DeepEqual(drawn, s.lab.Swarm(run, 1).Timeline) {
+		t.Errorf("the run of the scenario %q draws other faults the second time", run.Scenario)
+	}
+	for _, other := range []spec.Run{otherScenario, otherRun} {
+		if reflect.DeepEqual(drawn, s.lab.Swarm(other, 1).Timeline) {
+			t.Errorf("%s/%s draws the same faults", other.Scenario, other.Name)
+		}
+	}
 }
 
 // TestSwarmWaivesExpectedViolations checks that a swarm does not demand a violation that the

@@ -248,7 +248,7 @@ func (d *decoder) members(t *tree) []protocols.NodeID {
 // reservedNames returns the words that cannot be node names, because scenarios use them to select
 // nodes, such as "leader" and "all".
 func reservedNames() []string {
-	return append(toStrings(Leader, Follower, AnyNode, Spare, Rest), "all", outside)
+	return append(toStrings(Leader, Follower, AnyNode, ThatNode, Spare, Rest), "all", outside)
 }
 
 // validateProtocolConfig constructs every node once and reports the first error that the protocol

@@ -32,6 +32,8 @@ type decoder struct {
 	run      *Run
 	document *tree              // the YAML of run: the file's top level, merged with the run's own section
 	protocol protocols.Protocol // the protocol that run uses; zero if it is unknown
+	// hasThatNode is true while an entry of the timeline is decoded that may refer to `that-node`.
+	hasThatNode bool
 }
 
 // maxProblemsRecorded limits the number of errors that are collected from one scenario file, and

@@ -62,6 +62,12 @@
 // lasts. Without `for`, the fault lasts until a `heal` or `restart`, or until the run ends.
 // `{at: …, disk: n1, lost: true}` stops n1 and empties its disk, and a `restart` must follow.
 //
+// `hold` keeps the messages on some links in flight, and releases them after `for`, or earlier at
+// the event `until`. It selects links as `partition` does; see [Hold] for its other keys.
+//
+//   - {at: 2s, hold: {isolate: n1}, for: 3s}
+//   - {at: 2s, hold: {cut: [n2 -> n1]}, only: Vote, copy: true, for: 9s, until: {note: leading, count: 2}}
+//
 // Gray failures leave a node running and reachable. After `{at: …, disk: n1, hung: true}` no
 // fsync of n1 returns. After `{at: …, links: {mtu: 1500}, between: [n1 -> n2]}` the link loses
 // only messages above 1500 bytes. With `swarm: {gray: [hung-disk, mtu]}` sweeps inject both, and
@@ -104,6 +110,12 @@
 // that entry. The verdict is waived if --set, --mutant, random faults or a user change the run.
 // Real processes cannot wait for events, and list such faults as not played. The model checker
 // injects them at any time.
+//
+// An entry with `within` is not anchored. It waits for its event from `at` on, whatever the other
+// entries do, and is skipped if the event does not come in that time. Sweeps aim their faults so:
+//
+//   - {at: 2s, on: {note: leading}, within: 3s, crash: that-node, for: 1s}
+//   - {at: 2s, on: {send: any, distinct: true, count: 4}, within: 3s, hold: {isolate: that-node}, only: that-type, for: 1s}
 //
 // # Model checking
 //

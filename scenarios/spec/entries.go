@@ -141,19 +141,24 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 	if f.key == "say" || f.key == "ask" {
 		parts = append(parts, &e.Claims)
 	}
+	d.hasThatNode = t.entry("on") != nil && t.entry("within") != nil
+	defer func() { d.hasThatNode = false }()
 	if d.decodeStructs(t, parts...) {
 		e.Claims.validate(d, t)
+		e.validateWaiting(d, t, actionOf(written))
 	}
 	if check, is := written.(validatable); is && d.resolving {
 		check.validate(d, t)
 	}
 	// A crash that waits for an fsync counts fsyncs from the start, unless the timeline is anchored.
-	e.FollowsPrevious = e.On != nil || t.entry("at") == nil && t.entry("on-fsync") == nil
+	e.FollowsPrevious = e.Within == 0 && (e.On != nil || t.entry("at") == nil && t.entry("on-fsync") == nil)
 	var entries []Entry
 	add := func() {
 		e.Action = actionOf(written)
 		entries = append(entries, e)
-		e.On = nil // The entries for further nodes or links follow at once.
+		if e.Within == 0 {
+			e.On = nil // The entries for further nodes or links follow at once.
+		}
 	}
 	switch first := reflect.ValueOf(written).Elem().Field(0).Addr().Interface().(type) {
 	case *Target:
@@ -168,6 +173,22 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 		add()
 	}
 	return entries
+}
+
+// validateWaiting checks the keys `within` and `distinct` of the entry in the YAML node t, whose
+// action is given.
+func (e *Entry) validateWaiting(d *decoder, t *tree, action Action) {
+	isDistinct := func(e Event) bool { return e.Distinct }
+	disk, _ := action.(DiskFault)
+	switch {
+	case e.Within == 0 && e.On != nil && e.On.Distinct, slices.ContainsFunc(slices.Concat(e.Claims.Shows, e.Claims.Never), isDistinct):
+		d.report(t.position, "`distinct` is allowed only in `until`, and in `on` together with `within`", "")
+	case e.Within == 0:
+	case (&Entry{Action: action}).IsNarration() || e.On != nil && e.On.Violation != "":
+		d.report(t.at("within"), "`within` is not allowed with narration or a violation", "")
+	case disk.Older > 0:
+		d.report(t.at("older"), "`older` needs a fixed time", "give this entry an `at` and no `within`")
+	}
 }
 
 // encode returns a scheduled action of a scenario, such as a crash, and its time as a YAML mapping.

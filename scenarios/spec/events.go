@@ -14,18 +14,20 @@ import (
 // Exactly one of the fields from Send to Violation is set. The other fields, where not zero,
 // restrict which events match.
 type Event struct {
-	// Send is the type of a message that a node sends, such as Prepare.
+	// Send is the type of a message that a node sends, such as Prepare, or `any`.
 	Send string `yaml:"send,omitempty" as:"name"`
-	// Receive is the type of a message that a node receives.
+	// Receive is the type of a message that a node receives, or `any`.
 	Receive string `yaml:"receive,omitempty" as:"name"`
-	// Lose is the type of a message that the network loses.
+	// Lose is the type of a message that the network loses, or `any`.
 	Lose string `yaml:"lose,omitempty" as:"name"`
-	// Note is the kind of a milestone that a node reports, such as leading or chosen.
+	// Note is the kind of a milestone that a node reports, such as leading or chosen, or `any`.
 	Note string `yaml:"note,omitempty" as:"name"`
 	// Timer is the name of a timer that fires.
 	Timer string `yaml:"timer,omitempty"`
 	// Truncate is the node that removes the end of its log, or `any`.
 	Truncate string `yaml:"truncate,omitempty" as:"name"`
+	// Snapshot is the node that begins to write a snapshot, or `any`.
+	Snapshot string `yaml:"snapshot,omitempty" as:"name"`
 	// Fsync is the node whose fsync completes, or `any`.
 	Fsync string `yaml:"fsync,omitempty" as:"name"`
 	// Crash is the node that crashes, or `any`.
@@ -64,6 +66,9 @@ type Event struct {
 	// Count selects the nth such event in `on`, and requires at least n of them in `shows`.
 	// Default 1.
 	Count int `yaml:"count,omitempty" above0:"a count"`
+	// Distinct counts only the first message of each type, or the first note of each kind. With
+	// {send: any, distinct: true, count: 3} a fault waits for the third different type of message.
+	Distinct bool `yaml:"distinct,omitempty"`
 }
 
 // EventKind says which kind of occurrence in a run an Event describes. Its values are the YAML keys
@@ -78,6 +83,7 @@ const (
 	EventNote      EventKind = "note"
 	EventTimer     EventKind = "timer"
 	EventTruncate  EventKind = "truncate"
+	EventSnapshot  EventKind = "snapshot"
 	EventFsync     EventKind = "fsync"
 	EventCrash     EventKind = "crash"
 	EventRestart   EventKind = "restart"
@@ -86,7 +92,7 @@ const (
 	EventViolation EventKind = "violation"
 )
 
-// AnyName stands for every node, client or property in an Event.
+// AnyName stands for every node, client, property, type of message or kind of note in an Event.
 const AnyName = "any"
 
 // eventForms lists each kind of event that a scenario can refer to, such as a send or a crash, with
@@ -95,9 +101,10 @@ var eventForms = []form{
 	{string(EventSend), messageKeys},
 	{string(EventReceive), messageKeys},
 	{string(EventLose), messageKeys},
-	{string(EventNote), []string{"node", "text", "term", "slot", "value"}},
+	{string(EventNote), []string{"node", "text", "term", "slot", "value", "distinct"}},
 	{string(EventTimer), []string{"node"}},
 	{string(EventTruncate), nil},
+	{string(EventSnapshot), nil},
 	{string(EventFsync), nil},
 	{string(EventCrash), nil},
 	{string(EventRestart), nil},
@@ -108,12 +115,12 @@ var eventForms = []form{
 
 // messageKeys lists the YAML keys with which a scenario's timeline narrows down the message that it
 // waits for, such as by sender or receiver.
-var messageKeys = []string{"node", "from", "to", "with"}
+var messageKeys = []string{"node", "from", "to", "with", "distinct"}
 
 // Subject returns the kind of the event and the name of what it is about. For the YAML {send:
 // Prepare}, these are "send" and "Prepare".
 func (e *Event) Subject() (kind EventKind, name string) {
-	names := []string{e.Send, e.Receive, e.Lose, e.Note, e.Timer, e.Truncate, e.Fsync, e.Crash, e.Restart, e.Invoke, e.Return, e.Violation}
+	names := []string{e.Send, e.Receive, e.Lose, e.Note, e.Timer, e.Truncate, e.Snapshot, e.Fsync, e.Crash, e.Restart, e.Invoke, e.Return, e.Violation}
 	for i, name := range names { // The names are in the order of eventForms.
 		if name != "" {
 			return EventKind(eventForms[i].key), name
@@ -148,12 +155,16 @@ func (e *Event) decode(d *decoder, t *tree) {
 	case "":
 		d.fail(where, "an empty text", "a name", "")
 	case EventSend, EventReceive, EventLose:
-		d.validateMessage(where, name, child(t, "with"))
+		if name != AnyName || e.With != nil {
+			d.validateMessage(where, name, child(t, "with"))
+		}
 		e.validateEnds(d, t)
 	case EventNote:
 		e.validateNumbers(d, t)
-		d.validateNoteKind(t, f.key, protocols.NoteKind(name))
-	case EventTruncate, EventFsync, EventCrash, EventRestart:
+		if name != AnyName {
+			d.validateNoteKind(t, f.key, protocols.NoteKind(name))
+		}
+	case EventTruncate, EventSnapshot, EventFsync, EventCrash, EventRestart:
 		d.validateNameOrAny(where, "node", name, d.run.Cluster.Names())
 	case EventInvoke, EventReturn:
 		d.validateNameOrAny(where, "client", name, namesOf(d.run.Clients, func(c Client) string { return c.Name }))
@@ -345,6 +356,10 @@ func (d *decoder) orderEntries(entries []Entry, items []*tree) {
 		e, t := &entries[i], items[i]
 		if i == 0 && e.FollowsPrevious && e.On == nil && !e.IsNarration() {
 			d.failIfResolving(t.position, "no `at`", "the key \"at\" or \"on\", because no entry comes before this one", "")
+		}
+		if e.Within > 0 {
+			d.report(t.at("within"), "`within` is not allowed in a timeline that is played in the order of its list",
+				"give every entry an `at`, and every entry with `on` a `within`")
 		}
 		if t.entry("at") == nil { // This includes a crash that waits for an fsync.
 			e.FollowsPrevious = true

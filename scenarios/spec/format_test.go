@@ -4,20 +4,17 @@ import (
 	"reflect"
 	"slices"
 	"testing"
-
-	"quorumlab/protocols"
 )
 
 // fieldsWithoutKey lists, by struct, the fields that have no YAML key of their own. They are
 // either written by a hand-written encode method or are not part of a document.
 var fieldsWithoutKey = map[string][]string{
-	"Run":       {"Name", "Program", "Expect", "Sometimes", "Required", "Unchecked", "IsTimelineWaived", "Episodic"},
+	"Run":       {"Name", "Scenario", "Program", "Expect", "Sometimes", "Required", "Unchecked", "IsTimelineWaived", "Episodic"},
 	"Links":     {"Default"},
 	"Client":    {"ID", "Nodes", "Outside"},
 	"Entry":     {"FollowsPrevious", "Claims", "Action"},
 	"Operation": {"Kind", "Key", "Value", "Expect", "Absent", "To", "Amount", "Lists", "AlsoRead", "Body"},
 	"Partition": {"Every"},
-	"flap":      {"After"},
 
 	"Expectation": {"Properties"},
 }
@@ -48,18 +45,5 @@ func TestEveryFieldHasAnExplicitKey(t *testing.T) {
 	}
 	for _, f := range slices.Concat(entryForms, operationForms, listStepForms, conditionForms) {
 		check(reflect.TypeOf(f.fields))
-	}
-}
-
-func TestPartitionsUseStableMessageNames(t *testing.T) {
-	type renamedInGo struct{}
-	protocol := protocols.Protocol{Types: protocols.Types{"mine.Vote": renamedInGo{}}}
-	if got := MessageNames(protocol); !slices.Equal(got, []string{"Vote"}) {
-		t.Errorf("MessageNames = %q, want Vote", got)
-	}
-	for after, want := range map[string]bool{"Vote": true, "renamedInGo": false} {
-		if got := (Partition{After: after}).IsTriggeredBy(renamedInGo{}, protocol.Types); got != want {
-			t.Errorf("after: %s: IsTriggeredBy = %v, want %v", after, got, want)
-		}
 	}
 }

@@ -139,6 +139,9 @@ func (s *Scenario) decode(d *decoder, root *tree) {
 	for _, run := range runs {
 		s.Runs = append(s.Runs, d.decodeRun(run.key, merge(root, run.value, true), expect))
 	}
+	for i := range s.Runs {
+		s.Runs[i].Scenario = s.Name
+	}
 }
 
 // validateRunNames checks the names of runs in a scenario file. runs and expect are the YAML

@@ -72,7 +72,7 @@ func TestDefaults(t *testing.T) {
 	}
 	disk := network.UniformDelay(200*time.Microsecond, 2*time.Millisecond)
 	want := Run{
-		Name: "main", Protocol: "zab", Parameters: map[string]string{}, Initial: map[string]string{},
+		Name: "main", Scenario: "hello", Protocol: "zab", Parameters: map[string]string{}, Initial: map[string]string{},
 		Cluster: Cluster{
 			Tick: 200 * time.Millisecond, Nodes: []Node{{ID: 1, Name: "n1"}, {ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}}, Disk: Disk{disk},
 		},

@@ -2,7 +2,6 @@ package spec
 
 import (
 	"cmp"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -23,44 +22,48 @@ type Partition struct {
 	Every time.Duration
 	// For is how long the partition lasts. Default: until a `heal`.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
-	// After delays the cut until a node has handled the next message of this type, such as
-	// NewLeader. `for` still counts from `at`.
-	After string `yaml:"after,omitempty"`
 }
 
-// validate checks a partition that is to begin after a message of a certain type (the key `after`).
-// That type must exist in the protocol.
-func (p *Partition) validate(d *decoder, t *tree) {
-	if names := MessageNames(d.protocol); p.After != "" && !slices.Contains(names, p.After) {
-		d.fail(child(t, "after").position, quote(p.After), "a message type of "+d.protocol.Name, didYouMean(p.After, names))
+// Hold is a scheduled fault that keeps messages in flight, and releases them later. Unlike a
+// partition it loses nothing. On a stream all later messages wait behind a held one, and are lost
+// with it if the connection breaks.
+type Hold struct {
+	// Links selects the links whose messages are held; see `partition`.
+	Links Cut `yaml:"hold" jsonschema:"required"`
+	// Only is the one type of message to hold, such as Vote, or `that-type` for the type of the
+	// message that the entry has waited for. Default: all types.
+	Only string `yaml:"only,omitempty" as:"name"`
+	// First is the number of datagrams to hold on each link. Later ones overtake them. Default: all.
+	First int `yaml:"first,omitempty" above0:"a count"`
+	// Copy lets each datagram pass, and holds a duplicate of it. Default false.
+	Copy bool `yaml:"copy,omitempty"`
+	// For is the time after which the messages are released.
+	For time.Duration `yaml:"for" jsonschema:"required" above0:"a length"`
+	// Until releases the messages earlier, right after an event such as {note: leading, count: 2} or
+	// {restart: n2}.
+	Until *Event `yaml:"until,omitempty"`
+}
+
+// ThatType stands, in Hold.Only, for the type of the message that has triggered the hold.
+const ThatType = "that-type"
+
+// validate checks that the `hold` entry in the YAML node t names a type that the protocol has, and
+// does not reorder or duplicate the messages of a stream.
+func (h *Hold) validate(d *decoder, t *tree) {
+	on := child(t, "on")
+	awaitsMessage := on != nil && t.entry("within") != nil && (on.entry("send") != nil || on.entry("receive") != nil)
+	if h.Only == ThatType && !awaitsMessage {
+		d.report(t.at("only"), "`that-type` requires `within`, and `on` with `send` or `receive`", "")
+	} else if h.Only != ThatType && h.Only != "" {
+		d.validateMessage(child(t, "only").position, h.Only, nil)
+	}
+	if d.run.Links.Kind == protocols.Stream && (h.First > 0 || h.Copy) {
+		d.report(t.position, "`first` and `copy` require datagram links", "a stream delivers its messages in order, and once")
+	}
+	if h.Until != nil && h.Until.Violation != "" {
+		d.report(t.at("until"), "only narration can wait for a violation, which is known only after the run", "")
 	}
 }
-
-// MessageNames returns the names of a protocol's message types, and of its other struct types,
-// without their package prefix: "NewLeader" for "zab.NewLeader". A scenario can start a partition
-// after a message with such a name.
-func MessageNames(protocol protocols.Protocol) (names []string) {
-	for _, name := range slices.Sorted(maps.Keys(protocol.Types)) {
-		if reflect.TypeOf(protocol.Types[name]).Kind() == reflect.Struct {
-			names = append(names, withoutPrefix(name))
-		}
-	}
-	return names
-}
-
-// IsTriggeredBy reports whether message has the type named in p.After, whose delivery starts the
-// partition. types maps the names of the protocol's types to their zero values.
-func (p Partition) IsTriggeredBy(message protocols.Message, types protocols.Types) bool {
-	for name, value := range types {
-		if withoutPrefix(name) == p.After && reflect.TypeOf(value) == reflect.TypeOf(message) {
-			return true
-		}
-	}
-	return false
-}
-
-// withoutPrefix returns a type's name without its package prefix: "NewLeader" for "zab.NewLeader".
-func withoutPrefix(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
 // flap holds the YAML keys of a flapping partition, which cuts and restores the same links
 // repeatedly. It must have the same fields as Partition, so that Go can convert one type to the
@@ -72,8 +75,6 @@ type flap struct {
 	Every time.Duration `yaml:"every" jsonschema:"required" above0:"a length"`
 	// For is how long the flapping lasts.
 	For time.Duration `yaml:"for" jsonschema:"required" above0:"a length"`
-	// After is unused: it is here so that a flap converts to a Partition.
-	After string
 }
 
 // Cut selects the links that a partition cuts.

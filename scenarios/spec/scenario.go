@@ -63,6 +63,8 @@ const MainRun = "main"
 type Run struct {
 	// Name is the run's key in `runs`, or MainRun.
 	Name string
+	// Scenario is the name of the scenario to which the run belongs.
+	Scenario string
 	// Title says in one line what this run shows.
 	Title string `yaml:"title,omitempty"`
 	// Protocol names the protocol that the nodes run; `quorumlab list protocols` lists the names.

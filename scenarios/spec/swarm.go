@@ -12,7 +12,7 @@ import (
 type Swarm struct {
 	// Faults lists the kinds of fault that may occur. Each seed uses a random subset. If the list
 	// has crash, a quarter of the seeds add edit, and a quarter add handover if the protocol
-	// supports it.
+	// supports it. If it has partition or links, half of the seeds add hold.
 	Faults []FaultKind `yaml:"faults"`
 	// Gray lists the gray failures that may affect a minority of the servers: hung-disk, and mtu
 	// (links lose messages above 1500 bytes). If `liveness` allows at least 60 ticks, most seeds

@@ -29,6 +29,9 @@ const (
 	Follower Role = "a-follower"
 	// AnyNode is a random running node.
 	AnyNode Role = "any"
+	// ThatNode is the node at which the event has happened that an entry with `on` and `within` has
+	// waited for.
+	ThatNode Role = "that-node"
 	// Spare is a random running node that is not a member. It is valid only among the nodes that a
 	// membership change adds.
 	Spare Role = "a-spare"
@@ -59,6 +62,12 @@ func (d *decoder) targetNamed(where position, name string) Target {
 			d.failIfResolving(where, quote(name), "a node or `any`, because "+d.protocol.Name+" has no leader", "")
 		}
 		return Target{Role: Role(name)}
+	}
+	if name == string(ThatNode) {
+		if !d.hasThatNode {
+			d.failIfResolving(where, quote(name), "a node", "`that-node` requires an entry with `on` and `within`")
+		}
+		return Target{Role: ThatNode}
 	}
 	if name == string(Rest) {
 		d.failIfResolving(where, "rest", "a node", "`rest` is allowed only in the groups of a partition")

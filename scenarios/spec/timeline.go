@@ -13,8 +13,12 @@ type Entry struct {
 	At time.Duration `yaml:"at" as:"instant"`
 	// On makes the action wait for the first such event after the previous entry of the list.
 	On *Event `yaml:"on,omitempty"`
+	// Within limits how long after `at` a fault waits for its event (`on`) or for a leader. If that
+	// comes later, the fault is skipped. Such an entry does not wait for the previous one, and may
+	// refer to the node of its event as `that-node`.
+	Within time.Duration `yaml:"within,omitempty" above0:"a length"`
 	// FollowsPrevious is true if the entry waits for the previous one, because it has `on` or lacks
-	// `at`. At is then the earliest time at which it can take place.
+	// `at`, and has no `within`. At is then the earliest time at which it can take place.
 	FollowsPrevious bool
 	// Claims holds what narration says about the run. It is zero for other actions.
 	Claims Claims
@@ -103,6 +107,8 @@ type Crash struct {
 	// AfterFsync selects whether the crash comes just before or just after that fsync completes.
 	// Default before.
 	AfterFsync bool `yaml:"when" as:"before|after"`
+	// For is the time after which the node restarts. Default: it stays down until a `restart`.
+	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
 // writesKey reports whether a YAML key is written when the crash is encoded. The key `when` is
@@ -281,6 +287,7 @@ const (
 	FaultDisk       FaultKind = "disk"
 	FaultMembership FaultKind = "membership"
 	FaultLinks      FaultKind = "links"
+	FaultHold       FaultKind = "hold"
 	FaultEdit       FaultKind = "edit"
 	FaultHandover   FaultKind = "handover"
 )
@@ -288,7 +295,7 @@ const (
 // FaultKinds lists all kinds of fault.
 func FaultKinds() []FaultKind {
 	return []FaultKind{
-		FaultPartition, FaultCrash, FaultPause, FaultSlow, FaultClock, FaultDisk, FaultLinks,
+		FaultPartition, FaultCrash, FaultPause, FaultSlow, FaultClock, FaultDisk, FaultLinks, FaultHold,
 		FaultMembership, FaultEdit, FaultHandover,
 	}
 }
@@ -320,6 +327,9 @@ func (Fsync) Kind() FaultKind { return "" }
 
 // Kind returns FaultPartition. It implements Action.
 func (Partition) Kind() FaultKind { return FaultPartition }
+
+// Kind returns FaultHold. It implements Action.
+func (Hold) Kind() FaultKind { return FaultHold }
 
 // Kind returns FaultCrash. It implements Action.
 func (Crash) Kind() FaultKind { return FaultCrash }
@@ -367,6 +377,7 @@ var entryForms = []form{
 	{"ask", askForm{}},
 	{"partition", Partition{}},
 	{"flap", flap{}},
+	{"hold", Hold{}},
 	{"heal", healForm{}},
 	{"crash", Crash{Keep: KeepRandom}},
 	{"restart", Restart{}},

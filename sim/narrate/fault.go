@@ -68,6 +68,13 @@ func (n *Narrator) Fault(f *sim.Fault) i18n.Message {
 			return i18n.New("narrate.fault.mtu", "Bytes", mtu, "Links", n.describeLinks(f.Pairs))
 		}
 		return i18n.New("narrate.fault.links-change", "Links", n.describeLinks(f.Pairs))
+	case sim.HoldLinks:
+		if f.Copy {
+			return i18n.New("narrate.fault.hold-copies", "Type", f.Message, "Links", n.describeLinks(f.Pairs))
+		}
+		return i18n.New("narrate.fault.hold", "Type", f.Message, "Links", n.describeLinks(f.Pairs))
+	case sim.ReleaseLinks:
+		return i18n.New("narrate.fault.release", "Links", n.describeLinks(f.Pairs))
 	case sim.CrashAtSync:
 		return i18n.New("narrate.fault.crash-at-fsync", "Node", node)
 	case sim.SlowNode:

@@ -118,7 +118,10 @@ func (n *Narrator) formatStruct(v reflect.Value, withType bool) string {
 
 // TypeName returns the name of a value's type, without its package.
 func TypeName(v any) string {
-	name := fmt.Sprintf("%T", v)
+	if v == nil {
+		return "<nil>"
+	}
+	name := reflect.TypeOf(v).String()
 	return name[strings.LastIndexByte(name, '.')+1:]
 }
 

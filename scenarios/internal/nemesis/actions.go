@@ -20,6 +20,8 @@ func (n *Nemesis) perform(action spec.Action) error {
 	switch a := action.(type) {
 	case spec.Partition:
 		return n.partition(a)
+	case spec.Hold:
+		return n.hold(a)
 	case spec.Heal:
 		return n.heal(a)
 	case spec.LinksChange:
@@ -70,11 +72,15 @@ func (s *swarm) drawFault(kind spec.FaultKind, at, duration time.Duration) {
 	switch kind {
 	case spec.FaultPartition:
 		s.drawPartition(at, duration)
+		s.holdAcross(node, at, duration)
+	case spec.FaultHold:
+		s.drawHoldAt(node, at, duration)
 	case spec.FaultCrash:
 		s.drawCrash(at, duration)
 	case spec.FaultPause:
 		if s.reserveDowntime(node.Node, at, duration) {
 			s.add(at, spec.Pause{Node: node, For: duration})
+			s.holdAcross(node, at, duration)
 		}
 	case spec.FaultSlow:
 		s.add(at, spec.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: duration})
@@ -172,6 +178,9 @@ func (n *Nemesis) crash(c spec.Crash) error {
 	}
 	if c.Keep == spec.KeepRandom {
 		fault.Keep = n.drawSurvivingWrites(node, c.OnFsync > 0)
+	}
+	if n.world.Nodes[node-1].Up { // Another fault is responsible for a node that is already down.
+		n.scheduleEnd(c.For, func() error { return n.backend.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: node}) })
 	}
 	return n.backend.InjectFault(fault)
 }

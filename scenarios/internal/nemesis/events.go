@@ -26,6 +26,8 @@ type event struct {
 	// name is the message type, note kind, timer, node, client or property that the event is about.
 	name string
 	step uint64
+	// node is the node at which the event happened. It is 0 for an event of a client.
+	node protocols.NodeID
 	// patterns holds those of the timeline's patterns that match this event.
 	patterns []*spec.Event
 	// detail shows the event with its fields. It is set only if the timeline mentions an event of
@@ -72,6 +74,10 @@ type eventRecorder struct {
 	inFlight  []sentMessage
 	// timerNames holds the names of the timers that nodes have set so far.
 	timerNames []string
+	// omitsDetails is true if event.detail is not needed, because no claim is checked.
+	omitsDetails bool
+	// node is the node that took the current step, or that crashed in it.
+	node protocols.NodeID
 }
 
 // newEventRecorder returns a recorder for the events that a run's timeline mentions.
@@ -107,6 +113,7 @@ func (r *eventRecorder) firstEventOf(step uint64) int {
 func (r *eventRecorder) recordStep(w *sim.World, step *sim.Step) {
 	r.stepTimes = append(r.stepTimes, step.Time)
 	node := step.Node
+	r.node = cmp.Or(node, step.Stopped)
 	switch e := step.Event.(type) {
 	case protocols.Received:
 		r.add(spec.EventReceive, narrate.TypeName(e.Message), eventFields{node: node, from: e.From, to: node, message: e.Message})
@@ -157,8 +164,8 @@ func (r *eventRecorder) recordClient(c *sim.ClientStep) {
 }
 
 // recordEffects records an event for each message that a node sent in a simulator step, each
-// milestone that it reported (protocols.Note), and each truncation of its log. A message that never
-// entered the network is also recorded as lost.
+// milestone that it reported (protocols.Note), each truncation of its log and each snapshot. A
+// message that never entered the network is also recorded as lost.
 func (r *eventRecorder) recordEffects(step *sim.Step) {
 	packets := slices.Clone(step.Sent)
 	for _, effect := range step.Effects {
@@ -187,6 +194,9 @@ func (r *eventRecorder) recordEffects(step *sim.Step) {
 			if slices.ContainsFunc(e.Writes, func(w protocols.Write) bool { _, is := w.(protocols.Truncate); return is }) {
 				r.add(spec.EventTruncate, r.narrator.NodeName(step.Node), eventFields{})
 			}
+			if slices.ContainsFunc(e.Writes, func(w protocols.Write) bool { _, is := w.(protocols.SaveSnapshot); return is }) {
+				r.add(spec.EventSnapshot, r.narrator.NodeName(step.Node), eventFields{})
+			}
 		}
 	}
 }
@@ -205,14 +215,17 @@ func (r *eventRecorder) add(kind spec.EventKind, name string, fields eventFields
 // newEvent builds the record of something that happened in the given simulator step. The record
 // lists the matching event patterns (spec.Event) of the scenario's timeline.
 func (r *eventRecorder) newEvent(kind spec.EventKind, name string, step uint64, fields eventFields) event {
-	e := event{kind: kind, name: name, step: step}
+	e := event{kind: kind, name: name, step: step, node: cmp.Or(fields.node, r.node)}
 	if !r.isMentioned(kind, name) {
 		return e
 	}
-	if fields.note != nil && fields.note.Value != nil {
+	needsValue := !r.omitsDetails || slices.ContainsFunc(r.patterns, func(p *spec.Event) bool { return p.Value != nil })
+	if needsValue && fields.note != nil && fields.note.Value != nil {
 		fields.value = r.narrator.Value(fields.note.Value)
 	}
-	e.detail = r.describe(kind, name, &fields)
+	if !r.omitsDetails {
+		e.detail = r.describe(kind, name, &fields)
+	}
 	for _, pattern := range r.patterns {
 		if hasSubject(pattern, kind, name) && r.matches(pattern, &fields) {
 			e.patterns = append(e.patterns, pattern)

@@ -84,5 +84,5 @@ func (n *Nemesis) applyIntervention(i *trace.Intervention) (tookEffect bool, err
 	}
 	before := len(n.tasks)
 	n.tasks = slices.DeleteFunc(n.tasks, func(t task) bool { return t.entry == i.Cancel })
-	return len(n.tasks) < before, nil
+	return n.triggers.cancel(i.Cancel) || len(n.tasks) < before, nil
 }

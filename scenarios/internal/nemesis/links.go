@@ -11,13 +11,8 @@ import (
 	"quorumlab/sim"
 )
 
-// partition starts a network partition now. If the partition is to be triggered by a message of a
-// certain type, it starts waiting for that message instead.
+// partition starts a network partition now.
 func (n *Nemesis) partition(p spec.Partition) error {
-	if p.After != "" {
-		n.waitingCuts = append(n.waitingCuts, waitingCut{p, n.world.Now})
-		return nil
-	}
 	pairs := p.Cuts(len(n.run.Cluster.Nodes), n.resolve)
 	if len(pairs) == 0 {
 		return nil
@@ -32,47 +27,30 @@ func (n *Nemesis) partition(p spec.Partition) error {
 	return n.backend.InjectFault(sim.Fault{Kind: sim.CutLinks, Pairs: pairs, Cut: name})
 }
 
-// waitingCut is a scheduled network partition that has not started yet. It starts when a node
-// receives a message of the type that the field Partition.After names.
-type waitingCut struct {
-	spec.Partition
-	since time.Duration // the time at which the wait began
-}
-
-// waitsForMessage reports whether a scheduled fault is a partition that starts only when a message
-// of a certain type is delivered.
-func waitsForMessage(entry spec.Entry) bool {
-	p, ok := entry.Action.(spec.Partition)
-	return ok && p.After != ""
-}
-
-// cutTrigger watches the steps of a run, and starts each partition that is to begin when a message
-// of a certain type is delivered.
-type cutTrigger struct{ *Nemesis }
-
-// Observe starts any network partition that is waiting for the message that the given simulator
-// step delivers. A scenario can make a partition wait for a certain message in this way. The
-// partition's duration counts from when it began to wait, not from now.
-func (n cutTrigger) Observe(w *sim.World, step *sim.Step) {
-	received, ok := step.Event.(protocols.Received)
-	if len(n.waitingCuts) == 0 || !ok {
-		return
+// hold starts to hold messages now, and arranges for their release.
+func (n *Nemesis) hold(h spec.Hold) error {
+	pairs := h.Links.Cuts(len(n.run.Cluster.Nodes), n.resolve)
+	if len(pairs) == 0 {
+		return nil
 	}
-	n.waitingCuts = slices.DeleteFunc(n.waitingCuts, func(cut waitingCut) bool {
-		waited := w.Now - cut.since
-		if cut.For > 0 && waited >= cut.For {
-			n.expiredCuts = append(n.expiredCuts, cut)
-			return true
+	name, isReleased := fmt.Sprintf("hold %d", n.nextID()), false
+	release := func() error {
+		if isReleased {
+			return nil
 		}
-		if !cut.IsTriggeredBy(received.Message, w.Setup().Protocol.Types) {
-			return false
-		}
-		n.schedule(task{at: w.Now, do: func() error {
-			return n.partition(spec.Partition{Cut: cut.Cut, For: max(cut.For-waited, 0)})
+		isReleased = true
+		return n.backend.InjectFault(sim.Fault{Kind: sim.ReleaseLinks, Pairs: pairs, Cut: name})
+	}
+	n.scheduleEnd(h.For, release)
+	if h.Until != nil {
+		n.triggers.add(trigger{pattern: h.Until, deadline: n.world.Now + h.For, newTask: func(cause) task {
+			return task{at: n.world.Now, do: release, endsFault: true}
 		}})
-		n.cutIsDue = true
-		return true
-	})
+	}
+	if h.Only == spec.ThatType {
+		h.Only = n.cause.name
+	}
+	return n.backend.InjectFault(sim.Fault{Kind: sim.HoldLinks, Pairs: pairs, Cut: name, Message: h.Only, Count: uint64(h.First), Copy: h.Copy})
 }
 
 // flappingCut is a partition that is in effect for one interval, healed for the next, and so on.

@@ -115,14 +115,10 @@ type Nemesis struct {
 	hasBooted bool
 
 	flappingCuts []*flappingCut
-	// waitingCuts are the partitions that begin when a message of a certain type arrives.
-	waitingCuts []waitingCut
-	// expiredCuts are the partitions that never began, because the message that they waited for had
-	// not arrived by their scheduled end.
-	expiredCuts []waitingCut
-	// cutIsDue is set when a message arrives that one of waitingCuts waits for. It interrupts the
-	// running simulation.
-	cutIsDue    bool
+	// triggers waits for the events that start or end single faults.
+	triggers triggerSet
+	// cause is the event that has triggered the fault that is being injected.
+	cause       cause
 	linkChanges []linkChange
 	// activeFaults holds the temporary faults of each kind at each node, oldest first.
 	activeFaults map[faultSite][]activeFault
@@ -156,6 +152,7 @@ func New(config Config) (*Nemesis, error) {
 		random: sim.Stream(config.Seed, "faults", 0), activeFaults: map[faultSite][]activeFault{},
 		interventions: config.Interventions, firings: make([]Firing, len(config.Run.Timeline)),
 	}
+	n.triggers.nemesis = n
 	if countOperatorSessions(n.run) > 0 {
 		n.operator = &operator{nemesis: n, client: protocols.ClientID(len(n.run.Clients) + 1)}
 	}
@@ -167,6 +164,8 @@ func New(config Config) (*Nemesis, error) {
 	for i, entry := range n.run.Timeline {
 		switch {
 		case needsEvent[i] && entry.IsNarration():
+		case needsEvent[i] && config.Simulator != nil: // The timeline is not anchored, so the entry has `within`.
+			n.scheduleTrigger(i)
 		case needsEvent[i]:
 			n.unsupported = append(n.unsupported, i18n.New("timeline.skipped.needs-simulator", "Entry", entry.Notation(n.run)))
 		case entry.IsNarration():
@@ -193,7 +192,13 @@ func (n *Nemesis) faultTask(i int, at time.Duration) task {
 		inject = n.prepareDiskReplacement(at, disk)
 	}
 	return task{at: at, needsLeader: needsLeader(action), entry: i + 1, do: func() error {
+		if entry := &n.run.Timeline[i]; entry.Within > 0 && n.world.Now > entry.At+entry.Within {
+			return nil
+		}
 		n.firings[i] = Firing{HasFired: true, Time: n.world.Now}
+		if n.run.Timeline[i].On != nil {
+			n.firings[i].Node, n.firings[i].Name = n.cause.node, n.cause.name
+		}
 		if n.config.Simulator != nil {
 			n.firings[i].Step = n.config.Simulator.Steps
 		}
@@ -204,14 +209,14 @@ func (n *Nemesis) faultTask(i int, at time.Duration) task {
 	}}
 }
 
-// needsSimulator reports whether a timeline entry controls or waits for a single message, timer
+// needsSimulator reports whether a timeline entry controls a single message, timer
 // or fsync, which is not possible with real processes.
 func needsSimulator(entry spec.Entry) bool {
 	switch entry.Action.(type) {
-	case spec.Deliver, spec.Fire, spec.Fsync:
+	case spec.Deliver, spec.Fire, spec.Fsync, spec.Hold:
 		return true
 	}
-	return waitsForMessage(entry)
+	return false
 }
 
 // Observers returns the observers that the caller must attach to the simulation so that faults can
@@ -219,8 +224,8 @@ func needsSimulator(entry spec.Entry) bool {
 // runs need none.
 func (n *Nemesis) Observers() []sim.Observer {
 	var observers []sim.Observer
-	if n.config.Simulator != nil && slices.ContainsFunc(n.run.Timeline, waitsForMessage) {
-		observers = append(observers, cutTrigger{n})
+	if n.config.Simulator != nil && slices.ContainsFunc(n.run.Timeline, needsTrigger) {
+		observers = append(observers, &n.triggers)
 	}
 	if n.sequence != nil {
 		observers = append(observers, n.sequence)
@@ -332,11 +337,11 @@ const contextCheckInterval = 4096
 func (n *Nemesis) stopCondition(ctx context.Context) func() bool {
 	wantsLeader := slices.ContainsFunc(n.tasks, n.isWaitingForLeader)
 	steps := 0
-	n.cutIsDue = false
+	n.triggers.hasFired = false
 	return func() bool {
 		steps++
 		return wantsLeader && n.backend.Leader() != 0 || n.operator != nil && n.operator.hasWork ||
-			n.cutIsDue || n.faultIsDue() || n.interventionIsDue() || steps%contextCheckInterval == 0 && ctx.Err() != nil
+			n.triggers.hasFired || n.faultIsDue() || n.interventionIsDue() || steps%contextCheckInterval == 0 && ctx.Err() != nil
 	}
 }
 
@@ -356,7 +361,7 @@ func (n *Nemesis) isWaitingForLeader(t task) bool {
 func (n *Nemesis) Skipped() []i18n.Message {
 	skipped := slices.Clone(n.unsupported)
 	for _, t := range n.tasks {
-		if t.entry > 0 && n.isWaitingForLeader(t) {
+		if t.entry > 0 && n.isWaitingForLeader(t) && n.run.Timeline[t.entry-1].Within == 0 {
 			entry := &n.run.Timeline[t.entry-1]
 			skipped = append(skipped, i18n.New("nemesis.skipped.no-leader", "Entry", entry.Notation(n.run), "Time", t.at))
 		}
@@ -367,10 +372,7 @@ func (n *Nemesis) Skipped() []i18n.Message {
 			skipped = append(skipped, i18n.New("timeline.skipped.no-event", "Entry", entry.Notation(n.run)))
 		}
 	}
-	for _, cut := range slices.Concat(n.expiredCuts, n.waitingCuts) {
-		skipped = append(skipped, i18n.New("nemesis.skipped.no-message", "Time", cut.since, "Message", cut.After))
-	}
-	return skipped
+	return append(skipped, n.expiredEntries()...)
 }
 
 // HasFaults reports whether a run has any scheduled fault.

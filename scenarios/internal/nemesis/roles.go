@@ -55,9 +55,11 @@ func (n *Nemesis) resolveAmong(t spec.Target, isEligible func(protocols.NodeID) 
 	switch {
 	case t.Node != 0:
 		return t.Node
+	case t.Role == spec.ThatNode && isEligible(n.cause.node):
+		return n.cause.node
 	case t.Role == spec.Leader && isEligible(n.backend.Leader()):
 		return n.backend.Leader()
-	case t.Role == spec.Leader:
+	case t.Role == spec.Leader, t.Role == spec.ThatNode:
 		return 0
 	}
 	var candidates []protocols.NodeID

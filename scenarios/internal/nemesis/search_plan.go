@@ -82,6 +82,7 @@ func PlanSearch(run *spec.Run, start time.Duration) *SearchPlan {
 			p.addAwaitingEntry(run, entry)
 			continue
 		}
+		entry.Within = run.Timeline[i].Within
 		isSimulated := entry.At <= start
 		if entry.At > start || recursAfter(entry, start) {
 			isSimulated = p.addLaterEntry(run, entry) || isSimulated
@@ -113,7 +114,7 @@ func PrefixTimeline(run *spec.Run, start time.Duration) ([]spec.Entry, error) {
 	for i, needsEvent := range dependsOnEvent(run.Timeline) {
 		switch entry := run.Timeline[i]; {
 		case !needsEvent:
-			timeline = append(timeline, spec.Entry{At: entry.At, Action: entry.Action})
+			timeline = append(timeline, spec.Entry{At: entry.At, Within: entry.Within, Action: entry.Action})
 		case !entry.IsNarration() && entry.At < start:
 			return nil, fmt.Errorf("`%s` waits for an event from %v on, and the search must begin before that", entry.Notation(run), entry.At)
 		}
@@ -128,6 +129,8 @@ func recursAfter(entry spec.Entry, at time.Duration) bool {
 	switch a := entry.Action.(type) {
 	case spec.LinksChange:
 		return a.For == 0 || entry.At+a.For > at
+	case spec.Hold:
+		return a.Copy && entry.At+a.For > at
 	case spec.Partition:
 		return a.Every > 0 && entry.At+a.For > at
 	case spec.ClockFault:
@@ -173,6 +176,10 @@ func (p *SearchPlan) addLaterEntry(run *spec.Run, entry spec.Entry) (isSimulated
 		}
 	case spec.Pause: // The search covers any delay, but not the time that applications see pass.
 		isOmitted, isSimulated = len(run.Applications) > 0, true
+	case spec.Hold: // The search covers any delay.
+		if isSimulated = true; a.Copy {
+			p.Budgets["duplicates"]++
+		}
 	case spec.Slow:
 		isSimulated = true
 	default:
@@ -217,7 +224,9 @@ func (p *SearchPlan) addRepairs(run *spec.Run, searchStart time.Duration) {
 	for _, entry := range run.Timeline {
 		switch a := entry.Action.(type) {
 		case spec.Crash:
-			staysDown[a.Node] = true
+			if staysDown[a.Node] = a.For == 0; a.For > 0 {
+				lastRepair = max(lastRepair, entry.At+a.For)
+			}
 		case spec.Restart:
 			lastRepair, staysDown[a.Node] = max(lastRepair, entry.At), false
 		case spec.Heal:

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -20,6 +21,10 @@ type Firing struct {
 	Step uint64
 	// Time is the virtual time at which the entry took place.
 	Time time.Duration
+	// Node is the node that `that-node` stood for in the entry, or 0.
+	Node protocols.NodeID
+	// Name is the type of message that `that-type` stood for in the entry, if it uses that word.
+	Name string
 }
 
 // sequence executes a scenario's timeline, its list of faults and commentary, if that list is tied

@@ -14,19 +14,15 @@ import (
 )
 
 // Swarm returns a copy of run with random faults in place of its scheduled ones, for swarm testing
-// (Groce et al., ISSTA 2012). The cluster's size, parameters and timing may change too. The same
-// seed gives the same result.
+// (Groce et al., ISSTA 2012). The cluster's size, parameters and timing may change too. The
+// draws depend on the seed and on the names of the scenario and the run.
 //
 // In the first part of the new run, faults come from a random subset of the kinds that the scenario
 // allows, and only safety is required. In the second part, a random majority is healthy and must
 // make progress, while the other nodes may stay faulty.
 func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
-	s := &swarm{run: &run, protocol: protocol, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
-	s.swapStream, s.extraStream = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
-	s.cutStream = sim.Stream(seed, "cuts", 0)
-	s.grayStream = sim.Stream(seed, "gray failures", 0)
-	s.cutsAfterMessages = network.Below(&s.cutStream, 4) == 0
-	s.transfersLeadership = network.Below(new(sim.Stream(seed, "handovers", 0)), 4) == 0
+	s := &swarm{run: &run, protocol: protocol, random: streamOf(&run, seed, "swarm"), nodes: len(run.Cluster.Nodes)}
+	s.aimedQuarters, s.transfersLeadership = []int{0, 1, 2, 4}[s.below(4)], s.oneIn(4)
 	s.extendWorkload()
 	run = workload.Generate(run, seed)
 	s.drawClusterSize()
@@ -44,35 +40,35 @@ func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	return run
 }
 
-// swarm generates the random schedule of faults for one seed. Each optional feature has its own
-// random stream, so that adding the feature does not change the rest of a seed's schedule.
+// streamOf returns the random numbers with the given purpose for one seed of a run. Other runs and
+// other scenarios get other numbers, so that a sweep of many does not repeat the same few profiles.
+func streamOf(run *spec.Run, seed uint64, purpose string) sim.Random {
+	return sim.Stream(seed, purpose+" "+run.Scenario+"/"+run.Name, 0)
+}
+
+// swarm generates the random schedule of faults for one seed.
 type swarm struct {
 	run      *spec.Run
 	protocol protocols.Protocol
 	// nodes is the number of nodes.
 	nodes   int
 	entries []spec.Entry // the timeline so far
-	// messageNames caches spec.MessageNames(protocol), which is slow. It is nil until first needed.
-	messageNames []string
+	// random is the source of all random choices.
+	random sim.Random
 
-	// random is the source of all random choices except those that have their own stream in the
-	// fields below.
-	random      sim.Random
-	swapStream  sim.Random // decides whether crashed nodes swap their disks
-	extraStream sim.Random // decides on correlated faults and configuration edits
-	cutStream   sim.Random // draws the partitions that a message triggers
-	grayStream  sim.Random // draws gray failures
-
-	// cutsAfterMessages is true if this seed's schedule may have partitions that begin right after
-	// a certain type of message.
-	cutsAfterMessages   bool
+	// aimedQuarters says how many out of four faults are accompanied by an aimed one.
+	aimedQuarters int
+	// favoriteEvent is the event at which about half of the aimed faults aim, because some bugs need
+	// a fault at the same moment several times. It is nil until the first event has been drawn.
+	favoriteEvent       *spec.Event
 	transfersLeadership bool // this seed has leadership transfers if the scenario allows crashes
 	// exploresExtremes is true for half of the seeds. A run with such a seed may use non-default
 	// protocol parameters, crash a node for good, have faults from time 0, and have faults that are
 	// much shorter or longer than usual.
 	exploresExtremes bool
 
-	until time.Duration    // the end of the period whose faults are being generated
+	from  time.Duration    // the start of the period whose faults are being generated
+	until time.Duration    // the end of that period
 	kinds []spec.FaultKind // the kinds of fault in that period
 	// downUntil[i] is the time until which node i+1 is down or paused.
 	downUntil []time.Duration
@@ -122,7 +118,7 @@ func (s *swarm) drawGap(speedup time.Duration) time.Duration {
 // kind of maintenance, such as a rolling restart, is also scheduled once in the period.
 func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	settings := s.run.Swarm
-	s.victim = s.toServer(s.drawNode())
+	s.from, s.victim = at, s.toServer(s.drawNode())
 	s.kinds = s.drawKinds(settings.Faults)
 	// A scenario that allows restarts also allows an edit or an upgrade during a restart.
 	if s.run.Program == nil && s.allows(spec.FaultCrash) && s.oneIn(4) {
@@ -132,6 +128,10 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	// job does that.
 	if s.protocol.SupportsReconfigure && s.allows(spec.FaultCrash) && s.transfersLeadership && !isLong {
 		s.kinds = append(s.kinds, spec.FaultHandover)
+	}
+	// A network that can lose or delay messages can also deliver them much later.
+	if (s.allows(spec.FaultPartition) || s.allows(spec.FaultLinks)) && !s.allows(spec.FaultHold) && s.oneIn(2) {
+		s.kinds = append(s.kinds, spec.FaultHold)
 	}
 	pace := time.Duration(1 << s.below(4)) // Rare bugs need many faults in quick succession.
 	var jobs []maintenanceJob
@@ -154,7 +154,7 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 			jobs = jobs[1:]
 		default:
 			s.drawFault(s.kinds[s.below(len(s.kinds))], at, duration)
-			s.cutAfterMessage(at, duration)
+			s.drawAimedFault(at, duration)
 			s.drawTemporaryGrayFailure(at, duration)
 		}
 	}
@@ -256,8 +256,9 @@ func (s *swarm) drawCrash(at, duration time.Duration) {
 	}
 	if len(down) == 1 && s.nodes > 1 {
 		s.delayPastRestart(down[0], at, duration)
+		s.holdAcross(spec.Target{Node: down[0]}, at, duration)
 	}
-	if len(down) > 1 && slices.Contains(s.kinds, spec.FaultDisk) && network.Below(&s.swapStream, 2) == 0 {
+	if len(down) > 1 && slices.Contains(s.kinds, spec.FaultDisk) && s.oneIn(2) {
 		s.swapDisks(down[0], down[1], at, duration)
 	}
 }
@@ -297,10 +298,13 @@ func (s *swarm) reserveDowntime(id protocols.NodeID, at, duration time.Duration)
 }
 
 // drawDiskFault schedules a random disk fault for the given node and time: the disk becomes slow or
-// full, fails an fsync, or loses data. If the fault stops the node, the node restarts after the
-// given duration. A loss of data that the protocol cannot repair always hits the same node,
+// full, fails an fsync, loses data, or is swapped. If the fault stops the node, the node restarts
+// after the given duration. A loss of data that the protocol cannot repair always hits the same node,
 // s.victim, so that only one node loses data for good.
 func (s *swarm) drawDiskFault(node spec.Target, at, duration time.Duration) {
+	if s.run.Swarm.MaxDown > 1 && s.run.Program == nil && s.oneIn(12) && s.drawSwap(at, duration) {
+		return
+	}
 	switch kind := s.below(4); kind {
 	case 0:
 		s.add(at, spec.DiskFault{Node: node, Slow: new(s.between(time.Millisecond, 200*time.Millisecond)), For: duration})

@@ -14,7 +14,7 @@ import (
 // first.
 
 // oneIn returns true at random, with probability 1/times.
-func (s *swarm) oneIn(times uint64) bool { return network.Below(&s.extraStream, times) == 0 }
+func (s *swarm) oneIn(times int) bool { return s.below(times) == 0 }
 
 // cutLeaderLinks is called when a membership change or a leadership transfer is scheduled for time
 // at. With some probability it also schedules a cut of some or all outgoing links of the leader,
@@ -53,38 +53,13 @@ func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Durati
 	s.add(from, change)
 }
 
-// cutAfterMessage may schedule a partition that isolates a random node right after a message of a
-// random type is delivered. This hits moments that a random time would almost always miss, such as
-// the one between two phases of an election. The partition is placed during or just after another
-// fault, which starts at time at and lasts for duration.
-func (s *swarm) cutAfterMessage(at, duration time.Duration) {
-	if !s.cutsAfterMessages || !s.allows(spec.FaultPartition) || s.run.Program != nil || s.nodes < 2 {
-		return
-	}
-	if s.messageNames == nil {
-		s.messageNames = spec.MessageNames(s.protocol)
-	}
-	names := s.messageNames
-	if len(names) == 0 {
-		return
-	}
-	below := func(n int) int { return int(network.Below(&s.cutStream, uint64(n))) }
-	if below(2) == 0 {
-		at += duration
-	}
-	if at+duration < s.until {
-		alone := spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{{{Node: protocols.NodeID(1 + below(s.nodes))}}, {{Role: spec.Rest}}}}
-		s.add(at, spec.Partition{Cut: alone, For: duration, After: names[below(len(names))]})
-	}
-}
-
 // transferToLostNode schedules a leadership transfer to a node that has just failed for good,
 // before the leader has noticed. failureTime is when that node fails. The transfer can never
 // finish, which exposes a leader that waits for it forever. Nothing is scheduled unless leadership
 // transfers are among the kinds of fault enabled for this run.
 func (s *swarm) transferToLostNode(node protocols.NodeID, failureTime time.Duration) {
 	if slices.Contains(s.kinds, spec.FaultHandover) {
-		later := network.Between(&s.extraStream, 0, maxTransferDelayTicks*s.run.Cluster.Tick).Truncate(time.Microsecond)
+		later := s.between(0, maxTransferDelayTicks*s.run.Cluster.Tick)
 		s.add(min(failureTime+later, s.run.Until), spec.Handover{To: spec.Target{Node: node}})
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
 )
@@ -22,22 +21,18 @@ const swarmMTU = 1500
 // failures that last.
 const grayRecoveryTicks = 60
 
-// grayBelow returns a random number from 0 to n-1. It uses a separate random stream for gray
-// failures, so that drawing them does not change a seed's other faults.
-func (s *swarm) grayBelow(n int) int { return int(network.Below(&s.grayStream, uint64(n))) }
-
 // drawTemporaryGrayFailure decides at random whether to add a gray failure of one server, such as a
 // hung disk, to a schedule of random faults. The gray failure accompanies another fault, whose
 // start and length are the arguments. It starts at the same time and lasts up to four times as
 // long, so that nodes can detect it. It is left out if it would not end before s.until, the end of
 // the period of faults.
 func (s *swarm) drawTemporaryGrayFailure(at, duration time.Duration) {
-	if len(s.run.Swarm.Gray) == 0 || at < s.grayUntil || s.grayBelow(4) != 0 {
+	if len(s.run.Swarm.Gray) == 0 || at < s.grayUntil || s.below(4) != 0 {
 		return
 	}
-	if duration *= time.Duration(1 + s.grayBelow(4)); at+duration < s.until {
+	if duration *= time.Duration(1 + s.below(4)); at+duration < s.until {
 		s.grayUntil = at + duration
-		s.addGrayFailure(spec.Target{Node: s.toServer(protocols.NodeID(1 + s.grayBelow(s.nodes)))}, at, duration)
+		s.addGrayFailure(spec.Target{Node: s.toServer(protocols.NodeID(1 + s.below(s.nodes)))}, at, duration)
 	}
 }
 
@@ -52,17 +47,17 @@ func (s *swarm) drawPermanentGrayFailure(shuffledNodes []protocols.NodeID, fault
 		minority = (len(s.run.Cluster.Members) - 1) / 2
 	}
 	limitIsTooShort := s.run.Liveness > 0 && s.run.Liveness < grayRecoveryTicks*s.run.Cluster.Tick
-	if len(settings.Gray) == 0 || limitIsTooShort || minority == 0 || s.victimStaysDown || s.victimLostData || s.grayBelow(4) == 0 {
+	if len(settings.Gray) == 0 || limitIsTooShort || minority == 0 || s.victimStaysDown || s.victimLostData || s.below(4) == 0 {
 		return false
 	}
 	servers := slices.DeleteFunc(slices.Clone(shuffledNodes), func(id protocols.NodeID) bool { return s.toServer(id) != id })
-	affected := toTargets(servers[:1+s.grayBelow(minority)])
-	if s.grayBelow(2) == 0 {
+	affected := toTargets(servers[:1+s.below(minority)])
+	if s.below(2) == 0 {
 		affected[0] = spec.Target{Role: spec.Leader}
 	}
 	for _, node := range affected {
 		earliest := max(s.grayUntil, settings.From, faultsEnd-settings.Length.Max)
-		s.addGrayFailure(node, network.Between(&s.grayStream, earliest, faultsEnd).Truncate(time.Microsecond), 0)
+		s.addGrayFailure(node, s.between(earliest, faultsEnd), 0)
 	}
 	return true
 }
@@ -70,12 +65,12 @@ func (s *swarm) drawPermanentGrayFailure(shuffledNodes []protocols.NodeID, fault
 // addGrayFailure schedules a gray failure at one node: at random, either a hung disk or links that
 // lose large messages. A duration of 0 means that it never ends.
 func (s *swarm) addGrayFailure(node spec.Target, at, duration time.Duration) {
-	if kinds := s.run.Swarm.Gray; kinds[s.grayBelow(len(kinds))] == spec.GrayHungDisk {
+	if kinds := s.run.Swarm.Gray; kinds[s.below(len(kinds))] == spec.GrayHungDisk {
 		s.add(at, spec.DiskFault{Node: node, Hung: true, For: duration})
 		return
 	}
 	const outgoing, incoming = 1, 2
-	directions := 1 + s.grayBelow(outgoing|incoming)
+	directions := 1 + s.below(outgoing|incoming)
 	change := spec.LinksChange{Change: spec.ConditionsChange{MTU: new(uint64(swarmMTU))}, For: duration}
 	for id := range protocols.NodeID(s.nodes - s.protocol.Lab.Applications) {
 		peer := spec.Target{Node: id + 1}

@@ -111,14 +111,7 @@ func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 		all = append(all, func(at, duration time.Duration) bool { return s.replaceDisk(at, duration, 0) })
 	}
 	if s.allows(spec.FaultDisk) && s.run.Swarm.MaxDown > 1 {
-		all = append(all, func(at, duration time.Duration) bool {
-			a, b := s.toServer(s.drawNode()), s.toServer(s.drawNode())
-			free := a != b && s.reserveDowntime(a, at, duration) && s.reserveDowntime(b, at, duration)
-			if free {
-				s.swapDisks(a, b, at, duration)
-			}
-			return free
-		})
+		all = append(all, s.drawSwap)
 	}
 	return all
 }
@@ -155,6 +148,17 @@ func (s *swarm) restartAll(at, duration time.Duration) bool {
 		s.downUntil[id-1] = end // No other fault may stop a node meanwhile.
 	}
 	return true
+}
+
+// drawSwap schedules a swap of the disks of two random servers, which are down from the given time
+// for duration. It reports false if the two cannot be stopped at that time.
+func (s *swarm) drawSwap(at, duration time.Duration) bool {
+	a, b := s.toServer(s.drawNode()), s.toServer(s.drawNode())
+	free := a != b && s.reserveDowntime(a, at, duration) && s.reserveDowntime(b, at, duration)
+	if free {
+		s.swapDisks(a, b, at, duration)
+	}
+	return free
 }
 
 // swapDisks schedules an operator's mistake: at the given time, nodes a and b get each other's

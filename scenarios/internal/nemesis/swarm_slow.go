@@ -10,7 +10,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim"
 )
 
 // A cluster whose servers are far apart or have slow disks is still healthy, and must keep its
@@ -43,7 +42,7 @@ const (
 // drawn is false for most seeds, which get no such run. It is also false if the protocol does not
 // say how its timeouts depend on latency (protocols.Timeouts.Latencies).
 func SlowSwarm(original spec.Run, protocol protocols.Protocol, seed uint64) (run spec.Run, drawn bool) {
-	s := &swarm{run: &original, protocol: protocol, random: sim.Stream(seed, "slow", 0)}
+	s := &swarm{run: &original, protocol: protocol, random: streamOf(&original, seed, "slow")}
 	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil {
 		return run, false
 	}
