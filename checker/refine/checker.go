@@ -24,8 +24,9 @@ func Description() invariant.Description {
 }
 
 // HasSpec reports whether runs of the named protocol can be checked against a formal (TLA+)
-// specification. Only Zab has one.
-func HasSpec(protocol string) bool { return protocol == "zab" }
+// specification. Only Zab has one. A server of the protocol "zookeeper" passes the events and
+// effects of its Zab node through unchanged.
+func HasSpec(protocol string) bool { return protocol == "zab" || protocol == "zookeeper" }
 
 // Checker checks that everything the Zab nodes do in a run, simulated or recorded, is allowed by
 // the TLA+ specification Zab.tla. It implements sim.Observer.
@@ -62,16 +63,16 @@ func (c *Checker) Observe(world *sim.World, s *sim.Step) { c.CheckStep(world.Set
 // CheckStep checks that Zab.tla allows the next step of a run: an event that a node handled, with
 // its outputs. After the first step that is not allowed, it ignores all others.
 func (c *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
-	if s.Node == 0 || c.result.Status == verdict.Violated {
+	if s.Node == 0 || int(s.Node) > setup.Servers() || c.result.Status == verdict.Violated {
 		return
 	}
 	if c.servers == nil {
-		c.servers = make([]*Server, len(setup.Names))
+		c.servers = make([]*Server, setup.Servers())
 		c.options = Options{Names: setup.Names, OnAction: c.countAction}
 	}
 	server := c.servers[s.Node-1]
 	if _, boots := s.Event.(protocols.Recovered); boots {
-		server = NewServer(s.Node, len(setup.Names), setup.Members)
+		server = NewServer(s.Node, setup.Servers(), setup.Members)
 		c.servers[s.Node-1] = server
 	}
 	deviation := server.CheckStep(s.Event, s.Effects, c.options)

@@ -14,17 +14,18 @@ import (
 // written them to disk may it save the epoch as its currentEpoch.
 func (x *stepChecker) endInitialHistory(epoch zab.Epoch) {
 	x.PendingOps = append(x.PendingOps, LogOp{Kind: OpAdoptEpoch, Epoch: epoch})
-	x.dropAdoptMarkers()
+	x.dropMarkers()
 }
 
-// dropAdoptMarkers tracks which epoch the node may write as its currentEpoch. Zab allows that write
-// only once the history received from the epoch's leader is on disk. s.PendingOps queues the log
-// changes that are not yet on disk, and an OpAdoptEpoch marker follows the last change of such a
-// history. A marker at the front of the queue thus means that its history is on disk.
-// dropAdoptMarkers removes those markers, and stores the epoch of the last one in s.AdoptableEpoch.
-func (s *Server) dropAdoptMarkers() {
-	for len(s.PendingOps) > 0 && s.PendingOps[0].Kind == OpAdoptEpoch {
-		s.AdoptableEpoch = s.PendingOps[0].Epoch
+// dropMarkers removes the markers at the front of s.PendingOps, where all earlier changes of the log
+// are durable. A server that is still synchronizing in a marker's epoch thereby adopts that epoch,
+// whose history also makes up for any earlier damage.
+func (s *Server) dropMarkers() {
+	for len(s.PendingOps) > 0 && s.PendingOps[0].isMarker() {
+		marker := s.PendingOps[0]
+		if s.SubmittedOps == 0 {
+			s.passMarker(&marker)
+		}
 		s.PendingOps = s.PendingOps[1:]
 		s.SubmittedOps = max(0, s.SubmittedOps-1)
 		for i := range s.Batches {
@@ -34,15 +35,32 @@ func (s *Server) dropAdoptMarkers() {
 	if len(s.PendingOps) == 0 {
 		s.PendingOps = nil
 	}
+	var epoch zab.Epoch
+	switch {
+	case s.Follower.Stage == ReceivedNEWLEADER:
+		epoch = s.Follower.Epoch
+	case s.Leader.EpochAccepted && !s.Leader.Established:
+		epoch = s.Leader.Epoch
+	}
+	if epoch != 0 && !s.isWritingHistory(epoch) {
+		s.CurrentEpoch, s.Damage = epoch, Damage{}
+	}
 	s.clearAdoptableEpoch()
 }
 
-// clearAdoptableEpoch resets s.AdoptableEpoch once that field is no longer needed, so that
-// equivalent states compare equal in the model checker. The field holds the epoch that the Zab node
-// is allowed to write to disk as its currentEpoch. It is reset after that write, unless the node's
-// log is damaged.
+// passMarker records that the node has issued all writes before the marker. Writes are durable in
+// order, so it may now write the metadata that depends on them.
+func (s *Server) passMarker(marker *LogOp) {
+	s.Damage.MinWritten = 0
+	if marker.Kind == OpAdoptEpoch {
+		s.AdoptableEpoch = marker.Epoch
+	}
+}
+
+// clearAdoptableEpoch resets s.AdoptableEpoch once the node has written that epoch, so that
+// equivalent states compare equal in the model checker.
 func (s *Server) clearAdoptableEpoch() {
-	if s.AdoptableEpoch <= s.Written.Current && !s.Damaged {
+	if s.AdoptableEpoch <= s.Written.Current {
 		s.AdoptableEpoch = 0
 	}
 }
@@ -63,7 +81,7 @@ func (x *stepChecker) onPersisted(mark uint64) {
 	if len(x.Batches) == 0 {
 		x.Batches = nil
 	}
-	x.dropAdoptMarkers()
+	x.dropMarkers()
 	if x.State == Leading {
 		x.finishDiscovery()
 	}
@@ -79,12 +97,13 @@ func (x *stepChecker) checkPersist(e *protocols.Persist) {
 		}
 	}
 	x.Batches = append(x.Batches, Batch{Mark: e.Mark, Ops: x.SubmittedOps, Epochs: x.Written})
+	x.onEpochsWritten()
 }
 
 // checkWrite checks that one disk write is part of an action that Zab.tla currently enables.
 func (x *stepChecker) checkWrite(write protocols.Write) {
-	for x.SubmittedOps < len(x.PendingOps) && x.PendingOps[x.SubmittedOps].Kind == OpAdoptEpoch {
-		x.AdoptableEpoch = x.PendingOps[x.SubmittedOps].Epoch
+	for x.SubmittedOps < len(x.PendingOps) && x.PendingOps[x.SubmittedOps].isMarker() {
+		x.passMarker(&x.PendingOps[x.SubmittedOps])
 		x.SubmittedOps++
 	}
 	switch w := write.(type) {
@@ -95,7 +114,7 @@ func (x *stepChecker) checkWrite(write protocols.Write) {
 	case protocols.Truncate:
 		x.checkTruncate(w.From)
 	case protocols.SaveSnapshot:
-		x.checkSnapshot(w.Snapshot)
+		x.checkSnapshot(w.Snapshot, w.Redundant)
 		x.checkCompaction(w.Before)
 	}
 }
@@ -123,17 +142,16 @@ func (x *stepChecker) checkSetMeta(record protocols.Record) {
 		x.deviate(accepts, func() i18n.Message { return i18n.New("refine.did.write-invalid-meta") }, i18n.New("refine.why.no-epochs"))
 	case m.AcceptedEpoch < x.Written.Accepted || m.CurrentEpoch < x.Written.Current:
 		x.deviate(accepts, did, i18n.New("refine.why.epoch-decreases", "Accepted", x.Written.Accepted, "Current", x.Written.Current))
-	case m.AcceptedEpoch > x.AcceptedEpoch:
-		x.deviate(accepts, did, i18n.New("refine.why.epoch-too-high", "Epoch", x.AcceptedEpoch))
+	case m.AcceptedEpoch > max(x.AcceptedEpoch, x.ChoosableEpoch):
+		x.deviate(accepts, did, i18n.New("refine.why.epoch-too-high", "Epoch", max(x.AcceptedEpoch, x.ChoosableEpoch)))
 	case m.CurrentEpoch > x.Written.Current && m.CurrentEpoch != x.AdoptableEpoch:
 		x.deviate(adopts, did, i18n.New("refine.why.history-not-written", "Epoch", m.CurrentEpoch))
-	case x.Damaged && m.LastZxidBeforeDamage == 0 && !x.damageIsOnDisk() && !x.mayRepairLog() && (x.AdoptableEpoch == 0 || m.CurrentEpoch < x.AdoptableEpoch):
-		x.deviate(adopts, did, i18n.New("refine.why.still-damaged"))
+	case m.LastZxidBeforeDamage < x.Damage.MinWritten:
+		x.deviate(adopts, did, i18n.New("refine.why.still-damaged", "Zxid", x.Damage.MinWritten))
 	}
 	if m.AcceptedEpoch > x.Written.Accepted {
 		x.AdoptableEpoch = 0 // After accepting a newer epoch, the node may not adopt an older one.
 	}
-	x.Damaged = x.Damaged && (m.LastZxidBeforeDamage != 0 || x.damageIsOnDisk())
 	x.Written = Epochs{Accepted: m.AcceptedEpoch, Current: m.CurrentEpoch}
 	x.clearAdoptableEpoch()
 }
@@ -147,17 +165,8 @@ func (x *stepChecker) nextOp() *LogOp {
 	return nil
 }
 
-// damageIsOnDisk reports whether a node that found unreadable records in its log has yet to
-// truncate them, so that a restart would find them again. Call it only for a node with a damaged
-// log.
-func (x *stepChecker) damageIsOnDisk() bool {
-	op := x.nextOp()
-	return op != nil && op.Kind == OpTruncate
-}
-
 // checkAppend checks a record that a Zab node appends to its log. The record must be the
-// transaction that Zab's TLA+ specification requires the node to write next, or one that repairs a
-// damaged log.
+// transaction that Zab's TLA+ specification requires the node to write next.
 func (x *stepChecker) checkAppend(record protocols.Record) {
 	t, ok := txnOf(record)
 	did := func() i18n.Message {
@@ -165,11 +174,6 @@ func (x *stepChecker) checkAppend(record protocols.Record) {
 			return i18n.New("refine.did.append-invalid")
 		}
 		return i18n.New("refine.did.append", "Zxid", t.Zxid)
-	}
-	if ok && x.mayRepairLog() && t.Zxid > x.lastZxid() {
-		x.History = append(x.History, t)
-		x.trackConfig(&x.History[len(x.History)-1])
-		return
 	}
 	if op := x.nextOp(); !ok || op == nil || op.Kind != OpAppend || !op.Txn.equal(&t) {
 		x.deviate(x.actionForRole(LeaderProcessRequest, FollowerProcessPROPOSE), did, describeExpectedOp(op))
@@ -194,113 +198,63 @@ func (x *stepChecker) checkTruncate(fromIndex uint64) {
 	x.AdoptableEpoch = 0
 }
 
-// mayRepairLog reports whether the node is now allowed to repair its damaged log, by writing the
-// lost transactions that peers sent it during the election. The TLA+ specification Zab.tla does not
-// model disk damage, so these writes need an exception. On a slow disk, the writes may continue
-// after the node has begun its handshake with a leader.
-func (x *stepChecker) mayRepairLog() bool {
-	return x.Damaged && (x.State == Looking || x.State == Following && x.Follower.Stage <= ReceivedNEWEPOCH)
-}
-
 // checkSnapshot checks a snapshot that the node saves to disk. It must be the one received from the
 // leader, or cover only committed transactions. Saving it does not change the server's history in
-// Zab.tla.
-func (x *stepChecker) checkSnapshot(record protocols.Record) {
+// Zab.tla. isRedundant is true if a crash may lose the snapshot but keep later writes, which must
+// not happen to the leader's snapshot.
+func (x *stepChecker) checkSnapshot(record protocols.Record, isRedundant bool) {
 	s, ok := record.(zab.Snapshot)
 	did := func() i18n.Message { return i18n.New("refine.did.save-snapshot", "Zxid", s.Zxid) }
 	action := x.actionForRole(LeaderProcessACK, FollowerProcessCOMMIT)
 	switch op := x.nextOp(); {
-	case ok && op != nil && op.Kind == OpInstallSnapshot && op.Zxid == s.Zxid:
+	case ok && !isRedundant && op != nil && op.Kind == OpInstallSnapshot && op.Zxid == s.Zxid:
 		x.SubmittedOps++
 		x.AdoptableEpoch = 0
 	case !ok || s.Base > s.Zxid:
 		x.deviate(action, did, i18n.New("refine.why.invalid-snapshot"))
-	case s.Zxid == x.SnapshotZxid:
+	case s.Zxid == x.SnapshotZxid || x.unwrittenSnapshot() >= 0:
 	case s.Zxid > x.LastCommitted:
 		x.deviate(action, did, i18n.New("refine.why.last-committed", "Zxid", x.LastCommitted))
+	default:
+		x.checkSnapshotConfig(s.Configuration, s.Zxid, action, did)
 	}
 	x.SnapshotZxid, x.SnapshotBase = s.Zxid, s.Base
+}
+
+// unwrittenSnapshot returns the index in x.PendingOps of a leader's snapshot that has replaced the
+// history in memory but that the node has yet to write, or -1. The writes before it concern the old
+// history.
+func (x *stepChecker) unwrittenSnapshot() int {
+	for i := x.SubmittedOps; i < len(x.PendingOps); i++ {
+		if x.PendingOps[i].Kind == OpInstallSnapshot {
+			return i
+		}
+	}
+	return -1
 }
 
 // checkCompaction checks a node's deletion of the log records below the given index: its saved
 // snapshot must cover them all. It then removes those records from the model of the node's history.
 func (x *stepChecker) checkCompaction(beforeIndex uint64) {
-	for _, op := range x.PendingOps[x.SubmittedOps:] {
-		if op.Kind == OpInstallSnapshot { // The history in memory has already replaced the log on disk.
-			x.First = max(x.First, beforeIndex)
-			return
-		}
-	}
 	if beforeIndex <= x.First {
 		return
 	}
 	count := beforeIndex - x.First
+	if at := x.unwrittenSnapshot(); at >= 0 { // The new history will begin where the old log does.
+		for i := at; i < len(x.PendingOps); i++ {
+			if op := &x.PendingOps[i]; op.Kind == OpTruncate {
+				op.From += count
+			}
+		}
+		x.First = beforeIndex
+		return
+	}
 	if count > uint64(len(x.History)) || x.History[count-1].Zxid > x.SnapshotBase {
 		did := func() i18n.Message { return i18n.New("refine.did.compact", "Index", beforeIndex) }
 		x.deviate(x.actionForRole(LeaderProcessACK, FollowerProcessCOMMIT), did, i18n.New("refine.why.snapshot-too-short", "Zxid", x.SnapshotBase))
 		return
 	}
-	x.Base = x.History[count-1].Zxid
-	x.History = append([]Txn(nil), x.History[count:]...)
+	x.Base, x.BaseNonce = x.History[count-1].Zxid, x.History[count-1].Nonce
+	x.History = x.History[count:]
 	x.First = beforeIndex
-}
-
-// onRestart performs the Zab.tla action Restart: it loads the modelled server's epochs and history
-// from the node's disk.
-func (x *stepChecker) onRestart(disk *protocols.Disk) {
-	meta, _ := disk.Meta.(zab.Meta)
-	x.Durable = Epochs{Accepted: meta.AcceptedEpoch, Current: meta.CurrentEpoch}
-	x.Written, x.AcceptedEpoch, x.Damaged = x.Durable, meta.AcceptedEpoch, meta.LastZxidBeforeDamage != 0
-	x.Disk, x.First = zab.DiskID(disk.Serial), max(disk.First, 1)
-	if disk.Meta != nil {
-		x.reportAction(Restart, 0, x.lastZxid())
-	}
-	if disk.SnapshotDamaged {
-		x.Damaged = true
-		x.PendingOps = []LogOp{{Kind: OpTruncate, From: disk.First}}
-		return
-	}
-	if snapshot, ok := disk.Snapshot.(zab.Snapshot); ok {
-		x.SnapshotZxid, x.SnapshotBase = snapshot.Zxid, snapshot.Base
-	}
-	x.Base, x.LastCommitted = x.SnapshotBase, x.SnapshotZxid
-	x.loadHistory(disk)
-}
-
-// loadHistory initializes a node's transaction history, as the specification Zab.tla sees it, from
-// the node's disk. It takes the log records that follow the snapshot, up to the first unreadable
-// one. It skips older records, which a crash during compaction can leave behind.
-func (x *stepChecker) loadHistory(disk *protocols.Disk) {
-	skip, afterDamage := 0, false
-	for i, record := range disk.Log {
-		t, ok := txnOf(record)
-		switch {
-		case !ok:
-			afterDamage = true
-		case t.Zxid <= x.Base || afterDamage && t.Zxid <= x.SnapshotZxid:
-			x.Base = max(x.Base, t.Zxid)
-			skip, afterDamage = i+1, false
-		case afterDamage && t.Zxid == x.SnapshotZxid+1:
-			x.Base = x.SnapshotZxid
-			skip, afterDamage = i, false
-		}
-	}
-	x.First += uint64(skip)
-	for _, record := range disk.Log[skip:] {
-		t, ok := txnOf(record)
-		if !ok {
-			x.Damaged = true
-			break
-		}
-		x.History = append(x.History, t)
-	}
-	if x.Damaged && skip+len(x.History) < len(disk.Log) {
-		if x.lastZxid() < x.SnapshotZxid {
-			x.Base, x.History = x.SnapshotZxid, nil
-		}
-		x.PendingOps = []LogOp{{Kind: OpTruncate, From: x.nextIndex()}}
-	}
-	for i := range x.History {
-		x.trackConfig(&x.History[i])
-	}
 }

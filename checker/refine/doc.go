@@ -21,7 +21,7 @@
 //	state            Server.State, from Role notes
 //	connectInfo      FollowerState.Leader, from the FOLLOWERINFO that was sent
 //	zabState         FollowerState.Stage, or LeaderState.EpochAccepted and Established
-//	leaderOracle     the result of the real election, which is not checked
+//	leaderOracle     the result of the real election
 //	acceptedEpoch,   the node's disk. A message may report only durable values, and every
 //	currentEpoch,    single write must be part of an enabled action
 //	history
@@ -71,17 +71,29 @@
 //   - A late learner's acknowledgement of NEWLEADER may commit transactions at once. In the
 //     specification it counts too, but nothing is committed before the next ACK.
 //   - A follower may process a COMMIT while the write of an earlier PROPOSE is in progress.
+//   - A leader chooses its epoch when it writes it, which may be after more followers than a quorum
+//     have connected.
 //   - The oracle may name different leaders to two servers at the same time.
+//
+// # Extensions
+//
+// Zab.tla has no damaged or replaced disks, and no election. These rules cover them:
+//
+//   - A server with unreadable records has the history before the first of them (recovery.go). It
+//     may truncate the rest only when peers have supplied the missing records, or a leader's history
+//     replaces them. Until then it must not lead, and must report how long its log was.
+//   - A server names its disk when it joins a leader, and counts only with the disk that the
+//     configuration names. A new disk gets a vote only after it has acknowledged NEWLEADER.
+//   - After disks were rolled back, two histories may use the same zxids. A follower must refuse a
+//     DIFF or TRUNC whose nonce it does not have, and may then accept any snapshot.
+//   - A voter supports no candidate whose history is less recent than its own (election.go).
 //
 // # What is not checked
 //
 //   - Clients, sessions and reads are not in the specification. Wrong replies violate
 //     linearizability instead.
-//   - Elections are ignored, because safety does not depend on them.
-//   - Only the zxid of a snapshot is checked. The invariant "snapshot" checks its contents.
-//   - Disk damage is not in the specification. A server with an unreadable part of its history is
-//     treated as having a shorter history, and must not count towards a quorum until it has adopted
-//     a leader's history. A server with unreadable metadata must halt.
+//   - Only the zxid and the configuration of a snapshot are checked. The invariant "snapshot"
+//     checks its contents.
 //   - Liveness is ignored, except that a node must apply COMMIT and COMMITLD in the same step.
 //
 // # Use in the model checker

@@ -23,17 +23,19 @@ func (x *stepChecker) onLeaderMessage(message protocols.Message) {
 			x.AcceptedEpoch = m.Epoch
 		}
 	case zab.Diff:
-		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKEPOCH && m.Zxid == x.lastZxid() {
+		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKEPOCH && m.Zxid == x.lastZxid() && x.sharesPrefix(m) {
+			x.discardDamagedTail()
 			f.Stage = ReceivingHistory
 		}
 	case zab.Trunc:
-		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKEPOCH && x.hasTxn(m.Zxid) {
+		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKEPOCH && x.sharesPrefix(zab.Diff(m)) {
+			x.discardDamagedTail()
 			x.truncateHistory(x.countUpTo(m.Zxid))
 			f.Stage = ReceivingHistory
 		}
 	case zab.Snap:
-		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKEPOCH && m.Zxid > x.lastZxid() {
-			f.Stage, f.SnapshotZxid = LoadingSnapshot, m.Zxid
+		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKEPOCH && (m.Zxid > x.lastZxid() || x.Diverged) {
+			f.Stage, f.SnapshotZxid, f.SnapshotNonce = LoadingSnapshot, m.Zxid, m.Nonce
 		}
 	case zab.NewLeader:
 		if f.matches(m.Epoch, m.Attempt) && f.Stage == ReceivingHistory && m.Zxid == x.lastZxid() {
@@ -57,6 +59,18 @@ func (x *stepChecker) onLeaderMessage(message protocols.Message) {
 	case zab.CommitAndActivate:
 		x.onCommit(zab.Commit(m))
 	}
+}
+
+// sharesPrefix reports whether the follower keeps its history up to m.Zxid, as a DIFF or TRUNC tells
+// it to. It must have the leader's transaction at that zxid, and must not have delivered a later
+// one. Both can fail only after disks were rolled back. A node may always refuse and ask for a
+// snapshot instead.
+func (x *stepChecker) sharesPrefix(m zab.Diff) bool {
+	if !x.hasTxn(m.Zxid) || m.Zxid < x.LastCommitted || x.reports(protocols.Diverged) {
+		return false
+	}
+	nonce := x.nonceAt(m.Zxid)
+	return nonce == m.Nonce || nonce == 0 || m.Nonce == 0
 }
 
 // matches reports whether a message belongs to the follower's current connection to its leader,
@@ -107,9 +121,12 @@ func (x *stepChecker) checkFollowerInfo(to protocols.NodeID, m zab.FollowerInfo)
 	switch {
 	case x.State != Looking:
 		x.deviate(Connect, did, i18n.New("refine.why.not-looking", "State", x.State))
-	case m.AcceptedEpoch != x.AcceptedEpoch:
+	case m.AcceptedEpoch < x.AcceptedEpoch || m.AcceptedEpoch > max(x.AcceptedEpoch, x.ChoosableEpoch):
 		x.deviate(Connect, did, i18n.New("refine.why.accepted-epoch", "Epoch", x.AcceptedEpoch))
+	case m.Disk != x.Disk && !m.Disk.Damaged():
+		x.deviate(Connect, did, i18n.New("refine.why.other-disk", "Disk", x.Disk))
 	}
+	x.AcceptedEpoch, x.ChoosableEpoch = m.AcceptedEpoch, 0
 	x.State = Following
 	x.Follower = FollowerState{Leader: to, Attempt: m.Attempt, Stage: SentCEPOCH}
 	x.reportAction(Connect, to, 0)
@@ -129,12 +146,14 @@ func (x *stepChecker) checkAckEpoch(to protocols.NodeID, m zab.AckEpoch) {
 		x.deviate(action, did, i18n.New("refine.why.durable-accepted-epoch", "Epoch", x.Durable.Accepted))
 	case m.LastZxid != x.lastZxid():
 		x.deviate(action, did, i18n.New("refine.why.history-end", "Zxid", x.lastZxid()))
-	case m.CountsForQuorum && (!f.EpochIsNew || x.Damaged && m.LastZxidBeforeDamage == 0):
+	case m.CountsForQuorum && (!f.EpochIsNew || x.Damage.LastZxid == unknownZxid):
 		x.deviate(action, did, i18n.New("refine.why.must-not-count", "Epoch", m.Epoch))
-	case m.CountsForQuorum && m.LastZxidBeforeDamage == 0 && (!durableKnown || onDisk != m.LastZxid || x.Durable.Current != m.CurrentEpoch):
+	case m.LastZxidBeforeDamage < x.Damage.LastZxid:
+		x.deviate(action, did, i18n.New("refine.why.still-damaged", "Zxid", x.Damage.LastZxid))
+	case m.CurrentEpoch != x.CurrentEpoch:
+		x.deviate(action, did, i18n.New("refine.why.current-epoch", "Epoch", x.CurrentEpoch))
+	case m.CountsForQuorum && (!durableKnown || onDisk != m.LastZxid || x.Durable.Current != m.CurrentEpoch):
 		x.deviate(action, did, i18n.New("refine.why.values-not-durable"))
-	case !x.Damaged && m.CurrentEpoch != x.Durable.Current && m.CurrentEpoch != x.Written.Current && m.CurrentEpoch != x.AdoptableEpoch:
-		x.deviate(action, did, i18n.New("refine.why.current-epoch", "Epoch", x.Written.Current))
 	}
 	f.Stage = SentACKEPOCH
 	x.reportAction(action, to, m.LastZxid)
@@ -155,6 +174,8 @@ func (x *stepChecker) checkAckNewLeader(to protocols.NodeID, m zab.AckNewLeader)
 		x.deviate(action, did, i18n.New("refine.why.newleader-not-durable", "Zxid", f.NewLeaderZxid, "Epoch", m.Epoch))
 	case m.Zxid < f.NewLeaderZxid || m.Zxid > x.lastZxid() || !durableKnown || onDisk < m.Zxid:
 		x.deviate(action, did, i18n.New("refine.why.wrong-newleader-zxid", "Zxid", f.NewLeaderZxid, "Durable", x.describeDurableHistory()))
+	case m.Disk != x.Disk:
+		x.deviate(action, did, i18n.New("refine.why.other-disk", "Disk", x.Disk))
 	}
 	x.reportAction(action, to, f.NewLeaderZxid)
 	if m.Zxid > f.NewLeaderZxid {

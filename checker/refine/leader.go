@@ -32,9 +32,12 @@ func (x *stepChecker) onCEpoch(peerIndex int, m zab.FollowerInfo) {
 // becomeLeader performs the Zab.tla action UpdateLeader, in which leader election picks this
 // server. It then processes the connection requests (CEPOCH) that followers sent earlier.
 func (x *stepChecker) becomeLeader() {
-	if x.State != Looking {
-		did := func() i18n.Message { return i18n.New("refine.did.lead") }
+	did := func() i18n.Message { return i18n.New("refine.did.lead") }
+	switch {
+	case x.State != Looking:
 		x.deviate(UpdateLeader, did, i18n.New("refine.why.not-looking", "State", x.State))
+	case x.Damage.LastZxid != 0:
+		x.deviate(UpdateLeader, did, i18n.New("refine.why.still-damaged", "Zxid", x.Damage.LastZxid))
 	}
 	x.State, x.Follower = Leading, FollowerState{}
 	x.Leader = LeaderState{MaxReportedEpoch: x.AcceptedEpoch, Peers: make([]Peer, len(x.Nodes))}
@@ -70,15 +73,33 @@ func (x *stepChecker) addLearner(peerIndex int, info CEpoch) {
 	x.reportAction(LeaderProcessCEPOCH, x.Nodes[peerIndex], 0)
 }
 
-// chooseEpoch sets the leader's new epoch to one above the highest acceptedEpoch of itself and its
-// followers, as soon as a quorum has connected. This is the second half of the Zab.tla action
-// LeaderProcessCEPOCH.
+// chooseEpoch allows the leader to choose its new epoch as soon as a quorum has connected: one above
+// the highest acceptedEpoch of itself and its followers. This is the second half of the Zab.tla
+// action LeaderProcessCEPOCH. A leader with a slow disk may wait for more followers, or give up,
+// before it chooses. So the choice is known only when it is written; see onEpochsWritten.
 func (x *stepChecker) chooseEpoch() {
 	leader := &x.Leader
 	informed := func(p int) bool { return leader.Peers[p].InCepochRecv }
-	if leader.Epoch == 0 && x.hasQuorum(informed) {
-		leader.Epoch = leader.MaxReportedEpoch + 1
-		x.AcceptedEpoch = leader.Epoch
+	if leader.Epoch != 0 || !x.hasQuorum(informed) {
+		return
+	}
+	if leader.MinEpoch == 0 {
+		leader.MinEpoch = leader.MaxReportedEpoch + 1
+		x.ChoosableEpoch++ // The node may have chosen that epoch in an earlier attempt to lead.
+	}
+	x.ChoosableEpoch = max(x.ChoosableEpoch, leader.MaxReportedEpoch+1)
+}
+
+// onEpochsWritten is called after a batch of writes, which shows any epoch that the node has chosen
+// as a leader.
+func (x *stepChecker) onEpochsWritten() {
+	x.AcceptedEpoch, x.ChoosableEpoch = max(x.AcceptedEpoch, x.Written.Accepted), 0
+	switch leader := &x.Leader; {
+	case leader.MinEpoch == 0:
+	case x.Written.Accepted >= leader.MinEpoch:
+		leader.Epoch, leader.MinEpoch, leader.MaxReportedEpoch = x.Written.Accepted, 0, 0
+	default:
+		x.chooseEpoch()
 	}
 }
 
@@ -102,7 +123,7 @@ func (x *stepChecker) onLearnerMessage(peerIndex int, message protocols.Message)
 			return
 		}
 		p.LastReported = m.LastZxid
-		if !leader.EpochAccepted && (m.CurrentEpoch > x.Durable.Current || m.CurrentEpoch == x.Durable.Current && max(m.LastZxid, m.LastZxidBeforeDamage) > x.lastZxid()) {
+		if !leader.EpochAccepted && (m.CurrentEpoch > x.CurrentEpoch || m.CurrentEpoch == x.CurrentEpoch && max(m.LastZxid, m.LastZxidBeforeDamage) > x.lastZxid()) {
 			p.Stage = DeferredACKEPOCH
 			return
 		}
@@ -160,12 +181,13 @@ func (x *stepChecker) checkLeaderInfo(peer protocols.NodeID, peerIndex int, m za
 	did := func() i18n.Message { return x.describeSend(peer, "LEADERINFO(%d)", m.Epoch) }
 	leader := &x.Leader
 	const action = LeaderProcessCEPOCH
+	epoch := max(leader.Epoch, leader.MinEpoch)
 	switch {
-	case x.State != Leading || leader.Epoch == 0:
+	case x.State != Leading || epoch == 0:
 		x.deviate(action, did, i18n.New("refine.why.no-quorum", "Message", "CEPOCH"))
 		return
-	case m.Epoch != leader.Epoch:
-		x.deviate(action, did, i18n.New("refine.why.wrong-new-epoch", "Epoch", leader.Epoch))
+	case m.Epoch != epoch:
+		x.deviate(action, did, i18n.New("refine.why.wrong-new-epoch", "Epoch", epoch))
 	case leader.Peers[peerIndex].Stage != ReceivedCEPOCH || leader.Peers[peerIndex].Attempt != m.Attempt:
 		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "CEPOCH"))
 	case x.Durable.Accepted < m.Epoch:
@@ -176,8 +198,9 @@ func (x *stepChecker) checkLeaderInfo(peer protocols.NodeID, peerIndex int, m za
 
 // checkSyncStart checks the message with which a leader starts to synchronize peer, a follower or
 // observer. peerIndex is the index of peer in x.Nodes. mode is the type of message: "DIFF", "TRUNC"
-// or "SNAP". syncZxid is the zxid at which peer's history will end after the message.
-func (x *stepChecker) checkSyncStart(peer protocols.NodeID, peerIndex int, mode string, syncZxid zab.Zxid) {
+// or "SNAP". syncZxid is the zxid at which peer's history will end after the message, and
+// nonce is what the message gives as the nonce of that transaction.
+func (x *stepChecker) checkSyncStart(peer protocols.NodeID, peerIndex int, mode string, syncZxid zab.Zxid, nonce protocols.Nonce) {
 	did := func() i18n.Message { return x.describeSend(peer, "%s(%v)", mode, syncZxid) }
 	leader := &x.Leader
 	const action = LeaderProcessACKEPOCH
@@ -191,6 +214,8 @@ func (x *stepChecker) checkSyncStart(peer protocols.NodeID, peerIndex int, mode 
 		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "ACKEPOCH"))
 	case !x.hasTxn(syncZxid):
 		x.deviate(action, did, i18n.New("refine.why.not-in-history", "Zxid", syncZxid))
+	case nonce != x.nonceAt(syncZxid):
+		x.deviate(action, did, i18n.New("refine.why.different-txn"))
 	case mode == "DIFF" && syncZxid != p.LastReported:
 		x.deviate(action, did, i18n.New("refine.why.learner-history-end", "Zxid", p.LastReported))
 	case mode == "TRUNC" && (syncZxid >= p.LastReported || x.txnAfter(syncZxid) != nil && x.txnAfter(syncZxid).Zxid <= p.LastReported):
@@ -291,6 +316,9 @@ func (x *stepChecker) checkBroadcast(note *protocols.Note) {
 	case !ok || t.Zxid != want || zab.Epoch(note.Term) != leader.Epoch:
 		x.deviate(action, did, i18n.New("refine.why.wrong-zxid", "Zxid", want))
 		return
+	}
+	if t.Members != nil {
+		x.checkReconfiguration(&t, did)
 	}
 	x.appendTxn(t)
 	x.reportAction(action, 0, t.Zxid)

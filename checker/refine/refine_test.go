@@ -23,6 +23,7 @@ import (
 // zabScenarios names the scenarios of the library that run Zab.
 var zabScenarios = []string{
 	"zab-leader-crash", "zab-observer", "zab-partition", "zab-reconfigure", "zab-rollover", "zab-sync-modes",
+	"zab-damaged-log", "zab-lost-disk", "zookeeper-failover",
 }
 
 func newLab(t testing.TB) *scenarios.Lab {
@@ -70,7 +71,7 @@ func TestRunsRefine(t *testing.T) {
 			t.Errorf("no run took the action %v", action)
 		}
 	}
-	if n := report.Tested["zab: "+refine.Property]; n < seeds*uint64(len(zabScenarios)) {
+	if n := report.Tested["zab: "+refine.Property] + report.Tested["zookeeper: "+refine.Property]; n < seeds*uint64(len(zabScenarios)) {
 		t.Errorf("only %d runs were checked", n)
 	}
 }

@@ -20,8 +20,19 @@ type Server struct {
 	// of Zab.tla.
 	State State
 
-	// AcceptedEpoch is the highest acceptedEpoch that the node is allowed to write to its disk.
+	// Electing is true while the node takes part in an election. A server is also LOOKING between
+	// the end of the election and its first message to the leader.
+	Electing bool
+	// Stalled is true while the node ignores messages because an fsync hangs.
+	Stalled bool
+
+	// AcceptedEpoch is the node's acceptedEpoch, which it may not have written yet.
 	AcceptedEpoch zab.Epoch
+	// ChoosableEpoch is the highest epoch that the node may have chosen as a leader without having
+	// shown its choice in a write or a message, or 0.
+	ChoosableEpoch zab.Epoch
+	// CurrentEpoch is the node's currentEpoch, which it may not have written yet.
+	CurrentEpoch zab.Epoch
 	// Written holds the epochs in the node's latest metadata write, which may not be durable yet.
 	Written Epochs
 	// Durable holds the epochs that are durable on the node's disk.
@@ -31,9 +42,11 @@ type Server struct {
 	AdoptableEpoch zab.Epoch
 	// Disk identifies the disk that the node started with.
 	Disk zab.DiskID
-	// Damaged is true if the node has lost part of its transaction log to disk damage, and so must
-	// not count towards a quorum.
-	Damaged bool
+	// Damage describes what the node has lost to disk damage. It is zero if the log is intact.
+	Damage Damage
+	// Diverged is true if the node has found that its history conflicts with a leader's, and has
+	// not received a snapshot since.
+	Diverged bool
 
 	// History holds the transactions of the node's log, including those not yet written.
 	History []Txn
@@ -43,6 +56,8 @@ type Server struct {
 	// Base is the zxid of the transaction just before the first one that the server's history still
 	// holds. Earlier ones have been compacted.
 	Base zab.Zxid
+	// BaseNonce is the nonce of the transaction Base, or 0 if it is unknown.
+	BaseNonce protocols.Nonce
 	// SnapshotZxid is the last transaction covered by the snapshot that the node wrote most recently.
 	SnapshotZxid zab.Zxid
 	// SnapshotBase is the zxid up to which the node's most recent snapshot allows the log to be
@@ -60,9 +75,9 @@ type Server struct {
 	// ActiveConfig is the latest reconfiguration transaction that the node knows to be committed.
 	// It gives the current voters.
 	ActiveConfig Txn
-	// LaterConfigs holds the reconfiguration transactions in the server's history that follow the
-	// active configuration.
-	LaterConfigs []Txn
+	// PendingConfig is the reconfiguration transaction in the server's history that follows the
+	// active configuration. Its Zxid is 0 if there is none.
+	PendingConfig Txn
 	// LastCommitted is the specification's lastCommitted: the zxid of the last transaction that
 	// the node has delivered or restored from a snapshot.
 	LastCommitted zab.Zxid
@@ -103,6 +118,8 @@ type Epochs struct {
 type Txn struct {
 	// Zxid is the transaction's epoch and counter.
 	Zxid zab.Zxid
+	// Nonce tells apart two epochs that got the same number after disks were rolled back.
+	Nonce protocols.Nonce
 	// Client is the client that sent the request.
 	Client protocols.ClientID
 	// Request is the client's sequence number for the request.
@@ -118,7 +135,7 @@ type Txn struct {
 // equal reports whether two Zab transactions have the same zxid, carry the same client request and,
 // if they change the membership, list the same members.
 func (t *Txn) equal(other *Txn) bool {
-	return t.Zxid == other.Zxid && t.Client == other.Client && t.Request == other.Request &&
+	return t.Zxid == other.Zxid && t.Nonce == other.Nonce && t.Client == other.Client && t.Request == other.Request &&
 		slices.Equal(t.Members, other.Members)
 }
 
@@ -128,7 +145,7 @@ func txnOf(record any) (Txn, bool) {
 	if !ok {
 		return Txn{}, false
 	}
-	t := Txn{Zxid: source.Zxid, Client: source.Client, Request: source.Request}
+	t := Txn{Zxid: source.Zxid, Nonce: source.Nonce, Client: source.Client, Request: source.Request}
 	if change, ok := source.Command.(protocols.Reconfigure); ok {
 		t.Members, t.Disks = change.Members, change.Disks
 	}
@@ -168,7 +185,13 @@ const (
 	// epoch's initial history ends. Once everything before it is durable, the node may write that
 	// epoch as its currentEpoch.
 	OpAdoptEpoch
+	// OpEndRepair is a marker too. It shows where a repaired log again has its former length. After
+	// that, the node may write metadata that no longer records the damage.
+	OpEndRepair
 )
+
+// isMarker reports whether the operation only marks a position in the queue, and writes nothing.
+func (op *LogOp) isMarker() bool { return op.Kind == OpAdoptEpoch || op.Kind == OpEndRepair }
 
 // Batch records what becomes durable when one batch of a node's disk writes completes.
 type Batch struct {
@@ -211,6 +234,8 @@ type FollowerState struct {
 	EpochIsNew bool
 	// SnapshotZxid is the last transaction covered by the snapshot that is being received, or 0.
 	SnapshotZxid zab.Zxid
+	// SnapshotNonce is the nonce of the transaction SnapshotZxid.
+	SnapshotNonce protocols.Nonce
 	// NewLeaderZxid is the last zxid of the leader's history according to a NEWLEADER message that
 	// the follower has not acknowledged yet.
 	NewLeaderZxid zab.Zxid
@@ -245,9 +270,11 @@ const (
 
 // LeaderState holds the variables that a server has only while it leads.
 type LeaderState struct {
-	// Epoch is the epoch that this leader has chosen. It is 0 until a quorum of followers has
-	// connected (CEPOCH).
+	// Epoch is the epoch that this leader has chosen. It is 0 until the leader writes it to disk.
 	Epoch zab.Epoch
+	// MinEpoch is the lowest epoch that the leader may choose. It is 0 until a quorum of followers
+	// has connected (CEPOCH), and again once Epoch is set.
+	MinEpoch zab.Epoch
 	// MaxReportedEpoch is the highest acceptedEpoch of the leader and of the servers that connected
 	// before it chose its new epoch.
 	MaxReportedEpoch zab.Epoch
@@ -331,7 +358,7 @@ func Types() protocols.Types { return codec.ByGoName((*Server)(nil)) }
 
 // indexOf returns the index of a node in s.Nodes. It reports false if the ID is not in the cluster.
 func (s *Server) indexOf(id protocols.NodeID) (int, bool) {
-	return slices.BinarySearch(s.Nodes, id)
+	return int(id) - 1, id >= 1 && int(id) <= len(s.Nodes)
 }
 
 // lastZxid returns the zxid of the server's last transaction, even if compaction has removed it
@@ -348,6 +375,12 @@ func (s *Server) nextIndex() uint64 { return s.First + uint64(len(s.History)) }
 
 // countUpTo returns how many transactions in the server's history have a zxid of at most z.
 func (s *Server) countUpTo(z zab.Zxid) int {
+	// Most queries concern the last epoch, in which zxids are consecutive.
+	if last := s.lastZxid(); z >= last {
+		return len(s.History)
+	} else if z.Epoch() == last.Epoch() && z.Counter() > 0 {
+		return max(0, len(s.History)-int(last-z))
+	}
 	return sort.Search(len(s.History), func(i int) bool { return s.History[i].Zxid > z })
 }
 
@@ -358,6 +391,15 @@ func (s *Server) hasTxn(z zab.Zxid) bool {
 		return s.History[n-1].Zxid == z
 	}
 	return z == s.Base
+}
+
+// nonceAt returns the nonce of the transaction z, for which hasTxn must be true. The result is 0 if
+// the nonce is unknown.
+func (s *Server) nonceAt(z zab.Zxid) protocols.Nonce {
+	if n := s.countUpTo(z); n > 0 {
+		return s.History[n-1].Nonce
+	}
+	return s.BaseNonce
 }
 
 // txnAfter returns the first transaction in the history whose zxid is above z, or nil if there is
@@ -393,8 +435,9 @@ func (s *Server) truncateHistory(count int) {
 	clear(s.History[count:])
 	s.History = s.History[:count]
 	s.PendingOps = append(s.PendingOps, LogOp{Kind: OpTruncate, From: s.nextIndex()})
-	last := s.lastZxid()
-	s.LaterConfigs = slices.DeleteFunc(s.LaterConfigs, func(t Txn) bool { return t.Zxid > last })
+	if s.PendingConfig.Zxid > s.lastZxid() {
+		s.PendingConfig = Txn{}
+	}
 }
 
 // durableZxid returns the last zxid of the history that is durable. It reports false while a
@@ -418,9 +461,12 @@ func (s *Server) durableZxid() (zab.Zxid, bool) {
 // hasAdopted reports whether the server has durably joined an epoch: the epoch's initial history is
 // on disk, and the currentEpoch on disk is at least that epoch.
 func (s *Server) hasAdopted(epoch zab.Epoch) bool {
-	return s.Durable.Current >= epoch && !slices.ContainsFunc(s.PendingOps, func(op LogOp) bool {
-		return op.Kind == OpAdoptEpoch && op.Epoch == epoch
-	})
+	return s.Durable.Current >= epoch && !s.isWritingHistory(epoch)
+}
+
+// isWritingHistory reports whether a part of the epoch's initial history is not durable yet.
+func (s *Server) isWritingHistory(epoch zab.Epoch) bool {
+	return slices.ContainsFunc(s.PendingOps, func(op LogOp) bool { return op.Kind == OpAdoptEpoch && op.Epoch == epoch })
 }
 
 // String returns the name of the state in the specification's spelling, such as "LEADING".

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zab"
 )
@@ -50,6 +51,8 @@ type stepChecker struct {
 	Options
 	// event is the input that the node is handling, such as a message or a timeout.
 	event protocols.Event
+	// effects holds the node's outputs in response to event.
+	effects protocols.Effects
 	// deviation describes the first thing that the node did, while handling the current event, that
 	// Zab.tla does not allow. It is empty if there is none.
 	deviation i18n.Message
@@ -82,7 +85,7 @@ func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, opt
 			return i18n.Message{}
 		}
 	}
-	x := &stepChecker{Server: s, Options: options, event: event}
+	x := &stepChecker{Server: s, Options: options, event: event, effects: effects}
 	x.applyEvent()
 	for i := range effects {
 		if !x.deviation.IsZero() {
@@ -149,6 +152,8 @@ func (x *stepChecker) onMessage(from protocols.NodeID, message protocols.Message
 		x.onCEpoch(at, zab.FollowerInfo(m))
 	case zab.Close:
 		x.onClose(at, m.Attempt)
+	case zab.RepairReply:
+		x.onRepairReply(m)
 	default:
 		if x.State == Leading {
 			x.onLearnerMessage(at, message)
@@ -164,10 +169,21 @@ func (x *stepChecker) checkNote(note *protocols.Note) {
 	switch note.Kind {
 	case zab.Elected:
 		x.leaveRole()
+		x.Electing = false
+	case zab.LogRepaired:
+		x.checkRepair()
+	case protocols.Diverged:
+		x.Diverged = true
+	case grayfailure.DiskStalled:
+		x.Stalled = true
+		clear(x.PendingCEpochs)
+	case grayfailure.DiskRecovered:
+		x.Stalled = false
 	case protocols.Role:
 		switch note.Text {
 		case zab.Looking.String():
 			x.leaveRole()
+			x.Electing = true
 		case zab.LeadingFollowers.String():
 			x.becomeLeader()
 		}
@@ -185,6 +201,14 @@ func (x *stepChecker) checkNote(note *protocols.Note) {
 		x.leaveRole()
 		x.State = Halted
 	}
+}
+
+// reports reports whether the node emits a note of the given kind in the current step.
+func (x *stepChecker) reports(kind protocols.NoteKind) bool {
+	return slices.ContainsFunc(x.effects, func(e protocols.Effect) bool {
+		note, ok := e.(protocols.Note)
+		return ok && note.Kind == kind
+	})
 }
 
 // leaveRole returns the modelled server to the state LOOKING. If it was following or leading, that
@@ -259,6 +283,9 @@ func (x *stepChecker) checkDelivery(note *protocols.Note) {
 		x.deviate(action, did, i18n.New("refine.why.no-commit"))
 	}
 	x.LastCommitted = z
+	if got.Members != nil {
+		x.activateConfig(zab.Configuration{Version: z, Members: got.Members, Disks: got.Disks})
+	}
 }
 
 // checkRestore checks a node's report that it has restored a snapshot up to zxid z. At a restart,
@@ -276,31 +303,10 @@ func (x *stepChecker) checkRestore(z zab.Zxid) {
 		x.deviate(FollowerProcessNEWLEADER, did, i18n.New("refine.why.no-snapshot"))
 		return
 	}
-	x.History, x.LaterConfigs, x.Base = nil, nil, z
+	x.discardDamagedTail()
+	x.History, x.PendingConfig, x.Diverged = nil, Txn{}, false
+	x.Base, x.BaseNonce = z, x.Follower.SnapshotNonce
 	x.PendingOps = append(x.PendingOps, LogOp{Kind: OpInstallSnapshot, Zxid: z}, LogOp{Kind: OpClearLog})
 	x.LastCommitted = z
-	x.Follower.Stage, x.Follower.SnapshotZxid = ReceivingHistory, 0
-}
-
-// checkMembershipChange checks a node's report that it uses a new configuration of voters. The
-// configuration must match the node's transaction log. It must also be committed, unless the node
-// learned it from its disk, an election message or a snapshot.
-func (x *stepChecker) checkMembershipChange(note *protocols.Note) {
-	version := zab.Zxid(note.Slot)
-	now, _ := note.Value.(protocols.Reconfigure)
-	received, _ := x.event.(protocols.Received)
-	_, fromElection := received.Message.(zab.Notification)
-	_, fromSnapshot := received.Message.(zab.SnapPart)
-	did := func() i18n.Message { return i18n.New("refine.did.configure", "Members", now.Members, "Zxid", version) }
-	if _, boots := x.event.(protocols.Recovered); !boots && !fromElection && !fromSnapshot && version > x.LastCommitted {
-		x.deviate(LeaderProcessACK, did, i18n.New("refine.why.config-not-committed"))
-		return
-	}
-	for i := range x.LaterConfigs {
-		if t := &x.LaterConfigs[i]; t.Zxid == version && !slices.Equal(t.Members, now.Members) {
-			x.deviate(LeaderProcessRequest, did, i18n.New("refine.why.different-members", "Members", t.Members))
-			return
-		}
-	}
-	x.activateConfig(Txn{Zxid: version, Members: now.Members, Disks: now.Disks})
+	x.Follower.Stage, x.Follower.SnapshotZxid, x.Follower.SnapshotNonce = ReceivingHistory, 0, 0
 }

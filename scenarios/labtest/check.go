@@ -134,7 +134,7 @@ func (p *propertyTest) checkOneRun(t *rapid.T) {
 	if err != nil {
 		t.Fatalf("the drawn scenario is invalid: %v", err)
 	}
-	options := scenarios.RunOptions{Seed: seed, Mutant: p.space.Mutant, SkipHash: true}
+	options := scenarios.RunOptions{Seed: seed, Mutant: p.space.Mutant, SkipHash: true, Refine: true}
 	if p.space.Bank {
 		options.MaxSearchSteps, _ = bankLimits()
 	}

@@ -44,7 +44,7 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seedCount u
 	document, err := lab.LoadBuiltin(scenario)
 	must(t, err)
 	report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{
-		Scenarios: []*spec.Scenario{document}, From: 1, To: seedCount, Jobs: runtime.GOMAXPROCS(0),
+		Scenarios: []*spec.Scenario{document}, From: 1, To: seedCount, Jobs: runtime.GOMAXPROCS(0), Refine: true,
 	})
 	must(t, err)
 	if len(report.Failed) > 0 {

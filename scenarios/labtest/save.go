@@ -59,7 +59,7 @@ func (p *propertyTest) saveFailure(test string) error {
 	if err := os.WriteFile(p.scenarioFile(), head.Bytes(), 0o644); err != nil {
 		return err
 	}
-	options := runner.Options{Seed: f.Seed, Mutant: f.Mutant, Trace: &trace}
+	options := runner.Options{Seed: f.Seed, Mutant: f.Mutant, Trace: &trace, Refine: true}
 	if _, err := p.lab.Run(context.Background(), f.Document, options); err != nil {
 		return err
 	}

@@ -156,7 +156,7 @@ func (r *Runner) mutantWrapper(mutant, protocol string) (func(protocols.Node) pr
 func traceHeader(scenario *spec.Scenario, run *spec.Run, options Options) trace.Header {
 	h := trace.Header{
 		Trace: trace.Version, Scenario: scenario.Name, Run: run.Name, Seed: options.Seed, Mutant: options.Mutant, Interventions: options.Interventions,
-		Refine:   options.Refine,
+		Refine:   options.Refine && refine.HasSpec(run.Protocol),
 		Document: json.RawMessage(scenario.Canonical), Code: CodeVersion(), Nodes: NodeNames(run),
 	}
 	for _, client := range run.Clients {
@@ -186,13 +186,13 @@ func CodeVersion() string {
 // RequireSpec returns an error unless some run of the scenario uses a protocol that has a
 // specification to compare it with (package checker/refine).
 func RequireSpec(s *spec.Scenario) error {
-	if slices.ContainsFunc(s.Runs, func(r spec.Run) bool { return refine.HasSpec(r.Protocol) && len(r.Applications) == 0 }) {
+	if slices.ContainsFunc(s.Runs, func(r spec.Run) bool { return refine.HasSpec(r.Protocol) }) {
 		return nil
 	}
 	protocols := map[string]bool{}
 	for i := range s.Runs {
 		protocols[s.Runs[i].Protocol] = true
 	}
-	return fmt.Errorf("%s uses only %s, but only zab has a specification to check against (zab-spec)\n  hint: try the scenario zab-leader-crash",
+	return fmt.Errorf("%s uses only %s, but only zab, also under zookeeper, has a specification to check against (zab-spec)\n  hint: try the scenario zab-leader-crash",
 		s.Name, strings.Join(slices.Sorted(maps.Keys(protocols)), ", "))
 }

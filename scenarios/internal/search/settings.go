@@ -102,7 +102,7 @@ func boundSettings(protocol protocols.Protocol) []modeldef.Parameter {
 	if protocol.SupportsReconfigure {
 		settings = append(settings, budget("changes", "how many times an operator may add or remove one member"))
 	}
-	if refine.HasSpec(protocol.Name) {
+	if protocol.Name == "zab" { // The models of zookeeper explore the service, not Zab.
 		settings = append(settings, modeldef.Parameter{
 			Name: "refine", Default: "on", Choices: []string{"on", "off"},
 			Help: "on: check every step of a node against the specification zab-spec; off by default for mutants, so that the counterexample shows the effect of the bug rather than its first deviation",

@@ -88,15 +88,9 @@ func TestRefineFailureIsKept(t *testing.T) {
 	}
 }
 
-// A sweep refuses to check refinement for protocols without a specification, and suggests a
-// scenario that has one.
+// Only the runs of a protocol with a specification are checked for refinement.
 func TestRefineNeedsASpecification(t *testing.T) {
 	lab := newTestLab(t)
-	_, err := Run(context.Background(), lab, Options{Scenarios: parseScenario(t, lab, shortScenario), From: 1, To: 1, Refine: true})
-	if err == nil || !strings.Contains(err.Error(), "rare uses only primarybackup") || !strings.Contains(err.Error(), "zab-leader-crash") {
-		t.Errorf("%v", err)
-	}
-	// If a scenario mixes protocols, its Zab runs are checked.
 	mixed := `{name: mixed, title: mixed, cluster: {nodes: 3}, until: 1s, runs: {a: {protocol: zab}, b: {protocol: paxos}}}`
 	report, err := lab.Run(context.Background(), parseScenario(t, lab, mixed)[0], runner.Options{Seed: 1, Refine: true})
 	if err != nil {

@@ -134,8 +134,6 @@ func (o *Options) normalize() error {
 		return fmt.Errorf("seeds %d..%d: the last seed is before the first", o.From, o.To)
 	case o.To-o.From == math.MaxUint64:
 		return fmt.Errorf("seeds %d..%d: too many to count", o.From, o.To)
-	case o.Refine && !slices.ContainsFunc(o.Scenarios, func(s *spec.Scenario) bool { return runner.RequireSpec(s) == nil }):
-		return runner.RequireSpec(o.Scenarios[0])
 	case !slices.Contains(Modes(), string(o.Mode)):
 		return fmt.Errorf("no mode %q; %s", o.Mode, hint.For(string(o.Mode), Modes()))
 	case o.Shard.Of < 1 || o.Shard.Index < 1 || o.Shard.Index > o.Shard.Of:

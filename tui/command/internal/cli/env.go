@@ -35,6 +35,8 @@ func (e *Env) ChangedFlags(names ...string) (args []string) {
 	for _, name := range names {
 		switch f := e.Command.Flag(name); {
 		case f == nil || f.Value.String() == f.DefValue:
+		case f.Value.Type() == "bool" && f.DefValue == "true":
+			args = append(args, "--"+name+"=false")
 		case f.Value.Type() == "bool":
 			args = append(args, "--"+name)
 		case f.Value.Type() == "stringArray":

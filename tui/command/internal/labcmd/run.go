@@ -54,7 +54,7 @@ func newRun(l *lab) *cobra.Command {
 	l.addRunOutputFlags(cmd)
 	flags.program.register(cmd, noFaults)
 	f := cmd.Flags()
-	f.BoolVar(&flags.refine, "refine", false, refineHelp)
+	f.BoolVar(&flags.refine, "refine", true, refineHelp)
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")
 	f.StringVar(&flags.history, "history", "", "write the client history to a `file`, for linearize")
 	f.BoolVar(&flags.save, "save", false, "save trace, histories and report in runs/SCENARIO/TIME-seedN, and link runs/SCENARIO/latest to it")
@@ -81,10 +81,8 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		}
 		scenario, last = &one, last+" --run "+flags.run
 	}
-	if flags.refine {
-		if err := runner.RequireSpec(scenario); err != nil {
-			return err
-		}
+	if err := l.checkRefineFlag(flags.refine, scenario); err != nil {
+		return err
 	}
 	folder := filepath.Join("runs", scenario.Name, fmt.Sprintf("%s-seed%d", time.Now().UTC().Format("20060102T150405.000Z"), flags.seed))
 	if flags.save {

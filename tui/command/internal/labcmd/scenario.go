@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -44,7 +45,17 @@ func (p *scenarioFlags) registerWithSeed(l *lab, cmd *cobra.Command) {
 
 // refineHelp is the help text of the flag --refine, which checks that the Zab implementation
 // refines its TLA+ specification.
-const refineHelp = "check every step of Zab against the specification, zab-spec"
+const refineHelp = "check every step of Zab against the specification, zab-spec; --refine=false shows only a bug's later effects"
+
+// checkRefineFlag returns an error if the user has explicitly asked for --refine, whose value is
+// given, although none of the scenarios has a specification to check against.
+func (l *lab) checkRefineFlag(refine bool, all ...*spec.Scenario) error {
+	hasSpec := func(s *spec.Scenario) bool { return runner.RequireSpec(s) == nil }
+	if !refine || !l.Command.Flags().Changed("refine") || len(all) == 0 || slices.ContainsFunc(all, hasSpec) {
+		return nil
+	}
+	return runner.RequireSpec(all[0])
+}
 
 // repeatCommand returns a shell command line with which the user can reproduce a result. The line
 // consists of the given subcommand, scenario name and flags, followed by those flags of the current

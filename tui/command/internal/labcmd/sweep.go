@@ -52,15 +52,15 @@ func newSweep(l *lab) *cobra.Command {
 			"For one seed in four, a swarm of a replicated protocol adds a run that is slow but healthy:\n" +
 			"round trips of up to 300 ms and fsyncs of up to 1 s, with the timeouts raised to match. Until\n" +
 			"its only crash, no client may be disconnected and no leader deposed (property stability).\n\n" +
-			"With --refine every step of Zab is compared with the published specification. A step that\n" +
-			"matches none of its actions is a failure.\n\n" +
+			"Every step of Zab is compared with the published specification, unless --refine=false is\n" +
+			"given. A step that matches none of its actions is a failure.\n\n" +
 			"With --mutants it tests the checks themselves. A mutant is a protocol with a known bug planted\n" +
 			"in it. Sweep looks for a seed that detects each mutant and shrinks that run. As a control, it\n" +
 			"then runs the same seeds without the bug, and all of them must pass.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab sweep zab-partition zab-leader-crash --seeds 1..5000 --keep failures\n" +
 			"  quorumlab sweep zab-leader-crash --seeds 1..1000 --mutant zab-ack-before-durable\n" +
 			"  quorumlab sweep zab-partition --seeds 1..100000 --shard 3/16 --json > 3.json\n" +
-			"  quorumlab sweep zab-reconfigure --refine --seeds 1..500\n" +
+			"  quorumlab sweep zab-reconfigure --seeds 1..500\n" +
 			"  quorumlab sweep --node node.wasm --workload lin-kv --faults partition,pause --keep failures\n" +
 			"  quorumlab sweep --mutants all",
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -88,7 +88,7 @@ func newSweep(l *lab) *cobra.Command {
 	f.StringVar(&flags.shard, "shard", "1/1", "run only part `i/n` of the seeds, with i from 1 to n")
 	f.StringVar(&flags.keep, "keep", "", "shrink the first failures and save their traces in a `folder`")
 	f.StringVar(&flags.mode, "mode", string(scenarios.BothModes), "which faults to inject: scripted (the scenario's), swarm (random) or both")
-	f.BoolVar(&flags.refine, "refine", false, refineHelp)
+	f.BoolVar(&flags.refine, "refine", true, refineHelp)
 	f.StringVar(&flags.mutants, "mutants", "", "test that known bugs are detected: all, or a comma-separated list of `names`")
 	f.BoolVar(&flags.reachAll, "reach-all", false, "exit with 3 if an event never occurred or a check was never exercised")
 	l.addSweepOutputFlags(cmd)
@@ -120,6 +120,9 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		}
 		sweep.Scenarios = append(sweep.Scenarios, scenario)
 		arguments[scenario.Name] = argument
+	}
+	if err := l.checkRefineFlag(flags.refine, sweep.Scenarios...); err != nil {
+		return err
 	}
 	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).HasSwarm) {
 		sweep.Mode = scenarios.Scripted // No scenario allows random faults.
