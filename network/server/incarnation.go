@@ -35,13 +35,13 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		return fmt.Errorf("the types of the protocol %s: %w", s.protocol.Name, err)
 	}
 	disk := wal.Options{
-		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: c.DataLog,
+		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: c.DataLog, SegmentBytes: s.segmentBytes,
 		OnSync:   s.admin.ObserveFsync,
 		Monitor:  s.diskMonitor,
 		OnDamage: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
 	driver := tcp.Config{
-		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Peers: c.Peers, Links: s.protocol.Links,
+		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Peers: c.Peers, Links: s.protocol.Links, Dial: dialPeer,
 		Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
 		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
 	}

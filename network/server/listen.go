@@ -22,7 +22,7 @@ import (
 // because another cluster that is starting on this machine may be testing whether it is free.
 func (s *server) listen(yamlPath, address string, closers *[]io.Closer) (net.Listener, error) {
 	for deadline := time.Now().Add(300 * time.Millisecond); ; time.Sleep(10 * time.Millisecond) {
-		listener, err := net.Listen("tcp", address)
+		listener, err := listenTCP(address)
 		if err == nil {
 			*closers = append(*closers, listener)
 			return listener, nil

@@ -31,6 +31,10 @@ func WithFaultInjector(injector FaultInjector) Option {
 	return func(s *server) { s.injector = injector }
 }
 
+// WithSegmentBytes sets the size at which the node's log continues in a new file. A small size lets
+// a short test reach the rotation and the removal of those files.
+func WithSegmentBytes(size int) Option { return func(s *server) { s.segmentBytes = size } }
+
 // An Incarnation describes one run of a node, from a start to the next stop. It holds everything that
 // is needed to construct the same node again for a replay.
 type Incarnation struct {

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
@@ -93,9 +92,8 @@ func (s *server) loadTLSIdentity(yamlPath string, files *nodeconfig.TLS) (*tcp.T
 // checkWritable returns an error unless this process can write to the given file or folder, or can
 // create it. An empty path is not an error.
 func checkWritable(path string) error {
-	const writable = 2 // This is W_OK of access(2).
 	for path != "" {
-		err := syscall.Access(path, writable)
+		err := checkWriteAccess(path)
 		if err == nil {
 			return nil
 		}

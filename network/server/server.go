@@ -9,12 +9,10 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"quorumlab/network/server/internal/admin"
@@ -69,12 +67,13 @@ type server struct {
 	config   *nodeconfig.Config
 	log      *slog.Logger
 
-	// The next four fields are set by WithLogOutput, WithMutant, WithRecorder and
-	// WithFaultInjector.
+	// The next five fields are set by WithLogOutput, WithMutant, WithRecorder, WithFaultInjector
+	// and WithSegmentBytes.
 	logOutput     io.Writer
 	mutant        protocols.Mutant
 	startRecorder func(Incarnation) (Recorder, error)
 	injector      FaultInjector
+	segmentBytes  int
 
 	// machine names the replicated key-value state machine: "journal" or "kv".
 	machine string
@@ -156,8 +155,7 @@ func (s *server) run(ctx context.Context) error {
 	config, log := s.config, s.log
 	defer s.close()
 	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP)
-	defer signal.Stop(hangups)
+	defer notifyHangups(hangups)()
 	if err := s.start(ctx); ctx.Err() != nil {
 		log.Info("stopped before the cluster was ready")
 		return nil

@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -36,6 +37,8 @@ type Config struct {
 	// Listener accepts the connections of peers. The driver closes it. It may be nil if there are no
 	// peers.
 	Listener net.Listener
+	// Dial opens a connection to a peer's address. The default uses the operating system's TCP.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// TLS, if not nil, makes both ends of every peer connection present a certificate. Without it,
 	// anybody who can reach Listener can speak as a peer.
 	TLS *TLSIdentity
@@ -128,9 +131,12 @@ const DefaultMaxRequestBytes = 64 << 20
 // message.
 const DefaultMaxFrameBytes = 16 << 20
 
-// withDefaults returns the configuration with defaults for its limits, its clock and its log.
+// withDefaults returns the configuration with defaults for its limits, its dialer, its clock and its log.
 func (c Config) withDefaults() Config {
 	c.Limits = c.Limits.withDefaults()
+	if c.Dial == nil {
+		c.Dial = dialTCP
+	}
 	if c.Clock == nil {
 		c.Clock = BootTime
 	}

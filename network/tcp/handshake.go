@@ -305,7 +305,7 @@ func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address 
 	if address == "" {
 		return nil, nil, errNoAddress
 	}
-	conn, err := dialPeer(ctx, address)
+	conn, err := c.dialPeer(ctx, address)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -26,15 +26,17 @@ const redialInterval = 2 * time.Second
 // longer intervals, so one long attempt would be slow to notice that a partition has healed. Short
 // attempts alone would never succeed over a very slow link or resolver. So dialPeer makes both
 // kinds in parallel.
-func dialPeer(ctx context.Context, address string) (net.Conn, error) {
+func (c *Config) dialPeer(ctx context.Context, address string) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	redialed := make(chan net.Conn, 1)
 	go func() {
 		defer close(redialed)
 		for next := redialInterval; Sleep(ctx, next); {
-			start, dialer := time.Now(), net.Dialer{Timeout: redialInterval}
-			if conn, err := dialer.DialContext(ctx, "tcp", address); err == nil {
+			start := time.Now()
+			attempt, stop := context.WithTimeout(ctx, redialInterval)
+			conn, err := c.Dial(attempt, address)
+			if stop(); err == nil {
 				redialed <- conn
 				cancel()
 				return
@@ -42,7 +44,7 @@ func dialPeer(ctx context.Context, address string) (net.Conn, error) {
 			next = redialInterval - time.Since(start)
 		}
 	}()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	conn, err := c.Dial(ctx, address)
 	cancel()
 	if second := <-redialed; second != nil {
 		if err != nil {
@@ -51,6 +53,11 @@ func dialPeer(ctx context.Context, address string) (net.Conn, error) {
 		second.Close()
 	}
 	return conn, err
+}
+
+// dialTCP connects to address through the operating system.
+func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }
 
 // progressConn wraps a connection so that a read or write fails only if no bytes move for the

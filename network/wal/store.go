@@ -209,7 +209,7 @@ func (s *Store) lockFolder(folder string) (io.Closer, error) {
 	}
 	path := filepath.Join(folder, lockName)
 	lock, err := s.fs.Lock(path)
-	if errors.Is(err, syscall.EWOULDBLOCK) {
+	if errors.Is(err, syscall.EAGAIN) {
 		return nil, fmt.Errorf("the folder is in use: %s cannot be locked (%w)\n  hint: another process has it open; fuser '%s' tells which", path, err, path)
 	}
 	return lock, err

@@ -21,6 +21,9 @@
 //     A client sends each request to one node and never retries. Any node may send the reply.
 //   - The services lin-kv, seq-kv, lww-kv and lin-tso run on an extra node, which has the highest
 //     ID. As in Maelstrom, faults never affect that node or its links.
+//   - The scenario's `protocol.settings` arrive as the field `settings` of `init`. A message to
+//     "lab" with the body {"notes": [{"kind": "leading", "term": 2}]} reports each note to the
+//     checkers as a protocols.Note. Maelstrom has neither.
 //   - Time is virtual. Computation takes no time, and a sleep takes at least a millisecond.
 //
 // # Cloning a node

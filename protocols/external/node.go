@@ -151,7 +151,7 @@ func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 		n.Phase = initializing
 		out.SetTimer(initTimer, initTimeout, initTimeout)
 		body := fmt.Sprintf(`{"type":"init","node_id":%q,"node_ids":%s,"msg_id":1}`, n.name(), maelstrom.MustMarshal(n.cluster().Names))
-		n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: body}, out)
+		n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: n.cluster().withSettings(body)}, out)
 	case initTimer:
 		unanswered := map[string]string{initializing: "init", configuring: "topology"}[n.Phase]
 		if n.PartialLine != "" {
@@ -285,6 +285,8 @@ func (n *programNode) processStdout(written string, out *protocols.Effects) {
 func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 	n.Sent++
 	switch to := n.route(m.Dest); {
+	case m.Dest == maelstrom.LabName:
+		n.reportNotes(m.Body, out)
 	case to == 0 || n.route(m.Src) == 0:
 		n.halt(out, "sends %s from %s to %s, but the nodes are %s (in a scenario, `cluster: {nodes: [n0, n1, n2]}` names them)",
 			maelstrom.Abridge(m.Body, 120), strconv.Quote(maelstrom.Abridge(m.Src, 40)), strconv.Quote(maelstrom.Abridge(m.Dest, 40)), strings.Join(n.cluster().Names, ", "))

@@ -84,6 +84,8 @@ type Cluster struct {
 	// Logs makes the nodes add each line that their program writes on standard error to the trace,
 	// as a protocols.Note.
 	Logs bool
+	// Settings, if not empty, is passed to the program as the field `settings` of `init`.
+	Settings map[string]string
 	// Seed determines the random numbers of programs and services.
 	Seed uint64
 

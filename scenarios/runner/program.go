@@ -53,7 +53,7 @@ func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 	if options.NewBackend != nil {
 		return nil, errProgram
 	}
-	c := &external.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Seed: options.Seed}
+	c := &external.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Settings: run.Program.Settings, Seed: options.Seed}
 	if run.Program.Workload == workloads.Broadcast {
 		c.Topology = run.Program.Topology
 	}

@@ -27,6 +27,8 @@ type Program struct {
 	// Settle is how long the nodes may take to converge on a set or counter after the last fault
 	// and update. Default 10s.
 	Settle time.Duration `yaml:"settle"`
+	// Settings is passed to the program as the field `settings` of the message `init`.
+	Settings map[string]string `yaml:"settings,omitempty"`
 	// Log shows the program's standard error in the steps of the run. Default false.
 	Log bool `yaml:"log"`
 }

@@ -78,10 +78,10 @@ protocols/catalog pure: protocols/...
 # The virtual links, and the real node. A real node knows nothing of the simulator or the checkers.
 network pure:
 network/tcp: protocols/codec protocols/bootstrap network golang.org/x/sys/unix
-network/wal: protocols/codec protocols/bootstrap
+network/wal: protocols/codec protocols/bootstrap network/wasi/wasidisk
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
 network/wasi/...:
-network/server/...: protocols/... network network/tcp network/wal network/server/...
+network/server/...: protocols/... network network/tcp network/wal network/wasi/wasinet network/server/...
 	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.

@@ -40,6 +40,9 @@ func (m Message) Describe() string {
 // the key-value store lin-kv.
 const ServicesName = "services"
 
+// LabName is the receiver of the messages in which a program reports notes to the checkers.
+const LabName = "lab"
+
 // IsService reports whether name is one of Maelstrom's built-in services, such as lin-kv.
 func IsService(name string) bool {
 	return name == "lin-kv" || name == "seq-kv" || name == "lww-kv" || name == "lin-tso"
@@ -98,7 +101,7 @@ func ClientNumber(name string) int {
 // IsReservedName reports whether Maelstrom uses the name for a client or a built-in service, so
 // that a node cannot have it.
 func IsReservedName(name string) bool {
-	return ClientNumber(name) >= 0 || IsService(name) || name == ServicesName
+	return ClientNumber(name) >= 0 || IsService(name) || name == ServicesName || name == LabName
 }
 
 // CanonicalJSON returns a JSON value with sorted keys and no spaces, so that equal values have

@@ -1,0 +1,17 @@
+//go:build unix
+
+package wal
+
+import (
+	"os"
+	"syscall"
+)
+
+// lockFile locks a file against other processes until it is closed. It fails with EAGAIN if another
+// process holds the lock.
+func lockFile(file *os.File) error {
+	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+}
+
+// syncFolder fsyncs an open folder.
+func syncFolder(folder *os.File) error { return folder.Sync() }
