@@ -58,8 +58,8 @@ func MergeSweepReports(shards []*SweepReport) (*SweepReport, error) { return swe
 // ShrinkResult holds the smallest run found that still has a given failure.
 type ShrinkResult = sweep.ShrinkResult
 
-// Shrink minimizes a failure by removing faults and operations, and by ending the run earlier. If
-// progress is not nil, it is called with status lines. Shrink returns an error if the failure does
+// Shrink minimizes a failure by removing faults and operations, and by shortening the run. The
+// result may have another seed. If progress is not nil, it is called with status lines. Shrink returns an error if the failure does
 // not reproduce or ctx ends.
 func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
 	return sweep.Shrink(ctx, l.Runner, failure, progress)

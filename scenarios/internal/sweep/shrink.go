@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"time"
 
 	"quorumlab/checker/property"
-	"quorumlab/checker/shrink"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
@@ -21,7 +21,7 @@ import (
 // still violates the same property.
 type ShrinkResult struct {
 	// Failure describes the smallest failing run. It is a copy of the original failure in which the
-	// scenario (the field Document) and the verdict are those of the smaller run.
+	// scenario (the field Document), the seed and the verdict are those of the smaller run.
 	Failure Failure `json:"-"`
 	// Faults is the number of scheduled faults and actions that remain.
 	Faults int `json:"faults"`
@@ -38,159 +38,206 @@ type ShrinkResult struct {
 	Tests int `json:"tests"`
 }
 
-// maxShrinkTests bounds the number of runs that one call of Shrink executes.
-const maxShrinkTests = 4000
+// The work of shrinking is measured in simulator steps and not in time, so that the result is the
+// same on every machine.
+const (
+	// stepsMax is the work after which shrinking stops. It takes about ten seconds.
+	stepsMax = 3_000_000
+	// rerunsMin is the least work that shrinking may do, in runs as long as the original one. For an
+	// external program, whose steps are slow, it is also the most.
+	rerunsMin = 200
+	// setupSteps is the work of preparing and checking a run, however short it is.
+	setupSteps = 200
+	// seedsMax is the most seeds with which one candidate is executed.
+	seedsMax = 64
+	// A run with at most fewFaults faults and fewOperations operations is easy to read, so other
+	// seeds are not tried to make it even smaller.
+	fewFaults, fewOperations = 3, 10
+)
 
-// Shrink minimizes a failure. It removes faults and operations as long as the same property still
-// fails with the same seed (ddmin: Zeller and Hildebrandt, "Simplifying and isolating
-// failure-inducing input", 2002), and ends the run as early as possible. If progress is not nil, it
-// is called with status lines. Shrink returns an error if the failure does not reproduce or ctx ends.
+// Shrink minimizes a failure. It ends the run at the violation, and then removes periods of time,
+// faults, operations and nodes, and simplifies the rest, as long as the same property still fails.
+// Because any such change shifts the random timing of what follows, it also tries other seeds. The
+// same failure always gives the same result.
+//
+// If progress is not nil, it is called with status lines. Shrink returns an error if the failure
+// does not reproduce or ctx ends.
 func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
-	s := &shrinker{runner: r, ctx: ctx, failure: &failure, run: runner.ExpectOnly(failure.Document.Runs[0], failure.Property)}
-	if progress != nil {
-		s.options.Progress = func(left, tests int) {
-			progress(i18n.New("run.progress.shrinking", "Left", left, "Runs", s.tests+tests))
-		}
-	}
-	result := &ShrinkResult{Failure: failure}
-	items := removableItems(s.run)
-	result.FaultsBefore, result.OperationsBefore = len(items)-len(s.run.Script), len(s.run.Script)
+	run := withoutNarration(runner.ExpectOnly(failure.Document.Runs[0], failure.Property))
+	result := &ShrinkResult{Failure: failure, FaultsBefore: len(run.Timeline), OperationsBefore: len(run.Script)}
 	if failure.Property == property.Timeline { // Narration describes the whole run, so nothing can be removed.
 		result.Faults, result.Operations = result.FaultsBefore, result.OperationsBefore
 		return result, nil
 	}
-	if !s.failsWith(items) {
+	s := &shrinker{runner: r, ctx: ctx, failure: &failure, progress: progress}
+	if !s.start(run) {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("seed %d of %s/%s does not fail in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property))
 	}
-	first := s.minimize(items)
-	s.shortenRun(first.Items)
-	last := s.minimize(first.Items) // A shorter run may need fewer items.
-	smallest := withItems(s.run, last.Items)
-	violation := s.reproduce(smallest)
+	s.search()
+	result.Minimal = s.finish()
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	result.Minimal, result.Tests = last.Minimal, s.tests
-	result.Faults, result.Operations = len(smallest.Timeline), len(smallest.Script)
-	result.Failure.Document, result.Failure.Verdict = runner.SingleRun(failure.Document, smallest), *violation
+	result.Tests, result.Faults, result.Operations = s.tests, len(s.run.Timeline), len(s.run.Script)
+	f := &result.Failure
+	f.Document, f.Seed, f.Verdict, f.Stack = runner.SingleRun(failure.Document, s.run), s.seed, *s.violationIn(s.result), nil
+	if s.result.Failure != nil {
+		f.Stack = s.result.Failure.Stack
+	}
 	return result, nil
 }
 
 // shrinker holds the state of minimizing one failing run.
 type shrinker struct {
-	runner  *runner.Runner
-	ctx     context.Context
-	failure *Failure
-	// run is the failing run. Each attempt to shrink it executes the run with a subset of its
-	// faults and client operations.
-	run     spec.Run
-	options shrink.Options
-	// tests counts the runs executed so far.
-	tests int
-	// originalHadFaults says whether any fault took effect in the original run. It is nil until that
-	// run has been executed.
-	originalHadFaults *bool
+	runner   *runner.Runner
+	ctx      context.Context
+	failure  *Failure
+	progress func(i18n.Message)
+
+	// run is the smallest failing run so far. It fails with seed, and result is its result.
+	run    spec.Run
+	seed   uint64
+	result *runner.Result
+	// changes counts how often run has been replaced.
+	changes int
+
+	// needsControl is true if the original run fails only because of its mutant. A candidate that
+	// fails without the mutant too has then become unfair, and is rejected.
+	needsControl bool
+	// quietTime is the time from the end of the last fault or operation of the original run to the
+	// end of that run.
+	quietTime time.Duration
+	// lastSeed is the latest of the other seeds that have been tried.
+	lastSeed uint64
+	// tests and steps count the runs executed so far and their simulator steps. stepLimit is the
+	// value of steps at which no further candidate is tried.
+	tests            int
+	steps, stepLimit uint64
 }
 
-// failsWith reports whether the run that is being minimized still fails if it has only the faults
-// and client operations in items.
-func (s *shrinker) failsWith(items []item) bool { return s.reproduce(withItems(s.run, items)) != nil }
+// start executes the original run, and reports whether it fails.
+func (s *shrinker) start(run spec.Run) bool {
+	s.run, s.seed, s.quietTime = run, s.failure.Seed, run.Until-min(run.Until, lastActivity(&run))
+	if s.result = s.execute(&run, s.seed, s.failure.Mutant); s.violationIn(s.result) == nil {
+		return false
+	}
+	s.needsControl = s.failure.Mutant != "" && s.violationIn(s.execute(&run, s.seed, "")) == nil
+	if s.stepLimit = rerunsMin * s.cost(); run.Program == nil {
+		s.stepLimit = max(s.stepLimit, stepsMax)
+	}
+	return true
+}
 
-// minimize returns a small subset of items, the faults and client operations of a failing run, with
-// which the run still fails. It gives up after maxShrinkTests runs in all.
-func (s *shrinker) minimize(items []item) shrink.Result[item] {
-	s.options.MaxTests = max(1, maxShrinkTests-s.tests)
-	result := shrink.Minimize(items, s.failsWith, s.options)
-	s.tests += result.Tests
+// search shrinks the run in rounds. A round that achieves nothing is repeated with more work, which
+// buys finer changes and more seeds for each.
+func (s *shrinker) search() {
+	reserve := s.stepLimit / 4 // This is left for finish.
+	s.stepLimit -= reserve
+	// Operations can hasten a failure that does not need them, so this comes before the run is cut.
+	s.removeOperations(1, 1)
+	for allowance := 4 * s.cost(); !s.isExhausted(); {
+		before := s.changes
+		isComplete := s.round(allowance)
+		if s.changes > before {
+			allowance = min(allowance, 16*seedsMax*s.cost())
+			continue
+		}
+		if isComplete && s.seedsFor(allowance, s.size()) == s.seedsFor(math.MaxUint64, 1) {
+			break
+		}
+		allowance *= 4
+	}
+	s.stepLimit += reserve
+}
+
+// finish makes the run easier to read, and removes single faults and operations until each is
+// needed. It reports whether it got that far.
+func (s *shrinker) finish() (isMinimal bool) {
+	s.pinFaults()
+	s.mergeRestarts()
+	s.simplifyFaults()
+	for before := -1; before != s.changes; {
+		before = s.changes
+		s.removeEntries(s.size(), 1, func(spec.Entry) bool { return true })
+		s.removeOperations(s.size(), 1)
+	}
+	return !s.isExhausted()
+}
+
+// size returns the number of faults and operations in the run.
+func (s *shrinker) size() int { return len(s.run.Timeline) + len(s.run.Script) }
+
+// cost returns the work of executing the run once.
+func (s *shrinker) cost() uint64 { return s.result.Steps + setupSteps }
+
+// isExhausted reports whether shrinking has to stop.
+func (s *shrinker) isExhausted() bool { return s.steps >= s.stepLimit || s.ctx.Err() != nil }
+
+// isMeasurement reports whether the failure is a measured value that is out of bounds. Another seed
+// or other times would then give another measurement, such as that of the first election.
+func (s *shrinker) isMeasurement() bool {
+	return !s.failure.Measured.IsZero() || s.failure.Property == property.Stability || s.failure.Status != verdict.Violated
+}
+
+// seedsFor returns the number of seeds for each of some candidates that share an allowance of work.
+func (s *shrinker) seedsFor(allowance uint64, candidates int) int {
+	faults := slices.DeleteFunc(slices.Clone(s.run.Timeline), isRepair)
+	if s.isMeasurement() || len(faults) <= fewFaults && len(s.run.Script) <= fewOperations {
+		return 1
+	}
+	return int(min(max(allowance/s.cost()/uint64(max(candidates, 1)), 1), seedsMax))
+}
+
+// try executes a candidate with the current seed and, while it passes, with others, up to the given
+// number of seeds in all. If the candidate fails, it replaces the run and try returns true.
+func (s *shrinker) try(candidate spec.Run, seeds int) bool {
+	for i, seed := 0, s.seed; i < seeds && !s.isExhausted(); i++ {
+		if i > 0 {
+			s.lastSeed++
+			seed = s.lastSeed
+		}
+		result := s.execute(&candidate, seed, s.failure.Mutant)
+		switch {
+		case result == nil:
+			return false
+		case s.violationIn(result) == nil:
+			continue
+		// Availability during faults and availability without any are different measurements.
+		case s.failure.Property == property.Availability && (len(result.Faults) > 0) != (len(s.result.Faults) > 0):
+			return false
+		case s.needsControl && s.violationIn(s.execute(&candidate, seed, "")) != nil:
+			return false
+		}
+		s.run, s.seed, s.result = candidate, seed, result
+		if s.changes++; s.progress != nil {
+			s.progress(i18n.New("run.progress.shrinking", "Left", s.size(), "Runs", s.tests))
+		}
+		return true
+	}
+	return false
+}
+
+// execute returns the result of a run, or nil if the run is not valid.
+func (s *shrinker) execute(run *spec.Run, seed uint64, mutant string) *runner.Result {
+	options := runner.Options{Seed: seed, Mutant: mutant, SkipHash: true, Refine: s.failure.NeedsRefine()}
+	result, err := s.runner.Execute(s.ctx, s.failure.Document, run, options)
+	s.tests++
+	if s.steps += setupSteps; err != nil {
+		return nil
+	}
+	s.steps += result.Steps
 	return result
 }
 
-// shortenRun cuts the duration of s.run, the failing run that is being minimized. It tries 10%, 20%
-// and so on of the current duration, and keeps the first with which the run still fails. items
-// holds the run's faults and client operations; a duration that would cut one of them off is not
-// tried.
-func (s *shrinker) shortenRun(items []item) {
-	original := s.run.Until
-	for tenths := time.Duration(1); tenths < 10; tenths++ {
-		s.run.Until = (original * tenths / 10).Truncate(time.Millisecond)
-		if !slices.ContainsFunc(items, func(it item) bool { return it.at >= s.run.Until }) {
-			s.tests++
-			if s.failsWith(items) {
-				return
-			}
+// violationIn returns the verdict of a result on the property that originally failed. It returns
+// nil if that property does not fail, or if result is nil.
+func (s *shrinker) violationIn(result *runner.Result) *verdict.Verdict {
+	for i := 0; result != nil && i < len(result.Verdicts); i++ {
+		if v := &result.Verdicts[i]; v.Property == s.failure.Property && v.Subject == s.failure.Subject && v.Fails() {
+			return v
 		}
 	}
-	s.run.Until = original
-}
-
-// reproduce executes a reduced version of the failing run that is being minimized. It returns the
-// verdict on the property that originally failed, or nil if that property no longer fails.
-func (s *shrinker) reproduce(run spec.Run) *verdict.Verdict {
-	options := runner.Options{Seed: s.failure.Seed, Mutant: s.failure.Mutant, SkipHash: true, Refine: s.failure.NeedsRefine()}
-	result, err := s.runner.Execute(s.ctx, s.failure.Document, &run, options)
-	if err != nil {
-		return nil
-	}
-	hadFaults := len(result.Faults) > 0
-	if s.originalHadFaults == nil {
-		s.originalHadFaults = &hadFaults
-	}
-	// Availability during faults and availability without any are different measurements.
-	if s.failure.Property == property.Availability && hadFaults != *s.originalHadFaults {
-		return nil
-	}
-	i := slices.IndexFunc(result.Verdicts, func(v verdict.Verdict) bool {
-		return v.Property == s.failure.Property && v.Subject == s.failure.Subject && v.Fails()
-	})
-	if i < 0 {
-		return nil
-	}
-	return &result.Verdicts[i]
-}
-
-// item is a fault or an operation that shrinking may remove. Exactly one of its pointers is set.
-type item struct {
-	at        time.Duration
-	fault     *spec.Entry
-	operation *spec.Operation
-}
-
-// removableItems returns the scheduled faults and the client operations of a failing run.
-// Minimizing the run means removing as many of them as possible.
-func removableItems(run spec.Run) []item {
-	var items []item
-	for i := range run.Timeline {
-		// Narration stays only if a later fault may depend on the event or the time that it waits for.
-		isAwaited := false
-		for next := i + 1; !isAwaited && next < len(run.Timeline) && run.Timeline[next].FollowsPrevious; next++ {
-			isAwaited = !run.Timeline[next].IsNarration()
-		}
-		if entry := run.Timeline[i]; !entry.IsNarration() || isAwaited {
-			entry.Claims = spec.Claims{}
-			items = append(items, item{at: entry.At, fault: &entry})
-		}
-	}
-	for i := range run.Script {
-		items = append(items, item{at: run.Script[i].At, operation: &run.Script[i]})
-	}
-	return items
-}
-
-// withItems returns a copy of the run that has only the given faults and client operations.
-func withItems(run spec.Run, items []item) spec.Run {
-	run.Timeline, run.Script = nil, nil
-	for _, it := range items {
-		if it.fault != nil {
-			entry, last := *it.fault, len(run.Timeline)-1
-			if entry.On == nil && (last < 0 || run.Timeline[last].At < entry.At) {
-				entry.FollowsPrevious = false // The entry that gave it its time has been removed.
-			}
-			run.Timeline = append(run.Timeline, entry)
-		} else {
-			run.Script = append(run.Script, *it.operation)
-		}
-	}
-	return run
+	return nil
 }
 
 // FailureInTrace replays a trace and returns the first failure of its first failing run. The error

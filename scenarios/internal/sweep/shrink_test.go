@@ -53,14 +53,19 @@ func TestShrinkIsMinimal(t *testing.T) {
 	if run.Until >= 20*time.Second {
 		t.Errorf("it still ends at %v", run.Until)
 	}
-	items := removableItems(run)
-	s := &shrinker{runner: lab, ctx: context.Background(), failure: &shrunk.Failure, run: run}
-	if !s.failsWith(items) {
+	s := &shrinker{runner: lab, ctx: context.Background(), failure: &shrunk.Failure}
+	if !s.start(run) {
 		t.Fatal("what is left does not fail")
 	}
-	for i := range items {
-		if s.failsWith(slices.Delete(slices.Clone(items), i, i+1)) {
-			t.Errorf("without item %d (%+v) it still fails", i, items[i])
+	for i := range len(run.Timeline) + len(run.Script) {
+		smaller := run
+		if k := i - len(run.Timeline); k < 0 {
+			smaller.Timeline = slices.Delete(slices.Clone(run.Timeline), i, i+1)
+		} else {
+			smaller.Script = slices.Delete(slices.Clone(run.Script), k, k+1)
+		}
+		if s.try(smaller, 1) {
+			t.Fatalf("without item %d it still fails", i)
 		}
 	}
 	checkReplay(t, lab, shrunk.Failure, render.English(shrunk.Failure.Detail))

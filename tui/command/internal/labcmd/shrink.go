@@ -42,8 +42,9 @@ func newShrink(l *lab) *cobra.Command {
 		Use:   "shrink TRACE",
 		Short: "Find a smallest set of faults and operations that still fails",
 		Long: "Shrink takes the trace of a failed run and removes faults and operations as long as\n" +
-			"the same property fails. It writes the trace of the remaining run. The exit code is 0 if\n" +
-			"shrinking succeeds, although the new trace still shows the failure.\n\n" + cli.ExitCodesHelp,
+			"the same property fails, with the same seed or another. It also shortens and simplifies\n" +
+			"what is left, and writes the trace of that run. The exit code is 0 if shrinking\n" +
+			"succeeds, although the new trace still shows the failure.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab shrink failures/zab-leader-crash-three-nodes-7-durability.trace.jsonl\n" +
 			"  quorumlab shrink bad.trace.jsonl --out small.trace.jsonl",
 		Args: cli.OneArg("a trace"),
