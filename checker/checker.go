@@ -239,7 +239,8 @@ func checkNotIdle(plan *record.Plan, expectations *Expectations, hasOperations b
 // lock's mutual exclusion, that the run could have violated. Recipes run on simulated application
 // nodes, so their invariants are tested even if the scenario has no client operations.
 func isExercisedByApplication(v Verdict) bool {
-	return !v.IsVacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 })
+	isOfRecipe := func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 }
+	return !v.IsVacuous() && (v.Property == property.ZooKeeperModel || slices.ContainsFunc(recipes.All(), isOfRecipe))
 }
 
 // waiveExpectations marks every verdict as expected. It is called after a user has changed the run

@@ -12,17 +12,18 @@ import (
 
 // The properties that a scenario can expect to hold or to be violated. [All] has their definitions.
 const (
-	Linearizable  = "linearizable"
-	Sequential    = "sequential"
-	Causal        = "causal"
-	Eventual      = "eventual"
-	Convergence   = "convergence"
-	Termination   = "termination"
-	LockAvailable = "lock-available"
-	Stability     = "stability"
-	SessionExpiry = "session-expiry"
-	Workload      = "workload"
-	NoFailure     = "no-failure"
+	Linearizable   = "linearizable"
+	Sequential     = "sequential"
+	Causal         = "causal"
+	Eventual       = "eventual"
+	Convergence    = "convergence"
+	Termination    = "termination"
+	LockAvailable  = "lock-available"
+	Stability      = "stability"
+	SessionExpiry  = "session-expiry"
+	ZooKeeperModel = "zookeeper-model"
+	Workload       = "workload"
+	NoFailure      = "no-failure"
 )
 
 // The names under which verdicts on measurements are reported. A scenario can give expected ranges
@@ -128,6 +129,11 @@ func otherProperties() []invariant.Description {
 			Name:      Stability,
 			Statement: "Without a fault, no client is disconnected, no session expires and no leader is deposed, however slow links and disks are within the timeouts.",
 			Source:    "Aguilera, Delporte-Gallet, Fauconnier, Toueg: Stable leader election, DISC 2001",
+		},
+		{
+			Name:      ZooKeeperModel,
+			Statement: "Every response and watch event, every server's tree, and the life of every session agree with a sequential model of ZooKeeper.",
+			Source:    "Apache ZooKeeper: Programmer's Guide",
 		},
 		{
 			Name:      SessionExpiry,

@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
+	"quorumlab/checker/zkmodel"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/notes"
@@ -63,6 +64,9 @@ type Recorder struct {
 	// expiry checks that the ZooKeeper sessions of crashed clients expire in time. It is nil unless
 	// the scenario expects that.
 	expiry *expiryChecker
+	// model compares the coordination service with a model of ZooKeeper. It is nil unless the run has
+	// a fuzzer or the scenario expects that.
+	model *zkmodel.Checker
 	// truth collects facts that clients cannot observe, such as each replica's values. It is nil
 	// unless Config.GroundTruth is set.
 	truth *truthRecorder
@@ -99,6 +103,9 @@ func NewRecorder(w *sim.World, config Config) (*Recorder, error) {
 		invariants = protocol.Lab.Invariants
 		if config.Expect.Names(property.Stability) {
 			r.stability = &stabilityChecker{faults: &r.Faults, until: config.FirstFault}
+		}
+		if config.Expect.Names(property.ZooKeeperModel) || zkmodel.HasFuzzer(protocol) {
+			r.model = zkmodel.NewChecker(w.Setup())
 		}
 		if config.Expect.Names(property.SessionExpiry) {
 			r.expiry = &expiryChecker{faults: &r.Faults, sessions: map[protocols.NodeID]clientSession{}}
@@ -154,6 +161,9 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	}
 	if r.expiry != nil {
 		r.expiry.observe(w, step)
+	}
+	if r.model != nil {
+		r.model.Observe(w, step)
 	}
 	if r.truth != nil {
 		r.truth.observe(w, step)
@@ -225,6 +235,9 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 	}
 	if r.expiry != nil {
 		recording.Timing = append(recording.Timing, r.expiry.verdict())
+	}
+	if r.model != nil {
+		recording.Invariants = append(recording.Invariants, r.model.Verdict())
 	}
 	if r.truth != nil {
 		recording.GroundTruth = r.truth.finish(recording)

@@ -54,7 +54,7 @@ type Environment struct {
 // banks, in the order of their names.
 func All() []Recipe {
 	dump, publisher, subscriber := configRecipes()
-	return []Recipe{auditorRecipe(), balancerRecipe(), bankRecipe(), brokerRecipe(), dump, jobRecipe(), lockRecipe(), jobTargetRecipe(), publisher, resourceRecipe(), subscriber, tellerRecipe(), webRecipe()}
+	return []Recipe{auditorRecipe(), balancerRecipe(), bankRecipe(), brokerRecipe(), dump, fuzzerRecipe(), jobRecipe(), lockRecipe(), jobTargetRecipe(), publisher, resourceRecipe(), subscriber, tellerRecipe(), webRecipe()}
 }
 
 // Names returns the names of all kinds of simulated application, such as "bank" and "lock", in

@@ -73,6 +73,7 @@ protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip hash/adl
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/grayfailure protocols/internal/pages
 	protocols/zookeeper/... net/netip
 protocols/recipes pure: protocols/commit protocols/kv protocols/mutant protocols/zookeeper protocols/zookeeper/tree
+	protocols/zookeeper/fuzzer
 protocols/catalog pure: protocols/...
 
 # The virtual links, and the real node. A real node knows nothing of the simulator or the checkers.

@@ -1,0 +1,211 @@
+package zkmodel
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/fuzzer"
+	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/sim"
+)
+
+// Checker compares one simulated run with the model. It implements sim.Observer.
+type Checker struct {
+	setup  *sim.Setup
+	result verdict.Verdict
+	// stopped is true after a violation, or once servers have delivered different logs.
+	stopped bool
+	// step is the step that is being checked.
+	step *sim.Step
+	// servers[i] is what the checker knows about server i+1.
+	servers []server
+	// copiedZxid is the zxid at which a snapshot and a backup were last checked.
+	copiedZxid int64
+	committedLog
+	calmPeriod
+}
+
+// server is what the checker knows about the current incarnation of a server.
+type server struct {
+	id protocols.NodeID
+	// node is the server itself. The checker reads its options and its leader, and compares its tree
+	// with the model.
+	node *zookeeper.Server
+	// delivered counts the log entries that the server has applied.
+	delivered int
+	// zxid is the zxid of the last operation in those entries.
+	zxid int64
+	// auditedZxid is the zxid at which the server's whole state was last compared with the model.
+	auditedZxid int64
+	// hasRestored is true if the server has restored a snapshot in the current step.
+	hasRestored bool
+	connections []*connection
+	serverClock
+}
+
+// HasFuzzer reports whether a protocol includes clients that send random requests to the
+// coordination service.
+func HasFuzzer(protocol *protocols.Protocol) bool {
+	return slices.ContainsFunc(protocol.Parameters, func(p protocols.Parameter) bool { return p.Name == fuzzer.FeaturesParameter })
+}
+
+// NewChecker returns a checker for a run with the given setup, or nil if the setup's servers are not
+// those of the coordination service.
+func NewChecker(setup *sim.Setup) *Checker {
+	if setup.NewStateMachine == nil {
+		return nil
+	}
+	initial, ok := setup.NewStateMachine().(*tree.Tree)
+	if !ok {
+		return nil
+	}
+	c := &Checker{
+		setup: setup, result: verdict.Verdict{Property: property.ZooKeeperModel, Status: verdict.Holds},
+		servers: make([]server, setup.Servers()), committedLog: newCommittedLog(initial),
+		calmPeriod: calmPeriod{heard: map[int64]time.Duration{}, dueSince: map[*znode]time.Duration{}, overdue: map[attachment]bool{}},
+	}
+	for i := range c.servers {
+		if id := protocols.NodeID(i + 1); setup.Members == nil || slices.Contains(setup.Members, id) {
+			c.voters = append(c.voters, id)
+		}
+	}
+	return c
+}
+
+// Verdict returns the verdict on the steps so far.
+func (c *Checker) Verdict() verdict.Verdict { return c.result }
+
+// violate records a violation in the current step, unless there has been an earlier one.
+func (c *Checker) violate(detail i18n.Message) {
+	if !c.stopped {
+		c.stopped, c.result.Status, c.result.Detail, c.result.Step = true, verdict.Violated, detail, c.step.Number
+		c.result.Exercised++
+	}
+}
+
+// Observe checks the next step of the run.
+func (c *Checker) Observe(w *sim.World, step *sim.Step) {
+	if c.stopped {
+		return
+	}
+	c.step = step
+	if step.Fault != nil || step.Stopped != 0 {
+		c.disturb()
+	}
+	if step.Node != 0 && int(step.Node) <= len(c.servers) {
+		c.observeServer(&c.servers[step.Node-1], w.Nodes[step.Node-1].Node)
+	}
+	if step.Stopped != 0 && int(step.Stopped) <= len(c.servers) {
+		c.servers[step.Stopped-1] = server{}
+	}
+}
+
+// observeServer checks a step in which a server has handled an event. node is nil if the server
+// has stopped in the same step.
+func (c *Checker) observeServer(s *server, node protocols.Node) {
+	if _, isBoot := c.step.Event.(protocols.Recovered); isBoot {
+		*s = server{id: c.step.Node, serverClock: newServerClock(c.step.Clock)}
+	}
+	inner, isUp := protocols.As[*zookeeper.Server](node)
+	if isUp {
+		s.node = inner
+	} else if s.node == nil {
+		return
+	}
+	before := s.zxid
+	s.advanceClock(c.step.Clock)
+	c.onEvent(s)
+	for _, effect := range c.step.Effects {
+		switch e := effect.(type) {
+		case protocols.Note:
+			c.onNote(s, &e)
+		case protocols.Send:
+			if int(e.To) > len(c.servers) {
+				c.onMessageToClient(s, e.To, e.Message)
+			}
+		}
+		if c.stopped {
+			return
+		}
+	}
+	if isUp {
+		c.checkTiming(s, before)
+		for _, conn := range s.connections {
+			c.checkNothingOwed(s, conn)
+		}
+		c.checkReplica(s, before)
+	}
+	s.hasRestored = false
+}
+
+// onEvent records the event that a server handles in the current step.
+func (c *Checker) onEvent(s *server) {
+	switch e := c.step.Event.(type) {
+	case protocols.Disconnected:
+		s.removeConnection(e.Peer)
+	case protocols.Received:
+		if int(e.From) <= len(c.servers) {
+			c.onMessageFromServer(s, e.Message)
+			return
+		}
+		switch m := e.Message.(type) {
+		case zookeeper.ConnectRequest:
+			s.removeConnection(e.From)
+			s.connections = append(s.connections, &connection{
+				client: e.From, hello: m, zxid: s.zxid, openedAt: s.clock, lastHeard: s.clock, waitingSince: c.calmTime,
+			})
+		case zookeeper.CloseConnection:
+			s.removeConnection(e.From)
+		case zookeeper.Request:
+			if conn := s.connection(e.From); conn != nil {
+				c.onRequest(s, conn, m)
+			}
+		}
+	}
+}
+
+// onMessageToClient checks a message that a server sends to a client.
+func (c *Checker) onMessageToClient(s *server, client protocols.NodeID, message protocols.Message) {
+	conn := s.connection(client)
+	if conn == nil {
+		c.violate(i18n.New("zkmodel.no-connection", "Server", c.name(s.id), "Client", c.name(client), "Message", describe(message)))
+		return
+	}
+	switch m := message.(type) {
+	case zookeeper.ConnectResponse:
+		c.checkConnectResponse(s, conn, m)
+	case zookeeper.CloseConnection:
+		c.checkCloseReason(s, conn, m.Reason)
+		s.removeConnection(client)
+	case zookeeper.WatchEvent:
+		c.checkWatchEvent(s, conn, m)
+	case zookeeper.Response:
+		c.checkResponse(s, conn, &m)
+	}
+}
+
+// name returns the name of a node in the scenario.
+func (c *Checker) name(id protocols.NodeID) string { return c.setup.Name(id) }
+
+// connection returns the server's open connection to a client, or nil.
+func (s *server) connection(client protocols.NodeID) *connection {
+	for _, conn := range s.connections {
+		if conn.client == client {
+			return conn
+		}
+	}
+	return nil
+}
+
+// removeConnection forgets the server's connection to a client, if it has one.
+func (s *server) removeConnection(client protocols.NodeID) {
+	s.connections = slices.DeleteFunc(s.connections, func(conn *connection) bool { return conn.client == client })
+}
+
+// milliseconds converts a number of milliseconds to a duration.
+func milliseconds(count int32) time.Duration { return time.Duration(count) * time.Millisecond }

@@ -1,0 +1,25 @@
+// Package zkmodel checks the servers of the coordination service, in a simulated run, against a
+// sequential model of ZooKeeper. The model follows ZooKeeper's Programmer's Guide and the
+// differences that packages zookeeper and tree document. It uses those packages' types, and none of
+// their logic.
+//
+// The model executes the log in the order in which it is committed, and keeps the state after each
+// zxid. No search is needed, and no outcome is unknown: a request whose client has gone either
+// appears in the log or does not. A [Checker] watches the messages at the servers' ends of the
+// connections, so it can check any client. Package fuzzer has one that uses the whole API.
+//
+//   - state.go, read.go, write.go, acl.go and quota.go are the model.
+//   - log.go executes the log. Each entry must be the next unanswered request of its connection.
+//   - connection.go checks that responses come in order, show no older state than the client has
+//     seen, and equal the model's result at their zxid. A write, and so a sync, must be answered
+//     from the log, which makes a read after it fresh.
+//   - session.go checks that connections begin and end exactly when they must.
+//   - watches.go checks that each watch fires exactly when it must, before any later response.
+//   - reconfig.go checks changes of the members.
+//   - timing.go checks that sessions do not expire early, and that sessions, containers, TTL znodes
+//     and requests do not stay for ever.
+//   - replica.go compares each server's tree, its snapshots and its backups with the model.
+//
+// If servers deliver different logs, there is no order to check against, and the checker stops. The
+// invariants of the replicating protocol report that.
+package zkmodel

@@ -1,0 +1,167 @@
+package zkmodel
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// serverLine matches a line of ZooKeeper's configuration for a server with one address. Its groups
+// are the ID, the host, the two ports for servers, the role, and the host and port for clients.
+var serverLine = regexp.MustCompile(`^server\.(\d+)=([\w.-]+|\[[\w:]+\]):(\d+):(\d+)(?::(participant|observer))?(?:;(?:([\w.-]+|\[[\w:]+\]):)?(\d+))?$`)
+
+// member is one server in a configuration.
+type member struct {
+	// line describes the server as /zookeeper/config does.
+	line    string
+	isVoter bool
+	// ports holds host:port for the quorum, for elections and, if it is given, for clients.
+	ports []string
+}
+
+// configuration holds the servers of an ensemble by ID.
+type configuration map[int]member
+
+// parseConfiguration parses lines that are separated by commas or newlines, and ignores the one with
+// the version. It returns false if a line is invalid or an ID occurs twice.
+func parseConfiguration(text string) (configuration, bool) {
+	servers := configuration{}
+	for line := range strings.FieldsSeq(strings.ReplaceAll(text, ",", "\n")) {
+		if strings.HasPrefix(line, "version=") {
+			continue
+		}
+		part := serverLine.FindStringSubmatch(line)
+		if part == nil {
+			return nil, false
+		}
+		id, _ := strconv.Atoi(part[1])
+		if _, isDuplicate := servers[id]; isDuplicate {
+			return nil, false
+		}
+		m := member{
+			line:    fmt.Sprintf("server.%d=%s:%s:%s:%s", id, part[2], part[3], part[4], cmp.Or(part[5], "participant")),
+			isVoter: part[5] != "observer", ports: []string{part[2] + ":" + part[3], part[2] + ":" + part[4]},
+		}
+		if part[7] != "" {
+			m.ports = append(m.ports, cmp.Or(part[6], "0.0.0.0")+":"+part[7])
+			m.line += ";" + m.ports[2]
+		}
+		servers[id] = m
+	}
+	return servers, true
+}
+
+// voters returns the IDs of the voters in increasing order.
+func (servers configuration) voters() (ids []protocols.NodeID) {
+	for _, id := range slices.Sorted(maps.Keys(servers)) {
+		if servers[id].isVoter {
+			ids = append(ids, protocols.NodeID(id))
+		}
+	}
+	return ids
+}
+
+// String returns the configuration as /zookeeper/config lists it, without the version.
+func (servers configuration) String() string {
+	var text strings.Builder
+	for _, id := range slices.Sorted(maps.Keys(servers)) {
+		text.WriteString(servers[id].line + "\n")
+	}
+	return text.String()
+}
+
+// change applies an incremental request to the configuration, and reports whether it is valid. A
+// joining server needs an address for clients, and may share no port with another server.
+func (servers configuration) change(request *zookeeper.ReconfigRequest) bool {
+	for leaving := range strings.FieldsSeq(strings.ReplaceAll(request.Leaving, ",", " ")) {
+		id, err := strconv.Atoi(leaving)
+		if err != nil {
+			return false
+		}
+		delete(servers, id)
+	}
+	joining, ok := parseConfiguration(request.Joining)
+	for _, id := range slices.Sorted(maps.Keys(joining)) {
+		servers[id] = joining[id]
+		ok = ok && len(joining[id].ports) == 3
+		for _, other := range slices.Sorted(maps.Keys(servers)) {
+			for _, port := range servers[other].ports {
+				ok = ok && (other == id || !slices.Contains(joining[id].ports, port))
+			}
+		}
+	}
+	return ok
+}
+
+// decideReconfig returns the configuration that a client's request leads to in this state, or the
+// reason for refusing the request.
+func (s *state) decideReconfig(sessionID int64, request *zookeeper.ReconfigRequest) (configuration, tree.Code) {
+	n, client := s.get(configPath), s.session(sessionID)
+	servers, ok := parseConfiguration(cmp.Or(request.Members, n.data))
+	switch {
+	case request.FromVersion != -1 && request.FromVersion != n.stat.Mzxid:
+		return nil, tree.BadVersion
+	case !ok || request.Members == "" && !servers.change(request) || len(servers.voters()) < 2:
+		return nil, tree.BadArguments
+	case client == nil || !permits(n.acl, tree.Write, client.identities):
+		return nil, tree.NoAuth
+	}
+	return servers, tree.OK
+}
+
+// isReconfig reports whether a request is one to change the members.
+func isReconfig(r *request) bool { return r.Operation.Op == tree.Reconfigure }
+
+// checkReconfigDone checks a client's change of members that is being committed with the given list
+// of servers. The leader must have derived that list from a state in which the request was valid, and
+// no other client's change may have come in between.
+func (c *Checker) checkReconfigDone(t *transaction, conn *connection, r *request, servers string) {
+	var want string
+	for zxid := min(max(r.oldestZxid, c.lastReconfig), c.lastZxid()); zxid <= c.lastZxid(); zxid++ {
+		next, code := c.stateAt(zxid).decideReconfig(conn.session, &r.Reconfig)
+		if want = describeCode(code); code == tree.OK {
+			want = next.String()
+		}
+		if want == servers && c.setup.Parameters["reconfigure"] == "yes" {
+			c.lastReconfig = t.zxid
+			return
+		}
+	}
+	c.violate(i18n.New("zkmodel.wrong-reconfig", "Client", c.name(conn.client), "Request", describeRequest(&r.Request), "Zxid", t.zxid,
+		"Got", strconv.Quote(servers), "Want", strconv.Quote(want)))
+}
+
+// reconfigRefusal returns the error code with which a server may answer a request to change the
+// members that is not in the log. If several codes are right, it returns the server's own, got.
+func (c *Checker) reconfigRefusal(s *server, conn *connection, r *request, got tree.Code) (want tree.Code) {
+	switch {
+	case !s.node.Options.ReconfigEnabled:
+		return tree.ReconfigDisabled
+	case len(s.node.Options.Specs) == 0:
+		return tree.Unimplemented
+	case got == tree.ReconfigInProgress:
+		return got
+	}
+	for zxid := r.oldestZxid; zxid <= c.lastZxid(); zxid++ {
+		switch _, want = c.stateAt(zxid).decideReconfig(conn.session, &r.Reconfig); {
+		case want != tree.OK:
+		case !c.setup.Protocol.SupportsReconfigure:
+			want = tree.Unimplemented
+		default: // The replicating protocol may refuse a valid change.
+			want = tree.NewConfigNoQuorum
+		}
+		if want == got {
+			break
+		}
+	}
+	return want
+}

@@ -1,0 +1,257 @@
+package zkmodel
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper"
+)
+
+// That nothing happens too early is checked on the clock of the server that acts, from the messages
+// that have reached that server. These checks therefore hold under any fault. That something happens
+// at all is checked only in calm periods.
+
+const (
+	// tickTimer is the name of the timer at which a server maintains its sessions.
+	tickTimer = "sessions"
+	// commitTicks is the longest time, in ticks, that a commit may take in a calm period, and also the
+	// longest time between two commits.
+	commitTicks = 5
+	// slackTicks is the time, in ticks, that a calm ensemble gets in addition to each deadline.
+	slackTicks = 3 * commitTicks
+)
+
+// serverClock holds what the checker knows about a server's past, as readings of that server's clock.
+type serverClock struct {
+	// clock is the reading in the server's latest step.
+	clock time.Duration
+	// hasGoneBack is true if the clock has been set back, so that durations on it mean nothing.
+	hasGoneBack bool
+	// leader is the server's leader before the current step, or 0. It has been so since leaderSince.
+	leader      protocols.NodeID
+	leaderSince time.Duration
+	// lastContact is when the server last led or heard from another server.
+	lastContact time.Duration
+	// renewed holds, at a leader, when it last learned that the client of each session was alive.
+	renewed map[int64]time.Duration
+	// queueLength is how many operations of the server waited for the log after its last step.
+	queueLength int
+}
+
+// calmPeriod tracks for how long the ensemble has had no fault, one leader, and prompt commits.
+type calmPeriod struct {
+	// calmTime is the sum of the ticks of all leaders. The other times here are values of it.
+	calmTime time.Duration
+	// calmSince is when the current calm period began.
+	calmSince time.Duration
+	// lastCommit is when the latest batch of operations was committed.
+	lastCommit time.Duration
+	// heard holds when any server last received a sign of life for each session.
+	heard map[int64]time.Duration
+	// dueSince holds since when the leader has been allowed to delete each container or TTL znode.
+	dueSince map[*znode]time.Duration
+	// configSince is when /zookeeper/config last listed the leader's voters.
+	configSince time.Duration
+
+	// overdue holds the connections whose sessions some leader has been allowed to expire.
+	overdue map[attachment]bool
+	// expired holds the sessions whose expiry has been committed in the current step.
+	expired []*session
+}
+
+// newServerClock returns the record for a server that boots when its clock has the given reading.
+func newServerClock(now time.Duration) serverClock {
+	return serverClock{clock: now, leaderSince: now, lastContact: now, renewed: map[int64]time.Duration{}}
+}
+
+// advanceClock records the reading of the server's clock in a new step.
+func (s *serverClock) advanceClock(now time.Duration) {
+	s.clock, s.hasGoneBack = now, s.hasGoneBack || now < s.clock
+}
+
+// disturb ends the current calm period.
+func (p *calmPeriod) disturb() { p.calmSince = p.calmTime }
+
+// calmFor returns for how long it has been calm since the given calm time.
+func (p *calmPeriod) calmFor(since time.Duration) time.Duration {
+	return p.calmTime - max(since, p.calmSince)
+}
+
+// hear records a sign of life from the client of a session.
+func (p *calmPeriod) hear(id int64) { p.heard[id] = p.calmTime }
+
+// onCommit records that a batch with the given timestamp in milliseconds has been committed.
+func (c *Checker) onCommit(stamp int64) {
+	c.lastCommit = c.calmTime
+	for i := range c.servers {
+		if s := &c.servers[i]; s.isLeader() && s.clock-time.Duration(stamp)*time.Millisecond > commitTicks*s.node.Options.Tick {
+			c.disturb()
+		}
+	}
+}
+
+// isLeader reports whether the server is up and believed that it led before the current step.
+func (s *server) isLeader() bool { return s.id != 0 && s.leader == s.id }
+
+// onMessageFromServer records a message that a server has received from another one.
+func (c *Checker) onMessageFromServer(s *server, message protocols.Message) {
+	s.lastContact = s.clock
+	if touch, ok := message.(zookeeper.TouchSessions); ok {
+		for _, id := range touch.Sessions {
+			c.hear(id)
+			if s.isLeader() && c.stateAt(s.zxid).session(id) != nil {
+				s.renewed[id] = s.clock
+			}
+		}
+	}
+}
+
+// checkTiming makes the checks that involve time at the end of a server's step. before is the
+// server's zxid at the beginning of the step.
+func (c *Checker) checkTiming(s *server, before int64) {
+	if s.isLeader() {
+		s.lastContact = s.clock
+	}
+	if fired, ok := c.step.Event.(protocols.TimerFired); ok && fired.Timer.Name == tickTimer {
+		c.checkTick(s, before)
+	}
+	for _, open := range c.expired {
+		if !c.overdue[attachment{open.id, open.attachment}] {
+			c.violate(i18n.New("zkmodel.expired-early", "Session", open.id, "Timeout", milliseconds(open.timeout)))
+		}
+	}
+	c.expired = nil
+	for zxid := before + 1; zxid <= s.zxid && s.isLeader(); zxid++ {
+		s.renewed[c.history[zxid].opened] = s.clock
+	}
+	if s.leader != s.node.Leader {
+		s.leader, s.leaderSince = s.node.Leader, s.clock
+		clear(s.renewed)
+		c.disturb()
+	}
+	if len(s.node.Queue) < s.queueLength { // The server's requests make progress.
+		for _, conn := range s.connections {
+			conn.waitingSince = c.calmTime
+		}
+	}
+	s.queueLength = len(s.node.Queue)
+}
+
+// checkTick checks what a server has done at a tick.
+func (c *Checker) checkTick(s *server, before int64) {
+	if !s.hasGoneBack {
+		c.checkTouches(s)
+		c.checkConnectionTimeouts(s)
+	}
+	if !s.isLeader() {
+		return
+	}
+	for _, open := range c.stateAt(before).sessions {
+		since, isRenewed := s.renewed[open.id]
+		if !isRenewed {
+			since = s.leaderSince
+		}
+		if s.hasGoneBack || s.clock-since >= milliseconds(open.timeout) {
+			c.overdue[attachment{open.id, open.attachment}] = true
+		}
+	}
+	tick := s.node.Options.Tick
+	c.calmTime += tick
+	hasRival := slices.ContainsFunc(c.servers, func(other server) bool { return other.isLeader() && other.id != s.id })
+	if hasRival || s.hasGoneBack || c.calmTime-c.lastCommit > commitTicks*tick {
+		c.disturb()
+	}
+	c.checkExpiryIsTimely(s)
+	c.checkDeletionsAreTimely(s)
+	c.checkConfigIsTimely(s)
+}
+
+// checkTouches checks that a server tells its leader at a tick of each client that has sent a request
+// since the last one, and of no client that has been silent for its whole session timeout.
+func (c *Checker) checkTouches(s *server) {
+	var touched []int64
+	for _, effect := range c.step.Effects {
+		if send, ok := effect.(protocols.Send); ok {
+			if touch, ok := send.Message.(zookeeper.TouchSessions); ok && send.To == s.leader {
+				touched = touch.Sessions
+			}
+		}
+	}
+	for _, conn := range s.connections {
+		silence, timeout := s.clock-conn.lastHeard, milliseconds(s.timeoutFor(conn))
+		isDue := conn.isTouchDue && conn.number != 0 && s.leader != 0 && silence <= timeout/3
+		switch conn.isTouchDue = false; {
+		case isDue && s.isLeader():
+			s.renewed[conn.session] = max(conn.lastHeard, s.leaderSince)
+		case isDue && !slices.Contains(touched, conn.session):
+			c.violate(i18n.New("zkmodel.not-touched", "Server", c.name(s.id), "Client", c.name(conn.client)))
+		case silence > timeout && slices.Contains(touched, conn.session):
+			c.violate(i18n.New("zkmodel.wrongly-touched", "Server", c.name(s.id), "Client", c.name(conn.client), "Silence", silence))
+		}
+	}
+}
+
+// checkConnectionTimeouts checks the connections that a server has kept at a tick. A server that
+// is cut off must disconnect a client before the session can expire, and a calm one must answer.
+func (c *Checker) checkConnectionTimeouts(s *server) {
+	options := &s.node.Options
+	for _, conn := range s.connections {
+		timeout := milliseconds(s.timeoutFor(conn))
+		isWaiting := conn.session == 0 || len(conn.pending) > 0 && !slices.ContainsFunc(conn.pending, isReconfig)
+		switch {
+		case conn.readOnly != nil:
+			if s.clock-conn.lastHeard > timeout {
+				conn.closeReason = zookeeper.ReasonReadOnlyTimeout
+			}
+		case s.clock-max(s.lastContact, conn.openedAt) > timeout/3:
+			conn.closeReason = zookeeper.ReasonNoLeader
+		case !isWaiting || s.zxid < c.lastZxid():
+		case c.calmFor(conn.waitingSince) > timeout+milliseconds(options.MinSessionTimeout)+2*slackTicks*options.Tick:
+			c.violate(i18n.New("zkmodel.stalled", "Server", c.name(s.id), "Client", c.name(conn.client), "Duration", c.calmFor(conn.waitingSince)))
+		}
+	}
+}
+
+// checkExpiryIsTimely checks that no session outlives its silent client in a calm period. A server
+// reports a client as alive for a third of the timeout, and the first attempt to expire it may be lost.
+func (c *Checker) checkExpiryIsTimely(leader *server) {
+	for _, open := range c.stateAt(c.lastZxid()).sessions {
+		timeout := milliseconds(open.timeout)
+		if silence := c.calmFor(c.heard[open.id]); silence > timeout*7/3+commitTicks*leader.node.Options.Tick {
+			c.violate(i18n.New("zkmodel.not-expired", "Session", open.id, "Timeout", timeout, "Duration", silence))
+		}
+	}
+}
+
+// checkDeletionsAreTimely checks that empty containers and expired TTL znodes are deleted in a calm
+// period.
+func (c *Checker) checkDeletionsAreTimely(leader *server) {
+	options := &leader.node.Options
+	for _, n := range c.stateAt(c.lastZxid()).znodes {
+		if !n.isDue(leader.clock.Milliseconds()) {
+			continue
+		}
+		if since, known := c.dueSince[n]; !known {
+			c.dueSince[n] = c.calmTime
+		} else if c.calmFor(since) > options.ContainerInterval*3/2+slackTicks*options.Tick {
+			c.violate(i18n.New("zkmodel.not-deleted", "Path", n.path, "Duration", c.calmFor(since)))
+		}
+	}
+}
+
+// checkConfigIsTimely checks that /zookeeper/config comes to list the voters in a calm period.
+func (c *Checker) checkConfigIsTimely(leader *server) {
+	options := &leader.node.Options
+	if c.calmFor(c.configSince) <= slackTicks*options.Tick || len(options.Specs) < len(c.servers) || leader.node.Reconfig.Request != 0 {
+		return
+	}
+	servers, ok := parseConfiguration(c.stateAt(c.lastZxid()).get(configPath).data)
+	if voters := servers.voters(); !ok || slices.Equal(voters, c.voters) {
+		c.configSince = c.calmTime
+	} else if c.calmFor(c.configSince) > 2*slackTicks*options.Tick {
+		c.violate(i18n.New("zkmodel.wrong-voters", "Got", fmt.Sprint(voters), "Want", fmt.Sprint(c.voters), "Duration", c.calmFor(c.configSince)))
+	}
+}

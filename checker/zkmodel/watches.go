@@ -1,0 +1,223 @@
+package zkmodel
+
+import (
+	"slices"
+	"strings"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// watchType is a type of watch, with the number of ZooKeeper's WatcherType.
+type watchType int32
+
+// These are the types of watch. anyWatch stands for all of them in a request to check or remove one.
+const (
+	childWatch watchType = 1 + iota
+	dataWatch
+	anyWatch
+	persistentWatch
+	recursiveWatch
+)
+
+// watch is one watch of a connection.
+type watch struct {
+	path string
+	kind watchType
+}
+
+// watchSet holds the watches of a connection, and the events that they have caused.
+type watchSet struct {
+	watches []watch
+	// dueEvents holds the events that the server has yet to send, in order.
+	dueEvents []dueEvent
+	// restoreEvents holds the events without a zxid that the server has sent since its last response.
+	// The response to a request that restores watches must follow, and account for them.
+	restoreEvents []zookeeper.WatchEvent
+}
+
+// dueEvent is a watch event that the model expects.
+type dueEvent struct {
+	zookeeper.WatchEvent
+	// isOptional is true if the client's permission to read the znode depends on when it is checked.
+	isOptional bool
+}
+
+// isWatchRequest reports whether an opcode adds, checks, removes or restores watches.
+func isWatchRequest(op tree.Op) bool {
+	return op == zookeeper.AddWatch || op == zookeeper.CheckWatches || op == zookeeper.RemoveWatches || op == zookeeper.SetWatches || op == zookeeper.SetWatches2
+}
+
+// firesFor reports whether a change triggers the watch.
+func (w watch) firesFor(change *tree.Change) bool {
+	ofChildren := change.Kind == tree.ChildrenChanged
+	switch w.kind {
+	case recursiveWatch:
+		return !ofChildren && (w.path == change.Path || w.path == "/" || w.path != "" && strings.HasPrefix(change.Path, w.path+"/"))
+	case dataWatch:
+		return w.path == change.Path && !ofChildren
+	case childWatch:
+		return w.path == change.Path && (ofChildren || change.Kind == tree.Deleted)
+	}
+	return w.path == change.Path
+}
+
+// addWatch sets a watch, unless the connection has it already.
+func (w *watchSet) addWatch(path string, kind watchType) {
+	if !slices.Contains(w.watches, watch{path, kind}) {
+		w.watches = append(w.watches, watch{path, kind})
+	}
+}
+
+// watchAfterRead sets the watch that a read with the given error code leaves behind, if any.
+func (w *watchSet) watchAfterRead(r *zookeeper.Request, code tree.Code) {
+	switch op := r.Operation.Op; {
+	case !r.Watch || code != tree.OK && (code != tree.NoNode || op != tree.Exists):
+	case op == tree.Exists || op == tree.GetData:
+		w.addWatch(r.Operation.Path, dataWatch)
+	case op == tree.GetChildren || op == tree.GetChildrenStat:
+		w.addWatch(r.Operation.Path, childWatch)
+	}
+}
+
+// advance triggers a connection's watches for all changes up to the given zxid. A client gets one
+// event for a change however many of its watches fire, and none if it may not read the znode.
+//
+// A server checks that permission after it has applied a whole log entry, by when the client may
+// have logged in or lost its session. ZooKeeper, too, applies a login ahead of earlier requests.
+func (c *Checker) advance(s *server, conn *connection, zxid int64) {
+	for ; conn.zxid < zxid && len(conn.watches) > 0; conn.zxid++ {
+		for _, change := range c.history[conn.zxid+1].changes {
+			fires := func(w watch) bool { return w.firesFor(&change) }
+			if !slices.ContainsFunc(conn.watches, fires) {
+				continue
+			}
+			conn.watches = slices.DeleteFunc(conn.watches, func(w watch) bool { return w.kind <= dataWatch && fires(w) })
+			mayRead := func(client *session) bool {
+				return permits(change.ACL, tree.Read, nil) || client != nil && permits(change.ACL, tree.Read, client.identities)
+			}
+			then, now := mayRead(c.clientAt(conn, conn.zxid)), mayRead(c.stateAt(s.zxid).session(conn.session))
+			if then || now {
+				event := zookeeper.WatchEvent{Zxid: conn.zxid + 1, Change: tree.Change{Kind: change.Kind, Path: change.Path}}
+				conn.dueEvents = append(conn.dueEvents, dueEvent{WatchEvent: event, isOptional: then != now})
+			}
+		}
+	}
+	conn.zxid = max(conn.zxid, zxid)
+}
+
+// isSameEvent reports whether a server's event equals the model's, which reveals no ACL.
+func isSameEvent(got, want zookeeper.WatchEvent) bool {
+	return got.Zxid == want.Zxid && got.Change.Kind == want.Change.Kind && got.Change.Path == want.Change.Path && got.Change.ACL == nil
+}
+
+// checkWatchEvent checks that a watch event is the next one that the model expects.
+func (c *Checker) checkWatchEvent(s *server, conn *connection, event zookeeper.WatchEvent) {
+	c.result.Exercised++
+	if event.Zxid == -1 {
+		conn.restoreEvents = append(conn.restoreEvents, event)
+		return
+	}
+	c.advance(s, conn, min(event.Zxid, s.zxid))
+	at := slices.IndexFunc(conn.dueEvents, func(due dueEvent) bool { return isSameEvent(event, due.WatchEvent) })
+	if at < 0 {
+		c.violateExtraEvent(s, conn, event, event.Zxid)
+		return
+	}
+	c.checkOptional(s, conn, conn.dueEvents[:at])
+	conn.dueEvents = slices.Delete(conn.dueEvents, 0, at+1)
+}
+
+// checkEventsSent checks that a server has sent a connection all watch events up to the given zxid.
+func (c *Checker) checkEventsSent(s *server, conn *connection, zxid int64) {
+	c.advance(s, conn, zxid)
+	c.checkOptional(s, conn, conn.dueEvents)
+	conn.dueEvents = conn.dueEvents[:0]
+}
+
+// checkOptional checks that a server was allowed to leave out the given events.
+func (c *Checker) checkOptional(s *server, conn *connection, skipped []dueEvent) {
+	for _, due := range skipped {
+		if !due.isOptional {
+			c.violateMissingEvent(s, conn, due.WatchEvent, due.Zxid)
+		}
+	}
+}
+
+// violateExtraEvent reports a watch event that the model does not expect.
+func (c *Checker) violateExtraEvent(s *server, conn *connection, event zookeeper.WatchEvent, zxid int64) {
+	c.violate(i18n.New("zkmodel.extra-event", "Server", c.name(s.id), "Client", c.name(conn.client), "Event", event.Describe(), "Zxid", zxid))
+}
+
+// violateMissingEvent reports a watch event that the server has not sent in time.
+func (c *Checker) violateMissingEvent(s *server, conn *connection, event zookeeper.WatchEvent, zxid int64) {
+	c.violate(i18n.New("zkmodel.missing-event", "Server", c.name(s.id), "Client", c.name(conn.client), "Event", event.Describe(), "Zxid", zxid))
+}
+
+// executeWatchRequest executes a request that adds, checks, removes or restores watches in the state
+// at the given zxid, and returns its error code.
+func (c *Checker) executeWatchRequest(s *server, conn *connection, r *zookeeper.Request, zxid int64) tree.Code {
+	w := &r.WatchRequest
+	matches := func(set watch) bool {
+		return set.path == w.Path && (set.kind == watchType(w.Kind) || watchType(w.Kind) == anyWatch)
+	}
+	switch op := r.Operation.Op; {
+	case op == zookeeper.SetWatches || op == zookeeper.SetWatches2:
+		c.restoreWatches(s, conn, w, zxid)
+	case op == zookeeper.AddWatch && (w.Kind == 0 || w.Kind == 1):
+		conn.addWatch(w.Path, persistentWatch+watchType(w.Kind))
+	case op == zookeeper.AddWatch, watchType(w.Kind) < childWatch, watchType(w.Kind) > recursiveWatch:
+		return tree.MarshallingError
+	case !slices.ContainsFunc(conn.watches, matches):
+		return tree.NoWatcher
+	case op == zookeeper.RemoveWatches:
+		conn.watches = slices.DeleteFunc(conn.watches, matches)
+	}
+	return tree.OK
+}
+
+// restoreWatches executes a request that restores watches. A one-time watch fires at once if its
+// znode has changed since the zxid in the request, and the server must have sent that event.
+func (c *Checker) restoreWatches(s *server, conn *connection, w *zookeeper.WatchRequest, zxid int64) {
+	fire := func(kind tree.ChangeKind, path string) {
+		event := zookeeper.WatchEvent{Zxid: -1, Change: tree.Change{Kind: kind, Path: path}}
+		if len(conn.restoreEvents) == 0 || !isSameEvent(conn.restoreEvents[0], event) {
+			c.violateMissingEvent(s, conn, event, zxid)
+			return
+		}
+		conn.restoreEvents = conn.restoreEvents[1:]
+	}
+	now := c.stateAt(zxid)
+	for _, path := range w.Data {
+		if n := now.get(path); n == nil {
+			fire(tree.Deleted, path)
+		} else if n.stat.Mzxid > w.RelativeZxid {
+			fire(tree.DataChanged, path)
+		} else {
+			conn.addWatch(path, dataWatch)
+		}
+	}
+	for _, path := range w.Exist {
+		if now.get(path) != nil {
+			fire(tree.Created, path)
+		} else {
+			conn.addWatch(path, dataWatch)
+		}
+	}
+	for _, path := range w.Children {
+		if n := now.get(path); n == nil {
+			fire(tree.Deleted, path)
+		} else if n.stat.Pzxid > w.RelativeZxid {
+			fire(tree.ChildrenChanged, path)
+		} else {
+			conn.addWatch(path, childWatch)
+		}
+	}
+	for _, path := range w.Persistent {
+		conn.addWatch(path, persistentWatch)
+	}
+	for _, path := range w.Recursive {
+		conn.addWatch(path, recursiveWatch)
+	}
+}
