@@ -88,6 +88,48 @@ type Lab struct {
 	// SettleTicks returns the number of ticks within which the nodes finish all pending work
 	// after the last fault has ended. If it is nil, the checker uses its default.
 	SettleTicks func(parameters map[string]string) int
+
+	// The remaining fields guide the runs that `sweep PROTOCOL` generates.
+
+	// SweepValues lists, by parameter name, the values that generated runs draw from, separated by
+	// spaces. A value that is listed twice is drawn twice as often. The values may change the
+	// Guarantees, and need not fit each other: a combination that New rejects is drawn again. Any
+	// other parameter has its default or one of its SwarmValues.
+	SweepValues map[string]string
+	// SweepApplications lists the sets of applications that generated runs draw from, if clients
+	// reach the protocol only through applications. A set maps each kind of application to its
+	// largest number of nodes. The clients use the applications of the kind "web".
+	SweepApplications []map[string]int
+	// Guarantees returns what a cluster with the given configuration promises. If it is nil, every
+	// configuration promises what the zero Guarantees do.
+	Guarantees func(Config) Guarantees
+	// Messages holds a value of each type of message that the nodes send to each other. A sweep
+	// reports the types that no run has sent.
+	Messages []Message
+}
+
+// Guarantees says what one configuration of a protocol promises, so that a generated run expects
+// neither more nor less. The zero value promises linearizability, the protocol's invariants,
+// termination and convergence under every kind of fault except gray failures. Properties and kinds
+// of fault have the names that scenarios use.
+type Guarantees struct {
+	// Waived lists the properties that the configuration does not promise.
+	Waived []string
+	// Extra lists further properties that it promises, such as "monotonic-reads".
+	Extra []string
+	// Conditional lists the properties that it promises only if all faults are of the kinds in
+	// ToleratedFaults, and links and disks are fast compared with a tick.
+	Conditional []string
+	// ToleratedFaults lists the kinds of fault under which the Conditional properties hold.
+	ToleratedFaults []string
+	// NeedsClocks is true if safety depends on clocks, as it does with leases. Clocks then never
+	// jump, and drift by at most DriftMax.
+	NeedsClocks bool
+	// DriftMax is the largest tolerated error in the rate of a clock, in percent.
+	DriftMax float64
+	// ToleratesGrayFailures is true if a majority makes progress while the other nodes have hung
+	// disks or links that lose large messages.
+	ToleratesGrayFailures bool
 }
 
 // Variant is one configuration of a protocol that the command `quorumlab report` includes in its

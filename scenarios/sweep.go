@@ -5,7 +5,9 @@ import (
 	"io"
 
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/internal/sweep"
+	"quorumlab/scenarios/runner"
 )
 
 // SweepOptions configures a sweep, which executes scenarios with many random seeds. It says which
@@ -44,8 +46,25 @@ const (
 // Modes returns the names of all values of Mode: "scripted", "swarm" (random faults) and "both".
 func Modes() []string { return sweep.Modes() }
 
-// Sweep executes scenarios with a range of seeds. It returns an error if the options are invalid.
-// If ctx ends, it returns the results so far, with SweepReport.Complete false and no error.
+// Generate returns the run that a sweep of the named protocol generates from a seed, as a scenario
+// whose faults and operations are written out. It must be executed with the same seed. Each override
+// has the form path=value, such as "cluster.nodes=5". Generate returns an error if the protocol is
+// unknown or an override is invalid.
+func (l *Lab) Generate(protocol string, seed uint64, overrides ...string) (*Scenario, error) {
+	generator, err := generate.New(l.Runner, protocol, overrides)
+	if err != nil {
+		return nil, err
+	}
+	drawn, err := generator.Draw(seed)
+	if err != nil {
+		return nil, err
+	}
+	return runner.SingleRun(drawn.Scenario, drawn.Scenario.Runs[0]), nil
+}
+
+// Sweep executes scenarios, and runs that it generates for protocols, with a range of seeds or for
+// a given time. It returns an error if the options are invalid. If ctx ends, it returns the results
+// so far, with SweepReport.Complete false and no error.
 func (l *Lab) Sweep(ctx context.Context, options SweepOptions) (*SweepReport, error) {
 	return sweep.Run(ctx, l.Runner, options)
 }

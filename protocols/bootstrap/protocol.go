@@ -37,6 +37,13 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 	p.Lab.CanProgress = func(_ map[string]string, members, healthy []protocols.NodeID) bool {
 		return len(healthy) == len(members)
 	}
+	p.Lab.Guarantees = func(config protocols.Config) (g protocols.Guarantees) {
+		if inner.Lab.Guarantees != nil {
+			g = inner.Lab.Guarantees(config)
+		}
+		g.ToleratesGrayFailures = false // The first start needs every member.
+		return g
+	}
 	p.Lab.CanRepair = inner.GuaranteesRepair
 	// Two nodes start for the first time, elect a leader and replicate one write. At any moment one of
 	// them crashes, and may come back with an empty disk or an older copy.

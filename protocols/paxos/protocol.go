@@ -67,6 +67,9 @@ func Protocol() protocols.Protocol {
 			Milestones:    milestones(),
 			// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
 			CheckBounds: protocols.ParseSettings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
+			SweepValues: sweepValues(),
+			Guarantees:  guarantees,
+			Messages:    messages(),
 			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "paxos", Title: "Multi-Paxos",

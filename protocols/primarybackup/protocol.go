@@ -69,6 +69,9 @@ func Protocol() protocols.Protocol {
 				"snapshot", "exactly-once",
 			),
 			CheckBounds: protocols.ParseSettings("clients=2 operations=2 crashes=1 breaks=1 losses=1 edits=1"),
+			SweepValues: sweepValues(),
+			Guarantees:  guarantees,
+			Messages:    messages(),
 			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "async-primary-backup", Title: "Primary-backup, asynchronous",

@@ -144,6 +144,7 @@ func (n *Node) nextUnusedTerm(term uint64) uint64 {
 func (n *Node) pollIncompleteLogs(out *protocols.Effects) {
 	n.IncompletePeers = map[protocols.NodeID]EntryID{}
 	out.SendOthers(n.Settings.Self, n.Settings.Nodes, IncompleteLog{Term: n.Term, Last: n.lastEntry(), WantsReply: true})
+	n.leadIfMostRecent(out) // A cluster of one node gets no reply.
 }
 
 // handle processes a peer's report that it has lost log entries with its disk. If that peer is the
@@ -165,6 +166,12 @@ func (m IncompleteLog) handle(n *Node, from protocols.NodeID, out *protocols.Eff
 		return // This node has not polled the others.
 	}
 	n.IncompletePeers[from] = m.Last
+	n.leadIfMostRecent(out)
+}
+
+// leadIfMostRecent makes this node the primary if all other nodes have reported an incomplete log,
+// and none of them is more recent than its own.
+func (n *Node) leadIfMostRecent(out *protocols.Effects) {
 	if len(n.IncompletePeers) < len(n.Settings.Nodes)-1 {
 		return
 	}

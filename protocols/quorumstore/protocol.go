@@ -60,6 +60,9 @@ func Protocol() protocols.Protocol {
 			// The model checker runs a write and two successive reads that overlap it. With --set
 			// writeback=off the second read can return an older value than the first.
 			CheckBounds: protocols.ParseSettings("asks=sides contacts=own clients=2 operations=2 read_repair=off"),
+			SweepValues: sweepValues(),
+			Guarantees:  guarantees,
+			Messages:    messages(),
 			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "sloppy-quorum", Title: "Quorum store, sloppy",

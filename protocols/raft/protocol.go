@@ -64,6 +64,9 @@ func Protocol() protocols.Protocol {
 			// The default check covers a write and a read in a cluster with a leader, an election
 			// at any moment, and a crash that may lose the disk.
 			CheckBounds: protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
+			SweepValues: sweepValues(),
+			Guarantees:  guarantees,
+			Messages:    messages(),
 			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "raft", Title: "Raft", Description: "Reads are confirmed by a round of heartbeats (read index).",

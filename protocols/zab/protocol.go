@@ -41,6 +41,9 @@ func Protocol() protocols.Protocol {
 			// connection. Two timers let an election end without the crashed node, whose log may
 			// then end with a transaction that the others never had (TRUNC).
 			CheckBounds: protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
+			SweepValues: sweepValues(),
+			Guarantees:  guarantees,
+			Messages:    messages(),
 			Mutants:     mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "zab", Title: "Zab",

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker/property"
 	"quorumlab/checker/record"
+	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -14,6 +15,12 @@ import (
 // ErrSwarmless is the error for running a scenario with random faults although it has no `swarm`
 // section, which says what faults to generate.
 var ErrSwarmless = errors.New("nothing ran: the scenario has no `swarm`")
+
+// ProtocolOf returns the protocol of a run, including the code of its applications. It reports false
+// if the run names an unknown protocol.
+func (r *Runner) ProtocolOf(run *spec.Run) (protocols.Protocol, bool) {
+	return r.vocabulary.Protocol(run)
+}
 
 // Swarm returns a copy of the given run in which random faults, generated from seed, replace the
 // faults that the scenario schedules. Only some of the run's expected results still apply:

@@ -63,6 +63,8 @@ func Protocol() protocols.Protocol {
 			Milestones: append(txnmanager.Milestones(), protocols.Milestones(
 				notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, Recovering)...),
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
+			SweepValues: sweepValues(),
+			Messages:    messages(),
 			Mutants:     mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
 				ID: "paxos-commit", Title: "Paxos Commit",

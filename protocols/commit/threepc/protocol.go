@@ -58,6 +58,9 @@ func Protocol() protocols.Protocol {
 			// clients contact other nodes is not needed for that, and multiplies the states by more
 			// than forty.
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
+			SweepValues: sweepValues(),
+			Guarantees:  guarantees,
+			Messages:    messages(),
 			Mutants:     mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
 				ID: "3pc-quorum", Title: "Three-phase commit, quorum",

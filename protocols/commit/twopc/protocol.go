@@ -67,6 +67,9 @@ func Protocol() protocols.Protocol {
 				notes.Decided.Milestones(notes.Commit, notes.Abort), notes.Blocked.Milestones("waits", "refused"),
 			),
 			CheckBounds: protocols.ParseSettings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
+			SweepValues: sweepValues(),
+			Guarantees:  guarantees,
+			Messages:    messages(),
 			Mutants:     mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{
 				ID: "2pc", Title: "Two-phase commit",

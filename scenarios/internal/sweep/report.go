@@ -24,10 +24,12 @@ import (
 type Failure struct {
 	// Scenario is the name of the scenario.
 	Scenario string `json:"scenario"`
+	// Protocol is the protocol for which the run was generated, or "" if it comes from a scenario.
+	Protocol string `json:"protocol,omitempty"`
 	verdict.Verdict
 	// Seed is the seed of the run.
 	Seed uint64 `json:"seed"`
-	// Mode says whether the run had the scenario's scripted faults or random ones.
+	// Mode says whether the run had the scenario's scripted faults or random ones, or was generated.
 	Mode Mode `json:"mode"`
 	// IsSlow is true if the run is the extra one with slow links and disks, which some seeds add to
 	// the run with random faults.
@@ -79,6 +81,14 @@ type SeedRange struct {
 	To uint64 `json:"to"`
 }
 
+// FirstFailure says when a sweep with a budget of time found its first failure.
+type FirstFailure struct {
+	// Seed is the seed of the failing run.
+	Seed uint64 `json:"seed"`
+	// Seconds is the wall-clock time from the start of the sweep to the end of that run.
+	Seconds float64 `json:"seconds"`
+}
+
 // Report is the outcome of a sweep, which executes scenarios with a range of seeds. `sweep --json`
 // prints it.
 type Report struct {
@@ -86,6 +96,12 @@ type Report struct {
 	Schema int `json:"schema"`
 	// Scenarios lists the names of the scenarios.
 	Scenarios []string `json:"scenario"`
+	// Protocols lists the protocols for which runs were generated.
+	Protocols []string `json:"protocols,omitempty"`
+	// BudgetSeconds is the limit on the sweep's wall-clock time, or 0 if there was none.
+	BudgetSeconds float64 `json:"budget_seconds,omitempty"`
+	// FirstFailure is nil unless the sweep had a budget and found a failure.
+	FirstFailure *FirstFailure `json:"first_failure,omitempty"`
 	// Range is the full range of seeds, even if this report covers only a part of it (see Shard).
 	Range SeedRange `json:"range"`
 	// Shard says which part of Range this report covers, if the seeds were divided among several
@@ -98,9 +114,13 @@ type Report struct {
 	// Refine is true if each step of a node was checked against the protocol's formal
 	// specification.
 	Refine bool `json:"refine,omitempty"`
-	// Done is the number of finished seeds.
+	// Done is the number of finished seeds. With a budget, each scenario and protocol has its own
+	// seeds, and Done is their sum.
 	Done uint64 `json:"seeds"`
-	// Complete is true if all seeds of the shard were finished.
+	// Runs is the number of finished runs.
+	Runs uint64 `json:"runs"`
+	// Complete is true if all seeds of the shard were finished, or if the sweep had a budget and was
+	// not interrupted.
 	Complete bool `json:"complete"`
 	// Failed holds the first unexpected verdict of each failing run, sorted by seed, scenario, run and mode.
 	Failed []Failure `json:"failed"`
@@ -122,7 +142,8 @@ type Report struct {
 	NeverReached []string `json:"never_reached"`
 	// Reached counts the runs in which each event of interest occurred. These are the events that
 	// the scenarios require, named "scenario/run: phrase", and the milestones that the protocols
-	// declare, named "protocol: event".
+	// declare, named "protocol: event". Generated runs add "protocol: message Name" and "protocol:
+	// fault kind".
 	Reached map[string]uint64 `json:"reached"`
 	// NeverTested lists the keys of Tested whose count is 0.
 	NeverTested []string `json:"never_exercised"`
@@ -136,13 +157,14 @@ type Report struct {
 // newReport returns an empty report on a sweep, the simulation of many random seeds. Its lists and
 // maps are not nil, so that JSON shows them as empty.
 func newReport() *Report {
-	return &Report{Schema: runner.ReportVersion, Failed: []Failure{}, Undecided: []Failure{}, Reached: map[string]uint64{}, Tested: map[string]uint64{}}
+	return &Report{Schema: runner.ReportVersion, Scenarios: []string{}, Failed: []Failure{}, Undecided: []Failure{}, Reached: map[string]uint64{}, Tested: map[string]uint64{}}
 }
 
 // addResult adds one run to the report: its verdicts, and which properties and events of interest
 // it exercised.
 func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode Mode, options runner.Options) {
 	run := &result.Run
+	r.Runs++
 	r.Steps += result.Steps
 	r.addVirtualSeconds(result.Duration.Seconds())
 	r.addUnchecked(scenario.Name+"/", result.Unchecked)
@@ -150,12 +172,15 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 	isIdle := slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
 		return v.Property == property.Happens && v.Subject == checker.NoOperations
 	})
-	if mode == Swarm && !isIdle {
+	if mode != Scripted && !isIdle {
 		r.Tested[expectationKey(scenario.Name, run.Name, property.Happens, checker.NoOperations)]++
 	}
 	for _, v := range result.Verdicts {
 		if !v.IsVacuous() && (v.Named || !v.Invariant) {
 			r.Tested[expectationKey(scenario.Name, run.Name, v.Property, v.Subject)]++
+		}
+		if mode == Generated && v.Status == verdict.Unknown {
+			continue // Nobody promised that this run exercises the property. Tested shows if none does.
 		}
 		if !v.AsExpected && v.Status == verdict.Unknown {
 			r.Undecided = append(r.Undecided, newFailure(scenario, result, v, mode, options))
@@ -191,6 +216,10 @@ func countIf(counts map[string]uint64, key string, occurred bool) {
 // seeds.
 func (r *Report) merge(other *Report) {
 	r.Done += other.Done
+	r.Runs += other.Runs
+	if first := other.FirstFailure; first != nil && (r.FirstFailure == nil || first.Seconds < r.FirstFailure.Seconds) {
+		r.FirstFailure = first
+	}
 	r.Failed = append(r.Failed, other.Failed...)
 	for _, f := range other.Undecided {
 		i := slices.IndexFunc(r.Undecided, func(g Failure) bool { return f.IsVacuous() && g.IsVacuous() && f.key() == g.key() })
@@ -268,6 +297,8 @@ func (r *Report) Inconclusive() i18n.Message {
 		return i18n.New("run.sweep.no-seeds")
 	case r.Steps == 0:
 		return i18n.New("run.sweep.no-steps")
+	case slices.ContainsFunc(r.Protocols, func(name string) bool { return r.Reached[name+": "+successKey] == 0 }):
+		return i18n.New("run.sweep.no-success")
 	case r.Unknown > 0:
 		return i18n.New("run.sweep.unknown-verdicts", "Count", r.Unknown)
 	}
@@ -284,6 +315,7 @@ func Merge(shards []*Report) (*Report, error) {
 	first, merged := shards[0], newReport()
 	merged.Schema, merged.Scenarios, merged.Range, merged.Shard = first.Schema, first.Scenarios, first.Range, Shard{Index: 1, Of: 1}
 	merged.Mode, merged.Mutant, merged.Refine, merged.Complete = first.Mode, first.Mutant, first.Refine, true
+	merged.Protocols, merged.BudgetSeconds = first.Protocols, first.BudgetSeconds
 	present := make([]bool, first.Shard.Of)
 	seconds := 0.0
 	for i, shard := range shards {
@@ -310,6 +342,8 @@ func (r *Report) checkSameSweep(other *Report) error {
 	switch {
 	case other.Schema != r.Schema:
 		return fmt.Errorf("schema %d, expected %d", other.Schema, r.Schema)
+	case !slices.Equal(other.Protocols, r.Protocols), other.BudgetSeconds != r.BudgetSeconds:
+		return errors.New("it belongs to another sweep: the protocols or --for differ")
 	case !slices.Equal(other.Scenarios, r.Scenarios), other.Range != r.Range, other.Mode != r.Mode, other.Mutant != r.Mutant, other.Refine != r.Refine:
 		return errors.New("it belongs to another sweep: scenarios, seeds, mode, mutant or --refine differ")
 	case other.Shard.Of != r.Shard.Of || other.Shard.Index < 1 || other.Shard.Index > other.Shard.Of:

@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -32,6 +33,9 @@ const (
 	Swarm Mode = "swarm"
 	// BothModes executes each seed twice, once with the scripted faults and once with random ones.
 	BothModes Mode = "both"
+	// Generated marks a run that was drawn for a protocol, without a scenario. Options.Mode cannot
+	// have this value.
+	Generated Mode = "generated"
 )
 
 // Modes returns the names of all values of Mode: "scripted", "swarm" (random faults) and "both".
@@ -50,9 +54,18 @@ type Shard struct {
 type Options struct {
 	// Scenarios lists the scenarios, all of whose runs are executed with each seed.
 	Scenarios []*spec.Scenario
+	// Protocols names the protocols for which each seed generates one run, without a scenario.
+	Protocols []string
+	// Overrides change the generated runs. Each has the form path=value, as in "cluster.nodes=5".
+	Overrides []string
+	// Budget, if not 0, ends the sweep after that much wall-clock time, or at the first failure.
+	// The scenarios and protocols get equal shares of the time, so cheap ones run more seeds.
+	Budget time.Duration
+	// KeepGoing makes a sweep with a Budget continue after a failure.
+	KeepGoing bool
 	// From is the first seed.
 	From uint64
-	// To is the last seed, which is included.
+	// To is the last seed, which is included. With a Budget, 0 means that there is no last seed.
 	To uint64
 	// Jobs is the number of goroutines. 0 means 1.
 	Jobs int
@@ -80,43 +93,118 @@ type Progress struct {
 	Failed int
 	// Steps is the number of simulator steps so far.
 	Steps uint64
+	// Runs is the number of finished runs.
+	Runs uint64
+	// NeverReached lists the events of interest that no run has had so far; see Report.Reached.
+	NeverReached []string
 }
 
-// Run simulates each of options.Scenarios with each seed that options selects, in parallel, and
-// reports the failures. It returns an error if the options are invalid. If ctx ends, it returns the
-// results so far, with Report.Complete false and no error.
+// Run simulates each of options.Scenarios and options.Protocols with each seed that options selects,
+// in parallel, and reports the failures. It returns an error if the options are invalid. If ctx
+// ends, it returns the results so far, with Report.Complete false and no error.
 func Run(ctx context.Context, r *runner.Runner, options Options) (*Report, error) {
 	if err := options.normalize(); err != nil {
 		return nil, err
 	}
-	report := newReport()
-	report.Range, report.Shard = SeedRange{options.From, options.To}, options.Shard
-	report.Mode, report.Mutant, report.Refine = options.Mode, options.Mutant, options.Refine
-	for _, scenario := range options.Scenarios {
-		report.Scenarios = append(report.Scenarios, scenario.Name)
+	s := &sweeper{runner: r, options: &options, report: newReport(), started: time.Now()}
+	report := s.report
+	report.Range, report.Shard, report.BudgetSeconds = SeedRange{options.From, options.To}, options.Shard, options.Budget.Seconds()
+	report.Mode, report.Mutant, report.Refine, report.Protocols = options.Mode, options.Mutant, options.Refine, options.Protocols
+	if err := s.addTargets(); err != nil {
+		return nil, err
 	}
-	started := time.Now()
-	first, count := options.seeds()
-	var mu sync.Mutex // mu guards report. The order of merging does not matter, because finish sorts.
-	err := runner.Parallel(ctx, options.Jobs, count, func(ctx context.Context, i uint64) error {
-		seedReport, err := runSeed(ctx, r, &options, first+i*uint64(options.Shard.Of))
-		if err != nil {
-			return err
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		report.merge(seedReport)
-		if options.Progress != nil {
-			options.Progress(Progress{Done: report.Done, Total: count, Failed: len(report.Failed), Steps: report.Steps})
-		}
-		return nil
-	})
+	run := s.runAllSeeds
+	if options.Budget > 0 {
+		run = s.runWithinBudget
+	}
+	err := run(ctx)
 	if err != nil && ctx.Err() == nil {
 		return nil, err
 	}
-	report.Complete = report.Done == count
-	report.finish(time.Since(started))
+	_, count := options.seeds()
+	report.Complete = err == nil || options.Budget == 0 && report.Done == count
+	report.finish(time.Since(s.started))
 	return report, nil
+}
+
+// sweeper holds the state of a sweep in progress.
+type sweeper struct {
+	runner  *runner.Runner
+	options *Options
+	started time.Time
+	// mu guards report and the counters of the targets. The order in which results are added does
+	// not matter, because Report.finish sorts them.
+	mu      sync.Mutex
+	report  *Report
+	targets []*target
+}
+
+// target is a scenario or a protocol that is being swept.
+type target struct {
+	// runSeed executes the target's runs with one seed, and adds them to report.
+	runSeed func(ctx context.Context, seed uint64, report *Report) error
+	// started is the number of seeds that have begun. Only a sweep with a budget counts them.
+	started uint64
+	// finished is the number of those seeds that have ended.
+	finished uint64
+	// spent is the time that the finished seeds took.
+	spent time.Duration
+}
+
+// addTargets fills in s.targets. It returns an error if no runs can be generated for a protocol.
+func (s *sweeper) addTargets() error {
+	for _, scenario := range s.options.Scenarios {
+		s.report.Scenarios = append(s.report.Scenarios, scenario.Name)
+		s.targets = append(s.targets, &target{runSeed: func(ctx context.Context, seed uint64, report *Report) error {
+			return s.runScenario(ctx, scenario, seed, report)
+		}})
+	}
+	for _, name := range s.options.Protocols {
+		generator, err := generate.New(s.runner, name, s.options.Overrides)
+		if err != nil {
+			return err
+		}
+		s.targets = append(s.targets, &target{runSeed: func(ctx context.Context, seed uint64, report *Report) error {
+			return s.runGenerated(ctx, generator, seed, report)
+		}})
+	}
+	return nil
+}
+
+// runAllSeeds runs every target with every seed.
+func (s *sweeper) runAllSeeds(ctx context.Context) error {
+	_, count := s.options.seeds()
+	return runner.Parallel(ctx, s.options.Jobs, count, func(ctx context.Context, i uint64) error {
+		_, err := s.runSeed(ctx, i, s.targets...)
+		return err
+	})
+}
+
+// runSeed runs the given targets with the i-th seed of this shard, counted from 0, and adds the
+// results to the report. failed is true if one of the runs failed.
+func (s *sweeper) runSeed(ctx context.Context, i uint64, targets ...*target) (failed bool, err error) {
+	first, count := s.options.seeds()
+	seed, seedReport := first+i*uint64(s.options.Shard.Of), newReport()
+	for _, t := range targets {
+		if err := t.runSeed(ctx, seed, seedReport); err != nil {
+			return false, err
+		}
+	}
+	seedReport.Done, failed = 1, len(seedReport.Failed) > 0
+	if failed && s.options.Budget > 0 {
+		seedReport.FirstFailure = &FirstFailure{Seed: seed, Seconds: time.Since(s.started).Seconds()}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	report := s.report
+	report.merge(seedReport)
+	if s.options.Progress != nil {
+		s.options.Progress(Progress{
+			Done: report.Done, Total: count, Failed: len(report.Failed), Steps: report.Steps, Runs: report.Runs,
+			NeverReached: keysWithZeroCount(report.Reached),
+		})
+	}
+	return failed, nil
 }
 
 // normalize fills in the defaults, and returns an error if the options are invalid.
@@ -124,12 +212,19 @@ func (o *Options) normalize() error {
 	if o.Mode == "" {
 		o.Mode = BothModes
 	}
+	if o.Budget > 0 && o.To == 0 {
+		o.To = max(o.From, math.MaxInt64)
+	}
 	if o.Shard == (Shard{}) {
 		o.Shard = Shard{Index: 1, Of: 1}
 	}
 	switch {
-	case len(o.Scenarios) == 0:
+	case len(o.Scenarios)+len(o.Protocols) == 0:
 		return errors.New("no scenario to sweep")
+	case len(o.Overrides) > 0 && len(o.Protocols) == 0:
+		return errors.New("overrides apply to generated runs, but no protocol is named; pass them to Load to change a scenario")
+	case o.Budget < 0:
+		return fmt.Errorf("the budget %v is negative", o.Budget)
 	case o.To < o.From:
 		return fmt.Errorf("seeds %d..%d: the last seed is before the first", o.From, o.To)
 	case o.To-o.From == math.MaxUint64:
@@ -154,42 +249,43 @@ func (o *Options) seeds() (first, count uint64) {
 	return first, (o.To-first)/shards + 1
 }
 
-// runSeed executes all runs of all scenarios with one seed, and returns a report on them.
-func runSeed(ctx context.Context, r *runner.Runner, options *Options, seed uint64) (*Report, error) {
-	report := newReport()
-	report.Done = 1
-	runOptions := runner.Options{Seed: seed, Mutant: options.Mutant, SkipHash: true, Refine: options.Refine}
-	for _, scenario := range options.Scenarios {
-		executed := 0
-		hadSwarm := map[string]bool{} // The slow variant of a run follows the one with random faults.
-		err := executeVariants(ctx, r, scenario, options.Mode, runOptions, func(result *runner.Result, mode Mode) {
-			executed++
-			failedBefore := len(report.Failed)
-			report.addResult(scenario, result, mode, runOptions)
-			if len(report.Failed) > failedBefore {
-				report.Failed[failedBefore].IsSlow = mode == Swarm && hadSwarm[result.Run.Name]
-			}
-			hadSwarm[result.Run.Name] = mode == Swarm
-		})
-		if err != nil {
-			return nil, err
+// runOptions returns the options with which the runs of a seed are executed.
+func (o *Options) runOptions(seed uint64) runner.Options {
+	return runner.Options{Seed: seed, Mutant: o.Mutant, SkipHash: true, Refine: o.Refine}
+}
+
+// runScenario executes all runs of a scenario with one seed, and adds them to report.
+func (s *sweeper) runScenario(ctx context.Context, scenario *spec.Scenario, seed uint64, report *Report) error {
+	options, runOptions := s.options, s.options.runOptions(seed)
+	executed := 0
+	hadSwarm := map[string]bool{} // The slow variant of a run follows the one with random faults.
+	err := executeVariants(ctx, s.runner, scenario, options.Mode, runOptions, func(result *runner.Result, mode Mode) {
+		executed++
+		failedBefore := len(report.Failed)
+		report.addResult(scenario, result, mode, runOptions)
+		if len(report.Failed) > failedBefore {
+			report.Failed[failedBefore].IsSlow = mode == Swarm && hadSwarm[result.Run.Name]
 		}
-		for _, run := range scenario.Runs {
-			if options.Mode == Swarm && !run.HasSwarm() {
-				report.addUnchecked(scenario.Name+"/", runner.AllUnchecked(run, i18n.New("run.unchecked.no-swarm")))
-			}
-		}
-		if executed == 0 {
-			report.Undecided = append(report.Undecided, Failure{
-				Scenario: scenario.Name, Seed: seed, Mode: options.Mode, Document: scenario,
-				Verdict: verdict.Verdict{
-					Run: scenario.Runs[0].Name, Property: property.Happens, Status: verdict.Unknown, Expected: expect.Holds,
-					Detail: i18n.New("run.sweep.no-swarm"),
-				},
-			})
+		hadSwarm[result.Run.Name] = mode == Swarm
+	})
+	if err != nil {
+		return err
+	}
+	for _, run := range scenario.Runs {
+		if options.Mode == Swarm && !run.HasSwarm() {
+			report.addUnchecked(scenario.Name+"/", runner.AllUnchecked(run, i18n.New("run.unchecked.no-swarm")))
 		}
 	}
-	return report, nil
+	if executed == 0 {
+		report.Undecided = append(report.Undecided, Failure{
+			Scenario: scenario.Name, Seed: seed, Mode: options.Mode, Document: scenario,
+			Verdict: verdict.Verdict{
+				Run: scenario.Runs[0].Name, Property: property.Happens, Status: verdict.Unknown, Expected: expect.Holds,
+				Detail: i18n.New("run.sweep.no-swarm"),
+			},
+		})
+	}
+	return nil
 }
 
 // quickSearchSteps is the reduced step limit of the linearizability checker, for runs whose

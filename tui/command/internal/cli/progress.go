@@ -50,9 +50,15 @@ func (p *ProgressLine) Show(text string) {
 
 // Update writes a progress line, unless the previous one was written too recently.
 func (p *ProgressLine) Update(text string) {
-	if since := p.now().Sub(p.last); since >= logUpdateInterval || p.isTerminal && since >= terminalUpdateInterval {
+	if p.IsDue() {
 		p.Show(text)
 	}
+}
+
+// IsDue reports whether the previous progress line was written long enough ago for the next one.
+func (p *ProgressLine) IsDue() bool {
+	since := p.now().Sub(p.last)
+	return since >= logUpdateInterval || p.isTerminal && since >= terminalUpdateInterval
 }
 
 // Clear erases the progress line from the terminal, so that other output can follow.

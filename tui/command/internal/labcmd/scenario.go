@@ -88,10 +88,13 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 
 // readScenario parses the scenario file at nameOrPath or, if nameOrPath does not look like a path,
 // the built-in scenario of that name. If --node gives an external program to run as the nodes, the
-// scenario is generated from the flags instead.
+// scenario is generated from the flags instead. A protocol stands for the run that --seed generates.
 func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
 	if p.program.node != "" {
 		return l.Parse("--node", strings.NewReader(p.program.scenarioYAML()), p.sets...)
+	}
+	if protocol, ok := l.generatedProtocol(nameOrPath); ok && l.Command.Flag("seed") != nil {
+		return l.Generate(protocol, p.seed, p.sets...)
 	}
 	if !isPath(nameOrPath) {
 		if _, err := os.Stat(nameOrPath); err == nil && !slices.Contains(l.BuiltinNames(), nameOrPath) {
@@ -105,6 +108,17 @@ func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 	}
 	defer file.Close()
 	return l.Parse(nameOrPath, file, p.sets...)
+}
+
+// generatedPrefix begins an argument that stands for the runs generated for a protocol, such as
+// "generated:raft".
+const generatedPrefix = "generated:"
+
+// generatedProtocol returns the protocol whose generated runs an argument stands for. The argument
+// may lack generatedPrefix unless a scenario has the same name as the protocol.
+func (l *lab) generatedProtocol(argument string) (protocol string, ok bool) {
+	protocol, ok = strings.CutPrefix(argument, generatedPrefix)
+	return protocol, ok || slices.Contains(l.Catalog.Names(), argument) && !slices.Contains(l.BuiltinNames(), argument)
 }
 
 // runNames returns the names of a scenario's runs, the variants in which it is executed, for

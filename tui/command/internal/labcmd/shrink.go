@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +15,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -38,27 +41,53 @@ type shrinkReport struct {
 // long as it violates the same property.
 func newShrink(l *lab) *cobra.Command {
 	var out string
+	var flags scenarioFlags
 	cmd := &cobra.Command{
-		Use:   "shrink TRACE",
+		Use:   "shrink TRACE|generated:PROTOCOL",
 		Short: "Find a smallest set of faults and operations that still fails",
 		Long: "Shrink takes the trace of a failed run and removes faults and operations as long as\n" +
 			"the same property fails, with the same seed or another. It also shortens and simplifies\n" +
 			"what is left, and writes the trace of that run. The exit code is 0 if shrinking\n" +
-			"succeeds, although the new trace still shows the failure.\n\n" + cli.ExitCodesHelp,
+			"succeeds, although the new trace still shows the failure.\n\n" +
+			"In place of a trace it takes a run that `sweep PROTOCOL` has generated, with its --seed.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab shrink failures/zab-leader-crash-three-nodes-7-durability.trace.jsonl\n" +
 			"  quorumlab shrink bad.trace.jsonl --out small.trace.jsonl",
 		Args: cli.OneArg("a trace"),
-		RunE: func(cmd *cobra.Command, args []string) error { return l.shrink(cmd.Context(), args[0], out) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if protocol, ok := strings.CutPrefix(args[0], generatedPrefix); ok {
+				return l.shrinkGenerated(cmd.Context(), protocol, &flags, out)
+			}
+			if slices.ContainsFunc([]string{"seed", "set", "mutant"}, cmd.Flags().Changed) {
+				return cli.UsageError("leave out --seed, --set and --mutant", "%s is a trace: it has its own parameters, seed and mutant", args[0])
+			}
+			return l.shrinkTrace(cmd.Context(), args[0], out)
+		},
 	}
+	flags.register(l, cmd)
+	cmd.ValidArgsFunction = nil // The shell completes the names of files.
+	cmd.Flags().Uint64Var(&flags.seed, "seed", 1, "the `seed` of the generated run")
 	cmd.Flags().StringVar(&out, "out", "", "the `file` to write (default: TRACE with .shrunk before its extension)")
 	l.addRunOutputFlags(cmd)
 	return l.WithJSONFlag(cmd)
 }
 
-// shrink minimizes the failing run in the named trace file: it removes faults and operations as
+// shrinkGenerated minimizes the run that a sweep of protocol generates from flags.seed. out is the
+// path of the new trace, or "" for a name made of the protocol and the seed.
+func (l *lab) shrinkGenerated(ctx context.Context, protocol string, flags *scenarioFlags, out string) error {
+	report, err := l.Sweep(ctx, scenarios.SweepOptions{Protocols: []string{protocol}, Overrides: flags.sets, From: flags.seed, To: flags.seed, Mutant: flags.mutant, Refine: true})
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return err
+	}
+	if len(report.Failed) == 0 {
+		return cli.UsageError("give the --seed, --set and --mutant that the sweep printed", "seed %d of %s does not fail", flags.seed, generatedPrefix+protocol)
+	}
+	return l.shrink(ctx, report.Failed[0], cmp.Or(out, fmt.Sprintf("%s-%d.shrunk%s", protocol, flags.seed, trace.Extension)))
+}
+
+// shrinkTrace minimizes the failing run in the named trace file: it removes faults and operations as
 // long as the same property still fails. It prints the reduced run and saves its trace. The
 // argument `out` is the path of the new trace, or "" to put it next to the original.
-func (l *lab) shrink(ctx context.Context, name, out string) error {
+func (l *lab) shrinkTrace(ctx context.Context, name, out string) error {
 	file, err := l.openTrace(name)
 	if err != nil {
 		return err
@@ -74,7 +103,11 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 	if err != nil {
 		return cli.WithFileName(name, err)
 	}
-	out = cmp.Or(out, cli.InsertBeforeExtension(name, ".shrunk"))
+	return l.shrink(ctx, failure, cmp.Or(out, cli.InsertBeforeExtension(name, ".shrunk")))
+}
+
+// shrink minimizes a failure, prints the reduced run and saves its trace in the file out.
+func (l *lab) shrink(ctx context.Context, failure scenarios.Failure, out string) error {
 	l.showProgress(i18n.New("command.progress.shrink", "Seed", failure.Seed, "Scenario", failure.Scenario, "Run", failure.Run,
 		"Property", verdict.PropertyName(failure.Property)))
 	shrunk, err := l.Shrink(ctx, failure, l.updateProgress)

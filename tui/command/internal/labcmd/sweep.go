@@ -23,7 +23,11 @@ import (
 type sweepFlags struct {
 	scenarioFlags
 	seeds string
-	jobs  int
+	// budget is the value of --for, or 0.
+	budget time.Duration
+	// keepGoing makes a sweep with a budget continue after a failure.
+	keepGoing bool
+	jobs      int
 	// shard has the form "i/n", and selects the i-th of n parts of the seeds.
 	shard string
 	keep  string // The folder for the traces of failures, or "".
@@ -38,26 +42,39 @@ type sweepFlags struct {
 	reachAll bool
 }
 
+// sweepHelp is the long help text of the command `sweep`.
+const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which its seed determines.\n\n" +
+	"Given a protocol, it generates a run from each seed: the cluster, the parameters, the clients\n" +
+	"and the faults. Most runs are short and dense. Each ends with a healthy period, and must keep\n" +
+	"what its configuration promises. --set fixes a value in all of them. `run`, `step` and `shrink`\n" +
+	"repeat one as `generated:PROTOCOL --seed N`. A name that is also a scenario's means the scenario,\n" +
+	"and with --for both; generated:NAME means only the protocol.\n\n" +
+	"With --for it runs seeds until the time is up or a run fails. All protocols and scenarios get\n" +
+	"the same share of the time.\n\n" +
+	"Given scenarios, it simulates them with many seeds, in two modes: with the faults written in the\n" +
+	"scenario (scripted), and with random faults (swarm). It reports each failure, and counts the\n" +
+	"events that never occurred and the checks that no run exercised. With --keep it shrinks the\n" +
+	"first failures and saves their traces. With --shard i/n it does one of n parts, for schedulers\n" +
+	"such as Slurm or Kubernetes; `sweep merge` combines their --json output.\n\n" +
+	"For one seed in four, a swarm of a replicated protocol adds a run that is slow but healthy:\n" +
+	"round trips of up to 300 ms and fsyncs of up to 1 s, with the timeouts raised to match. Until\n" +
+	"its only crash, no client may be disconnected and no leader deposed (property stability).\n\n" +
+	"Every step of Zab is compared with the published specification, unless --refine=false is\n" +
+	"given. A step that matches none of its actions is a failure.\n\n" +
+	"With --mutants it tests the checks themselves. A mutant is a protocol with a known bug planted\n" +
+	"in it. Sweep looks for a seed that detects each mutant and shrinks that run. As a control, it\n" +
+	"then runs the same seeds without the bug, and all of them must pass.\n\n" + cli.ExitCodesHelp
+
 // newSweep returns the command `sweep`, which runs scenarios with many seeds on all cores.
 func newSweep(l *lab) *cobra.Command {
 	var flags sweepFlags
 	cmd := &cobra.Command{
-		Use:   "sweep SCENARIO|FILE.yaml...",
-		Short: "Simulate scenarios with many seeds, and shrink the failures",
-		Long: "Sweep simulates scenarios with many seeds, in two modes: with the faults written in the\n" +
-			"scenario (scripted), and with random faults (swarm). It reports each failure, and counts the\n" +
-			"events that never occurred and the checks that no run exercised. With --keep it shrinks the\n" +
-			"first failures and saves their traces. With --shard i/n it does one of n parts, for schedulers\n" +
-			"such as Slurm or Kubernetes; `sweep merge` combines their --json output.\n\n" +
-			"For one seed in four, a swarm of a replicated protocol adds a run that is slow but healthy:\n" +
-			"round trips of up to 300 ms and fsyncs of up to 1 s, with the timeouts raised to match. Until\n" +
-			"its only crash, no client may be disconnected and no leader deposed (property stability).\n\n" +
-			"Every step of Zab is compared with the published specification, unless --refine=false is\n" +
-			"given. A step that matches none of its actions is a failure.\n\n" +
-			"With --mutants it tests the checks themselves. A mutant is a protocol with a known bug planted\n" +
-			"in it. Sweep looks for a seed that detects each mutant and shrinks that run. As a control, it\n" +
-			"then runs the same seeds without the bug, and all of them must pass.\n\n" + cli.ExitCodesHelp,
-		Example: "  quorumlab sweep zab-partition zab-leader-crash --seeds 1..5000 --keep failures\n" +
+		Use:   "sweep PROTOCOL|SCENARIO|FILE.yaml...",
+		Short: "Search for bugs with many random runs, and shrink the failures",
+		Long:  sweepHelp,
+		Example: "  quorumlab sweep raft --for 10m --keep failures\n" +
+			"  quorumlab sweep paxos --for 1m --set cluster.nodes=4 --set parameters.reads=lease\n" +
+			"  quorumlab sweep zab-partition zab-leader-crash --seeds 1..5000 --keep failures\n" +
 			"  quorumlab sweep zab-leader-crash --seeds 1..1000 --mutant zab-ack-before-durable\n" +
 			"  quorumlab sweep zab-partition --seeds 1..100000 --shard 3/16 --json > 3.json\n" +
 			"  quorumlab sweep zab-reconfigure --seeds 1..500\n" +
@@ -68,9 +85,9 @@ func newSweep(l *lab) *cobra.Command {
 				if len(args) > 0 {
 					return cli.UsageError("", "--mutants takes no scenario: every mutant has its own")
 				}
-				return cli.RejectTogether(cmd, "mutants", ": every mutant has its own scenario and seeds", "seeds", "shard", "keep", "mode", "mutant", "set", "refine")
+				return cli.RejectTogether(cmd, "mutants", ": every mutant has its own scenario and seeds", "seeds", "shard", "keep", "mode", "for", "keep-going", "mutant", "set", "refine")
 			}
-			return flags.program.validateArgs(cli.MinArgs(1, "a scenario"))(cmd, args)
+			return flags.program.validateArgs(cli.MinArgs(1, "a protocol or a scenario"))(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutants != "" {
@@ -84,6 +101,8 @@ func newSweep(l *lab) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&flags.seeds, "seeds", "1..100", "one seed, or the range `A..B` with both ends included")
+	f.DurationVar(&flags.budget, "for", 0, "run seeds for this `duration`, such as 10m, or until one fails")
+	f.BoolVar(&flags.keepGoing, "keep-going", false, "with --for, continue after a failure")
 	cli.CountFlag(cmd, &flags.jobs, "jobs", runtime.GOMAXPROCS(0), 1, maxJobs, "how many seeds to run at a time")
 	f.StringVar(&flags.shard, "shard", "1/1", "run only part `i/n` of the seeds, with i from 1 to n")
 	f.StringVar(&flags.keep, "keep", "", "shrink the first failures and save their traces in a `folder`")
@@ -94,41 +113,95 @@ func newSweep(l *lab) *cobra.Command {
 	l.addSweepOutputFlags(cmd)
 	flags.program.register(cmd, string(spec.FaultPartition))
 	flags.register(l, cmd)
+	cmd.ValidArgsFunction = cli.CompleteFrom(func() []string {
+		return slices.Compact(slices.Sorted(slices.Values(append(l.BuiltinNames(), l.Catalog.Names()...))))
+	})
 	cli.RestrictFlag(cmd, "mode", "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
 	return l.WithJSONFlag(cmd)
 }
 
-// sweep simulates the named scenarios with many seeds in parallel, and prints the failures. It is
-// the body of the command `sweep`.
-func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error {
+// sweepOptions returns the options of a sweep that the flags give, without its scenarios and
+// protocols.
+func (l *lab) sweepOptions(flags *sweepFlags) (scenarios.SweepOptions, error) {
 	from, to, wrongSeeds := parseSeeds(flags.seeds, maxSeeds)
 	shard, wrongShard := parseShard(flags.shard)
-	if err := cmp.Or(wrongSeeds, wrongShard); err != nil {
-		return err
+	changed := l.Command.Flags().Changed
+	sweep := scenarios.SweepOptions{
+		From: from, To: to, Shard: shard, Jobs: flags.jobs, Mode: scenarios.Mode(flags.mode), Mutant: flags.mutant, Refine: flags.refine,
+		Budget: flags.budget, KeepGoing: flags.keepGoing,
 	}
-	sweep := scenarios.SweepOptions{From: from, To: to, Shard: shard, Jobs: flags.jobs, Mode: scenarios.Mode(flags.mode), Mutant: flags.mutant, Refine: flags.refine}
+	switch {
+	case changed("for") && flags.budget <= 0:
+		return sweep, cli.UsageError("for example --for 10m", "--for %v: expected a time above 0", flags.budget)
+	case flags.keepGoing && !changed("for"):
+		return sweep, cli.UsageError("without --for, a sweep runs all its seeds anyway", "--keep-going needs --for")
+	case changed("for") && !changed("seeds"):
+		sweep.To = maxSeeds
+	}
+	return sweep, cmp.Or(wrongSeeds, wrongShard)
+}
+
+// addSweepTargets adds the scenarios and protocols that names stand for to sweep. The result maps
+// each scenario's name to the argument that selected it.
+func (l *lab) addSweepTargets(sweep *scenarios.SweepOptions, names []string, flags *sweepFlags) (map[string]string, error) {
 	arguments := map[string]string{}
 	for _, argument := range names {
+		protocol, isProtocol := l.generatedProtocol(argument)
+		isBoth := !isProtocol && slices.Contains(l.Catalog.Names(), argument)
+		if (isProtocol || isBoth && sweep.Budget > 0) && !slices.Contains(sweep.Protocols, protocol) {
+			sweep.Protocols, sweep.Overrides = append(sweep.Protocols, protocol), flags.sets
+		}
+		if isProtocol {
+			continue
+		}
 		scenario, err := l.loadScenario(argument, &flags.scenarioFlags)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return sweep.Mode == scenarios.Swarm && !r.HasSwarm() })
 		if err := refuseUnplayedExpectations(scenario.Runs, played); err != nil {
-			return err
+			return nil, err
 		}
 		sweep.Scenarios = append(sweep.Scenarios, scenario)
 		arguments[scenario.Name] = argument
 	}
-	if err := l.checkRefineFlag(flags.refine, sweep.Scenarios...); err != nil {
+	swept := slices.Clone(sweep.Scenarios)
+	for _, protocol := range sweep.Protocols {
+		first, err := l.Generate(protocol, sweep.From, sweep.Overrides...)
+		if err != nil {
+			return nil, err
+		}
+		swept = append(swept, first)
+	}
+	if err := l.checkRefineFlag(flags.refine, swept...); err != nil {
+		return nil, err
+	}
+	hasMode := l.Command.Flags().Changed("mode")
+	switch {
+	case len(sweep.Scenarios) == 0 && hasMode:
+		return nil, cli.UsageError("to choose the kinds of fault, use --set 'swarm.faults=[crash, partition]'", "--mode applies to scenarios; generated runs always have random faults")
+	case sweep.Mode != scenarios.BothModes:
+	case len(sweep.Scenarios) == 0:
+		sweep.Mode = scenarios.Swarm
+	case !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).HasSwarm):
+		sweep.Mode = scenarios.Scripted // No scenario allows random faults.
+	case flags.program.node != "" && !hasMode:
+		sweep.Mode = scenarios.Swarm
+	}
+	return arguments, nil
+}
+
+// sweep simulates the named protocols and scenarios with many seeds in parallel, and prints the
+// failures. It is the body of the command `sweep`.
+func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error {
+	sweep, err := l.sweepOptions(&flags)
+	if err != nil {
 		return err
 	}
-	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).HasSwarm) {
-		sweep.Mode = scenarios.Scripted // No scenario allows random faults.
-	}
-	if flags.program.node != "" && !l.Command.Flags().Changed("mode") && sweep.Mode == scenarios.BothModes {
-		sweep.Mode = scenarios.Swarm
+	arguments, err := l.addSweepTargets(&sweep, names, &flags)
+	if err != nil {
+		return err
 	}
 	if flags.keep != "" && l.hasNativeProgram {
 		return cli.UsageError("", "--keep needs runs that can be repeated: compile the program to WASI")
@@ -138,10 +211,18 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 			return cli.FileError(flags.keep, err)
 		}
 	}
-	scenarioNames := cli.Map(sweep.Scenarios, func(s *spec.Scenario) string { return s.Name })
-	l.showProgress(i18n.New("command.progress.sweep", "Scenarios", i18n.List(scenarioNames...), "Seeds", flags.seeds, "Jobs", sweep.Jobs))
+	targets := i18n.List(sweptNames(cli.Map(sweep.Scenarios, func(s *spec.Scenario) string { return s.Name }), sweep.Protocols)...)
+	if sweep.Budget > 0 {
+		l.showProgress(i18n.New("command.progress.sweep-for", "Scenarios", targets, "Budget", sweep.Budget.String(), "Jobs", sweep.Jobs))
+	} else {
+		l.showProgress(i18n.New("command.progress.sweep", "Scenarios", targets, "Seeds", flags.seeds, "Jobs", sweep.Jobs))
+	}
 	started := time.Now()
-	sweep.Progress = func(p scenarios.SweepProgress) { l.updateProgress(sweepProgress(p, time.Since(started))) }
+	sweep.Progress = func(p scenarios.SweepProgress) {
+		if l.Progress.IsDue() {
+			l.showProgress(sweepProgress(p, time.Since(started), sweep.Budget))
+		}
+	}
 	report, err := l.Sweep(ctx, sweep)
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
@@ -192,7 +273,7 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 func (l *lab) printReproduction(f *scenarios.Failure, arguments map[string]string) {
 	seed, mutant := fmt.Sprint(f.Seed), ""
 	argument, named := arguments[f.Scenario]
-	if !named { // A merged report records no flag but the mutant.
+	if !named && (f.Protocol == "" || arguments == nil) { // A merged report records no flag but the mutant.
 		if argument = f.Scenario; f.Mutant != "" {
 			mutant = " --mutant " + f.Mutant
 		}
@@ -200,6 +281,8 @@ func (l *lab) printReproduction(f *scenarios.Failure, arguments map[string]strin
 	switch {
 	case f.Trace != "":
 		l.PrintRepeatCommand(cli.CommandLine("replay", f.Trace))
+	case f.Protocol != "":
+		l.PrintRepeatCommand(l.repeatCommand("run", generatedPrefix+f.Protocol, "--seed", seed) + mutant)
 	case f.Mode == scenarios.Scripted && argument != "": // With --node, `run` would add the random faults of --faults.
 		l.PrintRepeatCommand(l.repeatCommand("run", argument, "--seed", seed) + mutant)
 	default:

@@ -37,20 +37,31 @@ func describeMode(mode scenarios.Mode) i18n.Message { return i18n.New("command.m
 // of the failing runs, by their index in report.Failed.
 func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult) {
 	seeds := i18n.New("command.sweep.seeds", "From", report.Range.From, "To", report.Range.To, "Faults", describeMode(report.Mode))
+	if report.BudgetSeconds > 0 {
+		seeds = i18n.New("command.sweep.budget", "From", report.Range.From, "Budget", fromSeconds(report.BudgetSeconds).String(), "Faults", describeMode(report.Mode))
+	}
 	if report.Shard.Of > 1 {
 		seeds = i18n.List(seeds, i18n.New("command.sweep.shard", "Index", report.Shard.Index, "Of", report.Shard.Of))
 	}
-	fmt.Fprintln(l.Out, l.title(strings.Join(report.Scenarios, ", "), l.Text(seeds)))
+	fmt.Fprintln(l.Out, l.title(strings.Join(sweptNames(report.Scenarios, report.Protocols), ", "), l.Text(seeds)))
 	if report.Mutant != "" {
 		l.printLine(i18n.New("command.mutant-planted", "Mutant", report.Mutant))
 	}
 	l.printFailures(verdict.Violated, report.Failed, shrunk)
 	l.printFailures(verdict.Unknown, report.Undecided, nil)
 	l.printSweepGaps(report)
+	if first := report.FirstFailure; first != nil {
+		l.printLine(i18n.New("command.sweep.first-failure", "Seed", first.Seed, "Duration", fromSeconds(first.Seconds).Round(10*time.Millisecond)))
+	}
 	l.printLine(i18n.New("command.sweep.totals", "Seeds", count("command.count.seeds", report.Done), "Steps", count("command.count.steps", report.Steps),
 		"Hours", fmt.Sprintf("%.1f", report.VirtualSeconds/3600), "Duration", fromSeconds(report.Seconds).Round(10*time.Millisecond),
 		"Rate", cli.GroupDigits(uint64(report.SeedsPerHour))))
 	l.printSweepOutcome(report)
+}
+
+// sweptNames returns the names of the scenarios and protocols of a sweep, as commands accept them.
+func sweptNames(scenarioNames, protocolNames []string) []string {
+	return slices.Concat(scenarioNames, cli.Map(protocolNames, func(name string) string { return generatedPrefix + name }))
 }
 
 // printFailures lists failing runs that all have the given status, each with its seed. shrunk holds
@@ -71,7 +82,11 @@ func (l *lab) printFailures(status verdict.Status, failures []scenarios.Failure,
 		if f.IsSlow {
 			faults = i18n.New("command.mode.slow")
 		}
-		l.printDetail(i18n.New("command.sweep.failed-in", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Faults", faults))
+		if f.Protocol != "" {
+			l.printDetail(i18n.New("command.sweep.failed-in-generated", "Name", generatedPrefix+f.Protocol, "Seed", f.Seed))
+		} else {
+			l.printDetail(i18n.New("command.sweep.failed-in", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Faults", faults))
+		}
 		if shrunk[i] != nil {
 			l.printDetail(describeShrinking(shrunk[i]))
 		}
@@ -139,20 +154,31 @@ func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 	l.printConclusion(status, text)
 }
 
-// sweepProgress formats the progress of simulating many seeds as one line, with an estimate of the
-// remaining time.
-func sweepProgress(p scenarios.SweepProgress, elapsed time.Duration) i18n.Message {
-	left := "?"
-	if p.Done > 0 {
-		hours := elapsed.Hours() / float64(p.Done) * float64(p.Total-p.Done)
-		left = fmt.Sprintf("%.0f h", hours)
-		if hours < 10 {
-			left = time.Duration(hours * float64(time.Hour)).Round(time.Second).String()
-		}
+// maxListedGaps is the number of events that have not occurred which the progress line names.
+const maxListedGaps = 3
+
+// sweepProgress formats the progress of a sweep as one line: its runs, their rate, an estimate of
+// the remaining time, and the events that have not occurred yet. budget is the value of --for, or 0.
+func sweepProgress(p scenarios.SweepProgress, elapsed, budget time.Duration) i18n.Message {
+	hours := elapsed.Hours() / float64(max(p.Done, 1)) * float64(p.Total-min(p.Done, p.Total))
+	if budget > 0 {
+		hours = min(hours, max(0, budget-elapsed).Hours())
 	}
-	rate := uint64(float64(p.Steps) / max(elapsed.Seconds(), 0.001))
-	return i18n.New("command.progress.seeds", "Done", p.Done, "Total", p.Total, "Failures", count("command.count.failures", p.Failed),
-		"Rate", cli.GroupDigits(rate), "Elapsed", elapsed.Round(time.Second).String(), "Left", left)
+	left := fmt.Sprintf("%.0f h", hours)
+	if hours < 10 {
+		left = time.Duration(hours * float64(time.Hour)).Round(time.Second).String()
+	}
+	line := i18n.New("command.progress.runs", "Runs", count("command.count.runs", p.Runs), "Failures", count("command.count.failures", p.Failed),
+		"Rate", fmt.Sprintf("%.1f", float64(p.Runs)/max(elapsed.Seconds(), 0.001)), "Left", left)
+	if len(p.NeverReached) == 0 {
+		return line
+	}
+	var names []string
+	for i := range min(len(p.NeverReached), maxListedGaps) { // Successive lines name different ones.
+		_, name, _ := strings.Cut(p.NeverReached[(int(elapsed.Seconds())+i)%len(p.NeverReached)], ": ")
+		names = append(names, name)
+	}
+	return i18n.New("command.progress.not-reached", "Progress", line, "Count", len(p.NeverReached), "Names", i18n.List(names...))
 }
 
 // newMerge returns the command `sweep merge`. When a range of seeds was split into parts (shards)

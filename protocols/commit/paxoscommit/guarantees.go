@@ -1,0 +1,35 @@
+package paxoscommit
+
+import (
+	"quorumlab/protocols"
+)
+
+// This file says which configurations `sweep` generates, and what each of them promises.
+
+// sweepValues returns the values of the parameters that generated runs draw from.
+func sweepValues() map[string]string {
+	return map[string]string{
+		"faults":         "0 1 1 1 2",
+		"variant":        "plain faster",
+		"timeout":        "2 3 5",
+		"snapshot_every": "0 1 2 5 20 1000",
+	}
+}
+
+// messages returns a value of each type of message.
+func messages() []protocols.Message {
+	return []protocols.Message{
+		Prepare{},
+		Vote{},
+		ProposePrepared{},
+		Phase1a{},
+		Phase1b{},
+		Phase2a{},
+		Phase2b{},
+		Nack{},
+		Decide{},
+		Done{},
+		AskFinished{},
+		Finished{},
+	}
+}

@@ -1,0 +1,34 @@
+package threepc
+
+import (
+	"quorumlab/protocols"
+)
+
+// This file says which configurations `sweep` generates, and what each of them promises.
+
+// sweepValues returns the values of the parameters that generated runs draw from.
+func sweepValues() map[string]string {
+	return map[string]string{
+		"termination":    "simple quorum e3pc",
+		"timeout":        "2 3 5",
+		"commit_quorum":  "0 0 0 0 1 2 3",
+		"snapshot_every": "0 1 2 5 20 1000",
+	}
+}
+
+// guarantees returns what three-phase commit promises with the given configuration. With
+// termination=simple, the decisions agree only if every silent node has crashed.
+func guarantees(config protocols.Config) (g protocols.Guarantees) {
+	if config.Parameters["termination"] == terminationSimple {
+		g.Conditional = []string{"linearizable", "strict-serializable", "ac1", "conservation"}
+		g.ToleratedFaults = []string{"crash"}
+	}
+	return g
+}
+
+// messages returns a value of each type of message.
+func messages() []protocols.Message {
+	return []protocols.Message{
+		CanCommit{}, Vote{}, PreCommit{}, PreAbort{}, Ack{}, DoCommit{}, DoAbort{}, Done{}, Poll{}, Report{},
+	}
+}

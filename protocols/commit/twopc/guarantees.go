@@ -1,0 +1,37 @@
+package twopc
+
+import (
+	"quorumlab/protocols"
+)
+
+// This file says which configurations `sweep` generates, and what each of them promises.
+
+// sweepValues returns the values of the parameters that generated runs draw from.
+func sweepValues() map[string]string {
+	return map[string]string{
+		"presume":         "nothing abort commit",
+		"inquiry":         "coordinator cooperative",
+		"heuristic":       "off off off off off off off off commit abort",
+		"heuristic_after": "2 10",
+		"vote_timeout":    "1 2 5 20",
+		"doubt_after":     "1 3",
+		"retry":           "1 2",
+		"snapshot_every":  "0 1 2 5 20 1000",
+	}
+}
+
+// guarantees returns what two-phase commit promises with the given configuration. A heuristic
+// decision may contradict the coordinator's, and then breaks the transaction's atomicity.
+func guarantees(config protocols.Config) (g protocols.Guarantees) {
+	if config.Parameters["heuristic"] != heuristicOff {
+		g.Waived = []string{"linearizable", "strict-serializable", "ac1", "ac2", "ac3", "conservation"}
+	}
+	return g
+}
+
+// messages returns a value of each type of message.
+func messages() []protocols.Message {
+	return []protocols.Message{
+		Prepare{}, Vote{}, Decide{}, Ack{}, Inquire{},
+	}
+}

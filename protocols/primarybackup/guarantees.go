@@ -1,0 +1,50 @@
+package primarybackup
+
+import (
+	"quorumlab/protocols"
+)
+
+// This file says which configurations `sweep` generates, and what each of them promises.
+
+// sweepValues returns the values of the parameters that generated runs draw from.
+func sweepValues() map[string]string {
+	return map[string]string{
+		"replication":    "sync sync sync sync sync sync async async none",
+		"wait":           "all all all alive",
+		"reads":          "confirmed confirmed confirmed confirmed local",
+		"takeover":       "off timeout timeout",
+		"takeover_after": "2 3 5",
+		"snapshot_every": "0 1 2 3 20 1000",
+	}
+}
+
+// guarantees returns what primary-backup promises with the given configuration. The package comment
+// gives the reasons.
+func guarantees(config protocols.Config) (g protocols.Guarantees) {
+	value := config.Parameters
+	waitsForAll := value["replication"] == replicationSync && value["wait"] == waitAll
+	switch {
+	case value["replication"] == replicationNone:
+		g.Waived = []string{"linearizable", "strict-serializable", "convergence"}
+	case value["reads"] == readsLocal, value["takeover"] == takeoverTimeout && !waitsForAll, value["empty_disk"] == emptyNew:
+		g.Waived = []string{"linearizable", "strict-serializable"}
+	}
+	return g
+}
+
+// messages returns a value of each type of message.
+func messages() []protocols.Message {
+	return []protocols.Message{
+		Follow{},
+		Sync{},
+		SnapshotPart{},
+		Append{},
+		Heartbeat{},
+		Ack{},
+		NewerTerm{},
+		Forward{},
+		ReadIndexRequest{},
+		ReadIndexReply{},
+		IncompleteLog{},
+	}
+}

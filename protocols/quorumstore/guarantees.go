@@ -1,0 +1,45 @@
+package quorumstore
+
+import (
+	"quorumlab/protocols"
+)
+
+// This file says which configurations `sweep` generates, and what each of them promises.
+
+// sweepValues returns the values of the parameters that generated runs draw from.
+func sweepValues() map[string]string {
+	return map[string]string{
+		"n":              "1 2 3 3 3 3 4 5",
+		"r":              "1 2 2 2 3",
+		"w":              "1 2 2 2 3",
+		"conflicts":      "logical logical logical logical logical logical lww siblings",
+		"writeback":      "on on on on on on on off",
+		"read_repair":    "on off",
+		"sloppy":         "off off off off off on",
+		"handoff_after":  "1 1 3",
+		"handoff_every":  "1 3 10",
+		"timeout":        "4 6 10",
+		"sync_every":     "2 5 20",
+		"snapshot_every": "0 1 3 20 1000",
+	}
+}
+
+// guarantees returns what the quorum store promises with the given configuration. It is
+// linearizable only if it is the ABD register.
+func guarantees(config protocols.Config) (g protocols.Guarantees) {
+	s := readSettings(config.ReadParameters(nil), config.Voters())
+	if s.Conflicts != conflictsLogical || !s.WriteBack || s.Sloppy || s.R+s.W <= s.N {
+		g.Waived = append(g.Waived, "linearizable")
+	}
+	if s.SyncEvery == 0 {
+		g.Waived = append(g.Waived, "convergence")
+	}
+	return g
+}
+
+// messages returns a value of each type of message.
+func messages() []protocols.Message {
+	return []protocols.Message{
+		Fetch{}, FetchReply{}, Store{}, StoreReply{}, Digest{}, TreesEqual{}, LeafContents{},
+	}
+}

@@ -1,0 +1,56 @@
+package raft
+
+import (
+	"quorumlab/protocols"
+)
+
+// This file says which configurations `sweep` generates, and what each of them promises.
+
+// sweepValues returns the values of the parameters that generated runs draw from.
+func sweepValues() map[string]string {
+	return map[string]string{
+		"reads":           "index index index index lease lease lease local",
+		"drift":           "0% 1% 30% 30%",
+		"electionTimeout": "2 3 3 5",
+		"prevote":         "on off",
+		"membership":      "joint single",
+		"batch":           "1 2 3 64 64",
+		"pipeline":        "1 2 8 8",
+		"snapshot":        "1 2 3 8 20 10000 10000",
+		"retain":          "0 0 1 3 500",
+		"chunk":           "100 300 65536",
+	}
+}
+
+// guarantees returns what Raft promises with the given configuration.
+func guarantees(config protocols.Config) protocols.Guarantees {
+	g := protocols.Guarantees{ToleratesGrayFailures: true}
+	switch config.Parameters["reads"] {
+	case "local":
+		g.Waived = append(g.Waived, "linearizable")
+	case "lease":
+		g.NeedsClocks, g.DriftMax = true, config.ReadParameters(nil).Percent("drift")
+	}
+	return g
+}
+
+// messages returns a value of each type of message.
+func messages() []protocols.Message {
+	return []protocols.Message{
+		PreVote{},
+		PreVoteReply{},
+		RequestVote{},
+		Vote{},
+		TimeoutNow{},
+		AppendEntries{},
+		AppendReply{},
+		InstallSnapshot{},
+		SnapshotReply{},
+		StaleTerm{},
+		Forward{},
+		ReadIndex{},
+		ReadIndexReply{},
+		RepairRequest{},
+		RepairReply{},
+	}
+}

@@ -1,0 +1,67 @@
+package zab
+
+import (
+	"quorumlab/protocols"
+)
+
+// This file says which configurations `sweep` generates, and what each of them promises.
+
+// sweepValues returns the values of the parameters that generated runs draw from.
+func sweepValues() map[string]string {
+	return map[string]string{
+		"reads":          "sync sync sync sync sync sync sync local",
+		"syncLimit":      "2 2 3 5",
+		"initLimit":      "4 5 10",
+		"finalizeWait":   "tick 0s 2ms 10ms 10ms",
+		"counterMax":     "3 5 25 4294967295 4294967295 4294967295 4294967295",
+		"snapCount":      "0 1 2 3 8 20 10000",
+		"commitLogCount": "0 1 3 10 500",
+		"sessionTimeout": "0 5 20 600 600",
+		"snapChunk":      "128 300 65536",
+	}
+}
+
+// guarantees returns what Zab promises with the given configuration.
+func guarantees(config protocols.Config) protocols.Guarantees {
+	g := protocols.Guarantees{ToleratesGrayFailures: true}
+	if config.Parameters["reads"] == "local" {
+		g.Waived = []string{"linearizable"}
+	}
+	return g
+}
+
+// messages returns a value of each type of message.
+func messages() []protocols.Message {
+	return []protocols.Message{
+		Notification{},
+		FollowerInfo{},
+		ObserverInfo{},
+		LeaderInfo{},
+		AckEpoch{},
+		Close{},
+		Diff{},
+		Trunc{},
+		Snap{},
+		SnapPart{},
+		SnapNext{},
+		NewLeader{},
+		AckNewLeader{},
+		UpToDate{},
+		RepairRequest{},
+		RepairReply{},
+		Propose{},
+		Ack{},
+		Commit{},
+		CommitAndActivate{},
+		Inform{},
+		InformAndActivate{},
+		HandOver{},
+		Request{},
+		RequestRefused{},
+		Ping{},
+		Pong{},
+		Touch{},
+		ReadIndex{},
+		ReadIndexReply{},
+	}
+}

@@ -1,0 +1,166 @@
+package generate
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
+)
+
+// configuration describes the cluster of a run, and what it promises.
+type configuration struct {
+	// config is the configuration of the first server, with a value for every parameter.
+	config protocols.Config
+	// node is the first server, which shows what optional interfaces the protocol implements. It is
+	// nil if the protocol has rejected config.
+	node protocols.Node
+	// parameters holds the parameters that the scenario sets. Random faults may edit the others.
+	parameters map[string]string
+	// applications holds the names of the nodes that run applications, by kind.
+	applications spec.Applications
+	// combined is the protocol together with those applications.
+	combined   protocols.Protocol
+	guarantees protocols.Guarantees
+}
+
+// maxConfigurationDraws is the number of configurations that a protocol may reject in a row before
+// the generator gives up.
+const maxConfigurationDraws = 1000
+
+// drawConfiguration draws the cluster and the parameters until the protocol accepts them. It
+// returns the protocol's last error if it never does.
+func (d *draft) drawConfiguration() (err error) {
+	d.drawApplications()
+	for range maxConfigurationDraws {
+		d.drawNodes()
+		d.drawParameters()
+		if d.config.Parameters, err = catalog.Parameters(d.combined, d.parameters); err != nil {
+			return err
+		}
+		d.config.Machine = kv.Factory(d.protocol, nil)()
+		if d.node, err = d.protocol.New(d.config); err == nil {
+			break
+		}
+	}
+	if err == nil && d.protocol.Lab.Guarantees != nil {
+		d.guarantees = d.protocol.Lab.Guarantees(d.config)
+	}
+	return err
+}
+
+// drawApplications draws one of the protocol's sets of applications, if it has any, and the number
+// of nodes of each kind.
+func (d *draft) drawApplications() {
+	if sets := d.protocol.Lab.SweepApplications; len(sets) > 0 {
+		set := pick(d, sets...)
+		d.applications = spec.Applications{}
+		for _, kind := range slices.Sorted(maps.Keys(set)) {
+			for i := range 1 + max(d.below(set[kind]), d.below(set[kind])) {
+				d.applications[kind] = append(d.applications[kind], kind+strconv.Itoa(i+1))
+			}
+		}
+	}
+	d.combined, _ = d.runner.ProtocolOf(&spec.Run{Protocol: d.protocol.Name, Applications: d.applications})
+}
+
+// drawNodes draws the number of servers, how many of them vote at first, and the length of a tick.
+// Three voters are the most likely, because most bugs need no more and each node costs time.
+func (d *draft) drawNodes() {
+	voters, spares := pick(d, 1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5), 0
+	if d.oneIn(50) {
+		voters = 6 + d.below(2)
+	}
+	if d.protocol.SupportsLearners {
+		spares = pick(d, 0, 0, 0, 1, 1, 2)
+	}
+	voters = d.fixedNumber("cluster.members", voters)
+	nodes := d.fixedNumber("cluster.nodes", voters+spares)
+	if d.isFixed("cluster.nodes") && !d.isFixed("cluster.members") {
+		voters = max(1, nodes-spares)
+	}
+	d.config = protocols.Config{Self: 1, Tick: 50 * time.Millisecond}
+	if tick, err := time.ParseDuration(d.fixed["cluster.tick"]); err == nil && tick >= time.Millisecond {
+		d.config.Tick = tick
+	}
+	for id := range protocols.NodeID(nodes) {
+		d.config.Nodes = append(d.config.Nodes, id+1)
+	}
+	if voters < nodes {
+		d.config.Members = d.config.Nodes[:voters]
+	}
+}
+
+// fixedNumber returns the number of nodes that an override gives for a path, or else drawn. The
+// override may be a number or a list of names. The parser of scenarios reports an invalid one.
+func (d *draft) fixedNumber(path string, drawn int) int {
+	if strings.HasPrefix(d.fixed[path], "[") {
+		return strings.Count(d.fixed[path], ",") + 1
+	}
+	if number, err := strconv.Atoi(d.fixed[path]); err == nil && number >= 1 && number < 100 {
+		return number
+	}
+	return drawn
+}
+
+// drawParameters draws a value for each parameter that no override fixes.
+func (d *draft) drawParameters() {
+	d.parameters = map[string]string{}
+	for _, p := range d.combined.Parameters {
+		values := strings.Fields(d.protocol.Lab.SweepValues[p.Name])
+		if len(values) == 0 {
+			values = append([]string{p.Default}, p.SwarmValues...)
+		}
+		fixed, isFixed := d.fixed["parameters."+p.Name]
+		value := cmp.Or(fixed, pick(d, values...))
+		// Random faults give other values to the parameters that a scenario does not set. That must
+		// not happen to one that decides the guarantees.
+		if isFixed || value != p.Default || p.Choices != nil || p.Fixed {
+			d.parameters[p.Name] = value
+		}
+	}
+}
+
+// writeCluster writes the protocol, its parameters, the cluster and the links.
+func (d *draft) writeCluster() {
+	d.writeLine("name: generated-%s\nprotocol: %s", d.protocol.Name, d.protocol.Name)
+	var parameters, applications []string
+	for _, name := range slices.Sorted(maps.Keys(d.parameters)) {
+		parameters = append(parameters, name+": "+strconv.Quote(d.parameters[name]))
+	}
+	d.writeLine("parameters: {%s}", strings.Join(parameters, ", "))
+	for _, kind := range slices.Sorted(maps.Keys(d.applications)) {
+		applications = append(applications, kind+": ["+strings.Join(d.applications[kind], ", ")+"]")
+	}
+	if applications != nil {
+		d.writeLine("applications: {%s}", strings.Join(applications, ", "))
+	}
+	members := ""
+	if d.config.Members != nil {
+		members = ", members: " + strconv.Itoa(len(d.config.Members))
+	}
+	d.writeLine("cluster: {nodes: %d%s, tick: %v, disk: {latency: %s}}", len(d.config.Nodes), members, d.config.Tick, d.drawLatency(d.fsyncMax))
+	d.writeLine("links:\n  delay: %s\n  stream-timeout: %v", d.drawLatency(d.delayMax), pick(d, d.timeout/2, d.timeout, 4*d.timeout))
+	if d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(spec.FaultLinks)) {
+		return
+	}
+	if d.protocol.Links == protocols.Datagram && d.oneIn(2) {
+		d.writeLine("  loss: %d%%\n  duplicate: %d%%\n  reorder: %d%%", pick(d, 0, 0, 1, 5), pick(d, 0, 5, 30), pick(d, 0, 5, 30))
+	}
+	if d.oneIn(4) {
+		d.writeLine("  client-loss: %d%%", pick(d, 1, 5))
+	}
+}
+
+// drawLatency returns a distribution of latencies up to longest, in the scenario language. Most
+// are wide, because that reorders events.
+func (d *draft) drawLatency(longest time.Duration) string {
+	shortest := longest / pick[time.Duration](d, 2, 10, 30, 30)
+	return "{uniform: [" + shortest.Truncate(time.Microsecond).String() + ", " + longest.Truncate(time.Microsecond).String() + "]}"
+}

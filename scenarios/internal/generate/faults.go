@@ -1,0 +1,112 @@
+package generate
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+)
+
+// writeSwarm writes the section `swarm`, from which the nemesis draws the faults.
+func (d *draft) writeSwarm() {
+	var kinds []string
+	for _, kind := range spec.FaultKinds() {
+		if d.allows(kind) {
+			kinds = append(kinds, string(kind))
+		}
+	}
+	d.writeLine("swarm:\n  faults: [%s]\n  from: %v\n  until: %v", strings.Join(kinds, ", "), d.timeout, d.faultsEnd)
+	gapMax, lengthMax := d.timeout*pick[time.Duration](d, 1, 2, 4, 8), d.timeout*pick[time.Duration](d, 1, 2, 3, 4, 6)
+	d.writeLine("  every: [%v, %v]\n  last: [%v, %v]", max(gapMax/10, time.Millisecond), gapMax, max(d.timeout/10, time.Millisecond), lengthMax)
+	nodes := len(d.config.Nodes)
+	d.writeLine("  down: %d", pick(d, nodes, nodes, max(1, (nodes-1)/2)))
+	if d.hasGrayFailures {
+		d.writeLine("  gray: [%s, %s]", spec.GrayHungDisk, spec.GrayMTU)
+	}
+}
+
+// allows reports whether the nemesis may draw faults of the given kind.
+func (d *draft) allows(kind spec.FaultKind) bool {
+	switch {
+	case d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(kind)):
+		return false
+	case kind == spec.FaultMembership || kind == spec.FaultHandover:
+		return d.protocol.SupportsReconfigure
+	case kind == spec.FaultClock:
+		return !d.guarantees.NeedsClocks
+	case kind == spec.FaultEdit: // Crashes bring edits too, but only this kind changes the tick.
+		return d.isOverloaded
+	}
+	return true
+}
+
+// One run in slowRuns is offered to the nemesis as a slow run, of which it accepts one in four.
+const slowRuns = 16
+
+// drawFaults replaces run with one whose faults and operations are written out. It reports whether
+// that is a slow run, which has high latencies and timeouts in place of faults, and must keep its
+// leader.
+func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
+	before := *run
+	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted {
+		short := before
+		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
+		if slow, ok := d.runner.SlowSwarm(short, d.seed); ok {
+			*run = slow
+			return true
+		}
+	}
+	*run = d.runner.Swarm(before, d.seed)
+	// The nemesis varies these for scenarios that fix them. Here they were drawn to fit the timeouts.
+	run.Links, run.Cluster.Disk, run.Parameters = before.Links, before.Cluster.Disk, before.Parameters
+	run.Expect, run.Sometimes, run.Unchecked = before.Expect, nil, nil
+	d.limitDataLoss(run)
+	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && !d.isFixed("swarm.faults") {
+		d.drawDrift(run)
+	}
+	return false
+}
+
+// limitDataLoss adapts run to a protocol that cannot repair a disk that has lost data. If its nodes
+// halt then, as they must, no progress is required. If it has no way to halt, it does not handle
+// such disks at all, and the faults are removed.
+func (d *draft) limitDataLoss(run *spec.Run) {
+	losesData := func(entry spec.Entry) bool {
+		fault, _ := entry.Action.(spec.DiskFault)
+		return fault.ReplacesDisk() || fault.CorruptsData()
+	}
+	if _, repairs := protocols.As[protocols.Repairable](d.node); repairs || d.protocol.Sharded || d.applications != nil || d.isFixed("swarm.faults") {
+		return
+	}
+	if !slices.Contains(d.protocol.Notes(), protocols.Halted) {
+		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
+	} else if slices.ContainsFunc(run.Timeline, losesData) {
+		run.Liveness = 0
+	}
+}
+
+// drawDrift lets the clocks drift as much as the protocol tolerates. The worst case for a lease is a
+// slow clock at its holder and fast clocks elsewhere, so most changes are of that kind.
+func (d *draft) drawDrift(run *spec.Run) {
+	fast := int64(d.guarantees.DriftMax * (spec.OneMillion / 100))
+	set := func(at time.Duration, node spec.Target, drift int64) {
+		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.ClockFault{Node: node, Drift: &drift}})
+	}
+	for at := time.Duration(0); at < min(d.faultsEnd, run.Until); at += d.timeout * pick[time.Duration](d, 4, 8, 16) {
+		isWorst := d.protocol.HasLeader() && !d.oneIn(4)
+		for _, id := range d.config.Nodes {
+			if isWorst {
+				set(at, spec.Target{Node: id}, fast)
+			} else {
+				set(at, spec.Target{Node: id}, pick(d, -fast, 0, fast))
+			}
+		}
+		if isWorst {
+			set(at, spec.Target{Role: spec.Leader}, -fast)
+		}
+	}
+	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
+}

@@ -1,0 +1,158 @@
+// Package generate draws runs for a protocol, so that a sweep needs no scenario.
+//
+// A run is a pure function of the protocol, the seed and the user's overrides, and is an ordinary
+// scenario. It has these periods:
+//
+//	faults and dense load | probes | quiet | sparse probes | quiet
+//	                      └ the faults end ┘
+//
+// Most runs are short, because a bug that needs a few faults in the right order is found sooner by
+// many short runs with different configurations than by one long run. All times are multiples of
+// the protocol's failure timeout.
+//
+// The package knows no protocol by name. What it draws and expects comes from protocols.Lab, and
+// from the optional interfaces that the protocol's nodes implement.
+package generate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// Generator draws the runs of one protocol. It is safe for concurrent use.
+type Generator struct {
+	runner   *runner.Runner
+	protocol protocols.Protocol
+	// overrides holds the user's settings, each of the form path=value.
+	overrides []string
+	// fixed maps the path of each override to its value.
+	fixed map[string]string
+}
+
+// drawnPaths lists the paths of a scenario that cannot be overridden, with what to do instead. The
+// rest of a run depends on their values, or the generator replaces them.
+var drawnPaths = []struct{ path, hint string }{
+	{"parameters", "set one parameter at a time, as in parameters.reads=local"},
+	{"cluster", "set one value at a time, as in cluster.nodes=5"},
+	{"protocol", "name the other protocol instead"},
+	{"timeline", "set swarm.faults, or write a scenario"},
+	{"applications", "write a scenario"},
+	{"runs", "set the value at the top level"},
+	{"name", "write a scenario"},
+}
+
+// New returns a generator of runs for the named protocol. Each override has the form path=value, and
+// fixes a value of the scenario in all runs. New returns an error if the protocol is unknown, or if
+// an override names something that only the generator can choose.
+func New(r *runner.Runner, protocolName string, overrides []string) (*Generator, error) {
+	protocol, err := r.Catalog.Lookup(protocolName)
+	if err != nil {
+		return nil, err
+	}
+	g := &Generator{runner: r, protocol: protocol, overrides: overrides, fixed: map[string]string{}}
+	for _, override := range overrides {
+		path, value, _ := strings.Cut(override, "=")
+		section, _, _ := strings.Cut(path, ".")
+		for _, drawn := range drawnPaths {
+			if path == drawn.path || section == drawn.path && section != "parameters" && section != "cluster" {
+				return nil, fmt.Errorf("--set %s: a generated run draws `%s` itself\n  hint: %s", override, section, drawn.hint)
+			}
+		}
+		g.fixed[path] = strings.Trim(value, `"'`)
+	}
+	return g, nil
+}
+
+// Run is a generated run.
+type Run struct {
+	// Scenario has one run, whose faults and operations are written out. Its field Canonical is
+	// empty, because it is expensive; runner.SingleRun fills it in.
+	Scenario *spec.Scenario
+	// FaultKinds lists the kinds of fault from which the run's faults were drawn.
+	FaultKinds []spec.FaultKind
+	// earlyLiveness is the time after the faults within which a cluster usually serves again.
+	earlyLiveness time.Duration
+	// earlyEnd is the time by which a cluster has usually converged, or 0 if the run cannot be
+	// checked before its end.
+	earlyEnd time.Duration
+}
+
+// Attempts returns the forms in which a sweep executes the run, until one passes. The last is the
+// run itself. One before it ends early and has tighter limits, so its failure proves nothing.
+func (r *Run) Attempts() []spec.Run {
+	full := r.Scenario.Runs[0]
+	if r.earlyEnd == 0 {
+		return []spec.Run{full}
+	}
+	early := full
+	early.Until, early.Liveness = r.earlyEnd, min(full.Liveness, r.earlyLiveness)
+	if late := slices.IndexFunc(full.Script, func(o spec.Operation) bool { return o.At >= r.earlyEnd }); late >= 0 {
+		early.Script = full.Script[:late]
+	}
+	return []spec.Run{early, full}
+}
+
+// draft holds the choices that have been made so far for one run.
+type draft struct {
+	*Generator
+	seed   uint64
+	random sim.Random
+	configuration
+	schedule
+	// text is the run as a scenario file, before its faults and operations are drawn.
+	text strings.Builder
+}
+
+// Draw returns the run of a seed, which must be executed with the same seed. It returns an error if
+// an override is invalid, or if the protocol accepts no configuration.
+func (g *Generator) Draw(seed uint64) (*Run, error) {
+	d := &draft{Generator: g, seed: seed, random: sim.Stream(seed, "generate "+g.protocol.Name, 0)}
+	configErr := d.drawConfiguration()
+	d.drawSchedule()
+	d.writeCluster()
+	d.writeWorkload()
+	d.writeSwarm()
+	scenario, err := g.runner.Parse("generated:"+g.protocol.Name, strings.NewReader(d.text.String()), g.overrides...)
+	if err != nil {
+		return nil, err // This error has a position and a hint, so it comes first.
+	}
+	if configErr != nil {
+		return nil, fmt.Errorf("cannot generate a run of %s: %w", g.protocol.Name, configErr)
+	}
+	scenario.Canonical = ""
+	run := &Run{Scenario: scenario, FaultKinds: scenario.Runs[0].Swarm.Faults}
+	d.expect(&scenario.Runs[0])
+	if isSlow := d.drawFaults(&scenario.Runs[0]); !isSlow && !d.hasGrayFailures && !d.isFixed("until", "liveness", "swarm.until", "workload", "deadline", "expect") {
+		run.earlyLiveness, run.earlyEnd = d.probesEnd-d.faultsEnd, d.quietEnd
+	}
+	return run, nil
+}
+
+// isFixed reports whether an override sets one of the given paths, or a part of one.
+func (g *Generator) isFixed(paths ...string) bool {
+	return slices.ContainsFunc(g.overrides, func(override string) bool {
+		return slices.ContainsFunc(paths, func(path string) bool {
+			return strings.HasPrefix(override, path+"=") || strings.HasPrefix(override, path+".")
+		})
+	})
+}
+
+// writeLine appends a line to the text of the scenario.
+func (d *draft) writeLine(format string, args ...any) { fmt.Fprintf(&d.text, format+"\n", args...) }
+
+// below returns a random number from 0 to n-1.
+func (d *draft) below(n int) int { return int(network.Below(&d.random, uint64(n))) }
+
+// oneIn returns true with the probability 1/n.
+func (d *draft) oneIn(n int) bool { return d.below(n) == 0 }
+
+// pick returns one of the given values at random.
+func pick[T any](d *draft, values ...T) T { return values[d.below(len(values))] }

@@ -1,0 +1,146 @@
+package generate
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"quorumlab/checker/property"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+)
+
+// schedule holds the latencies of a run and the times at which its periods end.
+type schedule struct {
+	// timeout is how long a node waits for a silent peer.
+	timeout time.Duration
+	// delayMax is the longest delay of a message on a healthy link.
+	delayMax time.Duration
+	// fsyncMax is the longest fsync of a healthy disk.
+	fsyncMax time.Duration
+	// faultsEnd is the time at which the faults and the dense load end.
+	faultsEnd time.Duration
+	// probesEnd is the time until which clients test whether the cluster serves again.
+	probesEnd time.Duration
+	// quietEnd is the end of the period without requests that follows.
+	quietEnd time.Duration
+	// liveness is the time after faultsEnd within which the cluster must serve again.
+	liveness time.Duration
+	// isOverloaded is true if links and disks are too slow for the timeouts, so that only safety is
+	// required.
+	isOverloaded bool
+	// isRestricted is true if the run has only the faults under which the protocol's conditional
+	// guarantees hold.
+	isRestricted bool
+	// hasGrayFailures is true if disks may hang and links may lose large messages.
+	hasGrayFailures bool
+}
+
+// These constants set the lengths of a run's periods.
+const (
+	// defaultTimeoutTicks is the assumed failure timeout of a protocol that names none.
+	defaultTimeoutTicks = 5
+	// minTimeoutTicks is the least unit of a run's times, since recovery takes some ticks whatever
+	// the timeout.
+	minTimeoutTicks = 3
+	// livenessTimeouts is the number of failure timeouts within which a cluster must recover.
+	livenessTimeouts = 120
+	// grayLivenessTimeouts replaces livenessTimeouts in a run with gray failures, which is always
+	// executed to its end.
+	grayLivenessTimeouts = 40
+	// One run in longRuns has faults for longFactor times as long. The long runs therefore take
+	// about a tenth of the time.
+	longRuns, longFactor = 64, 10
+)
+
+// commitLatency returns the longest time that a round trip and two fsyncs take without faults.
+func (s *schedule) commitLatency() time.Duration { return 2 * (s.delayMax + s.fsyncMax) }
+
+// drawSchedule draws the latencies, and the lengths of the run's periods.
+func (d *draft) drawSchedule() {
+	tick := d.config.Tick
+	d.timeout = defaultTimeoutTicks * tick
+	if failure, _ := d.protocol.Timeouts.Durations(d.config.Parameters, tick); failure > 0 {
+		d.timeout = max(failure, minTimeoutTicks*tick)
+	}
+	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.isFixed("swarm.faults") && !d.oneIn(4)
+	d.isOverloaded = !d.isRestricted && d.oneIn(5)
+	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults") && d.oneIn(25)
+
+	latency := d.toleratedLatency() / pick[time.Duration](d, 1, 1, 2, 4, 16)
+	if d.isOverloaded {
+		latency = d.timeout / pick[time.Duration](d, 1, 2, 2)
+	}
+	d.delayMax = max(latency/2*pick[time.Duration](d, 1, 3, 5, 7, 9)/10, 50*time.Microsecond)
+	d.fsyncMax = max(latency/2-d.delayMax, 50*time.Microsecond)
+
+	d.faultsEnd = d.timeout * pick[time.Duration](d, 8, 12, 16, 24, 32)
+	if d.oneIn(longRuns) {
+		d.faultsEnd *= longFactor
+	}
+	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil && until > d.timeout {
+		d.faultsEnd = until
+	}
+	d.probesEnd, d.liveness = d.faultsEnd+6*d.timeout, livenessTimeouts*d.timeout
+	if d.hasGrayFailures {
+		d.liveness = grayLivenessTimeouts * d.timeout
+	}
+	d.quietEnd = d.probesEnd + 4*d.timeout // Convergence needs three deadlines without a write.
+	d.writeLine("until: %v\ndeadline: %v", d.faultsEnd+d.liveness*3/2, d.timeout)
+}
+
+// toleratedLatency returns the longest commit latency for which the protocol's timeouts suffice.
+func (d *draft) toleratedLatency() time.Duration {
+	tick := d.config.Tick
+	if d.protocol.Timeouts.Latencies == nil || d.isRestricted {
+		return tick
+	}
+	longest := 2 * tick
+	minimums := d.protocol.Timeouts.Latencies(d.config.Parameters)
+	for _, name := range slices.Sorted(maps.Keys(minimums)) {
+		ticks, _ := strconv.Atoi(d.config.Parameters[name]) // The protocol has accepted the value.
+		// A timer that counts ticks may fire up to a tick early.
+		longest = min(longest, max(time.Duration(ticks-1)*tick, tick/2)/time.Duration(minimums[name]))
+	}
+	return longest
+}
+
+// isChecked reports whether a run of the drawn cluster has a verdict on the named property, although
+// its scenario does not mention it.
+func (d *draft) isChecked(name string) bool {
+	return name == property.Linearizable || name == property.StrictestIsolation() || d.combined.HasInvariant(name)
+}
+
+// expect makes run expect what its configuration promises, except where an override says otherwise.
+func (d *draft) expect(run *spec.Run) {
+	expected, waived := map[string]spec.Verdict{}, d.guarantees.Waived
+	if !d.isRestricted && !d.isFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) {
+		waived = slices.Concat(waived, d.guarantees.Conditional)
+	}
+	if d.isOverloaded {
+		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
+	}
+	_, isReplica := protocols.As[protocols.Replica](d.node)
+	if isReplica && !d.protocol.Sharded && !slices.Contains(waived, property.Convergence) {
+		expected[property.Convergence] = spec.Holds
+	}
+	for _, name := range d.guarantees.Extra {
+		expected[name] = spec.Holds
+	}
+	for _, name := range waived {
+		if d.isChecked(name) {
+			expected[name] = spec.Any
+		}
+	}
+	maps.Copy(expected, run.Expect.Properties)
+	run.Expect.Properties = expected
+	if run.Liveness == 0 && !slices.Contains(waived, property.Termination) {
+		run.Liveness = d.liveness
+	}
+}
+
+// toleratesAll reports whether the conditional guarantees hold under all the given kinds of fault.
+func (d *draft) toleratesAll(kinds []spec.FaultKind) bool {
+	return !slices.ContainsFunc(kinds, func(kind spec.FaultKind) bool { return !slices.Contains(d.guarantees.ToleratedFaults, string(kind)) })
+}

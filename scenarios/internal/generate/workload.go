@@ -1,0 +1,128 @@
+package generate
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/protocols"
+)
+
+// clientApplication is the kind of application that passes on the requests of clients, in a run that
+// has applications.
+const clientApplication = "web"
+
+// largeValueBytes is the size of a value that a link with a gray failure loses.
+const largeValueBytes = 2000
+
+// writeWorkload writes the clients and their operations. The clients c1, c2, … load the cluster
+// while faults last. The clients probe1, probe2, … begin afterwards, so they have no backlog.
+func (d *draft) writeWorkload() {
+	places := d.applications[clientApplication]
+	if d.applications == nil {
+		for _, id := range d.config.Nodes {
+			places = append(places, "n"+strconv.Itoa(int(id)))
+		}
+	}
+	if places == nil {
+		return // The applications are the workload.
+	}
+	patience := 4*d.commitLatency() + d.timeout
+	if d.applications != nil {
+		patience *= 4 // An application retries by itself.
+	}
+	d.writeLine("clients:")
+	var loaders, probes []string
+	first := d.below(len(places))
+	for i := range pick(d, 2, 3, 3, 4, 5, 6, 8) {
+		loaders = append(loaders, "c"+strconv.Itoa(i+1))
+		d.writeClient(loaders[i], places[(first+i)%len(places)], patience*pick[time.Duration](d, 1, 2, 2, 4, 12)/4)
+	}
+	for i, place := range places {
+		probes = append(probes, "probe"+strconv.Itoa(i+1))
+		d.writeClient(probes[i], place, 2*patience)
+	}
+	if d.isFixed("clients") {
+		loaders, probes = nil, nil
+	}
+	d.writeOperations(loaders, probes)
+}
+
+// writeClient writes a client that is located at the given node. It may retry at the other nodes if
+// the protocol recognizes a request that it has executed before.
+func (d *draft) writeClient(name, place string, timeout time.Duration) {
+	retry := ""
+	if d.executesOnce() && d.applications == nil && d.oneIn(3) {
+		retry = ", retry: all"
+	}
+	if d.isFixed("cluster.nodes") && d.applications == nil { // The nodes may have other names.
+		d.writeLine("  - {name: %s, timeout: %v%s}", name, timeout, retry)
+		return
+	}
+	d.writeLine("  - {name: %s, at: %s, timeout: %v%s}", name, place, timeout, retry)
+}
+
+// executesOnce reports whether the protocol executes whole commands of the key-value store, each
+// at most once. Any other protocol gets neither retries nor transactions.
+func (d *draft) executesOnce() bool {
+	_, hasSessions := protocols.As[protocols.ResultCache](d.node)
+	return hasSessions || d.protocol.Sharded
+}
+
+// writeOperations writes the random operations of the clients that load the cluster (loaders) and of
+// those that test its recovery (probes). An empty list stands for all clients.
+func (d *draft) writeOperations(loaders, probes []string) {
+	keys, mix := d.drawMix()
+	d.writeLine("workload:\n  random:")
+	write := func(clients []string, from, until, interval time.Duration, keys, mix string) {
+		d.writeLine("    - {clients: [%s], from: %v, until: %v, rate: %d/m, keys: %s, mix: %s}",
+			strings.Join(clients, ", "), from, until, max(1, time.Minute/interval), keys, mix)
+	}
+	// The interval gives the cluster from 2 to 24 operations in each timeout, if its latency allows.
+	interval := max(d.timeout*time.Duration(max(1, len(loaders)))/pick[time.Duration](d, 2, 4, 8, 8, 16, 24), d.commitLatency())
+	write(loaders, 0, d.faultsEnd-d.timeout, interval, keys, mix)
+	for range pick(d, 0, 0, 1, 3) { // In a burst all clients have a request in flight, which fills batches and pipelines.
+		from := d.faultsEnd * time.Duration(d.below(90)) / 100
+		write(loaders, from, from+interval/2, interval/8, keys, mix)
+	}
+	// One success shows progress, so the probes are of one kind: reads must not hide that writes fail.
+	probeKeys, probeMix := "[probe]", pick(d, "{write: 1}", "{write: 1}", "{read: 1}")
+	if d.hasGrayFailures {
+		probeMix = fmt.Sprintf("{write: 1}, size: %d", largeValueBytes)
+	} else if probeMix == "{read: 1}" && !strings.Contains(mix, "transaction") {
+		probeKeys = keys
+	}
+	write(probes, d.faultsEnd, d.probesEnd, 2*d.timeout, probeKeys, probeMix)
+	write(probes, d.quietEnd, d.faultsEnd+d.liveness, 4*d.timeout, probeKeys, probeMix)
+}
+
+// drawMix returns the keys of the workload and the weights of its kinds of operation, in the scenario
+// language. There are few keys, so that operations conflict. It writes the keys' initial values, if
+// they need any.
+func (d *draft) drawMix() (keys, mix string) {
+	multiKeyOdds := 8
+	if d.protocol.Sharded {
+		multiKeyOdds = 1 // Only an operation on several keys involves several nodes.
+	}
+	switch hasTransactions := d.executesOnce() && d.applications == nil; {
+	case (hasTransactions || d.applications != nil) && d.below(2+multiKeyOdds*2) < 2-multiKeyOdds/8:
+		count := pick(d, 2, 3, 4, 6)
+		var balances []string
+		for i := range count {
+			balances = append(balances, fmt.Sprintf("k%d: 20", i+1))
+		}
+		d.writeLine("initial: {%s}", strings.Join(balances, ", "))
+		if mix = "{transfer: 2, read: 1}"; count > 2 && d.oneIn(2) {
+			mix += ", also-read: 50%"
+		}
+		return strconv.Itoa(count), mix
+	case hasTransactions && d.below(1+multiKeyOdds*2) < 2-multiKeyOdds/8:
+		return pick(d, "2", "3", "6"), "{transaction: 1}"
+	}
+	if d.oneIn(4) {
+		d.writeLine("initial: {k1: first}")
+	}
+	return pick(d, "1", "1", "1", "2", "3", "12"), pick(d,
+		"{read: 1, write: 1}", "{read: 1, write: 1}", "{read: 3, write: 1}", "{read: 1, write: 3}", "{read: 3, write: 2, cas: 2, delete: 1}")
+}

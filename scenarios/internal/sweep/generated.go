@@ -1,0 +1,87 @@
+package sweep
+
+import (
+	"context"
+	"reflect"
+	"slices"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/generate"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// generatedSearchSteps is the step limit of the linearizability checker in a generated run. The few
+// histories that need more are left undecided, because their time buys many other runs.
+const generatedSearchSteps = 100_000
+
+// successKey names the event that a client operation succeeded, in Report.Reached.
+const successKey = "a successful operation"
+
+// runGenerated executes the run that generator draws from a seed, and adds it to report.
+//
+// A generated run ends with a long healthy period, so that a slow recovery is no false alarm. Most
+// clusters recover at once, so the run is first executed without most of that period. Only if that
+// fails is it executed in full, and then only the full run counts.
+func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generator, seed uint64, report *Report) error {
+	drawn, err := generator.Draw(seed)
+	if err != nil {
+		return err
+	}
+	options, sent := s.options.runOptions(seed), sentMessages{}
+	options.MaxSearchSteps = generatedSearchSteps
+	var result *runner.Result
+	for _, run := range drawn.Attempts() {
+		execution, err := s.runner.Prepare(drawn.Scenario, &run, options)
+		if err != nil {
+			return err
+		}
+		execution.Watch(&sent)
+		if err := execution.Execute(ctx); err != nil {
+			return err
+		}
+		if result, err = execution.Check(ctx); err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status != verdict.Unknown }) {
+			break
+		}
+	}
+	failedBefore := len(report.Failed)
+	report.addResult(drawn.Scenario, result, Generated, options)
+	if len(report.Failed) > failedBefore {
+		report.Failed[failedBefore].Protocol = result.Run.Protocol
+	}
+	report.addCoverage(result, drawn.FaultKinds, sent)
+	return nil
+}
+
+// addCoverage counts what occurred in a generated run: a successful operation, each of the given
+// kinds of fault, and each of the protocol's types of message.
+func (r *Report) addCoverage(result *runner.Result, kinds []spec.FaultKind, sent sentMessages) {
+	prefix := result.Run.Protocol + ": "
+	countIf(r.Reached, prefix+successKey, slices.ContainsFunc(result.History, func(op history.Operation) bool { return op.Outcome == history.OK }))
+	for _, kind := range kinds {
+		countIf(r.Reached, prefix+"fault "+string(kind), slices.ContainsFunc(result.Faults, func(f record.FaultSpan) bool { return string(f.Kind) == string(kind) }))
+	}
+	for _, message := range result.World.Setup().Protocol.Lab.Messages {
+		t := reflect.TypeOf(message)
+		countIf(r.Reached, prefix+"message "+t.Name(), slices.Contains(sent, t))
+	}
+}
+
+// sentMessages lists the types of the messages that the nodes have sent in a run.
+type sentMessages []reflect.Type
+
+// Observe adds the types of the messages that a node sent in step. It implements sim.Observer.
+func (s *sentMessages) Observe(_ *sim.World, step *sim.Step) {
+	for _, effect := range step.Effects {
+		if send, ok := effect.(protocols.Send); ok && !slices.Contains(*s, reflect.TypeOf(send.Message)) {
+			*s = append(*s, reflect.TypeOf(send.Message))
+		}
+	}
+}
