@@ -68,6 +68,7 @@ protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/gray
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/bootstrap pure: protocols/mutant
+protocols/external/realserver pure: protocols/external protocols/zookeeper
 protocols/external/... pure: protocols/codec protocols/external/...
 protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip hash/adler32 io/fs github.com/golang/snappy
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/grayfailure protocols/internal/pages
@@ -82,6 +83,7 @@ network/tcp: protocols/codec protocols/bootstrap network golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/wasi/wasidisk
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
 network/wasi/...:
+network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/tcp network/wal network/wasi/wasinet network/server/...
 	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
