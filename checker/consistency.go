@@ -41,7 +41,11 @@ type KVHistory struct {
 func (h KVHistory) CheckModel(ctx context.Context, model string) (result history.Result, err error) {
 	switch model {
 	case property.Linearizable:
-		result, err = history.Check(ctx, append(history.InitialWrites(h.Initial, h.History), h.History...), history.KV(), h.Search)
+		all := h.History
+		if len(h.Initial) > 0 { // Operations are large, so they are copied only if necessary.
+			all = append(history.InitialWrites(h.Initial, all), all...)
+		}
+		result, err = history.Check(ctx, all, history.KV(), h.Search)
 	case property.Sequential:
 		result, err = history.CheckSequential(ctx, h.History, h.Initial, h.Search)
 	case property.Causal:

@@ -1,8 +1,7 @@
 package network
 
 import (
-	"cmp"
-	"slices"
+	"sort"
 	"time"
 
 	"quorumlab/protocols"
@@ -52,39 +51,39 @@ func (l *Link) Index(id uint64) (int, bool) {
 	if len(l.Queue) > 0 && l.Queue[0].ID == id {
 		return 0, true // On a stream it is nearly always the first.
 	}
-	return slices.BinarySearchFunc(l.Queue, id, func(p Packet, id uint64) int {
-		return cmp.Compare(p.ID, id)
-	})
+	i := sort.Search(len(l.Queue), func(i int) bool { return l.Queue[i].ID >= id })
+	return i, i < len(l.Queue) && l.Queue[i].ID == id
 }
 
-// push appends a packet to the link's queue. It panics unless the packet's ID is the highest there.
-func (l *Link) push(p Packet) {
-	if n := len(l.Queue); n > 0 && l.Queue[n-1].ID >= p.ID {
+// push appends an empty packet with the given ID to the link's queue, and returns it for the caller
+// to fill in, which is faster than copying one. It panics unless the ID is the highest there.
+func (l *Link) push(id uint64) *Packet {
+	n := len(l.Queue)
+	if n > 0 && l.Queue[n-1].ID >= id {
 		panic("network: packet IDs of a link must grow")
 	}
-	if p.Break {
-		l.Breaks++
-	}
-	l.Queue = append(l.Queue, p)
+	l.Queue = append(l.Queue, Packet{})
+	l.Queue[n].ID = id
+	return &l.Queue[n]
 }
 
-// remove takes the packet at index i out of the link's queue and returns it.
-func (l *Link) remove(i int) Packet {
-	queue := l.Queue
-	taken, last := queue[i], len(queue)-1
+// remove takes the packet at index i out of the link's queue.
+func (l *Link) remove(i int) {
+	queue, last := l.Queue, len(l.Queue)-1
+	if queue[i].Break {
+		l.Breaks--
+	}
 	if last >= shortQueue && i < last/2 {
 		copy(queue[1:i+1], queue[:i])
 		queue[0] = Packet{} // This lets the garbage collector free the message.
 		l.Queue = queue[1:]
 	} else {
-		copy(queue[i:], queue[i+1:])
+		for ; i < last; i++ { // For so few packets, a loop is faster than copy.
+			queue[i] = queue[i+1]
+		}
 		queue[last] = Packet{}
 		l.Queue = queue[:last]
 	}
-	if taken.Break {
-		l.Breaks--
-	}
-	return taken
 }
 
 // truncate keeps the first length packets of the link's queue, and drops the rest.

@@ -18,7 +18,7 @@ func TestLinkAgainstSlice(t *testing.T) {
 		id := uint64(0)
 		for range rapid.IntRange(0, 3*shortQueue).Draw(t, "length") {
 			id++
-			link.push(Packet{ID: id, Message: id})
+			link.push(id).Message = id
 		}
 		model := slices.Clone(link.Queue)
 		for range rapid.IntRange(0, 3*shortQueue).Draw(t, "steps") {
@@ -29,15 +29,16 @@ func TestLinkAgainstSlice(t *testing.T) {
 				wanted = model[at].ID
 			}
 			if rapid.Bool().Draw(t, "push") {
-				link.push(Packet{ID: id, Message: id})
+				link.push(id).Message = id
 				model = append(model, Packet{ID: id, Message: id})
 				continue
 			}
 			i, found := link.Index(wanted)
-			if found != (at < len(model)) || found && (i != at || link.remove(i) != model[at]) {
+			if found != (at < len(model)) || found && i != at {
 				t.Fatalf("packet %d: found %v at %d, not %d", wanted, found, i, at)
 			}
 			if found {
+				link.remove(i)
 				model = slices.Delete(model, at, at+1)
 			}
 			if !slices.Equal(link.Queue, model) {
@@ -64,7 +65,7 @@ func TestTakenPacketsAreForgotten(t *testing.T) {
 		for _, at := range []int{0, length / 3, length - 1} {
 			link := Link{Kind: protocols.Datagram}
 			for i := range length {
-				link.push(Packet{ID: uint64(i + 1), Message: i})
+				link.push(uint64(i + 1)).Message = i
 			}
 			memory := link.Queue
 			link.remove(at)
@@ -101,8 +102,8 @@ func TestImpossibleCallsPanic(t *testing.T) {
 		"send while down":       func() { n.Send(2, 1, "a", 0) },
 		"crash while down":      func() { n.Crash(2, nil) },
 		"restart while up":      func() { n.Restart(1) },
-		"packet IDs that sink":  func() { l := Link{Queue: []Packet{{ID: 2}}}; l.push(Packet{ID: 1}) },
-		"packet IDs that stand": func() { l := Link{Queue: []Packet{{ID: 2}}}; l.push(Packet{ID: 2}) },
+		"packet IDs that sink":  func() { l := Link{Queue: []Packet{{ID: 2}}}; l.push(1) },
+		"packet IDs that stand": func() { l := Link{Queue: []Packet{{ID: 2}}}; l.push(2) },
 	} {
 		expectPanic(t, what, call)
 	}

@@ -129,11 +129,19 @@ func (n *Network) Link(from, to protocols.NodeID) *Link {
 // linkIndex returns the index in Links of the link from one node to another. It panics if there is
 // no such link.
 func (n *Network) linkIndex(from, to protocols.NodeID) int {
-	f, t := int(from)-1, int(to)-1
-	if f == t || f < 0 || t < 0 || f >= n.Nodes || t >= n.Nodes {
-		panic(fmt.Sprintf("network: no link from node %d to node %d among %d nodes", from, to, n.Nodes))
+	if from == to || int(max(from-1, to-1)) >= n.Nodes { // The ID 0 wraps around.
+		panic(noLinkError{from, to})
 	}
-	return f*n.Nodes + t
+	return int(from-1)*n.Nodes + int(to-1)
+}
+
+// noLinkError is the panic value for a link that does not exist. Its text is made only when it is
+// shown, which keeps linkIndex small enough to be inlined.
+type noLinkError struct{ from, to protocols.NodeID }
+
+// Error names the two ends of the link.
+func (e noLinkError) Error() string {
+	return fmt.Sprintf("network: no link from node %d to node %d", e.from, e.to)
 }
 
 // nextID allocates the ID of a new packet.
@@ -165,8 +173,27 @@ func (n *Network) Send(from, to protocols.NodeID, message protocols.Message, now
 		}
 	}
 	id := n.nextID()
-	link.push(Packet{ID: id, Sent: now, Message: message})
+	packet := link.push(id)
+	packet.Sent, packet.Message = now, message
 	return Sent{Packet: id}
+}
+
+// DeliverOldest is a faster Deliver for the usual case: the packet with the given ID is the oldest
+// on its link, and its message arrives intact. In any other case it returns false and changes
+// nothing.
+func (n *Network) DeliverOldest(from, to protocols.NodeID, id uint64) (protocols.Message, bool) {
+	i := n.linkIndex(from, to)
+	link := &n.Links[i]
+	if len(link.Queue) == 0 || n.Severed[i] != 0 || !n.Up[to-1] {
+		return nil, false
+	}
+	packet := &link.Queue[0]
+	if packet.ID != id || packet.Break || packet.Corrupted {
+		return nil, false
+	}
+	message := packet.Message
+	link.remove(0)
+	return message, true
 }
 
 // Deliver tries to deliver the packet with the given ID, and returns the outcome.
@@ -179,7 +206,8 @@ func (n *Network) Deliver(from, to protocols.NodeID, id uint64) Delivery {
 	if n.Kind == protocols.Stream {
 		return n.deliverStream(link, i)
 	}
-	packet := link.remove(i)
+	packet := link.Queue[i]
+	link.remove(i)
 	switch {
 	case !n.Up[to-1] || !n.Reachable(from, to):
 		return Delivery{Outcome: Dropped, Packet: packet}
@@ -216,7 +244,7 @@ func (n *Network) Duplicate(from, to protocols.NodeID, id uint64) uint64 {
 	}
 	double := link.Queue[i]
 	double.ID = n.nextID()
-	link.push(double)
+	*link.push(double.ID) = double
 	return double.ID
 }
 

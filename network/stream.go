@@ -82,31 +82,32 @@ func (n *Network) closeLink(markers []Marker, link *Link, keep int) []Marker {
 // returns the packet's ID.
 func (n *Network) sendMarker(link *Link) uint64 {
 	id := n.nextID()
-	link.push(Packet{ID: id, Break: true})
+	link.push(id).Break = true
+	link.Breaks++
 	return id
 }
 
 // deliverStream tries to deliver the packet at index i of a stream link's queue. Only the first
 // packet can arrive.
 func (n *Network) deliverStream(link *Link, i int) Delivery {
-	packet := &link.Queue[i]
+	packet := link.Queue[i]
 	switch {
 	case i > 0:
 		return Delivery{Outcome: Held}
 	case packet.Break:
-		return Delivery{Outcome: Broken, Packet: link.remove(0)}
+		link.remove(0)
+		return Delivery{Outcome: Broken, Packet: packet}
 	case !n.Reachable(link.From, link.To):
 		if link.Breaks == 0 {
 			return Delivery{Outcome: Held}
 		}
-		lost := *packet
 		link.dropToMarker()
-		return Delivery{Outcome: Dropped, Packet: lost}
+		return Delivery{Outcome: Dropped, Packet: packet}
 	case packet.Corrupted:
-		discarded := *packet
-		return Delivery{Outcome: Discarded, Packet: discarded, Markers: n.discard(link)}
+		return Delivery{Outcome: Discarded, Packet: packet, Markers: n.discard(link)}
 	}
-	return Delivery{Outcome: Delivered, Packet: link.remove(0)}
+	link.remove(0)
+	return Delivery{Outcome: Delivered, Packet: packet}
 }
 
 // discard simulates the arrival of a corrupted packet on a TCP-like link. The receiver reads

@@ -2,7 +2,10 @@ package protocols
 
 import (
 	"fmt"
+	"slices"
 	"time"
+
+	"quorumlab/protocols/box"
 )
 
 // Effect is an action that a node asks the simulator or server that runs it to perform: one of
@@ -125,6 +128,10 @@ func (Note) isEffect() {}
 
 // Send adds the effect that sends a message to another node.
 func (e *Effects) Send(to NodeID, message Message) {
+	if a := e.allocators(); a != nil {
+		*e = append(*e, a.sends.New(Send{To: to, Message: message}))
+		return
+	}
 	*e = append(*e, Send{To: to, Message: message})
 }
 
@@ -140,22 +147,38 @@ func (e *Effects) SendOthers(self NodeID, nodes []NodeID, message Message) {
 // SetTimer adds the effect that starts or restarts timer. The timer fires once, after a delay
 // between minDelay and maxDelay.
 func (e *Effects) SetTimer(timer Timer, minDelay, maxDelay time.Duration) {
+	if a := e.allocators(); a != nil {
+		*e = append(*e, a.timers.New(SetTimer{Timer: timer, Min: minDelay, Max: maxDelay}))
+		return
+	}
 	*e = append(*e, SetTimer{Timer: timer, Min: minDelay, Max: maxDelay})
 }
 
 // CancelTimer adds the effect that stops a timer, if it is set.
 func (e *Effects) CancelTimer(timer Timer) {
+	if a := e.allocators(); a != nil {
+		*e = append(*e, a.cancellations.New(CancelTimer{Timer: timer}))
+		return
+	}
 	*e = append(*e, CancelTimer{Timer: timer})
 }
 
 // Persist adds the effect that writes to disk and syncs it. mark is an increasing sequence number,
 // which the node gets back in a Persisted event once the writes are durable.
 func (e *Effects) Persist(mark uint64, writes ...Write) {
+	if a := e.allocators(); a != nil {
+		*e = append(*e, a.persists.New(Persist{Mark: mark, Writes: writes}))
+		return
+	}
 	*e = append(*e, Persist{Mark: mark, Writes: writes})
 }
 
 // Reply adds the effect that answers a client's request with the result of its command.
 func (e *Effects) Reply(client ClientID, request uint64, result Result) {
+	if a := e.allocators(); a != nil {
+		*e = append(*e, a.replies.New(Reply{Client: client, Request: request, Result: result}))
+		return
+	}
 	*e = append(*e, Reply{Client: client, Request: request, Result: result})
 }
 
@@ -167,5 +190,44 @@ func (e *Effects) Refuse(client ClientID, request uint64, refusal string) {
 // Note adds the effect that reports a note, a milestone such as an election won, to the invariant
 // checkers and the trace.
 func (e *Effects) Note(note Note) {
+	if a := e.allocators(); a != nil {
+		*e = append(*e, a.notes.New(note))
+		return
+	}
 	*e = append(*e, note)
+}
+
+// Reserve makes the methods above faster on a list that is emptied and filled many times, because
+// they then allocate memory for many effects at once. It is for the program that runs the nodes; a
+// protocol need not call it. The gain is lost when the list outgrows its capacity, until Reserve is
+// called again.
+func (e *Effects) Reserve() {
+	if e.allocators() == nil {
+		const spare = 64
+		*e = slices.Grow(*e, spare)
+		(*e)[:cap(*e)][cap(*e)-1] = new(effectAllocators)
+	}
+}
+
+// effectAllocators allocates the effects of one list. It is stored in the last element of the
+// list's spare capacity, so that Effects can remain a slice and no global state is needed.
+type effectAllocators struct {
+	sends         box.Allocator[Effect, Send]
+	timers        box.Allocator[Effect, SetTimer]
+	cancellations box.Allocator[Effect, CancelTimer]
+	persists      box.Allocator[Effect, Persist]
+	replies       box.Allocator[Effect, Reply]
+	notes         box.Allocator[Effect, Note]
+}
+
+// isEffect allows the allocators to be stored in a list of effects.
+func (*effectAllocators) isEffect() {}
+
+// allocators returns what Reserve has stored behind the list's effects, or nil.
+func (e *Effects) allocators() *effectAllocators {
+	if all := (*e)[:cap(*e)]; len(all) > 0 {
+		a, _ := all[len(all)-1].(*effectAllocators)
+		return a
+	}
+	return nil
 }

@@ -11,16 +11,21 @@ import (
 // deliver passes the packet that c names to the receiving node. If the link is cut, a packet on a
 // UDP-like link is lost, whereas a TCP-like link keeps it until the link heals. A UDP-like packet
 // is also lost if the receiver is down.
-func (w *World) deliver(c Choice, step *Step) {
+func (w *World) deliver(c *Choice, step *Step) {
 	receiver := w.machine(c.Peer)
 	if receiver.Up && receiver.Paused {
+		return
+	}
+	if message, ok := w.Network.DeliverOldest(c.Node, c.Peer, c.ID); ok {
+		step.Done = true
+		w.handle(receiver, w.events.received.New(protocols.Received{From: c.Node, Message: message}), step)
 		return
 	}
 	delivery := w.Network.Deliver(c.Node, c.Peer, c.ID)
 	step.Done = delivery.Outcome != network.Absent && delivery.Outcome != network.Held
 	switch delivery.Outcome {
 	case network.Delivered:
-		w.handle(receiver, protocols.Received{From: c.Node, Message: delivery.Packet.Message}, step)
+		w.handle(receiver, w.events.received.New(protocols.Received{From: c.Node, Message: delivery.Packet.Message}), step)
 	case network.Broken:
 		w.handle(receiver, protocols.Disconnected{Peer: c.Node}, step)
 	case network.Dropped, network.Discarded:
@@ -67,21 +72,32 @@ func (w *World) breakStream(c Choice, step *Step) {
 
 // fire fires the timer that c names, and lets its node handle the event. It does nothing if the
 // timer is no longer set, or the node is down or paused.
-func (w *World) fire(c Choice, step *Step) {
+func (w *World) fire(c *Choice, step *Step) {
 	machine := w.machine(c.Node)
-	at := slices.IndexFunc(machine.Timers, func(t PendingTimer) bool { return t.ID == c.ID })
+	at := machine.timerIndex(c.ID)
 	if at < 0 || !machine.Up || machine.Paused {
 		return
 	}
 	timer := machine.Timers[at].Timer
 	machine.Timers = slices.Delete(machine.Timers, at, at+1)
 	step.Done = true
-	w.handle(machine, protocols.TimerFired{Timer: timer}, step)
+	w.handle(machine, w.events.fired.New(protocols.TimerFired{Timer: timer}), step)
+}
+
+// timerIndex returns the index in m.Timers of the timer with the given ID, or -1 if that timer has
+// fired, has been cancelled or has been set again.
+func (m *Machine) timerIndex(id uint64) int {
+	for i := range m.Timers {
+		if m.Timers[i].ID == id {
+			return i
+		}
+	}
+	return -1
 }
 
 // sync completes the fsync in progress at c.Node, tells the node, and starts the next fsync if more
 // writes are waiting. It does nothing if the node is down or paused, or its disk is faulty.
-func (w *World) sync(c Choice, step *Step) {
+func (w *World) sync(c *Choice, step *Step) {
 	machine := w.machine(c.Node)
 	if !machine.Up || machine.Paused || machine.Disk.Syncing == 0 || machine.Disk.Full || machine.Disk.Failing || machine.Disk.Hung {
 		return
@@ -89,7 +105,7 @@ func (w *World) sync(c Choice, step *Step) {
 	step.Done = true
 	mark := machine.Disk.CompleteSync()
 	step.Syncing = machine.Disk.StartSync()
-	w.handle(machine, protocols.Persisted{Mark: mark}, step)
+	w.handle(machine, w.events.persisted.New(protocols.Persisted{Mark: mark}), step)
 }
 
 // crash stops the node that c names. Messages that the node has sent may still arrive. Messages on
@@ -190,8 +206,8 @@ func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (new
 // send puts a node's outgoing message on the simulated link to its receiver. It records in step
 // whether the message is in flight or lost.
 func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
-	if why := e.CheckAddress(from, len(w.Nodes)); why != "" {
-		panic(why)
+	if e.To == from || int(e.To-1) >= len(w.Nodes) {
+		panic(e.CheckAddress(from, len(w.Nodes)))
 	}
 	sent := w.Network.Send(from, e.To, e.Message, w.Now)
 	switch {

@@ -10,7 +10,7 @@ import (
 // auditor checks that nodes are deterministic. For a sample of the events that nodes handle, it
 // lets a copy of the node handle the same event, and compares the outputs and the resulting states.
 type auditor struct {
-	// count is the number of events seen so far, and determines which are sampled.
+	// count is the number of events since the last one that was sampled.
 	count uint64
 	// node is the ID of the node that is being checked.
 	node protocols.NodeID
@@ -24,16 +24,17 @@ type auditor struct {
 // before prepares a check that the node which is about to handle the event c is deterministic. It
 // copies the node, so that the copy can later handle the same event. Only every n-th event is
 // checked (Config.AuditEvery).
-func (a *auditor) before(s *Simulator, c Choice) {
+func (a *auditor) before(s *Simulator, c *Choice) {
 	a.copy = nil
-	if s.config.AuditEvery == 0 {
-		return
+	if a.count++; a.count == s.config.AuditEvery {
+		a.sample(s, c)
 	}
-	a.count++
-	if a.count%s.config.AuditEvery != 0 {
-		return
-	}
-	id := s.handler(c)
+}
+
+// sample copies the node that is about to handle the event c, if there is one.
+func (a *auditor) sample(s *Simulator, c *Choice) {
+	a.count = 0
+	id := s.handler(*c)
 	if id == 0 || s.World.machine(id).Node == nil {
 		return
 	}
@@ -44,7 +45,7 @@ func (a *auditor) before(s *Simulator, c Choice) {
 // handled to a copy of the node made beforehand, and records a failure if the outputs or the
 // resulting states differ.
 func (a *auditor) after(s *Simulator) {
-	if a.copy == nil || s.step.Node != a.node {
+	if s.step.Node != a.node {
 		return
 	}
 	codec := s.World.setup.Codec

@@ -32,7 +32,7 @@ func (s *Simulator) scheduleTimeout(client *Client) {
 // queueTimeout puts the timeout of a client's latest request into the simulator's event queue.
 func (s *Simulator) queueTimeout(timeout *clientTimeout) {
 	timeout.queued, timeout.at = timeout.last.choice.ID, timeout.last.at
-	s.queue.push(timeout.last)
+	*s.queue.insert(timeout.last.at, timeout.last.number) = timeout.last.choice
 }
 
 // timeoutIsStale reports whether c, a client's timeout that is now due, was set for a request that

@@ -36,6 +36,9 @@ func (c Clock) TimeToAdvance(d time.Duration) time.Duration {
 // advances by d. The multiplication is done in two parts, so that it does not overflow within a
 // century.
 func (c Clock) AdvanceIn(d time.Duration) time.Duration {
+	if c.Drift == 0 {
+		return d
+	}
 	return d + (d/million)*time.Duration(c.Drift) + (d%million)*time.Duration(c.Drift)/million
 }
 

@@ -44,7 +44,7 @@ func (s *Simulator) applyMTU(c Choice) bool {
 		// The connection has ended, so nobody retransmits the message any more.
 		drop := Choice{Kind: Drop, Node: c.Node, Peer: c.Peer, ID: first.ID}
 		s.choose(drop)
-		s.advanceStream(drop)
+		s.advanceStream(&drop)
 		return s.applyMTU(c)
 	case first.ID != l.blocked:
 		l.blocked, l.blockedBreak = first.ID, s.scheduled+1

@@ -1,6 +1,9 @@
 package sim
 
-import "time"
+import (
+	"math/bits"
+	"time"
+)
 
 // scheduledChoice is an entry of the simulator's event queue: an event, such as a packet's
 // delivery, and the time at which it is due.
@@ -16,53 +19,58 @@ type queue []scheduledChoice
 
 // before reports whether e is due before other. Of two events with the same time, the one scheduled
 // first comes first.
-func (e *scheduledChoice) before(other *scheduledChoice) bool {
-	return e.at < other.at || (e.at == other.at && e.number < other.number)
+func (e *scheduledChoice) before(other *scheduledChoice) bool { return e.precedence(other) == 1 }
+
+// precedence returns 1 if e is due before other, and otherwise 0. It compares time and number as
+// one 128-bit integer, without a branch, because a processor cannot predict the result. Times are
+// never negative.
+func (e *scheduledChoice) precedence(other *scheduledChoice) int {
+	_, borrow := bits.Sub64(e.number, other.number, 0)
+	_, borrow = bits.Sub64(uint64(e.at), uint64(other.at), borrow)
+	return int(borrow)
 }
 
-// push adds an entry to the event queue.
-func (q *queue) push(d scheduledChoice) {
-	*q = append(*q, d)
+// insert adds an entry with the given time and number, and returns its event for the caller to fill
+// in, which is faster than passing one.
+func (q *queue) insert(at time.Duration, number uint64) *Choice {
+	*q = append(*q, scheduledChoice{})
 	items := *q
 	i := len(items) - 1
 	for i > 0 {
-		parent := (i - 1) / 4
-		if !d.before(&items[parent]) {
+		parent := &items[(i-1)>>2]
+		if parent.at < at || parent.at == at && parent.number < number {
 			break
 		}
-		items[i] = items[parent]
-		i = parent
+		items[i] = *parent
+		i = (i - 1) >> 2
 	}
-	items[i] = d
+	entry := &items[i]
+	entry.at, entry.number = at, number
+	return &entry.choice
 }
 
-// pop removes the earliest entry; the queue must not be empty.
-func (q *queue) pop() scheduledChoice {
-	items := *q
-	first, last := items[0], items[len(items)-1]
-	items = items[:len(items)-1]
-	*q = items
-	if len(items) == 0 {
-		return first
-	}
+// removeFirst removes the earliest entry, which is at index 0. The queue must not be empty.
+func (q *queue) removeFirst() {
+	items, length := *q, len(*q)-1
+	*q = items[:length]
+	last := &items[length]
 	i := 0
-	for {
-		child := 4*i + 1
-		if child >= len(items) {
-			break
-		}
-		least := child
-		for other := child + 1; other < child+4 && other < len(items); other++ {
-			if items[other].before(&items[least]) {
-				least = other
+	// The last entry still counts as a child. It never precedes itself, so that does no harm.
+	for least := 1; least < length; least = 4*i + 1 {
+		if least+3 <= length {
+			children := (*[4]scheduledChoice)(items[least:])
+			left, right := children[1].precedence(&children[0]), 2+children[3].precedence(&children[2])
+			least += left + (right-left)*children[right].precedence(&children[left])
+		} else {
+			for other := least + 1; other < length; other++ {
+				least += (other - least) * items[other].precedence(&items[least])
 			}
 		}
-		if !items[least].before(&last) {
+		if !items[least].before(last) {
 			break
 		}
 		items[i] = items[least]
 		i = least
 	}
-	items[i] = last
-	return first
+	items[i] = *last
 }

@@ -37,3 +37,27 @@ func TestQueueGivesTheEarliestFirst(t *testing.T) {
 		}
 	})
 }
+
+// push adds an entry to the queue.
+func (q *queue) push(entry scheduledChoice) { *q.insert(entry.at, entry.number) = entry.choice }
+
+// pop removes the earliest entry and returns it.
+func (q *queue) pop() scheduledChoice {
+	first := (*q)[0]
+	q.removeFirst()
+	return first
+}
+
+// BenchmarkQueue replaces the earliest of 100 events by one at a random later time.
+func BenchmarkQueue(b *testing.B) {
+	var q queue
+	var now time.Duration
+	random := Stream(1, "queue", 0)
+	for number := uint64(0); b.Loop(); number++ {
+		q.insert(now+time.Duration(random.Uint64()%1e6), number).ID = number
+		if len(q) > 100 {
+			now = q[0].at
+			q.removeFirst()
+		}
+	}
+}

@@ -11,7 +11,7 @@ import (
 // schedule puts the event c into the event queue, due at the given simulated time.
 func (s *Simulator) schedule(at time.Duration, c Choice) {
 	s.scheduled++
-	s.queue.push(scheduledChoice{at: at, number: s.scheduled, choice: c})
+	*s.queue.insert(at, s.scheduled) = c
 }
 
 // scheduleConsequences schedules, at random times, the events that follow from the event just
@@ -26,8 +26,8 @@ func (s *Simulator) scheduleConsequences() {
 		s.scheduleDuplicate(step.Sent[0], step.Choice.ID)
 		return
 	}
-	for _, flight := range step.Sent {
-		s.scheduleFlight(flight)
+	for i := range step.Sent {
+		s.scheduleFlight(step.Sent[i])
 	}
 	for i := range step.TimersSet {
 		s.scheduleTimer(&step.TimersSet[i])
@@ -43,7 +43,7 @@ func (s *Simulator) scheduleConsequences() {
 		s.scheduleSync(step.Node)
 	}
 	if step.Client.Client != 0 {
-		s.scheduleClient(step.Client)
+		s.scheduleClient(step.Client.Client)
 	}
 }
 
@@ -52,9 +52,10 @@ func (s *Simulator) scheduleConsequences() {
 // never communicate.
 func (s *Simulator) link(from, to protocols.NodeID) *link {
 	i := (int(from)-1)*len(s.nodes) + int(to) - 1
-	if s.links[i] == nil {
-		s.links[i] = &link{random: Stream(s.config.Seed, "network", uint64(i)), conditions: s.config.Conditions(from, to)}
+	if l := s.links[i]; l != nil {
+		return l
 	}
+	s.links[i] = &link{random: Stream(s.config.Seed, "network", uint64(i)), conditions: s.config.Conditions(from, to)}
 	return s.links[i]
 }
 
@@ -133,7 +134,7 @@ func (s *Simulator) size(packet PacketRef) uint64 {
 // scheduleTimer schedules the firing of timer t, after a delay chosen at random from the range with
 // which the timer was set.
 func (s *Simulator) scheduleTimer(t *PendingTimer) {
-	host, clock := &s.nodes[t.Node-1], s.World.machine(t.Node).Clock
+	host, clock := &s.nodes[t.Node-1], &s.World.machine(t.Node).Clock
 	wait := t.Min
 	if t.Max > t.Min {
 		wait = network.Between(&host.timers, t.Min, t.Max)
@@ -152,8 +153,8 @@ func (s *Simulator) scheduleSync(node protocols.NodeID) {
 
 // scheduleClient schedules what happens next to a client that has just acted: the timeout of its
 // request or, if its operation has ended, the start of its next operation.
-func (s *Simulator) scheduleClient(c ClientStep) {
-	client := s.World.client(c.Client)
+func (s *Simulator) scheduleClient(id protocols.ClientID) {
+	client := s.World.client(id)
 	if client.Open {
 		s.scheduleTimeout(client)
 		return
@@ -174,13 +175,13 @@ func (s *Simulator) scheduleInvoke(client *Client) {
 // must arrive in order. If the packet was delivered and its successor is overdue, the successor is
 // scheduled at once. If a partition prevented the delivery, the connection is scheduled to break
 // after a timeout.
-func (s *Simulator) advanceStream(c Choice) {
+func (s *Simulator) advanceStream(c *Choice) {
 	l := s.link(c.Node, c.Peer)
-	queue := s.World.Network.Link(c.Node, c.Peer).Queue
 	if s.step.Done {
 		if len(l.overdue) == 0 {
 			return
 		}
+		queue := s.World.Network.Link(c.Node, c.Peer).Queue
 		if len(queue) > 0 && slices.Contains(l.overdue, queue[0].ID) {
 			s.schedule(s.World.Now, Choice{Kind: Deliver, Node: c.Node, Peer: c.Peer, ID: queue[0].ID})
 		}

@@ -183,8 +183,10 @@ const Forever = time.Duration(math.MaxInt64)
 // deterministic, the error is a *Failure.
 func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	defer s.recoverPanic(&err)
+	s.step.Effects.Reserve()
 	for len(s.queue) > 0 && s.queue[0].at <= until {
-		next := s.queue.pop()
+		next := s.queue[0]
+		s.queue.removeFirst()
 		if s.stepsAtInstant++; next.at > s.World.Now {
 			s.stepsAtInstant = 0
 		}
@@ -194,7 +196,7 @@ func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped boo
 		if s.deferOrDiscard(&next) {
 			continue
 		}
-		s.choose(next.choice)
+		s.execute(&next.choice)
 		if stop != nil && s.step.Done && s.callStop(stop) {
 			return true, s.auditor.failure
 		}
@@ -267,12 +269,20 @@ func (s *Simulator) recoverPanic(err *error) {
 // event is for a paused or slow node, it is deferred. If it has become obsolete, like the timeout
 // of a request that was answered, it is discarded.
 func (s *Simulator) deferOrDiscard(next *scheduledChoice) bool {
-	switch c := next.choice; c.Kind {
+	switch c := &next.choice; c.Kind {
+	case Deliver:
+		if l := s.link(c.Node, c.Peer); l.isOrdinary() && s.isReady(c.Peer) {
+			return false // This is the most frequent case by far.
+		}
+	case Fire:
+		if s.World.machine(c.Node).timerIndex(c.ID) < 0 {
+			return true
+		}
 	case Break:
 		cutTooLong := s.link(c.Node, c.Peer).stalled == next.number && s.World.Network.Stalled(c.Node, c.Peer)
 		return !cutTooLong && !s.blockedTooLong(next)
 	case Expire:
-		return s.timeoutIsStale(c)
+		return s.timeoutIsStale(*c)
 	case Invoke:
 		client := s.World.client(c.Client)
 		return client.Next < len(client.Script) && client.Script[client.Next].At > next.at
@@ -296,6 +306,16 @@ func (s *Simulator) deferOrDiscard(next *scheduledChoice) bool {
 	return next.choice.Kind == Deliver && s.delayCrashNotice(next)
 }
 
+// isOrdinary reports whether nothing on the link can hold up the delivery of a packet.
+func (l *link) isOrdinary() bool {
+	return len(l.holds) == 0 && l.conditions.MTU == 0 && l.crashNotice == 0
+}
+
+// isReady reports whether a node is neither paused nor busy with an earlier event.
+func (s *Simulator) isReady(id protocols.NodeID) bool {
+	return !s.World.machine(id).Paused && s.nodes[id-1].busy <= s.World.Now
+}
+
 // handler returns the ID of the node that would handle the event c, such as the receiver of a
 // packet. It returns 0 if the event involves no node's code.
 func (s *Simulator) handler(c Choice) protocols.NodeID {
@@ -312,15 +332,27 @@ func (s *Simulator) handler(c Choice) protocols.NodeID {
 
 // choose makes the event c happen now, and schedules the events that follow from it.
 func (s *Simulator) choose(c Choice) {
+	if !s.World.Valid(c) {
+		s.step.reset()
+		return
+	}
+	s.execute(&c)
+}
+
+// execute is choose for an event that is known to be valid. It takes a pointer, because copying a
+// Choice is slow.
+func (s *Simulator) execute(c *Choice) {
 	if c.Kind == Sync {
-		if c.ID != s.nodes[c.Node-1].fsyncs || s.World.machine(c.Node).Disk.Hung || s.triggerCrashAtSync(c) {
+		if c.ID != s.nodes[c.Node-1].fsyncs || s.World.machine(c.Node).Disk.Hung || s.triggerCrashAtSync(*c) {
 			return
 		}
-		c = s.syncOutcome(c)
+		*c = s.syncOutcome(*c)
 	}
 	s.step.Number, s.step.Time = s.Steps+1, s.World.Now
 	s.auditor.before(s, c)
-	s.World.Apply(c, &s.step)
+	s.step.reset()
+	s.step.Choice = *c
+	s.World.apply(&s.step)
 	s.finish()
 	if c.Kind == Deliver && s.World.Network.Kind == protocols.Stream {
 		s.advanceStream(c)
@@ -338,7 +370,9 @@ func (s *Simulator) finish() {
 		if host := &s.nodes[s.step.Node-1]; host.slow > 0 {
 			host.busy = s.World.Now + host.slow
 		}
-		s.auditor.after(s)
+		if s.auditor.copy != nil {
+			s.auditor.after(s)
+		}
 	}
 	s.inCallback = true
 	for _, o := range s.observers {

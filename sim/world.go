@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/box"
 	"quorumlab/protocols/codec"
 )
 
@@ -99,6 +100,16 @@ type World struct {
 	// edits holds the changes that faults have made to each node's configuration. Clones of the
 	// World share the map, so it is never changed in place.
 	edits map[protocols.NodeID]Edit
+	// events allocates the events that nodes receive. A clone of the World has its own.
+	events eventAllocators
+}
+
+// eventAllocators allocates the frequent kinds of event, many at a time.
+type eventAllocators struct {
+	received  box.Allocator[protocols.Event, protocols.Received]
+	fired     box.Allocator[protocols.Event, protocols.TimerFired]
+	requested box.Allocator[protocols.Event, protocols.Requested]
+	persisted box.Allocator[protocols.Event, protocols.Persisted]
 }
 
 // NewWorld returns a simulated system in which every node is down and nothing is in flight. It
@@ -157,12 +168,14 @@ func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) 
 		maps.Copy(config.Parameters, s.Parameters)
 		maps.Copy(config.Parameters, edit.Parameters)
 	}
-	own, began := s.Protocol.FixedSettings(config.Tick, config.Parameters), s.Protocol.FixedSettings(s.Tick, s.Parameters)
 	switch {
 	case s.SkipConfigCheck && edit.Peers != nil:
 		config.Members = slices.Clone(edit.Peers)
-	case !s.SkipConfigCheck && own != began:
-		return nil, fmt.Errorf("its configuration says %q, but its cluster began with %q", own, began)
+	case !s.SkipConfigCheck && (edit.Tick != 0 || edit.Parameters != nil):
+		own, began := s.Protocol.FixedSettings(config.Tick, config.Parameters), s.Protocol.FixedSettings(s.Tick, s.Parameters)
+		if own != began {
+			return nil, fmt.Errorf("its configuration says %q, but its cluster began with %q", own, began)
+		}
 	}
 	for i := range s.Names {
 		config.Nodes = append(config.Nodes, protocols.NodeID(i+1))
@@ -202,22 +215,27 @@ func (w *World) Valid(c Choice) bool {
 func (w *World) Apply(c Choice, step *Step) {
 	step.reset()
 	step.Choice = c
-	if !w.Valid(c) {
-		return
+	if w.Valid(c) {
+		w.apply(step)
 	}
-	switch c.Kind {
+}
+
+// apply is Apply for a valid event that is already in step.Choice, with the rest of step reset. The
+// simulator calls it directly, because copying a Choice is slow.
+func (w *World) apply(step *Step) {
+	switch c := &step.Choice; c.Kind {
 	case Deliver:
 		w.deliver(c, step)
 	case Drop, Duplicate, Corrupt, Break:
-		w.applyNetworkFault(c, step)
+		w.applyNetworkFault(*c, step)
 	case Fire:
 		w.fire(c, step)
 	case Sync:
 		w.sync(c, step)
 	case FailSync, Crash:
-		w.crash(c, step)
+		w.crash(*c, step)
 	case Restart:
-		w.restart(c, step)
+		w.restart(*c, step)
 	case Pause, Resume:
 		machine := w.machine(c.Node)
 		step.Done = machine.Up && machine.Paused != (c.Kind == Pause)
@@ -227,7 +245,7 @@ func (w *World) Apply(c Choice, step *Step) {
 	case Arrive:
 		w.arrive(c.ID, step)
 	case Expire:
-		w.expire(c, step)
+		w.expire(*c, step)
 	case Lose:
 		w.lose(c.ID, step)
 	}

@@ -16,7 +16,7 @@ import (
 
 // A transfer is one operation on two keys, or on three if it reads another. Keys that transfers
 // connect, directly or indirectly, form one object and are checked together. The shortcuts for
-// single registers (prepare.go, narrow.go) do not apply to such an object, so its search is
+// single registers (prepare.go) do not apply to such an object, so its search is
 // slower, but equally exact.
 
 // accounts is the sequential specification of a set of bank accounts, for checking linearizability.

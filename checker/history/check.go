@@ -97,7 +97,7 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	}
 	result := Result{Status: verdict.Holds}
 	total := newBudget(ctx, options)
-	pending := history.splitByObject()
+	pending := withoutEasyKeys(history, total).splitByObject()
 	for _, part := range pending {
 		sortByInvocation(part)
 	}

@@ -1,22 +1,12 @@
 package invariant
 
 import (
-	"reflect"
-
 	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 )
 
-// equal reports whether two values that nodes reported, such as proposed commands, are equal. It
-// tries == first, which is fast, and falls back to reflect.DeepEqual if a value contains a slice or
-// a map.
-func equal(a, b any) (same bool) {
-	defer func() {
-		if recover() != nil { // == panics on a slice or a map.
-			same = reflect.DeepEqual(a, b)
-		}
-	}()
-	return a == b
-}
+// equal reports whether two values that nodes reported, such as proposed commands, are equal.
+func equal(a, b any) bool { return codec.Equal(a, b) }
 
 // growTo appends zero values to list until index is valid, and returns the list.
 func growTo[T any](list []T, index int32) []T {

@@ -75,6 +75,7 @@ const (
 // as by fmt.Sprint. New panics if a name is not a string or has no value.
 func New(id string, namesAndValues ...any) Message {
 	m := Message{ID: id}
+	m.Args = slices.Grow(m.Args, len(namesAndValues)/2)
 	for pair := range slices.Chunk(namesAndValues, 2) {
 		name, ok := pair[0].(string)
 		if !ok || len(pair) != 2 {
@@ -92,6 +93,8 @@ func newArg(name string, value any) Arg {
 	switch v := value.(type) {
 	case Message:
 		return Arg{Name: name, Message: v}
+	case string:
+		return Arg{Name: name, Message: Plain(v)}
 	case time.Duration:
 		return Arg{Name: name, Kind: DurationArg, Number: int64(v)}
 	case Step:

@@ -46,7 +46,8 @@ var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "p
 //	reflection  The package may iterate over a map by reflection, and must sort the result.
 const table = `
 # The contract, and the libraries from which nodes are built.
-protocols pure: io/fs
+protocols pure: protocols/box io/fs
+protocols/box pure: unsafe
 protocols/i18n pure:
 protocols/hint pure:
 protocols/notes pure:
@@ -88,7 +89,7 @@ network/server/...: protocols/... network network/tcp network/wal network/wasi/w
 	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.
-sim pure: protocols/codec network runtime runtime/debug
+sim pure: protocols/box protocols/codec network runtime runtime/debug
 sim/trace pure: protocols/codec network sim github.com/cespare/xxhash/v2
 sim/narrate pure reflection: protocols/grayfailure protocols/kv network sim
 sim/render: github.com/nicksnyder/go-i18n/v2 github.com/goccy/go-yaml golang.org/x/text
