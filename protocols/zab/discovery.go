@@ -1,6 +1,10 @@
 package zab
 
-import "quorumlab/protocols"
+import (
+	"slices"
+
+	"quorumlab/protocols"
+)
 
 // Discovery must find an epoch higher than any that a quorum took part in, and bind a
 // quorum to it: a node that sent ACKEPOCH no longer takes part in lower epochs, so they can
@@ -85,6 +89,8 @@ func (n *Node) admitLearner(position int, m FollowerInfo) {
 		Deadline:      tick + n.Options.InitLimit + n.Options.SyncLimit,
 		ReportedEpoch: l.ReportedEpoch, AckedEpoch: l.AckedEpoch, AckedNewLeader: l.AckedNewLeader,
 	}
+	// The learner has abandoned its reads. If it has restarted, it will use their numbers again.
+	leading.Reads = slices.DeleteFunc(leading.Reads, func(r UnconfirmedRead) bool { return r.From == position })
 	n.startProbe(m.StarvedBytes)
 	if leading.Epoch == 0 {
 		leading.MaxAcceptedEpoch = max(leading.MaxAcceptedEpoch, m.AcceptedEpoch)

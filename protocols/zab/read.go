@@ -169,8 +169,6 @@ func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 		n.answerReads(read.Number, out)
 		return
 	}
-	// The reply is harmless if the learner has reconnected since, because a learner never reuses
-	// the number of a read.
 	if n.Leading.Learners[read.From].Stage == Serving {
 		out.Send(n.Nodes[read.From], ReadIndexReply{
 			Epoch: n.Leading.Epoch, Number: read.Number, Zxid: read.Zxid,
