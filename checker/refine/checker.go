@@ -5,6 +5,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zab"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
@@ -57,13 +58,27 @@ func (c *Checker) Verdict() verdict.Verdict { return c.result }
 // specification of Zab.
 func (c *Checker) Count(a Action) uint64 { return c.counts[a] }
 
-// Observe checks the next step of a simulated run against Zab.tla. It implements sim.Observer.
-func (c *Checker) Observe(world *sim.World, s *sim.Step) { c.CheckStep(world.Setup(), s) }
+// Observe checks the next step of a simulated run against Zab.tla, and then compares the node's
+// memory with the specification's variables. It implements sim.Observer.
+func (c *Checker) Observe(world *sim.World, s *sim.Step) {
+	setup := world.Setup()
+	if c.CheckStep(setup, s); !c.isChecked(setup, s) {
+		return
+	}
+	if node, ok := protocols.As[*zab.Node](world.Nodes[s.Node-1].Node); ok {
+		c.record(setup, s, c.servers[s.Node-1].compareMemory(node, s.Event, c.options))
+	}
+}
+
+// isChecked reports whether s is the step of a server, and no deviation has been found so far.
+func (c *Checker) isChecked(setup *sim.Setup, s *sim.Step) bool {
+	return s.Node != 0 && int(s.Node) <= setup.Servers() && c.result.Status != verdict.Violated
+}
 
 // CheckStep checks that Zab.tla allows the next step of a run: an event that a node handled, with
 // its outputs. After the first step that is not allowed, it ignores all others.
 func (c *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
-	if s.Node == 0 || int(s.Node) > setup.Servers() || c.result.Status == verdict.Violated {
+	if !c.isChecked(setup, s) {
 		return
 	}
 	if c.servers == nil {
@@ -75,7 +90,11 @@ func (c *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
 		server = NewServer(s.Node, setup.Servers(), setup.Members)
 		c.servers[s.Node-1] = server
 	}
-	deviation := server.CheckStep(s.Event, s.Effects, c.options)
+	c.record(setup, s, server.CheckStep(s.Event, s.Effects, c.options))
+}
+
+// record makes a deviation in step s the verdict, unless deviation is zero.
+func (c *Checker) record(setup *sim.Setup, s *sim.Step, deviation i18n.Message) {
 	if deviation.IsZero() {
 		return
 	}

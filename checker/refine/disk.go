@@ -146,6 +146,9 @@ func (x *stepChecker) checkSetMeta(record protocols.Record) {
 		x.deviate(accepts, did, i18n.New("refine.why.epoch-too-high", "Epoch", max(x.AcceptedEpoch, x.ChoosableEpoch)))
 	case m.CurrentEpoch > x.Written.Current && m.CurrentEpoch != x.AdoptableEpoch:
 		x.deviate(adopts, did, i18n.New("refine.why.history-not-written", "Epoch", m.CurrentEpoch))
+	case m.ConfigVersion > x.ActiveConfig.Zxid:
+		did = func() i18n.Message { return i18n.New("refine.did.write-config", "Zxid", m.ConfigVersion) }
+		x.deviate(x.actionForRole(LeaderProcessACK, FollowerProcessCOMMIT), did, i18n.New("refine.why.config-not-committed"))
 	case m.LastZxidBeforeDamage < x.Damage.MinWritten:
 		x.deviate(adopts, did, i18n.New("refine.why.still-damaged", "Zxid", x.Damage.MinWritten))
 	}

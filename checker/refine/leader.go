@@ -83,6 +83,8 @@ func (x *stepChecker) chooseEpoch() {
 	if leader.Epoch != 0 || !x.hasQuorum(informed) {
 		return
 	}
+	// An epoch from an earlier attempt to lead may have been written since this one began.
+	leader.MaxReportedEpoch = max(leader.MaxReportedEpoch, x.AcceptedEpoch)
 	if leader.MinEpoch == 0 {
 		leader.MinEpoch = leader.MaxReportedEpoch + 1
 		x.ChoosableEpoch++ // The node may have chosen that epoch in an earlier attempt to lead.
@@ -133,11 +135,12 @@ func (x *stepChecker) onLearnerMessage(peerIndex int, message protocols.Message)
 	case zab.AckNewLeader:
 		if m.Epoch == leader.Epoch && m.Attempt == p.Attempt && p.Stage == SentNEWLEADER {
 			p.Stage, p.InAckldRecv, p.LastAcked, p.Disk = ReceivedACKLD, true, m.Zxid, m.Disk
+			x.gotAck = true
 			x.reportAction(LeaderProcessACKLD, x.Nodes[peerIndex], m.Zxid)
 		}
 	case zab.Ack:
 		if m.Epoch == leader.Epoch && p.Stage == ReceivedACKLD && m.Zxid > p.LastAcked && m.Zxid <= x.lastZxid() {
-			p.LastAcked = m.Zxid
+			p.LastAcked, x.gotAck = m.Zxid, true
 			x.reportAction(LeaderProcessACK, x.Nodes[peerIndex], m.Zxid)
 		}
 	}

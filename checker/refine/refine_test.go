@@ -110,13 +110,16 @@ var expectedDeviations = map[string]struct{ action, did string }{
 	"zab-early-proposal":          {"LeaderBroadcastPROPOSE", sent + "PROPOSAL("},
 	"zab-uptodate-before-applied": {"FollowerProcessCOMMITLD", "refine.did.stop-delivering("},
 	"zab-commit-unmatched":        {"FollowerProcessCOMMITLD", "refine.did.stop-delivering("},
-	"zab-memory-kept":             {"FollowerProcessCOMMITLD", "refine.did.stop-delivering("},
 	"zab-diff-for-orphan":         {"LeaderProcessACKEPOCH", sent + "DIFF("},
 	"zab-ring-with-hole":          {"LeaderProcessACKEPOCH", sent + "NEWLEADER("},
 	"zab-commit-too-far":          {"LeaderProcessACK", sent + "COMMIT("},
 	"zab-counter-runs-over":       {"LeaderProcessRequest", "refine.did.broadcast(Zxid=2:1"},
 	"zab-snap-behind-newleader":   {"LeaderProcessACKEPOCH", sent + "SNAP("},
 }
+
+// expectedDifferences holds, for each mutant whose bug shows first in the node's memory, the field
+// that differs from the specification.
+var expectedDifferences = map[string]string{"zab-memory-kept": "History.Committed()"}
 
 // unspecifiedMutants lists the mutants whose bugs lie outside the specification, which has no
 // reads, no liveness, no lost disks and no replaced servers.
@@ -143,7 +146,11 @@ func TestMutantsDeviate(t *testing.T) {
 					continue
 				}
 				detail := report.Failed[at].Detail
-				if !known || strings.HasPrefix(argument(detail, "Did").String(), want.did) && argument(detail, "Action").Text == want.action {
+				if field, inMemory := expectedDifferences[m.Name]; inMemory {
+					if argument(detail, "Field").Text == field {
+						return
+					}
+				} else if !known || strings.HasPrefix(argument(detail, "Did").String(), want.did) && argument(detail, "Action").Text == want.action {
 					return
 				}
 				others = append(others, render.English(detail))
@@ -173,7 +180,7 @@ func (c *corrupter) Observe(w *sim.World, step *sim.Step) {
 			c.done = step.Number
 		}
 	}
-	c.Checker.Observe(w, &shown)
+	c.CheckStep(w.Setup(), &shown) // The memory, which is not corrupted, is left out.
 }
 
 // checkCorrupted runs a scenario with one effect replaced. It returns the verdict, and the step

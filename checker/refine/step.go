@@ -63,6 +63,8 @@ type stepChecker struct {
 	// it handles the current event. The error message names it if the follower does not deliver
 	// them.
 	mustDeliverAction Action
+	// gotAck is true if the current event acknowledges transactions to a leader.
+	gotAck bool
 	// leftRole is true if the node stopped following or leading while it handled the current event.
 	leftRole bool
 }
@@ -100,7 +102,7 @@ func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, opt
 			x.checkPersist(&e)
 		}
 	}
-	x.checkDeliveredInTime()
+	x.checkActionCompleted()
 	return x.deviation
 }
 
@@ -170,6 +172,10 @@ func (x *stepChecker) checkNote(note *protocols.Note) {
 	case zab.Elected:
 		x.leaveRole()
 		x.Electing = false
+	case zab.RoleAbandoned:
+		x.checkLeaderAbandoned()
+	case protocols.TransferringLeadership:
+		x.checkHandOver()
 	case zab.LogRepaired:
 		x.checkRepair()
 	case protocols.Diverged:
@@ -219,17 +225,6 @@ func (x *stepChecker) leaveRole() {
 		x.reportAction(Timeout, x.Follower.Leader, 0)
 	}
 	x.State, x.Follower, x.Leader, x.leftRole = Looking, FollowerState{}, LeaderState{}, true
-}
-
-// checkDeliveredInTime records a deviation from the specification Zab.tla if a follower has just
-// handled a commit message without delivering the committed transactions. Such a message is COMMIT,
-// or COMMITLD at the end of synchronization.
-func (x *stepChecker) checkDeliveredInTime() {
-	if !x.deviation.IsZero() || x.leftRole || x.mustDeliver <= x.LastCommitted {
-		return
-	}
-	did := func() i18n.Message { return i18n.New("refine.did.stop-delivering", "Zxid", x.LastCommitted) }
-	x.deviate(x.mustDeliverAction, did, i18n.New("refine.why.must-deliver", "Zxid", x.mustDeliver))
 }
 
 // onDisconnect handles the loss of the connection to a peer. It forgets the peer's pending request
