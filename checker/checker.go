@@ -18,8 +18,10 @@
 package checker
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 
 	"quorumlab/checker/expect"
@@ -101,6 +103,7 @@ func Check(ctx context.Context, recording *Recording, expectations Expectations)
 	for _, v := range recording.Invariants {
 		c.addInvariant(v)
 	}
+	c.moveCausesFirst()
 	c.checkWorkload(ctx)
 	if expectations.Liveness > 0 || expectations.Names(property.Termination) {
 		c.checkAtEnd(property.Termination, c.termination)
@@ -172,6 +175,19 @@ func (c *runChecker) add(v Verdict) {
 func (c *runChecker) addInvariant(v Verdict) {
 	v.Invariant = true
 	c.add(v)
+}
+
+// moveCausesFirst puts the unexpected violations of invariants, and the failure of a node, before
+// all other verdicts so far, in the order of their steps. The earliest is nearest to the cause,
+// and a wrong answer to a client is at best its consequence.
+func (c *runChecker) moveCausesFirst() {
+	rank := func(v Verdict) uint64 {
+		if v.Fails() && (v.Invariant || v.Property == property.NoFailure) {
+			return v.Step
+		}
+		return math.MaxUint64
+	}
+	slices.SortStableFunc(c.Verdicts, func(a, b Verdict) int { return cmp.Compare(rank(a), rank(b)) })
 }
 
 // addUnchecked adds the verdict "unknown" for each property that the scenario requires but that no

@@ -25,6 +25,9 @@ type Invariant struct {
 	// Timed is true if the invariant limits how long something may take. It cannot be checked where
 	// there is no global clock, as in the model checker.
 	Timed bool
+	// IsStepRule is true if the invariant is a rule that the protocol checks at each step of a node.
+	// Package steprule creates such invariants, and only the simulator checks them.
+	IsStepRule bool
 }
 
 // StandardInvariants returns references to the built-in invariants with the given names, for a

@@ -80,6 +80,8 @@ const (
 	// callback is skipped unless the node replied to a client or reported something, such as a
 	// delivery.
 	topicSteps
+	// topicStepRules is for the rules of package steprule, which see every step of a node.
+	topicStepRules
 	// topicCount is the number of groups of events that invariants can subscribe to.
 	topicCount
 )
@@ -327,7 +329,7 @@ func All(extra ...protocols.Protocol) []Description {
 	for _, p := range extra {
 		for _, i := range p.Lab.Invariants {
 			own := Description{i.Name, i.Statement, i.Source}
-			if i.NewWatcher != nil && !slices.Contains(all, own) {
+			if (i.NewWatcher != nil || i.IsStepRule) && !slices.Contains(all, own) {
 				all = append(all, own)
 			}
 		}
@@ -341,6 +343,9 @@ func All(extra ...protocols.Protocol) []Description {
 func lookup(i protocols.Invariant) (definition, error) {
 	if i.NewWatcher != nil {
 		return customDefinition(i), nil
+	}
+	if i.IsStepRule {
+		return stepRuleDefinition(i)
 	}
 	var names []string
 	for _, e := range catalog {

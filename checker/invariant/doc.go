@@ -10,6 +10,7 @@
 //   - Recovered events, after which a node delivers from the beginning again;
 //   - messages that implement protocols.DurableClaim, and the disks of their senders;
 //   - the replies that clients receive;
+//   - every step of a node that implements steprule.Observable, through the node's own observer;
 //   - at a few steps, the state of nodes that implement protocols.Replica, which it compares with
 //     a replay of the delivered commands (protocols.CommandCarrier).
 //

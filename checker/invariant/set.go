@@ -30,6 +30,8 @@ type Set struct {
 	commits *commitTracker
 	// replay executes the delivered commands. It is nil if no invariant needs their results.
 	replay *replayer
+	// stepRules runs the protocol's observers. It is nil if no invariant is a step rule.
+	stepRules *stepRuleChecker
 	// unknownPosition is set once a node has restored a snapshot that matches no known sequence of
 	// delivered transactions. The invariants on delivery order can then not be decided, and this
 	// message says why.
@@ -118,6 +120,9 @@ func (s *Set) subscribeMonitors(v View) {
 	if s.hasSubscribers(topicTransactions) {
 		s.commits = newCommitTracker()
 	}
+	if s.hasSubscribers(topicStepRules) {
+		s.stepRules = newStepRuleChecker(s, v)
+	}
 	if s.hasSubscribers(topicReplay) {
 		s.replay = newReplayer()
 	}
@@ -167,6 +172,9 @@ func (s *Set) CheckStep(v View, step *sim.Step) {
 	}
 	if step.Node != 0 {
 		s.checkNodeStep(step.Node)
+		if s.stepRules != nil {
+			s.stepRules.checkStep(s, step.Node)
+		}
 	}
 	if step.Client.Returned && step.Client.Outcome == sim.OK {
 		for _, r := range s.subscribers[topicDeliveries] {

@@ -55,6 +55,9 @@ const (
 	// Faults means that an invariant needs to know when faults occur, and whether the cluster is
 	// healthy.
 	Faults
+	// History means that an invariant needs every step of a node up to its crash, and keeps a record
+	// of them that is too large to be part of the model checker's states.
+	History
 	// evidenceCount is the number of kinds of information, such as disk contents or real time, that
 	// an invariant can need.
 	evidenceCount

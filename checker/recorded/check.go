@@ -80,7 +80,7 @@ func Check(ctx context.Context, protocolCatalog catalog.Catalog, sources []Sourc
 	}
 	var invariants []protocols.Invariant
 	if report.AbsentNodes == nil {
-		invariants = run.setup.Protocol.Lab.Invariants
+		invariants = slices.DeleteFunc(slices.Clone(run.setup.Protocol.Lab.Invariants), func(i protocols.Invariant) bool { return i.IsStepRule })
 	}
 	set, err := invariant.NewSet(invariants...)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 )
 
 // MissingEvidence lists the information that some invariants need but that the traces of real nodes
-// never contain, namely when faults began and ended.
+// never contain, namely when faults began and ended, and the last steps before a node was killed.
 func MissingEvidence() invariant.MissingEvidence {
-	return invariant.MissingEvidence{invariant.Faults: i18n.New("recorded.no-faults")}
+	return invariant.MissingEvidence{invariant.Faults: i18n.New("recorded.no-faults"), invariant.History: i18n.New("recorded.no-history")}
 }
 
 // Setup returns the fixed settings of the recorded cluster, such as its protocol and node names.

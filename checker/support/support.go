@@ -58,11 +58,15 @@ func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 	if invariant.IsCheckedAtEnd(definition) {
 		reasons.ModelChecker = i18n.Message{} // The model checker simulates the rest of the scenario for it.
 	}
-	if len(owners) > 0 && !slices.ContainsFunc(owners, func(p protocols.Protocol) bool { return isCheckedOnCluster(known, p.Name) }) {
+	if len(owners) > 0 && !slices.ContainsFunc(owners, func(p protocols.Protocol) bool { return isCheckedOnCluster(known, p.Name) }) && !slices.Contains(lockClientInvariants, name) {
 		reasons.RealCluster = i18n.New("recorded.no-protocol")
 	}
 	return reasons
 }
+
+// lockClientInvariants names the invariants that torture checks on what real ZooKeeper lock clients
+// report, and not on the traces of the nodes.
+var lockClientInvariants = []string{"lock", "fencing", "ephemeral"}
 
 // allOwners returns every protocol in the given catalog, plus one pseudo-protocol that holds the
 // invariants of the simulated client applications, such as locks and job schedulers. Together they
@@ -77,8 +81,8 @@ func allOwners(known catalog.Catalog) []protocols.Protocol {
 
 // isCheckedOnCluster reports whether the named protocol's invariants are checked when a scenario
 // runs on real processes. The result is false for a protocol that runs only in simulation. It is
-// also false for the ZooKeeper service, whose invariants need events that only simulated clients
-// report.
+// also false for the ZooKeeper service, whose invariants need events that clients report; see
+// lockClientInvariants.
 func isCheckedOnCluster(known catalog.Catalog, protocol string) bool {
 	p, err := known.Lookup(protocol)
 	return err == nil && p.NewMachine == nil && p.LabOnly == ""

@@ -142,6 +142,14 @@ func (n *Node) Unwrap() protocols.Node {
 	return n.Inner
 }
 
+// Withholds reports whether n keeps an event from the consensus node that it wraps, because that
+// node is not running or the handshake with the sender is not complete. It implements
+// steprule.Filter.
+func (n *Node) Withholds(event protocols.Event) bool {
+	e, isMessage := event.(protocols.Received)
+	return n.Phase != Running || isMessage && e.From <= protocols.MaxNodeID && !n.peer(e.From).IsOpen
+}
+
 // IsSavingLabel reports whether the node is waiting for a write of its Label to become durable. The
 // Label is a record that identifies the node's disk and holds what the node knows about its peers'
 // disks.

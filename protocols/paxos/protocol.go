@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/notes"
+	"quorumlab/protocols/steprule"
 )
 
 // Protocol returns the description of Multi-Paxos that the simulator, the model checker and the
@@ -57,11 +58,11 @@ func Protocol() protocols.Protocol {
 		Timeouts:            protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
 		Lab: protocols.Lab{
 			CanProgress: canProgress,
-			Invariants: protocols.StandardInvariants(
+			Invariants: append(steprule.Invariants(), protocols.StandardInvariants(
 				"agreement", "validity", "one-value-a-ballot", "p2c", "promise", "configuration", "lease",
 				"prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 				"snapshot", "exactly-once",
-			),
+			)...),
 			OtherNotes:    []protocols.NoteKind{protocols.Broadcast, protocols.Halted, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			SummaryFields: []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
 			Milestones:    milestones(),

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/steprule"
 )
 
 // These are the allowed values of the parameters "replication", "wait", "reads", "takeover" and
@@ -63,11 +64,13 @@ func Protocol() protocols.Protocol {
 			Milestones:    milestones(),
 			// These hold in all modes. Prefix, total order and durability do not: some modes
 			// exist to show what a takeover loses.
-			Invariants: protocols.StandardInvariants(
+			Invariants: append(steprule.Invariants(
+				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.CommitQuorum, steprule.CommitProgress, steprule.ReadQuorum,
+			), protocols.StandardInvariants(
 				"zab-integrity", "local-primary-order", "global-primary-order",
 				"force-order", "one-leader-an-epoch", "epoch-established-once",
 				"snapshot", "exactly-once",
-			),
+			)...),
 			CheckBounds: protocols.ParseSettings("clients=2 operations=2 crashes=1 breaks=1 losses=1 edits=1"),
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,

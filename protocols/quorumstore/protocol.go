@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/steprule"
 )
 
 // These are the allowed values of the parameter "conflicts", which says how concurrent writes are
@@ -51,7 +52,9 @@ func Protocol() protocols.Protocol {
 			CanRepair:   canRepair,
 			// The consistency guarantees depend on the parameters, so each scenario names its own.
 			// The store has no log order, so the invariants about logs do not apply.
-			Invariants: protocols.StandardInvariants("force-order"),
+			Invariants: append(steprule.Invariants(
+				steprule.Recovery, steprule.CommitQuorum, steprule.CommitProgress, steprule.ReadQuorum,
+			), protocols.StandardInvariants("force-order")...),
 			// Halted is not a milestone, because no sweep has reached it yet.
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
 			SummaryFields: []string{"coordinates=Operations", "hints=Hints"},

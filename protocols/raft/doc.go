@@ -31,6 +31,7 @@
 //   - protocol.go has the description that the catalogue lists.
 //   - invariants.go checks election safety, log matching, leader completeness and state
 //     machine safety, from the notes that nodes emit.
+//   - observer.go checks each step of a node against the thesis's rules for one server.
 //   - mutants.go has well-known bugs, which prove that the checks can fail.
 //   - testdata has script tests: small scripted runs with their expected output.
 //

@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/notes"
+	"quorumlab/protocols/steprule"
 )
 
 // Protocol returns the description of Raft that the simulator, the model checker and the server
@@ -52,8 +53,8 @@ func Protocol() protocols.Protocol {
 		ServerDefaults: protocols.ParseSettings("electionTimeout=10"),
 		Lab: protocols.Lab{
 			SummaryFields: []string{"role=Role", "term=Meta.Term", "log=Log.Entries", "commit=CommitIndex", "voted=Meta.VotedFor.Node"},
-			Invariants: append(invariants(), protocols.StandardInvariants(
-				"prefix", "durability", "force-order", "one-leader-an-epoch", "snapshot", "exactly-once", "lease")...),
+			Invariants: slices.Concat(steprule.Invariants(), invariants(), protocols.StandardInvariants(
+				"prefix", "durability", "force-order", "one-leader-an-epoch", "snapshot", "exactly-once", "lease")),
 			Milestones: slices.Concat(
 				protocols.Role.Milestones(Follower.String(), PreCandidate.String(), Candidate.String(), Leader.String()),
 				protocols.Milestones(Elected, Appended, Committed, protocols.Leading, protocols.Broadcast, protocols.Delivered),

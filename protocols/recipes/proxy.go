@@ -137,6 +137,13 @@ var timerServed = protocols.Timer{Name: "served"}
 // Unwrap returns the node that the throttle wraps.
 func (t *Throttle) Unwrap() protocols.Node { return t.Service }
 
+// Withholds reports whether the event is a client's request, which the throttle delays or answers
+// itself. It implements steprule.Filter.
+func (t *Throttle) Withholds(event protocols.Event) bool {
+	_, isRequest := event.(protocols.Requested)
+	return isRequest
+}
+
 // Step rate-limits the client requests to the wrapped node: it queues them, and passes them on at a
 // fixed rate. If the queue is full, a read is answered at once with an empty result. All other
 // events reach the wrapped node without delay.

@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/steprule"
 )
 
 // Protocol returns the description of Zab that the simulator, the model checker and the server run.
@@ -32,11 +33,13 @@ func Protocol() protocols.Protocol {
 			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, LogRepaired, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			SummaryFields: []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
 			Milestones:    milestones(),
-			Invariants: protocols.StandardInvariants(
+			Invariants: append(steprule.Invariants(
+				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.CommitQuorum, steprule.CommitProgress, steprule.ReadQuorum,
+			), protocols.StandardInvariants(
 				"zab-integrity", "zab-total-order", "zab-agreement", "local-primary-order", "global-primary-order",
 				"primary-integrity", "prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 				"snapshot", "exactly-once",
-			),
+			)...),
 			// The default check covers two transactions, a crash with its restart, and a broken
 			// connection. Two timers let an election end without the crashed node, whose log may
 			// then end with a transaction that the others never had (TRUNC).

@@ -12,7 +12,7 @@ import (
 func (m *Model) Bounds() []i18n.Message {
 	bounds := slices.Concat(m.describeCluster(), m.describeFaultBudgets(), m.describeTime(), m.describeStart(), m.describeLimits())
 	for _, i := range m.config.Protocol.Lab.Invariants {
-		if why, _ := invariant.WhyUnknown(i, MissingEvidence()); !why.IsZero() && !m.config.CheckLiveness && !m.isCheckedOnSuffixes(i.Name) {
+		if why, _ := invariant.WhyUnknown(i, MissingEvidence()); !why.IsZero() && !i.IsStepRule && !m.config.CheckLiveness && !m.isCheckedOnSuffixes(i.Name) {
 			descriptions := invariant.All(m.config.Protocol)
 			at := slices.IndexFunc(descriptions, func(d invariant.Description) bool { return d.Name == i.Name })
 			bounds = append(bounds, i18n.New("model.bound.not-checked", "Invariant", i.Name, "Statement", descriptions[at].Describe(), "Reason", why))

@@ -69,10 +69,10 @@ func (m *Model) checkObservation(set *invariant.Set, o *observation, scratch *si
 }
 
 // MissingEvidence lists the information that the model checker, unlike the simulator, cannot give
-// to invariant checkers, with the reason. At present that is only real time. The model checker
-// skips the invariants that need it.
+// to invariant checkers, with the reason. That is real time and each node's history. The model
+// checker skips the invariants that need them.
 func MissingEvidence() invariant.MissingEvidence {
-	return invariant.MissingEvidence{invariant.Time: i18n.New("model.no-real-time")}
+	return invariant.MissingEvidence{invariant.Time: i18n.New("model.no-real-time"), invariant.History: i18n.New("model.no-history")}
 }
 
 // prepareInvariants selects the protocol's invariants that can be checked step by step during a
@@ -108,7 +108,7 @@ type view struct {
 func (v view) Setup() *sim.Setup { return v.m.setup }
 
 // MissingEvidence tells the invariant checkers which information is unavailable during model
-// checking, namely real time.
+// checking.
 func (v view) MissingEvidence() invariant.MissingEvidence { return MissingEvidence() }
 
 // Node returns a read-only stand-in for the node that took the step being checked, and nil for any

@@ -30,7 +30,7 @@ const MaxPublicNames = 350
 
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
-var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/notes", "protocols/display"}
+var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/notes", "protocols/display", "protocols/steprule"}
 
 // table says what each package may import. Imports run one way: protocols, network (the virtual
 // links), sim, checker, scenarios, reports, tui.
@@ -52,6 +52,7 @@ protocols/i18n pure:
 protocols/hint pure:
 protocols/notes pure:
 protocols/display pure:
+protocols/steprule pure:
 protocols/grayfailure pure:
 protocols/mutant pure:
 protocols/codec pure reflection: sync unsafe

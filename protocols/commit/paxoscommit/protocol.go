@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/notes"
+	"quorumlab/protocols/steprule"
 )
 
 // These are the values of the parameter "variant".
@@ -54,10 +55,12 @@ func Protocol() protocols.Protocol {
 		New: newNode,
 		Lab: protocols.Lab{
 			SettleTicks: txnmanager.SettleTicks,
-			Invariants: protocols.StandardInvariants(
+			Invariants: append(steprule.Invariants(
+				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.CommitProgress,
+			), protocols.StandardInvariants(
 				"ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order",
 				"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
-			),
+			)...),
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
 			SummaryFields: []string{"leads=Leaders", "undecided=Processes", "locks=Store.Locks"},
 			Milestones: append(txnmanager.Milestones(), protocols.Milestones(

@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/steprule"
 )
 
 // These are the values of the parameter "termination", which selects how participants decide a
@@ -47,7 +48,9 @@ func Protocol() protocols.Protocol {
 			SettleTicks: txnmanager.SettleTicks,
 			// With termination=simple, ac1 and conservation hold only while every silent node has
 			// failed. The scenario 3pc-partition shows a violation.
-			Invariants:    protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"),
+			Invariants: append(steprule.Invariants(
+				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.CommitProgress,
+			), protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order")...),
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
 			SummaryFields: []string{"leads=Leaders", "undecided=Processes", "locks=Store.Locks"},
 			Milestones: slices.Concat(

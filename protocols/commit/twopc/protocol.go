@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/notes"
+	"quorumlab/protocols/steprule"
 )
 
 // These are the values of the parameters "presume", "inquiry" and "heuristic".
@@ -58,8 +59,12 @@ func Protocol() protocols.Protocol {
 		New:     newNode,
 		Sharded: true,
 		Lab: protocols.Lab{
-			SettleTicks:   settleTicks,
-			Invariants:    append(protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), heuristicDamageInvariant()),
+			SettleTicks: settleTicks,
+			Invariants: slices.Concat(
+				steprule.Invariants(steprule.Recovery, steprule.CommitProgress),
+				protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"),
+				[]protocols.Invariant{heuristicDamageInvariant()},
+			),
 			SummaryFields: []string{"coordinates=Transactions", "in doubt=InDoubt", "locks=Store.Locks"},
 			Milestones: slices.Concat(
 				protocols.Milestones(notes.TxnStarted), notes.Voted.Milestones(notes.VoteYes, notes.VoteReadOnly),

@@ -87,6 +87,7 @@ model.gap.types:
   one: "the message or record {{.Names}} never occurs in the search"
   other: "these messages and records never occur in the search: {{.Names}}"
 model.gap.undelivered: "sent but never delivered: {{.Names}}"
+model.no-history: "it needs each node's history, which would multiply the states"
 model.no-real-time: "the model checker has no real time, so it cannot check a time limit"
 model.outline.caused-by: "{{.Event}} (message from {{.Sender}})"
 model.outline.routine: "(the remaining steps only deliver messages and complete fsyncs)"

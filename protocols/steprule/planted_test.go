@@ -1,0 +1,185 @@
+package steprule_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/commit/paxoscommit"
+	"quorumlab/protocols/commit/threepc"
+	"quorumlab/protocols/commit/twopc"
+	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/paxos"
+	"quorumlab/protocols/primarybackup"
+	"quorumlab/protocols/quorumstore"
+	"quorumlab/protocols/raft"
+	"quorumlab/protocols/steprule"
+	"quorumlab/protocols/zab"
+	"quorumlab/scenarios/runner"
+)
+
+// scenario has reads and writes at every node, a partition of each node in turn, and two restarts.
+// Its arguments are the protocol and its parameters.
+const scenario = `
+name: planted
+title: Steady load with partitions and restarts
+protocol: %s
+parameters: {%s}
+cluster: {nodes: 3, tick: 50ms}
+links: {delay: {uniform: [1ms, 15ms]}}
+clients: [{name: a, at: n1, timeout: 150ms}, {name: b, at: n2, timeout: 150ms}, {name: c, at: n3, timeout: 150ms}]
+workload: {random: {from: 500ms, until: 6s, rate: 30/s, keys: 3, mix: {read: 1, write: 1}}}
+timeline:
+  - {at: 1s, partition: {isolate: n1}}
+  - {at: 2s, heal: all}
+  - {at: 2s, partition: {isolate: n2}}
+  - {at: 3s, heal: all}
+  - {at: 3s, partition: {isolate: n3}}
+  - {at: 4s, heal: all}
+  - {at: 5s, crash: n1}
+  - {at: 5100ms, restart: n1}
+  - {at: 6500ms, crash: n2}
+  - {at: 6600ms, restart: n2}
+until: 7s
+`
+
+// plantedBug is a bug that a step rule must notice before any other check does.
+type plantedBug struct {
+	name, protocol, parameters, rule string
+	plant                            protocols.MutantRule
+}
+
+// atRestart plants a bug in the recovery of a node of type N, however it is wrapped.
+func atRestart[N protocols.Node](forget func(N)) protocols.MutantRule {
+	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		if e, ok := event.(protocols.Recovered); ok && !e.Disk.IsEmpty() {
+			m.Numbers[0] = 1
+		}
+		m.Inner.Step(now, event, out)
+		if n, ok := protocols.As[N](m.Inner); ok && m.Numbers[0] == 1 {
+			m.Numbers[0] = 0
+			forget(n)
+		}
+	}
+}
+
+// withoutMessages plants the bug that a node ignores the messages of type M.
+func withoutMessages[M any](m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if _, ok := mutant.ReceivedMessage[M](event); !ok {
+		m.Inner.Step(now, event, out)
+	}
+}
+
+func forgetVote(n *raft.Node) { n.Meta.VotedFor = raft.Server{} }
+
+var plantedBugs = []plantedBug{
+	{"forgets its vote", "raft", "", "recovery", atRestart(forgetVote)},
+	{"forgets its vote", "bootstrap", "", "recovery", atRestart(forgetVote)},
+	{"obeys a deposed leader", "raft", "prevote: off", "stale-message", mutant.Before(func(n *raft.Node, e protocols.Event) protocols.Event {
+		return mutant.ForgeReceived(e, func(m *raft.AppendEntries) { m.Term = max(m.Term, n.Meta.Term) })
+	})},
+	{"frees its vote while it writes entries", "raft", "", "monotonic-state", mutant.AlterState(func(n *raft.Node) {
+		if n.Role == raft.Follower && n.Leader != 0 && len(n.Storage.Deferred) > 0 {
+			forgetVote(n)
+		}
+	})},
+	{"overstates its log", "raft", "", "election-quorum", mutant.AlterSent(func(m *raft.RequestVote) { m.Last.Index++ })},
+	{"uses members that are not in its log", "raft", "", "membership-change", mutant.AlterState(func(n *raft.Node) { n.Configurations[0].Index = n.CommitIndex })},
+	{"counts sent entries as stored", "raft", "", "commit-quorum", mutant.AlterState(func(n *raft.Node) {
+		for i := range n.Peers {
+			n.Peers[i].Match = max(n.Peers[i].Next, 1) - 1
+		}
+	})},
+	{"ignores acknowledgements", "raft", "", "commit-progress", withoutMessages[raft.AppendReply]},
+	{"lengthens its lease", "raft", "reads: lease", "lease-grant", mutant.AlterReceived(func(m *raft.AppendReply) { m.Lease += time.Millisecond })},
+	{"confirms reads with an earlier round", "raft", "", "read-quorum", mutant.AlterReceived(func(m *raft.AppendReply) { m.Round++ })},
+
+	{"forgets its promise", "paxos", "", "recovery", atRestart(func(n *paxos.Node) { n.Promised = 0 })},
+	{"forgets its promise", "zookeeper-paxos", "", "recovery", atRestart(func(n *paxos.Node) { n.Promised = 0 })},
+	{"ignores votes", "paxos", "", "commit-progress", withoutMessages[paxos.Accepted]},
+	{"counts a vote for the next slot too", "paxos", "", "commit-quorum", mutant.AlterReceived(func(m *paxos.Accepted) { m.Last++ })},
+	{"counts its lease from a later round", "paxos", "reads: lease", "lease-grant", mutant.AlterState(func(n *paxos.Node) {
+		for i := range n.Proposer.SentAt {
+			n.Proposer.SentAt[i] += time.Millisecond
+		}
+	})},
+	{"confirms reads with an earlier round", "paxos", "", "read-quorum", mutant.AlterState(func(n *paxos.Node) {
+		for i := range n.Proposer.Reads {
+			n.Proposer.Reads[i].Round = 1
+		}
+	})},
+
+	{"reuses its incarnation", "zab", "", "recovery", atRestart(func(n *zab.Node) { n.Incarnation-- })},
+	{"confirms reads with an earlier round", "zab", "", "read-quorum", mutant.AlterState(func(n *zab.Node) {
+		for i := range n.Leading.Reads {
+			n.Leading.Reads[i].Round = 0
+		}
+	})},
+	{"counts one entry too many", "primarybackup", "replication: sync", "commit-quorum", mutant.AlterReceived(func(m *primarybackup.Ack) { m.Last.Index++ })},
+	{"forgets its keys", "quorumstore", "", "recovery", atRestart(func(n *quorumstore.Node) { clear(n.Cells) })},
+	{"counts a reply for the next operation", "quorumstore", "", "commit-quorum", mutant.AlterReceived(func(m *quorumstore.StoreReply) { m.Number++ })},
+	{"reuses transaction IDs", "twopc", "", "recovery", atRestart(func(n *twopc.Node) { n.IDs.Next = 1 })},
+	{"reuses transaction IDs", "threepc", "", "recovery", atRestart(func(n *threepc.Node) { n.IDs.Next = 1 })},
+	{"reuses transaction IDs", "paxoscommit", "", "recovery", atRestart(func(n *paxoscommit.Node) { n.IDs.Next = 1 })},
+}
+
+func (b plantedBug) mutantName() string { return b.protocol + " " + b.name }
+
+// mutants holds plantedBugs in the form that package mutant needs.
+var mutants = func() (all []protocols.Mutant) {
+	for _, b := range plantedBugs {
+		all = append(all, protocols.Mutant{Name: b.mutantName(), Rule: b.plant})
+	}
+	return all
+}()
+
+type mutantList struct{}
+
+func (mutantList) Mutants() []protocols.Mutant { return mutants }
+
+// firstFailure returns the property of the first unexpected violation with a few seeds, or "".
+func firstFailure(t *testing.T, r *runner.Runner, b plantedBug, mutantName string) (property string, v verdict.Verdict) {
+	t.Helper()
+	s, err := r.Parse("planted.yaml", strings.NewReader(fmt.Sprintf(scenario, b.protocol, b.parameters)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := uint64(1); seed <= 5; seed++ {
+		report, err := r.Run(t.Context(), s, runner.Options{Seed: seed, Mutant: mutantName, SkipHash: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if i := slices.IndexFunc(report.Verdicts, verdict.Verdict.Fails); i >= 0 {
+			return report.Verdicts[i].Property, report.Verdicts[i]
+		}
+	}
+	return "", v
+}
+
+// Each planted bug is first reported as a violation of its rule, and each rule has such a bug.
+func TestPlantedBugsBreakTheirRuleFirst(t *testing.T) {
+	known := catalog.All()
+	for i, m := range mutant.Of[mutantList]() {
+		lab := &known[slices.IndexFunc(known, func(p protocols.Protocol) bool { return p.Name == plantedBugs[i].protocol })].Lab
+		lab.Mutants = append(slices.Clip(lab.Mutants), m)
+	}
+	r, err := runner.New(known)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range plantedBugs {
+		if property, v := firstFailure(t, r, b, b.mutantName()); property != b.rule {
+			t.Errorf("%s: the first failure is %q, want %s: %+v", b.mutantName(), property, b.rule, v)
+		}
+	}
+	for _, rule := range steprule.Invariants() {
+		if !slices.ContainsFunc(plantedBugs, func(b plantedBug) bool { return b.rule == rule.Name }) {
+			t.Errorf("no planted bug breaks %s", rule.Name)
+		}
+	}
+}

@@ -1,0 +1,259 @@
+// Package steprule lets a protocol state the rules that each of its nodes must follow at every
+// step. An invariant of the whole cluster, such as agreement, breaks only when a bug meets a rare
+// schedule. A step rule breaks the first time that the faulty line makes a difference, and so also
+// points to that line.
+//
+// A protocol opts in by adding [Invariants] to Lab.Invariants, and by making its node [Observable].
+// The simulator then shows each [Step] of the node to an [Observer], even if the node is wrapped
+// in another one.
+//
+// An Observer must not trust the code that it checks. It keeps its own record of the messages that
+// the node has sent and received, counts quorums itself, and compares the result with the node's
+// state. It sees one node only, so no rule depends on what other nodes or the network do.
+//
+// Only the simulator checks step rules. Their history would multiply the model checker's states,
+// and the trace of a real node that was killed lacks its last steps.
+package steprule
+
+import (
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
+
+// Rule is a kind of requirement on the steps of a node. Each is reported as one invariant.
+type Rule uint8
+
+// These are the rules. Invariants gives their statements.
+const (
+	// Recovery concerns what a node knows after a restart.
+	Recovery Rule = iota
+	// StaleMessage concerns messages of an earlier term, ballot or epoch.
+	StaleMessage
+	// Monotonic concerns the state that a running node must never take back.
+	Monotonic
+	// Election concerns votes and promises, and how a candidate counts them.
+	Election
+	// Membership concerns changes of the voters.
+	Membership
+	// CommitQuorum concerns the acknowledgements on which a commit rests.
+	CommitQuorum
+	// CommitProgress concerns how soon acknowledged entries are committed.
+	CommitProgress
+	// LeaseGrant concerns the replies on which a lease rests.
+	LeaseGrant
+	// ReadQuorum concerns the replies on which a read rests.
+	ReadQuorum
+	// RuleCount is the number of rules.
+	RuleCount
+)
+
+// raftThesis is the source of several rules.
+const raftThesis = "Ongaro: Consensus: Bridging Theory and Practice, 2014, "
+
+// descriptions holds the name, statement and source of each rule.
+var descriptions = [RuleCount]struct{ name, statement, source string }{
+	Recovery: {
+		"recovery", "After a restart a node knows everything that it had written or promised. If its disk is damaged, it knows what it may have lost.",
+		raftThesis + "section 3.8; Alagappan et al.: Protocol-Aware Recovery for Consensus-Based Storage, FAST 2018",
+	},
+	StaleMessage: {
+		"stale-message", "A message of an earlier term, ballot or epoch changes no log, vote count, commit index, lease or election timer.",
+		raftThesis + "section 3.3",
+	},
+	Monotonic: {
+		"monotonic-state", "A running node never takes back its term, vote, promise, commit index or decision, and drops log entries only if the leader's conflict with them.",
+		raftThesis + "figures 3.1 and 3.2",
+	},
+	Election: {
+		"election-quorum", "A node leads only with a quorum's votes for its term. A voter either refuses a candidate whose log is behind its own, or reports all that it has accepted.",
+		raftThesis + "sections 3.4 and 3.6.1; Lamport: Paxos Made Simple, 2001, section 2.2",
+	},
+	Membership: {
+		"membership-change", "A node uses the members that its log names, and a leader changes them only in steps whose quorums overlap, one at a time.",
+		raftThesis + "chapter 4; Lamport, Malkhi, Zhou: Reconfiguring a State Machine, SIGACT News 2010",
+	},
+	CommitQuorum: {
+		"commit-quorum", "A leader commits only what a quorum has durably acknowledged in its term, and a follower only what its leader has reported as committed.",
+		raftThesis + "sections 3.5 and 3.6.2",
+	},
+	CommitProgress: {
+		"commit-progress", "A leader commits what a quorum has acknowledged by its next heartbeat, and a follower stores and applies what its leader sends.",
+		raftThesis + "figure 3.1",
+	},
+	LeaseGrant: {
+		"lease-grant", "A lease rests on a quorum's replies and is counted from when the request was sent. Until it ends, those who granted it elect no other leader.",
+		raftThesis + "section 6.4.1",
+	},
+	ReadQuorum: {
+		"read-quorum", "A read is confirmed only by a lease or by a quorum's replies to a request sent after it began, and sees all that the leader had committed by then.",
+		raftThesis + "section 6.4",
+	},
+}
+
+// Invariants returns the given rules as invariants, for a protocol's Lab.Invariants. Without
+// arguments it returns all rules.
+func Invariants(rules ...Rule) (invariants []protocols.Invariant) {
+	if rules == nil {
+		for rule := range RuleCount {
+			rules = append(rules, rule)
+		}
+	}
+	for _, rule := range rules {
+		d := descriptions[rule]
+		invariants = append(invariants, protocols.Invariant{Name: d.name, Statement: d.statement, Source: d.source, IsStepRule: true})
+	}
+	return invariants
+}
+
+// Lookup returns the rule with the given name, and whether there is one.
+func Lookup(name string) (Rule, bool) {
+	for rule := range RuleCount {
+		if descriptions[rule].name == name {
+			return rule, true
+		}
+	}
+	return 0, false
+}
+
+// Observable is a node whose steps can be checked against rules.
+type Observable interface {
+	protocols.Node
+	// NewObserver returns an observer for one incarnation of the node, from a start to the next crash.
+	NewObserver() Observer
+}
+
+// Observer checks the steps of one incarnation of a node. It is not part of the node's state, and
+// need not be plain data.
+type Observer interface {
+	// Observe checks a step that the node has just taken. It must not change the node, and should
+	// not allocate, because it is called at every step.
+	Observe(step *Step)
+}
+
+// Filter is a node that wraps another one, and withholds some of its events.
+type Filter interface {
+	protocols.Node
+	// Withholds reports whether the wrapped node is currently kept from getting the event.
+	Withholds(event protocols.Event) bool
+}
+
+// Step is one step of a node, and collects the results of checking it. If the node is wrapped,
+// Event and Effects are those of the outermost wrapper, which may have its own messages and timers,
+// and may send the node's messages late.
+type Step struct {
+	// Node is the observed node after the step.
+	Node Observable
+	// Clock is the reading of the node's clock.
+	Clock time.Duration
+	// Event is the input of the step.
+	Event protocols.Event
+	// Effects are the outputs of the step.
+	Effects protocols.Effects
+	// Withheld is true if a Filter may have kept Event from the node.
+	Withheld bool
+	// Synced is true if all the writes that the node has issued are durable.
+	Synced bool
+	// Durable returns the synced content of the node's disk.
+	Durable func() protocols.Disk
+	// Boot describes the start of the node if this is its first step, and is nil otherwise.
+	Boot *Boot
+
+	// Exercised counts, for each rule, the occasions on which it could have been broken.
+	Exercised [RuleCount]uint64
+	// Violations lists the requirements that the step has broken.
+	Violations []Violation
+}
+
+// Boot describes the start of a node.
+type Boot struct {
+	// Disk is what the node read from its disk.
+	Disk protocols.Disk
+	// Previous is the state in which the node crashed. It is nil unless all writes of that
+	// incarnation were durable and the node still has the same disk, possibly damaged.
+	Previous Observable
+}
+
+// Violation is a broken requirement.
+type Violation struct {
+	// Rule is the rule to which the requirement belongs.
+	Rule Rule
+	// Detail says what the node did wrong. The checker adds the name of the node.
+	Detail i18n.Message
+}
+
+// Violate records that the step breaks a rule.
+func (s *Step) Violate(rule Rule, detail i18n.Message) {
+	s.Violations = append(s.Violations, Violation{rule, detail})
+}
+
+// Require records that the step exercises a rule, and that it breaks the rule unless ok is true.
+// The violation is described by the message with the given ID, whose arguments are Actual and
+// Expected. Require allocates nothing if ok is true.
+func Require[A, E any](s *Step, rule Rule, ok bool, messageID string, actual A, expected E) {
+	s.Exercised[rule]++
+	if !ok {
+		s.Violate(rule, i18n.New(messageID, "Actual", actual, "Expected", expected))
+	}
+}
+
+// RequireField is like Require for a requirement on one field of the node's state. The message also
+// gets the name of the field as the argument Field.
+func RequireField[T any](s *Step, rule Rule, ok bool, messageID, field string, actual, expected T) {
+	s.Exercised[rule]++
+	if !ok {
+		s.Violate(rule, i18n.New(messageID, "Field", field, "Actual", actual, "Expected", expected))
+	}
+}
+
+// RequireRecovered checks the rule Recovery for one field of a node that has just started. ok says
+// whether the field's value, actual, preserves what the node knew before, expected.
+func RequireRecovered[T any](s *Step, ok bool, field string, actual, expected T) {
+	RequireField(s, Recovery, ok, "steprule.forgotten", field, actual, expected)
+}
+
+// RequireWritten checks the rule Recovery for one field of a node whose writes are all durable: a
+// restart would lose the value in memory unless the disk has it too.
+func RequireWritten[T comparable](s *Step, field string, inMemory, onDisk T) {
+	RequireField(s, Recovery, inMemory == onDisk, "steprule.not-written", field, inMemory, onDisk)
+}
+
+// RequireMonotonic checks the rule Monotonic for one field of a running node. ok says whether the
+// step may change the field from before to after.
+func RequireMonotonic[T any](s *Step, ok bool, field string, after, before T) {
+	RequireField(s, Monotonic, ok, "steprule.taken-back", field, after, before)
+}
+
+// RequireUnchanged checks the rule StaleMessage for one field of a node that has just received a
+// message of an earlier term.
+func RequireUnchanged[T comparable](s *Step, field string, after, before T) {
+	RequireField(s, StaleMessage, after == before, "steprule.stale", field, after, before)
+}
+
+// Received returns the sender and the message if the step's event is a message, and otherwise
+// zero values.
+func (s *Step) Received() (protocols.NodeID, protocols.Message) {
+	e, _ := s.Event.(protocols.Received)
+	return e.From, e.Message
+}
+
+// HasNote reports whether the node emitted a note of the given kind in the step.
+func (s *Step) HasNote(kind protocols.NoteKind) bool {
+	for _, effect := range s.Effects {
+		if note, ok := effect.(protocols.Note); ok && note.Kind == kind {
+			return true
+		}
+	}
+	return false
+}
+
+// SetsTimer reports whether the node set or restarted the given timer in the step.
+func (s *Step) SetsTimer(timer protocols.Timer) bool {
+	for _, effect := range s.Effects {
+		if set, ok := effect.(protocols.SetTimer); ok && set.Timer == timer {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,238 @@
+package zab
+
+import (
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/steprule"
+)
+
+// observer checks each step of one incarnation of a node against the rules of package steprule. It
+// takes no part in the protocol. Elections and synchronization are left to the refinement check,
+// which compares them with the specification.
+type observer struct {
+	// before is the state of the node before the step.
+	before observedState
+	// epoch is the latest epoch that the node has led, and sentRound its last round of PINGs in it.
+	epoch     Epoch
+	sentRound uint64
+	// acked and answered hold, by position in Node.Nodes, the highest zxid and round that each
+	// learner has confirmed in that epoch.
+	acked    []Zxid
+	answered []uint64
+	// reads holds the unanswered reads.
+	reads steprule.Reads
+}
+
+// observedState is the part of a node's state that the observer compares across a step.
+type observedState struct {
+	acceptedEpoch, currentEpoch Epoch
+	// epoch is the epoch in which the node leads or follows, or 0.
+	epoch           Epoch
+	last, committed Zxid
+	// isLeading is true if the node is the established leader.
+	isLeading bool
+	active    Configuration
+	// confirmed is the sum of the zxids and rounds that the leader counts for the other nodes.
+	confirmed   uint64
+	silentTicks uint64
+}
+
+// NewObserver returns a checker of the node's steps. It implements steprule.Observable.
+func (n *Node) NewObserver() steprule.Observer {
+	return &observer{acked: make([]Zxid, len(n.Nodes)), answered: make([]uint64, len(n.Nodes))}
+}
+
+// Observe checks one step of the node.
+func (o *observer) Observe(s *steprule.Step) {
+	n := s.Node.(*Node)
+	if n.Halted {
+		return
+	}
+	after := observedState{
+		acceptedEpoch: n.AcceptedEpoch, currentEpoch: n.CurrentEpoch, epoch: max(n.Leading.Epoch, n.Following.Epoch),
+		last: n.History.Last(), committed: n.History.Committed(), isLeading: n.Role == LeadingFollowers && n.Phase == Broadcast,
+		active: n.ActiveConfig.Configuration, silentTicks: n.Following.SilentTicks,
+	}
+	for p := range n.Leading.Learners {
+		if l := &n.Leading.Learners[p]; p != n.Position {
+			after.confirmed += uint64(l.Acked) + l.AnsweredRound
+		}
+	}
+	if s.Boot != nil {
+		checkRecovery(s, n)
+	} else {
+		o.checkMessage(s, n, &after)
+		o.checkMonotonic(s, n, &after)
+		o.checkCommit(s, n, &after)
+		o.checkReads(s, n, &after)
+	}
+	o.before = after
+}
+
+// checkRecovery compares a node that has just started with its disk, and with its state before the crash.
+func checkRecovery(s *steprule.Step, n *Node) {
+	disk := &s.Boot.Disk
+	meta, _ := disk.Meta.(Meta)
+	snapshot, _ := disk.Snapshot.(Snapshot)
+	last, isIntact := snapshot.Zxid, disk.DescribeDamage() == ""
+	for _, record := range disk.Log {
+		if transaction, ok := record.(Transaction); ok {
+			last = max(last, transaction.Zxid)
+		}
+	}
+	if previous, ok := s.Boot.Previous.(*Node); ok && !previous.Halted {
+		meta = Meta{AcceptedEpoch: previous.AcceptedEpoch, CurrentEpoch: previous.CurrentEpoch, Incarnation: previous.Incarnation, LastZxidBeforeDamage: previous.LastZxidBeforeDamage}
+		if last = previous.History.Last(); isIntact {
+			version := max(n.ActiveConfig.Configuration.Version, n.PendingConfig.Configuration.Version)
+			expected := max(previous.ActiveConfig.Configuration.Version, previous.PendingConfig.Configuration.Version)
+			steprule.RequireRecovered(s, version == expected, "Configuration.Version", version, expected)
+			steprule.RequireRecovered(s, n.History.Last() == last, "History.Last", n.History.Last(), last)
+		}
+	}
+	steprule.RequireRecovered(s, n.AcceptedEpoch >= meta.AcceptedEpoch, "AcceptedEpoch", uint64(n.AcceptedEpoch), uint64(meta.AcceptedEpoch))
+	steprule.RequireRecovered(s, n.CurrentEpoch == meta.CurrentEpoch, "CurrentEpoch", uint64(n.CurrentEpoch), uint64(meta.CurrentEpoch))
+	steprule.RequireRecovered(s, n.Incarnation > meta.Incarnation, "Incarnation", uint64(n.Incarnation), uint64(meta.Incarnation+1))
+	end := max(n.History.Last(), n.LastZxidBeforeDamage)
+	steprule.RequireRecovered(s, end >= last, "max(History.Last, LastZxidBeforeDamage)", end, last)
+	steprule.RequireRecovered(s, n.LastZxidBeforeDamage != 0 || end >= meta.LastZxidBeforeDamage, "LastZxidBeforeDamage", n.LastZxidBeforeDamage, meta.LastZxidBeforeDamage)
+}
+
+// checkMessage records what a learner confirms to the leader, and checks that a message of an
+// earlier epoch has changed nothing.
+func (o *observer) checkMessage(s *steprule.Step, n *Node, after *observedState) {
+	b := &o.before
+	if n.Leading.Epoch != 0 && n.Leading.Epoch != o.epoch {
+		o.epoch, o.sentRound = n.Leading.Epoch, 0
+		clear(o.acked)
+		clear(o.answered)
+	}
+	from, message := s.Received()
+	var epoch Epoch
+	switch m := message.(type) {
+	case leaderMessage:
+		epoch, _ = m.epochAndAttempt()
+	case learnerMessage:
+		epoch, _ = m.senderEpochAndAttempt()
+	default:
+		return
+	}
+	if epoch < b.epoch && after.epoch == b.epoch {
+		steprule.RequireUnchanged(s, "History.Committed", after.committed, b.committed)
+		steprule.RequireUnchanged(s, "sum(Learners.Acked, Learners.AnsweredRound)", after.confirmed, b.confirmed)
+		steprule.RequireUnchanged(s, "Following.SilentTicks", after.silentTicks, b.silentTicks)
+		if !b.isLeading { // A wrapper may make the leader propose in any step.
+			steprule.RequireUnchanged(s, "History.Last", after.last, b.last)
+		}
+	}
+	if p := slices.Index(n.Nodes, from); epoch == o.epoch && p >= 0 {
+		switch m := message.(type) {
+		case Ack:
+			o.acked[p] = max(o.acked[p], m.Zxid)
+			if after.isLeading && n.Leading.Learners[p].Stage == Serving && !s.Withheld {
+				steprule.Require(s, steprule.CommitProgress, n.Leading.Learners[p].Acked >= m.Zxid, "steprule.progress.ack", n.Leading.Learners[p].Acked, m.Zxid)
+			}
+		case AckNewLeader:
+			o.acked[p] = max(o.acked[p], m.Zxid)
+		case Pong:
+			o.answered[p] = max(o.answered[p], m.Round)
+		}
+	}
+}
+
+// checkMonotonic checks that the epochs never go back, and reach the disk.
+func (o *observer) checkMonotonic(s *steprule.Step, n *Node, after *observedState) {
+	b := &o.before
+	changed := after.acceptedEpoch != b.acceptedEpoch || after.currentEpoch != b.currentEpoch
+	if changed {
+		steprule.RequireMonotonic(s, after.acceptedEpoch >= b.acceptedEpoch, "AcceptedEpoch", uint64(after.acceptedEpoch), uint64(b.acceptedEpoch))
+		steprule.RequireMonotonic(s, after.currentEpoch >= b.currentEpoch, "CurrentEpoch", uint64(after.currentEpoch), uint64(b.currentEpoch))
+	}
+	if b.isLeading && after.last != b.last {
+		steprule.RequireMonotonic(s, after.last > b.last, "History.Last", after.last, b.last)
+	}
+	if _, isPersisted := s.Event.(protocols.Persisted); s.Synced && (changed || isPersisted) {
+		meta, _ := s.Durable().Meta.(Meta)
+		steprule.RequireWritten(s, "AcceptedEpoch", uint64(n.AcceptedEpoch), uint64(meta.AcceptedEpoch))
+		steprule.RequireWritten(s, "CurrentEpoch", uint64(n.CurrentEpoch), uint64(meta.CurrentEpoch))
+	}
+}
+
+// isMajority reports whether the positions of most members of c satisfy `holds`.
+func isMajority(n *Node, c *Configuration, holds func(position int) bool) bool {
+	count := 0
+	for _, id := range c.Members {
+		if p := slices.Index(n.Nodes, id); p >= 0 && holds(p) {
+			count++
+		}
+	}
+	return 2*count > len(c.Members)
+}
+
+// checkCommit compares what an established leader has committed with the ACKs that it has received.
+func (o *observer) checkCommit(s *steprule.Step, n *Node, after *observedState) {
+	b := &o.before
+	if !b.isLeading {
+		return
+	}
+	isStored := func(c *Configuration, zxid Zxid) bool {
+		return isMajority(n, c, func(p int) bool {
+			return o.acked[p] >= zxid || p == n.Position && Ack{Epoch: o.epoch, Zxid: zxid}.CheckDurable(s.Durable()).IsZero()
+		})
+	}
+	if after.committed > b.committed {
+		ok := isStored(&after.active, after.committed) && (after.active.Version == b.active.Version || isStored(&b.active, after.active.Version))
+		steprule.Require(s, steprule.CommitQuorum, ok, "steprule.commit.no-quorum", after.committed, uint64(o.epoch))
+	}
+	if e, ok := s.Event.(protocols.TimerFired); ok && e.Timer.Name == timerTick && after.isLeading && !s.Withheld {
+		next := max(after.committed, makeZxid(o.epoch, 0)) + 1
+		steprule.Require(s, steprule.CommitProgress, !n.hasAckQuorum(next), "steprule.progress.commit", after.committed, next)
+		if own := n.Leading.Learners[n.Position].Acked; s.Synced && after.last >= next {
+			steprule.Require(s, steprule.CommitProgress, own == after.last, "steprule.progress.ack", own, after.last)
+		}
+	}
+}
+
+// checkReads checks the answers to reads, and the read indexes that a leader sends.
+func (o *observer) checkReads(s *steprule.Step, n *Node, after *observedState) {
+	b := &o.before
+	if !n.Options.LocalReads {
+		o.reads.OnRequested(s, &n.Sessions)
+	}
+	switch from, message := s.Received(); m := message.(type) {
+	case ReadIndex:
+		o.reads.OnPeerRead(steprule.PeerRead{From: from, Number: m.Number})
+	case ReadIndexReply:
+		if m.Epoch == b.epoch && m.Zxid.Counter() == 0 {
+			o.reads.OnIndexReceived(m.Number, 0) // The epoch has no transaction yet.
+		} else if m.Epoch == b.epoch {
+			o.reads.OnIndexReceived(m.Number, uint64(m.Zxid))
+		}
+	}
+	if b.isLeading || after.isLeading {
+		o.reads.Confirm(o.sentRound, uint64(b.committed), func(round, _ uint64) bool {
+			hasAnswered := func(p int) bool { return p == n.Position || o.answered[p] > round }
+			return isMajority(n, &after.active, hasAnswered) || isMajority(n, &b.active, hasAnswered)
+		})
+	}
+	for _, effect := range s.Effects {
+		switch e := effect.(type) {
+		case protocols.Reply:
+			o.reads.CheckReply(s, e, uint64(after.committed))
+		case protocols.Send:
+			switch m := e.Message.(type) {
+			case Ping:
+				if m.Epoch == o.epoch {
+					o.sentRound = max(o.sentRound, m.Round)
+				}
+			case ReadIndex:
+				o.reads.OnIndexRequested(m.Number)
+			case ReadIndexReply:
+				o.reads.CheckIndex(s, steprule.PeerRead{From: e.To, Number: m.Number}, uint64(m.Zxid))
+			}
+		}
+	}
+	if !after.isLeading {
+		o.reads.OnNotLeading()
+	}
+}
