@@ -83,7 +83,7 @@ var plantedBugs = []plantedBug{
 	{"obeys a deposed leader", "raft", "prevote: off", "stale-message", mutant.Before(func(n *raft.Node, e protocols.Event) protocols.Event {
 		return mutant.ForgeReceived(e, func(m *raft.AppendEntries) { m.Term = max(m.Term, n.Meta.Term) })
 	})},
-	{"frees its vote while it writes entries", "raft", "", "monotonic-state", mutant.AlterState(func(n *raft.Node) {
+	{"frees its vote while it writes entries", "raft", "", "monotonic-state", mutant.After(func(n *raft.Node, _ protocols.Event, _ *protocols.Effects) {
 		if n.Role == raft.Follower && n.Leader != 0 && len(n.Storage.Deferred) > 0 {
 			forgetVote(n)
 		}
@@ -142,23 +142,23 @@ type mutantList struct{}
 
 func (mutantList) Mutants() []protocols.Mutant { return mutants }
 
-// firstFailure returns the property of the first unexpected violation with a few seeds, or "".
-func firstFailure(t *testing.T, r *runner.Runner, b plantedBug, mutantName string) (property string, v verdict.Verdict) {
+// firstFailure returns the first unexpected violation with a few seeds, or the zero value.
+func firstFailure(t *testing.T, r *runner.Runner, b plantedBug) verdict.Verdict {
 	t.Helper()
 	s, err := r.Parse("planted.yaml", strings.NewReader(fmt.Sprintf(scenario, b.protocol, b.parameters)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for seed := uint64(1); seed <= 5; seed++ {
-		report, err := r.Run(t.Context(), s, runner.Options{Seed: seed, Mutant: mutantName, SkipHash: true})
+		report, err := r.Run(t.Context(), s, runner.Options{Seed: seed, Mutant: b.mutantName(), SkipHash: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if i := slices.IndexFunc(report.Verdicts, verdict.Verdict.Fails); i >= 0 {
-			return report.Verdicts[i].Property, report.Verdicts[i]
+			return report.Verdicts[i]
 		}
 	}
-	return "", v
+	return verdict.Verdict{}
 }
 
 // Each planted bug is first reported as a violation of its rule, and each rule has such a bug.
@@ -173,8 +173,8 @@ func TestPlantedBugsBreakTheirRuleFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, b := range plantedBugs {
-		if property, v := firstFailure(t, r, b, b.mutantName()); property != b.rule {
-			t.Errorf("%s: the first failure is %q, want %s: %+v", b.mutantName(), property, b.rule, v)
+		if v := firstFailure(t, r, b); v.Property != b.rule {
+			t.Errorf("%s: the first failure is %q, want %s: %+v", b.mutantName(), v.Property, b.rule, v)
 		}
 	}
 	for _, rule := range steprule.Invariants() {
