@@ -75,6 +75,21 @@ type Repairable interface {
 	Repaired() bool
 }
 
+// FileSystemNode is a Node that stores files in place of records, as an external program does. It
+// keeps track of its unsynced changes itself, and emits a Persist only to wait for an fsync.
+type FileSystemNode interface {
+	Node
+	// HasFiles reports whether the node has a file system. If not, it counts as an ordinary node.
+	HasFiles() bool
+	// UnsyncedChanges returns the number of changes that a power failure may lose.
+	UnsyncedChanges() int
+	// FilesAfterCrash returns what the node finds in Disk.Meta at its next start. The fsyncs up to
+	// the mark synced complete just before the crash. If power is true, the oldest keep unsynced
+	// changes survive, and the others are lost or, if torn is true, partly lost. If only the process
+	// dies, all survive.
+	FilesAfterCrash(synced uint64, power bool, keep int, torn bool) Record
+}
+
 // DurableClaim is a Message that claims that something is on its sender's stable storage, such as a
 // YES vote, a promise or an acknowledgement. Whenever such a message is sent, the checker verifies
 // that the data has really been synced (the invariant "force-order").

@@ -1,7 +1,7 @@
 package protocols
 
 // Event is an input to a node: one of Recovered, Received, TimerFired, Requested, Persisted and
-// Disconnected.
+// Disconnected. A FileSystemNode also gets SyncFailed.
 type Event interface{ isEvent() }
 
 // Recovered is the first event after every start of a node, whether it is the first start or a
@@ -55,6 +55,15 @@ type Persisted struct {
 	Mark uint64
 }
 
+// SyncFailed tells a FileSystemNode that an fsync has failed. The node is stopped right after it has
+// handled the event. Any other node is stopped without being told.
+type SyncFailed struct {
+	// Mark is the sequence number of the last batch of writes that the fsync covered (Persist.Mark).
+	Mark uint64
+	// Full is true if the disk is full, and false after an I/O error.
+	Full bool
+}
+
 // Disconnected reports that the TCP-like connection to a peer broke. In each direction, the last
 // messages sent may be lost. The next Send reconnects; if the peer is unreachable, that message is
 // lost too and Disconnected is delivered again. UDP-like links never cause this event.
@@ -77,6 +86,9 @@ func (Requested) isEvent() {}
 
 // isEvent marks Persisted as an input to a node.
 func (Persisted) isEvent() {}
+
+// isEvent marks SyncFailed as an input to a node.
+func (SyncFailed) isEvent() {}
 
 // isEvent marks Disconnected as an input to a node.
 func (Disconnected) isEvent() {}

@@ -115,8 +115,17 @@ func (w *World) crash(c Choice, step *Step) {
 	if !machine.canStop(c) {
 		return
 	}
-	step.Done, step.Stopped = true, c.Node
-	machine.Disk.Crash(int(c.Keep), c.ID&SnapshotLost == 0)
+	step.Done = true
+	switch node := machine.Files(); {
+	case node == nil:
+		machine.Disk.Crash(int(c.Keep), c.ID&SnapshotLost == 0)
+	case c.Kind == FailSync:
+		w.handle(machine, protocols.SyncFailed{Mark: machine.Disk.syncingMark(), Full: machine.Disk.Full}, step)
+		return
+	default:
+		machine.Disk.crashFiles(node, c)
+	}
+	step.Stopped = c.Node
 	machine.Up, machine.Paused, machine.Node, machine.Timers = false, false, nil, nil
 	recordMarkers(w.Network.Crash(c.Node, keepAll), step)
 	for i := range w.Calls {

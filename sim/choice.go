@@ -36,9 +36,10 @@ const (
 	Sync
 	// FailSync makes the fsync in progress at Choice.Node fail, which stops the node. Its first
 	// Choice.Keep unsynced writes still reach the disk. Choice.ID is 0 or the flag SnapshotLost.
+	// A node with a file system handles protocols.SyncFailed instead, and a Crash follows.
 	FailSync
 	// Crash stops Choice.Node. Its first Choice.Keep unsynced writes still reach the disk.
-	// Choice.ID holds the flags Torn and SnapshotLost.
+	// Choice.ID holds flags such as Torn and SnapshotLost.
 	Crash
 	// Restart starts Choice.Node from its disk.
 	Restart
@@ -64,6 +65,12 @@ const (
 	Torn = 1
 	// SnapshotLost means that the snapshot that was being written in the background is lost.
 	SnapshotLost = 2
+	// PowerLost means that the machine loses power. Only a node with a file system has this flag,
+	// and loses nothing without it.
+	PowerLost = 4
+	// SyncCompleted means that the fsync in progress completes just before the crash. Only a node
+	// with a file system has this flag.
+	SyncCompleted = 8
 )
 
 // kindNames holds the name under which each kind of simulated event, such as a delivery or a crash,

@@ -122,6 +122,9 @@ func (m *Machine) addCrashes(choices []Choice, kind Kind) []Choice {
 // must be up, and choice must fit its disk: for example, choice cannot keep three unsynced writes
 // if the disk has only two.
 func (m *Machine) canStop(choice Choice) bool {
+	if choice.Kind == Crash && choice.ID >= PowerLost {
+		return m.Files() != nil
+	}
 	keep, unsynced := uint64(choice.Keep), uint64(m.Disk.Unsynced())
 	return m.Up && keep <= unsynced && choice.ID <= Torn+SnapshotLost &&
 		(choice.ID&Torn == 0 || choice.Kind == Crash && keep < unsynced) &&

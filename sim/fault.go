@@ -269,10 +269,7 @@ func (s *Simulator) InjectFault(f Fault) (err error) {
 	defer s.recoverPanic(&err)
 	switch f.Kind {
 	case CrashNode:
-		if f.Power {
-			s.cutPower(f.Node)
-		}
-		s.crash(f.Node, f.Keep, f.Torn)
+		s.crash(&f)
 	case RestartNode:
 		// Faults that were waiting for an fsync of the previous incarnation are cancelled.
 		s.nodes[f.Node-1].pendingCrashes = nil
@@ -347,12 +344,23 @@ func (s *Simulator) Conditions(from, to protocols.NodeID) network.Conditions {
 	return s.link(from, to).conditions
 }
 
-// crash stops a node and decides which of its unsynced disk writes survive. The parameter keep is
-// the number that survive, counted from the oldest. If torn is true, the first lost write is partly
-// written. If keep is negative or exceeds the number of unsynced writes, nothing is lost. With any
-// other value, a snapshot that is being written in the background may be lost too.
-func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
+// crash stops a node as the fault f, a CrashNode or CrashAtSync, says, and decides which of its
+// unsynced disk writes survive. If f.Keep is negative or exceeds the number of unsynced writes,
+// nothing is lost. With any other value, a snapshot that is being written in the background may be
+// lost too.
+func (s *Simulator) crash(f *Fault) {
+	node, keep := f.Node, f.Keep
+	if f.Power {
+		s.cutPower(node)
+	}
+	if files := s.World.machine(node).Files(); files != nil {
+		s.choose(crashOfFiles(files, f))
+		return
+	}
 	disk := &s.World.machine(node).Disk
+	if f.Kind == CrashAtSync && !f.Before && keep >= 0 {
+		keep = max(keep, disk.WritesInSync())
+	}
 	unsynced := disk.Unsynced()
 	c := Choice{Kind: Crash, Node: node, Keep: uint32(unsynced)}
 	switch {
@@ -363,7 +371,7 @@ func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
 	case disk.Saving != nil:
 		c.ID = SnapshotLost
 	}
-	if torn && int(c.Keep) < unsynced {
+	if f.Torn && int(c.Keep) < unsynced {
 		c.ID += Torn
 	}
 	s.choose(c)
@@ -406,14 +414,7 @@ func (s *Simulator) triggerCrashAtSync(c Choice) bool {
 	}
 	f := host.pendingCrashes[at].fault
 	host.pendingCrashes = slices.DeleteFunc(host.pendingCrashes, func(t pendingCrash) bool { return t.left == 0 })
-	keep := f.Keep
-	if !f.Before && keep >= 0 {
-		keep = max(keep, machine.Disk.WritesInSync())
-	}
-	if f.Power {
-		s.cutPower(c.Node)
-	}
-	s.crash(c.Node, keep, f.Torn)
+	s.crash(&f)
 	return true
 }
 

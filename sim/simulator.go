@@ -357,6 +357,9 @@ func (s *Simulator) execute(c *Choice) {
 	if c.Kind == Deliver && s.World.Network.Kind == protocols.Stream {
 		s.advanceStream(c)
 	}
+	if c.Kind == FailSync && s.step.Done && s.World.machine(c.Node).Up { // The node has been told of the failure.
+		s.choose(Choice{Kind: Crash, Node: c.Node})
+	}
 }
 
 // finish completes the simulation of one event: it tells the observers what happened, and schedules

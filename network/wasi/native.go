@@ -59,9 +59,9 @@ func (w writerFunc) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// Start runs the executable in a new process group, connected by pipes. It ignores the seed,
-// because a native process is not deterministic.
-func (n nativeProgram) Start(uint64) external.Process {
+// Start runs the executable in a new process group, connected by pipes. It ignores the
+// simulated machine, which a native process cannot use.
+func (n nativeProgram) Start(external.Machine) external.Process {
 	p := &nativeProcess{command: exec.Command(string(n)), started: time.Now(), wrote: make(chan struct{}, 1), exited: make(chan struct{})}
 	p.command.Stdout, p.command.Stderr, p.command.WaitDelay = writerFunc(p.print), writerFunc(p.log), time.Second
 	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // A process group lets Stop kill child processes too.

@@ -69,7 +69,7 @@ func start(t *testing.T, content []byte) external.Process {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := program.Start(1)
+	p := program.Start(external.Machine{Seed: 1})
 	t.Cleanup(p.Stop)
 	return p
 }

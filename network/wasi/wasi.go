@@ -17,6 +17,7 @@ import (
 	"github.com/tetratelabs/wazero/sys"
 
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/errno"
 )
 
 // wasiModuleName is the module from which programs import the functions of WASI.
@@ -45,8 +46,10 @@ type instance struct {
 	fuel   api.MutableGlobal
 	memory []byte
 
+	machine external.Machine
+	// descriptors holds the open descriptors by number, with nil for the free numbers.
+	descriptors []*descriptor
 	stdin       []byte
-	nonblocking bool
 	random      *rand.ChaCha8
 	// uptime is the simulated time since the program started. skew is the node's wall clock minus
 	// uptime.
@@ -82,12 +85,13 @@ const (
 	tooMuchMemory = "grows without bound: it needs more than 256 MiB of memory"
 )
 
-// Start creates an instance of the module, whose random numbers derive from seed. The program
-// begins to run at the first call of Step.
-func (m *module) Start(seed uint64) external.Process {
+// Start creates an instance of the module on a simulated machine. The program begins to run at
+// the first call of Step.
+func (m *module) Start(machine external.Machine) external.Process {
 	var key [32]byte
-	binary.LittleEndian.PutUint64(key[:], seed)
-	p := &instance{nonblocking: m.isGo, random: rand.NewChaCha8(key)}
+	binary.LittleEndian.PutUint64(key[:], machine.Seed)
+	p := &instance{machine: machine, random: rand.NewChaCha8(key)}
+	p.openStandardDescriptors(m.isGo)
 	p.resume, p.stop = iter.Pull(func(yield func(time.Duration) bool) {
 		p.yield = yield
 		p.recordExit(p.run(m))
@@ -204,9 +208,9 @@ func (p *instance) spendFuel(cost uint64) {
 
 // randomGet implements WASI's random_get(address, length). It fills the program's buffer from a
 // seeded generator, so that simulations are repeatable.
-func (p *instance) randomGet(args []uint64) errno {
+func (p *instance) randomGet(args []uint64) errno.Code {
 	_, _ = p.random.Read(p.memoryAt(args[0], args[1])) // ChaCha8.Read never fails.
-	return success
+	return errno.Success
 }
 
 // memoryAt returns a slice of the program's memory, and deducts a cost for its size from the
@@ -219,58 +223,47 @@ func (p *instance) memoryAt(address, size uint64) []byte {
 	return p.memory[address : address+size]
 }
 
-// errno is the error code that a WASI function returns.
-type errno uint64
-
-// These are the WASI error codes that the simulator returns to a program.
-const (
-	success    errno = 0
-	errAgain   errno = 6
-	errBadFile errno = 8
-	errInvalid errno = 28
-	errNoEntry errno = 44
-)
-
 // littleEndian is the byte order of a WebAssembly program's memory.
 var littleEndian = binary.LittleEndian
 
+// i32 and i64 are the types of the parameters of WASI's functions.
+const i32, i64 = api.ValueTypeI32, api.ValueTypeI64
+
+// systemCall implements a function of WASI for the calling instance.
+type systemCall func(p *instance, args []uint64) errno.Code
+
+// replacer registers a system call under its name in WASI, with the types of its parameters.
+type replacer func(name string, f systemCall, parameters ...api.ValueType)
+
 // provideWASI registers wazero's WASI module in a runtime, with deterministic replacements for the
-// functions that involve time, randomness, waiting or files.
+// functions that involve time, randomness, waiting, files or sockets.
 func provideWASI(ctx context.Context, r wazero.Runtime) error {
-	const i32, i64 = api.ValueTypeI32, api.ValueTypeI64
 	b := r.NewHostModuleBuilder(wasiModuleName)
 	wasi_snapshot_preview1.NewFunctionExporter().ExportFunctions(b)
-	replace := func(name string, f func(*instance, []uint64) errno, parameters ...api.ValueType) {
+	replace := func(name string, f systemCall, parameters ...api.ValueType) {
 		b.NewFunctionBuilder().WithGoFunction(api.GoFunc(func(ctx context.Context, stack []uint64) {
 			p := ctx.Value(instanceKey{}).(*instance)
 			if p.failure != "" {
 				p.abort(p.failure)
 			}
 			p.spendFuel(callFuel)
-			for i := range parameters {
-				stack[i] = uint64(uint32(stack[i])) // The upper half is undefined, and no i64 argument is used.
+			for i, parameter := range parameters {
+				if parameter == i32 {
+					stack[i] = uint64(uint32(stack[i])) // The upper half is undefined.
+				}
 			}
 			stack[0] = uint64(f(p, stack))
 		}), parameters, []api.ValueType{i32}).Export(name)
 	}
 	replace("clock_time_get", (*instance).clockTimeGet, i32, i64, i32)
 	replace("random_get", (*instance).randomGet, i32, i32)
-	replace("fd_fdstat_get", (*instance).fdstatGet, i32, i32)
-	replace("fd_fdstat_set_flags", (*instance).fdstatSetFlags, i32, i32)
-	replace("fd_read", (*instance).read, i32, i32, i32, i32)
-	replace("fd_write", (*instance).write, i32, i32, i32, i32)
 	replace("poll_oneoff", (*instance).poll, i32, i32, i32, i32)
-	replace("fd_prestat_get", (*instance).prestatGet, i32, i32)
-	replace("fd_prestat_dir_name", (*instance).prestatName, i32, i32, i32)
-	replace("path_open", (*instance).pathOpen, i32, i32, i32, i32, i32, i64, i64, i32, i32)
-	always := func(e errno) func(*instance, []uint64) errno { return func(*instance, []uint64) errno { return e } }
-	replace("path_filestat_get", always(errNoEntry), i32, i32, i32, i32, i32)
-	replace("path_create_directory", always(success), i32, i32, i32)
-	replace("fd_close", always(success), i32)
-	replace("fd_sync", always(success), i32)
-	replace("sched_yield", func(p *instance, _ []uint64) errno {
+	provideDescriptors(replace)
+	provideFiles(replace)
+	provideSockets(replace)
+	replace("sched_yield", func(p *instance, _ []uint64) errno.Code {
 		p.yields++
-		return success
+		return errno.Success
 	})
 	_, err := b.Instantiate(ctx)
 	return err
@@ -287,135 +280,26 @@ func (p *instance) clockOrigin(clock uint64) time.Duration {
 
 // clockTimeGet implements WASI's clock_time_get(clock, precision, resultAddress). It gives the
 // program the simulated time.
-func (p *instance) clockTimeGet(args []uint64) errno {
+func (p *instance) clockTimeGet(args []uint64) errno.Code {
 	p.uptime += clockReadTime
 	littleEndian.PutUint64(p.memoryAt(args[2], 8), uint64(p.clockOrigin(args[0])+p.uptime))
-	return success
-}
-
-// These are the file descriptors of a program. The root folder is always empty, and every file that
-// the program creates is an alias of its standard error. Creating files is allowed because many
-// programs write a log under /tmp and exit if they cannot.
-const (
-	stdin, stdout, stderr, rootFolder, createdFile = 0, 1, 2, 3, 4
-
-	nonblock = 4 // the bit FDFLAGS_NONBLOCK in a descriptor's flags
-)
-
-// prestatGet implements fd_prestat_get(fd, resultAddress). The only preopened directory is "/".
-func (p *instance) prestatGet(args []uint64) errno {
-	if args[0] != rootFolder {
-		return errBadFile
-	}
-	copy(p.memoryAt(args[1], 8), "\x00\x00\x00\x00\x01\x00\x00\x00")
-	return success
-}
-
-// prestatName implements WASI's fd_prestat_dir_name(fd, nameAddress, length). It gives the program
-// the name of its only preopened directory, "/".
-func (p *instance) prestatName(args []uint64) errno {
-	copy(p.memoryAt(args[1], 1), "/")
-	return success
-}
-
-// pathOpen implements WASI's path_open. The simulated program has no real files, so it can only
-// create new ones, and what it writes to them goes to its standard error. pathOpen therefore fails
-// unless the open flags, args[4], ask to create the file. It stores the new descriptor at the
-// address args[8].
-func (p *instance) pathOpen(args []uint64) errno {
-	if create := args[4]&1 != 0; !create {
-		return errNoEntry
-	}
-	littleEndian.PutUint32(p.memoryAt(args[8], 4), createdFile)
-	return success
-}
-
-// fdstatGet implements fd_fdstat_get(fd, resultAddress). It describes every descriptor as a pipe.
-func (p *instance) fdstatGet(args []uint64) errno {
-	if args[0] > createdFile {
-		return errBadFile
-	}
-	const readWriteAndPoll = 1<<1 | 1<<3 | 1<<6 | 1<<27
-	stat := p.memoryAt(args[1], 24)
-	clear(stat)
-	if args[0] == stdin && p.nonblocking {
-		stat[2] = nonblock
-	}
-	littleEndian.PutUint64(stat[8:], readWriteAndPoll)
-	return success
-}
-
-// fdstatSetFlags implements fd_fdstat_set_flags(fd, flags). Only the non-blocking flag of standard
-// input has an effect.
-func (p *instance) fdstatSetFlags(args []uint64) errno {
-	if args[0] == stdin {
-		p.nonblocking = args[1]&nonblock != 0
-	}
-	return success
-}
-
-// forEachBuffer calls transfer with each buffer of a WASI fd_read or fd_write call. transfer
-// returns how many bytes it has read or written, and the sum is stored as the call's result. args
-// holds the call's arguments: the descriptor, the address and number of the I/O vectors, and the
-// address for the result.
-func (p *instance) forEachBuffer(args []uint64, transfer func(buffer []byte) int) errno {
-	moved := 0
-	for list := p.memoryAt(args[1], 8*args[2]); len(list) > 0; list = list[8:] {
-		moved += transfer(p.memoryAt(uint64(littleEndian.Uint32(list)), uint64(littleEndian.Uint32(list[4:]))))
-	}
-	littleEndian.PutUint32(p.memoryAt(args[3], 4), uint32(moved))
-	return success
-}
-
-// read implements WASI's fd_read for standard input. A blocking read without input suspends the
-// program until the simulator supplies some.
-func (p *instance) read(args []uint64) errno {
-	if args[0] != stdin {
-		return errBadFile
-	}
-	for len(p.stdin) == 0 {
-		if p.nonblocking {
-			return errAgain
-		}
-		p.wait(0)
-	}
-	return p.forEachBuffer(args, func(buffer []byte) int {
-		n := copy(buffer, p.stdin)
-		p.stdin = p.stdin[n:]
-		return n
-	})
-}
-
-// write implements the WASI system call fd_write, with which a WebAssembly program writes to
-// standard output, standard error or a file that it has created.
-func (p *instance) write(args []uint64) errno {
-	if args[0] != stdout && args[0] != stderr && args[0] != createdFile {
-		return errBadFile
-	}
-	return p.forEachBuffer(args, func(buffer []byte) int {
-		if args[0] != stdout {
-			p.log(buffer)
-		} else if !p.print(buffer) {
-			p.abort(tooMuchOutput)
-		}
-		return len(buffer)
-	})
+	return errno.Success
 }
 
 // poll implements WASI's poll_oneoff(subscriptions, events, count, resultAddress). It suspends the
 // program until at least one subscription is ready.
-func (p *instance) poll(args []uint64) errno {
-	const subscriptionSize, eventSize, clock, readable = 48, 32, 0, 1
+func (p *instance) poll(args []uint64) errno.Code {
+	const subscriptionSize, eventSize, clock, readable, writable = 48, 32, 0, 1, 2
 	if args[2] == 0 {
-		return errInvalid
+		return errno.Invalid
 	}
 	called := p.uptime
 	for {
 		due, wake := uint64(0), time.Duration(0)
 		for i := range args[2] {
 			s := p.memoryAt(args[0]+i*subscriptionSize, subscriptionSize)
-			switch kind := s[8]; {
-			case kind == readable && len(p.stdin) == 0:
+			switch kind, d := s[8], p.descriptor(uint64(littleEndian.Uint32(s[16:]))); {
+			case kind == readable && d != nil && !d.canRead(), kind == writable && d != nil && !d.canWrite():
 				continue
 			case kind == clock:
 				if at := p.deadline(s, called); at > p.uptime {
@@ -428,13 +312,13 @@ func (p *instance) poll(args []uint64) errno {
 			var event [eventSize]byte
 			copy(event[:8], s) // the subscription's userdata
 			event[10] = s[8]
-			littleEndian.PutUint64(event[16:], uint64(len(p.stdin)))
+			littleEndian.PutUint64(event[16:], uint64(max(1, len(p.stdin)))) // The number of ready bytes is only a hint.
 			copy(p.memoryAt(args[1]+due*eventSize, eventSize), event[:])
 			due++
 		}
 		if due > 0 {
 			littleEndian.PutUint32(p.memoryAt(args[3], 4), uint32(due))
-			return success
+			return errno.Success
 		}
 		p.wait(wake)
 	}

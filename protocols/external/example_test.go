@@ -12,7 +12,7 @@ import (
 // echo is a Program with canned replies. Package network/wasi runs real ones.
 type echo struct{}
 
-func (echo) Start(seed uint64) external.Process { return echo{} }
+func (echo) Start(external.Machine) external.Process { return echo{} }
 
 func (echo) Stop() {}
 

@@ -4,7 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/protocols"
+	"quorumlab/protocols/external/files"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/external/streams"
 )
 
 // inputTree makes it possible to copy a node that runs an external program, although a process
@@ -12,13 +15,20 @@ import (
 // have given to the program, with the outputs. A new process can reach any recorded state by
 // replaying the inputs. At most one process per tree is running.
 type inputTree struct {
-	program Program
+	cluster *Cluster
+	// self is the node whose processes the tree records.
+	self protocols.NodeID
 	// seed determines the random numbers of the program's processes.
 	seed uint64
-	// root stands for a process that has received no input yet.
+	// root stands for a process that has received no input yet, and whose disk is empty. Each
+	// diskImage has a root of its own.
 	root    recordedStep
 	process Process       // nil if no process is running
 	at      *recordedStep // the last step that process executed
+	// machine belongs to the latest process, and outlasts it.
+	machine Machine
+	// lastSync is the mark of the last fsync that the process has begun.
+	lastSync uint64
 }
 
 // recordedStep records one input to an external program and the program's output. It is a node of a
@@ -28,6 +38,13 @@ type recordedStep struct {
 	parent   *recordedStep
 	children []*recordedStep
 	input    Input
+	// event happens to the machine just before the process gets the input.
+	event machineEvent
+	// files is set only in a root. It is the file system from which processes start, and never
+	// changes.
+	files *files.FS
+	// requests holds the segments and fsyncs with which the program responded.
+	requests machineOutput
 	// output is the program's response to the input. Its Stderr is empty, and is kept in log
 	// instead.
 	output Output
@@ -43,25 +60,44 @@ type treePosition struct {
 	at *recordedStep
 }
 
-// step returns the record of how the external program responds to input. previous is the record of
+// step returns the record of how the external program responds to an event and an input. previous is the record of
 // the preceding input, which identifies the program's state. The program is run only if this
 // response has not been recorded before.
-func (t *inputTree) step(previous *recordedStep, input Input) *recordedStep {
+func (t *inputTree) step(previous *recordedStep, event machineEvent, input Input) *recordedStep {
 	for _, known := range previous.children {
-		if known.input == input {
+		if known.input == input && known.event.key() == event.key() {
 			return known
 		}
 	}
 	if t.process == nil || t.at != previous {
 		t.replay(previous, input)
 	}
-	next := &recordedStep{parent: previous, input: input, output: t.process.Step(input)}
+	next := &recordedStep{parent: previous, input: input, event: event}
+	next.output, next.requests = t.execute(next)
 	next.log, next.output.Stderr = excerpt(next.output.Stderr), ""
 	previous.children, t.at = append(previous.children, next), next
 	if next.output.Failure != "" {
 		t.stop()
 	}
 	return next
+}
+
+// execute gives the running process the event and the input of a step, and returns its response.
+func (t *inputTree) execute(step *recordedStep) (Output, machineOutput) {
+	step.event.apply(t.machine)
+	output := t.process.Step(step.input)
+	return output, t.machine.takeOutput(&t.lastSync)
+}
+
+// filesAt returns the file system as it is after the given step. The caller must not change it.
+func (t *inputTree) filesAt(step *recordedStep) *files.FS {
+	if step.parent == nil {
+		return step.files
+	}
+	if t.at != step {
+		t.replay(step, Input{})
+	}
+	return t.machine.Files
 }
 
 // replay restores an earlier state of an external program that runs as a node. It starts a new
@@ -73,15 +109,23 @@ func (t *inputTree) replay(target *recordedStep, nextInput Input) {
 	t.stop()
 	first := nextInput
 	var path []*recordedStep
-	for m := target; m.parent != nil; m = m.parent {
-		path, first = append(path, m), m.input
+	root := target
+	for ; root.parent != nil; root = root.parent {
+		path, first = append(path, root), root.input
 	}
 	// Mix in the start time, so that a restarted node draws different random numbers.
-	t.process = t.program.Start(splitMix64(t.seed + uint64(first.Clock)))
+	t.machine = Machine{Seed: splitMix64(t.seed + uint64(first.Clock))}
+	if root.files != nil {
+		t.machine.Files = root.files.AfterCrash(files.Crash{}) // This only makes a copy.
+	}
+	if t.cluster.Streams {
+		t.machine.Streams = streams.NewStack(t.self, t.cluster.Names, newRandom(t.machine.Seed))
+	}
+	t.process, t.at, t.lastSync = t.cluster.Program.Start(t.machine), target, 0
 	for _, m := range slices.Backward(path) {
-		if failure := t.process.Step(m.input).Failure; failure != "" {
+		if output, _ := t.execute(m); output.Failure != "" {
 			t.stop()
-			t.process = failedProcess(failure) // Only a nondeterministic program can fail during a replay.
+			t.process = failedProcess(output.Failure) // Only a nondeterministic program fails before the last step.
 			return
 		}
 	}

@@ -10,7 +10,9 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/external/errno"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/external/streams"
 )
 
 // programNode is a protocols.Node that forwards events to an external process and turns the process's
@@ -52,6 +54,8 @@ type programNode struct {
 	Sent int
 	// BytesWritten is the number of bytes that the program has written on standard output.
 	BytesWritten int
+	// Unsynced is the number of changes to the program's files that a power failure may lose.
+	Unsynced int
 	// Usage is the program's resource use in the current one-second window.
 	Usage usageWindow
 }
@@ -110,12 +114,30 @@ func (n *programNode) Step(now time.Duration, event protocols.Event, out *protoc
 	n.Clock = now
 	switch e := event.(type) {
 	case protocols.Recovered:
+		n.mount(e.Disk)
 		// Start the program after all nodes have booted, so that its first messages are not lost.
 		out.SetTimer(startTimer, 0, 0)
 	case protocols.Requested:
 		n.onRequest(e, out)
 	case protocols.Received:
-		n.onMessage(e.Message.(maelstrom.Message), out)
+		switch m := e.Message.(type) {
+		case maelstrom.Message:
+			n.onMessage(m, out)
+		case streams.Segment:
+			n.run(machineEvent{peer: e.From, segment: m}, "", out)
+		}
+	case protocols.Disconnected:
+		if n.cluster().Streams {
+			n.run(machineEvent{peer: e.Peer}, "", out)
+		}
+	case protocols.Persisted:
+		n.run(machineEvent{synced: e.Mark}, "", out)
+	case protocols.SyncFailed:
+		failure := machineEvent{synced: e.Mark, syncResult: errno.IO}
+		if e.Full {
+			failure.syncResult = errno.NoSpace
+		}
+		n.run(failure, "", out)
 	case protocols.TimerFired:
 		n.onTimer(e.Timer, out)
 	}
@@ -161,7 +183,7 @@ func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 		n.halt(out, "does not answer %s within %v; it may have to flush its output", unanswered, initTimeout)
 	case sleepTimer:
 		n.Uptime, n.Wake = max(n.Uptime, n.Wake), 0
-		n.run("", out)
+		n.run(machineEvent{}, "", out)
 	case loopbackTimer:
 		own := n.Loopback
 		n.Loopback = nil
@@ -174,28 +196,37 @@ func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 // deliver writes a message to the standard input of the external program that implements this node,
 // and lets the program run.
 func (n *programNode) deliver(m maelstrom.Message, out *protocols.Effects) {
-	n.run(m.Line(n.Inputs), out)
+	n.run(machineEvent{}, m.Line(n.Inputs), out)
 }
 
-// run gives the external program a line of input, which may be empty, and lets it run until it
-// waits again. It turns the program's output into the node's effects, such as messages and timers.
-func (n *programNode) run(line string, out *protocols.Effects) {
+// run lets an event happen to the external program's machine, gives the program a line of input, and
+// lets it run until it waits again. The event and the line may be empty. It turns the program's
+// output into the node's effects, such as messages and timers.
+func (n *programNode) run(event machineEvent, line string, out *protocols.Effects) {
 	if n.Phase == halted {
 		return
 	}
 	p := n.Position.Value().(treePosition)
-	p.at = p.cluster.trees[n.Self-1].step(p.at, Input{Clock: n.Clock, Uptime: n.Uptime, Stdin: line})
-	digest := fnv.New64a()
-	fmt.Fprint(digest, uint64(n.Digest), int64(n.Clock), int64(n.Uptime), line)
-	n.Inputs, n.Digest, n.Position, n.Log = n.Inputs+1, protocols.Nonce(digest.Sum64()), codec.HandleOf(p), p.at.log
+	p.at = p.cluster.trees[n.Self-1].step(p.at, event, Input{Clock: n.Clock, Uptime: n.Uptime, Stdin: line})
+	n.Digest = hashAfter(n.Digest, int64(n.Clock), int64(n.Uptime), line, event.key())
+	n.Inputs, n.Position, n.Log, n.Unsynced = n.Inputs+1, codec.HandleOf(p), p.at.log, p.at.requests.unsynced
 	for i := 0; p.cluster.Logs && i < len(n.Log); i++ {
 		out.Note(protocols.Note{Kind: logNote, Text: n.Log[i]})
 	}
 	output, before := &p.at.output, n.Phase
 	n.enforceLimits(output, out)
 	n.processStdout(output.Stdout, out)
+	if n.Phase == halted {
+		return
+	}
+	for _, s := range p.at.requests.segments {
+		out.Send(s.To, s.Segment)
+	}
+	for _, s := range p.at.requests.syncs {
+		out.Persist(s.Mark, s.Writes...)
+	}
 	switch {
-	case n.Phase == halted:
+	case event.syncResult != errno.Success: // The program may exit, because the node is about to be stopped.
 	case output.Failure != "" && len(n.Log) > 0:
 		n.halt(out, "%s; its log says: %s", output.Failure, crashMessage(n.Log))
 	case output.Failure != "":
@@ -206,6 +237,14 @@ func (n *programNode) run(line string, out *protocols.Effects) {
 			n.continueStartup(out)
 		}
 	}
+}
+
+// hashAfter returns a hash of an earlier hash and of the given values.
+func hashAfter(earlier protocols.Nonce, values ...any) protocols.Nonce {
+	digest := fnv.New64a()
+	fmt.Fprint(digest, uint64(earlier), " ")
+	fmt.Fprint(digest, values...)
+	return protocols.Nonce(digest.Sum64())
 }
 
 // sleep sets the timer that wakes the external program at wakeAt, which is measured from the

@@ -24,7 +24,7 @@ type fakeProcess struct {
 	given []string
 }
 
-func (s *fakeProgram) Start(uint64) Process {
+func (s *fakeProgram) Start(Machine) Process {
 	s.started++
 	return &fakeProcess{fakeProgram: s}
 }

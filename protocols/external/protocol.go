@@ -5,15 +5,16 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/external/files"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/external/streams"
 	"quorumlab/protocols/i18n"
 )
 
 // Program is an executable that can be started any number of times to act as a node.
 type Program interface {
-	// Start returns a new process, which begins to run at its first Step. seed determines the
-	// process's random numbers.
-	Start(seed uint64) Process
+	// Start returns a new process, which begins to run at its first Step.
+	Start(Machine) Process
 }
 
 // Process is one running instance of an external program that acts as a simulated node.
@@ -86,6 +87,10 @@ type Cluster struct {
 	Logs bool
 	// Settings, if not empty, is passed to the program as the field `settings` of `init`.
 	Settings map[string]string
+	// Disk gives each node a file system in DataFolder, which outlasts its crashes.
+	Disk bool
+	// Streams lets the programs connect to each other. The links must then be streams.
+	Streams bool
 	// Seed determines the random numbers of programs and services.
 	Seed uint64
 
@@ -107,6 +112,9 @@ func Description() protocols.Protocol {
 			"external.Message":     maelstrom.Message{},
 			"external.Request":     Request(""),
 			"external.Answer":      Answer{},
+			"external.Segment":     streams.Segment{},
+			"external.Fsync":       fsyncRecord{},
+			"external.Files":       diskImage{},
 			"external.haltWatcher": &haltWatcher{},
 		},
 		Lab: protocols.Lab{
@@ -131,14 +139,23 @@ func Description() protocols.Protocol {
 // Cluster, and call Stop when the simulation is over.
 func (c *Cluster) Protocol() protocols.Protocol {
 	c.trees = make([]inputTree, len(c.Names))
+	for i := range c.trees {
+		self := protocols.NodeID(i + 1)
+		c.trees[i] = inputTree{cluster: c, self: self, seed: splitMix64(splitMix64(c.Seed) + uint64(self))}
+		if c.Disk {
+			c.trees[i].root.files = files.New()
+		}
+	}
 	p := Description()
+	if c.Streams {
+		p.Links = protocols.Stream
+	}
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		if int(config.Self) > len(c.Names) {
 			return newServices(c.Seed), nil
 		}
-		h := &c.trees[config.Self-1]
-		h.program, h.seed = c.Program, splitMix64(splitMix64(c.Seed)+uint64(config.Self))
-		return &programNode{Self: config.Self, Phase: starting, Position: codec.HandleOf(treePosition{c, &h.root})}, nil
+		root := &c.trees[config.Self-1].root
+		return &programNode{Self: config.Self, Phase: starting, Position: codec.HandleOf(treePosition{c, root})}, nil
 	}
 	return p
 }

@@ -54,6 +54,7 @@ func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 		return nil, errProgram
 	}
 	c := &external.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Settings: run.Program.Settings, Seed: options.Seed}
+	c.Disk, c.Streams = run.Program.Disk, run.Program.Streams
 	if run.Program.Workload == workloads.Broadcast {
 		c.Topology = run.Program.Topology
 	}

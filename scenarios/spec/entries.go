@@ -150,6 +150,7 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 	if check, is := written.(validatable); is && d.resolving {
 		check.validate(d, t)
 	}
+	d.validateProgramFault(t, actionOf(written))
 	// A crash that waits for an fsync counts fsyncs from the start, unless the timeline is anchored.
 	e.FollowsPrevious = e.Within == 0 && (e.On != nil || t.entry("at") == nil && t.entry("on-fsync") == nil)
 	var entries []Entry

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history/workloads"
+	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
 )
@@ -31,6 +32,35 @@ type Program struct {
 	Settings map[string]string `yaml:"settings,omitempty"`
 	// Log shows the program's standard error in the steps of the run. Default false.
 	Log bool `yaml:"log"`
+	// Disk gives each node the folder /data, whose files outlast a crash as far as they were synced.
+	// Default false.
+	Disk bool `yaml:"disk,omitempty"`
+	// Streams lets the nodes connect to each other as with TCP, and makes all links streams. Default
+	// false.
+	Streams bool `yaml:"streams,omitempty"`
+}
+
+// Supports reports whether the program's disk can have a fault. The lab does not know the format
+// of a program's files, and keeps no earlier copies of them.
+func (p *Program) Supports(f DiskFault) bool {
+	return p.Disk && (f.Slow != nil || f.Hung || f.Full || f.FailFsync || f.Lost)
+}
+
+// needsDisk is the hint for a disk fault in a scenario whose program has no disk.
+const needsDisk = "give the program a disk with `disk: true` under `protocol`, or with --disk"
+
+// validateProgramFault reports an error if the run's nodes are a program that cannot have the given
+// fault. t is the fault's YAML.
+func (d *decoder) validateProgramFault(t *tree, action Action) {
+	p := d.run.Program
+	crash, _ := action.(Crash)
+	switch disk, isDisk := action.(DiskFault); {
+	case p == nil:
+	case !p.Disk && (isDisk || crash.OnFsync > 0):
+		d.report(t.position, "the program has no disk", needsDisk)
+	case isDisk && !p.Supports(disk):
+		d.report(t.position, "a program's disk cannot have this fault", "it can have slow, hung, full, fail-fsync and lost")
+	}
 }
 
 // FinalRequestLead is how long before the end of a run the clients of an external, Maelstrom-style
@@ -54,7 +84,9 @@ func (d *decoder) decodeProgram(t *tree) {
 		d.failUnknown(t.at("workload"), "workload", p.Workload, slices.Sorted(slices.Values(known)))
 		p.Workload = workloads.Registers
 	}
-	d.protocol = external.Description()
+	if d.protocol = external.Description(); p.Streams {
+		d.protocol.Links = protocols.Stream
+	}
 	d.run.Program, d.run.Protocol = p, d.protocol.Name
 	for _, key := range []string{"applications", "parameters", "initial"} {
 		if given := child(d.document, key); given != nil && len(given.entries) > 0 {

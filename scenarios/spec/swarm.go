@@ -65,6 +65,9 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 	} else {
 		items := child(t, "faults").items
 		d.rejectDuplicates(items, "%s a second time", "each kind once")
+		if at := slices.Index(s.Faults, FaultDisk); at >= 0 && d.run.Program != nil && !d.run.Program.Disk {
+			d.report(items[at].position, "the program has no disk", needsDisk)
+		}
 		if at := slices.Index(s.Faults, FaultMembership); at >= 0 {
 			d.requireReconfigure(items[at].position, "membership changes")
 		}

@@ -21,6 +21,8 @@ func (n *Narrator) Disruption(s *sim.Step) i18n.Message {
 		return i18n.New("narrate.fault.disk-failed", "Node", n.NodeName(s.Stopped))
 	case s.Stopped != 0 && c.Kind == sim.Restart:
 		return i18n.New("narrate.fault.start-refused", "Node", n.NodeName(s.Stopped), "Reason", Phrase(s.Refusal))
+	case s.Stopped != 0 && c.ID&sim.PowerLost != 0:
+		return i18n.New("narrate.fault.power-lost", "Node", n.NodeName(s.Stopped))
 	case s.Stopped != 0:
 		return i18n.New("narrate.fault.crash", "Node", n.NodeName(s.Stopped))
 	}

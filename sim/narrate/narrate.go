@@ -103,6 +103,8 @@ func (n *Narrator) Event(s *sim.Step) i18n.Message {
 		return i18n.New("narrate.event.timer", "Node", node, "Timer", display.Timer(e.Timer))
 	case protocols.Persisted:
 		return i18n.New("narrate.event.persisted", "Node", node, "Write", e.Mark)
+	case protocols.SyncFailed:
+		return i18n.New("narrate.event.sync-failed", "Node", node, "Write", e.Mark)
 	case protocols.Disconnected:
 		return i18n.New("narrate.event.disconnected", "Node", node, "Peer", n.NodeName(e.Peer))
 	}

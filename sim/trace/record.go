@@ -76,6 +76,8 @@ func appendEvent(b []byte, codec *codec.Codec, event protocols.Event) []byte {
 		b = appendValue(b, `,"command":`, codec, e.Command)
 	case protocols.Persisted:
 		b = appendUint(b, `"persisted":`, e.Mark)
+	case protocols.SyncFailed:
+		b = appendUint(b, `"sync-failed":`, e.Mark)
 	case protocols.Disconnected:
 		b = appendUint(b, `"disconnected":`, uint64(e.Peer))
 	case protocols.Recovered:

@@ -196,6 +196,9 @@ func (n *Nemesis) drawSurvivingWrites(node protocols.NodeID, isDelayed bool) int
 	if disk.SavesSnapshot(unsynced) {
 		unsynced++
 	}
+	if files := n.world.Nodes[node-1].Files(); files != nil {
+		unsynced = files.UnsyncedChanges()
+	}
 	if isDelayed {
 		unsynced = max(unsynced, typicalUnsynced)
 	}

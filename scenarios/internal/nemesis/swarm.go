@@ -33,6 +33,9 @@ func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 		s.drawTiming()
 	}
 	s.drawTimeline()
+	if run.Program != nil {
+		s.adaptToProgram(run.Program)
+	}
 	if run.Timeline = s.entries; run.Episodic {
 		run.Timeline = slices.DeleteFunc(run.Timeline, isSimulatorOnly)
 	}
@@ -236,7 +239,7 @@ func (s *swarm) drawCrash(at, duration time.Duration) {
 		count = 1 + s.below(s.nodes)
 	}
 	onFsync, before := 0, s.below(2) == 0
-	if s.below(2) == 0 && s.run.Program == nil { // An external program has no disk.
+	if s.below(2) == 0 && (s.run.Program == nil || s.run.Program.Disk) {
 		onFsync = 1 + s.below(4)
 	}
 	power := s.below(3) == 0

@@ -29,7 +29,10 @@ const programHelp = "With --node the nodes are your own program, in any language
 	"are always there. Compiled to WASI (GOOS=wasip1 GOARCH=wasm go build; cargo build --target\n" +
 	"wasm32-wasip1, which has no threads) it runs in virtual time and is deterministic, so sweep,\n" +
 	"step, replay and shrink work as for any protocol. Any other executable runs in real time,\n" +
-	"and its runs cannot be repeated. A program has no disk: a crash loses all its state.\n\n" +
+	"and its runs cannot be repeated.\n\n" +
+	"A crash loses all of a program's state, unless --disk gives it the folder /data. A power\n" +
+	"failure then loses, tears or reorders what it has not synced. --streams gives it connections\n" +
+	"like TCP's; in Go, use the package quorumlab/network/wasi/wasinet. Both need WASI.\n\n" +
 	"In a scenario, write `protocol: {program: node.wasm, workload: broadcast}`. The script may\n" +
 	"then have any request, such as `{at: 1s, client: c1, request: {type: broadcast, message: 7}}`.\n" +
 	"--set protocol.log=true shows the program's standard error in step and in traces.\n\n"
@@ -42,17 +45,18 @@ type programFlags struct {
 	nodes, rate                 int
 	limit                       time.Duration
 	faults                      []string
+	disk, streams               bool
 }
 
 // programFlagNames lists the flags that describe a test whose nodes are an external program.
-var programFlagNames = []string{"node", "workload", "nodes", "rate", "time-limit", "faults", "consistency"}
+var programFlagNames = []string{"node", "workload", "nodes", "rate", "time-limit", "faults", "consistency", "disk", "streams"}
 
 // noFaults is the value of --faults that injects no faults.
 const noFaults = "none"
 
 // faultNames returns the values that --faults accepts.
 func faultNames() []string {
-	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash"}
+	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash", "disk"}
 }
 
 // register adds to cmd the flags for testing a user's own implementation of a node. --node names
@@ -67,6 +71,8 @@ func (f *programFlags) register(cmd *cobra.Command, defaultFaults string) {
 	set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: how long requests and faults go on")
 	set.StringSliceVar(&f.faults, "faults", []string{defaultFaults}, "with --node: the `kinds` of random fault: "+strings.Join(faultNames(), ", "))
 	set.StringVar(&f.consistency, "consistency", property.StrictestIsolation(), "with --node: the isolation `level` that transactions must satisfy")
+	set.BoolVar(&f.disk, "disk", false, "with --node: give each node the folder /data on a simulated disk")
+	set.BoolVar(&f.streams, "streams", false, "with --node: let the nodes open connections to each other")
 	cli.RestrictFlag(cmd, "workload", "workload", workloads.Names)
 	cli.RestrictFlag(cmd, "faults", "kind", faultNames)
 	cli.RestrictFlag(cmd, "consistency", "isolation level", levelNames)
@@ -83,6 +89,8 @@ func (f *programFlags) validateArgs(withoutNode cobra.PositionalArgs) cobra.Posi
 		case len(args) > 0:
 			return cli.UsageError("a scenario names its program as `protocol: {program: node.wasm}`, and --set protocol.program=FILE replaces it",
 				"--node takes the place of a scenario, but found %q", args[0])
+		case slices.Contains(f.faults, "disk") && !f.disk:
+			return cli.UsageError("add --disk", "--faults disk: the program has no disk")
 		case f.limit < 2*time.Second || f.limit > time.Hour:
 			return cli.UsageError("", "--time-limit %v: expected a time from 2s to 1h", f.limit)
 		case float64(f.rate)*f.limit.Seconds() > 200_000:
@@ -107,9 +115,16 @@ func (f *programFlags) scenarioYAML() string {
 	if w.FinalRequests != nil {
 		until += 10 * time.Second
 	}
+	devices := ""
+	if f.disk {
+		devices += ", disk: true"
+	}
+	if f.streams {
+		devices += ", streams: true"
+	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "name: %s\ntitle: %q\n", w.Name, filepath.Base(f.node)+" on "+cli.Plural(f.nodes, "node"))
-	fmt.Fprintf(&b, "protocol: {program: %q, workload: %s}\ncluster: {nodes: [%s]}\n", f.node, w.Name, strings.Join(names, ", "))
+	fmt.Fprintf(&b, "protocol: {program: %q, workload: %s%s}\ncluster: {nodes: [%s]}\n", f.node, w.Name, devices, strings.Join(names, ", "))
 	fmt.Fprintf(&b, "clients: [{count: %d, timeout: %s}]\nuntil: %v\n", clients, timeout, until)
 	fmt.Fprintf(&b, "workload: {random: {rate: %d/%ds, until: %v, mix: {%s}}}\n", f.rate, clients, f.limit, mix)
 	if kinds := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(f.faults))), func(kind string) bool { return kind == noFaults }); len(kinds) > 0 {
@@ -133,6 +148,9 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 		native, err := l.programs.Admit(p.Path)
 		if err != nil {
 			return err
+		}
+		if native && (p.Disk || p.Streams) {
+			return cli.UsageError("build it for WASI", "%s is not WebAssembly, so it cannot have a simulated disk or streams", p.Path)
 		}
 		if native && !l.hasNativeProgram {
 			l.hasNativeProgram = true

@@ -78,6 +78,13 @@ func handle(b body) body {
 	switch b["type"] {
 	case "init":
 		self = b["node_id"].(string)
+		settings, _ := b["settings"].(body)
+		bug = settings["bug"]
+		openStore()
+	case "files":
+		return body{"result": useFiles()}
+	case "streams":
+		return body{"result": useStreams()}
 	case "topology":
 		peers = b["topology"].(body)[self].([]any)
 	case "generate":
@@ -85,6 +92,9 @@ func handle(b body) body {
 	case "broadcast":
 		broadcast(b["message"])
 	case "read", "write", "cas":
+		if hasDisk {
+			return forward(b)
+		}
 		if b["key"] != nil {
 			return call("lin-kv", maps.Clone(b))
 		}
