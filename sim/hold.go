@@ -54,8 +54,8 @@ func (s *Simulator) releaseLinks(name string, pairs []network.Pair) {
 func (s *Simulator) Held(from, to protocols.NodeID) bool { return len(s.link(from, to).holds) > 0 }
 
 // withhold sets aside the delivery c, which has become due, if a hold applies to its message. It
-// reports whether it did. The notice that a stream has broken is never held, but it waits for the
-// messages ahead of it.
+// reports whether it did. The notice that a stream has broken is held like a message, except by a
+// hold of one type.
 func (s *Simulator) withhold(c Choice) bool {
 	holds := s.link(c.Node, c.Peer).holds
 	if len(holds) == 0 {
@@ -63,7 +63,7 @@ func (s *Simulator) withhold(c Choice) bool {
 	}
 	inFlight := s.World.Network.Link(c.Node, c.Peer)
 	at, found := inFlight.Index(c.ID)
-	if !found || inFlight.Queue[at].Break {
+	if !found {
 		return false
 	}
 	message := inFlight.Queue[at].Message
@@ -84,10 +84,11 @@ func (s *Simulator) withhold(c Choice) bool {
 	return false
 }
 
-// selects reports whether the hold applies to one more message.
+// selects reports whether the hold applies to one more message, which is nil for the notice that a
+// stream has broken.
 func (h *hold) selects(message protocols.Message) bool {
 	f := h.fault
-	return (f.Count == 0 || h.taken < f.Count) && (f.Message == "" || reflect.TypeOf(message).Name() == f.Message)
+	return (f.Count == 0 || h.taken < f.Count) && (f.Message == "" || message != nil && reflect.TypeOf(message).Name() == f.Message)
 }
 
 // copyForHold duplicates the datagram of the delivery c, so that the hold `owner` keeps the copy

@@ -161,13 +161,13 @@ func (p *player) whyStuck(kind sim.Kind, q packet) string {
 // hold executes the script command "hold LINKS", which delays all packets on those links until they
 // are released.
 func (p *player) hold(words []string) {
-	p.injectFault(sim.Fault{Kind: sim.HoldLinks, Pairs: p.parseLinks(words)})
+	must(p.sim.InjectFault(sim.Fault{Kind: sim.HoldLinks, Pairs: p.parseLinks(words)}))
 }
 
 // release executes the command "release LINKS" of a test script. It lets the packets flow again
 // that an earlier command "hold" has kept back on those links.
 func (p *player) release(words []string) {
-	p.injectFault(sim.Fault{Kind: sim.ReleaseLinks, Pairs: p.parseLinks(words)})
+	must(p.sim.InjectFault(sim.Fault{Kind: sim.ReleaseLinks, Pairs: p.parseLinks(words)}))
 }
 
 // cut executes the script command "cut LINKS", which starts a partition that cuts those network

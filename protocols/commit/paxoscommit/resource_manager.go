@@ -1,6 +1,8 @@
 package paxoscommit
 
 import (
+	"slices"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
@@ -21,12 +23,26 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 // participant's commands of the transaction, unless that has been done, and votes.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	n.forgetBelow(from, m.Watermark, m.FirstSeq, out)
-	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
+	participant := n.participant()
+	if !slices.Contains(m.Managers, n.Self) {
+		participant.Voter = reader{n}
+	}
+	p := participant.Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
 		return
 	}
 	p.Task, p.Managers, p.Watermark, p.FirstSeq = txnmanager.TaskVote, m.Managers, m.Watermark, m.FirstSeq
 	n.participant().Execute(m.Request, out)
+}
+
+// reader is the node as a participant that only reads in a transaction.
+type reader struct{ *Node }
+
+// Refuse answers NO without deciding anything. A reader does not log its vote, so after a restart a
+// late duplicate of Prepare may be about a transaction that has committed with that vote.
+func (r reader) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
+	r.participant().AbortUnprepared(id, out)
+	r.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
 
 // RepeatVote answers a repeated request to prepare. If this participant is durably prepared, it
@@ -65,17 +81,18 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 // Refuse aborts the transaction with the given ID at this participant, and sends a negative
 // response. The argument `answer` holds the reason. The argument `task` says what the coordinator
 // had requested: a one-phase commit, execution without a vote, or a vote. A NO vote is sent only
-// after the abort is on disk, unless the coordinator is the only acceptor. Refuse implements
-// txnmanager.Voter.
+// after the abort is on disk, unless the participant only reads or the coordinator is the only
+// acceptor. Refuse implements txnmanager.Voter.
 func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
-	first, votes := n.Processes.Find(id) != nil, task == txnmanager.TaskVote
-	if votes && n.Settings.Faults > 0 {
+	p := n.Processes.Find(id)
+	first, votes := p != nil, task == txnmanager.TaskVote
+	if onlyReads := first && !slices.Contains(p.Managers, n.Self); votes && n.Settings.Faults > 0 && !onlyReads {
 		no := Vote{Transaction: id, Vote: resource.No, Answer: answer, Forced: true}
 		n.participant().AbortDurably(id, id.Coordinator(), no, out).VotingNo = first // The vote is noted when it is durable.
 		return
 	}
-	// No record is needed: either this is not a vote, or the coordinator is the only acceptor and
-	// will ignore a late YES.
+	// No record is needed: this is not a vote, or the participant only reads and has no instance, or
+	// the coordinator is the only acceptor and will ignore a late YES.
 	n.participant().AbortUnprepared(id, out)
 	if votes && first {
 		txnmanager.NoteVote(id, resource.No, out)
