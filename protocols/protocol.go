@@ -64,9 +64,13 @@ type Lab struct {
 	// Scenarios holds files called NAME.yaml, which are added to the library of scenarios.
 	Scenarios fs.FS
 	// CheckBounds holds the model checker's default limits for this protocol, such as the number of
-	// crashes, by the names that `check --set` takes. They should cover most of the protocol within
-	// about a minute.
+	// crashes, by the names that `check --set` takes.
 	CheckBounds map[string]string
+	// CheckModels are small models that differ in kind, such as one with crashes and one with
+	// membership changes. If there are any, `check PROTOCOL` explores each of them instead of one
+	// model with all of CheckBounds, whose size is the product of theirs. Together they should
+	// take less than a minute.
+	CheckModels []CheckModel
 	// Variants are the configurations that `report` compares with other protocols. If it is
 	// nil, the report uses the default parameters.
 	Variants []Variant
@@ -130,6 +134,14 @@ type Guarantees struct {
 	// ToleratesGrayFailures is true if a majority makes progress while the other nodes have hung
 	// disks or links that lose large messages.
 	ToleratesGrayFailures bool
+}
+
+// CheckModel is one of the small models that the model checker explores for a protocol by default.
+type CheckModel struct {
+	// Name says what the model is about, such as "crashes". `check --run` selects a model by it.
+	Name string
+	// Bounds holds the limits and parameters that differ from Lab.CheckBounds, as in "crashes=0 timers=2".
+	Bounds string
 }
 
 // Variant is one configuration of a protocol that the command `quorumlab report` includes in its

@@ -49,5 +49,6 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 	// them crashes, and may come back with an empty disk or an older copy.
 	// It may then start before its peer has answered.
 	p.Lab.CheckBounds = protocols.ParseSettings("nodes=2 start=boot clients=1 operations=1 timers=2 fires=election,bootstrap-start prevote=off crashes=1 losses=1")
+	p.Lab.CheckModels = []protocols.CheckModel{{Name: "lost-disks"}, {Name: "three-nodes", Bounds: "nodes=3 clients=0 timers=0 losses=0"}}
 	return p
 }

@@ -65,6 +65,14 @@ func Protocol() protocols.Protocol {
 			// The default check covers a write and a read in a cluster with a leader, an election
 			// at any moment, and a crash that may lose the disk.
 			CheckBounds: protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
+			CheckModels: []protocols.CheckModel{
+				{Name: "crashes", Bounds: "losses=0 edits=0"},
+				{Name: "lost-disks", Bounds: "operations=1 edits=0"},
+				{Name: "elections", Bounds: "start=rest operations=1 asks=writes contacts=own timers=2 crashes=0 losses=0 edits=0 prevote=on"},
+				{Name: "reads", Bounds: "clients=2 operations=1 asks=sides contacts=own crashes=0 losses=0 edits=0"},
+				{Name: "membership", Bounds: "operations=1 contacts=own changes=1 crashes=0 losses=0 edits=0"},
+				{Name: "snapshots", Bounds: "asks=writes snapshot=1 retain=0 disks=any timers=0 losses=0 edits=1"},
+			},
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),

@@ -44,6 +44,15 @@ func Protocol() protocols.Protocol {
 			// connection. Two timers let an election end without the crashed node, whose log may
 			// then end with a transaction that the others never had (TRUNC).
 			CheckBounds: protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
+			CheckModels: []protocols.CheckModel{
+				{Name: "crashes", Bounds: "breaks=0 losses=0 edits=0"},
+				{Name: "broken-connections", Bounds: "operations=1 losses=0 edits=0"},
+				{Name: "lost-disks", Bounds: "operations=1 breaks=0"},
+				{Name: "elections", Bounds: "start=boot hints=any clients=0 idle=0 fires=finalize timers=2 crashes=0 breaks=0 losses=0 edits=0"},
+				{Name: "reads", Bounds: "asks=sides clients=2 operations=1 crashes=0 losses=0 edits=0"},
+				{Name: "membership", Bounds: "operations=1 changes=1 crashes=0 losses=0 edits=0"},
+				{Name: "snapshots", Bounds: "snapCount=1 commitLogCount=1 breaks=0 losses=0 edits=0"},
+			},
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),

@@ -472,7 +472,9 @@ func (m *Model) newNodeView(node protocols.Node, emitted []protocols.Note) (h no
 	}
 	h.Machine = replica.StateMachine()
 	if knows, ok := protocols.As[protocols.ResultCache](node); ok {
-		for client := range m.clientCount() {
+		// The operator's session counts too. If it seemed to have expired, an older session that is
+		// still open would look like an eviction out of order.
+		for client := range m.config.Clients {
 			client := &m.config.Clients[client]
 			for request := range client.Commands {
 				a := cachedReply{Client: client.id, Request: client.requestNumber(request + 1)}
@@ -503,7 +505,7 @@ func (h *nodeView) CachedResult(client protocols.ClientID, request uint64) (prot
 			return a.Result, a.Answered, a.Over
 		}
 	}
-	return nil, false, true // The request is the operator's, or was made before the start.
+	return nil, false, true // The request was made before the start.
 }
 
 // Resource lets the invariant checkers ask how many locks a transaction holds at this node, a

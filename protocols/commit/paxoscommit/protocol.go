@@ -66,6 +66,12 @@ func Protocol() protocols.Protocol {
 			Milestones: append(txnmanager.Milestones(), protocols.Milestones(
 				notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, Recovering)...),
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
+			CheckModels: []protocols.CheckModel{
+				{Name: "crashes", Bounds: "losses=0 edits=0"},
+				{Name: "lost-disks", Bounds: "contacts=own edits=0"},
+				{Name: "early-timeouts", Bounds: "timers=1 contacts=own crashes=0 losses=0 edits=0"},
+				{Name: "faster", Bounds: "variant=faster losses=0 edits=0"},
+			},
 			SweepValues: sweepValues(),
 			Messages:    messages(),
 			Mutants:     mutant.Of[mutantSet](),

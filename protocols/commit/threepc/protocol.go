@@ -61,6 +61,12 @@ func Protocol() protocols.Protocol {
 			// clients contact other nodes is not needed for that, and multiplies the states by more
 			// than forty.
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
+			CheckModels: []protocols.CheckModel{
+				{Name: "crashes", Bounds: "cuts=0 crashes=1 idle=3"},
+				{Name: "quorum-termination", Bounds: "termination=quorum idle=4"},
+				{Name: "e3pc", Bounds: "termination=e3pc cuts=0 timers=2 idle=0"},
+				{Name: "partition"}, // It comes last, because it finds the known violation of ac1.
+			},
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),

@@ -72,6 +72,13 @@ func Protocol() protocols.Protocol {
 				notes.Decided.Milestones(notes.Commit, notes.Abort), notes.Blocked.Milestones("waits", "refused"),
 			),
 			CheckBounds: protocols.ParseSettings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
+			CheckModels: []protocols.CheckModel{
+				{Name: "crashes", Bounds: "losses=0 edits=0"},
+				{Name: "lost-disks", Bounds: "nodes=2"},
+				{Name: "conflicts", Bounds: "nodes=2 clients=2 losses=0 edits=0"},
+				{Name: "presumed-commit", Bounds: "presume=commit inquiry=cooperative links=stream idle=1 losses=0 edits=0"},
+				{Name: "duplicates", Bounds: "nodes=2 presume=nothing disks=any duplicates=1 losses=0 edits=0"},
+			},
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),

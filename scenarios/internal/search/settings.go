@@ -155,9 +155,13 @@ func ValidateCheckBounds(protocol protocols.Protocol) error {
 	for _, p := range AllSettings(protocol) {
 		names = append(names, p.Name)
 	}
-	for _, name := range slices.Sorted(maps.Keys(protocol.Lab.CheckBounds)) {
+	used := slices.Sorted(maps.Keys(protocol.Lab.CheckBounds))
+	for _, model := range protocol.Lab.CheckModels {
+		used = append(used, slices.Sorted(maps.Keys(protocols.ParseSettings(model.Bounds)))...)
+	}
+	for _, name := range used {
 		if !slices.Contains(names, name) {
-			return fmt.Errorf("the CheckBounds of %s set %q, which does not exist; %s", protocol.Name, name, hint.For(name, names))
+			return fmt.Errorf("the CheckBounds or CheckModels of %s set %q, which does not exist; %s", protocol.Name, name, hint.For(name, names))
 		}
 	}
 	return nil

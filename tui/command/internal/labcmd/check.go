@@ -17,6 +17,7 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -58,6 +59,10 @@ func newCheck(l *lab) *cobra.Command {
 			"gives a verdict for each property, with a shortest counterexample for a violation. A property\n" +
 			"that holds is only known to hold within the printed bounds, so check also names the kinds of\n" +
 			"event that never occurred. `list models` shows the models.\n\n" +
+			"Given a protocol, check explores several small models that differ in kind, such as one with\n" +
+			"crashes and one with membership changes, and stops at the first that has a violation. --run\n" +
+			"selects one of them. Without --run, the flags --set, --mutant, --walk, --coverage, --checkpoint\n" +
+			"and --continue apply to one larger model that combines several kinds of fault.\n\n" +
 			"Given a scenario, check simulates it up to the first fault (or to --set from=TIME). From that\n" +
 			"state it tries the scenario's faults at any time and at any node, and the clients' first\n" +
 			"operations in every order. --set changes the bounds or the scenario. The verdicts are compared\n" +
@@ -69,7 +74,9 @@ func newCheck(l *lab) *cobra.Command {
 			"by the new successors of at most one batch, usually some thousand states. --dfs stops at the limit.\n\n" +
 			"With --mutant all it checks that each known bug is found, or each bug of the named protocols.\n" +
 			"As a control, it also searches the same bounds without the bug.\n\n" + cli.ExitCodesHelp,
-		Example: "  quorumlab check twophase --set rms=7\n" +
+		Example: "  quorumlab check raft\n" +
+			"  quorumlab check raft --run membership --set crashes=1\n" +
+			"  quorumlab check twophase --set rms=7\n" +
 			"  quorumlab check cap-partition --run stale-answer\n" +
 			"  quorumlab check register-paxos --set clients=3 --workers 2 --json\n" +
 			"  quorumlab check paxoscommit-spec --symmetry --coverage\n" +
@@ -85,7 +92,7 @@ func newCheck(l *lab) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringArrayVar(&flags.sets, "set", nil, "set a `parameter=value` of the model, or a path=value of the scenario")
-	f.StringVar(&flags.run, "run", "", "check the run with this `name` instead of the scenario's first")
+	f.StringVar(&flags.run, "run", "", "check the scenario's run, or the protocol's small model, with this `name`")
 	f.StringVar(&flags.mutant, "mutant", "", "plant the known bug with this `name`, and use bounds that reveal it; all: each in turn")
 	f.BoolVar(&flags.Symmetry, "symmetry", false, "treat states that differ only by swapping equivalent parts as one (symmetry reduction)")
 	f.StringVar(&flags.por, "por", "", "use partial-order reduction with the `method` persistent, sleep or both; counterexamples may not be the shortest")
@@ -125,16 +132,21 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	}
 	var scenario *spec.Scenario
 	var model *modeldef.Definition
-	switch {
-	case !l.isModelName(name):
+	if !l.isModelName(name) {
 		scenario, err = l.loadCheckedScenario(name, &flags, options.Settings)
-	case flags.run != "":
-		err = cli.UsageError("", "--run %s: %s is not a scenario, so it has no runs", flags.run, name)
-	default:
-		model, err = l.findModel(name, flags.mutant)
+	} else if model, err = l.findModel(name, flags.mutant); err == nil && flags.run != "" {
+		options.Settings, err = l.settingsOfSmallModel(name, flags.run, options.Settings)
 	}
 	if err != nil {
 		return err
+	}
+	var started time.Time
+	options.Search.Progress = func(p explore.Progress) { l.updateProgress(exploreProgress(p, time.Since(started))) }
+	if models := l.smallModels(name); model != nil && len(models) > 0 && !flags.describesOneSearch() {
+		return l.checkSmallModels(models, flags, func(settings map[string]string) (*scenarios.CheckResult, error) {
+			started, options.Settings = time.Now(), settings
+			return l.CheckModel(ctx, model, options)
+		})
 	}
 	if flags.resume != "" {
 		file, err := cli.OpenFile(flags.resume)
@@ -144,8 +156,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 		defer file.Close()
 		options.Resume = file
 	}
-	started := time.Now()
-	options.Search.Progress = func(p explore.Progress) { l.updateProgress(exploreProgress(p, time.Since(started))) }
+	started = time.Now()
 	options.Walk.Progress = func(walks int, steps uint64) {
 		l.updateProgress(i18n.List(count("command.count.walks", walks), count("command.count.steps", steps)))
 	}
@@ -160,6 +171,44 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	}
 	// With a result, err can only be an interrupt.
 	return cmp.Or(l.showCheck(result, flags), err, cli.ExitWith(cli.WorstExitCode([]verdict.Status{result.Status()})))
+}
+
+// checkSmallModels calls search with the settings of each of a protocol's small models, and prints
+// a line for each. It ends at the first model that has a violation or is not explored completely,
+// and then prints the full report of that model.
+func (l *lab) checkSmallModels(models []protocols.CheckModel, flags checkFlags, search func(map[string]string) (*scenarios.CheckResult, error)) error {
+	var report smallModelsReport
+	for _, model := range models {
+		result, err := search(protocols.ParseSettings(model.Bounds))
+		if result == nil {
+			return explainCheckError(model.Name, "", err)
+		}
+		printer := &checkPrinter{lab: l, result: result, flags: flags}
+		last := report.add(model.Name, result, flags)
+		if report.Status == verdict.Holds {
+			if !l.JSON {
+				l.Progress.Clear()
+				printer.printSmallModel(last, len(report.Models) == 1)
+			}
+			continue
+		}
+		written, writeErr := l.writeCounterexample(result, flags.trace)
+		l.PrintResult(report, func() {
+			l.printWithSymbol(report.Status.Symbol(), i18n.Plain(model.Name), report.Status.Describe())
+			fmt.Fprintln(l.Out)
+			printer.print(last)
+		})
+		if written && writeErr == nil {
+			l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
+		}
+		l.Hint("%s", l.Text(i18n.New("command.check.one-model", "Command", cli.CommandLine("check", result.Name, "--run", model.Name))))
+		return cmp.Or(writeErr, err, cli.ExitWith(cli.WorstExitCode([]verdict.Status{report.Status})))
+	}
+	if flags.trace != "" {
+		l.Hint("nothing is violated, so no trace is written")
+	}
+	l.PrintResult(report, func() { l.printSmallModelsSummary(&report) })
+	return nil
 }
 
 // explainCheckError turns an error of the model checker into one that refers to the flags of the

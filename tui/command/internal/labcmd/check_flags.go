@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"os"
 	"runtime/debug"
@@ -17,6 +18,7 @@ import (
 	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/checker/explore/reference"
+	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -91,6 +93,39 @@ func (l *lab) findModel(name, mutant string) (*modeldef.Definition, error) {
 		return nil, cli.UsageError("", "%s is not a protocol, so it has no mutants", name)
 	}
 	return nil, cli.UsageError("see `quorumlab list models`", "no model %q; %s", name, hint.For(name, l.modelNames()))
+}
+
+// smallModels returns the small models of the protocol with the given name, or nil if there is no
+// such protocol or it has none.
+func (l *lab) smallModels(name string) []protocols.CheckModel {
+	for _, protocol := range l.Catalog {
+		if protocol.Name == name {
+			return protocol.Lab.CheckModels
+		}
+	}
+	return nil
+}
+
+// settingsOfSmallModel returns the settings of the protocol's small model that --run names, with
+// the values of --set, which are in overrides, laid over them.
+func (l *lab) settingsOfSmallModel(protocol, run string, overrides map[string]string) (map[string]string, error) {
+	models := l.smallModels(protocol)
+	if len(models) == 0 {
+		return nil, cli.UsageError("", "--run %s: %s is not a scenario, and has no small models to choose from", run, protocol)
+	}
+	names := cli.Map(models, func(m protocols.CheckModel) string { return m.Name })
+	at := slices.Index(names, run)
+	if at < 0 {
+		return nil, cli.UsageError(hint.For(run, names), "--run %s: %s has no model with that name", run, protocol)
+	}
+	settings := protocols.ParseSettings(models[at].Bounds)
+	maps.Copy(settings, overrides)
+	return settings, nil
+}
+
+// describesOneSearch reports whether a flag is set that makes sense only for a single model.
+func (f *checkFlags) describesOneSearch() bool {
+	return len(f.sets) > 0 || f.coverage || cmp.Or(f.run, f.mutant, f.scheduler, f.checkpoint, f.resume) != ""
 }
 
 // explainParameterError turns a *modeldef.ParameterError, which reports an invalid setting of a

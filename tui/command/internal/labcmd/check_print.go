@@ -85,6 +85,33 @@ func (c *checkPrinter) print(report *checkReport) {
 	}
 }
 
+// printSmallModel prints the result of one of a protocol's small models, in which nothing is
+// violated. isFirst says whether it is the first of them, which a title precedes.
+func (c *checkPrinter) printSmallModel(report *checkReport, isFirst bool) {
+	l := c.lab
+	if isFirst {
+		l.printLine(i18n.New("command.check.small-models", "Protocol", report.Model))
+	}
+	l.printWithSymbol(verdict.SymbolHolds, i18n.Plain(report.Run), count("command.count.distinct-states", report.Distinct))
+	if l.Verbose {
+		l.printDetail(i18n.Plain(c.result.FormatSettings()))
+		l.printDetail(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
+	}
+}
+
+// printSmallModelsSummary prints the properties that hold in all small models of a protocol, and what
+// none of the models covers.
+func (l *lab) printSmallModelsSummary(report *smallModelsReport) {
+	fmt.Fprintln(l.Out)
+	for _, v := range report.Properties {
+		l.printWithSymbol(v.Status.Symbol(), verdict.PropertyName(v.Property), i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Statement))
+	}
+	fmt.Fprintln(l.Out)
+	l.printUnexplored(report.Unexplored)
+	l.printParagraph(i18n.New("command.check.see-bounds", "Command", cli.CommandLine("check", report.Model, "--run", report.Models[0].Run)))
+	l.printConclusion(report.Status, i18n.New("command.check.outcome."+string(report.Status)))
+}
+
 // describeProperty returns the name of a property as it is shown to the user. The property may be
 // one of the scenario's bounds on a measurement, such as the availability of some clients.
 func (c *checkPrinter) describeProperty(name string) i18n.Message {

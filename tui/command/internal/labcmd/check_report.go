@@ -1,8 +1,11 @@
 package labcmd
 
 import (
+	"slices"
+
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/explain"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -12,8 +15,10 @@ import (
 // checkReport is the result of running the model checker. `check --json` prints it as it is, and
 // the text output is made from it.
 type checkReport struct {
-	Schema     int               `json:"schema"`
-	Model      string            `json:"model"`
+	Schema int    `json:"schema"`
+	Model  string `json:"model"`
+	// Run is the name of the model, if it is one of a protocol's small models.
+	Run        string            `json:"run,omitempty"`
 	Parameters map[string]string `json:"parameters"`
 	// Bounds describes which runs of a protocol were explored.
 	Bounds []i18n.Message `json:"bounds,omitempty"`
@@ -86,4 +91,44 @@ func newCheckReport(result *scenarios.CheckResult, flags checkFlags) *checkRepor
 	}
 	report.Coverage, report.Branches, report.NeverTaken = explain.Coverage(r, result.Model)
 	return report
+}
+
+// smallModelsReport is the result of exploring the small models of a protocol. `check PROTOCOL --json`
+// prints it as it is.
+type smallModelsReport struct {
+	Schema int    `json:"schema"`
+	Model  string `json:"model"`
+	// Status is that of the last model explored, because all earlier ones hold.
+	Status verdict.Status `json:"status"`
+	// Complete is true if no search ended at a limit.
+	Complete bool `json:"complete"`
+	// Properties holds one result for each property. A property is vacuous only if it is in all models.
+	Properties []scenarios.PropertyResult `json:"verdicts"`
+	// Unexplored lists the kinds of event and the message types that occurred in none of the models.
+	Unexplored []checkGap `json:"unexplored,omitempty"`
+	// Models holds the result of each model that was explored.
+	Models []*checkReport `json:"models"`
+}
+
+// add merges the result of the model with the given name into r, and returns that model's own report.
+func (r *smallModelsReport) add(name string, result *scenarios.CheckResult, flags checkFlags) *checkReport {
+	model := newCheckReport(result, flags)
+	model.Run = name
+	if len(r.Models) == 0 {
+		r.Schema, r.Model, r.Unexplored = model.Schema, model.Model, slices.Clone(model.Unexplored)
+	}
+	r.Status, r.Complete, r.Models = result.Status(), model.Complete, append(r.Models, model)
+	r.Unexplored = slices.DeleteFunc(r.Unexplored, func(gap checkGap) bool {
+		return !slices.ContainsFunc(model.Unexplored, func(other checkGap) bool { return other.Text.Equal(gap.Text) })
+	})
+	for _, p := range model.Properties {
+		at := slices.IndexFunc(r.Properties, func(known scenarios.PropertyResult) bool { return known.Property == p.Property })
+		switch {
+		case at < 0:
+			r.Properties = append(r.Properties, p)
+		case p.Status != verdict.Vacuous:
+			r.Properties[at] = p
+		}
+	}
+	return model
 }
