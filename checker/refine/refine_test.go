@@ -76,6 +76,19 @@ func TestRunsRefine(t *testing.T) {
 	}
 }
 
+// The specification also allows every step under dense random faults of all kinds.
+func TestGeneratedRunsRefine(t *testing.T) {
+	report := sweep(t, newLab(t), scenarios.SweepOptions{Protocols: []string{"zab"}, From: 1, To: uint64(effort.Of(40, 100, 1000)), Jobs: 2})
+	for _, f := range report.Failed {
+		if f.NeedsRefine() {
+			t.Errorf("seed %d: %s", f.Seed, render.English(f.Detail))
+		}
+	}
+	if report.Tested["zab: "+refine.Property] == 0 {
+		t.Error("no run was checked")
+	}
+}
+
 // argument returns the argument with the given name of m or of a message nested in m.
 func argument(m i18n.Message, name string) i18n.Message {
 	for _, arg := range m.Args {
@@ -275,6 +288,14 @@ func corruptions() []corruption {
 	const crash, modes = "zab-leader-crash", "zab-sync-modes"
 	all := []corruption{
 		{"another accepted epoch in FOLLOWERINFO", crash, refine.Connect, false, corruptSend(func(m *zab.FollowerInfo) bool { m.AcceptedEpoch++; return true })},
+		{"another disk in FOLLOWERINFO", crash, refine.Connect, false, corruptSend(func(m *zab.FollowerInfo) bool { m.Disk++; return true })},
+		{"a vote with an epoch too high", crash, refine.UpdateLeader, false, corruptSend(func(m *zab.Notification) bool { m.Vote.PeerEpoch++; return true })},
+		{"DIFF with another nonce", modes, refine.LeaderProcessACKEPOCH, false, corruptSend(func(m *zab.Diff) bool { m.Nonce++; return true })},
+		{"an ACK left out", crash, refine.FollowerProcessPROPOSE, false, func(_ *sim.Step, effect protocols.Effect) (protocols.Effect, bool) {
+			e, _ := effect.(protocols.Send)
+			_, isAck := e.Message.(zab.Ack)
+			return protocols.CancelTimer{}, isAck
+		}},
 		{"an epoch too high", crash, refine.LeaderProcessCEPOCH, false, corruptSend(func(m *zab.LeaderInfo) bool { m.Epoch++; return true })},
 		{"an epoch twice", crash, refine.LeaderProcessCEPOCH, false, corruptSend(func(m *zab.LeaderInfo) bool { m.Epoch--; return true })},
 		{"a history too long in ACKEPOCH", crash, refine.FollowerProcessNEWEPOCH, false, corruptSend(func(m *zab.AckEpoch) bool { m.LastZxid++; return true })},
@@ -336,6 +357,11 @@ func diskCorruptions(crash, modes string) []corruption {
 			return falls
 		}))},
 		{"the accepted epoch not on disk", crash, refine.LeaderProcessCEPOCH, true, corruptWrites(meta(func(m *zab.Meta) bool { m.AcceptedEpoch--; return m.AcceptedEpoch == 0 }))},
+		{"damage forgotten on disk", "zab-damaged-log", refine.FollowerProcessNEWLEADER, false, corruptWrites(meta(func(m *zab.Meta) bool {
+			isDamaged := m.LastZxidBeforeDamage != 0
+			m.LastZxidBeforeDamage = 0
+			return isDamaged
+		}))},
 		{"a transaction not on disk", crash, refine.LeaderProcessACK, true, corruptWrites(drop(appends))},
 		{"a cut not on disk", modes, refine.FollowerProcessPROPOSE, true, corruptWrites(drop(cuts))},
 		{"a snapshot of uncommitted transactions", modes, refine.LeaderProcessACK, false, corruptWrites(func(w []protocols.Write) []protocols.Write {

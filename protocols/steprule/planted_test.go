@@ -120,6 +120,14 @@ var plantedBugs = []plantedBug{
 			n.Leading.Reads[i].Round = 0
 		}
 	})},
+	{"is satisfied with its own vote", "zab", "", "election-quorum", func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		if e, ok := event.(protocols.TimerFired); ok && e.Timer.Name == "notification" {
+			n := m.Inner.(*zab.Node)
+			n.Election.Votes, n.Election.Finalizing = slices.Repeat(n.Election.Votes[n.Position:n.Position+1], len(n.Nodes)), true
+			event = protocols.TimerFired{Timer: protocols.Timer{Name: "finalize"}}
+		}
+		m.Inner.Step(now, event, out)
+	}},
 	{"counts one entry too many", "primarybackup", "replication: sync", "commit-quorum", mutant.AlterReceived(func(m *primarybackup.Ack) { m.Last.Index++ })},
 	{"forgets its keys", "quorumstore", "", "recovery", atRestart(func(n *quorumstore.Node) { clear(n.Cells) })},
 	{"counts a reply for the next operation", "quorumstore", "", "commit-quorum", mutant.AlterReceived(func(m *quorumstore.StoreReply) { m.Number++ })},

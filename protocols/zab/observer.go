@@ -8,7 +8,7 @@ import (
 )
 
 // observer checks each step of one incarnation of a node against the rules of package steprule. It
-// takes no part in the protocol. Elections and synchronization are left to the refinement check,
+// takes no part in the protocol. Discovery and synchronization are left to the refinement check,
 // which compares them with the specification.
 type observer struct {
 	// before is the state of the node before the step.
@@ -22,6 +22,19 @@ type observer struct {
 	answered []uint64
 	// reads holds the unanswered reads.
 	reads steprule.Reads
+	// lastRead is the highest number of a read index that the node has requested.
+	lastRead uint64
+	// lastAttempt is the number of the node's last attempt to join a leader.
+	lastAttempt uint64
+	// votes lists the votes that have arrived since the node began to look for a leader.
+	votes []receivedVote
+}
+
+// receivedVote says that a node has supported a leader.
+type receivedVote struct {
+	voter, leader protocols.NodeID
+	// isLeading is true if the voter said that it leads.
+	isLeading bool
 }
 
 // observedState is the part of a node's state that the observer compares across a step.
@@ -30,6 +43,8 @@ type observedState struct {
 	// epoch is the epoch in which the node leads or follows, or 0.
 	epoch           Epoch
 	last, committed Zxid
+	// isLooking is true if the node takes part in an election.
+	isLooking bool
 	// isLeading is true if the node is the established leader.
 	isLeading bool
 	active    Configuration
@@ -52,7 +67,7 @@ func (o *observer) Observe(s *steprule.Step) {
 	after := observedState{
 		acceptedEpoch: n.AcceptedEpoch, currentEpoch: n.CurrentEpoch, epoch: max(n.Leading.Epoch, n.Following.Epoch),
 		last: n.History.Last(), committed: n.History.Committed(), isLeading: n.Role == LeadingFollowers && n.Phase == Broadcast,
-		active: n.ActiveConfig.Configuration, silentTicks: n.Following.SilentTicks,
+		active: n.ActiveConfig.Configuration, silentTicks: n.Following.SilentTicks, isLooking: n.Role == Looking,
 	}
 	for p := range n.Leading.Learners {
 		if l := &n.Leading.Learners[p]; p != n.Position {
@@ -66,6 +81,7 @@ func (o *observer) Observe(s *steprule.Step) {
 		o.checkMonotonic(s, n, &after)
 		o.checkCommit(s, n, &after)
 		o.checkReads(s, n, &after)
+		o.checkElection(s, n)
 	}
 	o.before = after
 }
@@ -86,7 +102,8 @@ func checkRecovery(s *steprule.Step, n *Node) {
 		if last = previous.History.Last(); isIntact {
 			version := max(n.ActiveConfig.Configuration.Version, n.PendingConfig.Configuration.Version)
 			expected := max(previous.ActiveConfig.Configuration.Version, previous.PendingConfig.Configuration.Version)
-			steprule.RequireRecovered(s, version == expected, "Configuration.Version", version, expected)
+			isInLog := expected <= last // A configuration that the node has only heard of in an election is not written.
+			steprule.RequireRecovered(s, version == expected || !isInLog, "Configuration.Version", version, expected)
 			steprule.RequireRecovered(s, n.History.Last() == last, "History.Last", n.History.Last(), last)
 		}
 	}
@@ -193,7 +210,8 @@ func (o *observer) checkCommit(s *steprule.Step, n *Node, after *observedState) 
 	}
 }
 
-// checkReads checks the answers to reads, and the read indexes that a leader sends.
+// checkReads checks the answers to reads and the read indexes that a leader sends, and also the
+// numbers of a learner's connections.
 func (o *observer) checkReads(s *steprule.Step, n *Node, after *observedState) {
 	b := &o.before
 	if !n.Options.LocalReads {
@@ -203,6 +221,9 @@ func (o *observer) checkReads(s *steprule.Step, n *Node, after *observedState) {
 	case ReadIndex:
 		o.reads.OnPeerRead(steprule.PeerRead{From: from, Number: m.Number})
 	case ReadIndexReply:
+		if m.Epoch == b.epoch && n.isServing() {
+			steprule.Require(s, steprule.ReadQuorum, m.Number <= o.lastRead, "steprule.read.unrequested", m.Number, o.lastRead)
+		}
 		if m.Epoch == b.epoch && m.Zxid.Counter() == 0 {
 			o.reads.OnIndexReceived(m.Number, 0) // The epoch has no transaction yet.
 		} else if m.Epoch == b.epoch {
@@ -226,8 +247,14 @@ func (o *observer) checkReads(s *steprule.Step, n *Node, after *observedState) {
 					o.sentRound = max(o.sentRound, m.Round)
 				}
 			case ReadIndex:
+				o.lastRead = max(o.lastRead, m.Number)
 				o.reads.OnIndexRequested(m.Number)
+			case FollowerInfo:
+				o.checkAttempt(s, m.Attempt)
+			case ObserverInfo:
+				o.checkAttempt(s, m.Attempt)
 			case ReadIndexReply:
+				steprule.Require(s, steprule.ReadQuorum, m.Zxid <= after.committed, "steprule.read.uncommitted", m.Zxid, after.committed)
 				o.reads.CheckIndex(s, steprule.PeerRead{From: e.To, Number: m.Number}, uint64(m.Zxid))
 			}
 		}
@@ -235,4 +262,40 @@ func (o *observer) checkReads(s *steprule.Step, n *Node, after *observedState) {
 	if !after.isLeading {
 		o.reads.OnNotLeading()
 	}
+}
+
+// checkAttempt checks the number of an attempt to join a leader. The node must not have used it
+// before, and must not be able to use it again after a crash.
+func (o *observer) checkAttempt(s *steprule.Step, attempt uint64) {
+	incarnation := metaOf(s.Durable()).Incarnation
+	isUnique := attempt > o.lastAttempt && attempt>>32 == uint64(s.Node.(*Node).Incarnation) && attempt>>32 <= uint64(incarnation)
+	steprule.Require(s, steprule.Recovery, isUnique, "steprule.attempt", attempt, incarnation)
+	o.lastAttempt = attempt
+}
+
+// checkElection records the votes that a looking node receives, and checks the leader that it
+// chooses: a majority must have voted for that node. If the deciding vote came from a node that has
+// finished the election, the leader itself must also have said that it leads.
+func (o *observer) checkElection(s *steprule.Step, n *Node) {
+	if !o.before.isLooking {
+		return
+	}
+	from, message := s.Received()
+	m, isVote := message.(Notification)
+	if vote := (receivedVote{from, m.Vote.Leader, m.State == LeadingFollowers}); isVote && !slices.Contains(o.votes, vote) {
+		o.votes = append(o.votes, vote)
+	}
+	if n.Role == Looking {
+		return
+	}
+	leader := n.Election.Vote.Leader
+	hasVoted := func(p int) bool {
+		return p == n.Position || slices.ContainsFunc(o.votes, func(v receivedVote) bool { return v.voter == n.Nodes[p] && v.leader == leader })
+	}
+	steprule.Require(s, steprule.Election, isMajority(n, &n.ActiveConfig.Configuration, hasVoted), "steprule.election.no-majority", uint64(leader), n.Election.Round)
+	if isVote && m.State != Looking && leader != n.Self {
+		isConfirmed := slices.Contains(o.votes, receivedVote{leader, leader, true})
+		steprule.Require(s, steprule.Election, isConfirmed, "steprule.election.unconfirmed", uint64(leader), n.Election.Round)
+	}
+	o.votes = o.votes[:0]
 }

@@ -52,3 +52,8 @@ steprule.read.replies: "The coordinator answered a read with {{.Actual}} of the 
 steprule.progress.write: "The coordinator has not answered although {{.Actual}} replicas have stored the write, and {{.Expected}} suffice."
 steprule.forgotten-transaction: "After the restart the node has lost or changed what it had forced to its log about transaction {{.Actual}}."
 steprule.progress.transaction: "The leader of transaction {{.Actual}} has all the replies that it needs, but has not gone on."
+steprule.read.unrequested: "The node got a read index for request {{.Actual}}, but its last request since it started was {{.Expected}}."
+steprule.read.uncommitted: "The leader sent the read index {{.Actual}}, although it has committed only up to {{.Expected}}."
+steprule.attempt: "The node numbered a connection {{.Actual}}, which it has used before or could use again after a crash. The incarnation on its disk is {{.Expected}}."
+steprule.election.no-majority: "The node chose node {{.Actual}} as the leader in round {{.Expected}} without the votes of a majority."
+steprule.election.unconfirmed: "The node joined node {{.Actual}} in round {{.Expected}} on the word of others, although that node had not said that it leads."

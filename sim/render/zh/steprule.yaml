@@ -52,3 +52,8 @@ steprule.read.replies: "协调者回答了一次读，但所需的 {{.Expected}}
 steprule.progress.write: "已有 {{.Actual}} 个副本存储了该写入，{{.Expected}} 个即已足够，协调者却仍未回答。"
 steprule.forgotten-transaction: "重启后，节点丢失或改变了它曾为事务 {{.Actual}} 强制写入日志的内容。"
 steprule.progress.transaction: "事务 {{.Actual}} 的领导者已收到所需的全部回复，却没有继续。"
+steprule.read.unrequested: "节点收到了请求 {{.Actual}} 的读索引，但它启动以来的最后一个请求是 {{.Expected}}。"
+steprule.read.uncommitted: "领导者发送了读索引 {{.Actual}}，但它只提交到 {{.Expected}}。"
+steprule.attempt: "节点把一个连接编号为 {{.Actual}}，而这个编号已经用过，或者崩溃后可能再次使用。它磁盘上的启动次数是 {{.Expected}}。"
+steprule.election.no-majority: "节点在第 {{.Expected}} 轮未获多数选票就选定节点 {{.Actual}} 为领导者。"
+steprule.election.unconfirmed: "节点在第 {{.Expected}} 轮仅凭其他节点的说法就加入了节点 {{.Actual}}，而该节点并未表明自己是领导者。"
