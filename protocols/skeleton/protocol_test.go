@@ -15,6 +15,9 @@ func TestScripts(t *testing.T) { simtest.Run(t, skeleton.Protocol(), "testdata")
 // TestSweep runs the scenario with many seeds, both with its own timeline and with random faults.
 func TestSweep(t *testing.T) { labtest.Sweep(t, skeleton.Protocol(), "skeleton", 50) }
 
+// TestGeneratedRuns needs no scenario: each seed draws a cluster, its clients and its faults.
+func TestGeneratedRuns(t *testing.T) { labtest.Sweep(t, skeleton.Protocol(), "", 50) }
+
 // TestRandom draws clusters, clients and faults with rapid, which shrinks a failure.
 func TestRandom(t *testing.T) {
 	labtest.Check(t, labtest.Space{Protocol: skeleton.Protocol(), Nodes: []int{3, 5}, Faults: spec.FaultKinds()})

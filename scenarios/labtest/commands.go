@@ -36,16 +36,21 @@ func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 }
 
 // Sweep executes the named scenario, which is built in or belongs to protocol, with each seed from
-// 1 to seedCount, like `quorumlab sweep`. It fails the test if a run misses its expectations or the
-// result is inconclusive.
+// 1 to seedCount, like `quorumlab sweep`. If scenario is "", it generates a run from each seed, like
+// `quorumlab sweep PROTOCOL`. It fails the test if a run misses its expectations or the result is
+// inconclusive.
 func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seedCount uint64) {
 	t.Helper()
 	lab := newLab(t, protocol)
-	document, err := lab.LoadBuiltin(scenario)
-	must(t, err)
-	report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{
-		Scenarios: []*spec.Scenario{document}, From: 1, To: seedCount, Jobs: runtime.GOMAXPROCS(0), Refine: true,
-	})
+	options := scenarios.SweepOptions{From: 1, To: seedCount, Jobs: runtime.GOMAXPROCS(0), Refine: true}
+	if scenario == "" {
+		options.Protocols, scenario = []string{protocol.Name}, "generated:"+protocol.Name
+	} else {
+		document, err := lab.LoadBuiltin(scenario)
+		must(t, err)
+		options.Scenarios = []*spec.Scenario{document}
+	}
+	report, err := lab.Sweep(context.Background(), options)
 	must(t, err)
 	if len(report.Failed) > 0 {
 		f := report.Failed[0]

@@ -59,6 +59,13 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 			return true
 		}
 	}
+	changesQuorums := d.mayChangeQuorums() && d.oneIn(3)
+	if !d.isFixed("swarm.faults") {
+		before.Swarm.Faults = weighFaults(before.Swarm.Faults, changesQuorums)
+	}
+	if changesQuorums {
+		before.Swarm.Every.Max = max(before.Swarm.Every.Max, 4*d.timeout)
+	}
 	*run = d.runner.Swarm(before, d.seed)
 	// The nemesis varies these for scenarios that fix them. Here they were drawn to fit the timeouts.
 	run.Links, run.Cluster.Disk, run.Parameters = before.Links, before.Cluster.Disk, before.Parameters
@@ -67,7 +74,28 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && !d.isFixed("swarm.faults") {
 		d.drawDrift(run)
 	}
+	if changesQuorums {
+		d.drawChangingQuorums(run)
+	}
+	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 	return false
+}
+
+// weighFaults returns the list from which the nemesis draws the kinds of fault, given the allowed
+// ones. The kinds that make nodes lose messages or state expose most bugs, and are listed twice. If
+// the run has changing quorums, only the kinds that go with them are listed.
+func weighFaults(allowed []spec.FaultKind, changesQuorums bool) (kinds []spec.FaultKind) {
+	for _, kind := range allowed {
+		if changesQuorums && !slices.Contains(changingQuorumFaults, kind) {
+			continue
+		}
+		kinds = append(kinds, kind)
+		switch kind {
+		case spec.FaultPartition, spec.FaultHold, spec.FaultCrash, spec.FaultDisk, spec.FaultMembership:
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds
 }
 
 // limitDataLoss adapts run to a protocol that cannot repair a disk that has lost data. If its nodes
@@ -93,9 +121,13 @@ func (d *draft) limitDataLoss(run *spec.Run) {
 func (d *draft) drawDrift(run *spec.Run) {
 	fast := int64(d.guarantees.DriftMax * (spec.OneMillion / 100))
 	set := func(at time.Duration, node spec.Target, drift int64) {
-		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.ClockFault{Node: node, Drift: &drift}})
+		entry := spec.Entry{At: at, Action: spec.ClockFault{Node: node, Drift: &drift}}
+		if node.Role == spec.Leader {
+			entry.Within = 2 * d.timeout // It would otherwise wait for a leader until after the faults.
+		}
+		run.Timeline = append(run.Timeline, entry)
 	}
-	for at := time.Duration(0); at < min(d.faultsEnd, run.Until); at += d.timeout * pick[time.Duration](d, 4, 8, 16) {
+	for at := time.Duration(0); at+2*d.timeout < min(d.faultsEnd, run.Until); at += d.timeout * pick[time.Duration](d, 2, 4) {
 		isWorst := d.protocol.HasLeader() && !d.oneIn(4)
 		for _, id := range d.config.Nodes {
 			if isWorst {
@@ -108,5 +140,4 @@ func (d *draft) drawDrift(run *spec.Run) {
 			set(at, spec.Target{Role: spec.Leader}, -fast)
 		}
 	}
-	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 }

@@ -154,5 +154,10 @@ func (d *draft) below(n int) int { return int(network.Below(&d.random, uint64(n)
 // oneIn returns true with the probability 1/n.
 func (d *draft) oneIn(n int) bool { return d.below(n) == 0 }
 
+// between returns a random duration from low to high, in whole microseconds.
+func (d *draft) between(low, high time.Duration) time.Duration {
+	return network.Between(&d.random, low, high).Truncate(time.Microsecond)
+}
+
 // pick returns one of the given values at random.
 func pick[T any](d *draft, values ...T) T { return values[d.below(len(values))] }

@@ -101,12 +101,14 @@ func (d *draft) writeOperations(loaders, probes []string) {
 // language. There are few keys, so that operations conflict. It writes the keys' initial values, if
 // they need any.
 func (d *draft) drawMix() (keys, mix string) {
-	multiKeyOdds := 8
-	if d.protocol.Sharded {
-		multiKeyOdds = 1 // Only an operation on several keys involves several nodes.
-	}
-	switch hasTransactions := d.executesOnce() && d.applications == nil; {
-	case (hasTransactions || d.applications != nil) && d.below(2+multiKeyOdds*2) < 2-multiKeyOdds/8:
+	// Only an operation on several keys involves several nodes of a sharded protocol. To a replicated
+	// log it is a command like any other.
+	isMultiKey := d.protocol.Sharded && !d.oneIn(5) || d.oneIn(8)
+	hasTransactions := d.executesOnce() && d.applications == nil
+	switch {
+	case isMultiKey && hasTransactions && !d.oneIn(3):
+		return pick(d, "2", "3", "6"), "{transaction: 1}"
+	case isMultiKey && (hasTransactions || d.applications != nil):
 		count := pick(d, 2, 3, 4, 6)
 		var balances []string
 		for i := range count {
@@ -117,8 +119,6 @@ func (d *draft) drawMix() (keys, mix string) {
 			mix += ", also-read: 50%"
 		}
 		return strconv.Itoa(count), mix
-	case hasTransactions && d.below(1+multiKeyOdds*2) < 2-multiKeyOdds/8:
-		return pick(d, "2", "3", "6"), "{transaction: 1}"
 	}
 	if d.oneIn(4) {
 		d.writeLine("initial: {k1: first}")

@@ -17,7 +17,7 @@ import (
 
 // generatedSearchSteps is the step limit of the linearizability checker in a generated run. The few
 // histories that need more are left undecided, because their time buys many other runs.
-const generatedSearchSteps = 100_000
+const generatedSearchSteps = 20_000
 
 // successKey names the event that a client operation succeeded, in Report.Reached.
 const successKey = "a successful operation"

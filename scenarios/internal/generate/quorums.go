@@ -1,0 +1,85 @@
+package generate
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+)
+
+// A replicated protocol is safe because any two quorums share a node that remembers. Independent
+// faults seldom test that, since the cluster heals between them. In some runs one partition
+// therefore follows another at once, so that each quorum has just enough nodes and differs from the
+// one before. At the moment of a change, one node may restart or lose its disk.
+
+// changingQuorumFaults lists the kinds of fault that the nemesis adds to changing quorums. None of
+// them stops a node, so the nemesis need not know which nodes are down.
+var changingQuorumFaults = []spec.FaultKind{spec.FaultHold, spec.FaultLinks, spec.FaultSlow, spec.FaultMembership, spec.FaultHandover}
+
+// mayChangeQuorums reports whether the run may have partitions and crashes besides those that the
+// nemesis draws.
+func (d *draft) mayChangeQuorums() bool {
+	return len(d.config.Nodes) > 2 && !d.protocol.Sharded && !d.isRestricted && !d.hasGrayFailures && !d.isFixed("swarm", "until")
+}
+
+// drawChangingQuorums adds a sequence of partitions to run, each of which cuts off a minority.
+func (d *draft) drawChangingQuorums(run *spec.Run) {
+	_, repairs := protocols.As[protocols.Repairable](d.node)
+	leaderQuarters, restartQuarters, losesDisks := pick(d, 0, 2, 4, 4), pick(d, 0, 0, 2, 4), repairs && d.oneIn(2)
+	deposesNewLeaders := d.protocol.HasLeader() && d.oneIn(3)
+	for at := d.timeout * pick[time.Duration](d, 2, 3); ; {
+		length := d.between(d.timeout/2, 4*d.timeout)
+		if at+2*length >= d.faultsEnd {
+			return
+		}
+		entry, first := spec.Entry{At: at}, d.drawServer()
+		switch {
+		case deposesNewLeaders && !d.oneIn(4): // The new leader has replicated little or nothing.
+			first, entry.On, entry.Within = spec.Target{Role: spec.ThatNode}, &spec.Event{Note: string(protocols.Leading)}, length
+		case d.protocol.HasLeader() && d.below(4) < leaderQuarters:
+			first, entry.Within = spec.Target{Role: spec.Leader}, length
+		}
+		entry.Action = spec.Partition{Cut: d.drawMinority(first), For: length}
+		run.Timeline = append(run.Timeline, entry)
+		if entry.On != nil && d.oneIn(2) { // There must be an election to wait for.
+			run.Timeline = append(run.Timeline, spec.Entry{At: at, Within: length, Action: spec.Partition{Cut: d.drawMinority(spec.Target{Role: spec.Leader}), For: length / 2}})
+		}
+		if d.below(4) < restartQuarters {
+			d.drawRestart(run, at, losesDisks)
+		}
+		at += length
+	}
+}
+
+// drawServer returns a random server that votes at first.
+func (d *draft) drawServer() spec.Target { return spec.Target{Node: pick(d, d.config.Voters()...)} }
+
+// drawMinority returns a cut between a minority of the voters, which includes first, and the rest.
+func (d *draft) drawMinority(first spec.Target) spec.Cut {
+	minority := []spec.Target{first}
+	for range (len(d.config.Voters())-1)/2 - 1 {
+		if other := d.drawServer(); !slices.Contains(minority, other) {
+			minority = append(minority, other)
+		}
+	}
+	return spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{minority, {{Role: spec.Rest}}}}
+}
+
+// drawRestart adds a short outage of a random server at the given time. If mayLoseDisk is true, the
+// server may lose data that the others can restore.
+func (d *draft) drawRestart(run *spec.Run, at time.Duration, mayLoseDisk bool) {
+	node := d.drawServer()
+	add := func(at time.Duration, action spec.Action) {
+		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: action})
+	}
+	if mayLoseDisk && d.oneIn(2) {
+		add(at, pick(d,
+			spec.DiskFault{Node: node, IfRecoverable: true, Lost: true},
+			spec.DiskFault{Node: node, IfRecoverable: true, Older: d.between(d.timeout/2, at)},
+			spec.DiskFault{Node: node, IfRecoverable: true, Rot: spec.Rot{Records: 1}},
+		))
+	}
+	add(at, spec.Crash{Node: node, Keep: pick(d, spec.KeepNone, spec.KeepAll), Power: d.oneIn(2)})
+	add(at+d.between(d.timeout/100, d.timeout/4), spec.Restart{Node: node})
+}

@@ -1,0 +1,129 @@
+package sweep
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"quorumlab/checker/property"
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/internal/generate"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+)
+
+// catalogRunner returns a runner for the built-in protocols.
+func catalogRunner(t *testing.T) *runner.Runner {
+	t.Helper()
+	r, err := runner.New(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// mustSweep runs a sweep, and stops the test if it returns an error.
+func mustSweep(t *testing.T, r *runner.Runner, options Options) *Report {
+	t.Helper()
+	report, err := Run(t.Context(), r, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return report
+}
+
+// drawRuns returns the generated runs of a protocol for the seeds from 1 to count.
+func drawRuns(t *testing.T, r *runner.Runner, protocol string, count uint64, overrides ...string) (all []*spec.Scenario) {
+	t.Helper()
+	generator, err := generate.New(r, protocol, overrides)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range count {
+		drawn, err := generator.Draw(seed + 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, drawn.Scenario)
+	}
+	return all
+}
+
+func TestGeneratedRunsOfEveryProtocolPass(t *testing.T) {
+	r := catalogRunner(t)
+	report := mustSweep(t, r, Options{Protocols: r.Catalog.Names(), From: 1, To: 5, Jobs: 2, Refine: true})
+	if len(report.Failed) > 0 || !report.Inconclusive().IsZero() || report.Runs != 5*uint64(len(r.Catalog)) {
+		t.Errorf("%d runs; failed: %+v; inconclusive: %v", report.Runs, report.Failed, report.Inconclusive())
+	}
+}
+
+// A trace embeds its scenario, so a generated run must survive being written and read.
+func TestGeneratedRunsAreRepeatableScenarios(t *testing.T) {
+	r := catalogRunner(t)
+	for _, protocol := range []string{"raft", "twopc"} {
+		first := drawRuns(t, r, protocol, 12)
+		if !reflect.DeepEqual(first, drawRuns(t, r, protocol, 12)) {
+			t.Errorf("%s: the same seeds give other runs", protocol)
+		}
+		for i, scenario := range first {
+			text := spec.Render(scenario)
+			if again := spec.Render(parseScenario(t, r, text)[0]); again != text {
+				t.Errorf("%s, seed %d: the run changes when it is read", protocol, i+1)
+			}
+		}
+	}
+}
+
+func TestOverridesDecideWhatIsExpected(t *testing.T) {
+	r := catalogRunner(t)
+	for reads, want := range map[string]spec.Verdict{"local": spec.Any, "lease": ""} {
+		for _, scenario := range drawRuns(t, r, "raft", 20, "parameters.reads="+reads, "parameters.drift=1%", "cluster.nodes=4") {
+			run := &scenario.Runs[0]
+			if got := run.Expect.Properties[property.Linearizable]; got != want || run.Parameters["reads"] != reads || len(run.Cluster.Nodes) != 4 {
+				t.Errorf("reads=%s: linearizable is %q with %v and %d nodes", reads, got, run.Parameters, len(run.Cluster.Nodes))
+			}
+			breaksLease := func(e spec.Entry) bool {
+				clock, ok := e.Action.(spec.ClockFault)
+				return ok && (clock.Jump != nil || max(*clock.Drift, -*clock.Drift) > 10_000)
+			}
+			if reads == "lease" && slices.ContainsFunc(run.Timeline, breaksLease) {
+				t.Error("a clock is outside the bound of the lease")
+			}
+		}
+	}
+	if _, err := generate.New(r, "raft", []string{"timeline.0.at=1s"}); err == nil {
+		t.Error("an override of the timeline is accepted, although the timeline is replaced")
+	}
+}
+
+func TestBudgetEndsAtTheFirstFailure(t *testing.T) {
+	r := catalogRunner(t)
+	options := Options{Protocols: []string{"raft"}, From: 1, To: 8, Budget: time.Hour, Mutant: "raft-ack-before-durable"}
+	report := mustSweep(t, r, options)
+	if len(report.Failed) != 1 || report.FirstFailure.Seed != report.Done || !report.Complete {
+		t.Fatalf("%d failures in %d seeds, the first is %+v", len(report.Failed), report.Done, report.FirstFailure)
+	}
+	f := report.Failed[0]
+	replay, err := r.Run(t.Context(), f.Document, runner.Options{Seed: f.Seed, Mutant: f.Mutant})
+	if err != nil || replay.Passed() {
+		t.Errorf("the failure does not recur: %v", err)
+	}
+	options.KeepGoing = true
+	if report = mustSweep(t, r, options); report.Done != 8 || len(report.Failed) < 2 {
+		t.Errorf("with KeepGoing: %d failures in %d seeds", len(report.Failed), report.Done)
+	}
+}
+
+func TestBudgetIsSharedByTime(t *testing.T) {
+	cheap, costly := &target{}, &target{}
+	s := &sweeper{options: &Options{From: 1, To: 1000, Shard: Shard{1, 1}}, targets: []*target{cheap, costly}}
+	cost := map[*target]time.Duration{cheap: time.Millisecond, costly: 100 * time.Millisecond}
+	for range 505 {
+		next, _ := s.startSeed()
+		s.finishSeed(next, cost[next])
+	}
+	if (cheap.spent - costly.spent).Abs() > cost[costly] {
+		t.Errorf("the cheap target had %v, the costly one %v", cheap.spent, costly.spent)
+	}
+}
