@@ -61,7 +61,7 @@ func (c *stabilityChecker) observe(w *sim.World, step *sim.Step) {
 // lost its session, although there has been no fault.
 func (c *stabilityChecker) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	switch {
-	case note.Kind == protocols.TransferringLeadership:
+	case note.Kind == protocols.TransferringLeadership, note.Kind == protocols.MembershipChanged && note.Term != 0: // A client may remove the leader.
 		c.until = min(c.until, step.Time)
 	case c.leader == 0 || !c.shouldCheck(step):
 	case note.Kind == zookeeper.Suspended:

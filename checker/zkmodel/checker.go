@@ -24,6 +24,8 @@ type Checker struct {
 	step *sim.Step
 	// servers[i] is what the checker knows about server i+1.
 	servers []server
+	// clients[i] is the model of the node with the ID len(servers)+i+1, unless that is a fuzzer.
+	clients []libraryClient
 	// copiedZxid is the zxid at which a snapshot and a backup were last checked.
 	copiedZxid int64
 	committedLog
@@ -66,12 +68,14 @@ func NewChecker(setup *sim.Setup) *Checker {
 	}
 	c := &Checker{
 		setup: setup, result: verdict.Verdict{Property: property.ZooKeeperModel, Status: verdict.Holds},
-		servers: make([]server, setup.Servers()), committedLog: newCommittedLog(initial),
-		calmPeriod: calmPeriod{heard: map[int64]time.Duration{}, dueSince: map[*znode]time.Duration{}, overdue: map[attachment]bool{}},
+		servers: make([]server, setup.Servers()), clients: make([]libraryClient, setup.Protocol.Lab.Applications),
+		committedLog: newCommittedLog(initial),
+		calmPeriod:   calmPeriod{heard: map[int64]time.Duration{}, dueSince: map[*znode]time.Duration{}, overdue: map[attachment]bool{}},
 	}
+	c.voters = make([][]protocols.NodeID, 1)
 	for i := range c.servers {
 		if id := protocols.NodeID(i + 1); setup.Members == nil || slices.Contains(setup.Members, id) {
-			c.voters = append(c.voters, id)
+			c.voters[0] = append(c.voters[0], id)
 		}
 	}
 	return c
@@ -99,6 +103,10 @@ func (c *Checker) Observe(w *sim.World, step *sim.Step) {
 	}
 	if step.Node != 0 && int(step.Node) <= len(c.servers) {
 		c.observeServer(&c.servers[step.Node-1], w.Nodes[step.Node-1].Node)
+	} else if step.Node != 0 && step.Stopped == 0 {
+		if _, isFuzzer := protocols.As[*fuzzer.Client](w.Nodes[step.Node-1].Node); !isFuzzer {
+			c.observeLibraryClient(&c.clients[int(step.Node)-len(c.servers)-1])
+		}
 	}
 	if step.Stopped != 0 && int(step.Stopped) <= len(c.servers) {
 		c.servers[step.Stopped-1] = server{}
@@ -157,10 +165,14 @@ func (c *Checker) onEvent(s *server) {
 		case zookeeper.ConnectRequest:
 			s.removeConnection(e.From)
 			s.connections = append(s.connections, &connection{
-				client: e.From, hello: m, zxid: s.zxid, openedAt: s.clock, lastHeard: s.clock, waitingSince: c.calmTime,
+				client: e.From, server: s.id, hello: m, zxid: s.zxid, openedAt: s.clock, lastHeard: s.clock, stall: stall{since: c.calmTime},
 			})
 		case zookeeper.CloseConnection:
 			s.removeConnection(e.From)
+		case zookeeper.Backlogged:
+			if conn := s.connection(e.From); conn != nil {
+				c.hearFrom(s, conn)
+			}
 		case zookeeper.Request:
 			if conn := s.connection(e.From); conn != nil {
 				c.onRequest(s, conn, m)

@@ -12,7 +12,7 @@ import (
 
 // connection is the model of one connection between a client and a server.
 type connection struct {
-	client protocols.NodeID
+	client, server protocols.NodeID
 	// hello is the request that opened the connection.
 	hello zookeeper.ConnectRequest
 	// attachment names the connection's session. It is zero until the server has accepted it.
@@ -32,8 +32,8 @@ type connection struct {
 	openedAt, lastHeard time.Duration
 	// isTouchDue is true if the client has sent a request since the server's last tick.
 	isTouchDue bool
-	// waitingSince is the calm time (see calmPeriod) since which the client has waited for the log.
-	waitingSince time.Duration
+	// stall measures for how long the client has waited although its server had nothing to commit.
+	stall stall
 }
 
 // request is a client's request that has no response yet.
@@ -46,6 +46,9 @@ type request struct {
 	// oldestZxid is the zxid of the server that was furthest behind when a request to change the
 	// members arrived. The leader decides on the request in that state or a later one.
 	oldestZxid int64
+	// oldestVoters is the index in committedLog.voters of the last voters but one at that time, which a
+	// leader may still take to be in force.
+	oldestVoters int
 }
 
 // needsLog reports whether a server may not answer a request with this opcode by itself.
@@ -53,16 +56,19 @@ func needsLog(op tree.Op) bool { return !isRead(op) && !isWatchRequest(op) && op
 
 // onRequest records a request that a server has received.
 func (c *Checker) onRequest(s *server, conn *connection, m zookeeper.Request) {
-	r := &request{Request: m, oldestZxid: s.zxid}
+	r := &request{Request: m, oldestZxid: s.zxid, oldestVoters: max(0, len(c.voters)-2)}
 	if m.Operation.Op == tree.Reconfigure {
 		for i := range c.servers {
 			r.oldestZxid = min(r.oldestZxid, c.servers[i].zxid)
 		}
 	}
-	if len(conn.pending) == 0 && conn.session != 0 {
-		conn.waitingSince = c.calmTime
-	}
-	conn.pending, conn.lastHeard, conn.isTouchDue = append(conn.pending, r), s.clock, true
+	conn.pending = append(conn.pending, r)
+	c.hearFrom(s, conn)
+}
+
+// hearFrom records that a server has received a sign of life on a connection.
+func (c *Checker) hearFrom(s *server, conn *connection) {
+	conn.lastHeard, conn.isTouchDue = s.clock, true
 	c.hear(conn.session)
 }
 
@@ -85,6 +91,9 @@ func (c *Checker) checkResponse(s *server, conn *connection, response *zookeeper
 	c.result.Exercised++
 	r := conn.pending[at]
 	conn.pending = slices.Delete(conn.pending, at, at+1)
+	if at == 0 {
+		conn.stall = stall{since: c.calmTime}
+	}
 	zxid := c.checkZxid(s, conn, r, response)
 	if c.stopped {
 		return
@@ -95,7 +104,7 @@ func (c *Checker) checkResponse(s *server, conn *connection, response *zookeeper
 		want = c.localResult(s, conn, r, zxid, response.Result.Code)
 	}
 	if d := resultDifference(&response.Result, &want); d != nil {
-		c.violateResult(s, conn, r, zxid, d)
+		c.violateResult(conn, r, zxid, d)
 	}
 	if len(conn.restoreEvents) > 0 {
 		c.violateExtraEvent(s, conn, conn.restoreEvents[0], zxid)
@@ -112,8 +121,8 @@ func (c *Checker) checkResponse(s *server, conn *connection, response *zookeeper
 }
 
 // violateResult reports a difference between the response to a request and the model's result.
-func (c *Checker) violateResult(s *server, conn *connection, r *request, zxid int64, d *difference) {
-	c.violate(i18n.New("zkmodel.wrong-result", "Client", c.name(conn.client), "Server", c.name(s.id), "Request", describeRequest(&r.Request),
+func (c *Checker) violateResult(conn *connection, r *request, zxid int64, d *difference) {
+	c.violate(i18n.New("zkmodel.wrong-result", "Client", c.name(conn.client), "Server", c.name(conn.server), "Request", describeRequest(&r.Request),
 		"Zxid", zxid, "Field", d.field, "Got", d.got, "Want", d.want))
 }
 
@@ -136,7 +145,7 @@ func (c *Checker) checkZxid(s *server, conn *connection, r *request, response *z
 	}
 	switch {
 	case response.Zxid != shown:
-		c.violateResult(s, conn, r, zxid, differ("Zxid", response.Zxid, shown))
+		c.violateResult(conn, r, zxid, differ("Zxid", response.Zxid, shown))
 	case zxid < conn.zxid:
 		c.violate(i18n.New("zookeeper.older-state", "Client", c.name(conn.client), "Zxid", zxid, "Last", conn.zxid))
 	}

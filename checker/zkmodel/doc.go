@@ -19,6 +19,7 @@
 //   - timing.go checks that sessions do not expire early, and that sessions, containers, TTL znodes
 //     and requests do not stay for ever.
 //   - replica.go compares each server's tree, its snapshots and its backups with the model.
+//   - library.go checks the applications that use the client library, zookeeper.Session.
 //
 // If servers deliver different logs, there is no order to check against, and the checker stops. The
 // invariants of the replicating protocol report that.

@@ -32,8 +32,8 @@ type committedLog struct {
 	handshakes map[string][]handshake
 	// lastReconfig is the zxid of the last change of members that a client requested.
 	lastReconfig int64
-	// voters are the voters of the latest configuration, which is in force from the slot votersSlot.
-	voters     []protocols.NodeID
+	// voters holds the voters of each configuration so far. The last is in force from the slot votersSlot.
+	voters     [][]protocols.NodeID
 	votersSlot uint64
 }
 
@@ -99,7 +99,7 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.MembershipChanged:
 		if change, ok := note.Value.(protocols.Reconfigure); ok && note.Slot > c.votersSlot {
-			c.voters, c.votersSlot = change.Members, note.Slot
+			c.voters, c.votersSlot = append(c.voters, change.Members), note.Slot
 			c.disturb()
 		}
 	case protocols.Restored:

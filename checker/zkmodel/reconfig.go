@@ -118,12 +118,9 @@ func (s *state) decideReconfig(sessionID int64, request *zookeeper.ReconfigReque
 	return servers, tree.OK
 }
 
-// isReconfig reports whether a request is one to change the members.
-func isReconfig(r *request) bool { return r.Operation.Op == tree.Reconfigure }
-
 // checkReconfigDone checks a client's change of members that is being committed with the given list
 // of servers. The leader must have derived that list from a state in which the request was valid, and
-// no other client's change may have come in between.
+// no other client's change may have come in between. Its voters must have come into force.
 func (c *Checker) checkReconfigDone(t *transaction, conn *connection, r *request, servers string) {
 	var want string
 	for zxid := min(max(r.oldestZxid, c.lastReconfig), c.lastZxid()); zxid <= c.lastZxid(); zxid++ {
@@ -133,6 +130,9 @@ func (c *Checker) checkReconfigDone(t *transaction, conn *connection, r *request
 		}
 		if want == servers && c.setup.Parameters["reconfigure"] == "yes" {
 			c.lastReconfig = t.zxid
+			if !slices.ContainsFunc(c.voters[r.oldestVoters:], func(ids []protocols.NodeID) bool { return slices.Equal(ids, next.voters()) }) {
+				c.violateResult(conn, r, t.zxid, listDifference("voters", c.voters[len(c.voters)-1], next.voters()))
+			}
 			return
 		}
 	}
@@ -152,16 +152,23 @@ func (c *Checker) reconfigRefusal(s *server, conn *connection, r *request, got t
 		return got
 	}
 	for zxid := r.oldestZxid; zxid <= c.lastZxid(); zxid++ {
-		switch _, want = c.stateAt(zxid).decideReconfig(conn.session, &r.Reconfig); {
-		case want != tree.OK:
-		case !c.setup.Protocol.SupportsReconfigure:
-			want = tree.Unimplemented
-		default: // The replicating protocol may refuse a valid change.
-			want = tree.NewConfigNoQuorum
+		var next configuration
+		if next, want = c.stateAt(zxid).decideReconfig(conn.session, &r.Reconfig); want == tree.OK {
+			want = tree.NewConfigNoQuorum // The replicating protocol may refuse a valid change.
+			if got == tree.BadArguments && c.mayBeUnusable(next.voters()) {
+				want = got
+			}
 		}
 		if want == got {
 			break
 		}
 	}
 	return want
+}
+
+// mayBeUnusable reports whether the replicating protocol may be unable to work with the given voters,
+// because one is not a server, or because Paxos has quorums of a fixed size.
+func (c *Checker) mayBeUnusable(voters []protocols.NodeID) bool {
+	isFixed := func(quorum string) bool { return cmp.Or(c.setup.Parameters[quorum], "majority") != "majority" }
+	return int(slices.Max(voters)) > len(c.servers) || isFixed("q1") || isFixed("q2")
 }

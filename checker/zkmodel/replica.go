@@ -59,8 +59,12 @@ func statDifference(actual *tree.Tree, want *state, path string) *difference {
 
 // treeDifference compares all znodes and sessions with the model.
 func treeDifference(actual *tree.Tree, want *state) (d *difference) {
+	temporary := 0
 	for _, n := range want.znodes {
 		d = cmp.Or(d, statDifference(actual, want, n.path))
+		if n.stat.EphemeralOwner != 0 || n.isContainer || n.ttl > 0 {
+			temporary++
+		}
 	}
 	for z := range actual.Znodes() {
 		n := want.get(z.Path)
@@ -82,7 +86,7 @@ func treeDifference(actual *tree.Tree, want *state) (d *difference) {
 			d = own.within("session " + zookeeper.SessionID(open.id).String() + " ")
 		}
 	}
-	return cmp.Or(d, differ("sessions", len(actual.Sessions), len(want.sessions)))
+	return cmp.Or(d, differ("sessions", len(actual.Sessions), len(want.sessions)), differ("ephemeral, container and TTL znodes", actual.Owned.Count, temporary))
 }
 
 // statusDifference compares what a server reports to operators with the model.
@@ -138,8 +142,7 @@ func snapshotDifference(original *tree.Tree, want *state) *difference {
 		}
 		return all
 	}
-	return cmp.Or(treeDifference(restored, want), differ("ephemerals", restored.EphemeralCount(), original.EphemeralCount()),
-		listDifference("entries", entries(restored.Snapshot()), entries(original.Snapshot())))
+	return cmp.Or(treeDifference(restored, want), listDifference("entries", entries(restored.Snapshot()), entries(original.Snapshot())))
 }
 
 // backupDifference exports a tree, loads it into a new one in parts, and compares the result with the
@@ -169,8 +172,7 @@ func backupDifference(original *tree.Tree, before *state) (d *difference) {
 	if len(parts) > 1 { // The tree has more than the built-in znodes, which another backup must not replace.
 		d = cmp.Or(d, differ("LoadStatus.Error", loaded.Apply(tree.Load{Backup: "other", Part: 1}).(tree.LoadStatus).Error, tree.NotEmptyError))
 	}
-	d = cmp.Or(d, treeDifference(loaded, &t.state), differ("Zxid is higher", loaded.Zxid > original.Zxid, true),
-		differ("Time", loaded.Time, original.Time), differ("containers and TTL znodes", loaded.Owned.Count, original.Owned.Count))
+	d = cmp.Or(d, treeDifference(loaded, &t.state), differ("Zxid is higher", loaded.Zxid > original.Zxid, true), differ("Time", loaded.Time, original.Time))
 	loaded.CountQuotas() // An import from ZooKeeper ends with this.
 	for _, n := range t.znodes {
 		if path, isUsage := usageSubject(n.path); isUsage {

@@ -37,8 +37,25 @@ type serverClock struct {
 	lastContact time.Duration
 	// renewed holds, at a leader, when it last learned that the client of each session was alive.
 	renewed map[int64]time.Duration
-	// queueLength is how many operations of the server waited for the log after its last step.
-	queueLength int
+	// oldestQueued identifies the first of the server's operations that wait for the log.
+	oldestQueued queuedOperation
+	// stall measures for how long that operation has waited.
+	stall stall
+}
+
+// queuedOperation identifies a client's request or, by its secret, a request for a session.
+type queuedOperation struct {
+	from   attachment
+	number uint64
+	secret string
+}
+
+// stall measures for how long something has made no progress in a calm period. It also counts the
+// ticks of the waiting server, whose clock may be slower than the leader's.
+type stall struct {
+	// since is the calm time (see calmPeriod) of the last progress or disturbance.
+	since time.Duration
+	ticks int
 }
 
 // calmPeriod tracks for how long the ensemble has had no fault, one leader, and prompt commits.
@@ -132,19 +149,20 @@ func (c *Checker) checkTiming(s *server, before int64) {
 		clear(s.renewed)
 		c.disturb()
 	}
-	if len(s.node.Queue) < s.queueLength { // The server's requests make progress.
-		for _, conn := range s.connections {
-			conn.waitingSince = c.calmTime
+	if len(s.node.Queue) > 0 {
+		first := &s.node.Queue[0]
+		if oldest := (queuedOperation{attachment{first.Session, first.Attachment}, first.Number, first.Operation.Secret}); oldest != s.oldestQueued {
+			s.oldestQueued, s.stall = oldest, stall{since: c.calmTime}
 		}
 	}
-	s.queueLength = len(s.node.Queue)
 }
 
 // checkTick checks what a server has done at a tick.
 func (c *Checker) checkTick(s *server, before int64) {
 	if !s.hasGoneBack {
 		c.checkTouches(s)
-		c.checkConnectionTimeouts(s)
+		s.findTimedOutConnections()
+		c.checkStalls(s)
 	}
 	if !s.isLeader() {
 		return
@@ -194,25 +212,45 @@ func (c *Checker) checkTouches(s *server) {
 	}
 }
 
-// checkConnectionTimeouts checks the connections that a server has kept at a tick. A server that
-// is cut off must disconnect a client before the session can expire, and a calm one must answer.
-func (c *Checker) checkConnectionTimeouts(s *server) {
-	options := &s.node.Options
+// findTimedOutConnections marks the connections that a server should have closed at this tick. A server
+// that is cut off must disconnect a client before the client's session can expire.
+func (s *server) findTimedOutConnections() {
 	for _, conn := range s.connections {
-		timeout := milliseconds(s.timeoutFor(conn))
-		isWaiting := conn.session == 0 || len(conn.pending) > 0 && !slices.ContainsFunc(conn.pending, isReconfig)
-		switch {
-		case conn.readOnly != nil:
-			if s.clock-conn.lastHeard > timeout {
-				conn.closeReason = zookeeper.ReasonReadOnlyTimeout
-			}
-		case s.clock-max(s.lastContact, conn.openedAt) > timeout/3:
+		switch timeout := milliseconds(s.timeoutFor(conn)); {
+		case conn.readOnly != nil && s.clock-conn.lastHeard > timeout:
+			conn.closeReason = zookeeper.ReasonReadOnlyTimeout
+		case conn.readOnly == nil && s.clock-max(s.lastContact, conn.openedAt) > timeout/3:
 			conn.closeReason = zookeeper.ReasonNoLeader
-		case !isWaiting || s.zxid < c.lastZxid():
-		case c.calmFor(conn.waitingSince) > timeout+milliseconds(options.MinSessionTimeout)+2*slackTicks*options.Tick:
-			c.violate(i18n.New("zkmodel.stalled", "Server", c.name(s.id), "Client", c.name(conn.client), "Duration", c.calmFor(conn.waitingSince)))
 		}
 	}
+}
+
+// checkStalls checks at a tick that a server that is up to date gets its operations committed in a
+// calm period, and that no request has been forgotten.
+func (c *Checker) checkStalls(s *server) {
+	isCurrent := s.leader != 0 && s.zxid == c.lastZxid()
+	isNear := s.clock-s.node.LeaderConfirmedAt <= commitTicks*s.node.Options.Tick // The link to the leader is fast.
+	isStalled := c.extendStall(s, &s.stall, isNear && len(s.node.Queue) > 0, 0)
+	for _, conn := range s.connections {
+		isWaiting := conn.session == 0 || len(conn.pending) > 0
+		isForgotten := c.extendStall(s, &conn.stall, isWaiting && isNear && len(s.node.Queue) == 0, milliseconds(s.timeoutFor(conn)))
+		if isCurrent && (isForgotten || isStalled && isWaiting) {
+			c.violate(i18n.New("zkmodel.stalled", "Server", c.name(s.id), "Client", c.name(conn.client), "Duration", c.calmFor(min(s.stall.since, conn.stall.since))))
+		}
+	}
+}
+
+// extendStall counts a tick of a server that may be waiting, and reports whether it has waited for too
+// long. A server submits its operations again after half of the shortest session timeout, or 10 ticks.
+// It gets that time, some slack, and the given extra time.
+func (c *Checker) extendStall(s *server, wait *stall, isWaiting bool, extra time.Duration) bool {
+	if !isWaiting || wait.since < c.calmSince {
+		*wait = stall{since: c.calmTime}
+	}
+	wait.ticks++
+	options := &s.node.Options
+	limit := max(milliseconds(options.MinSessionTimeout)/2, 10*options.Tick) + slackTicks*options.Tick + extra
+	return min(c.calmFor(wait.since), time.Duration(wait.ticks)*options.Tick) > limit
 }
 
 // checkExpiryIsTimely checks that no session outlives its silent client in a calm period. A server
@@ -249,9 +287,9 @@ func (c *Checker) checkConfigIsTimely(leader *server) {
 		return
 	}
 	servers, ok := parseConfiguration(c.stateAt(c.lastZxid()).get(configPath).data)
-	if voters := servers.voters(); !ok || slices.Equal(voters, c.voters) {
+	if voters, want := servers.voters(), c.voters[len(c.voters)-1]; !ok || slices.Equal(voters, want) {
 		c.configSince = c.calmTime
 	} else if c.calmFor(c.configSince) > 2*slackTicks*options.Tick {
-		c.violate(i18n.New("zkmodel.wrong-voters", "Got", fmt.Sprint(voters), "Want", fmt.Sprint(c.voters), "Duration", c.calmFor(c.configSince)))
+		c.violate(i18n.New("zkmodel.wrong-voters", "Got", fmt.Sprint(voters), "Want", fmt.Sprint(want), "Duration", c.calmFor(c.configSince)))
 	}
 }

@@ -182,11 +182,11 @@ func (c *Checker) executeWatchRequest(s *server, conn *connection, r *zookeeper.
 func (c *Checker) restoreWatches(s *server, conn *connection, w *zookeeper.WatchRequest, zxid int64) {
 	fire := func(kind tree.ChangeKind, path string) {
 		event := zookeeper.WatchEvent{Zxid: -1, Change: tree.Change{Kind: kind, Path: path}}
-		if len(conn.restoreEvents) == 0 || !isSameEvent(conn.restoreEvents[0], event) {
+		if at := slices.IndexFunc(conn.restoreEvents, func(sent zookeeper.WatchEvent) bool { return isSameEvent(sent, event) }); at >= 0 {
+			conn.restoreEvents = slices.Delete(conn.restoreEvents, at, at+1)
+		} else {
 			c.violateMissingEvent(s, conn, event, zxid)
-			return
 		}
-		conn.restoreEvents = conn.restoreEvents[1:]
 	}
 	now := c.stateAt(zxid)
 	for _, path := range w.Data {

@@ -16,9 +16,8 @@ func fuzzerRecipe() Recipe {
 	return Recipe{
 		Name: "fuzzer", Summary: "sends random requests from ZooKeeper's whole API, whose results are compared with a model",
 		Parameters: []protocols.Parameter{
-			{Name: fuzzer.FeaturesParameter, Default: "random", Help: "the parts of the API that fuzzers use, separated by spaces, such as \"multi acl watch\"; all; or random for a subset that depends on the seed"},
+			{Name: fuzzer.FeaturesParameter, Default: "random", Help: "the parts of the API that fuzzers use, such as multi,acl,watch; all; or random for a subset that depends on the seed"},
 			{Name: "fuzzRate", Default: "4", Help: "mean number of actions of a fuzzer in a tick"},
-			{Name: "fuzzUntil", Default: "0", Help: "tick from which fuzzers only keep their sessions alive; 0 for never"},
 		},
 		SummaryFields: []string{"session=Session", "last zxid=LastZxid"},
 		Types:         protocols.Types{"fuzzer.Client": (*fuzzer.Client)(nil)},
@@ -30,7 +29,7 @@ func fuzzerRecipe() Recipe {
 func newFuzzer(env *Environment) protocols.Node {
 	env.Require(env.IsZooKeeper, "the application fuzzer needs the protocol zookeeper, zookeeper-paxos or zookeeper-primarybackup")
 	c := &fuzzer.Client{
-		Self: env.Self, Servers: env.Servers, Tick: env.Tick, Until: env.Ticks("fuzzUntil", 0),
+		Self: env.Self, Servers: env.Servers, Tick: env.Tick,
 		Interval: env.Tick / time.Duration(max(1, env.Between("fuzzRate", 1, 1000))),
 	}
 	switch names := env.Parameters[fuzzer.FeaturesParameter]; names {
@@ -38,11 +37,11 @@ func newFuzzer(env *Environment) protocols.Node {
 	case "all":
 		c.Features = fuzzer.Features()
 	default:
-		for name := range strings.FieldsSeq(names) {
-			c.Features = append(c.Features, fuzzer.Feature(name))
+		for name := range strings.SplitSeq(names, ",") {
+			c.Features = append(c.Features, fuzzer.Feature(strings.TrimSpace(name)))
 		}
-		if len(c.Features) == 0 || slices.ContainsFunc(c.Features, func(f fuzzer.Feature) bool { return !slices.Contains(fuzzer.Features(), f) }) {
-			env.Fail(fuzzer.FeaturesParameter, fmt.Sprintf("random, all, or some of %v", fuzzer.Features()))
+		if slices.ContainsFunc(c.Features, func(f fuzzer.Feature) bool { return !slices.Contains(fuzzer.Features(), f) }) {
+			env.Fail(fuzzer.FeaturesParameter, fmt.Sprintf("random, all, or a comma-separated list of some of %v", fuzzer.Features()))
 		}
 	}
 	return c

@@ -17,6 +17,9 @@
 //   - session.go is the client library for nodes that use the service, and client.go is an
 //     application that stores keys. Package recipes has other applications, such as locks.
 //
+// Package fuzzer has a client that sends random requests from the whole API, and package
+// checker/zkmodel compares the servers with a sequential model.
+//
 // # Invariants
 //
 //   - single-system-image: no response shows a client an older state than an earlier response;

@@ -1,7 +1,9 @@
 package zookeeper
 
 import (
+	"fmt"
 	"maps"
+	"strings"
 
 	"quorumlab/protocols"
 )
@@ -14,7 +16,20 @@ func sweepValues(replicator protocols.Protocol) map[string]string {
 	values := map[string]string{}
 	maps.Copy(values, replicator.Lab.SweepValues)
 	maps.Copy(values, map[string]string{
-		"minSessionTimeout":  "10 20",
+		"minSessionTimeout": "10 20",
+		"maxSessionTimeout": "20 20 40 400",
+		"containerInterval": "1 4 10",
+		"enforceQuota":      "no yes yes",
+		"readOnly":          "no yes yes",
+		"reconfigure":       "no yes yes",
+		"servers":           sweepServers(),
+		"fuzzRate":          "1 2 4 8",
+		// With random, each fuzzer draws its own features. The lists let all work on one topic.
+		"fuzzFeatures": "random random random random random all " +
+			"multi,ephemeral,sequential,container,ttl,large,quota,close,list " +
+			"watch,persistent-watch,acl,pipeline,reconnect,multi,list " +
+			"read-only,ephemeral,move,reconnect,expire,close,acl,watch " +
+			"reconfigure,invalid,pipeline,reconnect,sync",
 		"operationsPerEntry": "1 2 1000",
 		"ttl":                "10 20",
 		"hold":               "1 5 25",
@@ -28,9 +43,21 @@ func sweepValues(replicator protocols.Protocol) map[string]string {
 	return values
 }
 
-// sweepApplications returns the sets of applications that generated runs draw from.
+// sweepServers returns addresses for the servers of the largest generated cluster. In a smaller one,
+// the rest are observers that never connect.
+func sweepServers() string {
+	var lines []string
+	for id := 1; id <= 9; id++ {
+		lines = append(lines, fmt.Sprintf("server.%d=s%[1]d:2888:3888;s%[1]d:2181", id))
+	}
+	return strings.Join(lines, ",")
+}
+
+// sweepApplications returns the sets of applications that generated runs draw from. Two runs in three
+// have fuzzers, which reach all of the servers' code. The others test the client library and recipes.
 func sweepApplications() []map[string]int {
-	return []map[string]int{{"web": 3}, {"web": 2, "lock": 3, "resource": 1}}
+	fuzzers := map[string]int{"fuzzer": 4}
+	return []map[string]int{fuzzers, fuzzers, fuzzers, fuzzers, {"web": 3}, {"web": 2, "lock": 3, "resource": 1}}
 }
 
 // guarantees returns a function that says what the service promises with a given configuration, if
@@ -40,6 +67,7 @@ func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.
 		if replicator.Lab.Guarantees != nil {
 			g = replicator.Lab.Guarantees(config)
 		}
+		g.Extra = append(g.Extra, "zookeeper-model")
 		// An application that is paused, or whose clock is wrong, may not know that it has lost its lock.
 		g.Conditional = append(g.Conditional, "lock")
 		g.ToleratedFaults = []string{"crash", "partition", "slow", "disk", "links", "membership", "handover"}

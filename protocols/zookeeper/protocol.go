@@ -62,6 +62,9 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		if err != nil {
 			return nil, err
 		}
+		if options.ReconfigEnabled && !replicator.SupportsReconfigure {
+			return nil, &protocols.ParameterError{Name: "reconfigure", Value: "yes", Must: "no, because " + replicator.Name + " cannot change its members"}
+		}
 		state, ok := config.Machine.(*tree.Tree)
 		if !ok {
 			return nil, fmt.Errorf("the state machine must be a *tree.Tree, not %T", config.Machine)

@@ -24,8 +24,8 @@ const (
 	ReasonAuthFailed Reason = "auth_failed"
 	// ReasonUnimplemented means that the client requested an operation that the server lacks.
 	ReasonUnimplemented Reason = "unimplemented_operation"
-	// ReasonNoLeader means that the server has no leader, or that none has answered it for a third
-	// of the session timeout.
+	// ReasonNoLeader means that the server has no leader, that none has answered it for a third of
+	// the session timeout, or that a reconfig request has had no answer for the whole timeout.
 	ReasonNoLeader Reason = "no_leader"
 	// ReasonLeaderChanged means that the leader changed while the client was read-only or was
 	// changing the members.

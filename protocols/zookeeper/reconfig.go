@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -76,10 +77,12 @@ func (s *Server) onReconfigRequest(now time.Duration, client protocols.NodeID, c
 		code = tree.Unimplemented // A standalone ZooKeeper responds in the same way.
 	}
 	if code != tree.OK {
+		s.Connections[client] = *c
 		s.respond(client, c, request, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: code}, out)
 		return
 	}
 	c.Pending = append(c.Pending, PendingRequest{Request: *request, Op: tree.Reconfigure, Number: c.Number + 1})
+	c.ReconfigSentAt = now
 	s.Connections[client] = *c
 	change := ForwardReconfig{
 		Entry: tree.Entry{Session: c.Session, Attachment: c.Attachment, Number: c.Number + 1}, Change: request.Reconfig,
@@ -106,7 +109,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 	specs, _ := parseSpecs(text)
 	code := tree.OK
 	switch {
-	case s.Reconfig.Request != 0:
+	case s.isChangingConfig(now), s.wantedConfig() != text: // The request would build on an outdated text.
 		code = tree.ReconfigInProgress
 	case m.Change.FromVersion != -1 && m.Change.FromVersion != version:
 		code = tree.BadVersion
@@ -123,7 +126,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 	m.Entry.Operation = tree.Operation{Op: tree.Reconfigure, Data: formatSpecs(specs)}
 	voters := votersOf(specs)
 	if slices.Equal(voters, s.Members) {
-		s.proposeBatch(now, []tree.Entry{m.Entry}, out)
+		s.proposeConfig(now, m.Entry, out)
 		return
 	}
 	s.Reconfig = PendingReconfig{Request: s.nextRequestID(), From: from, Entry: m.Entry}
@@ -139,11 +142,23 @@ func (s *Server) finishReconfig(now time.Duration, out *protocols.Effects) {
 	c := s.Reconfig
 	s.Reconfig = PendingReconfig{}
 	if c.Refusal != "" {
-		s.rejectReconfig(now, c.From, c.Entry, codeByRefusal[c.Refusal], out)
+		s.rejectReconfig(now, c.From, c.Entry, cmp.Or(codeByRefusal[c.Refusal], tree.NewConfigNoQuorum), out)
 		return
 	}
-	s.ConfigWrittenAt = now
-	s.proposeBatch(now, []tree.Entry{c.Entry}, out)
+	s.proposeConfig(now, c.Entry, out)
+}
+
+// proposeConfig proposes the entry that writes a client's membership change to /zookeeper/config.
+func (s *Server) proposeConfig(now time.Duration, entry tree.Entry, out *protocols.Effects) {
+	request := s.batchRequest(now, []tree.Entry{entry})
+	s.ConfigWrittenAt, s.ConfigRequest = now, request.Request
+	s.stepReplicator(now, request, out)
+}
+
+// isChangingConfig reports whether the leader is making a client's membership change, or has yet to
+// apply it to /zookeeper/config. A proposal that outlasts every session timeout is presumed lost.
+func (s *Server) isChangingConfig(now time.Duration) bool {
+	return s.Reconfig.Request != 0 || s.ConfigRequest != 0 && now-s.ConfigWrittenAt <= time.Duration(s.Options.MaxSessionTimeout)*time.Millisecond
 }
 
 // rejectReconfig reports that a client's membership change failed with code. origin is the server
@@ -180,9 +195,18 @@ func (c Connection) awaitsReconfig() bool {
 // writeConfig proposes a write to /zookeeper/config if that znode does not list the current voters.
 // Only the leader calls it.
 func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
-	if len(s.Options.Specs) == 0 || s.Reconfig.Request != 0 || s.ConfigWrittenAt != 0 && now-s.ConfigWrittenAt <= retryTicks*s.Options.Tick {
+	if len(s.Options.Specs) == 0 || s.isChangingConfig(now) || s.ConfigWrittenAt != 0 && now-s.ConfigWrittenAt <= retryTicks*s.Options.Tick {
 		return
 	}
+	text, _ := s.tree().Configuration()
+	if wanted := s.wantedConfig(); wanted != text {
+		s.ConfigWrittenAt = now
+		s.proposeBatch(now, []tree.Entry{{Operation: tree.Operation{Op: tree.Reconfigure, Data: wanted}}}, out)
+	}
+}
+
+// wantedConfig returns the list of servers in /zookeeper/config, corrected to have the current voters.
+func (s *Server) wantedConfig() string {
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)
 	var next []ServerSpec
@@ -202,10 +226,7 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 		}
 	}
 	slices.SortFunc(next, func(a, b ServerSpec) int { return int(a.ID) - int(b.ID) })
-	if wanted := formatSpecs(next); wanted != text {
-		s.ConfigWrittenAt = now
-		s.proposeBatch(now, []tree.Entry{{Operation: tree.Operation{Op: tree.Reconfigure, Data: wanted}}}, out)
-	}
+	return formatSpecs(next)
 }
 
 // Voters returns the IDs of the current voters, in increasing order. If change is a valid

@@ -160,3 +160,61 @@ func TestConfigIsWrittenBeforeClientsRead(t *testing.T) {
 		t.Errorf("%d leads, the configuration is %q", b.server.Leader, text)
 	}
 }
+
+// TestConcurrentReconfigsLoseNoChange checks that a reconfig request is refused while an earlier change
+// has not reached /zookeeper/config. It would otherwise build on the old list, and undo that change.
+func TestConcurrentReconfigsLoseNoChange(t *testing.T) {
+	second := ReconfigRequest{Joining: "server.8=e:1:2:observer;8", FromVersion: -1}
+	reconfig := func(change ReconfigRequest) protocols.Event {
+		return protocols.Received{From: 5, Message: Request{Xid: 1, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: change}}
+	}
+	for name, first := range map[string]protocols.Event{
+		"observer": reconfig(ReconfigRequest{Joining: "server.9=d:1:2:observer;9", FromVersion: -1}),
+		"voter":    reconfig(ReconfigRequest{Leaving: "3", FromVersion: -1}),
+		"operator": protocols.Requested{Client: 7, Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 2}}},
+	} {
+		b := newReconfigFixture(t)
+		b.enter(5, true)
+		b.enter(6, true)
+		b.step(first)
+		if result := b.change(6, second); result.Code != tree.ReconfigInProgress {
+			t.Errorf("%s: the second change has the result %+v", name, result)
+		}
+	}
+}
+
+// TestLostReconfigClosesConnection checks that a client does not wait for ever if its reconfig request
+// is lost on the way to a leader that stays in office.
+func TestLostReconfigClosesConnection(t *testing.T) {
+	b := newReconfigFixture(t)
+	b.enter(5, true)
+	b.server.Leader = 2
+	b.server.Replicator = &fakeFollower{fakeLog: b.log, by: 2}
+	b.step(protocols.Received{From: 5, Message: Request{Xid: 1, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: ReconfigRequest{Leaving: "3", FromVersion: -1}}})
+	for range 5 { // This is the session timeout.
+		b.tick()
+	}
+	if len(b.got[5]) > 0 {
+		t.Errorf("within its session timeout the client gets %+v", b.got[5])
+	}
+	b.tick()
+	if _, closed := b.next(5).(CloseConnection); !closed {
+		t.Error("the client waits")
+	}
+}
+
+// TestRefusedReconfigKeepsSessionAlive checks that a reconfig request counts as a sign of life even if
+// reconfiguration is disabled.
+func TestRefusedReconfigKeepsSessionAlive(t *testing.T) {
+	b := newFixture(t)
+	session := b.connect(5, "secret").Session
+	for range 10 { // The session timeout is 2 s.
+		b.now += 500 * time.Millisecond
+		b.call(5, tree.Operation{Op: tree.Reconfigure}, false)
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+		b.commit()
+	}
+	if _, open := b.server.tree().Sessions[session]; !open {
+		t.Error("the session has expired")
+	}
+}

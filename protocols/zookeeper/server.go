@@ -118,12 +118,14 @@ func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *p
 }
 
 // onOwnReply handles the wrapped consensus node's reply to a request that the server made for
-// itself. Such a request changes the membership, deletes empty containers and expired znodes, or
+// itself. Such a request changes or publishes the membership, deletes empty containers and expired znodes, or
 // checks that the leader has a quorum.
 func (s *Server) onOwnReply(reply protocols.Reply) {
 	switch reply.Request {
 	case s.Reconfig.Request:
 		s.Reconfig.HasReply, s.Reconfig.Refusal = true, reply.Refusal
+	case s.ConfigRequest:
+		s.ConfigRequest = 0
 	case s.DeletionRequest:
 		s.DeletionRequest = 0
 	default:
@@ -147,7 +149,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		s.InFlight = 0 // The batch in flight may be lost. Submitting it again is safe.
 		s.Deadlines, s.DeletionCandidates = nil, nil
 		s.Deletions, s.DeletionRequest = nil, 0
-		s.Reconfig, s.ConfigWrittenAt = PendingReconfig{}, 0
+		s.Reconfig, s.ConfigWrittenAt, s.ConfigRequest = PendingReconfig{}, 0, 0
 		// The outcome of a pending reconfiguration is unknown. Read-only clients reconnect to get
 		// full service.
 		s.closeConnections(Connection.awaitsReconfig, ReasonLeaderChanged, out)

@@ -53,6 +53,8 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 			}
 		case now-max(s.LeaderConfirmedAt, c.ConnectedAt) > c.Timeout/3:
 			s.closeConnection(id, ReasonNoLeader, out)
+		case c.awaitsReconfig() && now-c.ReconfigSentAt > c.Timeout: // The request or its outcome may have been lost.
+			s.closeConnection(id, ReasonNoLeader, out)
 		case c.Session != 0 && now-c.LastHeard <= c.Timeout/3:
 			heard = append(heard, c.Session)
 			s.respondToHeartbeats(id, &c, out)

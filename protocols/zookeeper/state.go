@@ -78,6 +78,9 @@ type Server struct {
 	Deletions []tree.Entry
 	// DeletionRequest is the request ID of the batch of deletions in flight, or 0 if there is none.
 	DeletionRequest uint64
+	// ConfigRequest is the request ID of the write to /zookeeper/config that the leader has proposed for
+	// a client's membership change, or 0 if none is in flight.
+	ConfigRequest uint64
 }
 
 // Options holds the parameters of a Server.
@@ -129,6 +132,8 @@ type Connection struct {
 	// Identities are the client's identities on a read-only connection. On other connections the
 	// tree stores them with the session.
 	Identities []tree.Identity
+	// ReconfigSentAt is when the client's latest reconfig request was passed to the leader.
+	ReconfigSentAt time.Duration
 }
 
 // PendingRequest is a client's request that the server has not responded to yet.

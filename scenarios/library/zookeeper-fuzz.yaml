@@ -11,7 +11,6 @@ source: "Apache ZooKeeper: Programmer's Guide; Groce, Zhang, Eide, Chen, Regehr,
 protocol: zookeeper
 applications: {fuzzer: [ann, bob, kim]}
 parameters:
-  fuzzUntil: 90
   maxSessionTimeout: 20
   containerInterval: 4
   enforceQuota: "yes"
@@ -27,7 +26,7 @@ timeline:
     ask: "The leader has crashed while writes were in flight. How does the model know which of them took effect?"
     answer: "From the log. A write counts if some server has applied it, whether or not its client got a response."
   - {at: 5s, restart: all}
-until: 14s
+until: 10s
 swarm: {faults: [crash, pause, slow, disk, partition, links, clock], from: 1s, until: 7s}
 
 expect:

@@ -29,8 +29,6 @@ type Client struct {
 	Tick time.Duration
 	// Interval is the mean time between two actions.
 	Interval time.Duration
-	// Until is the time from which the client only keeps its session alive, or 0 if it never stops.
-	Until time.Duration
 	// Features are the optional parts of the API that the client uses. If the list is empty when
 	// the client starts, the client draws a subset of them.
 	Features []Feature
@@ -67,8 +65,10 @@ type Client struct {
 	LastXid int32
 	// Pending holds the requests on the current connection that have no response yet, in order.
 	Pending []PendingRequest
-	// WaitingSince is when the server last responded, or when the client began to wait for it.
-	WaitingSince time.Duration
+	// LastHeard is when the server last responded, or when the client began to wait for it.
+	LastHeard time.Duration
+	// LastProgress is like LastHeard, except that responses to pings do not count.
+	LastProgress time.Duration
 	// LastSent is when the client last sent a request.
 	LastSent time.Duration
 	// SilentUntil is the time before which the client sends nothing at all.
@@ -97,6 +97,9 @@ const (
 	pendingMax = 24
 	// discoveredMax limits the length of Client.Discovered.
 	discoveredMax = 6
+	// stallTicks is how long, besides its session timeout, the client waits for a response from a
+	// server that answers its pings. That is long enough for the checker to notice a lost request.
+	stallTicks = 60
 )
 
 // timerAction fires when the client takes its next action.
@@ -115,7 +118,7 @@ func (c *Client) Step(now time.Duration, event protocols.Event, out *protocols.E
 		c.Actions++
 		c.Random = mix(c.Seed + c.Actions)
 		c.act(now, out)
-		if c.Server == 0 || c.isIdle(now) {
+		if c.Server == 0 || now < c.IdleUntil {
 			out.SetTimer(timerAction, c.Tick/2, c.Tick)
 		} else {
 			out.SetTimer(timerAction, 0, 2*c.Interval)
@@ -141,28 +144,24 @@ func (c *Client) start(now time.Duration) {
 	}
 }
 
-// isIdle reports whether the client sends nothing but pings at the given time.
-func (c *Client) isIdle(now time.Duration) bool {
-	return now < c.IdleUntil || c.Until != 0 && now >= c.Until
-}
-
 // act takes one random action.
 func (c *Client) act(now time.Duration, out *protocols.Effects) {
 	if c.Connected && len(c.Pending) == 0 {
-		c.WaitingSince = now
+		c.LastHeard, c.LastProgress = now, now
 	}
 	switch {
 	case now < c.SilentUntil:
 	case c.Server == 0:
 		c.connect(now, out)
-	case now-c.WaitingSince > c.Timeout*2/3:
+	case now-c.LastHeard > c.Timeout*2/3, now-c.LastProgress > c.Timeout+stallTicks*c.Tick:
+		if !c.Connected {
+			c.Timeout += c.Timeout / 4 // The ensemble may be too slow for the timeout.
+		}
 		out.Send(c.Server, zookeeper.CloseConnection{})
 		c.connect(now, out)
 	case !c.Connected:
-	case c.isIdle(now), len(c.Pending) >= pendingMax:
-		if now-c.LastSent >= c.Timeout/4 {
-			c.send(now, ping(), out)
-		}
+	case now < c.IdleUntil, len(c.Pending) >= pendingMax:
+		c.keepAlive(now, out)
 	case c.oneIn(12) && c.disturbSession(now, out):
 	default:
 		count := 1
@@ -174,6 +173,18 @@ func (c *Client) act(now time.Duration, out *protocols.Effects) {
 				c.send(now, request, out)
 			}
 		}
+	}
+}
+
+// keepAlive sends a sign of life if the client has been silent for a quarter of its session timeout.
+func (c *Client) keepAlive(now time.Duration, out *protocols.Effects) {
+	switch {
+	case now-c.LastSent < c.Timeout/4:
+	case c.uses(pipelining, 3): // A real server's port sends this in place of a throttled client's ping.
+		c.LastSent = now
+		out.Send(c.Server, zookeeper.Backlogged{})
+	default:
+		c.send(now, ping(), out)
 	}
 }
 
@@ -220,10 +231,10 @@ func (c *Client) sendSome(now time.Duration, out *protocols.Effects) {
 
 // connect asks a random server to open a session or to resume the current one.
 func (c *Client) connect(now time.Duration, out *protocols.Effects) {
-	c.Server, c.Connected, c.Pending, c.WaitingSince = pick(c, c.Servers...), false, nil, now
+	c.Server, c.Connected, c.Pending, c.LastHeard, c.LastProgress = pick(c, c.Servers...), false, nil, now, now
 	c.Secret = fmt.Sprintf("%d-%x-%d", c.Self, uint32(c.Seed), c.Actions)
 	requested := pick[time.Duration](c, 0, 10, 10, 12, 15, 20, 1000) * c.Tick
-	c.Timeout = min(max(requested, c.Timeout, 10*c.Tick), 30*c.Tick)
+	c.Timeout = max(c.Timeout, 10*c.Tick)
 	request := zookeeper.ConnectRequest{
 		LastZxid: c.LastZxid, Timeout: int32(requested.Milliseconds()), Session: c.Session, Password: c.Password, Secret: c.Secret,
 		ReadOnly: c.has(readOnlyMode) && !c.oneIn(4), Identities: []tree.Identity{{Scheme: "ip", ID: fmt.Sprintf("10.0.%d.%d", c.Self%2, c.Self%4)}},
@@ -282,8 +293,8 @@ func (c *Client) receive(now time.Duration, message protocols.Message, out *prot
 			c.disconnect(now)
 		}
 	case zookeeper.Response:
-		if len(c.Pending) > 0 && c.Pending[0].Xid == m.Xid {
-			c.LastZxid, c.WaitingSince = max(c.LastZxid, m.Zxid), now
+		if c.LastHeard = now; len(c.Pending) > 0 && c.Pending[0].Xid == m.Xid {
+			c.LastZxid, c.LastProgress = max(c.LastZxid, m.Zxid), now
 			c.remember(c.Pending[0].Path, &m.Result)
 			c.Pending = slices.Delete(c.Pending, 0, 1)
 		}
@@ -299,12 +310,9 @@ func (c *Client) onConnectResponse(now time.Duration, m zookeeper.ConnectRespons
 		}
 		return
 	}
-	c.Connected, c.Session, c.Password, c.WaitingSince = true, m.Session, m.Password, now
+	c.Connected, c.Session, c.Password, c.LastHeard, c.LastProgress = true, m.Session, m.Password, now, now
 	c.Timeout = time.Duration(m.Timeout) * time.Millisecond
 	out.Note(protocols.Note{Kind: zookeeper.Connected, Term: uint64(m.Session), Slot: uint64(m.Timeout)})
-	if c.isIdle(now) {
-		return
-	}
 	if c.uses(accessControl, 2) {
 		c.send(now, c.drawLogin(), out)
 	}

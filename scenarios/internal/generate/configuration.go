@@ -86,6 +86,9 @@ func (d *draft) drawNodes() {
 		voters = max(1, nodes-spares)
 	}
 	d.config = protocols.Config{Self: 1, Tick: 50 * time.Millisecond}
+	if d.applications != nil { // A service has delays in seconds, which a short run outlasts only with long ticks.
+		d.config.Tick *= pick[time.Duration](d, 1, 8)
+	}
 	if tick, err := time.ParseDuration(d.fixed["cluster.tick"]); err == nil && tick >= time.Millisecond {
 		d.config.Tick = tick
 	}

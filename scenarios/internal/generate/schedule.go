@@ -121,6 +121,9 @@ func (d *draft) expect(run *spec.Run) {
 	if d.isOverloaded {
 		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
 	}
+	if _, hasClients := d.applications[clientApplication]; len(d.applications) > 1 || d.applications != nil && !hasClients {
+		waived = slices.Concat(waived, []string{property.Convergence}) // The other applications write until the end.
+	}
 	_, isReplica := protocols.As[protocols.Replica](d.node)
 	if isReplica && !d.protocol.Sharded && !slices.Contains(waived, property.Convergence) {
 		expected[property.Convergence] = spec.Holds

@@ -22,3 +22,4 @@ zkmodel.not-expired: "Session {{.Session}} with a timeout of {{.Timeout}} is sti
 zkmodel.not-touched: "{{.Server}} has heard from {{.Client}}, but did not tell the leader at its next tick, so the session may expire early."
 zkmodel.wrongly-touched: "{{.Server}} told the leader that {{.Client}} is alive, although it has heard nothing from it for {{.Silence}}."
 zkmodel.not-deleted: "The empty container or expired TTL znode {{.Path}} still exists after {{.Duration}}, although the ensemble was healthy."
+zkmodel.wrong-client: "{{.Client}}'s client library has {{.Field}} = {{.Got}}, but the model expects {{.Want}}."

@@ -21,3 +21,4 @@ zkmodel.not-expired: "集群正常，且客户端已沉默 {{.Duration}}，但�
 zkmodel.not-touched: "{{.Server}} 收到了 {{.Client}} 的消息，却没有在下一个节拍告知领导者，会话可能因此提前过期。"
 zkmodel.wrongly-touched: "{{.Server}} 已有 {{.Silence}} 没有收到 {{.Client}} 的消息，却告知领导者它仍然存活。"
 zkmodel.not-deleted: "集群正常，但空的容器节点或已过期的 TTL 节点 {{.Path}} 在 {{.Duration}} 后仍然存在。"
+zkmodel.wrong-client: "{{.Client}} 的客户端库中 {{.Field}} = {{.Got}}，但模型预期 {{.Want}}。"
