@@ -35,6 +35,9 @@ const (
 	globalSection = 6
 	exportSection = 7
 	codeSection   = 10
+	dataSection   = 11
+	// dataCountSection is present if instructions may refer to data segments by their number.
+	dataCountSection = 12
 )
 
 // cursor reads the binary encoding of a WebAssembly module. It keeps the first error that occurs,
@@ -96,7 +99,8 @@ func extendVector(vector []byte, count uint64, entries []byte) (extended []byte,
 // addFuelMetering rewrites a WebAssembly module so that it counts its calls and loop iterations
 // against a budget, called fuel, and traps when the budget runs out. It adds two global variables:
 // the remaining fuel, which is exported, and a scratch value. A WASI program imports no globals, so
-// the new ones get the indices right after those that the module defines.
+// the new ones get the indices right after those that the module defines. It also joins the data
+// segments, so that the module starts faster.
 func addFuelMetering(module []byte) ([]byte, error) {
 	const header = "\x00asm\x01\x00\x00\x00"
 	rest, is := bytes.CutPrefix(module, []byte(header))
@@ -107,7 +111,7 @@ func addFuelMetering(module []byte) ([]byte, error) {
 	global := append(binary.AppendUvarint([]byte{0x7f, 0x01, 0x41}, fuelAtStart), 0x0b)
 	globals := slices.Repeat(global, 2)
 	c, out := &cursor{rest: rest}, []byte(header)
-	fuel, declared := uint64(0), false
+	fuel, declared, segmentsAreNumbered := uint64(0), false, false
 	for len(c.rest) > 0 {
 		id := c.bytes(1)[0]
 		content := c.bytes(c.number())
@@ -122,6 +126,12 @@ func addFuelMetering(module []byte) ([]byte, error) {
 				out = appendSized(append(out, globalSection), append([]byte{2}, globals...))
 			}
 			content, _ = extendVector(content, 1, binary.AppendUvarint(append(appendSized(nil, []byte(fuelName)), 0x03), fuel))
+		case dataCountSection:
+			segmentsAreNumbered = true
+		case dataSection:
+			if !segmentsAreNumbered {
+				content = joinDataSegments(content)
+			}
 		case codeSection:
 			code := &cursor{rest: content}
 			if content = meterFunctions(code, fuel); code.err != nil {

@@ -131,6 +131,22 @@ func TestArgumentsAreNotInstructions(t *testing.T) {
 	}
 }
 
+func TestDataSegmentsAreJoined(t *testing.T) {
+	segment := func(offset uint64, text string) []byte {
+		return appendSized(slices.Concat([]byte{0}, push(offset), []byte{0x0b}), []byte(text))
+	}
+	near := slices.Concat([]byte{3}, segment(104, "c"), segment(9000, "d"), segment(100, "ab"))
+	if got, want := joinDataSegments(near), slices.Concat([]byte{2}, segment(100, "ab\x00\x00c"), segment(9000, "d")); !slices.Equal(got, want) {
+		t.Errorf("the section is %q, want %q", got, want)
+	}
+	overlapping := slices.Concat([]byte{2}, segment(100, "ab"), segment(101, "c"))
+	for _, section := range [][]byte{overlapping, near[:len(near)-1], {1, 1, 1, 'x'}} {
+		if got := joinDataSegments(section); !slices.Equal(got, section) {
+			t.Errorf("%q became %q", section, got)
+		}
+	}
+}
+
 func TestBadExecutablesFail(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("they are shell scripts")

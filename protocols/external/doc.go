@@ -15,8 +15,7 @@
 // # The program's environment
 //
 //   - Every boot starts a new process, which receives `init` and, for broadcast, `topology`. Client
-//
-// requests are queued until it has replied to both. There is no disk, so a crash loses all state.
+//     requests are queued until it has replied to both. Without a disk, a crash loses all state.
 //   - Nodes have the names that the scenario gives them. Clients are c1, c2, …, and c0 sends `init`.
 //     A client sends each request to one node and never retries. Any node may send the reply.
 //   - The services lin-kv, seq-kv, lww-kv and lin-tso run on an extra node, which has the highest
@@ -26,13 +25,46 @@
 //     checkers as a protocols.Note. Maelstrom has neither.
 //   - Time is virtual. Computation takes no time, and a sleep takes at least a millisecond.
 //
+// # The disk
+//
+// With [Cluster.Disk], each node has the folder /data (package files). An fsync takes the simulated
+// disk's time, and the faults slow, hung, full, fail-fsync, lost and on-fsync apply.
+//
+//   - An fsync of a file covers its content and size, but not its name. That needs an fsync of the
+//     directory, whose own name needs one of its parent. A rename is atomic.
+//   - A crash of the process alone loses nothing, and makes nothing durable.
+//   - At a power failure the oldest `keep` unsynced changes survive, and the others are lost. With
+//     `torn`, the seed decides for each of those whether it is kept, lost or partly written. Changes
+//     are then reordered, except for those of one name or of one sector of 512 bytes. A sector is
+//     overwritten atomically, but an append may end at any byte or leave zeros.
+//   - A failed fsync returns EIO, or ENOSPC on a full disk, and its data is lost. The program runs
+//     until it next waits or exits, and is then stopped as by a crash. A bug that shows only in a
+//     second attempt is therefore not found.
+//   - Reads and writes take no time. They fail only when the files would exceed 256 MiB. Nothing is
+//     written back in the background until 64 MiB are unsynced. There are no links, locks,
+//     permissions or times, and synced data never rots.
+//
+// # Streams
+//
+// With [Cluster.Streams], programs can listen and dial (package streams), and all links are streams.
+//
+//   - Bytes arrive in order, but split at random places. A writer waits while the peer has 128 KiB
+//     to read. Each direction can be closed by itself.
+//   - A dial is refused if nobody listens, or if the peer is down or cut off. The latter takes twice
+//     the links' dial timeout.
+//   - Connections are reset when the peer's process dies. After a power failure they are silent
+//     until the survivor writes or the peer dials again; there is no keepalive.
+//   - A partition stalls them. They go on when it heals, or are reset after the links' stream timeout.
+//   - All connections between two nodes share one link. They therefore break together, and bytes on
+//     one never overtake bytes on another. Connections to the own node have no delay and no faults.
+//
 // # Cloning a node
 //
 // The state of a deterministic program is determined by its sequence of inputs. A node stores only
 // the length and hash of that sequence and a handle to its position in a tree of all sequences
 // seen so far, so cloning a node is cheap. A clone that receives the same input as the original
 // reads the output from the tree. A clone that receives different input replays its sequence in a
-// new process.
+// new process. The files and connections are rebuilt by the same replay.
 //
 // # Misbehaving programs
 //
