@@ -62,12 +62,24 @@ func (c *Checker) Count(a Action) uint64 { return c.counts[a] }
 // memory with the specification's variables. It implements sim.Observer.
 func (c *Checker) Observe(world *sim.World, s *sim.Step) {
 	setup := world.Setup()
-	if c.CheckStep(setup, s); !c.isChecked(setup, s) {
+	if c.CheckStep(setup, s); !c.isChecked(setup, s) || isHeartbeatOrRead(s.Event) {
 		return
 	}
 	if node, ok := protocols.As[*zab.Node](world.Nodes[s.Node-1].Node); ok {
 		c.record(setup, s, c.servers[s.Node-1].compareMemory(node, s.Event, c.options))
 	}
+}
+
+// isHeartbeatOrRead reports whether the event is a message about heartbeats or reads. Such messages
+// are frequent and concern no variable of the specification, so the memory is compared at the next
+// other step.
+func isHeartbeatOrRead(event protocols.Event) bool {
+	received, _ := event.(protocols.Received)
+	switch received.Message.(type) {
+	case zab.Ping, zab.Pong, zab.ReadIndex, zab.ReadIndexReply:
+		return true
+	}
+	return false
 }
 
 // isChecked reports whether s is the step of a server, and no deviation has been found so far.

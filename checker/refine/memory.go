@@ -10,7 +10,7 @@ import (
 
 // A Server is derived from a node's inputs and outputs alone, and a wrong value in the node's memory
 // may reach an output only much later, or never. Where the memory can be seen, as in the simulator,
-// it is therefore compared with the Server after every step.
+// it is therefore compared with the Server as the run proceeds.
 
 // comparison finds the first variable whose value in a node's memory the specification does not allow.
 type comparison struct {
