@@ -100,11 +100,15 @@ func weighFaults(allowed []spec.FaultKind, changesQuorums bool) (kinds []spec.Fa
 
 // limitDataLoss adapts run to a protocol that cannot repair a disk that has lost data. If its nodes
 // halt then, as they must, no progress is required. If it has no way to halt, it does not handle
-// such disks at all, and the faults are removed.
+// such disks at all, and the faults are removed. They are also removed from a cluster with one
+// voter, since replication promises nothing once the only copy is gone.
 func (d *draft) limitDataLoss(run *spec.Run) {
 	losesData := func(entry spec.Entry) bool {
 		fault, _ := entry.Action.(spec.DiskFault)
 		return fault.ReplacesDisk() || fault.CorruptsData()
+	}
+	if len(d.config.Voters()) == 1 && !d.protocol.Sharded {
+		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
 	}
 	if _, repairs := protocols.As[protocols.Repairable](d.node); repairs || d.protocol.Sharded || d.applications != nil || d.isFixed("swarm.faults") {
 		return

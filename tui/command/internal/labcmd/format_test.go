@@ -54,15 +54,19 @@ func TestExploreProgress(t *testing.T) {
 }
 
 func TestSweepProgress(t *testing.T) {
-	p := scenarios.SweepProgress{Done: 10, Total: 30, Failed: 1, Steps: 5_000_000}
-	want := `^<command.progress.seeds Done=10 Total=30 Failures=<command.count.failures Count=1> Rate=1,000,000 Elapsed=5s Left=10s>$`
-	if got := render.English(sweepProgress(p, 5*time.Second)); !rendertest.Says(got, want) {
-		t.Errorf("found %q, want %q", got, want)
+	p := scenarios.SweepProgress{Done: 10, Total: 30, Failed: 1, Runs: 20}
+	expect := func(budget time.Duration, want string) {
+		t.Helper()
+		if got := render.English(sweepProgress(p, 5*time.Second, budget)); !rendertest.Says(got, want) {
+			t.Errorf("found %q, want %q", got, want)
+		}
 	}
+	expect(0, `^<command.progress.runs Failures=<command.count.failures Count=1> Rate=4.0 Left=10s>$`)
 	p.Total = 1 << 40
-	if got := render.English(sweepProgress(p, 5*time.Second)); !rendertest.Says(got, `<command.progress.seeds Left=152709948 h>$`) {
-		t.Errorf("found %q", got)
-	}
+	expect(0, `<command.progress.runs Left=152709948 h>$`)
+	expect(time.Minute, `<command.progress.runs Left=55s>$`)
+	p.NeverReached = []string{"raft: message Vote"}
+	expect(time.Minute, `<command.progress.not-reached Count=1 Names=message Vote>$`)
 }
 
 func TestExitCodeOfReport(t *testing.T) {
