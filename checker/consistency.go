@@ -87,7 +87,7 @@ func verdictOf(name string, result history.Result) Verdict {
 // searchOptions returns the options for the consistency checkers, which limit how many steps they
 // may spend searching for a valid order of the operations.
 func (c *runChecker) searchOptions() history.Options {
-	return history.Options{MaxSteps: cmp.Or(c.expect.MaxSearchSteps, DefaultMaxSearchSteps)}
+	return history.Options{MaxSteps: cmp.Or(c.expect.MaxSearchSteps, DefaultMaxSearchSteps), LikelyOrder: c.run.CommitOrder}
 }
 
 // checkConsistency adds the verdicts on isolation levels and consistency models.

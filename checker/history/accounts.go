@@ -97,6 +97,69 @@ func parseBalance(v Value) (int64, bool) {
 	return n, err == nil
 }
 
+// followsOrder reports whether the operations have a linearization in which those that change the
+// accounts come in the given order of IDs. It does not search, and so may miss one. The arguments
+// `ops` and `operations` hold the same history, sorted by invocation.
+//
+// An operation that changes nothing is placed as soon as its response fits. An operation that is
+// not listed is placed only when it holds up the others, so one with an unknown outcome never is.
+func (s *accounts) followsOrder(ops History, operations []porcupine.Operation, order []int) bool {
+	if len(order) == 0 {
+		return false
+	}
+	ranks := make(map[int]int, len(order))
+	for i, id := range order {
+		ranks[id] = i - len(order) // Operations that are not listed have the highest rank, 0.
+	}
+	var rest []rankedOperation
+	for i := range ops {
+		if op, rank := &ops[i], ranks[ops[i].ID]; op.Outcome == OK || rank != 0 {
+			rest = append(rest, rankedOperation{op, operations[i].Input.(accountsInput), rank})
+		}
+	}
+	for state := 0; len(rest) > 0; {
+		i := s.chooseNext(rest, state)
+		var fits bool
+		if fits, state = s.apply(state, rest[i].input); !fits {
+			return false
+		}
+		copy(rest[1:], rest[:i])
+		rest = rest[1:]
+	}
+	return true
+}
+
+// rankedOperation is an operation with its position in the order in which it probably took effect.
+type rankedOperation struct {
+	*Operation
+	input accountsInput
+	// rank is negative, and lower for earlier operations. It is 0 if the position is not known.
+	rank int
+}
+
+// chooseNext returns the index of the operation in rest that followsOrder places next in the given
+// state. No other operation in rest has returned before that one was invoked.
+func (s *accounts) chooseNext(rest []rankedOperation, state int) int {
+	firstToReturn, firstListed := 0, -1
+	for i := 0; i < len(rest) && rest[i].Invoke <= rest[firstToReturn].Return; i++ {
+		op := &rest[i]
+		if !op.mayChangeState() {
+			if fits, _ := s.apply(state, op.input); fits {
+				return i
+			}
+		} else if op.rank != 0 && (firstListed < 0 || op.rank < rest[firstListed].rank) {
+			firstListed = i
+		}
+		if op.Return < rest[firstToReturn].Return {
+			firstToReturn = i
+		}
+	}
+	if firstListed >= 0 {
+		return firstListed
+	}
+	return firstToReturn
+}
+
 // searchLazily is a fast but incomplete search for a linearization of bank transfers, and reports
 // whether it found one. The arguments `ops` and `operations` hold the same history, the latter in
 // the form that the linearizability checker Porcupine takes. b limits the work.

@@ -43,6 +43,10 @@ type Options struct {
 	// Level names the isolation level that determines the overall status of the check. "" means the
 	// strictest. The result reports on all levels regardless.
 	Level string
+	// LikelyOrder lists operations by ID in the order in which they probably took effect, such as
+	// that of the servers' log. Check tries this order first on keys that bank transfers connect,
+	// where a search is slow. It is only a hint: a wrong order costs time, but is never believed.
+	LikelyOrder []int
 }
 
 // Result says whether a history satisfies a consistency model or isolation level. For a violation
@@ -106,7 +110,7 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	for _, steps := range [...]int{total.limit / firstPassDivisor, total.limit} {
 		var undecided []History
 		for _, part := range pending {
-			switch checkObject(part, total.withLimit(max(steps, 1))) {
+			switch checkObject(part, total.withLimit(max(steps, 1)), options.LikelyOrder...) {
 			case verdict.Holds:
 			case verdict.Violated:
 				offender, counterexample := findCounterexample(part, total)
@@ -136,12 +140,14 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 
 // checkObject checks whether the operations on one object (a key, or keys that bank transfers
 // connect) are linearizable. It returns Unknown if the budget of search steps runs out first.
-func checkObject(ops History, b *budget) verdict.Status {
+// likelyOrder is Options.LikelyOrder.
+func checkObject(ops History, b *budget, likelyOrder ...int) verdict.Status {
 	if b.exhausted() {
 		return verdict.Unknown
 	}
 	c, prepared, operations := toPorcupineHistory(ops)
-	if l, joined := c.(*accounts); joined && l.searchLazily(prepared, operations, b.withLimit(b.remaining/lazySearchDivisor)) {
+	if l, joined := c.(*accounts); joined &&
+		(l.followsOrder(prepared, operations, likelyOrder) || l.searchLazily(prepared, operations, b.withLimit(b.remaining/lazySearchDivisor))) {
 		return verdict.Holds
 	}
 	// Porcupine's own timeout is not used, because it depends on the wall clock and leaves a

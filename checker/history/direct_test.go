@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"quorumlab/checker/verdict"
 )
 
 // TestDirectSearchAgainstBruteForce requires that the direct search never accepts a history that is
@@ -42,6 +44,40 @@ func BenchmarkDirectSearch(b *testing.B) {
 	for b.Loop() {
 		if len(withoutEasyKeys(history, newBudget(context.Background(), Options{}))) > 0 {
 			b.Fatal("no order found")
+		}
+	}
+}
+
+// TestLikelyOrderIsNeverBelieved gives Check random orders for histories with transfers. The verdict
+// must always be that of the oracle.
+func TestLikelyOrderIsNeverBelieved(t *testing.T) {
+	checkManyTimes(t, func(t *rapid.T) {
+		history := drawHistory(t, KV())
+		order := rapid.Permutation(history.IDs()).Draw(t, "order")
+		order = order[:rapid.IntRange(0, len(order)).Draw(t, "listed")]
+		result, err := Check(context.Background(), history, KV(), Options{LikelyOrder: order})
+		if err != nil || bruteForce(history) != (result.Status == verdict.Holds) {
+			t.Fatalf("%s, error %v, but the oracle says otherwise, of %+v", result.Status, err, history)
+		}
+	})
+}
+
+// TestLikelyOrderSavesTheSearch has 40 transfers with an unknown outcome, of which a read shows
+// every second one.
+func TestLikelyOrderSavesTheSearch(t *testing.T) {
+	history := History{{ID: 100, Kind: Write, Key: "a", In: Some(strconv.Itoa(1 << 41)), Outcome: OK}}
+	var order []int
+	moved := int64(0)
+	for i := range 40 {
+		history = append(history, Operation{ID: i, Kind: Transfer, Key: "a", To: "b", Amount: 1 << i, Invoke: 1, Return: Never, Outcome: Info})
+		if i%2 == 0 {
+			order, moved = append(order, i), moved+1<<i
+		}
+	}
+	history = append(history, Operation{ID: 101, Kind: Read, Key: "b", Out: Some(strconv.FormatInt(moved, 10)), Invoke: 2, Return: 3, Outcome: OK})
+	for want, options := range map[verdict.Status]Options{verdict.Unknown: {MaxSteps: 1000}, verdict.Holds: {MaxSteps: 1000, LikelyOrder: order}} {
+		if result, err := Check(context.Background(), history, KV(), options); err != nil || result.Status != want {
+			t.Errorf("%s, error %v, want %s", result.Status, err, want)
 		}
 	}
 }

@@ -79,7 +79,7 @@ type vectorInterner[T ~int | ~int32] struct {
 // intern returns the number that stands for the given slice, and assigns the next free number if
 // the slice is new. It keeps the slice, so the caller must not modify it afterwards.
 func (n *vectorInterner[T]) intern(vector []T) int {
-	var name []byte
+	name := make([]byte, 0, 64) // With a constant capacity, the slice needs no allocation.
 	for _, element := range vector {
 		name = binary.AppendUvarint(name, uint64(element))
 	}

@@ -105,7 +105,7 @@ func newBallotLog() ballotLog {
 func (l *ballotLog) slot(number uint64) *slotState {
 	d := l.slots[number]
 	if d == nil {
-		d = &slotState{}
+		d = &slotState{votes: make([]ballotVote, 0, 3)} // Most slots get a few votes.
 		l.slots[number] = d
 	}
 	return d
@@ -209,7 +209,11 @@ func (s *Set) members(slot uint64) []protocols.NodeID {
 // is the protocol's parameter "faults", or F in Gray and Lamport, "Consensus on transaction commit"
 // (TODS 2006). given is false if the parameter is missing or invalid.
 func (s *Set) toleratedFaults() (number int, given bool) {
-	number, err := strconv.Atoi(s.view.Setup().Parameters["faults"])
+	text := s.view.Setup().Parameters["faults"]
+	if text == "" { // Atoi would allocate an error at every vote.
+		return 0, false
+	}
+	number, err := strconv.Atoi(text)
 	return number, err == nil && number >= 0
 }
 
@@ -235,7 +239,7 @@ func (s *Set) quorumSize(setting string, acceptorCount int) int {
 // Only members of the slot's configuration count.
 func (s *Set) voters(slot, ballot uint64, value any) []protocols.NodeID {
 	members := s.members(slot)
-	var voters []protocols.NodeID
+	voters := make([]protocols.NodeID, 0, len(members))
 	for _, v := range s.ballots.slot(slot).votes {
 		if v.ballot == ballot && slices.Contains(members, v.node) && !slices.Contains(voters, v.node) && equal(v.value, value) {
 			voters = append(voters, v.node)

@@ -347,11 +347,11 @@ func lookup(i protocols.Invariant) (definition, error) {
 	if i.IsStepRule {
 		return stepRuleDefinition(i)
 	}
+	if at := slices.IndexFunc(catalog, func(e definition) bool { return e.name == i.Name }); at >= 0 {
+		return catalog[at], nil
+	}
 	var names []string
 	for _, e := range catalog {
-		if e.name == i.Name {
-			return e, nil
-		}
 		names = append(names, e.name)
 	}
 	return definition{}, fmt.Errorf("no invariant %q; %s", i.Name, hint.For(i.Name, names))

@@ -47,7 +47,7 @@ func (m *agreementMonitor) onBallotNote(s *Set, node protocols.NodeID, note *pro
 func (m *agreementMonitor) checkChosen(s *Set, chosen chosenValue, slot uint64) {
 	d := s.ballots.slot(slot)
 	if d.chosen == nil {
-		d.chosen = &chosen
+		d.chosen = new(chosen) // &chosen would allocate at every call.
 	}
 	if before := d.chosen; m.beginCheck() && !equal(before.value, chosen.value) {
 		m.violate(s, i18n.New("invariant.agreement.two-values", "Slot", display.Slot(slot),
@@ -121,7 +121,7 @@ func (m *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols
 	members := s.members(note.Slot)
 	quorumSize := s.quorumSize("q1", len(members))
 	// lastVotes holds, for each acceptor that promised, its vote in the highest lower ballot.
-	var lastVotes []ballotValue
+	lastVotes := make([]ballotValue, 0, len(members))
 	for _, member := range members {
 		acceptorID, promised := s.ballots.findPromiser(member, note.Slot, note.Term)
 		if !promised {

@@ -3,11 +3,13 @@ package invariant
 import (
 	"bytes"
 	"cmp"
+	"maps"
 	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
 )
 
 // replayer computes the state and the replies that a correct node must have, by executing the
@@ -242,14 +244,7 @@ func (r *replayer) describeDifference(s *Set, node protocols.NodeID, seq positio
 	} else {
 		want = r.replicaForLaggingNode(s, node, seq)
 	}
-	got := nodeReplica.StateMachine()
-	if r.wantPosition != seq { // Several nodes usually reach the same position in a row.
-		r.wantBytes, r.wantPosition = r.encoder.Append(r.wantBytes[:0], want.machine), seq
-	}
-	r.gotBytes = r.encoder.Append(r.gotBytes[:0], got)
-	// Fields that a state machine omits from its snapshot, such as the changes that a Journal keeps
-	// for watchers, are not part of the replicated state.
-	if !bytes.Equal(r.wantBytes, r.gotBytes) && len(codec.Diff(want.machine.Snapshot(), got.Snapshot())) > 0 {
+	if got := nodeReplica.StateMachine(); !r.hasSameState(got, want.machine, seq) {
 		change := codec.Diff(want.machine, got)[0]
 		if change.Path == "" {
 			return i18n.New("invariant.difference.state", "Got", describeJSON(change.After), "Want", describeJSON(change.Before))
@@ -260,6 +255,22 @@ func (r *replayer) describeDifference(s *Set, node protocols.NodeID, seq positio
 		return want.describeCacheDifference(s, cache)
 	}
 	return i18n.Message{}
+}
+
+// hasSameState reports whether a node's state machine, got, has the same replicated state as want,
+// which has executed the transactions seq.
+func (r *replayer) hasSameState(got, want protocols.StateMachine, seq position) bool {
+	gotStore, _ := got.(*kv.KV)
+	if wantStore, _ := want.(*kv.KV); gotStore != nil && wantStore != nil { // Encoding would sort the keys.
+		return maps.Equal(gotStore.Values, wantStore.Values)
+	}
+	if r.wantPosition != seq { // Several nodes usually reach the same position in a row.
+		r.wantBytes, r.wantPosition = r.encoder.Append(r.wantBytes[:0], want), seq
+	}
+	r.gotBytes = r.encoder.Append(r.gotBytes[:0], got)
+	// Fields that a state machine omits from its snapshot, such as the changes that a Journal keeps
+	// for watchers, are not part of the replicated state.
+	return bytes.Equal(r.wantBytes, r.gotBytes) || len(codec.Diff(want.Snapshot(), got.Snapshot())) == 0
 }
 
 // describeCacheDifference compares the replies that a node has cached for its clients' retries with

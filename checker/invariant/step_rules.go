@@ -76,7 +76,10 @@ func (c *stepRuleChecker) checkStep(s *Set, id protocols.NodeID) {
 	}
 	n, outer := &c.nodes[id-1], s.view.Node(id)
 	n.trackDisk(s)
-	node, ok := protocols.As[steprule.Observable](outer)
+	node, ok := outer.(steprule.Observable) // This is several times faster than As.
+	if !ok {
+		node, ok = protocols.As[steprule.Observable](outer)
+	}
 	if !ok || n.observer == nil && n.boot == nil {
 		return
 	}

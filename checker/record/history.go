@@ -2,7 +2,7 @@ package record
 
 import (
 	"fmt"
-	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -63,7 +63,8 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 	}
 	if c.Invoked {
 		r.indexByID[c.Operation] = len(r.history)
-		r.history = append(r.history, newOperation(w, step))
+		r.history = append(r.history, history.Operation{})
+		startOperation(&r.history[len(r.history)-1], w, step)
 		r.steps = append(r.steps, StepRange{Invoke: step.Number})
 		return
 	}
@@ -90,17 +91,13 @@ func (r *historyRecorder) recordLostCall(w *sim.World, callID uint64) {
 	}
 }
 
-// newOperation returns the history entry for the operation that a client starts in the given
-// simulator step. Its outcome is unknown until it returns.
-func newOperation(w *sim.World, step *sim.Step) history.Operation {
-	c := &step.Client
-	op := history.Operation{
-		ID: c.Operation, Session: uint64(c.Client), Client: w.Clients[c.Client-1].Name,
-		Node: w.Setup().Name(c.Node), Side: w.Clients[c.Client-1].Side,
-		Invoke: int64(step.Time), Return: history.Never, Outcome: history.Info, Error: sim.TimedOut,
-	}
-	SetRequest(&op, c.Command)
-	return op
+// startOperation fills in op, an empty history entry, for the operation that a client starts in the
+// given simulator step. Its outcome is unknown until it returns.
+func startOperation(op *history.Operation, w *sim.World, step *sim.Step) {
+	c, client := &step.Client, &w.Clients[step.Client.Client-1]
+	op.ID, op.Session, op.Client, op.Side, op.Node = c.Operation, uint64(c.Client), client.Name, client.Side, w.Setup().Name(c.Node)
+	op.Invoke, op.Return, op.Outcome, op.Error = int64(step.Time), history.Never, history.Info, sim.TimedOut
+	SetRequest(op, c.Command)
 }
 
 // SetRequest fills in the kind, key and arguments of op from a client's command. It panics unless
@@ -156,7 +153,7 @@ func setTransferRequest(op *history.Operation, t kv.Transaction) {
 		op.ReadKey = t.Commands[2].Key
 		rebuilt = rebuilt.WithRead(op.ReadKey)
 	}
-	if err != nil || !reflect.DeepEqual(t, rebuilt) {
+	if err != nil || !slices.Equal(t.Commands, rebuilt.Commands) {
 		panic(fmt.Sprintf("record: not a transfer: %+v", t))
 	}
 }

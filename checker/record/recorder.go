@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/zkmodel"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
@@ -54,6 +55,7 @@ type Recorder struct {
 	schedule []ScheduledOperation
 	// clients builds the history of client operations.
 	clients    historyRecorder
+	commits    commitOrder
 	milestones milestoneTracker
 	inDoubt    inDoubtMeter
 	lock       lockTracker
@@ -81,6 +83,8 @@ type Recorder struct {
 	// field because observers get a pointer to it, which would move a local variable to the heap.
 	currentNote protocols.Note
 	leaders     LeaderTracker
+	// hasParticipants is true once a node has started that takes part in atomic commit.
+	hasParticipants bool
 	// explored is true if the model checker, rather than the simulator's random scheduling, chose
 	// some steps of the run.
 	explored bool
@@ -98,6 +102,7 @@ func NewRecorder(w *sim.World, config Config) (*Recorder, error) {
 		milestones: newMilestoneTracker(protocol.Lab.Milestones), inDoubt: newInDoubtMeter(), noteKinds: config.Expect.NoteKinds(),
 	}
 	r.clients = newHistoryRecorder(len(config.Clients), len(r.schedule))
+	r.commits = newCommitOrder(config.Clients, len(r.schedule))
 	var invariants []protocols.Invariant
 	if !config.Real { // These checks inspect the nodes. A real cluster's traces are checked after the run.
 		invariants = protocol.Lab.Invariants
@@ -146,6 +151,9 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	if step.Stopped != 0 {
 		r.lock.set(step.Time, step.Stopped, false)
 	}
+	if step.Choice.Kind == sim.Restart && step.Node != 0 && !r.hasParticipants {
+		_, r.hasParticipants = protocols.As[commit.Participant](w.Nodes[step.Node-1].Node)
+	}
 	r.leaders.Observe(w, step)
 	r.Faults.observe(w, step)
 	r.clients.observe(w, step)
@@ -154,6 +162,9 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 			r.currentNote = note
 			r.observeNote(w, step, &r.currentNote)
 		}
+	}
+	if r.hasParticipants {
+		r.commits.observeDisk(step)
 	}
 	r.invariants.Observe(w, step)
 	if r.stability != nil {
@@ -181,6 +192,7 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 		r.notes = append(r.notes, Note{Note: *note, At: step.Time, Node: w.Setup().Name(step.Node)})
 	}
 	r.Faults.observeNote(step, note)
+	r.commits.observeNote(note)
 	r.milestones.observeNote(note)
 	r.inDoubt.observeNote(w, step, note)
 	r.lock.observeNote(step, note)
@@ -194,6 +206,10 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 		r.config.OnNote(w, step, note)
 	}
 }
+
+// Leader returns the node that announced itself as leader in the highest term. It returns 0 if no
+// node has, or if that node has crashed since.
+func (r *Recorder) Leader() protocols.NodeID { return r.leaders.Leader() }
 
 // MarkExplored tells the recorder that this run replays a path found by the model checker, starting
 // after step number stepsBefore. Simulated time stands still along such a path, which would make
@@ -223,7 +239,7 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 	}
 	recording := &Recording{
 		Plan: r.config.Plan, Steps: steps, Duration: w.Now, Failure: failure, World: w, Explored: r.explored,
-		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps, LostCalls: r.clients.lostCalls,
+		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps, LostCalls: r.clients.lostCalls, CommitOrder: r.commits.operations(),
 		Faults: r.Faults.faultSpans(w), Health: r.Faults.health(len(w.Nodes)),
 		Membership:    Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}},
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,

@@ -36,6 +36,9 @@ type Recording struct {
 	OperationSteps []StepRange
 	// LostCalls contains the IDs of the operations for which the network lost a request or reply.
 	LostCalls map[int]bool
+	// CommitOrder holds the IDs of the operations that nodes reported as delivered or committed, in
+	// the order of the first reports. It is a hint for the linearizability check.
+	CommitOrder []int
 	// Faults lists the faults that took effect, ordered by their start.
 	Faults []FaultSpan
 	// Health describes the state of links and disks at the end of the run, such as slow links and

@@ -64,6 +64,9 @@ func (c *expiryChecker) observeNote(step *sim.Step, note *protocols.Note) {
 // in this simulator step, it sets a deadline for that client's session. It then checks the sessions
 // whose deadlines have passed.
 func (c *expiryChecker) observe(w *sim.World, step *sim.Step) {
+	if step.Stopped == 0 && len(c.orphans) == 0 {
+		return
+	}
 	if session, connected := c.sessions[step.Stopped]; connected {
 		delete(c.sessions, step.Stopped)
 		deadline := step.Time + session.timeout*4/3 + expiryTicks*w.Setup().Tick + expiryCommitTime

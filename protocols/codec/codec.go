@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"sync"
 
 	"quorumlab/protocols"
 )
@@ -196,9 +197,24 @@ func (e *Encoder) Pieces(v any, size int, emit func(piece []byte) error) error {
 	return e.open().AppendPieces(v, size, emit)
 }
 
+// anonymousCodecs holds the codecs that anonymous Encoders have released.
+var anonymousCodecs sync.Pool
+
+// Release passes what an anonymous Encoder has learned about types on to the next one. Analysing
+// the types takes longer than encoding a small snapshot. The Encoder remains usable.
+func (e *Encoder) Release() {
+	if e.codec != nil && e.codec.anonymous {
+		anonymousCodecs.Put(e.codec)
+	}
+	e.codec = nil
+}
+
 // open returns the Encoder's underlying Codec, and creates it on first use. That Codec needs no
 // list of types in advance: it registers each type when it first encodes a value of it.
 func (e *Encoder) open() *Codec {
+	if e.codec == nil && e.Anonymous {
+		e.codec, _ = anonymousCodecs.Get().(*Codec)
+	}
 	if e.codec == nil {
 		e.codec = newCodec()
 		e.codec.open, e.codec.anonymous = true, e.Anonymous

@@ -33,3 +33,11 @@ type BalancePreserving interface {
 	// PreservesBalance reports whether the command only reads, or only moves an amount between keys.
 	PreservesBalance() bool
 }
+
+// OnePhaseRecord is the log record with which a single participant commits or aborts a transaction
+// without a vote. The outcome holds once the record is durable.
+type OnePhaseRecord interface {
+	// CommittedRequest returns the client and the number of the request that the record commits. The
+	// client is 0 if the record aborts it.
+	CommittedRequest() (protocols.ClientID, uint64)
+}

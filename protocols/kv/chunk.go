@@ -33,6 +33,7 @@ type ChunkCarrier interface {
 // EncodedSize returns the length in bytes of the encoded snapshot data that the chunk carries.
 func (c Chunk) EncodedSize() int {
 	encoder := codec.Encoder{Anonymous: true}
+	defer encoder.Release()
 	return len(encoder.Append(nil, c.Part))
 }
 
@@ -65,6 +66,7 @@ type SnapshotSplitter interface {
 func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 	whole := snapshot.(sessionsSnapshot)
 	encoder := codec.Encoder{Anonymous: true}
+	defer encoder.Release()
 	var series uint64
 	length := SizeOf(whole)
 	large := length > max(size, maxDigestedBytes)

@@ -370,7 +370,7 @@ func (n *Node) recordGrant(from int, round uint64) {
 func (n *Node) quorumLeaseExpiry() time.Duration {
 	proposer := &n.Proposer
 	c := n.configurationAt(n.Chosen + 1)
-	var until []time.Duration
+	until := make([]time.Duration, 0, 8) // With a constant capacity, the slice needs no allocation.
 	for _, m := range c.Members {
 		if p, ok := n.positionOf(m.Node); ok && proposer.AckedDisk[p] == m.Disk {
 			until = append(until, proposer.GrantExpiry[p])

@@ -1,10 +1,10 @@
 package primarybackup
 
 import (
-	"maps"
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // Each request must be executed at most once. Clients must get its result from whichever
@@ -48,10 +48,10 @@ func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 // submitAll passes all pending writes and reads of this node's clients to the primary. It is called
 // when the node has a new connection to the primary, or has itself become the primary.
 func (n *Node) submitAll(out *protocols.Effects) {
-	for _, client := range slices.Sorted(maps.Keys(n.Writes)) {
+	for _, client := range ordered.Keys(n.Writes) {
 		n.submit(client, out)
 	}
-	for _, client := range slices.Sorted(maps.Keys(n.Reads)) {
+	for _, client := range ordered.Keys(n.Reads) {
 		n.submit(client, out)
 	}
 	n.serveReads(out)
@@ -176,7 +176,7 @@ func (n *Node) serveReads(out *protocols.Effects) {
 	if len(n.Reads) == 0 {
 		return
 	}
-	for _, client := range slices.Sorted(maps.Keys(n.Reads)) {
+	for _, client := range ordered.Keys(n.Reads) {
 		read := n.Reads[client]
 		if !read.HasIndex || n.Applied < read.Index {
 			continue
@@ -191,7 +191,7 @@ func (n *Node) serveReads(out *protocols.Effects) {
 // before they are answered. An index from an earlier term may lie beyond the end of the new
 // primary's log, where the read would wait for it indefinitely.
 func (n *Node) forgetReadIndices() {
-	for _, client := range slices.Sorted(maps.Keys(n.Reads)) {
+	for _, client := range ordered.Keys(n.Reads) {
 		n.Reads[client] = PendingRead{Request: n.Reads[client].Request, Command: n.Reads[client].Command}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // Anti-entropy (Demers et al. 1987; with Merkle trees: DeCandia et al. 2007, section 4.7)
@@ -36,23 +37,40 @@ const (
 	treeLeaves = 1 << treeBits
 )
 
-// merkleTree holds the hashes of the leaves of a Merkle tree. Inner nodes are computed on demand.
-type merkleTree [treeLeaves]uint64
+// merkleTree holds those leaves of a Merkle tree that cover a key, in order. All others have the
+// hash 0. Inner nodes are computed on demand.
+type merkleTree []merkleLeaf
+
+// merkleLeaf is the hash of the keys and versions that one leaf of a Merkle tree covers.
+type merkleLeaf struct {
+	index int
+	hash  uint64
+}
+
+// search returns the position in t of the leaf with the given index, or at which it would be
+// inserted, and reports whether it is there.
+func (t merkleTree) search(index int) (int, bool) {
+	return slices.BinarySearchFunc(t, index, func(leaf merkleLeaf, index int) int { return leaf.index - index })
+}
 
 // leafOf returns the index of the Merkle tree leaf that covers a key.
 func leafOf(key string) int { return int(ringPosition(key) >> (64 - treeBits)) }
 
 // buildTree returns the Merkle tree over the keys that both this node and the given peer replicate.
 // Expired tombstones are left out, so it does not matter when each node removes them.
-func (n *Node) buildTree(now time.Duration, peer protocols.NodeID) *merkleTree {
+func (n *Node) buildTree(now time.Duration, peer protocols.NodeID) merkleTree {
 	var t merkleTree
-	for _, key := range sortedKeys(n.Cells) {
+	for _, key := range ordered.Keys(n.Cells) {
 		if cell := n.Cells[key]; n.isSharedWith(now, peer, key, cell) {
-			leaf := leafOf(key)
-			t[leaf] = hashVersions(hashString(t[leaf], key), cell.Versions)
+			index := leafOf(key)
+			at, found := t.search(index)
+			if !found {
+				t = slices.Insert(t, at, merkleLeaf{index: index})
+			}
+			t[at].hash = hashVersions(hashString(t[at].hash, key), cell.Versions)
 		}
 	}
-	return &t
+	return t
 }
 
 // isSharedWith reports whether anti-entropy with the given peer should include the given key. The
@@ -81,13 +99,25 @@ func levelWidth(level int) int { return 1 << (level * treeBits / treeDepth) }
 
 // rangeHash returns the hash of the index-th node at the given level of the Merkle tree. The root
 // is at level 0.
-func (t *merkleTree) rangeHash(level, index int) uint64 {
+func (t merkleTree) rangeHash(level, index int) uint64 {
 	span := treeLeaves / levelWidth(level)
-	hash := uint64(hashStart)
-	for _, leaf := range t[index*span : (index+1)*span] {
-		hash = (hash ^ leaf) * hashPrime
+	hash, next, end := uint64(hashStart), index*span, (index+1)*span
+	for at, _ := t.search(next); at < len(t) && t[at].index < end; at++ {
+		hash = (hashEmptyLeaves(hash, t[at].index-next) ^ t[at].hash) * hashPrime
+		next = t[at].index + 1
 	}
-	return mixBits(hash)
+	return mixBits(hashEmptyLeaves(hash, end-next))
+}
+
+// hashEmptyLeaves mixes count empty leaves into hash. Each multiplies it by hashPrime, so the power
+// is computed by squaring.
+func hashEmptyLeaves(hash uint64, count int) uint64 {
+	for factor := uint64(hashPrime); count > 0; factor, count = factor*factor, count/2 {
+		if count%2 == 1 {
+			hash *= factor
+		}
+	}
+	return hash
 }
 
 // scheduleAntiEntropy sets the timer for the next comparison of Merkle trees with a peer. A node
@@ -137,6 +167,9 @@ func (n *Node) onAntiEntropyTimer(now time.Duration, out *protocols.Effects) {
 // sharesKeysWith reports whether this node and the given node both replicate some range of the
 // consistent hashing ring.
 func (s *Settings) sharesKeysWith(node protocols.NodeID) bool {
+	if s.N == len(s.Members) {
+		return slices.Contains(s.Members, s.Self) && slices.Contains(s.Members, node)
+	}
 	for start := range s.Ring {
 		if owners := s.walkRing(start)[:s.N]; slices.Contains(owners, s.Self) && slices.Contains(owners, node) {
 			return true
@@ -193,8 +226,8 @@ const maxShippedEntries = 128
 // tree leaves whose indexes are listed in leaves. It includes only keys that peer also replicates,
 // and stops adding leaves at maxShippedEntries keys.
 func (n *Node) newLeafContents(now time.Duration, peer protocols.NodeID, leaves []int) LeafContents {
-	found := make([][]Entry, treeLeaves)
-	for _, key := range sortedKeys(n.Cells) {
+	found := map[int][]Entry{}
+	for _, key := range ordered.Keys(n.Cells) {
 		if cell := n.Cells[key]; slices.Contains(leaves, leafOf(key)) && n.isSharedWith(now, peer, key, cell) {
 			found[leafOf(key)] = append(found[leafOf(key)], Entry{Key: key, Versions: cell.Versions})
 		}

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // This file says what a picture of a run shows of the quorum store.
@@ -23,7 +24,7 @@ func (n *Node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node
 		d.Facts = append(d.Facts, display.Fact{Name: display.Word("hints"), Value: i18n.Plain(hints)})
 	}
 	if len(n.Cells) == 1 {
-		if stamp := timestampText(n.Cells[sortedKeys(n.Cells)[0]].Versions); stamp != "" {
+		if stamp := timestampText(n.Cells[ordered.Keys(n.Cells)[0]].Versions); stamp != "" {
 			d.Facts = append(d.Facts, display.Fact{Name: display.Word("timestamp"), Value: i18n.Plain(stamp)})
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/steprule"
 )
@@ -126,7 +127,7 @@ func checkRecovery(s *steprule.Step, n *Node) {
 	if !hasPrevious || isDamaged {
 		return
 	}
-	for _, key := range sortedKeys(previous.Cells) {
+	for _, key := range ordered.Keys(previous.Cells) {
 		versions := previous.Cells[key].Versions
 		ok := coversAll(n.Cells[key].Versions, versions) || isExpired(versions, s.Clock, n.Settings.TombstoneAge)
 		steprule.Require(s, steprule.Recovery, ok, "steprule.forgotten-key", key, 0)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // Recovery must restore every version that the node has acknowledged, and detect when it cannot. A
@@ -39,14 +40,14 @@ func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.
 func (n *Node) recoverSnapshot(disk protocols.Disk) {
 	snapshot, saved := disk.Snapshot.(Snapshot)
 	if !saved && !disk.SnapshotDamaged && (disk.Serial == 0 || disk.MetaDamaged) {
-		for _, key := range sortedKeys(n.Initial) {
+		for _, key := range ordered.Keys(n.Initial) {
 			if n.OwnsKey(key) {
 				n.Cells[key] = Cell{Versions: []Version{{Value: n.Initial[key]}}}
 			}
 		}
 	}
 	n.Hints = slices.Clone(snapshot.Hints)
-	for _, key := range sortedKeys(snapshot.Cells) {
+	for _, key := range ordered.Keys(snapshot.Cells) {
 		n.Cells[key] = Cell{Versions: snapshot.Cells[key]}
 	}
 }

@@ -1,11 +1,11 @@
 package quorumstore
 
 import (
-	"maps"
 	"slices"
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // A replica must report only versions that are on its disk, and never those of a write in flight.
@@ -166,7 +166,7 @@ func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	if every := n.Settings.SnapshotEvery; every == 0 || n.DiskApplied-n.DiskFirst < every {
 		return
 	}
-	for _, key := range sortedKeys(n.Cells) {
+	for _, key := range ordered.Keys(n.Cells) {
 		if isExpired(n.Cells[key].Versions, now, n.Settings.TombstoneAge) {
 			delete(n.Cells, key)
 		}
@@ -179,16 +179,13 @@ func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 // the snapshot in the same batch.
 func (n *Node) saveSnapshot(out *protocols.Effects, precedingWrites []protocols.Write) {
 	snapshot := Snapshot{Cells: make(map[string][]Version, len(n.Cells)), Hints: slices.Clone(n.Hints)}
-	for _, key := range sortedKeys(n.Cells) {
+	for _, key := range ordered.Keys(n.Cells) {
 		snapshot.Cells[key] = n.Cells[key].Versions
 	}
 	n.DiskFirst = n.DiskApplied
 	n.persist(DiskWrite{}, out, append(precedingWrites,
 		protocols.SaveSnapshot{Snapshot: snapshot, Before: n.DiskApplied, Redundant: precedingWrites == nil})...)
 }
-
-// sortedKeys returns the keys of m in increasing order, so that iteration is deterministic.
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // Hinted hand-off (DeCandia et al. 2007, section 4.6): if an owner does not acknowledge a
 // write, a fallback node keeps it on disk until the owner has it. A hint must not be dropped

@@ -1,11 +1,11 @@
 package quorumstore
 
 import (
-	"cmp"
-	"slices"
+	"sort"
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/kv"
 )
 
@@ -263,10 +263,9 @@ func (n *Node) nextNumber() uint64 {
 // operation returns the client's read or write that this node coordinates under the given number,
 // or nil if it has ended. The pointer is valid until n.Operations changes.
 func (n *Node) operation(number uint64) *Operation {
-	at, found := slices.BinarySearchFunc(n.Operations, number, func(o Operation, number uint64) int {
-		return cmp.Compare(o.Number, number)
-	})
-	if !found {
+	// slices.BinarySearchFunc would copy the operations, which are large.
+	at := sort.Search(len(n.Operations), func(i int) bool { return n.Operations[i].Number >= number })
+	if at == len(n.Operations) || n.Operations[at].Number != number {
 		return nil
 	}
 	return &n.Operations[at]
@@ -285,7 +284,7 @@ func (n *Node) StateMachine() protocols.StateMachine {
 			kv.Values[n.Hints[i].Key] = value.Value
 		}
 	}
-	for _, key := range sortedKeys(n.Cells) {
+	for _, key := range ordered.Keys(n.Cells) {
 		if value, values := readResult(n.Cells[key].Versions); values > 0 {
 			kv.Values[key] = value.Value
 		}

@@ -2,12 +2,11 @@ package raft
 
 import (
 	"fmt"
-	"maps"
-	"reflect"
-	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // These are the kinds of note (an event that a node reports for traces and checkers) that Raft adds
@@ -68,10 +67,11 @@ func invariants() []protocols.Invariant {
 // loadOrStore returns m[key] and true if key is present. Otherwise it sets m[key] to value, and
 // returns value and false.
 func loadOrStore[K comparable, V any](m map[K]V, key K, value V) (actual V, loaded bool) {
-	if _, loaded = m[key]; !loaded {
-		m[key] = value
+	if actual, loaded = m[key]; loaded {
+		return actual, true
 	}
-	return m[key], loaded
+	m[key] = value
+	return value, false
 }
 
 // ElectionSafety checks that at most one leader is elected in a term.
@@ -103,7 +103,7 @@ type LogMatching struct {
 func (w *LogMatching) Observe(event protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	e := event.Value.(Entry)
 	first, earlier := loadOrStore(w.Entries, e.At, e)
-	if earlier && !reflect.DeepEqual(first, e) {
+	if earlier && (first.PrevTerm != e.PrevTerm || !codec.Equal(first.Value, e.Value)) {
 		violation = i18n.New("raft.log-matching", "Node", event.Name, "Entry", e.At,
 			"Value", fmt.Sprintf("%+v", e.Value), "Previous", e.previous(),
 			"OtherValue", fmt.Sprintf("%+v", first.Value), "OtherPrevious", first.previous())
@@ -128,10 +128,10 @@ func (w *LeaderCompleteness) Observe(event protocols.NoteEvent) (tested bool, vi
 	leaders, commits := []uint64{event.Term}, []uint64{event.Term}
 	if event.Kind == Elected {
 		w.Elected[event.Term] = event.Value.(Position)
-		commits = slices.Sorted(maps.Keys(w.Committed))
+		commits = ordered.Keys(w.Committed)
 	} else {
 		w.Committed[event.Term] = event.Value.(Position)
-		leaders = slices.Sorted(maps.Keys(w.Elected))
+		leaders = ordered.Keys(w.Elected)
 	}
 	for _, leaderTerm := range leaders {
 		for _, term := range commits {

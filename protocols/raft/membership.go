@@ -97,7 +97,9 @@ func (n *Node) hasQuorum(c *Configuration, holds func(*Progress) bool) bool {
 
 // quorumValue returns the highest v such that value(p) >= v for a quorum of the servers p. For
 // example, if value returns p.Match, the result is the highest index that a quorum has replicated.
-func quorumValue[T cmp.Ordered](n *Node, value func(*Progress) T) (highest T) {
+// The result is at least floor. Values up to floor are not tested, which saves most of the work.
+func quorumValue[T cmp.Ordered](n *Node, floor T, value func(*Progress) T) T {
+	highest := floor
 	for i := range n.Peers {
 		if v := value(&n.Peers[i]); v > highest && n.hasQuorum(n.configuration(), func(p *Progress) bool { return value(p) >= v }) {
 			highest = v

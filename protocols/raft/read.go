@@ -107,13 +107,13 @@ func (n *Node) onReadIndex(now time.Duration, from protocols.NodeID, id ReadID, 
 // quorum has answered, and starts the next round if reads wait for it.
 func (n *Node) confirmReads(out *protocols.Effects) {
 	l, own := &n.Leadership, n.progressOf(n.Self.Node)
-	if lease := quorumValue(n, func(p *Progress) time.Duration { return p.Lease }); lease > l.Lease {
+	if lease := quorumValue(n, l.Lease, func(p *Progress) time.Duration { return p.Lease }); lease > l.Lease {
 		l.Lease = lease
 		out.Note(protocols.Note{Kind: notes.LeaseAcquired, Term: n.Meta.Term, Value: int64(lease)})
 	}
 	for len(l.Reads) > 0 {
 		switch read := l.Reads[0]; {
-		case read.Round <= quorumValue(n, func(p *Progress) uint64 { return p.Round }):
+		case n.hasQuorum(n.configuration(), func(p *Progress) bool { return p.Round >= read.Round }):
 			l.Reads = l.Reads[1:]
 			n.sendReadIndex(read, out)
 		case read.Round > own.Round:

@@ -149,9 +149,10 @@ func (n *Node) advanceCommit(out *protocols.Effects) {
 	}
 }
 
-// quorumMatchIndex returns the last index that a quorum has on disk.
+// quorumMatchIndex returns the last index that a quorum has on disk, or the commit index if that is
+// higher.
 func (n *Node) quorumMatchIndex() uint64 {
-	return quorumValue(n, func(p *Progress) uint64 { return p.Match })
+	return quorumValue(n, n.CommitIndex, func(p *Progress) uint64 { return p.Match })
 }
 
 // commitAsLeader commits the leader's log up to the given index. At the first commit of its term,

@@ -73,7 +73,8 @@ func Names() (names []string) {
 func WithApplications(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
-	if !isZooKeeper(service) {
+	servesZooKeeper := isZooKeeper(service)
+	if !servesZooKeeper {
 		p.Timeouts.Latencies = nil // With other services, applications have fixed timeouts.
 	}
 	p.Parameters, p.Types = slices.Clone(service.Parameters), maps.Clone(service.Types)
@@ -95,7 +96,9 @@ func WithApplications(service protocols.Protocol, counts map[string]int) protoco
 	if service.New != nil {
 		p.Lab.Applications, p.SupportsLearners = count, true // Applications never vote.
 	}
-	p.New = func(config protocols.Config) (protocols.Node, error) { return newNode(service, counts, count, config) }
+	p.New = func(config protocols.Config) (protocols.Node, error) {
+		return newNode(service, servesZooKeeper, counts, count, config)
+	}
 	return p
 }
 
@@ -110,10 +113,10 @@ func isZooKeeper(service protocols.Protocol) bool {
 // store's servers, and the parameter service is their protocol. The remaining nodes run
 // applications: counts gives their number for each kind of application, and total is the sum of
 // counts.
-func newNode(service protocols.Protocol, counts map[string]int, total int, config protocols.Config) (protocols.Node, error) {
+func newNode(service protocols.Protocol, isZooKeeper bool, counts map[string]int, total int, config protocols.Config) (protocols.Node, error) {
 	env := Environment{
 		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-total]),
-		IsZooKeeper: isZooKeeper(service),
+		IsZooKeeper: isZooKeeper,
 	}
 	if slices.Contains(env.Servers, config.Self) {
 		return newServiceNode(service, config, env.Servers, env.IsZooKeeper)

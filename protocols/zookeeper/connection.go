@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -249,7 +250,7 @@ func (s *Server) closeConnection(client protocols.NodeID, reason Reason, out *pr
 // closeConnections closes every connection for which shouldClose returns true, and tells its client
 // the reason. The clients then reconnect, to this server or another.
 func (s *Server) closeConnections(shouldClose func(Connection) bool, reason Reason, out *protocols.Effects) {
-	for _, id := range sortedKeys(s.Connections) {
+	for _, id := range ordered.Keys(s.Connections) {
 		if shouldClose(s.Connections[id]) {
 			s.closeConnection(id, reason, out)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -248,7 +249,7 @@ func stampByOwnClock(s *Server, step mutant.Step) {
 // batch of overdue sessions, and gives the others a full new timeout.
 func postponeExpiries(s *Server, step mutant.Step) {
 	if fired, _ := step.Event.(protocols.TimerFired); fired.Timer.Name == timerTick {
-		overdue := slices.DeleteFunc(sortedKeys(s.Deadlines), func(session int64) bool { return step.Now <= s.Deadlines[session] })
+		overdue := slices.DeleteFunc(ordered.Keys(s.Deadlines), func(session int64) bool { return step.Now <= s.Deadlines[session] })
 		s.touchSessions(step.Now, overdue[min(len(overdue), s.Options.MaxBatchLength):])
 	}
 	step.Run()

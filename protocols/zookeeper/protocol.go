@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -48,7 +49,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	})
 	p.NewMachine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
-		for _, key := range sortedKeys(initial) {
+		for _, key := range ordered.Keys(initial) {
 			t.Put(keyPath(key), initial[key])
 		}
 		return t

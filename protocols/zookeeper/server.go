@@ -32,7 +32,9 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 		}
 	case protocols.Received:
 		if s.isServer(e.From) {
-			s.onServerMessage(now, e, out)
+			if !s.onServerMessage(now, e, out) {
+				s.stepReplicator(now, event, out)
+			}
 		} else {
 			s.onClientMessage(now, e.From, e.Message, out)
 		}
@@ -53,8 +55,9 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 	s.finishStep(now, out)
 }
 
-// onServerMessage handles a message from another server of the ensemble.
-func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *protocols.Effects) {
+// onServerMessage handles a message from another server of the ensemble. It returns false, and
+// does nothing, if the message is for the consensus node.
+func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *protocols.Effects) bool {
 	switch m := e.Message.(type) {
 	case TouchSessions:
 		s.touchSessions(now, m.Sessions)
@@ -65,8 +68,9 @@ func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *p
 	case ReconfigRejected:
 		s.onReconfigRejected(now, &m, out)
 	default:
-		s.stepReplicator(now, e, out)
+		return false
 	}
+	return true
 }
 
 // onDriverRequest handles a request from the program that hosts the server, not from a ZooKeeper
@@ -174,6 +178,9 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	replica := s.replica()
 	outcomes, applied := replica.Outcomes, 0
+	if len(outcomes) == 0 { // Most events apply nothing.
+		return
+	}
 	replica.Outcomes = nil
 	for i := range outcomes {
 		if applied < len(s.Queue) && isOutcomeOf(&s.Queue[applied], &outcomes[i]) { // The outcome may come from a batch that was presumed lost.

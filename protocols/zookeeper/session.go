@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -261,7 +262,7 @@ func (s *Session) onConnectResponse(now time.Duration, m ConnectResponse, out *p
 		return nil
 	}
 	watching := WatchRequest{
-		RelativeZxid: s.LastZxid, Data: sortedKeys(s.Watches[DataWatch]), Exist: sortedKeys(s.Watches[0]), Children: sortedKeys(s.Watches[ChildWatch]),
+		RelativeZxid: s.LastZxid, Data: ordered.Keys(s.Watches[DataWatch]), Exist: ordered.Keys(s.Watches[0]), Children: ordered.Keys(s.Watches[ChildWatch]),
 	}
 	if s.RecursiveWatch != "" {
 		watching.Recursive = []string{s.RecursiveWatch}
@@ -288,7 +289,7 @@ func (s *Session) noteResponse(request *Request, response *Response, out *protoc
 		out.Note(protocols.Note{Kind: SequentialCreated, Term: number, Slot: uint64(response.Zxid), Text: parent(op.Path)})
 	case op.Op == tree.GetChildren && response.Result.Code == tree.OK:
 		for _, kind := range []WatchKinds{0, DataWatch} {
-			for _, path := range sortedKeys(s.Watches[kind]) {
+			for _, path := range ordered.Keys(s.Watches[kind]) {
 				there := slices.Contains(response.Result.Children, path[strings.LastIndexByte(path, '/')+1:])
 				if parent(path) == op.Path && there != (kind == DataWatch) {
 					out.Note(protocols.Note{Kind: WatchMissed, Term: uint64(s.ID), Slot: uint64(response.Zxid), Text: path})

@@ -1,12 +1,11 @@
 package zookeeper
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -45,7 +44,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
 	s.limitWatches(out)
 	var heard []int64
-	for _, id := range sortedKeys(s.Connections) {
+	for _, id := range ordered.Keys(s.Connections) {
 		switch c := s.Connections[id]; {
 		case c.ReadOnly:
 			if now-c.LastHeard > c.Timeout {
@@ -135,7 +134,7 @@ func (s *Server) touchSessions(now time.Duration, sessions []int64) {
 // session that this leader has no deadline for yet gets its full timeout.
 func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 	var entries []tree.Entry
-	for _, session := range sortedKeys(s.tree().Sessions) {
+	for _, session := range ordered.Keys(s.tree().Sessions) {
 		known := s.tree().Sessions[session]
 		deadline, expected := s.Deadlines[session]
 		if expected && now <= deadline {
@@ -193,6 +192,3 @@ func put[K comparable, V any](m *map[K]V, key K, value V) {
 	}
 	(*m)[key] = value
 }
-
-// sortedKeys returns the keys of a map in increasing order.
-func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

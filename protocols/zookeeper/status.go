@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -47,7 +48,7 @@ func (s *Server) Status() Status {
 		Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
 		DataBytes: int64(t.Nodes.Size()),
 	}
-	for _, id := range sortedKeys(s.Watches.ByConnection) {
+	for _, id := range ordered.Keys(s.Watches.ByConnection) {
 		status.Watches += len(s.Watches.ByConnection[id])
 	}
 	if leader, ok := s.Replicator.(syncReporter); ok {
@@ -90,13 +91,13 @@ func (s SessionID) String() string { return fmt.Sprintf("%#x", uint64(s)) }
 // Dump returns the server's sessions and watches.
 func (s *Server) Dump() Dump {
 	l := Dump{map[SessionID]int32{}, map[SessionID][]string{}, map[SessionID][]string{}, map[string][]SessionID{}}
-	for _, id := range sortedKeys(s.tree().Sessions) {
+	for _, id := range ordered.Keys(s.tree().Sessions) {
 		l.Timeouts[SessionID(id)] = s.tree().Sessions[id].Timeout
 		if paths := s.ephemerals(id); len(paths) > 0 {
 			l.Ephemerals[SessionID(id)] = paths
 		}
 	}
-	for _, path := range sortedKeys(s.Watches.ByPath) {
+	for _, path := range ordered.Keys(s.Watches.ByPath) {
 		for _, watch := range s.Watches.ByPath[path] {
 			id := SessionID(s.Connections[watch.Connection].Session)
 			l.Watched[id], l.Watchers[path] = append(l.Watched[id], path), append(l.Watchers[path], id)

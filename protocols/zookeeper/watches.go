@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -123,7 +124,7 @@ func (w *WatchManager) setWatchers(path string, list []Watch) {
 
 // removeConnection removes all watches of a connection.
 func (w *WatchManager) removeConnection(client protocols.NodeID) {
-	for _, path := range sortedKeys(w.ByConnection[client]) {
+	for _, path := range ordered.Keys(w.ByConnection[client]) {
 		w.remove(client, path, ^WatchKinds(0))
 	}
 	delete(w.ByConnection, client)
@@ -134,16 +135,12 @@ func (w *WatchManager) removeConnection(client protocols.NodeID) {
 // maxWatchBytes. The limit is needed because any client may watch any path, even one that does not
 // exist.
 func (s *Server) limitWatches(out *protocols.Effects) {
-	for {
+	for ordered.Sum(s.Watches.Bytes, func(bytes int) int { return bytes }) > maxWatchBytes {
 		var largest protocols.NodeID
-		all := 0
-		for _, id := range sortedKeys(s.Watches.Bytes) {
-			if all += s.Watches.Bytes[id]; s.Watches.Bytes[id] > s.Watches.Bytes[largest] {
+		for _, id := range ordered.Keys(s.Watches.Bytes) {
+			if s.Watches.Bytes[id] > s.Watches.Bytes[largest] {
 				largest = id
 			}
-		}
-		if all <= maxWatchBytes {
-			return
 		}
 		s.closeConnection(largest, ReasonTooManyWatches, out)
 		s.Watches.removeConnection(largest)

@@ -170,7 +170,7 @@ func (b *session) measureCheckedRun(scenario *spec.Scenario) {
 	b.measure(func(int) ([]float64, error) {
 		virtual, steps, started := 0.0, uint64(0), time.Now()
 		for seed := range uint64(b.options.Seeds) {
-			result, err := b.runner.Execute(b.ctx, scenario, &run, runner.Options{Seed: seed + 1, SkipHash: true})
+			result, err := b.runner.Execute(b.ctx, scenario, &run, runner.Options{Seed: seed + 1, SkipHash: true, SkipEvents: true})
 			if err != nil {
 				return nil, err
 			}

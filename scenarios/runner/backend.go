@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -167,8 +166,11 @@ func (remoteNode) Repaired() bool { return false }
 // are injected. It also tracks which node is the leader.
 type simulatorBackend struct {
 	*sim.Simulator
-	*record.LeaderTracker
+	execution *Execution
 }
+
+// Leader returns the node that announced itself as leader in the highest term, or 0 if it is down.
+func (s simulatorBackend) Leader() protocols.NodeID { return s.execution.recorder.Leader() }
 
 // SendAdminRequest makes a simulated client send command, a membership change or a leadership
 // transfer. contacts lists the nodes that the client tries, in order, and number identifies the
@@ -195,7 +197,7 @@ func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, 
 	}
 	if options.NewBackend == nil {
 		x.sim = sim.NewSimulator(world, simulatorConfig(x.run, options.Seed))
-		x.backend = simulatorBackend{x.sim, &x.leaders}
+		x.backend = simulatorBackend{x.sim, x}
 		return nil
 	}
 	for i := range world.Clients {

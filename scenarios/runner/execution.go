@@ -34,11 +34,10 @@ type Execution struct {
 	// programs is nil unless the nodes run an external program.
 	programs *external.Cluster
 
-	leaders  record.LeaderTracker
 	members  *nemesis.Membership
 	recorder *checker.Recorder
-	log      eventLog
 	// The following observers are nil unless the run or the options call for them.
+	log          *eventLog
 	applications *applicationMeter
 	trace        *trace.Recorder
 	cost         *cost.Meter
@@ -111,11 +110,12 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 	if err != nil {
 		return err
 	}
-	x.log.narrator = narrate.Of(x.World().Setup())
-	x.Watch(&x.leaders)
-	x.Watch(&x.log)
+	if !options.SkipEvents {
+		x.log = &eventLog{narrator: narrate.Of(x.World().Setup())}
+		x.Watch(x.log) // It comes first, so that a restart is logged before the node's notes.
+	}
 	x.Watch(x.recorder)
-	if plan.HasApplications {
+	if plan.HasApplications && !options.SkipEvents {
 		x.applications = newApplicationMeter()
 		x.Watch(x.applications)
 	}
@@ -125,9 +125,10 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 // observeNote passes a note, a milestone that a node reports, such as winning an election, to the
 // observers that track notes.
 func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
-	x.leaders.ObserveNote(step, note)
 	x.members.Heard(w, step, note)
-	x.log.observeNote(w, step, note)
+	if x.log != nil {
+		x.log.observeNote(w, step, note)
+	}
 	if x.applications != nil {
 		x.applications.observeNote(w, step, note)
 	}
@@ -207,7 +208,9 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	if x.run.IsAnchored() && !x.run.IsTimelineWaived {
 		result.CheckTimeline(x.run.Name, len(x.run.Timeline), result.Playback.Failure, result.Playback.FailureStep)
 	}
-	result.Events = x.events(&result.Playback, result.CitedSteps())
+	if x.log != nil {
+		result.Events = x.events(&result.Playback, result.CitedSteps())
+	}
 	if x.cost != nil {
 		result.Cost = new(x.cost.Cost())
 	}

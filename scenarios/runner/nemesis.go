@@ -92,6 +92,9 @@ func (x *Execution) startNemesis(options Options) (err error) {
 // logNemesisEvent adds a line from the fault injector, such as a requested membership change or its
 // outcome, to the event log of the run.
 func (x *Execution) logNemesisEvent(e nemesis.Event) {
+	if x.log == nil {
+		return
+	}
 	kind := NoteEvent
 	if e.IsRequest {
 		kind = FaultEvent

@@ -212,10 +212,10 @@ func TestCrashKeeps(t *testing.T) {
 					if unforced < 2 {
 						t.Errorf("only %d writes are unforced: this shows little", unforced)
 					}
-				case step.Choice.Kind == sim.Sync && step.Node == s.leaders.Leader() && step.Time >= 6*time.Second:
+				case step.Choice.Kind == sim.Sync && step.Node == s.recorder.Leader() && step.Time >= 6*time.Second:
 					syncs++
 				}
-				if leader := s.leaders.Leader(); leader != 0 && crashes == 0 {
+				if leader := s.recorder.Leader(); leader != 0 && crashes == 0 {
 					unforced, forced = w.Nodes[leader-1].Disk.Unsynced(), w.Nodes[leader-1].Disk.WritesInSync()
 				}
 			}))
@@ -259,7 +259,7 @@ func TestRoles(t *testing.T) {
 			first := []string{"", "{at: 0s, crash: n3}, {at: 4s, restart: n3}, "}[seed%2] // n3 would lead
 			s := newTestRun(t, scenarioHead("zab", 3)+"timeline: ["+first+"{at: 5s, crash: "+role+"}]}", Options{Seed: seed})
 			leader := protocols.NodeID(0)
-			s.at(5*time.Second-1, func() { leader = s.leaders.Leader() })
+			s.at(5*time.Second-1, func() { leader = s.recorder.Leader() })
 			crashed := protocols.NodeID(0)
 			s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
 				if step.Time == 5*time.Second {
@@ -284,7 +284,7 @@ func TestRoles(t *testing.T) {
 	s.sim.Watch(observerFunc(func(w *sim.World, step *sim.Step) {
 		switch {
 		case step.Choice.Kind == sim.Pause:
-			events = append(events, fmt.Sprintf("pause, leader %t", step.Time > 0 && step.Choice.Node == s.leaders.Leader()))
+			events = append(events, fmt.Sprintf("pause, leader %t", step.Time > 0 && step.Choice.Node == s.recorder.Leader()))
 		case step.Choice.Kind == sim.Resume:
 			events = append(events, "resume")
 		case step.Fault != nil:

@@ -84,6 +84,8 @@ type Options struct {
 	// SkipHash makes the run faster by neither hashing nor writing its trace. Trace is then
 	// ignored.
 	SkipHash bool
+	// SkipEvents makes the run faster by keeping no human-readable log. Result.Events is then empty.
+	SkipEvents bool
 	// Cost makes the runner count the messages and fsyncs of each operation; see Result.Cost.
 	Cost bool
 	// Interventions lists, in order, the manual actions of a user in the interactive stepper, such

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"slices"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -50,6 +51,13 @@ func newClients(run *spec.Run) []sim.Client {
 	command := kvCommand
 	if run.Program != nil {
 		command = programRequest
+	}
+	counts := make([]int, len(all))
+	for i := range run.Script {
+		counts[run.Script[i].Client-1]++
+	}
+	for i, count := range counts {
+		all[i].Script = slices.Grow(all[i].Script, count)
 	}
 	for i := range run.Script {
 		operation := &run.Script[i]

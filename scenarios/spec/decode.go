@@ -20,7 +20,6 @@ type decodable interface {
 // It makes two passes over the file. The first checks only the syntax. The second decodes each run,
 // resolves names and validates values.
 type decoder struct {
-	fieldCache
 	// problems holds the errors found so far.
 	problems   Problems
 	vocabulary Vocabulary
@@ -84,13 +83,13 @@ func (d *decoder) failIfResolving(where position, found, expected, hint string) 
 // is the case if t is a mapping and the decoder is past its first pass, which checks only syntax.
 func (d *decoder) decodeStructs(t *tree, structPointers ...any) bool {
 	if t.kind != kindMapping {
-		d.fail(t.position, t.describe(), "a mapping with "+joinNames(d.keys(structPointers...)), "")
+		d.fail(t.position, t.describe(), "a mapping with "+joinNames(keysOf(structPointers...)), "")
 		return false
 	}
 	found, missing := 0, []string(nil)
 	for _, part := range structPointers {
 		v := reflect.ValueOf(part).Elem()
-		for _, f := range d.fields(v.Type()) {
+		for _, f := range fieldsOf(v.Type()) {
 			if e := t.entry(f.key); e != nil {
 				found++
 				d.decodeField(e.value, v.FieldByIndex(f.index), f)
@@ -100,7 +99,7 @@ func (d *decoder) decodeStructs(t *tree, structPointers ...any) bool {
 		}
 	}
 	if found < len(t.entries) {
-		d.rejectUnknownKeys(t, "key", d.keys(structPointers...))
+		d.rejectUnknownKeys(t, "key", keysOf(structPointers...))
 	}
 	for _, key := range missing {
 		d.fail(t.position, "no `"+key+"`", "the key "+quote(key), "")

@@ -18,11 +18,11 @@ import (
 // s.Canonical are then out of date. Parse turns the result back into an equal scenario, except for
 // those two fields.
 func Render(s *Scenario) string {
-	root := encoder{fieldCache: fieldCache{}}.encodeStructs(&s.Heading)
+	root := encoder{}.encodeStructs(&s.Heading)
 	runs, expect := newMapping(), newMapping()
 	for i := range s.Runs {
 		run := &s.Runs[i]
-		e := encoder{fieldCache{}, run}
+		e := encoder{run}
 		runs.put(run.Name, e.encodeStructs(run))
 		expect.put(run.Name, run.Expect.encode(e))
 	}
@@ -35,7 +35,7 @@ func Render(s *Scenario) string {
 // default values, such as "partition: {isolate: n1}, for: 2s". The groups of a partition are
 // abbreviated, as in "partition: n1 | n2 n3". run supplies the names of the nodes.
 func (e *Entry) Notation(run *Run) string {
-	action := encoder{fieldCache{}, run}.encodeStructs(formOf(e.Action))
+	action := encoder{run}.encodeStructs(formOf(e.Action))
 	defaults := map[string]string{"keep": "random", "torn": "false", "power": "false"}
 	keys := slices.DeleteFunc(action.entries, func(e *entry) bool { return defaults[e.key] == e.value.notation() })
 	return strings.Join(namesOf(keys, (*entry).notation), ", ")
@@ -53,7 +53,7 @@ func (e *Entry) Summary(run *Run) string {
 
 // formKey returns the YAML key with which a scenario file writes the given scheduled action, such
 // as "say" for a piece of commentary.
-func formKey(action Action) string { return fieldCache{}.keys(formOf(action))[0] }
+func formKey(action Action) string { return keysOf(formOf(action))[0] }
 
 // notation formats a YAML key and its value on one line and without quotes, for showing a scheduled
 // fault to the user.
@@ -112,7 +112,6 @@ type keyFilter interface {
 // encoder converts the Go values that describe one run of a scenario to YAML nodes. It is the
 // inverse of decoder.
 type encoder struct {
-	fieldCache
 	run *Run
 }
 
@@ -123,7 +122,7 @@ func (e encoder) encodeStructs(structPointers ...any) *tree {
 	for _, part := range structPointers {
 		v := reflect.ValueOf(part).Elem()
 		filter, _ := part.(keyFilter)
-		for _, f := range e.fields(v.Type()) {
+		for _, f := range fieldsOf(v.Type()) {
 			value := v.FieldByIndex(f.index)
 			if f.optional && value.IsZero() || filter != nil && !filter.writesKey(f.key) {
 				continue

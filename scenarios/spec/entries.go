@@ -250,7 +250,7 @@ func (*Edit) validate(d *decoder, t *tree) { d.validateParameters(child(t, "para
 // and only conditions that the kind of link can have.
 func (c *LinksChange) validate(d *decoder, t *tree) {
 	if c.Change == (ConditionsChange{}) {
-		d.fail(t.position, "no conditions", "one of "+joinNames(d.keys(&c.Change)), "")
+		d.fail(t.position, "no conditions", "one of "+joinNames(keysOf(&c.Change)), "")
 	}
 	c.Change.validate(d, child(t, "links"))
 }

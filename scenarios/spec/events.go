@@ -132,7 +132,7 @@ func (e *Event) Subject() (kind EventKind, name string) {
 // Notation formats the event as a scenario file would have it, such as "{send: Prepare, from: n1}".
 // run supplies the names of the nodes.
 func (e *Event) Notation(run *Run) string {
-	return encoder{fieldCache{}, run}.encodeStructs(e).notation()
+	return encoder{run}.encodeStructs(e).notation()
 }
 
 // decode reads an event pattern, such as "n1 receives a Prepare", from the YAML mapping t. It

@@ -218,7 +218,7 @@ func (e *Expectation) decode(d *decoder, t *tree) {
 		d.fail(t.position, t.describe(), "a mapping such as {linearizable: holds}", "")
 		return
 	}
-	keys := d.keys(e)
+	keys := keysOf(e)
 	known, properties := &tree{kind: kindMapping, position: t.position}, &tree{kind: kindMapping, position: t.position}
 	propertyNames := d.propertyNames()
 	for _, entry := range t.entries {

@@ -76,7 +76,7 @@ func Parse(file string, data []byte, vocabulary Vocabulary, overrides ...string)
 		}
 	}
 	s := &Scenario{Text: string(data), Canonical: root.render()}
-	d := &decoder{fieldCache: fieldCache{}, vocabulary: vocabulary}
+	d := &decoder{vocabulary: vocabulary}
 	if s.decode(d, root); len(d.problems) > 0 {
 		slices.SortStableFunc(d.problems, func(a, b *Problem) int {
 			return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
@@ -94,7 +94,7 @@ func Decode[T any](file string, data []byte) (value T, err error) {
 	if problem != nil {
 		return value, Problems{problem}
 	}
-	d := &decoder{fieldCache: fieldCache{}, run: &Run{}}
+	d := &decoder{run: &Run{}}
 	if d.decodeInto(root, &value); len(d.problems) > 0 {
 		return value, d.problems
 	}

@@ -52,13 +52,12 @@ func TestSchemaIsShipped(t *testing.T) {
 // schemaMaker builds the JSON Schema from the same struct tags that the decoder follows. Types with
 // a syntax of their own are handled in the method special.
 type schemaMaker struct {
-	fieldCache
 	comments map[string]string // field comments, keyed by "Field of Struct"
 	defs     jsonschema.Definitions
 }
 
 func newSchemaMaker(t *testing.T) *schemaMaker {
-	return &schemaMaker{fieldCache{}, fieldComments(t), jsonschema.Definitions{}}
+	return &schemaMaker{fieldComments(t), jsonschema.Definitions{}}
 }
 
 func (m *schemaMaker) schema() *jsonschema.Schema {
@@ -72,7 +71,7 @@ func (m *schemaMaker) structure(parts ...any) *jsonschema.Schema {
 	s := &jsonschema.Schema{Type: "object", Properties: jsonschema.NewProperties(), AdditionalProperties: jsonschema.FalseSchema}
 	for _, part := range parts {
 		t := reflect.TypeOf(part)
-		for _, f := range m.fields(t) {
+		for _, f := range fieldsOf(t) {
 			last := len(f.index) - 1
 			owner, goField := t, t.FieldByIndex(f.index)
 			if last > 0 {

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // The exported types of this package define the scenario language. A field with the tag
@@ -43,17 +44,18 @@ type field struct {
 	optional bool // the tag has omitempty, so the encoder omits a zero value
 }
 
-// fieldCache holds, for each struct type, the fields that have a `yaml` tag, in declaration order.
-type fieldCache map[reflect.Type][]field
+// fieldCache maps a reflect.Type to the result of fieldsOf. All scenarios share it, because a sweep
+// parses one for each run.
+var fieldCache sync.Map
 
-// fields returns the fields of the struct type t that have a `yaml` tag, and caches the result.
-func (c fieldCache) fields(t reflect.Type) []field {
-	fields, known := c[t]
+// fieldsOf returns the fields of the struct type t that have a `yaml` tag, in declaration order.
+// The caller must not modify them.
+func fieldsOf(t reflect.Type) []field {
+	fields, known := fieldCache.Load(t)
 	if !known {
-		fields = appendFields(nil, t, nil)
-		c[t] = fields
+		fields, _ = fieldCache.LoadOrStore(t, appendFields(nil, t, nil))
 	}
-	return fields
+	return fields.([]field)
 }
 
 // appendFields appends to fields the fields of the struct type t that have a `yaml` tag. It
@@ -76,11 +78,11 @@ func appendFields(fields []field, t reflect.Type, indexPath []int) []field {
 	return fields
 }
 
-// keys returns the YAML keys of the fields of the structs that structPointers point to.
-func (c fieldCache) keys(structPointers ...any) []string {
+// keysOf returns the YAML keys of the fields of the structs that structPointers point to.
+func keysOf(structPointers ...any) []string {
 	var keys []string
 	for _, part := range structPointers {
-		for _, f := range c.fields(reflect.TypeOf(part).Elem()) {
+		for _, f := range fieldsOf(reflect.TypeOf(part).Elem()) {
 			keys = append(keys, f.key)
 		}
 	}

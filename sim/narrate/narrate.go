@@ -1,7 +1,6 @@
 package narrate
 
 import (
-	"cmp"
 	"fmt"
 	"reflect"
 
@@ -44,7 +43,10 @@ func Of(setup *sim.Setup) *Narrator {
 			if id == 0 {
 				return "nobody"
 			}
-			return cmp.Or(setup.Name(id), display.PeerName(id))
+			if name := setup.Name(id); name != "" {
+				return name
+			}
+			return display.PeerName(id)
 		},
 		ClientName: func(id protocols.ClientID) string {
 			if id >= 1 && int(id) <= len(setup.Clients) {

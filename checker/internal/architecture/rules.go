@@ -30,7 +30,7 @@ const MaxPublicNames = 350
 
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
-var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/notes", "protocols/display", "protocols/steprule"}
+var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/notes", "protocols/display", "protocols/steprule", "protocols/internal/ordered"}
 
 // table says what each package may import. Imports run one way: protocols, network (the virtual
 // links), sim, checker, scenarios, reports, tui.
@@ -44,6 +44,7 @@ var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "p
 //	pure        The package gives the same output for the same input on every machine.
 //	tests       Only tests may import the package.
 //	reflection  The package may iterate over a map by reflection, and must sort the result.
+//	ranges      The package may range over a map, and its results must not depend on the order.
 const table = `
 # The contract, and the libraries from which nodes are built.
 protocols pure: protocols/box io/fs
@@ -58,6 +59,7 @@ protocols/mutant pure:
 protocols/codec pure reflection: sync unsafe
 protocols/codec/codectest pure tests reflection: protocols/codec pgregory.net/rapid testing
 protocols/internal/pages pure:
+protocols/internal/ordered pure ranges:
 protocols/internal/compaction pure: protocols/kv
 protocols/kv pure: protocols/codec protocols/internal/pages
 

@@ -43,7 +43,7 @@ func (s *scan) visit(n ast.Node) bool {
 			s.visitWrite(n.Key)
 			s.visitWrite(n.Value)
 		}
-		if isMap(s.info.TypeOf(n.X)) {
+		if isMap(s.info.TypeOf(n.X)) && !s.row.Ranges {
 			s.addFinding(n, "range over a map, whose order is random",
 				"range over slices.Sorted(maps.Keys(m)); delete with maps.DeleteFunc, copy with maps.Clone")
 		}

@@ -20,6 +20,9 @@ type Row struct {
 	// Reflection is true if the package may iterate over maps by reflection although it must be
 	// deterministic. It must then sort the result.
 	Reflection bool
+	// Ranges is true if the package may range over maps although it must be deterministic. Its
+	// results must then not depend on the order.
+	Ranges bool
 }
 
 // Rows returns the entries of the project's table of allowed imports, in order.
@@ -40,6 +43,7 @@ func Rows() []Row {
 				Pure:       slices.Contains(words, "pure"),
 				TestOnly:   slices.Contains(words, "tests"),
 				Reflection: slices.Contains(words, "reflection"),
+				Ranges:     slices.Contains(words, "ranges"),
 			})
 		}
 	}

@@ -127,7 +127,7 @@ func (s *sequence) checkClaims(i int, steps stepRange, isChecked bool) i18n.Mess
 	}
 	for k := range claims.Never {
 		if found := s.find(&claims.Never[k], steps); found != nil {
-			return i18n.New("timeline.happened", "Event", claims.Never[k].Notation(run), "Found", found[0].describe())
+			return i18n.New("timeline.happened", "Event", claims.Never[k].Notation(run), "Found", s.describeEvent(&found[0]))
 		}
 		// Protocols do not declare their timers, so only the whole run can show that a name is mistyped.
 		if name := claims.Never[k].Timer; isChecked && name != "" && name != spec.AnyName && !slices.Contains(s.timerNames, name) {
@@ -181,7 +181,7 @@ const maxEventsListed = 3
 // times, it happened at another step, or only other events of its kind did.
 func (s *sequence) describeInstead(pattern *spec.Event, steps stepRange) i18n.Message {
 	if found := s.find(pattern, steps); found != nil {
-		return i18n.New("timeline.instead.only", "Events", describeEvents(found))
+		return i18n.New("timeline.instead.only", "Events", s.describeEvents(found))
 	}
 	if later := s.find(pattern, stepRange{steps.last + 1, s.lastStep()}); later != nil {
 		return i18n.New("timeline.instead.later", "Step", later[0].step)
@@ -201,7 +201,7 @@ func (s *sequence) describeInstead(pattern *spec.Event, steps stepRange) i18n.Me
 	kind, _ := pattern.Subject()
 	switch {
 	case similar != nil:
-		return i18n.New("timeline.instead.only", "Events", describeEvents(similar))
+		return i18n.New("timeline.instead.only", "Events", s.describeEvents(similar))
 	case names != nil:
 		return i18n.New("timeline.instead.others", "Kind", string(kind), "Names", i18n.List(names...))
 	}
@@ -210,10 +210,10 @@ func (s *sequence) describeInstead(pattern *spec.Event, steps stepRange) i18n.Me
 
 // describeEvents returns a text that lists the first few of the given events of a simulated run,
 // such as arrivals of messages. It ends with "…" if there are more.
-func describeEvents(events []event) i18n.Message {
+func (r *eventRecorder) describeEvents(events []event) i18n.Message {
 	var listed []i18n.Message
 	for _, e := range events[:min(len(events), maxEventsListed)] {
-		listed = append(listed, e.describe())
+		listed = append(listed, r.describeEvent(&e))
 	}
 	if len(events) > maxEventsListed {
 		listed = append(listed, i18n.Plain("…"))
@@ -221,8 +221,8 @@ func describeEvents(events []event) i18n.Message {
 	return i18n.List(listed...)
 }
 
-// describe formats the event for an error message, with its details and the number of the simulator
-// step in which it happened.
-func (e *event) describe() i18n.Message {
-	return i18n.New("timeline.event", "Event", e.detail, "Step", e.step)
+// describeEvent formats an event that the timeline mentions for an error message, with its details
+// and the number of the simulator step in which it happened.
+func (r *eventRecorder) describeEvent(e *event) i18n.Message {
+	return i18n.New("timeline.event", "Event", r.describe(e.kind, e.name, e.fields), "Step", e.step)
 }

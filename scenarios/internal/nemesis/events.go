@@ -30,9 +30,9 @@ type event struct {
 	node protocols.NodeID
 	// patterns holds those of the timeline's patterns that match this event.
 	patterns []*spec.Event
-	// detail shows the event with its fields. It is set only if the timeline mentions an event of
-	// the same kind and name.
-	detail string
+	// fields holds the details of the event. It is nil unless the timeline mentions an event of the
+	// same kind and name.
+	fields *eventFields
 	// isUsed is true once no further entry may wait for this event.
 	isUsed bool
 }
@@ -47,7 +47,7 @@ type eventFields struct {
 	note      *protocols.Note
 	operation string
 	outcome   string
-	// value is the value that a client's operation reads or writes, or that the note carries.
+	// value is the value that a client's operation reads or writes.
 	value string
 }
 
@@ -66,6 +66,8 @@ type eventRecorder struct {
 	// patterns describes the events that the scenario's timeline waits for, or asserts to happen or
 	// not to happen.
 	patterns []*spec.Event
+	// subjects[i] is the kind and name that patterns[i] asks for, which is needed for every event.
+	subjects []subject
 	// events holds the events so far, in order. A step's trigger, such as the arrival of a message,
 	// comes before the step's other events.
 	events []event
@@ -74,10 +76,17 @@ type eventRecorder struct {
 	inFlight  []sentMessage
 	// timerNames holds the names of the timers that nodes have set so far.
 	timerNames []string
-	// omitsDetails is true if event.detail is not needed, because no claim is checked.
-	omitsDetails bool
+	// keepsOnlyMatches is true if events that match no pattern are not needed, because no claim is
+	// checked.
+	keepsOnlyMatches bool
 	// node is the node that took the current step, or that crashed in it.
 	node protocols.NodeID
+}
+
+// subject is the kind of an event, and the name of what it is about.
+type subject struct {
+	kind spec.EventKind
+	name string
 }
 
 // newEventRecorder returns a recorder for the events that a run's timeline mentions.
@@ -87,15 +96,27 @@ func newEventRecorder(run *spec.Run, setup *sim.Setup) *eventRecorder {
 	for i := range run.Timeline {
 		entry := &run.Timeline[i]
 		if entry.On != nil {
-			r.patterns = append(r.patterns, entry.On)
+			r.addPattern(entry.On)
 		}
 		for _, claimed := range [][]spec.Event{entry.Claims.Shows, entry.Claims.Never} {
 			for k := range claimed {
-				r.patterns = append(r.patterns, &claimed[k])
+				r.addPattern(&claimed[k])
 			}
 		}
 	}
 	return r
+}
+
+// addPattern makes r look for the events that pattern describes.
+func (r *eventRecorder) addPattern(pattern *spec.Event) {
+	kind, name := pattern.Subject()
+	r.patterns, r.subjects = append(r.patterns, pattern), append(r.subjects, subject{kind, name})
+}
+
+// needs reports whether r records any events of the given kind. Callers use it to avoid the cost of
+// naming an event.
+func (r *eventRecorder) needs(kind spec.EventKind) bool {
+	return !r.keepsOnlyMatches || slices.ContainsFunc(r.subjects, func(s subject) bool { return s.kind == kind })
 }
 
 // lastStep returns the number of the latest simulator step that r has recorded.
@@ -116,7 +137,9 @@ func (r *eventRecorder) recordStep(w *sim.World, step *sim.Step) {
 	r.node = cmp.Or(node, step.Stopped)
 	switch e := step.Event.(type) {
 	case protocols.Received:
-		r.add(spec.EventReceive, narrate.TypeName(e.Message), eventFields{node: node, from: e.From, to: node, message: e.Message})
+		if r.needs(spec.EventReceive) {
+			r.add(spec.EventReceive, narrate.TypeName(e.Message), eventFields{node: node, from: e.From, to: node, message: e.Message})
+		}
 		r.inFlight = slices.DeleteFunc(r.inFlight, func(m sentMessage) bool { return m.ID == step.Choice.ID })
 	case protocols.TimerFired:
 		r.add(spec.EventTimer, e.Timer.Name, eventFields{node: node})
@@ -130,7 +153,9 @@ func (r *eventRecorder) recordStep(w *sim.World, step *sim.Step) {
 	if step.Stopped != 0 && step.Refusal == "" {
 		r.add(spec.EventCrash, r.narrator.NodeName(step.Stopped), eventFields{})
 	}
-	r.recordClient(&step.Client)
+	if r.needs(spec.EventInvoke) || r.needs(spec.EventReturn) {
+		r.recordClient(&step.Client)
+	}
 	r.recordEffects(step)
 	r.inFlight = slices.DeleteFunc(r.inFlight, func(m sentMessage) bool {
 		_, isInFlight := w.Network.Link(m.From, m.To).Index(m.ID)
@@ -167,10 +192,14 @@ func (r *eventRecorder) recordClient(c *sim.ClientStep) {
 // milestone that it reported (protocols.Note), each truncation of its log and each snapshot. A
 // message that never entered the network is also recorded as lost.
 func (r *eventRecorder) recordEffects(step *sim.Step) {
-	packets := slices.Clone(step.Sent)
+	needsSends := r.needs(spec.EventSend) || r.needs(spec.EventLose)
+	packets := append(make([]sim.PacketRef, 0, 8), step.Sent...) // With a constant capacity, the slice needs no allocation.
 	for _, effect := range step.Effects {
 		switch e := effect.(type) {
 		case protocols.Send:
+			if !needsSends {
+				continue
+			}
 			name := narrate.TypeName(e.Message)
 			r.add(spec.EventSend, name, eventFields{node: step.Node, from: step.Node, to: e.To, message: e.Message})
 			sent := sentMessage{sim.PacketRef{From: step.Node, To: e.To}, e.Message}
@@ -189,7 +218,11 @@ func (r *eventRecorder) recordEffects(step *sim.Step) {
 				r.timerNames = append(r.timerNames, e.Timer.Name)
 			}
 		case protocols.Note:
-			r.add(spec.EventNote, string(e.Kind), eventFields{node: step.Node, note: &e})
+			fields := eventFields{node: step.Node}
+			if r.isMentioned(spec.EventNote, string(e.Kind)) {
+				fields.note = new(e)
+			}
+			r.add(spec.EventNote, string(e.Kind), fields)
 		case protocols.Persist:
 			if slices.ContainsFunc(e.Writes, func(w protocols.Write) bool { _, is := w.(protocols.Truncate); return is }) {
 				r.add(spec.EventTruncate, r.narrator.NodeName(step.Node), eventFields{})
@@ -209,7 +242,9 @@ func (r *eventRecorder) addLoss(m sentMessage) {
 // add records an event as part of the latest simulator step. name says which message type, timer or
 // the like the event is about.
 func (r *eventRecorder) add(kind spec.EventKind, name string, fields eventFields) {
-	r.events = append(r.events, r.newEvent(kind, name, r.lastStep(), fields))
+	if !r.keepsOnlyMatches || r.isMentioned(kind, name) {
+		r.events = append(r.events, r.newEvent(kind, name, r.lastStep(), fields))
+	}
 }
 
 // newEvent builds the record of something that happened in the given simulator step. The record
@@ -219,15 +254,9 @@ func (r *eventRecorder) newEvent(kind spec.EventKind, name string, step uint64, 
 	if !r.isMentioned(kind, name) {
 		return e
 	}
-	needsValue := !r.omitsDetails || slices.ContainsFunc(r.patterns, func(p *spec.Event) bool { return p.Value != nil })
-	if needsValue && fields.note != nil && fields.note.Value != nil {
-		fields.value = r.narrator.Value(fields.note.Value)
-	}
-	if !r.omitsDetails {
-		e.detail = r.describe(kind, name, &fields)
-	}
-	for _, pattern := range r.patterns {
-		if hasSubject(pattern, kind, name) && r.matches(pattern, &fields) {
+	e.fields = new(fields)
+	for i, pattern := range r.patterns {
+		if r.subjects[i].covers(kind, name) && r.matches(pattern, e.fields) {
 			e.patterns = append(e.patterns, pattern)
 		}
 	}
@@ -237,7 +266,12 @@ func (r *eventRecorder) newEvent(kind spec.EventKind, name string, step uint64, 
 // isMentioned reports whether the scenario waits for, or asserts anything about, events of the
 // given kind and name.
 func (r *eventRecorder) isMentioned(kind spec.EventKind, name string) bool {
-	return slices.ContainsFunc(r.patterns, func(p *spec.Event) bool { return hasSubject(p, kind, name) })
+	return slices.ContainsFunc(r.subjects, func(s subject) bool { return s.covers(kind, name) })
+}
+
+// covers reports whether s, the subject of a pattern, includes events of the given kind and name.
+func (s subject) covers(kind spec.EventKind, name string) bool {
+	return s.kind == kind && (s.name == name || s.name == spec.AnyName)
 }
 
 // hasSubject reports whether pattern, a scenario's description of an event to watch for, asks for
@@ -245,7 +279,7 @@ func (r *eventRecorder) isMentioned(kind spec.EventKind, name string) bool {
 // the node, are not checked.
 func hasSubject(pattern *spec.Event, kind spec.EventKind, name string) bool {
 	wantedKind, wantedName := pattern.Subject()
-	return wantedKind == kind && (wantedName == name || wantedName == spec.AnyName)
+	return subject{wantedKind, wantedName}.covers(kind, name)
 }
 
 // matches reports whether an event that occurred in a run, with the details f, fits p, a scenario's
@@ -259,10 +293,19 @@ func (r *eventRecorder) matches(p *spec.Event, f *eventFields) bool {
 	}
 	if note := f.note; note != nil {
 		return isZeroOr(p.Node, f.node) && strings.Contains(note.Text, p.Text) && isZeroOr(p.Term, display.Term(note.Term)) &&
-			isZeroOr(p.Slot, display.Slot(note.Slot)) && (p.Value == nil || containsWords(f.value, *p.Value))
+			isZeroOr(p.Slot, display.Slot(note.Slot)) && (p.Value == nil || containsWords(r.valueOf(f), *p.Value))
 	}
 	return isZeroOr(p.Node, f.node) && isZeroOr(p.From, f.from) && isZeroOr(p.To, f.to) && isZeroOr(p.Outcome, f.outcome) &&
 		(p.Operation == spec.AnyOperation || isZeroOr(string(p.Operation), f.operation)) && (p.Value == nil || *p.Value == f.value)
+}
+
+// valueOf returns the value that an event's note carries, or that its operation reads or writes. A
+// note's value is formatted only now, because that is slow and rarely needed.
+func (r *eventRecorder) valueOf(f *eventFields) string {
+	if f.note != nil && f.note.Value != nil {
+		return r.narrator.Value(f.note.Value)
+	}
+	return f.value
 }
 
 // isZeroOr reports whether want is the zero value or equals got. It implements optional filters,
@@ -319,8 +362,8 @@ func (r *eventRecorder) describe(kind spec.EventKind, name string, f *eventField
 	}
 	add("operation", f.operation)
 	add("outcome", f.outcome)
-	if f.value != "" {
-		text += ", value: " + f.value
+	if value := r.valueOf(f); value != "" {
+		text += ", value: " + value
 	}
 	return "{" + text + "}"
 }

@@ -335,7 +335,10 @@ const contextCheckInterval = 4096
 // awaited leader or message has appeared, a membership request must be sent, a manual action from
 // the debugger is due, or ctx is canceled.
 func (n *Nemesis) stopCondition(ctx context.Context) func() bool {
-	wantsLeader := slices.ContainsFunc(n.tasks, n.isWaitingForLeader)
+	wantsLeader := false
+	for i := 0; i < len(n.tasks) && n.tasks[i].at <= n.world.Now && !wantsLeader; i++ { // Later tasks are not due.
+		wantsLeader = n.isWaitingForLeader(n.tasks[i])
+	}
 	steps := 0
 	n.triggers.hasFired = false
 	return func() bool {

@@ -27,11 +27,11 @@ func mentionsLeader(value reflect.Value) bool {
 			}
 		}
 	case reflect.Struct:
-		if target, ok := value.Interface().(spec.Target); ok {
+		if target, ok := reflect.TypeAssert[spec.Target](value); ok {
 			return target.Role == spec.Leader
 		}
-		for _, field := range value.Fields() {
-			if mentionsLeader(field) {
+		for i := range value.NumField() {
+			if mentionsLeader(value.Field(i)) {
 				return true
 			}
 		}

@@ -54,11 +54,12 @@ func needsTrigger(entry spec.Entry) bool {
 // add makes t wait for its event from now on.
 func (s *triggerSet) add(t trigger) {
 	if s.recorder == nil {
-		s.recorder = &eventRecorder{narrator: narrate.Of(s.nemesis.world.Setup()), omitsDetails: true}
+		s.recorder = &eventRecorder{narrator: narrate.Of(s.nemesis.world.Setup()), keepsOnlyMatches: true}
 		s.recorder.narrator.MaxValueLength = 0
 	}
 	t.missing = max(t.pattern.Count, 1)
 	s.waiting = append(s.waiting, t)
+	s.recorder.addPattern(t.pattern)
 }
 
 // Observe schedules the tasks of the triggers whose events happen in the given step, and discards
@@ -67,19 +68,28 @@ func (s *triggerSet) Observe(w *sim.World, step *sim.Step) {
 	if len(s.waiting) == 0 {
 		return
 	}
-	s.waiting = slices.DeleteFunc(s.waiting, func(t trigger) bool { return t.deadline < w.Now })
+	s.remove(func(t *trigger) bool { return t.deadline < w.Now })
 	r := s.recorder
-	r.events, r.stepTimes, r.patterns = r.events[:0], r.stepTimes[:0], r.patterns[:0]
-	for i := range s.waiting {
-		r.patterns = append(r.patterns, s.waiting[i].pattern)
-	}
+	r.events, r.stepTimes = r.events[:0], r.stepTimes[:0]
 	r.recordStep(w, step)
 	for k := range r.events {
 		for i := 0; i < len(s.waiting) && r.events[k].patterns != nil; i++ {
 			s.count(&s.waiting[i], &r.events[k])
 		}
 	}
-	s.waiting = slices.DeleteFunc(s.waiting, func(t trigger) bool { return t.missing == 0 })
+	if len(r.events) > 0 {
+		s.remove(func(t *trigger) bool { return t.missing == 0 })
+	}
+}
+
+// remove deletes the triggers for which isOver is true, and their patterns from the recorder.
+func (s *triggerSet) remove(isOver func(*trigger) bool) {
+	for i := len(s.waiting) - 1; i >= 0; i-- {
+		if r := s.recorder; isOver(&s.waiting[i]) {
+			s.waiting = slices.Delete(s.waiting, i, i+1)
+			r.patterns, r.subjects = slices.Delete(r.patterns, i, i+1), slices.Delete(r.subjects, i, i+1)
+		}
+	}
 }
 
 // count counts the event e if t waits for it, and fires t if that was the last one.
@@ -100,7 +110,7 @@ func (s *triggerSet) count(t *trigger, e *event) {
 // It reports whether that entry was waiting.
 func (s *triggerSet) cancel(entry int) bool {
 	before := len(s.waiting)
-	s.waiting = slices.DeleteFunc(s.waiting, func(t trigger) bool { return t.entry == entry })
+	s.remove(func(t *trigger) bool { return t.entry == entry })
 	return len(s.waiting) < before
 }
 

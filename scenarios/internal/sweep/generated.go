@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/property"
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -34,6 +35,9 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	}
 	options, sent := s.options.runOptions(seed), sentMessages{}
 	options.MaxSearchSteps = generatedSearchSteps
+	if drawn.Scenario.Runs[0].Expect.Properties[property.Linearizable] == spec.Any {
+		options.MaxSearchSteps = quickSearchSteps
+	}
 	var result *runner.Result
 	for _, run := range drawn.Attempts() {
 		execution, err := s.runner.Prepare(drawn.Scenario, &run, options)
@@ -80,8 +84,15 @@ type sentMessages []reflect.Type
 // Observe adds the types of the messages that a node sent in step. It implements sim.Observer.
 func (s *sentMessages) Observe(_ *sim.World, step *sim.Step) {
 	for _, effect := range step.Effects {
-		if send, ok := effect.(protocols.Send); ok && !slices.Contains(*s, reflect.TypeOf(send.Message)) {
+		send, ok := effect.(protocols.Send)
+		if !ok {
+			continue
+		}
+		switch i := slices.Index(*s, reflect.TypeOf(send.Message)); {
+		case i < 0:
 			*s = append(*s, reflect.TypeOf(send.Message))
+		case i > 0: // Frequent types move to the front, where they are found sooner.
+			(*s)[i-1], (*s)[i] = (*s)[i], (*s)[i-1]
 		}
 	}
 }

@@ -156,7 +156,7 @@ func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progr
 			continue
 		}
 		progress(i18n.New("run.progress.seed", "Mutant", m.Name, "Seed", seed, "Total", m.Seeds))
-		failures, err := findFailures(ctx, r, scenario, runner.Options{Seed: seed, Mutant: m.Name, SkipHash: true})
+		failures, err := findFailures(ctx, r, scenario, runner.Options{Seed: seed, Mutant: m.Name, SkipHash: true, SkipEvents: true})
 		if err != nil {
 			return result, err
 		}

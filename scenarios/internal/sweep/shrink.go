@@ -219,7 +219,7 @@ func (s *shrinker) try(candidate spec.Run, seeds int) bool {
 
 // execute returns the result of a run, or nil if the run is not valid.
 func (s *shrinker) execute(run *spec.Run, seed uint64, mutant string) *runner.Result {
-	options := runner.Options{Seed: seed, Mutant: mutant, SkipHash: true, Refine: s.failure.NeedsRefine()}
+	options := runner.Options{Seed: seed, Mutant: mutant, SkipHash: true, SkipEvents: true, Refine: s.failure.NeedsRefine()}
 	result, err := s.runner.Execute(s.ctx, s.failure.Document, run, options)
 	s.tests++
 	if s.steps += setupSteps; err != nil {

@@ -251,7 +251,7 @@ func (o *Options) seeds() (first, count uint64) {
 
 // runOptions returns the options with which the runs of a seed are executed.
 func (o *Options) runOptions(seed uint64) runner.Options {
-	return runner.Options{Seed: seed, Mutant: o.Mutant, SkipHash: true, Refine: o.Refine}
+	return runner.Options{Seed: seed, Mutant: o.Mutant, SkipHash: true, SkipEvents: true, Refine: o.Refine}
 }
 
 // runScenario executes all runs of a scenario with one seed, and adds them to report.

@@ -55,19 +55,28 @@ func EstimateOperations(random []spec.Generator) int {
 // estimate is only used to reserve memory for them.
 const maxEstimate = 1 << 16
 
-// sortByStart returns the operations stably sorted by start time. It sorts indexes, because the
-// operations are large and slow to move.
+// sortByStart returns the operations stably sorted by start time, in the same slice. It sorts
+// indexes, and moves each operation once, because operations are large.
 func sortByStart(operations []spec.Operation) []spec.Operation {
 	places := make([]int, len(operations))
 	for i := range places {
 		places[i] = i
 	}
-	slices.SortFunc(places, func(a, b int) int { return cmp.Or(cmp.Compare(operations[a].At, operations[b].At), a-b) })
-	sorted := make([]spec.Operation, len(operations))
-	for i, place := range places {
-		sorted[i] = operations[place]
+	slices.SortFunc(places, func(a, b int) int {
+		if x, y := operations[a].At, operations[b].At; x != y {
+			return cmp.Compare(x, y)
+		}
+		return a - b
+	})
+	for start := range places { // Each cycle of the permutation is rotated.
+		first, i := operations[start], start
+		for places[i] != start {
+			operations[i] = operations[places[i]]
+			places[i], i = i, places[i]
+		}
+		operations[i], places[i] = first, i
 	}
-	return sorted
+	return operations
 }
 
 // maxTransferAmount is the largest amount of a random transfer between accounts.
@@ -127,7 +136,7 @@ func drawThirdKey(keys []string, key1, key2 string, random network.Source) strin
 // "2.0.17". generatorIndex identifies the run's generator of random operations, and operationCount
 // is how many operations that generator has already produced for client.
 func uniqueValue(client protocols.ClientID, generatorIndex, operationCount int) string {
-	value := append(strconv.AppendUint(nil, uint64(client), 10), '.')
+	value := append(strconv.AppendUint(make([]byte, 0, 32), uint64(client), 10), '.')
 	value = append(strconv.AppendInt(value, int64(generatorIndex), 10), '.')
 	return string(strconv.AppendInt(value, int64(operationCount)+1, 10))
 }

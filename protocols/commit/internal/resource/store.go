@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/kv"
 )
 
@@ -146,6 +147,7 @@ func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
 			scratch.Values[c.Key] = value
 		}
 	}
+	branch.Results = slices.Grow(branch.Results, len(r.Commands))
 	for _, c := range r.Commands {
 		result := scratch.Apply(c).(kv.Result)
 		branch.Results = append(branch.Results, result)
@@ -329,11 +331,7 @@ func (s *Store) Locked(transaction uint64) int {
 // Balance returns the sum of this node's committed values that are integers. Checkers treat these
 // as account balances, whose total a transfer must preserve. It implements commit.Resource.
 func (s *Store) Balance() int64 {
-	sum := int64(0)
-	for _, key := range slices.Sorted(maps.Keys(s.Committed.Values)) {
-		sum += parseAmount(s.Committed.Values[key])
-	}
-	return sum
+	return ordered.Sum(s.Committed.Values, parseAmount)
 }
 
 // Pending returns the amount by which the sum of this node's integer values will change if the
@@ -348,6 +346,9 @@ func (s *Store) Pending(transaction uint64) int64 {
 
 // parseAmount returns the decimal integer in text, or 0 if text is not an integer.
 func parseAmount(text string) int64 {
+	if text == "" { // This is frequent, and ParseInt would allocate an error.
+		return 0
+	}
 	value, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		return 0

@@ -192,6 +192,14 @@ type OnePhase struct {
 	Refusal string
 }
 
+// CommittedRequest implements commit.OnePhaseRecord.
+func (r OnePhase) CommittedRequest() (protocols.ClientID, uint64) {
+	if r.Refusal != "" {
+		return 0, 0
+	}
+	return r.Branch.Client, r.Branch.RequestNumber
+}
+
 // Reservation is the log record that reserves sequence numbers for a coordinator's transactions.
 type Reservation struct {
 	// UpTo is the first transaction sequence number beyond the reserved block.

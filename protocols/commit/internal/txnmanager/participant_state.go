@@ -1,8 +1,8 @@
 package txnmanager
 
 import (
-	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"quorumlab/protocols"
@@ -231,7 +231,9 @@ func (s Table[T]) Find(id resource.ID) *T {
 // Search returns the index of a transaction's entry, or the index at which it would be inserted,
 // and reports whether the entry exists.
 func (s Table[T]) Search(id resource.ID) (at int, found bool) {
-	return slices.BinarySearchFunc(s, id, func(t T, id resource.ID) int { return cmp.Compare(t.TransactionID(), id) })
+	// slices.BinarySearchFunc would copy the entries, which are large.
+	at = sort.Search(len(s), func(i int) bool { return s[i].TransactionID() >= id })
+	return at, at < len(s) && s[at].TransactionID() == id
 }
 
 // Add inserts an entry for a transaction that has none yet, and returns a pointer to it.
