@@ -38,7 +38,7 @@ var genericMutants = []protocols.Mutant{{
 	Name: "unexpected-message-deafens", Property: "termination",
 	Bug:      "after a message that only a newer version sends, a node reads nothing more from that peer",
 	Source:   "Zhang et al., Understanding and Detecting Software Upgrade Failures in Distributed Systems (SOSP 2021)",
-	Scenario: "edited-configurations", Seeds: 100, Seed: 3,
+	Scenario: "edited-configurations", Seeds: 100, Seed: 2,
 	Check: protocols.MutantCheck{Protocol: "twopc", Violates: "ac5", Steps: 20, Bounds: protocols.ParseSettings("nodes=2 edits=1 losses=0 eventually=on")},
 	Rule:  dropAfterUnknown,
 }}

@@ -102,7 +102,7 @@ check: {from: 1s, timers: 1, crashes: 0}
 		Name: "outbox-after-write", Property: "settled",
 		Bug:      "a bank writes the outbox message after the posting instead of atomically with it, and may crash in between",
 		Source:   "Richardson, Microservices Patterns (2018), chapter 3: both writes belong in one transaction",
-		Scenario: "outbox", Seeds: 100, Seed: 4,
+		Scenario: "outbox", Seeds: 100, Seed: 14,
 		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "settled", Steps: 5, Scenario: `
 parameters: {transfers: outbox}
 applications: {teller: shop, bank: [database, loyalty]}

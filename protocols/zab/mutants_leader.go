@@ -22,7 +22,7 @@ var leaderMutants = []protocols.Mutant{
 		Name: "zab-ring-with-hole", Property: "prefix",
 		Bug:      "a leader leaves out one of the committed transactions that a follower lacks",
 		Source:   "ZOOKEEPER-4925",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
+		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 3,
 		Check: protocols.MutantCheck{Violates: "prefix", Steps: 17, Scenario: `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 13s, write: x, value: c}]}
@@ -35,7 +35,7 @@ check: {from: 12s}
 		Name: "zab-commit-too-far", Property: "prefix",
 		Bug:      "a leader announces everything it has proposed as committed, with COMMIT and UPTODATE",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: COMMIT-LD; two readings of the paper",
-		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 53,
+		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 69,
 		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: `
 links: {client-delay: 0s}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
@@ -84,7 +84,7 @@ check: {from: 4s}
 		Name: "zab-snap-behind-newleader", Property: "linearizable",
 		Bug:      "a leader records the position of a snapshot before it takes it, and omits what comes in between",
 		Source:   "ZOOKEEPER-3104",
-		Scenario: "zab-observer", Seeds: 1000, Seed: 5,
+		Scenario: "zab-observer", Seeds: 1000, Seed: 11,
 		Check: protocols.MutantCheck{Violates: "snapshot", Steps: 14, Scenario: `
 parameters: {snapCount: 2, commitLogCount: 0}
 clients: [{retry: all}, {retry: all}]

@@ -140,7 +140,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Name: "zookeeper-latest-probe-only", Property: "stability",
 		Bug:      "a server counts only the answer to its latest probe of the leader, which never comes if a round trip takes longer than a tick",
 		Source:   "this project, with servers 35 ms apart",
-		Scenario: "zookeeper-failover", Seeds: 100, Seed: 2,
+		Scenario: "zookeeper-failover", Seeds: 100, Seed: 4,
 		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			s.Probes = s.Probes[max(0, len(s.Probes)-1):]

@@ -31,7 +31,7 @@ var mutants = []protocols.Mutant{
 		Name: "2pc-yes-before-prepared", Property: "in-doubt-locks",
 		Bug:      "a participant votes YES before the prepared record is on its disk",
 		Source:   "MySQL before 5.7, where a prepared XA transaction did not survive (bug 12161)",
-		Scenario: "2pc-coordinator-crash", Seeds: 500, Seed: 4,
+		Scenario: "2pc-coordinator-crash", Seeds: 500, Seed: 3,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2},
 		Rule:  skipForceOf(func(resource.Prepared) bool { return true }),
 	},

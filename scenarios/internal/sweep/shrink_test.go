@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"reflect"
 	"slices"
 	"strings"
@@ -269,5 +270,46 @@ func TestFailureOfANode(t *testing.T) {
 	shrunk, err := Shrink(context.Background(), lab, found, nil)
 	if err != nil || shrunk.Operations != 0 || !shrunk.Minimal {
 		t.Errorf("%+v, %v", shrunk, err)
+	}
+}
+
+// A long run with random faults shrinks to a few of them. The result is the same every time, and can
+// be read back from its document.
+func TestShrinkOfASwarm(t *testing.T) {
+	lab := newTestLab(t)
+	scenario, err := lab.LoadBuiltin("raft-leader-crash")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var failure *Failure
+	for seed := uint64(1); failure == nil && seed <= 50; seed++ {
+		options := runner.Options{Seed: seed, Mutant: "raft-votes-for-any-log", SkipHash: true}
+		failures, err := findFailures(context.Background(), lab, scenario, options)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if i := slices.IndexFunc(failures, func(f Failure) bool { return len(f.Document.Runs[0].Timeline) >= 20 }); i >= 0 {
+			failure = &failures[i]
+		}
+	}
+	if failure == nil {
+		t.Fatal("no run with 20 faults fails")
+	}
+	var shrunk [2]*ShrinkResult
+	for i := range shrunk {
+		if shrunk[i], err = Shrink(context.Background(), lab, *failure, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	first, second := shrunk[0].Failure, shrunk[1].Failure
+	if first.Seed != second.Seed || first.Document.Canonical != second.Document.Canonical {
+		t.Errorf("two results differ:\n%s\n%s", first.Document.Canonical, second.Document.Canonical)
+	}
+	if shrunk[0].Faults > 5 || shrunk[0].Operations > 10 || !shrunk[0].Minimal {
+		t.Errorf("%+v", shrunk[0])
+	}
+	first.Document = parseScenario(t, lab, first.Document.Canonical)[0]
+	if _, err := first.Save(context.Background(), lab, "", func(_ string, write func(io.Writer) error) error { return write(io.Discard) }); err != nil {
+		t.Error(err)
 	}
 }
