@@ -47,7 +47,7 @@ check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 		Name: "zookeeper-multi-in-parts", Property: "linearizable",
 		Bug:      "a server executes the parts of a multi one by one, and reports the result of the last",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-965, which introduced multi",
-		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 29,
+		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 34,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 30, Scenario: oneServer + `
 initial: {x: 5, y: 5}
 workload:
