@@ -24,7 +24,7 @@ import (
 )
 
 // scenario has reads and writes at every node, a partition of each node in turn, and two restarts.
-// Its arguments are the protocol and its parameters.
+// Its arguments are the protocol, its parameters and the mix of operations.
 const scenario = `
 name: planted
 title: Steady load with partitions and restarts
@@ -33,7 +33,7 @@ parameters: {%s}
 cluster: {nodes: 3, tick: 50ms}
 links: {delay: {uniform: [1ms, 15ms]}}
 clients: [{name: a, at: n1, timeout: 150ms}, {name: b, at: n2, timeout: 150ms}, {name: c, at: n3, timeout: 150ms}]
-workload: {random: {from: 500ms, until: 6s, rate: 30/s, keys: 3, mix: {read: 1, write: 1}}}
+workload: {random: {from: 500ms, until: 6s, rate: 30/s, keys: [a, b, c, d], mix: {%s}}}
 timeline:
   - {at: 1s, partition: {isolate: n1}}
   - {at: 2s, heal: all}
@@ -133,6 +133,13 @@ var plantedBugs = []plantedBug{
 	{"counts a reply for the next operation", "quorumstore", "", "commit-quorum", mutant.AlterReceived(func(m *quorumstore.StoreReply) { m.Number++ })},
 	{"reuses transaction IDs", "twopc", "", "recovery", atRestart(func(n *twopc.Node) { n.IDs.Next = 1 })},
 	{"reuses transaction IDs", "threepc", "", "recovery", atRestart(func(n *threepc.Node) { n.IDs.Next = 1 })},
+	{"counts an acceptor that has not answered", "paxoscommit", "", "commit-quorum", mutant.AlterState(func(n *paxoscommit.Node) {
+		for i := range n.Leaders {
+			if l := &n.Leaders[i]; l.Phase != paxoscommit.Promising {
+				l.Responders = []protocols.NodeID{0}
+			}
+		}
+	})},
 	{"reuses transaction IDs", "paxoscommit", "", "recovery", atRestart(func(n *paxoscommit.Node) { n.IDs.Next = 1 })},
 }
 
@@ -153,7 +160,11 @@ func (mutantList) Mutants() []protocols.Mutant { return mutants }
 // firstFailure returns the first unexpected violation with a few seeds, or the zero value.
 func firstFailure(t *testing.T, r *runner.Runner, b plantedBug) verdict.Verdict {
 	t.Helper()
-	s, err := r.Parse("planted.yaml", strings.NewReader(fmt.Sprintf(scenario, b.protocol, b.parameters)))
+	mix := "read: 1, write: 1"
+	if b.protocol == "paxoscommit" {
+		mix = "transfer: 1" // An operation on one key needs no acceptors.
+	}
+	s, err := r.Parse("planted.yaml", strings.NewReader(fmt.Sprintf(scenario, b.protocol, b.parameters, mix)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,8 +3,10 @@ package paxoscommit
 import (
 	"slices"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/steprule"
 )
 
@@ -13,6 +15,15 @@ import (
 type observer struct {
 	// acceptors and leaders follow the node's ballots in those two roles.
 	acceptors, leaders txnmanager.BallotHistory
+	// acceptances lists the Phase2b messages that have arrived for the node's open transactions.
+	acceptances []acceptance
+}
+
+// acceptance records that another node has accepted the values of a transaction in a ballot.
+type acceptance struct {
+	transaction resource.ID
+	ballot      Ballot
+	acceptor    protocols.NodeID
 }
 
 // NewObserver returns a checker of the node's steps. It implements steprule.Observable.
@@ -38,7 +49,7 @@ func (o *observer) Observe(s *steprule.Step) {
 			steprule.Require(s, steprule.CommitProgress, len(l.Responders) <= n.Settings.Faults, "steprule.progress.transaction", l.Transaction, 0)
 		}
 	}
-	switch _, message := s.Received(); m := message.(type) {
+	switch from, message := s.Received(); m := message.(type) {
 	case Phase1a:
 		o.acceptors.CheckMessage(s, m.Transaction, m.Ballot)
 	case Phase2a:
@@ -47,7 +58,35 @@ func (o *observer) Observe(s *steprule.Step) {
 		o.leaders.CheckMessage(s, m.Transaction, m.Ballot)
 	case Phase2b:
 		o.leaders.CheckMessage(s, m.Transaction, m.Ballot)
+		if a := (acceptance{m.Transaction, m.Ballot, from}); !slices.Contains(o.acceptances, a) {
+			o.acceptances = append(o.acceptances, a)
+		}
 	}
+	for _, effect := range s.Effects {
+		if note, ok := effect.(protocols.Note); ok && note.Kind == notes.Chosen {
+			o.checkChosen(s, n, transactionOf(note.Slot), Ballot(note.Term))
+		}
+	}
+	o.acceptances = slices.DeleteFunc(o.acceptances, func(a acceptance) bool {
+		return n.Leaders.Find(a.transaction) == nil && n.Processes.Find(a.transaction) == nil
+	})
+}
+
+// transactionOf returns the transaction of an instance of Paxos. It is the inverse of instanceSlot.
+func transactionOf(slot uint64) resource.ID {
+	return resource.NewID(protocols.NodeID(slot>>52), slot%(1<<40))
+}
+
+// checkChosen checks that F+1 acceptors, counting this node if it is one, have accepted the values
+// that the node takes to be chosen.
+func (o *observer) checkChosen(s *steprule.Step, n *Node, id resource.ID, ballot Ballot) {
+	count := 0
+	for _, acceptor := range n.Settings.acceptors(id) {
+		if acceptor == n.Self || slices.Contains(o.acceptances, acceptance{id, ballot, acceptor}) {
+			count++
+		}
+	}
+	steprule.Require(s, steprule.CommitQuorum, count > n.Settings.Faults, "steprule.commit.no-quorum", id, ballot)
 }
 
 // checkRecovery checks that a node that has just started has its acceptors' promises and values,

@@ -56,7 +56,7 @@ func Protocol() protocols.Protocol {
 		Lab: protocols.Lab{
 			SettleTicks: txnmanager.SettleTicks,
 			Invariants: append(steprule.Invariants(
-				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.CommitProgress,
+				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.CommitQuorum, steprule.CommitProgress,
 			), protocols.StandardInvariants(
 				"ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order",
 				"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
