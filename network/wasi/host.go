@@ -20,6 +20,7 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/realserver"
 )
 
 // Host loads the user's own node programs (WASI modules or native executables) from files, and
@@ -74,6 +75,9 @@ const buildHint = "\n  hint: build it with `GOOS=wasip1 GOARCH=wasm go build` or
 // load reads a user's node program from file, and compiles it if it is WebAssembly. Any other file
 // must be a native executable, and is accepted only if allowNative is true.
 func (h *Host) load(file string, allowNative bool) (external.Program, error) {
+	if file == realserver.Program {
+		return h.loadServer()
+	}
 	info, err := os.Stat(file)
 	if errors.Is(err, fs.ErrNotExist) && !allowNative && !filepath.IsAbs(file) { // The path probably comes from a trace.
 		return nil, errors.New("no such file\n  hint: a trace names its program as the run did: replay it in the same folder")

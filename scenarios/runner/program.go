@@ -61,7 +61,7 @@ func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 	for _, client := range run.Clients {
 		c.Homes = append(c.Homes, client.Nodes[0])
 	}
-	setup.Protocol, setup.Names = c.Protocol(), NodeNames(run)
+	setup.Protocol.New, setup.Names = c.Protocol().New, NodeNames(run)
 	return c, nil
 }
 

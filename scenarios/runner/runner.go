@@ -20,6 +20,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/realserver"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/spec"
@@ -61,7 +62,7 @@ func New(known catalog.Catalog) (*Runner, error) {
 			return nil, err
 		}
 	}
-	c, err := codec.NewCodec(known.Types(), external.Description().Types, sim.Types())
+	c, err := codec.NewCodec(known.Types(), realserver.Description().Types, sim.Types())
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}

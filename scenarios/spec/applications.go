@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/external"
 )
 
 // Applications maps each kind of application in a scenario, such as "lock" or "bank", to the names
@@ -59,7 +58,7 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	at := slices.IndexFunc(v.Protocols, func(p protocols.Protocol) bool { return p.Name == run.Protocol })
 	switch {
 	case run.Program != nil:
-		return external.Description(), true
+		return run.Program.Description(), true
 	case at >= 0:
 		protocol = v.Protocols[at]
 	case run.Protocol != NoProtocol || len(run.Applications) == 0:

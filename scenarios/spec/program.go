@@ -11,6 +11,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/external/realserver"
 )
 
 // Program describes an external program that speaks Maelstrom's protocol, which a scenario's nodes
@@ -18,7 +19,8 @@ import (
 // `protocol`.
 type Program struct {
 	// Path names the program's file: a WebAssembly module for WASI, or a native executable, whose
-	// runs are not deterministic. A relative path starts at the scenario's folder.
+	// runs are not deterministic. A relative path starts at the scenario's folder. The name
+	// quorumlab:server stands for the real server, which needs `disk` and `streams`.
 	Path string `yaml:"program"`
 	// Workload names the Maelstrom workload that the program serves; `quorumlab help run` lists the
 	// names. Default lin-kv.
@@ -38,6 +40,19 @@ type Program struct {
 	// Streams lets the nodes connect to each other as with TCP, and makes all links streams. Default
 	// false.
 	Streams bool `yaml:"streams,omitempty"`
+}
+
+// Description returns the name, the kind of links and the invariants of the protocol under which the
+// program runs.
+func (p *Program) Description() protocols.Protocol {
+	protocol := external.Description()
+	if p.Path == realserver.Program {
+		protocol = realserver.Description()
+	}
+	if p.Streams {
+		protocol.Links = protocols.Stream
+	}
+	return protocol
 }
 
 // Supports reports whether the program's disk can have a fault. The lab does not know the format
@@ -84,9 +99,11 @@ func (d *decoder) decodeProgram(t *tree) {
 		d.failUnknown(t.at("workload"), "workload", p.Workload, slices.Sorted(slices.Values(known)))
 		p.Workload = workloads.Registers
 	}
-	if d.protocol = external.Description(); p.Streams {
-		d.protocol.Links = protocols.Stream
+	if p.Path == realserver.Program && (!p.Disk || !p.Streams || p.Workload != workloads.Registers) {
+		d.report(t.position, "the real server needs a disk, streams and the workload "+workloads.Registers,
+			"write `protocol: {program: \""+realserver.Program+"\", disk: true, streams: true}`")
 	}
+	d.protocol = p.Description()
 	d.run.Program, d.run.Protocol = p, d.protocol.Name
 	for _, key := range []string{"applications", "parameters", "initial"} {
 		if given := child(d.document, key); given != nil && len(given.entries) > 0 {
@@ -188,7 +205,7 @@ func resolveProgramPaths(root *tree, file string) {
 	}
 	for _, section := range sections {
 		if protocol := child(section, "protocol"); protocol != nil {
-			if path := child(protocol, "program"); path != nil && path.kind == kindText && !filepath.IsAbs(path.text) && filepath.Dir(file) != "." {
+			if path := child(protocol, "program"); path != nil && path.kind == kindText && path.text != realserver.Program && !filepath.IsAbs(path.text) && filepath.Dir(file) != "." {
 				path.text = filepath.Join(filepath.Dir(file), path.text)
 			}
 		}

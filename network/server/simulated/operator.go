@@ -3,19 +3,31 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/base64"
+	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
 	"time"
 
 	"quorumlab/network/wasi/wasinet"
 )
 
+// adminLogin is the name and password of the admin port.
+const adminLogin = "operator:secret"
+
+// httpRequest returns the text of an operator's GET request for a path.
+func httpRequest(path string) string {
+	login := base64.StdEncoding.EncodeToString([]byte(adminLogin))
+	return "GET " + path + " HTTP/1.0\r\nHost: localhost\r\nAuthorization: Basic " + login + "\r\n\r\n"
+}
+
 // operatorRequests lists what an operator asks its server, and how a good answer begins.
 var operatorRequests = []struct{ port, request, answer string }{
-	{adminPort, "GET /readyz HTTP/1.0\r\nHost: localhost\r\n\r\n", "HTTP/1.0 200"},
-	{adminPort, "GET /v1/status HTTP/1.0\r\nHost: localhost\r\n\r\n", "HTTP/1.0 200"},
-	{adminPort, "GET /metrics HTTP/1.0\r\nHost: localhost\r\n\r\n", "HTTP/1.0 200"},
-	{adminPort, "GET /backup HTTP/1.0\r\nHost: localhost\r\n\r\n", "HTTP/1.0 200"},
+	{adminPort, httpRequest("/readyz"), "HTTP/1.0 200"},
+	{adminPort, httpRequest("/v1/status"), "HTTP/1.0 200"},
+	{adminPort, httpRequest("/metrics"), "HTTP/1.0 200"},
+	{adminPort, httpRequest("/backup"), "HTTP/1.0 200"},
 	{clientPort, "srvr", "Zookeeper version"},
 }
 
@@ -26,8 +38,11 @@ func (m *machine) operate() {
 	for turn := rand.N(len(operatorRequests)); ; {
 		time.Sleep(500*time.Millisecond + rand.N(3*time.Second))
 		r := operatorRequests[turn%len(operatorRequests)]
-		if health.record(bytes.HasPrefix(exchange("localhost"+r.port, r.request), []byte(r.answer))); health.isHealthy() {
+		answer := exchange("localhost"+r.port, r.request)
+		if health.record(bytes.HasPrefix(answer, []byte(r.answer))); health.isHealthy() {
 			turn++
+		} else {
+			fmt.Fprintf(os.Stderr, "the operator's request %.16q got the answer %.40q\n", r.request, answer)
 		}
 	}
 }

@@ -90,6 +90,7 @@ func (s *settings) newProtocol() protocols.Protocol {
 func (m *machine) configFile() []byte {
 	text := fmt.Appendf(nil, "id: %d\ncluster: simulated\nprotocol: %s\ndata: /data/node\n", m.self, m.protocol)
 	text = fmt.Appendf(text, "listen: {peers: %q, clients: %q, admin: %q}\n", m.names[m.self-1]+peerPort, clientPort, adminPort)
+	text = fmt.Appendf(text, "http: {login: %q}\n", adminLogin)
 	if m.separateLog {
 		text = append(text, "dataLog: /data/log\n"...)
 	}

@@ -19,6 +19,9 @@ type timerChecker struct {
 	alarm *time.Timer
 	// suspect is the timer that was overdue when the alarm last fired.
 	suspect pendingTimer
+	// late describes a timer that has not fired in time, or is empty. It is reported at the node's
+	// next event, because a driver that is stopping need not fire timers any more.
+	late i18n.Message
 }
 
 // pendingTimer is a timer that must fire from earliest to latest on the node's clock.
@@ -32,6 +35,10 @@ const timerSlack = 20 * time.Millisecond
 
 // observe checks an event if it is a timer, and records the timers that the node sets and cancels.
 func (c *timerChecker) observe(now time.Duration, event protocols.Event, effects protocols.Effects) {
+	if !c.late.IsZero() {
+		c.machine.reportCheck(realserver.Timers, c.late)
+		c.late = i18n.Message{}
+	}
 	hasChanged := false
 	remove := func(timer protocols.Timer) (removed pendingTimer, wasSet bool) {
 		hasChanged = true
@@ -76,7 +83,7 @@ func (c *timerChecker) setAlarm() {
 	}
 }
 
-// onAlarm reports a timer that is overdue for the second time. The first time proves nothing: the
+// onAlarm records a timer that is overdue for the second time. The first time proves nothing: the
 // process may have been paused, and the driver may be about to fire the timer.
 func (c *timerChecker) onAlarm() {
 	if len(c.pending) == 0 {
@@ -86,7 +93,7 @@ func (c *timerChecker) onAlarm() {
 		c.suspect = first
 		c.setAlarm()
 	} else {
-		c.machine.reportCheck(realserver.Timers, i18n.New("realserver.timer.late", "Timer", first.timer.Name))
+		c.late = i18n.New("realserver.timer.late", "Timer", first.timer.Name)
 	}
 }
 

@@ -96,7 +96,11 @@ func (d *direction) receive(hash uint64) bool {
 		if !d.ReceiverSawBreak && i > d.Next[len(d.Next)-1] {
 			break
 		}
-		if message.Hash == hash && (slices.Contains(d.Next, i) || d.ReceiverSawBreak && message.FollowsBreak) {
+		isDue := slices.Contains(d.Next, i)
+		if d.ReceiverSawBreak {
+			isDue = message.FollowsBreak // Nothing of the old connection arrives after its end.
+		}
+		if isDue && message.Hash == hash {
 			next = append(next, i+1)
 		}
 	}

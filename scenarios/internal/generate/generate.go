@@ -11,7 +11,8 @@
 // the protocol's failure timeout.
 //
 // The package knows no protocol by name. What it draws and expects comes from protocols.Lab, and
-// from the optional interfaces that the protocol's nodes implement.
+// from the optional interfaces that the protocol's nodes implement. The real server, which is no
+// protocol, has runs of its own (server.go).
 package generate
 
 import (
@@ -22,6 +23,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/external/realserver"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -53,22 +55,34 @@ var drawnPaths = []struct{ path, hint string }{
 // fixes a value of the scenario in all runs. New returns an error if the protocol is unknown, or if
 // an override names something that only the generator can choose.
 func New(r *runner.Runner, protocolName string, overrides []string) (*Generator, error) {
+	if protocolName == realserver.Name {
+		return newServer(r, overrides)
+	}
 	protocol, err := r.Catalog.Lookup(protocolName)
 	if err != nil {
 		return nil, err
 	}
 	g := &Generator{runner: r, protocol: protocol, overrides: overrides, fixed: map[string]string{}}
 	for _, override := range overrides {
-		path, value, _ := strings.Cut(override, "=")
-		section, _, _ := strings.Cut(path, ".")
-		for _, drawn := range drawnPaths {
-			if path == drawn.path || section == drawn.path && section != "parameters" && section != "cluster" {
-				return nil, fmt.Errorf("--set %s: a generated run draws `%s` itself\n  hint: %s", override, section, drawn.hint)
-			}
+		if err := checkOverride(override); err != nil {
+			return nil, err
 		}
+		path, value, _ := strings.Cut(override, "=")
 		g.fixed[path] = strings.Trim(value, `"'`)
 	}
 	return g, nil
+}
+
+// checkOverride returns an error if an override names something that only the generator can choose.
+func checkOverride(override string) error {
+	path, _, _ := strings.Cut(override, "=")
+	section, _, _ := strings.Cut(path, ".")
+	for _, drawn := range drawnPaths {
+		if path == drawn.path || section == drawn.path && section != "parameters" && section != "cluster" {
+			return fmt.Errorf("--set %s: a generated run draws `%s` itself\n  hint: %s", override, section, drawn.hint)
+		}
+	}
+	return nil
 }
 
 // Run is a generated run.
@@ -115,6 +129,9 @@ type draft struct {
 // an override is invalid, or if the protocol accepts no configuration.
 func (g *Generator) Draw(seed uint64) (*Run, error) {
 	d := &draft{Generator: g, seed: seed, random: sim.Stream(seed, "generate "+g.protocol.Name, 0)}
+	if g.protocol.Name == realserver.Name {
+		return d.drawServerRun()
+	}
 	configErr := d.drawConfiguration()
 	d.drawSchedule()
 	d.writeCluster()

@@ -7,7 +7,7 @@ realserver.disk.unknown-mark: "the driver reports the mark {{.Mark}} as durable,
 realserver.stream.out-of-order: "At {{.Time}}, {{.Node}} receives a message from node {{.Peer}} that is not the next one on their connection: a message was lost, repeated, reordered or changed."
 realserver.timer.not-set: "the timer {{.Timer}} fires, although it is not set."
 realserver.timer.early: "the timer {{.Timer}} fires {{.By}} too early."
-realserver.timer.late: "the timer {{.Timer}} is overdue, and has not fired."
+realserver.timer.late: "the timer {{.Timer}} has not fired in time."
 realserver.session.bad-length: "{{.Client}} receives a packet whose length is {{.Length}}."
 realserver.session.malformed: "a client receives a malformed packet ({{.Error}})."
 realserver.session.out-of-order: "a client receives a response with the xid {{.Xid}}, which is not that of its oldest request."

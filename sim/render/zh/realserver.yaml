@@ -7,7 +7,7 @@ realserver.disk.unknown-mark: "驱动报告标记 {{.Mark}} 已持久化，但�
 realserver.stream.out-of-order: "{{.Node}} 在 {{.Time}} 收到的来自节点 {{.Peer}} 的消息不是该连接上的下一条：有消息丢失、重复、乱序或被改动。"
 realserver.timer.not-set: "定时器 {{.Timer}} 未设置却触发了。"
 realserver.timer.early: "定时器 {{.Timer}} 提前 {{.By}} 触发。"
-realserver.timer.late: "定时器 {{.Timer}} 已过期却没有触发。"
+realserver.timer.late: "定时器 {{.Timer}} 没有按时触发。"
 realserver.session.bad-length: "{{.Client}} 收到一个长度为 {{.Length}} 的数据包。"
 realserver.session.malformed: "客户端收到格式错误的数据包（{{.Error}}）。"
 realserver.session.out-of-order: "客户端收到 xid 为 {{.Xid}} 的响应，而这不是它最早的请求。"

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external/realserver"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -118,7 +119,7 @@ const generatedPrefix = "generated:"
 // may lack generatedPrefix unless a scenario has the same name as the protocol.
 func (l *lab) generatedProtocol(argument string) (protocol string, ok bool) {
 	protocol, ok = strings.CutPrefix(argument, generatedPrefix)
-	return protocol, ok || slices.Contains(l.Catalog.Names(), argument) && !slices.Contains(l.BuiltinNames(), argument)
+	return protocol, ok || argument == realserver.Name || slices.Contains(l.Catalog.Names(), argument) && !slices.Contains(l.BuiltinNames(), argument)
 }
 
 // runNames returns the names of a scenario's runs, the variants in which it is executed, for

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
@@ -61,6 +62,9 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"its only crash, no client may be disconnected and no leader deposed (property stability).\n\n" +
 	"Every step of Zab is compared with the published specification, unless --refine=false is\n" +
 	"given. A step that matches none of its actions is a failure.\n\n" +
+	"`sweep server` runs the real server, with its TCP driver, its log and its ZooKeeper port, on\n" +
+	"simulated disks and links. It first compiles the server for WASI, for which it needs Go and\n" +
+	"quorumlab's source. That takes a minute or two after each change, and is not part of --for.\n\n" +
 	"With --mutants it tests the checks themselves. A mutant is a protocol with a known bug planted\n" +
 	"in it. Sweep looks for a seed that detects each mutant and shrinks that run. As a control, it\n" +
 	"then runs the same seeds without the bug, and all of them must pass.\n\n" + cli.ExitCodesHelp
@@ -74,6 +78,7 @@ func newSweep(l *lab) *cobra.Command {
 		Long:  sweepHelp,
 		Example: "  quorumlab sweep raft --for 10m --keep failures\n" +
 			"  quorumlab sweep paxos --for 1m --set cluster.nodes=4 --set parameters.reads=lease\n" +
+			"  quorumlab sweep server --for 1m --set protocol=zookeeper-paxos\n" +
 			"  quorumlab sweep zab-partition zab-leader-crash --seeds 1..5000 --keep failures\n" +
 			"  quorumlab sweep zab-leader-crash --seeds 1..1000 --mutant zab-ack-before-durable\n" +
 			"  quorumlab sweep zab-partition --seeds 1..100000 --shard 3/16 --json > 3.json\n" +
@@ -114,7 +119,7 @@ func newSweep(l *lab) *cobra.Command {
 	flags.program.register(cmd, string(spec.FaultPartition))
 	flags.register(l, cmd)
 	cmd.ValidArgsFunction = cli.CompleteFrom(func() []string {
-		return slices.Compact(slices.Sorted(slices.Values(append(l.BuiltinNames(), l.Catalog.Names()...))))
+		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.BuiltinNames(), l.Catalog.Names(), []string{realserver.Name}))))
 	})
 	cli.RestrictFlag(cmd, "mode", "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
@@ -169,6 +174,9 @@ func (l *lab) addSweepTargets(sweep *scenarios.SweepOptions, names []string, fla
 	swept := slices.Clone(sweep.Scenarios)
 	for _, protocol := range sweep.Protocols {
 		first, err := l.Generate(protocol, sweep.From, sweep.Overrides...)
+		if err == nil {
+			err = l.openPrograms(first) // Building the real server must not use up the budget.
+		}
 		if err != nil {
 			return nil, err
 		}

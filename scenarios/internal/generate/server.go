@@ -1,0 +1,153 @@
+package generate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/external/realserver"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+)
+
+// This file draws the runs of the real server, which runs as a program (package realserver). Such a
+// run costs about a hundred times as much as one of a protocol, so it is short and dense. Its
+// invariants check each node by itself, so what counts is the number of crashes and broken
+// connections at awkward moments, rather than a rare order of them.
+
+// These constants set the periods of a run of the real server.
+const (
+	// serverTick is the cluster's tick, which here only sets how long the invariant "rejoins" waits
+	// after the last fault: 50 ticks. The server's slowest recovery has a dial that times out (2 s),
+	// a wait for its peers at boot (4 s), an election, and the expiry of old sessions (3 s).
+	serverTick = 300 * time.Millisecond
+	// serverQuiet is the time from the end of the faults to the end of the run.
+	serverQuiet = 52 * serverTick
+	// serverLiveness is the time after the faults within which clients must be served again.
+	serverLiveness = 12 * time.Second
+)
+
+// newServer returns a generator of runs for the real server. The overrides protocol=NAME and
+// parameters.NAME=VALUE apply to the protocol that the server runs, and become its settings.
+func newServer(r *runner.Runner, overrides []string) (*Generator, error) {
+	g := &Generator{runner: r, protocol: realserver.Description(), fixed: map[string]string{}}
+	for _, override := range overrides {
+		path, value, _ := strings.Cut(override, "=")
+		if parameter, ok := strings.CutPrefix(path, "parameters."); ok || path == "protocol" {
+			path = "protocol.settings." + parameter
+		} else if !strings.HasPrefix(path, "protocol.settings.") && path != "protocol.log" {
+			if err := checkOverride(override); err != nil {
+				return nil, err
+			}
+		}
+		g.overrides, g.fixed[path] = append(g.overrides, path+"="+value), value
+	}
+	return g, nil
+}
+
+// drawServerRun returns the run of the real server for the draft's seed.
+//
+// Half of the runs have one node. They cost a tenth of the others, and reach most of the log and of
+// the ZooKeeper port. Only some runs have the long quiet end in which liveness is checked, because
+// that costs more than their faults.
+func (d *draft) drawServerRun() (*Run, error) {
+	nodes := pick(d, 1, 1, 1, 1, 2, 3, 3, 3)
+	d.faultsEnd = time.Second * pick[time.Duration](d, 4, 6)
+	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil {
+		d.faultsEnd = until
+	}
+	d.writeServerCluster(nodes)
+	d.writeServerWorkload(nodes)
+	if d.oneIn(3) {
+		d.writeLine("until: %v\nliveness: {within: %v}", d.faultsEnd+serverQuiet, serverLiveness)
+	} else {
+		d.writeLine("until: %v", d.faultsEnd+time.Second)
+	}
+	d.writeLine("swarm:\n  faults: [partition, crash, pause, slow, clock, disk, links]\n  from: 700ms\n  until: %v", d.faultsEnd)
+	d.writeLine("  every: [500ms, 4s]\n  last: [50ms, 1200ms]")
+	scenario, err := d.runner.Parse("generated:"+realserver.Name, strings.NewReader(d.text.String()), d.overrides...)
+	if err != nil {
+		return nil, err
+	}
+	scenario.Canonical = ""
+	before := scenario.Runs[0]
+	run := d.runner.Swarm(before, d.seed)
+	run.Links, run.Cluster.Disk = before.Links, before.Cluster.Disk // The probes' time limits assume these latencies.
+	run.Expect, run.Sometimes, run.Unchecked = before.Expect, nil, nil
+	if slices.Contains(before.Swarm.Faults, spec.FaultCrash) {
+		d.drawCrashLoops(&run, before.Swarm.Until)
+	}
+	if slices.Contains(before.Swarm.Faults, spec.FaultPartition) && len(run.Cluster.Nodes) > 1 {
+		d.drawIsolations(&run, before.Swarm.Until)
+	}
+	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
+	scenario.Runs[0] = run
+	return &Run{Scenario: scenario, FaultKinds: before.Swarm.Faults}, nil
+}
+
+// writeServerCluster writes the nodes, their settings and the latencies of links and disks.
+func (d *draft) writeServerCluster(nodes int) {
+	settings := fmt.Sprintf("protocol: %s, segmentBytes: %d, snapshotEvery: %d, valueBytes: %d, separateLog: %t, tightLimits: %t, restarts: %t",
+		pick(d, "zookeeper", "zookeeper", "zookeeper-paxos"), pick(d, 500, 2000, 2000, 8000, 100_000), pick(d, 4, 10, 10, 30, 200),
+		pick(d, 100, 700, 700, 3000, 20_000, 140_000), d.oneIn(2), d.oneIn(3), d.oneIn(2))
+	d.writeLine("name: generated-%s", realserver.Name)
+	d.writeLine("protocol: {program: %q, disk: true, streams: true, settings: {%s}}", realserver.Program, settings)
+	latency := func() string { return d.drawLatency(time.Millisecond * pick[time.Duration](d, 1, 4, 10)) }
+	d.writeLine("cluster: {nodes: %d, tick: %v, disk: {latency: %s}}", nodes, serverTick, latency())
+	d.writeLine("links: {delay: %s, stream-timeout: %v}", latency(), time.Millisecond*pick[time.Duration](d, 30, 30, 300, 10_000))
+}
+
+// writeServerWorkload writes the clients. They are busy while the faults last, and afterwards only
+// show that the cluster serves, and that it has kept their writes.
+func (d *draft) writeServerWorkload(nodes int) {
+	keys := pick(d, 2, 4)
+	d.writeLine("clients: [{count: 3, timeout: 1s}]\nworkload:\n  random:")
+	d.writeLine("    - {until: %v, rate: %d/s, keys: %d, mix: {read: 1, write: 3, cas: 1}}", d.faultsEnd, pick(d, 6, 12)/min(nodes, 2), keys)
+	d.writeLine("    - {from: %v, rate: 40/m, keys: %d, mix: {read: 2, write: 1}}", d.faultsEnd, keys)
+}
+
+// drawIsolations adds partitions to a run that cut one node off, all before the given time. A short
+// one breaks connections while messages are queued. A long one leaves a leader with records that it
+// must truncate, or a follower that needs a snapshot.
+func (d *draft) drawIsolations(run *spec.Run, until time.Duration) {
+	for at := d.between(time.Second, 2*time.Second); ; at += d.between(200*time.Millisecond, 1500*time.Millisecond) {
+		length := pick(d, d.between(30*time.Millisecond, 100*time.Millisecond), d.between(30*time.Millisecond, 1500*time.Millisecond))
+		if at+length >= until {
+			return
+		}
+		var others []spec.Target
+		for _, id := range run.Cluster.IDs() {
+			others = append(others, spec.Target{Node: id})
+		}
+		alone := d.below(len(others))
+		groups := [][]spec.Target{{others[alone]}, slices.Delete(slices.Clone(others), alone, alone+1)}
+		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: groups}, For: length}})
+		at += length
+	}
+}
+
+// drawCrashLoops adds a few series of crashes to a run, all before the given time. In each series
+// one node crashes at an fsync, or a moment after it has started, and is restarted at once. The
+// next crash then often hits its recovery, and a power failure shows what the last process that was
+// merely killed has left unsynced.
+func (d *draft) drawCrashLoops(run *spec.Run, until time.Duration) {
+	gapMax := time.Duration(len(run.Cluster.Nodes)) * 1200 * time.Millisecond // A cluster needs time for its elections.
+	const longestCrash = 800 * time.Millisecond
+	for at := d.between(0, gapMax); at+longestCrash < until; at += d.between(gapMax/4, gapMax) {
+		node := spec.Target{Node: protocols.NodeID(1 + d.below(len(run.Cluster.Nodes)))}
+		for crashes := 1 + d.below(3); crashes > 0 && at+longestCrash < until; crashes-- {
+			crash := spec.Crash{Node: node, Power: !d.oneIn(4), Keep: pick(d, spec.KeepNone, spec.KeepNone, spec.KeepRandom)}
+			crash.Torn = crash.Power && !d.oneIn(3)
+			downtime := d.between(10*time.Millisecond, 100*time.Millisecond)
+			if !d.oneIn(4) {
+				crash.OnFsync, crash.AfterFsync = 1+d.below(12), d.oneIn(3)
+				downtime = d.between(200*time.Millisecond, 600*time.Millisecond) // The restart cancels a crash that has not happened yet.
+			}
+			run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: crash}, spec.Entry{At: at + downtime, Action: spec.Restart{Node: node}})
+			at += downtime + pick(d, time.Microsecond, d.between(time.Millisecond, longestCrash-downtime))
+		}
+	}
+}
