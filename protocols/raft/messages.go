@@ -227,7 +227,8 @@ func (PreVoteReply) IsAdvisory() {}
 // else a later term. It returns a description of what is missing, or an empty text.
 func (m Vote) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
-	if meta.Term > m.Term || meta.Term == m.Term && meta.VotedFor == m.For {
+	// A reply without a vote promises only the term. The fsync that it waits for may cover a later vote.
+	if meta.Term > m.Term || meta.Term == m.Term && (meta.VotedFor == m.For || m.For.Node == 0) {
 		return i18n.Message{}
 	}
 	return i18n.New("raft.not-durable.vote", "Term", m.Term)

@@ -1,7 +1,9 @@
 package sweep
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"reflect"
 	"slices"
 
@@ -45,7 +47,10 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 			return err
 		}
 		execution.Watch(&sent)
-		if err := execution.Execute(ctx); err != nil {
+		if err := executeWithin(ctx, execution, generatedStepsMax); errors.Is(err, errTooManySteps) {
+			report.Abandoned = append(report.Abandoned, seed)
+			return nil
+		} else if err != nil {
 			return err
 		}
 		if result, err = execution.Check(ctx); err != nil {
@@ -64,11 +69,47 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	return nil
 }
 
+// generatedStepsMax is the number of steps after which a generated run is abandoned. Ordinary runs
+// take a few thousand, but messages that multiply on fast links could take the whole budget.
+const generatedStepsMax = 1_000_000
+
+// errTooManySteps is the error for a run that has reached its limit of steps.
+var errTooManySteps = errors.New("the run has too many steps")
+
+// executeWithin executes a run, and returns errTooManySteps if it does not end within stepsMax steps.
+func executeWithin(ctx context.Context, execution *runner.Execution, stepsMax uint64) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	execution.Watch(stepLimit{stepsMax, cancel})
+	err := execution.Execute(ctx)
+	if err != nil {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+	return nil
+}
+
+// stepLimit cancels a run when it reaches a number of steps.
+type stepLimit struct {
+	stepsMax uint64
+	cancel   context.CancelCauseFunc
+}
+
+// Observe cancels the run if step is the last that it may take. It implements sim.Observer.
+func (l stepLimit) Observe(_ *sim.World, step *sim.Step) {
+	if step.Number >= l.stepsMax {
+		l.cancel(errTooManySteps)
+	}
+}
+
 // addCoverage counts what occurred in a generated run: a successful operation, each of the given
 // kinds of fault, and each of the protocol's types of message.
 func (r *Report) addCoverage(result *runner.Result, kinds []spec.FaultKind, sent sentMessages) {
 	prefix := result.Run.Protocol + ": "
-	countIf(r.Reached, prefix+successKey, slices.ContainsFunc(result.History, func(op history.Operation) bool { return op.Outcome == history.OK }))
+	succeeded := slices.ContainsFunc(result.History, func(op history.Operation) bool { return op.Outcome == history.OK })
+	if len(result.Schedule) == 0 { // Only applications send requests, and the history lacks those.
+		succeeded = slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Named && v.Status == verdict.Holds })
+	}
+	countIf(r.Reached, prefix+successKey, succeeded)
 	for _, kind := range kinds {
 		countIf(r.Reached, prefix+"fault "+string(kind), slices.ContainsFunc(result.Faults, func(f record.FaultSpan) bool { return string(f.Kind) == string(kind) }))
 	}

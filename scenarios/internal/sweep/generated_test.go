@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"errors"
 	"reflect"
 	"slices"
 	"testing"
@@ -125,5 +126,17 @@ func TestBudgetIsSharedByTime(t *testing.T) {
 	}
 	if (cheap.spent - costly.spent).Abs() > cost[costly] {
 		t.Errorf("the cheap target had %v, the costly one %v", cheap.spent, costly.spent)
+	}
+}
+
+func TestARunWithTooManyStepsIsAbandoned(t *testing.T) {
+	r := catalogRunner(t)
+	scenario := drawRuns(t, r, "raft", 1)[0]
+	execution, err := r.Prepare(scenario, &scenario.Runs[0], runner.Options{Seed: 1, SkipHash: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := executeWithin(t.Context(), execution, 10); !errors.Is(err, errTooManySteps) {
+		t.Errorf("found %v, want %v", err, errTooManySteps)
 	}
 }
