@@ -135,6 +135,8 @@ func (c *Checker) observeServer(s *server, node protocols.Node) {
 		case protocols.Send:
 			if int(e.To) > len(c.servers) {
 				c.onMessageToClient(s, e.To, e.Message)
+			} else if _, isForward := e.Message.(zookeeper.ForwardEntries); isForward {
+				s.lastForward = s.clock
 			}
 		}
 		if c.stopped {

@@ -36,6 +36,9 @@ func (c *Checker) checkConnectResponse(s *server, conn *connection, got zookeepe
 	want := zookeeper.ConnectResponse{Secret: hello.Secret}
 	var d *difference
 	switch h := c.handshakeOf(s, conn); {
+	case h == nil && got.ReadOnly && !c.mayServeReadOnly(s, conn):
+		c.violate(i18n.New("zkmodel.not-read-only", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", hello.Describe()))
+		return
 	case conn.session != 0 || conn.closeReason != "" || h == nil && !c.mayServeReadOnly(s, conn):
 		c.violate(i18n.New("zkmodel.not-committed", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", hello.Describe()))
 		return

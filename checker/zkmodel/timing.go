@@ -37,6 +37,8 @@ type serverClock struct {
 	lastContact time.Duration
 	// renewed holds, at a leader, when it last learned that the client of each session was alive.
 	renewed map[int64]time.Duration
+	// lastForward is when the server last forwarded operations to its leader.
+	lastForward time.Duration
 	// oldestQueued identifies the first of the server's operations that wait for the log.
 	oldestQueued queuedOperation
 	// stall measures for how long that operation has waited.
@@ -225,9 +227,13 @@ func (s *server) findTimedOutConnections() {
 	}
 }
 
-// checkStalls checks at a tick that a server that is up to date gets its operations committed in a
-// calm period, and that no request has been forgotten.
+// checkStalls checks at a tick that a follower repeats operations that may be lost, that a server that is
+// up to date gets its operations committed in a calm period, and that no request has been forgotten.
 func (c *Checker) checkStalls(s *server) {
+	isFollower := s.node.Leader != 0 && s.node.Leader != s.id
+	if wait := s.clock - s.lastForward; isFollower && len(s.node.Queue) > 0 && wait > s.resubmitTimeout() {
+		c.violate(i18n.New("zkmodel.not-resubmitted", "Server", c.name(s.id), "Duration", wait))
+	}
 	isCurrent := s.leader != 0 && s.zxid == c.lastZxid()
 	isNear := s.clock-s.node.LeaderConfirmedAt <= commitTicks*s.node.Options.Tick // The link to the leader is fast.
 	isStalled := c.extendStall(s, &s.stall, isNear && len(s.node.Queue) > 0, 0)
@@ -241,16 +247,25 @@ func (c *Checker) checkStalls(s *server) {
 }
 
 // extendStall counts a tick of a server that may be waiting, and reports whether it has waited for too
-// long. A server submits its operations again after half of the shortest session timeout, or 10 ticks.
-// It gets that time, some slack, and the given extra time.
+// long: more than retryLimit and the given extra time.
 func (c *Checker) extendStall(s *server, wait *stall, isWaiting bool, extra time.Duration) bool {
 	if !isWaiting || wait.since < c.calmSince {
 		*wait = stall{since: c.calmTime}
 	}
 	wait.ticks++
 	options := &s.node.Options
-	limit := max(milliseconds(options.MinSessionTimeout)/2, 10*options.Tick) + slackTicks*options.Tick + extra
-	return min(c.calmFor(wait.since), time.Duration(wait.ticks)*options.Tick) > limit
+	return min(c.calmFor(wait.since), time.Duration(wait.ticks)*options.Tick) > s.retryLimit()+extra
+}
+
+// resubmitTimeout returns how long a server waits for its operations before it submits them again.
+func (s *server) resubmitTimeout() time.Duration {
+	return max(milliseconds(s.node.Options.MinSessionTimeout)/2, 10*s.node.Options.Tick)
+}
+
+// retryLimit returns the time within which a server gets an operation committed in a calm period, even
+// if its first attempt is lost.
+func (s *server) retryLimit() time.Duration {
+	return s.resubmitTimeout() + slackTicks*s.node.Options.Tick
 }
 
 // checkExpiryIsTimely checks that no session outlives its silent client in a calm period. A server
@@ -274,7 +289,7 @@ func (c *Checker) checkDeletionsAreTimely(leader *server) {
 		}
 		if since, known := c.dueSince[n]; !known {
 			c.dueSince[n] = c.calmTime
-		} else if c.calmFor(since) > options.ContainerInterval*3/2+slackTicks*options.Tick {
+		} else if c.calmFor(since) > options.ContainerInterval*3/2+leader.retryLimit() {
 			c.violate(i18n.New("zkmodel.not-deleted", "Path", n.path, "Duration", c.calmFor(since)))
 		}
 	}

@@ -156,9 +156,10 @@ func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 
 // findDeletions queues the deletion of empty container znodes and expired TTL znodes. It searches
 // for them twice per Options.ContainerInterval, and queues only those that two searches in a row
-// have found. A container that is empty for just a moment thus survives.
+// have found. A container that is empty for just a moment thus survives. The search waits
+// for a batch of deletions that is merely slow, because proposing it again would flood the log.
 func (s *Server) findDeletions(now time.Duration) {
-	if now < s.NextContainerCheck {
+	if now < s.NextContainerCheck || s.DeletionRequest != 0 && now-s.DeletionsProposedAt < s.resubmitTimeout() {
 		return
 	}
 	before := s.DeletionCandidates
@@ -180,7 +181,7 @@ func (s *Server) requestDeletions(now time.Duration, out *protocols.Effects) {
 	for len(s.Deletions) > 0 && s.DeletionRequest == 0 {
 		length := s.batchLength(s.Deletions)
 		request := s.batchRequest(now, slices.Clone(s.Deletions[:length]))
-		s.Deletions, s.DeletionRequest = s.Deletions[length:], request.Request
+		s.Deletions, s.DeletionRequest, s.DeletionsProposedAt = s.Deletions[length:], request.Request, now
 		s.stepReplicator(now, request, out)
 	}
 }

@@ -174,3 +174,20 @@ func TestHeartbeatOvertakesSlowWrite(t *testing.T) {
 		}
 	}
 }
+
+// TestSlowDeletionIsNotRepeated checks that the leader proposes the deletion of an expired znode again
+// only when the first proposal may be lost, however often it searches for such znodes.
+func TestSlowDeletionIsNotRepeated(t *testing.T) {
+	b := newFixture(t)
+	b.server.Options.ContainerInterval = b.server.Options.Tick
+	b.connect(5, "secret")
+	b.call(5, tree.Operation{Op: tree.CreateTTL, Path: "/a", Flags: tree.WithTTL, TTL: 1}, false)
+	b.commit()
+	for range retryTicks + 5 {
+		b.now += b.server.Options.Tick
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+	}
+	if len(b.log.Held) != 2 {
+		t.Errorf("the deletion was proposed %d times, want once and one retry", len(b.log.Held))
+	}
+}

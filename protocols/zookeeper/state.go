@@ -81,6 +81,8 @@ type Server struct {
 	// ConfigRequest is the request ID of the write to /zookeeper/config that the leader has proposed for
 	// a client's membership change, or 0 if none is in flight.
 	ConfigRequest uint64
+	// DeletionsProposedAt is when the batch of deletions in flight was proposed.
+	DeletionsProposedAt time.Duration
 }
 
 // Options holds the parameters of a Server.

@@ -78,7 +78,7 @@ func (c *Client) drawRequests() []zookeeper.Request {
 	switch {
 	case c.uses(quotas, 12):
 		return c.drawQuotaRequests()
-	case c.uses(reconfiguration, 40):
+	case c.uses(reconfiguration, 1+3*len(c.Features)):
 		return c.drawReconfigRequests()
 	case c.uses(syncs, 12):
 		return []zookeeper.Request{{Operation: tree.Operation{Op: tree.Sync, Path: c.drawPath()}}, c.drawRead()}

@@ -23,3 +23,5 @@ zkmodel.not-touched: "{{.Server}} has heard from {{.Client}}, but did not tell t
 zkmodel.wrongly-touched: "{{.Server}} told the leader that {{.Client}} is alive, although it has heard nothing from it for {{.Silence}}."
 zkmodel.not-deleted: "The empty container or expired TTL znode {{.Path}} still exists after {{.Duration}}, although the ensemble was healthy."
 zkmodel.wrong-client: "{{.Client}}'s client library has {{.Field}} = {{.Got}}, but the model expects {{.Want}}."
+zkmodel.not-resubmitted: "{{.Server}} has operations that are not committed, but has not sent them to its leader for {{.Duration}}."
+zkmodel.not-read-only: "{{.Server}} accepted {{.Client}}'s request \"{{.Request}}\" in read-only mode, which needs a willing client, 2 s without a leader, and a session without ephemeral znodes."
