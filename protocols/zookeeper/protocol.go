@@ -28,25 +28,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Links = protocols.Stream // Clients rely on ordered connections.
 	p.Summary = "a coordination service with ZooKeeper's znodes, sessions and watches, on " + replicator.Name
 	p.Parameters = parametersWith(replicator)
-	p.Types = replicator.Types.With(tree.Types())
-	p.Types = p.Types.With(protocols.Types{
-		"zookeeper.Server":           (*Server)(nil),
-		"zookeeper.Client":           (*Client)(nil),
-		"zookeeper.Replica":          (*Replica)(nil),
-		"zookeeper.ConnectRequest":   ConnectRequest{},
-		"zookeeper.ConnectResponse":  ConnectResponse{},
-		"zookeeper.Request":          Request{},
-		"zookeeper.Response":         Response{},
-		"zookeeper.WatchEvent":       WatchEvent{},
-		"zookeeper.CloseConnection":  CloseConnection{},
-		"zookeeper.Backlogged":       Backlogged{},
-		"zookeeper.TouchSessions":    TouchSessions{},
-		"zookeeper.ForwardEntries":   ForwardEntries{},
-		"zookeeper.WallClock":        WallClock(0),
-		"zookeeper.ForwardReconfig":  ForwardReconfig{},
-		"zookeeper.ReconfigRejected": ReconfigRejected{},
-		"tree.ChangeKind":            tree.ChangeKind(0),
-	})
+	p.Types = replicator.Types.With(tree.Types()).With(serviceTypes())
 	p.NewMachine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
 		for _, key := range ordered.Keys(initial) {
@@ -86,6 +68,28 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		}, nil
 	}
 	return p
+}
+
+// serviceTypes returns the nodes, messages and commands of the service by their stable names.
+func serviceTypes() protocols.Types {
+	return protocols.Types{
+		"zookeeper.Server":           (*Server)(nil),
+		"zookeeper.Client":           (*Client)(nil),
+		"zookeeper.Replica":          (*Replica)(nil),
+		"zookeeper.ConnectRequest":   ConnectRequest{},
+		"zookeeper.ConnectResponse":  ConnectResponse{},
+		"zookeeper.Request":          Request{},
+		"zookeeper.Response":         Response{},
+		"zookeeper.WatchEvent":       WatchEvent{},
+		"zookeeper.CloseConnection":  CloseConnection{},
+		"zookeeper.Backlogged":       Backlogged{},
+		"zookeeper.TouchSessions":    TouchSessions{},
+		"zookeeper.ForwardEntries":   ForwardEntries{},
+		"zookeeper.WallClock":        WallClock(0),
+		"zookeeper.ForwardReconfig":  ForwardReconfig{},
+		"zookeeper.ReconfigRejected": ReconfigRejected{},
+		"tree.ChangeKind":            tree.ChangeKind(0),
+	}
 }
 
 // parametersWith returns the parameters of the underlying consensus protocol followed by those that

@@ -32,3 +32,5 @@ swarm: {faults: [crash, pause, slow, disk, partition, links, clock], from: 1s, u
 expect:
   all:
     zookeeper-model: holds
+    linearizable: any # there are no clients of keys; the model checks the fuzzers' results
+    happens: [{note: leading, count: ">= 2", phrase: another leader is established}]
