@@ -68,15 +68,7 @@ func Protocol() protocols.Protocol {
 			Milestones:    milestones(),
 			// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
 			CheckBounds: protocols.ParseSettings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
-			CheckModels: []protocols.CheckModel{
-				{Name: "competing-proposers", Bounds: "crashes=0 losses=0 edits=0"},
-				{Name: "crashes", Bounds: "proposers=leader start=leader clients=1 operations=2 contacts=all timers=1 losses=0 edits=0"},
-				{Name: "lost-disks", Bounds: "clients=1 operations=2"},
-				{Name: "reads", Bounds: "proposers=leader start=leader asks=sides timers=2 crashes=0 losses=0 edits=0"},
-				{Name: "reordering", Bounds: "clients=1 links=datagram duplicates=1 crashes=0 losses=0 edits=0"},
-				{Name: "membership", Bounds: "proposers=leader start=leader clients=1 changes=1 alpha=1 timers=1 crashes=0 losses=0 edits=0"},
-				{Name: "snapshots", Bounds: "proposers=leader start=leader clients=1 operations=2 snapshot=1 retain=0 disks=any idle=1 losses=0 edits=0"},
-			},
+			CheckModels: checkModels(),
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),
@@ -86,6 +78,19 @@ func Protocol() protocols.Protocol {
 				Description: "Reads are confirmed by a round of heartbeats (read index).",
 			}},
 		},
+	}
+}
+
+// checkModels lists the small models that `check paxos` explores.
+func checkModels() []protocols.CheckModel {
+	return []protocols.CheckModel{
+		{Name: "competing-proposers", Bounds: "crashes=0 losses=0 edits=0"},
+		{Name: "crashes", Bounds: "proposers=leader start=leader clients=1 operations=2 contacts=all timers=1 losses=0 edits=0"},
+		{Name: "lost-disks", Bounds: "clients=1 operations=2"},
+		{Name: "reads", Bounds: "proposers=leader start=leader asks=sides timers=2 crashes=0 losses=0 edits=0"},
+		{Name: "reordering", Bounds: "clients=1 links=datagram duplicates=1 crashes=0 losses=0 edits=0"},
+		{Name: "membership", Bounds: "proposers=leader start=leader clients=1 changes=1 alpha=1 timers=1 crashes=0 losses=0 edits=0"},
+		{Name: "snapshots", Bounds: "proposers=leader start=leader clients=1 operations=2 snapshot=1 retain=0 disks=any idle=1 losses=0 edits=0"},
 	}
 }
 

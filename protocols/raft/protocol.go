@@ -62,17 +62,10 @@ func Protocol() protocols.Protocol {
 				protocols.Synchronized.Milestones(syncedBySnapshot, syncedByRepair), SteppedDown.Milestones(reasonNoQuorum, reasonTransfer),
 			),
 			OtherNotes: []protocols.NoteKind{protocols.Halted, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
-			// The default check covers a write and a read in a cluster with a leader, an election
+			// The general model covers a write and a read in a cluster with a leader, an election
 			// at any moment, and a crash that may lose the disk.
 			CheckBounds: protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
-			CheckModels: []protocols.CheckModel{
-				{Name: "crashes", Bounds: "losses=0 edits=0"},
-				{Name: "lost-disks", Bounds: "operations=1 edits=0"},
-				{Name: "elections", Bounds: "start=rest operations=1 asks=writes contacts=own timers=2 crashes=0 losses=0 edits=0 prevote=on"},
-				{Name: "reads", Bounds: "clients=2 operations=1 asks=sides contacts=own crashes=0 losses=0 edits=0"},
-				{Name: "membership", Bounds: "operations=1 contacts=own changes=1 crashes=0 losses=0 edits=0"},
-				{Name: "snapshots", Bounds: "asks=writes snapshot=1 retain=0 disks=any timers=0 losses=0 edits=1"},
-			},
+			CheckModels: checkModels(),
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),
@@ -81,6 +74,18 @@ func Protocol() protocols.Protocol {
 				ID: "raft", Title: "Raft", Description: "Reads are confirmed by a round of heartbeats (read index).",
 			}},
 		},
+	}
+}
+
+// checkModels lists the small models that `check raft` explores.
+func checkModels() []protocols.CheckModel {
+	return []protocols.CheckModel{
+		{Name: "crashes", Bounds: "losses=0 edits=0"},
+		{Name: "lost-disks", Bounds: "operations=1 edits=0"},
+		{Name: "elections", Bounds: "start=rest operations=1 asks=writes contacts=own timers=2 crashes=0 losses=0 edits=0 prevote=on"},
+		{Name: "reads", Bounds: "clients=2 operations=1 asks=sides contacts=own crashes=0 losses=0 edits=0"},
+		{Name: "membership", Bounds: "operations=1 contacts=own changes=1 crashes=0 losses=0 edits=0"},
+		{Name: "snapshots", Bounds: "asks=writes snapshot=1 retain=0 disks=any timers=0 losses=0 edits=1"},
 	}
 }
 

@@ -40,19 +40,11 @@ func Protocol() protocols.Protocol {
 				"primary-integrity", "prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 				"snapshot", "exactly-once",
 			)...),
-			// The default check covers two transactions, a crash with its restart, and a broken
+			// The general model covers two transactions, a crash with its restart, and a broken
 			// connection. Two timers let an election end without the crashed node, whose log may
 			// then end with a transaction that the others never had (TRUNC).
 			CheckBounds: protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
-			CheckModels: []protocols.CheckModel{
-				{Name: "crashes", Bounds: "breaks=0 losses=0 edits=0"},
-				{Name: "broken-connections", Bounds: "operations=1 losses=0 edits=0"},
-				{Name: "lost-disks", Bounds: "operations=1 breaks=0"},
-				{Name: "elections", Bounds: "start=boot hints=any clients=0 idle=0 fires=finalize timers=2 crashes=0 breaks=0 losses=0 edits=0"},
-				{Name: "reads", Bounds: "asks=sides clients=2 operations=1 crashes=0 losses=0 edits=0"},
-				{Name: "membership", Bounds: "operations=1 changes=1 crashes=0 losses=0 edits=0"},
-				{Name: "snapshots", Bounds: "snapCount=1 commitLogCount=1 breaks=0 losses=0 edits=0"},
-			},
+			CheckModels: checkModels(),
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),
@@ -62,6 +54,19 @@ func Protocol() protocols.Protocol {
 				Description: "A quorum confirms each read (sync). ZooKeeper's own sync asks no quorum, so a read after it may be stale (ZOOKEEPER-1675).",
 			}},
 		},
+	}
+}
+
+// checkModels lists the small models that `check zab` explores.
+func checkModels() []protocols.CheckModel {
+	return []protocols.CheckModel{
+		{Name: "crashes", Bounds: "breaks=0 losses=0 edits=0"},
+		{Name: "broken-connections", Bounds: "operations=1 losses=0 edits=0"},
+		{Name: "lost-disks", Bounds: "operations=1 breaks=0"},
+		{Name: "elections", Bounds: "start=boot hints=any clients=0 idle=0 fires=finalize timers=2 crashes=0 breaks=0 losses=0 edits=0"},
+		{Name: "reads", Bounds: "asks=sides clients=2 operations=1 crashes=0 losses=0 edits=0"},
+		{Name: "membership", Bounds: "operations=1 changes=1 crashes=0 losses=0 edits=0"},
+		{Name: "snapshots", Bounds: "snapCount=1 commitLogCount=1 breaks=0 losses=0 edits=0"},
 	}
 }
 

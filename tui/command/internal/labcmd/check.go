@@ -49,31 +49,34 @@ type checkFlags struct {
 	every      time.Duration // The time between two checkpoints.
 }
 
+// checkHelp is the description that `help check` prints.
+const checkHelp = "Check explores every state of a model that is reachable within its bounds, breadth first. It\n" +
+	"gives a verdict for each property, with a shortest counterexample for a violation. A property\n" +
+	"that holds is only known to hold within the printed bounds, so check also names the kinds of\n" +
+	"event that never occurred. `list models` shows the models.\n\n" +
+	"Given a protocol, check explores several small models that differ in kind, such as one with\n" +
+	"crashes and one with membership changes, and stops at the first that has a violation. --run\n" +
+	"selects one of them. Without --run, the flags --set, --mutant, --walk, --coverage, --checkpoint\n" +
+	"and --continue apply to one larger model that combines several kinds of fault.\n\n" +
+	"Given a scenario, check simulates it up to the first fault (or to --set from=TIME). From that\n" +
+	"state it tries the scenario's faults at any time and at any node, and the clients' first\n" +
+	"operations in every order. --set changes the bounds or the scenario. The verdicts are compared\n" +
+	"with the scenario's expectations. States have no time, so properties such as convergence and\n" +
+	"availability are checked by simulating the rest of the scenario from each quiescent state.\n" +
+	"A counterexample is summarized; --verbose shows every step.\n\n" +
+	"The search expands up to 3,072 states at a time, and tests --max-states only between these\n" +
+	"batches, so that its result is the same for any number of workers. It therefore exceeds the limit\n" +
+	"by the new successors of at most one batch, usually some thousand states. --dfs stops at the limit.\n\n" +
+	"With --mutant all it checks that each known bug is found, or each bug of the named protocols.\n" +
+	"As a control, it also searches the same bounds without the bug.\n\n" + cli.ExitCodesHelp
+
 // newCheck returns the command `check`, which runs the model checker.
 func newCheck(l *lab) *cobra.Command {
 	var flags checkFlags
 	cmd := &cobra.Command{
 		Use:   "check MODEL|SCENARIO|FILE.yaml",
 		Short: "Model-check a protocol, a specification or a scenario",
-		Long: "Check explores every state of a model that is reachable within its bounds, breadth first. It\n" +
-			"gives a verdict for each property, with a shortest counterexample for a violation. A property\n" +
-			"that holds is only known to hold within the printed bounds, so check also names the kinds of\n" +
-			"event that never occurred. `list models` shows the models.\n\n" +
-			"Given a protocol, check explores several small models that differ in kind, such as one with\n" +
-			"crashes and one with membership changes, and stops at the first that has a violation. --run\n" +
-			"selects one of them. Without --run, the flags --set, --mutant, --walk, --coverage, --checkpoint\n" +
-			"and --continue apply to one larger model that combines several kinds of fault.\n\n" +
-			"Given a scenario, check simulates it up to the first fault (or to --set from=TIME). From that\n" +
-			"state it tries the scenario's faults at any time and at any node, and the clients' first\n" +
-			"operations in every order. --set changes the bounds or the scenario. The verdicts are compared\n" +
-			"with the scenario's expectations. States have no time, so properties such as convergence and\n" +
-			"availability are checked by simulating the rest of the scenario from each quiescent state.\n" +
-			"A counterexample is summarized; --verbose shows every step.\n\n" +
-			"The search expands up to 3,072 states at a time, and tests --max-states only between these\n" +
-			"batches, so that its result is the same for any number of workers. It therefore exceeds the limit\n" +
-			"by the new successors of at most one batch, usually some thousand states. --dfs stops at the limit.\n\n" +
-			"With --mutant all it checks that each known bug is found, or each bug of the named protocols.\n" +
-			"As a control, it also searches the same bounds without the bug.\n\n" + cli.ExitCodesHelp,
+		Long:  checkHelp,
 		Example: "  quorumlab check raft\n" +
 			"  quorumlab check raft --run membership --set crashes=1\n" +
 			"  quorumlab check twophase --set rms=7\n" +
