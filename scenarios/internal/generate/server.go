@@ -48,20 +48,31 @@ func newServer(r *runner.Runner, overrides []string) (*Generator, error) {
 	return g, nil
 }
 
+// serverShapes and serverValueBytes are used in turn rather than drawn, because a short sweep has only
+// a few dozen runs. Their lengths are coprime, so all combinations occur.
+var (
+	// serverShapes holds the number of nodes, and whether the run has the long quiet end in which
+	// liveness is checked. That end costs more than the faults. A run with one node costs a fifth of
+	// the others, and reaches most of the log and of the ZooKeeper port.
+	serverShapes = []struct {
+		nodes       int
+		hasQuietEnd bool
+	}{{3, false}, {1, true}, {3, false}, {1, false}, {3, true}, {1, false}, {2, false}, {1, true}, {1, false}, {2, true}, {1, false}}
+	// serverValueBytes holds the sizes of the largest values. They lie on both sides of the sizes at
+	// which the ZooKeeper port and the driver handle a message differently.
+	serverValueBytes = []int{700, 140_000, 100, 20_000, 3000}
+)
+
 // drawServerRun returns the run of the real server for the draft's seed.
-//
-// Half of the runs have one node. They cost a tenth of the others, and reach most of the log and of
-// the ZooKeeper port. Only some runs have the long quiet end in which liveness is checked, because
-// that costs more than their faults.
 func (d *draft) drawServerRun() (*Run, error) {
-	nodes := pick(d, 1, 1, 1, 1, 2, 3, 3, 3)
+	shape := serverShapes[d.seed%uint64(len(serverShapes))]
 	d.faultsEnd = time.Second * pick[time.Duration](d, 4, 6)
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil {
 		d.faultsEnd = until
 	}
-	d.writeServerCluster(nodes)
-	d.writeServerWorkload(nodes)
-	if d.oneIn(3) {
+	d.writeServerCluster(shape.nodes)
+	d.writeServerWorkload(shape.nodes)
+	if shape.hasQuietEnd {
 		d.writeLine("until: %v\nliveness: {within: %v}", d.faultsEnd+serverQuiet, serverLiveness)
 	} else {
 		d.writeLine("until: %v", d.faultsEnd+time.Second)
@@ -92,7 +103,7 @@ func (d *draft) drawServerRun() (*Run, error) {
 func (d *draft) writeServerCluster(nodes int) {
 	settings := fmt.Sprintf("protocol: %s, segmentBytes: %d, snapshotEvery: %d, valueBytes: %d, separateLog: %t, tightLimits: %t, restarts: %t",
 		pick(d, "zookeeper", "zookeeper", "zookeeper-paxos"), pick(d, 500, 2000, 2000, 8000, 100_000), pick(d, 4, 10, 10, 30, 200),
-		pick(d, 100, 700, 700, 3000, 20_000, 140_000), d.oneIn(2), d.oneIn(3), d.oneIn(2))
+		serverValueBytes[d.seed%uint64(len(serverValueBytes))], d.oneIn(2), d.oneIn(3), d.oneIn(2))
 	d.writeLine("name: generated-%s", realserver.Name)
 	d.writeLine("protocol: {program: %q, disk: true, streams: true, settings: {%s}}", realserver.Program, settings)
 	latency := func() string { return d.drawLatency(time.Millisecond * pick[time.Duration](d, 1, 4, 10)) }
