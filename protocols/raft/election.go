@@ -179,7 +179,7 @@ func (n *Node) onHeartbeatTimeout(now time.Duration, out *protocols.Effects) {
 	n.tickTransfer()
 	for id := range n.otherNodes {
 		p := n.progressOf(id)
-		p.MissedHeartbeats = min(p.MissedHeartbeats+1, n.Options.ElectionTicks)
+		p.MissedHeartbeats, p.Probes = min(p.MissedHeartbeats+1, n.Options.ElectionTicks), 0
 		if !n.isResponsive(p) {
 			p.PendingSnapshot = SnapshotTransfer{}
 		}

@@ -18,6 +18,11 @@ import (
 // maxBatchBytes is the size at which no more entries are added to an AppendEntries.
 const maxBatchBytes = 256 << 10
 
+// maxProbes is the number of fruitless probes after which the leader waits for its next heartbeat.
+// If a link keeps losing one batch, rejection, probe and retransmission would otherwise repeat at the
+// speed of the network.
+const maxProbes = 8
+
 // propose appends an entry to the leader's log. The leader acknowledges it to itself, like
 // a follower, once it is on disk.
 func (n *Node) propose(value protocols.Record, out *protocols.Effects) {
@@ -121,7 +126,9 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 		if m.Match.Index > p.Match && p.Match <= n.CommitIndex && from != n.Self.Node {
 			n.resetCommitWatchdog(p)
 		}
-		p.Match = max(p.Match, m.Match.Index)
+		if m.Match.Index > p.Match {
+			p.Match, p.Probes = m.Match.Index, 0
+		}
 		p.InFlight = slices.DeleteFunc(p.InFlight, func(last uint64) bool { return last <= p.Match })
 		if p.Match >= p.Next-1 || len(p.PendingSnapshot.Chunks) > 0 && p.Match >= p.PendingSnapshot.Last.Index {
 			p.Next, p.Probing, p.PendingSnapshot = p.Match+1, false, SnapshotTransfer{}
@@ -132,10 +139,11 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 		// Match goes down as well if the follower's disk has lost what it acknowledged.
 		guess, inLog := n.Log.findConflictByTerm(m.Match)
 		p.Match, p.Next, p.InFlight, p.Probing = min(p.Match, m.Match.Index), guess.Index+1, nil, true
-		if inLog {
-			n.sendAppend(p, guess.Index, nil, out)
-		} else {
+		if !inLog {
 			n.sendSnapshot(p, out)
+		} else if p.Probes < maxProbes { // Otherwise the next heartbeat is the probe.
+			p.Probes++
+			n.sendAppend(p, guess.Index, nil, out)
 		}
 	}
 }
