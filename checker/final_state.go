@@ -36,7 +36,27 @@ func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 	case replicas[0].Shard != nil:
 		return compareKeys(replicas)
 	}
-	return c.compareMachines(replicas)
+	status, detail := c.compareMachines(replicas)
+	if status == verdict.Violated {
+		if why := c.whyReplicasMayLag(); !why.IsZero() {
+			return verdict.Unknown, why
+		}
+	}
+	return status, detail
+}
+
+// whyReplicasMayLag explains why correct replicas of a log may still differ at the end of the run. It
+// returns the zero Message if they must be equal.
+func (c *runChecker) whyReplicasMayLag() i18n.Message {
+	from := c.run.LastFaultChange()
+	switch {
+	case c.run.World.Setup().Protocol.HasLeader() && len(c.requiredNodes(from)) == 0: // Only a leader brings replicas up to date.
+		return i18n.New("check.termination.no-quorum", "From", from)
+	case c.run.HasApplications && c.run.LastDelivery > max(0, c.run.Duration-c.run.SettleTime()):
+		// An application may go on retrying a request long after its client has given up.
+		return i18n.New("check.convergence.late-delivery", "At", c.run.LastDelivery)
+	}
+	return i18n.Message{}
 }
 
 // mayModify reports whether op is a write, a bank transfer or a transaction that appends to a list.

@@ -26,7 +26,12 @@ func (c *runChecker) termination() (verdict.Status, i18n.Message) {
 	due := from + c.expect.Liveness
 	quorum := c.requiredNodes(from)
 	progress := c.observeProgress(from, quorum)
-	unrepaired := slices.IndexFunc(quorum, func(id protocols.NodeID) bool { return health.NeedsRepair(id, due) })
+	unrepaired := slices.IndexFunc(quorum, func(id protocols.NodeID) bool {
+		// Applications may go on changing the membership, so a late relapse is no failure to repair.
+		return slices.ContainsFunc(health.DiskLosses, func(l record.DiskLoss) bool {
+			return l.Node == id && l.RepairedAt > due && l.RelapsedAt < from+c.expect.Liveness/2
+		})
+	})
 	switch {
 	case unrepaired >= 0 && due <= c.run.Until && !health.LinksDegraded:
 		return verdict.Violated, i18n.New("check.termination.not-repaired", "Node", c.run.World.Setup().Name(quorum[unrepaired]), "Due", due, "From", from)

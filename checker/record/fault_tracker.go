@@ -94,6 +94,9 @@ func (l *DiskLoss) update(w *sim.World, now time.Duration) {
 	}
 	switch r, ok := protocols.As[protocols.Repairable](node); {
 	case ok && !r.Repaired():
+		if l.RepairedAt != sim.Forever {
+			l.RelapsedAt = now
+		}
 		l.RepairedAt = sim.Forever
 	case l.RepairedAt == sim.Forever:
 		l.RepairedAt = now

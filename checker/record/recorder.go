@@ -82,6 +82,8 @@ type Recorder struct {
 	// currentNote holds the note (an event that a node reported) that is being processed. It is a
 	// field because observers get a pointer to it, which would move a local variable to the heap.
 	currentNote protocols.Note
+	// lastDelivery is the last time at which a node applied an entry of the replicated log.
+	lastDelivery time.Duration
 	leaders     LeaderTracker
 	// hasParticipants is true once a node has started that takes part in atomic commit.
 	hasParticipants bool
@@ -191,6 +193,9 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	if r.noteKinds[note.Kind] {
 		r.notes = append(r.notes, Note{Note: *note, At: step.Time, Node: w.Setup().Name(step.Node)})
 	}
+	if note.Kind == protocols.Delivered {
+		r.lastDelivery = step.Time
+	}
 	r.Faults.observeNote(step, note)
 	r.commits.observeNote(note)
 	r.milestones.observeNote(note)
@@ -244,7 +249,7 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 		Membership:    Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}},
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
 		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
-		LockLastHeld: r.lock.lastHeld(w.Now), Invariants: r.invariants.Verdicts(),
+		LockLastHeld: r.lock.lastHeld(w.Now), LastDelivery: r.lastDelivery, Invariants: r.invariants.Verdicts(),
 	}
 	if r.stability != nil {
 		recording.Timing = append(recording.Timing, r.stability.verdict())

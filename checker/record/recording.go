@@ -60,6 +60,8 @@ type Recording struct {
 	InDoubt *InDoubt
 	// LockLastHeld is the last time at which an application held the distributed lock, or 0.
 	LockLastHeld time.Duration
+	// LastDelivery is the last time at which a node applied an entry of the replicated log, or 0.
+	LastDelivery time.Duration
 	// Refinement is the verdict on whether the run conforms to the protocol's formal (TLA+)
 	// specification. It is nil if that check was not requested, or the protocol has no
 	// specification.

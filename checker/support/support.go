@@ -39,6 +39,10 @@ type Reasons struct {
 // invariant, and if not, why. known is the catalog of protocols in which the invariant is looked
 // up.
 func WhyUnchecked(known catalog.Catalog, name string) Reasons {
+	if slices.Contains(simulatorOnlyProperties, name) {
+		why := i18n.New("invariant.simulator-only")
+		return Reasons{ModelChecker: why, RealCluster: why}
+	}
 	owners := slices.DeleteFunc(allOwners(known), func(p protocols.Protocol) bool { return !p.HasInvariant(name) })
 	definition := protocols.Invariant{Name: name}
 	for _, p := range owners {
@@ -63,6 +67,10 @@ func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 	}
 	return reasons
 }
+
+// simulatorOnlyProperties names the properties of whole runs whose checks inspect the nodes and the
+// time at each step.
+var simulatorOnlyProperties = []string{property.Stability, property.SessionExpiry, property.ZooKeeperModel}
 
 // lockClientInvariants names the invariants that torture checks on what real ZooKeeper lock clients
 // report, and not on the traces of the nodes.

@@ -135,7 +135,7 @@ func (m StoreReply) CheckDurable(durable protocols.Disk) i18n.Message {
 // record was compacted. If hintFor is 0, it looks for the node's own copy of key. Otherwise it
 // looks for the versions kept for delivery to the replica hintFor (hinted handoff).
 func versionsOnDisk(disk protocols.Disk, index uint64, key string, hintFor protocols.NodeID) []Version {
-	if index >= disk.First && index < disk.NextIndex() {
+	if index >= max(disk.First, 1) && index < disk.NextIndex() {
 		record, is := disk.Log[index-disk.First].(KeyRecord)
 		if !is || record.Key != key || record.HintFor != hintFor {
 			return nil

@@ -96,7 +96,7 @@ func checkRecovery(s *steprule.Step, n, previous *Node) {
 		if before.Promised > 0 || before.Values != nil {
 			after := n.Acceptors.Find(before.Transaction)
 			ok := after != nil && after.Promised >= before.Promised && (after.Ballot > before.Ballot || after.Ballot == before.Ballot && slices.Equal(after.Values, before.Values))
-			txnmanager.RequireRecoveredTransaction(s, ok, before.Transaction)
+			txnmanager.RequireRecoveredTransaction(s, ok || after == nil && isBelowWatermark(n, before.Transaction), before.Transaction)
 		}
 	}
 	for _, branch := range n.Store.PreparedBranches() {
@@ -107,4 +107,13 @@ func checkRecovery(s *steprule.Step, n, previous *Node) {
 			steprule.RequireRecovered(s, ballot >= floor.Ballot, "Floors.Ballot", ballot, floor.Ballot)
 		}
 	}
+}
+
+// isBelowWatermark reports whether one of the node's open transactions shows that the transaction id
+// has finished. The node's acceptor may then forget id in the step in which the node starts, because
+// the node sends its votes to itself too.
+func isBelowWatermark(n *Node, id resource.ID) bool {
+	return slices.ContainsFunc(n.Processes, func(p Process) bool {
+		return p.Transaction.Coordinator() == id.Coordinator() && p.FirstSeq <= id.Seq() && id.Seq() < p.Watermark
+	})
 }

@@ -123,6 +123,9 @@ func (d *draft) expect(run *spec.Run) {
 	if d.isOverloaded {
 		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
 	}
+	if d.hasGrayFailures { // The run is short and its values are large, so a snapshot may be in transit at the end.
+		waived = slices.Concat(waived, []string{property.Convergence})
+	}
 	if _, hasClients := d.applications[clientApplication]; len(d.applications) > 1 || d.applications != nil && !hasClients {
 		waived = slices.Concat(waived, []string{property.Convergence}) // The other applications write until the end.
 	}

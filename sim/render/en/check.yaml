@@ -20,6 +20,7 @@ check.lock.run-too-short: "The run does not end with {{.Ticks}} ticks without a 
 check.lock.stuck: "No application got the lock between the last fault at {{.From}} and the end at {{.End}}."
 check.convergence.single-copy: "No key has more than one copy."
 check.convergence.late-write: "{{.Client}} still wrote at {{.At}}, too late for the replicas to converge before the end."
+check.convergence.late-delivery: "The applications still wrote at {{.At}}, too late for the replicas to converge before the end."
 check.convergence.too-few-nodes: "Fewer than two healthy nodes are up and connected at the end."
 check.convergence.no-data: "Nothing was ever written."
 check.convergence.states-differ: "At the end {{.First}} holds {{.FirstState}}, but {{.Second}} holds {{.SecondState}}."

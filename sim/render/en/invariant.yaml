@@ -85,3 +85,4 @@ invariant.fencing.stale-token: "A former lock holder wrote to {{.Resource}}: {{.
 invariant.job.ran-twice: "Job ran twice: the run of {{.Job}} that was due at {{.Due}} took effect at step {{.Step}}, and again on {{.Node}}."
 invariant.job.not-run: "The run of {{.Job}} that was due at {{.Due}} has not taken effect."
 invariant.no-protocol: "no protocol has it yet"
+invariant.simulator-only: "it needs the state of all nodes at each step of a simulated run"

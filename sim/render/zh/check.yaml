@@ -20,6 +20,7 @@ check.lock.run-too-short: "运行结束前没有连续 {{.Ticks}} 个无故障�
 check.lock.stuck: "从 {{.From}} 的最后一次故障到 {{.End}} 运行结束，没有应用获得锁。"
 check.convergence.single-copy: "每个键都只有一个副本。"
 check.convergence.late-write: "{{.Client}} 在 {{.At}} 仍在写入，副本来不及在结束前收敛。"
+check.convergence.late-delivery: "应用在 {{.At}} 仍在写入，副本来不及在结束前收敛。"
 check.convergence.too-few-nodes: "结束时健康、在线且连通的节点不足两个。"
 check.convergence.no-data: "从未写入任何数据。"
 check.convergence.states-differ: "结束时 {{.First}} 持有 {{.FirstState}}，而 {{.Second}} 持有 {{.SecondState}}。"

@@ -79,3 +79,4 @@ invariant.fencing.stale-token: "先前的锁持有者写入了{{.Resource}}：{{
 invariant.job.ran-twice: "任务执行了两次：{{.Job}}应在 {{.Due}} 进行的那次运行在第 {{.Step}} 步生效，之后又在 {{.Node}} 上再次生效。"
 invariant.job.not-run: "{{.Job}}应在 {{.Due}} 进行的那次运行没有生效。"
 invariant.no-protocol: "还没有协议具有这个不变式"
+invariant.simulator-only: "它需要模拟运行中每一步所有节点的状态"
