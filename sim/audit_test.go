@@ -141,6 +141,17 @@ func (*restless) Step(_ time.Duration, _ protocols.Event, out *protocols.Effects
 	out.SetTimer(protocols.Timer{Name: "now"}, 0, 0)
 }
 
+func TestRunEndsAtMaxSteps(t *testing.T) {
+	s := newScene(t, 1, protocols.Datagram)
+	s.setup.Protocol.New = func(protocols.Config) (protocols.Node, error) { return &restless{}, nil }
+	s.config.MaxSteps = 100
+	s.boot()
+	_, err := s.RunUntil(time.Second, nil)
+	if f := failure(t, err); !f.IsStorm || !f.Deterministic || f.Node != "n1" || f.Step != 100 {
+		t.Errorf("got %+v", f)
+	}
+}
+
 func TestTimeGoesOn(t *testing.T) {
 	s := newScene(t, 1, protocols.Datagram)
 	s.setup.Protocol.New = func(protocols.Config) (protocols.Node, error) { return &restless{}, nil }

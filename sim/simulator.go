@@ -38,6 +38,9 @@ type Config struct {
 	// AuditEvery makes the simulator execute every n-th step twice and compare the results, to detect
 	// nodes that are not deterministic. It is 0 for never.
 	AuditEvery uint64
+	// MaxSteps is the number of steps at which RunUntil returns a Failure, so that a message storm
+	// cannot keep it running for hours. It is 0 for no limit.
+	MaxSteps uint64
 }
 
 // Simulator runs a cluster in simulated time. It gives each event that can happen, such as a
@@ -180,7 +183,7 @@ const Forever = time.Duration(math.MaxInt64)
 
 // RunUntil simulates all events that are due at or before the simulated time until. It calls stop,
 // if not nil, after each event, and returns true as soon as stop does. If a node panics or is not
-// deterministic, the error is a *Failure.
+// deterministic, or if the run reaches Config.MaxSteps, the error is a *Failure.
 func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	defer s.recoverPanic(&err)
 	s.step.Effects.Reserve()
@@ -203,6 +206,12 @@ func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped boo
 		if s.auditor.failure != nil {
 			return false, s.auditor.failure
 		}
+		if limit := s.config.MaxSteps; limit > 0 && s.Steps >= limit && s.step.Done && s.step.Node != 0 {
+			return false, &Failure{
+				Step: s.Steps, Time: s.World.Now, Node: s.World.setup.Name(s.step.Node), Deterministic: true, IsStorm: true,
+				What: fmt.Sprintf("the run has reached its limit of %d steps (max-steps)", limit),
+			}
+		}
 	}
 	if until != Forever {
 		s.World.Now = max(s.World.Now, until)
@@ -219,7 +228,8 @@ func (s *Simulator) callStop(stop func() bool) bool {
 	return stopped
 }
 
-// Failure reports a bug in a node that ends the run: the node panicked, or it is not deterministic.
+// Failure reports a bug in a node that ends the run: the node panicked, takes part in a message
+// storm, or is not deterministic.
 type Failure struct {
 	// Step is the number of the step in which the node failed.
 	Step uint64
@@ -227,10 +237,14 @@ type Failure struct {
 	Time time.Duration
 	// Node is the name of the node.
 	Node string
-	// Deterministic tells the two kinds of failure apart. It is true if the node panicked. It is
-	// false if the node handled the same event twice from the same state, with different results.
+	// Deterministic is false if the node handled the same event twice from the same state, with
+	// different results.
 	Deterministic bool
-	// What is the value of the panic, or the difference between the two executions.
+	// IsStorm is true if the run has reached Config.MaxSteps. Node is then the node that took the
+	// last step.
+	IsStorm bool
+	// What is the value of the panic, the limit that was reached, or the difference between the two
+	// executions.
 	What string
 	// Stack holds the calls that led to a panic, innermost first. It is not part of a trace.
 	Stack []StackFrame
@@ -241,6 +255,8 @@ func (f *Failure) Error() string {
 	kind := "panics"
 	if !f.Deterministic {
 		kind = "is not deterministic"
+	} else if f.IsStorm {
+		kind = "is in a message storm"
 	}
 	return fmt.Sprintf("step %d at %v: node %s %s: %s", f.Step, f.Time, f.Node, kind, f.WithLocation())
 }

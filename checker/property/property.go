@@ -147,7 +147,7 @@ func otherProperties() []invariant.Description {
 		},
 		{
 			Name:      NoFailure,
-			Statement: "No node panics, and each is deterministic.",
+			Statement: "No node panics, each is deterministic, and no message storm exhausts the run's limit on steps.",
 			Source:    "this project: the code that was checked is the code that runs",
 		},
 	}

@@ -100,6 +100,7 @@ func simulatorConfig(run *spec.Run, seed uint64) sim.Config {
 		DiskLatency: func(protocols.NodeID) network.Distribution { return run.Cluster.Disk.Latency },
 		ClientDelay: run.Links.ClientDelay, ClientLoss: run.Links.ClientLoss,
 		StreamTimeout: run.Links.StreamTimeout, DialTimeout: run.Links.DialTimeout, AuditEvery: auditEvery,
+		MaxSteps: uint64(run.MaxSteps),
 	}
 }
 

@@ -150,7 +150,26 @@ func (g *Generator) Draw(seed uint64) (*Run, error) {
 	if isSlow := d.drawFaults(&scenario.Runs[0]); !isSlow && !d.hasGrayFailures && !d.isFixed("until", "liveness", "swarm.until", "workload", "deadline", "expect") {
 		run.earlyLiveness, run.earlyEnd = d.probesEnd-d.faultsEnd, d.quietEnd
 	}
+	if !d.isFixed("max-steps") {
+		scenario.Runs[0].MaxSteps = maxSteps(&scenario.Runs[0])
+	}
 	return run, nil
+}
+
+// These constants set the limit on the steps of a run.
+const (
+	// stepsPerEvent is the number of steps that each node may take for a tick of any node, and for an
+	// operation of any client.
+	stepsPerEvent = 40
+	// spareSteps is added to the limit, for the bursts of messages after faults.
+	spareSteps = 100_000
+)
+
+// maxSteps returns a number of steps that only a message storm lets run reach.
+func maxSteps(run *spec.Run) int {
+	nodes := len(run.Cluster.Nodes)
+	events := nodes*int(run.Until/run.Cluster.Tick) + len(run.Script)
+	return spareSteps + stepsPerEvent*nodes*events
 }
 
 // isFixed reports whether an override sets one of the given paths, or a part of one.

@@ -1,9 +1,7 @@
 package sweep
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"reflect"
 	"slices"
 
@@ -47,10 +45,7 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 			return err
 		}
 		execution.Watch(&sent)
-		if err := executeWithin(ctx, execution, generatedStepsMax); errors.Is(err, errTooManySteps) {
-			report.Abandoned = append(report.Abandoned, seed)
-			return nil
-		} else if err != nil {
+		if err := execution.Execute(ctx); err != nil {
 			return err
 		}
 		if result, err = execution.Check(ctx); err != nil {
@@ -67,38 +62,6 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	}
 	report.addCoverage(result, drawn.FaultKinds, sent)
 	return nil
-}
-
-// generatedStepsMax is the number of steps after which a generated run is abandoned. Ordinary runs
-// take a few thousand, but messages that multiply on fast links could take the whole budget.
-const generatedStepsMax = 1_000_000
-
-// errTooManySteps is the error for a run that has reached its limit of steps.
-var errTooManySteps = errors.New("the run has too many steps")
-
-// executeWithin executes a run, and returns errTooManySteps if it does not end within stepsMax steps.
-func executeWithin(ctx context.Context, execution *runner.Execution, stepsMax uint64) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	execution.Watch(stepLimit{stepsMax, cancel})
-	err := execution.Execute(ctx)
-	if err != nil {
-		return cmp.Or(context.Cause(ctx), err)
-	}
-	return nil
-}
-
-// stepLimit cancels a run when it reaches a number of steps.
-type stepLimit struct {
-	stepsMax uint64
-	cancel   context.CancelCauseFunc
-}
-
-// Observe cancels the run if step is the last that it may take. It implements sim.Observer.
-func (l stepLimit) Observe(_ *sim.World, step *sim.Step) {
-	if step.Number >= l.stepsMax {
-		l.cancel(errTooManySteps)
-	}
 }
 
 // addCoverage counts what occurred in a generated run: a successful operation, each of the given

@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"errors"
 	"reflect"
 	"slices"
 	"testing"
@@ -129,14 +128,13 @@ func TestBudgetIsSharedByTime(t *testing.T) {
 	}
 }
 
-func TestARunWithTooManyStepsIsAbandoned(t *testing.T) {
+func TestARunThatReachesItsLimitOfStepsFails(t *testing.T) {
 	r := catalogRunner(t)
-	scenario := drawRuns(t, r, "raft", 1)[0]
-	execution, err := r.Prepare(scenario, &scenario.Runs[0], runner.Options{Seed: 1, SkipHash: true})
-	if err != nil {
-		t.Fatal(err)
+	if limit := drawRuns(t, r, "raft", 1)[0].Runs[0].MaxSteps; limit == 0 {
+		t.Error("a generated run has no limit of steps")
 	}
-	if err := executeWithin(t.Context(), execution, 10); !errors.Is(err, errTooManySteps) {
-		t.Errorf("found %v, want %v", err, errTooManySteps)
+	report := mustSweep(t, r, Options{Protocols: []string{"raft"}, Overrides: []string{"max-steps=50"}, From: 1, To: 1})
+	if len(report.Failed) != 1 || report.Failed[0].Property != property.NoFailure {
+		t.Errorf("found the failures %+v, want one of %s", report.Failed, property.NoFailure)
 	}
 }

@@ -128,9 +128,6 @@ type Report struct {
 	// could not decide, sorted like Failed. If the reason is that the run gave the check nothing to
 	// examine, the property is listed only once, and only if that was so in every run.
 	Undecided []Failure `json:"undecided"`
-	// Abandoned lists, in order, the seeds of the generated runs that were given up unchecked,
-	// because they had not ended after a million steps.
-	Abandoned []uint64 `json:"abandoned,omitempty"`
 	// Unknown is the length of Undecided.
 	Unknown int `json:"unknown"`
 	// Steps is the total number of simulator steps.
@@ -220,7 +217,6 @@ func countIf(counts map[string]uint64, key string, occurred bool) {
 func (r *Report) merge(other *Report) {
 	r.Done += other.Done
 	r.Runs += other.Runs
-	r.Abandoned = append(r.Abandoned, other.Abandoned...)
 	if first := other.FirstFailure; first != nil && (r.FirstFailure == nil || first.Seconds < r.FirstFailure.Seconds) {
 		r.FirstFailure = first
 	}
@@ -273,7 +269,6 @@ func (r *Report) finish(elapsed time.Duration) {
 		r.SeedsPerHour = float64(r.Done) / r.Seconds * time.Hour.Seconds()
 	}
 	r.Undecided = slices.DeleteFunc(r.Undecided, func(f Failure) bool { return f.IsVacuous() && r.Tested[f.key()] > 0 })
-	slices.Sort(r.Abandoned)
 	r.Unknown = len(r.Undecided)
 	for _, list := range [][]Failure{r.Failed, r.Undecided} {
 		slices.SortStableFunc(list, func(a, b Failure) int {

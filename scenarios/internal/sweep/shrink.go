@@ -122,7 +122,9 @@ func (s *shrinker) start(run spec.Run) bool {
 		return false
 	}
 	s.needsControl = s.failure.Mutant != "" && s.violationIn(s.execute(&run, s.seed, "")) == nil
-	if s.stepLimit = rerunsMin * s.cost(); run.Program == nil {
+	if s.stepLimit = rerunsMin * s.cost(); s.result.Failure != nil && s.result.Failure.IsStorm {
+		s.stepLimit = stepsMax // Each run with the storm takes all the steps that it may.
+	} else if run.Program == nil {
 		s.stepLimit = max(s.stepLimit, stepsMax)
 	}
 	return true

@@ -111,7 +111,6 @@ command.sweep.failed-in: "in {{.Scenario}}/{{.Run}}, seed {{.Seed}}, with {{.Fau
 command.sweep.budget: "seeds from {{.From}} for up to {{.Budget}}, with {{.Faults}}"
 command.sweep.failed-in-generated: "in {{.Name}}, seed {{.Seed}}"
 command.sweep.first-failure: "The first failure was found after {{.Duration}}, with seed {{.Seed}}."
-command.sweep.abandoned: "{{.Runs}} did not end within a million steps and went unchecked; the first has seed {{.Seed}}."
 command.sweep.more: "and {{.Count}} more ({{.Status}})"
 command.sweep.unchecked:
   one: "1 expectation is not checked with random faults"

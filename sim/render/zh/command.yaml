@@ -73,7 +73,6 @@ command.sweep.failed-in: "出现在 {{.Scenario}}/{{.Run}}，种子 {{.Seed}}，
 command.sweep.budget: "种子从 {{.From}} 开始，最长 {{.Budget}}，使用{{.Faults}}"
 command.sweep.failed-in-generated: "出现在 {{.Name}}，种子 {{.Seed}}"
 command.sweep.first-failure: "第一次失败在 {{.Duration}} 后发现，种子为 {{.Seed}}。"
-command.sweep.abandoned: "{{.Runs}}在一百万步内没有结束，因此未作检查；其中第一次的种子为 {{.Seed}}。"
 command.sweep.more: "另有 {{.Count}} 项（{{.Status}}）"
 command.sweep.unchecked: "使用随机故障时，有 {{.Count}} 项预期不作检查"
 command.sweep.never-occurred: "{{.Count}} 类事件在任何运行中都没有发生（不算失败，但它们未被测试）"

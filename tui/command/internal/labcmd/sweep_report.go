@@ -50,9 +50,6 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	l.printFailures(verdict.Violated, report.Failed, shrunk)
 	l.printFailures(verdict.Unknown, report.Undecided, nil)
 	l.printSweepGaps(report)
-	if len(report.Abandoned) > 0 {
-		l.printParagraph(i18n.New("command.sweep.abandoned", "Runs", count("command.count.runs", len(report.Abandoned)), "Seed", report.Abandoned[0]))
-	}
 	if first := report.FirstFailure; first != nil {
 		l.printLine(i18n.New("command.sweep.first-failure", "Seed", first.Seed, "Duration", fromSeconds(first.Seconds).Round(10*time.Millisecond)))
 	}
