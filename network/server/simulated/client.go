@@ -66,7 +66,9 @@ func (m *machine) newClient(name string, node protocols.Node) *client {
 
 // start boots the node once the servers have had a moment to open their ports.
 func (c *client) start() {
-	time.AfterFunc(50*time.Millisecond, func() { c.step(protocols.Recovered{}) })
+	time.AfterFunc(50*time.Millisecond, func() {
+		locked(func() { c.step(protocols.Recovered{}) })
+	})
 }
 
 // step passes an event to the node, and carries out its effects.
@@ -91,6 +93,8 @@ func (c *client) step(event protocols.Event) {
 func (c *client) setTimer(e protocols.SetTimer) {
 	var timer *time.Timer
 	timer = time.AfterFunc(e.Min+rand.N(e.Max-e.Min+1), func() {
+		mu.Lock()
+		defer mu.Unlock()
 		if c.timers[e.Timer] == timer {
 			c.step(protocols.TimerFired{Timer: e.Timer})
 		}
@@ -154,9 +158,11 @@ func (c *client) run(ctx context.Context, conn *connection) {
 		context.AfterFunc(ctx, func() { socket.Close() })
 		go conn.write(ctx, socket)
 		reader := bufio.NewReader(socket)
-		for c.current == conn && c.receive(conn, reader) {
+		for c.receive(conn, reader) {
 		}
 	}
+	mu.Lock()
+	defer mu.Unlock()
 	if c.current == conn {
 		c.disconnect()
 		c.step(protocols.Disconnected{Peer: conn.server})
@@ -167,33 +173,35 @@ func (c *client) run(ctx context.Context, conn *connection) {
 // of a packet.
 func (conn *connection) write(ctx context.Context, socket net.Conn) {
 	for ctx.Err() == nil {
-		if len(conn.unwritten) == 0 {
+		var bytes []byte
+		if locked(func() { bytes, conn.unwritten = conn.unwritten, nil }); len(bytes) == 0 {
 			select {
 			case <-conn.wake:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		size := len(conn.unwritten)
+		// If a write fails, the reader sees the end of the connection, too.
 		if rand.N(8) == 0 {
-			size = 1 + rand.N(size)
-		}
-		if _, err := socket.Write(conn.unwritten[:size]); err != nil {
-			return // The reader sees the end, too.
-		}
-		if conn.unwritten = conn.unwritten[size:]; len(conn.unwritten) > 0 {
+			size := 1 + rand.N(len(bytes))
+			socket.Write(bytes[:size])
+			bytes = bytes[size:]
 			time.Sleep(time.Millisecond)
 		}
+		socket.Write(bytes)
 	}
 }
 
 // receive reads one packet and passes it to the node. It reports whether the connection goes on.
 func (c *client) receive(conn *connection, reader *bufio.Reader) bool {
 	if length, err := jute.PeekLength(reader); err == nil && (length < 4 || length > 4*jute.DefaultMaxPacketBytes) {
-		c.machine.reportCheck(realserver.SessionOrder, i18n.New("realserver.session.bad-length", "Client", c.name, "Length", length))
+		violation := i18n.New("realserver.session.bad-length", "Client", c.name, "Length", length)
+		locked(func() { c.machine.reportCheck(realserver.SessionOrder, violation) })
 		return false
 	}
 	packet, err := jute.ReadPacket(reader, 4*jute.DefaultMaxPacketBytes)
+	mu.Lock()
+	defer mu.Unlock()
 	if err != nil || c.current != conn {
 		return false
 	}

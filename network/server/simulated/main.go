@@ -65,7 +65,7 @@ func main() {
 		var request message
 		exitOnError(json.Unmarshal(input.Bytes(), &request))
 		if request.Body.Type != "init" {
-			g.submit(&request)
+			locked(func() { g.submit(&request) })
 			continue
 		}
 		m := &machine{names: request.Body.NodeIDs, exercised: map[string]bool{}}
@@ -74,8 +74,10 @@ func main() {
 		m.reply(request.Src, request.Body.ID, `"type":"init_ok"`)
 		go m.serve()
 		go m.operate()
-		m.startProbe()
-		g = m.startGateway()
+		locked(func() {
+			m.startProbe()
+			g = m.startGateway()
+		})
 	}
 }
 

@@ -30,6 +30,8 @@ func (m *machine) newRecorder(typeCodec *codec.Codec) *recorder {
 
 // Observe reports an event and its effects.
 func (r *recorder) Observe(_ time.Time, now time.Duration, event protocols.Event, effects protocols.Effects) {
+	mu.Lock()
+	defer mu.Unlock()
 	r.notes = r.notes[:0]
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -60,7 +62,7 @@ func (r *recorder) Observe(_ time.Time, now time.Duration, event protocols.Event
 // Close ends the observation.
 func (r *recorder) Close() error {
 	if !r.isClosed() {
-		r.timers.stop()
+		locked(r.timers.stop)
 		close(r.closed)
 	}
 	return nil

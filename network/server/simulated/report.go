@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"sync"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/maelstrom"
@@ -12,8 +13,16 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// WASI runs one goroutine at a time, and switches only where a goroutine waits. The goroutines of
-// this program therefore share their data without locks.
+// mu guards all data of the clients and checkers, but none of the server's. WASI runs one goroutine
+// at a time, but any allocation may switch to another, when it helps the garbage collector.
+var mu sync.Mutex
+
+// locked calls f with mu held. f must not wait.
+func locked(f func()) {
+	mu.Lock()
+	defer mu.Unlock()
+	f()
+}
 
 // reply answers the request with the given ID of one of the scenario's clients. fields holds the
 // JSON of the reply's other fields.

@@ -79,14 +79,14 @@ func (c *timerChecker) first() pendingTimer {
 // setAlarm makes the alarm fire when the first timer is overdue, but not at once.
 func (c *timerChecker) setAlarm() {
 	if c.stop(); len(c.pending) > 0 {
-		c.alarm = time.AfterFunc(max(c.first().latest-tcp.BootTime(), 0)+timerSlack, c.onAlarm)
+		c.alarm = time.AfterFunc(max(c.first().latest-tcp.BootTime(), 0)+timerSlack, func() { locked(c.onAlarm) })
 	}
 }
 
 // onAlarm records a timer that is overdue for the second time. The first time proves nothing: the
 // process may have been paused, and the driver may be about to fire the timer.
 func (c *timerChecker) onAlarm() {
-	if len(c.pending) == 0 {
+	if len(c.pending) == 0 || c.first().latest >= tcp.BootTime() { // The timers have changed while the alarm waited for mu.
 		return
 	}
 	if first := c.first(); first != c.suspect {
