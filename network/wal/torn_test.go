@@ -1,0 +1,45 @@
+package wal_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// TestTornWriteIsNoDamage checks that a last write of which a power failure has kept only the first
+// bytes ends the log, wherever it is torn, and that the log can be continued afterwards.
+func TestTornWriteIsNoDamage(t *testing.T) {
+	d := &storeDisk{t: t, dir: t.TempDir()}
+	read := func(name string) []byte {
+		content, err := os.ReadFile(filepath.Join(d.dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return content
+	}
+	const segment = "log-0000000000000001"
+	d.restart()
+	d.persist(appendRecord(1))
+	start := len(bytes.TrimRight(read(segment), "\x00"))
+	files := map[string][]byte{"label": read("label"), "sync-marker": read("sync-marker")}
+	d.persist(appendRecord(2))
+	whole := read(segment)
+	d.store.Close()
+	for end := len(bytes.TrimRight(whole, "\x00")) - 1; end > start; end -= 7 {
+		torn := &storeDisk{t: t, dir: t.TempDir()}
+		files[segment] = append(whole[:end:end], make([]byte, len(whole)-end)...)
+		for name, content := range files {
+			if err := os.WriteFile(filepath.Join(torn.dir, name), content, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for records := 1; records <= 2; records++ {
+			if disk := torn.restart(); len(disk.Log) != records || disk.DescribeDamage() != "" {
+				t.Fatalf("torn at byte %d: expected %d intact records, found %+v", end, records, disk)
+			}
+			torn.persist(appendRecord(3))
+		}
+		torn.store.Close()
+	}
+}
