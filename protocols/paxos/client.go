@@ -231,12 +231,25 @@ func (n *Node) finishWrites(out *protocols.Effects) {
 		case w.ReplyAfter > 0 && n.Chosen >= w.ReplyAfter:
 			out.Reply(w.Client, w.Request, nil)
 		case w.ReplyAfter == 0 && n.outOfSlots():
-			out.Refuse(w.Client, w.Request, protocols.Conflict)
+			n.finishWriteInFullLog(&w, out)
 		default:
 			return false
 		}
 		return true
 	})
+}
+
+// finishWriteInFullLog answers the client of w, which still waits although the last slot is chosen.
+// w may be in a slot that this node knows only from a snapshot, so it is refused only if the sessions
+// show that it was not executed.
+func (n *Node) finishWriteInFullLog(w *PendingWrite, out *protocols.Effects) {
+	_, change := w.Command.(protocols.Reconfigure)
+	switch result, answered, obsolete := n.Sessions.CachedResult(w.Client, w.Request); {
+	case answered && !change:
+		out.Reply(w.Client, w.Request, result)
+	case !answered && !obsolete && (w.Client != 0 || !w.Submitted):
+		out.Refuse(w.Client, w.Request, protocols.Conflict)
+	}
 }
 
 // clientsOnTick forwards pending requests again and drops those that have timed out. The leader
