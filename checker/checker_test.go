@@ -89,7 +89,8 @@ func TestFeaturedVerdicts(t *testing.T) {
 			featured = append(featured, v.Property)
 		}
 	}
-	if want := []string{property.Sequential, "prefix", property.Waits}; !slices.Equal(featured, want) {
+	// The violated invariant comes first, as the likely cause of whatever else fails.
+	if want := []string{"prefix", property.Sequential, property.Waits}; !slices.Equal(featured, want) {
 		t.Errorf("featured verdicts are %v, want %v", featured, want)
 	}
 }

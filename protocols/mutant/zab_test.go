@@ -106,7 +106,9 @@ func TestAckBeforeDurableIsCaught(t *testing.T) {
 	lost := 0
 	for seed := range uint64(12) {
 		for property, f := range simulate(t, seed, nil) {
-			if f.Status != verdict.Holds || f.Exercised == 0 {
+			// These runs have no reads, and no message outlives its epoch.
+			mayBeVacuous := property == "read-quorum" || property == "stale-message"
+			if f.Status != verdict.Holds || f.Exercised == 0 && !mayBeVacuous {
 				t.Errorf("without the mutant, seed %d: %s: %+v", seed, property, f)
 			}
 		}

@@ -20,8 +20,8 @@ import (
 // had, and sends n1 a copy.
 type countingProgram struct{ heard int }
 
-func (*countingProgram) Start(uint64) external.Process { return &countingProgram{} }
-func (*countingProgram) Stop()                         {}
+func (*countingProgram) Start(external.Machine) external.Process { return &countingProgram{} }
+func (*countingProgram) Stop()                                   {}
 
 func (p *countingProgram) Step(in external.Input) (out external.Output) {
 	var m struct {

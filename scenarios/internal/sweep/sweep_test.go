@@ -50,7 +50,8 @@ func TestCanary(t *testing.T) {
 		t.Errorf("%d of 2000 runs failed, want about 20", n)
 	}
 	for _, f := range report.Failed {
-		if f.Property != property.Linearizable || f.Mode != Scripted || f.Mutant != "canary-1-percent" {
+		// The wrong reply is noticed at its step, and so is reported before the history that it spoils.
+		if f.Property != "exactly-once" || f.Mode != Scripted || f.Mutant != "canary-1-percent" {
 			t.Errorf("%+v", f)
 		}
 	}
