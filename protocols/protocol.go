@@ -134,6 +134,9 @@ type Guarantees struct {
 	// ToleratesGrayFailures is true if a majority makes progress while the other nodes have hung
 	// disks or links that lose large messages.
 	ToleratesGrayFailures bool
+	// DetectsDivergence is true if the replicas converge again after disks were rolled back without
+	// the nodes' knowledge, although acknowledged writes are then lost.
+	DetectsDivergence bool
 }
 
 // CheckModel is one of the small models that the model checker explores for a protocol by default.

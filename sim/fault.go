@@ -52,6 +52,8 @@ type Fault struct {
 	Conditions network.Conditions `json:"conditions,omitzero"`
 	// Disk is the content of the node's disk after a LoseDisk fault: empty, or an old backup.
 	Disk protocols.Disk `json:"disk,omitzero"`
+	// Unnoticed makes LoseDisk keep the disk's serial number, so that the node does not learn of it.
+	Unnoticed bool `json:"unnoticed,omitzero"`
 	// Edit is the change that an EditConfig fault makes to the node's configuration.
 	Edit Edit `json:"edit,omitzero"`
 }
@@ -233,7 +235,11 @@ func (w *World) injectFault(f *Fault, step *Step) {
 	case LoseDisk:
 		machine := w.machine(f.Node)
 		if step.Done = !machine.Up; step.Done {
+			serial := machine.Disk.Durable.Serial
 			machine.Disk.Replace(f.Disk)
+			if f.Unnoticed {
+				machine.Disk.Durable.Serial = serial
+			}
 			machine.DiskOf = machine.ID
 		}
 	case ExchangeDisks:

@@ -117,18 +117,16 @@ const (
 // character unless punctuation forbids it.
 func splitAtBreaks(word string) []string {
 	var all []string
-	last := rune(0)
-	for _, r := range word {
+	start, last := 0, rune(0)
+	for i, r := range word {
 		joined := last != 0 && !isChinese(last) && !isChinese(r) ||
 			strings.ContainsRune(noBreakBefore, r) || strings.ContainsRune(noBreakAfter, last)
-		if joined && len(all) > 0 {
-			all[len(all)-1] += string(r)
-		} else {
-			all = append(all, string(r))
+		if !joined && i > 0 {
+			all, start = append(all, word[start:i]), i
 		}
 		last = r
 	}
-	return all
+	return append(all, word[start:])
 }
 
 // isChinese reports whether r is a Chinese character or Chinese punctuation.

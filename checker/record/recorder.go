@@ -84,7 +84,7 @@ type Recorder struct {
 	currentNote protocols.Note
 	// lastDelivery is the last time at which a node applied an entry of the replicated log.
 	lastDelivery time.Duration
-	leaders     LeaderTracker
+	leaders      LeaderTracker
 	// hasParticipants is true once a node has started that takes part in atomic commit.
 	hasParticipants bool
 	// explored is true if the model checker, rather than the simulator's random scheduling, chose
@@ -180,6 +180,9 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	}
 	if r.truth != nil {
 		r.truth.observe(w, step)
+	}
+	if step.Fault != nil && step.Fault.Unnoticed {
+		r.refinement = nil // The specification does not describe a node that forgets without knowing it.
 	}
 	if r.refinement != nil {
 		r.refinement.Observe(w, step)

@@ -21,6 +21,8 @@ type stabilityChecker struct {
 	until time.Duration
 	// leader is the node that all servers follow, or 0 while the cluster starts.
 	leader protocols.NodeID
+	// agreedAt is the time at which all servers began to follow leader.
+	agreedAt time.Duration
 	// steps counts the simulator steps in which the leader's stability was checked.
 	steps uint64
 	// violation describes the first loss of the leader or of a client's connection, or is empty.
@@ -44,7 +46,7 @@ func (c *stabilityChecker) observe(w *sim.World, step *sim.Step) {
 		return
 	}
 	if c.leader == 0 {
-		c.leader = commonLeader(w)
+		c.leader, c.agreedAt = commonLeader(w), step.Time
 		return
 	}
 	c.steps++
@@ -52,9 +54,19 @@ func (c *stabilityChecker) observe(w *sim.World, step *sim.Step) {
 	case leaderOf(w, step.Node) == c.leader:
 	case step.Node == c.leader:
 		c.recordViolation(step, i18n.New("check.stability.stopped-leading", "Node", w.Setup().Name(step.Node), "At", step.Time))
+	case c.mayHearElection(w, step):
 	default:
 		c.recordViolation(step, i18n.New("check.stability.stopped-following", "Node", w.Setup().Name(step.Node), "Leader", w.Setup().Name(c.leader), "At", step.Time))
 	}
+}
+
+// mayHearElection reports whether the server that acts in step may still receive a message that was
+// sent before all servers agreed on the leader. The last heartbeat of a rival, or the leader's own
+// request for votes, can make a follower doubt its leader until the next heartbeat. That takes at
+// most a tick.
+func (c *stabilityChecker) mayHearElection(w *sim.World, step *sim.Step) bool {
+	delay := c.faults.normal(c.leader, step.Node).Delay
+	return step.Time <= c.agreedAt+max(delay.Min, delay.Max)+w.Setup().Tick
 }
 
 // observeNote records a violation if a node reports that a ZooKeeper client was disconnected or

@@ -34,7 +34,7 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	// Proposers may preempt each other forever if all of them propose or none backs off, and a log
 	// with a last slot fills up.
 	isLive := latencies(config.Parameters) != nil && config.Parameters["slots"] == "0"
-	g := protocols.Guarantees{ToleratesGrayFailures: isLive}
+	g := protocols.Guarantees{ToleratesGrayFailures: isLive, DetectsDivergence: isLive}
 	if !isLive {
 		g.Waived = []string{"termination", "convergence"}
 	}

@@ -23,7 +23,7 @@ func sweepValues() map[string]string {
 
 // guarantees returns what Zab promises with the given configuration.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := protocols.Guarantees{ToleratesGrayFailures: true}
+	g := protocols.Guarantees{ToleratesGrayFailures: true, DetectsDivergence: true}
 	if config.Parameters["reads"] == "local" {
 		g.Waived = []string{"linearizable"}
 	}

@@ -237,6 +237,8 @@ func (f *DiskFault) validate(d *decoder, t *tree) {
 		d.report(t.at("for"), "`for` requires `slow`, `hung` or `full`", "after any other disk fault, `restart` starts the node again")
 	} else if f.IfRecoverable && !f.ReplacesDisk() && !f.CorruptsData() {
 		d.report(t.at("if-recoverable"), "`if-recoverable` requires `rot`, `lost` or `older`", "")
+	} else if f.Unnoticed && f.Older == 0 {
+		d.report(t.at("unnoticed"), "`unnoticed` requires `older`", "")
 	} else if other := child(t, "exchanged"); f.Exchanged.Node != 0 && slices.ContainsFunc(d.items(child(t, "disk"), true), func(node *tree) bool { return node.text == other.text }) {
 		d.report(other.position, "a node cannot exchange disks with itself", "")
 	}

@@ -26,7 +26,7 @@ type Reconfigure struct {
 // leader a single request to hand over to another node.
 type Handover struct {
 	// To is the node or role that should become leader. The operator requests the transfer as soon
-	// as there is a leader, which may refuse.
+	// as there is a leader, which may refuse. With `any`, the leader chooses its successor.
 	To Target `yaml:"lead" jsonschema:"required" as:"each"`
 }
 

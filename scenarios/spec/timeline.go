@@ -186,6 +186,8 @@ type DiskFault struct {
 	// Older stops the node and rolls its disk back by the given time, as restoring a backup or a
 	// virtual machine's snapshot does.
 	Older time.Duration `yaml:"older,omitempty" above0:"an age"`
+	// Unnoticed hides from the node that its disk was rolled back. No protocol is safe then.
+	Unnoticed bool `yaml:"unnoticed,omitempty"`
 	// Exchanged names another node with which this node swaps disks. Both nodes stop and refuse to
 	// boot from the wrong disk. A second swap undoes the first.
 	Exchanged Target `yaml:"exchanged,omitempty"`

@@ -118,6 +118,8 @@ func (n *Narrator) describeDiskFault(f *sim.Fault) i18n.Message {
 		return i18n.New("narrate.fault.disk-full", "Node", node)
 	case sim.LoseDisk:
 		switch {
+		case f.Unnoticed:
+			return i18n.New("narrate.fault.disk-rolled-back-unnoticed", "Node", node, "Age", f.By)
 		case f.By > 0:
 			return i18n.New("narrate.fault.disk-rolled-back-by", "Node", node, "Age", f.By)
 		case !f.Disk.IsEmpty():

@@ -27,6 +27,8 @@ func CheckPossible(f sim.Fault) error {
 		return fmt.Errorf("%w: the supervisor cannot corrupt a chosen record", ErrImpossible)
 	case f.Kind == sim.EditConfig:
 		return fmt.Errorf("%w: the supervisor does not edit a node's configuration", ErrImpossible)
+	case f.Unnoticed:
+		return fmt.Errorf("%w: the supervisor cannot hide a rollback from a node's peers", ErrImpossible)
 	case f.Kind == sim.JumpClock && f.By < 0:
 		return fmt.Errorf("%w: a machine's monotonic clock never goes back", ErrImpossible)
 	}

@@ -51,7 +51,7 @@ const slowRuns = 16
 // leader.
 func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	before := *run
-	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted {
+	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasRollback {
 		short := before
 		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
 		if slow, ok := d.runner.SlowSwarm(short, d.seed); ok {
@@ -59,8 +59,10 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 			return true
 		}
 	}
-	changesQuorums := d.mayChangeQuorums() && d.oneIn(3)
-	if !d.isFixed("swarm.faults") {
+	changesQuorums := d.mayChangeQuorums() && !d.hasRollback && d.oneIn(3)
+	if d.hasRollback {
+		before.Swarm.Faults = nil
+	} else if !d.isFixed("swarm.faults") {
 		before.Swarm.Faults = weighFaults(before.Swarm.Faults, changesQuorums)
 	}
 	if changesQuorums {
@@ -77,8 +79,21 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	if changesQuorums {
 		d.drawChangingQuorums(run)
 	}
+	if d.hasRollback {
+		d.drawRollback(run)
+	}
+	d.drawSuccessors(run)
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 	return false
+}
+
+// drawSuccessors leaves the choice of the successor to the leader in some of run's handovers.
+func (d *draft) drawSuccessors(run *spec.Run) {
+	for i, entry := range run.Timeline {
+		if _, ok := entry.Action.(spec.Handover); ok && d.oneIn(4) {
+			run.Timeline[i].Action = spec.Handover{To: spec.Target{Role: spec.AnyNode}}
+		}
+	}
 }
 
 // weighFaults returns the list from which the nemesis draws the kinds of fault, given the allowed

@@ -35,6 +35,9 @@ type schedule struct {
 	isRestricted bool
 	// hasGrayFailures is true if disks may hang and links may lose large messages.
 	hasGrayFailures bool
+	// hasRollback is true if the only fault is an unnoticed rollback of disks, so that safety is not
+	// required.
+	hasRollback bool
 }
 
 // These constants set the lengths of a run's periods.
@@ -66,9 +69,14 @@ func (d *draft) drawSchedule() {
 	}
 	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.isFixed("swarm.faults") && !d.oneIn(4)
 	d.isOverloaded = !d.isRestricted && d.oneIn(5)
-	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults") && d.oneIn(25)
+	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults") &&
+		(d.oneIn(25) || d.specialty == grayFailures)
+	d.hasRollback = d.specialty == rollback && d.mayRollBack()
 
 	latency := d.toleratedLatency() / pick[time.Duration](d, 1, 1, 2, 4, 16)
+	if d.specialty == manyKeys { // A snapshot takes over a hundred round trips.
+		latency = d.toleratedLatency() / 16
+	}
 	if d.isOverloaded {
 		latency = d.timeout / pick[time.Duration](d, 1, 2, 2)
 	}
@@ -80,6 +88,9 @@ func (d *draft) drawSchedule() {
 	// faults that takes longer than any limit on recovery.
 	if d.oneIn(longRuns) && d.applications[clientApplication] == nil {
 		d.faultsEnd *= longFactor
+	}
+	if d.hasRollback {
+		d.faultsEnd = rollbackTimeouts * d.timeout
 	}
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil && until > d.timeout {
 		d.faultsEnd = until
@@ -125,6 +136,9 @@ func (d *draft) expect(run *spec.Run) {
 	}
 	if d.hasGrayFailures { // The run is short and its values are large, so a snapshot may be in transit at the end.
 		waived = slices.Concat(waived, []string{property.Convergence})
+	}
+	if d.hasRollback {
+		waived = slices.Concat(waived, d.safetyProperties())
 	}
 	if _, hasClients := d.applications[clientApplication]; len(d.applications) > 1 || d.applications != nil && !hasClients {
 		waived = slices.Concat(waived, []string{property.Convergence}) // The other applications write until the end.

@@ -13,8 +13,17 @@ import (
 // has applications.
 const clientApplication = "web"
 
-// largeValueBytes is the size of a value that a link with a gray failure loses.
-const largeValueBytes = 2000
+// These constants set the sizes of values and of the initial state.
+const (
+	// largeValueBytes is the size of a value that a link with a gray failure loses.
+	largeValueBytes = 2000
+	// hugeValueBytes is the size of a value that does not fit in one of a protocol's batches.
+	hugeValueBytes = 270_000
+	// hugeValueCount is the approximate number of such values in a run that has any.
+	hugeValueCount = 40
+	// manyKeyCount is the number of initial keys in a run that has many.
+	manyKeyCount = 120
+)
 
 // writeWorkload writes the clients and their operations. The clients c1, c2, … load the cluster
 // while faults last. The clients probe1, probe2, … begin afterwards, so they have no backlog.
@@ -86,10 +95,19 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		from := d.faultsEnd * time.Duration(d.below(90)) / 100
 		write(loaders, from, from+interval/2, interval/8, keys, mix)
 	}
+	switch writers := time.Duration(len(loaders)); {
+	case d.applications != nil || writers == 0:
+	case d.specialty == hugeValues:
+		write(loaders, 0, d.faultsEnd-d.timeout, d.faultsEnd*writers/hugeValueCount, "[huge1, huge2]", fmt.Sprintf("{write: 1}, size: %d", hugeValueBytes))
+	case d.specialty == grayFailures && d.hasGrayFailures:
+		write(loaders, 0, d.faultsEnd-d.timeout, writers*d.timeout, "[large]", fmt.Sprintf("{write: 1}, size: %d", largeValueBytes))
+	}
 	// One success shows progress, so the probes are of one kind: reads must not hide that writes fail.
 	probeKeys, probeMix := "[probe]", pick(d, "{write: 1}", "{write: 1}", "{read: 1}")
 	if d.hasGrayFailures {
 		probeMix = fmt.Sprintf("{write: 1}, size: %d", largeValueBytes)
+	} else if d.hasRollback { // Nodes compare their logs only as these grow.
+		probeMix = "{write: 1}"
 	} else if probeMix == "{read: 1}" && !strings.Contains(mix, "transaction") {
 		probeKeys = keys
 	}
@@ -120,7 +138,13 @@ func (d *draft) drawMix() (keys, mix string) {
 		}
 		return strconv.Itoa(count), mix
 	}
-	if d.oneIn(4) {
+	if d.specialty == manyKeys && d.applications == nil {
+		var entries []string
+		for i := range manyKeyCount {
+			entries = append(entries, fmt.Sprintf("old%d: %s", i+1, strings.Repeat("x", 100)))
+		}
+		d.writeLine("initial: {%s}", strings.Join(entries, ", "))
+	} else if d.oneIn(4) {
 		d.writeLine("initial: {k1: first}")
 	}
 	return pick(d, "1", "1", "1", "2", "3", "12"), pick(d,

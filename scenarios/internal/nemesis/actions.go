@@ -47,7 +47,7 @@ func (n *Nemesis) perform(action spec.Action) error {
 		n.reconfigure(a)
 		return nil
 	case spec.Handover:
-		n.operator.transferLeadership(n.resolve(a.To))
+		n.operator.transferLeadership(a.To)
 		return nil
 	case spec.Core:
 		return n.keepOnlyCore(a)
@@ -265,7 +265,7 @@ func (n *Nemesis) prepareDiskReplacement(at time.Duration, f spec.DiskFault) fun
 		}
 		return n.injectAll(
 			sim.Fault{Kind: sim.CrashNode, Node: node},
-			sim.Fault{Kind: sim.LoseDisk, Node: node, By: f.Older, Disk: backups[node-1]},
+			sim.Fault{Kind: sim.LoseDisk, Node: node, By: f.Older, Disk: backups[node-1], Unnoticed: f.Unnoticed},
 		)
 	}
 }

@@ -64,17 +64,21 @@ type operator struct {
 	requestCount int
 }
 
-// transferLeadership asks the leader to hand over to the given node, unless the previous such
-// request is still in flight.
-func (o *operator) transferLeadership(to protocols.NodeID) {
+// transferLeadership asks the leader to hand over to the successor, unless the previous such
+// request is still in flight. If the successor is any node, the request names none.
+func (o *operator) transferLeadership(successor spec.Target) {
 	n := o.nemesis
-	leader := n.backend.Leader()
-	if to == 0 || leader == 0 || to == leader || o.transferInFlight {
+	leader, to := n.backend.Leader(), n.resolve(successor)
+	if to == 0 || leader == 0 || to == leader && successor.Role != spec.AnyNode || o.transferInFlight {
 		return
+	}
+	text := i18n.New("nemesis.transfer.requested", "Leader", n.world.Setup().Name(leader), "Node", n.world.Setup().Name(to))
+	if successor.Role == spec.AnyNode {
+		to, text = 0, i18n.New("nemesis.transfer.requested-any", "Leader", n.world.Setup().Name(leader))
 	}
 	o.transferInFlight = true
 	n.config.Faults.RecordAdminRequest(spec.FaultHandover, n.world.Now)
-	o.logRequest(i18n.New("nemesis.transfer.requested", "Leader", n.world.Setup().Name(leader), "Node", n.world.Setup().Name(to)))
+	o.logRequest(text)
 	n.backend.SendAdminRequest(o.client+1, []protocols.NodeID{leader}, o.nextOperationNumber(), protocols.TransferLeadership{To: to})
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
@@ -137,4 +138,31 @@ func TestARunThatReachesItsLimitOfStepsFails(t *testing.T) {
 	if len(report.Failed) != 1 || report.Failed[0].Property != property.NoFailure {
 		t.Errorf("found the failures %+v, want one of %s", report.Failed, property.NoFailure)
 	}
+}
+
+// An unnoticed rollback must really break safety, or the runs that have one test nothing.
+func TestReplicasConvergeAfterAnUnnoticedRollback(t *testing.T) {
+	r := catalogRunner(t)
+	isRollback := func(e spec.Entry) bool {
+		disk, _ := e.Action.(spec.DiskFault)
+		return disk.Unnoticed
+	}
+	isViolated := func(v verdict.Verdict) bool { return v.Status == verdict.Violated }
+	for i, scenario := range drawRuns(t, r, "zab", 300) {
+		if !slices.ContainsFunc(scenario.Runs[0].Timeline, isRollback) {
+			continue
+		}
+		written := parseScenario(t, r, spec.Render(scenario))[0]
+		result, err := r.Execute(t.Context(), written, &written.Runs[0], runner.Options{Seed: uint64(i + 1), SkipHash: true, Refine: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if slices.ContainsFunc(result.Verdicts, verdict.Verdict.Fails) {
+			t.Fatalf("seed %d: %+v", i+1, result.Verdicts)
+		}
+		if slices.ContainsFunc(result.Verdicts, isViolated) {
+			return
+		}
+	}
+	t.Error("no rollback has violated safety")
 }

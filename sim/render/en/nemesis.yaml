@@ -5,6 +5,7 @@ nemesis.skipped.needs-simulator: "`{{.Entry}}` at {{.Time}}: only the simulator 
 nemesis.skipped.no-leader: "`{{.Entry}}` at {{.Time}}: there was no leader from then on"
 nemesis.skipped.not-in-time: "`{{.Entry}}` at {{.Time}}: the event or the leader that it waited for did not come in time"
 nemesis.transfer.requested: "the operator asks {{.Leader}} to transfer leadership to {{.Node}}"
+nemesis.transfer.requested-any: "the operator asks {{.Leader}} to transfer leadership to a node of its choice"
 nemesis.transfer.unconfirmed: "the leadership transfer is not confirmed ({{.Reason}})"
 nemesis.omitted.entry: "`{{.Entry}}` at {{.Time}}"
 nemesis.omitted.mtu: "links that lose large messages from {{.Time}} on"

@@ -5,6 +5,7 @@ nemesis.skipped.needs-simulator: "{{.Time}} 的 `{{.Entry}}`：只有模拟器�
 nemesis.skipped.no-leader: "{{.Time}} 的 `{{.Entry}}`：此后一直没有领导者"
 nemesis.skipped.not-in-time: "{{.Time}} 的 `{{.Entry}}`：它等待的事件或领导者没有及时出现"
 nemesis.transfer.requested: "运维人员请求 {{.Leader}} 把领导权移交给 {{.Node}}"
+nemesis.transfer.requested-any: "运维人员请求 {{.Leader}} 把领导权移交给它自选的节点"
 nemesis.transfer.unconfirmed: "领导权移交未获确认（{{.Reason}}）"
 nemesis.omitted.entry: "{{.Time}} 的 `{{.Entry}}`"
 nemesis.omitted.mtu: "从 {{.Time}} 起丢失大消息的链路"
