@@ -18,6 +18,8 @@ type observer struct {
 	// n and s are the node and the step that are being checked.
 	n *Node
 	s *steprule.Step
+	// timers holds the node's running timers.
+	timers steprule.Timers
 	// before is the state of the node before the step.
 	before observedState
 	// current holds what the messages of the node's latest own ballot have shown.
@@ -101,6 +103,9 @@ func (o *observer) Observe(s *steprule.Step) {
 	} else {
 		o.checkStep(&after)
 	}
+	o.timers.Track(s)
+	o.timers.Require(s, protocols.Timer{Name: timerTick}, true)
+	o.timers.Require(s, protocols.Timer{Name: timerElection}, n.ElectionTimerSet)
 	o.before = after
 }
 

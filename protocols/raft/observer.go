@@ -17,6 +17,8 @@ type observer struct {
 	// n and s are the node and the step that are being checked.
 	n *Node
 	s *steprule.Step
+	// timers holds the node's running timers.
+	timers steprule.Timers
 	// before is the state of the node before the step.
 	before observedState
 	// current holds what the messages of the node's current term have shown.
@@ -89,6 +91,10 @@ func (o *observer) Observe(s *steprule.Step) {
 	} else {
 		o.checkStep(peers)
 	}
+	o.timers.Track(s)
+	o.timers.Require(s, electionTimer, n.Role != Leader)
+	o.timers.Require(s, heartbeatTimer, n.Role == Leader)
+	o.timers.Require(s, retryTimer, len(n.Clients.Writes)+len(n.Clients.Reads) > 0)
 	o.before = observedState{n.Meta, n.Log, n.Role, n.Leader, n.CommitIndex, n.Leadership.Lease, n.LeaderLeaseEnd, n.DiskHealth.Stalled, peers}
 }
 

@@ -75,6 +75,14 @@ func withoutMessages[M any](m *protocols.MutantNode, now time.Duration, event pr
 	}
 }
 
+// withoutTimer plants the bug that a node cancels the named timer after every step.
+func withoutTimer(name string) protocols.MutantRule {
+	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		m.Inner.Step(now, event, out)
+		out.CancelTimer(protocols.Timer{Name: name})
+	}
+}
+
 func forgetVote(n *raft.Node) { n.Meta.VotedFor = raft.Server{} }
 
 var plantedBugs = []plantedBug{
@@ -128,6 +136,19 @@ var plantedBugs = []plantedBug{
 		}
 		m.Inner.Step(now, event, out)
 	}},
+	{"loses its retry timer", "raft", "", "commit-progress", withoutTimer("retry")},
+	{"loses its election timer", "paxos", "", "commit-progress", withoutTimer("election")},
+	{"loses its notification timer", "zab", "", "commit-progress", withoutTimer("notification")},
+	{"has a pending configuration that is not in its log", "zab", "", "membership-change", mutant.AlterState(func(n *zab.Node) {
+		n.PendingConfig.Configuration.Version = n.History.Last()
+	})},
+	{"keeps the acknowledgements of an earlier connection", "zab", "", "stale-message", mutant.After(func(n *zab.Node, _ protocols.Event, _ *protocols.Effects) {
+		for i := range n.Leading.Learners {
+			if l := &n.Leading.Learners[i]; l.Stage == zab.LeaderInfoSent {
+				l.Acked = n.History.Committed()
+			}
+		}
+	})},
 	{"counts one entry too many", "primarybackup", "replication: sync", "commit-quorum", mutant.AlterReceived(func(m *primarybackup.Ack) { m.Last.Index++ })},
 	{"forgets its keys", "quorumstore", "", "recovery", atRestart(func(n *quorumstore.Node) { clear(n.Cells) })},
 	{"counts a reply for the next operation", "quorumstore", "", "commit-quorum", mutant.AlterReceived(func(m *quorumstore.StoreReply) { m.Number++ })},

@@ -39,7 +39,8 @@ const (
 	Membership
 	// CommitQuorum concerns the acknowledgements on which a commit rests.
 	CommitQuorum
-	// CommitProgress concerns how soon acknowledged entries are committed.
+	// CommitProgress concerns how soon acknowledged entries are committed, and the timers on which
+	// progress depends.
 	CommitProgress
 	// LeaseGrant concerns the replies on which a lease rests.
 	LeaseGrant
@@ -79,7 +80,7 @@ var descriptions = [RuleCount]struct{ name, statement, source string }{
 		raftThesis + "sections 3.5 and 3.6.2",
 	},
 	CommitProgress: {
-		"commit-progress", "A leader commits what a quorum has acknowledged by its next heartbeat, and a follower stores and applies what its leader sends.",
+		"commit-progress", "A leader commits what a quorum has acknowledged by its next heartbeat, a follower stores and applies what its leader sends, and no node waits for a timer that is not running.",
 		raftThesis + "figure 3.1",
 	},
 	LeaseGrant: {

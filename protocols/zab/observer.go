@@ -11,6 +11,8 @@ import (
 // takes no part in the protocol. Discovery and synchronization are left to the refinement check,
 // which compares them with the specification.
 type observer struct {
+	// timers holds the node's running timers.
+	timers steprule.Timers
 	// before is the state of the node before the step.
 	before observedState
 	// epoch is the latest epoch that the node has led, and sentRound its last round of PINGs in it.
@@ -28,6 +30,12 @@ type observer struct {
 	lastAttempt uint64
 	// votes lists the votes that have arrived since the node began to look for a leader.
 	votes []receivedVote
+	// snapshotVersion is the version of the configuration in the last snapshot that the node has
+	// begun to receive or load, and restoredVersion that in the last one that it has restored.
+	snapshotVersion, restoredVersion Zxid
+	// loggedVersions lists the zxids of the configurations in the log, as far as lastScanned.
+	loggedVersions []Zxid
+	lastScanned    Zxid
 }
 
 // receivedVote says that a node has supported a leader.
@@ -82,8 +90,87 @@ func (o *observer) Observe(s *steprule.Step) {
 		o.checkCommit(s, n, &after)
 		o.checkReads(s, n, &after)
 		o.checkElection(s, n)
+		checkNewConnection(s, n)
 	}
+	o.checkMembers(s, n)
+	o.checkTimers(s, n)
 	o.before = after
+}
+
+// checkTimers checks that the timers on which the node's role depends are running.
+func (o *observer) checkTimers(s *steprule.Step, n *Node) {
+	isElecting := n.Role == Looking && !n.DiskHealth.Stalled
+	o.timers.Track(s)
+	o.timers.Require(s, protocols.Timer{Name: timerNotification}, isElecting)
+	o.timers.Require(s, protocols.Timer{Name: timerFinalize}, isElecting && n.Election.Finalizing)
+	o.timers.Require(s, protocols.Timer{Name: timerTick}, n.Role == LeadingFollowers || n.isLearner())
+	o.timers.Require(s, protocols.Timer{Name: timerBackoff}, n.BackingOff)
+}
+
+// checkMembers checks that the node uses the last configuration that it has delivered or restored
+// from a snapshot, and that the pending configuration is the last one in its log. The active one may
+// be newer, because a node also learns of configurations in elections.
+func (o *observer) checkMembers(s *steprule.Step, n *Node) {
+	_, message := s.Received()
+	if snap, ok := message.(Snap); ok && n.Following.Snap.Attempt == snap.Attempt {
+		o.snapshotVersion = snap.Configuration.Version
+	}
+	if s.Boot != nil {
+		snapshot, _ := s.Boot.Disk.Snapshot.(Snapshot)
+		o.snapshotVersion = snapshot.Configuration.Version
+	}
+	isRestored := s.HasNote(protocols.Restored)
+	if !isRestored && n.History.Last() == o.before.last && n.History.Committed() == o.before.committed {
+		return
+	}
+	if isRestored {
+		o.restoredVersion = o.snapshotVersion
+	}
+	if isRestored || n.History.Last() < o.before.last {
+		o.loggedVersions, o.lastScanned = o.loggedVersions[:0], 0
+	}
+	for _, entry := range n.History.Entries[n.History.countUpTo(o.lastScanned):] {
+		if _, ok := entry.Transaction.(Transaction).Command.(protocols.Reconfigure); ok {
+			o.loggedVersions = append(o.loggedVersions, entry.Zxid)
+		}
+	}
+	o.lastScanned = n.History.Last()
+	delivered, logged := o.restoredVersion, Zxid(0)
+	for _, logged = range o.loggedVersions {
+		if logged <= n.History.Committed() {
+			delivered = max(delivered, logged)
+		}
+	}
+	active, pending := n.ActiveConfig.Configuration.Version, n.PendingConfig.Configuration.Version
+	steprule.Require(s, steprule.Membership, active >= delivered, "steprule.members.wrong", active, delivered)
+	steprule.Require(s, steprule.Membership, max(active, pending) == max(active, logged), "steprule.members.wrong", max(active, pending), logged)
+}
+
+// checkNewConnection checks that a leader keeps nothing from a learner's earlier connection when the
+// learner connects again. The learner may have restarted since, or lost part of its log.
+func checkNewConnection(s *steprule.Step, n *Node) {
+	from, message := s.Received()
+	var attempt uint64
+	switch m := message.(type) {
+	case FollowerInfo:
+		attempt = m.Attempt
+	case ObserverInfo:
+		attempt = m.Attempt
+	default:
+		return
+	}
+	p := slices.Index(n.Nodes, from)
+	if p < 0 || n.Role != LeadingFollowers || n.Leading.Learners[p].Attempt != attempt || s.Withheld {
+		return
+	}
+	requireReset := func(field string, isReset bool) {
+		steprule.Require(s, steprule.StaleMessage, isReset, "steprule.earlier-connection", field, uint64(from))
+	}
+	l := &n.Leading.Learners[p]
+	requireReset("Learner.Acked", l.Acked == 0)
+	requireReset("Learner.LastSent", l.LastSent == 0)
+	requireReset("Learner.Chunks", len(l.Chunks) == 0)
+	requireReset("Leading.Reads", !slices.ContainsFunc(n.Leading.Reads, func(r UnconfirmedRead) bool { return r.From == p }))
 }
 
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.

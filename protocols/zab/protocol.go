@@ -34,7 +34,8 @@ func Protocol() protocols.Protocol {
 			SummaryFields: []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
 			Milestones:    milestones(),
 			Invariants: append(steprule.Invariants(
-				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.Election, steprule.CommitQuorum, steprule.CommitProgress, steprule.ReadQuorum,
+				steprule.Recovery, steprule.StaleMessage, steprule.Monotonic, steprule.Election, steprule.Membership,
+				steprule.CommitQuorum, steprule.CommitProgress, steprule.ReadQuorum,
 			), protocols.StandardInvariants(
 				"zab-integrity", "zab-total-order", "zab-agreement", "local-primary-order", "global-primary-order",
 				"primary-integrity", "prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",

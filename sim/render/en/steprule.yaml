@@ -57,3 +57,5 @@ steprule.read.uncommitted: "The leader sent the read index {{.Actual}}, although
 steprule.attempt: "The node numbered a connection {{.Actual}}, which it has used before or could use again after a crash. The incarnation on its disk is {{.Expected}}."
 steprule.election.no-majority: "The node chose node {{.Actual}} as the leader in round {{.Expected}} without the votes of a majority."
 steprule.election.unconfirmed: "The node joined node {{.Actual}} in round {{.Expected}} on the word of others, although that node had not said that it leads."
+steprule.progress.timer: "The node waits for its {{.Timer}} timer, which is not running."
+steprule.earlier-connection: "Node {{.Expected}} has connected again, but the leader keeps {{.Actual}} from its earlier connection."

@@ -77,6 +77,6 @@ statement.monotonic-state: "运行中的节点从不收回其任期、投票、�
 statement.election-quorum: "节点只有获得法定人数在其任期的投票才能领导；投票者要么拒绝日志落后于自己的候选者，要么报告自己接受过的全部内容。"
 statement.membership-change: "节点使用其日志所指定的成员；领导者每次只做一项变更，且前后的法定人数必定相交。"
 statement.commit-quorum: "领导者只提交法定人数在其任期内持久确认过的内容，跟随者只提交领导者宣告已提交的内容。"
-statement.commit-progress: "法定人数确认过的内容，领导者最迟在下一次心跳时提交；跟随者存储并应用领导者发来的内容。"
+statement.commit-progress: "法定人数确认过的内容，领导者最迟在下一次心跳时提交；跟随者存储并应用领导者发来的内容；任何节点都不会等待未运行的定时器。"
 statement.lease-grant: "租约以法定人数的回复为依据，并从请求发出时算起；租约结束前，授予者不会选举其他领导者。"
 statement.read-quorum: "读只能由租约，或由法定人数对读开始之后所发请求的回复来确认，并能看到领导者届时已提交的全部内容。"

@@ -57,3 +57,5 @@ steprule.read.uncommitted: "领导者发送了读索引 {{.Actual}}，但它只�
 steprule.attempt: "节点把一个连接编号为 {{.Actual}}，而这个编号已经用过，或者崩溃后可能再次使用。它磁盘上的启动次数是 {{.Expected}}。"
 steprule.election.no-majority: "节点在第 {{.Expected}} 轮未获多数选票就选定节点 {{.Actual}} 为领导者。"
 steprule.election.unconfirmed: "节点在第 {{.Expected}} 轮仅凭其他节点的说法就加入了节点 {{.Actual}}，而该节点并未表明自己是领导者。"
+steprule.progress.timer: "节点在等待 {{.Timer}} 定时器，但该定时器并未运行。"
+steprule.earlier-connection: "节点 {{.Expected}} 已重新连接，但领导者仍保留着其先前连接的 {{.Actual}}。"
