@@ -164,13 +164,16 @@ func TestCheckRefusesStatesItCannotRepresent(t *testing.T) {
 		"{at: 5s, crash: n1, on-fsync: 9}",
 		"{at: 5s, edit: n1, newer: true}",
 		"{at: 5s, crash: all}, {at: 6s, pause: leader}",
-		"{at: 5s, partition: {isolate: n1}, on: {receive: LeaderInfo}, within: 9s}",
 		"{at: 7s, reconfigure: {remove: [n1]}}",
 	} {
 		_, _, err := startWorlds(t, lab, "protocol: zab\ntimeline: ["+timeline+"]", 7*time.Second)
 		if _, refused := errors.AsType[*nodes.StartError](err); !refused {
 			t.Errorf("%s: the error is %v, want a refusal", timeline, err)
 		}
+	}
+	const waiting = "protocol: zab\ntimeline: [{at: 5s, partition: {isolate: n1}, on: {receive: LeaderInfo}, within: 9s}]"
+	if _, _, err := startWorlds(t, lab, waiting, 7*time.Second); err == nil || !strings.Contains(err.Error(), "waits for an event") {
+		t.Errorf("the error for a fault that is waiting for an event is %v, want a refusal", err)
 	}
 	_, err := parseModel(t, "protocol: zab", map[string]string{"from": "1h"})
 	if err == nil {
