@@ -120,14 +120,15 @@ func (d *draft) drawParameters() {
 		if len(values) == 0 {
 			values = append([]string{p.Default}, p.SwarmValues...)
 		}
-		if d.specialty == hugeValues && d.applications == nil { // In tiny parts, a snapshot would outlast the run.
+		keepsDefault := d.specialty == hugeValues && d.applications == nil // In tiny parts, a snapshot would outlast the run.
+		if keepsDefault {
 			values = []string{p.Default}
 		}
 		fixed, isFixed := d.fixed["parameters."+p.Name]
 		value := cmp.Or(fixed, pick(d, values...))
 		// Random faults give other values to the parameters that a scenario does not set. That must
 		// not happen to one that decides the guarantees.
-		if isFixed || value != p.Default || p.Choices != nil || p.Fixed {
+		if isFixed || keepsDefault || value != p.Default || p.Choices != nil || p.Fixed {
 			d.parameters[p.Name] = value
 		}
 	}
