@@ -37,20 +37,20 @@ func (d *draft) writeWorkload() {
 	if places == nil {
 		return // The applications are the workload.
 	}
-	patience := 4*d.commitLatency() + d.timeout
+	clientTimeout := 4*d.commitLatency() + d.timeout
 	if d.applications != nil {
-		patience *= 4 // An application retries by itself.
+		clientTimeout *= 4 // An application retries by itself.
 	}
 	d.writeLine("clients:")
 	var loaders, probes []string
 	first := d.below(len(places))
 	for i := range pick(d, 2, 3, 3, 4, 5, 6, 8) {
 		loaders = append(loaders, "c"+strconv.Itoa(i+1))
-		d.writeClient(loaders[i], places[(first+i)%len(places)], patience*pick[time.Duration](d, 1, 2, 2, 4, 12)/4)
+		d.writeClient(loaders[i], places[(first+i)%len(places)], clientTimeout*pick[time.Duration](d, 1, 2, 2, 4, 12)/4)
 	}
 	for i, place := range places {
 		probes = append(probes, "probe"+strconv.Itoa(i+1))
-		d.writeClient(probes[i], place, 2*patience)
+		d.writeClient(probes[i], place, 2*clientTimeout)
 	}
 	if d.isFixed("clients") {
 		loaders, probes = nil, nil
