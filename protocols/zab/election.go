@@ -2,6 +2,7 @@ package zab
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -264,9 +265,20 @@ func (n *Node) tallyVotes(out *protocols.Effects) {
 		n.finishElection(e.Vote, out)
 	case n.isEligible() && !e.Finalizing:
 		e.Finalizing = true
-		wait := n.Options.FinalizeWait
+		wait := n.finalizeWait()
 		out.SetTimer(protocols.Timer{Name: timerFinalize}, wait, wait)
 	}
+}
+
+// finalizeWait returns how long the node waits for a better vote once it has a quorum. That is at
+// least a tick if a peer has logged a membership change that this node lacks. The peer then needs a
+// larger quorum, and may yet switch to a candidate whose votes this node ignores. If this node
+// stopped voting before that in every round, no candidate would ever win.
+func (n *Node) finalizeWait() time.Duration {
+	if slices.ContainsFunc(n.Election.Votes, func(m Notification) bool { return m.LastSeenVersion > n.lastSeenVersion() }) {
+		return max(n.Options.FinalizeWait, n.Options.Tick)
+	}
+	return n.Options.FinalizeWait
 }
 
 // onFinalizeTimeout ends the short wait for a better vote that begins when a quorum supports this
