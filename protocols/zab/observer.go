@@ -197,6 +197,9 @@ func checkRecovery(s *steprule.Step, n *Node) {
 	steprule.RequireRecovered(s, n.AcceptedEpoch >= meta.AcceptedEpoch, "AcceptedEpoch", uint64(n.AcceptedEpoch), uint64(meta.AcceptedEpoch))
 	steprule.RequireRecovered(s, n.CurrentEpoch == meta.CurrentEpoch, "CurrentEpoch", uint64(n.CurrentEpoch), uint64(meta.CurrentEpoch))
 	steprule.RequireRecovered(s, n.Incarnation > meta.Incarnation, "Incarnation", uint64(n.Incarnation), uint64(meta.Incarnation+1))
+	if !isIntact && meta.LastZxidBeforeDamage != 0 {
+		last = min(last, meta.LastZxidBeforeDamage) // A node acknowledges nothing that it receives until its repair is complete.
+	}
 	end := max(n.History.Last(), n.LastZxidBeforeDamage)
 	steprule.RequireRecovered(s, end >= last, "max(History.Last, LastZxidBeforeDamage)", end, last)
 	steprule.RequireRecovered(s, n.LastZxidBeforeDamage != 0 || end >= meta.LastZxidBeforeDamage, "LastZxidBeforeDamage", n.LastZxidBeforeDamage, meta.LastZxidBeforeDamage)
