@@ -209,7 +209,8 @@ func checkRecovery(s *steprule.Step, n *Node) {
 // earlier epoch has changed nothing.
 func (o *observer) checkMessage(s *steprule.Step, n *Node, after *observedState) {
 	b := &o.before
-	if n.Leading.Epoch != 0 && n.Leading.Epoch != o.epoch {
+	// A leader that hands over to itself may commit in one epoch and choose the next in the same step.
+	if n.Leading.Epoch != 0 && n.Leading.Epoch != o.epoch && !b.isLeading {
 		o.epoch, o.sentRound = n.Leading.Epoch, 0
 		clear(o.acked)
 		clear(o.answered)
