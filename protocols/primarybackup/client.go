@@ -32,6 +32,9 @@ func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 			out.Reply(r.Client, r.Request, result)
 		}
 	case query:
+		if earlier, open := n.Reads[r.Client]; open && r.Client == 0 && earlier.Request < r.Request && n.Following {
+			n.EarlierReads = append(n.EarlierReads, earlier)
+		}
 		delete(n.Writes, r.Client)
 		n.Reads[r.Client] = PendingRead{Request: r.Request, Command: r.Command}
 		n.submit(r.Client, out)
@@ -48,6 +51,7 @@ func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 // submitAll passes all pending writes and reads of this node's clients to the primary. It is called
 // when the node has a new connection to the primary, or has itself become the primary.
 func (n *Node) submitAll(out *protocols.Effects) {
+	n.EarlierReads = nil
 	for _, client := range ordered.Keys(n.Writes) {
 		n.submit(client, out)
 	}
@@ -162,8 +166,17 @@ func (n *Node) replyToWrite(entry Entry, result protocols.Result, fresh bool, ou
 // handle stores m.Index as the log index that this backup must apply before it answers a client's
 // pending read. If that index is already applied, it answers the read.
 func (m ReadIndexReply) handle(n *Node, _ protocols.NodeID, out *protocols.Effects) {
+	if n.Role != RoleBackup {
+		return
+	}
+	isAwaiting := func(read PendingRead) bool { return read.Request == m.Request && !read.HasIndex }
+	if i := slices.IndexFunc(n.EarlierReads, isAwaiting); i >= 0 && m.Client == 0 {
+		n.EarlierReads[i].HasIndex, n.EarlierReads[i].Index = true, m.Index
+		n.serveReads(out)
+		return
+	}
 	read, open := n.Reads[m.Client]
-	if !open || read.Request != m.Request || read.HasIndex || n.Role != RoleBackup {
+	if !open || !isAwaiting(read) {
 		return
 	}
 	read.HasIndex, read.Index = true, m.Index
@@ -173,24 +186,32 @@ func (m ReadIndexReply) handle(n *Node, _ protocols.NodeID, out *protocols.Effec
 
 // serveReads answers the pending reads whose read index has been applied.
 func (n *Node) serveReads(out *protocols.Effects) {
+	n.EarlierReads = slices.DeleteFunc(n.EarlierReads, func(read PendingRead) bool { return n.serveRead(0, read, out) })
 	if len(n.Reads) == 0 {
 		return
 	}
 	for _, client := range ordered.Keys(n.Reads) {
-		read := n.Reads[client]
-		if !read.HasIndex || n.Applied < read.Index {
-			continue
+		if n.serveRead(client, n.Reads[client], out) {
+			delete(n.Reads, client)
 		}
-		delete(n.Reads, client)
-		result, _ := n.Sessions.Query(read.Command)
-		out.Reply(client, read.Request, result)
 	}
+}
+
+// serveRead answers a client's read if its read index has been applied, and reports whether it did.
+func (n *Node) serveRead(client protocols.ClientID, read PendingRead, out *protocols.Effects) bool {
+	if !read.HasIndex || n.Applied < read.Index {
+		return false
+	}
+	result, _ := n.Sessions.Query(read.Command)
+	out.Reply(client, read.Request, result)
+	return true
 }
 
 // forgetReadIndices makes the pending reads ask the primary again how far the log must be applied
 // before they are answered. An index from an earlier term may lie beyond the end of the new
 // primary's log, where the read would wait for it indefinitely.
 func (n *Node) forgetReadIndices() {
+	n.EarlierReads = nil
 	for _, client := range ordered.Keys(n.Reads) {
 		n.Reads[client] = PendingRead{Request: n.Reads[client].Request, Command: n.Reads[client].Command}
 	}

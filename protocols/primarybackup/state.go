@@ -79,6 +79,10 @@ type Node struct {
 	Writes map[protocols.ClientID]PendingWrite
 	// Reads holds the unanswered read of each client of this node.
 	Reads map[protocols.ClientID]PendingRead
+	// EarlierReads holds the unanswered reads of client 0 before the one in Reads, oldest first.
+	// That client has no session, and does not wait for one answer before it reads again. These
+	// reads are not sent again on a new connection to the primary.
+	EarlierReads []PendingRead
 }
 
 // Settings holds a node's configuration, which does not change while the node runs.
