@@ -169,7 +169,13 @@ func (g *Generator) Draw(seed uint64) (*Run, error) {
 	scenario.Canonical = ""
 	run := &Run{Scenario: scenario, FaultKinds: scenario.Runs[0].Swarm.Faults}
 	d.expect(&scenario.Runs[0])
-	if isSlow := d.drawFaults(&scenario.Runs[0]); !isSlow && !d.hasGrayFailures && !d.isFixed("until", "liveness", "swarm.until", "workload", "deadline", "expect") {
+	isSlow := d.drawFaults(&scenario.Runs[0])
+	// A long run can leave hundreds of uncommitted entries. At one entry for each round trip, they
+	// take longer to replicate than the short limit of a run with gray failures allows.
+	if d.isLong && d.hasGrayFailures && !isSlow && !d.isFixed("liveness", "expect", "swarm.until") {
+		scenario.Runs[0].Liveness = 0
+	}
+	if !isSlow && !d.hasGrayFailures && !d.isFixed("until", "liveness", "swarm.until", "workload", "deadline", "expect") {
 		run.earlyLiveness, run.earlyEnd = d.probesEnd-d.faultsEnd, d.quietEnd
 	}
 	if !d.isFixed("max-steps") {

@@ -27,6 +27,8 @@ type schedule struct {
 	quietEnd time.Duration
 	// liveness is the time after faultsEnd within which the cluster must serve again.
 	liveness time.Duration
+	// isLong is true if the faults last longFactor times as long as usual.
+	isLong bool
 	// isOverloaded is true if links and disks are too slow for the timeouts, so that only safety is
 	// required.
 	isOverloaded bool
@@ -87,7 +89,7 @@ func (d *draft) drawSchedule() {
 	// An application works off the requests that its clients have abandoned, and after a long run of
 	// faults that takes longer than any limit on recovery.
 	if d.oneIn(longRuns) && d.applications[clientApplication] == nil {
-		d.faultsEnd *= longFactor
+		d.faultsEnd, d.isLong = d.faultsEnd*longFactor, true
 	}
 	if d.hasRollback {
 		d.faultsEnd = rollbackTimeouts * d.timeout
