@@ -41,6 +41,9 @@ const (
 // sets how many cases the property-testing library rapid generates: caseCount normally, a fifth as
 // many with -short, and rapid's default of 100 if QUORUMLAB_LARGE is set. RAPID_CHECKS,
 // -rapid.checks, GOGC and GOMEMLIMIT take precedence.
+//
+// The cases are the same in every run, so that a commit passes or fails on every machine alike.
+// RAPID_SEED=0 draws new ones.
 func Main(m *testing.M, caseCount int) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(gcPercent)
@@ -48,6 +51,11 @@ func Main(m *testing.M, caseCount int) {
 	}
 	if flag.Lookup("rapid.checks") != nil && os.Getenv("RAPID_CHECKS") == "" && !Long() {
 		if err := flag.Set("rapid.checks", strconv.Itoa(caseCount)); err != nil {
+			panic(err) // The flag accepts any integer.
+		}
+	}
+	if flag.Lookup("rapid.seed") != nil && os.Getenv("RAPID_SEED") == "" {
+		if err := flag.Set("rapid.seed", "1"); err != nil {
 			panic(err) // The flag accepts any integer.
 		}
 	}
