@@ -473,6 +473,18 @@ func (o *observer) checkChange(next *Configuration) {
 	steprule.Require(o.s, steprule.Membership, overlaps, "steprule.members.disjoint", next.Index, old.Index)
 }
 
+// lastBeforeCampaign returns the end of the node's log when it campaigned or won in this step. An
+// election timeout first tries to repair a damaged log, which may then reach its old end again.
+func (o *observer) lastBeforeCampaign() Position {
+	end := acknowledgedEnd(&o.before.log, &o.before.meta)
+	for _, e := range o.n.Log.Entries {
+		if e.At == end {
+			return end
+		}
+	}
+	return lastOf(&o.before.log)
+}
+
 // checkElection checks a vote that the node has cast in this step, and an election that it has won.
 func (o *observer) checkElection(from protocols.NodeID, message protocols.Message) {
 	n, s, b := o.n, o.s, &o.before
@@ -481,7 +493,7 @@ func (o *observer) checkElection(from protocols.NodeID, message protocols.Messag
 		request, _ := message.(RequestVote)
 		if vote == n.Self {
 			_, isTransfer := message.(TimeoutNow)
-			request = RequestVote{Term: n.Meta.Term, Disk: n.Self.Disk, Last: lastOf(&b.log), Transfer: isTransfer}
+			request = RequestVote{Term: n.Meta.Term, Disk: n.Self.Disk, Last: o.lastBeforeCampaign(), Transfer: isTransfer}
 			from, o.current.candidateLast, o.current.isTransfer = n.Self.Node, request.Last, isTransfer
 		}
 		end := acknowledgedEnd(&b.log, &b.meta)
@@ -493,7 +505,7 @@ func (o *observer) checkElection(from protocols.NodeID, message protocols.Messag
 		}
 	}
 	if n.Role == Leader && (b.role != Leader || isNewTerm) {
-		o.current.noopIndex = lastOf(&b.log).Index + 1
+		o.current.noopIndex = o.lastBeforeCampaign().Index + 1
 		isElected := isQuorum(&o.config, func(voter Server) bool {
 			if voter == n.Self {
 				meta, _ := s.Durable().Meta.(Meta)
