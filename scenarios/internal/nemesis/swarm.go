@@ -132,8 +132,10 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	if s.protocol.SupportsReconfigure && s.allows(spec.FaultCrash) && s.transfersLeadership && !isLong {
 		s.kinds = append(s.kinds, spec.FaultHandover)
 	}
-	// A network that can lose or delay messages can also deliver them much later.
-	if (s.allows(spec.FaultPartition) || s.allows(spec.FaultLinks)) && !s.allows(spec.FaultHold) && s.oneIn(2) {
+	// A network that can lose or delay messages can also deliver them much later. The faults of a
+	// Maelstrom program mean what they mean in Maelstrom, where a partition only drops messages.
+	isMaelstrom := s.run.Program != nil && !s.run.Program.Streams
+	if (s.allows(spec.FaultPartition) || s.allows(spec.FaultLinks)) && !isMaelstrom && !s.allows(spec.FaultHold) && s.oneIn(2) {
 		s.kinds = append(s.kinds, spec.FaultHold)
 	}
 	pace := time.Duration(1 << s.below(4)) // Rare bugs need many faults in quick succession.
