@@ -30,7 +30,9 @@ func (r *Runner) ProtocolOf(run *spec.Run) (protocols.Protocol, bool) {
 func (r *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
 	protocol, _ := r.vocabulary.Protocol(&run)
 	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))
-	return nemesis.Swarm(run, protocol, seed)
+	drawn := nemesis.Swarm(run, protocol, seed)
+	waiveUnderDrawnParameters(&drawn, protocol, run.Parameters)
+	return drawn
 }
 
 // SwarmInEpisodes returns a copy of the run with random faults, for execution on real processes.

@@ -9,6 +9,8 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
@@ -102,6 +104,28 @@ func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 	if run.IsAnchored() && !run.IsTimelineWaived && !keeps(expectationItem{key: property.Timeline, text: property.Timeline}) {
 		run.IsTimelineWaived = true
 	}
+}
+
+// waiveUnderDrawnParameters stops expecting progress of a run whose randomly drawn parameters give it
+// up, as Paxos does without backoff. written holds the parameters that the scenario itself sets.
+func waiveUnderDrawnParameters(run *spec.Run, protocol protocols.Protocol, written map[string]string) {
+	if protocol.Lab.Guarantees == nil || maps.Equal(run.Parameters, written) {
+		return
+	}
+	isLive := func(given map[string]string) bool {
+		parameters, err := catalog.Parameters(protocol, given)
+		config := protocols.Config{Self: 1, Nodes: run.Cluster.IDs(), Tick: run.Cluster.Tick, Parameters: parameters}
+		return err != nil || !slices.Contains(protocol.Lab.Guarantees(config).Waived, property.Termination)
+	}
+	if isLive(run.Parameters) || !isLive(written) {
+		return
+	}
+	waive(run, func(item expectationItem) i18n.Message {
+		if item.key == livenessKey && !item.required {
+			return i18n.New("run.unchecked.random-parameters")
+		}
+		return i18n.Message{}
+	})
 }
 
 // waiveTimeline changes the expectations of `run`, so that it does not fail if the scenario's
