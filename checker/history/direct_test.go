@@ -65,7 +65,7 @@ func TestLikelyOrderIsNeverBelieved(t *testing.T) {
 // TestLikelyOrderSavesTheSearch has 40 transfers with an unknown outcome, of which a read shows
 // every second one.
 func TestLikelyOrderSavesTheSearch(t *testing.T) {
-	history := History{{ID: 100, Kind: Write, Key: "a", In: Some(strconv.Itoa(1 << 41)), Outcome: OK}}
+	history := History{{ID: 100, Kind: Write, Key: "a", In: Some(strconv.FormatInt(1<<41, 10)), Outcome: OK}}
 	var order []int
 	moved := int64(0)
 	for i := range 40 {
