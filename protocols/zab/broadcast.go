@@ -46,11 +46,7 @@ func (n *Node) sendToLearners(votersOnly bool, message protocols.Message, out *p
 // handleAtLearner handles the leader's proposal at a follower or observer, which appends the
 // transaction to its log. The ACK is sent when the disk write completes.
 func (m Propose) handleAtLearner(n *Node, out *protocols.Effects) {
-	transaction, ok := m.Transaction.(Transaction)
-	if !ok || n.Following.Stage < ReceivingHistory || !transaction.Zxid.follows(n.History.Last()) {
-		n.startLooking("unexpected PROPOSAL", out)
-		return
-	}
+	transaction := m.Transaction.(Transaction)
 	if n.Following.Stage == ReceivingHistory && n.Following.SyncMode == syncTrunc {
 		n.Following.SyncMode = syncTruncDiff
 	}
@@ -181,14 +177,9 @@ func (n *Node) announceCommit(changesMembers bool, out *protocols.Effects) {
 
 // handleAtLearner logs and delivers a committed transaction at an observer.
 func (m Inform) handleAtLearner(n *Node, out *protocols.Effects) {
-	transaction, ok := m.Transaction.(Transaction)
-	f := &n.Following
-	if !ok || f.Stage < PersistingHistory || !transaction.Zxid.follows(n.History.Last()) {
-		n.startLooking("unexpected INFORM", out)
-		return
-	}
+	transaction := m.Transaction.(Transaction)
 	n.appendLog(&transaction, m.Transaction)
-	Commit{Epoch: f.Epoch, Zxid: transaction.Zxid}.handleAtLearner(n, out)
+	Commit{Epoch: m.Epoch, Zxid: transaction.Zxid}.handleAtLearner(n, out)
 }
 
 // handleAtLearner makes an observer log and deliver a committed membership change, which thereby
@@ -207,10 +198,6 @@ func (m CommitAndActivate) handleAtLearner(n *Node, out *protocols.Effects) {
 // the transactions up to m.Zxid.
 func (m Commit) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage < PersistingHistory || m.Zxid > n.History.Last() {
-		n.startLooking("unexpected COMMIT", out)
-		return
-	}
 	if n.Phase != Broadcast {
 		return // UPTODATE will repeat the committed zxid.
 	}

@@ -189,9 +189,6 @@ func (n *Node) sendAckEpoch(out *protocols.Effects) {
 // log at once.
 func (m AckEpoch) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	if l.Stage != LeaderInfoSent {
-		return
-	}
 	l.Stage = AckEpochReceived
 	l.LastZxid, l.Diverged = m.LastZxid, m.Diverged
 	if n.Phase != Discovery {

@@ -146,18 +146,21 @@ func TestBrokenDiskHalts(t *testing.T) {
 	strange.Snapshot = "another protocol's"
 	foreign := diskOf(1, 1)
 	foreign.Meta = "another protocol's"
-	for why, disk := range map[string]protocols.Disk{
-		"a record of the log is not Zab's":          alien,
-		"the log does not reach the snapshot":       short,
-		"the snapshot is not Zab's":                 strange,
-		"the log has a hole":                        diskOf(1, 1, txn(1, 1), txn(1, 3)),
-		"the epochs on disk contradict one another": diskOf(1, 2),
-		"the log is ahead of the accepted epoch":    diskOf(1, 1, txn(2, 1)),
-		"the metadata is not Zab's":                 foreign,
+	for _, c := range []struct {
+		disk protocols.Disk
+		why  string
+	}{
+		{alien, "the disk was written by another protocol"},
+		{strange, "the disk was written by another protocol"},
+		{foreign, "the disk was written by another protocol"},
+		{short, "the log does not reach the snapshot"},
+		{diskOf(1, 1, txn(1, 1), txn(1, 3)), "the log has a hole"},
+		{diskOf(1, 2), "the epochs on disk contradict one another"},
+		{diskOf(1, 1, txn(2, 1)), "the log is ahead of the accepted epoch"},
 	} {
-		t.Run(why, func(t *testing.T) {
-			p := newNodeDriver(t, 1, disk, nil)
-			if want := (protocols.Note{Kind: protocols.Halted, Text: why}); len(p.out) != 1 || p.out[0] != want {
+		t.Run(c.why, func(t *testing.T) {
+			p := newNodeDriver(t, 1, c.disk, nil)
+			if want := (protocols.Note{Kind: protocols.Halted, Text: c.why}); len(p.out) != 1 || p.out[0] != want {
 				t.Fatalf("the node does not halt, but %v", p.out)
 			}
 			p.receive(2, Notification{State: Looking, Vote: Vote{Leader: 2, Round: 9}})

@@ -93,7 +93,7 @@ type (
 )
 
 // receive dispatches a message to its handler, unless the message is left over from an earlier
-// epoch or from an earlier attempt of a follower to join the leader.
+// epoch or from an earlier attempt of a follower to join the leader, or is out of order.
 func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	position, ok := n.positionOf(from)
 	if !ok || from == n.Self {
@@ -106,17 +106,75 @@ func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *pr
 	switch m := message.(type) {
 	case leaderMessage:
 		epoch, attempt := m.epochAndAttempt()
-		if n.checkFromLeader(from, epoch) && (attempt == 0 || attempt == n.Following.Attempt) {
-			m.handleAtLearner(n, out)
+		if !n.checkFromLeader(from, epoch) || attempt != 0 && attempt != n.Following.Attempt {
+			return
 		}
+		if ok, reason := n.expectsFromLeader(m); !ok {
+			n.startLooking(reason, out)
+			return
+		}
+		m.handleAtLearner(n, out)
 	case learnerMessage:
 		epoch, attempt := m.senderEpochAndAttempt()
-		if l := n.checkFromLearner(position, epoch); l != nil && (attempt == 0 || attempt == l.Attempt) {
+		if l := n.checkFromLearner(position, epoch); l != nil && (attempt == 0 || attempt == l.Attempt) && n.expectsFromLearner(l, m) {
 			m.handleAtLeader(n, position, out)
 		}
 	case peerMessage:
 		m.handle(n, position, out)
 	}
+}
+
+// expectsFromLeader reports whether a correct leader could send the message to this follower or
+// observer now. The link keeps the order of messages, so any other message shows that the leader or
+// the link is faulty. The node must then leave the leader, and reason says why.
+func (n *Node) expectsFromLeader(message leaderMessage) (ok bool, reason string) {
+	f, last := &n.Following, n.History.Last()
+	switch m := message.(type) {
+	case Diff:
+		return f.Stage == AwaitingSyncMode && m.Zxid == last, "unexpected DIFF"
+	case Trunc:
+		return f.Stage == AwaitingSyncMode, "unexpected TRUNC"
+	case Snap:
+		return f.Stage == AwaitingSyncMode && (m.Zxid > last || n.Diverged), "unexpected SNAP"
+	case NewLeader:
+		return f.Stage == ReceivingHistory && m.Zxid == last, "unexpected NEWLEADER"
+	case UpToDate:
+		return f.Stage == NewLeaderAcked && n.Phase == Synchronization && m.Committed <= last, "unexpected UPTODATE"
+	case Propose:
+		return f.Stage >= ReceivingHistory && zxidOfRecord(m.Transaction).follows(last), "unexpected PROPOSAL"
+	case Inform:
+		return f.Stage >= PersistingHistory && zxidOfRecord(m.Transaction).follows(last), "unexpected INFORM"
+	case InformAndActivate:
+		return n.expectsFromLeader(Inform(m))
+	case Commit:
+		return f.Stage >= PersistingHistory && m.Zxid <= last, "unexpected COMMIT"
+	case CommitAndActivate:
+		return n.expectsFromLeader(Commit(m))
+	case Ping:
+		return f.Stage >= PersistingHistory, "unexpected PING"
+	case ReadIndexReply:
+		return n.Phase == Broadcast && m.Zxid <= f.Committed, "unexpected read index"
+	case HandOver:
+		_, isKnown := n.positionOf(m.Leader)
+		return n.Phase == Broadcast && isKnown, "unexpected handover"
+	}
+	return true, ""
+}
+
+// expectsFromLearner reports whether this leader is waiting for the message, if that is a reply of
+// the follower or observer l. A reply to nothing is ignored.
+func (n *Node) expectsFromLearner(l *Learner, message learnerMessage) bool {
+	switch m := message.(type) {
+	case AckEpoch:
+		return l.Stage == LeaderInfoSent
+	case SnapNext:
+		return l.Stage == SendingSnapshot
+	case AckNewLeader:
+		return l.Stage == NewLeaderSent
+	case Pong:
+		return l.Stage >= NewLeaderSent && l.AnsweredRound < m.Round && m.Round <= n.Leading.Round
+	}
+	return true
 }
 
 // checkFromLeader reports whether sender is this node's current leader and epoch is that leader's

@@ -3,7 +3,6 @@ package zab
 import (
 	"math"
 	"slices"
-	"strconv"
 	"time"
 
 	"quorumlab/protocols"
@@ -177,8 +176,8 @@ func parseOptions(r *protocols.ParameterReader) Options {
 	const maxValue = 1 << 30
 	options := Options{
 		Tick:           r.Tick,
-		SyncLimit:      parseTicks(r, "syncLimit"),
-		InitLimit:      parseTicks(r, "initLimit"),
+		SyncLimit:      r.Between("syncLimit", 1, math.MaxUint16),
+		InitLimit:      r.Between("initLimit", 1, math.MaxUint16),
 		FinalizeWait:   r.Tick,
 		LocalReads:     r.Parameters["reads"] == "local",
 		CounterMax:     uint32(r.Between("counterMax", 1, math.MaxUint32)),
@@ -196,14 +195,4 @@ func parseOptions(r *protocols.ParameterReader) Options {
 		}
 	}
 	return options
-}
-
-// parseTicks reads the named parameter as a number of ticks from 1 to 65535, and records any error
-// in r.
-func parseTicks(r *protocols.ParameterReader, name string) uint64 {
-	ticks, err := strconv.ParseUint(r.Parameters[name], 10, 16)
-	if err != nil || ticks == 0 {
-		r.Fail(name, "a number of ticks from 1 to 65535")
-	}
-	return ticks
 }

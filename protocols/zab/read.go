@@ -114,10 +114,6 @@ func (n *Node) ping(out *protocols.Effects) {
 // handleAtLearner answers the leader's ping. It also tells the leader which clients were active
 // here since the last ping, so that their sessions stay alive.
 func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
-	if n.Following.Stage < PersistingHistory {
-		n.startLooking("unexpected PING", out)
-		return
-	}
 	n.Starvation.OnHeartbeat(m.Padding)
 	out.Send(n.Following.Leader, Pong(m))
 	if len(n.TouchedClients) > 0 {
@@ -129,11 +125,7 @@ func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
 // handleAtLeader records, at the leader, that the follower or observer n.Nodes[position] has
 // answered the round of pings numbered m.Round.
 func (m Pong) handleAtLeader(n *Node, position int, out *protocols.Effects) {
-	l := &n.Leading.Learners[position]
-	if l.Stage < NewLeaderSent || m.Round > n.Leading.Round || m.Round <= l.AnsweredRound {
-		return
-	}
-	l.AnsweredRound = m.Round
+	n.Leading.Learners[position].AnsweredRound = m.Round
 	n.confirmRound(out)
 }
 
@@ -180,10 +172,6 @@ func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 // answers the waiting reads whose sequence number is at most m.Number. The node's state is recent
 // enough, because the leader sent all commits up to m.Zxid ahead of m on the same connection.
 func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
-	if n.Phase != Broadcast || m.Zxid > n.Following.Committed {
-		n.startLooking("unexpected read index", out)
-		return
-	}
 	n.answerReads(m.Number, out)
 }
 

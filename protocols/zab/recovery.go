@@ -29,21 +29,16 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 		// No other node knows which epochs this one accepted or how often it started.
 		return disk.DescribeDamage()
 	}
-	meta, ok := disk.Meta.(Meta)
-	if !ok && disk.Meta != nil {
-		return "the metadata is not Zab's"
+	if isForeign[Meta](disk.Meta) || isForeign[Snapshot](disk.Snapshot) || slices.ContainsFunc(disk.Log, isForeign[Transaction]) {
+		return "the disk was written by another protocol"
 	}
+	meta, _ := disk.Meta.(Meta)
 	n.AcceptedEpoch, n.CurrentEpoch = meta.AcceptedEpoch, meta.CurrentEpoch
 	n.Incarnation, n.LastZxidBeforeDamage = meta.Incarnation, meta.LastZxidBeforeDamage
-	if n.SavedSnapshot, ok = disk.Snapshot.(Snapshot); !ok && disk.Snapshot != nil {
-		return "the snapshot is not Zab's"
-	}
+	n.SavedSnapshot, _ = disk.Snapshot.(Snapshot)
 	n.activateConfiguration(n.SavedSnapshot.Configuration, out)
 	base := n.SavedSnapshot.Base
-	records, keepFrom, ok := n.readableRecords(disk)
-	if !ok {
-		return "a record of the log is not Zab's"
-	}
+	records, keepFrom := n.readableRecords(disk)
 	why := n.loadLog(max(disk.First, keepFrom, 1), records, out)
 	if n.LastZxidBeforeDamage == 0 && n.DamagedTail.Records != nil {
 		n.LastZxidBeforeDamage = n.damagedLogEnd()
@@ -65,27 +60,31 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	return why
 }
 
+// isForeign reports whether a record on disk has another type than T, which Zab stores in that place.
+// A missing or unreadable record is not foreign.
+func isForeign[T any](record protocols.Record) bool {
+	_, ok := record.(T)
+	return !ok && record != nil
+}
+
 // readableRecords returns the log records on disk that a restarting node can use: those after the
 // saved snapshot and before the first damaged record. The rest of the log is set aside in
 // n.DamagedTail for repair, because the node must not vote or lead with a hole in its log. Damage
 // that the snapshot covers is ignored.
 //
 // keepFrom is normally 0. If a crash left records on disk that the snapshot has replaced, the
-// caller must remove those before index keepFrom. ok is false if the disk holds records of another
-// protocol.
-func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record, keepFrom uint64, ok bool) {
+// caller must remove those before index keepFrom.
+func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record, keepFrom uint64) {
 	if disk.SnapshotDamaged { // Without the snapshot, no record can be applied.
 		n.DamagedTail = DamagedTail{Records: append([]protocols.Record{nil}, disk.Log...), From: disk.First, SnapshotDamaged: true}
-		return nil, 0, true
+		return nil, 0
 	}
 	records = disk.Log
 	skip, afterGap := 0, false
 	for i, record := range records {
-		switch transaction, ours := record.(Transaction); {
+		switch transaction, _ := record.(Transaction); {
 		case record == nil:
 			afterGap = true
-		case !ours:
-			return nil, 0, false
 		case transaction.Zxid <= n.SavedSnapshot.Base || afterGap && transaction.Zxid <= n.SavedSnapshot.Zxid:
 			if transaction.Zxid >= n.SavedSnapshot.Base {
 				n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce = transaction.Zxid, transaction.Nonce
@@ -102,7 +101,7 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 	}
 	hole := slices.Index(records, nil)
 	if hole < 0 {
-		return records, keepFrom, true
+		return records, keepFrom
 	}
 	n.DamagedTail = DamagedTail{Records: records[hole:], After: n.SavedSnapshot.Base}
 	if hole > 0 {
@@ -112,7 +111,7 @@ func (n *Node) readableRecords(disk protocols.Disk) (records []protocols.Record,
 		n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce, hole = n.SavedSnapshot.Zxid, 0, 0
 	}
 	n.DamagedTail.From = max(disk.First, keepFrom) + uint64(hole)
-	return records[:hole], keepFrom, true
+	return records[:hole], keepFrom
 }
 
 // loadLog builds the log in memory from the given disk records, and restores the state machine from

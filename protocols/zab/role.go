@@ -336,10 +336,6 @@ func (n *Node) bestSuccessor() protocols.NodeID {
 // handleAtLearner leaves the current epoch and joins the designated next leader, m.Leader, without
 // an election.
 func (m HandOver) handleAtLearner(n *Node, out *protocols.Effects) {
-	if _, ok := n.positionOf(m.Leader); !ok || n.Phase != Broadcast {
-		n.startLooking("unexpected handover", out)
-		return
-	}
 	n.joinSuccessor(m.Epoch, m.Leader, out)
 }
 

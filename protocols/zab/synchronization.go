@@ -124,9 +124,6 @@ const minPartsPerTick = 16
 func (m SnapNext) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	leading := &n.Leading
 	l := &leading.Learners[position]
-	if l.Stage != SendingSnapshot {
-		return
-	}
 	if l.SnapshotZxid < n.History.Base || m.Received >= l.Chunks[0].Position {
 		n.rejectLearner(position, out)
 		return
@@ -141,10 +138,6 @@ func (m SnapNext) handleAtLeader(n *Node, position int, out *protocols.Effects) 
 // handleAtLearner handles the leader's DIFF message at a learner (a follower or observer). The
 // learner keeps its log, and prepares to receive the transactions that it lacks.
 func (m Diff) handleAtLearner(n *Node, out *protocols.Effects) {
-	if n.Following.Stage != AwaitingSyncMode || m.Zxid != n.History.Last() {
-		n.startLooking("unexpected DIFF", out)
-		return
-	}
 	if !n.checkCommonPrefix(m, out) {
 		return
 	}
@@ -155,10 +148,6 @@ func (m Diff) handleAtLearner(n *Node, out *protocols.Effects) {
 // handleAtLearner handles the leader's TRUNC at a follower or observer. The node removes the
 // transactions after m.Zxid from its log, and prepares to receive the rest of the leader's history.
 func (m Trunc) handleAtLearner(n *Node, out *protocols.Effects) {
-	if n.Following.Stage != AwaitingSyncMode {
-		n.startLooking("unexpected TRUNC", out)
-		return
-	}
 	if !n.checkCommonPrefix(Diff(m), out) {
 		return
 	}
@@ -170,10 +159,6 @@ func (m Trunc) handleAtLearner(n *Node, out *protocols.Effects) {
 // handleAtLearner prepares the follower or observer to receive the parts of a snapshot.
 func (m Snap) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != AwaitingSyncMode || m.Zxid <= n.History.Last() && !n.Diverged {
-		n.startLooking("unexpected SNAP", out)
-		return
-	}
 	n.Phase = Synchronization
 	f.Stage, f.Snap = ReceivingSnapshot, m
 }
@@ -227,10 +212,6 @@ func (n *Node) beginHistory(mode string) {
 // acknowledges it once that history and the new currentEpoch are on disk.
 func (m NewLeader) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != ReceivingHistory || m.Zxid != n.History.Last() {
-		n.startLooking("unexpected NEWLEADER", out)
-		return
-	}
 	if _, found := n.History.findNonce(n.PendingConfig.Configuration.Version); n.PendingConfig.Quorum > 0 && !found {
 		panic("zab: the pending configuration is not in the synchronized log")
 	}
@@ -289,9 +270,6 @@ func (n *Node) advanceLeaderSync(out *protocols.Effects) {
 // on disk. That may complete a quorum, and so establish the epoch or commit proposals.
 func (m AckNewLeader) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	if l.Stage != NewLeaderSent {
-		return
-	}
 	if n.Disks[position] != m.Disk { // The learner's disk was damaged and is now repaired.
 		if n.Disks[position] = m.Disk; n.isVoter(position) {
 			n.sendOutstandingProposals(position, out)
@@ -344,10 +322,6 @@ func (n *Node) sendUpToDate(position int, out *protocols.Effects) {
 // learner delivers the committed transactions and starts to serve clients.
 func (m UpToDate) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != NewLeaderAcked || n.Phase != Synchronization || m.Committed > n.History.Last() {
-		n.startLooking("unexpected UPTODATE", out)
-		return
-	}
 	n.Phase, n.QuorumLossReported = Broadcast, false
 	n.Election.Vote.PeerEpoch = f.Epoch
 	n.Candidacy.OnLeaderWorks()
