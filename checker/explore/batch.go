@@ -18,7 +18,7 @@ type Batch struct {
 
 	// words holds the successors, one after the other.
 	words []uint32
-	// fingerprints holds the fingerprint of each successor.
+	// fingerprints holds the fingerprint of each successor, once hashStates has been called.
 	fingerprints []uint64
 	// secondHashes holds a second 64-bit hash of each successor, if the search uses 128-bit
 	// fingerprints.
@@ -157,38 +157,53 @@ func (b *Batch) Reserve() []uint32 {
 // Add appends the successor state that the caller has written into the slice returned by Reserve.
 // label is a number, chosen by the model, that identifies the step leading to this state.
 func (b *Batch) Add(label Label) {
-	successor := b.words[len(b.words) : len(b.words)+b.width]
-	if b.canonical != nil {
-		b.canonical(successor)
+	if b.canonical != nil || b.needsActors || b.keepLabels || b.trackParents {
+		if !b.annotate(label) {
+			b.nextIndex++
+			return
+		}
 	}
-	hash := fingerprint.Hash(successor, b.seed)
-	if hash == 0 {
-		hash = 1 // 0 marks an empty slot
-	}
+	b.words = b.words[:len(b.words)+b.width]
+	b.parentLinks = append(b.parentLinks, b.parentID.link(b.nextIndex))
+	b.nextIndex++
+	b.count++
+	b.kinds[label&0xff]++
+}
+
+// annotate does the part of Add that only reductions and labeled graphs need. It returns false if
+// the step is asleep, so that its successor is dropped.
+func (b *Batch) annotate(label Label) bool {
 	owner := globalFootprint
 	if b.needsActors {
 		owner = b.takeFootprint()
 	}
 	if b.useSleepSets && !b.admitStep(owner) {
-		b.nextIndex++
-		return
+		return false
 	}
-	if b.wide {
-		b.secondHashes = append(b.secondHashes, fingerprint.SecondHash(successor, b.seed))
+	if b.canonical != nil {
+		b.canonical(b.words[len(b.words) : len(b.words)+b.width])
 	}
 	if b.keepLabels {
 		b.labels, b.footprints, b.discharged = append(b.labels, label), append(b.footprints, owner), append(b.discharged, b.nextDischarged)
 		b.nextDischarged = 0
 	}
-	b.words = b.words[:len(b.words)+b.width]
-	b.fingerprints = append(b.fingerprints, hash)
-	b.parentLinks = append(b.parentLinks, b.parentID.link(b.nextIndex))
 	if b.trackParents {
 		b.parents = append(b.parents, b.parent)
 	}
-	b.nextIndex++
-	b.count++
-	b.kinds[label&0xff]++
+	return true
+}
+
+// hashStates computes the fingerprints of all successors. Add does not do that, because a processor
+// stalls when it reads as one word what the model has just written as two.
+func (b *Batch) hashStates() {
+	b.fingerprints = slices.Grow(b.fingerprints[:0], b.count)[:b.count]
+	fingerprint.HashAll(b.fingerprints, b.words, b.width, b.seed)
+	if b.wide {
+		b.secondHashes = b.secondHashes[:0]
+		for i := range b.count {
+			b.secondHashes = append(b.secondHashes, fingerprint.SecondHash(b.state(i), b.seed))
+		}
+	}
 }
 
 // state returns the i'th successor state in this buffer.
@@ -202,6 +217,7 @@ func (b *Batch) sortByShard() {
 		return
 	}
 	b.isSorted = true
+	b.hashStates()
 	if cap(b.order) < b.count {
 		b.candidates = make([]uint32, b.count, cap(b.fingerprints))
 		b.order = make([]uint32, b.count, cap(b.fingerprints))

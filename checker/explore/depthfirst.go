@@ -75,6 +75,7 @@ type frame struct {
 // descend runs the depth-first search until its stack is empty or a resource limit is reached.
 func (d *depthFirstSearch) descend(ctx context.Context) {
 	d.pushFrame().batch.addInitial(d.expander)
+	d.frames[0].batch.hashStates()
 	d.generated += uint64(d.frames[0].batch.count)
 	const checkInterval = 1 << 12 // The limits are checked once in this many iterations.
 	for step := 1; d.depth > 0 && d.bound == Unbounded; step++ {
@@ -129,6 +130,7 @@ func (d *depthFirstSearch) visit(state []uint32) {
 	}
 	f := d.pushFrame()
 	d.expander.Expand(state, f.batch)
+	f.batch.hashStates()
 	d.generated += uint64(f.batch.count)
 	if f.batch.count == 0 {
 		d.terminal++

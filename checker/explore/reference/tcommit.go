@@ -2,6 +2,7 @@ package reference
 
 import (
 	"fmt"
+	"math/bits"
 	"slices"
 
 	"quorumlab/checker/explore"
@@ -50,9 +51,12 @@ func rmState(state []uint32, i int) uint32 { return state[0] >> (2 * i) & 3 }
 
 // countRMStates returns how many resource managers are in each state.
 func countRMStates(state []uint32, managers int) (counts [4]int) {
-	for i := range managers {
-		counts[rmState(state, i)]++
-	}
+	lowBits := uint32(0x55555555) & (1<<(2*managers) - 1)
+	low, high := state[0]&lowBits, state[0]>>1&lowBits
+	counts[prepared] = bits.OnesCount32(low &^ high)
+	counts[committed] = bits.OnesCount32(high &^ low)
+	counts[aborted] = bits.OnesCount32(low & high)
+	counts[working] = managers - bits.OnesCount32(low|high)
 	return counts
 }
 

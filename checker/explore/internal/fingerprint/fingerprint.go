@@ -48,6 +48,20 @@ func Hash(state []uint32, seed uint64) uint64 {
 	return Mix(h)
 }
 
+// HashAll sets hashes[i] to the Hash of the i'th state vector in words, each of which has width
+// elements. It replaces the hash 0 by 1, because 0 marks an empty slot in a table.
+func HashAll(hashes []uint64, words []uint32, width int, seed uint64) {
+	if width == 2 { // Hash is not inlined, and the call would take longer than hashing one word.
+		for i := range hashes {
+			hashes[i] = max(Mix(uint64(words[2*i])|uint64(words[2*i+1])<<32^seed), 1)
+		}
+		return
+	}
+	for i := range hashes {
+		hashes[i] = max(Hash(words[i*width:(i+1)*width], seed), 1)
+	}
+}
+
 // SecondHash returns a 64-bit hash of a state vector that is independent of Hash. The two together
 // form a 128-bit hash.
 func SecondHash(state []uint32, seed uint64) uint64 {
