@@ -123,7 +123,7 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 	n.probeLargeMessages(p, &m)
 	switch {
 	case m.Rejected == 0:
-		if m.Match.Index > p.Match && p.Match <= n.CommitIndex && from != n.Self.Node {
+		if m.Match.Index > p.Match && p.Match < n.nextCommitIndex() && from != n.Self.Node {
 			n.resetCommitWatchdog(p)
 		}
 		if m.Match.Index > p.Match {
@@ -156,6 +156,10 @@ func (n *Node) advanceCommit(out *protocols.Effects) {
 		n.commitAsLeader(index, out)
 	}
 }
+
+// nextCommitIndex returns the index up to which a quorum must have the leader's log before the
+// commit index can rise. For a new leader that is its no-op, however many entries precede it.
+func (n *Node) nextCommitIndex() uint64 { return max(n.CommitIndex+1, n.Leadership.NoopIndex) }
 
 // quorumMatchIndex returns the last index that a quorum has on disk, or the commit index if that is
 // higher.
