@@ -43,17 +43,22 @@ func (x *stepChecker) isCommittable(z zab.Zxid) bool {
 
 // checkLeaderAbandoned checks a node's report that it gives up its role. A message of its leader is
 // no reason for a follower to do so, unless the message closes the connection, offers an outdated
-// epoch, or shows that the histories have diverged. Otherwise one of the two nodes has a bug.
+// epoch, shows that the histories have diverged, or is a vote for another node before the epoch is
+// offered. Otherwise one of the two nodes has a bug.
 func (x *stepChecker) checkLeaderAbandoned() {
 	received, ok := x.event.(protocols.Received)
 	if !ok || x.State != Following || received.From != x.Follower.Leader || x.reports(protocols.Diverged) || x.reports(grayfailure.DiskStalled) {
 		return
 	}
-	switch received.Message.(type) {
+	switch m := received.Message.(type) {
 	case zab.Close:
 		return
 	case zab.LeaderInfo:
 		if x.Follower.Stage == SentCEPOCH {
+			return
+		}
+	case zab.Notification:
+		if m.State == zab.Looking && m.Vote.Leader != received.From && x.Follower.Stage <= SentCEPOCH {
 			return
 		}
 	}

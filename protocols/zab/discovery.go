@@ -51,6 +51,9 @@ func (m FollowerInfo) handle(n *Node, position int, out *protocols.Effects) {
 			return
 		}
 		n.EarlyFollowers[position] = m // The sender may have finished the election earlier.
+		if leader := n.Election.Vote.Leader; leader != 0 && leader != n.Self {
+			n.sendVote(position, out) // The sender has missed or ignored that this node withdrew.
+		}
 	case FollowingLeader, ObservingLeader:
 		if m.HandoverEpoch != 0 && m.HandoverEpoch == n.Following.Epoch {
 			n.EarlyFollowers[position] = m // The sender received HandOver before this node.

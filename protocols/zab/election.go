@@ -2,7 +2,6 @@ package zab
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -13,6 +12,10 @@ import (
 // guarantees nothing: a wrong pick fails in discovery or synchronization.
 // Notifications may be lost with a link, and repeated: a looking node sends its
 // vote again after a timeout, and a vote replaces the sender's former one.
+//
+// A node may end the election just before its candidate changes to a better vote. In ZooKeeper the
+// node then times out and starts a new round, in which the same can happen again, forever if
+// finalizeWait is short compared with the links' delays. Here it returns to its candidate's round.
 
 // Election is the state of fast leader election.
 type Election struct {
@@ -67,14 +70,20 @@ func (n *Node) startElectionRound(out *protocols.Effects) {
 		out.CancelTimer(protocols.Timer{Name: timerFinalize})
 		return
 	}
-	e.Round++
+	n.enterElectionRound(e.Round+1, n.initialVote(), out)
+	n.tallyVotes(out)
+	n.requestRepair(out)
+}
+
+// enterElectionRound makes this node take part in the given round of election, and send vote.
+func (n *Node) enterElectionRound(round uint64, vote Vote, out *protocols.Effects) {
+	e := &n.Election
+	e.Round = round
 	e.Votes = make([]Notification, len(n.Nodes))
 	e.OutOfElection = make([]Notification, len(n.Nodes))
 	e.NotificationTimeout = n.Options.Tick
-	n.updateVote(n.initialVote(), out)
+	n.updateVote(vote, out)
 	n.setNotificationTimer(out)
-	n.tallyVotes(out)
-	n.requestRepair(out)
 }
 
 // initialVote returns the vote with which this node begins an election. Normally the node votes for
@@ -104,7 +113,8 @@ func (n *Node) canSupport(vote Vote) bool {
 }
 
 // updateVote adopts vote as this node's own in the current election round, and sends it to all
-// members.
+// members and to the candidate. The candidate may be a member only of a pending configuration that
+// this node lacks.
 func (n *Node) updateVote(vote Vote, out *protocols.Effects) {
 	e := &n.Election
 	vote.Round = e.Round
@@ -115,7 +125,7 @@ func (n *Node) updateVote(vote Vote, out *protocols.Effects) {
 		out.CancelTimer(protocols.Timer{Name: timerFinalize})
 	}
 	for p := range n.Nodes {
-		if p != n.Position && n.isMember(p) {
+		if p != n.Position && (n.isMember(p) || n.Nodes[p] == vote.Leader) {
 			n.sendVote(p, out)
 		}
 	}
@@ -157,12 +167,15 @@ func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	n.requestRepair(out)
 }
 
-// handle processes an election vote from another node. A node that already has a leader only
-// replies with that leader. A node that is still looking for one first adopts the sender's
-// membership configuration if that is newer, and then considers the vote.
+// handle processes an election vote from another node. A node that already has a leader replies
+// with that leader, unless the vote shows that it will not lead. A node that is still looking for
+// one first adopts the sender's membership configuration if that is newer, and then considers the
+// vote.
 func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 	if n.Role != Looking {
-		if m.State == Looking {
+		if n.hasLeaderWithdrawn(position, m) {
+			n.resumeElection(position, m, out)
+		} else if m.State == Looking {
 			n.sendVote(position, out)
 		}
 		return
@@ -202,6 +215,29 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
+// hasLeaderWithdrawn reports whether m, a vote of n.Nodes[position], shows that the leader for which
+// this node waits is still in the election, and now supports a better candidate.
+func (n *Node) hasLeaderWithdrawn(position int, m Notification) bool {
+	f := &n.Following
+	if m.State != Looking || n.Nodes[position] != f.Leader || f.Stage > AwaitingLeaderInfo || m.Vote.Leader == f.Leader {
+		return false
+	}
+	_, namesLeader := n.positionOf(m.Vote.Leader)
+	return namesLeader && m.Configuration.Version == n.ActiveConfig.Configuration.Version &&
+		m.Vote.Round >= n.Election.Round && m.Vote.isBetterThan(n.Election.Vote) && n.canSupport(m.Vote)
+}
+
+// resumeElection returns this node to the election, with the round and the vote in m. The sender,
+// n.Nodes[position], is the candidate that this node had elected.
+func (n *Node) resumeElection(position int, m Notification, out *protocols.Effects) {
+	n.abandonRole("the elected node supports another candidate", out)
+	n.Disks[position] = m.Disk
+	n.enterElectionRound(m.Vote.Round, m.Vote, out)
+	n.sendVoteToNonMember(position, out)
+	n.Election.Votes[position] = m
+	n.tallyVotes(out)
+}
+
 // onLookingVote handles the vote m from the peer n.Nodes[position] while both nodes are in leader
 // election (LOOKING). This node adopts the peer's vote if that is better than its own.
 //
@@ -239,10 +275,10 @@ func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effect
 }
 
 // sendVoteToNonMember answers an election message from n.Nodes[position] with this node's vote, but
-// only if the sender is not a voting member. Members need no answer, because they are sent every
-// change of the vote.
+// only if the sender is not a voting member. Members and the candidate need no answer, because
+// they are sent every change of the vote.
 func (n *Node) sendVoteToNonMember(position int, out *protocols.Effects) {
-	if !n.isMember(position) {
+	if !n.isMember(position) && n.Nodes[position] != n.Election.Vote.Leader {
 		n.sendVote(position, out)
 	}
 }
@@ -265,20 +301,9 @@ func (n *Node) tallyVotes(out *protocols.Effects) {
 		n.finishElection(e.Vote, out)
 	case n.isEligible() && !e.Finalizing:
 		e.Finalizing = true
-		wait := n.finalizeWait()
+		wait := n.Options.FinalizeWait
 		out.SetTimer(protocols.Timer{Name: timerFinalize}, wait, wait)
 	}
-}
-
-// finalizeWait returns how long the node waits for a better vote once it has a quorum. That is at
-// least a tick if a peer has logged a membership change that this node lacks. The peer then needs a
-// larger quorum, and may yet switch to a candidate whose votes this node ignores. If this node
-// stopped voting before that in every round, no candidate would ever win.
-func (n *Node) finalizeWait() time.Duration {
-	if slices.ContainsFunc(n.Election.Votes, func(m Notification) bool { return m.LastSeenVersion > n.lastSeenVersion() }) {
-		return max(n.Options.FinalizeWait, n.Options.Tick)
-	}
-	return n.Options.FinalizeWait
 }
 
 // onFinalizeTimeout ends the short wait for a better vote that begins when a quorum supports this

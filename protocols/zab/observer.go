@@ -368,7 +368,7 @@ func (o *observer) checkAttempt(s *steprule.Step, attempt uint64) {
 // chooses: a majority must have voted for that node. If the deciding vote came from a node that has
 // finished the election, the leader itself must also have said that it leads.
 func (o *observer) checkElection(s *steprule.Step, n *Node) {
-	if !o.before.isLooking {
+	if !o.before.isLooking && n.Role != Looking {
 		return
 	}
 	from, message := s.Received()

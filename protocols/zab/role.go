@@ -9,6 +9,13 @@ import "quorumlab/protocols"
 // startLooking abandons the node's role, closes its connections and begins an election. It records
 // reason in the trace.
 func (n *Node) startLooking(reason string, out *protocols.Effects) {
+	n.abandonRole(reason, out)
+	n.startElectionRound(out)
+}
+
+// abandonRole closes the node's connections and makes it a looking node, which has yet to vote. It
+// records reason in the trace.
+func (n *Node) abandonRole(reason string, out *protocols.Effects) {
 	switch n.Role {
 	case FollowingLeader, ObservingLeader:
 		if n.Following.Stage > PersistingIncarnation && n.Following.Leader != 0 {
@@ -33,7 +40,6 @@ func (n *Node) startLooking(reason string, out *protocols.Effects) {
 	n.Leading = LeaderState{}
 	out.Note(protocols.Note{Kind: protocols.Role, Text: Looking.String()})
 	n.startBackoff(out)
-	n.startElectionRound(out)
 }
 
 // follow makes this node a follower or observer of the given leader. If the given leader is this

@@ -162,8 +162,7 @@ type Options struct {
 	SyncLimit uint64
 	// InitLimit is the number of ticks that discovery and synchronization may each take.
 	InitLimit uint64
-	// FinalizeWait is how long a node with a quorum of votes waits for a better vote. A node that
-	// lacks a membership change waits at least a tick.
+	// FinalizeWait is how long a node with a quorum of votes waits for a better vote.
 	FinalizeWait time.Duration
 	// LocalReads makes the node answer reads from its own state, which may be stale.
 	LocalReads bool

@@ -11,7 +11,6 @@ source: sweep zab
 protocol: zab
 parameters: {finalizeWait: 2ms, reads: sync}
 cluster: {nodes: 5, members: [n1, n2, n3], tick: 50ms}
-links: {delay: 10ms}
 clients:
   - {name: a, at: n3}
 workload:
@@ -24,6 +23,9 @@ timeline:
   - {at: 3s, partition: {cut: [n3 -> n2]}, for: 200ms}
   - {at: 3100ms, crash: n2}
 until: 10s
+runs:
+  fast-links: {links: {delay: 10ms}}
+  links-slower-than-a-tick: {links: {delay: 60ms}}
 expect:
   all:
     happens: [{operation: write, outcome: ok}]

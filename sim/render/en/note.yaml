@@ -21,6 +21,7 @@ note.text.no-contact-to-a-quorum-within-synclimit: "no contact to a quorum withi
 note.text.the-leader-was-not-heard-in-time: "the leader was not heard in time"
 note.text.the-link-to-the-leader-broke: "the link to the leader broke"
 note.text.the-leader-closed-the-connection: "the leader closed the connection"
+note.text.the-elected-node-supports-another-candidate: "the elected node supports another candidate"
 note.text.too-few-followers-are-connected: "too few followers are connected"
 note.text.a-follower-knows-of-a-newer-configuration: "a follower knows of a newer configuration"
 note.text.a-follower-accepted-a-higher-epoch: "a follower accepted a higher epoch"

@@ -21,6 +21,7 @@ note.text.no-contact-to-a-quorum-within-synclimit: "syncLimit 内未联系上法
 note.text.the-leader-was-not-heard-in-time: "未按时收到领导者的消息"
 note.text.the-link-to-the-leader-broke: "与领导者的连接断开"
 note.text.the-leader-closed-the-connection: "领导者关闭了连接"
+note.text.the-elected-node-supports-another-candidate: "当选的节点转而支持另一个候选者"
 note.text.too-few-followers-are-connected: "已连接的跟随者太少"
 note.text.a-follower-knows-of-a-newer-configuration: "某个跟随者知道更新的配置"
 note.text.a-follower-accepted-a-higher-epoch: "某个跟随者已接受更高的纪元"
