@@ -145,6 +145,9 @@ type Lease struct {
 	// RequestExpired is true if the write that acquires or renews the lease was sent more than two
 	// thirds of TTL ago. A success then comes too late to be safe, and does not grant the lease.
 	RequestExpired bool
+	// ExpiryKey is the key, 0 or 1, of the timerLeaseExpiry that ends the lease. A write in flight has
+	// the timer with the other key, because a renewal extends the lease only once it has succeeded.
+	ExpiryKey uint64
 }
 
 var (
@@ -176,13 +179,13 @@ func (l *Lease) Step(now time.Duration, event protocols.Event, out *protocols.Ef
 		out.SetTimer(timerPoll, l.Tick, l.Tick)
 	}
 	if fired, ok := event.(protocols.TimerFired); ok {
-		switch fired.Timer {
-		case timerPoll:
+		switch fired.Timer.Name {
+		case timerPoll.Name:
 			l.poll(out)
-		case timerStale:
+		case timerStale.Name:
 			l.Stale = true
-		case timerLeaseExpiry:
-			l.Token, l.RequestExpired = 0, true
+		case timerLeaseExpiry.Name:
+			l.Token, l.RequestExpired = 0, l.RequestExpired || fired.Timer.Key != l.ExpiryKey
 		}
 	}
 }
@@ -225,7 +228,7 @@ func (l *Lease) poll(out *protocols.Effects) {
 		command.Value = leaseValue(l.Client.Self, token+1, 0)
 	}
 	if l.RequestExpired = false; command.Op != kv.Get && l.TTL != 0 && !l.NoRenewal {
-		out.SetTimer(timerLeaseExpiry, l.TTL*2/3, l.TTL*2/3)
+		out.SetTimer(protocols.Timer{Name: timerLeaseExpiry.Name, Key: 1 - l.ExpiryKey}, l.TTL*2/3, l.TTL*2/3)
 	}
 	l.Client.Submit(command, out)
 }
@@ -248,7 +251,8 @@ func (l *Lease) onResult(r kv.Result, out *protocols.Effects) {
 	case owner != l.Client.Self || l.Token != 0 && token != l.Token:
 		l.Token = 0
 	case wrote && !l.RequestExpired:
-		l.Token = token
+		out.CancelTimer(protocols.Timer{Name: timerLeaseExpiry.Name, Key: l.ExpiryKey})
+		l.Token, l.ExpiryKey = token, 1-l.ExpiryKey
 	}
 }
 

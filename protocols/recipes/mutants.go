@@ -58,7 +58,7 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 		Check: protocols.MutantCheck{SkipReason: "lease expiry depends on real time, which the model checker does not model"},
 		Rule: mutant.After(func(_ *LockClient, _ protocols.Event, effects *protocols.Effects) {
 			for i, effect := range *effects {
-				if set, ok := effect.(protocols.SetTimer); ok && set.Timer == timerLeaseExpiry {
+				if set, ok := effect.(protocols.SetTimer); ok && set.Timer.Name == timerLeaseExpiry.Name {
 					set.Min, set.Max = set.Min*3/2, set.Max*3/2
 					(*effects)[i] = set
 				}
