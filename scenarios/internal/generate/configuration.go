@@ -134,8 +134,8 @@ func (d *draft) drawParameters() {
 	}
 }
 
-// writeCluster writes the protocol, its parameters, the cluster and the links.
-func (d *draft) writeCluster() {
+// writeProtocol writes the protocol, the applications and their parameters.
+func (d *draft) writeProtocol() {
 	d.writeLine("name: generated-%s\nprotocol: %s", d.protocol.Name, d.protocol.Name)
 	var parameters, applications []string
 	for _, name := range slices.Sorted(maps.Keys(d.parameters)) {
@@ -148,6 +148,11 @@ func (d *draft) writeCluster() {
 	if applications != nil {
 		d.writeLine("applications: {%s}", strings.Join(applications, ", "))
 	}
+}
+
+// writeCluster writes the protocol, its parameters, the cluster and the links.
+func (d *draft) writeCluster() {
+	d.writeProtocol()
 	members := ""
 	if d.config.Members != nil {
 		members = ", members: " + strconv.Itoa(len(d.config.Members))

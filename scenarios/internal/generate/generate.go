@@ -12,7 +12,7 @@
 //
 // The package knows no protocol by name. What it draws and expects comes from protocols.Lab, and
 // from the optional interfaces that the protocol's nodes implement. The real server, which is no
-// protocol, has runs of its own (server.go).
+// protocol, has runs of its own (server.go), and so have the example applications (recipes.go).
 package generate
 
 import (
@@ -151,6 +151,9 @@ func (g *Generator) Draw(seed uint64) (*Run, error) {
 	d := &draft{Generator: g, seed: seed, random: sim.Stream(seed, "generate "+g.protocol.Name, 0)}
 	if g.protocol.Name == realserver.Name {
 		return d.drawServerRun()
+	}
+	if run := d.newRecipeRun(); run != nil {
+		return run.draw()
 	}
 	specialties := sim.Stream(seed, "specialty "+g.protocol.Name, 0)
 	d.specialty = specialty(network.Below(&specialties, specialtyRuns))

@@ -1,0 +1,93 @@
+package generate
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/scenarios/spec"
+)
+
+// recipeFaults says which faults a run about a recipe has. They last from a fraction of the
+// schedule's timeout, which here is that of the applications, to three times as long.
+type recipeFaults struct {
+	// kinds lists the kinds of fault. A kind that is listed twice is drawn twice as often.
+	kinds []spec.FaultKind
+	// faultsStart is the earliest time of a fault.
+	faultsStart time.Duration
+	// targets lists the applications that may fail, likewise with repetitions.
+	targets []string
+	// events lists, in the scenario language, the events after which the node concerned may fail.
+	events []string
+	// drifting lists the applications whose clocks are slow and fast in turn.
+	drifting []string
+	// crashed lists the applications that crash for good when the other faults end.
+	crashed []string
+}
+
+// leaseDriftPercent is the error in the rate of a clock that a lease must tolerate. Its holder uses
+// two thirds of it, which is safe up to 20%.
+const leaseDriftPercent = 15
+
+// writeFaults writes the timeline. All faults are over by faultsEnd.
+func (r *recipeRun) writeFaults() {
+	var entries []string
+	add := func(at time.Duration, action string) {
+		entries = append(entries, fmt.Sprintf("{at: %v, %s}", at, action))
+	}
+	for i, name := range r.drifting {
+		add(0, fmt.Sprintf("clock: %s, drift: %d%%", name, leaseDriftPercent*(2*(i%2)-1)))
+	}
+	gapMax := r.timeout * pick[time.Duration](r.draft, 1, 2, 2)
+	for at := r.faultsStart; len(r.kinds) > 0 && at < r.faultsEnd; at += r.between(gapMax/10, gapMax) {
+		length := r.between(r.timeout/4, r.timeout*pick[time.Duration](r.draft, 1, 3, 3))
+		node, trigger := pick(r.draft, r.targets...), ""
+		switch place := r.below(6); {
+		case at+r.timeout+length >= r.faultsEnd:
+			continue
+		case place < 3:
+			node, trigger = "that-node", fmt.Sprintf("on: {%s}, within: %v, ", pick(r.draft, r.events...), r.timeout)
+		case place == 3:
+			node = r.serverNames()[r.below(r.servers)]
+		}
+		add(at, fmt.Sprintf("%s%s, for: %v", trigger, r.drawFault(node, length), length))
+	}
+	for _, name := range r.crashed {
+		add(r.faultsEnd, fmt.Sprintf("crash: %s, power: %t", name, r.oneIn(2)))
+	}
+	r.writeLine("timeline: [%s]", strings.Join(entries, ",\n  "))
+}
+
+// serverNames returns the names of the servers.
+func (r *recipeRun) serverNames() (names []string) {
+	for i := range r.servers {
+		names = append(names, "n"+strconv.Itoa(i+1))
+	}
+	return names
+}
+
+// drawFault returns a fault of the named node that will last for length, in the scenario language.
+func (r *recipeRun) drawFault(node string, length time.Duration) string {
+	switch pick(r.draft, r.kinds...) {
+	case spec.FaultCrash:
+		return fmt.Sprintf("crash: %s, keep: %s, power: %t", node, pick(r.draft, "none", "1", "1", "all"), r.oneIn(2))
+	case spec.FaultPause:
+		return "pause: " + node
+	case spec.FaultPartition:
+		return "partition: {isolate: " + node + "}"
+	case spec.FaultLinks: // Some messages are overtaken by those sent after a timeout.
+		return fmt.Sprintf("links: {delay: {uniform: [1ms, %v]}}", length)
+	}
+	// The node's requests are late, or the responses to them.
+	format, peers := pick(r.draft, "%s -> %s", "%[2]s -> %[1]s"), slices.Concat(r.serverNames(), r.targets)
+	slices.Sort(peers)
+	var links []string
+	for _, peer := range slices.Compact(peers) {
+		if peer != node {
+			links = append(links, fmt.Sprintf(format, node, peer))
+		}
+	}
+	return "hold: {cut: [" + strings.Join(links, ", ") + "]}"
+}

@@ -1,0 +1,252 @@
+package generate
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/checker/property"
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// A few runs of a replicated service are about the applications of package recipes, such as locks
+// and job schedulers. These fail for other reasons than the servers do: an application crashes,
+// pauses or loses its connections, for about as long as one of its own timeouts. Such a run therefore
+// has a small cluster with default parameters, and faults of its own (recipe_faults.go).
+
+// These constants set how many runs are about recipes, and how long they are.
+const (
+	// One run in storeRecipeRuns of a key-value store is about a recipe.
+	storeRecipeRuns = 12
+	// One run in coordinationRecipeRuns of the coordination service is about a recipe.
+	coordinationRecipeRuns = 6
+	// recipeTick is the length of a tick in those runs.
+	recipeTick = 100 * time.Millisecond
+	// recipeSettleTicks is the time after the faults at which the liveness invariants of applications
+	// and the expiry of sessions can be decided.
+	recipeSettleTicks = 65
+	// recipeRecoveryTicks is the time after the faults within which applications must have caught up.
+	recipeRecoveryTicks = 400
+)
+
+// recipeRun holds the choices for a run that is about a recipe.
+type recipeRun struct {
+	*draft
+	recipeFaults
+	// isCoordination is true if the service is ZooKeeper, and false if it is a key-value store.
+	isCoordination bool
+	// servers is the number of servers.
+	servers int
+	// expected holds the verdicts that differ from the default, by property.
+	expected map[string]spec.Verdict
+}
+
+// newRecipeRun returns nil unless the seed's run is about a recipe. The recipes need a store that
+// executes each command once, or the coordination service. Overrides are meant for the usual runs.
+func (d *draft) newRecipeRun() *recipeRun {
+	r := &recipeRun{draft: d, isCoordination: d.protocol.Lab.SweepApplications != nil, expected: map[string]spec.Verdict{}}
+	share, random := uint64(storeRecipeRuns), sim.Stream(d.seed, "recipe "+d.protocol.Name, 0)
+	if r.isCoordination {
+		share = coordinationRecipeRuns
+	}
+	if network.Below(&random, share) != 0 || len(d.overrides) > 0 || d.protocol.Sharded {
+		return nil
+	}
+	defaults, _ := catalog.Parameters(d.protocol, nil) // Only a given value can be invalid.
+	config := protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Tick: recipeTick, Parameters: defaults, Machine: kv.Factory(d.protocol, nil)()}
+	node, err := d.protocol.New(config)
+	if _, hasSessions := protocols.As[protocols.ResultCache](node); err != nil || !hasSessions && !r.isCoordination {
+		return nil
+	}
+	if d.protocol.Lab.Guarantees != nil {
+		d.guarantees = d.protocol.Lab.Guarantees(config)
+	}
+	if len(d.guarantees.Waived) > 0 {
+		return nil
+	}
+	d.config = config
+	return r
+}
+
+// draw returns the run.
+func (r *recipeRun) draw() (*Run, error) {
+	r.applications, r.parameters = spec.Applications{}, map[string]string{}
+	r.servers, r.faultsStart, r.faultsEnd = pick(r.draft, 1, 3, 3), 10*recipeTick, 150*recipeTick
+	r.delayMax, r.fsyncMax = recipeTick/pick[time.Duration](r.draft, 10, 50), recipeTick/pick[time.Duration](r.draft, 20, 100)
+	r.kinds = []spec.FaultKind{spec.FaultCrash, spec.FaultPause, spec.FaultPartition, spec.FaultHold}
+	for _, name := range r.guarantees.Extra {
+		r.expected[name] = spec.Holds
+	}
+	if r.isCoordination {
+		pick(r.draft, r.drawLock, r.drawLock, r.drawJob, r.drawSubscribers, r.drawRegistry, r.drawMassExpiry, r.drawDistantServers)()
+	} else {
+		pick(r.draft, r.drawLock, r.drawLock, r.drawJob, r.drawSubscribers, r.drawTransfers, r.drawTransfers)()
+	}
+	r.writeNodes()
+	r.writeFaults()
+	scenario, err := r.runner.Parse("generated:"+r.protocol.Name, strings.NewReader(r.text.String()))
+	if err != nil {
+		return nil, err
+	}
+	scenario.Canonical = ""
+	full := &scenario.Runs[0]
+	full.Expect.Properties, full.MaxSteps = r.expected, maxSteps(full)
+	return &Run{Scenario: scenario, FaultKinds: r.kinds, earlyEnd: r.faultsEnd + recipeSettleTicks*recipeTick}, nil
+}
+
+// writeNodes writes the servers, the applications, their parameters and the links.
+func (r *recipeRun) writeNodes() {
+	r.writeLine("until: %v", r.faultsEnd+recipeRecoveryTicks*recipeTick)
+	r.writeProtocol()
+	r.writeLine("cluster: {nodes: %d, tick: %v, disk: {latency: %s}}", r.servers, recipeTick, r.drawLatency(r.fsyncMax))
+	r.writeLine("links:\n  delay: %s", r.drawLatency(r.delayMax))
+}
+
+// add adds count nodes that run an application of the given kind, and returns their names.
+func (r *recipeRun) add(kind string, count int) []string {
+	for i := range count {
+		r.applications[kind] = append(r.applications[kind], kind+strconv.Itoa(i+1))
+	}
+	return slices.Clip(r.applications[kind])
+}
+
+// drawTicks gives a parameter one of the given numbers of ticks, and returns it as a duration.
+func (r *recipeRun) drawTicks(parameter string, values ...int) time.Duration {
+	ticks := pick(r.draft, values...)
+	r.parameters[parameter] = strconv.Itoa(ticks)
+	return time.Duration(ticks) * recipeTick
+}
+
+// drawLock draws the users of a lock, and a resource that checks their fencing tokens. The tokens must
+// protect it under all faults. The lock itself excludes others only if no holder pauses.
+func (r *recipeRun) drawLock() {
+	holders := r.add("lock", 2+r.below(2))
+	r.targets = slices.Concat(holders, holders, r.add("resource", 1))
+	r.timeout = r.drawTicks("ttl", 6, 10, 10, 20)
+	r.drawTicks("hold", 0, 2, 5, 5, 25)
+	r.drawTicks("rest", 1, 3, 3, 8)
+	r.events = []string{"note: acquired", "send: Write", "note: released"}
+	r.expected[property.LockAvailable] = spec.Holds
+	switch {
+	case r.oneIn(2):
+		r.expected["lock"] = spec.Any
+		if !r.isCoordination && r.oneIn(2) {
+			r.parameters["lock"] = "once"
+			r.drawTicks("hold", 2, 5, 25) // A holder that never renews must release the lock by itself.
+		}
+		r.kinds = append(r.kinds, spec.FaultPause)
+	case r.isCoordination: // A session counts from the arrival of a response, so that must not be held.
+		r.kinds = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}
+	default:
+		r.kinds = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition, spec.FaultPartition, spec.FaultHold}
+		r.drifting = holders
+	}
+}
+
+// drawJob draws the workers of a scheduled job. A fault can make them repeat a run of the job, so there
+// are faults only if the job is idempotent.
+func (r *recipeRun) drawJob() {
+	r.targets = r.add("job", 1+r.below(3))
+	r.add("outside", 1)
+	shards := pick(r.draft, 1, 1, 2)
+	r.parameters["shards"] = strconv.Itoa(shards)
+	interval := r.drawTicks("every", 10*shards, 15*shards) // This leaves time to catch up.
+	r.drawTicks("takes", 1, 2, 3)
+	r.timeout = r.drawTicks("job_timeout", 10, 20)
+	r.events = []string{"send: RunRequest", "receive: RunResult"}
+	r.faultsStart += 2 * interval // Until the job has a row, a worker that restarts cannot know what was due.
+	if r.oneIn(4) {
+		r.kinds, r.faultsEnd = nil, r.faultsStart
+	} else {
+		r.parameters["once"] = "on"
+	}
+}
+
+// drawSubscribers draws the publishers and the subscribers of a configuration.
+func (r *recipeRun) drawSubscribers() {
+	subscribers := r.add("subscriber", 1+r.below(3))
+	r.targets = slices.Concat(subscribers, subscribers, r.add("publisher", 1+r.below(2)))
+	r.timeout, r.events = 20*recipeTick, []string{"note: published", "note: learned"}
+	r.parameters["changes"] = strconv.Itoa(int(r.faultsEnd / r.drawTicks("publish", 2, 5, 20) / pick[time.Duration](r.draft, 1, 2)))
+	r.drawTicks("poll", 2, 5)
+	r.expected["versions-all"] = spec.Any
+	switch {
+	case r.isCoordination:
+	case r.oneIn(3):
+		r.targets = append(r.targets, r.add("dump", 1+r.below(2))...)
+		r.expected["versions-fresh"] = spec.Any // A cache that is cut off keeps answering.
+		if r.drawTicks("long_poll", 0, 10) == 0 {
+			r.expected["versions-monotone"] = spec.Any // One cache may be behind another, or have restarted.
+		}
+	case !r.oneIn(4):
+		r.parameters["versions"], r.expected["versions-all"] = "each", spec.Holds
+	}
+}
+
+// drawRegistry draws web servers that register themselves, and balancers that watch the list.
+func (r *recipeRun) drawRegistry() {
+	r.targets = slices.Concat(r.add("web", 2+r.below(2)), r.add("balancer", 1+r.below(2)))
+	r.parameters["sessions"], r.parameters["registry"] = "sticky", pick(r.draft, "on", "keep-last")
+	r.timeout, r.events = 20*recipeTick, []string{"note: published", "note: learned"}
+}
+
+// drawTransfers draws banks, and a teller that moves money between them without the service.
+func (r *recipeRun) drawTransfers() {
+	r.servers, r.faultsEnd = 1, 100*recipeTick
+	r.targets = slices.Concat(r.add("teller", 1), r.add("bank", 2+r.below(2)))
+	r.timeout, r.events = 3*recipeTick, []string{"receive: PostingRequest", "receive: PostingRequest", "send: PostingRequest", "send: PostingResponse"}
+	r.kinds = append(r.kinds, spec.FaultCrash, spec.FaultCrash, spec.FaultCrash, spec.FaultLinks)
+	r.expected[property.Linearizable] = spec.Any
+	strategy := pick(r.draft, "tcc", "tcc", "tcc", "outbox", "outbox", "outbox", "saga", "steps")
+	if r.parameters["transfers"] = strategy; strategy != "tcc" {
+		r.expected["conservation"] = spec.Any // The money is in neither account between the debit and the credit.
+	}
+	if strategy == "saga" {
+		r.expected["ac1"] = spec.Any // A compensation aborts what a bank has committed.
+	}
+	if strategy == "steps" {
+		r.targets = append(r.targets, r.add("auditor", 1)...)
+	}
+	if strategy == "outbox" && r.oneIn(2) {
+		r.targets = append(r.targets, r.add("broker", 1)...)
+	}
+	r.writeLine("initial: {k1: %d, k2: %[1]d, k3: %[1]d}", pick(r.draft, 20, 100))
+	r.writeLine("clients: [{name: c, count: %d, at: teller1, timeout: %v}]", 1+r.below(3), 2*r.timeout)
+	r.writeLine("workload: {random: {from: 0s, until: %v, rate: 3/s, keys: 3, mix: {transfer: 1}}}", r.faultsEnd)
+}
+
+// drawMassExpiry draws many users of a lock, most of which crash at once. Nothing else fails, so their
+// sessions must expire in time.
+func (r *recipeRun) drawMassExpiry() {
+	users := r.add("lock", 8+r.below(13))
+	r.drawTicks("ttl", 10, 20, 20)
+	r.parameters["operationsPerEntry"] = pick(r.draft, "1", "1", "2", "1000")
+	r.kinds, r.faultsEnd, r.crashed = nil, r.between(20*recipeTick, 40*recipeTick), users[r.below(3):]
+	r.expected[property.SessionExpiry] = spec.Holds
+}
+
+// drawDistantServers draws a cluster without faults whose round trips take several ticks, and timeouts
+// that allow for that. It must keep its leader, and the users of a lock their connections.
+func (r *recipeRun) drawDistantServers() {
+	r.add("lock", 2+r.below(2))
+	r.servers, r.kinds = 3, nil
+	r.delayMax = r.between(recipeTick, 2*recipeTick)
+	r.faultsEnd = 20 * r.commitLatency()
+	if r.protocol.Timeouts.Latencies == nil {
+		return
+	}
+	minimums := r.protocol.Timeouts.Latencies(r.config.Parameters)
+	for _, name := range slices.Sorted(maps.Keys(minimums)) {
+		given, _ := strconv.Atoi(r.config.Parameters[name])
+		// The time is rounded up, and a timer that counts ticks may fire up to a tick early.
+		r.parameters[name] = strconv.Itoa(max(given, int(time.Duration(minimums[name])*r.commitLatency()/recipeTick)+3))
+	}
+	r.expected[property.Stability] = spec.Holds
+}
