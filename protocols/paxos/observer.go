@@ -22,8 +22,10 @@ type observer struct {
 	timers steprule.Timers
 	// before is the state of the node before the step.
 	before observedState
-	// current holds what the messages of the node's latest own ballot have shown.
+	// current holds what the node has sent and counted in the latest ballot that it has started.
 	current ballotRecord
+	// replies holds what each acceptor has confirmed in that ballot.
+	replies steprule.Replies[Member, replyRecord]
 	// grant is the last lease that the node has granted.
 	grant LeaseGrant
 	// reads holds the unanswered reads.
@@ -53,8 +55,6 @@ const observedRounds = 2 * maxTrackedRounds
 // ballotRecord holds what a candidate or leader has sent and received in one ballot.
 type ballotRecord struct {
 	ballot Ballot
-	// replies holds an element for each acceptor that has replied.
-	replies []replyRecord
 	// votes[i] is the bit set of the other acceptors that have accepted slot observedState.chosen+1+i.
 	votes []uint64
 	// preparedFrom is the first slot of the last configuration whose promises were found to suffice.
@@ -67,7 +67,6 @@ type ballotRecord struct {
 
 // replyRecord holds what one acceptor has confirmed in one ballot.
 type replyRecord struct {
-	member Member
 	// promised is true once the last part of a promise has arrived, and chosen is the lowest last
 	// chosen slot that such a part has reported.
 	promised bool
@@ -113,7 +112,8 @@ func (o *observer) Observe(s *steprule.Step) {
 func (o *observer) checkStep(after *observedState) {
 	n, s, b := o.n, o.s, &o.before
 	if after.stage >= Preparing && after.ballot != o.current.ballot {
-		o.current = ballotRecord{ballot: after.ballot, replies: o.current.replies[:0], votes: o.current.votes[:0]}
+		o.current = ballotRecord{ballot: after.ballot, votes: o.current.votes[:0]}
+		o.replies.Reset()
 		steprule.Require(s, steprule.Election, after.ballot > b.promised, "steprule.election.old-ballot", after.ballot, b.promised)
 	}
 	from, message := s.Received()
@@ -143,7 +143,7 @@ func (o *observer) checkStep(after *observedState) {
 	if after.stage != Established {
 		o.reads.OnNotLeading()
 	}
-	if _, isPersisted := s.Event.(protocols.Persisted); s.Synced && (isPersisted || n.Promised != b.promised) {
+	if s.ShouldCheckDisk(n.Promised != b.promised) {
 		o.checkWritten()
 	}
 }
@@ -159,7 +159,8 @@ func configurationOf(configurations []Configuration, slot uint64) *Configuration
 	return found
 }
 
-// requiredOf returns the size of a quorum of c. configured is the value of q1 or q2.
+// requiredOf returns the size of a quorum of c. configured is the value of q1 or q2, or 0 for a
+// majority.
 func requiredOf(c *Configuration, configured int) int {
 	if configured > 0 {
 		return configured
@@ -169,17 +170,6 @@ func requiredOf(c *Configuration, configured int) int {
 
 // self returns the acceptor that the observed node is.
 func (o *observer) self() Member { return Member{o.n.Self, o.n.Incarnation.Disk} }
-
-// repliesOf returns the record of an acceptor's replies in the current ballot.
-func (o *observer) repliesOf(member Member) *replyRecord {
-	for i := range o.current.replies {
-		if o.current.replies[i].member == member {
-			return &o.current.replies[i]
-		}
-	}
-	o.current.replies = append(o.current.replies, replyRecord{member: member})
-	return &o.current.replies[len(o.current.replies)-1]
-}
 
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
 func (o *observer) checkRecovery(boot *steprule.Boot) {
@@ -193,7 +183,7 @@ func (o *observer) checkRecovery(boot *steprule.Boot) {
 			o.requireVote(vote.Slot, vote.Ballot, false)
 		}
 	}
-	if previous, ok := boot.Previous.(*Node); ok {
+	if previous, ok := steprule.PreviousNode[*Node](s); ok {
 		o.requireRecovered(previous.Promised, previous.Incarnation.Boots, previous.LostVotes)
 		isDamaged := boot.Disk.DescribeDamage() != ""
 		for i, e := range previous.Log.Entries {
@@ -258,7 +248,7 @@ func (o *observer) checkWritten() {
 		steprule.RequireWritten(s, "VoteLimit.Slot", max(last, meta.VoteLimit.Slot), meta.VoteLimit.Slot)
 		steprule.RequireWritten(s, "VoteLimit.Ballot", max(o.ballotAt(last), meta.VoteLimit.Ballot), meta.VoteLimit.Ballot)
 	}
-	steprule.Require(s, steprule.CommitProgress, len(n.Storage.Deferred) == 0, "steprule.progress.deferred", len(n.Storage.Deferred), 0)
+	steprule.RequireNothingDeferred(s, len(n.Storage.Deferred))
 }
 
 // isStale reports whether message is a request in a ballot below the node's promise, or a reply in
@@ -339,10 +329,10 @@ func (o *observer) recordMessage(from protocols.NodeID, message protocols.Messag
 	case Accept:
 		o.checkAccept(&m)
 	case Promise:
-		o.repliesOf(Member{from, m.Disk}).recordPromise(m.Chosen)
+		o.replies.Of(Member{from, m.Disk}).recordPromise(m.Chosen)
 	case PromisePart:
 		if m.Next == 0 {
-			o.repliesOf(Member{from, m.Disk}).recordPromise(m.Chosen)
+			o.replies.Of(Member{from, m.Disk}).recordPromise(m.Chosen)
 		}
 	case Accepted:
 		position := slices.Index(n.Nodes, from)
@@ -356,7 +346,7 @@ func (o *observer) recordMessage(from protocols.NodeID, message protocols.Messag
 			}
 		}
 	case HeartbeatReply:
-		if r := o.repliesOf(Member{from, m.Disk}); m.Round > r.round && m.Round <= c.sentRound {
+		if r := o.replies.Of(Member{from, m.Disk}); m.Round > r.round && m.Round <= c.sentRound {
 			// For a forgotten round, the time of the oldest remembered one is an upper bound.
 			round := max(m.Round+observedRounds-1, c.sentRound) - observedRounds + 1
 			r.round, r.lease = m.Round, c.sentAt[round%observedRounds]+n.Options.HolderLease
@@ -494,7 +484,7 @@ func (o *observer) checkLeader() {
 func (o *observer) checkPrepared(c *Configuration) {
 	count := 0
 	for _, member := range c.Members {
-		r := o.repliesOf(member)
+		r := o.replies.Of(member)
 		if r.promised && r.chosen <= o.n.Chosen || member == o.self() && checkPromiseDurable(o.s.Durable(), o.current.ballot).IsZero() {
 			count++
 		}
@@ -508,7 +498,7 @@ func (o *observer) checkPrepared(c *Configuration) {
 func (o *observer) blocksElections(c *Configuration, holds func(*replyRecord) bool) bool {
 	others := 0
 	for _, member := range c.Members {
-		if member != o.self() && !holds(o.repliesOf(member)) {
+		if member != o.self() && !holds(o.replies.Of(member)) {
 			others++
 		}
 	}
@@ -553,9 +543,9 @@ func (o *observer) isConfirmed(round, chosen uint64) bool {
 		}
 	}
 	var answered uint64 // If all nodes have answered, none of them leads, whatever disks they have.
-	for i := range o.current.replies {
-		if r := &o.current.replies[i]; hasAnswered(r) {
-			answered |= 1 << slices.Index(n.Nodes, r.member.Node)
+	for i, member := range o.replies.Peers {
+		if hasAnswered(&o.replies.Records[i]) {
+			answered |= 1 << slices.Index(n.Nodes, member.Node)
 		}
 	}
 	return bits.OnesCount64(answered) == len(n.Nodes)-1 || o.holdsLeaseUntil(o.s.Clock+1)
@@ -603,8 +593,7 @@ func (o *observer) checkSend(to protocols.NodeID, message protocols.Message) {
 		}
 	case ReadIndex:
 		meta, _ := s.Durable().Meta.(Meta)
-		steprule.Require(s, steprule.ReadQuorum, meta.Boots >= m.Incarnation.Boots, "steprule.read.incarnation", uint64(m.Incarnation.Boots), uint64(meta.Boots))
-		o.reads.OnIndexRequested(m.Number)
+		o.reads.CheckIndexRequest(s, peerRead(n.Self, m.Incarnation, m.Number), uint64(meta.Boots))
 	case ReadIndexReply:
 		o.reads.CheckIndex(s, peerRead(to, m.Incarnation, m.Number), m.Index)
 	}

@@ -23,7 +23,6 @@ type observer struct {
 type observedState struct {
 	term, commit, acked uint64
 	last                EntryID
-	role                Role
 	synced              bool
 }
 
@@ -33,7 +32,7 @@ func (*Node) NewObserver() steprule.Observer { return &observer{acked: map[proto
 // Observe checks one step of the node.
 func (o *observer) Observe(s *steprule.Step) {
 	n := s.Node.(*Node)
-	after := observedState{term: n.Term, commit: n.Commit, last: n.lastEntry(), role: n.Role, synced: n.Synced}
+	after := observedState{term: n.Term, commit: n.Commit, last: n.lastEntry(), synced: n.Synced}
 	for _, backup := range n.Backups {
 		after.acked += backup.Acked
 	}
@@ -53,7 +52,7 @@ func checkRecovery(s *steprule.Step, n *Node) {
 	meta, _ := disk.Meta.(Meta)
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	end := snapshot.Last.Index + uint64(len(disk.Log))
-	if previous, ok := s.Boot.Previous.(*Node); ok {
+	if previous, ok := steprule.PreviousNode[*Node](s); ok {
 		meta, end = Meta{Term: previous.Term, LostUpTo: previous.LostUpTo}, previous.lastEntry().Index
 	}
 	steprule.RequireRecovered(s, n.Term >= meta.Term, "Term", n.Term, meta.Term)
@@ -110,8 +109,11 @@ func (o *observer) checkLog(s *steprule.Step, n *Node, after *observedState) {
 		steprule.RequireMonotonic(s, after.last.Index >= b.last.Index, "lastEntry.Index", after.last.Index, b.last.Index)
 		steprule.RequireMonotonic(s, after.commit >= b.commit, "Commit", after.commit, b.commit)
 	}
-	if s.Synced && after.term != 1 {
-		steprule.RequireWritten(s, "Term", n.Term, n.DurableTerm)
+	if after.term != 1 && s.ShouldCheckDisk(after.term != b.term) { // An empty disk stands for term 1.
+		disk := s.Durable()
+		if meta, _ := disk.Meta.(Meta); !disk.MetaDamaged {
+			steprule.RequireWritten(s, "Term", n.Term, meta.Term)
+		}
 	}
 	if !n.leads() {
 		if after.commit > b.commit {

@@ -4,7 +4,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// This file says which configurations `sweep` generates, and what each of them promises.
+// This file guides the runs that `sweep` generates: which configurations they have, what each of
+// those promises, and which messages the runs should reach.
 
 // sweepValues returns the values of the parameters that generated runs draw from.
 func sweepValues() map[string]string {

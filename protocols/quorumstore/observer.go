@@ -118,7 +118,7 @@ func (o *observer) checkReply(s *steprule.Step, n *Node, reply protocols.Reply) 
 func checkRecovery(s *steprule.Step, n *Node) {
 	meta, _ := s.Boot.Disk.Meta.(Meta)
 	isDamaged := s.Boot.Disk.DescribeDamage() != ""
-	previous, hasPrevious := s.Boot.Previous.(*Node)
+	previous, hasPrevious := steprule.PreviousNode[*Node](s)
 	if hasPrevious {
 		meta.Incarnation, meta.Damaged = previous.Incarnation, previous.Damaged
 	}

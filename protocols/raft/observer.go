@@ -23,6 +23,8 @@ type observer struct {
 	before observedState
 	// current holds what the messages of the node's current term have shown.
 	current termRecord
+	// replies holds what each server has confirmed in that term.
+	replies steprule.Replies[Server, replyRecord]
 	// config is the last configuration in the log, and committedConfig the last committed one.
 	config, committedConfig Configuration
 	// grantedUntil is the time until which a leader may rely on this node for its lease.
@@ -51,8 +53,6 @@ type progressTotals struct {
 
 // termRecord holds what a node has sent and received in one term.
 type termRecord struct {
-	// replies holds an element for each server that has replied.
-	replies []replyRecord
 	// candidateLast is the end of the node's log when it became a candidate, and isTransfer is true
 	// if the leader had asked it to.
 	candidateLast Position
@@ -69,7 +69,6 @@ type termRecord struct {
 
 // replyRecord holds the highest values that a server has confirmed in one term.
 type replyRecord struct {
-	server       Server
 	voted        bool
 	match, round uint64
 	lease        time.Duration
@@ -118,7 +117,8 @@ func (o *observer) sumProgress() (sum progressTotals) {
 func (o *observer) checkStep(peers progressTotals) {
 	n, b := o.n, &o.before
 	if n.Meta.Term != b.meta.Term {
-		o.current = termRecord{replies: o.current.replies[:0]}
+		o.current = termRecord{}
+		o.replies.Reset()
 	}
 	from, message := o.s.Received()
 	mayCommit := b.commit
@@ -147,7 +147,7 @@ func (o *observer) checkStep(peers progressTotals) {
 	if n.Role != Leader {
 		o.reads.OnNotLeading()
 	}
-	if _, isPersisted := o.s.Event.(protocols.Persisted); o.s.Synced && (isPersisted || n.Meta != b.meta || lastOf(&n.Log) != lastOf(&b.log)) {
+	if o.s.ShouldCheckDisk(n.Meta != b.meta || lastOf(&n.Log) != lastOf(&b.log)) {
 		o.checkWritten()
 	}
 }
@@ -227,17 +227,6 @@ func isQuorum(c *Configuration, holds func(Server) bool) bool {
 	return true
 }
 
-// repliesOf returns the record of a server's replies in the current term.
-func (o *observer) repliesOf(server Server) *replyRecord {
-	for i := range o.current.replies {
-		if o.current.replies[i].server == server {
-			return &o.current.replies[i]
-		}
-	}
-	o.current.replies = append(o.current.replies, replyRecord{server: server})
-	return &o.current.replies[len(o.current.replies)-1]
-}
-
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
 func (o *observer) checkRecovery(boot *steprule.Boot) {
 	n, s := o.n, o.s
@@ -252,7 +241,7 @@ func (o *observer) checkRecovery(boot *steprule.Boot) {
 	intact := boot.Disk.DescribeDamage() == ""
 	o.requireRecovered(&meta, last, intact)
 	steprule.RequireRecovered(s, n.CommitIndex >= snapshot.Last.Index, "CommitIndex", n.CommitIndex, snapshot.Last.Index)
-	if previous, ok := boot.Previous.(*Node); ok && !previous.Halted {
+	if previous, ok := steprule.PreviousNode[*Node](s); ok && !previous.Halted {
 		o.requireRecovered(&previous.Meta, lastOf(&previous.Log), intact)
 		if intact {
 			index, expected := n.Configurations[len(n.Configurations)-1].Index, previous.Configurations[len(previous.Configurations)-1].Index
@@ -300,7 +289,7 @@ func (o *observer) checkWritten() {
 		steprule.RequireWritten(s, "Meta.LogTerm", max(n.Meta.LogTerm, lastOf(&n.Log).Term), meta.LogTerm)
 	}
 	steprule.RequireWritten(s, "Meta.LastSnapshot.Index", max(n.Meta.LastSnapshot.Index, n.Log.Base.Index), meta.LastSnapshot.Index)
-	steprule.Require(s, steprule.CommitProgress, len(n.Storage.Deferred) == 0, "steprule.progress.deferred", len(n.Storage.Deferred), 0)
+	steprule.RequireNothingDeferred(s, len(n.Storage.Deferred))
 	if !n.Storage.Damaged {
 		snapshot, _ := disk.Snapshot.(Snapshot)
 		last := Entry{At: snapshot.Last}
@@ -342,10 +331,10 @@ func (o *observer) recordMessage(from protocols.NodeID, message protocols.Messag
 	n, requested := o.n, &o.current.requested
 	switch m := message.(type) {
 	case Vote:
-		r := o.repliesOf(Server{from, m.Disk})
+		r := o.replies.Of(Server{from, m.Disk})
 		r.voted = r.voted || m.For == n.Self
 	case AppendReply:
-		r := o.repliesOf(Server{from, m.Disk})
+		r := o.replies.Of(Server{from, m.Disk})
 		r.round, r.lease = max(r.round, m.Round), max(r.lease, m.Lease)
 		if m.Rejected == 0 {
 			r.match = max(r.match, m.Match.Index)
@@ -511,7 +500,7 @@ func (o *observer) checkElection(from protocols.NodeID, message protocols.Messag
 				meta, _ := s.Durable().Meta.(Meta)
 				return meta.Term == n.Meta.Term && meta.VotedFor == n.Self
 			}
-			return o.repliesOf(voter).voted
+			return o.replies.Of(voter).voted
 		})
 		steprule.Require(s, steprule.Election, isElected, "steprule.election.no-quorum", n.Meta.Term, 0)
 	}
@@ -522,7 +511,7 @@ func (o *observer) hasStored(server Server, index uint64) bool {
 	if server == o.n.Self {
 		return AppendReply{Term: o.n.Meta.Term, Match: o.n.Log.positionAt(index)}.CheckDurable(o.s.Durable()).IsZero()
 	}
-	return o.repliesOf(server).match >= index
+	return o.replies.Of(server).match >= index
 }
 
 // isEitherQuorum reports whether the servers that satisfy `holds` are a quorum of the configuration
@@ -548,7 +537,7 @@ func (o *observer) checkLeader(oldConfig *Configuration, peers progressTotals) {
 	}
 	if lease := n.Leadership.Lease; lease > b.lease {
 		isGranted := o.isEitherQuorum(oldConfig, func(server Server) bool {
-			return server == n.Self && lease <= n.progressOf(n.Self.Node).Lease || o.repliesOf(server).lease >= lease
+			return server == n.Self && lease <= n.progressOf(n.Self.Node).Lease || o.replies.Of(server).lease >= lease
 		})
 		steprule.Require(s, steprule.LeaseGrant, isGranted, "steprule.lease.no-quorum", lease, 0)
 	}
@@ -556,7 +545,7 @@ func (o *observer) checkLeader(oldConfig *Configuration, peers progressTotals) {
 		o.current.requested.lease = own.Lease
 		steprule.Require(s, steprule.LeaseGrant, own.Lease <= s.Clock+n.Options.Lease, "steprule.lease.too-long", own.Lease, s.Clock+n.Options.Lease)
 	}
-	if e, ok := s.Event.(protocols.TimerFired); ok && e.Timer == heartbeatTimer && n.Role == Leader && !s.Withheld && oldConfig.Index == o.config.Index {
+	if s.HandlesTimer(heartbeatTimer) && n.Role == Leader && oldConfig.Index == o.config.Index {
 		o.checkCommitProgress()
 	}
 }
@@ -594,7 +583,7 @@ func (o *observer) trackReads(from protocols.NodeID, message protocols.Message, 
 		lease := max(n.Leadership.Lease, o.before.lease)
 		o.reads.Confirm(o.current.sentRound, max(o.before.commit, o.current.noopIndex), func(round, _ uint64) bool {
 			return lease != 0 && o.s.Clock < lease ||
-				o.isEitherQuorum(oldConfig, func(server Server) bool { return server == n.Self || o.repliesOf(server).round > round })
+				o.isEitherQuorum(oldConfig, func(server Server) bool { return server == n.Self || o.replies.Of(server).round > round })
 		})
 	}
 }
@@ -661,8 +650,7 @@ func (o *observer) checkSend(to protocols.NodeID, message protocols.Message) {
 		o.checkSnapshot(m.Last, m.Configuration.Index)
 	case ReadIndex:
 		meta, _ := s.Durable().Meta.(Meta)
-		steprule.Require(s, steprule.ReadQuorum, meta.Incarnation >= m.ID.Incarnation, "steprule.read.incarnation", m.ID.Incarnation, meta.Incarnation)
-		o.reads.OnIndexRequested(m.ID.Number)
+		o.reads.CheckIndexRequest(s, peerRead(n.Self.Node, m.ID), meta.Incarnation)
 	case ReadIndexReply:
 		o.reads.CheckIndex(s, peerRead(to, m.ID), m.Index)
 	}

@@ -85,6 +85,18 @@ func withoutTimer(name string) protocols.MutantRule {
 
 func forgetVote(n *raft.Node) { n.Meta.VotedFor = raft.Server{} }
 
+// writeFirstTerm makes each write of a node's metadata say that the node is in term 1.
+func writeFirstTerm(_ *primarybackup.Node, _ protocols.Event, out *protocols.Effects) {
+	for _, effect := range *out {
+		persist, _ := effect.(protocols.Persist)
+		for i, write := range persist.Writes {
+			if _, ok := write.(protocols.SetMeta); ok {
+				persist.Writes[i] = protocols.SetMeta{Meta: primarybackup.Meta{Term: 1}}
+			}
+		}
+	}
+}
+
 var plantedBugs = []plantedBug{
 	{"forgets its vote", "raft", "", "recovery", atRestart(forgetVote)},
 	{"forgets its vote", "bootstrap", "", "recovery", atRestart(forgetVote)},
@@ -150,6 +162,7 @@ var plantedBugs = []plantedBug{
 		}
 	})},
 	{"counts one entry too many", "primarybackup", "replication: sync", "commit-quorum", mutant.AlterReceived(func(m *primarybackup.Ack) { m.Last.Index++ })},
+	{"writes an old term", "primarybackup", "", "recovery", mutant.After(writeFirstTerm)},
 	{"forgets its keys", "quorumstore", "", "recovery", atRestart(func(n *quorumstore.Node) { clear(n.Cells) })},
 	{"counts a reply for the next operation", "quorumstore", "", "commit-quorum", mutant.AlterReceived(func(m *quorumstore.StoreReply) { m.Number++ })},
 	{"reuses transaction IDs", "twopc", "", "recovery", atRestart(func(n *twopc.Node) { n.IDs.Next = 1 })},

@@ -17,7 +17,7 @@ type Reads struct {
 	lastRequest uint64
 }
 
-// PeerRead identifies another node's request for a read index.
+// PeerRead identifies a node's request for a read index.
 type PeerRead struct {
 	// From is the node that sent the request.
 	From protocols.NodeID
@@ -54,11 +54,13 @@ func (r *read) confirm(index uint64) {
 	}
 }
 
+// querier is the part of a protocols.StateMachine that tells reads from other commands.
+type querier interface {
+	Query(protocols.Command) (result protocols.Result, isRead bool)
+}
+
 // OnRequested records the step's event if it is a client's request that machine answers as a read.
-func (r *Reads) OnRequested(s *Step, machine interface {
-	Query(protocols.Command) (protocols.Result, bool)
-},
-) {
+func (r *Reads) OnRequested(s *Step, machine querier) {
 	if e, ok := s.Event.(protocols.Requested); ok && e.Client != 0 && !s.Withheld {
 		if _, isRead := machine.Query(e.Command); isRead {
 			r.pending = slices.DeleteFunc(r.pending, func(p read) bool { return p.client == e.Client && p.request < e.Request })
@@ -83,6 +85,14 @@ func (r *Reads) add(added read) {
 // OnIndexRequested records that this node has sent the request for a read index with the given number.
 func (r *Reads) OnIndexRequested(number uint64) { r.lastRequest = max(r.lastRequest, number) }
 
+// CheckIndexRequest is like OnIndexRequested for a request whose ID includes the node's incarnation.
+// It also checks that the disk has that incarnation, so that the node cannot use the ID again after a
+// crash. onDisk is the durable incarnation.
+func (r *Reads) CheckIndexRequest(s *Step, request PeerRead, onDisk uint64) {
+	Require(s, ReadQuorum, onDisk >= request.Incarnation, "steprule.read.incarnation", request.Incarnation, onDisk)
+	r.OnIndexRequested(request.Number)
+}
+
 // OnIndexReceived records the leader's reply to the request with the given number. The caller must
 // leave out replies to earlier incarnations.
 func (r *Reads) OnIndexReceived(number, index uint64) {
@@ -104,8 +114,8 @@ func (r *Reads) OnClientIndex(client protocols.ClientID, request, index uint64) 
 
 // Confirm marks the reads that a leader may answer. round is the last round of heartbeats that it
 // sent before this step, and commit the lowest read index that it may give to a new read.
-// isConfirmed gets these two values as of a read's arrival. It reports whether a quorum has answered
-// a later round, or the leader holds a lease.
+// isConfirmed is called with the values that these two had when a read arrived. It reports whether a
+// quorum has answered a later round, or the leader holds a lease.
 func (r *Reads) Confirm(round, commit uint64, isConfirmed func(round, commit uint64) bool) {
 	for i := range r.pending {
 		p := &r.pending[i]

@@ -176,6 +176,15 @@ type Boot struct {
 	Previous Observable
 }
 
+// PreviousNode returns Boot.Previous as a node of type N. It reports false if the step is not a
+// start, or if the state before the crash is not known.
+func PreviousNode[N Observable](s *Step) (previous N, ok bool) {
+	if s.Boot != nil {
+		previous, ok = s.Boot.Previous.(N)
+	}
+	return previous, ok
+}
+
 // Violation is a broken requirement.
 type Violation struct {
 	// Rule is the rule to which the requirement belongs.
@@ -190,8 +199,9 @@ func (s *Step) Violate(rule Rule, detail i18n.Message) {
 }
 
 // Require records that the step exercises a rule, and that it breaks the rule unless ok is true.
-// The violation is described by the message with the given ID, whose arguments are Actual and
-// Expected. Require allocates nothing if ok is true.
+// The violation is described by the message with the given ID. Its arguments are called Actual and
+// Expected whatever they mean, and callers pass 0 for an argument that the message does not use.
+// Require allocates nothing if ok is true.
 func Require[A, E any](s *Step, rule Rule, ok bool, messageID string, actual A, expected E) {
 	s.Exercised[rule]++
 	if !ok {
@@ -220,6 +230,12 @@ func RequireWritten[T comparable](s *Step, field string, inMemory, onDisk T) {
 	RequireField(s, Recovery, inMemory == onDisk, "steprule.not-written", field, inMemory, onDisk)
 }
 
+// RequireNothingDeferred checks the rule CommitProgress for a node whose writes are all durable.
+// deferred is the number of its messages that still wait for the disk.
+func RequireNothingDeferred(s *Step, deferred int) {
+	Require(s, CommitProgress, deferred == 0, "steprule.progress.deferred", deferred, 0)
+}
+
 // RequireMonotonic checks the rule Monotonic for one field of a running node. ok says whether the
 // step may change the field from before to after.
 func RequireMonotonic[T any](s *Step, ok bool, field string, after, before T) {
@@ -237,6 +253,20 @@ func RequireUnchanged[T comparable](s *Step, field string, after, before T) {
 func (s *Step) Received() (protocols.NodeID, protocols.Message) {
 	e, _ := s.Event.(protocols.Received)
 	return e.From, e.Message
+}
+
+// ShouldCheckDisk reports whether the node's memory should be compared with its disk after the step.
+// That is so if all writes are durable, and either an fsync has just completed or the step has
+// changed state that belongs on disk, which hasChanged says.
+func (s *Step) ShouldCheckDisk(hasChanged bool) bool {
+	_, isPersisted := s.Event.(protocols.Persisted)
+	return s.Synced && (isPersisted || hasChanged)
+}
+
+// HandlesTimer reports whether the step's event is the given timer, and has reached the node.
+func (s *Step) HandlesTimer(timer protocols.Timer) bool {
+	fired, ok := s.Event.(protocols.TimerFired)
+	return ok && fired.Timer == timer && !s.Withheld
 }
 
 // HasNote reports whether the node emitted a note of the given kind in the step.

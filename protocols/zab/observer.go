@@ -184,7 +184,7 @@ func checkRecovery(s *steprule.Step, n *Node) {
 			last = max(last, transaction.Zxid)
 		}
 	}
-	if previous, ok := s.Boot.Previous.(*Node); ok && !previous.Halted {
+	if previous, ok := steprule.PreviousNode[*Node](s); ok && !previous.Halted {
 		meta = Meta{AcceptedEpoch: previous.AcceptedEpoch, CurrentEpoch: previous.CurrentEpoch, Incarnation: previous.Incarnation, LastZxidBeforeDamage: previous.LastZxidBeforeDamage}
 		if last = previous.History.Last(); isIntact {
 			version := max(n.ActiveConfig.Configuration.Version, n.PendingConfig.Configuration.Version)
@@ -259,7 +259,7 @@ func (o *observer) checkMonotonic(s *steprule.Step, n *Node, after *observedStat
 	if b.isLeading && after.last != b.last {
 		steprule.RequireMonotonic(s, after.last > b.last, "History.Last", after.last, b.last)
 	}
-	if _, isPersisted := s.Event.(protocols.Persisted); s.Synced && (changed || isPersisted) {
+	if s.ShouldCheckDisk(changed) {
 		meta, _ := s.Durable().Meta.(Meta)
 		steprule.RequireWritten(s, "AcceptedEpoch", uint64(n.AcceptedEpoch), uint64(meta.AcceptedEpoch))
 		steprule.RequireWritten(s, "CurrentEpoch", uint64(n.CurrentEpoch), uint64(meta.CurrentEpoch))
@@ -292,7 +292,8 @@ func (o *observer) checkCommit(s *steprule.Step, n *Node, after *observedState) 
 		ok := isStored(&after.active, after.committed) && (after.active.Version == b.active.Version || isStored(&b.active, after.active.Version))
 		steprule.Require(s, steprule.CommitQuorum, ok, "steprule.commit.no-quorum", after.committed, uint64(o.epoch))
 	}
-	if e, ok := s.Event.(protocols.TimerFired); ok && e.Timer.Name == timerTick && after.isLeading && !s.Withheld {
+	if s.HandlesTimer(protocols.Timer{Name: timerTick}) && after.isLeading {
+		// This relies on the node's own count of the ACKs. The refinement check counts them independently.
 		next := max(after.committed, makeZxid(o.epoch, 0)) + 1
 		steprule.Require(s, steprule.CommitProgress, !n.hasAckQuorum(next), "steprule.progress.commit", after.committed, next)
 		if own := n.Leading.Learners[n.Position].Acked; s.Synced && after.last >= next {

@@ -32,10 +32,8 @@ func (*Node) NewObserver() steprule.Observer { return &observer{} }
 // Observe checks one step of the node.
 func (o *observer) Observe(s *steprule.Step) {
 	n := s.Node.(*Node)
-	if s.Boot != nil {
-		if previous, ok := s.Boot.Previous.(*Node); ok && n.CheckRecovery(s, &previous.Site) {
-			checkRecovery(s, n, previous)
-		}
+	if previous, ok := steprule.PreviousNode[*Node](s); ok && n.CheckRecovery(s, &previous.Site) {
+		checkRecovery(s, n, previous)
 	}
 	o.acceptors.BeginStep()
 	for i := range n.Acceptors {
@@ -72,11 +70,6 @@ func (o *observer) Observe(s *steprule.Step) {
 	})
 }
 
-// transactionOf returns the transaction of an instance of Paxos. It is the inverse of instanceSlot.
-func transactionOf(slot uint64) resource.ID {
-	return resource.NewID(protocols.NodeID(slot>>52), slot%(1<<40))
-}
-
 // checkChosen checks that F+1 acceptors, counting this node if it is one, have accepted the values
 // that the node takes to be chosen.
 func (o *observer) checkChosen(s *steprule.Step, n *Node, id resource.ID, ballot Ballot) {
@@ -102,10 +95,12 @@ func checkRecovery(s *steprule.Step, n, previous *Node) {
 	for _, branch := range n.Store.PreparedBranches() {
 		txnmanager.RequireRecoveredTransaction(s, n.Processes.Find(branch.Transaction) != nil, branch.Transaction)
 	}
+	if len(previous.Journal.Unforced) > 0 { // The record that raised a floor may be among the lost ones.
+		return
+	}
 	for _, floor := range previous.Floors {
-		if ballot := n.floorBallot(resource.NewID(floor.Coordinator, floor.MaxSeq)); len(previous.Journal.Unforced) == 0 {
-			steprule.RequireRecovered(s, ballot >= floor.Ballot, "Floors.Ballot", ballot, floor.Ballot)
-		}
+		ballot := n.floorBallot(resource.NewID(floor.Coordinator, floor.MaxSeq))
+		steprule.RequireRecovered(s, ballot >= floor.Ballot, "Floors.Ballot", ballot, floor.Ballot)
 	}
 }
 

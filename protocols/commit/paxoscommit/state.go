@@ -114,6 +114,11 @@ func instanceSlot(id resource.ID, manager protocols.NodeID) uint64 {
 	return uint64(id.Coordinator())<<52 | uint64(manager)<<40 | id.Seq()
 }
 
+// transactionOf returns the transaction of an instance of Paxos. It is the inverse of instanceSlot.
+func transactionOf(slot uint64) resource.ID {
+	return resource.NewID(protocols.NodeID(slot>>52), slot%(1<<40))
+}
+
 // StatePrepared is the state of a resource manager (a participant that writes) whose prepared
 // record is durable or being written to disk.
 const StatePrepared txnmanager.State = "prepared"

@@ -18,10 +18,8 @@ func (*Node) NewObserver() steprule.Observer { return &observer{} }
 // Observe checks one step of the node.
 func (o *observer) Observe(s *steprule.Step) {
 	n := s.Node.(*Node)
-	if s.Boot != nil {
-		if previous, ok := s.Boot.Previous.(*Node); ok && n.CheckRecovery(s, &previous.Site) {
-			checkRecovery(s, n, previous)
-		}
+	if previous, ok := steprule.PreviousNode[*Node](s); ok && n.CheckRecovery(s, &previous.Site) {
+		checkRecovery(s, n, previous)
 	}
 	o.processes.BeginStep()
 	for i := range n.Processes {

@@ -18,10 +18,8 @@ func (*Node) NewObserver() steprule.Observer { return observer{} }
 // Observe checks what a node knows after a restart, and that a coordinator decides on the last vote.
 func (observer) Observe(s *steprule.Step) {
 	n := s.Node.(*Node)
-	if s.Boot != nil {
-		if previous, ok := s.Boot.Previous.(*Node); ok && n.CheckRecovery(s, &previous.Site) {
-			checkRecovery(s, n, previous)
-		}
+	if previous, ok := steprule.PreviousNode[*Node](s); ok && n.CheckRecovery(s, &previous.Site) {
+		checkRecovery(s, n, previous)
 	}
 	_, message := s.Received()
 	if m, ok := message.(Vote); ok {
