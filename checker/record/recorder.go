@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
+	"quorumlab/checker/verdict"
 	"quorumlab/checker/zkmodel"
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -181,8 +182,10 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	if r.truth != nil {
 		r.truth.observe(w, step)
 	}
-	if step.Fault != nil && step.Fault.Unnoticed {
-		r.refinement = nil // The specification does not describe a node that forgets without knowing it.
+	// The specification does not describe a node that forgets without knowing it. An earlier
+	// deviation still counts.
+	if step.Fault != nil && step.Fault.Unnoticed && r.refinement != nil && r.refinement.Verdict().Status != verdict.Violated {
+		r.refinement = nil
 	}
 	if r.refinement != nil {
 		r.refinement.Observe(w, step)

@@ -11,11 +11,11 @@
 // Every action of the specification, except those of the leader oracle, belongs to one server: it
 // reads and writes that server's variables, takes the first message from a channel, and appends
 // messages to other channels. The mapping is therefore done for each server separately. A [Server]
-// holds the variables. It sees a node's events and effects but never its memory, so a bug in the
-// node cannot mislead it. (In the simulator, the memory must then agree with it: memory.go.)
-// The effects of each step must correspond to a sequence of enabled actions;
-// anything else is a deviation. Channels need no mapping, because links are FIFO. A message of the
-// specification is in flight from the sender's action until the receiver's action.
+// holds the variables. It derives them from a node's events and effects, never from its memory, so a
+// bug in the node cannot mislead it. The effects of each step must correspond to a sequence of
+// enabled actions; anything else is a deviation. In the simulator, so is a difference between the
+// node's memory and those variables (memory.go). Channels need no mapping, because links are FIFO. A
+// message of the specification is in flight from the sender's action until the receiver's action.
 //
 // # Variables
 //
@@ -95,6 +95,7 @@
 //     linearizability instead.
 //   - Only the zxid and the configuration of a snapshot are checked. The invariant "snapshot"
 //     checks its contents.
+//   - Nothing is checked after a disk has been rolled back without its node's knowledge.
 //   - Liveness is ignored, except that a node must complete each action in one step, and must not
 //     reject its leader's messages (progress.go).
 //

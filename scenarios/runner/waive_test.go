@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -9,6 +10,8 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
+	"quorumlab/checker/refine"
+	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
@@ -123,5 +126,50 @@ func TestSectionsOfExpectHideOnlyWhatTheyReplace(t *testing.T) {
 	_, scenario = parseExpecting(t, strings.ReplaceAll(text, "\n\t\t", " "), "expect.all={linearizable: holds}")
 	if e := scenario.Runs[0].Expect; e.Properties[property.Linearizable] != spec.Holds {
 		t.Errorf("the run's own section hides --set: %+v", e)
+	}
+}
+
+// Progress is no longer expected only if the drawn parameters give it up, and the written ones do not.
+func TestDrawnParametersMayGiveUpProgress(t *testing.T) {
+	lab, scenario := parseExpecting(t, "{name: drawn, protocol: paxos, liveness: {within: 5s}}")
+	protocol, _ := lab.ProtocolOf(&scenario.Runs[0])
+	for _, test := range []struct {
+		written, drawn  string
+		expectsProgress bool
+	}{
+		{"", "backoff=off", false},
+		{"", "batch=1", true},
+		{"backoff=off", "backoff=off batch=1", true},
+	} {
+		run := scenario.Runs[0]
+		run.Parameters = protocols.ParseSettings(test.drawn)
+		waiveUnderDrawnParameters(&run, protocol, protocols.ParseSettings(test.written))
+		if (run.Liveness > 0) != test.expectsProgress || (len(run.Unchecked) == 0) != test.expectsProgress {
+			t.Errorf("%q drawn for %q: liveness is %v, and %v is unchecked", test.drawn, test.written, run.Liveness, run.Unchecked)
+		}
+	}
+}
+
+// A Maelstrom program's partitions only drop messages. A program with streams also gets held ones.
+func TestOnlyProgramsWithStreamsGetHeldMessages(t *testing.T) {
+	isHold := func(e spec.Entry) bool { return e.Action.Kind() == spec.FaultHold }
+	for _, hasStreams := range []bool{false, true} {
+		lab, scenario := parseExpecting(t, fmt.Sprintf("{name: held, protocol: {program: node.wasm, streams: %t}, swarm: {faults: [partition]}}", hasStreams))
+		hasHold := false
+		for seed := range uint64(20) {
+			hasHold = hasHold || slices.ContainsFunc(lab.Swarm(scenario.Runs[0], seed).Timeline, isHold)
+		}
+		if hasHold != hasStreams {
+			t.Errorf("with streams: %t, holding messages is %t", hasStreams, hasHold)
+		}
+	}
+}
+
+// An unnoticed rollback ends the refinement check, but does not erase a deviation that came before it.
+func TestRollbackKeepsAnEarlierDeviation(t *testing.T) {
+	text := scenarioHead("zab", 3) + "workload: {random: {rate: 5/s, until: 3s}}, timeline: [{at: 4s, disk: n1, older: 1s, unnoticed: true}]}"
+	result := runScenario(t, text, Options{Seed: 1, Refine: true, SkipHash: true, Mutant: "zab-ack-before-durable"})
+	if v := findVerdict(t, result, refine.Property, ""); !v.Fails() {
+		t.Errorf("the refinement check %s", v.Status)
 	}
 }
