@@ -6,7 +6,9 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
 )
 
@@ -82,6 +84,47 @@ func TestTransferReplaces(t *testing.T) {
 	for _, move.Swapped = range []bool{true, false} {
 		if last := record.IndexWrites(history.History{write, move}).IsLast(&write); last == move.Swapped {
 			t.Errorf("swapped %v: the write is the last: %v", move.Swapped, last)
+		}
+	}
+}
+
+// newReplicatedRecording returns a recording with one write, in which the first nodes are up and hold
+// the given values.
+func newReplicatedRecording(t *testing.T, values ...string) *Recording {
+	t.Helper()
+	r := newRecording(t, nil, history.History{newOperation("A", history.Write, 1000, 1, history.OK)})
+	voters := []protocols.NodeID{1, 2, 3}
+	r.Membership = record.Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}}
+	var err error
+	if r.World.Setup().Codec, err = codec.NewCodec(kv.Types()); err != nil {
+		t.Fatal(err)
+	}
+	for i, value := range values {
+		store := kv.NewKV()
+		store.Values["k"] = value
+		r.World.Nodes[i].Up, r.World.Nodes[i].Node = true, idleReplica{store}
+	}
+	return r
+}
+
+// Replicas of a log may differ at the end if no leader can be elected, or if applications still write.
+func TestReplicasMayLag(t *testing.T) {
+	for _, test := range []struct {
+		name   string
+		change func(*Recording)
+		want   verdict.Status
+		reason string
+	}{
+		{"nothing excuses it", func(*Recording) {}, verdict.Violated, "check.convergence.states-differ"},
+		{"no quorum", func(r *Recording) { r.Membership.Possible = [][]protocols.NodeID{{2, 3}} }, verdict.Unknown, "check.termination.no-quorum"},
+		{"late write of an application", func(r *Recording) { r.HasApplications, r.LastDelivery = true, 10*time.Second }, verdict.Unknown, "check.convergence.late-delivery"},
+		{"early write of an application", func(r *Recording) { r.HasApplications, r.LastDelivery = true, 8*time.Second }, verdict.Violated, "check.convergence.states-differ"},
+		{"late delivery without applications", func(r *Recording) { r.LastDelivery = 10 * time.Second }, verdict.Violated, "check.convergence.states-differ"},
+	} {
+		c := &runChecker{run: newReplicatedRecording(t, "v", "old")}
+		test.change(c.run)
+		if status, detail := c.convergence(); status != test.want || !detail.Has(test.reason) {
+			t.Errorf("%s: convergence is %s (%s), want %s (%s)", test.name, status, detail.ID, test.want, test.reason)
 		}
 	}
 }

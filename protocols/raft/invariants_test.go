@@ -45,3 +45,24 @@ func TestInvariantsCanFail(t *testing.T) {
 		}
 	}
 }
+
+// A reply that grants a vote needs that vote on disk. A refusal needs only the term, even if the same
+// fsync has made a later vote durable.
+func TestVoteClaimsOnlyWhatItReports(t *testing.T) {
+	voted := Server{Node: 2}
+	disk := protocols.Disk{Meta: Meta{Term: 5, VotedFor: voted}}
+	for _, test := range []struct {
+		vote      Vote
+		isDurable bool
+	}{
+		{Vote{Term: 5, For: voted}, true},
+		{Vote{Term: 5}, true},
+		{Vote{Term: 4, For: Server{Node: 3}}, true},
+		{Vote{Term: 5, For: Server{Node: 3}}, false},
+		{Vote{Term: 6}, false},
+	} {
+		if got := test.vote.CheckDurable(disk).IsZero(); got != test.isDurable {
+			t.Errorf("%+v: durable is %t", test.vote, got)
+		}
+	}
+}

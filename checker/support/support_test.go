@@ -1,0 +1,26 @@
+package support
+
+import (
+	"testing"
+
+	"quorumlab/checker/property"
+	"quorumlab/protocols/catalog"
+)
+
+func TestWhereAPropertyIsChecked(t *testing.T) {
+	for _, test := range []struct {
+		name                      string
+		modelChecker, realCluster bool
+	}{
+		{"prefix", true, true},
+		{"commit-quorum", false, false}, // This is a step rule.
+		{property.Stability, false, false},
+		{property.SessionExpiry, false, false},
+		{property.ZooKeeperModel, false, false},
+	} {
+		why := WhyUnchecked(catalog.All(), test.name)
+		if !why.Simulator.IsZero() || why.ModelChecker.IsZero() != test.modelChecker || why.RealCluster.IsZero() != test.realCluster {
+			t.Errorf("%s: found the reasons %+v", test.name, why)
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package checker
+
+import (
+	"testing"
+	"time"
+
+	"quorumlab/checker/record"
+	"quorumlab/checker/verdict"
+	"quorumlab/sim"
+)
+
+// A node must repair its disk within the time limit. It is excused if it had done so, and only late
+// in that time counts as unrepaired again.
+func TestRepairIsDueUnlessTheNodeRelapsesLate(t *testing.T) {
+	for _, test := range []struct {
+		name string
+		loss record.DiskLoss
+		want verdict.Status
+	}{
+		{"repaired in time", record.DiskLoss{Node: 3, RepairedAt: 9 * time.Second}, verdict.Holds},
+		{"never repaired", record.DiskLoss{Node: 3, RepairedAt: sim.Forever}, verdict.Violated},
+		{"early relapse", record.DiskLoss{Node: 3, RepairedAt: sim.Forever, RelapsedAt: 4 * time.Second}, verdict.Violated},
+		{"late relapse", record.DiskLoss{Node: 3, RepairedAt: sim.Forever, RelapsedAt: 6 * time.Second}, verdict.Holds},
+	} {
+		c := &runChecker{run: newReplicatedRecording(t, "v", "v", "v"), expect: &Expectations{Liveness: 10 * time.Second}}
+		c.run.Health.DiskLosses = []record.DiskLoss{test.loss}
+		if status, detail := c.termination(); status != test.want {
+			t.Errorf("%s: termination is %s (%s), want %s", test.name, status, detail.ID, test.want)
+		}
+	}
+}
