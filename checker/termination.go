@@ -27,7 +27,8 @@ func (c *runChecker) termination() (verdict.Status, i18n.Message) {
 	quorum := c.requiredNodes(from)
 	progress := c.observeProgress(from, quorum)
 	unrepaired := slices.IndexFunc(quorum, func(id protocols.NodeID) bool {
-		// Applications may go on changing the membership, so a late relapse is no failure to repair.
+		// A repaired node briefly counts as unrepaired whenever it is added to the members again, which
+		// applications may do until the end. That is excused in the second half of the time limit.
 		return slices.ContainsFunc(health.DiskLosses, func(l record.DiskLoss) bool {
 			return l.Node == id && l.RepairedAt > due && l.RelapsedAt < from+c.expect.Liveness/2
 		})

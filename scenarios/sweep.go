@@ -78,8 +78,8 @@ func MergeSweepReports(shards []*SweepReport) (*SweepReport, error) { return swe
 type ShrinkResult = sweep.ShrinkResult
 
 // Shrink minimizes a failure by removing faults and operations, and by shortening the run. The
-// result may have another seed. If progress is not nil, it is called with status lines. Shrink returns an error if the failure does
-// not reproduce or ctx ends.
+// result may have another seed. If progress is not nil, it is called with status lines. Shrink
+// returns an error if the failure does not reproduce or ctx ends.
 func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
 	return sweep.Shrink(ctx, l.Runner, failure, progress)
 }

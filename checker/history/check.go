@@ -110,7 +110,7 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	for _, steps := range [...]int{total.limit / firstPassDivisor, total.limit} {
 		var undecided []History
 		for _, part := range pending {
-			switch checkObject(part, total.withLimit(max(steps, 1)), options.LikelyOrder...) {
+			switch checkObject(part, total.withLimit(max(steps, 1)), options.LikelyOrder) {
 			case verdict.Holds:
 			case verdict.Violated:
 				offender, counterexample := findCounterexample(part, total)
@@ -140,8 +140,8 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 
 // checkObject checks whether the operations on one object (a key, or keys that bank transfers
 // connect) are linearizable. It returns Unknown if the budget of search steps runs out first.
-// likelyOrder is Options.LikelyOrder.
-func checkObject(ops History, b *budget, likelyOrder ...int) verdict.Status {
+// likelyOrder is a hint as in Options.LikelyOrder, and may be nil.
+func checkObject(ops History, b *budget, likelyOrder []int) verdict.Status {
 	if b.exhausted() {
 		return verdict.Unknown
 	}

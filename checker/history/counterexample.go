@@ -29,7 +29,7 @@ func findCounterexample(ops History, b *budget) (Operation, History) {
 	// A longer prefix only has more constraints, so binary search finds the shortest prefix that is
 	// not linearizable. The longest prefix is the full history.
 	at, _ := slices.BinarySearchFunc(returned[:len(returned)-1], true, func(op Operation, _ bool) int {
-		if checkObject(prefixUntil(ops, op), b.withLimit(b.limit)) == verdict.Violated {
+		if checkObject(prefixUntil(ops, op), b.withLimit(b.limit), nil) == verdict.Violated {
 			return 0
 		}
 		return -1
@@ -153,7 +153,7 @@ func removeGroups(ops History, offenderID int, groups [][]int, b *budget) Histor
 		for from := 0; from < len(groups); {
 			to := min(from+size, len(groups))
 			rest := withoutGroups(ops, groups[from:to], offenderID)
-			if len(rest) < len(ops) && isSoundReduction(ops, rest) && checkObject(rest, b.withLimit(b.limit)) == verdict.Violated {
+			if len(rest) < len(ops) && isSoundReduction(ops, rest) && checkObject(rest, b.withLimit(b.limit), nil) == verdict.Violated {
 				ops = rest
 				groups = slices.Delete(groups, from, to)
 				continue

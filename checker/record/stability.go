@@ -17,7 +17,7 @@ import (
 type stabilityChecker struct {
 	faults *FaultTracker
 	// until is the time at which the check for a stable leader ends: that of the first planned
-	// fault or leadership transfer.
+	// fault, leadership transfer or membership change.
 	until time.Duration
 	// leader is the node that all servers follow, or 0 while the cluster starts.
 	leader protocols.NodeID
@@ -73,7 +73,9 @@ func (c *stabilityChecker) mayHearElection(w *sim.World, step *sim.Step) bool {
 // lost its session, although there has been no fault.
 func (c *stabilityChecker) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	switch {
-	case note.Kind == protocols.TransferringLeadership, note.Kind == protocols.MembershipChanged && note.Term != 0: // A client may remove the leader.
+	// A change of the members, which a ZooKeeper client can request, may remove the leader. Zab and
+	// Paxos report their initial members with Term 0.
+	case note.Kind == protocols.TransferringLeadership, note.Kind == protocols.MembershipChanged && note.Term != 0:
 		c.until = min(c.until, step.Time)
 	case c.leader == 0 || !c.shouldCheck(step):
 	case note.Kind == zookeeper.Suspended:

@@ -60,9 +60,9 @@ type treePosition struct {
 	at *recordedStep
 }
 
-// step returns the record of how the external program responds to an event and an input. previous is the record of
-// the preceding input, which identifies the program's state. The program is run only if this
-// response has not been recorded before.
+// step returns the record of how the external program responds to an event and an input. previous
+// is the record of the preceding input, which identifies the program's state. The program is run
+// only if this response has not been recorded before.
 func (t *inputTree) step(previous *recordedStep, event machineEvent, input Input) *recordedStep {
 	for _, known := range previous.children {
 		if known.input == input && known.event.key() == event.key() {

@@ -241,7 +241,7 @@ func (n *Node) finishWrites(out *protocols.Effects) {
 
 // finishWriteInFullLog answers the client of w, which still waits although the last slot is chosen.
 // w may be in a slot that this node knows only from a snapshot, so it is refused only if the sessions
-// show that it was not executed.
+// show that it was not executed. If they cannot tell, the client gets no answer.
 func (n *Node) finishWriteInFullLog(w *PendingWrite, out *protocols.Effects) {
 	_, change := w.Command.(protocols.Reconfigure)
 	switch result, answered, obsolete := n.Sessions.CachedResult(w.Client, w.Request); {

@@ -37,7 +37,7 @@ func sweepValues(replicator protocols.Protocol) map[string]string {
 		"counterMax": "300 4294967295",
 		// A tree is large, and must arrive before the next snapshot replaces it.
 		"part": "2000 65536",
-		// Without these, the service has the guarantees that the function guarantees returns.
+		// With other values, primary-backup may lose acknowledged writes, and the log of Paxos fills up.
 		"replication": "sync", "wait": "all", "slots": "0",
 	})
 	return values

@@ -122,8 +122,8 @@ func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *p
 }
 
 // onOwnReply handles the wrapped consensus node's reply to a request that the server made for
-// itself. Such a request changes or publishes the membership, deletes empty containers and expired znodes, or
-// checks that the leader has a quorum.
+// itself. Such a request changes or publishes the membership, deletes empty containers and expired
+// znodes, or checks that the leader has a quorum.
 func (s *Server) onOwnReply(reply protocols.Reply) {
 	switch reply.Request {
 	case s.Reconfig.Request:

@@ -35,7 +35,8 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	n.participant().Execute(m.Request, out)
 }
 
-// reader is the node as a participant that only reads in a transaction.
+// reader is the node as a participant that only reads in a transaction. It replaces Node.Refuse for
+// a Prepare that is refused before the node has a Process, which would say that it only reads.
 type reader struct{ *Node }
 
 // Refuse answers NO without deciding anything. A reader does not log its vote, so after a restart a
