@@ -49,8 +49,34 @@ type orphanSession struct {
 	clientSession
 	client    protocols.NodeID
 	crashedAt time.Duration
+	// attachment is the number of the session's latest connection that any server has known of.
+	attachment uint64
 	// deadline is when the session must have ended at every server.
 	deadline time.Duration
+}
+
+// restartTimeout sets the deadline of a session that has last been renewed at the given time.
+func (o *orphanSession) restartTimeout(w *sim.World, now time.Duration) {
+	o.deadline = now + o.timeout*4/3 + expiryTicks*w.Setup().Tick + expiryCommitTime
+}
+
+// followReopening restarts the timeout if the given server is the first to have moved the session to
+// a new connection. A request to do so that the client sent before its crash may wait in a server's
+// queue for a long time, and renews the session when it is committed.
+func (o *orphanSession) followReopening(w *sim.World, server protocols.NodeID, now time.Duration) {
+	if session, open := sessionAt(w, server, o.id); open && session.Attachment > o.attachment {
+		o.attachment, o.timeout = session.Attachment, time.Duration(session.Timeout)*time.Millisecond
+		o.restartTimeout(w, now)
+	}
+}
+
+// sessionAt returns the session with the given ID at a node, and reports whether the node is a
+// running server that has this session.
+func sessionAt(w *sim.World, node protocols.NodeID, id int64) (session tree.Session, open bool) {
+	if server, is := protocols.As[*zookeeper.Server](w.Nodes[node-1].Node); is {
+		session, open = server.StateMachine().(*tree.Tree).Sessions[id]
+	}
+	return session, open
 }
 
 // observeNote records the ID and the timeout of a session when its client connects.
@@ -69,8 +95,15 @@ func (c *expiryChecker) observe(w *sim.World, step *sim.Step) {
 	}
 	if session, connected := c.sessions[step.Stopped]; connected {
 		delete(c.sessions, step.Stopped)
-		deadline := step.Time + session.timeout*4/3 + expiryTicks*w.Setup().Tick + expiryCommitTime
-		c.orphans = append(c.orphans, orphanSession{clientSession: session, client: step.Stopped, crashedAt: step.Time, deadline: deadline})
+		orphan := orphanSession{clientSession: session, client: step.Stopped, crashedAt: step.Time}
+		orphan.restartTimeout(w, step.Time)
+		for server := range protocols.NodeID(w.Setup().Servers()) {
+			orphan.followReopening(w, server+1, step.Time)
+		}
+		c.orphans = append(c.orphans, orphan)
+	}
+	for i := 0; i < len(c.orphans) && step.Node != 0; i++ {
+		c.orphans[i].followReopening(w, step.Node, step.Time)
 	}
 	c.orphans = slices.DeleteFunc(c.orphans, func(orphan orphanSession) bool {
 		if step.Time < orphan.deadline {
@@ -90,8 +123,7 @@ func (c *expiryChecker) check(w *sim.World, step *sim.Step, orphan orphanSession
 		return
 	}
 	for _, machine := range w.Nodes[:servers] {
-		server, _ := protocols.As[*zookeeper.Server](machine.Node)
-		if _, open := server.StateMachine().(*tree.Tree).Sessions[orphan.id]; open {
+		if _, open := sessionAt(w, machine.ID, orphan.id); open {
 			c.violation = i18n.New("check.session-expiry.late", "Client", w.Setup().Name(orphan.client), "CrashedAt", orphan.crashedAt,
 				"Server", w.Setup().Name(machine.ID), "Timeout", orphan.timeout, "At", step.Time)
 			c.step = step.Number
