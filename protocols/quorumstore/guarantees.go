@@ -35,7 +35,19 @@ func guarantees(config protocols.Config) (g protocols.Guarantees) {
 	if s.SyncEvery == 0 {
 		g.Waived = append(g.Waived, "convergence")
 	}
+	if nodes := len(config.Voters()); s.Sloppy && s.N < nodes && s.Timeout < sloppyWriteTicks(s.HandoffAfter, (nodes-1)/2) {
+		g.Waived = append(g.Waived, "termination")
+	}
 	return g
+}
+
+// sloppyWriteTicks returns the timeout that lets a write reach a sloppy quorum although the given number
+// of nodes have failed, including an owner. After handoffAfter ticks the coordinator fetches from the
+// fallback nodes, and at a later tick it sends them hints. Each of these phases may take two ticks,
+// and each failed fallback node may be tried twice.
+func sloppyWriteTicks(handoffAfter uint64, failed int) uint64 {
+	const phaseTicks = 2
+	return handoffAfter + 2*phaseTicks + 1 + 2*uint64(max(0, failed-1))
 }
 
 // messages returns a value of each type of message.

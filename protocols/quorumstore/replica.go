@@ -217,18 +217,38 @@ func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	if o == nil || o.Ticks < n.Settings.HandoffAfter || len(o.PreferenceList) == n.Settings.N {
 		return
 	}
-	fallbacks := o.PreferenceList[n.Settings.N:]
+	fallbacks, hints := o.PreferenceList[n.Settings.N:], o.Hinted
+	if n.Settings.Sloppy && !o.Replied {
+		fallbacks, hints = spreadHints(fallbacks, hints)
+	}
 	key, versions, turn := o.Command.Key, o.Versions, int(o.Ticks-n.Settings.HandoffAfter)
 	var missing []protocols.NodeID
 	for _, owner := range o.PreferenceList[:n.Settings.N] {
 		kept := func(h HintLocation) bool { return h.Owner == owner }
-		if !slices.Contains(o.Stored, owner) && !slices.ContainsFunc(o.Hinted, kept) {
+		if !slices.Contains(o.Stored, owner) && !slices.ContainsFunc(hints, kept) {
 			missing = append(missing, owner)
 		}
 	}
 	for i, owner := range missing {
 		n.sendStore(fallbacks[(i+turn)%len(fallbacks)], number, key, versions, owner, out)
 	}
+}
+
+// spreadHints returns the fallback nodes that hold none of the hints, and the first hint of each other
+// node. A node counts once towards a sloppy quorum, so a second hint on it must be stored elsewhere
+// too. If every fallback node holds a hint, spreadHints returns its arguments.
+func spreadHints(fallbacks []protocols.NodeID, hints []HintLocation) (unused []protocols.NodeID, first []HintLocation) {
+	for _, node := range fallbacks {
+		if i := slices.IndexFunc(hints, func(h HintLocation) bool { return h.Node == node }); i >= 0 {
+			first = append(first, hints[i])
+		} else {
+			unused = append(unused, node)
+		}
+	}
+	if len(unused) == 0 {
+		return fallbacks, hints
+	}
+	return unused, first
 }
 
 // addHint schedules a hinted handoff. This node has durably stored the given versions of a key on
