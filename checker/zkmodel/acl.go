@@ -91,7 +91,7 @@ func isValidGrantee(identity tree.Identity) bool {
 	case "world":
 		return id == "anyone"
 	case "digest":
-		return strings.Count(id, ":") == 1 && !strings.HasSuffix(id, ":")
+		return strings.Count(strings.TrimRight(id, ":"), ":") == 1 // Java's String.split drops empty parts at the end.
 	case "ip":
 		_, _, ok := parseIPv4(id)
 		return ok

@@ -1,7 +1,7 @@
 // Package zkmodel checks the servers of the coordination service, in a simulated run, against a
-// sequential model of ZooKeeper. The model follows ZooKeeper's Programmer's Guide and the
-// differences that packages zookeeper and tree document. It uses those packages' types, and none of
-// their logic.
+// sequential model of ZooKeeper. The model follows ZooKeeper's Programmer's Guide, the
+// request processors and the DataTree of ZooKeeper 3.9.5, and the differences that packages
+// zookeeper and tree document. It uses those packages' types, and none of their logic.
 //
 // The model executes the log in the order in which it is committed, and keeps the state after each
 // zxid. No search is needed, and no outcome is unknown: a request whose client has gone either

@@ -1,11 +1,16 @@
 package zkmodel
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"quorumlab/protocols/zookeeper/tree"
 )
+
+// anyPrefix matches the prefixes for which GetEphemerals lists all of a session's znodes: those that
+// Java's String.trim turns into "" or "/".
+var anyPrefix = regexp.MustCompile(`^[\x00- ]*/?[\x00- ]*$`)
 
 // isRead reports whether an opcode only reads znodes or the session.
 func isRead(op tree.Op) bool {
@@ -25,7 +30,10 @@ func (s *state) read(client *session, o *tree.Operation) (result tree.Result) {
 			result.Identities = append(result.Identities, withoutHash(identity, ""))
 		}
 	case tree.GetEphemerals:
-		result.Children = slices.DeleteFunc(s.ephemerals(client.id), func(path string) bool { return !strings.HasPrefix(path, o.Path) })
+		result.Children = s.ephemerals(client.id)
+		if !anyPrefix.MatchString(o.Path) {
+			result.Children = slices.DeleteFunc(result.Children, func(path string) bool { return !strings.HasPrefix(path, o.Path) })
+		}
 	case tree.MultiRead:
 		for i := range o.Parts {
 			if op := o.Parts[i].Op; op != tree.GetData && op != tree.GetChildren {

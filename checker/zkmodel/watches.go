@@ -31,17 +31,10 @@ type watch struct {
 type watchSet struct {
 	watches []watch
 	// dueEvents holds the events that the server has yet to send, in order.
-	dueEvents []dueEvent
+	dueEvents []zookeeper.WatchEvent
 	// restoreEvents holds the events without a zxid that the server has sent since its last response.
 	// The response to a request that restores watches must follow, and account for them.
 	restoreEvents []zookeeper.WatchEvent
-}
-
-// dueEvent is a watch event that the model expects.
-type dueEvent struct {
-	zookeeper.WatchEvent
-	// isOptional is true if the client's permission to read the znode depends on when it is checked.
-	isOptional bool
 }
 
 // isWatchRequest reports whether an opcode adds, checks, removes or restores watches.
@@ -82,10 +75,8 @@ func (w *watchSet) watchAfterRead(r *zookeeper.Request, code tree.Code) {
 }
 
 // advance triggers a connection's watches for all changes up to the given zxid. A client gets one
-// event for a change however many of its watches fire, and none if it may not read the znode.
-//
-// A server checks that permission after it has applied a whole log entry, by when the client may
-// have logged in or lost its session. ZooKeeper, too, applies a login ahead of earlier requests.
+// event for a change however many of its watches fire, and none if it may not read the znode with
+// the identities that it has at that point of the log.
 func (c *Checker) advance(s *server, conn *connection, zxid int64) {
 	for ; conn.zxid < zxid && len(conn.watches) > 0; conn.zxid++ {
 		for _, change := range c.history[conn.zxid+1].changes {
@@ -94,13 +85,8 @@ func (c *Checker) advance(s *server, conn *connection, zxid int64) {
 				continue
 			}
 			conn.watches = slices.DeleteFunc(conn.watches, func(w watch) bool { return w.kind <= dataWatch && fires(w) })
-			mayRead := func(client *session) bool {
-				return permits(change.ACL, tree.Read, nil) || client != nil && permits(change.ACL, tree.Read, client.identities)
-			}
-			then, now := mayRead(c.clientAt(conn, conn.zxid)), mayRead(c.stateAt(s.zxid).session(conn.session))
-			if then || now {
-				event := zookeeper.WatchEvent{Zxid: conn.zxid + 1, Change: tree.Change{Kind: change.Kind, Path: change.Path}}
-				conn.dueEvents = append(conn.dueEvents, dueEvent{WatchEvent: event, isOptional: then != now})
+			if client := c.clientAt(conn, conn.zxid); client != nil && permits(change.ACL, tree.Read, client.identities) {
+				conn.dueEvents = append(conn.dueEvents, zookeeper.WatchEvent{Zxid: conn.zxid + 1, Change: tree.Change{Kind: change.Kind, Path: change.Path}})
 			}
 		}
 	}
@@ -120,29 +106,24 @@ func (c *Checker) checkWatchEvent(s *server, conn *connection, event zookeeper.W
 		return
 	}
 	c.advance(s, conn, min(event.Zxid, s.zxid))
-	at := slices.IndexFunc(conn.dueEvents, func(due dueEvent) bool { return isSameEvent(event, due.WatchEvent) })
+	at := slices.IndexFunc(conn.dueEvents, func(due zookeeper.WatchEvent) bool { return isSameEvent(event, due) })
 	if at < 0 {
 		c.violateExtraEvent(s, conn, event, event.Zxid)
 		return
 	}
-	c.checkOptional(s, conn, conn.dueEvents[:at])
+	if skipped := conn.dueEvents[0]; at > 0 {
+		c.violateMissingEvent(s, conn, skipped, skipped.Zxid)
+	}
 	conn.dueEvents = slices.Delete(conn.dueEvents, 0, at+1)
 }
 
 // checkEventsSent checks that a server has sent a connection all watch events up to the given zxid.
 func (c *Checker) checkEventsSent(s *server, conn *connection, zxid int64) {
 	c.advance(s, conn, zxid)
-	c.checkOptional(s, conn, conn.dueEvents)
-	conn.dueEvents = conn.dueEvents[:0]
-}
-
-// checkOptional checks that a server was allowed to leave out the given events.
-func (c *Checker) checkOptional(s *server, conn *connection, skipped []dueEvent) {
-	for _, due := range skipped {
-		if !due.isOptional {
-			c.violateMissingEvent(s, conn, due.WatchEvent, due.Zxid)
-		}
+	if len(conn.dueEvents) > 0 {
+		c.violateMissingEvent(s, conn, conn.dueEvents[0], conn.dueEvents[0].Zxid)
 	}
+	conn.dueEvents = conn.dueEvents[:0]
 }
 
 // violateExtraEvent reports a watch event that the model does not expect.

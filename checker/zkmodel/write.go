@@ -198,10 +198,12 @@ func (t *transaction) writeData(n znode, data string) tree.Stat {
 	return t.get(n.path).stat
 }
 
-// writeConfig publishes a list of servers. Its version is the zxid; that of the znode stays -1.
+// writeConfig publishes a list of servers. Its version is the zxid; that of the znode becomes -1.
 func (t *transaction) writeConfig(servers string) tree.Result {
 	data := fmt.Sprintf("%sversion=%x", servers, t.zxid)
-	return tree.Result{Data: data, Stat: t.writeData(*t.get(configPath), data)}
+	n := *t.get(configPath)
+	n.stat.Version, n.isNull = -1, false
+	return tree.Result{Data: data, Stat: t.writeData(n, data)}
 }
 
 // setACL executes a request to replace the ACL of a znode, which triggers no watch.

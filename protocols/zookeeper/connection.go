@@ -97,6 +97,7 @@ func (s *Server) finishConnect(client protocols.NodeID, outcome *tree.Outcome, o
 	out.Send(client, ConnectResponse{Secret: outcome.Secret, Timeout: r.Timeout, Session: r.Session, Password: r.Password})
 	s.Connections[client] = Connection{
 		Session: r.Session, Attachment: r.Attachment, Timeout: c.Timeout, ConnectedAt: c.ConnectedAt, LastHeard: c.LastHeard, Pending: c.Pending,
+		Identities: c.ConnectRequest.Identities,
 	}
 	put(&s.ConnectionBySession, r.Session, client)
 }
@@ -168,6 +169,9 @@ func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outco
 	}
 	request := c.Pending[0].Request.(Request)
 	c.Pending, c.Number = c.Pending[1:], max(c.Number, outcome.Number)
+	if request.Operation.Op == tree.Authenticate && outcome.Result.Code == tree.OK {
+		c.Identities, _ = tree.AddIdentities(c.Identities, request.Operation.Identities)
+	}
 	s.Connections[client] = c
 	s.respond(client, &c, &request, outcome.Zxid, outcome.Result, out)
 }
@@ -214,7 +218,7 @@ func (s *Server) respondToHeartbeats(client protocols.NodeID, c *Connection, out
 func (s *Server) respondLocally(client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
 	var result tree.Result
 	if isServerOp(request.Operation.Op) {
-		result = s.processWatchRequest(client, c, request, out)
+		result = s.processWatchRequest(client, request, out)
 	} else {
 		result = s.tree().Read(c.Session, request.Operation)
 	}

@@ -45,6 +45,8 @@
 //     timeout. That timeout must therefore exceed six round trips between servers plus 600 ms.
 //   - Servers know their peers' addresses from their configuration files. A client can
 //     give a vote only to a server that they know.
+//   - A reconfig request without permission gets NoAuth even if the new members have no quorum.
+//     ZooKeeper reports NewConfigNoQuorum first.
 //   - A new ensemble begins only when all its servers have been up, so that none with an
 //     empty disk can be mistaken for one that has voted. ZooKeeper needs only a majority.
 //     Until then no server serves read-only clients either.

@@ -367,3 +367,35 @@ func TestEmptyContainerIsDeletedWithinOneInterval(t *testing.T) {
 		}
 	}
 }
+
+// TestWatchEventsFollowIdentitiesInLogOrder checks that a client's identities at the time of a change
+// decide whether it is notified, although they change again in the same log entry.
+func TestWatchEventsFollowIdentitiesInLogOrder(t *testing.T) {
+	ann := []tree.Identity{{Scheme: "digest", ID: "ann:hash"}}
+	logIn := tree.Operation{Op: tree.Authenticate, Identities: ann}
+	create := tree.Operation{Op: tree.Create, Path: "/x", ACL: []tree.ACL{{Permissions: tree.All, Identity: ann[0]}}}
+	for name, test := range map[string]struct {
+		operations []tree.Operation
+		events     int
+	}{
+		"login before": {[]tree.Operation{logIn, create}, 1},
+		"login after":  {[]tree.Operation{create, logIn}, 0},
+		"close after":  {[]tree.Operation{logIn, create, {Op: tree.CloseSession}}, 1},
+	} {
+		b := newFixture(t)
+		b.connect(5, "a")
+		b.call(5, tree.Operation{Op: tree.Exists, Path: "/x"}, true)
+		b.call(5, tree.Operation{Op: tree.Sync, Path: "/"}, false) // While it is in flight, the others form a batch.
+		for _, o := range test.operations {
+			b.step(protocols.Received{From: 5, Message: Request{Operation: o}})
+		}
+		b.commit()
+		events := slices.DeleteFunc(b.got[5], func(m protocols.Message) bool {
+			_, isEvent := m.(WatchEvent)
+			return !isEvent
+		})
+		if len(events) != test.events {
+			t.Errorf("%s: got %v, want %d events", name, events, test.events)
+		}
+	}
+}

@@ -131,8 +131,9 @@ type Connection struct {
 	Pending []PendingRequest
 	// ReadOnly is true if the connection was opened in read-only mode.
 	ReadOnly bool
-	// Identities are the client's identities on a read-only connection. On other connections the
-	// tree stores them with the session.
+	// Identities are the client's identities as of the last operation whose outcome the server has
+	// processed. They decide which watch events the client gets. The session in the tree cannot, since
+	// a later operation that is already applied may have changed or removed it.
 	Identities []tree.Identity
 	// ReconfigSentAt is when the client's latest reconfig request was passed to the leader.
 	ReconfigSentAt time.Duration

@@ -207,7 +207,7 @@ func (s *Server) notifyWatchers(notified []protocols.NodeID, path string, isExac
 	for _, w := range list {
 		if w.Kinds&triggered != 0 {
 			w.Kinds &^= triggered & (DataWatch | ChildWatch)
-			if _, isDuplicate := slices.BinarySearch(earlier, w.Connection); !isDuplicate && s.tree().MaySee(s.Connections[w.Connection].Session, c) {
+			if _, isDuplicate := slices.BinarySearch(earlier, w.Connection); !isDuplicate && c.IsVisibleTo(s.Connections[w.Connection].Identities) {
 				notified = append(notified, w.Connection)
 				out.Send(w.Connection, event)
 			}
@@ -229,7 +229,7 @@ func parent(path string) string { return path[:max(1, strings.LastIndexByte(path
 
 // processWatchRequest executes a ping or a request that adds, checks, removes or restores watches,
 // and returns the result.
-func (s *Server) processWatchRequest(client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) tree.Result {
+func (s *Server) processWatchRequest(client protocols.NodeID, request *Request, out *protocols.Effects) tree.Result {
 	w := request.WatchRequest
 	result := tree.Result{Op: request.Operation.Op}
 	switch request.Operation.Op {
@@ -251,14 +251,14 @@ func (s *Server) processWatchRequest(client protocols.NodeID, c *Connection, req
 			s.Watches.add(client, w.Path, had)
 		}
 	case SetWatches, SetWatches2:
-		s.setWatches(client, c, &w, out)
+		s.setWatches(client, &w, out)
 	}
 	return result
 }
 
 // setWatches restores the watches of a client that has reconnected. A one-time watch on a znode
 // that changed in the meantime is triggered instead.
-func (s *Server) setWatches(client protocols.NodeID, c *Connection, w *WatchRequest, out *protocols.Effects) {
+func (s *Server) setWatches(client protocols.NodeID, w *WatchRequest, out *protocols.Effects) {
 	restore := func(paths []string, kinds WatchKinds, existed bool) {
 		for _, path := range paths {
 			change := tree.Change{Path: path}
@@ -275,7 +275,7 @@ func (s *Server) setWatches(client protocols.NodeID, c *Connection, w *WatchRequ
 			}
 			if change.Kind == 0 {
 				s.Watches.add(client, path, kinds)
-			} else if s.tree().MaySee(c.Session, change) {
+			} else { // As in ZooKeeper, the znode's ACL does not hide this event.
 				out.Send(client, WatchEvent{Zxid: -1, Change: change}) // The event may stand for several changes.
 			}
 		}

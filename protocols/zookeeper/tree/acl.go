@@ -115,7 +115,7 @@ func expandACL(acl []ACL, identities []Identity) ([]ACL, bool) {
 func (i Identity) isWellFormed() bool {
 	switch i.Scheme {
 	case "digest":
-		_, hash, _ := strings.Cut(i.ID, ":")
+		_, hash, _ := strings.Cut(strings.TrimRight(i.ID, ":"), ":") // ZooKeeper ignores colons at the end.
 		return hash != "" && !strings.Contains(hash, ":")
 	case "ip":
 		_, ok := parseNetwork(i.ID)
@@ -148,8 +148,6 @@ func (i Identity) User() string {
 	return i.ID
 }
 
-// MaySee reports whether a session that watches a znode may be notified of a change to it. The
-// session must be allowed to read the znode, or have been allowed before the znode was deleted.
-func (t *Tree) MaySee(session int64, change Change) bool {
-	return isAllowed(change.ACL, Read, t.Sessions[session].Identities)
-}
+// IsVisibleTo reports whether a watching client may be notified of the change, given the identities
+// that it had when the change was made. The client must have been allowed to read the znode then.
+func (c Change) IsVisibleTo(identities []Identity) bool { return isAllowed(c.ACL, Read, identities) }

@@ -34,6 +34,7 @@ func (t *Tree) MayConfigure(session int64) bool {
 func (c *txn) reconfigure(o Operation) Result {
 	n, _ := c.node(configPath)
 	n.Data = fmt.Sprintf("%s%s%x", o.Data, versionLine, c.Zxid)
+	n.Version, n.NoData = -1, false // The superuser may have written the znode with SetData.
 	n.Mzxid, n.Mtime = c.Zxid, c.Time
 	c.put(configPath, n)
 	c.recordChange(DataChanged, configPath, n)

@@ -51,6 +51,9 @@
 //     below it.
 //   - The parts of a Multi count towards quotas one after another. ZooKeeper checks each
 //     by what was used before the first.
+//   - A quota's usage is counted when its znode is created, and rewritten when it changes.
+//     ZooKeeper also counts it at every start, and keeps unknown fields in that znode.
+//   - An ip identity in an ACL may have no leading zeros.
 //   - An ACL may name x509 and sasl identities whether or not any client has one.
 //   - A MultiRead returns at most 16 MiB, and an ACL has at most 64 KiB, so that a small
 //     request cannot exhaust a server.

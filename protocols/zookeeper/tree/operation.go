@@ -257,7 +257,7 @@ type Change struct {
 	Kind ChangeKind
 	// Path is the path of the znode.
 	Path string
-	// ACL is the znode's access control list, or nil if everyone has access. Tree.MaySee uses it to
+	// ACL is the znode's access control list, or nil if everyone has access. IsVisibleTo uses it to
 	// decide which watchers may learn of the change. It must not be sent to clients.
 	ACL []ACL
 }

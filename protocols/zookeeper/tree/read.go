@@ -135,7 +135,8 @@ func (t *Tree) walkDescendants(path string, visit func(packed string)) int {
 
 // ephemerals returns the sorted paths of a session's ephemeral znodes that begin with prefix.
 func (t *Tree) ephemerals(session int64, prefix string) []string {
-	if trimmed := strings.TrimSpace(prefix); trimmed == "" || trimmed == "/" {
+	isBlank := func(r rune) bool { return r <= ' ' } // This is the rule of Java's String.trim.
+	if trimmed := strings.TrimFunc(prefix, isBlank); trimmed == "" || trimmed == "/" {
 		prefix = ""
 	}
 	var paths []string

@@ -383,15 +383,38 @@ func TestDueForDeletion(t *testing.T) {
 	}
 }
 
-// TestMaySee checks that only clients that may read a znode are notified of its changes, including
+// TestIsVisibleTo checks that only clients that may read a znode are notified of its changes, including
 // its deletion.
-func TestMaySee(t *testing.T) {
+func TestIsVisibleTo(t *testing.T) {
 	tree := New()
-	ann, bob := openSession(tree, Identity{"digest", "ann:hash"}), openSession(tree, Identity{"ip", "::1"})
+	owner, other := []Identity{{"digest", "ann:hash"}}, []Identity{{"ip", "::1"}}
+	ann := openSession(tree, owner...)
 	ann.do(createWithACL("/a", All, "auth", ""))
 	for _, change := range ann.do(at(Delete, "/a")).Changes {
-		if !tree.MaySee(ann.session, change) || tree.MaySee(bob.session, change) != (change.Path == "/") {
+		if !change.IsVisibleTo(owner) || change.IsVisibleTo(other) != (change.Path == "/") {
 			t.Errorf("%+v", change)
 		}
+	}
+}
+
+// TestCornersOfZooKeeper checks rare cases whose results are taken from ZooKeeper's source.
+func TestCornersOfZooKeeper(t *testing.T) {
+	tree := New()
+	super := openSession(tree, Identity{superScheme, ""})
+	super.do(create("/a", Ephemeral))
+	for prefix, want := range map[string]int{" / ": 1, "\x01": 1, "\u00a0": 0} {
+		if got := super.do(at(GetEphemerals, prefix)).Result.Children; len(got) != want {
+			t.Errorf("the prefix %q gives %v", prefix, got)
+		}
+	}
+	for id, want := range map[string]Code{"ann:hash:": OK, "ann:": InvalidACL, "ann::hash": InvalidACL} {
+		if got := super.do(createWithACL("/b", All, "digest", id)).Result.Code; got != want {
+			t.Errorf("the digest %q gives %v, want %v", id, got, want)
+		}
+	}
+	super.do(Operation{Op: SetData, Path: configPath, Version: -1, NoData: true})
+	executeAsServer(tree, Operation{Op: Reconfigure})
+	if got := super.do(at(GetData, configPath)).Result; got.Stat.Version != -1 || got.NoData {
+		t.Errorf("the configuration is %+v", got)
 	}
 }
