@@ -83,6 +83,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 		d.drawRollback(run)
 	}
 	d.drawSuccessors(run)
+	d.limitWaiting(run)
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 	return false
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -59,6 +60,14 @@ func (n *Nemesis) perform(action spec.Action) error {
 		return n.completeFsync(a)
 	}
 	panic(fmt.Sprintf("nemesis: unknown action %T", action))
+}
+
+// LengthOf returns the value of an action's key `for`, or 0 if it has none.
+func LengthOf(action spec.Action) time.Duration {
+	if field := reflect.ValueOf(action).FieldByName("For"); field.IsValid() {
+		return time.Duration(field.Int())
+	}
+	return 0
 }
 
 // drawFault adds a random fault of the given kind, which starts at time at and lasts for duration,

@@ -191,7 +191,7 @@ func (n *Nemesis) faultTask(i int, at time.Duration) task {
 	if disk, _ := action.(spec.DiskFault); disk.ReplacesDisk() {
 		inject = n.prepareDiskReplacement(at, disk)
 	}
-	return task{at: at, needsLeader: needsLeader(action), entry: i + 1, do: func() error {
+	return task{at: at, needsLeader: NeedsLeader(action), entry: i + 1, do: func() error {
 		if entry := &n.run.Timeline[i]; entry.Within > 0 && n.world.Now > entry.At+entry.Within {
 			return nil
 		}

@@ -9,9 +9,9 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// needsLeader reports whether a scheduled action of a scenario, such as crashing the leader, can
+// NeedsLeader reports whether a scheduled action of a scenario, such as crashing the leader, can
 // only be performed while the cluster has a leader.
-func needsLeader(action spec.Action) bool {
+func NeedsLeader(action spec.Action) bool {
 	return action.Kind() == spec.FaultHandover || mentionsLeader(reflect.ValueOf(action))
 }
 

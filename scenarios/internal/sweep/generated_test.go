@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/internal/generate"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -165,4 +166,31 @@ func TestReplicasConvergeAfterAnUnnoticedRollback(t *testing.T) {
 		}
 	}
 	t.Error("no rollback has violated safety")
+}
+
+// No fault of a generated run waits for a leader without limit, and one that has an end is over by
+// the time of the final repairs.
+func TestGeneratedFaultsDoNotWaitPastTheRepairs(t *testing.T) {
+	checked := 0
+	for seed, scenario := range drawRuns(t, catalogRunner(t), "raft", 60) {
+		timeline := scenario.Runs[0].Timeline
+		heal := slices.IndexFunc(timeline, func(e spec.Entry) bool {
+			_, isHeal := e.Action.(spec.Heal)
+			return isHeal
+		})
+		for _, entry := range timeline[:max(heal, 0)] {
+			if !nemesis.NeedsLeader(entry.Action) {
+				continue
+			}
+			checked++
+			length := nemesis.LengthOf(entry.Action)
+			hasEnd := length > 0 || entry.Action.Kind() == spec.FaultMembership || entry.Action.Kind() == spec.FaultHandover
+			if entry.Within == 0 || hasEnd && entry.At+entry.Within+length > timeline[heal].At {
+				t.Errorf("seed %d: %+v may outlast the repairs at %v", seed+1, entry, timeline[heal].At)
+			}
+		}
+	}
+	if checked < 20 {
+		t.Errorf("only %d faults need a leader", checked)
+	}
 }

@@ -32,7 +32,8 @@ type ShrinkResult struct {
 	Operations int `json:"operations"`
 	// OperationsBefore is the original number of client operations.
 	OperationsBefore int `json:"operations_before"`
-	// Minimal is true if removing any single fault or operation makes the failure disappear.
+	// Minimal is true if removing any single fault or operation makes the failure disappear, or
+	// makes the run unfair to a liveness property.
 	Minimal bool `json:"minimal"`
 	// Tests is the number of runs that shrinking took.
 	Tests int `json:"tests"`
@@ -57,8 +58,8 @@ const (
 
 // Shrink minimizes a failure. It ends the run at the violation, and then removes periods of time,
 // faults, operations and nodes, and simplifies the rest, as long as the same property still fails.
-// Because any such change shifts the random timing of what follows, it also tries other seeds. The
-// same failure always gives the same result.
+// Because any such change shifts the random timing of what follows, it also tries other seeds. If a
+// liveness property fails, the run stays fair. The same failure always gives the same result.
 //
 // If progress is not nil, it is called with status lines. Shrink returns an error if the failure
 // does not reproduce or ctx ends.
@@ -94,6 +95,8 @@ type shrinker struct {
 	failure  *Failure
 	progress func(i18n.Message)
 
+	// original is the result of the run as it was before shrinking.
+	original *runner.Result
 	// run is the smallest failing run so far. It fails with seed, and result is its result.
 	run    spec.Run
 	seed   uint64
@@ -121,6 +124,7 @@ func (s *shrinker) start(run spec.Run) bool {
 	if s.result = s.execute(&run, s.seed, s.failure.Mutant); s.violationIn(s.result) == nil {
 		return false
 	}
+	s.original = s.result
 	s.needsControl = s.failure.Mutant != "" && s.violationIn(s.execute(&run, s.seed, "")) == nil
 	if s.stepLimit = rerunsMin * s.cost(); s.result.Failure != nil && s.result.Failure.IsStorm {
 		s.stepLimit = stepsMax // Each run with the storm takes all the steps that it may.
@@ -202,7 +206,7 @@ func (s *shrinker) try(candidate spec.Run, seeds int) bool {
 		switch {
 		case result == nil:
 			return false
-		case s.violationIn(result) == nil:
+		case s.violationIn(result) == nil || !s.isFair(result):
 			continue
 		// Availability during faults and availability without any are different measurements.
 		case s.failure.Property == property.Availability && (len(result.Faults) > 0) != (len(s.result.Faults) > 0):

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 )
 
@@ -250,7 +251,7 @@ func withoutPeriod(run spec.Run, from, to time.Duration) spec.Run {
 	shorter := withoutEntries(run, func(i int) bool { return isInside(run.Timeline[i].At) && !isRepair(run.Timeline[i]) })
 	for i := range shorter.Timeline {
 		entry := &shorter.Timeline[i]
-		if length := lengthOf(entry.Action); length > 0 {
+		if length := nemesis.LengthOf(entry.Action); length > 0 {
 			entry.Action = withLength(entry.Action, max(move(entry.At+length)-move(entry.At), time.Millisecond))
 		}
 		entry.At = move(entry.At)
@@ -279,17 +280,9 @@ func lastStart(run *spec.Run) (last time.Duration) {
 func lastActivity(run *spec.Run) time.Duration {
 	last := lastStart(run)
 	for _, entry := range run.Timeline {
-		last = max(last, entry.At+entry.Within+lengthOf(entry.Action))
+		last = max(last, entry.At+entry.Within+nemesis.LengthOf(entry.Action))
 	}
 	return last
-}
-
-// lengthOf returns the value of an action's key `for`, or 0 if it has none.
-func lengthOf(action spec.Action) time.Duration {
-	if field := reflect.ValueOf(action).FieldByName("For"); field.IsValid() {
-		return time.Duration(field.Int())
-	}
-	return 0
 }
 
 // withLength returns a copy of an action that has the key `for`, with another value for it.

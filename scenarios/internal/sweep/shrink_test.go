@@ -313,3 +313,54 @@ func TestShrinkOfASwarm(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// stallingNode wraps a node, and ignores all requests once it has lost a connection.
+type stallingNode struct {
+	Inner protocols.Node
+	// IsStalled is true once the node has lost a connection after the start of the cluster.
+	IsStalled bool
+}
+
+func (n *stallingNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if _, isLost := event.(protocols.Disconnected); isLost && now > time.Second {
+		n.IsStalled = true
+	}
+	if _, isRequest := event.(protocols.Requested); !isRequest || !n.IsStalled {
+		n.Inner.Step(now, event, out)
+	}
+}
+
+func (n *stallingNode) Unwrap() protocols.Node { return n.Inner }
+
+// A run that fails to terminate keeps the repair of its fault and several requests, although it would
+// also fail without them.
+func TestShrinkKeepsARunFair(t *testing.T) {
+	lab := runnerWithZab(t, func(p *protocols.Protocol) {
+		m := p.Lab.Mutants[0]
+		m.Name, m.Wrap = "stall", func(n protocols.Node) protocols.Node { return &stallingNode{Inner: n} }
+		p.Lab.Mutants = []protocols.Mutant{m}
+	})
+	for _, timeline := range []string{
+		"[{at: 2s, crash: n1}, {at: 3s, restart: n1}]",
+		"[{at: 2s, partition: {isolate: n1}}, {at: 5s, heal: all}]",
+	} {
+		text := head("zab", 3) + `liveness: {within: 6s}, clients: [{name: a, at: n3, timeout: 200ms}],
+			workload: {random: {from: 1s, rate: 3/s}}, timeline: ` + timeline + "}"
+		report := mustSweep(t, lab, Options{Scenarios: parseScenario(t, lab, text), From: 1, To: 1, Mode: Scripted, Mutant: "stall"})
+		if len(report.Failed) != 1 || report.Failed[0].Property != property.Termination {
+			t.Fatalf("%s: %+v", timeline, report.Failed)
+		}
+		shrunk, err := Shrink(t.Context(), lab, report.Failed[0], nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := shrunk.Failure
+		result, err := lab.Execute(t.Context(), f.Document, &f.Document.Runs[0], runner.Options{Seed: f.Seed, Mutant: f.Mutant})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(result.Faults) != 1 || result.Faults[0].Open || shrunk.Operations != retriesMin {
+			t.Errorf("%s: %d operations and the faults %+v are left", timeline, shrunk.Operations, result.Faults)
+		}
+	}
+}
