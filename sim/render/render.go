@@ -76,11 +76,11 @@ func load(lang, path string) *goi18n.Localizer {
 func English(m i18n.Message) string { return In("en", m) }
 
 // In returns the text of m in the language lang, such as "en". It falls back to English if there is
-// no translation, and to m.String() if m.ID is unknown.
+// no translation, and to m.String() if m.ID is unknown. Very long values are abbreviated.
 func In(lang string, m i18n.Message) string {
 	switch {
 	case m.ID == "":
-		return m.Text
+		return abbreviate(lang, m.Text)
 	case m.IsList():
 		return list(lang, m)
 	}

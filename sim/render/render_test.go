@@ -2,8 +2,10 @@ package render_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim/render"
@@ -21,6 +23,22 @@ func TestConjunctionJoinsOnlyTheLastTwoItems(t *testing.T) {
 		got := render.In(lang, i18n.And("n1", "n2", "n3"))
 		if !rendertest.SaysIn(lang, got, `^<list.and First=<list.comma First=n1 Second=n2> Second=n3>$`) {
 			t.Errorf("the list in %s is %q", lang, got)
+		}
+	}
+}
+
+func TestLongValuesAreAbbreviated(t *testing.T) {
+	for _, lang := range render.Languages() {
+		for filler, limit := range map[string]int{"x": 150, "x ": 1100, "值": 1100, "\x80": 1100} {
+			got := render.In(lang, i18n.And("start"+strings.Repeat(filler, 270_000)+"end", "n2"))
+			if len(got) > limit || !strings.HasPrefix(got, "start") || !strings.Contains(got, "end") || utf8.ValidString(got) != utf8.ValidString(filler) {
+				t.Errorf("a value of %q in %s has %d bytes: %.200q", filler, lang, len(got), got)
+			}
+		}
+		for _, prose := range []string{strings.Repeat("A sentence. ", 100), strings.Repeat("句子。", 200), strings.Repeat("a stack frame\n", 1000)} {
+			if got := render.In(lang, i18n.Plain(prose)); got != prose {
+				t.Errorf("%.20q has become %q", prose, got)
+			}
 		}
 	}
 }

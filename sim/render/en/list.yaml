@@ -4,3 +4,5 @@ list.and: "{{.First}} and {{.Second}}"
 list.or: "{{.First}} or {{.Second}}"
 list.clauses: "{{.First}}; {{.Second}}"
 list.sentences: "{{.First}} {{.Second}}"
+# What replaces the middle of a long value.
+list.omitted-bytes: "…[{{.Bytes}} bytes]…"
