@@ -32,7 +32,8 @@
 //
 //   - An fsync of a file covers its content and size, but not its name. That needs an fsync of the
 //     directory, whose own name needs one of its parent. A rename is atomic.
-//   - A crash of the process alone loses nothing, and makes nothing durable.
+//   - A crash of the process alone loses nothing, and makes nothing durable. A scenario that gives
+//     it `torn`, or a `keep` other than `all`, is refused.
 //   - At a power failure the oldest `keep` unsynced changes survive, and the others are lost. With
 //     `torn`, the seed decides for each of those whether it is kept, lost or partly written. Changes
 //     are then reordered, except for those of one name or of one sector of 512 bytes. A sector is

@@ -151,6 +151,7 @@ func (d *decoder) decodeEntries(t *tree) []Entry {
 		check.validate(d, t)
 	}
 	d.validateProgramFault(t, actionOf(written))
+	d.adaptDefaultKeep(written)
 	// A crash that waits for an fsync counts fsyncs from the start, unless the timeline is anchored.
 	e.FollowsPrevious = e.Within == 0 && (e.On != nil || t.entry("at") == nil && t.entry("on-fsync") == nil)
 	var entries []Entry

@@ -61,6 +61,18 @@ func (p *Program) Supports(f DiskFault) bool {
 	return p.Disk && (f.Slow != nil || f.Hung || f.Full || f.FailFsync || f.Lost)
 }
 
+// EffectiveCrash returns c without the options that have no effect on the program, which may be nil.
+// The files of a program lose writes only in a power failure.
+func (p *Program) EffectiveCrash(c Crash) Crash {
+	if p != nil && p.Disk && !c.Power {
+		c.Keep, c.Torn = KeepAll, false
+	}
+	return c
+}
+
+// needsPower is the hint for a crash that should lose a program's writes, but is no power failure.
+const needsPower = "the files of a program lose writes only in a power failure: use `crash` with `power: true`"
+
 // needsDisk is the hint for a disk fault in a scenario whose program has no disk.
 const needsDisk = "give the program a disk with `disk: true` under `protocol`, or with --disk"
 
@@ -68,13 +80,34 @@ const needsDisk = "give the program a disk with `disk: true` under `protocol`, o
 // fault. t is the fault's YAML.
 func (d *decoder) validateProgramFault(t *tree, action Action) {
 	p := d.run.Program
-	crash, _ := action.(Crash)
+	crash, isCrash := action.(Crash)
+	if core, isCore := action.(Core); isCore && core.Crash {
+		crash, isCrash = Crash{Keep: core.Keep}, true
+	}
+	effective := p.EffectiveCrash(crash)
 	switch disk, isDisk := action.(DiskFault); {
 	case p == nil:
 	case !p.Disk && (isDisk || crash.OnFsync > 0):
 		d.report(t.position, "the program has no disk", needsDisk)
+	case isCrash && crash.Keep != effective.Keep && t.entry("keep") != nil:
+		d.report(t.at("keep"), "`keep` has no effect without `power`", needsPower)
+	case crash.Torn != effective.Torn:
+		d.report(t.at("torn"), "`torn` has no effect without `power`", needsPower)
 	case isDisk && !p.Supports(disk):
 		d.report(t.position, "a program's disk cannot have this fault", "it can have slow, hung, full, fail-fsync and lost")
+	}
+}
+
+// adaptDefaultKeep changes the default of `keep` to `all` if action is a crash in which a program
+// cannot lose writes. The scenario would otherwise be refused after it has been written out.
+func (d *decoder) adaptDefaultKeep(action any) {
+	switch a := action.(type) {
+	case *Crash:
+		*a = d.run.Program.EffectiveCrash(*a)
+	case *Core:
+		if a.Crash {
+			a.Keep = d.run.Program.EffectiveCrash(Crash{Keep: a.Keep}).Keep
+		}
 	}
 }
 

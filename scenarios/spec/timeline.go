@@ -93,7 +93,7 @@ func (e *Entry) Texts() []string {
 
 // Crash is a scheduled fault that stops a node. The node's disk keeps a prefix of the unsynced
 // writes. The files of an external program lose writes only with Power, and Torn then keeps, loses
-// or tears each write after that prefix at random.
+// or tears each write after that prefix at random. Without Power, they keep all writes.
 type Crash struct {
 	// Node selects the nodes that crash: a name, a list, `all`, `leader`, `a-follower` or `any`.
 	Node Target `yaml:"crash" jsonschema:"required" as:"each"`

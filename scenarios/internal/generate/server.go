@@ -157,7 +157,7 @@ func (d *draft) drawCrashLoops(run *spec.Run, until time.Duration) {
 				crash.OnFsync, crash.AfterFsync = 1+d.below(12), d.oneIn(3)
 				downtime = d.between(200*time.Millisecond, 600*time.Millisecond) // The restart cancels a crash that has not happened yet.
 			}
-			run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: crash}, spec.Entry{At: at + downtime, Action: spec.Restart{Node: node}})
+			run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: run.Program.EffectiveCrash(crash)}, spec.Entry{At: at + downtime, Action: spec.Restart{Node: node}})
 			at += downtime + pick(d, time.Microsecond, d.between(time.Millisecond, longestCrash-downtime))
 		}
 	}

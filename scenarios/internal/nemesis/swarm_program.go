@@ -20,7 +20,7 @@ func (s *swarm) adaptToProgram(program *spec.Program) {
 		if crash, is := e.Action.(spec.Crash); is && program.Disk {
 			crash.Power = crash.Power || s.oneIn(3)
 			crash.Torn = crash.Power && (crash.Torn || s.oneIn(2))
-			s.entries[i].Action = crash
+			s.entries[i].Action = program.EffectiveCrash(crash)
 		}
 	}
 }

@@ -224,6 +224,9 @@ func (s *shrinker) simplifyFaults() {
 			isSimpler = slices.ContainsFunc(simplerActions(entry.Action), func(action spec.Action) bool {
 				simpler := entry
 				simpler.Action = action
+				if crash, ok := action.(spec.Crash); ok && crash != s.run.Program.EffectiveCrash(crash) {
+					return false // The scenario language refuses it.
+				}
 				return s.tryEntry(i, simpler)
 			})
 		}
