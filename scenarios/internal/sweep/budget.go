@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"sync"
 	"time"
 
 	"quorumlab/scenarios/runner"
@@ -18,14 +19,14 @@ var errFinished = errors.New("the sweep is finished")
 func (s *sweeper) runWithinBudget(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, s.options.Budget, errFinished)
 	defer cancel()
-	jobs := max(1, s.options.Jobs)
+	jobs, meter := max(1, s.options.Jobs), &cpuMeter{read: processCPUTime}
 	err := runner.Parallel(ctx, jobs, uint64(jobs), func(ctx context.Context, _ uint64) error {
 		for ctx.Err() == nil {
 			t, i := s.startSeed()
 			if t == nil {
 				break
 			}
-			began := time.Now()
+			began := meter.begin()
 			failed, err := s.runSeed(ctx, i, t)
 			if err != nil {
 				return err
@@ -33,7 +34,7 @@ func (s *sweeper) runWithinBudget(ctx context.Context) error {
 			if failed && !s.options.KeepGoing {
 				return errFinished
 			}
-			s.finishSeed(t, time.Since(began))
+			s.finishSeed(t, meter.end(began))
 		}
 		return nil
 	})
@@ -43,7 +44,7 @@ func (s *sweeper) runWithinBudget(ctx context.Context) error {
 	return err
 }
 
-// startSeed returns the target that has had the least time, and the index of its next seed. It
+// startSeed returns the target that has had the least CPU time, and the index of its next seed. It
 // returns nil if all targets have run all seeds.
 func (s *sweeper) startSeed() (next *target, i uint64) {
 	s.mu.Lock()
@@ -62,19 +63,50 @@ func (s *sweeper) startSeed() (next *target, i uint64) {
 	return next, next.started - 1
 }
 
-// finishSeed records that a seed of t has ended, and how long it took. A worker does nothing but
-// compute, so that time stands for its CPU time.
+// finishSeed records that a seed of t has ended, and how much CPU time it took.
 func (s *sweeper) finishSeed(t *target, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t.finished, t.spent = t.finished+1, t.spent+took
 }
 
-// committedSeconds estimates the time that t will have had when its seeds in flight have ended.
+// committedSeconds estimates the CPU time that t will have had when its seeds in flight have ended.
 // Until its first seed has ended, a seed is assumed to take a second.
 func (t *target) committedSeconds() float64 {
 	if t.finished == 0 {
 		return float64(t.started)
 	}
 	return t.spent.Seconds() / float64(t.finished) * float64(t.started)
+}
+
+// cpuMeter measures the CPU time of seeds, by dividing that of the process equally among the seeds in
+// flight. The CPU time of a worker's thread would not do, because it lacks the work of the garbage
+// collector and of the goroutines that a run starts. A cpuMeter is safe for concurrent use.
+type cpuMeter struct {
+	// read returns the CPU time that the process has used.
+	read func() time.Duration
+	mu   sync.Mutex
+	// lastRead is the latest result of read.
+	lastRead time.Duration
+	// inFlight is the number of seeds that have begun and not ended.
+	inFlight int
+	// share is the CPU time that a seed would have had if it had always been in flight.
+	share time.Duration
+}
+
+// begin records that a seed begins, and returns the argument for end.
+func (m *cpuMeter) begin() time.Duration { return m.update(1) }
+
+// end records that a seed has ended, and returns its CPU time.
+func (m *cpuMeter) end(began time.Duration) time.Duration { return m.update(-1) - began }
+
+// update divides the CPU time since the last call, adds change to the number of seeds in flight, and
+// returns m.share.
+func (m *cpuMeter) update(change int) time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := m.read()
+	m.share += (now - m.lastRead) / time.Duration(max(1, m.inFlight))
+	m.lastRead, m.inFlight = now, m.inFlight+change
+	return m.share
 }

@@ -54,6 +54,9 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 		if !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status != verdict.Unknown }) {
 			break
 		}
+		if slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.Linearizable && v.Fails() }) {
+			options.MaxSearchSteps = 0 // The longer history of the full run must not leave the violation undecided.
+		}
 	}
 	failedBefore := len(report.Failed)
 	report.addResult(drawn.Scenario, result, Generated, options)

@@ -130,6 +130,22 @@ func TestBudgetIsSharedByTime(t *testing.T) {
 	}
 }
 
+func TestSeedsInFlightShareTheCPUTime(t *testing.T) {
+	used := time.Hour
+	meter := &cpuMeter{read: func() time.Duration { return used }}
+	first := meter.begin()
+	used += 3 * time.Second
+	second := meter.begin()
+	used += 4 * time.Second
+	if took := meter.end(first); took != 5*time.Second {
+		t.Errorf("3 s alone and 4 s beside another seed count as %v", took)
+	}
+	used += time.Second
+	if took := meter.end(second); took != 3*time.Second {
+		t.Errorf("4 s beside another seed and 1 s alone count as %v", took)
+	}
+}
+
 func TestARunThatReachesItsLimitOfStepsFails(t *testing.T) {
 	r := catalogRunner(t)
 	if limit := drawRuns(t, r, "raft", 1)[0].Runs[0].MaxSteps; limit == 0 {

@@ -59,7 +59,7 @@ type Options struct {
 	// Overrides change the generated runs. Each has the form path=value, as in "cluster.nodes=5".
 	Overrides []string
 	// Budget, if not 0, ends the sweep after that much wall-clock time, or at the first failure.
-	// The scenarios and protocols get equal shares of the time, so cheap ones run more seeds.
+	// The scenarios and protocols get equal shares of the CPU time, so cheap ones run more seeds.
 	Budget time.Duration
 	// KeepGoing makes a sweep with a Budget continue after a failure.
 	KeepGoing bool
@@ -91,8 +91,6 @@ type Progress struct {
 	Total uint64
 	// Failed is the number of runs that have failed so far.
 	Failed int
-	// Steps is the number of simulator steps so far.
-	Steps uint64
 	// Runs is the number of finished runs.
 	Runs uint64
 	// NeverReached lists the events of interest that no run has had so far; see Report.Reached.
@@ -147,7 +145,7 @@ type target struct {
 	started uint64
 	// finished is the number of those seeds that have ended.
 	finished uint64
-	// spent is the time that the finished seeds took.
+	// spent is the CPU time that the finished seeds took.
 	spent time.Duration
 }
 
@@ -200,7 +198,7 @@ func (s *sweeper) runSeed(ctx context.Context, i uint64, targets ...*target) (fa
 	report.merge(seedReport)
 	if s.options.Progress != nil {
 		s.options.Progress(Progress{
-			Done: report.Done, Total: count, Failed: len(report.Failed), Steps: report.Steps, Runs: report.Runs,
+			Done: report.Done, Total: count, Failed: len(report.Failed), Runs: report.Runs,
 			NeverReached: keysWithZeroCount(report.Reached),
 		})
 	}
