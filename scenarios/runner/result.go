@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"quorumlab/checker"
+	"quorumlab/checker/expect"
 	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
@@ -143,6 +144,22 @@ func (r *Report) Passed() bool {
 // Inconclusive reports whether the verdict on some required property is unknown.
 func (r *Report) Inconclusive() bool {
 	return slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status == verdict.Unknown })
+}
+
+// AcceptUnknown makes the report expect nothing of the properties that its runs left undecided. It is
+// for generated runs, which expect all that a protocol promises but exercise only a part of it.
+func (r *Report) AcceptUnknown() {
+	accept := func(verdicts []verdict.Verdict) {
+		for i := range verdicts {
+			if verdicts[i].Status == verdict.Unknown {
+				verdicts[i].Expect(expect.Any)
+			}
+		}
+	}
+	accept(r.Verdicts)
+	for i := range r.Runs {
+		accept(r.Runs[i].Verdicts)
+	}
 }
 
 // add appends the result of one run to the report.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,6 +96,9 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	report, err := l.runWithTrace(ctx, scenario, runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine}, flags.trace)
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
+	}
+	if _, isGenerated := l.generatedProtocol(nameOrPath); isGenerated && !slices.ContainsFunc(flags.sets, runner.OverridesExpectation) {
+		report.AcceptUnknown()
 	}
 	if flags.history != "" && ctx.Err() == nil {
 		if err := writeHistories(flags.history, report); err != nil {

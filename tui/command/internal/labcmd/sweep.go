@@ -51,7 +51,7 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"repeat one as `generated:PROTOCOL --seed N`. A name that is also a scenario's means the scenario,\n" +
 	"and with --for both; generated:NAME means only the protocol.\n\n" +
 	"With --for it runs seeds until the time is up or a run fails. All protocols and scenarios get\n" +
-	"the same share of the time.\n\n" +
+	"the same share of the CPU time.\n\n" +
 	"Given scenarios, it simulates them with many seeds, in two modes: with the faults written in the\n" +
 	"scenario (scripted), and with random faults (swarm). It reports each failure, and counts the\n" +
 	"events that never occurred and the checks that no run exercised. With --keep it shrinks the\n" +
