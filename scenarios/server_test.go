@@ -113,7 +113,7 @@ cluster: {nodes: 1}
 timeline:
   - {at: 500ms, pause: n1, for: 100ms}
   - {at: 700ms, disk: n1, slow: 20ms, for: 100ms}
-  - {at: 1s, disk: n1, lost: true}
+  - {at: 1s, disk: n1, older: 900ms, unnoticed: true}
   - {at: 1100ms, restart: n1}
 until: 1500ms
 `))

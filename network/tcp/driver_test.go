@@ -3,6 +3,7 @@ package tcp_test
 import (
 	"context"
 	"errors"
+	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -112,6 +113,39 @@ func TestQueueIsBounded(t *testing.T) {
 	}
 	l.send(1, 2, "b")
 	l.nodes[2].until(t, "b", func(got []string) bool { return got[len(got)-1] == "1:b" })
+}
+
+// TestOverflowWhileDialingLeavesNoGap checks that a node is told of a message that did not fit into
+// the queue before there was a connection, and that the messages before it are dropped, too.
+func TestOverflowWhileDialingLeavesNoGap(t *testing.T) {
+	release := make(chan struct{})
+	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) {
+		c.Limits.MaxQueueBytes = 1 << 12
+		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			<-release
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		}
+	})
+	l.send(1, 2, "a", bigMessage{strings.Repeat("x", 1<<13)}, "b")
+	close(release)
+	l.expectEvents(1, "2:-")
+	l.send(1, 2, "c")
+	l.expectEvents(2, "1:c")
+}
+
+// TestSilentPeerIsDisconnected checks that a connection ends if the peer sends no keep-alives.
+func TestSilentPeerIsDisconnected(t *testing.T) {
+	t.Parallel()
+	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) {
+		if c.Self == 1 {
+			c.Limits.SilenceTimeout = 150 * time.Millisecond
+		} else {
+			c.Limits.KeepAlive = time.Hour
+			c.Limits.SilenceTimeout = 4 * time.Hour
+		}
+	})
+	l.send(2, 1, "a")
+	l.expectEvents(1, "2:a", "2:-")
 }
 
 func TestAMessageThatNoFrameHoldsBreaksTheStream(t *testing.T) {

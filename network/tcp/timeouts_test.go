@@ -49,6 +49,36 @@ func TestTimeoutsCountTheTimeWithoutProgress(t *testing.T) {
 	})
 }
 
+// TestDialOutlastsLostPacketsAndSlowLinks checks that a dial connects soon after a partition has
+// healed, that it also connects over a very slow link, and that it leaves no second connection open.
+func TestDialOutlastsLostPacketsAndSlowLinks(t *testing.T) {
+	for name, c := range map[string]struct{ healsAt, roundTrip, want time.Duration }{
+		"a partition": {healsAt: 5 * redialInterval / 2, want: 3 * redialInterval},
+		"a slow link": {roundTrip: 5 * redialInterval / 2, want: 5 * redialInterval / 2},
+		"a fast link": {},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			start, connections := time.Now(), 0
+			config := Config{Dial: func(ctx context.Context, _ string) (net.Conn, error) {
+				if time.Since(start) < c.healsAt {
+					<-ctx.Done()
+				}
+				if ctx.Err() != nil || !Sleep(ctx, c.roundTrip) {
+					return nil, ctx.Err()
+				}
+				connections++
+				conn, _ := net.Pipe()
+				return conn, nil
+			}}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			if conn, err := config.dialPeer(ctx, "peer"); err != nil || conn == nil || time.Since(start) != c.want || connections != 1 {
+				t.Errorf("%s: %d connections after %v, with the error %v", name, connections, time.Since(start), err)
+			}
+		})
+	}
+}
+
 // A node that probes while one peer is silent and the other is restarting waits only for the
 // latter.
 func TestProbeNoticesAPeerThatComesUp(t *testing.T) {

@@ -146,12 +146,13 @@ func checkDamage(t *testing.T, problem string, want, got protocols.Disk) {
 	if got.MetaDamaged && got.SnapshotDamaged && len(got.Log) == 0 {
 		return // The whole disk is reported as damaged.
 	}
-	if got.First != want.First || len(got.Log) != len(want.Log) {
+	// A compaction is lost together with its snapshot.
+	if got.First > want.First || got.First < want.First && !got.SnapshotDamaged || got.NextIndex() != want.NextIndex() {
 		t.Fatalf("%s: %s", problem, difference(want, got))
 	}
-	for i, record := range got.Log {
+	for i, record := range got.Log[want.First-got.First:] {
 		if record != nil && record != want.Log[i] {
-			t.Fatalf("%s: record %d is another", problem, got.First+uint64(i))
+			t.Fatalf("%s: record %d is another", problem, want.First+uint64(i))
 		}
 	}
 	if !got.MetaDamaged && got.Meta != want.Meta || !got.SnapshotDamaged && got.Snapshot != want.Snapshot {

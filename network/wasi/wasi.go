@@ -8,6 +8,7 @@ import (
 	"iter"
 	"math/rand/v2"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/tetratelabs/wazero"
@@ -167,15 +168,29 @@ func (p *instance) Reallocate(size uint64) []byte {
 		p.failure = tooMuchMemory // The program is aborted at its next call to the host.
 		return nil
 	}
+	if p.memory == nil {
+		if used, ok := usedMemories.Get().(*[]byte); ok {
+			p.memory = (*used)[:0]
+		}
+	}
 	if size > uint64(cap(p.memory)) {
 		p.memory = append(make([]byte, 0, min(2*size, external.MaxMemory)), p.memory...)
+	} else {
+		clear(p.memory[len(p.memory):size])
 	}
 	p.memory = p.memory[:size]
 	return p.memory
 }
 
+// usedMemories holds the linear memories of programs that have ended. Clearing one takes much less
+// time than the page faults of a new one.
+var usedMemories sync.Pool
+
 // Free releases the program's linear memory, on behalf of wazero.
-func (p *instance) Free() { p.memory = nil }
+func (p *instance) Free() {
+	usedMemories.Put(new(p.memory))
+	p.memory = nil
+}
 
 // abort ends the program from within a WASI call, and records failure as the reason. It does so by
 // a panic, which the WebAssembly runtime (wazero) recovers.

@@ -28,7 +28,7 @@
 // # The disk
 //
 // With [Cluster.Disk], each node has the folder /data (package files). An fsync takes the simulated
-// disk's time, and the faults slow, hung, full, fail-fsync, lost and on-fsync apply.
+// disk's time, and the faults slow, hung, full, fail-fsync, lost, older and on-fsync apply.
 //
 //   - An fsync of a file covers its content and size, but not its name. That needs an fsync of the
 //     directory, whose own name needs one of its parent. A rename is atomic.

@@ -148,9 +148,24 @@ func (n *programNode) FilesAfterCrash(synced uint64, power bool, keep int, torn 
 	}
 }
 
+// These notes report that a process starts on a disk which a fault has replaced, at some time before.
+// Term is the number of replacements so far. The program itself is not told.
+const (
+	// EmptyDisk reports a replaced disk that is empty.
+	EmptyDisk protocols.NoteKind = "empty-disk"
+	// ReplacedDisk reports a replaced disk that has files.
+	ReplacedDisk protocols.NoteKind = "replaced-disk"
+)
+
 // mount makes the node's next process start from the files on a disk, if it has any.
-func (n *programNode) mount(disk protocols.Disk) {
-	if image, has := disk.Meta.(diskImage); has {
+func (n *programNode) mount(disk protocols.Disk, out *protocols.Effects) {
+	image, has := disk.Meta.(diskImage)
+	if disk.Serial != 0 && has {
+		out.Note(protocols.Note{Kind: ReplacedDisk, Term: disk.Serial})
+	} else if disk.Serial != 0 {
+		out.Note(protocols.Note{Kind: EmptyDisk, Term: disk.Serial})
+	}
+	if has {
 		root := image.Root.Value().(*recordedStep)
 		n.Digest, n.Unsynced = image.Digest, root.files.Unsynced()
 		n.Position = codec.HandleOf(treePosition{n.cluster(), root})

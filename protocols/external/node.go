@@ -114,7 +114,7 @@ func (n *programNode) Step(now time.Duration, event protocols.Event, out *protoc
 	n.Clock = now
 	switch e := event.(type) {
 	case protocols.Recovered:
-		n.mount(e.Disk)
+		n.mount(e.Disk, out)
 		// Start the program after all nodes have booted, so that its first messages are not lost.
 		out.SetTimer(startTimer, 0, 0)
 	case protocols.Requested:

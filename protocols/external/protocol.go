@@ -123,7 +123,7 @@ func Description() protocols.Protocol {
 			CanProgress: func(_ map[string]string, members, healthy []protocols.NodeID) bool {
 				return len(healthy) == len(members)
 			},
-			OtherNotes: []protocols.NoteKind{protocols.Role, protocols.Halted, logNote},
+			OtherNotes: []protocols.NoteKind{protocols.Role, protocols.Halted, logNote, EmptyDisk, ReplacedDisk},
 			Invariants: []protocols.Invariant{{
 				Name:       wellBehaved,
 				Statement:  "A program answers init, keeps running, waits between events, stays within its memory, and writes only messages, in moderation.",

@@ -56,9 +56,9 @@ func (p *Program) Description() protocols.Protocol {
 }
 
 // Supports reports whether the program's disk can have a fault. The lab does not know the format
-// of a program's files, and keeps no earlier copies of them.
+// of a program's files, so it cannot damage a chosen part of them.
 func (p *Program) Supports(f DiskFault) bool {
-	return p.Disk && (f.Slow != nil || f.Hung || f.Full || f.FailFsync || f.Lost)
+	return p.Disk && (f.Slow != nil || f.Hung || f.Full || f.FailFsync || f.ReplacesDisk())
 }
 
 // EffectiveCrash returns c without the options that have no effect on the program, which may be nil.
@@ -94,7 +94,7 @@ func (d *decoder) validateProgramFault(t *tree, action Action) {
 	case crash.Torn != effective.Torn:
 		d.report(t.at("torn"), "`torn` has no effect without `power`", needsPower)
 	case isDisk && !p.Supports(disk):
-		d.report(t.position, "a program's disk cannot have this fault", "it can have slow, hung, full, fail-fsync and lost")
+		d.report(t.position, "a program's disk cannot have this fault", "it can have slow, hung, full, fail-fsync, lost and older")
 	}
 }
 

@@ -218,8 +218,23 @@ const (
 	maxEmptyLines = 1000
 )
 
-// tooManyEmptyLines matches a run of maxEmptyLines empty lines.
-var tooManyEmptyLines = regexp.MustCompile(fmt.Sprintf(`(\n[ \t\r]*){%d}`, maxEmptyLines))
+// findTooManyEmptyLines returns the number of the first line that follows maxEmptyLines line breaks
+// with only spaces between them, or 0 if there is no such line.
+func findTooManyEmptyLines(source []byte) int {
+	line, breaks := 1, 0
+	for _, b := range source {
+		switch b {
+		case ' ', '\t', '\r':
+		case '\n':
+			if line, breaks = line+1, breaks+1; breaks == maxEmptyLines {
+				return line
+			}
+		default:
+			breaks = 0
+		}
+	}
+	return 0
+}
 
 // checkSize rejects a node's configuration file if parsing it would cost the YAML library much
 // memory or time.
@@ -227,9 +242,9 @@ func (c *Config) checkSize() error {
 	if len(c.source) > maxFileBytes {
 		return &Problem{File: c.name, Message: fmt.Sprintf("a configuration has at most %d bytes, this has more", maxFileBytes)}
 	}
-	if at := tooManyEmptyLines.FindIndex(c.source); at != nil {
+	if line := findTooManyEmptyLines(c.source); line != 0 {
 		return &Problem{
-			File: c.name, Message: fmt.Sprintf("more than %d empty lines in a row", maxEmptyLines), Line: 1 + bytes.Count(c.source[:at[1]], []byte("\n")), Column: 1,
+			File: c.name, Message: fmt.Sprintf("more than %d empty lines in a row", maxEmptyLines), Line: line, Column: 1,
 			Hint: helpHint,
 		}
 	}

@@ -21,6 +21,9 @@ import (
 // sessionTimeout is the timeout of the clients' sessions, in milliseconds.
 const sessionTimeout = 3000
 
+// lengthBytes is the size of the length that precedes every packet.
+const lengthBytes = 4
+
 // client drives a node that uses a zookeeper.Session. It turns the node's messages into the bytes
 // of ZooKeeper's wire protocol and back, and checks the session's guarantees.
 type client struct {
@@ -36,6 +39,8 @@ type client struct {
 	watchers   []protocols.Watcher
 	// current is the connection in use, or nil.
 	current *connection
+	// cutsRequests is true if the client sometimes leaves out the last byte of a request.
+	cutsRequests bool
 }
 
 // connection is one connection of a client to a server.
@@ -53,6 +58,8 @@ type connection struct {
 	unwritten []byte
 	wake      chan struct{}
 	close     context.CancelFunc
+	// relay follows the connection through the port. It is nil if the server is on another machine.
+	relay *relay
 }
 
 // newClient returns a client for a node that has not had any event.
@@ -125,9 +132,9 @@ func (c *client) send(e protocols.Send) {
 	case zookeeper.ConnectRequest:
 		c.disconnect()
 		ctx, cancel := context.WithCancel(context.Background())
-		c.current = &connection{
-			server: e.To, secret: message.Secret, unwritten: jute.AppendConnectRequest(nil, message), wake: make(chan struct{}, 1), close: cancel,
-		}
+		c.current = &connection{server: e.To, secret: message.Secret, wake: make(chan struct{}, 1), close: cancel}
+		c.current.relay = c.machine.newRelay(c.name, e.To, &message)
+		c.current.unwritten = jute.AppendConnectRequest(nil, message)
 		go c.run(ctx, c.current)
 	case zookeeper.Request:
 		conn := c.current
@@ -136,7 +143,14 @@ func (c *client) send(e protocols.Send) {
 		} else {
 			conn.unanswered = append(conn.unanswered, message)
 		}
-		conn.unwritten = jute.AppendRequest(conn.unwritten, &message)
+		packet := jute.AppendRequest(nil, &message)
+		if c.cutsRequests && message.Operation.Path != "" && rand.N(40) == 0 {
+			packet = packet[:len(packet)-1]
+			binary.BigEndian.PutUint32(packet, uint32(len(packet)-lengthBytes))
+		}
+		if conn.unwritten = append(conn.unwritten, packet...); conn.relay != nil {
+			conn.relay.onClientSent(packet[lengthBytes:])
+		}
 		select {
 		case conn.wake <- struct{}{}:
 		default:
@@ -147,7 +161,9 @@ func (c *client) send(e protocols.Send) {
 // disconnect closes the current connection, if there is one, without telling the node.
 func (c *client) disconnect() {
 	if c.current != nil {
-		c.current.close()
+		if c.current.close(); c.current.relay != nil {
+			c.current.relay.isClosed = true
+		}
 		c.current = nil
 	}
 }
@@ -164,6 +180,9 @@ func (c *client) run(ctx context.Context, conn *connection) {
 	mu.Lock()
 	defer mu.Unlock()
 	if c.current == conn {
+		if conn.relay != nil {
+			conn.relay.onPortClosed(c.machine.isShuttingDown)
+		}
 		c.disconnect()
 		c.step(protocols.Disconnected{Peer: conn.server})
 	}
@@ -186,7 +205,11 @@ func (conn *connection) write(ctx context.Context, socket net.Conn) {
 			size := 1 + rand.N(len(bytes))
 			socket.Write(bytes[:size])
 			bytes = bytes[size:]
-			time.Sleep(time.Millisecond)
+			if conn.relay != nil {
+				conn.relay.pause(time.Millisecond)
+			} else {
+				time.Sleep(time.Millisecond)
+			}
 		}
 		socket.Write(bytes)
 	}
@@ -199,11 +222,18 @@ func (c *client) receive(conn *connection, reader *bufio.Reader) bool {
 		locked(func() { c.machine.reportCheck(realserver.SessionOrder, violation) })
 		return false
 	}
+	if length, _ := jute.PeekLength(reader); conn.relay != nil && (rand.N(100) == 0 || length > 10_000 && rand.N(8) == 0) && c.machine.isBusy() {
+		locked(func() { conn.relay.wasSlow = true })
+		conn.relay.pause(rand.N(300 * time.Millisecond))
+	}
 	packet, err := jute.ReadPacket(reader, 4*jute.DefaultMaxPacketBytes)
 	mu.Lock()
 	defer mu.Unlock()
 	if err != nil || c.current != conn {
 		return false
+	}
+	if conn.relay != nil {
+		c.machine.reportCheck(realserver.PortRelay, conn.relay.onClientReceived(packet, conn.hasSession))
 	}
 	message, violation, err := conn.decode(packet)
 	if err != nil {
@@ -211,6 +241,9 @@ func (c *client) receive(conn *connection, reader *bufio.Reader) bool {
 	}
 	if c.machine.reportCheck(realserver.SessionOrder, violation); !violation.IsZero() {
 		return false
+	}
+	if response, is := message.(zookeeper.Response); is {
+		c.machine.lastZxid = max(c.machine.lastZxid, response.Zxid)
 	}
 	c.step(protocols.Received{From: conn.server, Message: message})
 	return true

@@ -43,9 +43,9 @@ func (m *machine) startGateway() *gateway {
 	return g
 }
 
-// submit starts a read, write or cas.
-func (g *gateway) submit(request *message) {
-	body, m := &request.Body, g.machine
+// commandFor returns the command for a read, write or cas.
+func (m *machine) commandFor(request *message) kv.Command {
+	body := &request.Body
 	command := kv.Command{Op: kv.Get, Key: keyPrefix + string(body.Key)}
 	switch body.Type {
 	case "write":
@@ -53,20 +53,29 @@ func (g *gateway) submit(request *message) {
 	case "cas":
 		command.Op, command.Expect, command.Value = kv.CAS, m.pad(string(body.From)), m.pad(string(body.To))
 	}
-	id := requestID{protocols.ClientID(maelstrom.ClientNumber(request.Src)), body.ID}
-	g.types[id] = body.Type
-	g.step(protocols.Requested{Client: id.client, Request: id.request, Command: command})
+	return command
+}
+
+// submit starts a read, write or cas.
+func (g *gateway) submit(request *message) {
+	id := requestID{protocols.ClientID(maelstrom.ClientNumber(request.Src)), request.Body.ID}
+	g.types[id] = request.Body.Type
+	g.step(protocols.Requested{Client: id.client, Request: id.request, Command: g.machine.commandFor(request)})
 }
 
 // answer sends the reply to a request that the session has completed.
 func (g *gateway) answer(reply protocols.Reply) {
-	id, m := requestID{reply.Client, reply.Request}, g.machine
-	requestType := g.types[id]
+	id := requestID{reply.Client, reply.Request}
+	g.machine.answer(g.types[id], reply)
 	delete(g.types, id)
+}
+
+// answer checks the value in the reply to a read, write or cas, and passes the reply to the lab.
+func (m *machine) answer(requestType string, reply protocols.Reply) {
 	result, _ := reply.Result.(kv.Result)
 	value, _, _ := strings.Cut(result.Value, padSeparator)
 	if reply.Refusal != "" || result.Found && result.Value != m.pad(value) {
-		m.reportCheck(realserver.SessionOrder, i18n.New("realserver.session.wrong-result", "Client", g.name, "Request", requestType))
+		m.reportCheck(realserver.SessionOrder, i18n.New("realserver.session.wrong-result", "Client", "the gateway", "Request", requestType))
 		return
 	}
 	fields := `"type":"` + requestType + `_ok"`
@@ -78,7 +87,7 @@ func (g *gateway) answer(reply protocols.Reply) {
 	case requestType == "read":
 		fields += `,"value":` + value
 	}
-	m.reply("c"+strconv.Itoa(int(id.client)), id.request, fields)
+	m.reply("c"+strconv.Itoa(int(reply.Client)), reply.Request, fields)
 }
 
 // padSeparator separates a value from its padding. JSON text never contains it.
@@ -93,6 +102,11 @@ func (m *machine) pad(value string) string {
 	if hash%16 == 0 {
 		size = m.valueBytes
 	}
+	return value + padSeparator + m.paddingOf(hash>>16, size)
+}
+
+// paddingOf returns size random bytes, at most valueBytes, that depend on a number.
+func (m *machine) paddingOf(number, size int) string {
 	if m.padding == "" {
 		random, text := rand.NewPCG(1, 1), make([]byte, 0, m.valueBytes+paddingOffsets+16)
 		for len(text) < m.valueBytes+paddingOffsets {
@@ -100,7 +114,7 @@ func (m *machine) pad(value string) string {
 		}
 		m.padding = string(text)
 	}
-	return value + padSeparator + m.padding[hash>>16%paddingOffsets:][:size]
+	return m.padding[number%paddingOffsets:][:size]
 }
 
 // paddingOffsets is the number of places in machine.padding at which a value's padding may begin.

@@ -6,9 +6,12 @@
 //
 //   - gateway.go executes the scenario's reads and writes as ZooKeeper requests, at any server;
 //   - probe.go sends its own server pipelined requests with watches and ephemeral znodes;
+//   - fuzzer.go sends its own server random requests from ZooKeeper's whole API;
+//   - commands.go takes the place of those three if the protocol has no ZooKeeper port;
 //   - operator.go uses the admin port, and asks for a four-letter word.
 //
-// recorder.go reports what the consensus node exchanges with its driver.
+// recorder.go reports what the consensus node exchanges with its driver, and relay.go compares that
+// with what the clients exchange with the ZooKeeper port.
 //
 // The scenario's `protocol.settings` may hold the keys of the type settings. Any other key is a
 // parameter of the protocol, such as syncLimit.
@@ -29,7 +32,6 @@ import (
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/kv"
 )
 
 // message is a message of Maelstrom's protocol that the program receives: `init`, or a request of
@@ -57,26 +59,44 @@ type machine struct {
 	exercised map[string]bool
 	// padding is the text from which values are padded. It is "" until it is first needed.
 	padding string
+	// startTime is when the process started.
+	startTime time.Time
+	// encoder encodes the values that are reported by their hashes.
+	encoder codec.Encoder
+	// relays holds the latest connections of clients to their own server, by their tags.
+	relays [relayTags]*relay
+	// lastTag is the tag of the last of them.
+	lastTag int32
+	// isShuttingDown is true from the request for a shutdown until the server has stopped.
+	isShuttingDown bool
+	// lastZxid is the highest zxid that a client of this process has seen.
+	lastZxid int64
 }
 
 func main() {
-	var g *gateway
+	var submit func(*message)
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		var request message
 		exitOnError(json.Unmarshal(input.Bytes(), &request))
 		if request.Body.Type != "init" {
-			locked(func() { g.submit(&request) })
+			locked(func() { submit(&request) })
 			continue
 		}
-		m := &machine{names: request.Body.NodeIDs, exercised: map[string]bool{}}
+		m := &machine{names: request.Body.NodeIDs, exercised: map[string]bool{}, startTime: time.Now()}
 		m.self = protocols.NodeID(slices.Index(m.names, request.Body.NodeID) + 1)
 		exitOnError(m.parseSettings(request.Body.Settings))
 		m.reply(request.Src, request.Body.ID, `"type":"init_ok"`)
 		go m.serve()
 		go m.operate()
+		if m.changesMembers {
+			go m.changeMembers()
+		}
 		locked(func() {
-			m.startProbe()
-			g = m.startGateway()
+			if submit = m.submitCommand; m.hasZooKeeperPort() {
+				m.startProbe()
+				m.startFuzzer()
+				submit = m.startGateway().submit
+			}
 		})
 	}
 }
@@ -91,23 +111,26 @@ func exitOnError(err error) {
 }
 
 // serve runs the server. If the settings say so, some processes soon shut it down cleanly and start
-// it again, as an operator or a reload would.
+// it again, and others reload it.
 func (m *machine) serve() {
 	protocol := m.newProtocol()
-	typeCodec, err := codec.NewCodec(kv.Types().With(protocol.Types))
-	exitOnError(err)
-	for mayRestart := m.restarts && rand.N(3) == 0; ; mayRestart = false {
-		config, err := nodeconfig.Parse("node.yaml", m.configFile())
+	mayRestart := m.restarts && rand.N(3) == 0
+	if m.restarts && !mayRestart && rand.N(2) == 0 {
+		time.AfterFunc(rand.N(maxRestartUptime), m.reload)
+	}
+	for ; ; mayRestart = false {
+		config, err := nodeconfig.Parse(configPath, m.configFile(true))
 		exitOnError(err)
 		ctx, cancel := context.WithCancel(context.Background())
 		var current *recorder
 		newRecorder := func(server.Incarnation) (server.Recorder, error) {
-			current = m.newRecorder(typeCodec)
+			current = m.newRecorder()
 			return current, nil
 		}
 		if mayRestart {
 			time.AfterFunc(rand.N(maxRestartUptime), func() {
 				if current != nil {
+					locked(func() { m.isShuttingDown = true })
 					cancel()
 				}
 			})
@@ -123,6 +146,7 @@ func (m *machine) serve() {
 		// must go on, so it waits for the rest of the shutdown.
 		<-current.closed
 		time.Sleep(10 * time.Millisecond)
+		locked(func() { m.isShuttingDown = false })
 	}
 }
 

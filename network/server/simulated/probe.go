@@ -148,6 +148,9 @@ func (p *probe) startReading(now time.Duration, out *protocols.Effects) {
 	for range count {
 		p.submit(now, tree.Operation{Op: op, Path: p.path}, false, out)
 	}
+	if read := (tree.Operation{Op: tree.GetData, Path: p.path}); len(p.data) > 1000 { // The port writes such a response in a way of its own.
+		p.submit(now, tree.Operation{Op: tree.MultiRead, Parts: []tree.Operation{read}}, false, out)
+	}
 	p.submit(now, tree.Operation{Op: tree.GetChildren, Path: "/"}, false, out)
 	p.isReading, p.exists, p.deadline = true, true, now+readBurstTimeout
 }

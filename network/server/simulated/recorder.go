@@ -6,16 +6,15 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external/realserver"
 )
 
 // recorder observes one incarnation of the consensus node. It reports the node's writes and
-// messages to the lab, and checks its timers. It implements server.Recorder.
+// messages to the lab, and checks its timers and its clients' connections. It implements server.Recorder.
 type recorder struct {
 	machine *machine
-	codec   *codec.Codec
 	timers  timerChecker
+	relays  relayChecker
 	// closed is closed when the node has stopped and has released its disk.
 	closed chan struct{}
 	// notes and encoded are reused buffers.
@@ -24,8 +23,8 @@ type recorder struct {
 }
 
 // newRecorder returns the recorder of a node that is about to start.
-func (m *machine) newRecorder(typeCodec *codec.Codec) *recorder {
-	return &recorder{machine: m, codec: typeCodec, timers: timerChecker{machine: m}, closed: make(chan struct{})}
+func (m *machine) newRecorder() *recorder {
+	return &recorder{machine: m, timers: timerChecker{machine: m}, relays: relayChecker{machine: m}, closed: make(chan struct{})}
 }
 
 // Observe reports an event and its effects.
@@ -57,6 +56,7 @@ func (r *recorder) Observe(_ time.Time, now time.Duration, event protocols.Event
 	}
 	r.machine.report(r.notes...)
 	r.timers.observe(now, event, effects)
+	r.relays.observe(now, event, effects)
 }
 
 // Close ends the observation.
@@ -127,8 +127,6 @@ func (r *recorder) hash(value any) uint64 {
 	if value == nil {
 		return 0
 	}
-	var err error
-	r.encoded, err = r.codec.AppendCanonical(r.encoded[:0], value)
-	exitOnError(err)
+	r.encoded = r.machine.encoder.Append(r.encoded[:0], value)
 	return xxhash.Sum64(r.encoded) | 1
 }

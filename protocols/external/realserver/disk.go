@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 )
 
@@ -54,13 +55,20 @@ func diskInvariant() protocols.Invariant {
 		Name:       "disk-prefix",
 		Statement:  "A restarted node finds a prefix of its writes, undamaged, that includes all that were reported as durable.",
 		Source:     contractSource,
-		Notes:      []protocols.NoteKind{Recovered, Appended, Truncated, MetaSet, SnapshotSaved, RedundantSnapshotSaved, Marked, Synced},
+		Notes:      diskNotes(),
 		NewWatcher: func() protocols.Watcher { return &diskWatcher{} },
 	}
 }
 
+// diskNotes returns the kinds of note that a diskWatcher observes.
+func diskNotes() []protocols.NoteKind {
+	return []protocols.NoteKind{
+		Recovered, Appended, Truncated, MetaSet, SnapshotSaved, RedundantSnapshotSaved, Marked, Synced, external.EmptyDisk, external.ReplacedDisk,
+	}
+}
+
 // diskWatcher checks the disk of every restarted node against the node's earlier writes. It
-// assumes that no fault destroys synced data.
+// assumes that no fault destroys synced data, except by replacing the whole disk.
 type diskWatcher struct {
 	// Disks holds the model of each node's disk, at the index ID-1.
 	Disks []diskModel
@@ -74,6 +82,10 @@ type diskModel struct {
 	Redundant diskWrite
 	// Pending holds the later writes and their marks, in order.
 	Pending []diskWrite
+	// Replacements is the number of times that the disk was replaced.
+	Replacements uint64
+	// IsOlderCopy is true if the disk is a copy of unknown age on which the node has not started yet.
+	IsOlderCopy bool
 }
 
 // diskWrite holds the fields of a note about a write or a mark.
@@ -82,12 +94,17 @@ type diskWrite struct {
 	Term, Slot uint64
 }
 
-// Observe records a write or an fsync, or checks the disk of a node that has started.
-func (w *diskWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	for len(w.Disks) < int(note.Node) {
+// disk returns the model of a node's disk, which it adds if necessary.
+func (w *diskWatcher) disk(node protocols.NodeID) *diskModel {
+	for len(w.Disks) < int(node) {
 		w.Disks = append(w.Disks, diskModel{Durable: DiskOutline{First: 1}})
 	}
-	m := &w.Disks[note.Node-1]
+	return &w.Disks[node-1]
+}
+
+// Observe records a write or an fsync, or checks the disk of a node that has started.
+func (w *diskWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	m := w.disk(note.Node)
 	switch note.Kind {
 	case Recovered:
 		var found DiskOutline
@@ -95,7 +112,11 @@ func (w *diskWatcher) Observe(note protocols.NoteEvent) (exercised bool, violati
 			return true, i18n.Plain(err.Error())
 		}
 		exercised, violation = m.Durable.Meta != 0, m.check(&found)
-		*m = diskModel{Durable: found}
+		*m = diskModel{Durable: found, Replacements: m.Replacements}
+	case external.EmptyDisk, external.ReplacedDisk:
+		if note.Term != m.Replacements {
+			*m = diskModel{Durable: DiskOutline{First: 1}, Replacements: note.Term, IsOlderCopy: note.Kind == external.ReplacedDisk}
+		}
 	case Synced:
 		end := slices.Index(m.Pending, diskWrite{Kind: Marked, Term: note.Term})
 		if end < 0 {
@@ -120,8 +141,10 @@ func (m *diskModel) check(found *DiskOutline) i18n.Message {
 	switch {
 	case found.Damage != "":
 		return i18n.New("realserver.disk.damaged", "Damage", found.Damage)
-	case found.HasLostVote:
+	case found.HasLostVote && m.Replacements == 0:
 		return i18n.New("realserver.disk.lost-vote")
+	case m.IsOlderCopy:
+		return i18n.Message{}
 	}
 	violation := i18n.New("realserver.disk.no-prefix", "First", found.First, "Last", found.next()-1, "Synced", m.Durable.next()-1)
 	if found.next() < m.Durable.next() {

@@ -7,9 +7,10 @@
 //
 // The protocols are simulated elsewhere, on the assumption that their driver keeps its contract.
 // The invariants here check that contract itself, at the node where it breaks: the disk keeps what
-// it has acknowledged (disk.go), connections between peers lose only their ends (streams.go), and
-// timers fire on time. A bug in the driver is therefore found even if a quorum hides it from the
-// clients. The other invariants concern what clients see on the ZooKeeper port and the admin port.
+// it has acknowledged (disk.go), a replaced disk has no vote (replacement.go), connections between
+// peers lose only their ends (streams.go), and timers fire on time. A bug in the driver is therefore
+// found even if a quorum hides it from the clients. The other invariants concern what clients see on
+// the ZooKeeper port and the admin port.
 package realserver
 
 import (
@@ -40,6 +41,11 @@ const (
 	// SessionOrder is the invariant that the ZooKeeper port executes and answers a connection's
 	// requests in order, with the right bytes.
 	SessionOrder = "session-order"
+	// PortRelay is the invariant that the ZooKeeper port passes on what a client and the node send
+	// each other.
+	PortRelay = "port-relay"
+	// AdminAPI is the invariant that the answers of the admin port are right.
+	AdminAPI = "admin-api"
 )
 
 // contractSource is the source of the invariants about the driver.
@@ -58,10 +64,11 @@ func Description() protocols.Protocol {
 	p := external.Description()
 	p.Name, p.Summary = Name, "the real server, with its driver, log and ports"
 	p.Types = p.Types.With(protocols.Types{
-		"realserver.diskWatcher":    &diskWatcher{},
-		"realserver.streamWatcher":  &streamWatcher{},
-		"realserver.resultWatcher":  &resultWatcher{},
-		"realserver.serviceWatcher": &serviceWatcher{},
+		"realserver.diskWatcher":        &diskWatcher{},
+		"realserver.replacementWatcher": &replacementWatcher{},
+		"realserver.streamWatcher":      &streamWatcher{},
+		"realserver.resultWatcher":      &resultWatcher{},
+		"realserver.serviceWatcher":     &serviceWatcher{},
 	})
 	reported := append([]protocols.Invariant{{
 		Name:      Timers,
@@ -71,12 +78,20 @@ func Description() protocols.Protocol {
 		Name:      SessionOrder,
 		Statement: "The requests of a connection are executed and answered in order, and data comes back as it was written.",
 		Source:    "Apache ZooKeeper: Programmer's Guide, Consistency Guarantees",
+	}, {
+		Name:      PortRelay,
+		Statement: "The ZooKeeper port passes on requests, responses, watch events and the end of a connection at once, unchanged and in order.",
+		Source:    "package network/server/internal/zkport",
+	}, {
+		Name:      AdminAPI,
+		Statement: "A backup has all acknowledged writes, replicas have equal digests at a mark, and the admin port demands its login.",
+		Source:    "package network/server/adminapi",
 	}}, ClientInvariants()...)
 	for i := range reported {
 		reported[i].Notes = []protocols.NoteKind{protocols.NoteKind(reported[i].Name)}
 		reported[i].NewWatcher = func() protocols.Watcher { return &resultWatcher{} }
 	}
-	invariants := slices.Concat([]protocols.Invariant{diskInvariant(), streamInvariant()}, reported, []protocols.Invariant{serviceInvariant()})
+	invariants := slices.Concat([]protocols.Invariant{diskInvariant(), replacementInvariant(), streamInvariant()}, reported, []protocols.Invariant{serviceInvariant()})
 	for _, invariant := range invariants {
 		for _, kind := range invariant.Notes {
 			if !slices.Contains(p.Lab.OtherNotes, kind) {

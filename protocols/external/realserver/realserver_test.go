@@ -2,9 +2,11 @@ package realserver
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external"
 )
 
 // note returns a note of a node.
@@ -78,6 +80,39 @@ func TestStreamsLoseOnlyTheirEnds(t *testing.T) {
 		}
 		if got := holds(streamInvariant(), notes...); got != want {
 			t.Errorf("%s: holds is %t", script, got)
+		}
+	}
+}
+
+func TestReplacedDiskHasNoVote(t *testing.T) {
+	// Node 2 receives a message that node 1 has sent after it synced two records.
+	before := []protocols.NoteEvent{
+		recovered(1, DiskOutline{First: 1}), recovered(2, DiskOutline{First: 1}),
+		note(1, Appended, 0, 11), note(1, Appended, 0, 12), note(1, Marked, 1, 0), note(1, Synced, 1, 0), note(1, Sent, 2, 5), note(2, Received, 1, 5),
+	}
+	empty, older, hears := note(1, external.EmptyDisk, 1, 0), note(1, external.ReplacedDisk, 1, 0), note(1, Received, 2, 6)
+	start := func(hasLostVote bool, log ...uint64) protocols.NoteEvent {
+		return recovered(1, DiskOutline{First: 1, Log: log, HasLostVote: hasLostVote})
+	}
+	for name, c := range map[string]struct {
+		notes []protocols.NoteEvent
+		holds bool
+	}{
+		"empty, without a vote":       {[]protocols.NoteEvent{empty, start(true), hears}, true},
+		"empty, with a vote":          {[]protocols.NoteEvent{empty, start(false)}, false},
+		"all disks empty":             {[]protocols.NoteEvent{empty, note(2, external.EmptyDisk, 1, 0), start(false)}, true},
+		"older, noticed at the start": {[]protocols.NoteEvent{older, start(true, 11), hears}, true},
+		"older, noticed later":        {[]protocols.NoteEvent{older, start(false, 11), start(true, 11), hears}, true},
+		"older, unnoticed":            {[]protocols.NoteEvent{older, start(false, 11), hears}, false},
+		"older, with nothing lost":    {[]protocols.NoteEvent{older, start(false, 11, 12), hears}, true},
+		"older, and the peer forgets": {[]protocols.NoteEvent{older, start(false, 11), recovered(2, DiskOutline{First: 1}), hears}, true},
+	} {
+		notes := slices.Concat(before, c.notes)
+		if got := holds(replacementInvariant(), notes...); got != c.holds {
+			t.Errorf("%s: holds is %t", name, got)
+		}
+		if notes = slices.DeleteFunc(notes, func(n protocols.NoteEvent) bool { return n.Kind == Sent || n.Kind == Received }); !holds(diskInvariant(), notes...) {
+			t.Errorf("%s: the disk's content is rejected", name)
 		}
 	}
 }

@@ -97,6 +97,9 @@ type Run struct {
 	// earlyEnd is the time by which a cluster has usually converged, or 0 if the run cannot be
 	// checked before its end.
 	earlyEnd time.Duration
+	// earlyTick, if not 0, replaces the tick in a run that ends early. It is only for nodes that
+	// ignore the tick, and shortens the time limits of their invariants.
+	earlyTick time.Duration
 }
 
 // Attempts returns the forms in which a sweep executes the run, until one passes. The last is the
@@ -108,6 +111,9 @@ func (r *Run) Attempts() []spec.Run {
 	}
 	early := full
 	early.Until, early.Liveness = r.earlyEnd, min(full.Liveness, r.earlyLiveness)
+	if r.earlyTick != 0 {
+		early.Cluster.Tick = r.earlyTick
+	}
 	if late := slices.IndexFunc(full.Script, func(o spec.Operation) bool { return o.At >= r.earlyEnd }); late >= 0 {
 		early.Script = full.Script[:late]
 	}

@@ -25,9 +25,14 @@ const (
 	// a wait for its peers at boot (4 s), an election, and the expiry of old sessions (3 s).
 	serverTick = 300 * time.Millisecond
 	// serverQuiet is the time from the end of the faults to the end of the run.
-	serverQuiet = 52 * serverTick
+	serverQuiet = serverQuietTicks * serverTick
+	// serverQuietTicks is serverQuiet in ticks.
+	serverQuietTicks = 52
 	// serverLiveness is the time after the faults within which clients must be served again.
 	serverLiveness = 12 * time.Second
+	// serverEarlyTick replaces serverTick in a sweep's first attempt at a run, which ends after
+	// the time that a recovery usually takes.
+	serverEarlyTick = 90 * time.Millisecond
 )
 
 // newServer returns a generator of runs for the real server. The overrides protocol=NAME and
@@ -48,16 +53,36 @@ func newServer(r *runner.Runner, overrides []string) (*Generator, error) {
 	return g, nil
 }
 
+// serverShape is the outline of a run of the real server.
+type serverShape struct {
+	nodes int
+	// hasQuietEnd is true if the run has the long end without faults in which liveness is checked.
+	hasQuietEnd bool
+	// changesMembers is true if operators change the members and the leader.
+	changesMembers bool
+	// replacesDisk is true if one node gets an empty disk, or in every second such run an older copy.
+	replacesDisk bool
+}
+
 // serverShapes and serverValueBytes are used in turn rather than drawn, because a short sweep has only
 // a few dozen runs. Their lengths are coprime, so all combinations occur.
 var (
-	// serverShapes holds the number of nodes, and whether the run has the long quiet end in which
-	// liveness is checked. That end costs more than the faults. A run with one node costs a fifth of
-	// the others, and reaches most of the log and of the ZooKeeper port.
-	serverShapes = []struct {
-		nodes       int
-		hasQuietEnd bool
-	}{{3, false}, {1, true}, {3, false}, {1, false}, {3, true}, {1, false}, {2, false}, {1, true}, {1, false}, {2, true}, {1, false}}
+	// serverShapes has many runs with one node, which cost a fifth of the others, and reach most of
+	// the log and of the ZooKeeper port.
+	serverShapes = []serverShape{
+		{nodes: 3},
+		{nodes: 1, hasQuietEnd: true},
+		{nodes: 3, changesMembers: true},
+		{nodes: 1},
+		{nodes: 3, hasQuietEnd: true, replacesDisk: true},
+		{nodes: 1},
+		{nodes: 2},
+		{nodes: 1, hasQuietEnd: true},
+		{nodes: 3, hasQuietEnd: true},
+		{nodes: 1},
+		{nodes: 2, hasQuietEnd: true, changesMembers: true},
+		{nodes: 1},
+	}
 	// serverValueBytes holds the sizes of the largest values. They lie on both sides of the sizes at
 	// which the ZooKeeper port and the driver handle a message differently.
 	serverValueBytes = []int{700, 140_000, 100, 20_000, 3000}
@@ -70,7 +95,7 @@ func (d *draft) drawServerRun() (*Run, error) {
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil {
 		d.faultsEnd = until
 	}
-	d.writeServerCluster(shape.nodes)
+	d.writeServerCluster(shape)
 	d.writeServerWorkload(shape.nodes)
 	if shape.hasQuietEnd {
 		d.writeLine("until: %v\nliveness: {within: %v}", d.faultsEnd+serverQuiet, serverLiveness)
@@ -88,26 +113,39 @@ func (d *draft) drawServerRun() (*Run, error) {
 	run := d.runner.Swarm(before, d.seed)
 	run.Links, run.Cluster.Disk = before.Links, before.Cluster.Disk // The probes' time limits assume these latencies.
 	run.Expect, run.Sometimes, run.Unchecked = before.Expect, nil, nil
-	if slices.Contains(before.Swarm.Faults, spec.FaultCrash) {
-		d.drawCrashLoops(&run, before.Swarm.Until)
-	}
-	if slices.Contains(before.Swarm.Faults, spec.FaultPartition) && len(run.Cluster.Nodes) > 1 {
-		d.drawIsolations(&run, before.Swarm.Until)
+	replacesDisk := shape.replacesDisk && len(run.Cluster.Nodes) >= 3 && !d.isFixed("swarm", "swarm.faults", "swarm.until")
+	if replacesDisk && d.seed/uint64(len(serverShapes))%2 == 0 {
+		d.drawOlderDisk(&run)
+	} else {
+		if slices.Contains(before.Swarm.Faults, spec.FaultCrash) {
+			d.drawCrashLoops(&run, before.Swarm.Until)
+		}
+		if slices.Contains(before.Swarm.Faults, spec.FaultPartition) && len(run.Cluster.Nodes) > 1 {
+			d.drawIsolations(&run, before.Swarm.Until)
+		}
+		if replacesDisk {
+			d.drawEmptyDisk(&run)
+		}
 	}
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 	scenario.Runs[0] = run
-	return &Run{Scenario: scenario, FaultKinds: before.Swarm.Faults}, nil
+	drawn := &Run{Scenario: scenario, FaultKinds: before.Swarm.Faults}
+	if shape.hasQuietEnd && !d.isFixed("until", "liveness", "swarm.until", "cluster.tick", "workload", "expect") {
+		drawn.earlyTick, drawn.earlyLiveness, drawn.earlyEnd = serverEarlyTick, 50*serverEarlyTick, d.faultsEnd+serverQuietTicks*serverEarlyTick
+	}
+	return drawn, nil
 }
 
 // writeServerCluster writes the nodes, their settings and the latencies of links and disks.
-func (d *draft) writeServerCluster(nodes int) {
+func (d *draft) writeServerCluster(shape serverShape) {
 	settings := fmt.Sprintf("protocol: %s, segmentBytes: %d, snapshotEvery: %d, valueBytes: %d, separateLog: %t, tightLimits: %t, restarts: %t",
-		pick(d, "zookeeper", "zookeeper", "zookeeper-paxos"), pick(d, 500, 2000, 2000, 8000, 100_000), pick(d, 4, 10, 10, 30, 200),
-		serverValueBytes[d.seed%uint64(len(serverValueBytes))], d.oneIn(2), d.oneIn(3), d.oneIn(2))
+		pick(d, "zookeeper", "zookeeper", "zookeeper", "zookeeper-paxos", "zookeeper-paxos", "zab"), pick(d, 500, 2000, 2000, 8000, 100_000), pick(d, 4, 10, 10, 30, 200),
+		serverValueBytes[d.seed%uint64(len(serverValueBytes))], d.oneIn(2), d.oneIn(3), d.oneIn(2) && !shape.replacesDisk)
+	settings += fmt.Sprintf(", changesMembers: %t, fuzzes: %t, busySeconds: %d", shape.changesMembers, !d.oneIn(3), max(1, d.faultsEnd/time.Second))
 	d.writeLine("name: generated-%s", realserver.Name)
 	d.writeLine("protocol: {program: %q, disk: true, streams: true, settings: {%s}}", realserver.Program, settings)
 	latency := func() string { return d.drawLatency(time.Millisecond * pick[time.Duration](d, 1, 4, 10)) }
-	d.writeLine("cluster: {nodes: %d, tick: %v, disk: {latency: %s}}", nodes, serverTick, latency())
+	d.writeLine("cluster: {nodes: %d, tick: %v, disk: {latency: %s}}", shape.nodes, serverTick, latency())
 	d.writeLine("links: {delay: %s, stream-timeout: %v}", latency(), time.Millisecond*pick[time.Duration](d, 30, 30, 300, 10_000))
 }
 
@@ -129,14 +167,48 @@ func (d *draft) drawIsolations(run *spec.Run, until time.Duration) {
 		if at+length >= until {
 			return
 		}
-		var others []spec.Target
-		for _, id := range run.Cluster.IDs() {
-			others = append(others, spec.Target{Node: id})
-		}
-		alone := d.below(len(others))
-		groups := [][]spec.Target{{others[alone]}, slices.Delete(slices.Clone(others), alone, alone+1)}
-		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: groups}, For: length}})
+		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: isolateServer(run, d.drawServerTarget(run), length)})
 		at += length
+	}
+}
+
+// drawServerTarget returns a random node of a run.
+func (d *draft) drawServerTarget(run *spec.Run) spec.Target {
+	return spec.Target{Node: protocols.NodeID(1 + d.below(len(run.Cluster.Nodes)))}
+}
+
+// isolateServer returns a partition that cuts one node off for the given time.
+func isolateServer(run *spec.Run, alone spec.Target, length time.Duration) spec.Partition {
+	groups := [][]spec.Target{{alone}, nil}
+	for _, id := range run.Cluster.IDs() {
+		if id != alone.Node {
+			groups[1] = append(groups[1], spec.Target{Node: id})
+		}
+	}
+	return spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: groups}, For: length}
+}
+
+// drawEmptyDisk adds the loss of one node's disk to the faults of a run.
+func (d *draft) drawEmptyDisk(run *spec.Run) {
+	node, at := d.drawServerTarget(run), d.between(0, d.faultsEnd-time.Second)
+	run.Timeline = append(run.Timeline,
+		spec.Entry{At: at, Action: spec.DiskFault{Node: node, Lost: true}},
+		spec.Entry{At: at + d.between(10*time.Millisecond, 500*time.Millisecond), Action: spec.Restart{Node: node}})
+}
+
+// drawOlderDisk replaces the faults of a run with the rollback of one node's disk. The other nodes
+// stay healthy, because a rollback that no reachable peer can notice may lose acknowledged writes.
+// The node may be cut off at first, so that it learns of the rollback only when it is running.
+func (d *draft) drawOlderDisk(run *spec.Run) {
+	node, age := d.drawServerTarget(run), d.between(600*time.Millisecond, time.Second)
+	at := age + d.between(time.Second, 1500*time.Millisecond)
+	run.Timeline = []spec.Entry{
+		{At: at, Action: spec.DiskFault{Node: node, Older: age}},
+		{At: at + d.between(10*time.Millisecond, 200*time.Millisecond), Action: spec.Restart{Node: node}},
+		{At: d.faultsEnd, Action: spec.Heal{All: true}},
+	}
+	if d.oneIn(2) {
+		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: isolateServer(run, node, d.between(500*time.Millisecond, d.faultsEnd-at))})
 	}
 }
 
@@ -148,7 +220,7 @@ func (d *draft) drawCrashLoops(run *spec.Run, until time.Duration) {
 	gapMax := time.Duration(len(run.Cluster.Nodes)) * 1200 * time.Millisecond // A cluster needs time for its elections.
 	const longestCrash = 800 * time.Millisecond
 	for at := d.between(0, gapMax); at+longestCrash < until; at += d.between(gapMax/4, gapMax) {
-		node := spec.Target{Node: protocols.NodeID(1 + d.below(len(run.Cluster.Nodes)))}
+		node := d.drawServerTarget(run)
 		for crashes := 1 + d.below(3); crashes > 0 && at+longestCrash < until; crashes-- {
 			crash := spec.Crash{Node: node, Power: !d.oneIn(4), Keep: pick(d, spec.KeepNone, spec.KeepNone, spec.KeepRandom)}
 			crash.Torn = crash.Power && !d.oneIn(3)

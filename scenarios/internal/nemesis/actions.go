@@ -263,6 +263,9 @@ func (n *Nemesis) prepareDiskReplacement(at time.Duration, f spec.DiskFault) fun
 			for i := range backups {
 				cell := &n.world.Nodes[i]
 				backups[cell.DiskOf-1] = cell.Disk.Copy()
+				if files := cell.Files(); files != nil { // The copy holds what the end of the process would leave.
+					backups[cell.DiskOf-1].Meta = files.FilesAfterCrash(0, false, 0, false)
+				}
 			}
 			return nil
 		}})

@@ -8,13 +8,13 @@ import (
 
 // adaptToProgram changes the drawn faults of a run whose nodes are an external program.
 //
-// It removes the disk faults that the program cannot have, and the loss of a whole disk, which few
+// It removes the disk faults that the program cannot have, and the replacement of a disk, which few
 // programs claim to survive. Only a power failure can hurt a program's files, so it turns more
 // crashes into one.
 func (s *swarm) adaptToProgram(program *spec.Program) {
 	s.entries = slices.DeleteFunc(s.entries, func(e spec.Entry) bool {
 		f, is := e.Action.(spec.DiskFault)
-		return is && (f.Lost || !program.Supports(f))
+		return is && (f.ReplacesDisk() || !program.Supports(f))
 	})
 	for i, e := range s.entries {
 		if crash, is := e.Action.(spec.Crash); is && program.Disk {
