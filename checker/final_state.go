@@ -23,8 +23,8 @@ func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 		return verdict.Unknown, i18n.New("check.convergence.single-copy")
 	}
 	healthy := c.healthyNodes()
-	if op := c.lateWrite(healthy); op != nil {
-		return verdict.Unknown, i18n.New("check.convergence.late-write", "Client", op.Client, "At", time.Duration(op.Invoke))
+	if why := c.lateWrite(healthy, c.run.SettleTime()); !why.IsZero() {
+		return verdict.Unknown, why
 	}
 	replicas := slices.DeleteFunc(c.run.Replicas(), func(r record.Replica) bool { return !slices.Contains(healthy, r.ID) })
 	hasWrite := slices.ContainsFunc(c.run.History, func(op history.Operation) bool { return mayModify(&op) && op.Outcome != history.Fail })
@@ -38,16 +38,16 @@ func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 	}
 	status, detail := c.compareMachines(replicas)
 	if status == verdict.Violated {
-		if why := c.whyReplicasMayLag(); !why.IsZero() {
+		if why := c.whyReplicasMayLag(healthy); !why.IsZero() {
 			return verdict.Unknown, why
 		}
 	}
 	return status, detail
 }
 
-// whyReplicasMayLag explains why correct replicas of a log may still differ at the end of the run. It
-// returns the zero Message if they must be equal.
-func (c *runChecker) whyReplicasMayLag() i18n.Message {
+// whyReplicasMayLag explains why the given correct replicas of a log may still differ at the end of
+// the run. It returns the zero Message if they must be equal.
+func (c *runChecker) whyReplicasMayLag(replicas []protocols.NodeID) i18n.Message {
 	from := c.run.LastFaultChange()
 	switch {
 	case c.run.World.Setup().Protocol.HasLeader() && len(c.requiredNodes(from)) == 0: // Only a leader brings replicas up to date.
@@ -56,7 +56,9 @@ func (c *runChecker) whyReplicasMayLag() i18n.Message {
 		// An application may go on retrying a request long after its client has given up.
 		return i18n.New("check.convergence.late-delivery", "At", c.run.LastDelivery)
 	}
-	return i18n.Message{}
+	// A replica that misses a write may need a whole snapshot. That is a recovery, so its time is
+	// measured by the limit on recovery, and not by the deadline of a request.
+	return c.lateWrite(replicas, c.expect.Liveness/4)
 }
 
 // mayModify reports whether op is a write, a bank transfer or a transaction that appends to a list.
@@ -64,16 +66,17 @@ func mayModify(op *history.Operation) bool {
 	return op.MayWrite() || op.Kind == history.Transfer || slices.ContainsFunc(op.MicroOps, func(m history.MicroOp) bool { return !m.Read })
 }
 
-// lateWrite returns a client's write that began so close to the end of the run that the given
-// replicas had no time to converge afterwards. It returns nil if there is no such write.
-func (c *runChecker) lateWrite(nodes []protocols.NodeID) *history.Operation {
+// lateWrite describes a client's write that began less than settleTime before the end of the run, so
+// that the given replicas had no time to converge afterwards. It returns the zero Message if there is
+// no such write.
+func (c *runChecker) lateWrite(nodes []protocols.NodeID, settleTime time.Duration) i18n.Message {
 	for i := range c.run.History {
 		op := &c.run.History[i]
-		if time.Duration(op.Invoke) > c.run.Duration-c.run.SettleTime() && mayModify(op) && c.clientReaches(op, nodes) {
-			return op
+		if time.Duration(op.Invoke) > c.run.Duration-settleTime && mayModify(op) && c.clientReaches(op, nodes) {
+			return i18n.New("check.convergence.late-write", "Client", op.Client, "At", time.Duration(op.Invoke))
 		}
 	}
-	return nil
+	return i18n.Message{}
 }
 
 // healthyNodes returns the nodes whose data must be equal at the end of the run. If all running

@@ -107,7 +107,8 @@ func newReplicatedRecording(t *testing.T, values ...string) *Recording {
 	return r
 }
 
-// Replicas of a log may differ at the end if no leader can be elected, or if applications still write.
+// Replicas of a log may differ at the end if no leader can be elected, or if clients or
+// applications still write.
 func TestReplicasMayLag(t *testing.T) {
 	for _, test := range []struct {
 		name   string
@@ -119,9 +120,10 @@ func TestReplicasMayLag(t *testing.T) {
 		{"no quorum", func(r *Recording) { r.Membership.Possible = [][]protocols.NodeID{{2, 3}} }, verdict.Unknown, "check.termination.no-quorum"},
 		{"late write of an application", func(r *Recording) { r.HasApplications, r.LastDelivery = true, 10*time.Second }, verdict.Unknown, "check.convergence.late-delivery"},
 		{"early write of an application", func(r *Recording) { r.HasApplications, r.LastDelivery = true, 8*time.Second }, verdict.Violated, "check.convergence.states-differ"},
+		{"write within a quarter of the limit on recovery", func(r *Recording) { r.History[0].Invoke = int64(8 * time.Second) }, verdict.Unknown, "check.convergence.late-write"},
 		{"late delivery without applications", func(r *Recording) { r.LastDelivery = 10 * time.Second }, verdict.Violated, "check.convergence.states-differ"},
 	} {
-		c := &runChecker{run: newReplicatedRecording(t, "v", "old")}
+		c := &runChecker{run: newReplicatedRecording(t, "v", "old"), expect: &Expectations{Liveness: 20 * time.Second}}
 		test.change(c.run)
 		if status, detail := c.convergence(); status != test.want || !detail.Has(test.reason) {
 			t.Errorf("%s: convergence is %s (%s), want %s (%s)", test.name, status, detail.ID, test.want, test.reason)

@@ -51,13 +51,13 @@ func (n *Node) shouldHandle(e protocols.Received) bool {
 }
 
 // divergedOnTick runs periodically on a node whose log was found to conflict with a peer's. It
-// repeats the request for that peer's snapshot. After an election timeout without progress the node
+// repeats the request for that peer's snapshot. If the transfer is idle for too long, the node
 // resumes with its old log, and will detect the conflict again.
 func (n *Node) divergedOnTick(out *protocols.Effects) {
 	r := &n.Incoming
 	r.Age++
 	switch {
-	case r.Age > n.Options.ElectionTimeout:
+	case r.Age > n.transferTimeout():
 		n.DivergedFrom, n.Incoming = 0, IncomingSnapshot{}
 	case r.Age > 1 && r.Slot == 0:
 		out.Send(n.DivergedFrom, LearnRequest{})

@@ -117,9 +117,14 @@ func (n *Node) isAcceptor(slot uint64) bool {
 
 // Repaired reports whether the node has fully recovered from any loss of or damage to its disk.
 // That takes two things: every slot in which the node may have forgotten a vote is decided, and the
-// cluster has accepted the node, with its current disk, as a voter.
+// cluster has accepted the node's current disk, so that no undecided slot counts on an earlier one.
 func (n *Node) Repaired() bool {
-	return n.openLostVotes() == VoteBound{} && n.Disks[n.Position] == n.Incarnation.Disk && (n.isAcceptor(n.Chosen+1) || !n.isMember(n.Position, n.Chosen+1))
+	for _, c := range n.configurationsFrom(n.Chosen + 1) {
+		if c.Voters&bit(n.Position) != 0 && !c.hasAcceptor(n.Self, n.Incarnation.Disk) {
+			return false
+		}
+	}
+	return n.openLostVotes() == VoteBound{} && n.Disks[n.Position] == n.Incarnation.Disk
 }
 
 // isMember reports whether the node n.Nodes[position] is a member of the cluster at the given slot.

@@ -302,7 +302,8 @@ func (m SnapshotPart) handle(n *Node, now time.Duration, from int, out *protocol
 		return
 	}
 	if r.Slot != m.Slot {
-		if m.Chunk.Position != 1 || n.isFetchingSnapshot() {
+		isSuccessor := from == r.From && m.Slot > r.Slot // The sender no longer offers the earlier snapshot.
+		if m.Chunk.Position != 1 || n.isFetchingSnapshot() && !isSuccessor {
 			return
 		}
 		*r = IncomingSnapshot{Slot: m.Slot, From: from}
@@ -336,10 +337,10 @@ func (m SnapshotPart) handle(n *Node, now time.Duration, from int, out *protocol
 	n.continueAttempt(now, out)
 }
 
-// isFetchingSnapshot reports whether a snapshot is arriving. Until it is complete or stalls, no
+// isFetchingSnapshot reports whether a snapshot is arriving. Until it is complete or abandoned, no
 // other snapshot is requested or accepted. If snapshots from different nodes could displace each
 // other, a slow transfer might never complete.
-func (n *Node) isFetchingSnapshot() bool { return n.Incoming.Slot > n.Chosen && n.Incoming.Age <= 1 }
+func (n *Node) isFetchingSnapshot() bool { return n.Incoming.Slot > n.Chosen }
 
 // installSnapshot replaces the node's state with a received snapshot, saves the snapshot, and
 // answers the clients that were waiting for its slots.
@@ -376,20 +377,28 @@ func (n *Node) restoreSnapshot(s Snapshot, out *protocols.Effects) {
 	}
 }
 
+// transferTimeout returns the number of heartbeat intervals for which the transfer of a snapshot may
+// be idle. An abandoned transfer starts again from the first part. If a few lost messages in a row
+// were enough for that, a snapshot of many parts would never cross a lossy link.
+func (n *Node) transferTimeout() uint64 {
+	const minIntervals = 8
+	return max(n.Options.ElectionTimeout, minIntervals)
+}
+
 // snapshotsOnTick requests an overdue snapshot part again, and abandons transfers that have been
-// idle for an election timeout.
+// idle for too long.
 func (n *Node) snapshotsOnTick(out *protocols.Effects) {
 	if r := &n.Incoming; r.Slot != 0 {
 		r.Age++
 		switch {
-		case r.Slot <= n.Chosen || r.Age > n.Options.ElectionTimeout:
+		case r.Slot <= n.Chosen || r.Age > n.transferTimeout():
 			*r = IncomingSnapshot{}
 		case r.Age > 1:
 			out.Send(n.Nodes[r.From], SnapshotRequest{Slot: r.Slot, Part: r.Assembly.Next()})
 		}
 	}
 	if v := &n.Outgoing; v.Slot != 0 {
-		if v.Idle++; v.Idle > n.Options.ElectionTimeout {
+		if v.Idle++; v.Idle > n.transferTimeout() {
 			*v = OutgoingSnapshot{}
 		}
 	}

@@ -221,5 +221,9 @@ func (n *Node) UncommittedEntries() (log []protocols.Record, term uint64) {
 }
 
 // Repaired reports whether the node has fully recovered from any loss of or damage to its disk: its
-// log is complete, and the cluster has accepted its current disk.
-func (n *Node) Repaired() bool { return !n.Halted && !n.isDamaged() && n.Meta.Disk == n.Self.Disk }
+// log is complete, and the cluster has accepted its current disk. A leader that has not heard of the
+// new disk yet may still add the node as a voter with its old one.
+func (n *Node) Repaired() bool {
+	c := n.configuration()
+	return !n.Halted && !n.isDamaged() && n.Meta.Disk == n.Self.Disk && (c.hasVoter(n.Self) || !c.hasVoter(c.serverOf(n.Self.Node)))
+}

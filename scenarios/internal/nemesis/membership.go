@@ -25,9 +25,15 @@ type Membership struct {
 
 // configuration is one node's view of which nodes vote.
 type configuration struct {
-	slot     uint64             // the log slot from which members vote; 0 for the initial members
-	members  []protocols.NodeID // the voters from slot on, in ascending order
-	previous []protocols.NodeID // the voters before slot, in ascending order
+	slot    uint64             // the log slot from which members vote; 0 for the initial members
+	members []protocols.NodeID // the voters from slot on, in ascending order
+	earlier []earlierVoters    // the voters before slot; in Paxos, several changes can be waiting to take effect
+}
+
+// earlierVoters is a set of voters that a later configuration replaces.
+type earlierVoters struct {
+	members []protocols.NodeID // the voters, in ascending order
+	endSlot uint64             // the first log slot on which they no longer vote
 }
 
 // NewMembership returns a tracker of which set of voters each node uses. At first, all nodes use
@@ -47,9 +53,16 @@ func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	case protocols.MembershipChanged:
 		if change, ok := note.Value.(protocols.Reconfigure); ok && len(change.Members) > 0 {
 			c := &m.configurations[step.Node-1]
-			*c = configuration{slot: note.Slot, members: change.Members, previous: c.members}
+			earlier := append(m.stillVoting(step.Node), earlierVoters{c.members, note.Slot})
+			*c = configuration{slot: note.Slot, members: change.Members, earlier: earlier}
 		}
 	}
+}
+
+// stillVoting returns the sets of voters that the given node knows to be replaced, but that vote on
+// slots which it has not delivered yet.
+func (m *Membership) stillVoting(id protocols.NodeID) []earlierVoters {
+	return slices.DeleteFunc(slices.Clone(m.configurations[id-1].earlier), func(e earlierVoters) bool { return e.endSlot <= m.delivered[id-1]+1 })
 }
 
 // setForAllNodes records that the cluster has committed the given membership, so that every node
@@ -82,10 +95,9 @@ func (m *Membership) Possible() [][]protocols.NodeID {
 	latest := m.Latest()
 	all := [][]protocols.NodeID{latest}
 	for _, id := range latest {
-		c := m.configurations[id-1]
-		all = appendIfNew(all, c.members)
-		if c.previous != nil && m.delivered[id-1]+1 < c.slot {
-			all = appendIfNew(all, c.previous)
+		all = appendIfNew(all, m.configurations[id-1].members)
+		for _, earlier := range m.stillVoting(id) {
+			all = appendIfNew(all, earlier.members)
 		}
 	}
 	return append(all, m.unconfirmed...)

@@ -33,6 +33,17 @@ func TestPossibleMemberships(t *testing.T) {
 	if got := m.Possible(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5)}) {
 		t.Errorf("nodes that left count: %v", got)
 	}
+	for _, node := range id(3, 4, 5) {
+		note(node, 20, 3, 4)
+		note(node, 21, 4, 5)
+	}
+	if got := m.Possible(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(4, 5), id(3, 4, 5), id(3, 4)}) {
+		t.Errorf("while two changes wait to take effect: %v", got)
+	}
+	for _, node := range id(3, 4, 5) {
+		note(node, 22, 3, 4, 5)
+		m.Heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.Delivered, Slot: 21})
+	}
 	world, err := sim.NewWorld(&sim.Setup{Names: []string{"n1"}, Protocol: protocols.Protocol{
 		Links: protocols.Stream, New: func(protocols.Config) (protocols.Node, error) { return nil, nil },
 	}})
