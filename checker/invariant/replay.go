@@ -291,7 +291,7 @@ func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i
 			}
 		case !cached:
 			return i18n.New("invariant.difference.missing-reply", "Client", s.clientName(last.client), "Request", last.number)
-		case !equal(result, last.result):
+		case !equal(result, last.result) && !replacesLargeResult(result, last.result):
 			return i18n.New("invariant.difference.wrong-reply", "Client", s.clientName(last.client), "Request", last.number,
 				"Got", formatValue(result), "Want", formatValue(last.result))
 		case last.at < oldestKept.at:
@@ -302,6 +302,13 @@ func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i
 		return i18n.New("invariant.difference.wrong-eviction", "Expired", s.clientName(newestExpired.client), "Kept", s.clientName(oldestKept.client))
 	}
 	return i18n.Message{}
+}
+
+// replacesLargeResult reports whether cached is the error that a session may keep in place of actual,
+// because that result is too large to be kept.
+func replacesLargeResult(cached, actual protocols.Result) bool {
+	const alwaysKeptBytes = 64 << 10
+	return cached == kv.Result{Error: kv.ResultTooLarge} && kv.SizeOf(actual) > alwaysKeptBytes
 }
 
 // describeJSON returns text, the JSON of a field in a node's actual or expected state, as a

@@ -78,7 +78,7 @@ func (m *exactlyOnceMonitor) checkReply(s *Set, node protocols.NodeID, e *protoc
 		if !s.tree.contains(n.at, tx) || !m.beginCheck() {
 			continue
 		}
-		if result := s.replay.executions[tx].result; !equal(result, e.Result) {
+		if result := s.replay.executions[tx].result; !equal(result, e.Result) && !replacesLargeResult(e.Result, result) {
 			m.violate(s, i18n.New("invariant.exactly-once.wrong-reply", "Node", s.nodeName(node), "Client", s.clientName(e.Client),
 				"Request", e.Request, "Got", formatValue(e.Result), "Want", formatValue(result)))
 		}

@@ -76,7 +76,9 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 	}
 	r.steps[i].Return = step.Number
 	op.Return, op.Outcome, op.Error = int64(step.Time), history.Outcome(c.Outcome), c.Reason
-	if c.Outcome == sim.OK && !SetResponse(op, c.Result) {
+	if c.Result == (kv.Result{Error: kv.ResultTooLarge}) { // A retry was answered without the result.
+		op.Outcome, op.Error = history.Info, kv.ResultTooLarge
+	} else if c.Outcome == sim.OK && !SetResponse(op, c.Result) {
 		panic(protocols.ContractError(fmt.Sprintf("%s answers %+v with %#v; reply with what the state machine returns for the command", op.Node, c.Command, c.Result)))
 	}
 }

@@ -257,10 +257,11 @@ func (s *Step) Received() (protocols.NodeID, protocols.Message) {
 
 // ShouldCheckDisk reports whether the node's memory should be compared with its disk after the step.
 // That is so if all writes are durable, and either an fsync has just completed or the step has
-// changed state that belongs on disk, which hasChanged says.
+// changed state that belongs on disk, which hasChanged says. A node from which a Filter withholds
+// the fsync cannot know that it has completed.
 func (s *Step) ShouldCheckDisk(hasChanged bool) bool {
 	_, isPersisted := s.Event.(protocols.Persisted)
-	return s.Synced && (isPersisted || hasChanged)
+	return s.Synced && (isPersisted && !s.Withheld || hasChanged)
 }
 
 // HandlesTimer reports whether the step's event is the given timer, and has reached the node.

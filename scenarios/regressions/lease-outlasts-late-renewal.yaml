@@ -1,3 +1,4 @@
+# seed: 1
 name: lease-outlasts-late-renewal
 title: A renewal that has only been sent does not extend a lease
 about: |
