@@ -70,7 +70,7 @@ func TestTermOfALostDiskIsNotLedAgain(t *testing.T) {
 	c.crash(1, 99)
 	c.fireAt(2, protocols.Timer{Name: timerTakeover})
 	c.drain()
-	if n := c.nodes[2]; n.Role != RolePrimary || n.Term <= skippedTerms {
+	if n := c.nodes[2]; n.Role != RolePrimary || n.Term <= termsPerBlock {
 		t.Fatalf("node 2 is a %s of term %d", n.Role, n.Term)
 	}
 	c.healAndRestart()
@@ -117,5 +117,24 @@ func TestMostDisksAreLost(t *testing.T) {
 			c.wantNote(1, protocols.VotesLost, "every log is incomplete: entries that were only on lost disks are gone")
 		}
 		c.wantConverged()
+	}
+}
+
+// TestTermsAfterLostDisksAreFarApart checks that each replacement disk of each node leads to a higher
+// term in another block, whatever term the node remembers.
+func TestTermsAfterLostDisksAreFarApart(t *testing.T) {
+	c := newCluster(t, 3, set{})
+	owners := map[uint64][2]uint64{}
+	for id := protocols.NodeID(1); id <= 3; id++ {
+		for disk := uint64(1); disk <= 3; disk++ {
+			n := Node{Settings: c.nodes[id].Settings, Disk: disk, TermsLost: true}
+			for _, known := range []uint64{1, 5, termsPerBlock + 6, 7 * termsPerBlock} {
+				term, self := n.nextUnusedTerm(known), [2]uint64{uint64(id), disk}
+				if owner, isUsed := owners[term/termsPerBlock]; isUsed && owner != self || term <= known || n.Settings.primaryOf(term) != id {
+					t.Errorf("node %d with disk %d goes from term %d to %d", id, disk, known, term)
+				}
+				owners[term/termsPerBlock] = self
+			}
+		}
 	}
 }

@@ -125,16 +125,29 @@ func (n *Node) finishRepair(out *protocols.Effects) {
 // tell how long that log was.
 const unknownIndex = math.MaxUint64
 
-// skippedTerms is the amount that a node adds to the term number when it first becomes the primary
-// after losing its disk. The node has forgotten which terms it has led, and must not lead one of
-// them again.
-const skippedTerms = 10_000
+// A node that has lost its disk has forgotten which terms it has led, and must not lead one of them
+// again. Adding a fixed amount would not do, because after a second loss it may add that amount to the
+// same term. Terms are therefore divided into blocks, which belong to the replacement disks of all
+// nodes in rotation. A node's first term with such a disk is in a block of that disk, which no node can
+// have reached before.
+const (
+	// termsPerBlock is the number of terms in a block. It exceeds the number of takeovers between two
+	// losses of a disk.
+	termsPerBlock = 10_000
+	// blockOwners is the number of replacement disks that have blocks of their own.
+	blockOwners = 1000
+)
 
 // nextUnusedTerm returns a term higher than term that is assigned to this node and that it has
 // never led. Terms are assigned to the nodes in rotation.
 func (n *Node) nextUnusedTerm(term uint64) uint64 {
 	if n.TermsLost {
-		term += skippedTerms
+		position := uint64(slices.Index(n.Settings.Nodes, n.Settings.Self))
+		block := ((n.Disk-1)*uint64(len(n.Settings.Nodes)) + position + 1) % blockOwners
+		for block <= term/termsPerBlock {
+			block += blockOwners
+		}
+		term = block * termsPerBlock
 	}
 	return n.Settings.nextOwnTerm(term)
 }
