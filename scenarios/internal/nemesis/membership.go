@@ -21,6 +21,9 @@ type Membership struct {
 	// unconfirmed holds the memberships that have been requested since the last request that
 	// succeeded.
 	unconfirmed [][]protocols.NodeID
+	// proposed holds the changes that a leader has proposed for somebody other than the operator, such
+	// as a client of ZooKeeper, and whose slots no node has delivered yet.
+	proposed []configuration
 }
 
 // configuration is one node's view of which nodes vote.
@@ -44,12 +47,17 @@ func NewMembership(run *spec.Run) *Membership {
 }
 
 // Heard keeps track of the cluster's membership. It is called with each report (note) that a node
-// makes in a simulator step. It uses the reports that a node has adopted a set of voters, delivered
-// a log entry or restored a snapshot.
+// makes in a simulator step. It uses the reports that a node has proposed or adopted a set of voters,
+// delivered a log entry or restored a snapshot.
 func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered, protocols.Restored:
 		m.delivered[step.Node-1] = note.Slot
+		m.proposed = slices.DeleteFunc(m.proposed, func(c configuration) bool { return c.slot <= note.Slot })
+	case protocols.Broadcast:
+		if carrier, ok := note.Value.(protocols.CommandCarrier); ok {
+			m.recordProposal(note.Slot, carrier.ClientCommand())
+		}
 	case protocols.MembershipChanged:
 		if change, ok := note.Value.(protocols.Reconfigure); ok && len(change.Members) > 0 {
 			c := &m.configurations[step.Node-1]
@@ -63,6 +71,16 @@ func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 // slots which it has not delivered yet.
 func (m *Membership) stillVoting(id protocols.NodeID) []earlierVoters {
 	return slices.DeleteFunc(slices.Clone(m.configurations[id-1].earlier), func(e earlierVoters) bool { return e.endSlot <= m.delivered[id-1]+1 })
+}
+
+// recordProposal records a command that a leader has proposed for a slot, if it is a membership change
+// that the operator has not requested.
+func (m *Membership) recordProposal(slot uint64, command protocols.Command) {
+	change, ok := command.(protocols.Reconfigure)
+	isRequested := func(members []protocols.NodeID) bool { return slices.Equal(members, change.Members) }
+	if ok && len(change.Members) > 0 && !slices.ContainsFunc(m.unconfirmed, isRequested) && slot > slices.Max(m.delivered) {
+		m.proposed = append(m.proposed, configuration{slot: slot, members: change.Members})
+	}
 }
 
 // setForAllNodes records that the cluster has committed the given membership, so that every node
@@ -84,8 +102,14 @@ func (m *Membership) Latest() []protocols.NodeID {
 }
 
 // Unconfirmed returns the target sets of nodes of all membership changes that were requested but
-// never acknowledged. Each change may still take effect, because a leader may have proposed it.
-func (m *Membership) Unconfirmed() [][]protocols.NodeID { return m.unconfirmed }
+// never acknowledged, or proposed but not decided. Each change may still take effect.
+func (m *Membership) Unconfirmed() [][]protocols.NodeID {
+	all := slices.Clone(m.unconfirmed)
+	for _, c := range m.proposed {
+		all = appendIfNew(all, c.members)
+	}
+	return all
+}
 
 // Possible returns every set of voters that may be in effect now or later, given the membership
 // changes so far. The result has the newest confirmed set, the sets that were requested but not
@@ -100,7 +124,7 @@ func (m *Membership) Possible() [][]protocols.NodeID {
 			all = appendIfNew(all, earlier.members)
 		}
 	}
-	return append(all, m.unconfirmed...)
+	return append(all, m.Unconfirmed()...)
 }
 
 // appendIfNew appends a membership to a list unless the list already contains an equal one.

@@ -57,3 +57,23 @@ func TestPossibleMemberships(t *testing.T) {
 		t.Error("quorums are counted wrongly")
 	}
 }
+
+// A change that a leader proposes for an application may take effect until its slot is decided. The
+// nemesis must not destroy a disk that the new members would need.
+func TestProposedMembershipIsPossible(t *testing.T) {
+	m := NewMembership(&spec.Run{Cluster: spec.Cluster{Nodes: make([]spec.Node, 3), Members: []protocols.NodeID{1, 2, 3}}})
+	change := protocols.Requested{Command: protocols.Reconfigure{Members: []protocols.NodeID{1, 3}}}
+	for _, test := range []struct {
+		note protocols.Note
+		want [][]protocols.NodeID
+	}{
+		{protocols.Note{Kind: protocols.Broadcast, Slot: 7, Value: change}, [][]protocols.NodeID{{1, 2, 3}, {1, 3}}},
+		{protocols.Note{Kind: protocols.Delivered, Slot: 6}, [][]protocols.NodeID{{1, 2, 3}, {1, 3}}},
+		{protocols.Note{Kind: protocols.Delivered, Slot: 7}, [][]protocols.NodeID{{1, 2, 3}}},
+	} {
+		m.Heard(nil, &sim.Step{Node: 3}, &test.note)
+		if got := m.Possible(); !reflect.DeepEqual(got, test.want) {
+			t.Errorf("after %+v: %v, want %v", test.note, got, test.want)
+		}
+	}
+}
