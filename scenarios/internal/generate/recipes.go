@@ -129,10 +129,11 @@ func (r *recipeRun) drawTicks(parameter string, values ...int) time.Duration {
 func (r *recipeRun) drawLock() {
 	holders := r.add("lock", 2+r.below(2))
 	r.targets = slices.Concat(holders, holders, r.add("resource", 1))
-	r.timeout = r.drawTicks("ttl", 6, 10, 10, 20)
-	r.drawTicks("hold", 0, 2, 5, 5, 25)
+	r.timeout = r.drawTicks("ttl", 10, 10, 20)
+	r.drawTicks("hold", 0, 2, 5, 25, 25)
 	r.drawTicks("rest", 1, 3, 3, 8)
 	r.events = []string{"note: acquired", "send: Write", "note: released"}
+	r.faultsEnd = 25 * r.timeout
 	r.expected[property.LockAvailable] = spec.Holds
 	switch {
 	case r.oneIn(2):
@@ -141,11 +142,11 @@ func (r *recipeRun) drawLock() {
 			r.parameters["lock"] = "once"
 			r.drawTicks("hold", 2, 5, 25) // A holder that never renews must release the lock by itself.
 		}
-		r.kinds = append(r.kinds, spec.FaultPause)
+		r.kinds = append(r.kinds, spec.FaultPause, spec.FaultPause, spec.FaultHold)
 	case r.isCoordination: // A session counts from the arrival of a response, so that must not be held.
 		r.kinds = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}
 	default:
-		r.kinds = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition, spec.FaultPartition, spec.FaultHold}
+		r.kinds = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition, spec.FaultPartition, spec.FaultHold, spec.FaultHold}
 		r.drifting = holders
 	}
 }
