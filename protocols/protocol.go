@@ -137,6 +137,8 @@ type Guarantees struct {
 	// DetectsDivergence is true if the replicas converge again after disks were rolled back without
 	// the nodes' knowledge, although acknowledged writes are then lost.
 	DetectsDivergence bool
+	// HaltsOnDivergence is true if, after such a rollback, a node may halt but does not panic.
+	HaltsOnDivergence bool
 }
 
 // CheckModel is one of the small models that the model checker explores for a protocol by default.

@@ -25,7 +25,7 @@ func sweepValues() map[string]string {
 
 // guarantees returns what Raft promises with the given configuration.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := protocols.Guarantees{ToleratesGrayFailures: true}
+	g := protocols.Guarantees{ToleratesGrayFailures: true, HaltsOnDivergence: true}
 	switch config.Parameters["reads"] {
 	case "local":
 		g.Waived = append(g.Waived, "linearizable")

@@ -310,9 +310,6 @@ func (n *Node) tallyVotes(out *protocols.Effects) {
 // node's vote. It finishes the election if that quorum still holds.
 func (n *Node) onFinalizeTimeout(out *protocols.Effects) {
 	e := &n.Election
-	if !e.Finalizing {
-		return
-	}
 	e.Finalizing = false
 	if n.voteHasQuorum() {
 		n.finishElection(e.Vote, out)

@@ -208,7 +208,7 @@ func (n *Node) checkFromLearner(position int, epoch Epoch) *Learner {
 }
 
 // onTimer passes a timer that has fired to its handler. It ignores a timer that is left over from a
-// role, such as leader, that the node no longer has.
+// role that the node no longer has, or from a wait that has ended.
 func (n *Node) onTimer(timer protocols.Timer, out *protocols.Effects) {
 	switch {
 	case timer.Name == timerTick && n.Role == LeadingFollowers:
@@ -217,7 +217,7 @@ func (n *Node) onTimer(timer protocols.Timer, out *protocols.Effects) {
 		n.followerOnTick(out)
 	case timer.Name == timerNotification && n.Role == Looking:
 		n.onNotificationTimeout(out)
-	case timer.Name == timerFinalize && n.Role == Looking:
+	case timer.Name == timerFinalize && n.Role == Looking && n.Election.Finalizing:
 		n.onFinalizeTimeout(out)
 	case timer.Name == timerBackoff:
 		n.onBackoffTimeout(out)

@@ -34,23 +34,30 @@ type configuration struct {
 // the generator gives up.
 const maxConfigurationDraws = 1000
 
+// maxSpecialtyDraws is the number of configurations after which the generator accepts one that does
+// not suit the run's specialty. The protocol may have no other.
+const maxSpecialtyDraws = 20
+
 // drawConfiguration draws the cluster and the parameters until the protocol accepts them. It
 // returns the protocol's last error if it never does.
 func (d *draft) drawConfiguration() (err error) {
 	d.drawApplications()
-	for range maxConfigurationDraws {
+	for attempt := range maxConfigurationDraws {
 		d.drawNodes()
 		d.drawParameters()
 		if d.config.Parameters, err = catalog.Parameters(d.combined, d.parameters); err != nil {
 			return err
 		}
 		d.config.Machine = kv.Factory(d.protocol, nil)()
-		if d.node, err = d.protocol.New(d.config); err == nil {
+		if d.node, err = d.protocol.New(d.config); err != nil {
+			continue
+		}
+		if d.protocol.Lab.Guarantees != nil {
+			d.guarantees = d.protocol.Lab.Guarantees(d.config)
+		}
+		if d.suitsSpecialty() || attempt >= maxSpecialtyDraws {
 			break
 		}
-	}
-	if err == nil && d.protocol.Lab.Guarantees != nil {
-		d.guarantees = d.protocol.Lab.Guarantees(d.config)
 	}
 	return err
 }
@@ -76,6 +83,9 @@ func (d *draft) drawNodes() {
 	voters, spares := pick(d, 1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5), 0
 	if d.oneIn(50) {
 		voters = 6 + d.below(2)
+	}
+	if d.specialty.needsThreeVoters() {
+		voters = max(voters, 3)
 	}
 	if d.protocol.SupportsLearners {
 		spares = pick(d, 0, 0, 0, 1, 1, 2)

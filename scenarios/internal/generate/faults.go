@@ -51,7 +51,7 @@ const slowRuns = 16
 // leader.
 func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	before := *run
-	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasRollback {
+	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() {
 		short := before
 		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
 		if slow, ok := d.runner.SlowSwarm(short, d.seed); ok {
@@ -59,8 +59,8 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 			return true
 		}
 	}
-	changesQuorums := d.mayChangeQuorums() && !d.hasRollback && d.oneIn(3)
-	if d.hasRollback {
+	changesQuorums := d.mayChangeQuorums() && !d.hasOwnFaults() && d.oneIn(3)
+	if d.hasOwnFaults() {
 		before.Swarm.Faults = nil
 	} else if !d.isFixed("swarm.faults") {
 		before.Swarm.Faults = weighFaults(before.Swarm.Faults, changesQuorums)
@@ -76,11 +76,15 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && !d.isFixed("swarm.faults") {
 		d.drawDrift(run)
 	}
-	if changesQuorums {
+	switch {
+	case changesQuorums:
 		d.drawChangingQuorums(run)
-	}
-	if d.hasRollback {
+	case d.hasRollback:
 		d.drawRollback(run)
+	case d.hasGrayNode:
+		d.drawGrayNode(run)
+	case d.hasCatchUp:
+		d.drawCatchUp(run)
 	}
 	d.drawSuccessors(run)
 	d.limitWaiting(run)
@@ -88,11 +92,12 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	return false
 }
 
-// drawSuccessors leaves the choice of the successor to the leader in some of run's handovers.
+// drawSuccessors changes the successor in some of run's handovers. The operator then leaves the choice
+// to the leader, or names the node that already leads.
 func (d *draft) drawSuccessors(run *spec.Run) {
 	for i, entry := range run.Timeline {
 		if _, ok := entry.Action.(spec.Handover); ok && d.oneIn(4) {
-			run.Timeline[i].Action = spec.Handover{To: spec.Target{Role: spec.AnyNode}}
+			run.Timeline[i].Action = spec.Handover{To: spec.Target{Role: pick(d, spec.AnyNode, spec.AnyNode, spec.AnyNode, spec.Leader)}}
 		}
 	}
 }
@@ -131,13 +136,17 @@ func (d *draft) limitDataLoss(run *spec.Run) {
 	}
 	if !slices.Contains(d.protocol.Notes(), protocols.Halted) {
 		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
-	} else if slices.ContainsFunc(run.Timeline, losesData) {
+	} else if slices.ContainsFunc(run.Timeline, losesData) && !d.isFixed("liveness") {
 		run.Liveness = 0
 	}
 }
 
+// leaseExpiryTimeouts is the length of the period of faults in a run about leases, in failure timeouts.
+const leaseExpiryTimeouts = 40
+
 // drawDrift lets the clocks drift as much as the protocol tolerates. The worst case for a lease is a
-// slow clock at its holder and fast clocks elsewhere, so most changes are of that kind.
+// slow clock at its holder and fast clocks elsewhere, so most changes are of that kind. In a
+// run about leases the holder is then cut off, so that its lease runs out during an election.
 func (d *draft) drawDrift(run *spec.Run) {
 	fast := int64(d.guarantees.DriftMax * (spec.OneMillion / 100))
 	set := func(at time.Duration, node spec.Target, drift int64) {
@@ -147,7 +156,9 @@ func (d *draft) drawDrift(run *spec.Run) {
 		}
 		run.Timeline = append(run.Timeline, entry)
 	}
-	for at := time.Duration(0); at+2*d.timeout < min(d.faultsEnd, run.Until); at += d.timeout * pick[time.Duration](d, 2, 4) {
+	end := min(d.faultsEnd, run.Until)
+	for at, period := time.Duration(0), time.Duration(0); at+2*d.timeout < end; at += period {
+		period = d.timeout * pick[time.Duration](d, 2, 4)
 		isWorst := d.protocol.HasLeader() && !d.oneIn(4)
 		for _, id := range d.config.Nodes {
 			if isWorst {
@@ -158,6 +169,11 @@ func (d *draft) drawDrift(run *spec.Run) {
 		}
 		if isWorst {
 			set(at, spec.Target{Role: spec.Leader}, -fast)
+		}
+		if isWorst && d.hasLeaseExpiry && at > 0 && at+2*d.timeout+period < end {
+			cut := d.drawMinority(spec.Target{Role: spec.Leader})
+			run.Timeline = append(run.Timeline, spec.Entry{At: at, Within: 2 * d.timeout, Action: spec.Partition{Cut: cut, For: period}})
+			period += 2 * d.timeout
 		}
 	}
 }

@@ -133,24 +133,6 @@ type draft struct {
 	text strings.Builder
 }
 
-// specialty names a situation that is too costly or too disruptive to be mixed into all runs.
-type specialty int
-
-// These are the specialties. Each has one run in specialtyRuns, and the other runs have none.
-const (
-	// hugeValues writes values that exceed a protocol's limits on the size of a message.
-	hugeValues specialty = iota
-	// manyKeys starts with so many keys that a snapshot takes many round trips.
-	manyKeys
-	// rollback restores older disks without the nodes' knowledge.
-	rollback
-	// grayFailures has disks that hang and links that lose large messages, while clients write such
-	// messages. Some other runs have the same faults with small values.
-	grayFailures
-
-	specialtyRuns = 32
-)
-
 // Draw returns the run of a seed, which must be executed with the same seed. It returns an error if
 // an override is invalid, or if the protocol accepts no configuration.
 func (g *Generator) Draw(seed uint64) (*Run, error) {
@@ -161,8 +143,7 @@ func (g *Generator) Draw(seed uint64) (*Run, error) {
 	if run := d.newRecipeRun(); run != nil {
 		return run.draw()
 	}
-	specialties := sim.Stream(seed, "specialty "+g.protocol.Name, 0)
-	d.specialty = specialty(network.Below(&specialties, specialtyRuns))
+	d.drawSpecialty()
 	configErr := d.drawConfiguration()
 	d.drawSchedule()
 	d.writeCluster()

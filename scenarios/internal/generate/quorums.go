@@ -78,6 +78,7 @@ func (d *draft) drawRestart(run *spec.Run, at time.Duration, mayLoseDisk bool) {
 			spec.DiskFault{Node: node, IfRecoverable: true, Lost: true},
 			spec.DiskFault{Node: node, IfRecoverable: true, Older: d.between(d.timeout/2, at)},
 			spec.DiskFault{Node: node, IfRecoverable: true, Rot: spec.Rot{Records: 1}},
+			spec.DiskFault{Node: node, IfRecoverable: true, Rot: spec.Rot{Part: spec.RotSnapshot}},
 		))
 	}
 	add(at, spec.Crash{Node: node, Keep: pick(d, spec.KeepNone, spec.KeepAll), Power: d.oneIn(2)})

@@ -5,20 +5,22 @@ import (
 	"time"
 
 	"quorumlab/checker/property"
+	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
 )
 
 // A node whose disk is rolled back without its knowledge may form a quorum with nodes that have been
 // away, and decide the same log positions a second time. No protocol is safe then, but one that
-// detects the divergence must serve again, and its replicas must converge.
+// detects the divergence must serve again, and its replicas must converge. One that halts instead must
+// at least do so without a panic or a storm of messages.
 
 // rollbackTimeouts is the length of the period of faults in a run with rollbacks, in failure timeouts.
 const rollbackTimeouts = 32
 
 // mayRollBack reports whether the run may have unnoticed rollbacks in place of the usual faults.
 func (d *draft) mayRollBack() bool {
-	return d.guarantees.DetectsDivergence && d.applications == nil && len(d.config.Voters()) > 2 && !d.isOverloaded && d.mayChangeQuorums()
+	return d.applications == nil && len(d.config.Voters()) > 2 && d.mayChangeQuorums()
 }
 
 // drawRollback adds an unnoticed rollback to run. A minority is away while the others go on. Then
@@ -52,6 +54,24 @@ func (d *draft) drawRollback(run *spec.Run) {
 	for _, id := range rolledBack {
 		add(rollbackAt, spec.DiskFault{Node: spec.Target{Node: id}, Older: rollbackAt - backupAt, Unnoticed: true})
 		add(restartAt, spec.Restart{Node: spec.Target{Node: id}})
+	}
+	if d.guarantees.DetectsDivergence {
+		d.disturbRepair(run, restartAt)
+	}
+}
+
+// disturbRepair may add a fault that hits a node while it replaces its diverged log, from the given
+// time on. The node is either cut off when it notices the divergence, or has links that lose messages.
+func (d *draft) disturbRepair(run *spec.Run, from time.Duration) {
+	switch length := d.between(d.timeout/2, 2*d.timeout); {
+	case d.oneIn(3):
+		run.Timeline = append(run.Timeline, spec.Entry{
+			At: from, On: &spec.Event{Note: string(protocols.Diverged)}, Within: d.faultsEnd - from - length,
+			Action: spec.Partition{Cut: d.drawMinority(spec.Target{Role: spec.ThatNode}), For: length},
+		})
+	case d.protocol.Links == protocols.Datagram && d.oneIn(2):
+		lossy := spec.ConditionsChange{Loss: new(network.Probability(spec.OneMillion / 5))}
+		run.Timeline = append(run.Timeline, spec.Entry{At: from, Action: spec.LinksChange{Change: lossy, For: d.faultsEnd - from}})
 	}
 }
 

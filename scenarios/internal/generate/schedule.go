@@ -40,6 +40,12 @@ type schedule struct {
 	// hasRollback is true if the only fault is an unnoticed rollback of disks, so that safety is not
 	// required.
 	hasRollback bool
+	// hasGrayNode is true if the only fault is a permanent gray failure of one node.
+	hasGrayNode bool
+	// hasCatchUp is true if the only fault is the absence of a node, and its return under heavy load.
+	hasCatchUp bool
+	// hasLeaseExpiry is true if the only faults are drifting clocks and partitions around the leader.
+	hasLeaseExpiry bool
 }
 
 // These constants set the lengths of a run's periods.
@@ -64,19 +70,24 @@ func (s *schedule) commitLatency() time.Duration { return 2 * (s.delayMax + s.fs
 
 // drawSchedule draws the latencies, and the lengths of the run's periods.
 func (d *draft) drawSchedule() {
+	d.drawLongerTick()
 	tick := d.config.Tick
 	d.timeout = defaultTimeoutTicks * tick
 	if failure, _ := d.protocol.Timeouts.Durations(d.config.Parameters, tick); failure > 0 {
 		d.timeout = max(failure, minTimeoutTicks*tick)
 	}
 	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.isFixed("swarm.faults") && !d.oneIn(4)
-	d.isOverloaded = !d.isRestricted && d.oneIn(5)
+	d.hasGrayNode = d.specialty == grayNode && d.suitsSpecialty() && d.mayLoseOneNode()
+	d.hasCatchUp = d.specialty == catchUp && d.protocol.HasLeader() && d.executesOnce() && d.mayLoseOneNode()
+	d.hasLeaseExpiry = d.specialty == leaseExpiry && d.suitsSpecialty() && d.protocol.HasLeader() && d.mayLoseOneNode()
+	d.hasRollback = d.specialty == rollback && d.suitsSpecialty() && d.mayRollBack()
+	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && d.oneIn(5)
 	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults") &&
-		(d.oneIn(25) || d.specialty == grayFailures)
-	d.hasRollback = d.specialty == rollback && d.mayRollBack()
+		(d.oneIn(25) && !d.hasOwnFaults() || d.specialty == grayFailures || d.hasGrayNode)
 
 	latency := d.toleratedLatency() / pick[time.Duration](d, 1, 1, 2, 4, 16)
-	if d.specialty == manyKeys { // A snapshot takes over a hundred round trips.
+	// A snapshot of many keys takes over a hundred round trips, and a slow election outlasts any lease.
+	if d.hasManyKeys() || d.hasLeaseExpiry {
 		latency = d.toleratedLatency() / 16
 	}
 	if d.isOverloaded {
@@ -91,8 +102,15 @@ func (d *draft) drawSchedule() {
 	if d.oneIn(longRuns) && d.applications[clientApplication] == nil {
 		d.faultsEnd, d.isLong = d.faultsEnd*longFactor, true
 	}
-	if d.hasRollback {
+	switch {
+	case d.hasRollback:
 		d.faultsEnd = rollbackTimeouts * d.timeout
+	case d.hasLeaseExpiry:
+		d.faultsEnd, d.isLong = leaseExpiryTimeouts*d.timeout, false
+	case d.hasGrayNode:
+		d.faultsEnd, d.isLong = grayNodeTimeouts*d.timeout, false
+	case d.hasCatchUp:
+		d.faultsEnd, d.isLong = catchUpTimeouts*d.timeout, false
 	}
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil && until > d.timeout {
 		d.faultsEnd = until
@@ -103,6 +121,23 @@ func (d *draft) drawSchedule() {
 	}
 	d.quietEnd = d.probesEnd + 4*d.timeout // Convergence needs three deadlines without a write.
 	d.writeLine("until: %v\ndeadline: %v", d.faultsEnd+d.liveness*3/2, d.timeout)
+}
+
+// drawLongerTick may lengthen the tick of a run in which a disk hangs or a leader cannot commit for
+// long. Nodes give up on those after a fixed time, which with long ticks comes before other timeouts.
+func (d *draft) drawLongerTick() {
+	stalls := d.specialty == grayFailures || d.specialty == grayNode || d.specialty == catchUp
+	if stalls && d.guarantees.ToleratesGrayFailures && d.applications == nil && !d.isFixed("cluster.tick") {
+		d.config.Tick *= pick[time.Duration](d, 1, 1, 1, 3, 5, 6, 8)
+	}
+}
+
+// hasManyKeys reports whether the run starts with so many keys that a snapshot has many parts.
+func (d *draft) hasManyKeys() bool { return d.specialty == manyKeys || d.hasCatchUp }
+
+// hasOwnFaults reports whether the faults of the run's specialty replace those of the nemesis.
+func (s *schedule) hasOwnFaults() bool {
+	return s.hasRollback || s.hasGrayNode || s.hasCatchUp || s.hasLeaseExpiry
 }
 
 // toleratedLatency returns the longest commit latency for which the protocol's timeouts suffice.
@@ -133,7 +168,7 @@ func (d *draft) expect(run *spec.Run) {
 	if !d.isRestricted && !d.isFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) {
 		waived = slices.Concat(waived, d.guarantees.Conditional)
 	}
-	if d.isOverloaded {
+	if d.isOverloaded || d.hasRollback && !d.guarantees.DetectsDivergence {
 		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
 	}
 	if d.hasGrayFailures { // The run is short and its values are large, so a snapshot may be in transit at the end.

@@ -44,7 +44,7 @@ func (d *draft) writeWorkload() {
 	d.writeLine("clients:")
 	var loaders, probes []string
 	first := d.below(len(places))
-	for i := range pick(d, 2, 3, 3, 4, 5, 6, 8) {
+	for i := range d.drawLoaderCount() {
 		loaders = append(loaders, "c"+strconv.Itoa(i+1))
 		d.writeClient(loaders[i], places[(first+i)%len(places)], clientTimeout*pick[time.Duration](d, 1, 2, 2, 4, 12)/4)
 	}
@@ -58,18 +58,36 @@ func (d *draft) writeWorkload() {
 	d.writeOperations(loaders, probes)
 }
 
-// writeClient writes a client that is located at the given node. It may retry at the other nodes if
-// the protocol recognizes a request that it has executed before.
+// drawLoaderCount returns the number of clients that load the cluster.
+func (d *draft) drawLoaderCount() int {
+	if d.hasCatchUp {
+		return catchUpClients
+	}
+	return pick(d, 2, 3, 3, 4, 5, 6, 8)
+}
+
+// writeClient writes a client that is located at the given node. It may retry at the other nodes or
+// at the same one, if the protocol recognizes a request that it has executed before.
 func (d *draft) writeClient(name, place string, timeout time.Duration) {
 	retry := ""
-	if d.executesOnce() && d.applications == nil && d.oneIn(3) {
-		retry = ", retry: all"
+	if d.executesOnce() && d.applications == nil && d.oneIn(2) {
+		retry = ", retry: " + d.drawRetries(place)
 	}
 	if d.isFixed("cluster.nodes") && d.applications == nil { // The nodes may have other names.
 		d.writeLine("  - {name: %s, timeout: %v%s}", name, timeout, retry)
 		return
 	}
 	d.writeLine("  - {name: %s, at: %s, timeout: %v%s}", name, place, timeout, retry)
+}
+
+// drawRetries returns the nodes at which a client retries a request after its home node, in the
+// scenario language. A retry at the same node may find the first attempt still waiting there.
+func (d *draft) drawRetries(home string) string {
+	if d.isFixed("cluster.nodes") { // The nodes may have other names.
+		return "all"
+	}
+	other := "n" + strconv.Itoa(int(pick(d, d.config.Nodes...)))
+	return pick(d, "all", "all", "all", "["+home+"]", "["+home+", "+home+", "+other+"]", "["+other+", "+home+"]")
 }
 
 // executesOnce reports whether the protocol executes whole commands of the key-value store, each
@@ -95,18 +113,27 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		from := d.faultsEnd * time.Duration(d.below(90)) / 100
 		write(loaders, from, from+interval/2, interval/8, keys, mix)
 	}
+	hasLargeProbes := d.hasGrayFailures
 	switch writers := time.Duration(len(loaders)); {
 	case d.applications != nil || writers == 0:
 	case d.specialty == hugeValues:
 		write(loaders, 0, d.faultsEnd-d.timeout, d.faultsEnd*writers/hugeValueCount, "[huge1, huge2]", fmt.Sprintf("{write: 1}, size: %d", hugeValueBytes))
+	case d.hasCatchUp:
+		from, length := catchUpLoadStart*d.timeout, catchUpLoadTimeouts*d.timeout
+		for _, client := range loaders { // Writes to different keys are cheap to check.
+			write([]string{client}, from, from+length, length*writers/catchUpWrites, "[of-"+client+"]", "{write: 1}")
+		}
+	case d.hasGrayNode && d.oneIn(2): // If this client is at the leader, no follower notices that large writes get lost.
+		write(loaders[:1], 0, d.faultsEnd-d.timeout, d.timeout, "[large]", fmt.Sprintf("{write: 1}, size: %d", largeValueBytes))
+		hasLargeProbes = false
 	case d.specialty == grayFailures && d.hasGrayFailures:
 		write(loaders, 0, d.faultsEnd-d.timeout, writers*d.timeout, "[large]", fmt.Sprintf("{write: 1}, size: %d", largeValueBytes))
 	}
 	// One success shows progress, so the probes are of one kind: reads must not hide that writes fail.
 	probeKeys, probeMix := "[probe]", pick(d, "{write: 1}", "{write: 1}", "{read: 1}")
-	if d.hasGrayFailures {
+	if hasLargeProbes {
 		probeMix = fmt.Sprintf("{write: 1}, size: %d", largeValueBytes)
-	} else if d.hasRollback { // Nodes compare their logs only as these grow.
+	} else if d.hasGrayFailures || d.hasRollback { // Reads need no disk, and nodes compare their logs only as these grow.
 		probeMix = "{write: 1}"
 	} else if probeMix == "{read: 1}" && !strings.Contains(mix, "transaction") {
 		probeKeys = keys
@@ -138,10 +165,14 @@ func (d *draft) drawMix() (keys, mix string) {
 		}
 		return strconv.Itoa(count), mix
 	}
-	if d.specialty == manyKeys && d.applications == nil {
+	if d.hasManyKeys() && d.applications == nil {
 		var entries []string
+		value := strings.Repeat("x", 100)
+		if d.hasCatchUp { // The transfer of a snapshot must outlast the heavy load.
+			value = strings.Repeat(value, 3)
+		}
 		for i := range manyKeyCount {
-			entries = append(entries, fmt.Sprintf("old%d: %s", i+1, strings.Repeat("x", 100)))
+			entries = append(entries, fmt.Sprintf("old%d: %s", i+1, value))
 		}
 		d.writeLine("initial: {%s}", strings.Join(entries, ", "))
 	} else if d.oneIn(4) {

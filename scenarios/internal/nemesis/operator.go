@@ -65,11 +65,13 @@ type operator struct {
 }
 
 // transferLeadership asks the leader to hand over to the successor, unless the previous such
-// request is still in flight. If the successor is any node, the request names none.
+// request is still in flight. If the successor is any node, the request names none. A successor that
+// happens to lead already is requested only if the scenario calls it `leader`.
 func (o *operator) transferLeadership(successor spec.Target) {
 	n := o.nemesis
 	leader, to := n.backend.Leader(), n.resolve(successor)
-	if to == 0 || leader == 0 || to == leader && successor.Role != spec.AnyNode || o.transferInFlight {
+	isPointless := to == leader && successor.Role != spec.AnyNode && successor.Role != spec.Leader
+	if to == 0 || leader == 0 || isPointless || o.transferInFlight {
 		return
 	}
 	text := i18n.New("nemesis.transfer.requested", "Leader", n.world.Setup().Name(leader), "Node", n.world.Setup().Name(to))

@@ -77,11 +77,20 @@ func TestGeneratedRunsAreRepeatableScenarios(t *testing.T) {
 	}
 }
 
+// isRollback reports whether an entry rolls a disk back without the node's knowledge.
+func isRollback(e spec.Entry) bool {
+	disk, _ := e.Action.(spec.DiskFault)
+	return disk.Unnoticed
+}
+
 func TestOverridesDecideWhatIsExpected(t *testing.T) {
 	r := catalogRunner(t)
 	for reads, want := range map[string]spec.Verdict{"local": spec.Any, "lease": ""} {
 		for _, scenario := range drawRuns(t, r, "raft", 20, "parameters.reads="+reads, "parameters.drift=1%", "cluster.nodes=4") {
-			run := &scenario.Runs[0]
+			run, want := &scenario.Runs[0], want
+			if slices.ContainsFunc(run.Timeline, isRollback) { // No configuration is safe then.
+				want = spec.Any
+			}
 			if got := run.Expect.Properties[property.Linearizable]; got != want || run.Parameters["reads"] != reads || len(run.Cluster.Nodes) != 4 {
 				t.Errorf("reads=%s: linearizable is %q with %v and %d nodes", reads, got, run.Parameters, len(run.Cluster.Nodes))
 			}
@@ -160,10 +169,6 @@ func TestARunThatReachesItsLimitOfStepsFails(t *testing.T) {
 // An unnoticed rollback must really break safety, or the runs that have one test nothing.
 func TestReplicasConvergeAfterAnUnnoticedRollback(t *testing.T) {
 	r := catalogRunner(t)
-	isRollback := func(e spec.Entry) bool {
-		disk, _ := e.Action.(spec.DiskFault)
-		return disk.Unnoticed
-	}
 	isViolated := func(v verdict.Verdict) bool { return v.Status == verdict.Violated }
 	for i, scenario := range drawRuns(t, r, "zab", 300) {
 		if !slices.ContainsFunc(scenario.Runs[0].Timeline, isRollback) {
@@ -208,5 +213,16 @@ func TestGeneratedFaultsDoNotWaitPastTheRepairs(t *testing.T) {
 	}
 	if checked < 20 {
 		t.Errorf("only %d faults need a leader", checked)
+	}
+}
+
+// A duplicate that finds the first attempt still waiting takes another path than one at another node.
+func TestSomeClientsRetryAtTheSameNode(t *testing.T) {
+	retriesAtHome := func(c spec.Client) bool { return len(c.Nodes) > 1 && c.Nodes[1] == c.Nodes[0] }
+	hasSuchClient := func(s *spec.Scenario) bool {
+		return len(s.Runs[0].Cluster.Nodes) > 1 && slices.ContainsFunc(s.Runs[0].Clients, retriesAtHome)
+	}
+	if !slices.ContainsFunc(drawRuns(t, catalogRunner(t), "raft", 10), hasSuchClient) {
+		t.Error("no client retries at its home node")
 	}
 }
