@@ -64,7 +64,8 @@ func (l *Lab) Generate(protocol string, seed uint64, overrides ...string) (*Scen
 
 // Sweep executes scenarios, and runs that it generates for protocols, with a range of seeds or for
 // a given time. It returns an error if the options are invalid. If ctx ends, it returns the results
-// so far, with SweepReport.Complete false and no error.
+// so far, with SweepReport.Complete false and no error. If a seed cannot be run after others have
+// been, it returns their results together with the error.
 func (l *Lab) Sweep(ctx context.Context, options SweepOptions) (*SweepReport, error) {
 	return sweep.Run(ctx, l.Runner, options)
 }
@@ -79,7 +80,8 @@ type ShrinkResult = sweep.ShrinkResult
 
 // Shrink minimizes a failure by removing faults and operations, and by shortening the run. The
 // result may have another seed. If progress is not nil, it is called with status lines. Shrink
-// returns an error if the failure does not reproduce or ctx ends.
+// returns an error if the failure does not reproduce or ctx ends. If ctx ends after the failure has
+// been reproduced, it also returns the smallest run so far.
 func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
 	return sweep.Shrink(ctx, l.Runner, failure, progress)
 }

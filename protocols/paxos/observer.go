@@ -403,7 +403,7 @@ func (o *observer) checkNewPromise(message protocols.Message) {
 	switch message.(type) {
 	case Accept, Learn: // The ballot already has its quorum of promises.
 	default:
-		if n.Options.Reads == ReadLease && n.Promised.Leader() != o.grant.To {
+		if n.Options.Reads == ReadLease && o.grant != (LeaseGrant{}) && n.Promised.Leader() != o.grant.To {
 			steprule.Require(s, steprule.LeaseGrant, s.Clock >= o.grant.Until, "steprule.lease.broken", s.Clock, o.grant.Until)
 		}
 	}

@@ -327,7 +327,7 @@ const maxTrackedRounds = 8
 // leaseForbids reports whether this node has granted a read lease that is still valid at now, and
 // so must not promise a ballot to candidate. It is false if candidate holds that lease.
 func (n *Node) leaseForbids(now time.Duration, candidate protocols.NodeID) bool {
-	return n.Options.Reads == ReadLease && n.Lease.To != candidate && now < n.Lease.Until
+	return n.Options.Reads == ReadLease && n.Lease != (LeaseGrant{}) && n.Lease.To != candidate && now < n.Lease.Until
 }
 
 // grantLease grants the given leader a read lease that starts now, if leases are on.

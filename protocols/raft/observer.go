@@ -27,7 +27,8 @@ type observer struct {
 	replies steprule.Replies[Server, replyRecord]
 	// config is the last configuration in the log, and committedConfig the last committed one.
 	config, committedConfig Configuration
-	// grantedUntil is the time until which a leader may rely on this node for its lease.
+	// grantedUntil is the time until which a leader may rely on this node for its lease. It is 0
+	// if there has been no such lease, which is not the same as a time, since a clock may be negative.
 	grantedUntil time.Duration
 	// reads holds the unanswered reads.
 	reads steprule.Reads
@@ -490,7 +491,8 @@ func (o *observer) checkElection(from protocols.NodeID, message protocols.Messag
 		steprule.Require(s, steprule.Election, isAtLeast(request.Last, end), "steprule.election.behind", request.Last, end)
 		// A pre-candidate passed the test of its lease when it began, and has followed no leader since.
 		if n.Options.Lease > 0 && !request.Transfer && (vote != n.Self || b.role != PreCandidate) {
-			steprule.Require(s, steprule.LeaseGrant, s.Clock >= o.grantedUntil && b.role != Leader, "steprule.lease.broken", s.Clock, o.grantedUntil)
+			isFree := o.grantedUntil == 0 || s.Clock >= o.grantedUntil
+			steprule.Require(s, steprule.LeaseGrant, isFree && b.role != Leader, "steprule.lease.broken", s.Clock, o.grantedUntil)
 		}
 	}
 	if n.Role == Leader && (b.role != Leader || isNewTerm) {
@@ -543,7 +545,7 @@ func (o *observer) checkLeader(oldConfig *Configuration, peers progressTotals) {
 	}
 	if own := n.progressOf(n.Self.Node); own != nil && own.Lease != o.current.requested.lease {
 		o.current.requested.lease = own.Lease
-		steprule.Require(s, steprule.LeaseGrant, own.Lease <= s.Clock+n.Options.Lease, "steprule.lease.too-long", own.Lease, s.Clock+n.Options.Lease)
+		steprule.Require(s, steprule.LeaseGrant, own.Lease == 0 || own.Lease <= s.Clock+n.Options.Lease, "steprule.lease.too-long", own.Lease, s.Clock+n.Options.Lease)
 	}
 	if s.HandlesTimer(heartbeatTimer) && n.Role == Leader && oldConfig.Index == o.config.Index {
 		o.checkCommitProgress()

@@ -420,3 +420,15 @@ func TestHoldUntilAnEvent(t *testing.T) {
 		t.Errorf("%q, want %q", events, want)
 	}
 }
+
+// For the event of a client, `that-node` is the node that the client has contacted.
+func TestThatNodeOfAClient(t *testing.T) {
+	for _, event := range []string{"invoke", "return"} {
+		text := "{name: t, protocol: raft, cluster: {nodes: 3}, until: 3s, clients: [{name: a, at: n2}], workload: {script: [{at: 1s, client: a, read: x}]}, " +
+			"timeline: [{at: 0s, on: {" + event + ": a}, within: 3s, crash: that-node}]}"
+		world := runScenario(t, text, Options{Seed: 1}).World
+		if !world.Nodes[0].Up || world.Nodes[1].Up || !world.Nodes[2].Up {
+			t.Errorf("%s: n2 is not the only node that is down", event)
+		}
+	}
+}

@@ -51,6 +51,8 @@ const slowRuns = 16
 // leader.
 func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	before := *run
+	allowsDrift := !d.isFixed("swarm.faults") || slices.Contains(before.Swarm.Faults, spec.FaultClock)
+	d.fitSwarm(&before.Swarm)
 	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() {
 		short := before
 		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
@@ -73,7 +75,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	run.Links, run.Cluster.Disk, run.Parameters = before.Links, before.Cluster.Disk, before.Parameters
 	run.Expect, run.Sometimes, run.Unchecked = before.Expect, nil, nil
 	d.limitDataLoss(run)
-	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && !d.isFixed("swarm.faults") {
+	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && allowsDrift {
 		d.drawDrift(run)
 	}
 	switch {
@@ -131,7 +133,7 @@ func (d *draft) limitDataLoss(run *spec.Run) {
 	if len(d.config.Voters()) == 1 && !d.protocol.Sharded {
 		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
 	}
-	if _, repairs := protocols.As[protocols.Repairable](d.node); repairs || d.protocol.Sharded || d.applications != nil || d.isFixed("swarm.faults") {
+	if _, repairs := protocols.As[protocols.Repairable](d.node); repairs || d.protocol.Sharded || d.applications != nil {
 		return
 	}
 	if !slices.Contains(d.protocol.Notes(), protocols.Halted) {

@@ -44,6 +44,7 @@ type Generator struct {
 var drawnPaths = []struct{ path, hint string }{
 	{"parameters", "set one parameter at a time, as in parameters.reads=local"},
 	{"cluster", "set one value at a time, as in cluster.nodes=5"},
+	{"swarm", "set one value at a time, as in swarm.down=1"},
 	{"protocol", "name the other protocol instead"},
 	{"timeline", "set swarm.faults, or write a scenario"},
 	{"applications", "write a scenario"},
@@ -70,6 +71,9 @@ func New(r *runner.Runner, protocolName string, overrides []string) (*Generator,
 		path, value, _ := strings.Cut(override, "=")
 		g.fixed[path] = strings.Trim(value, `"'`)
 	}
+	if g.isFixed("swarm.nodes") && g.isFixed("cluster.nodes") {
+		return nil, fmt.Errorf("--set swarm.nodes=%s: the size of the cluster is fixed by cluster.nodes\n  hint: leave out one of the two", g.fixed["swarm.nodes"])
+	}
 	return g, nil
 }
 
@@ -78,7 +82,7 @@ func checkOverride(override string) error {
 	path, _, _ := strings.Cut(override, "=")
 	section, _, _ := strings.Cut(path, ".")
 	for _, drawn := range drawnPaths {
-		if path == drawn.path || section == drawn.path && section != "parameters" && section != "cluster" {
+		if path == drawn.path || section == drawn.path && section != "parameters" && section != "cluster" && section != "swarm" {
 			return fmt.Errorf("--set %s: a generated run draws `%s` itself\n  hint: %s", override, section, drawn.hint)
 		}
 	}
@@ -125,6 +129,8 @@ type draft struct {
 	*Generator
 	seed   uint64
 	random sim.Random
+	// attempt counts the drafts of this seed from 1. The earlier ones did not fit the overrides.
+	attempt int
 	// specialty is the rare situation that the run is about, if any.
 	specialty specialty
 	configuration
@@ -133,10 +139,10 @@ type draft struct {
 	text strings.Builder
 }
 
-// Draw returns the run of a seed, which must be executed with the same seed. It returns an error if
-// an override is invalid, or if the protocol accepts no configuration.
-func (g *Generator) Draw(seed uint64) (*Run, error) {
-	d := &draft{Generator: g, seed: seed, random: sim.Stream(seed, "generate "+g.protocol.Name, 0)}
+// drawRun makes all choices of the draft, and returns its run. It returns an error if the run
+// contradicts an override, or if the protocol accepts no configuration.
+func (d *draft) drawRun() (*Run, error) {
+	g := d.Generator
 	if g.protocol.Name == realserver.Name {
 		return d.drawServerRun()
 	}
@@ -192,11 +198,7 @@ func maxSteps(run *spec.Run) int {
 
 // isFixed reports whether an override sets one of the given paths, or a part of one.
 func (g *Generator) isFixed(paths ...string) bool {
-	return slices.ContainsFunc(g.overrides, func(override string) bool {
-		return slices.ContainsFunc(paths, func(path string) bool {
-			return strings.HasPrefix(override, path+"=") || strings.HasPrefix(override, path+".")
-		})
-	})
+	return slices.ContainsFunc(g.overrides, func(override string) bool { return setsAny(override, paths...) })
 }
 
 // writeLine appends a line to the text of the scenario.

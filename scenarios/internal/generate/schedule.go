@@ -81,7 +81,7 @@ func (d *draft) drawSchedule() {
 	d.hasCatchUp = d.specialty == catchUp && d.protocol.HasLeader() && d.executesOnce() && d.mayLoseOneNode()
 	d.hasLeaseExpiry = d.specialty == leaseExpiry && d.suitsSpecialty() && d.protocol.HasLeader() && d.mayLoseOneNode()
 	d.hasRollback = d.specialty == rollback && d.suitsSpecialty() && d.mayRollBack()
-	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && d.oneIn(5)
+	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && !d.isFixed("liveness") && d.oneIn(5)
 	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults") &&
 		(d.oneIn(25) && !d.hasOwnFaults() || d.specialty == grayFailures || d.hasGrayNode)
 
@@ -118,6 +118,9 @@ func (d *draft) drawSchedule() {
 	d.probesEnd, d.liveness = d.faultsEnd+6*d.timeout, livenessTimeouts*d.timeout
 	if d.hasGrayFailures {
 		d.liveness = grayLivenessTimeouts * d.timeout
+	}
+	if within, err := time.ParseDuration(d.fixed["liveness.within"]); err == nil {
+		d.liveness = max(d.liveness, within)
 	}
 	d.quietEnd = d.probesEnd + 4*d.timeout // Convergence needs three deadlines without a write.
 	d.writeLine("until: %v\ndeadline: %v", d.faultsEnd+d.liveness*3/2, d.timeout)
@@ -165,8 +168,11 @@ func (d *draft) isChecked(name string) bool {
 // expect makes run expect what its configuration promises, except where an override says otherwise.
 func (d *draft) expect(run *spec.Run) {
 	expected, waived := map[string]spec.Verdict{}, d.guarantees.Waived
-	if !d.isRestricted && !d.isFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) {
+	if !d.isRestricted && !d.isFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) || d.isFixed(latencyPaths...) {
 		waived = slices.Concat(waived, d.guarantees.Conditional)
+	}
+	if d.SafetyOnlyOverride() != "" {
+		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
 	}
 	if d.isOverloaded || d.hasRollback && !d.guarantees.DetectsDivergence {
 		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})

@@ -90,14 +90,14 @@ var (
 
 // drawServerRun returns the run of the real server for the draft's seed.
 func (d *draft) drawServerRun() (*Run, error) {
-	shape := serverShapes[d.seed%uint64(len(serverShapes))]
+	shape := serverShapes[(d.seed+uint64(d.attempt-1))%uint64(len(serverShapes))]
 	d.faultsEnd = time.Second * pick[time.Duration](d, 4, 6)
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil {
 		d.faultsEnd = until
 	}
 	d.writeServerCluster(shape)
 	d.writeServerWorkload(shape.nodes)
-	if shape.hasQuietEnd {
+	if shape.hasQuietEnd && d.SafetyOnlyOverride() == "" {
 		d.writeLine("until: %v\nliveness: {within: %v}", d.faultsEnd+serverQuiet, serverLiveness)
 	} else {
 		d.writeLine("until: %v", d.faultsEnd+time.Second)

@@ -26,7 +26,8 @@ type event struct {
 	// name is the message type, note kind, timer, node, client or property that the event is about.
 	name string
 	step uint64
-	// node is the node at which the event happened. It is 0 for an event of a client.
+	// node is the node at which the event happened. For an event of a client, it is the node
+	// that the client contacted last.
 	node protocols.NodeID
 	// patterns holds those of the timeline's patterns that match this event.
 	patterns []*spec.Event
@@ -79,7 +80,8 @@ type eventRecorder struct {
 	// keepsOnlyMatches is true if events that match no pattern are not needed, because no claim is
 	// checked.
 	keepsOnlyMatches bool
-	// node is the node that took the current step, or that crashed in it.
+	// node is the node that took the current step or crashed in it, or else the one that the step's
+	// client contacted last.
 	node protocols.NodeID
 }
 
@@ -134,7 +136,7 @@ func (r *eventRecorder) firstEventOf(step uint64) int {
 func (r *eventRecorder) recordStep(w *sim.World, step *sim.Step) {
 	r.stepTimes = append(r.stepTimes, step.Time)
 	node := step.Node
-	r.node = cmp.Or(node, step.Stopped)
+	r.node = cmp.Or(node, step.Stopped, step.Client.Node)
 	switch e := step.Event.(type) {
 	case protocols.Received:
 		if r.needs(spec.EventReceive) {

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"context"
 	"slices"
+	"sort"
 	"time"
 
 	"quorumlab/network"
@@ -242,11 +243,17 @@ func (n *Nemesis) Observers() []sim.Observer {
 // they were scheduled.
 func (n *Nemesis) schedule(t task) {
 	precedes := func(other task) bool { return t.at < other.at || t.at == other.at && t.endsFault && !other.endsFault }
-	i := len(n.tasks)
-	for i > 0 && precedes(n.tasks[i-1]) {
-		i--
-	}
+	i := sort.Search(len(n.tasks), func(i int) bool { return precedes(n.tasks[i]) })
 	n.tasks = slices.Insert(n.tasks, i, t)
+}
+
+// takeTask removes the task with index i from the queue, and returns it. It moves the tasks before
+// that one, which are far fewer than those after it.
+func (n *Nemesis) takeTask(i int) task {
+	t := n.tasks[i]
+	copy(n.tasks[1:], n.tasks[:i])
+	n.tasks = n.tasks[1:]
+	return t
 }
 
 // scheduleEnd arranges for endFault to be called after duration, to end a fault that starts now. If
@@ -299,9 +306,7 @@ func (n *Nemesis) RunUntil(ctx context.Context, until time.Duration) error {
 		case n.isWaitingForLeader(n.tasks[i]):
 			continue
 		}
-		due := n.tasks[i]
-		n.tasks = slices.Delete(n.tasks, i, i+1)
-		if err := due.do(); err != nil {
+		if err := n.takeTask(i).do(); err != nil {
 			return err
 		}
 	}

@@ -10,12 +10,12 @@ import (
 	"quorumlab/scenarios/runner"
 )
 
-// errFinished ends a sweep with a budget whose time is up, whose seeds are used up, or that has
-// found a failure.
+// errFinished ends a sweep with a budget whose time is up.
 var errFinished = errors.New("the sweep is finished")
 
 // runWithinBudget runs seeds until the budget is spent, or until one fails unless the options say
-// to keep going. Runs that are in flight at that moment are dropped.
+// to keep going. After a failure the seeds in flight are finished, so that the lowest failing seed is
+// found with any number of jobs. Those that are in flight when the budget is spent are dropped.
 func (s *sweeper) runWithinBudget(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, s.options.Budget, errFinished)
 	defer cancel()
@@ -26,13 +26,12 @@ func (s *sweeper) runWithinBudget(ctx context.Context) error {
 			if t == nil {
 				break
 			}
-			began := meter.begin()
-			failed, err := s.runSeed(ctx, i, t)
-			if err != nil {
+			began, startedAt := meter.begin(), time.Now()
+			if err := s.runSeed(ctx, i, t); err != nil {
+				if errors.Is(context.Cause(ctx), errFinished) {
+					s.abandonSeed(t, i, time.Since(startedAt))
+				}
 				return err
-			}
-			if failed && !s.options.KeepGoing {
-				return errFinished
 			}
 			s.finishSeed(t, meter.end(began))
 		}
@@ -45,10 +44,13 @@ func (s *sweeper) runWithinBudget(ctx context.Context) error {
 }
 
 // startSeed returns the target that has had the least CPU time, and the index of its next seed. It
-// returns nil if all targets have run all seeds.
+// returns nil if all targets have run all seeds, or if a failure has ended the sweep.
 func (s *sweeper) startSeed() (next *target, i uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if len(s.report.Failed) > 0 && !s.options.KeepGoing {
+		return nil, 0
+	}
 	_, count := s.options.seeds()
 	least := math.Inf(1)
 	for _, t := range s.targets {
@@ -68,6 +70,19 @@ func (s *sweeper) finishSeed(t *target, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t.finished, t.spent = t.finished+1, t.spent+took
+}
+
+// A seed that is dropped at the end of the budget is reported if it has run for at least
+// minAbandonedTime, and for longAbandonedTime or a quarter of the budget. A shorter one is merely the last.
+const minAbandonedTime, longAbandonedTime = time.Second, 30 * time.Second
+
+// abandonSeed records that the budget has ended the i-th seed of t after the given wall-clock time.
+func (s *sweeper) abandonSeed(t *target, i uint64, elapsed time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if elapsed >= max(minAbandonedTime, min(longAbandonedTime, s.options.Budget/4)) {
+		s.report.Abandoned = append(s.report.Abandoned, AbandonedSeed{Name: t.name, Seed: s.options.seedAt(i), Seconds: elapsed.Seconds()})
+	}
 }
 
 // committedSeconds estimates the CPU time that t will have had when its seeds in flight have ended.

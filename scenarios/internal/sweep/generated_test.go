@@ -128,7 +128,7 @@ func TestBudgetEndsAtTheFirstFailure(t *testing.T) {
 
 func TestBudgetIsSharedByTime(t *testing.T) {
 	cheap, costly := &target{}, &target{}
-	s := &sweeper{options: &Options{From: 1, To: 1000, Shard: Shard{1, 1}}, targets: []*target{cheap, costly}}
+	s := &sweeper{options: &Options{From: 1, To: 1000, Shard: Shard{1, 1}}, report: newReport(), targets: []*target{cheap, costly}}
 	cost := map[*target]time.Duration{cheap: time.Millisecond, costly: 100 * time.Millisecond}
 	for range 505 {
 		next, _ := s.startSeed()

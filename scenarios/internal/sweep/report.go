@@ -81,12 +81,35 @@ type SeedRange struct {
 	To uint64 `json:"to"`
 }
 
-// FirstFailure says when a sweep with a budget of time found its first failure.
+// FirstFailure says which is the lowest failing seed of a sweep with a budget of time, and when it
+// was found.
 type FirstFailure struct {
 	// Seed is the seed of the failing run.
 	Seed uint64 `json:"seed"`
 	// Seconds is the wall-clock time from the start of the sweep to the end of that run.
 	Seconds float64 `json:"seconds"`
+}
+
+// AbandonedSeed is a seed that had been running for unusually long when the budget of a sweep was
+// spent. Its runs were not checked.
+type AbandonedSeed struct {
+	// Name is the name of the scenario, or "generated:" and the name of the protocol.
+	Name string `json:"name"`
+	// Seed is the seed.
+	Seed uint64 `json:"seed"`
+	// Seconds is the wall-clock time for which the seed had been running.
+	Seconds float64 `json:"seconds"`
+}
+
+// Invocation says how a command has started a sweep, so that the reports of shards can be compared
+// and their failures repeated. Run leaves it to the caller to fill it in.
+type Invocation struct {
+	// Build identifies the build of the program.
+	Build string `json:"build,omitempty"`
+	// Flags holds the command-line flags that affect a run, such as --set, and their values.
+	Flags []string `json:"flags,omitempty"`
+	// Arguments maps the name of each scenario to the command-line argument that selected it.
+	Arguments map[string]string `json:"arguments,omitempty"`
 }
 
 // Report is the outcome of a sweep, which executes scenarios with a range of seeds. `sweep --json`
@@ -98,6 +121,12 @@ type Report struct {
 	Scenarios []string `json:"scenario"`
 	// Protocols lists the protocols for which runs were generated.
 	Protocols []string `json:"protocols,omitempty"`
+	Invocation
+	// SafetyOnlyOverride is the override because of which the generated runs required no progress, or
+	// "" if there was none.
+	SafetyOnlyOverride string `json:"safety_only_override,omitempty"`
+	// Abandoned lists the unusually slow seeds that the end of the budget has cut off.
+	Abandoned []AbandonedSeed `json:"abandoned,omitempty"`
 	// BudgetSeconds is the limit on the sweep's wall-clock time, or 0 if there was none.
 	BudgetSeconds float64 `json:"budget_seconds,omitempty"`
 	// FirstFailure is nil unless the sweep had a budget and found a failure.
@@ -217,10 +246,10 @@ func countIf(counts map[string]uint64, key string, occurred bool) {
 func (r *Report) merge(other *Report) {
 	r.Done += other.Done
 	r.Runs += other.Runs
-	if first := other.FirstFailure; first != nil && (r.FirstFailure == nil || first.Seconds < r.FirstFailure.Seconds) {
+	if first := other.FirstFailure; first != nil && (r.FirstFailure == nil || first.Seed < r.FirstFailure.Seed) {
 		r.FirstFailure = first
 	}
-	r.Failed = append(r.Failed, other.Failed...)
+	r.Failed, r.Abandoned = append(r.Failed, other.Failed...), append(r.Abandoned, other.Abandoned...)
 	for _, f := range other.Undecided {
 		i := slices.IndexFunc(r.Undecided, func(g Failure) bool { return f.IsVacuous() && g.IsVacuous() && f.key() == g.key() })
 		if i < 0 {
@@ -316,6 +345,7 @@ func Merge(shards []*Report) (*Report, error) {
 	merged.Schema, merged.Scenarios, merged.Range, merged.Shard = first.Schema, first.Scenarios, first.Range, Shard{Index: 1, Of: 1}
 	merged.Mode, merged.Mutant, merged.Refine, merged.Complete = first.Mode, first.Mutant, first.Refine, true
 	merged.Protocols, merged.BudgetSeconds = first.Protocols, first.BudgetSeconds
+	merged.Invocation, merged.SafetyOnlyOverride = first.Invocation, first.SafetyOnlyOverride
 	present := make([]bool, first.Shard.Of)
 	seconds := 0.0
 	for i, shard := range shards {
@@ -337,7 +367,7 @@ func Merge(shards []*Report) (*Report, error) {
 }
 
 // checkSameSweep returns an error unless other can be merged with r. For that, other must be
-// complete, and have the same scenarios, range of seeds and options.
+// complete, and have the same scenarios, range of seeds, options and build.
 func (r *Report) checkSameSweep(other *Report) error {
 	switch {
 	case other.Schema != r.Schema:
@@ -346,6 +376,10 @@ func (r *Report) checkSameSweep(other *Report) error {
 		return errors.New("it belongs to another sweep: the protocols or --for differ")
 	case !slices.Equal(other.Scenarios, r.Scenarios), other.Range != r.Range, other.Mode != r.Mode, other.Mutant != r.Mutant, other.Refine != r.Refine:
 		return errors.New("it belongs to another sweep: scenarios, seeds, mode, mutant or --refine differ")
+	case !slices.Equal(other.Flags, r.Flags):
+		return fmt.Errorf("it belongs to another sweep: its flags are %q, expected %q", strings.Join(other.Flags, " "), strings.Join(r.Flags, " "))
+	case other.Build != r.Build:
+		return fmt.Errorf("it comes from another build of the program: %q, expected %q", other.Build, r.Build)
 	case other.Shard.Of != r.Shard.Of || other.Shard.Index < 1 || other.Shard.Index > other.Shard.Of:
 		return fmt.Errorf("shard %d/%d, expected one of %d", other.Shard.Index, other.Shard.Of, r.Shard.Of)
 	case !other.Complete:

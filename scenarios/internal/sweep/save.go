@@ -51,7 +51,7 @@ func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, optio
 			}
 		})
 		switch {
-		case err == nil:
+		case shrunk != nil:
 			results[i], saved = shrunk, &shrunk.Failure
 		case ctx.Err() == nil && options.OnUnshrunk != nil:
 			options.OnUnshrunk(f, err)

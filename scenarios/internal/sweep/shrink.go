@@ -62,7 +62,8 @@ const (
 // liveness property fails, the run stays fair. The same failure always gives the same result.
 //
 // If progress is not nil, it is called with status lines. Shrink returns an error if the failure
-// does not reproduce or ctx ends.
+// does not reproduce or ctx ends. If ctx ends after the failure has been reproduced, it also returns
+// the smallest run so far.
 func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
 	run := withoutNarration(runner.ExpectOnly(failure.Document.Runs[0], failure.Property))
 	result := &ShrinkResult{Failure: failure, FaultsBefore: len(run.Timeline), OperationsBefore: len(run.Script)}
@@ -76,16 +77,13 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 	}
 	s.search()
 	result.Minimal = s.finish()
-	if ctx.Err() != nil {
-		return nil, ctx.Err()
-	}
 	result.Tests, result.Faults, result.Operations = s.tests, len(s.run.Timeline), len(s.run.Script)
 	f := &result.Failure
 	f.Document, f.Seed, f.Verdict, f.Stack = runner.SingleRun(failure.Document, s.run), s.seed, *s.violationIn(s.result), nil
 	if s.result.Failure != nil {
 		f.Stack = s.result.Failure.Stack
 	}
-	return result, nil
+	return result, ctx.Err()
 }
 
 // shrinker holds the state of minimizing one failing run.
@@ -211,7 +209,7 @@ func (s *shrinker) try(candidate spec.Run, seeds int) bool {
 		// Availability during faults and availability without any are different measurements.
 		case s.failure.Property == property.Availability && (len(result.Faults) > 0) != (len(s.result.Faults) > 0):
 			return false
-		case s.needsControl && s.violationIn(s.execute(&candidate, seed, "")) != nil:
+		case s.needsControl && s.violationIn(s.execute(&candidate, seed, "")) != nil, s.ctx.Err() != nil:
 			return false
 		}
 		s.run, s.seed, s.result = candidate, seed, result

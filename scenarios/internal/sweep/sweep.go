@@ -99,7 +99,8 @@ type Progress struct {
 
 // Run simulates each of options.Scenarios and options.Protocols with each seed that options selects,
 // in parallel, and reports the failures. It returns an error if the options are invalid. If ctx
-// ends, it returns the results so far, with Report.Complete false and no error.
+// ends, it returns the results so far, with Report.Complete false and no error. If a seed cannot be
+// run after others have been, it returns their results together with the error.
 func Run(ctx context.Context, r *runner.Runner, options Options) (*Report, error) {
 	if err := options.normalize(); err != nil {
 		return nil, err
@@ -116,13 +117,16 @@ func Run(ctx context.Context, r *runner.Runner, options Options) (*Report, error
 		run = s.runWithinBudget
 	}
 	err := run(ctx)
-	if err != nil && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil && report.Done == 0 {
 		return nil, err
 	}
 	_, count := options.seeds()
 	report.Complete = err == nil || options.Budget == 0 && report.Done == count
 	report.finish(time.Since(s.started))
-	return report, nil
+	if ctx.Err() != nil {
+		return report, nil
+	}
+	return report, err
 }
 
 // sweeper holds the state of a sweep in progress.
@@ -139,6 +143,8 @@ type sweeper struct {
 
 // target is a scenario or a protocol that is being swept.
 type target struct {
+	// name is the name of the scenario, or "generated:" and the name of the protocol.
+	name string
 	// runSeed executes the target's runs with one seed, and adds them to report.
 	runSeed func(ctx context.Context, seed uint64, report *Report) error
 	// started is the number of seeds that have begun. Only a sweep with a budget counts them.
@@ -153,7 +159,7 @@ type target struct {
 func (s *sweeper) addTargets() error {
 	for _, scenario := range s.options.Scenarios {
 		s.report.Scenarios = append(s.report.Scenarios, scenario.Name)
-		s.targets = append(s.targets, &target{runSeed: func(ctx context.Context, seed uint64, report *Report) error {
+		s.targets = append(s.targets, &target{name: scenario.Name, runSeed: func(ctx context.Context, seed uint64, report *Report) error {
 			return s.runScenario(ctx, scenario, seed, report)
 		}})
 	}
@@ -162,7 +168,8 @@ func (s *sweeper) addTargets() error {
 		if err != nil {
 			return err
 		}
-		s.targets = append(s.targets, &target{runSeed: func(ctx context.Context, seed uint64, report *Report) error {
+		s.report.SafetyOnlyOverride = generator.SafetyOnlyOverride()
+		s.targets = append(s.targets, &target{name: "generated:" + name, runSeed: func(ctx context.Context, seed uint64, report *Report) error {
 			return s.runGenerated(ctx, generator, seed, report)
 		}})
 	}
@@ -173,23 +180,22 @@ func (s *sweeper) addTargets() error {
 func (s *sweeper) runAllSeeds(ctx context.Context) error {
 	_, count := s.options.seeds()
 	return runner.Parallel(ctx, s.options.Jobs, count, func(ctx context.Context, i uint64) error {
-		_, err := s.runSeed(ctx, i, s.targets...)
-		return err
+		return s.runSeed(ctx, i, s.targets...)
 	})
 }
 
 // runSeed runs the given targets with the i-th seed of this shard, counted from 0, and adds the
-// results to the report. failed is true if one of the runs failed.
-func (s *sweeper) runSeed(ctx context.Context, i uint64, targets ...*target) (failed bool, err error) {
-	first, count := s.options.seeds()
-	seed, seedReport := first+i*uint64(s.options.Shard.Of), newReport()
+// results to the report.
+func (s *sweeper) runSeed(ctx context.Context, i uint64, targets ...*target) error {
+	_, count := s.options.seeds()
+	seed, seedReport := s.options.seedAt(i), newReport()
 	for _, t := range targets {
 		if err := t.runSeed(ctx, seed, seedReport); err != nil {
-			return false, err
+			return s.nameSeed(err, t, seed)
 		}
 	}
-	seedReport.Done, failed = 1, len(seedReport.Failed) > 0
-	if failed && s.options.Budget > 0 {
+	seedReport.Done = 1
+	if len(seedReport.Failed) > 0 && s.options.Budget > 0 {
 		seedReport.FirstFailure = &FirstFailure{Seed: seed, Seconds: time.Since(s.started).Seconds()}
 	}
 	s.mu.Lock()
@@ -202,7 +208,24 @@ func (s *sweeper) runSeed(ctx context.Context, i uint64, targets ...*target) (fa
 			NeverReached: keysWithZeroCount(report.Reached),
 		})
 	}
-	return failed, nil
+	return nil
+}
+
+// nameSeed adds the target and the seed to an error that has ended a run. It leaves the error as it is
+// while no seed has finished, because the cause is then the sweep's options, such as an unknown mutant.
+func (s *sweeper) nameSeed(err error, t *target, seed uint64) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.report.Done == 0 {
+		return err
+	}
+	return fmt.Errorf("seed %d of %s: %w", seed, t.name, err)
+}
+
+// seedAt returns the i-th seed of this shard, counted from 0.
+func (o *Options) seedAt(i uint64) uint64 {
+	first, _ := o.seeds()
+	return first + i*uint64(o.Shard.Of)
 }
 
 // normalize fills in the defaults, and returns an error if the options are invalid.

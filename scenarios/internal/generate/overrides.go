@@ -1,0 +1,121 @@
+package generate
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// This file makes generated runs fit the user's overrides. Correct code must pass whatever they are,
+// so a run gives up the expectations that rested on a value which the generator no longer chooses.
+
+// latencyPaths lists the paths of a scenario that decide whether links and disks are fast and reliable
+// enough for the protocol's timeouts.
+var latencyPaths = []string{"links", "cluster.disk", "cluster.tick", "cluster.clocks"}
+
+// recoveryPaths lists the other paths that decide whether a cluster can recover, and show that it has,
+// before the run ends.
+var recoveryPaths = []string{"until", "deadline", "clients", "workload", "swarm.gray"}
+
+// SafetyOnlyOverride returns the first override under which a correct cluster may make no progress,
+// so that the runs check only safety. It returns "" if there is none, or if the user has set
+// `liveness` and thereby claims that progress is possible.
+func (g *Generator) SafetyOnlyOverride() string {
+	if g.isFixed("liveness") {
+		return ""
+	}
+	for _, override := range g.overrides {
+		// An edit may give a node a tick that does not suit the timeouts of the others.
+		hasEdits := setsAny(override, "swarm.faults") && strings.Contains(override, string(spec.FaultEdit))
+		if hasEdits || setsAny(override, latencyPaths...) || setsAny(override, recoveryPaths...) {
+			return override
+		}
+	}
+	return ""
+}
+
+// setsAny reports whether an override sets one of the given paths, or a part of one.
+func setsAny(override string, paths ...string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool {
+		return strings.HasPrefix(override, path+"=") || strings.HasPrefix(override, path+".")
+	})
+}
+
+// These constants limit how often a run is drawn again because it does not fit the overrides.
+const (
+	// maxRunDraws is enough to find the rarest size of a cluster.
+	maxRunDraws = 1000
+	// maxEqualErrors is the number of draws after which an error that has never varied is taken to
+	// be independent of them.
+	maxEqualErrors = 30
+)
+
+// Draw returns the run of a seed, which must be executed with the same seed. If the run contradicts
+// an override, for example because it lacks a node that the override names, it is drawn again. Draw
+// returns an error if an override is invalid or no run fits it, or if the protocol accepts no
+// configuration.
+func (g *Generator) Draw(seed uint64) (*Run, error) {
+	random := sim.Stream(seed, "generate "+g.protocol.Name, 0)
+	var firstProblem *spec.Problem
+	hasVaried := false
+	for attempt := 1; ; attempt++ {
+		d := &draft{Generator: g, seed: seed, attempt: attempt, random: random}
+		run, err := d.drawRun()
+		problem, isProblem := errors.AsType[*spec.Problem](err)
+		if !isProblem || len(g.overrides) == 0 {
+			return run, err
+		}
+		if firstProblem == nil {
+			firstProblem = problem
+		}
+		hasVaried = hasVaried || problem.Message != firstProblem.Message
+		if attempt == maxRunDraws || attempt == maxEqualErrors && !hasVaried {
+			return nil, d.blameOverrides(err)
+		}
+		random = d.random
+	}
+}
+
+// blameOverrides rewrites an error of the parser that points into the generated text, which the user
+// never sees. The result names the overrides without which that problem does not occur.
+func (d *draft) blameOverrides(err error) error {
+	problem, _ := errors.AsType[*spec.Problem](err)
+	if strings.HasPrefix(problem.File, "--set ") {
+		return problem
+	}
+	var culprits []string
+	for i, override := range d.overrides {
+		others := slices.Delete(slices.Clone(d.overrides), i, i+1)
+		_, err := d.runner.Parse(problem.File, strings.NewReader(d.text.String()), others...)
+		if err == nil || !strings.Contains(err.Error(), problem.Message) {
+			culprits = append(culprits, override)
+		}
+	}
+	if culprits == nil {
+		culprits = d.overrides
+	}
+	return fmt.Errorf("--set %s: no generated run fits this: %s\n  hint: correct the value, or write a scenario to choose all values yourself",
+		strings.Join(culprits, " --set "), problem.Message)
+}
+
+// maxOverlappingFaults is about the number of faults that are in effect at once if the user has made
+// them frequent. Many more would keep every link and node out of service, and make each step slow.
+const maxOverlappingFaults = 8
+
+// fitSwarm adapts the settings of the nemesis to the overrides.
+func (d *draft) fitSwarm(swarm *spec.Swarm) {
+	if d.guarantees.NeedsClocks { // The nemesis would let clocks jump; see drawDrift for what is safe.
+		swarm.Faults = slices.DeleteFunc(slices.Clone(swarm.Faults), func(kind spec.FaultKind) bool { return kind == spec.FaultClock })
+	}
+	if d.isFixed("swarm.every") && !d.isFixed("swarm.last") {
+		swarm.Length.Max = min(swarm.Length.Max, maxOverlappingFaults*swarm.Every.Max)
+		swarm.Length.Min = min(swarm.Length.Min, swarm.Length.Max)
+	}
+	if d.isFixed("swarm.nodes") { // The size has been drawn within this limit, and the parameters fit only that size.
+		swarm.MaxNodes = 0
+	}
+}
