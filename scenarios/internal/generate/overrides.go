@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -36,6 +38,17 @@ func (g *Generator) SafetyOnlyOverride() string {
 		}
 	}
 	return ""
+}
+
+// progressProperties returns the properties that a correct cluster violates if it is too slow.
+func (d *draft) progressProperties() []string {
+	names := []string{property.Termination, property.Convergence}
+	for _, i := range d.combined.Lab.Invariants {
+		if invariant.IsCheckedAtEnd(i) {
+			names = append(names, i.Name)
+		}
+	}
+	return names
 }
 
 // setsAny reports whether an override sets one of the given paths, or a part of one.

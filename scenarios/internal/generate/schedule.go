@@ -172,7 +172,7 @@ func (d *draft) expect(run *spec.Run) {
 		waived = slices.Concat(waived, d.guarantees.Conditional)
 	}
 	if d.SafetyOnlyOverride() != "" {
-		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
+		waived = slices.Concat(waived, d.progressProperties())
 	}
 	if d.isOverloaded || d.hasRollback && !d.guarantees.DetectsDivergence {
 		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})

@@ -23,6 +23,9 @@ func TestFixedTimingRequiresOnlySafety(t *testing.T) {
 			}
 		}
 	}
+	if expected := drawRuns(t, r, "paxoscommit", 1, "links.delay=300ms")[0].Runs[0].Expect.Properties; expected["ac5"] != spec.Any || expected["ac1"] == spec.Any {
+		t.Errorf("a slow run of a commit protocol expects %v", expected)
+	}
 	for _, protocol := range []string{"raft", "bootstrap"} {
 		for _, scenario := range drawRuns(t, r, protocol, 20, "links.delay=1ms", "liveness.within=1h") {
 			if run := &scenario.Runs[0]; run.Liveness != time.Hour || run.Until < time.Hour {

@@ -66,7 +66,15 @@ func (l *lab) repeatCommand(subcommand, scenario string, flags ...string) string
 	if scenario != "" {
 		flags = append([]string{scenario}, flags...)
 	}
-	return cli.CommandLine(slices.Concat([]string{subcommand}, flags, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine", "lang", "verbose"))...)
+	return cli.CommandLine(slices.Concat([]string{subcommand}, flags, l.runFlags(), l.ChangedFlags(outputFlagNames...))...)
+}
+
+// outputFlagNames lists the flags that change only how a result is printed.
+var outputFlagNames = []string{"lang", "verbose"}
+
+// runFlags returns the flags of the current invocation that affect a run, with their values.
+func (l *lab) runFlags() []string {
+	return slices.Concat(l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine"))
 }
 
 // loadScenario returns the scenario that nameOrPath names or, if --node gives an external program,

@@ -57,8 +57,8 @@ func newShrink(l *lab) *cobra.Command {
 			if protocol, ok := strings.CutPrefix(args[0], generatedPrefix); ok {
 				return l.shrinkGenerated(cmd.Context(), protocol, &flags, out)
 			}
-			if slices.ContainsFunc([]string{"seed", "set", "mutant"}, cmd.Flags().Changed) {
-				return cli.UsageError("leave out --seed, --set and --mutant", "%s is a trace: it has its own parameters, seed and mutant", args[0])
+			if slices.ContainsFunc([]string{"seed", "set", "mutant", "refine"}, cmd.Flags().Changed) {
+				return cli.UsageError("leave out --seed, --set, --mutant and --refine", "%s is a trace: it has its own parameters, seed and mutant", args[0])
 			}
 			return l.shrinkTrace(cmd.Context(), args[0], out)
 		},
@@ -66,6 +66,7 @@ func newShrink(l *lab) *cobra.Command {
 	flags.register(l, cmd)
 	cmd.ValidArgsFunction = nil // The shell completes the names of files.
 	cmd.Flags().Uint64Var(&flags.seed, "seed", 1, "the `seed` of the generated run")
+	cmd.Flags().BoolVar(&flags.refine, "refine", true, refineHelp)
 	cmd.Flags().StringVar(&out, "out", "", "the `file` to write (default: TRACE with .shrunk before its extension)")
 	l.addRunOutputFlags(cmd)
 	return l.WithJSONFlag(cmd)
@@ -74,7 +75,14 @@ func newShrink(l *lab) *cobra.Command {
 // shrinkGenerated minimizes the run that a sweep of protocol generates from flags.seed. out is the
 // path of the new trace, or "" for a name made of the protocol and the seed.
 func (l *lab) shrinkGenerated(ctx context.Context, protocol string, flags *scenarioFlags, out string) error {
-	report, err := l.Sweep(ctx, scenarios.SweepOptions{Protocols: []string{protocol}, Overrides: flags.sets, From: flags.seed, To: flags.seed, Mutant: flags.mutant, Refine: true})
+	scenario, err := l.Generate(protocol, flags.seed, flags.sets...)
+	if err != nil {
+		return err
+	}
+	if err := l.checkRefineFlag(flags.refine, scenario); err != nil {
+		return err
+	}
+	report, err := l.Sweep(ctx, scenarios.SweepOptions{Protocols: []string{protocol}, Overrides: flags.sets, From: flags.seed, To: flags.seed, Mutant: flags.mutant, Refine: flags.refine})
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return err
 	}
@@ -106,15 +114,16 @@ func (l *lab) shrinkTrace(ctx context.Context, name, out string) error {
 	return l.shrink(ctx, failure, cmp.Or(out, cli.InsertBeforeExtension(name, ".shrunk")))
 }
 
-// shrink minimizes a failure, prints the reduced run and saves its trace in the file out.
+// shrink minimizes a failure, prints the reduced run and saves its trace in the file out. If ctx
+// ends, it does so with the smallest run so far.
 func (l *lab) shrink(ctx context.Context, failure scenarios.Failure, out string) error {
 	l.showProgress(i18n.New("command.progress.shrink", "Seed", failure.Seed, "Scenario", failure.Scenario, "Run", failure.Run,
 		"Property", verdict.PropertyName(failure.Property)))
 	shrunk, err := l.Shrink(ctx, failure, l.updateProgress)
-	if err != nil {
+	if shrunk == nil {
 		return err
 	}
-	report, err := shrunk.Failure.Save(ctx, l.Runner, out, cli.CreateFile)
+	report, err := shrunk.Failure.Save(context.WithoutCancel(ctx), l.Runner, out, cli.CreateFile)
 	if err != nil {
 		return explainSaveError(err)
 	}
@@ -124,7 +133,7 @@ func (l *lab) shrink(ctx context.Context, failure scenarios.Failure, out string)
 		l.printRuns(report, math.MaxInt)
 		fmt.Fprintln(l.Out, cli.CommandLine("replay", out))
 	})
-	return nil
+	return ctx.Err()
 }
 
 // explainSaveError takes the error from repeating a failing run in order to save its trace. If the

@@ -61,6 +61,7 @@ func newStep(l *lab) *cobra.Command {
 	l.AddVerboseFlag(cmd, "a lesson's ticks, heartbeats and fsyncs when the steps are printed")
 	flags.program.register(cmd, noFaults)
 	f := cmd.Flags()
+	f.BoolVar(&flags.refine, "refine", true, refineHelp+"; in a built-in scenario, only if the flag is given")
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")
 	f.StringVar(&flags.branch, "branch", "", "repeat these `interventions`, as step prints them when you leave a branch")
 	return l.WithJSONFlag(cmd)

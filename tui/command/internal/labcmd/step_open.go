@@ -42,8 +42,8 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err e
 	}
 	traces, hasTraceExtension := clusterTraces(target), filepath.Ext(target) == ".jsonl"
 	switch isTrace := err == nil && file.kind != unknownTrace; {
-	case (isTrace || traces != nil) && slices.ContainsFunc([]string{"seed", "set", "mutant"}, l.Command.Flags().Changed):
-		return s, cli.UsageError("leave out --seed, --set and --mutant", "%s is a trace: it has its own parameters, seed and mutant", target)
+	case (isTrace || traces != nil) && slices.ContainsFunc([]string{"seed", "set", "mutant", "refine"}, l.Command.Flags().Changed):
+		return s, cli.UsageError("leave out --seed, --set, --mutant and --refine", "%s is a trace: it has its own parameters, seed and mutant", target)
 	case traces != nil:
 		return l.openRecordedSource(traces)
 	case isTrace:
@@ -51,6 +51,9 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err e
 	case hasTraceExtension:
 		return s, cmp.Or(err, cli.UsageError("run … --trace FILE writes one", "%s is not the trace of a scenario", target))
 	case !slices.Contains(l.BuiltinNames(), target) && slices.Contains(l.modelNames(), target):
+		if l.Command.Flags().Changed("refine") {
+			return s, cli.UsageError("leave out --refine", "%s is a model, and --refine applies to simulated runs", target)
+		}
 		t := &tracefile.Trace{Version: tracefile.Version, Model: target, Mutant: p.mutant, Steps: []string{}}
 		if t.Parameters, err = parseSettings(p.sets); err != nil {
 			return s, err
@@ -58,7 +61,13 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err e
 		return l.openModelSource(target, t)
 	}
 	scenario, err := l.loadScenario(target, p)
-	return openedSource{Source: &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
+	if err != nil {
+		return s, err
+	}
+	// The lessons are about the effects of a bug, not about its first deviation from the specification.
+	refine := p.refine && (l.Command.Flags().Changed("refine") || !slices.Contains(l.BuiltinNames(), target))
+	s.Source = &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant, Refine: refine}
+	return s, l.checkRefineFlag(p.refine, scenario)
 }
 
 // openTraceSource loads a trace file for the interactive debugger or for export. The trace may come

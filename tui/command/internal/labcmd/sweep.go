@@ -50,6 +50,8 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"what its configuration promises. --set fixes a value in all of them. `run`, `step` and `shrink`\n" +
 	"repeat one as `generated:PROTOCOL --seed N`. A name that is also a scenario's means the scenario,\n" +
 	"and with --for both; generated:NAME means only the protocol.\n\n" +
+	"If --set fixes links, disks, clocks, the tick, the load or the length of a run, progress may be\n" +
+	"impossible. The runs then check only safety, unless liveness.within is set too.\n\n" +
 	"With --for it runs seeds until the time is up or a run fails. All protocols and scenarios get\n" +
 	"the same share of the CPU time.\n\n" +
 	"Given scenarios, it simulates them with many seeds, in two modes: with the faults written in the\n" +
@@ -232,8 +234,11 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		}
 	}
 	report, err := l.Sweep(ctx, sweep)
-	if err != nil && (report == nil || ctx.Err() == nil) {
+	if report == nil {
 		return err
+	}
+	if report.Flags, report.Arguments = l.runFlags(), arguments; l.JSON {
+		report.Build = buildID()
 	}
 	var shrunk map[int]*scenarios.ShrinkResult
 	var saveErr error
@@ -242,8 +247,8 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	} else if len(report.Failed) > 0 {
 		l.Hint("to shrink the first failures and keep their traces, use --keep FOLDER")
 	}
-	l.showSweep(report, shrunk, arguments)
-	return cmp.Or(explainSaveError(saveErr), ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
+	l.showSweep(report, shrunk)
+	return cmp.Or(err, explainSaveError(saveErr), ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
 }
 
 // saveOptions returns the options with which `sweep --keep` saves the traces of failures in folder.
@@ -263,38 +268,34 @@ func (l *lab) saveOptions(folder string) scenarios.SaveOptions {
 // failure. If the trace of a failure was saved, it prints a command line for that failure.
 // Otherwise it prints up to two: one for a failure under scripted faults, and one for a failure
 // under random faults. shrunk holds the minimized failures, keyed by their index in report.Failed.
-// arguments maps each scenario's name to the command-line argument that selected the scenario.
-func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult, arguments map[string]string) {
+func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult) {
 	l.PrintResult(report, func() { l.printSweep(report, shrunk) })
 	if len(report.Failed) == 0 {
 		return
 	}
 	f := &report.Failed[max(0, slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Trace != "" }))]
 	if other := slices.IndexFunc(report.Failed, func(g scenarios.Failure) bool { return g.Mode != f.Mode }); other >= 0 && f.Trace == "" {
-		l.printReproduction(&report.Failed[other], arguments)
+		l.printReproduction(report, &report.Failed[other])
 	}
-	l.printReproduction(f, arguments)
+	l.printReproduction(report, f)
 }
 
-// printReproduction prints a command line that reproduces the failure f of a sweep. arguments maps
-// each scenario's name to the command-line argument that selected it.
-func (l *lab) printReproduction(f *scenarios.Failure, arguments map[string]string) {
-	seed, mutant := fmt.Sprint(f.Seed), ""
-	argument, named := arguments[f.Scenario]
-	if !named && (f.Protocol == "" || arguments == nil) { // A merged report records no flag but the mutant.
-		if argument = f.Scenario; f.Mutant != "" {
-			mutant = " --mutant " + f.Mutant
-		}
+// printReproduction prints a command line that reproduces the failure f of a sweep. It takes the flags
+// from the report, which may have been merged from those of other invocations.
+func (l *lab) printReproduction(report *scenarios.SweepReport, f *scenarios.Failure) {
+	printCommand := func(args ...string) {
+		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "" }) // With --node there is no scenario.
+		l.PrintRepeatCommand(cli.CommandLine(slices.Concat(args, report.Flags, l.ChangedFlags(outputFlagNames...))...))
 	}
-	switch {
+	switch seed, argument := fmt.Sprint(f.Seed), report.Arguments[f.Scenario]; {
 	case f.Trace != "":
 		l.PrintRepeatCommand(cli.CommandLine("replay", f.Trace))
 	case f.Protocol != "":
-		l.PrintRepeatCommand(l.repeatCommand("run", generatedPrefix+f.Protocol, "--seed", seed) + mutant)
+		printCommand("run", generatedPrefix+f.Protocol, "--seed", seed)
 	case f.Mode == scenarios.Scripted && argument != "": // With --node, `run` would add the random faults of --faults.
-		l.PrintRepeatCommand(l.repeatCommand("run", argument, "--seed", seed) + mutant)
+		printCommand("run", argument, "--seed", seed)
 	default:
-		l.PrintRepeatCommand(l.repeatCommand("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures") + mutant)
+		printCommand("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures")
 	}
 }
 

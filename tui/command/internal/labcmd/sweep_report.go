@@ -4,7 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
+	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -36,9 +39,13 @@ func describeMode(mode scenarios.Mode) i18n.Message { return i18n.New("command.m
 // printSweep prints the report on simulating many seeds (a sweep). shrunk holds minimized versions
 // of the failing runs, by their index in report.Failed.
 func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios.ShrinkResult) {
-	seeds := i18n.New("command.sweep.seeds", "From", report.Range.From, "To", report.Range.To, "Faults", describeMode(report.Mode))
+	faults := describeMode(report.Mode)
+	if report.Mode == scenarios.Scripted && len(report.Protocols) > 0 {
+		faults = i18n.New("command.mode.scripted-and-generated")
+	}
+	seeds := i18n.New("command.sweep.seeds", "From", report.Range.From, "To", report.Range.To, "Faults", faults)
 	if report.BudgetSeconds > 0 {
-		seeds = i18n.New("command.sweep.budget", "From", report.Range.From, "Budget", fromSeconds(report.BudgetSeconds).String(), "Faults", describeMode(report.Mode))
+		seeds = i18n.New("command.sweep.budget", "From", report.Range.From, "Budget", fromSeconds(report.BudgetSeconds).String(), "Faults", faults)
 	}
 	if report.Shard.Of > 1 {
 		seeds = i18n.List(seeds, i18n.New("command.sweep.shard", "Index", report.Shard.Index, "Of", report.Shard.Of))
@@ -50,6 +57,12 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	l.printFailures(verdict.Violated, report.Failed, shrunk)
 	l.printFailures(verdict.Unknown, report.Undecided, nil)
 	l.printSweepGaps(report)
+	if report.SafetyOnlyOverride != "" {
+		l.printParagraph(i18n.New("command.sweep.safety-only", "Setting", report.SafetyOnlyOverride))
+	}
+	for _, a := range report.Abandoned {
+		l.printParagraph(i18n.New("command.sweep.abandoned", "Seed", a.Seed, "Name", a.Name, "Duration", fromSeconds(a.Seconds).Round(time.Second)))
+	}
 	if first := report.FirstFailure; first != nil {
 		l.printLine(i18n.New("command.sweep.first-failure", "Seed", first.Seed, "Duration", fromSeconds(first.Seconds).Round(10*time.Millisecond)))
 	}
@@ -188,7 +201,8 @@ func newMerge(l *lab) *cobra.Command {
 		Use:   "merge FILE...",
 		Short: "Join the --json output of a sweep's shards",
 		Long: "Merge joins the reports of all shards of one sweep. They must have the same scenarios,\n" +
-			"seeds, mode and mutant; every shard must be present, once, and complete.\n\n" + cli.ExitCodesHelp,
+			"seeds, mode, mutant and settings, and come from the same build of this program. Every shard\n" +
+			"must be present, once, and complete.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab sweep zab-partition --seeds 1..100 --shard 1/2 --json > 1.json\n" +
 			"  quorumlab sweep zab-partition --seeds 1..100 --shard 2/2 --json > 2.json\n" +
 			"  quorumlab sweep merge 1.json 2.json",
@@ -214,8 +228,30 @@ func (l *lab) merge(names []string) error {
 	if err != nil {
 		return cli.UsageError("the files are numbered in the given order", "%w", err)
 	}
-	l.showSweep(report, nil, nil)
+	l.showSweep(report, nil)
 	return cli.ExitWith(sweepExitCode(report, false))
+}
+
+// buildID identifies this build of the program: by its VCS revision if the source was unmodified, or
+// else by a checksum of the executable. It returns "" if neither is available.
+func buildID() string {
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "vcs.modified", Value: "false"}) {
+		return runner.CodeVersion()
+	}
+	name, err := os.Executable()
+	if err != nil {
+		return ""
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+	sum := crc32.NewIEEE()
+	if _, err := io.Copy(sum, file); err != nil {
+		return ""
+	}
+	return fmt.Sprintf("crc32:%08x", sum.Sum32())
 }
 
 // maxShardBytes limits the size of each JSON file that `sweep merge` reads when it combines the
