@@ -40,9 +40,12 @@ func (g *Generator) SafetyOnlyOverride() string {
 	return ""
 }
 
+// commitTermination is the built-in invariant that every participant of a transaction decides in time.
+const commitTermination = "ac5"
+
 // progressProperties returns the properties that a correct cluster violates if it is too slow.
 func (d *draft) progressProperties() []string {
-	names := []string{property.Termination, property.Convergence}
+	names := []string{property.Termination, property.Convergence, commitTermination}
 	for _, i := range d.combined.Lab.Invariants {
 		if invariant.IsCheckedAtEnd(i) {
 			names = append(names, i.Name)
