@@ -91,9 +91,9 @@ func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(i18n.Me
 type SaveOptions = sweep.SaveOptions
 
 // SaveFailures minimizes up to ten of the failures in failed, preferring different ones, and saves
-// their traces. It sets the field Trace of each saved failure to the file's name, and returns the
-// minimized runs by their index in failed. If ctx ends, it saves the rest without minimizing them.
-// It returns an error if a file cannot be written or a failure does not recur.
+// their traces and scenarios. It sets the fields Trace and ScenarioFile of each saved failure, and
+// returns the minimized runs by their index in failed. If ctx ends, it saves the rest without
+// minimizing them. It returns an error if a file cannot be written or a failure does not recur.
 func (l *Lab) SaveFailures(ctx context.Context, failed []Failure, options SaveOptions) (map[int]*ShrinkResult, error) {
 	return sweep.SaveFailures(ctx, l.Runner, failed, options)
 }

@@ -153,6 +153,8 @@ type Step struct {
 	Refusal string
 	// Lost counts the messages that were lost in this step, for any reason.
 	Lost int
+	// Released counts the held messages that a ReleaseLinks fault lets arrive. Traces omit it.
+	Released int
 	// Client is what a client did or observed in this step.
 	Client ClientStep
 	// Sent holds the packets that this step put in flight. The scheduler chooses their delays.
@@ -203,7 +205,7 @@ type PendingTimer struct {
 func (s *Step) reset() {
 	s.Choice, s.Fault, s.Done = Choice{}, nil, false
 	s.Node, s.Clock, s.Event, s.Effects = 0, 0, nil, s.Effects[:0]
-	s.Stopped, s.Refusal, s.Lost, s.Syncing = 0, "", 0, false
+	s.Stopped, s.Refusal, s.Lost, s.Released, s.Syncing = 0, "", 0, 0, false
 	if s.Client.Client != 0 {
 		s.Client = ClientStep{}
 	}

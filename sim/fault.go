@@ -303,6 +303,7 @@ func (s *Simulator) InjectFault(f Fault) (err error) {
 // and tells the simulation's observers. It is not used for crashes, restarts, pauses, resumptions
 // or broken connections, which are handled like scheduled events.
 func (s *Simulator) injectFault(f Fault) {
+	released := 0
 	switch f.Kind {
 	case CrashAtSync:
 		host := &s.nodes[f.Node-1]
@@ -320,12 +321,13 @@ func (s *Simulator) injectFault(f Fault) {
 	case HoldLinks:
 		s.holdLinks(f)
 	case ReleaseLinks:
-		s.releaseLinks(f.Cut, f.Pairs)
+		released = s.releaseLinks(f.Cut, f.Pairs)
 	case DriftClock:
 		s.rescheduleTimers(f.Node, f.Drift)
 	}
 	s.step.Number, s.step.Time = s.Steps+1, s.World.Now
 	s.World.injectFault(&f, &s.step)
+	s.step.Released = released
 	s.finish()
 	if f.Kind == HealLinks || f.Kind == CutLinks { // A partition replaces one with the same name, which may heal links.
 		s.resumeStreams()

@@ -34,20 +34,24 @@ func (s *Simulator) holdLinks(f Fault) {
 }
 
 // releaseLinks ends the holds with the given name on the given links. The messages that they have
-// kept back arrive now.
-func (s *Simulator) releaseLinks(name string, pairs []network.Pair) {
+// kept back arrive now. It returns how many of them are still in flight.
+func (s *Simulator) releaseLinks(name string, pairs []network.Pair) (released int) {
 	for _, pair := range pairs {
-		l := s.link(pair.From, pair.To)
+		l, inFlight := s.link(pair.From, pair.To), s.World.Network.Link(pair.From, pair.To)
 		l.holds = slices.DeleteFunc(l.holds, func(h hold) bool {
 			if h.fault.Cut != name {
 				return false
 			}
 			for _, delivery := range h.deliveries {
 				s.schedule(s.World.Now, delivery)
+				if at, found := inFlight.Index(delivery.ID); found && inFlight.Queue[at].Message != nil {
+					released++
+				}
 			}
 			return true
 		})
 	}
+	return released
 }
 
 // Held reports whether a HoldLinks fault is in effect on the link from one node to another.

@@ -29,6 +29,8 @@ type FaultTracker struct {
 	diskLosses    []DiskLoss
 	// cuts holds the links that each partition cut, by the partition's name.
 	cuts map[string][]network.Pair
+	// heldLinks counts the links on which each hold is still in effect, by the hold's name.
+	heldLinks map[string]int
 }
 
 // span is an interval in which a fault was active. Its end is sim.Forever while the fault lasts.
@@ -127,8 +129,19 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 		t.updateDegraded(f)
 		t.updateMTUs(f, now)
 		t.setActive(len(t.degraded)+len(t.faultyMTUs) > 0, Links, affected, now)
-	case sim.HoldLinks, sim.ReleaseLinks:
-		t.setActive(f.Kind == sim.HoldLinks, Hold, target{fault: sim.HoldLinks, cut: f.Cut}, now)
+	case sim.HoldLinks:
+		if t.heldLinks == nil {
+			t.heldLinks = map[string]int{}
+		}
+		t.heldLinks[f.Cut] += len(f.Pairs)
+		t.begin(Hold, target{fault: sim.HoldLinks, cut: f.Cut}, now)
+	case sim.ReleaseLinks:
+		if remaining := t.heldLinks[f.Cut] - len(f.Pairs); remaining > 0 {
+			t.heldLinks[f.Cut] = remaining
+		} else {
+			delete(t.heldLinks, f.Cut)
+			t.end(target{fault: sim.HoldLinks, cut: f.Cut}, now)
+		}
 	case sim.CrashAtSync: // The crash is recorded when it happens.
 	default:
 		traits := f.Kind.Traits()

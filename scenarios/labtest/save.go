@@ -3,7 +3,6 @@ package labtest
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -45,18 +44,15 @@ func (p *propertyTest) saveFailure(test string) error {
 	if shrunk, err := p.lab.Shrink(context.Background(), *f, nil); err == nil { // An unknown verdict cannot be shrunk.
 		f = &shrunk.Failure
 	}
-	var head, trace bytes.Buffer
-	fmt.Fprintf(&head, "# failed: %s\n", f.Property)
-	if f.Mutant != "" {
-		fmt.Fprintf(&head, "# mutant: %s\n", f.Mutant)
-	}
-	fmt.Fprintf(&head, "# seed: %d\n#\n# %s\n# Found by %s.\n", f.Seed, render.English(f.Detail), test)
-	fmt.Fprintf(&head, "# Its trace is %s", p.traceFile())
+	remarks := []string{render.English(f.Detail), "Found by " + test + ".", "Its trace is " + p.traceFile() + "."}
 	if files, _ := filepath.Glob(filepath.Join(p.folder, "*.fail")); files != nil { // Their names sort by time.
-		fmt.Fprintf(&head, ", and rapid's failure file is %s", files[len(files)-1])
+		remarks = append(remarks, "Rapid's failure file is "+files[len(files)-1]+".")
 	}
-	fmt.Fprintf(&head, ".\n%s\n", f.Document.Canonical)
-	if err := os.WriteFile(p.scenarioFile(), head.Bytes(), 0o644); err != nil {
+	var scenario, trace bytes.Buffer
+	if err := f.WriteScenario(&scenario, remarks...); err != nil {
+		return err
+	}
+	if err := os.WriteFile(p.scenarioFile(), scenario.Bytes(), 0o644); err != nil {
 		return err
 	}
 	options := runner.Options{Seed: f.Seed, Mutant: f.Mutant, Trace: &trace, Refine: true}

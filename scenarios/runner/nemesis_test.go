@@ -432,3 +432,21 @@ func TestThatNodeOfAClient(t *testing.T) {
 		}
 	}
 }
+
+// TestHealReleasesHeldMessages checks that a heal ends a hold on the links that it names, and that
+// each release counts its messages. The second hold selects a type that no node sends any more.
+func TestHealReleasesHeldMessages(t *testing.T) {
+	const text = "timeline: [{at: 1s, lead: n1}, {at: 3s, hold: {cut: [n1 -> n2, n1 -> n3]}, first: 1}, " +
+		"{at: 3s, hold: {cut: [n2 -> n1]}, only: RequestVote, for: 6s}, {at: 4s, heal: [n1 -> n2]}, {at: 5s, heal: all}]}"
+	s := newTestRun(t, scenarioHead("raft", 3)+text, Options{Seed: 1})
+	var releases []string
+	s.sim.Watch(observerFunc(func(_ *sim.World, step *sim.Step) {
+		if step.Fault != nil && step.Fault.Kind == sim.ReleaseLinks {
+			releases = append(releases, fmt.Sprintf("%v to %d: %d", step.Time, step.Fault.Pairs[0].To, step.Released))
+		}
+	}))
+	s.play()
+	if want := []string{"4s to 2: 1", "5s to 3: 1", "5s to 1: 0"}; !slices.Equal(releases, want) {
+		t.Errorf("%q, want %q", releases, want)
+	}
+}

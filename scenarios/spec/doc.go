@@ -63,7 +63,8 @@
 // `{at: …, disk: n1, lost: true}` stops n1 and empties its disk, and a `restart` must follow.
 //
 // `hold` keeps the messages on some links in flight, and releases them after `for`, or earlier at
-// the event `until`. It selects links as `partition` does; see [Hold] for its other keys.
+// a `heal` or at the event `until`. It selects links as `partition` does; see [Hold] for its other
+// keys.
 //
 //   - {at: 2s, hold: {isolate: n1}, for: 3s}
 //   - {at: 2s, hold: {cut: [n2 -> n1]}, only: Vote, copy: true, for: 9s, until: {note: leading, count: 2}}

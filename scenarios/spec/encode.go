@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +18,18 @@ import (
 // for a scenario that code has built or changed, because the source texts stored in s.Text and
 // s.Canonical are then out of date. Parse turns the result back into an equal scenario, except for
 // those two fields.
-func Render(s *Scenario) string {
+func Render(s *Scenario) string { return s.toTree().render() }
+
+// YAML returns the same document as Render, but laid out for people to edit: with indentation, one
+// line for each fault or operation, and quotes only where they may be needed.
+func (s *Scenario) YAML() string {
+	var text strings.Builder
+	s.toTree().writeBlock(&text, "")
+	return text.String()
+}
+
+// toTree returns the YAML mapping that describes s.
+func (s *Scenario) toTree() *tree {
 	root := encoder{}.encodeStructs(&s.Heading)
 	runs, expect := newMapping(), newMapping()
 	for i := range s.Runs {
@@ -28,7 +40,7 @@ func Render(s *Scenario) string {
 	}
 	root.put("runs", runs)
 	root.put("expect", expect)
-	return root.render()
+	return root
 }
 
 // Notation formats e's action on one line, as a scenario file would have it but without quotes and
@@ -237,4 +249,51 @@ func renderText(text string) string {
 		panic("spec: cannot encode a string as JSON: " + err.Error()) // Every string can be encoded.
 	}
 	return strings.TrimSuffix(quoted.String(), "\n")
+}
+
+// lineWidth is the length up to which writeBlock keeps a key and its whole value on one line.
+const lineWidth = 100
+
+// writeBlock writes the YAML mapping t with one key on each line, after indent. A mapping that is
+// too long for its line is written likewise. Each mapping in a list gets a line of its own.
+func (t *tree) writeBlock(text *strings.Builder, indent string) {
+	for _, e := range t.entries {
+		head, value := indent+flowText(e.key)+":", e.value
+		switch line := head + " " + value.flow(); {
+		case value.kind == kindMapping && len(line) > lineWidth:
+			text.WriteString(head + "\n")
+			value.writeBlock(text, indent+"  ")
+		case len(value.items) > 0 && value.items[0].kind == kindMapping:
+			text.WriteString(head + "\n")
+			for _, item := range value.items {
+				text.WriteString(indent + "  - " + item.flow() + "\n")
+			}
+		default:
+			text.WriteString(line + "\n")
+		}
+	}
+}
+
+// flow returns this YAML node on one line, in YAML's flow style.
+func (t *tree) flow() string {
+	switch t.kind {
+	case kindText:
+		return flowText(t.text)
+	case kindSequence:
+		return "[" + strings.Join(namesOf(t.items, (*tree).flow), ", ") + "]"
+	case kindMapping:
+		return "{" + strings.Join(namesOf(t.entries, func(e *entry) string { return flowText(e.key) + ": " + e.value.flow() }), ", ") + "}"
+	}
+	return t.render()
+}
+
+// plainText matches texts that contain none of YAML's syntax.
+var plainText = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-zµ.%/-]*$`)
+
+// flowText returns text as a YAML scalar, without quotes if it is read as the same text then.
+func flowText(text string) string {
+	if plainText.MatchString(text) && classify(text) == kindText {
+		return text
+	}
+	return renderText(text)
 }

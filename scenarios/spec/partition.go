@@ -37,8 +37,9 @@ type Hold struct {
 	First int `yaml:"first,omitempty" above0:"a count"`
 	// Copy lets each datagram pass, and holds a duplicate of it. Default false.
 	Copy bool `yaml:"copy,omitempty"`
-	// For is the time after which the messages are released.
-	For time.Duration `yaml:"for" jsonschema:"required" above0:"a length"`
+	// For is the time after which the messages are released, unless a `heal` releases them earlier.
+	// Default: until a `heal`.
+	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 	// Until releases the messages earlier, right after an event such as {note: leading, count: 2} or
 	// {restart: n2}.
 	Until *Event `yaml:"until,omitempty"`
@@ -104,6 +105,7 @@ const (
 )
 
 // Heal is a scheduled action in a scenario that restores links which network partitions have cut.
+// It also releases the messages that are held on these links.
 type Heal struct {
 	// All restores every link.
 	All bool

@@ -11,11 +11,16 @@ import (
 	"pgregory.net/rapid"
 )
 
-// requireRoundTrip fails the test if parsing a document does not give a scenario again.
+// requireRoundTrip fails the test unless a document is JSON on one line that parses to s.
 func requireRoundTrip(t interface{ Fatalf(string, ...any) }, s *Scenario, document string) {
 	if !json.Valid([]byte(document)) || strings.Contains(document, "\n") {
 		t.Fatalf("no JSON on one line: %s", document)
 	}
+	requireSameScenario(t, s, document)
+}
+
+// requireSameScenario fails the test if parsing a document gives another scenario than s.
+func requireSameScenario(t interface{ Fatalf(string, ...any) }, s *Scenario, document string) {
 	back, err := Parse("again.yaml", []byte(document), testVocabulary())
 	if err != nil {
 		t.Fatalf("%v\nin %s", err, document)
@@ -31,6 +36,7 @@ func TestRenderEverything(t *testing.T) {
 	for _, text := range []string{smallest, everything} {
 		s := parse(t, text)
 		requireRoundTrip(t, s, s.Canonical)
+		requireSameScenario(t, s, s.YAML())
 		requireRoundTrip(t, s, Render(s))
 		if again := parse(t, Render(s)); Render(again) != Render(s) {
 			t.Error("rendering twice differs from rendering once")
@@ -57,6 +63,7 @@ func TestRenderRandom(t *testing.T) {
 		}
 		requireRoundTrip(t, s, s.Canonical)
 		requireRoundTrip(t, s, Render(s))
+		requireSameScenario(t, s, s.YAML())
 	})
 }
 

@@ -172,7 +172,7 @@ func (r *branchRecorder) Observe(w *sim.World, step *sim.Step) {
 	}
 	if step.Fault != nil {
 		fault := *step.Fault
-		e.fault, e.choice = &fault, sim.Choice{}
+		e.fault, e.choice, e.released = &fault, sim.Choice{}, uint32(step.Released)
 	}
 	if step.Choice.Kind == sim.Arrive && step.Node == 0 {
 		e.responder = step.Client.Node
@@ -245,6 +245,7 @@ func (b *Branch) replayStep(w *sim.World, step int, result *sim.Step) {
 	e := b.steps.at(step)
 	result.Number = uint64(step)
 	w.Redo(e.at, e.choice, e.fault, result)
+	result.Released = int(e.released) // Only the scheduler knows which messages were held.
 }
 
 // stepRecord is the compact form in which the interactive debugger stores one step of a run, such
@@ -256,6 +257,7 @@ type stepRecord struct {
 	fault        *sim.Fault       // If fault is not nil, the step injects it, and choice is unused.
 	packets      uint32           // packets counts the packets sent up to and including this step.
 	calls        uint32           // calls counts the client calls made up to and including this step.
+	released     uint32           // released counts the held messages that the step's fault releases.
 	node         protocols.NodeID // node is the node that handled an event or crashed, or 0.
 	responder    protocols.NodeID // responder is the node whose response reaches a client in this step, or 0.
 	leader       protocols.NodeID // leader is the leader after the step, or 0.

@@ -15,6 +15,10 @@ import (
 func (n *Narrator) Disruption(s *sim.Step) i18n.Message {
 	c := &s.Choice
 	switch {
+	case s.Released > 0:
+		return i18n.New("narrate.fault.release", "Count", s.Released, "Links", n.describeLinks(s.Fault.Pairs))
+	case s.Fault != nil && s.Fault.Kind == sim.ReleaseLinks:
+		return i18n.New("narrate.fault.release-nothing", "Links", n.describeLinks(s.Fault.Pairs))
 	case s.Fault != nil:
 		return n.Fault(s.Fault)
 	case s.Stopped != 0 && c.Kind == sim.FailSync:
@@ -54,7 +58,7 @@ func (n *Narrator) Disruption(s *sim.Step) i18n.Message {
 }
 
 // Fault describes to the user what an injected fault does. If there is no text for that kind of
-// fault, it gives the node and the name of the kind.
+// fault, it gives the node and the name of the kind. Only Disruption describes the end of a hold.
 func (n *Narrator) Fault(f *sim.Fault) i18n.Message {
 	node := n.NodeName(f.Node)
 	switch f.Kind {
@@ -75,8 +79,6 @@ func (n *Narrator) Fault(f *sim.Fault) i18n.Message {
 			return i18n.New("narrate.fault.hold-copies", "Type", f.Message, "Links", n.describeLinks(f.Pairs))
 		}
 		return i18n.New("narrate.fault.hold", "Type", f.Message, "Links", n.describeLinks(f.Pairs))
-	case sim.ReleaseLinks:
-		return i18n.New("narrate.fault.release", "Links", n.describeLinks(f.Pairs))
 	case sim.CrashAtSync:
 		return i18n.New("narrate.fault.crash-at-fsync", "Node", node)
 	case sim.SlowNode:

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -33,24 +34,43 @@ func (n *Nemesis) hold(h spec.Hold) error {
 	if len(pairs) == 0 {
 		return nil
 	}
-	name, isReleased := fmt.Sprintf("hold %d", n.nextID()), false
-	release := func() error {
-		if isReleased {
-			return nil
-		}
-		isReleased = true
-		return n.backend.InjectFault(sim.Fault{Kind: sim.ReleaseLinks, Pairs: pairs, Cut: name})
-	}
+	active := &activeHold{name: fmt.Sprintf("hold %d", n.nextID()), pairs: pairs}
+	n.holds = append(n.holds, active)
+	release := func() error { return n.release(active, nil) }
 	n.scheduleEnd(h.For, release)
 	if h.Until != nil {
-		n.triggers.add(trigger{pattern: h.Until, deadline: n.world.Now + h.For, newTask: func(cause) task {
+		n.triggers.add(trigger{pattern: h.Until, deadline: n.world.Now + cmp.Or(h.For, n.run.Until), newTask: func(cause) task {
 			return task{at: n.world.Now, do: release, endsFault: true}
 		}})
 	}
 	if h.Only == spec.ThatType {
 		h.Only = n.cause.name
 	}
-	return n.backend.InjectFault(sim.Fault{Kind: sim.HoldLinks, Pairs: pairs, Cut: name, Message: h.Only, Count: uint64(h.First), Copy: h.Copy})
+	return n.backend.InjectFault(sim.Fault{Kind: sim.HoldLinks, Pairs: pairs, Cut: active.name, Message: h.Only, Count: uint64(h.First), Copy: h.Copy})
+}
+
+// activeHold is a hold of messages that has begun.
+type activeHold struct {
+	name string
+	// pairs lists the links whose messages have not been released yet.
+	pairs []network.Pair
+}
+
+// release ends a hold on the given links, or on all of its links if pairs is nil. It does nothing
+// on links where the hold has already ended.
+func (n *Nemesis) release(h *activeHold, pairs []network.Pair) error {
+	var released, remaining []network.Pair
+	for _, pair := range h.pairs {
+		if pairs == nil || slices.Contains(pairs, pair) {
+			released = append(released, pair)
+		} else {
+			remaining = append(remaining, pair)
+		}
+	}
+	if h.pairs = remaining; released == nil {
+		return nil
+	}
+	return n.backend.InjectFault(sim.Fault{Kind: sim.ReleaseLinks, Pairs: released, Cut: h.name})
 }
 
 // flappingCut is a partition that is in effect for one interval, healed for the next, and so on.
@@ -83,8 +103,9 @@ func (n *Nemesis) healCut(name string) error {
 	return n.backend.InjectFault(sim.Fault{Kind: sim.HealLinks, Cut: name})
 }
 
-// heal restores the cut network links that h lists, or all of them if h.All is set. A flapping
-// partition, which cuts and restores links periodically, will not cut these links again.
+// heal restores the cut network links that h lists, or all of them if h.All is set, and releases
+// the messages that are held on them. A flapping partition, which cuts and restores links
+// periodically, will not cut these links again.
 func (n *Nemesis) heal(h spec.Heal) error {
 	fault := sim.Fault{Kind: sim.HealLinks}
 	if !h.All {
@@ -96,7 +117,15 @@ func (n *Nemesis) heal(h spec.Heal) error {
 	for _, cut := range n.flappingCuts {
 		cut.pairs = slices.DeleteFunc(cut.pairs, func(p network.Pair) bool { return h.All || slices.Contains(fault.Pairs, p) })
 	}
-	return n.backend.InjectFault(fault)
+	if err := n.backend.InjectFault(fault); err != nil {
+		return err
+	}
+	for _, active := range n.holds {
+		if err := n.release(active, fault.Pairs); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // linkChange is an active change to the delay, loss or other conditions of some links.

@@ -116,6 +116,7 @@ type Nemesis struct {
 	hasBooted bool
 
 	flappingCuts []*flappingCut
+	holds        []*activeHold
 	// triggers waits for the events that start or end single faults.
 	triggers triggerSet
 	// cause is the event that has triggered the fault that is being injected.

@@ -130,7 +130,7 @@ func recursAfter(entry spec.Entry, at time.Duration) bool {
 	case spec.LinksChange:
 		return a.For == 0 || entry.At+a.For > at
 	case spec.Hold:
-		return a.Copy && entry.At+a.For > at
+		return a.Copy && (a.For == 0 || entry.At+a.For > at)
 	case spec.Partition:
 		return a.Every > 0 && entry.At+a.For > at
 	case spec.ClockFault:

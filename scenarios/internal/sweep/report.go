@@ -38,6 +38,8 @@ type Failure struct {
 	Mutant string `json:"mutant,omitempty"`
 	// Trace is the file in which the caller saved the run's trace, or "" if it did not.
 	Trace string `json:"trace"`
+	// ScenarioFile is the file that holds the scenario of the saved trace, or "" if there is none.
+	ScenarioFile string `json:"scenario_file,omitempty"`
 	// Stack holds the calls that led to a node's panic, innermost first. It is nil if no node panicked.
 	Stack []sim.StackFrame `json:"stack,omitempty"`
 	// Document is a scenario that contains only the failing run, with its random faults and
@@ -198,10 +200,7 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 	r.addVirtualSeconds(result.Duration.Seconds())
 	r.addUnchecked(scenario.Name+"/", result.Unchecked)
 	// Random faults may keep one seed from exercising anything. The sweep is inconclusive only if all do.
-	isIdle := slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
-		return v.Property == property.Happens && v.Subject == checker.NoOperations
-	})
-	if mode != Scripted && !isIdle {
+	if mode != Scripted && !isIdle(result) {
 		r.Tested[expectationKey(scenario.Name, run.Name, property.Happens, checker.NoOperations)]++
 	}
 	for _, v := range result.Verdicts {
@@ -229,6 +228,14 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 			countIf(r.Tested, run.Protocol+": "+v.Property, !v.IsVacuous())
 		}
 	}
+}
+
+// isIdle reports whether a run is inconclusive because it expects nothing, and no client request
+// has exercised any property.
+func isIdle(result *runner.Result) bool {
+	return slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
+		return v.Property == property.Happens && v.Subject == checker.NoOperations
+	})
 }
 
 // countIf increments counts[key] if occurred is true. It creates the entry in either case, so that

@@ -9,8 +9,10 @@ import (
 	"strings"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
 )
 
@@ -34,9 +36,9 @@ type SaveOptions struct {
 }
 
 // SaveFailures minimizes up to maxSavedFailures of the failing runs in failed, and saves their
-// traces. It sets the field Trace of each saved failure to the file's name, and returns the
-// minimized runs by their index in failed. If ctx ends, it saves the remaining selected runs
-// without minimizing them.
+// traces and scenarios. It sets the fields Trace and ScenarioFile of each saved failure, and
+// returns the minimized runs by their index in failed. If ctx ends, it saves the remaining selected
+// runs without minimizing them.
 func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, options SaveOptions) (map[int]*ShrinkResult, error) {
 	if options.CreateFile == nil {
 		return nil, errors.New("cannot save failures: SaveOptions.CreateFile is nil")
@@ -61,6 +63,9 @@ func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, optio
 			return results, err
 		}
 		f.Trace = name
+		if f.ScenarioFile, err = saved.SaveScenario(name, options.CreateFile); err != nil {
+			return results, err
+		}
 	}
 	return results, nil
 }
@@ -103,6 +108,46 @@ func (f *Failure) Save(ctx context.Context, r *runner.Runner, name string, creat
 		}
 	}
 	return nil, fmt.Errorf("%s: seed %d of %s/%s failed in %s, but %w", name, f.Seed, f.Scenario, f.Run, f.Property, runner.ErrNotRepeated)
+}
+
+// scenarioExtension ends the name of a scenario that is saved beside a trace. A plain ".yaml" might
+// overwrite the user's own scenario.
+const scenarioExtension = ".scenario.yaml"
+
+// SaveScenario writes the scenario of the failure f beside the trace file with the given name, and
+// returns the name of the new file. See Save for createFile.
+func (f *Failure) SaveScenario(traceFile string, createFile func(string, func(io.Writer) error) error) (string, error) {
+	stem, hasExtension := strings.CutSuffix(traceFile, trace.Extension)
+	if !hasExtension {
+		stem = strings.TrimSuffix(traceFile, filepath.Ext(traceFile))
+	}
+	name := stem + scenarioExtension
+	return name, createFile(name, func(w io.Writer) error { return f.WriteScenario(w) })
+}
+
+// WriteScenario writes the scenario of the failure f as YAML, in the format of the files in
+// scenarios/regressions. A comment at the top names the property, the mutant and the seed, and ends
+// with the given remarks.
+func (f *Failure) WriteScenario(w io.Writer, remarks ...string) error {
+	scenario, flags := *f.Document, fmt.Sprint("--seed ", f.Seed)
+	if program := scenario.Runs[0].Program; program != nil && program.Path != realserver.Program {
+		path, err := filepath.Abs(program.Path) // A relative path would start from the new file's folder.
+		if err != nil {
+			return err
+		}
+		run := scenario.Runs[0]
+		run.Program = new(*program)
+		run.Program.Path = path
+		scenario.Runs = []spec.Run{run}
+	}
+	lines := []string{"failed: " + f.Property}
+	if f.Mutant != "" {
+		lines, flags = append(lines, "mutant: "+f.Mutant), flags+" --mutant "+f.Mutant
+	}
+	lines = append(lines, fmt.Sprint("seed: ", f.Seed), "To repeat the failure, run this file with "+flags+".")
+	comment := strings.ReplaceAll(strings.Join(append(lines, remarks...), "\n"), "\n", "\n# ")
+	_, err := fmt.Fprintf(w, "# %s\n%s", comment, scenario.YAML())
+	return err
 }
 
 // traceName returns the file name for a failure's trace, made of its scenario, run, seed and property.

@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"slices"
 	"time"
 
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -78,6 +80,7 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 	s.search()
 	result.Minimal = s.finish()
 	result.Tests, result.Faults, result.Operations = s.tests, len(s.run.Timeline), len(s.run.Script)
+	s.expectInvariant()
 	f := &result.Failure
 	f.Document, f.Seed, f.Verdict, f.Stack = runner.SingleRun(failure.Document, s.run), s.seed, *s.violationIn(s.result), nil
 	if s.result.Failure != nil {
@@ -166,6 +169,17 @@ func (s *shrinker) finish() (isMinimal bool) {
 		s.removeOperations(s.size(), 1)
 	}
 	return !s.isExhausted()
+}
+
+// expectInvariant makes the run expect the violated invariant by name, if no operation is left.
+// Once the bug is fixed, the run would otherwise be inconclusive instead of passing.
+func (s *shrinker) expectInvariant() {
+	protocol, err := s.runner.Catalog.Lookup(s.run.Protocol)
+	if err == nil && isIdle(s.result) && protocols.IndexOfInvariant(protocol.Lab.Invariants, s.failure.Property) >= 0 {
+		expected := map[string]spec.Verdict{s.failure.Property: spec.Holds}
+		maps.Copy(expected, s.run.Expect.Properties)
+		s.run.Expect.Properties = expected
+	}
 }
 
 // size returns the number of faults and operations in the run.

@@ -146,8 +146,11 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	var started time.Time
 	options.Search.Progress = func(p explore.Progress) { l.updateProgress(exploreProgress(p, time.Since(started))) }
 	if models := l.smallModels(name); model != nil && len(models) > 0 && !flags.describesOneSearch() {
-		return l.checkSmallModels(models, flags, func(settings map[string]string) (*scenarios.CheckResult, error) {
-			started, options.Settings = time.Now(), settings
+		return l.checkSmallModels(models, flags, func(i int) (*scenarios.CheckResult, error) {
+			started, options.Settings = time.Now(), protocols.ParseSettings(models[i].Bounds)
+			options.Search.Progress = func(p explore.Progress) {
+				l.updateProgress(i18n.New("command.progress.model", "Name", models[i].Name, "Index", i+1, "Total", len(models), "Progress", exploreProgress(p, time.Since(started))))
+			}
 			return l.CheckModel(ctx, model, options)
 		})
 	}
@@ -176,13 +179,13 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	return cmp.Or(l.showCheck(result, flags), err, cli.ExitWith(cli.WorstExitCode([]verdict.Status{result.Status()})))
 }
 
-// checkSmallModels calls search with the settings of each of a protocol's small models, and prints
+// checkSmallModels calls search with the index of each of a protocol's small models, and prints
 // a line for each. It ends at the first model that has a violation or is not explored completely,
 // and then prints the full report of that model.
-func (l *lab) checkSmallModels(models []protocols.CheckModel, flags checkFlags, search func(map[string]string) (*scenarios.CheckResult, error)) error {
+func (l *lab) checkSmallModels(models []protocols.CheckModel, flags checkFlags, search func(int) (*scenarios.CheckResult, error)) error {
 	var report smallModelsReport
-	for _, model := range models {
-		result, err := search(protocols.ParseSettings(model.Bounds))
+	for i, model := range models {
+		result, err := search(i)
 		if result == nil {
 			return explainCheckError(model.Name, "", err)
 		}

@@ -66,7 +66,7 @@ func TestSweepProgress(t *testing.T) {
 	expect(0, `<command.progress.runs Left=152709948 h>$`)
 	expect(time.Minute, `<command.progress.runs Left=55s>$`)
 	p.NeverReached = []string{"raft: message Vote"}
-	expect(time.Minute, `<command.progress.not-reached Count=1 Names=message Vote>$`)
+	expect(time.Minute, `<command.progress.not-reached Count=1 Event=message Vote Owner=raft>$`)
 }
 
 func TestExitCodeOfReport(t *testing.T) {

@@ -2,12 +2,15 @@ package labcmd
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -156,6 +159,43 @@ func (l *lab) printOutcome(verdicts []verdict.Verdict) {
 	default:
 		l.printConclusion(verdict.Holds, i18n.New("command.outcome.passed", "Checks", count("command.count.checks", passed)))
 	}
+}
+
+// printStepCommand prints the command line that opens the stepper at the violation v. args holds
+// the arguments of `step` that select the run. It prints nothing if v is no violation.
+func (l *lab) printStepCommand(v verdict.Verdict, args ...string) {
+	if v.Status != verdict.Violated || l.hasNativeProgram {
+		return
+	}
+	at := "violation"
+	if v.Step > 0 {
+		at = fmt.Sprint(v.Step)
+	}
+	command := cli.CommandLine(slices.Concat([]string{"step"}, args, l.ChangedFlags("lang"), []string{"--at", at})...)
+	l.PrintRepeatCommand(l.Text(i18n.New("command.open-violation", "Command", command)))
+}
+
+// printFirstStepCommand calls printStepCommand for the first failure in report, if there is one.
+// args holds the arguments of `step` that select the scenario or the trace.
+func (l *lab) printFirstStepCommand(report *runner.Report, args ...string) {
+	at := slices.IndexFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Fails() && v.Status == verdict.Violated })
+	if at < 0 {
+		return
+	}
+	if len(report.Runs) > 1 {
+		args = slices.Concat(args, []string{"--run", report.Verdicts[at].Run})
+	}
+	l.printStepCommand(report.Verdicts[at], args...)
+}
+
+// printEditCommand prints the command line that runs the scenario of the failure f, which is saved
+// in the named file.
+func (l *lab) printEditCommand(f *scenarios.Failure, file string) {
+	args := []string{"run", file, "--seed", fmt.Sprint(f.Seed)}
+	if f.Mutant != "" {
+		args = append(args, "--mutant", f.Mutant)
+	}
+	l.PrintRepeatCommand(l.Text(i18n.New("command.run-saved-scenario", "Command", cli.CommandLine(args...))))
 }
 
 // printTable prints rows of messages in aligned columns. The first row is the header.

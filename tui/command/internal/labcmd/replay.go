@@ -83,16 +83,15 @@ func (l *lab) replay(ctx context.Context, name string) error {
 	if err != nil {
 		return cli.WithFileName(name, err)
 	}
-	code := exitCodeOf(report)
 	l.PrintResult(report, func() {
 		fmt.Fprintln(l.Out, l.Paint.Strong(report.Scenario))
 		l.printRuns(report, math.MaxInt)
 		l.printLine(i18n.New("command.replay.same", "Steps", count("command.count.steps", report.Steps)))
-		if code != cli.ExitOK && name != "-" {
-			fmt.Fprintln(l.Out, cli.CommandLine("replay", name))
+		if name != "-" {
+			l.printFirstStepCommand(report, name)
 		}
 	})
-	return cli.ExitWith(code)
+	return cli.ExitWith(exitCodeOf(report))
 }
 
 // traceKind says which command wrote a trace file.

@@ -70,6 +70,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		return err
 	}
 	last := l.repeatCommand("run", nameOrPath, "--seed", fmt.Sprint(flags.seed))
+	stepArgs := l.stepArguments(nameOrPath, flags.seed)
 	if flags.run != "" {
 		at, err := runner.RunIndex(scenario, flags.run)
 		if err != nil {
@@ -80,7 +81,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		if err := refuseUnplayedExpectations(scenario.Runs, one.Runs); err != nil {
 			return err
 		}
-		scenario, last = &one, last+" --run "+flags.run
+		scenario, last, stepArgs = &one, last+" --run "+flags.run, append(stepArgs, "--run", flags.run)
 	}
 	if err := l.checkRefineFlag(flags.refine, scenario); err != nil {
 		return err
@@ -115,9 +116,10 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		l.Hint("saved in %s", folder)
 	}
 	if flags.trace != "" && ctx.Err() == nil && !l.hasNativeProgram {
-		last = cli.CommandLine("replay", flags.trace)
+		last, stepArgs = cli.CommandLine("replay", flags.trace), []string{flags.trace}
 	}
 	l.PrintResult(report, func() { l.printReport(scenario, report) })
+	l.printFirstStepCommand(report, stepArgs...)
 	if !l.JSON || !report.Passed() {
 		l.PrintRepeatCommand(last)
 	}

@@ -1,7 +1,9 @@
 package labcmd
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -118,7 +120,7 @@ func (l *lab) printRuns(report *runner.Report, maxOperations int) {
 			events = mainEvents(events, report.Runs[:i])
 		}
 		fmt.Fprintf(l.Out, "\n%s\n", l.title(result.Run.Name, result.Run.Title))
-		l.printEvents(events, result.CitedSteps())
+		l.printEvents(events, result)
 		l.printVerdicts(slices.DeleteFunc(slices.Clone(result.Verdicts), func(v verdict.Verdict) bool { return l.isOmittedFromLesson(result, v) }))
 		if result.Failure != nil {
 			cli.PrintStack(l.Out, result.Failure.Stack)
@@ -169,15 +171,27 @@ func eventsWithClients(result *runner.Result) []runner.Event {
 	return events
 }
 
-// printEvents prints the timeline of a run, with the time and kind of each event. cited lists the
-// numbers of the simulator steps that the verdicts refer to. An event at such a step also shows the
-// step's number, so that the reader can find it.
-func (l *lab) printEvents(events []runner.Event, cited []uint64) {
+// printEvents prints the timeline of a run, with the time and kind of each event. An event at a
+// simulator step that the verdicts in result refer to also shows the step's number, so that the
+// reader can find it. If a property unexpectedly fails between two events, a line marks the place.
+func (l *lab) printEvents(events []runner.Event, result *runner.Result) {
+	cited := result.CitedSteps()
+	unmarked := slices.DeleteFunc(slices.Clone(result.Verdicts), func(v verdict.Verdict) bool {
+		return !v.Fails() || v.Step == 0 || slices.ContainsFunc(events, func(e runner.Event) bool { return e.Step == v.Step && !e.IsNarration() })
+	})
+	slices.SortStableFunc(unmarked, func(a, b verdict.Verdict) int { return cmp.Compare(a.Step, b.Step) })
+	markFailuresBefore := func(step uint64) {
+		for ; len(unmarked) > 0 && unmarked[0].Step < step; unmarked = unmarked[1:] {
+			text := i18n.New("command.event.violation", "Property", verdict.PropertyName(unmarked[0].Property), "Step", i18n.Step(unmarked[0].Step))
+			fmt.Fprintln(l.Out, eventIndent+l.Paint.Violated(verdict.SymbolViolated+" "+l.Text(text)))
+		}
+	}
 	printRow := func(at time.Duration, kind string, text i18n.Message) {
 		kind += strings.Repeat(" ", max(0, 8-tui.Columns(kind)))
 		cli.PrintParagraph(l.Out, l.Paint.Faint(fmt.Sprintf("%10s", stepper.FormatTime(at)))+"  "+kind, eventIndent, l.Text(text))
 	}
 	for _, event := range events {
+		markFailuresBefore(event.Step)
 		kind := ""
 		if event.Kind != runner.NarrationEvent {
 			kind = l.Text(i18n.New("command.kind." + string(event.Kind)))
@@ -198,6 +212,7 @@ func (l *lab) printEvents(events []runner.Event, cited []uint64) {
 			printRow(event.At, l.Text(i18n.New("command.kind.answer")), stepper.Stop{Choices: event.Choices}.Explain(0))
 		}
 	}
+	markFailuresBefore(math.MaxUint64)
 }
 
 // printMeasurements prints the share of requests that were answered in a run, for each group of
@@ -245,7 +260,8 @@ func (l *lab) printRemarks(result *runner.Result) {
 	if len(result.Unplayed) > 0 {
 		l.printParagraph(i18n.New("command.run.unplayed", "Entries", i18n.Clauses(result.Unplayed...)))
 	}
-	if !l.Verbose && followsNarration(result) && !isAboutTradeoffs(result) {
+	hasFailed := slices.ContainsFunc(result.Verdicts, verdict.Verdict.Fails) // A bug is no trade-off.
+	if !l.Verbose && (hasFailed || followsNarration(result) && !isAboutTradeoffs(result)) {
 		return
 	}
 	if tradeoffs := i18n.Clauses(result.Tradeoffs(0)...); l.Verbose || !tradeoffs.Has("check.tradeoff.nothing") {

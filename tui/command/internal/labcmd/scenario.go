@@ -1,6 +1,7 @@
 package labcmd
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/realserver"
+	"quorumlab/protocols/hint"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -77,6 +79,19 @@ func (l *lab) runFlags() []string {
 	return slices.Concat(l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant", "refine"))
 }
 
+// stepArguments returns the arguments with which `step` opens the given scenario and seed, including
+// those flags of the current invocation that affect a run. See repeatCommand for the scenario "".
+func (l *lab) stepArguments(scenario string, seed uint64) []string {
+	if protocol, ok := l.generatedProtocol(scenario); ok { // To `step`, a protocol's name means its model.
+		scenario = generatedPrefix + protocol
+	}
+	args := []string{"--seed", fmt.Sprint(seed)}
+	if scenario != "" {
+		args = append([]string{scenario}, args...)
+	}
+	return slices.Concat(args, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant"))
+}
+
 // loadScenario returns the scenario that nameOrPath names or, if --node gives an external program,
 // a scenario generated from the flags. It loads any external programs that the scenario uses as
 // nodes, and translates the scenario's commentary into the language of --lang.
@@ -105,11 +120,14 @@ func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 	if protocol, ok := l.generatedProtocol(nameOrPath); ok && l.Command.Flag("seed") != nil {
 		return l.Generate(protocol, p.seed, p.sets...)
 	}
-	if !isPath(nameOrPath) {
-		if _, err := os.Stat(nameOrPath); err == nil && !slices.Contains(l.BuiltinNames(), nameOrPath) {
-			return nil, cli.UsageError("to name the file, write ./"+nameOrPath, "no scenario %q", nameOrPath)
-		}
+	switch {
+	case slices.Contains(l.BuiltinNames(), nameOrPath):
 		return l.LoadBuiltin(nameOrPath, p.sets...)
+	case l.isTraceFile(nameOrPath):
+		return nil, cli.UsageError(fmt.Sprintf("`%s` repeats it, and `%s` opens it", cli.CommandLine("replay", nameOrPath), cli.CommandLine("step", nameOrPath)),
+			"%s is a trace, not a scenario", nameOrPath)
+	case !isPath(nameOrPath):
+		return nil, l.explainUnknownScenario(nameOrPath)
 	}
 	file, err := cli.OpenFile(nameOrPath)
 	if err != nil {
@@ -117,6 +135,39 @@ func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 	}
 	defer file.Close()
 	return l.Parse(nameOrPath, file, p.sets...)
+}
+
+// isTraceFile reports whether name is a regular file that begins like a trace. It leaves a pipe
+// alone, which can be read only once.
+func (l *lab) isTraceFile(name string) bool {
+	if name == "-" || !cli.IsRegularFile(name) {
+		return false
+	}
+	file, err := l.openTrace(name)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	return file.kind != unknownTrace
+}
+
+// explainUnknownScenario returns the error for a name that no built-in scenario has. If the current
+// command also takes a protocol, the error suggests protocols too.
+func (l *lab) explainUnknownScenario(name string) error {
+	if _, err := os.Stat(name); err == nil {
+		return cli.UsageError("to name the file, write ./"+name, "no scenario %q", name)
+	}
+	kind, known := "scenario", l.BuiltinNames()
+	advice := fmt.Sprintf("`%s` shows the %d built-in scenarios", cli.CommandLine("list", "scenarios"), len(known))
+	if l.Command.Name() == "sweep" || l.Command.Flag("seed") != nil {
+		protocolNames := append(l.Catalog.Names(), realserver.Name)
+		kind, known = "protocol or scenario", slices.Concat(protocolNames, known)
+		advice = "the protocols are " + strings.Join(protocolNames, ", ") + "; " + advice
+	}
+	if nearest := hint.Nearest(name, known); nearest != "" {
+		return cli.UsageError("", "no %s %q; did you mean %q?", kind, name, nearest)
+	}
+	return cli.UsageError(advice, "no %s %q", kind, name)
 }
 
 // generatedPrefix begins an argument that stands for the runs generated for a protocol, such as

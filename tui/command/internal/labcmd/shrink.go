@@ -35,6 +35,8 @@ type shrinkReport struct {
 	Steps uint64 `json:"steps"`
 	// Trace is the name of the file that holds the shrunk run.
 	Trace string `json:"trace"`
+	// ScenarioFile is the name of the file that holds the shrunk scenario, or "" if Trace is a device.
+	ScenarioFile string `json:"scenario_file,omitempty"`
 }
 
 // newShrink returns the command `shrink`, which removes faults and operations from a failing run as
@@ -47,7 +49,8 @@ func newShrink(l *lab) *cobra.Command {
 		Short: "Find a smallest set of faults and operations that still fails",
 		Long: "Shrink takes the trace of a failed run and removes faults and operations as long as\n" +
 			"the same property fails, with the same seed or another. It also shortens and simplifies\n" +
-			"what is left, and writes the trace of that run. The exit code is 0 if shrinking\n" +
+			"what is left, and writes the trace of that run. Beside NAME.trace.jsonl it writes\n" +
+			"NAME.scenario.yaml, which you can edit and give to `run`. The exit code is 0 if shrinking\n" +
 			"succeeds, although the new trace still shows the failure.\n\n" +
 			"In place of a trace it takes a run that `sweep PROTOCOL` has generated, with its --seed.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab shrink failures/zab-leader-crash-three-nodes-7-durability.trace.jsonl\n" +
@@ -114,8 +117,8 @@ func (l *lab) shrinkTrace(ctx context.Context, name, out string) error {
 	return l.shrink(ctx, failure, cmp.Or(out, cli.InsertBeforeExtension(name, ".shrunk")))
 }
 
-// shrink minimizes a failure, prints the reduced run and saves its trace in the file out. If ctx
-// ends, it does so with the smallest run so far.
+// shrink minimizes a failure, prints the reduced run, and saves its trace in the file out and its
+// scenario beside that file. If ctx ends, it does so with the smallest run so far.
 func (l *lab) shrink(ctx context.Context, failure scenarios.Failure, out string) error {
 	l.showProgress(i18n.New("command.progress.shrink", "Seed", failure.Seed, "Scenario", failure.Scenario, "Run", failure.Run,
 		"Property", verdict.PropertyName(failure.Property)))
@@ -127,10 +130,19 @@ func (l *lab) shrink(ctx context.Context, failure scenarios.Failure, out string)
 	if err != nil {
 		return explainSaveError(err)
 	}
-	f := &shrunk.Failure
-	l.PrintResult(shrinkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Detail, shrunk, report.Steps, out}, func() {
+	f, scenarioFile := &shrunk.Failure, ""
+	if cli.IsRegularFile(out) {
+		if scenarioFile, err = f.SaveScenario(out, cli.CreateFile); err != nil {
+			return err
+		}
+	}
+	l.PrintResult(shrinkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Detail, shrunk, report.Steps, out, scenarioFile}, func() {
 		cli.PrintParagraph(l.Out, "", "", l.Text(describeShrinking(shrunk)))
 		l.printRuns(report, math.MaxInt)
+		if scenarioFile != "" {
+			l.printStepCommand(f.Verdict, out)
+			l.printEditCommand(f, scenarioFile)
+		}
 		fmt.Fprintln(l.Out, cli.CommandLine("replay", out))
 	})
 	return ctx.Err()

@@ -57,16 +57,20 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"Given scenarios, it simulates them with many seeds, in two modes: with the faults written in the\n" +
 	"scenario (scripted), and with random faults (swarm). It reports each failure, and counts the\n" +
 	"events that never occurred and the checks that no run exercised. With --keep it shrinks the\n" +
-	"first failures and saves their traces. With --shard i/n it does one of n parts, for schedulers\n" +
-	"such as Slurm or Kubernetes; `sweep merge` combines their --json output.\n\n" +
+	"first failures, and saves each as a trace and as a scenario. With --shard i/n it does one of n\n" +
+	"parts, for schedulers such as Slurm or Kubernetes; `sweep merge` combines their --json output.\n\n" +
 	"For one seed in four, a swarm of a replicated protocol adds a run that is slow but healthy:\n" +
 	"round trips of up to 300 ms and fsyncs of up to 1 s, with the timeouts raised to match. Until\n" +
 	"its only crash, no client may be disconnected and no leader deposed (property stability).\n\n" +
 	"Every step of Zab is compared with the published specification, unless --refine=false is\n" +
 	"given. A step that matches none of its actions is a failure.\n\n" +
 	"`sweep server` runs the real server, with its TCP driver, its log and its ZooKeeper port, on\n" +
-	"simulated disks and links. It first compiles the server for WASI, for which it needs Go and\n" +
-	"quorumlab's source. That takes a minute or two after each change, and is not part of --for.\n\n" +
+	"simulated disks and links. Choose it after a change to those parts. After a change to the\n" +
+	"ZooKeeper service or its protocol, choose `sweep zookeeper`, which leaves them out and is much\n" +
+	"faster. `sweep server` first compiles the server for WASI, for which it needs Go and quorumlab's\n" +
+	"source. It looks in the folder where this program was built, and then in the current folder; if\n" +
+	"the program was copied from elsewhere, run it in a copy of the repository. Compiling takes a\n" +
+	"minute or two after each change, and is not part of --for. network/README.md lists the checks.\n\n" +
 	"With --mutants it tests the checks themselves. A mutant is a protocol with a known bug planted\n" +
 	"in it. Sweep looks for a seed that detects each mutant and shrinks that run. As a control, it\n" +
 	"then runs the same seeds without the bug, and all of them must pass.\n\n" + cli.ExitCodesHelp
@@ -112,7 +116,7 @@ func newSweep(l *lab) *cobra.Command {
 	f.BoolVar(&flags.keepGoing, "keep-going", false, "with --for, continue after a failure")
 	cli.CountFlag(cmd, &flags.jobs, "jobs", runtime.GOMAXPROCS(0), 1, maxJobs, "how many seeds to run at a time")
 	f.StringVar(&flags.shard, "shard", "1/1", "run only part `i/n` of the seeds, with i from 1 to n")
-	f.StringVar(&flags.keep, "keep", "", "shrink the first failures and save their traces in a `folder`")
+	f.StringVar(&flags.keep, "keep", "", "shrink the first failures and save their traces and scenarios in a `folder`")
 	f.StringVar(&flags.mode, "mode", string(scenarios.BothModes), "which faults to inject: scripted (the scenario's), swarm (random) or both")
 	f.BoolVar(&flags.refine, "refine", true, refineHelp)
 	f.StringVar(&flags.mutants, "mutants", "", "test that known bugs are detected: all, or a comma-separated list of `names`")
@@ -273,30 +277,46 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 	if len(report.Failed) == 0 {
 		return
 	}
-	f := &report.Failed[max(0, slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Trace != "" }))]
-	if other := slices.IndexFunc(report.Failed, func(g scenarios.Failure) bool { return g.Mode != f.Mode }); other >= 0 && f.Trace == "" {
+	at := max(0, slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Trace != "" }))
+	f := &report.Failed[at]
+	if f.Trace != "" {
+		saved := f
+		if shrunk[at] != nil {
+			saved = &shrunk[at].Failure
+		}
+		if f.ScenarioFile != "" && shrunk != nil { // A merged report lacks the step and the seed of the shrunk run.
+			l.printStepCommand(saved.Verdict, f.Trace)
+			l.printEditCommand(saved, f.ScenarioFile)
+		}
+		l.PrintRepeatCommand(cli.CommandLine("replay", f.Trace))
+		return
+	}
+	if other := slices.IndexFunc(report.Failed, func(g scenarios.Failure) bool { return g.Mode != f.Mode }); other >= 0 {
 		l.printReproduction(report, &report.Failed[other])
 	}
 	l.printReproduction(report, f)
 }
 
-// printReproduction prints a command line that reproduces the failure f of a sweep. It takes the flags
-// from the report, which may have been merged from those of other invocations.
+// printReproduction prints a command line that reproduces the failure f of a sweep, whose trace was
+// not saved. Before that it prints one that opens the stepper, if `step` can repeat the run. It takes
+// the flags from the report, which may have been merged from those of other invocations.
 func (l *lab) printReproduction(report *scenarios.SweepReport, f *scenarios.Failure) {
-	printCommand := func(args ...string) {
+	withFlags := func(args ...string) []string {
 		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "" }) // With --node there is no scenario.
-		l.PrintRepeatCommand(cli.CommandLine(slices.Concat(args, report.Flags, l.ChangedFlags(outputFlagNames...))...))
+		return slices.Concat(args, report.Flags)
 	}
+	var command []string
 	switch seed, argument := fmt.Sprint(f.Seed), report.Arguments[f.Scenario]; {
-	case f.Trace != "":
-		l.PrintRepeatCommand(cli.CommandLine("replay", f.Trace))
 	case f.Protocol != "":
-		printCommand("run", generatedPrefix+f.Protocol, "--seed", seed)
+		l.printStepCommand(f.Verdict, withFlags(generatedPrefix+f.Protocol, "--seed", seed)...)
+		command = withFlags("run", generatedPrefix+f.Protocol, "--seed", seed)
 	case f.Mode == scenarios.Scripted && argument != "": // With --node, `run` would add the random faults of --faults.
-		printCommand("run", argument, "--seed", seed)
+		l.printStepCommand(f.Verdict, append(withFlags(argument, "--seed", seed), "--run", f.Run)...)
+		command = withFlags("run", argument, "--seed", seed)
 	default:
-		printCommand("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures")
+		command = withFlags("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures")
 	}
+	l.PrintRepeatCommand(cli.CommandLine(slices.Concat(command, l.ChangedFlags(outputFlagNames...))...))
 }
 
 // sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). If

@@ -117,10 +117,16 @@ func (l *lab) printFailures(status verdict.Status, failures []scenarios.Failure,
 func describeShrinking(s *scenarios.ShrinkResult) i18n.Message {
 	size := i18n.New("command.shrink.size", "Faults", count("command.count.faults", s.Faults), "Operations", count("command.count.operations", s.Operations),
 		"FaultsBefore", s.FaultsBefore, "OperationsBefore", s.OperationsBefore, "Runs", count("command.count.runs", s.Tests))
-	if s.Minimal {
-		return i18n.Sentences(size, i18n.New("command.shrink.minimal"))
+	switch left := s.Faults + s.Operations; {
+	case left > 0 && s.Minimal:
+		size = i18n.Sentences(size, i18n.New("command.shrink.minimal", "Count", left))
+	case left > 0:
+		size = i18n.Sentences(size, i18n.New("command.shrink.not-minimal"))
 	}
-	return i18n.Sentences(size, i18n.New("command.shrink.not-minimal"))
+	if len(s.Failure.Document.Runs[0].Applications) > 0 {
+		return i18n.Sentences(size, i18n.New("command.shrink.applications"))
+	}
+	return size
 }
 
 // printSweepGaps prints what a test with many seeds did not cover. That is the expected results
@@ -150,7 +156,7 @@ func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
 }
 
 // printSweepOutcome prints one line that says whether simulating many seeds (a sweep) found
-// failures.
+// failures. If the sweep has missed a planted bug, it first says how to find that bug.
 func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 	status, text := verdict.Holds, i18n.New("command.sweep.passed")
 	if len(report.Failed) > 0 {
@@ -164,11 +170,12 @@ func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 			status = verdict.Unknown
 		}
 	}
+	if m, err := l.Catalog.Mutant(report.Mutant); err == nil && len(report.Failed) == 0 {
+		cli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.sweep.mutant-missed", "Scenario", m.Scenario)))
+		fmt.Fprintln(l.Out, itemIndent+cli.CommandLine("sweep", "--mutants", m.Name))
+	}
 	l.printConclusion(status, text)
 }
-
-// maxListedGaps is the number of events that have not occurred which the progress line names.
-const maxListedGaps = 3
 
 // sweepProgress formats the progress of a sweep as one line: its runs, their rate, an estimate of
 // the remaining time, and the events that have not occurred yet. budget is the value of --for, or 0.
@@ -186,12 +193,8 @@ func sweepProgress(p scenarios.SweepProgress, elapsed, budget time.Duration) i18
 	if len(p.NeverReached) == 0 {
 		return line
 	}
-	var names []string
-	for i := range min(len(p.NeverReached), maxListedGaps) { // Successive lines name different ones.
-		_, name, _ := strings.Cut(p.NeverReached[(int(elapsed.Seconds())+i)%len(p.NeverReached)], ": ")
-		names = append(names, name)
-	}
-	return i18n.New("command.progress.not-reached", "Progress", line, "Count", len(p.NeverReached), "Names", i18n.List(names...))
+	owner, event, _ := strings.Cut(p.NeverReached[int(elapsed.Seconds())%len(p.NeverReached)], ": ") // Successive lines name different ones.
+	return i18n.New("command.progress.not-reached", "Progress", line, "Count", len(p.NeverReached), "Event", event, "Owner", owner)
 }
 
 // newMerge returns the command `sweep merge`. When a range of seeds was split into parts (shards)
