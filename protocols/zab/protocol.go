@@ -3,6 +3,7 @@ package zab
 import (
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"quorumlab/protocols"
@@ -176,8 +177,8 @@ func parseOptions(r *protocols.ParameterReader) Options {
 	const maxValue = 1 << 30
 	options := Options{
 		Tick:           r.Tick,
-		SyncLimit:      r.Between("syncLimit", 1, math.MaxUint16),
-		InitLimit:      r.Between("initLimit", 1, math.MaxUint16),
+		SyncLimit:      parseTicks(r, "syncLimit"),
+		InitLimit:      parseTicks(r, "initLimit"),
 		FinalizeWait:   r.Tick,
 		LocalReads:     r.Parameters["reads"] == "local",
 		CounterMax:     uint32(r.Between("counterMax", 1, math.MaxUint32)),
@@ -195,4 +196,14 @@ func parseOptions(r *protocols.ParameterReader) Options {
 		}
 	}
 	return options
+}
+
+// parseTicks reads the named parameter as a number of ticks from 1 to 65535, and records any error
+// in r.
+func parseTicks(r *protocols.ParameterReader, name string) uint64 {
+	ticks, err := strconv.ParseUint(r.Parameters[name], 10, 16)
+	if err != nil || ticks == 0 {
+		r.Fail(name, "a number of ticks from 1 to 65535")
+	}
+	return ticks
 }

@@ -84,7 +84,7 @@ func (d *draft) drawNodes() {
 	if d.oneIn(50) {
 		voters = 6 + d.below(2)
 	}
-	if d.specialty.needsThreeVoters() {
+	if d.specialty.needsThreeVoters() && !d.isFixed("swarm.nodes") { // The user's limit may be lower.
 		voters = max(voters, 3)
 	}
 	if d.protocol.SupportsLearners {
