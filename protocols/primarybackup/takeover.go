@@ -72,6 +72,8 @@ func (n *Node) startTerm(out *protocols.Effects) {
 	}
 	n.sendHeartbeats(out)
 	n.handleDeferred(out)
+	// As a backup, the node may have learned of commits whose entries have only now reached its disk.
+	n.applyCommitted(out)
 	n.advanceCommit(out)
 }
 
