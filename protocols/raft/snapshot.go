@@ -32,6 +32,8 @@ type SnapshotTransfer struct {
 	Chunks []kv.Chunk
 	// Next is the number of the chunk that the follower needs next, counted from 1.
 	Next uint32
+	// LastSent is the number of the chunk that the leader sent most recently.
+	LastSent uint32
 }
 
 // takeSnapshot returns a snapshot of the state as of the commit index.
@@ -92,18 +94,21 @@ func (n *Node) sendSnapshot(p *Progress, out *protocols.Effects) {
 // sendChunk sends the next chunk of a snapshot to the follower p, if p is receiving one.
 func (n *Node) sendChunk(p *Progress, out *protocols.Effects) {
 	if s := &p.PendingSnapshot; s.Next > 0 && int(s.Next) <= len(s.Chunks) {
+		s.LastSent = s.Next
 		out.Send(p.Server.Node, InstallSnapshot{Term: n.Meta.Term, Last: s.Last, Configuration: s.Configuration, Chunk: s.Chunks[s.Next-1]})
 	}
 }
 
-// onSnapshotReply sends the chunk of a snapshot that a follower requests. It ignores duplicate
-// requests, because each would start another stream of duplicate chunks. A lost chunk is sent again
-// with the next heartbeat.
+// onSnapshotReply sends the chunk of a snapshot that a follower requests. A request for a chunk up to
+// the last one sent has to wait for the next heartbeat. It may be a duplicate or a late message, and
+// each answer to those would start another stream of duplicate chunks (RFC 1123, section 4.2.3.1).
 func (n *Node) onSnapshotReply(from protocols.NodeID, m SnapshotReply, out *protocols.Effects) {
 	if p := n.progressOf(from); p != nil && p.PendingSnapshot.Last == m.Last && p.PendingSnapshot.Next != m.Next {
 		p.PendingSnapshot.Next = m.Next
 		n.resetCommitWatchdog(p)
-		n.sendChunk(p, out)
+		if m.Next > p.PendingSnapshot.LastSent {
+			n.sendChunk(p, out)
+		}
 	}
 }
 
