@@ -46,6 +46,7 @@ func (d *draft) drawSpecialty() {
 			return
 		}
 	}
+	d.specialty = noSpecialty
 }
 
 // largeDriftPercent is the least drift of clocks at which a run is about leases. With less, a lease
