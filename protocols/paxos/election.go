@@ -120,31 +120,31 @@ func (m Handover) handle(n *Node, now time.Duration, _ int, out *protocols.Effec
 
 // handle processes m, an acceptor's rejection of a ballot. If that is node n's current ballot, n
 // stops leading or trying to lead, and schedules another attempt.
-func (m Reject) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
+func (m Reject) handle(n *Node, now time.Duration, _ int, out *protocols.Effects) {
 	n.observeBallot(m.Promised)
 	if n.Proposer.Stage < Preparing || m.Ballot != n.Proposer.Ballot || m.Promised <= m.Ballot {
 		return
 	}
 	n.stepDown("was rejected", out)
-	n.retryElection(out)
+	n.retryElection(now, out)
 }
 
 // retryElection counts a failed attempt to lead, and sets the election timer with exponential
 // backoff.
-func (n *Node) retryElection(out *protocols.Effects) {
+func (n *Node) retryElection(now time.Duration, out *protocols.Effects) {
 	n.FailedAttempts++
 	n.ElectionTimerSet = true
 	var longest time.Duration
 	if n.Options.Backoff {
 		longest = n.Options.Tick << min(n.FailedAttempts, maxBackoffDoublings)
 	}
-	n.setElectionTimer(longest, out)
+	n.setElectionTimer(now, longest, out)
 }
 
 // electionOnTick runs once per heartbeat interval. During an attempt to lead, it retransmits the
 // unanswered messages or gives up after a timeout. Otherwise it sets the election timer if the
 // leader has been silent for the election timeout.
-func (n *Node) electionOnTick(out *protocols.Effects) {
+func (n *Node) electionOnTick(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if proposer.Stage != 0 && proposer.Stage != Established {
 		if proposer.Age++; proposer.Age > n.stageTimeout() {
@@ -165,7 +165,7 @@ func (n *Node) electionOnTick(out *protocols.Effects) {
 	n.Leader = 0
 	n.requestChosenFromAll(out)
 	if !n.ElectionTimerSet && n.isMember(n.Position, n.Chosen+1) {
-		n.scheduleElection(out)
+		n.scheduleElection(now, out)
 	}
 }
 
@@ -187,13 +187,13 @@ func (n *Node) requestChosenFromAll(out *protocols.Effects) {
 const maxLeaderlessDoublings = 3
 
 // scheduleElection sets the election timer to a random delay, after which the node tries to lead.
-func (n *Node) scheduleElection(out *protocols.Effects) {
+func (n *Node) scheduleElection(now time.Duration, out *protocols.Effects) {
 	n.ElectionTimerSet = true
 	longest := n.Options.Tick / 2 * time.Duration(n.Options.ElectionTimeout)
 	if n.Options.Backoff {
 		longest <<= min(n.FailedAttempts, maxLeaderlessDoublings)
 	}
-	n.setElectionTimer(longest, out)
+	n.setElectionTimer(now, longest, out)
 }
 
 // repeatAttempt retransmits a candidate's unanswered messages. It sends PreVote or Prepare again to

@@ -40,9 +40,14 @@ func (o *Options) commitTimeout() time.Duration {
 func (o *Options) initialBackoff() time.Duration { return 2 * o.electionTimeout() }
 
 // setElectionTimer sets the election timer to a random delay between 0 and maxDelay. A node that
-// has recently failed as a leader waits an extra time, so that other candidates go first.
-func (n *Node) setElectionTimer(maxDelay time.Duration, out *protocols.Effects) {
+// has recently failed as a leader waits an extra time, so that other candidates go first. That
+// time begins when the leases that were granted to the node have expired. Until then no other node
+// can be elected, while the holder of the leases can.
+func (n *Node) setElectionTimer(now, maxDelay time.Duration, out *protocols.Effects) {
 	backoff := n.Candidacy.Backoff(n.Options.initialBackoff())
+	if backoff > 0 {
+		backoff += n.timeUntilGrantsExpire(now)
+	}
 	out.SetTimer(protocols.Timer{Name: timerElection}, backoff, backoff+maxDelay)
 }
 

@@ -87,7 +87,7 @@ func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 	}
 	n.watchForwardedWrites()
 	n.leaderOnTick(now, out)
-	n.electionOnTick(out)
+	n.electionOnTick(now, out)
 }
 
 // setTickTimer sets the timer for the node's periodic work to fire in half a tick, which is the

@@ -27,7 +27,7 @@ import (
 func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 	if n.leaseForbids(now, n.Self) {
 		n.Proposer = Proposer{}
-		n.scheduleElection(out)
+		n.scheduleElection(now, out)
 		return
 	}
 	ballot := protocols.NewBallot(max(n.HighestSeen, n.Promised).Count()+1, n.Self)
@@ -72,7 +72,7 @@ func (m Prepare) handle(n *Node, now time.Duration, from int, out *protocols.Eff
 		n.sendWhenDurable(from, n.newPromisePart(ContinuePrepare(m)), nil, out)
 	}
 	if n.Options.AllPropose && len(n.Writes) > 0 {
-		n.retryElection(out)
+		n.retryElection(now, out)
 	}
 }
 

@@ -229,5 +229,6 @@ func readOptions(r *protocols.ParameterReader) Options {
 	const million = 1_000_000
 	driftPPM := time.Duration(math.Round(float64(r.Percent("drift") * 10_000)))
 	o.HolderLease = o.GranterLease / (million + driftPPM) * (million - driftPPM)
+	o.GrantDurationMax = o.GranterLease / max(million-driftPPM, 1) * (million + driftPPM)
 	return o
 }

@@ -330,6 +330,16 @@ func (n *Node) leaseForbids(now time.Duration, candidate protocols.NodeID) bool 
 	return n.Options.Reads == ReadLease && n.Lease != (LeaseGrant{}) && n.Lease.To != candidate && now < n.Lease.Until
 }
 
+// timeUntilGrantsExpire returns for how long, by this node's clock, other nodes may still be bound
+// by the leases that they granted to it. The delay of the last heartbeat is not included.
+func (n *Node) timeUntilGrantsExpire(now time.Duration) time.Duration {
+	if n.Lease.To != n.Self {
+		return 0
+	}
+	lastHeartbeat := n.Lease.Until - n.Options.GranterLease
+	return max(n.Options.GrantDurationMax-max(now-lastHeartbeat, 0), 0)
+}
+
 // grantLease grants the given leader a read lease that starts now, if leases are on.
 func (n *Node) grantLease(now time.Duration, leader protocols.NodeID) {
 	if n.Options.Reads == ReadLease {

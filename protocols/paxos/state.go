@@ -171,6 +171,9 @@ type Options struct {
 	GranterLease time.Duration
 	// HolderLease is how long the leader relies on a lease. It is shorter to allow for clock drift.
 	HolderLease time.Duration
+	// GrantDurationMax is the longest time, by the leader's clock, for which a lease binds the node
+	// that grants it. It is longer than GranterLease to allow for clock drift.
+	GrantDurationMax time.Duration
 	// SnapshotInterval is the number of slots between two snapshots.
 	SnapshotInterval uint64
 	// RetainedSlots is the number of applied slots that compaction keeps for lagging nodes.
