@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"slices"
 	"testing"
 
 	"quorumlab/protocols"
@@ -29,6 +30,30 @@ func TestClientRetriesOnlyConflicts(t *testing.T) {
 		}
 		if !c.again && (len(out) != 1 || out[0].(protocols.Reply).Refusal != protocols.Unsupported) {
 			t.Errorf("after %+v the client is told %+v", c.part, out)
+		}
+	}
+}
+
+// TestSessionReportsOnlyWatchedVersions checks that a read of a znode outside the recursive watch is
+// hidden from the invariant watch-all, because that znode changes without watch events.
+func TestSessionReportsOnlyWatchedVersions(t *testing.T) {
+	paths := []string{"/keys", "/keys/a", "/keysmith", "/zookeeper"}
+	request, response := Request{Operation: tree.Operation{Op: tree.MultiRead}}, Response{}
+	for _, path := range paths {
+		request.Operation.Parts = append(request.Operation.Parts, tree.Operation{Op: tree.GetData, Path: path})
+		response.Result.Parts = append(response.Result.Parts, tree.Result{Op: tree.GetData})
+	}
+	for watch, want := range map[string][]string{"": nil, "/": paths, "/keys": paths[:2]} {
+		var out protocols.Effects
+		(&Session{RecursiveWatch: watch}).noteResponse(&request, &response, &out)
+		var reported []string
+		for _, effect := range out {
+			if note, _ := effect.(protocols.Note); note.Kind == VersionRead {
+				reported = append(reported, note.Text)
+			}
+		}
+		if !slices.Equal(reported, want) {
+			t.Errorf("with a watch on %q the session reports %v, want %v", watch, reported, want)
 		}
 	}
 }

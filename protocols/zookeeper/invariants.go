@@ -27,8 +27,9 @@ const (
 	// RecursiveWatchSet is the event that a client has set a recursive watch. Its Text field holds
 	// the watched path.
 	RecursiveWatchSet protocols.NoteKind = "recursive-watch-set"
-	// VersionRead is the event that a client has read a znode. Its Text field holds the path, and
-	// Slot the znode's version plus one, or 0 if the znode does not exist.
+	// VersionRead is the event that a client has read a znode which its recursive watch covers.
+	// Its Text field holds the path, and Slot the znode's version plus one, or 0 if the znode does
+	// not exist.
 	VersionRead protocols.NoteKind = "version-read"
 	// SequentialCreated is the event that a client has created a sequential znode. Its Text field
 	// holds the parent's path, Slot the zxid, and Term the sequence number.

@@ -298,6 +298,9 @@ func (s *Session) noteResponse(request *Request, response *Response, out *protoc
 		}
 	case op.Op == tree.MultiRead && s.RecursiveWatch != "":
 		for i, part := range response.Result.Parts {
+			if !strings.HasPrefix(op.Parts[i].Path+"/", strings.TrimSuffix(s.RecursiveWatch, "/")+"/") {
+				continue // The watch does not report this znode's changes.
+			}
 			version := uint64(0)
 			if part.Code == tree.OK {
 				version = uint64(part.Stat.Version) + 1
