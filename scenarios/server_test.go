@@ -9,9 +9,13 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
+	"quorumlab/checker/history"
+	"quorumlab/checker/property"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/wasi"
 	"quorumlab/protocols/external/realserver"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/spec"
 )
 
 // serverLab returns a lab that compiles the real server once, when it first runs it.
@@ -54,6 +58,89 @@ func TestRealServerRunsAreScenarios(t *testing.T) {
 		}
 		if p := read.Runs[0].Program; p.Path != realserver.Program || p.Settings["protocol"] != "zookeeper-paxos" || p.Settings["alpha"] != "5" {
 			t.Fatalf("seed %d has the program %+v", seed, p)
+		}
+	}
+}
+
+// TestRealServerRefusesWrongSettings checks that a wrong override is an error which quotes it, before
+// the server is compiled.
+func TestRealServerRefusesWrongSettings(t *testing.T) {
+	lab, err := serverLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for overrides, want := range map[string]string{
+		"protocol=nonsense":                  "expected zookeeper, zookeeper-paxos or zab",
+		"protocol={program:node.wasm}":       "draws `protocol` itself",
+		"parameters.alpah=5":                 `did you mean "alpha"?`,
+		"parameters.alpha=5 protocol=zab":    "a parameter of the protocol zookeeper-paxos",
+		"parameters.alpha=many":              "expected a number",
+		"parameters.syncLimit=0":             "expected a number of ticks",
+		"parameters.readOnly=maybe":          "expected one of no, yes",
+		"parameters.q1=3 cluster.nodes=2":    "the members [1 2]",
+		"protocol.settings.segmentBytes=0":   "expected a whole number",
+		"protocol.settings.tightLimits=very": "expected true or false",
+	} {
+		_, err := lab.Generate(realserver.Name, 1, strings.Fields(overrides)...)
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "--set "+strings.Fields(overrides)[0]) {
+			t.Errorf("%s: got the error %v, want one with %q", overrides, err, want)
+		}
+	}
+	if realserver.Tick != nodeconfig.DefaultTick {
+		t.Errorf("parameters are validated for a tick of %v, but the server's is %v", realserver.Tick, nodeconfig.DefaultTick)
+	}
+}
+
+// TestRealServerRunsFitParameters checks that a run expects only what the fixed parameters promise,
+// and that it has a limit of steps.
+func TestRealServerRunsFitParameters(t *testing.T) {
+	lab, err := serverLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct {
+		override               string
+		isLive, isLinearizable bool
+	}{
+		{"parameters.alpha=5", true, true},
+		{"parameters.reads=local", true, false},
+		{"parameters.syncLimit=200", false, true},
+		{"parameters.slots=3", false, true},
+	} {
+		scenario, err := lab.Generate(realserver.Name, 1, test.override)
+		if err != nil {
+			t.Fatal(err)
+		}
+		run := scenario.Runs[0]
+		isLive, isLinearizable := run.Liveness > 0, run.Expect.Properties[property.Linearizable] != spec.Any
+		if isLive != test.isLive || isLinearizable != test.isLinearizable || run.MaxSteps == 0 {
+			t.Errorf("%s: the run has the liveness limit %v and %d steps, and expects %v", test.override, run.Liveness, run.MaxSteps, run.Expect.Properties)
+		}
+	}
+}
+
+// TestRealServerObeysParameters checks that a parameter reaches the protocol inside the server. With
+// a single slot, Paxos has no room for the clients' writes.
+func TestRealServerObeysParameters(t *testing.T) {
+	lab := longServerLab(t)
+	const text = `
+name: slots
+protocol: {program: "quorumlab:server", disk: true, streams: true}
+cluster: {nodes: 1}
+until: 3s
+`
+	for slots, wantsWrite := range map[string]bool{"0": true, "1": false} {
+		scenario, err := lab.Parse("slots.yaml", strings.NewReader(text), "protocol=zookeeper-paxos", "parameters.slots="+slots)
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		isWrite := func(op history.Operation) bool { return op.Kind == history.Write && op.Outcome == history.OK }
+		if hasWrite := slices.ContainsFunc(result.Runs[0].History, isWrite); hasWrite != wantsWrite {
+			t.Errorf("slots=%s: a write has succeeded: %t, want %t", slots, hasWrite, wantsWrite)
 		}
 	}
 }

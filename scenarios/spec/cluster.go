@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/kv"
 )
 
@@ -251,10 +252,11 @@ func reservedNames() []string {
 	return append(toStrings(Leader, Follower, AnyNode, ThatNode, Spare, Rest), "all", outside)
 }
 
-// validateProtocolConfig constructs every node once and reports the first error that the protocol
-// returns, such as a parameter that is out of range or conflicts with another.
+// validateProtocolConfig reports an error if the run's protocol does not accept its cluster and its
+// parameters.
 func (d *decoder) validateProtocolConfig() {
-	if len(d.problems) > 0 || d.protocol.New == nil {
+	if len(d.problems) == 0 && d.run.Program != nil && d.run.Program.Path == realserver.Program {
+		d.validateServerSettings()
 		return
 	}
 	config := protocols.Config{
@@ -264,31 +266,41 @@ func (d *decoder) validateProtocolConfig() {
 		config.Parameters[p.Name] = p.Default
 	}
 	maps.Copy(config.Parameters, d.run.Parameters)
+	d.validateConfig(d.protocol, config, child(d.document, "parameters"))
+}
+
+// validateConfig constructs every node once and reports the first error that the protocol returns,
+// such as a parameter that is out of range or conflicts with another. given is the YAML mapping with
+// the parameters that the document sets, or nil.
+func (d *decoder) validateConfig(protocol protocols.Protocol, config protocols.Config, given *tree) {
+	if len(d.problems) > 0 || protocol.New == nil {
+		return
+	}
 	for _, id := range config.Nodes {
-		config.Self, config.Machine = id, kv.Factory(d.protocol, nil)()
-		if _, err := d.protocol.New(config); err != nil {
-			d.reportConfigError(err)
+		config.Self, config.Machine = id, kv.Factory(protocol, nil)()
+		if _, err := protocol.New(config); err != nil {
+			d.reportConfigError(protocol, err, given)
 			return
 		}
 	}
 }
 
 // reportConfigError reports an error from the protocol's constructor, at the position of the
-// offending parameter if the document sets it.
-func (d *decoder) reportConfigError(err error) {
+// offending parameter if the YAML mapping given sets it.
+func (d *decoder) reportConfigError(protocol protocols.Protocol, err error, given *tree) {
 	var wrong *protocols.ParameterError
 	if !errors.As(err, &wrong) {
-		d.report(d.clusterPosition(), d.protocol.Name+" does not accept this cluster with these parameters", err.Error())
+		d.report(d.clusterPosition(), protocol.Name+" does not accept this cluster with these parameters", err.Error())
 		return
 	}
 	where := d.clusterPosition()
 	for _, name := range append([]string{wrong.Name}, wrong.With...) {
-		if _, given := d.run.Parameters[name]; given {
-			where = d.document.at("parameters", name)
+		if given != nil && given.entry(name) != nil {
+			where = given.at(name)
 			break
 		}
 	}
-	d.fail(where, "the parameter "+wrong.Name+" as "+quote(wrong.Value), wrong.Must, d.parameterHelp(wrong.Name))
+	d.fail(where, "the parameter "+wrong.Name+" as "+quote(wrong.Value), wrong.Must, parameterHelp(protocol, wrong.Name))
 }
 
 // clusterPosition returns where a scenario file describes its cluster, for an error about the
@@ -307,11 +319,11 @@ func (d *decoder) clusterPosition() position {
 
 // parameterHelp returns the help text and default of a protocol parameter, or "" for an unknown
 // name.
-func (d *decoder) parameterHelp(name string) string {
-	at := slices.IndexFunc(d.protocol.Parameters, func(p protocols.Parameter) bool { return p.Name == name })
+func parameterHelp(protocol protocols.Protocol, name string) string {
+	at := slices.IndexFunc(protocol.Parameters, func(p protocols.Parameter) bool { return p.Name == name })
 	if at < 0 {
 		return ""
 	}
-	p := d.protocol.Parameters[at]
+	p := protocol.Parameters[at]
 	return name + ": " + p.Help + "; default " + quote(p.Default)
 }

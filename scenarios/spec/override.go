@@ -64,6 +64,7 @@ func (t *tree) clone() *tree {
 // If the path refers to all runs of the scenario, apply also changes each run that has its own
 // value for that path.
 func (o override) apply(root *tree) *Problem {
+	o = o.forDocument(root)
 	var runs []*entry // the sections that take precedence over the path
 	path := o.path    // the path relative to each of those sections
 	switch section := child(root, o.path[0]); {

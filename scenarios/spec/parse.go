@@ -255,7 +255,13 @@ func (d *decoder) validateParameters(t *tree) {
 		return
 	}
 	d.validateKeys(t, "parameter", namesOf(d.protocol.Parameters, func(p protocols.Parameter) string { return p.Name }))
-	for _, p := range d.protocol.Parameters {
+	d.validateChoices(d.protocol, t)
+}
+
+// validateChoices reports the values in the YAML mapping t that are not among the choices of the
+// protocol's parameter of that name.
+func (d *decoder) validateChoices(protocol protocols.Protocol, t *tree) {
+	for _, p := range protocol.Parameters {
 		value := child(t, p.Name)
 		if value != nil && len(p.Choices) > 0 && !slices.Contains(p.Choices, value.text) {
 			d.fail(value.position, quote(value.text), "one of "+joinNames(p.Choices), didYouMean(value.text, p.Choices))

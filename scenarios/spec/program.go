@@ -3,6 +3,7 @@ package spec
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"path/filepath"
 	"slices"
 	"time"
@@ -149,6 +150,40 @@ func (d *decoder) decodeProgram(t *tree) {
 	}
 }
 
+// validateServerSettings reports the settings of the real server that are unknown or invalid, among
+// them the parameters of its protocol. The server would refuse them too, but only by failing to
+// start in the run, which a sweep would report as a bug. The cluster must have been decoded.
+func (d *decoder) validateServerSettings() {
+	given := child(child(d.document, "protocol"), "settings")
+	if given == nil {
+		return
+	}
+	settings, err := realserver.ParseSettings(d.run.Program.Settings)
+	if wrong, ok := errors.AsType[*protocols.ParameterError](err); ok {
+		d.fail(given.at(wrong.Name), "the setting "+wrong.Name+" as "+quote(wrong.Value), wrong.Must, "")
+		return
+	}
+	known := settings.Keys()
+	for _, e := range given.entries {
+		if slices.Contains(known, e.key) {
+			continue
+		}
+		hint := didYouMean(e.key, known)
+		for _, name := range slices.Backward(realserver.ProtocolNames()) {
+			other := (&realserver.Settings{Protocol: name}).Keys()
+			if slices.Contains(other, e.key) {
+				hint = e.key + " is a parameter of the protocol " + name
+			} else if hint == "" {
+				hint = didYouMean(e.key, other)
+			}
+		}
+		d.fail(e.position, "the unknown parameter "+quote(e.key), "a setting of the server or a parameter of "+settings.Protocol+": "+joinNames(known), hint)
+	}
+	protocol := settings.NewProtocol()
+	d.validateChoices(protocol, given)
+	d.validateConfig(protocol, settings.Config(d.run.Cluster.IDs()), given)
+}
+
 // defaultWorkloadEnd returns the default time at which clients stop issuing random operations. That
 // is usually the end of the run. It is earlier if the nodes are an external, Maelstrom-style
 // program that needs time to converge before its final state is read.
@@ -243,4 +278,21 @@ func resolveProgramPaths(root *tree, file string) {
 			}
 		}
 	}
+}
+
+// forDocument returns o as it applies to root, the YAML of a scenario. If the nodes are the real server,
+// the paths `protocol` and `parameters.NAME` refer to the protocol that the server runs, and so
+// stand for its settings.
+func (o override) forDocument(root *tree) override {
+	protocol := child(root, "protocol")
+	if protocol == nil {
+		return o
+	}
+	program := child(protocol, "program")
+	isParameter := len(o.path) == 2 && o.path[0] == "parameters"
+	isProtocolName := slices.Equal(o.path, []string{"protocol"}) && o.value.kind != kindMapping
+	if program != nil && program.text == realserver.Program && (isParameter || isProtocolName) {
+		o.path = []string{"protocol", "settings", o.path[len(o.path)-1]}
+	}
+	return o
 }

@@ -72,7 +72,7 @@ protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/gray
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/bootstrap pure: protocols/mutant
-protocols/external/realserver pure: protocols/external protocols/zookeeper
+protocols/external/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 protocols/external/... pure: protocols/codec protocols/external/...
 protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip hash/adler32 io/fs github.com/golang/snappy
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/grayfailure protocols/internal/pages

@@ -25,7 +25,7 @@ const largeRequestBytes = 17_000
 
 // startFuzzer starts the machine's fuzzer, if the settings ask for one.
 func (m *machine) startFuzzer() {
-	if !m.fuzzes {
+	if !m.Fuzzes {
 		return
 	}
 	// A change of the members is left out, because it would name servers that do not exist.
@@ -53,7 +53,7 @@ func (f *wireFuzzer) Step(now time.Duration, event protocols.Event, out *protoco
 			continue
 		case o.Op == tree.Authenticate && len(o.Identities) == 0: // A failed login must claim something.
 			o.Identities = []tree.Identity{{Scheme: "unknown"}}
-		case len(o.Data) > 500 && f.machine.valueBytes >= largeRequestBytes && rand.N(2) == 0:
+		case len(o.Data) > 500 && f.machine.ValueBytes >= largeRequestBytes && rand.N(2) == 0:
 			o.Data = f.machine.paddingOf(rand.Int(), largeRequestBytes)
 		}
 		(*out)[i] = protocols.Send{To: send.To, Message: request}

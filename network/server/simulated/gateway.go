@@ -98,18 +98,18 @@ const padSeparator = "\x00"
 // some records span the sectors of a disk.
 func (m *machine) pad(value string) string {
 	hash := int(crc32.ChecksumIEEE([]byte(value)))
-	size := min(hash>>4%700, m.valueBytes)
+	size := min(hash>>4%700, m.ValueBytes)
 	if hash%16 == 0 {
-		size = m.valueBytes
+		size = m.ValueBytes
 	}
 	return value + padSeparator + m.paddingOf(hash>>16, size)
 }
 
-// paddingOf returns size random bytes, at most valueBytes, that depend on a number.
+// paddingOf returns size random bytes, at most ValueBytes, that depend on a number.
 func (m *machine) paddingOf(number, size int) string {
 	if m.padding == "" {
-		random, text := rand.NewPCG(1, 1), make([]byte, 0, m.valueBytes+paddingOffsets+16)
-		for len(text) < m.valueBytes+paddingOffsets {
+		random, text := rand.NewPCG(1, 1), make([]byte, 0, m.ValueBytes+paddingOffsets+16)
+		for len(text) < m.ValueBytes+paddingOffsets {
 			text = strconv.AppendUint(text, random.Uint64()>>4, 16)
 		}
 		m.padding = string(text)

@@ -13,7 +13,7 @@
 // recorder.go reports what the consensus node exchanges with its driver, and relay.go compares that
 // with what the clients exchange with the ZooKeeper port.
 //
-// The scenario's `protocol.settings` may hold the keys of the type settings. Any other key is a
+// The scenario's `protocol.settings` may hold the keys of realserver.Settings. Any other key is a
 // parameter of the protocol, such as syncLimit.
 package main
 
@@ -32,6 +32,7 @@ import (
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/external/realserver"
 )
 
 // message is a message of Maelstrom's protocol that the program receives: `init`, or a request of
@@ -54,7 +55,7 @@ type machine struct {
 	// names holds the names of all nodes, at the index ID-1.
 	names []string
 	self  protocols.NodeID
-	settings
+	realserver.Settings
 	// exercised holds the invariants that this process has reported as exercised.
 	exercised map[string]bool
 	// padding is the text from which values are padded. It is "" until it is first needed.
@@ -82,17 +83,18 @@ func main() {
 			locked(func() { submit(&request) })
 			continue
 		}
-		m := &machine{names: request.Body.NodeIDs, exercised: map[string]bool{}, startTime: time.Now()}
+		settings, err := realserver.ParseSettings(request.Body.Settings)
+		exitOnError(err)
+		m := &machine{names: request.Body.NodeIDs, Settings: settings, exercised: map[string]bool{}, startTime: time.Now()}
 		m.self = protocols.NodeID(slices.Index(m.names, request.Body.NodeID) + 1)
-		exitOnError(m.parseSettings(request.Body.Settings))
 		m.reply(request.Src, request.Body.ID, `"type":"init_ok"`)
 		go m.serve()
 		go m.operate()
-		if m.changesMembers {
+		if m.ChangesMembers {
 			go m.changeMembers()
 		}
 		locked(func() {
-			if submit = m.submitCommand; m.hasZooKeeperPort() {
+			if submit = m.submitCommand; m.HasZooKeeperPort() {
 				m.startProbe()
 				m.startFuzzer()
 				submit = m.startGateway().submit
@@ -113,9 +115,9 @@ func exitOnError(err error) {
 // serve runs the server. If the settings say so, some processes soon shut it down cleanly and start
 // it again, and others reload it.
 func (m *machine) serve() {
-	protocol := m.newProtocol()
-	mayRestart := m.restarts && rand.N(3) == 0
-	if m.restarts && !mayRestart && rand.N(2) == 0 {
+	protocol := m.NewProtocol()
+	mayRestart := m.Restarts && rand.N(3) == 0
+	if m.Restarts && !mayRestart && rand.N(2) == 0 {
 		time.AfterFunc(rand.N(maxRestartUptime), m.reload)
 	}
 	for ; ; mayRestart = false {
@@ -135,7 +137,7 @@ func (m *machine) serve() {
 				}
 			})
 		}
-		err = server.Run(ctx, protocol, config, server.WithRecorder(newRecorder), server.WithSegmentBytes(m.segmentBytes))
+		err = server.Run(ctx, protocol, config, server.WithRecorder(newRecorder), server.WithSegmentBytes(m.SegmentBytes))
 		if ctx.Err() == nil {
 			exitOnError(fmt.Errorf("the server has stopped: %w", err))
 		}

@@ -31,7 +31,7 @@ func (m *machine) operate() {
 		return func() bool { return m.requestAdmin("GET "+path, "", nil) }
 	}
 	jobs := []func() bool{get("/readyz"), m.checkBackup, get("/v1/status"), m.compareDigests, get("/metrics"), m.checkLogin}
-	if m.hasZooKeeperPort() {
+	if m.HasZooKeeperPort() {
 		jobs = append(jobs, func() bool {
 			return bytes.HasPrefix(exchange("localhost"+clientPort, "srvr"), []byte("Zookeeper version"))
 		})

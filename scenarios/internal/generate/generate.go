@@ -37,6 +37,9 @@ type Generator struct {
 	overrides []string
 	// fixed maps the path of each override to its value.
 	fixed map[string]string
+	// serverProtocols holds the protocols from which the runs of the real server draw theirs. It is
+	// nil for other runs.
+	serverProtocols []string
 }
 
 // drawnPaths lists the paths of a scenario that cannot be overridden, with what to do instead. The

@@ -33,7 +33,7 @@ func (g *Generator) SafetyOnlyOverride() string {
 	for _, override := range g.overrides {
 		// An edit may give a node a tick that does not suit the timeouts of the others.
 		hasEdits := setsAny(override, "swarm.faults") && strings.Contains(override, string(spec.FaultEdit))
-		if hasEdits || setsAny(override, latencyPaths...) || setsAny(override, recoveryPaths...) {
+		if hasEdits || setsAny(override, latencyPaths...) || setsAny(override, recoveryPaths...) || g.maySlowServer(override) {
 			return override
 		}
 	}

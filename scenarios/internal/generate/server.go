@@ -9,7 +9,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/realserver"
-	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -34,24 +33,6 @@ const (
 	// the time that a recovery usually takes.
 	serverEarlyTick = 90 * time.Millisecond
 )
-
-// newServer returns a generator of runs for the real server. The overrides protocol=NAME and
-// parameters.NAME=VALUE apply to the protocol that the server runs, and become its settings.
-func newServer(r *runner.Runner, overrides []string) (*Generator, error) {
-	g := &Generator{runner: r, protocol: realserver.Description(), fixed: map[string]string{}}
-	for _, override := range overrides {
-		path, value, _ := strings.Cut(override, "=")
-		if parameter, ok := strings.CutPrefix(path, "parameters."); ok || path == "protocol" {
-			path = "protocol.settings." + parameter
-		} else if !strings.HasPrefix(path, "protocol.settings.") && path != "protocol.log" {
-			if err := checkOverride(override); err != nil {
-				return nil, err
-			}
-		}
-		g.overrides, g.fixed[path] = append(g.overrides, path+"="+value), value
-	}
-	return g, nil
-}
 
 // serverShape is the outline of a run of the real server.
 type serverShape struct {
@@ -128,6 +109,10 @@ func (d *draft) drawServerRun() (*Run, error) {
 		}
 	}
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
+	waiveServerProperties(&run)
+	if !d.isFixed("max-steps") {
+		run.MaxSteps = maxServerSteps(&run)
+	}
 	scenario.Runs[0] = run
 	drawn := &Run{Scenario: scenario, FaultKinds: before.Swarm.Faults}
 	if shape.hasQuietEnd && !d.isFixed("until", "liveness", "swarm.until", "cluster.tick", "workload", "expect") {
@@ -136,10 +121,21 @@ func (d *draft) drawServerRun() (*Run, error) {
 	return drawn, nil
 }
 
+// serverStepsPerSecond is the number of steps that each node may take in a simulated second. In
+// a correct run a node takes at most a few hundred.
+const serverStepsPerSecond = 2000
+
+// maxServerSteps returns a number of steps that only a message storm lets a run of the real server
+// reach. maxSteps does not apply, because the server ignores the run's tick, and has clients of its own.
+func maxServerSteps(run *spec.Run) int {
+	nodes := len(run.Cluster.Nodes)
+	return spareSteps + nodes*(serverStepsPerSecond*int(1+run.Until/time.Second)+stepsPerEvent*len(run.Script))
+}
+
 // writeServerCluster writes the nodes, their settings and the latencies of links and disks.
 func (d *draft) writeServerCluster(shape serverShape) {
 	settings := fmt.Sprintf("protocol: %s, segmentBytes: %d, snapshotEvery: %d, valueBytes: %d, separateLog: %t, tightLimits: %t, restarts: %t",
-		pick(d, "zookeeper", "zookeeper", "zookeeper", "zookeeper-paxos", "zookeeper-paxos", "zab"), pick(d, 500, 2000, 2000, 8000, 100_000), pick(d, 4, 10, 10, 30, 200),
+		pick(d, d.serverProtocols...), pick(d, 500, 2000, 2000, 8000, 100_000), pick(d, 4, 10, 10, 30, 200),
 		serverValueBytes[d.seed%uint64(len(serverValueBytes))], d.oneIn(2), d.oneIn(3), d.oneIn(2) && !shape.replacesDisk)
 	settings += fmt.Sprintf(", changesMembers: %t, fuzzes: %t, busySeconds: %d", shape.changesMembers, !d.oneIn(3), max(1, d.faultsEnd/time.Second))
 	d.writeLine("name: generated-%s", realserver.Name)
