@@ -53,6 +53,8 @@ func (f *wireFuzzer) Step(now time.Duration, event protocols.Event, out *protoco
 			continue
 		case o.Op == tree.Authenticate && len(o.Identities) == 0: // A failed login must claim something.
 			o.Identities = []tree.Identity{{Scheme: "unknown"}}
+		case o.Op == tree.SetACL && o.Path == "/zookeeper": // The gateway reads and checks this znode in every write.
+			o.ACL = tree.OpenACL()
 		case len(o.Data) > 500 && f.machine.ValueBytes >= largeRequestBytes && rand.N(2) == 0:
 			o.Data = f.machine.paddingOf(rand.Int(), largeRequestBytes)
 		}
