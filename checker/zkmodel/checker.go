@@ -136,7 +136,7 @@ func (c *Checker) observeServer(s *server, node protocols.Node) {
 			if int(e.To) > len(c.servers) {
 				c.onMessageToClient(s, e.To, e.Message)
 			} else if _, isForward := e.Message.(zookeeper.ForwardEntries); isForward {
-				s.lastForward = s.clock
+				s.onForward(e.To)
 			}
 		}
 		if c.stopped {
@@ -160,7 +160,7 @@ func (c *Checker) onEvent(s *server) {
 		s.removeConnection(e.Peer)
 	case protocols.Received:
 		if int(e.From) <= len(c.servers) {
-			c.onMessageFromServer(s, e.Message)
+			c.onMessageFromServer(s, e.From, e.Message)
 			return
 		}
 		switch m := e.Message.(type) {

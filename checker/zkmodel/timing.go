@@ -39,6 +39,10 @@ type serverClock struct {
 	renewed map[int64]time.Duration
 	// lastForward is when the server last forwarded operations to its leader.
 	lastForward time.Duration
+	// hasUndeliveredForward is true if the server has forwarded operations to its leader at
+	// undeliveredSince, and neither that message nor a later one of its kind has arrived.
+	hasUndeliveredForward bool
+	undeliveredSince      time.Duration
 	// oldestQueued identifies the first of the server's operations that wait for the log.
 	oldestQueued queuedOperation
 	// stall measures for how long that operation has waited.
@@ -115,9 +119,27 @@ func (c *Checker) onCommit(stamp int64) {
 // isLeader reports whether the server is up and believed that it led before the current step.
 func (s *server) isLeader() bool { return s.id != 0 && s.leader == s.id }
 
+// onForward records that the server has forwarded operations to another one.
+func (s *server) onForward(to protocols.NodeID) {
+	s.lastForward = s.clock
+	if to == s.node.Leader && !s.hasUndeliveredForward {
+		s.hasUndeliveredForward, s.undeliveredSince = true, s.clock
+	}
+}
+
+// isForwardOverdue reports whether the network has lost the operations that the server forwarded to
+// its leader, or delayed them for longer than a commit may take. Heartbeats do not show this, because
+// a faulty link may affect only large messages or only one type of message.
+func (s *server) isForwardOverdue() bool {
+	return s.hasUndeliveredForward && s.clock-s.undeliveredSince > commitTicks*s.node.Options.Tick
+}
+
 // onMessageFromServer records a message that a server has received from another one.
-func (c *Checker) onMessageFromServer(s *server, message protocols.Message) {
+func (c *Checker) onMessageFromServer(s *server, from protocols.NodeID, message protocols.Message) {
 	s.lastContact = s.clock
+	if _, isForward := message.(zookeeper.ForwardEntries); isForward {
+		c.servers[from-1].hasUndeliveredForward = false
+	}
 	if touch, ok := message.(zookeeper.TouchSessions); ok {
 		for _, id := range touch.Sessions {
 			c.hear(id)
@@ -236,7 +258,8 @@ func (c *Checker) checkStalls(s *server) {
 	}
 	isCurrent := s.leader != 0 && s.zxid == c.lastZxid()
 	isNear := s.clock-s.node.LeaderConfirmedAt <= commitTicks*s.node.Options.Tick // The link to the leader is fast.
-	isStalled := c.extendStall(s, &s.stall, isNear && len(s.node.Queue) > 0, 0)
+	reachesLeader := isNear && (!isFollower || !s.isForwardOverdue())
+	isStalled := c.extendStall(s, &s.stall, reachesLeader && len(s.node.Queue) > 0, 0)
 	for _, conn := range s.connections {
 		isWaiting := conn.session == 0 || len(conn.pending) > 0
 		isForgotten := c.extendStall(s, &conn.stall, isWaiting && isNear && len(s.node.Queue) == 0, milliseconds(s.timeoutFor(conn)))
