@@ -307,8 +307,7 @@ func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i
 // replacesLargeResult reports whether cached is the error that a session may keep in place of actual,
 // because that result is too large to be kept.
 func replacesLargeResult(cached, actual protocols.Result) bool {
-	const alwaysKeptBytes = 64 << 10
-	return cached == kv.Result{Error: kv.ResultTooLarge} && kv.SizeOf(actual) > alwaysKeptBytes
+	return cached == kv.Result{Error: kv.ResultTooLarge} && kv.SizeOf(actual) > kv.MaxCachedResult
 }
 
 // describeJSON returns text, the JSON of a field in a node's actual or expected state, as a

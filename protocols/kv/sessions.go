@@ -108,7 +108,7 @@ func (s *Sessions) Apply(
 	}
 	switch {
 	case client == 0:
-	case SizeOf(result) > maxCachedResult:
+	case SizeOf(result) > MaxCachedResult:
 		s.storeResult(client, request, Result{Error: ResultTooLarge})
 	default:
 		s.storeResult(client, request, result)
@@ -116,9 +116,9 @@ func (s *Sessions) Apply(
 	return result, true
 }
 
-// maxCachedResult is the size in bytes of the largest result that is stored for retries. Every
+// MaxCachedResult is the size in bytes of the largest result that is stored for retries. Every
 // replica and every snapshot holds one result for each client.
-const maxCachedResult = 64 << 10
+const MaxCachedResult = 64 << 10
 
 // ResultTooLarge is the Result.Error that answers a retry of an executed request whose result was
 // too large to store.
