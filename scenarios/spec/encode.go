@@ -224,18 +224,21 @@ func (e encoder) encodeVariant(key string, forms []form, target any) *tree {
 	return e.encodeStructs(target, written)
 }
 
-// render returns this YAML node as JSON on one line, with keys in source order. A space follows
-// every comma and colon, as YAML's flow style requires.
-func (t *tree) render() string {
+// render returns this YAML node as JSON on one line.
+func (t *tree) render() string { return t.oneLine(renderText) }
+
+// oneLine returns this YAML node on one line, with keys in source order. formatText formats the
+// keys and the strings. A space follows every comma and colon, as YAML's flow style requires.
+func (t *tree) oneLine(formatText func(string) string) string {
 	switch t.kind {
 	case kindNull:
 		return "null"
 	case kindText:
-		return renderText(t.text)
+		return formatText(t.text)
 	case kindSequence:
-		return "[" + strings.Join(namesOf(t.items, (*tree).render), ", ") + "]"
+		return "[" + strings.Join(namesOf(t.items, func(item *tree) string { return item.oneLine(formatText) }), ", ") + "]"
 	case kindMapping:
-		return "{" + strings.Join(namesOf(t.entries, func(e *entry) string { return renderText(e.key) + ": " + e.value.render() }), ", ") + "}"
+		return "{" + strings.Join(namesOf(t.entries, func(e *entry) string { return formatText(e.key) + ": " + e.value.oneLine(formatText) }), ", ") + "}"
 	}
 	return t.text
 }
@@ -275,17 +278,7 @@ func (t *tree) writeBlock(text *strings.Builder, indent string) {
 }
 
 // flow returns this YAML node on one line, in YAML's flow style.
-func (t *tree) flow() string {
-	switch t.kind {
-	case kindText:
-		return flowText(t.text)
-	case kindSequence:
-		return "[" + strings.Join(namesOf(t.items, (*tree).flow), ", ") + "]"
-	case kindMapping:
-		return "{" + strings.Join(namesOf(t.entries, func(e *entry) string { return flowText(e.key) + ": " + e.value.flow() }), ", ") + "}"
-	}
-	return t.render()
-}
+func (t *tree) flow() string { return t.oneLine(flowText) }
 
 // plainText matches texts that contain none of YAML's syntax.
 var plainText = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-zµ.%/-]*$`)
