@@ -139,6 +139,10 @@ type Guarantees struct {
 	DetectsDivergence bool
 	// HaltsOnDivergence is true if, after such a rollback, a node may halt but does not panic.
 	HaltsOnDivergence bool
+	// CopiesMin is the least number of disks that hold an acknowledged write. If that many lose data
+	// between two repairs, the nodes serve again without the write, so linearizability is not
+	// promised. It is 0 if the nodes would wait for the lost data instead.
+	CopiesMin int
 }
 
 // CheckModel is one of the small models that the model checker explores for a protocol by default.

@@ -29,6 +29,7 @@ func sweepValues() map[string]string {
 // linearizable only if it is the ABD register.
 func guarantees(config protocols.Config) (g protocols.Guarantees) {
 	s := readSettings(config.ReadParameters(nil), config.Voters())
+	g.CopiesMin = s.W
 	if s.Conflicts != conflictsLogical || !s.WriteBack || s.Sloppy || s.R+s.W <= s.N {
 		g.Waived = append(g.Waived, "linearizable")
 	}

@@ -177,7 +177,8 @@ func canProgress(parameters map[string]string, members, healthy []protocols.Node
 }
 
 // canRepair reports whether a replica that has lost data is expected to get it back. It must hear
-// from every member, so all members must be up.
+// from every member, so all members must be up. It does not matter how many are intact: if no
+// copy of a write is left, the replica serves without it (see protocols.Guarantees.CopiesMin).
 func canRepair(_ map[string]string, members, up, _ []protocols.NodeID) bool {
 	return len(up) == len(members)
 }

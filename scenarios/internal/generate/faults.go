@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
 )
@@ -88,6 +89,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	case d.hasCatchUp:
 		d.drawCatchUp(run)
 	}
+	d.protectLastCopy(run)
 	d.drawSuccessors(run)
 	d.limitWaiting(run)
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
@@ -126,10 +128,6 @@ func weighFaults(allowed []spec.FaultKind, changesQuorums bool) (kinds []spec.Fa
 // such disks at all, and the faults are removed. They are also removed from a cluster with one
 // voter, since replication promises nothing once the only copy is gone.
 func (d *draft) limitDataLoss(run *spec.Run) {
-	losesData := func(entry spec.Entry) bool {
-		fault, _ := entry.Action.(spec.DiskFault)
-		return fault.ReplacesDisk() || fault.CorruptsData()
-	}
 	if len(d.config.Voters()) == 1 && !d.protocol.Sharded {
 		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
 	}
@@ -140,6 +138,32 @@ func (d *draft) limitDataLoss(run *spec.Run) {
 		run.Timeline = slices.DeleteFunc(run.Timeline, losesData)
 	} else if slices.ContainsFunc(run.Timeline, losesData) && !d.isFixed("liveness") {
 		run.Liveness = 0
+	}
+}
+
+// losesData reports whether an entry destroys data on a disk.
+func losesData(entry spec.Entry) bool {
+	fault, _ := entry.Action.(spec.DiskFault)
+	return fault.ReplacesDisk() || fault.CorruptsData()
+}
+
+// protectLastCopy keeps run from expecting an acknowledged write to outlive all of its copies. The
+// nemesis damages at most two disks between two repairs: one if the others are intact, and one
+// regardless of them. With two copies, every such fault is therefore made to depend on the others.
+// With one copy, the faults stay, because the nodes must still recover and converge.
+func (d *draft) protectLastCopy(run *spec.Run) {
+	for i, entry := range run.Timeline {
+		if !losesData(entry) {
+			continue
+		}
+		switch d.guarantees.CopiesMin {
+		case 1:
+			run.Expect.Properties[property.Linearizable] = cmp.Or(run.Expect.Properties[property.Linearizable], spec.Any)
+		case 2:
+			fault := entry.Action.(spec.DiskFault)
+			fault.IfRecoverable = true
+			run.Timeline[i].Action = fault
+		}
 	}
 }
 

@@ -108,6 +108,32 @@ func TestOverridesDecideWhatIsExpected(t *testing.T) {
 	}
 }
 
+// A quorum store loses a write with the last of its w copies, so a run either keeps one of them or
+// does not expect linearizability.
+func TestGeneratedRunsExpectNoWriteToOutliveItsCopies(t *testing.T) {
+	r := catalogRunner(t)
+	for _, w := range []string{"1", "2"} {
+		losses := 0
+		for i, scenario := range drawRuns(t, r, "quorumstore", 40, "cluster.nodes=3", "parameters.n=3", "parameters.r=3", "parameters.w="+w,
+			"parameters.conflicts=logical", "parameters.sloppy=off", "parameters.writeback=on", "swarm.faults=[disk]") {
+			run, losesLastCopy := &scenario.Runs[0], false
+			for _, entry := range run.Timeline {
+				if disk, _ := entry.Action.(spec.DiskFault); disk.ReplacesDisk() || disk.CorruptsData() {
+					losses++
+					losesLastCopy = losesLastCopy || w == "1" || !disk.IfRecoverable
+				}
+			}
+			isWaived := run.Expect.Properties[property.Linearizable] == spec.Any
+			if isWaived != losesLastCopy || isWaived && w == "2" {
+				t.Errorf("w=%s, seed %d: may lose the last copy: %v; linearizability is waived: %v", w, i+1, losesLastCopy, isWaived)
+			}
+		}
+		if losses == 0 {
+			t.Errorf("w=%s: no disk loses data", w)
+		}
+	}
+}
+
 func TestBudgetEndsAtTheFirstFailure(t *testing.T) {
 	r := catalogRunner(t)
 	options := Options{Protocols: []string{"raft"}, From: 1, To: 8, Budget: time.Hour, Mutant: "raft-ack-before-durable"}
