@@ -20,16 +20,31 @@ type hold struct {
 	taken uint64
 	// deliveries holds the deliveries that are kept back, in the order in which they became due.
 	deliveries []Choice
-	// isCopy has an entry for each datagram that the hold has copied (false), and for each copy
-	// (true).
-	isCopy map[uint64]bool
+	// began is the number of the step that started the hold.
+	began uint64
+	// copied holds the IDs of the datagrams that the hold has copied. It is nil unless the fault copies.
+	copied map[uint64]bool
+}
+
+// heldCopy describes a datagram that a hold has made as a copy of another.
+type heldCopy struct {
+	// owner is the fault of that hold.
+	owner *Fault
+	// step is the number of the step that made the copy.
+	step uint64
 }
 
 // holdLinks starts to hold messages, as the HoldLinks fault f says.
 func (s *Simulator) holdLinks(f Fault) {
 	for _, pair := range f.Pairs {
-		l := s.link(pair.From, pair.To)
-		l.holds = append(l.holds, hold{fault: &f, isCopy: map[uint64]bool{}})
+		l, h := s.link(pair.From, pair.To), hold{fault: &f, began: s.Steps + 1}
+		if f.Copy {
+			h.copied = map[uint64]bool{}
+		}
+		if len(l.holds) == 0 {
+			l.copies = map[uint64]heldCopy{} // Earlier copies mean nothing to later holds.
+		}
+		l.holds = append(l.holds, h)
 	}
 }
 
@@ -61,8 +76,8 @@ func (s *Simulator) Held(from, to protocols.NodeID) bool { return len(s.link(fro
 // reports whether it did. The notice that a stream has broken is held like a message, except by a
 // hold of one type.
 func (s *Simulator) withhold(c Choice) bool {
-	holds := s.link(c.Node, c.Peer).holds
-	if len(holds) == 0 {
+	l := s.link(c.Node, c.Peer)
+	if len(l.holds) == 0 {
 		return false
 	}
 	inFlight := s.World.Network.Link(c.Node, c.Peer)
@@ -70,17 +85,17 @@ func (s *Simulator) withhold(c Choice) bool {
 	if !found {
 		return false
 	}
-	message := inFlight.Queue[at].Message
-	for i := range holds {
-		h := &holds[i]
-		isCopy, isKnown := h.isCopy[c.ID]
-		isSelected := !isKnown && h.selects(message)
+	message, origin := inFlight.Queue[at].Message, l.copies[c.ID] // origin is zero unless the message is a copy.
+	for i := range l.holds {
+		h := &l.holds[i]
+		isKnownCopy := h.began < origin.step
+		isSelected := !isKnownCopy && h.selects(message) && !h.copied[c.ID]
 		if isSelected {
 			h.taken++
 		}
 		if isSelected && h.fault.Copy {
-			s.copyForHold(holds, h, c)
-		} else if isSelected || isCopy {
+			s.copyForHold(l, h, c)
+		} else if isSelected || h.fault == origin.owner {
 			h.deliveries = append(h.deliveries, c)
 			return true
 		}
@@ -96,13 +111,10 @@ func (h *hold) selects(message protocols.Message) bool {
 }
 
 // copyForHold duplicates the datagram of the delivery c, so that the hold `owner` keeps the copy
-// back. The link's other holds ignore the copy.
-func (s *Simulator) copyForHold(holds []hold, owner *hold, c Choice) {
-	owner.isCopy[c.ID] = false
-	if s.choose(c.withKind(Duplicate)); !s.step.Done {
-		return
-	}
-	for i := range holds {
-		holds[i].isCopy[s.World.Network.LastID] = &holds[i] == owner
+// back. The other holds that are now on the link l ignore the copy.
+func (s *Simulator) copyForHold(l *link, owner *hold, c Choice) {
+	owner.copied[c.ID] = true
+	if s.choose(c.withKind(Duplicate)); s.step.Done {
+		l.copies[s.World.Network.LastID] = heldCopy{owner: owner.fault, step: s.Steps}
 	}
 }

@@ -110,6 +110,8 @@ type link struct {
 	overdue []uint64
 	// holds has an element for each HoldLinks fault that is in effect on the link, oldest first.
 	holds []hold
+	// copies describes the datagrams that holds have made as copies, by their IDs.
+	copies map[uint64]heldCopy
 	// powerLossMarker is the ID of the pseudo-packet that will tell the receiver that the
 	// connection broke when the sender lost power. It is 0 if there is none.
 	powerLossMarker uint64
