@@ -187,9 +187,10 @@ func (m ProposePrepared) CheckDurable(durable protocols.Disk) i18n.Message {
 // a description of what is missing, or an empty text.
 func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	id := m.Transaction
-	inDoubt := resource.IsPrepared(durable, id) &&
-		!resource.IsResolved(durable, id, resource.Commit) && !resource.IsResolved(durable, id, resource.Abort)
-	if _, lastLed := readDurableState(durable, id); inDoubt && lastLed < m.Ballot {
+	if !resource.IsInDoubt(durable, id) {
+		return i18n.Message{}
+	}
+	if _, lastLed := readDurableState(durable, id); lastLed < m.Ballot {
 		return i18n.New("commit.missing.ballot", "Ballot", m.Ballot, "Transaction", id)
 	}
 	return i18n.Message{}

@@ -99,10 +99,19 @@ func (s *Store) Snapshot(through, reserved uint64, checkpoint protocols.Record) 
 // IsPrepared reports whether the disk shows that the transaction is prepared, or has already
 // committed or aborted.
 func IsPrepared(disk protocols.Disk, id ID) bool {
+	return hasPreparedBranch(disk, id) || IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
+}
+
+// IsInDoubt reports whether the disk shows that the transaction is prepared and has no decision.
+func IsInDoubt(disk protocols.Disk, id ID) bool {
+	return hasPreparedBranch(disk, id) && !IsResolved(disk, id, Commit) && !IsResolved(disk, id, Abort)
+}
+
+// hasPreparedBranch reports whether the snapshot or the log has the transaction's prepared branch.
+func hasPreparedBranch(disk protocols.Disk, id ID) bool {
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	return slices.ContainsFunc(snapshot.Branches, func(b Branch) bool { return b.Transaction == id }) ||
-		LogContains(disk, func(r Prepared) bool { return r.Branch.Transaction == id }) ||
-		IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
+		LogContains(disk, func(r Prepared) bool { return r.Branch.Transaction == id })
 }
 
 // IsResolved reports whether a participant's disk records that the transaction with the given ID
@@ -118,8 +127,8 @@ func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 // LogContains reports whether the log on disk has a record of type R for which matches is true. It
 // searches from the end.
 func LogContains[R any](disk protocols.Disk, matches func(R) bool) bool {
-	for _, record := range slices.Backward(disk.Log) {
-		if r, ok := record.(R); ok && matches(r) {
+	for i := len(disk.Log) - 1; i >= 0; i-- { // slices.Backward is not inlined here, and costs a call for each record.
+		if r, ok := disk.Log[i].(R); ok && matches(r) {
 			return true
 		}
 	}
