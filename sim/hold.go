@@ -36,6 +36,9 @@ type heldCopy struct {
 
 // holdLinks starts to hold messages, as the HoldLinks fault f says.
 func (s *Simulator) holdLinks(f Fault) {
+	if s.usedHolds == nil {
+		s.usedHolds = map[string]bool{}
+	}
 	for _, pair := range f.Pairs {
 		l, h := s.link(pair.From, pair.To), hold{fault: &f, began: s.Steps + 1}
 		if f.Copy {
@@ -72,6 +75,10 @@ func (s *Simulator) releaseLinks(name string, pairs []network.Pair) (released in
 // Held reports whether a HoldLinks fault is in effect on the link from one node to another.
 func (s *Simulator) Held(from, to protocols.NodeID) bool { return len(s.link(from, to).holds) > 0 }
 
+// HasHeldMessage reports whether the HoldLinks fault with the given name (Fault.Cut) has kept back a
+// message so far.
+func (s *Simulator) HasHeldMessage(name string) bool { return s.usedHolds[name] }
+
 // withhold sets aside the delivery c, which has become due, if a hold applies to its message. It
 // reports whether it did. The notice that a stream has broken is held like a message, except by a
 // hold of one type.
@@ -97,6 +104,9 @@ func (s *Simulator) withhold(c Choice) bool {
 			s.copyForHold(l, h, c)
 		} else if isSelected || h.fault == origin.owner {
 			h.deliveries = append(h.deliveries, c)
+			if message != nil {
+				s.usedHolds[h.fault.Cut] = true
+			}
 			return true
 		}
 	}

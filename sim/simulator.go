@@ -60,6 +60,8 @@ type Simulator struct {
 	// links holds the state of each network link, or nil if it has not been used. With n nodes, the
 	// link from a to b is at index (a-1)*n + b-1.
 	links []*link
+	// usedHolds holds the names of the HoldLinks faults that have kept back a message.
+	usedHolds map[string]bool
 	// nodes holds what times each node's events, such as the speed of its CPU and disk.
 	nodes []host
 	// clients supplies the random delays and losses of client requests and replies.

@@ -31,6 +31,8 @@ type FaultTracker struct {
 	cuts map[string][]network.Pair
 	// heldLinks counts the links on which each hold is still in effect, by the hold's name.
 	heldLinks map[string]int
+	// hasHeldMessage is Config.HasHeldMessage.
+	hasHeldMessage func(name string) bool
 }
 
 // span is an interval in which a fault was active. Its end is sim.Forever while the fault lasts.
@@ -308,6 +310,8 @@ func (t *FaultTracker) faultSpans(w *sim.World) []FaultSpan {
 			fault.Node = w.Setup().Name(s.target.node)
 		case s.target.fault == sim.CutLinks && s.target.cut != "":
 			fault.Groups = connectedGroups(w.Setup(), t.cuts[s.target.cut])
+		case s.target.fault == sim.HoldLinks && t.hasHeldMessage != nil:
+			fault.isIdle = !t.hasHeldMessage(s.target.cut)
 		}
 		faults = append(faults, fault)
 	}

@@ -52,6 +52,9 @@ type FaultSpan struct {
 	To time.Duration
 	// Open is true if the fault was still active when the run ended. To is then the end of the run.
 	Open bool
+
+	// isIdle is true for a hold that has kept back no message.
+	isIdle bool
 }
 
 // FormatGroups returns the groups of a partition in the form "n1 n2 | n3".
@@ -175,10 +178,10 @@ func (r *Recording) IsImpaired(node protocols.NodeID) bool {
 	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Open && f.Node == name })
 }
 
-// CountFaults returns how many faults of a kind took effect.
+// CountFaults returns how many faults of a kind took effect. A hold does so by keeping back a message.
 func (r *Recording) CountFaults(kind FaultKind) (count int64) {
 	for i := range r.Faults {
-		if r.Faults[i].Kind == kind {
+		if r.Faults[i].Kind == kind && !r.Faults[i].isIdle {
 			count++
 		}
 	}
@@ -215,5 +218,5 @@ func (r *Recording) HadPhase(phase expect.Phase) bool {
 	case expect.AfterFaults:
 		return hasFaults && to != sim.Forever
 	}
-	return phase == expect.Always || r.CountFaults(FaultKind(phase)) > 0
+	return phase == expect.Always || slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Kind == FaultKind(phase) })
 }

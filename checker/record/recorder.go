@@ -29,6 +29,9 @@ type Config struct {
 	// Links returns the delay, loss rate and other settings of a network link before any fault. If
 	// it is nil, links are perfect.
 	Links func(from, to protocols.NodeID) network.Conditions
+	// HasHeldMessage reports whether the hold with the given name has kept back a message. If it is
+	// nil, every hold is taken to have done so.
+	HasHeldMessage func(name string) bool
 	// FirstFault is the planned time of the first fault, or sim.Forever if none is planned. If the
 	// scenario expects a stable leader, that is checked only up to this time.
 	FirstFault time.Duration
@@ -101,7 +104,8 @@ func NewRecorder(w *sim.World, config Config) (*Recorder, error) {
 		config.Links = func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{} }
 	}
 	r := &Recorder{
-		Faults: FaultTracker{normal: config.Links}, config: config, world: w, schedule: scheduleOf(config.Clients),
+		Faults: FaultTracker{normal: config.Links, hasHeldMessage: config.HasHeldMessage},
+		config: config, world: w, schedule: scheduleOf(config.Clients),
 		milestones: newMilestoneTracker(protocol.Lab.Milestones), inDoubt: newInDoubtMeter(), noteKinds: config.Expect.NoteKinds(),
 	}
 	r.clients = newHistoryRecorder(len(config.Clients), len(r.schedule))

@@ -103,11 +103,14 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 func (x *Execution) addObservers(clients []sim.Client, options Options) (err error) {
 	plan := planOf(x.run)
 	plan.Clients, plan.Real = clients, options.NewBackend != nil
-	x.recorder, err = checker.NewRecorder(x.World(), checker.RecorderConfig{
+	config := checker.RecorderConfig{
 		Plan: plan, Expect: x.expect, Links: initialLinks(x.run), FirstFault: firstFaultTime(x.run),
 		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote,
-	})
-	if err != nil {
+	}
+	if x.sim != nil {
+		config.HasHeldMessage = x.sim.HasHeldMessage
+	}
+	if x.recorder, err = checker.NewRecorder(x.World(), config); err != nil {
 		return err
 	}
 	if !options.SkipEvents {

@@ -450,3 +450,17 @@ func TestHealReleasesHeldMessages(t *testing.T) {
 		t.Errorf("%q, want %q", releases, want)
 	}
 }
+
+// A hold counts as a fault that has happened only if it has kept back a message, whether or not it ends.
+func TestHoldWithoutMessagesDoesNotHappen(t *testing.T) {
+	for hold, want := range map[string]int64{
+		"only: AppendEntries, for: 1s": 1, "only: AppendEntries": 1, "first: 1, copy: true": 1, "only: RequestVote, for: 1s": 0, "only: RequestVote": 0,
+	} {
+		text := scenarioHead("raft", 3) + "timeline: [{at: 1s, lead: n1}, {at: 3s, hold: {cut: [n1 -> n2]}, " + hold + "}], expect: {all: {happens: [{fault: hold}]}}}"
+		result := runScenario(t, text, Options{Seed: 1})
+		v := findVerdict(t, result, "happens", "")
+		if got := result.CountFaults("hold"); got != want || v.AsExpected != (want > 0) {
+			t.Errorf("%s: %d holds have happened, want %d; %+v", hold, got, want, v)
+		}
+	}
+}
