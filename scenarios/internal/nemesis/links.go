@@ -70,6 +70,9 @@ func (n *Nemesis) release(h *activeHold, pairs []network.Pair) error {
 	if h.pairs = remaining; released == nil {
 		return nil
 	}
+	if remaining == nil {
+		n.holds = slices.DeleteFunc(n.holds, func(other *activeHold) bool { return other == h })
+	}
 	return n.backend.InjectFault(sim.Fault{Kind: sim.ReleaseLinks, Pairs: released, Cut: h.name})
 }
 
@@ -120,8 +123,13 @@ func (n *Nemesis) heal(h spec.Heal) error {
 	if err := n.backend.InjectFault(fault); err != nil {
 		return err
 	}
-	for _, active := range n.holds {
-		if err := n.release(active, fault.Pairs); err != nil {
+	return n.releaseAll(fault.Pairs)
+}
+
+// releaseAll ends every hold on the given links, or on all links if pairs is nil.
+func (n *Nemesis) releaseAll(pairs []network.Pair) error {
+	for _, active := range slices.Clone(n.holds) {
+		if err := n.release(active, pairs); err != nil {
 			return err
 		}
 	}

@@ -116,7 +116,8 @@ type Nemesis struct {
 	hasBooted bool
 
 	flappingCuts []*flappingCut
-	holds        []*activeHold
+	// holds lists the holds that are still in effect on some link, oldest first.
+	holds []*activeHold
 	// triggers waits for the events that start or end single faults.
 	triggers triggerSet
 	// cause is the event that has triggered the fault that is being injected.
