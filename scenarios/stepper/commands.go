@@ -74,7 +74,7 @@ const (
 	Isolate      CommandName = "isolate"    // Isolate cuts all links of Node.
 	Disconnect   CommandName = "disconnect" // Disconnect breaks the connection between Node and Peer.
 	CutLinks     CommandName = "cut"        // CutLinks cuts Links.
-	HealLinks    CommandName = "heal"       // HealLinks heals Links, or all links if Links is empty.
+	HealLinks    CommandName = "heal"       // HealLinks heals Links, or all links if Links is empty, and releases held messages.
 )
 
 // Command is a request from the user to the interactive debugger, such as moving to a step of a run

@@ -21,6 +21,7 @@ type FaultState struct {
 	Paused []protocols.NodeID
 
 	cutByPartition map[string][]network.Pair // the links in Cut, by the name of their partition
+	heldLinks      int                       // the number of links of all holds that are in effect
 }
 
 // HasFaults reports whether any link is cut or any node is down or paused.
@@ -33,6 +34,12 @@ func (r *branchRecorder) recordFaults(w *sim.World, step *sim.Step) {
 		return
 	}
 	b := FaultState{Step: int(step.Number), cutByPartition: map[string][]network.Pair{}}
+	b.heldLinks = r.branch.FaultsAt(b.Step).heldLinks
+	if f := step.Fault; f != nil && f.Kind == sim.HoldLinks {
+		b.heldLinks += len(f.Pairs)
+	} else if f != nil && f.Kind == sim.ReleaseLinks {
+		b.heldLinks -= len(f.Pairs)
+	}
 	for _, cut := range w.Network.Partitions {
 		b.Cut, b.cutByPartition[cut.Name] = append(b.Cut, cut.Pairs...), slices.Clone(cut.Pairs)
 	}

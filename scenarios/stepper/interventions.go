@@ -38,7 +38,7 @@ func (t *Tree) Intervention(command Command) (at Position, intervention trace.In
 		intervention, refusal = t.cutLinks(command.Links)
 	case HealLinks:
 		intervention, refusal = injectFault(sim.Fault{Kind: sim.HealLinks, Pairs: command.Links}), t.validateLinks(command.Links)
-		if len(t.World().Network.Partitions) == 0 {
+		if len(t.World().Network.Partitions) == 0 && t.Branch().FaultsAt(t.Step()).heldLinks == 0 {
 			refusal = i18n.New("stepper.refusal.nothing-cut")
 		}
 	default:

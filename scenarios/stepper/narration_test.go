@@ -3,6 +3,7 @@ package stepper_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/stepper"
@@ -106,5 +107,28 @@ func TestLessonEndsWithTradeoffsOnlyAfterViolation(t *testing.T) {
 		if givenUp, suggestions := c.Ending(); givenUp.IsZero() == isViolated || len(suggestions) == 0 {
 			t.Errorf("%s ends with %q and %d suggestions", name, render.English(givenUp), len(suggestions))
 		}
+	}
+}
+
+// The user's heal ends a hold, although no link is cut. Afterwards there is nothing left to heal.
+func TestHealReleasesHeldMessages(t *testing.T) {
+	c, do := openLesson(t, "{name: hold, protocol: raft, until: 5s, timeline: [{at: 1s, lead: n1}, {at: 3s, hold: {cut: [n1 -> n2]}, first: 1, for: 1500ms}]}")
+	for c.Tree.Branch().Time(c.Tree.Step()) < 4*time.Second {
+		c.Tree.GoToStep(c.Tree.Step() + 1)
+	}
+	healedAt := c.Tree.Branch().Time(c.Tree.Step())
+	do(stepper.HealLinks, 0)
+	var releases []time.Duration
+	for row := range c.Tree.Branch().AllRows() {
+		if row.Text.Has("narrate.fault.release") {
+			releases = append(releases, c.Tree.Branch().Time(row.Step))
+			c.Tree.GoToStep(row.Step)
+		}
+	}
+	if !slices.Equal(releases, []time.Duration{healedAt}) {
+		t.Errorf("healed at %v, and messages are released at %v", healedAt, releases)
+	}
+	if _, refusal := interventionFor(c.Tree, stepper.Command{Name: stepper.HealLinks}); refusal.IsZero() {
+		t.Error("a second heal is accepted")
 	}
 }

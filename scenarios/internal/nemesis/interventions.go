@@ -77,6 +77,9 @@ func (n *Nemesis) applyIntervention(i *trace.Intervention) (tookEffect bool, err
 	case i.InjectFault != nil:
 		before := simulator.Steps
 		err := simulator.InjectFault(*i.InjectFault)
+		if f := i.InjectFault; err == nil && f.Kind == sim.HealLinks && f.Cut == "" { // As a heal in the timeline does.
+			err = n.releaseAll(f.Pairs)
+		}
 		return simulator.Steps > before || i.InjectFault.Kind == sim.CrashAtSync, err
 	}
 	if n.sequence != nil {
