@@ -132,3 +132,17 @@ func TestHealReleasesHeldMessages(t *testing.T) {
 		t.Error("a second heal is accepted")
 	}
 }
+
+// A violation is a trade-off only if the scenario expects it.
+func TestUnexpectedViolationIsNoTradeoff(t *testing.T) {
+	const text = `{name: stale, protocol: raft, parameters: {reads: local}, clients: [{name: a, at: n1}, {name: b, at: n3}], until: 5s, ` +
+		`timeline: [{at: 1s, lead: n1}, {at: 2s, partition: {isolate: n3}}], ` +
+		`workload: {script: [{at: 3s, client: a, write: x, value: A}, {at: 4s, client: b, read: x}]}, expect: {all: {linearizable: `
+	for expected, isTradeoff := range map[string]bool{"violated": true, "holds": false} {
+		c, do := openLesson(t, text+expected+"}}}")
+		do(stepper.GoToStep, c.Tree.StepCount())
+		if givenUp, suggestions := c.Ending(); givenUp.Has("check.tradeoff.consistency") != isTradeoff || len(suggestions) == 0 {
+			t.Errorf("linearizable: %s ends with %q and %d suggestions", expected, render.English(givenUp), len(suggestions))
+		}
+	}
+}

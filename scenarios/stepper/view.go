@@ -2,7 +2,9 @@ package stepper
 
 import (
 	"cmp"
+	"slices"
 
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -251,7 +253,8 @@ const maxExperiments = 2
 // givenUp names the guarantees, such as availability, that the protocol did not keep. suggestions
 // lists what the user might try next, such as crashing a node. Both are empty at any other step,
 // and until the run's properties have been checked. givenUp is also empty after a lesson that went
-// as planned and violated nothing: its few requests are no measure of availability.
+// as planned and violated nothing: its few requests are no measure of availability. And it is
+// empty if the run shows a bug, which is no trade-off.
 func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
 	t := c.Tree
 	if !t.IsSimulated() || t.Step() < t.StepCount() || t.Branch().Result() == nil {
@@ -273,10 +276,18 @@ func (c *Controller) Ending() (givenUp i18n.Message, suggestions []MenuEntry) {
 	} else if lesson := c.nextLesson(); lesson != nil {
 		suggest(Next, i18n.New("stepper.ending.next-lesson", "Title", lesson.Title))
 	}
-	if t.Branch().Parent == nil && t.Scenario.Runs[t.RunIndex()].IsAnchored() && len(t.Violations()) == 0 {
+	if t.Branch().Parent == nil && t.Scenario.Runs[t.RunIndex()].IsAnchored() && len(t.Violations()) == 0 || t.Branch().showsBug() {
 		return givenUp, suggestions
 	}
 	return i18n.New("stepper.ending.given-up", "Guarantees", i18n.Clauses(t.Branch().Result().Tradeoffs(1)...)), suggestions
+}
+
+// showsBug reports whether a checked run has a result that its scenario does not expect. The
+// expectations are not meant for a run that the user has changed, so there only a node's panic counts.
+func (b *Branch) showsBug() bool {
+	return slices.ContainsFunc(b.Result().Verdicts, func(v verdict.Verdict) bool {
+		return v.Fails() && (len(b.Interventions) == 0 || v.Property == property.NoFailure)
+	})
 }
 
 // InspectLastStep describes in full the step that the user is viewing. facts gives its time, its
