@@ -137,6 +137,8 @@ func (c *Checker) observeServer(s *server, node protocols.Node) {
 				c.onMessageToClient(s, e.To, e.Message)
 			} else if _, isForward := e.Message.(zookeeper.ForwardEntries); isForward {
 				s.onForward(e.To)
+			} else if rejection, ok := e.Message.(zookeeper.ReconfigRejected); ok {
+				c.onReconfigRejected(s, &rejection)
 			}
 		}
 		if c.stopped {

@@ -49,6 +49,9 @@ type request struct {
 	// oldestVoters is the index in committedLog.voters of the last voters but one at that time, which a
 	// leader may still take to be in force.
 	oldestVoters int
+	// hasMetOtherChange is true if the leader has rejected the request to change the members while
+	// another change may have been in progress.
+	hasMetOtherChange bool
 }
 
 // needsLog reports whether a server may not answer a request with this opcode by itself.
@@ -58,6 +61,7 @@ func needsLog(op tree.Op) bool { return !isRead(op) && !isWatchRequest(op) && op
 func (c *Checker) onRequest(s *server, conn *connection, m zookeeper.Request) {
 	r := &request{Request: m, oldestZxid: s.zxid, oldestVoters: max(0, len(c.voters)-2)}
 	if m.Operation.Op == tree.Reconfigure {
+		c.reconfigs = append(c.reconfigs, r)
 		for i := range c.servers {
 			r.oldestZxid = min(r.oldestZxid, c.servers[i].zxid)
 		}
@@ -102,6 +106,7 @@ func (c *Checker) checkResponse(s *server, conn *connection, response *zookeeper
 	op, want := r.Operation.Op, r.result
 	if r.zxid == 0 {
 		want = c.localResult(s, conn, r, zxid, response.Result.Code)
+		c.reconfigs = slices.DeleteFunc(c.reconfigs, func(other *request) bool { return other == r })
 	}
 	if d := resultDifference(&response.Result, &want); d != nil {
 		c.violateResult(conn, r, zxid, d)

@@ -32,6 +32,8 @@ type committedLog struct {
 	handshakes map[string][]handshake
 	// lastReconfig is the zxid of the last change of members that a client requested.
 	lastReconfig int64
+	// reconfigs holds the clients' requests to change the members, except those that have been refused.
+	reconfigs []*request
 	// voters holds the voters of each configuration so far. The last is in force from the slot votersSlot.
 	voters     [][]protocols.NodeID
 	votersSlot uint64

@@ -141,29 +141,74 @@ func (c *Checker) checkReconfigDone(t *transaction, conn *connection, r *request
 }
 
 // reconfigRefusal returns the error code with which a server may answer a request to change the
-// members that is not in the log. If several codes are right, it returns the server's own, got.
+// members that is not in the log. If several codes are right, it returns the server's own, got. It
+// returns OK if the server should have made the change.
 func (c *Checker) reconfigRefusal(s *server, conn *connection, r *request, got tree.Code) (want tree.Code) {
 	switch {
 	case !s.node.Options.ReconfigEnabled:
 		return tree.ReconfigDisabled
 	case len(s.node.Options.Specs) == 0:
 		return tree.Unimplemented
-	case got == tree.ReconfigInProgress:
+	case got == tree.ReconfigInProgress && (r.hasMetOtherChange || c.mayBeChangingConfig(s, r)):
 		return got
 	}
 	for zxid := r.oldestZxid; zxid <= c.lastZxid(); zxid++ {
 		var next configuration
 		if next, want = c.stateAt(zxid).decideReconfig(conn.session, &r.Reconfig); want == tree.OK {
-			want = tree.NewConfigNoQuorum // The replicating protocol may refuse a valid change.
-			if got == tree.BadArguments && c.mayBeUnusable(next.voters()) {
-				want = got
-			}
+			want = c.protocolRefusal(s, zxid, next.voters(), got)
 		}
-		if want == got {
-			break
+		if want == got && want != tree.OK {
+			return want
 		}
 	}
+	if got == tree.OK { // Only the log can make a change.
+		return cmp.Or(want, tree.NewConfigNoQuorum)
+	}
 	return want
+}
+
+// protocolRefusal returns the code with which the replicating protocol may refuse a request that is
+// valid at the given zxid and asks for the given voters. It prefers got. The protocol may lack a
+// quorum, or be making a change of its own, such as readmitting a replaced disk. But it is consulted
+// only if the voters change; otherwise the request must succeed, and the result is OK.
+func (c *Checker) protocolRefusal(s *server, zxid int64, voters []protocols.NodeID, got tree.Code) tree.Code {
+	listsAllVoters := len(s.node.Options.Specs) >= len(c.servers)
+	switch {
+	case listsAllVoters && slices.Equal(voters, c.listedVoters(zxid)):
+		return tree.OK
+	case got == tree.ReconfigInProgress, got == tree.BadArguments && c.mayBeUnusable(voters):
+		return got
+	}
+	return tree.NewConfigNoQuorum
+}
+
+// listedVoters returns the voters that /zookeeper/config lists at the given zxid.
+func (c *Checker) listedVoters(zxid int64) []protocols.NodeID {
+	servers, _ := parseConfiguration(c.stateAt(zxid).get(configPath).data) // An invalid text lists nobody.
+	return servers.voters()
+}
+
+// mayBeChangingConfig reports whether the server s, if it leads, may now regard a change other than r
+// as in progress. That is so until s has applied or refused every other client's request, and while
+// its /zookeeper/config does not list its voters. A request that has been lost counts for ever.
+func (c *Checker) mayBeChangingConfig(s *server, r *request) bool {
+	isOpen := func(other *request) bool { return other != r && (other.zxid == 0 || other.zxid > s.zxid) }
+	return slices.ContainsFunc(c.reconfigs, isOpen) || !slices.Equal(c.listedVoters(s.zxid), s.node.Members)
+}
+
+// onReconfigRejected records whether a leader had reason to see another change in progress when it
+// rejected a forwarded request. By the time of the response, that change may be over.
+func (c *Checker) onReconfigRejected(leader *server, m *zookeeper.ReconfigRejected) {
+	conn := c.attached[attachment{m.Entry.Session, m.Entry.Attachment}]
+	if conn == nil {
+		return
+	}
+	for _, r := range conn.pending {
+		if r.Operation.Op == tree.Reconfigure {
+			r.hasMetOtherChange = c.mayBeChangingConfig(leader, r)
+			return
+		}
+	}
 }
 
 // mayBeUnusable reports whether the replicating protocol may be unable to work with the given voters,

@@ -1,0 +1,64 @@
+package zkmodel
+
+import (
+	"fmt"
+	"testing"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/sim"
+)
+
+// newThreeVoters returns a checker for three voters, and the first of them. /zookeeper/config lists them
+// at zxid 1, and session 1 may change it.
+func newThreeVoters() (*Checker, *server) {
+	t := transaction{state: newState(), zxid: 1}
+	t.putSession(session{id: 1, identities: []tree.Identity{{Scheme: "super"}}})
+	text := ""
+	for id := 1; id <= 3; id++ {
+		text += fmt.Sprintf("server.%d=s%d:2888:3888:participant;s%d:2181\n", id, id, id)
+	}
+	t.writeConfig(text)
+	c := &Checker{setup: &sim.Setup{}, servers: make([]server, 3)}
+	c.history = []outcome{{state: newState()}, {state: t.state}}
+	c.servers[0] = server{zxid: 1, node: &zookeeper.Server{
+		Members: []protocols.NodeID{1, 2, 3}, Options: zookeeper.Options{ReconfigEnabled: true, Specs: make([]zookeeper.ServerSpec, 3)},
+	}}
+	return c, &c.servers[0]
+}
+
+func TestReconfigIsRefusedOnlyForAReason(t *testing.T) {
+	removal := zookeeper.ReconfigRequest{Leaving: "3", FromVersion: -1}
+	newPort := zookeeper.ReconfigRequest{Joining: "server.3=s3:2888:3888;s3:2182", FromVersion: -1}
+	outdated := zookeeper.ReconfigRequest{Leaving: "3", FromVersion: 7}
+	for _, test := range []struct {
+		name    string
+		change  zookeeper.ReconfigRequest
+		others  []*request
+		members []protocols.NodeID
+		code    tree.Code
+		isRight bool
+	}{
+		{name: "new voters lack a quorum", change: removal, code: tree.NewConfigNoQuorum, isRight: true},
+		{name: "the protocol is busy", change: removal, code: tree.ReconfigInProgress, isRight: true},
+		{name: "the same voters need no new quorum", change: newPort, code: tree.NewConfigNoQuorum},
+		{name: "no other change", change: newPort, code: tree.ReconfigInProgress},
+		{name: "no other change, wrong version", change: outdated, code: tree.ReconfigInProgress},
+		{name: "another change is applied", change: newPort, others: []*request{{zxid: 1}}, code: tree.ReconfigInProgress},
+		{name: "another change is not applied", change: newPort, others: []*request{{zxid: 2}}, code: tree.ReconfigInProgress, isRight: true},
+		{name: "another change is requested", change: outdated, others: []*request{{}}, code: tree.ReconfigInProgress, isRight: true},
+		{name: "the znode is out of date", change: newPort, members: []protocols.NodeID{1, 2}, code: tree.ReconfigInProgress, isRight: true},
+		{name: "success without the log", change: newPort, code: tree.OK},
+	} {
+		c, s := newThreeVoters()
+		if test.members != nil {
+			s.node.Members = test.members
+		}
+		r := &request{Request: zookeeper.Request{Reconfig: test.change}, oldestZxid: 1}
+		c.reconfigs = append(test.others, r)
+		if want := c.reconfigRefusal(s, &connection{attachment: attachment{session: 1}}, r, test.code); (want == test.code) != test.isRight {
+			t.Errorf("%s: the server answers %s, and the model %s", test.name, describeCode(test.code), describeCode(want))
+		}
+	}
+}
