@@ -1,55 +1,41 @@
-package generate
+package generate_test
 
 import (
 	"slices"
 	"testing"
 
-	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/internal/generate"
+	"quorumlab/scenarios/internal/sweep"
 	"quorumlab/scenarios/runner"
 )
 
 // Random faults seldom last long enough to expose these bugs, so a sweep depends on the specialties.
 func TestSpecialtiesExposeTheirBugs(t *testing.T) {
+	const maxRuns = 25
 	r, err := runner.New(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	g, err := New(r, "raft", nil)
+	g, err := generate.New(r, "raft", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for mutant, kind := range map[string]specialty{"raft-leader-never-gives-way": grayNode, "raft-lease-without-drift": leaseExpiry} {
-		t.Run(mutant, func(t *testing.T) {
-			const maxRuns = 25
-			for seed, runs := uint64(1), 0; runs < maxRuns; seed++ {
-				d := draft{Generator: g, seed: seed}
-				if d.drawSpecialty(); d.specialty != kind {
-					continue
-				}
-				runs++
-				if !passes(t, g, seed, mutant) {
-					if !passes(t, g, seed, "") {
-						t.Errorf("seed %d fails without the mutant too", seed)
-					}
-					return
-				}
-			}
-			t.Errorf("%d runs have passed", maxRuns)
-		})
+	fails := func(seed uint64, mutant string) bool {
+		report, err := sweep.Run(t.Context(), r, sweep.Options{Protocols: []string{"raft"}, From: seed, To: seed, Jobs: 1, Mutant: mutant})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return len(report.Failed) > 0
 	}
-}
-
-// passes reports whether the run of a seed passes with the given mutant, which may be "".
-func passes(t *testing.T, g *Generator, seed uint64, mutant string) bool {
-	t.Helper()
-	run, err := g.Draw(seed)
-	if err != nil {
-		t.Fatal(err)
+	for mutant, seeds := range map[string][]uint64{
+		"raft-leader-never-gives-way": g.SeedsOf(generate.GrayNode, maxRuns),
+		"raft-lease-without-drift":    g.SeedsOf(generate.LeaseExpiry, maxRuns),
+	} {
+		if at := slices.IndexFunc(seeds, func(seed uint64) bool { return fails(seed, mutant) }); at < 0 {
+			t.Errorf("%s: %d runs have passed", mutant, maxRuns)
+		} else if fails(seeds[at], "") {
+			t.Errorf("%s: seed %d fails without the mutant too", mutant, seeds[at])
+		}
 	}
-	result, err := g.runner.Execute(t.Context(), run.Scenario, &run.Scenario.Runs[0], runner.Options{Seed: seed, Mutant: mutant, SkipHash: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return !slices.ContainsFunc(result.Verdicts, verdict.Verdict.Fails)
 }

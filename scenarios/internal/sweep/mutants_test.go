@@ -17,11 +17,7 @@ import (
 // Each mutant still violates its property with its recorded seed, and that seed passes without the
 // mutant. `quorumlab sweep --mutants all` does the full search.
 func TestMutantsAtTheirSeeds(t *testing.T) {
-	lab, err := runner.New(catalog.All())
-	if err != nil {
-		t.Fatal(err)
-	}
-	recorded := 0
+	lab, recorded := catalogRunner(t), 0
 	for _, m := range catalog.All().Mutants() {
 		if m.Seed == 0 {
 			continue
