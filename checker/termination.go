@@ -78,8 +78,9 @@ type progressEvidence struct {
 // nodes, which quorum lists.
 //
 // During a gray failure, such as a hanging disk, some operations succeed although the cluster is
-// stalled. In that case observeProgress considers only writes that the failure would block, and
-// that began after the nodes had time to detect the failure.
+// stalled. In that case observeProgress considers only writes that the failure would block. Such a
+// write shows progress if it succeeds in the second half of the time limit, and shows a stall only
+// if it also began then, when the nodes have had time to detect the failure.
 func (c *runChecker) observeProgress(startTime time.Duration, quorum []protocols.NodeID) (progress progressEvidence) {
 	limit, gray := c.expect.Liveness, c.run.Health.HasGrayFailure()
 	for i := range c.run.History {
@@ -88,11 +89,12 @@ func (c *runChecker) observeProgress(startTime time.Duration, quorum []protocols
 		if invoked < startTime || op.Error == measure.Unsupported || gray && !c.probesGrayFailure(op, quorum) {
 			continue
 		}
+		isLateEnough := !gray || returned >= startTime+limit/2
+		progress.succeeded = progress.succeeded || measure.IsServed(op) && isLateEnough && returned <= startTime+limit
 		if gray && invoked < startTime+limit/2 {
 			progress.probedEarly = progress.probedEarly || invoked < startTime+limit/4
 			continue
 		}
-		progress.succeeded = progress.succeeded || measure.IsServed(op) && returned <= startTime+limit
 		progress.requested = progress.requested ||
 			returned >= startTime+limit/2 && !c.run.LostCalls[op.ID] && invoked+c.run.Deadline <= startTime+limit && c.clientReaches(op, quorum)
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/history"
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/sim"
@@ -24,6 +25,28 @@ func TestRepairIsDueUnlessTheNodeRelapsesLate(t *testing.T) {
 	} {
 		c := &runChecker{run: newReplicatedRecording(t, "v", "v", "v"), expect: &Expectations{Liveness: 10 * time.Second}}
 		c.run.Health.DiskLosses = []record.DiskLoss{test.loss}
+		if status, detail := c.termination(); status != test.want {
+			t.Errorf("%s: termination is %s (%s), want %s", test.name, status, detail.ID, test.want)
+		}
+	}
+}
+
+// During a gray failure, a write shows progress if it succeeds in the second half of the time limit,
+// even if it began earlier. An earlier success may have come before the cluster stalled.
+func TestSlowWriteShowsProgressDuringAGrayFailure(t *testing.T) {
+	for _, test := range []struct {
+		name     string
+		returned time.Duration
+		want     verdict.Status
+	}{
+		{"first half", 4 * time.Second, verdict.Violated},
+		{"second half", 6 * time.Second, verdict.Holds},
+		{"after the limit", 11 * time.Second, verdict.Violated},
+	} {
+		c := &runChecker{run: newReplicatedRecording(t, "v", "v", "v"), expect: &Expectations{Liveness: 10 * time.Second}}
+		c.run.Health.DiskHangs = true
+		c.run.History[0].Return = int64(test.returned)
+		c.run.History = append(c.run.History, newOperation("A", history.Write, 7000, 1000, history.Info))
 		if status, detail := c.termination(); status != test.want {
 			t.Errorf("%s: termination is %s (%s), want %s", test.name, status, detail.ID, test.want)
 		}
