@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -41,6 +42,7 @@ func (n *Node) followLeader(now time.Duration, leader protocols.NodeID, out *pro
 		n.becomeRole(Follower, out)
 	}
 	n.LeaderLeaseEnd, n.QuorumLossReported = now+n.Options.electionTimeout(), false
+	n.BlocksCandidate = false
 	n.resetElectionTimer(out)
 	if n.Leader != leader {
 		n.Leader = leader
@@ -68,7 +70,9 @@ func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 	case !n.isEligible() || n.isBoundByLease(now):
 	case n.Options.PreVote || n.QuorumLossReported:
 		n.becomeRole(PreCandidate, out)
-		out.SendOthers(n.Self.Node, n.Nodes, PreVote{Term: n.Meta.Term, Last: n.Log.last()})
+		for id := range n.otherNodes {
+			out.Send(id, PreVote{Term: n.Meta.Term, Last: n.Log.last(), ToNewVoter: n.isNewVoter(id)})
+		}
 		n.tallyVote(now, PreCandidate, n.Self, true, out)
 	default:
 		n.campaign(false, out)
@@ -76,15 +80,20 @@ func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 }
 
 // isEligible reports whether the node may be a candidate: it must be a voter with an undamaged log.
-// A server that is being removed may be one until the removal is committed, because it may have the
-// only log that can win (Raft thesis, section 4.2.2).
+//
+// Two other servers may have the only log that can win, and are therefore eligible too. One is being
+// removed, and the removal is not committed (Raft thesis, section 4.2.2). The other was being added by
+// an entry that a candidate still has, but that a later leader has left out of this server's log.
+// Neither counts its own vote, and if elected it soon hands over to a voter.
 func (n *Node) isEligible() bool {
-	for _, c := range n.Configurations {
-		if c.hasVoter(n.Self) {
-			return !n.isDamaged()
-		}
-	}
-	return false
+	isVoter := slices.ContainsFunc(n.Configurations, func(c Configuration) bool { return c.hasVoter(n.Self) })
+	return (isVoter || n.BlocksCandidate) && !n.isDamaged()
+}
+
+// isNewVoter reports whether a node votes in the latest configuration, but not in the committed one.
+func (n *Node) isNewVoter(id protocols.NodeID) bool {
+	server := n.configuration().serverOf(id)
+	return n.configuration().hasVoter(server) && !n.Configurations[0].hasVoter(server)
 }
 
 // isUpToDate reports whether a candidate's log, which ends at candidateLast, has every entry that
@@ -96,6 +105,9 @@ func (n *Node) isUpToDate(candidateLast Position) bool {
 // onPreVote grants a pre-vote if the sender's log is up to date and this node has not heard from a
 // leader recently.
 func (n *Node) onPreVote(now time.Duration, from protocols.NodeID, m PreVote, out *protocols.Effects) {
+	if m.ToNewVoter && !n.isUpToDate(m.Last) {
+		n.BlocksCandidate = true
+	}
 	hasLeader := n.Role == Leader || n.Leader != 0 && now < n.LeaderLeaseEnd || n.isBoundByLease(now)
 	out.Send(from, PreVoteReply{Term: m.Term, Disk: n.Self.Disk, Granted: !hasLeader && n.isUpToDate(m.Last)})
 }
@@ -109,7 +121,8 @@ func (n *Node) campaign(isTransfer bool, out *protocols.Effects) {
 	n.becomeRole(Candidate, out)
 	n.resetElectionTimer(out)
 	for id := range n.otherNodes {
-		n.sendWhenDurable(id, RequestVote{Term: n.Meta.Term, Disk: n.Self.Disk, Last: n.Log.last(), Transfer: isTransfer}, out)
+		request := RequestVote{Term: n.Meta.Term, Disk: n.Self.Disk, Last: n.Log.last(), Transfer: isTransfer, ToNewVoter: n.isNewVoter(id)}
+		n.sendWhenDurable(id, request, out)
 	}
 	n.sendWhenDurable(n.Self.Node, Vote{Term: n.Meta.Term, Disk: n.Self.Disk, For: n.Self}, out)
 }
@@ -117,6 +130,9 @@ func (n *Node) campaign(isTransfer bool, out *protocols.Effects) {
 // onRequestVote votes for the sender if this node has not voted in the term and the sender's log is
 // up to date. It does not consult the configuration, because the candidate knows whose votes count.
 func (n *Node) onRequestVote(from protocols.NodeID, m RequestVote, out *protocols.Effects) {
+	if m.ToNewVoter && !n.isUpToDate(m.Last) {
+		n.BlocksCandidate = true
+	}
 	candidate := Server{from, m.Disk}
 	if n.Meta.VotedFor.Node == 0 && n.isUpToDate(m.Last) {
 		n.Meta.VotedFor = candidate
@@ -154,6 +170,7 @@ func (n *Node) becomeLeader(now time.Duration, out *protocols.Effects) {
 	last := n.Log.last()
 	out.Note(protocols.Note{Kind: Elected, Term: n.Meta.Term, Value: last})
 	n.Leader, n.Leadership.NoopIndex, n.QuorumLossReported = n.Self.Node, last.Index+1, false
+	n.BlocksCandidate = false
 	for i := range n.Peers {
 		n.Peers[i].Next = last.Index + 1
 	}

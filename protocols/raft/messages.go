@@ -18,6 +18,9 @@ type PreVote struct {
 	Term uint64
 	// Last is the term and index of the last entry in the sender's log.
 	Last Position
+	// ToNewVoter is true if the receiver is a voter only by a change of members that the sender does not
+	// know to be committed.
+	ToNewVoter bool
 }
 
 // PreVoteReply answers a PreVote. Unlike a vote, it is not binding and is not written to disk.
@@ -43,6 +46,9 @@ type RequestVote struct {
 	// Transfer is true if the last leader has stepped down in the sender's favour. The receiver may
 	// then vote even if it has granted that leader a read lease.
 	Transfer bool
+	// ToNewVoter is true if the receiver is a voter only by a change of members that the sender does not
+	// know to be committed.
+	ToNewVoter bool
 }
 
 // Vote is the reply to RequestVote. Normally a node sends it only to grant its vote. A node whose

@@ -34,6 +34,9 @@ type Node struct {
 	// from a leader. Until then the node grants no pre-votes. If read leases are on, it grants no
 	// votes either.
 	LeaderLeaseEnd time.Duration
+	// BlocksCandidate is true if, since the last leader, the node has rejected the log of a candidate
+	// that counts it as a new voter.
+	BlocksCandidate bool
 	// Peers holds the votes and replication progress of every node, this one included. It is nil on
 	// a follower.
 	Peers []Progress
