@@ -122,6 +122,12 @@ func (m *Meter) Observe(w *sim.World, step *sim.Step) {
 		m.chargeEffects(step)
 		m.prune(w)
 	}
+	// A request that arrives after its client has given up would otherwise be tracked for ever.
+	if e, ok := step.Event.(protocols.Requested); ok && e.Client != 0 {
+		if client := &w.Clients[e.Client-1]; !client.Open || uint64(client.Next) != e.Request {
+			delete(m.open, requestID{e.Client, e.Request})
+		}
+	}
 	if c := &step.Client; c.Returned {
 		delete(m.open, requestID{c.Client, uint64(w.Clients[c.Client-1].Next)})
 	}
