@@ -95,6 +95,9 @@ func (c *runChecker) observeProgress(startTime time.Duration, quorum []protocols
 			progress.probedEarly = progress.probedEarly || invoked < startTime+limit/4
 			continue
 		}
+		if gray && !c.areHealthy(c.run.EarlierNodes[op.ID], quorum) {
+			continue // The client may have spent most of the time waiting for the faulty node.
+		}
 		progress.requested = progress.requested ||
 			returned >= startTime+limit/2 && !c.run.LostCalls[op.ID] && invoked+c.run.Deadline <= startTime+limit && c.clientReaches(op, quorum)
 	}
@@ -104,7 +107,7 @@ func (c *runChecker) observeProgress(startTime time.Duration, quorum []protocols
 // probesGrayFailure reports whether the success of the client operation op would show that the
 // cluster has overcome a gray failure: a hanging disk, or links that drop large messages. Three
 // things must be true. op is a write. It is large enough for every such link to drop it. And it was
-// sent only to servers in the list healthy. Other operations can succeed even while the cluster is
+// last sent to a server in the list healthy. Other operations can succeed even while the cluster is
 // stalled.
 func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocols.NodeID) bool {
 	if op.Kind != history.Write {
@@ -115,9 +118,16 @@ func (c *runChecker) probesGrayFailure(op *history.Operation, healthy []protocol
 			return false
 		}
 	}
+	return c.areHealthy([]string{op.Node}, healthy)
+}
+
+// areHealthy reports whether each of the named nodes is an application, or a server in the list healthy.
+func (c *runChecker) areHealthy(names []string, healthy []protocols.NodeID) bool {
 	setup := c.run.World.Setup()
-	server := slices.Index(setup.Names[:setup.Servers()], op.Node)
-	return server < 0 || slices.Contains(healthy, protocols.NodeID(server+1))
+	return !slices.ContainsFunc(names, func(name string) bool {
+		server := slices.Index(setup.Names[:setup.Servers()], name)
+		return server >= 0 && !slices.Contains(healthy, protocols.NodeID(server+1))
+	})
 }
 
 // requiredNodes returns the nodes that must make progress from startTime on: those that belong to

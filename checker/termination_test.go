@@ -52,3 +52,19 @@ func TestSlowWriteShowsProgressDuringAGrayFailure(t *testing.T) {
 		}
 	}
 }
+
+// A write that first waited for the node with the gray failure does not show that the others have stalled.
+func TestRetryFromTheFaultyNodeShowsNoStall(t *testing.T) {
+	for first, want := range []verdict.Status{verdict.Violated, verdict.Violated, verdict.Unknown} {
+		c := &runChecker{run: newReplicatedRecording(t, "v", "v", "v"), expect: &Expectations{Liveness: 10 * time.Second}}
+		c.run.Health.DiskHangs = true
+		c.run.World.Nodes[2].Up = false
+		late := newOperation("A", history.Write, 7000, 4000, history.OK)
+		late.ID = 2
+		c.run.History = append(c.run.History, late)
+		c.run.EarlierNodes = map[int][]string{late.ID: {c.run.World.Setup().Names[first]}}
+		if status, detail := c.termination(); status != want {
+			t.Errorf("first attempt at node %d: termination is %s (%s), want %s", first+1, status, detail.ID, want)
+		}
+	}
+}

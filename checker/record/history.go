@@ -36,6 +36,8 @@ type historyRecorder struct {
 	indexByID []int
 	// lostCalls contains the IDs of the operations for which the network lost a request or reply.
 	lostCalls map[int]bool
+	// earlierNodes lists, by the ID of an operation that was retried, the nodes of all attempts but the last.
+	earlierNodes map[int][]string
 	// clients is the highest ID of a client whose operations are recorded. Higher IDs belong to
 	// special clients, such as an operator who changes the membership.
 	clients int
@@ -46,7 +48,7 @@ type historyRecorder struct {
 func newHistoryRecorder(clients, operations int) historyRecorder {
 	return historyRecorder{
 		history: make(history.History, 0, operations), steps: make([]StepRange, 0, operations),
-		indexByID: make([]int, operations+1), lostCalls: map[int]bool{}, clients: clients,
+		indexByID: make([]int, operations+1), lostCalls: map[int]bool{}, earlierNodes: map[int][]string{}, clients: clients,
 	}
 }
 
@@ -70,10 +72,12 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 	}
 	i := r.indexByID[c.Operation]
 	op := &r.history[i]
-	op.Node = w.Setup().Name(c.Node)
-	if !c.Returned {
+	if !c.Returned { // The client retries.
+		r.earlierNodes[op.ID] = append(r.earlierNodes[op.ID], op.Node)
+		op.Node = w.Setup().Name(c.Node)
 		return
 	}
+	op.Node = w.Setup().Name(c.Node)
 	r.steps[i].Return = step.Number
 	op.Return, op.Outcome, op.Error = int64(step.Time), history.Outcome(c.Outcome), c.Reason
 	if c.Result == (kv.Result{Error: kv.ResultTooLarge}) { // A retry was answered without the result.

@@ -254,7 +254,8 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 	}
 	recording := &Recording{
 		Plan: r.config.Plan, Steps: steps, Duration: w.Now, Failure: failure, World: w, Explored: r.explored,
-		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps, LostCalls: r.clients.lostCalls, CommitOrder: r.commits.operations(),
+		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps,
+		LostCalls: r.clients.lostCalls, EarlierNodes: r.clients.earlierNodes, CommitOrder: r.commits.operations(),
 		Faults: r.Faults.faultSpans(w), Health: r.Faults.health(len(w.Nodes)),
 		Membership:    Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}},
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
