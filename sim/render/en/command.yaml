@@ -87,6 +87,7 @@ command.run.lesson-answers: "This transcript gives away the lesson's answers. To
 command.run.lesson-changed: "The narration was written for the unchanged lesson. It ends at its first claim that fails, but details may be wrong before that."
 command.run.maintenance: "maintenance: {{.Jobs}}"
 command.run.unplayed: "not played: {{.Entries}}"
+command.run.unplayed-count: "not played: {{.Number}} entries of the timeline; see --verbose"
 command.run.gave-up: "the protocol sacrificed: {{.Tradeoffs}}"
 command.run.totals: "seed {{.Seed}}, hash {{.Hash}}: {{.Runs}}, {{.Steps}}, {{.Duration}} of simulated time"
 command.run.totals-real: "seed {{.Seed}}: {{.Runs}}, {{.Steps}}, {{.Duration}}"

@@ -51,6 +51,7 @@ command.run.lesson-answers: "下面的记录会透露本课问题的答案。想
 command.run.lesson-changed: "讲解是针对未经修改的课程写的。它在第一个不成立的断言处结束，但在此之前的细节也可能有误。"
 command.run.maintenance: "运维操作：{{.Jobs}}"
 command.run.unplayed: "未执行：{{.Entries}}"
+command.run.unplayed-count: "未执行：时间线中的 {{.Number}} 项；详见 --verbose"
 command.run.gave-up: "协议牺牲了：{{.Tradeoffs}}"
 command.run.totals: "种子 {{.Seed}}，哈希 {{.Hash}}：{{.Runs}}，{{.Steps}}，模拟时间 {{.Duration}}"
 command.run.totals-real: "种子 {{.Seed}}：{{.Runs}}，{{.Steps}}，{{.Duration}}"

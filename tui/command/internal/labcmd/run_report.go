@@ -257,7 +257,10 @@ func (l *lab) printRemarks(result *runner.Result) {
 	if !result.Maintenance.IsZero() {
 		l.printParagraph(i18n.New("command.run.maintenance", "Jobs", result.Maintenance))
 	}
-	if len(result.Unplayed) > 0 {
+	const unplayedShownMax = 5
+	if len(result.Unplayed) > unplayedShownMax && !l.Verbose {
+		l.printParagraph(count("command.run.unplayed-count", len(result.Unplayed)))
+	} else if len(result.Unplayed) > 0 {
 		l.printParagraph(i18n.New("command.run.unplayed", "Entries", i18n.Clauses(result.Unplayed...)))
 	}
 	hasFailed := slices.ContainsFunc(result.Verdicts, verdict.Verdict.Fails) // A bug is no trade-off.
