@@ -143,6 +143,9 @@ type Guarantees struct {
 	// between two repairs, the nodes serve again without the write, so linearizability is not
 	// promised. It is 0 if the nodes would wait for the lost data instead.
 	CopiesMin int
+	// WaivedAfterRollback lists the properties that are not promised once a disk has been replaced by
+	// an older copy, because the nodes may fail to notice that.
+	WaivedAfterRollback []string
 }
 
 // CheckModel is one of the small models that the model checker explores for a protocol by default.

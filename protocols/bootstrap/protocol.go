@@ -42,6 +42,12 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 			g = inner.Lab.Guarantees(config)
 		}
 		g.ToleratesGrayFailures = false // The first start needs every member.
+		// A node that reaches no peer with evidence of its rollback votes as if its disk were intact. The
+		// invariants of this package say what is guaranteed nevertheless.
+		g.WaivedAfterRollback = []string{"linearizable", "strict-serializable", "convergence"}
+		for _, invariant := range inner.Lab.Invariants {
+			g.WaivedAfterRollback = append(g.WaivedAfterRollback, invariant.Name)
+		}
 		return g
 	}
 	p.Lab.CanRepair = inner.GuaranteesRepair

@@ -32,6 +32,7 @@ func (r *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
 	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))
 	drawn := nemesis.Swarm(run, protocol, seed)
 	waiveUnderDrawnParameters(&drawn, protocol, run.Parameters)
+	FitDataLoss(&drawn, guaranteesOf(&drawn, protocol, drawn.Parameters))
 	return drawn
 }
 

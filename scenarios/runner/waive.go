@@ -106,16 +106,24 @@ func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 	}
 }
 
+// guaranteesOf returns what the protocol promises on the cluster of run with the given parameters.
+// Invalid parameters give the default guarantees; the run reports them when it starts.
+func guaranteesOf(run *spec.Run, protocol protocols.Protocol, given map[string]string) protocols.Guarantees {
+	parameters, err := catalog.Parameters(protocol, given)
+	if err != nil || protocol.Lab.Guarantees == nil {
+		return protocols.Guarantees{}
+	}
+	return protocol.Lab.Guarantees(protocols.Config{Self: 1, Nodes: run.Cluster.IDs(), Tick: run.Cluster.Tick, Parameters: parameters})
+}
+
 // waiveUnderDrawnParameters stops expecting progress of a run whose randomly drawn parameters give it
 // up, as Paxos does without backoff. written holds the parameters that the scenario itself sets.
 func waiveUnderDrawnParameters(run *spec.Run, protocol protocols.Protocol, written map[string]string) {
-	if protocol.Lab.Guarantees == nil || maps.Equal(run.Parameters, written) {
+	if maps.Equal(run.Parameters, written) {
 		return
 	}
 	isLive := func(given map[string]string) bool {
-		parameters, err := catalog.Parameters(protocol, given)
-		config := protocols.Config{Self: 1, Nodes: run.Cluster.IDs(), Tick: run.Cluster.Tick, Parameters: parameters}
-		return err != nil || !slices.Contains(protocol.Lab.Guarantees(config).Waived, property.Termination)
+		return !slices.Contains(guaranteesOf(run, protocol, given).Waived, property.Termination)
 	}
 	if isLive(run.Parameters) || !isLive(written) {
 		return

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker/property"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -54,7 +54,8 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	before := *run
 	allowsDrift := !d.isFixed("swarm.faults") || slices.Contains(before.Swarm.Faults, spec.FaultClock)
 	d.fitSwarm(&before.Swarm)
-	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() {
+	// A snapshot of many keys takes more round trips than a slow run lasts.
+	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() && !d.hasManyKeys() {
 		short := before
 		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
 		if slow, ok := d.runner.SlowSwarm(short, d.seed); ok {
@@ -89,7 +90,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	case d.hasCatchUp:
 		d.drawCatchUp(run)
 	}
-	d.protectLastCopy(run)
+	runner.FitDataLoss(run, d.guarantees)
 	d.drawSuccessors(run)
 	d.limitWaiting(run)
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
@@ -145,26 +146,6 @@ func (d *draft) limitDataLoss(run *spec.Run) {
 func losesData(entry spec.Entry) bool {
 	fault, _ := entry.Action.(spec.DiskFault)
 	return fault.ReplacesDisk() || fault.CorruptsData()
-}
-
-// protectLastCopy keeps run from expecting an acknowledged write to outlive all of its copies. The
-// nemesis damages at most two disks between two repairs: one if the others are intact, and one
-// regardless of them. With two copies, every such fault is therefore made to depend on the others.
-// With one copy, the faults stay, because the nodes must still recover and converge.
-func (d *draft) protectLastCopy(run *spec.Run) {
-	for i, entry := range run.Timeline {
-		if !losesData(entry) {
-			continue
-		}
-		switch d.guarantees.CopiesMin {
-		case 1:
-			run.Expect.Properties[property.Linearizable] = cmp.Or(run.Expect.Properties[property.Linearizable], spec.Any)
-		case 2:
-			fault := entry.Action.(spec.DiskFault)
-			fault.IfRecoverable = true
-			run.Timeline[i].Action = fault
-		}
-	}
 }
 
 // leaseExpiryTimeouts is the length of the period of faults in a run about leases, in failure timeouts.

@@ -1,0 +1,52 @@
+package runner
+
+import (
+	"slices"
+
+	"quorumlab/checker/property"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
+)
+
+// FitDataLoss keeps a run with random faults from expecting more than the protocol guarantees when
+// disks lose data. It changes run.Timeline in place. An expectation from the command line stays.
+//
+// A swarm has at most one node that loses data regardless of the others. If a write has several copies,
+// that loss is made conditional too, so that one copy remains. If it has only one, the faults stay,
+// because the nodes must still recover and converge, and linearizability is waived.
+func FitDataLoss(run *spec.Run, guarantees protocols.Guarantees) {
+	var waived []string
+	for i, entry := range run.Timeline {
+		fault, _ := entry.Action.(spec.DiskFault)
+		if !fault.ReplacesDisk() && !fault.CorruptsData() {
+			continue
+		}
+		if fault.Older > 0 {
+			waived = append(waived, guarantees.WaivedAfterRollback...)
+		}
+		if guarantees.CopiesMin == 1 {
+			waived = append(waived, property.Linearizable)
+		} else if guarantees.CopiesMin > 1 {
+			fault.IfRecoverable = true
+			run.Timeline[i].Action = fault
+		}
+	}
+	if waived == nil {
+		return
+	}
+	waive(run, func(item expectationItem) i18n.Message {
+		if slices.Contains(waived, item.key) && !item.required {
+			return i18n.New("run.unchecked.data-loss")
+		}
+		return i18n.Message{}
+	})
+	if run.Expect.Properties == nil {
+		run.Expect.Properties = map[string]spec.Verdict{}
+	}
+	for _, name := range waived { // These may be expected to hold although the scenario does not name them.
+		if run.Expect.Properties[name] == "" {
+			run.Expect.Properties[name] = spec.Any
+		}
+	}
+}
