@@ -157,6 +157,7 @@ func (d *draft) drawRun() (*Run, error) {
 	d.drawSchedule()
 	d.writeCluster()
 	d.writeWorkload()
+	d.writeLength()
 	d.writeSwarm()
 	scenario, err := g.runner.Parse("generated:"+g.protocol.Name, strings.NewReader(d.text.String()), g.overrides...)
 	if err != nil {

@@ -123,6 +123,20 @@ func (d *draft) drawSchedule() {
 		d.liveness = max(d.liveness, within)
 	}
 	d.quietEnd = d.probesEnd + 4*d.timeout // Convergence needs three deadlines without a write.
+}
+
+// allowForBacklog lengthens the time for recovery if the load has so many log entries that working
+// them off could take longer. The clients may still have all their operations to send when the faults
+// end, and a node that has lost its log gains on the leader only once they are done. Without batching
+// and pipelining, each of the two takes a round trip for each entry.
+func (d *draft) allowForBacklog(entries int) {
+	if !d.isOverloaded && !d.hasGrayFailures { // Those runs have no limit, or one for detecting the failure.
+		d.liveness = max(d.liveness, 2*time.Duration(entries)*d.commitLatency())
+	}
+}
+
+// writeLength writes the length of the run, and the deadline for a client's operation.
+func (d *draft) writeLength() {
 	d.writeLine("until: %v\ndeadline: %v", d.faultsEnd+d.liveness*3/2, d.timeout)
 }
 

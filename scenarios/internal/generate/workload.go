@@ -29,6 +29,9 @@ const (
 	manyKeyCount = 120
 )
 
+// lateProbesMax is the most operations that a client spreads over the time for recovery.
+const lateProbesMax = 30
+
 // writeWorkload writes the clients and their operations. The clients c1, c2, … load the cluster
 // while faults last. The clients probe1, probe2, … begin afterwards, so they have no backlog.
 func (d *draft) writeWorkload() {
@@ -118,6 +121,7 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		interval = max(interval, time.Duration(len(loaders))*requestsPerOperation*d.commitLatency())
 	}
 	write(loaders, 0, d.faultsEnd-d.timeout, interval, keys, mix)
+	d.allowForBacklog(len(loaders) * int(d.faultsEnd/interval))
 	for range pick(d, 0, 0, 1, 3) { // In a burst all clients have a request in flight, which fills batches and pipelines.
 		from := d.faultsEnd * time.Duration(d.below(90)) / 100
 		write(loaders, from, from+interval/2, interval/8, keys, mix)
@@ -148,7 +152,7 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		probeKeys = keys
 	}
 	write(probes, d.faultsEnd, d.probesEnd, 2*d.timeout, probeKeys, probeMix)
-	write(probes, d.quietEnd, d.faultsEnd+d.liveness, 4*d.timeout, probeKeys, probeMix)
+	write(probes, d.quietEnd, d.faultsEnd+d.liveness, max(4*d.timeout, d.liveness/lateProbesMax), probeKeys, probeMix)
 }
 
 // drawMix returns the keys of the workload and the weights of its kinds of operation, in the scenario

@@ -252,3 +252,23 @@ func TestSomeClientsRetryAtTheSameNode(t *testing.T) {
 		t.Error("no client retries at its home node")
 	}
 }
+
+// Without batching and pipelining a node replays one entry for each round trip, and a snapshot
+// travels at one part for each. The limit on recovery must leave time for that.
+func TestGeneratedRunsLeaveTimeToCatchUp(t *testing.T) {
+	for i, scenario := range drawRuns(t, catalogRunner(t), "raft", 600) {
+		run := &scenario.Runs[0]
+		isGray := run.Expect.Properties[property.Convergence] == "" && run.Expect.Properties[property.Stability] == ""
+		if run.Liveness == 0 || isGray {
+			continue
+		}
+		roundTrips := len(run.Initial)
+		if run.Expect.Properties[property.Stability] == "" { // In a slow run no node loses its log.
+			roundTrips += len(run.Script)
+		}
+		delay := run.Links.Default.Delay
+		if needed := time.Duration(roundTrips) * (delay.Min + delay.Max); needed > run.Liveness {
+			t.Errorf("seed %d: catching up may take %v, but the limit is %v", i+1, needed, run.Liveness)
+		}
+	}
+}
