@@ -45,7 +45,13 @@ func (f *wireFuzzer) Step(now time.Duration, event protocols.Event, out *protoco
 		return
 	}
 	f.client.Step(now, event, out)
-	for i, effect := range *out {
+	f.adaptRequests(*out)
+}
+
+// adaptRequests changes, in place, the requests among the effects to suit a real port and its other
+// clients.
+func (f *wireFuzzer) adaptRequests(effects protocols.Effects) {
+	for i, effect := range effects {
 		send, _ := effect.(protocols.Send)
 		request, isRequest := send.Message.(zookeeper.Request)
 		switch o := &request.Operation; {
@@ -58,6 +64,6 @@ func (f *wireFuzzer) Step(now time.Duration, event protocols.Event, out *protoco
 		case len(o.Data) > 500 && f.machine.ValueBytes >= largeRequestBytes && rand.N(2) == 0:
 			o.Data = f.machine.paddingOf(rand.Int(), largeRequestBytes)
 		}
-		(*out)[i] = protocols.Send{To: send.To, Message: request}
+		effects[i] = protocols.Send{To: send.To, Message: request}
 	}
 }
