@@ -308,6 +308,7 @@ func (c *Checker) checkDeletionsAreTimely(leader *server) {
 	options := &leader.node.Options
 	for _, n := range c.stateAt(c.lastZxid()).znodes {
 		if !n.isDue(leader.clock.Milliseconds()) {
+			delete(c.dueSince, n) // It may have been due for an earlier leader, whose clock was ahead.
 			continue
 		}
 		if since, known := c.dueSince[n]; !known {
