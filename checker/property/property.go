@@ -137,7 +137,7 @@ func otherProperties() []invariant.Description {
 		},
 		{
 			Name:      SessionExpiry,
-			Statement: "While the servers are healthy, the session of a client that has crashed ends within four thirds of its timeout plus three ticks and 3 s, however many clients crash together.",
+			Statement: "While the servers are healthy, the session of a client that has crashed ends within four thirds of its timeout plus three ticks and 3 s, however many clients crash together. Only a new leader or a backlog of earlier writes may delay that.",
 			Source:    "Apache ZooKeeper: Programmer's Guide, ZooKeeper Sessions",
 		},
 		{

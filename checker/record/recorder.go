@@ -215,7 +215,7 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 		r.stability.observeNote(w, step, note)
 	}
 	if r.expiry != nil {
-		r.expiry.observeNote(step, note)
+		r.expiry.observeNote(w, step, note)
 	}
 	if r.config.OnNote != nil {
 		r.config.OnNote(w, step, note)

@@ -23,8 +23,15 @@ const (
 // expiryChecker checks that ZooKeeper expires the session of a crashed client in time. It stops
 // checking at the first fault other than a client's crash, because such a fault may cause an
 // election, and a new leader restarts the timeouts of all sessions.
+//
+// A session ends when the leader commits its expiry. Another server may learn of that much later, for
+// example if it is receiving a snapshot.
 type expiryChecker struct {
 	faults *FaultTracker
+	// leader is the server that has most recently become the leader, or 0.
+	leader protocols.NodeID
+	// lastCommit is when a leader last applied a log entry.
+	lastCommit time.Duration
 	// sessions holds the current session of each client that is up.
 	sessions map[protocols.NodeID]clientSession
 	// orphans are the sessions of crashed clients that have not been checked yet.
@@ -51,7 +58,7 @@ type orphanSession struct {
 	crashedAt time.Duration
 	// attachment is the number of the session's latest connection that any server has known of.
 	attachment uint64
-	// deadline is when the session must have ended at every server.
+	// deadline is when the session must have ended, unless the leader has a backlog.
 	deadline time.Duration
 }
 
@@ -79,9 +86,18 @@ func sessionAt(w *sim.World, node protocols.NodeID, id int64) (session tree.Sess
 	return session, open
 }
 
-// observeNote records the ID and the timeout of a session when its client connects.
-func (c *expiryChecker) observeNote(step *sim.Step, note *protocols.Note) {
-	if note.Kind == zookeeper.Connected {
+// observeNote records the ID and the timeout of a session when its client connects. It also follows
+// the leader and its commits. The leader can change without a fault, as when Zab runs out of zxids.
+func (c *expiryChecker) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
+	switch {
+	case note.Kind == protocols.Leading && int(step.Node) <= w.Setup().Servers():
+		c.leader = step.Node
+		for i := range c.orphans {
+			c.orphans[i].restartTimeout(w, step.Time)
+		}
+	case note.Kind == protocols.Delivered && step.Node == c.leader:
+		c.lastCommit = step.Time
+	case note.Kind == zookeeper.Connected:
 		c.sessions[step.Node] = clientSession{id: int64(note.Term), timeout: time.Duration(note.Slot) * time.Millisecond}
 	}
 }
@@ -106,31 +122,42 @@ func (c *expiryChecker) observe(w *sim.World, step *sim.Step) {
 		c.orphans[i].followReopening(w, step.Node, step.Time)
 	}
 	c.orphans = slices.DeleteFunc(c.orphans, func(orphan orphanSession) bool {
-		if step.Time < orphan.deadline {
-			return false
-		}
-		c.check(w, step, orphan)
-		return true
+		return step.Time >= orphan.deadline && c.check(w, step, orphan)
 	})
 }
 
-// check is called when the ZooKeeper session of a crashed client should have expired. It records a
-// violation if some server still has the session.
-func (c *expiryChecker) check(w *sim.World, step *sim.Step, orphan orphanSession) {
+// check is called once the deadline of a crashed client's session has passed. It records a violation
+// if the leader still has the session. It returns false if the session must be checked again later,
+// because there is no leader or the expiry may be waiting behind other operations.
+func (c *expiryChecker) check(w *sim.World, step *sim.Step, orphan orphanSession) (isDone bool) {
 	servers := w.Setup().Servers()
 	affectsServers := func(s span) bool { return s.target.fault != sim.CrashNode || int(s.target.node) <= servers }
 	if !c.violation.IsZero() || slices.ContainsFunc(c.faults.spans, affectsServers) {
-		return
+		return true
 	}
-	for _, machine := range w.Nodes[:servers] {
-		if _, open := sessionAt(w, machine.ID, orphan.id); open {
-			c.violation = i18n.New("check.session-expiry.late", "Client", w.Setup().Name(orphan.client), "CrashedAt", orphan.crashedAt,
-				"Server", w.Setup().Name(machine.ID), "Timeout", orphan.timeout, "At", step.Time)
-			c.step = step.Number
-			return
-		}
+	if c.leader == 0 || leaderOf(w, c.leader) != c.leader {
+		return false
 	}
-	c.expired++
+	if _, open := sessionAt(w, c.leader, orphan.id); !open {
+		c.expired++
+		return true
+	}
+	if c.hasBacklog(w, step.Time, orphan.deadline) {
+		return false
+	}
+	c.violation = i18n.New("check.session-expiry.late", "Client", w.Setup().Name(orphan.client), "CrashedAt", orphan.crashedAt,
+		"Server", w.Setup().Name(c.leader), "Timeout", orphan.timeout, "At", step.Time)
+	c.step = step.Number
+	return true
+}
+
+// hasBacklog reports whether the leader is still committing operations that it proposed before the
+// given deadline. The log is a queue, so an expiry cannot overtake them.
+func (c *expiryChecker) hasBacklog(w *sim.World, now, deadline time.Duration) bool {
+	machine := &w.Nodes[c.leader-1]
+	server, _ := protocols.As[*zookeeper.Server](machine.Node)
+	proposedAt := time.Duration(server.StateMachine().(*tree.Tree).Time) * time.Millisecond // This is a reading of the leader's clock.
+	return now-c.lastCommit < expiryCommitTime && proposedAt <= machine.Clock.Read(deadline)
 }
 
 // verdict says whether the ZooKeeper sessions of crashed clients expired in time. It is unknown if

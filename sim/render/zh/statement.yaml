@@ -68,7 +68,7 @@ statement.termination: "最后一个故障结束且法定多数在运行之后�
 statement.lock-available: "最后一个故障结束后，总会有应用重新持有锁：锁不会一直留在已崩溃的持有者手里。"
 statement.stability: "没有故障时，只要链路和磁盘的延迟在超时之内，就不会有客户端断开、会话过期或领导者被罢免。"
 statement.zookeeper-model: "每个响应和 watch 事件、每台服务器的数据树以及每个会话的生命周期，都与 ZooKeeper 的顺序模型一致。"
-statement.session-expiry: "服务器正常时，已崩溃客户端的会话在其超时的三分之四加三个节拍再加 3 秒之内结束，无论多少客户端同时崩溃。"
+statement.session-expiry: "服务器正常时，已崩溃客户端的会话在其超时的三分之四加三个节拍再加 3 秒之内结束，无论多少客户端同时崩溃。只有领导者更换或更早的写入积压才可以推迟它。"
 statement.workload: "外部程序的客户端看到的符合其负载的要求：id 唯一，消息和增量不丢失，偏移量一致。"
 statement.no-failure: "没有节点 panic，每个节点都是确定性的，且没有消息风暴耗尽这次运行的步数上限。"
 statement.recovery: "重启后，节点仍知道它写入或承诺过的一切；若磁盘损坏，它知道自己可能丢失了什么。"
