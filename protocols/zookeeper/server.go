@@ -18,7 +18,7 @@ const timerTick = "sessions"
 func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
-		s.LeaderConfirmedAt = now
+		s.LeaderConfirmedAt, s.NextContainerCheck = now, now // A clock may start at any reading, even below 0.
 		if s.Options.ReadOnly {
 			s.LeaderLostAt = now
 		}

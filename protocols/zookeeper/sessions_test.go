@@ -191,3 +191,21 @@ func TestSlowDeletionIsNotRepeated(t *testing.T) {
 		t.Errorf("the deletion was proposed %d times, want once and one retry", len(b.log.Held))
 	}
 }
+
+func TestContainerIsDeletedWhileTheClockIsNegative(t *testing.T) {
+	b := newFixture(t)
+	b.now = -time.Hour
+	b.step(protocols.Recovered{})
+	b.connect(5, "secret")
+	b.call(5, tree.Operation{Op: tree.CreateContainer, Path: "/c", Flags: tree.Container}, false)
+	b.call(5, tree.Operation{Op: tree.Create, Path: "/c/x"}, false)
+	b.call(5, tree.Operation{Op: tree.Delete, Path: "/c/x", Version: -1}, false)
+	for range 3 {
+		b.now += b.server.Options.Tick
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+		b.commit()
+	}
+	if _, exists := b.server.tree().Stat("/c"); exists {
+		t.Error("the empty container still exists")
+	}
+}
