@@ -25,7 +25,7 @@ func (n *Node) broadcast(
 	zxid := makeZxid(leading.Epoch, leading.Counter)
 	made := Transaction{Zxid: zxid, Nonce: leading.Nonce, Client: client, Request: request, Command: command}
 	var transaction protocols.Record = made
-	n.appendLog(&made, transaction)
+	n.appendLog(&made, transaction, out)
 	out.Note(protocols.Note{
 		Kind: protocols.Broadcast, Term: uint64(leading.Epoch), Slot: uint64(zxid), Value: transaction,
 	})
@@ -50,7 +50,7 @@ func (m Propose) handleAtLearner(n *Node, out *protocols.Effects) {
 	if n.Following.Stage == ReceivingHistory && n.Following.SyncMode == syncTrunc {
 		n.Following.SyncMode = syncTruncDiff
 	}
-	n.appendLog(&transaction, m.Transaction)
+	n.appendLog(&transaction, m.Transaction, out)
 }
 
 // followerOnDurable continues the work of a follower or observer after a disk write has completed.
@@ -178,7 +178,7 @@ func (n *Node) announceCommit(changesMembers bool, out *protocols.Effects) {
 // handleAtLearner logs and delivers a committed transaction at an observer.
 func (m Inform) handleAtLearner(n *Node, out *protocols.Effects) {
 	transaction := m.Transaction.(Transaction)
-	n.appendLog(&transaction, m.Transaction)
+	n.appendLog(&transaction, m.Transaction, out)
 	Commit{Epoch: m.Epoch, Zxid: transaction.Zxid}.handleAtLearner(n, out)
 }
 

@@ -158,9 +158,9 @@ func (h *History) entriesBetween(after, to Zxid) []Entry {
 
 // appendLog adds transaction to the log in memory and queues its write to disk. record must be the
 // same transaction as an interface value; passing both saves an allocation.
-func (n *Node) appendLog(transaction *Transaction, record protocols.Record) {
+func (n *Node) appendLog(transaction *Transaction, record protocols.Record, out *protocols.Effects) {
 	n.History.Entries = append(n.History.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})
-	n.trackConfiguration(transaction.Zxid, transaction)
+	n.trackConfiguration(transaction.Zxid, transaction, out)
 	n.Storage.LogWrite = n.Storage.Queue(protocols.Append{Record: record})
 }
 

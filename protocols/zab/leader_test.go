@@ -38,7 +38,7 @@ func TestLeaderRecordsHistoryFirst(t *testing.T) {
 	p.finishWrite()
 	p.node.AcceptedEpoch = 1
 	transaction := txn(1, 1)
-	p.node.appendLog(&transaction, transaction)
+	p.node.appendLog(&transaction, transaction, &p.out)
 	p.electLeader(3)
 	p.receive(1, FollowerInfo{Attempt: 7})
 	p.finishWrite() // the transaction

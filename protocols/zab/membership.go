@@ -207,13 +207,13 @@ func (n *Node) learnerRole() Role {
 
 // trackConfiguration must be called for each transaction that is added to the log. If the
 // transaction changes the members, it is recorded as the pending (not yet committed) configuration.
-func (n *Node) trackConfiguration(zxid Zxid, transaction *Transaction) {
+func (n *Node) trackConfiguration(zxid Zxid, transaction *Transaction, out *protocols.Effects) {
 	command, ok := transaction.Command.(protocols.Reconfigure)
 	if !ok || zxid <= n.ActiveConfig.Configuration.Version {
 		return
 	}
-	if n.PendingConfig.Quorum > 0 {
-		n.ActiveConfig = n.PendingConfig // A leader proposes a configuration only when the previous one is committed.
+	if n.PendingConfig.Quorum > 0 { // A leader proposes a configuration only when the previous one is committed.
+		n.activateConfiguration(n.PendingConfig.Configuration, out)
 	}
 	n.PendingConfig = n.newQuorumVerifier(configurationOf(zxid, command))
 }

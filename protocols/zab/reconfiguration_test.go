@@ -249,6 +249,21 @@ func TestPendingMembersAreInDoubt(t *testing.T) {
 	}
 }
 
+// TestImpliedMembershipChangeIsReported checks that a node reports a configuration which it knows to
+// be committed only because its log has a later one. The ZooKeeper service and the admin API learn
+// the members from these reports.
+func TestImpliedMembershipChangeIsReported(t *testing.T) {
+	first, second := txn(1, 1), txn(1, 2)
+	first.Command, second.Command = members(1, 2), members(1, 3)
+	p := newNodeDriver(t, 1, diskOf(1, 1, first, second), nil)
+	if active := p.node.ActiveConfig.Configuration.Version; active != first.Zxid {
+		t.Fatalf("the active configuration is %v, want %v", active, first.Zxid)
+	}
+	if !p.hasNote(protocols.MembershipChanged) {
+		t.Error("the node has changed its members without reporting it")
+	}
+}
+
 // TestElectionDuringReconfiguration checks that nodes that know different configurations elect a
 // leader. Each case once caused a deadlock.
 func TestElectionDuringReconfiguration(t *testing.T) {

@@ -133,7 +133,7 @@ func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.
 			included++
 			delivered += kv.SizeOf(transaction.Command)
 		}
-		n.trackConfiguration(transaction.Zxid, &transaction)
+		n.trackConfiguration(transaction.Zxid, &transaction, out)
 	}
 	switch {
 	case n.CurrentEpoch > n.AcceptedEpoch:

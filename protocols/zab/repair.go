@@ -157,7 +157,7 @@ func (n *Node) appendLogTail(records []protocols.Record, out *protocols.Effects)
 		if !ok || transaction.Zxid.Epoch() != n.CurrentEpoch || !transaction.Zxid.follows(last) || another {
 			break
 		}
-		n.appendLog(&transaction, record)
+		n.appendLog(&transaction, record, out)
 		taken = true
 	}
 	if taken {
@@ -191,15 +191,17 @@ func (m RepairReply) handle(n *Node, _ int, out *protocols.Effects) {
 func (n *Node) restoreRepairedTail(out *protocols.Effects) {
 	records := n.DamagedTail.Records
 	n.discardDamagedTail()
+	// The repair is reported first, because it explains any change of members that the records cause.
+	last := max(n.History.Last(), records[len(records)-1].(Transaction).Zxid)
+	out.Note(protocols.Note{Kind: LogRepaired, Slot: uint64(last)})
 	for _, record := range records {
 		if transaction := record.(Transaction); transaction.Zxid > n.History.Last() { // Earlier ones are in the snapshot.
-			n.appendLog(&transaction, record)
+			n.appendLog(&transaction, record, out)
 		}
 	}
 	n.clearDamageIfRepaired()
 	n.writeMeta()
 	n.updateOwnDisk()
-	out.Note(protocols.Note{Kind: LogRepaired, Slot: uint64(n.History.Last())})
 }
 
 // discardDamagedTail truncates the log on disk at its first damaged record. Call it only when
