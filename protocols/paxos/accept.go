@@ -313,8 +313,8 @@ func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 	for len(proposer.Batches) > 0 && proposer.Batches[0] <= n.Chosen {
 		proposer.Batches = proposer.Batches[1:]
 	}
+	n.informLearners(first, out) // This comes first, because afterApply may compact these slots.
 	n.afterApply(out)
-	n.informLearners(first, out)
 	if !n.isMember(n.Position, n.Chosen+1) {
 		n.broadcastCommit(out)
 		n.handOver(0, out)
@@ -330,7 +330,7 @@ func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 // informLearners sends the chosen values from firstSlot on to the non-voting nodes, which receive
 // no proposals.
 func (n *Node) informLearners(firstSlot uint64, out *protocols.Effects) {
-	if learners := (bit(len(n.Nodes)) - 1) &^ n.configurationAt(firstSlot).Voters &^ bit(n.Position); learners != 0 && firstSlot >= n.Log.First {
+	if learners := (bit(len(n.Nodes)) - 1) &^ n.configurationAt(firstSlot).Voters &^ bit(n.Position); learners != 0 {
 		n.broadcast(learners, n.newLearn(firstSlot), out)
 	}
 }
