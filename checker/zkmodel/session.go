@@ -69,13 +69,9 @@ var refusalReasons = map[tree.Code]zookeeper.Reason{
 }
 
 // handshakeDifference compares the operation that a server has put into the log for a connection with
-// what the client asked for. A client that has restarted may use a secret again, and then gets the
-// outcome of its earlier request; only fuzzers, which always have an identity, promise not to.
+// what the client asked for.
 func (c *Checker) handshakeDifference(s *server, conn *connection, h *handshake) *difference {
 	hello := &conn.hello
-	if len(hello.Identities) == 0 {
-		return nil
-	}
 	want := tree.Operation{Op: tree.CreateSession, Secret: hello.Secret, Timeout: s.timeoutFor(conn), Identities: hello.Identities}
 	if hello.Session > 0 {
 		want.Op, want.Session, want.Password, want.Attachment = tree.ReopenSession, hello.Session, hello.Password, h.operation.Attachment

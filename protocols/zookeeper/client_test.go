@@ -78,3 +78,20 @@ func TestSessionWaitsAfterAllServersFail(t *testing.T) {
 		t.Error("it waits for ever")
 	}
 }
+
+// TestRestartedClientGetsItsOwnSession checks that a client does not get the session that it had
+// requested before a crash, if that request is committed late.
+func TestRestartedClientGetsItsOwnSession(t *testing.T) {
+	b := newFixture(t)
+	for _, timeout := range []int32{2000, 3000} {
+		b.now += b.server.Options.Tick
+		s := Session{Self: 4, Servers: []protocols.NodeID{1}, Timeout: timeout}
+		var out protocols.Effects
+		s.Step(b.now, protocols.Recovered{}, &out)
+		b.step(protocols.Received{From: s.Self, Message: out[0].(protocols.Send).Message})
+	}
+	b.commit()
+	if response := b.next(4).(ConnectResponse); response.Timeout != 3000 {
+		t.Errorf("the second incarnation got the session of the first: %+v", response)
+	}
+}

@@ -14,8 +14,8 @@ type ConnectRequest struct {
 	Session int64
 	// Password is the password of the session to resume.
 	Password string
-	// Secret identifies the connection, and becomes the password of a new session. On real
-	// connections the server generates it at random.
+	// Secret identifies the connection, and becomes the password of a new session. No two
+	// connections may have the same. On real connections the server generates it at random.
 	Secret string
 	// ReadOnly is true if the client accepts a read-only server.
 	ReadOnly bool

@@ -39,7 +39,9 @@ type Session struct {
 	Password string
 	// LastZxid is the highest zxid that the client has seen.
 	LastZxid int64
-	// ConnectCount counts all ConnectRequests that the client has sent.
+	// BootedAt is when the client started. It tells the client's incarnations apart.
+	BootedAt time.Duration
+	// ConnectCount counts the ConnectRequests that the client has sent since it started.
 	ConnectCount uint64
 	// LastXid is the Xid of the last request that was submitted.
 	LastXid int32
@@ -79,6 +81,7 @@ var timerSession = protocols.Timer{Name: "session"}
 func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (events []SessionEvent, consumed bool) {
 	switch e := event.(type) {
 	case protocols.Recovered:
+		s.BootedAt = now
 		s.connect(now, out)
 		s.scheduleTimer(now, out)
 		return nil, false // The application must also see that it boots.
@@ -177,9 +180,12 @@ func (s *Session) connect(now time.Duration, out *protocols.Effects) {
 }
 
 // secret returns the string that identifies this client's current attempt to connect, so that the
-// server's response can be matched to that attempt. Despite the name, the string is predictable: it
-// consists of the client's ID and its count of connections.
-func (s *Session) secret() string { return fmt.Sprint(s.Self, " ", s.ConnectCount) }
+// server's response can be matched to that attempt. Despite the name, the string is predictable. It
+// must not repeat after a restart, because a server may yet apply a request of the earlier incarnation,
+// and would give that request's session to the new connection.
+func (s *Session) secret() string {
+	return fmt.Sprintf("%d-%x-%d", s.Self, int64(s.BootedAt), s.ConnectCount)
+}
 
 // reconnect closes the current connection and tries the next server, after a delay if all servers
 // have failed. It returns a ConnectionLoss if the session was connected.
