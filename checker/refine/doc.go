@@ -85,6 +85,8 @@
 //     replaces them. Until then it must not lead, and must report how long its log was.
 //   - A server names its disk when it joins a leader, and counts only with the disk that the
 //     configuration names. A new disk gets a vote only after it has acknowledged NEWLEADER.
+//   - A server or disk that votes only in a proposed configuration, and whose history ends before
+//     that configuration, counts in ackeRecv whatever its currentEpoch.
 //   - After disks were rolled back, two histories may use the same zxids. A follower must refuse a
 //     DIFF or TRUNC whose nonce it does not have, and may then accept any snapshot.
 //   - A voter supports no candidate whose history is less recent than its own (election.go).

@@ -125,7 +125,7 @@ func (x *stepChecker) onLearnerMessage(peerIndex int, message protocols.Message)
 			return
 		}
 		p.LastReported = m.LastZxid
-		if !leader.EpochAccepted && (m.CurrentEpoch > x.CurrentEpoch || m.CurrentEpoch == x.CurrentEpoch && max(m.LastZxid, m.LastZxidBeforeDamage) > x.lastZxid()) {
+		if !leader.EpochAccepted && x.isAheadOfLeader(peerIndex, m) {
 			p.Stage = DeferredACKEPOCH
 			return
 		}
@@ -146,8 +146,19 @@ func (x *stepChecker) onLearnerMessage(peerIndex int, message protocols.Message)
 	}
 }
 
+// isAheadOfLeader reports whether x.Nodes[peerIndex], the sender of m, has a more recent history
+// than the leader. The history of a server that gets its vote from the proposed configuration
+// matters only if it reaches that configuration.
+func (x *stepChecker) isAheadOfLeader(peerIndex int, m zab.AckEpoch) bool {
+	id, disk, last := x.Nodes[peerIndex], x.diskOf(peerIndex), max(m.LastZxid, m.LastZxidBeforeDamage)
+	if last < x.PendingConfig.Zxid && x.PendingConfig.hasVoter(id, disk) && !x.ActiveConfig.hasVoter(id, disk) {
+		return false
+	}
+	return m.CurrentEpoch > x.CurrentEpoch || m.CurrentEpoch == x.CurrentEpoch && last > x.lastZxid()
+}
+
 // finishDiscovery makes the leader's history the initial history of the new epoch, as soon as a
-// quorum has acknowledged the epoch. No server in that quorum has a more recent history. This is
+// quorum has acknowledged the epoch. No server in that quorum is ahead of the leader. This is
 // the second half of the Zab.tla action LeaderProcessACKEPOCH.
 func (x *stepChecker) finishDiscovery() {
 	leader := &x.Leader

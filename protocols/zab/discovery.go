@@ -10,7 +10,7 @@ import (
 // quorum to it: a node that sent ACKEPOCH no longer takes part in lower epochs, so they can
 // commit nothing behind the new leader's back. It must also make sure that the leader's
 // history is at least as good as that of every node in the quorum, because it becomes the
-// epoch's initial history.
+// epoch's initial history. Node.isAheadOfLeader describes the one exception.
 
 // sendFollowerInfo begins an attempt to join the elected leader by sending it FOLLOWERINFO. The
 // message carries an attempt number that includes the node's restart count. Nothing is sent until
@@ -198,8 +198,7 @@ func (m AckEpoch) handleAtLeader(n *Node, position int, out *protocols.Effects) 
 		n.synchronize(position, out) // The learner joins late.
 		return
 	}
-	if m.CurrentEpoch > n.CurrentEpoch ||
-		m.CurrentEpoch == n.CurrentEpoch && max(m.LastZxid, m.LastZxidBeforeDamage) > n.History.Last() {
+	if n.isAheadOfLeader(position, m) {
 		// The epoch must form without this learner. ZooKeeper closes its connection, and it
 		// reconnects as fast as the network allows until the epoch has formed; here it waits.
 		l.Stage = AheadOfLeader
@@ -208,6 +207,22 @@ func (m AckEpoch) handleAtLeader(n *Node, position int, out *protocols.Effects) 
 	}
 	l.AckedEpoch = l.AckedEpoch || m.CountsForQuorum
 	n.finishDiscoveryIfQuorum(out)
+}
+
+// isAheadOfLeader reports whether n.Nodes[position], the sender of m, may have helped to commit a
+// transaction that this leader lacks. In general, that is so if its history is more recent.
+//
+// The exception is a node that votes only in the pending configuration, and whose log ends before
+// that configuration. The quorum of the active configuration vouches for everything that was
+// committed until the change took effect, and whoever has acknowledged a later commit has the change
+// in its log. Such a node may still have a later currentEpoch, from an epoch that was never
+// established. It cannot lead, so a quorum that needs it could otherwise never form.
+func (n *Node) isAheadOfLeader(position int, m AckEpoch) bool {
+	last := max(m.LastZxid, m.LastZxidBeforeDamage)
+	if last < n.PendingConfig.Configuration.Version && n.isVoter(position) && !n.ActiveConfig.isVoter(n.Disks, position) {
+		return false
+	}
+	return m.CurrentEpoch > n.CurrentEpoch || m.CurrentEpoch == n.CurrentEpoch && last > n.History.Last()
 }
 
 // finishDiscoveryIfQuorum starts the synchronization phase once a quorum has acknowledged the

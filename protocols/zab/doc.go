@@ -89,6 +89,8 @@
 //   - A node that believes it has no vote backs the best vote that it hears of: others
 //     may have a configuration in their logs in which it votes. A node that knows only
 //     the older configuration accepts a leader from either.
+//   - A node that votes only in the leader's pending configuration, and has not logged it, counts
+//     in discovery even if its currentEpoch is later than the leader's (discovery.go).
 //   - Reads are linearizable (parameter reads=sync): the leader confirms by a round of
 //     pings that it still leads, and the node that answers has applied everything that
 //     was committed when the read arrived (read.go). ZooKeeper's sync asks no quorum, so a
