@@ -12,12 +12,17 @@ import (
 // commands on znodes, with one znode per key. For each command it first reads the znodes. It then
 // writes any changes in one multi, ZooKeeper's atomic transaction, which fails if the znodes have
 // changed since the read.
+//
+// A user waits for one command at a time, so a new command shows that the user has abandoned the
+// previous one. The client does no more work for an abandoned command, and has at most one command
+// in flight for each user. Otherwise users that time out could add requests faster than the server
+// commits them, and every later command would time out too.
 type Client struct {
 	// Session is the client's session with the service.
 	Session Session
 	// SkipSync is true if the client reads without a preceding sync, and so may read stale data.
 	SkipSync bool
-	// Pending holds the commands that have no reply yet, in order.
+	// Pending holds the commands that have no reply yet, in order. A user has at most one.
 	Pending []PendingCommand
 }
 
@@ -33,8 +38,11 @@ type PendingCommand struct {
 	// Xid identifies the ZooKeeper request that is in flight for the command. It is 0 if the
 	// command waits for a connection.
 	Xid int32
-	// Writing is true if the request in flight is the write, and false if it is the read.
+	// Writing is true if the request in flight is the command's write.
 	Writing bool
+	// AwaitsAbandoned is true if the request in flight belongs to an earlier command, which the user
+	// has abandoned. This command starts when that request ends.
+	AwaitsAbandoned bool
 	// Result is the command's result if the write succeeds.
 	Result protocols.Result
 }
@@ -52,7 +60,7 @@ func (c *Client) Step(now time.Duration, event protocols.Event, out *protocols.E
 		}
 	}
 	if e, ok := event.(protocols.Requested); ok {
-		c.Pending = append(c.Pending, PendingCommand{Client: e.Client, Request: e.Request, Command: e.Command})
+		c.accept(e)
 	}
 	for i := range c.Pending {
 		if e := &c.Pending[i]; e.Xid == 0 {
@@ -64,6 +72,21 @@ func (c *Client) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
+// accept makes a user's command pending, in place of any earlier command of that user. It ignores a
+// retry of the pending command, and a request that the pending command has overtaken.
+func (c *Client) accept(request protocols.Requested) {
+	command := PendingCommand{Client: request.Client, Request: request.Request, Command: request.Command}
+	if at := slices.IndexFunc(c.Pending, func(e PendingCommand) bool { return e.Client == request.Client }); at >= 0 {
+		previous := c.Pending[at]
+		if request.Request <= previous.Request {
+			return
+		}
+		command.Xid, command.AwaitsAbandoned = previous.Xid, previous.Xid != 0
+		c.Pending = slices.Delete(c.Pending, at, at+1)
+	}
+	c.Pending = append(c.Pending, command)
+}
+
 // onResponse continues the key-value command to which a ZooKeeper server's response belongs. A
 // command first reads its znodes, and then writes any changes. It starts over if another client has
 // changed the znodes in between. When it is complete, the user gets the reply.
@@ -73,6 +96,10 @@ func (c *Client) onResponse(now time.Duration, response *Response, out *protocol
 		return
 	}
 	e := &c.Pending[at]
+	if e.AwaitsAbandoned {
+		e.Xid, e.AwaitsAbandoned = 0, false
+		return
+	}
 	if e.Writing {
 		if e.Writing = false; slices.ContainsFunc(response.Result.Parts, func(part tree.Result) bool { return IsConflict(part.Code) }) {
 			e.Xid = 0
@@ -106,7 +133,7 @@ func (c *Client) onConnectionLoss(l *ConnectionLoss) {
 		case c.Pending[at].Writing:
 			c.Pending = slices.Delete(c.Pending, at, at+1)
 		default:
-			c.Pending[at].Xid = 0
+			c.Pending[at].Xid, c.Pending[at].AwaitsAbandoned = 0, false
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
@@ -30,6 +31,36 @@ func TestClientRetriesOnlyConflicts(t *testing.T) {
 		}
 		if !c.again && (len(out) != 1 || out[0].(protocols.Reply).Refusal != protocols.Unsupported) {
 			t.Errorf("after %+v the client is told %+v", c.part, out)
+		}
+	}
+}
+
+// TestClientDropsAbandonedCommands checks that a user who times out and retries adds no requests to
+// those in flight, and that only the user's latest command is executed after them.
+func TestClientDropsAbandonedCommands(t *testing.T) {
+	for _, losesConnection := range []bool{false, true} {
+		client := Client{SkipSync: true, Session: Session{Servers: []protocols.NodeID{1}, Server: 1, Connected: true}}
+		var out protocols.Effects
+		receive := func(m protocols.Message) { client.Step(0, protocols.Received{From: 1, Message: m}, &out) }
+		respond := func(data string) {
+			receive(Response{Xid: client.Session.LastXid, Result: tree.Result{Parts: []tree.Result{{Data: data}}}})
+		}
+		for _, request := range []uint64{1, 1, 2, 4, 3} {
+			client.Step(0, protocols.Requested{Client: 7, Request: request, Command: kv.Command{Op: kv.Get, Key: "k"}}, &out)
+		}
+		if count := len(client.Session.Pending); count != 1 {
+			t.Fatalf("%d requests are in flight, want 1", count)
+		}
+		if losesConnection {
+			receive(CloseConnection{})
+			receive(ConnectResponse{Secret: client.Session.secret(), Session: 5})
+		} else {
+			respond("stale")
+		}
+		respond("fresh")
+		want := protocols.Reply{Client: 7, Request: 4, Result: kv.Result{Found: true, Value: "fresh"}}
+		if last := out[len(out)-1]; !reflect.DeepEqual(last, want) || len(client.Pending) > 0 {
+			t.Errorf("connection lost: %v: the last effect is %+v, want %+v; pending: %+v", losesConnection, last, want, client.Pending)
 		}
 	}
 }
