@@ -316,3 +316,13 @@ func TestJoinSnapshotRefusesInvalidParts(t *testing.T) {
 		}
 	}
 }
+
+// TestSmallSnapshotPartsCarryData checks that a part size below that of the header does not multiply
+// the number of parts, and with it the round trips of a transfer.
+func TestSmallSnapshotPartsCarryData(t *testing.T) {
+	tree := New()
+	tree.Put("/large", string(make([]byte, 2000)))
+	if count := len(tree.SplitSnapshot(tree.Snapshot(), 128)); count > 50 {
+		t.Errorf("2000 bytes take %d parts of 128 bytes, want at most 50", count)
+	}
+}

@@ -73,18 +73,23 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 // and znodes in it.
 const partHeaderBytes = 80 + maxBackupNameBytes + 20
 
+// minPayloadBytes is the least room for sessions or znodes in one chunk of a snapshot. Without it, a
+// chunk size that the header uses up would give each byte of the tree a chunk of its own.
+const minPayloadBytes = 100
+
 // SplitSnapshot splits a snapshot of the tree into chunks of about the given size in bytes, so that
 // a large tree can be sent in several messages.
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	full := snapshot.(Snapshot)
 	head := SnapshotPart{Zxid: full.Zxid, Time: full.Time, NodeCount: full.Nodes.Count, OwnedCount: full.Owned.Count, LoadStatus: full.LoadStatus}
+	payload := max(size-partHeaderBytes, minPayloadBytes)
 	var parts []protocols.Record
 	part := head
-	for _, part.Nodes = range full.Nodes.Split(size - partHeaderBytes) {
+	for _, part.Nodes = range full.Nodes.Split(payload) {
 		parts = append(parts, part)
 	}
 	part = head
-	for _, part.Owned = range full.Owned.Split(size - partHeaderBytes) {
+	for _, part.Owned = range full.Owned.Split(payload) {
 		parts = append(parts, part)
 	}
 	part, room := head, 0
@@ -93,7 +98,7 @@ func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Re
 		if room -= session.size(); room < 0 {
 			part.Sessions = map[int64]Session{}
 			parts = append(parts, part)
-			room = size - partHeaderBytes - session.size()
+			room = payload - session.size()
 		}
 		part.Sessions[id] = session
 	}
