@@ -18,7 +18,7 @@ import (
 // extendWorkload adds random client operations to a run whose scenario lists only fixed ones,
 // because faults rarely expose a bug while no request is in flight. Each client keeps issuing
 // operations similar to its listed ones until the faults end. For half of the seeds, clients that
-// write also delete keys.
+// write during the faults also delete keys.
 func (s *swarm) extendWorkload() {
 	run := s.run
 	if run.Program != nil {
@@ -32,6 +32,11 @@ func (s *swarm) extendWorkload() {
 	}
 	run.Random = slices.Clone(run.Random)
 	for i := range run.Random {
+		// Operations after the faults test the recovery. A deletion cannot replace a write there,
+		// because it is never large, and may write nothing if the key is absent.
+		if run.Swarm.Until > 0 && run.Random[i].From >= run.Swarm.Until {
+			continue
+		}
 		mix := run.Random[i].Mix
 		at := slices.IndexFunc(mix, func(settings spec.Weight) bool { return settings.Kind == spec.Write })
 		if at >= 0 && !slices.ContainsFunc(mix, func(settings spec.Weight) bool { return settings.Kind == spec.Delete }) {
