@@ -97,9 +97,7 @@ func (d *draft) drawSchedule() {
 	d.fsyncMax = max(latency/2-d.delayMax, 50*time.Microsecond)
 
 	d.faultsEnd = d.timeout * pick[time.Duration](d, 8, 12, 16, 24, 32)
-	// An application works off the requests that its clients have abandoned, and after a long run of
-	// faults that takes longer than any limit on recovery.
-	if d.oneIn(longRuns) && d.applications[clientApplication] == nil {
+	if d.oneIn(longRuns) {
 		d.faultsEnd, d.isLong = d.faultsEnd*longFactor, true
 	}
 	switch {

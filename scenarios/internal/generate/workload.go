@@ -13,10 +13,6 @@ import (
 // has applications.
 const clientApplication = "web"
 
-// requestsPerOperation is the number of requests that such an application sends to the service for
-// a write without conflicts: a sync, a read and a conditional write.
-const requestsPerOperation = 3
-
 // These constants set the sizes of values and of the initial state.
 const (
 	// largeValueBytes is the size of a value that a link with a gray failure loses.
@@ -115,11 +111,6 @@ func (d *draft) writeOperations(loaders, probes []string) {
 	}
 	// The interval gives the cluster from 2 to 24 operations in each timeout, if its latency allows.
 	interval := max(d.timeout*time.Duration(max(1, len(loaders)))/pick[time.Duration](d, 2, 4, 8, 8, 16, 24), d.commitLatency())
-	if d.applications != nil && d.hasGrayFailures {
-		// The clients share the application's session, whose server may commit one request at a time.
-		// More load would leave a backlog that outlasts the short time that such a run has to recover.
-		interval = max(interval, time.Duration(len(loaders))*requestsPerOperation*d.commitLatency())
-	}
 	write(loaders, 0, d.faultsEnd-d.timeout, interval, keys, mix)
 	d.allowForBacklog(len(loaders) * int(d.faultsEnd/interval))
 	for range pick(d, 0, 0, 1, 3) { // In a burst all clients have a request in flight, which fills batches and pipelines.
