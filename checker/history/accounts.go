@@ -111,7 +111,7 @@ func (s *accounts) followsOrder(ops History, operations []porcupine.Operation, o
 	for i, id := range order {
 		ranks[id] = i - len(order) // Operations that are not listed have the highest rank, 0.
 	}
-	var rest []rankedOperation
+	rest := make([]rankedOperation, 0, len(ops))
 	for i := range ops {
 		if op, rank := &ops[i], ranks[ops[i].ID]; op.Outcome == OK || rank != 0 {
 			rest = append(rest, rankedOperation{op, operations[i].Input.(accountsInput), rank})
@@ -264,7 +264,7 @@ func (s *accounts) input(op *Operation) any {
 
 // spansKeys reports whether ops involves more than one key.
 func spansKeys(ops History) bool {
-	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Transfer || op.Key != ops[0].Key })
+	return ops.contains(func(op *Operation) bool { return op.Kind == Transfer || op.Key != ops[0].Key })
 }
 
 // mayChangeState reports whether the operation changed the stored data, or may have done so because

@@ -179,10 +179,21 @@ func toPorcupineHistory(ops History) (specification, History, []porcupine.Operat
 // sortByInvocation sorts ops in place by invocation time and returns them. Ties are broken by
 // return time and ID, so that the result does not depend on the order of recording.
 func sortByInvocation(ops History) History {
-	slices.SortFunc(ops, func(a, b Operation) int {
-		return cmp.Or(cmp.Compare(a.Invoke, b.Invoke), cmp.Compare(a.Return, b.Return), cmp.Compare(a.ID, b.ID))
-	})
+	for i := 1; i < len(ops); i++ { // Most histories are sorted, and SortFunc copies what it compares.
+		if compareInvocations(&ops[i-1], &ops[i]) > 0 {
+			slices.SortFunc(ops, func(a, b Operation) int { return compareInvocations(&a, &b) })
+			break
+		}
+	}
 	return ops
+}
+
+// compareInvocations orders operations by invocation time, then by return time, and then by ID.
+func compareInvocations(a, b *Operation) int {
+	if a.Invoke != b.Invoke {
+		return cmp.Compare(a.Invoke, b.Invoke)
+	}
+	return compareReturns(a, b)
 }
 
 // LinearizationPoints returns, by operation ID, a time within each operation's interval at which it

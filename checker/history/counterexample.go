@@ -40,7 +40,7 @@ func findCounterexample(ops History, b *budget) (Operation, History) {
 	// Restore the outcomes that prefixUntil made indeterminate. That only adds constraints, so the
 	// result is still a violation.
 	in := part.idSet()
-	restored := slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return !in[op.ID] })
+	restored := ops.filter(func(op *Operation) bool { return in[op.ID] })
 	if isQueueOrLock(part) {
 		restored = keepDequeuesUnknown(restored, part)
 	}
@@ -50,7 +50,7 @@ func findCounterexample(ops History, b *budget) (Operation, History) {
 // sortedByReturn returns the successful operations, sorted by return time. Only their responses can
 // reveal a violation.
 func sortedByReturn(ops History) History {
-	known := slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome != OK })
+	known := ops.filter(func(op *Operation) bool { return op.Outcome == OK })
 	slices.SortFunc(known, func(a, b Operation) int { return compareReturns(&a, &b) })
 	return known
 }
@@ -64,15 +64,11 @@ func compareReturns(a, b *Operation) int {
 // still in flight at that moment get an unknown outcome. Operations that were invoked later, and
 // failed ones, are omitted.
 func prefixUntil(ops History, last Operation) History {
-	var part History
-	for _, op := range ops {
-		if op.Invoke > last.Return || op.Outcome == Fail {
-			continue
-		}
-		if op.Outcome == OK && compareReturns(&op, &last) > 0 {
+	part := ops.filter(func(op *Operation) bool { return op.Invoke <= last.Return && op.Outcome != Fail })
+	for i := range part {
+		if op := &part[i]; op.Outcome == OK && compareReturns(op, &last) > 0 {
 			op.Outcome, op.Out, op.Swapped = Info, Value{}, false
 		}
-		part = append(part, op)
 	}
 	return part
 }
@@ -175,7 +171,7 @@ func withoutGroups(ops History, groups [][]int, offenderID int) History {
 			removed[id] = id != offenderID
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return removed[op.ID] })
+	return ops.filter(func(op *Operation) bool { return !removed[op.ID] })
 }
 
 // isSoundReduction reports whether a counterexample may be shrunk from the history ops to the given

@@ -68,6 +68,7 @@ func withoutEasyKeys(h History, b *budget) History {
 	var rest History
 	for _, key := range slices.Sorted(maps.Keys(byKey)) {
 		if ops := byKey[key]; b.exhausted() || !isEasilyLinearized(ops, b.limit) {
+			rest = slices.Grow(rest, len(ops))
 			for _, op := range ops {
 				rest = append(rest, *op)
 			}

@@ -223,21 +223,44 @@ func (h History) idSet() map[int]bool {
 	return ids
 }
 
+// filter returns a copy of the operations for which keep is true. It calls keep twice for each, in
+// order to allocate no more than is needed, because operations are large.
+func (h History) filter(keep func(*Operation) bool) History {
+	count := 0
+	for i := range h {
+		if keep(&h[i]) {
+			count++
+		}
+	}
+	kept := slices.Grow(History(nil), count)
+	for i := range h {
+		if keep(&h[i]) {
+			kept = append(kept, h[i])
+		}
+	}
+	return kept
+}
+
+// contains reports whether any operation matches. Unlike slices.ContainsFunc, it copies none.
+func (h History) contains(matches func(*Operation) bool) bool {
+	for i := range h {
+		if matches(&h[i]) {
+			return true
+		}
+	}
+	return false
+}
+
 // SplitTransactions returns the history's non-transactional operations and its transactions,
 // because the two are checked against different consistency models. Operations of kind Request,
 // which are arbitrary requests to an external program, are in neither result. If h has only
 // non-transactional operations, the first result is h itself and not a copy.
 func (h History) SplitTransactions() (single, transactions History) {
-	isTxnOrRequest := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
-	if !slices.ContainsFunc(h, isTxnOrRequest) {
+	isTxnOrRequest := func(op *Operation) bool { return op.Kind == Txn || op.Kind == Request }
+	if !h.contains(isTxnOrRequest) {
 		return h, nil
 	}
-	for i := range h {
-		if h[i].Kind == Txn {
-			transactions = append(transactions, h[i])
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(h), isTxnOrRequest), transactions
+	return h.filter(func(op *Operation) bool { return !isTxnOrRequest(op) }), h.filter(func(op *Operation) bool { return op.Kind == Txn })
 }
 
 // Validate returns an error for the first operation that has a duplicate ID or that
@@ -307,7 +330,7 @@ func (o *Operation) Validate() error {
 		return fmt.Errorf("a %s with outcome %s has taken effect", o.Kind, o.Outcome)
 	}
 	for _, text := range [...]string{o.Client, o.Node, o.Side, o.Key, o.To, o.ReadKey, o.Expected.Text, o.In.Text, o.Out.Text, o.Error} {
-		if !utf8.ValidString(text) {
+		if text != "" && !utf8.ValidString(text) {
 			return fmt.Errorf("%q is not UTF-8", text)
 		}
 	}

@@ -94,30 +94,47 @@ func (t *isolationChecker) reads() iter.Seq[txnRead] {
 	}
 }
 
+// readsWithNewElements is like reads, and also yields each read's result without the prefix that it
+// shares with the previous read of the key. Reads of a growing list repeat nearly all its elements,
+// so looking up each of them would take most of the time of the check.
+func (t *isolationChecker) readsWithNewElements() iter.Seq2[txnRead, []string] {
+	return func(yield func(txnRead, []string) bool) {
+		previous := map[string][]string{}
+		for r := range t.reads() {
+			if !yield(r, withoutSharedPrefix(r.Out, previous[r.Key])) {
+				return
+			}
+			previous[r.Key] = r.Out
+		}
+	}
+}
+
+// withoutSharedPrefix returns list from the first element on in which it differs from other.
+func withoutSharedPrefix(list, other []string) []string {
+	i := 0
+	for i < min(len(list), len(other)) && list[i] == other[i] {
+		i++
+	}
+	return list[i:]
+}
+
 // findImpossibleRead returns the first read of a list that violates every isolation level, or nil.
 // Such a read returns an element that nobody appended, returns an element twice, or misses its own
 // transaction's write.
 func (t *isolationChecker) findImpossibleRead() *finding {
-	longestValid := map[string][]string{} // by key, the longest result that has been validated
-	for r := range t.reads() {
-		known := longestValid[r.Key]
-		if shared := min(len(known), len(r.Out)); !slices.Equal(known[:shared], r.Out[:shared]) {
-			known = nil
-		}
-		if len(r.Out) > len(known) {
-			seen := make(map[string]bool, len(r.Out))
-			for _, text := range r.Out {
-				if _, written := t.writer[element{r.Key, text}]; !written {
-					return t.newFinding(garbageRead, i18n.New("history.isolation.unwritten", "Read", t.describeRead(r), "Value", Some(text).describe()), r.txn)
-				}
-				if seen[text] {
-					return t.newFinding(duplicateElements, i18n.New("history.isolation.duplicate", "Read", t.describeRead(r), "Value", Some(text).describe()), r.txn)
-				}
-				seen[text] = true
+	// lastIndex holds the index at which each element was last read. That is also its index in the
+	// prefix that a read shares with the previous one, if it is in that prefix.
+	lastIndex := map[element]int{}
+	for r, added := range t.readsWithNewElements() {
+		for i := len(r.Out) - len(added); i < len(r.Out); i++ {
+			e := element{r.Key, r.Out[i]}
+			if _, written := t.writer[e]; !written {
+				return t.newFinding(garbageRead, i18n.New("history.isolation.unwritten", "Read", t.describeRead(r), "Value", Some(e.text).describe()), r.txn)
 			}
-			if len(r.Out) > len(longestValid[r.Key]) {
-				longestValid[r.Key] = r.Out
+			if earlier := lastIndex[e]; earlier < i && r.Out[earlier] == e.text {
+				return t.newFinding(duplicateElements, i18n.New("history.isolation.duplicate", "Read", t.describeRead(r), "Value", Some(e.text).describe()), r.txn)
 			}
+			lastIndex[e] = i
 		}
 		own, wrote := lastWrite(t.txns[r.txn].MicroOps[:r.index], r.Key)
 		if last, some := r.lastElement(); wrote && (!some || last.text != own) {
@@ -130,8 +147,8 @@ func (t *isolationChecker) findImpossibleRead() *finding {
 // findDirtyRead returns the first read of an aborted write (G1a), of an intermediate write (G1b) or
 // of its own transaction's later write. It returns nil if there is none.
 func (t *isolationChecker) findDirtyRead() *finding {
-	for r := range t.reads() {
-		for _, text := range r.Out {
+	for r, added := range t.readsWithNewElements() {
+		for _, text := range added {
 			if by := t.writer[element{r.Key, text}]; t.txns[by].Outcome == Fail {
 				return t.newFinding(g1a, i18n.New("history.isolation.aborted", "Read", t.describeRead(r),
 					"Writer", t.describeTxn(by), "Value", Some(text).describe()), r.txn, by)
@@ -174,10 +191,10 @@ func (t *isolationChecker) longestReads(committed []bool) (map[string]txnRead, *
 	}
 	for r := range t.reads() {
 		vanishes := func(text string) bool { return !committed[t.writer[element{r.Key, text}]] }
-		if slices.ContainsFunc(r.Out, vanishes) {
+		known := longest[r.Key]
+		if slices.ContainsFunc(withoutSharedPrefix(r.Out, known.Out), vanishes) {
 			r.Out = slices.DeleteFunc(slices.Clone(r.Out), vanishes)
 		}
-		known := longest[r.Key]
 		if shared := min(len(known.Out), len(r.Out)); !slices.Equal(known.Out[:shared], r.Out[:shared]) {
 			return nil, t.newFinding(incompatibleOrder,
 				i18n.New("history.isolation.reads-differ", "First", t.describeRead(known), "Second", t.describeRead(r)), known.txn, r.txn)
@@ -225,8 +242,8 @@ func (t *isolationChecker) committedTxns(includeObserved bool) []bool {
 		committed[i] = t.txns[i].Outcome == OK
 	}
 	if includeObserved {
-		for r := range t.reads() {
-			for _, text := range r.Out {
+		for r, added := range t.readsWithNewElements() {
+			for _, text := range added {
 				committed[t.writer[element{r.Key, text}]] = true
 			}
 		}

@@ -66,12 +66,12 @@ func (o *Operation) isFailedComparison() bool {
 // CAS whose comparison failed, which any different value explains, and an append, which builds on
 // the previous value.
 func dependsOnUnobservedWrites(ops History) bool {
-	return hasAppend(ops) || slices.ContainsFunc(ops, func(op Operation) bool { return op.isFailedComparison() })
+	return hasAppend(ops) || ops.contains(func(op *Operation) bool { return op.isFailedComparison() })
 }
 
 // hasAppend reports whether any of the operations is an Append.
 func hasAppend(ops History) bool {
-	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Append })
+	return ops.contains(func(op *Operation) bool { return op.Kind == Append })
 }
 
 // prepare speeds up the search for a linearization of the operations on one object. It returns a
@@ -96,8 +96,8 @@ func prepare(ops History) History {
 // dropIneffective returns a copy of ops without failed operations, and without reads whose outcome
 // is unknown. Those change nothing and have no response to explain.
 func dropIneffective(ops History) History {
-	return slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool {
-		return op.Outcome == Fail || op.Kind == Read && op.Outcome == Info
+	return ops.filter(func(op *Operation) bool {
+		return op.Outcome != Fail && (op.Kind != Read || op.Outcome != Info)
 	})
 }
 
@@ -112,7 +112,7 @@ func dropIneffective(ops History) History {
 // therefore still follows the same write. Conversely, writes with an unknown outcome can be added
 // back at the end of any linearization.
 func dropUnobservedWrites(ops History) History {
-	unsure := slices.ContainsFunc(ops, func(op Operation) bool { return op.Outcome == Info })
+	unsure := ops.contains(func(op *Operation) bool { return op.Outcome == Info })
 	if !unsure || dependsOnUnobservedWrites(ops) {
 		return ops
 	}

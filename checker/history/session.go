@@ -129,7 +129,7 @@ type constraint struct {
 // target returns the index of the newer value in this constraint, which says that one value of a
 // key is older than another. The method lets the constraint serve as a graph edge from the older
 // value to the newer.
-func (c constraint) target() int { return c.to }
+func (c *constraint) target() int { return c.to }
 
 // sessionChecker checks one session guarantee. It visits the operations in the order of their
 // invocations, collects constraints on the order of values, and then looks for a cycle.
@@ -150,9 +150,15 @@ type sessionChecker struct {
 	writeConstraints constraintSet
 }
 
-// constraintSet holds relations of the form "value A of a key is older than value B". Its map key
-// is the pair of indices of A and B, so each relation is stored once.
-type constraintSet map[[2]int]constraint
+// constraintSet holds relations of the form "value A of a key is older than value B". It maps the
+// index of B to the relations, sorted by the index of A. Each relation is stored once.
+type constraintSet map[int][]*constraint
+
+// searchConstraint returns the position of the constraint from the value `older` in a list of a
+// constraintSet, or where it would be inserted, and reports whether it is there.
+func searchConstraint(list []*constraint, older int) (at int, found bool) {
+	return slices.BinarySearchFunc(list, older, func(c *constraint, older int) int { return cmp.Compare(c.from, older) })
+}
 
 // sessionState records which values one client session has seen and written so far. It leaves out
 // older ones where newer ones imply them.
@@ -202,9 +208,10 @@ func (s *sessionChecker) onInvoke(i int) {
 	observed := s.observedIDs(i)
 	now := inFlightOp{index: i}
 	if len(observed) == 1 {
+		now.older = make([]int, 0, len(state.seenValues[op.Key]))
 		for _, old := range state.seenValues[op.Key] {
 			now.older = append(now.older, old.value)
-			s.addConstraint(state.readConstraints, old.value, observed[0], old.fromGuarantee, append(slices.Clone(old.evidence), i))
+			s.addConstraint(state.readConstraints, old.value, observed[0], old.fromGuarantee, old.evidence, i)
 		}
 	}
 	if v, writes := op.writtenValue(); writes {
@@ -231,7 +238,7 @@ func (s *sessionChecker) onWrite(state *sessionState, i, written int, observed [
 	case WritesFollowReads:
 		for _, key := range slices.Sorted(maps.Keys(state.seenValues)) {
 			for _, old := range state.seenValues[key] {
-				s.addImplication(seenValue{value: old.value, fromGuarantee: true, evidence: append(slices.Clone(old.evidence), i)}, i, written)
+				s.addImplication(seenValue{value: old.value, fromGuarantee: true, evidence: slices.Concat(old.evidence, []int{i})}, i, written)
 			}
 		}
 		for _, value := range observed { // A CAS has seen the value that it replaces.
@@ -284,10 +291,10 @@ func (s *sessionChecker) onReturn(state *sessionState, returned inFlightOp) {
 		})
 	}
 	for _, id := range observed {
-		addSeenValue(state, op.Key, seenValue{value: id, fromGuarantee: s.guarantee == MonotonicReads, evidence: []int{i}})
+		addSeenValue(state, op.Key, seenValue{value: id, fromGuarantee: s.guarantee == MonotonicReads}, i)
 		for _, with := range s.impliedBy[id] {
 			key := s.values[with.value].key
-			addSeenValue(state, key, seenValue{value: with.value, fromGuarantee: true, evidence: append(slices.Clone(with.evidence), i)})
+			addSeenValue(state, key, seenValue{value: with.value, fromGuarantee: true, evidence: with.evidence}, i)
 		}
 	}
 }
@@ -295,14 +302,18 @@ func (s *sessionChecker) onReturn(state *sessionState, returned inFlightOp) {
 // addSeenValue records that a client's session has seen a value of a key. Each value is recorded
 // once. A value can count as seen because of the session guarantee being checked (fromGuarantee),
 // or only because monotonic reads are assumed. A record of the first kind replaces one of the
-// second.
-func addSeenValue(state *sessionState, key string, new seenValue) {
-	at := slices.IndexFunc(state.seenValues[key], func(old seenValue) bool { return old.value == new.value })
-	switch {
-	case at < 0:
-		state.seenValues[key] = append(state.seenValues[key], new)
-	case new.fromGuarantee && !state.seenValues[key][at].fromGuarantee:
-		state.seenValues[key][at] = new
+// second. The operation with the index `read` is added to the evidence.
+func addSeenValue(state *sessionState, key string, new seenValue, read int) {
+	seen := state.seenValues[key]
+	at := slices.IndexFunc(seen, func(old seenValue) bool { return old.value == new.value })
+	if at >= 0 && (seen[at].fromGuarantee || !new.fromGuarantee) {
+		return
+	}
+	new.evidence = slices.Concat(new.evidence, []int{read})
+	if at >= 0 {
+		seen[at] = new
+	} else {
+		state.seenValues[key] = append(seen, new)
 	}
 }
 
@@ -318,30 +329,36 @@ func (s *sessionChecker) observedIDs(i int) []int {
 
 // addConstraint adds to the given set the constraint that s.values[older] was written before
 // s.values[newer]. fromGuarantee is true if the constraint follows from the session guarantee being
-// checked, such as read-your-writes. evidence lists the operations that imply it. Nothing is added
-// if either value was written more than once. If the set already has the constraint, the version
-// that gives the better explanation is kept.
-func (s *sessionChecker) addConstraint(set constraintSet, older, newer int, fromGuarantee bool, evidence []int) {
+// checked, such as read-your-writes. evidence and then moreEvidence list the operations that imply
+// it. Nothing is added if either value was written more than once. If the set already has the
+// constraint, the version that gives the better explanation is kept.
+func (s *sessionChecker) addConstraint(set constraintSet, older, newer int, fromGuarantee bool, evidence []int, moreEvidence ...int) {
 	if fromGuarantee {
 		s.exercised++
 	}
 	if older == newer || s.writer[newer] == multipleWriters || s.writer[older] == multipleWriters {
 		return
 	}
-	pair := [2]int{older, newer}
-	old, stated := set[pair]
-	if !stated || old.isWeakerThan(fromGuarantee, evidence) {
-		set[pair] = constraint{from: older, to: newer, fromGuarantee: fromGuarantee, evidence: evidence}
+	list := set[newer]
+	at, stated := searchConstraint(list, older)
+	if stated && !list[at].isWeakerThan(fromGuarantee, len(evidence)+len(moreEvidence)) {
+		return
+	}
+	c := &constraint{from: older, to: newer, fromGuarantee: fromGuarantee, evidence: slices.Concat(evidence, moreEvidence)}
+	if stated {
+		list[at] = c
+	} else {
+		set[newer] = slices.Insert(list, at, c)
 	}
 }
 
 // isWeakerThan compares two proofs that one value is older than another, in order to keep the one
 // that explains a violation better. The first proof is c. The arguments describe the second:
-// whether it follows from the session guarantee being checked, and which operations it rests on.
+// whether it follows from the session guarantee being checked, and how many operations it rests on.
 // The result is true if the second proof is better. A proof that follows from the guarantee is
 // better than one that does not; in a tie, the one with fewer operations is better.
-func (c constraint) isWeakerThan(fromGuarantee bool, evidence []int) bool {
-	return fromGuarantee && !c.fromGuarantee || fromGuarantee == c.fromGuarantee && len(evidence) < len(c.evidence)
+func (c *constraint) isWeakerThan(fromGuarantee bool, operations int) bool {
+	return fromGuarantee && !c.fromGuarantee || fromGuarantee == c.fromGuarantee && operations < len(c.evidence)
 }
 
 // maxCycleCandidates bounds the time spent on finding a short counterexample in a history with very
@@ -352,17 +369,12 @@ const maxCycleCandidates = 1000
 // findCycle looks for a violation of the session guarantee: a cycle of "is older than" relations
 // between values, at least one of which follows from the guarantee. It prefers a cycle that rests
 // on few operations, and returns nil if there is none.
-func (s *sessionChecker) findCycle() []constraint {
-	best := s.findCycleIn(s.writeConstraints)
+func (s *sessionChecker) findCycle() []*constraint {
+	shared := s.sharedConstraints()
+	newer := make([][]*constraint, len(s.values)) // The lists are reused for all sessions.
+	best := findCycleIn(listByOlder(newer, shared, nil))
 	for _, session := range slices.Sorted(maps.Keys(s.states)) {
-		own, all := s.states[session].readConstraints, maps.Clone(s.writeConstraints)
-		for _, pair := range own.sortedPairs() {
-			st := own[pair]
-			if old, stated := all[pair]; !stated || old.isWeakerThan(st.fromGuarantee, st.evidence) {
-				all[pair] = st
-			}
-		}
-		found := s.findCycleIn(all)
+		found := findCycleIn(listByOlder(newer, shared, s.states[session].readConstraints))
 		if found != nil && (best == nil || evidenceCount(found) < evidenceCount(best)) {
 			best = found
 		}
@@ -370,46 +382,58 @@ func (s *sessionChecker) findCycle() []constraint {
 	return best
 }
 
-// sortedPairs returns the map's keys, each a pair of an older and a newer value, in lexicographic
-// order.
-func (s constraintSet) sortedPairs() [][2]int {
-	return slices.SortedFunc(maps.Keys(s), func(a, b [2]int) int {
-		return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1]))
-	})
+// sharedConstraints returns the constraints that apply to all sessions: those from writes, and that
+// each key's initial value is its oldest. They are arranged as in a constraintSet.
+func (s *sessionChecker) sharedConstraints() [][]*constraint {
+	shared, initialOf := make([][]*constraint, len(s.values)), map[string]int{}
+	for id, v := range s.values { // The initial values come first, and no write constraint has one.
+		if s.writer[id] == initialWriter {
+			initialOf[v.key] = id
+		} else if initial, ok := initialOf[v.key]; ok {
+			shared[id] = []*constraint{{from: initial, to: id}}
+		}
+		shared[id] = append(shared[id], s.writeConstraints[id]...)
+	}
+	return shared
 }
 
-// findCycleIn returns a short cycle among the given constraints, or nil if there is none. Each
-// constraint says that one value of a key is older than another, so a cycle is a contradiction. At
-// least one constraint in the cycle must follow from the session guarantee that is being checked.
-// Each key's initial value is taken to be its oldest.
-func (s *sessionChecker) findCycleIn(all constraintSet) []constraint {
-	newer := make([][]constraint, len(s.values)) // the outgoing edges of each value
-	pairs := all.sortedPairs()
-	for _, pair := range pairs {
-		newer[pair[0]] = append(newer[pair[0]], all[pair])
+// listByOlder merges the shared constraints with a session's own. It overwrites newer[v] with those
+// in which the value v is the older one, sorted by the newer value, and returns newer.
+func listByOlder(newer, shared [][]*constraint, own constraintSet) [][]*constraint {
+	for id := range newer {
+		newer[id] = newer[id][:0]
 	}
-	for id, k := range s.values {
-		if s.writer[id] != initialWriter {
-			continue
+	for id := range newer {
+		for _, c := range shared[id] {
+			newer[c.from] = append(newer[c.from], c)
 		}
-		newer[id] = nil
-		for other := range s.values {
-			if other != id && s.values[other].key == k.key {
-				st := all[[2]int{id, other}]
-				st.from, st.to = id, other
-				newer[id] = append(newer[id], st)
+		for _, c := range own[id] {
+			list := newer[c.from]
+			if last := len(list) - 1; last < 0 || list[last].to != id {
+				newer[c.from] = append(list, c)
+			} else if len(list[last].evidence) == 0 || list[last].isWeakerThan(c.fromGuarantee, len(c.evidence)) {
+				list[last] = c
 			}
 		}
 	}
-	component := cycles.Components(newer, constraint.target)
-	var closing []constraint
-	for _, pair := range pairs {
-		if all[pair].fromGuarantee && component[pair[0]] == component[pair[1]] {
-			closing = append(closing, all[pair])
+	return newer
+}
+
+// findCycleIn returns a short cycle among the given constraints, or nil if there is none. newer[v]
+// holds those which say that the value v is older than another, so a cycle is a contradiction. At
+// least one constraint in the cycle must follow from the session guarantee that is being checked.
+func findCycleIn(newer [][]*constraint) []*constraint {
+	component := cycles.Components(newer, (*constraint).target)
+	var closing []*constraint
+	for _, list := range newer {
+		for _, c := range list {
+			if c.fromGuarantee && component[c.from] == component[c.to] {
+				closing = append(closing, c)
+			}
 		}
 	}
-	return lightestCycle(closing, func(st constraint) []constraint {
-		return cycles.ShortestPath(newer, constraint.target, st.to, func(last constraint) bool { return last.to == st.from })
+	return lightestCycle(closing, func(c *constraint) []*constraint {
+		return cycles.ShortestPath(newer, (*constraint).target, c.to, func(last *constraint) bool { return last.to == c.from })
 	}, evidenceCount)
 }
 
@@ -432,7 +456,7 @@ func lightestCycle[E any](candidates []E, pathBack func(E) []E, weight func([]E)
 
 // evidenceCount returns how many operations are needed to justify all the ordering constraints of a
 // cycle. A smaller count gives a shorter explanation.
-func evidenceCount(cycle []constraint) int {
+func evidenceCount(cycle []*constraint) int {
 	n := 0
 	for _, st := range cycle {
 		n += len(st.evidence)
@@ -443,7 +467,7 @@ func evidenceCount(cycle []constraint) int {
 // counterexample returns the client operations that prove a violation of a session guarantee,
 // sorted by invocation. Each element of cycle says that one value of a key is older than another,
 // and together they contradict each other.
-func (s *sessionChecker) counterexample(cycle []constraint) History {
+func (s *sessionChecker) counterexample(cycle []*constraint) History {
 	var places []int
 	for _, st := range cycle {
 		places = append(places, st.evidence...)
@@ -453,7 +477,7 @@ func (s *sessionChecker) counterexample(cycle []constraint) History {
 
 // explain describes a violation of a session guarantee such as read-your-writes. The violation is a
 // cycle of relations "value A is older than value B", and each relation gets one sentence.
-func (s *sessionChecker) explain(cycle []constraint) i18n.Message {
+func (s *sessionChecker) explain(cycle []*constraint) i18n.Message {
 	key := keyName(s.values[cycle[0].from].key)
 	sentences := []i18n.Message{i18n.New("history.session."+string(s.guarantee), "Key", key)}
 	for _, st := range cycle {
