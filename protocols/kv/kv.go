@@ -120,6 +120,9 @@ type store interface {
 // emptyResult is the zero Result as an interface value, so that a Put does not allocate one.
 var emptyResult protocols.Result = Result{}
 
+// Execute is like Apply for a single Command, and needs no allocation for the command or its result.
+func (m *KV) Execute(c Command) Result { return execute(m, c) }
+
 // apply executes a key-value Command or Transaction on s, and returns its result.
 func apply(s store, command protocols.Command) protocols.Result {
 	switch c := command.(type) {

@@ -17,6 +17,8 @@ type observer struct {
 	acceptors, leaders txnmanager.BallotHistory
 	// acceptances lists the Phase2b messages that have arrived for the node's open transactions.
 	acceptances []acceptance
+	// open and wasOpen list the transactions of Node.Leaders and Node.Processes after and before the step.
+	open, wasOpen []resource.ID
 }
 
 // acceptance records that another node has accepted the values of a transaction in a ballot.
@@ -47,6 +49,7 @@ func (o *observer) Observe(s *steprule.Step) {
 			steprule.Require(s, steprule.CommitProgress, len(l.Responders) <= n.Settings.Faults, "steprule.progress.transaction", l.Transaction, 0)
 		}
 	}
+	known := len(o.acceptances)
 	switch from, message := s.Received(); m := message.(type) {
 	case Phase1a:
 		o.acceptors.CheckMessage(s, m.Transaction, m.Ballot)
@@ -65,9 +68,21 @@ func (o *observer) Observe(s *steprule.Step) {
 			o.checkChosen(s, n, transactionOf(note.Slot), Ballot(note.Term))
 		}
 	}
-	o.acceptances = slices.DeleteFunc(o.acceptances, func(a acceptance) bool {
-		return n.Leaders.Find(a.transaction) == nil && n.Processes.Find(a.transaction) == nil
-	})
+	if o.updateOpen(n) || len(o.acceptances) > known {
+		o.acceptances = slices.DeleteFunc(o.acceptances, func(a acceptance) bool { return !slices.Contains(o.open, a.transaction) })
+	}
+}
+
+// updateOpen records the node's open transactions, and reports whether the step has changed them.
+func (o *observer) updateOpen(n *Node) bool {
+	o.wasOpen, o.open = o.open, o.wasOpen[:0]
+	for i := range n.Leaders {
+		o.open = append(o.open, n.Leaders[i].Transaction)
+	}
+	for i := range n.Processes {
+		o.open = append(o.open, n.Processes[i].Transaction)
+	}
+	return !slices.Equal(o.open, o.wasOpen)
 }
 
 // checkChosen checks that F+1 acceptors, counting this node if it is one, have accepted the values

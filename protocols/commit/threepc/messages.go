@@ -151,8 +151,10 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Decision == resource.Undecided {
 		return i18n.Message{}
 	}
-	if votedYes, _, _ := readDurableState(durable, m.Transaction, Waiting); !votedYes && m.Decision == resource.Abort {
-		return i18n.Message{}
+	if m.Decision == resource.Abort {
+		if votedYes, _, _ := readDurableState(durable, m.Transaction, Waiting); !votedYes {
+			return i18n.Message{}
+		}
 	}
 	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }

@@ -69,7 +69,7 @@ func (j *Journal) flush(out *protocols.Effects, extraWrites ...protocols.Write) 
 	}
 	j.Mark++
 	out.Persist(j.Mark, append(writes, extraWrites...)...)
-	j.Unforced = nil
+	j.Unforced = slices.Delete(j.Unforced, 0, len(j.Unforced))
 }
 
 // Persisted is called when the disk write with sequence number mark has completed. It returns the

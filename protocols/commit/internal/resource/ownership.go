@@ -97,6 +97,7 @@ func (o Ownership) Split(command protocols.Command) (parts []Part, conditional b
 	if len(commands) == 0 {
 		return nil, false, fmt.Errorf("the transaction has no commands")
 	}
+	parts = make([]Part, 0, len(commands))
 	for place, c := range commands {
 		owner := o.Owner(c.Key)
 		at, found := slices.BinarySearchFunc(parts, owner, func(p Part, node protocols.NodeID) int { return int(p.Node) - int(node) })

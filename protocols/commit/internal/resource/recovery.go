@@ -99,6 +99,23 @@ func (s *Store) Snapshot(through, reserved uint64, checkpoint protocols.Record) 
 // IsPrepared reports whether the disk shows that the transaction is prepared, or has already
 // committed or aborted.
 func IsPrepared(disk protocols.Disk, id ID) bool {
+	for i := len(disk.Log) - 1; i >= 0; i-- { // The log may be long, so it is searched only once.
+		switch r := disk.Log[i].(type) {
+		case Prepared:
+			if r.Branch.Transaction == id {
+				return true
+			}
+		case OnePhase:
+			if r.Branch.Transaction == id {
+				return true
+			}
+		case Resolved:
+			if r.Transaction == id && r.Decision != Undecided {
+				return true
+			}
+		}
+	}
+	disk.Log = nil // Only the snapshot is left to search.
 	return hasPreparedBranch(disk, id) || IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
 }
 
@@ -128,7 +145,8 @@ func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 // searches from the end.
 func LogContains[R any](disk protocols.Disk, matches func(R) bool) bool {
 	for i := len(disk.Log) - 1; i >= 0; i-- { // slices.Backward is not inlined here, and costs a call for each record.
-		if r, ok := disk.Log[i].(R); ok && matches(r) {
+		// Keeping the result of a failed assertion would clear a whole record each time.
+		if _, ok := disk.Log[i].(R); ok && matches(disk.Log[i].(R)) {
 			return true
 		}
 	}

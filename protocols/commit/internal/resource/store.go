@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
@@ -136,32 +137,41 @@ func (s *Store) voteOf(b *Branch) Vote {
 	return Yes
 }
 
-// applyTentatively executes the commands of r on a copy of their keys, leaving the store unchanged.
+// applyTentatively executes the commands of r and undoes them, leaving the store unchanged.
 // It saves the results, and the old and new values of the changed keys, in the argument `branch`,
 // this participant's state for the transaction. It returns false if a command's condition, such as
 // an expected value, fails and so aborts the transaction.
 func (s *Store) applyTentatively(r *Request, branch *Branch) bool {
-	scratch := kv.KV{Values: map[string]string{}}
-	for _, c := range r.Commands {
-		if value, found := s.Committed.Values[c.Key]; found {
-			scratch.Values[c.Key] = value
-		}
+	images := make([]Image, 0, 4) // With a constant capacity, the slice needs no allocation.
+	for _, key := range branch.Exclusive {
+		images = append(images, Image{Key: key, Before: valueIn(s.Committed.Values, key)})
 	}
+	succeeded := true
 	branch.Results = slices.Grow(branch.Results, len(r.Commands))
 	for _, c := range r.Commands {
-		result := scratch.Apply(c).(kv.Result)
+		result := s.Committed.Execute(c)
 		branch.Results = append(branch.Results, result)
 		if r.Conditional && c.Failed(result) {
-			return false
+			succeeded = false
+			break
 		}
 	}
-	for _, key := range branch.Exclusive {
-		image := Image{Key: key, Before: valueIn(s.Committed.Values, key), After: valueIn(scratch.Values, key)}
-		if image.Before != image.After {
+	for _, image := range images {
+		if image.After = valueIn(s.Committed.Values, image.Key); image.Before != image.After {
+			s.setValue(image.Key, image.Before)
 			branch.Images = append(branch.Images, image)
 		}
 	}
-	return true
+	return succeeded
+}
+
+// setValue sets the committed value of a key, or removes the key if the value is not present.
+func (s *Store) setValue(key string, value Value) {
+	if value.Present {
+		s.Committed.Values[key] = value.Text
+	} else {
+		delete(s.Committed.Values, key)
+	}
 }
 
 // valueIn looks up key in the map values. The result's field Present is false if the key is absent.
@@ -214,11 +224,7 @@ func (s *Store) Resolve(id ID, decision Decision) []Request {
 // committed ones, and stores the results so that a retry by the client can be answered.
 func (s *Store) commitBranch(branch *Branch) {
 	for _, image := range branch.Images {
-		if image.After.Present {
-			s.Committed.Values[image.Key] = image.After.Text
-		} else {
-			delete(s.Committed.Values, image.Key)
-		}
+		s.setValue(image.Key, image.After)
 	}
 	if len(branch.Exclusive) > 0 {
 		s.updateSession(branch, "")
@@ -346,7 +352,8 @@ func (s *Store) Pending(transaction uint64) int64 {
 
 // parseAmount returns the decimal integer in text, or 0 if text is not an integer.
 func parseAmount(text string) int64 {
-	if text == "" { // This is frequent, and ParseInt would allocate an error.
+	// Other values are frequent and may be long, and ParseInt would copy them into an error.
+	if text == "" || strings.ContainsFunc(text[1:], func(r rune) bool { return r < '0' || r > '9' }) {
 		return 0
 	}
 	value, err := strconv.ParseInt(text, 10, 64)
