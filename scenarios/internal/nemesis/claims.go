@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"quorumlab/checker/verdict"
@@ -146,26 +147,27 @@ func (s *sequence) checkClaims(i int, steps stepRange, isChecked bool) i18n.Mess
 	return i18n.New("timeline.wrong-state", "Step", s.nemesis.firings[i].Step, "Difference", failure)
 }
 
-// eventsIn returns the events of a simulated run that happened in the given range of steps and are
+// eventsIn yields the events of a simulated run that happened in the given range of steps and are
 // of the kind that pattern names, such as a send or a crash.
-func (s *sequence) eventsIn(pattern *spec.Event, steps stepRange) (events []event) {
+func (s *sequence) eventsIn(pattern *spec.Event, steps stepRange) iter.Seq[event] {
 	kind, _ := pattern.Subject()
 	all := s.violations
 	if kind != spec.EventViolation {
 		all = s.events[s.firstEventOf(steps.first):]
 	}
-	for _, e := range all {
-		if e.kind == kind && steps.first <= e.step && e.step <= steps.last {
-			events = append(events, e)
+	return func(yield func(event) bool) {
+		for i := range all {
+			if e := &all[i]; steps.first <= e.step && e.step <= steps.last && e.kind == kind && !yield(*e) {
+				return
+			}
 		}
 	}
-	return events
 }
 
 // find returns the events in the given steps that match pattern, or nil if there are none.
 func (s *sequence) find(pattern *spec.Event, steps stepRange) (found []event) {
-	for _, e := range s.eventsIn(pattern, steps) {
-		if slices.Contains(e.patterns, pattern) {
+	for e := range s.eventsIn(pattern, steps) {
+		if s.isMatch(&e, pattern) {
 			found = append(found, e)
 		}
 	}
@@ -191,7 +193,7 @@ func (s *sequence) describeInstead(pattern *spec.Event, steps stepRange) i18n.Me
 	}
 	var similar []event
 	var names []string
-	for _, e := range s.eventsIn(pattern, steps) {
+	for e := range s.eventsIn(pattern, steps) {
 		if hasSubject(pattern, e.kind, e.name) {
 			similar = append(similar, e)
 		} else if !slices.Contains(names, e.name) {

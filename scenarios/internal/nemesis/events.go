@@ -29,8 +29,6 @@ type event struct {
 	// node is the node at which the event happened. For an event of a client, it is the node
 	// that the client contacted last.
 	node protocols.NodeID
-	// patterns holds those of the timeline's patterns that match this event.
-	patterns []*spec.Event
 	// fields holds the details of the event. It is nil unless the timeline mentions an event of the
 	// same kind and name.
 	fields *eventFields
@@ -61,13 +59,11 @@ type sentMessage struct {
 }
 
 // eventRecorder turns the steps of a simulated run into a list of events, such as a message sent or
-// a crash. For each event it records which of the scenario's event patterns match.
+// a crash. It keeps the details of those events that one of the scenario's patterns may match.
 type eventRecorder struct {
 	narrator *narrate.Narrator
-	// patterns describes the events that the scenario's timeline waits for, or asserts to happen or
-	// not to happen.
-	patterns []*spec.Event
-	// subjects[i] is the kind and name that patterns[i] asks for, which is needed for every event.
+	// subjects holds the kinds and names of the events that the scenario's timeline waits for, or
+	// asserts to happen or not to happen.
 	subjects []subject
 	// events holds the events so far, in order. A step's trigger, such as the arrival of a message,
 	// comes before the step's other events.
@@ -112,7 +108,7 @@ func newEventRecorder(run *spec.Run, setup *sim.Setup) *eventRecorder {
 // addPattern makes r look for the events that pattern describes.
 func (r *eventRecorder) addPattern(pattern *spec.Event) {
 	kind, name := pattern.Subject()
-	r.patterns, r.subjects = append(r.patterns, pattern), append(r.subjects, subject{kind, name})
+	r.subjects = append(r.subjects, subject{kind, name})
 }
 
 // needs reports whether r records any events of the given kind. Callers use it to avoid the cost of
@@ -249,20 +245,19 @@ func (r *eventRecorder) add(kind spec.EventKind, name string, fields eventFields
 	}
 }
 
-// newEvent builds the record of something that happened in the given simulator step. The record
-// lists the matching event patterns (spec.Event) of the scenario's timeline.
+// newEvent builds the record of something that happened in the given simulator step.
 func (r *eventRecorder) newEvent(kind spec.EventKind, name string, step uint64, fields eventFields) event {
 	e := event{kind: kind, name: name, step: step, node: cmp.Or(fields.node, r.node)}
-	if !r.isMentioned(kind, name) {
-		return e
-	}
-	e.fields = new(fields)
-	for i, pattern := range r.patterns {
-		if r.subjects[i].covers(kind, name) && r.matches(pattern, e.fields) {
-			e.patterns = append(e.patterns, pattern)
-		}
+	if r.isMentioned(kind, name) {
+		e.fields = new(fields)
 	}
 	return e
+}
+
+// isMatch reports whether e is an event that pattern describes. r must have been looking for the
+// pattern when e happened. Events are compared only on demand, because that may format a message.
+func (r *eventRecorder) isMatch(e *event, pattern *spec.Event) bool {
+	return e.fields != nil && hasSubject(pattern, e.kind, e.name) && r.matches(pattern, e.fields)
 }
 
 // isMentioned reports whether the scenario waits for, or asserts anything about, events of the
@@ -288,16 +283,19 @@ func hasSubject(pattern *spec.Event, kind spec.EventKind, name string) bool {
 // description of an event to watch for. It checks each restriction that p sets, such as the node,
 // sender, receiver or value, but not the event's kind and name.
 func (r *eventRecorder) matches(p *spec.Event, f *eventFields) bool {
+	if !isZeroOr(p.Node, f.node) {
+		return false
+	}
 	for path, want := range p.With {
 		if !containsWords(r.fieldText(f.message, path), want) {
 			return false
 		}
 	}
 	if note := f.note; note != nil {
-		return isZeroOr(p.Node, f.node) && strings.Contains(note.Text, p.Text) && isZeroOr(p.Term, display.Term(note.Term)) &&
+		return strings.Contains(note.Text, p.Text) && isZeroOr(p.Term, display.Term(note.Term)) &&
 			isZeroOr(p.Slot, display.Slot(note.Slot)) && (p.Value == nil || containsWords(r.valueOf(f), *p.Value))
 	}
-	return isZeroOr(p.Node, f.node) && isZeroOr(p.From, f.from) && isZeroOr(p.To, f.to) && isZeroOr(p.Outcome, f.outcome) &&
+	return isZeroOr(p.From, f.from) && isZeroOr(p.To, f.to) && isZeroOr(p.Outcome, f.outcome) &&
 		(p.Operation == spec.AnyOperation || isZeroOr(string(p.Operation), f.operation)) && (p.Value == nil || *p.Value == f.value)
 }
 
@@ -335,11 +333,15 @@ func (r *eventRecorder) fieldText(message protocols.Message, path string) string
 // containsWords reports whether text equals want, or contains it as whole words. For example,
 // "write x=A" contains "A" and "x=A", but "1.12" does not contain "1.1" or "1".
 func containsWords(text, want string) bool {
+	if text == want {
+		return true
+	}
 	isSeparator := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(".:-_", r)
 	}
 	words := func(s string) string { return " " + strings.Join(strings.FieldsFunc(s, isSeparator), " ") + " " }
-	return text == want || strings.TrimSpace(words(want)) != "" && strings.Contains(words(text), words(want))
+	wanted := words(want)
+	return strings.TrimSpace(wanted) != "" && strings.Contains(words(text), wanted)
 }
 
 // describe formats an event of a run for an error message, in the YAML notation with which a

@@ -203,7 +203,7 @@ func (s *sequence) matchEvents() {
 		w := &s.waits[i]
 		entry := &s.entries[w.entry]
 		for ; w.next < len(s.events) && w.missing > 0; w.next++ {
-			if e := &s.events[w.next]; !e.isUsed && s.stepTimes[e.step] >= entry.At && slices.Contains(e.patterns, entry.On) {
+			if e := &s.events[w.next]; !e.isUsed && s.stepTimes[e.step] >= entry.At && s.isMatch(e, entry.On) {
 				w.missing--
 			}
 		}
@@ -226,7 +226,7 @@ func (s *sequence) markUsed(step uint64, pattern *spec.Event) (first int) {
 	for k := first; k < len(s.events) && s.events[k].step == step; k++ {
 		e := &s.events[k]
 		isCause := e.kind == spec.EventReceive || e.kind == spec.EventTimer || e.kind == spec.EventFsync
-		e.isUsed = e.isUsed || isCause || slices.Contains(e.patterns, pattern)
+		e.isUsed = e.isUsed || isCause || s.isMatch(e, pattern)
 	}
 	return first
 }
@@ -261,7 +261,7 @@ func (s *sequence) fireAtViolations() {
 		i := s.violationWaits[0]
 		entry, from := &s.entries[i], s.stepBefore(i)
 		matching := slices.DeleteFunc(slices.Clone(s.violations), func(e event) bool {
-			return e.step < from || s.stepTimes[e.step] < entry.At || !slices.Contains(e.patterns, entry.On)
+			return e.step < from || s.stepTimes[e.step] < entry.At || !s.isMatch(&e, entry.On)
 		})
 		s.violationWaits = s.violationWaits[1:]
 		if count := max(entry.On.Count, 1); len(matching) >= count {

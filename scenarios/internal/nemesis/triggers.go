@@ -73,7 +73,7 @@ func (s *triggerSet) Observe(w *sim.World, step *sim.Step) {
 	r.events, r.stepTimes = r.events[:0], r.stepTimes[:0]
 	r.recordStep(w, step)
 	for k := range r.events {
-		for i := 0; i < len(s.waiting) && r.events[k].patterns != nil; i++ {
+		for i := range s.waiting {
 			s.count(&s.waiting[i], &r.events[k])
 		}
 	}
@@ -87,14 +87,14 @@ func (s *triggerSet) remove(isOver func(*trigger) bool) {
 	for i := len(s.waiting) - 1; i >= 0; i-- {
 		if r := s.recorder; isOver(&s.waiting[i]) {
 			s.waiting = slices.Delete(s.waiting, i, i+1)
-			r.patterns, r.subjects = slices.Delete(r.patterns, i, i+1), slices.Delete(r.subjects, i, i+1)
+			r.subjects = slices.Delete(r.subjects, i, i+1)
 		}
 	}
 }
 
 // count counts the event e if t waits for it, and fires t if that was the last one.
 func (s *triggerSet) count(t *trigger, e *event) {
-	if t.missing == 0 || !slices.Contains(e.patterns, t.pattern) || slices.Contains(t.names, e.name) {
+	if t.missing == 0 || !s.recorder.isMatch(e, t.pattern) || slices.Contains(t.names, e.name) {
 		return
 	}
 	if t.pattern.Distinct {
