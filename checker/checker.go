@@ -89,12 +89,17 @@ type Assessment struct {
 // run gets the verdict "unknown" instead of passing.
 const NoOperations = "operations"
 
+// usualOtherVerdicts is the room that Check reserves for the verdicts that are not on invariants.
+// Verdicts are large, so growing their list is a noticeable part of a short run.
+const usualOtherVerdicts = 12
+
 // Check checks a recorded run against the scenario's expectations, and returns the verdicts.
 // expectations must equal the RecorderConfig.Expect with which the run was recorded. If ctx is
 // cancelled, the consistency checks that are cut short have unknown verdicts. Check panics if the
 // recorded history is malformed, which would be a bug in the recorder.
 func Check(ctx context.Context, recording *Recording, expectations Expectations) Assessment {
 	c := &runChecker{run: recording, expect: &expectations}
+	c.Verdicts = make([]Verdict, 0, len(recording.Invariants)+usualOtherVerdicts)
 	if recording.Refinement != nil { // A step that the specification forbids explains all else.
 		c.addInvariant(*recording.Refinement)
 	}

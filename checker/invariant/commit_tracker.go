@@ -321,6 +321,9 @@ func (c *commitTracker) recordDecision(s *Set, t *distributedTxn, outcome string
 // resourceOf returns the locks and balances of a node. It returns nil if the node is down or is not
 // a commit.Participant.
 func resourceOf(v View, node protocols.NodeID) commit.Resource {
+	if p, ok := v.Node(node).(commit.Participant); ok { // This is several times faster than As.
+		return p.Resource()
+	}
 	if p, ok := protocols.As[commit.Participant](v.Node(node)); ok {
 		return p.Resource()
 	}

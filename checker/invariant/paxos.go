@@ -16,6 +16,9 @@ import (
 
 // parsePositive parses a decimal integer. It reports false unless the text is an integer above 0.
 func parsePositive(text string) (int, bool) {
+	if text == "" { // This is frequent, and Atoi would allocate an error.
+		return 0, false
+	}
 	number, err := strconv.Atoi(text)
 	return number, err == nil && number > 0
 }

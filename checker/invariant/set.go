@@ -71,7 +71,7 @@ type stepSummary struct {
 // NewSet returns a checker for the given invariants. Each must be a standard invariant or bring its
 // own checking code. Otherwise NewSet returns an error that suggests a similar name.
 func NewSet(invariants ...protocols.Invariant) (*Set, error) {
-	var definitions []definition
+	definitions := make([]definition, 0, len(invariants))
 	for _, i := range invariants {
 		e, err := lookup(i)
 		if err != nil {

@@ -84,7 +84,9 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 		t.end(target{fault: sim.PauseNode, node: step.Choice.Node}, now)
 	}
 	for i := range t.diskLosses {
-		t.diskLosses[i].update(w, now)
+		if loss := &t.diskLosses[i]; loss.Node == step.Node || step.Fault != nil { // Nothing else changes the node.
+			loss.update(w, now)
+		}
 	}
 }
 

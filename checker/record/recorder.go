@@ -306,8 +306,9 @@ func newMilestoneTracker(milestones []protocols.Milestone) milestoneTracker {
 // the protocol's notable events (milestones) that matches the note's kind and text is marked as
 // reached.
 func (t *milestoneTracker) observeNote(note *protocols.Note) {
-	if indexes := t.unreached[note.Kind]; len(indexes) > 0 {
-		t.unreached[note.Kind] = slices.DeleteFunc(indexes, func(i int) bool { return t.all[i].Text == "" || t.all[i].Text == note.Text })
+	matches := func(i int) bool { return t.all[i].Text == "" || t.all[i].Text == note.Text }
+	if indexes := t.unreached[note.Kind]; slices.ContainsFunc(indexes, matches) {
+		t.unreached[note.Kind] = slices.DeleteFunc(indexes, matches)
 	}
 }
 

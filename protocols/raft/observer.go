@@ -95,7 +95,11 @@ func (o *observer) Observe(s *steprule.Step) {
 	o.timers.Require(s, electionTimer, n.Role != Leader)
 	o.timers.Require(s, heartbeatTimer, n.Role == Leader)
 	o.timers.Require(s, retryTimer, len(n.Clients.Writes)+len(n.Clients.Reads) > 0)
-	o.before = observedState{n.Meta, n.Log, n.Role, n.Leader, n.CommitIndex, n.Leadership.Lease, n.LeaderLeaseEnd, n.DiskHealth.Stalled, peers}
+	b := &o.before // Assigning a whole observedState would copy everything twice.
+	b.meta = n.Meta
+	b.log = n.Log
+	b.role, b.leader, b.commit, b.peers = n.Role, n.Leader, n.CommitIndex, peers
+	b.lease, b.leaderLeaseEnd, b.stalled = n.Leadership.Lease, n.LeaderLeaseEnd, n.DiskHealth.Stalled
 }
 
 // sumProgress adds up what the node believes about the servers. It leaves out the node's own round
@@ -134,7 +138,8 @@ func (o *observer) checkStep(peers progressTotals) {
 		}
 	}
 	oldConfig := o.config
-	o.checkMonotonic()
+	isMetaChanged := n.Meta != b.meta
+	o.checkMonotonic(isMetaChanged)
 	o.checkLog()
 	o.checkElection(from, message)
 	leads := n.Role == Leader || b.role == Leader && n.Meta.Term == b.meta.Term
@@ -148,7 +153,7 @@ func (o *observer) checkStep(peers progressTotals) {
 	if n.Role != Leader {
 		o.reads.OnNotLeading()
 	}
-	if o.s.ShouldCheckDisk(n.Meta != b.meta || lastOf(&n.Log) != lastOf(&b.log)) {
+	if o.s.ShouldCheckDisk(isMetaChanged || lastOf(&n.Log) != lastOf(&b.log)) {
 		o.checkWritten()
 	}
 }
@@ -387,9 +392,9 @@ func (o *observer) leaseTime() time.Duration {
 }
 
 // checkMonotonic checks the values that must never go back.
-func (o *observer) checkMonotonic() {
+func (o *observer) checkMonotonic(isMetaChanged bool) {
 	n, s, b := o.n, o.s, &o.before
-	if n.Meta != b.meta {
+	if isMetaChanged {
 		m := &n.Meta
 		keepsVote := m.Term > b.meta.Term || b.meta.VotedFor == Server{} || m.VotedFor == b.meta.VotedFor
 		steprule.RequireMonotonic(s, m.Term >= b.meta.Term, "Meta.Term", m.Term, b.meta.Term)
