@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -22,6 +23,9 @@ func Main(extraProtocols ...protocols.Protocol) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(gcPercent)
 		debug.SetMemoryLimit(softMemoryLimit)
+	}
+	if len(os.Args) > 1 && os.Args[1] != "serve" {
+		runtime.MemProfileRate = 0 // Only a server offers its heap profile, and sampling costs a sweep 2%.
 	}
 	if len(extraProtocols) > 0 {
 		cli.CalledAs = cli.QuoteArgument(os.Args[0])
