@@ -49,8 +49,7 @@ type Transit struct {
 // datagram link it also decides whether the packet is lost, duplicated or reordered. Each yes-or-no
 // choice takes one number from s, before any delay is drawn, so changing one probability does not
 // affect the other yes-or-no choices.
-func (c *Conditions) DrawTransit(s Source, kind protocols.LinkKind) Transit {
-	var transit Transit
+func (c *Conditions) DrawTransit(s Source, kind protocols.LinkKind) (transit Transit) {
 	reordered := false
 	transit.Corrupted = Chance(s, c.Corrupt)
 	if kind == protocols.Datagram {

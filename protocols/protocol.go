@@ -186,7 +186,9 @@ func (p Protocol) Notes() []NoteKind {
 
 // HasLeader reports whether the protocol is leader-based, that is, whether its nodes can report
 // that they have become the leader.
-func (p Protocol) HasLeader() bool { return slices.Contains(p.Notes(), Leading) }
+func (p Protocol) HasLeader() bool {
+	return slices.Contains(p.Lab.OtherNotes, Leading) || slices.ContainsFunc(p.Lab.Milestones, func(m Milestone) bool { return m.Kind == Leading })
+}
 
 // GuaranteesProgress reports whether the protocol promises to serve clients when only some nodes
 // work. The argument `healthy` lists the nodes that are up, undamaged and connected, and `members`

@@ -93,10 +93,14 @@ func (s *Simulator) withhold(c Choice) bool {
 		return false
 	}
 	message, origin := inFlight.Queue[at].Message, l.copies[c.ID] // origin is zero unless the message is a copy.
+	typeName := ""
+	if message != nil {
+		typeName = reflect.TypeOf(message).Name()
+	}
 	for i := range l.holds {
 		h := &l.holds[i]
 		isKnownCopy := h.began < origin.step
-		isSelected := !isKnownCopy && h.selects(message) && !h.copied[c.ID]
+		isSelected := !isKnownCopy && h.selects(typeName) && !h.copied[c.ID]
 		if isSelected {
 			h.taken++
 		}
@@ -113,11 +117,11 @@ func (s *Simulator) withhold(c Choice) bool {
 	return false
 }
 
-// selects reports whether the hold applies to one more message, which is nil for the notice that a
-// stream has broken.
-func (h *hold) selects(message protocols.Message) bool {
+// selects reports whether the hold applies to one more message of the named type. The name is "" for
+// the notice that a stream has broken.
+func (h *hold) selects(typeName string) bool {
 	f := h.fault
-	return (f.Count == 0 || h.taken < f.Count) && (f.Message == "" || message != nil && reflect.TypeOf(message).Name() == f.Message)
+	return (f.Count == 0 || h.taken < f.Count) && (f.Message == "" || f.Message == typeName)
 }
 
 // copyForHold duplicates the datagram of the delivery c, so that the hold `owner` keeps the copy

@@ -40,7 +40,8 @@ func (c *Codec) DecodePieces(length uint64, nextPiece func() ([]byte, error)) (a
 // FromNewer simulates a message from a newer version of the program. It encodes the struct v with
 // an extra field at the end, and returns the result of decoding that.
 func (c *Codec) FromNewer(v any) (any, error) {
-	b, err := c.AppendCanonical(nil, v)
+	const usualSize = 128
+	b, err := c.AppendCanonical(make([]byte, 0, usualSize), v)
 	if err != nil {
 		return nil, err
 	}

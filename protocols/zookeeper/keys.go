@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"maps"
 	"slices"
 
 	"quorumlab/protocols"
@@ -48,11 +49,13 @@ func ReadOperation(command protocols.Command) tree.Operation {
 		read.Parts = []tree.Operation{{Op: tree.GetData, Path: keyPath(one.Key)}}
 		return read
 	}
-	read.Parts = []tree.Operation{{Op: tree.GetData, Path: guardPath}} // The guard comes first, in case the parts are read one by one.
-	for _, key := range commandKeys(command) {
+	keys := commandKeys(command)
+	read.Parts = make([]tree.Operation, 0, 1+2*len(keys))
+	read.Parts = append(read.Parts, tree.Operation{Op: tree.GetData, Path: guardPath}) // The guard comes first, in case the parts are read one by one.
+	for _, key := range keys {
 		read.Parts = append(read.Parts, tree.Operation{Op: tree.GetData, Path: keyPath(key)})
 	}
-	for _, key := range commandKeys(command) {
+	for _, key := range keys {
 		for above := parent(keyPath(key)); above != "/"; above = parent(above) {
 			if !slices.ContainsFunc(read.Parts, func(part tree.Operation) bool { return part.Path == above }) {
 				read.Parts = append(read.Parts, tree.Operation{Op: tree.GetChildren, Path: above})
@@ -86,7 +89,7 @@ func WriteOperation(command protocols.Command, readResults []tree.Result) (write
 		}
 	}
 	deletes := false
-	after.Restore(before.Snapshot())
+	maps.Copy(after.Values, before.Values)
 	result = after.Apply(command)
 	for i, key := range names {
 		old, was := before.Values[key]

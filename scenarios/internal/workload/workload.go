@@ -87,7 +87,7 @@ const maxTransferAmount = 9
 // expects the value that this client wrote last.
 func appendOperations(script []spec.Operation, g *spec.Generator, client protocols.ClientID, generatorIndex int, random network.Source) []spec.Operation {
 	before := len(script)
-	written := map[string]string{}
+	written, padding := map[string]string{}, strings.Repeat("_", g.Size)
 	weights := 0
 	for _, w := range g.Mix {
 		weights += w.Weight
@@ -101,7 +101,7 @@ func appendOperations(script []spec.Operation, g *spec.Generator, client protoco
 		switch o.Kind {
 		case spec.Write:
 			o.Value = uniqueValue(client, generatorIndex, len(script)-before)
-			o.Value += strings.Repeat("_", max(0, g.Size-len(o.Value)))
+			o.Value += padding[min(len(o.Value), len(padding)):]
 		case spec.CAS:
 			o.Value, o.Expect = uniqueValue(client, generatorIndex, len(script)-before), written[o.Key]
 			o.Absent = o.Expect == ""
