@@ -130,7 +130,7 @@ func (m *diskModel) draw(t *rapid.T) protocols.Write {
 	first, next := max(m.disk.Durable.First, 1), m.disk.Durable.NextIndex()
 	m.number++
 	entry := Entry{Number: m.number, Text: pseudorandomText(rapid.SampledFrom([]int{0, 3, 100, 3000}).Draw(t, "bytes"), m.number)}
-	switch rapid.IntRange(0, 9).Draw(t, "kind") {
+	switch rapid.IntRange(0, 10).Draw(t, "kind") {
 	case 0:
 		return protocols.Truncate{From: rapid.Uint64Range(first, next).Draw(t, "from")}
 	case 1, 2:
@@ -140,6 +140,8 @@ func (m *diskModel) draw(t *rapid.T) protocols.Write {
 		}
 	case 3:
 		return protocols.SetMeta{Meta: entry}
+	case 4:
+		return protocols.SetLabel{Label: entry}
 	}
 	return protocols.Append{Record: entry}
 }
@@ -178,10 +180,10 @@ func (m *diskModel) prefix(got protocols.Disk, least int) int {
 	return last
 }
 
-// equalDisks reports whether two disks have the same log, metadata, snapshot and damage.
+// equalDisks reports whether two disks have the same log, metadata, snapshot, label and damage.
 func equalDisks(a, b protocols.Disk) bool {
 	a.First, b.First = max(a.First, 1), max(b.First, 1)
-	return a.First == b.First && a.Meta == b.Meta && a.Snapshot == b.Snapshot && slices.Equal(a.Log, b.Log) &&
+	return a.First == b.First && a.Meta == b.Meta && a.Snapshot == b.Snapshot && a.Label == b.Label && slices.Equal(a.Log, b.Log) &&
 		slices.Equal(a.Damaged, b.Damaged) && a.MetaDamaged == b.MetaDamaged && a.SnapshotDamaged == b.SnapshotDamaged
 }
 

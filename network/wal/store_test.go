@@ -299,6 +299,38 @@ func TestDiskErrorsStopTheNode(t *testing.T) {
 	}
 }
 
+// TestNoDiskErrorIsIgnored fails each file operation of a series of writes in turn, and checks that
+// the store reports the error. All other operations succeed, so that a later error cannot hide one
+// that was ignored.
+func TestNoDiskErrorIsIgnored(t *testing.T) {
+	// No file becomes obsolete, because the error of its removal could come after the last report.
+	writes := []protocols.Write{appendRecord(1), protocols.SetLabel{Label: "label"}, protocols.SetMeta{Meta: Entry{}}, compactBefore(1)}
+	const segmentBytes = 200 // The first batch fills the first segment, so the second one starts another.
+	c := recordCodec(t)
+	for failing := int64(1); ; failing++ {
+		var operations atomic.Int64
+		fault := &failingFS{err: syscall.EIO, fails: func(errorfs.Op) bool { return operations.Add(1) == failing }}
+		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: c, FS: inMemory{errorfs.Wrap(vfs.NewMem(), fault)}, SegmentBytes: segmentBytes})
+		fault.on.Store(true)
+		store.Persist(protocols.Persist{Mark: 1, Writes: writes})
+		err := l.await(1)
+		if err == nil {
+			store.Persist(protocols.Persist{Mark: 2, Writes: []protocols.Write{appendRecord(2)}})
+			err = l.await(2)
+		}
+		fault.on.Store(false)
+		if err := store.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if operations.Load() < failing && failing > 1 {
+			return
+		}
+		if !errors.Is(err, syscall.EIO) {
+			t.Fatalf("file operation %d failed, but the store reported %v", failing, err)
+		}
+	}
+}
+
 // newSyncGate returns a function for Options.BeforeSync that blocks until release is called.
 func newSyncGate() (hold func() error, release func()) {
 	gate := make(chan struct{})
