@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"os"
@@ -105,11 +104,7 @@ func (s *server) beginAwaitingRestore() error {
 	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
 		"otherwise run quorumlab cluster restore FILE --admin ADDRESS; to serve an empty tree instead, "+
 		"remove "+s.config.SettingSyntax("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
-	err := os.MkdirAll(s.config.Data, 0o700)
-	if err == nil {
-		err = writeFileAtomically(s.awaitsRestoreFile(), func(io.Writer) error { return nil })
-	}
-	return failure(errors.Join(err, wal.OS{}.SyncFolder(s.config.Data), wal.OS{}.SyncFolder(filepath.Dir(s.config.Data))))
+	return failure(wal.CreateEmptyFile(wal.OS{}, s.awaitsRestoreFile()))
 }
 
 // onRestored makes the node accept clients. The node's event loop calls it when a backup has been

@@ -109,3 +109,15 @@ func TestCrashesKeepAPrefix(t *testing.T) {
 		t.Error("nothing crashed")
 	}
 }
+
+// TestEmptyFileSurvivesACrash checks that CreateEmptyFile syncs every folder that it changes.
+func TestEmptyFileSurvivesACrash(t *testing.T) {
+	const name = "/var/data/node/file"
+	memory := vfs.NewCrashableMem()
+	if err := wal.CreateEmptyFile(inMemory{memory}, name); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := memory.CrashClone(vfs.CrashCloneCfg{}).Stat(name); err != nil {
+		t.Errorf("after a crash: %v", err)
+	}
+}

@@ -133,6 +133,21 @@ func (OS) Lock(name string) (io.Closer, error) {
 	return file, nil
 }
 
+// CreateEmptyFile creates an empty file and the missing folders above it, and returns when they are
+// durable. It is meant for a file that is put into a store's folder before the store is opened: the
+// store makes its folder durable only if it has created the folder itself.
+func CreateEmptyFile(files FS, name string) error {
+	folder := filepath.Dir(name)
+	if err := makeFolders(files, folder); err != nil {
+		return err
+	}
+	file, err := files.Create(name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close(), files.SyncFolder(folder))
+}
+
 // makeFolders creates a folder and its missing parents, and makes each of them durable.
 func makeFolders(files FS, folder string) error {
 	parent := filepath.Dir(folder)
