@@ -220,6 +220,25 @@ func TestTimersFireWithinTheirRange(t *testing.T) {
 	})
 }
 
+// A timer that is set again fires at its new deadline, whether that is earlier or later.
+func TestRestartedTimerForgetsItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		origin := time.Now()
+		node := newScriptedNode()
+		d := startSingleNode(t, node, &disk{}, func() time.Duration { return time.Since(origin) })
+		for i, want := range []time.Duration{time.Second, 3 * time.Second} {
+			begin, timer := time.Now(), protocols.Timer{Name: "a"}
+			first := protocols.SetTimer{Timer: timer, Min: 2 * time.Second, Max: 2 * time.Second}
+			requestEffects(d, uint64(i), first, protocols.SetTimer{Timer: timer, Min: want, Max: want})
+			node.until(t, "the timer", func(got []string) bool { return len(got) > i })
+			if took := time.Since(begin); took != want {
+				t.Errorf("the timer fired after %v, want %v", took, want)
+			}
+		}
+		d.Close()
+	})
+}
+
 func TestDiskReportsSyncsAndFailure(t *testing.T) {
 	node, disk := newScriptedNode(), &disk{}
 	d := startSingleNode(t, node, disk, nil)

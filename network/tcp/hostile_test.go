@@ -198,6 +198,19 @@ func TestUnconfirmedDialBreaksNothing(t *testing.T) {
 	l.expectEvents(2, "1:a", "1:b", "1:c")
 }
 
+// A message that is queued while a peer's handshake is answered arrives even if that handshake fails.
+func TestUnconfirmedDialLosesNoMessage(t *testing.T) {
+	l := newTestCluster(t, 2, protocols.Stream, nil)
+	conn := l.dial(2)
+	conn.Write(helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
+	if _, err := network.ReadFrame(conn, nil, 1000); err != nil {
+		t.Fatal(err)
+	}
+	l.send(2, 1, "a")
+	conn.Close()
+	l.expectEvents(1, "2:a")
+}
+
 // A second process with the ID of a running node is refused and stops, while the first continues.
 func TestNoTwoProcessesAreOneNode(t *testing.T) {
 	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.KeepAlive = time.Second })
