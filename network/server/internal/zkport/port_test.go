@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -245,7 +246,7 @@ func (c *client) answer(op tree.Op) service.Response {
 // ends waits until the server has closed the connection.
 func (c *client) ends() {
 	c.t.Helper()
-	if rest, err := io.ReadAll(c.in); errors.Is(err, context.DeadlineExceeded) || len(rest) > 0 {
+	if rest, err := io.ReadAll(c.in); errors.Is(err, os.ErrDeadlineExceeded) || len(rest) > 0 {
 		c.t.Fatalf("the connection ended with %q, %v", rest, err)
 	}
 }
@@ -371,6 +372,20 @@ func TestRequestsInFlight(t *testing.T) {
 		if got := busy.answer(tree.SetData); got.Xid != xid {
 			t.Fatalf("%+v instead of answer %d", got, xid)
 		}
+	}
+}
+
+// The unanswered requests of a closed connection no longer count against the limits of all clients.
+func TestClosedConnectionFreesItsLimits(t *testing.T) {
+	const size = 32 << 10
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{Requests: 2, RequestBytes: size}})
+	large := jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.SetData, Path: "/a", Data: strings.Repeat("x", size)}})
+	for range 2 { // Each client reaches both limits.
+		c, _ := s.connect(service.ConnectRequest{})
+		c.write(slices.Concat(large, call(2, tree.SetData)))
+		s.gets(2)
+		c.conn.Close()
+		receive(t, s.node.gone)
 	}
 }
 
