@@ -87,6 +87,10 @@ func (v *Version) supersedes(other *Version) bool {
 		return true
 	case v.Stamp.Node != 0: // With conflicts=logical or lww, stamps are totally ordered.
 		return v.Stamp.compare(other.Stamp) > 0
+	case vectorCovers(v.Context, other.Stamp) && vectorCovers(other.Context, v.Stamp):
+		// A write may be executed after its client has timed out and written again. It can then read
+		// a version whose vector comes to cover it. One of the two must survive, or the key would vanish.
+		return v.Stamp.compare(other.Stamp) > 0
 	}
 	return vectorCovers(v.Context, other.Stamp)
 }
@@ -157,7 +161,7 @@ func propagateContexts(versions []Version) {
 		again = false
 		for i := range versions {
 			for k := range versions {
-				if versions[i].Stamp != versions[k].Stamp && versions[i].supersedes(&versions[k]) && !vectorIncludes(versions[i].Context, versions[k].Context) {
+				if versions[i].Stamp != versions[k].Stamp && vectorCovers(versions[i].Context, versions[k].Stamp) && !vectorIncludes(versions[i].Context, versions[k].Context) {
 					versions[i].Context = joinVectors(versions[i].Context, versions[k].Context)
 					again = true
 				}

@@ -125,3 +125,18 @@ func TestTombstonesExpire(t *testing.T) {
 
 // sameVersions reports whether two replicas have equivalent versions of a key.
 func sameVersions(a, b []Version) bool { return coversAll(a, b) && coversAll(b, a) }
+
+// Writes that are delayed beyond their clients' next ones can cover each other in a cycle. Merging
+// them must keep one, and the same one in either order.
+func TestVersionsThatCoverEachOtherLeaveOne(t *testing.T) {
+	version := func(client, seen protocols.ClientID) Version {
+		return Version{Stamp: Stamp{Client: client, Request: 1}, Context: []VectorEntry{{Client: seen, Request: 2}}}
+	}
+	for _, cycle := range [][]Version{{version(1, 2), version(2, 1)}, {version(1, 2), version(2, 3), version(3, 1)}} {
+		first, rest := cycle[:1], mergeVersions(cycle[1:2], cycle[2:])
+		ab, ba := mergeVersions(first, rest), mergeVersions(rest, first)
+		if len(ab) != 1 || len(ba) != 1 || ab[0].Stamp != ba[0].Stamp || !coversAll(ab, first) || !coversAll(ab, rest) {
+			t.Errorf("merging %v gives %v, and in the other order %v", cycle, ab, ba)
+		}
+	}
+}
