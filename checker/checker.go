@@ -89,7 +89,7 @@ type Assessment struct {
 // run gets the verdict "unknown" instead of passing.
 const NoOperations = "operations"
 
-// usualOtherVerdicts is the room that Check reserves for the verdicts that are not on invariants.
+// usualOtherVerdicts is the capacity that Check reserves for verdicts other than those on invariants.
 // Verdicts are large, so growing their list is a noticeable part of a short run.
 const usualOtherVerdicts = 12
 

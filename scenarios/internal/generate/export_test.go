@@ -4,6 +4,7 @@ package generate
 const (
 	GrayNode    = grayNode
 	LeaseExpiry = leaseExpiry
+	ManyKeys    = manyKeys
 )
 
 // SeedsOf returns the first count seeds whose runs have the given specialty.

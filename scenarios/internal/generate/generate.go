@@ -168,6 +168,7 @@ func (d *draft) drawRun() (*Run, error) {
 	}
 	scenario.Canonical = ""
 	run := &Run{Scenario: scenario, FaultKinds: scenario.Runs[0].Swarm.Faults}
+	runner.MarkRequired(scenario, nil, g.overrides) // So far the run expects only what the user has set.
 	d.expect(&scenario.Runs[0])
 	isSlow := d.drawFaults(&scenario.Runs[0])
 	// A long run can leave hundreds of uncommitted entries. At one entry for each round trip, they

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"quorumlab/checker/property"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/internal/sweep"
@@ -36,6 +37,27 @@ func TestSpecialtiesExposeTheirBugs(t *testing.T) {
 			t.Errorf("%s: %d runs have passed", mutant, maxRuns)
 		} else if fails(seeds[at], "") {
 			t.Errorf("%s: seed %d fails without the mutant too", mutant, seeds[at])
+		}
+	}
+}
+
+// A snapshot of many keys takes more round trips than a slow run lasts. Only slow runs expect stability.
+func TestRunsWithManyKeysAreNotSlow(t *testing.T) {
+	r, err := runner.New(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	g, err := generate.New(r, "raft", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, seed := range g.SeedsOf(generate.ManyKeys, 300) {
+		run, err := g.Draw(seed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if run.Scenario.Runs[0].Expect.Properties[property.Stability] != "" {
+			t.Errorf("seed %d: the run is slow", seed)
 		}
 	}
 }

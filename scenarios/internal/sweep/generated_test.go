@@ -272,3 +272,13 @@ func TestGeneratedRunsLeaveTimeToCatchUp(t *testing.T) {
 		}
 	}
 }
+
+// An expectation from the command line is enforced even if a drawn loss of data may violate it.
+func TestDataLossWaivesNoOverride(t *testing.T) {
+	overrides := []string{"cluster.nodes=3", "parameters.w=1", "swarm.faults=[disk]", "expect.all.linearizable=holds"}
+	for i, scenario := range drawRuns(t, catalogRunner(t), "quorumstore", 20, overrides...) {
+		if got := scenario.Runs[0].Expect.Properties[property.Linearizable]; got != spec.Holds {
+			t.Errorf("seed %d: the run expects %q of linearizability, want %q", i+1, got, spec.Holds)
+		}
+	}
+}
