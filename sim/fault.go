@@ -340,6 +340,7 @@ func (s *Simulator) setLinks(pairs []network.Pair, c network.Conditions) {
 	for i := range s.links {
 		pair := network.Pair{From: protocols.NodeID(i/len(s.nodes) + 1), To: protocols.NodeID(i%len(s.nodes) + 1)}
 		if pair.From != pair.To && (pairs == nil || slices.Contains(pairs, pair)) {
+			s.rescheduleBacklog(pair, c)
 			s.link(pair.From, pair.To).conditions = c
 			s.retransmit(pair.From, pair.To)
 		}

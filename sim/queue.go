@@ -74,3 +74,18 @@ func (q *queue) removeFirst() {
 	}
 	items[i] = *last
 }
+
+// extract removes the entries whose events match, and returns them in the order in which they are due.
+func (q *queue) extract(matches func(Choice) bool) (removed []scheduledChoice) {
+	var kept queue // A sorted slice is a heap.
+	for len(*q) > 0 {
+		if first := (*q)[0]; matches(first.choice) {
+			removed = append(removed, first)
+		} else {
+			kept = append(kept, first)
+		}
+		q.removeFirst()
+	}
+	*q = kept
+	return removed
+}

@@ -101,6 +101,31 @@ func (s *Simulator) scheduleFlight(packet PacketRef) {
 	s.schedule(at, choice)
 }
 
+// rescheduleBacklog lets the packets that wait for a link's bandwidth leave at the rate of its next
+// conditions. Otherwise a link would stay slow long after its repair. The packets keep their order.
+func (s *Simulator) rescheduleBacklog(pair network.Pair, next network.Conditions) {
+	l, now := s.link(pair.From, pair.To), s.World.Now
+	backlog := l.free - now
+	if backlog <= 0 || next.Bandwidth == l.conditions.Bandwidth {
+		return
+	}
+	atNextRate := func(wait time.Duration) time.Duration {
+		return next.Transmission(uint64(wait.Microseconds()) * l.conditions.Bandwidth / 1e6)
+	}
+	earliest := now + l.conditions.Delay.Draw(&l.random) // What arrives before this time has left already.
+	move := func(arrival time.Duration) time.Duration {
+		wait := min(max(0, arrival-earliest), backlog)
+		return arrival - wait + atNextRate(wait)
+	}
+	packetEvents := s.queue.extract(func(c Choice) bool {
+		return c.Node == pair.From && c.Peer == pair.To && (c.Kind == Deliver || c.Kind == Drop || c.Kind == Corrupt || c.Kind == Duplicate)
+	})
+	for _, event := range packetEvents {
+		s.schedule(move(event.at), event.choice)
+	}
+	l.free, l.latest = now+atNextRate(backlog), move(l.latest)
+}
+
 // scheduleDuplicate schedules the delivery of packet, which is a duplicate of the packet
 // originalID. A duplicate is never lost or duplicated again.
 func (s *Simulator) scheduleDuplicate(packet PacketRef, originalID uint64) {

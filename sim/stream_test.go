@@ -174,6 +174,27 @@ func TestBandwidthSerializes(t *testing.T) {
 	}
 }
 
+func TestBacklogLeavesAtTheNewBandwidth(t *testing.T) {
+	arrivalsByRate := map[int][]string{ // The rates are in messages per second, and 0 is no limit.
+		0:   {"101ms n2<n1 a", "151ms n2<n1 b", "151ms n2<n1 c", "201ms n2<n1 d"},
+		100: {"101ms n2<n1 a", "156ms n2<n1 b", "166ms n2<n1 c", "211ms n2<n1 d"},
+		5:   {"101ms n2<n1 a", "251ms n2<n1 b", "451ms n2<n1 c", "651ms n2<n1 d"},
+	}
+	for rate, arrivals := range arrivalsByRate {
+		s := newScene(t, 2, protocols.Stream)
+		size := 48 + len(s.setup.Codec.Canonical(order{Word: "a"}))
+		limitedTo := func(rate int) network.Conditions {
+			return network.Conditions{Delay: network.ConstantDelay(ms), Bandwidth: uint64(rate * size)}
+		}
+		s.config.Conditions = func(_, _ protocols.NodeID) network.Conditions { return limitedTo(10) }
+		s.do(0, 1, say(2, "a"), say(2, "b"), say(2, "c"))
+		s.do(200*ms, 1, say(2, "d"))
+		s.boot()
+		s.injectAt(150*ms, sim.Fault{Kind: sim.SetLinks, Conditions: limitedTo(rate)})
+		s.saw(time.Second, arrivals...)
+	}
+}
+
 func TestConditionsCanChange(t *testing.T) {
 	s := newScene(t, 3, protocols.Stream)
 	s.do(0, 1, say(2, "a"), say(3, "a"))
