@@ -198,7 +198,7 @@ func (n *Node) onHeartbeatTimeout(now time.Duration, out *protocols.Effects) {
 		p := n.progressOf(id)
 		p.MissedHeartbeats, p.Probes = min(p.MissedHeartbeats+1, n.Options.ElectionTicks), 0
 		if !n.isResponsive(p) {
-			p.PendingSnapshot = SnapshotTransfer{}
+			p.PendingSnapshot, p.LagMax = SnapshotTransfer{}, 0
 		}
 		n.sendChunk(p, out)
 		n.sendAppend(p, p.Next-1, nil, out) // The follower rejects this if a batch was lost.

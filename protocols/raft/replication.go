@@ -131,7 +131,8 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 		}
 		p.InFlight = slices.DeleteFunc(p.InFlight, func(last uint64) bool { return last <= p.Match })
 		if p.Match >= p.Next-1 || len(p.PendingSnapshot.Chunks) > 0 && p.Match >= p.PendingSnapshot.Last.Index {
-			p.Next, p.Probing, p.PendingSnapshot = p.Match+1, false, SnapshotTransfer{}
+			p.Next, p.Probing = p.Match+1, false
+			n.endSnapshotTransfer(p)
 			n.skipCompacted(p)
 		}
 	case len(p.PendingSnapshot.Chunks) > 0, p.Probing && m.Rejected != p.Next-1: // A snapshot or another probe is already in flight.

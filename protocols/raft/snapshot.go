@@ -52,7 +52,7 @@ func (n *Node) saveSnapshot(s Snapshot, firstKept uint64, redundant bool, out *p
 }
 
 // compactLog takes a snapshot when one is due. Some entries before the snapshot stay in memory, for
-// followers that lag a little and for those that are receiving an earlier snapshot.
+// followers that lag a little and for those that catch up from an earlier snapshot.
 func (n *Node) compactLog(out *protocols.Effects) {
 	if !n.Compaction.Due(n.CommitIndex >= n.Meta.LastSnapshot.Index+n.Options.SnapshotEntries) {
 		return
@@ -64,6 +64,8 @@ func (n *Node) compactLog(out *protocols.Effects) {
 	for _, p := range n.Peers {
 		if len(p.PendingSnapshot.Chunks) > 0 {
 			base = min(base, p.PendingSnapshot.Last.Index)
+		} else if n.Log.last().Index-p.Match <= p.LagMax {
+			base = min(base, p.Match)
 		}
 	}
 	n.saveSnapshot(n.takeSnapshot(), n.Storage.recordNumber(n.CommitIndex+1), true, out)
@@ -89,6 +91,16 @@ func (n *Node) sendSnapshot(p *Progress, out *protocols.Effects) {
 	s := n.takeSnapshot()
 	p.PendingSnapshot = SnapshotTransfer{Last: s.Last, Configuration: s.Configuration, Chunks: n.Sessions.Split(s.Sessions, n.Options.ChunkBytes), Next: 1}
 	n.sendChunk(p, out)
+}
+
+// endSnapshotTransfer ends the transfer of a snapshot to the follower p, if there is one. The follower
+// now needs the entries that were appended meanwhile. If the leader discarded those, it would send one
+// snapshot after another for as long as clients write. It keeps them unless the follower's lag doubles,
+// so that a follower that is too slow cannot make the log grow without bound.
+func (n *Node) endSnapshotTransfer(p *Progress) {
+	if len(p.PendingSnapshot.Chunks) > 0 {
+		p.PendingSnapshot, p.LagMax = SnapshotTransfer{}, 2*(n.Log.last().Index-p.Match)
+	}
 }
 
 // sendChunk sends the next chunk of a snapshot to the follower p, if p is receiving one.

@@ -152,6 +152,9 @@ type Progress struct {
 	// PendingSnapshot is the snapshot that is being sent to the server. It has no chunks if
 	// there is none.
 	PendingSnapshot SnapshotTransfer
+	// LagMax is the number of entries that the leader keeps for a server that has installed a snapshot.
+	// It is 0 if the server has not, or has been silent since.
+	LagMax uint64
 	// AwaitedIndex is a log index that the server waits to see committed, usually on behalf of its
 	// clients. The leader reports that commit at once, instead of with the next heartbeat.
 	AwaitedIndex uint64
