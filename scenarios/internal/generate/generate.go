@@ -171,13 +171,12 @@ func (d *draft) drawRun() (*Run, error) {
 	runner.MarkRequired(scenario, nil, g.overrides) // So far the run expects only what the user has set.
 	d.expect(&scenario.Runs[0])
 	isSlow := d.drawFaults(&scenario.Runs[0])
-	// A long run can leave hundreds of uncommitted entries. At one entry for each round trip, they
-	// take longer to replicate than the short limit of a run with gray failures allows.
-	if d.isLong && d.hasGrayFailures && !isSlow && !d.isFixed("liveness", "expect", "swarm.until") {
-		scenario.Runs[0].Liveness = 0
-	}
-	if !isSlow && !d.hasGrayFailures && !d.isFixed("until", "liveness", "swarm.until", "workload", "deadline", "expect") {
+	if !isSlow && !d.isFixed("until", "liveness", "swarm.until", "workload", "deadline", "expect") {
 		run.earlyLiveness, run.earlyEnd = d.probesEnd-d.faultsEnd, d.quietEnd
+		if d.hasGrayFailures {
+			run.earlyLiveness = grayLivenessTimeouts * d.timeout
+			run.earlyEnd = d.quietEnd + run.earlyLiveness
+		}
 	}
 	if !d.isFixed("max-steps") {
 		scenario.Runs[0].MaxSteps = maxSteps(&scenario.Runs[0])

@@ -57,8 +57,8 @@ const (
 	minTimeoutTicks = 3
 	// livenessTimeouts is the number of failure timeouts within which a cluster must recover.
 	livenessTimeouts = 120
-	// grayLivenessTimeouts replaces livenessTimeouts in a run with gray failures, which is always
-	// executed to its end.
+	// grayLivenessTimeouts is the number of failure timeouts within which a cluster usually overcomes
+	// a gray failure. It takes longer if a healthy node must first catch up.
 	grayLivenessTimeouts = 40
 	// One run in longRuns has faults for longFactor times as long. The long runs therefore take
 	// about a tenth of the time.
@@ -114,9 +114,6 @@ func (d *draft) drawSchedule() {
 		d.faultsEnd = until
 	}
 	d.probesEnd, d.liveness = d.faultsEnd+6*d.timeout, livenessTimeouts*d.timeout
-	if d.hasGrayFailures {
-		d.liveness = grayLivenessTimeouts * d.timeout
-	}
 	if within, err := time.ParseDuration(d.fixed["liveness.within"]); err == nil {
 		d.liveness = max(d.liveness, within)
 	}
@@ -128,7 +125,7 @@ func (d *draft) drawSchedule() {
 // end, and a node that has lost its log gains on the leader only once they are done. Without batching
 // and pipelining, each of the two takes a round trip for each entry.
 func (d *draft) allowForBacklog(entries int) {
-	if !d.isOverloaded && !d.hasGrayFailures { // Those runs have no limit, or one for detecting the failure.
+	if !d.isOverloaded { // Such a run has no limit.
 		d.liveness = max(d.liveness, 2*time.Duration(entries)*d.commitLatency())
 	}
 }
@@ -189,7 +186,7 @@ func (d *draft) expect(run *spec.Run) {
 	if d.isOverloaded || d.hasRollback && !d.guarantees.DetectsDivergence {
 		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
 	}
-	if d.hasGrayFailures { // The run is short and its values are large, so a snapshot may be in transit at the end.
+	if d.hasGrayFailures { // Clients write until the early end of such a run, which leaves no time to converge.
 		waived = slices.Concat(waived, []string{property.Convergence})
 	}
 	if d.hasRollback {

@@ -143,7 +143,11 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		probeKeys = keys
 	}
 	write(probes, d.faultsEnd, d.probesEnd, 2*d.timeout, probeKeys, probeMix)
-	write(probes, d.quietEnd, d.faultsEnd+d.liveness, max(4*d.timeout, d.liveness/lateProbesMax), probeKeys, probeMix)
+	lateInterval := 4 * d.timeout
+	if !d.hasGrayFailures { // Only late probes show that a gray failure was overcome, also if the run ends early.
+		lateInterval = max(lateInterval, d.liveness/lateProbesMax)
+	}
+	write(probes, d.quietEnd, d.faultsEnd+d.liveness, lateInterval, probeKeys, probeMix)
 }
 
 // drawMix returns the keys of the workload and the weights of its kinds of operation, in the scenario
