@@ -150,6 +150,7 @@ func (l *lab) printOutcome(verdicts []verdict.Verdict) {
 		}
 	}
 	switch {
+	case len(verdicts) == 0: // An interrupted run has no verdicts, and must not look like a success.
 	case unexpected > 0:
 		l.printConclusion(verdict.Violated, i18n.New("command.outcome.unexpected", "Count", unexpected, "Total", len(verdicts)))
 	case unknown > 0:
