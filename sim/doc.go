@@ -35,6 +35,9 @@
 //   - Links: corruption is always detected, and queues are unbounded. A client's connection is
 //     affected only by loss, partitions and crashes; it is never half open and has no limit on
 //     bandwidth or size. A client's clock is exact.
+//   - Bandwidth: packets wait for it in the network, as in a router, so they occupy the link even
+//     after a crash of either end. A lower bandwidth applies only to later packets. A stream that
+//     a partition has stalled resumes when its backlog has been transmitted.
 //   - Nodes: a step takes no time unless a fault slows the node down, memory is unlimited, and a
 //     node stops completely or not at all.
 //

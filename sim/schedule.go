@@ -102,11 +102,12 @@ func (s *Simulator) scheduleFlight(packet PacketRef) {
 }
 
 // rescheduleBacklog lets the packets that wait for a link's bandwidth leave at the rate of its next
-// conditions. Otherwise a link would stay slow long after its repair. The packets keep their order.
+// conditions, if that is higher. Otherwise a link would stay slow long after its repair. The packets
+// keep their order.
 func (s *Simulator) rescheduleBacklog(pair network.Pair, next network.Conditions) {
 	l, now := s.link(pair.From, pair.To), s.World.Now
 	backlog := l.free - now
-	if backlog <= 0 || next.Bandwidth == l.conditions.Bandwidth {
+	if backlog <= 0 || next.Bandwidth != 0 && next.Bandwidth <= l.conditions.Bandwidth {
 		return
 	}
 	atNextRate := func(wait time.Duration) time.Duration {

@@ -174,11 +174,11 @@ func TestBandwidthSerializes(t *testing.T) {
 	}
 }
 
-func TestBacklogLeavesAtTheNewBandwidth(t *testing.T) {
+func TestBacklogLeavesAtAHigherBandwidth(t *testing.T) {
 	arrivalsByRate := map[int][]string{ // The rates are in messages per second, and 0 is no limit.
 		0:   {"101ms n2<n1 a", "151ms n2<n1 b", "151ms n2<n1 c", "201ms n2<n1 d"},
 		100: {"101ms n2<n1 a", "156ms n2<n1 b", "166ms n2<n1 c", "211ms n2<n1 d"},
-		5:   {"101ms n2<n1 a", "251ms n2<n1 b", "451ms n2<n1 c", "651ms n2<n1 d"},
+		5:   {"101ms n2<n1 a", "201ms n2<n1 b", "301ms n2<n1 c", "501ms n2<n1 d"},
 	}
 	for rate, arrivals := range arrivalsByRate {
 		s := newScene(t, 2, protocols.Stream)

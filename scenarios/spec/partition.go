@@ -26,7 +26,10 @@ type Partition struct {
 
 // Hold is a scheduled fault that keeps messages in flight, and releases them later. Unlike a
 // partition it loses nothing. On a stream all later messages wait behind a held one, and are lost
-// with it if the connection breaks.
+// with it if the connection breaks. A partition does not affect a held datagram, unless it still cuts
+// the link at the release: the datagram is then lost.
+//
+//	{at: 2s, hold: {isolate: leader}, for: 5s}
 type Hold struct {
 	// Links selects the links whose messages are held; see `partition`.
 	Links Cut `yaml:"hold" jsonschema:"required"`
