@@ -50,6 +50,9 @@ func (d *draft) drawConfiguration() (err error) {
 		}
 		d.config.Machine = kv.Factory(d.protocol, nil)()
 		if d.node, err = d.protocol.New(d.config); err != nil {
+			if d.specialty == hugeValues && attempt >= maxSpecialtyDraws {
+				d.specialty = noSpecialty // It needs the default parameters, which do not fit the overrides.
+			}
 			continue
 		}
 		if d.protocol.Lab.Guarantees != nil {

@@ -40,6 +40,10 @@ func (g *Generator) SafetyOnlyOverride() string {
 	return ""
 }
 
+// RequiresTermination reports whether an override sets the time limit for recovery, and thereby asks
+// for a verdict on termination.
+func (g *Generator) RequiresTermination() bool { return g.isFixed("liveness") }
+
 // commitTermination is the built-in invariant that every participant of a transaction decides in time.
 const commitTermination = "ac5"
 

@@ -23,6 +23,10 @@ const generatedSearchSteps = 20_000
 // successKey names the event that a client operation succeeded, in Report.Reached.
 const successKey = "a successful operation"
 
+// terminationKey names the event that a run decided termination, in Report.Reached. It is counted only
+// if the user has asked for that property.
+const terminationKey = "a verdict on termination"
+
 // runGenerated executes the run that generator draws from a seed, and adds it to report.
 //
 // A generated run ends with a long healthy period, so that a slow recovery is no false alarm. Most
@@ -64,6 +68,11 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 		report.Failed[failedBefore].Protocol = result.Run.Protocol
 	}
 	report.addCoverage(result, drawn.FaultKinds, sent)
+	if generator.RequiresTermination() {
+		countIf(report.Reached, result.Run.Protocol+": "+terminationKey, slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
+			return v.Property == property.Termination && v.Status != verdict.Unknown
+		}))
+	}
 	return nil
 }
 

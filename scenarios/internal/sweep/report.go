@@ -335,6 +335,8 @@ func (r *Report) Inconclusive() i18n.Message {
 		return i18n.New("run.sweep.no-steps")
 	case slices.ContainsFunc(r.Protocols, func(name string) bool { return r.Reached[name+": "+successKey] == 0 }):
 		return i18n.New("run.sweep.no-success")
+	case slices.ContainsFunc(r.Protocols, func(name string) bool { return slices.Contains(r.NeverReached, name+": "+terminationKey) }):
+		return i18n.New("run.sweep.termination-undecided")
 	case r.Unknown > 0:
 		return i18n.New("run.sweep.unknown-verdicts", "Count", r.Unknown)
 	}

@@ -81,6 +81,7 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 	result.Minimal = s.finish()
 	result.Tests, result.Faults, result.Operations = s.tests, len(s.run.Timeline), len(s.run.Script)
 	s.expectInvariant()
+	s.dropUndecidedExpectations()
 	f := &result.Failure
 	f.Document, f.Seed, f.Verdict, f.Stack = runner.SingleRun(failure.Document, s.run), s.seed, *s.violationIn(s.result), nil
 	if s.result.Failure != nil {
@@ -140,8 +141,9 @@ func (s *shrinker) start(run spec.Run) bool {
 func (s *shrinker) search() {
 	reserve := s.stepLimit / 4 // This is left for finish.
 	s.stepLimit -= reserve
-	// Operations can hasten a failure that does not need them, so this comes before the run is cut.
+	// Operations and faults can hasten a failure that does not need them, so this comes before the run is cut.
 	s.removeOperations(1, 1)
+	s.removeEntries(1, 1, func(spec.Entry) bool { return true })
 	for allowance := 4 * s.cost(); !s.isExhausted(); {
 		before := s.changes
 		isComplete := s.round(allowance)
@@ -175,10 +177,21 @@ func (s *shrinker) finish() (isMinimal bool) {
 // Once the bug is fixed, the run would otherwise be inconclusive instead of passing.
 func (s *shrinker) expectInvariant() {
 	protocol, err := s.runner.Catalog.Lookup(s.run.Protocol)
-	if err == nil && isIdle(s.result) && protocols.IndexOfInvariant(protocol.Lab.Invariants, s.failure.Property) >= 0 {
+	if err == nil && (isIdle(s.result) || len(s.run.Script) == 0) && protocols.IndexOfInvariant(protocol.Lab.Invariants, s.failure.Property) >= 0 {
 		expected := map[string]spec.Verdict{s.failure.Property: spec.Holds}
 		maps.Copy(expected, s.run.Expect.Properties)
 		s.run.Expect.Properties = expected
+	}
+}
+
+// dropUndecidedExpectations stops expecting the other properties that the run has become too small to
+// decide, such as convergence without a write. They would make it inconclusive once the bug is fixed.
+func (s *shrinker) dropUndecidedExpectations() {
+	s.run.Expect.Properties = maps.Clone(s.run.Expect.Properties)
+	for _, v := range s.result.Verdicts {
+		if v.Status == verdict.Unknown && !v.AsExpected && v.Property != s.failure.Property {
+			delete(s.run.Expect.Properties, v.Property)
+		}
 	}
 }
 

@@ -26,6 +26,7 @@ run.unchecked.no-swarm: "the run has no `swarm` section, so this mode skips it"
 run.sweep.failure: "{{.Scenario}}/{{.Run}}, seed {{.Seed}}, {{.Mode}}: {{.Verdict}}"
 run.sweep.no-swarm: "Nothing ran, because the scenario has no `swarm` section."
 run.sweep.no-seeds: "No seed was run."
+run.sweep.termination-undecided: "No run could decide termination within the limit that liveness.within sets."
 run.sweep.no-success: "No client operation succeeded in any generated run."
 run.sweep.no-steps: "Nothing ran."
 run.sweep.unknown-verdicts:

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -57,7 +56,7 @@ func newShrink(l *lab) *cobra.Command {
 			"  quorumlab shrink bad.trace.jsonl --out small.trace.jsonl",
 		Args: cli.OneArg("a trace"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if protocol, ok := strings.CutPrefix(args[0], generatedPrefix); ok {
+			if protocol, ok := l.generatedProtocol(args[0]); ok || slices.Contains(l.Catalog.Names(), protocol) {
 				return l.shrinkGenerated(cmd.Context(), protocol, &flags, out)
 			}
 			if slices.ContainsFunc([]string{"seed", "set", "mutant", "refine"}, cmd.Flags().Changed) {

@@ -51,6 +51,9 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err e
 	case hasTraceExtension:
 		return s, cmp.Or(err, cli.UsageError("run … --trace FILE writes one", "%s is not the trace of a scenario", target))
 	case !slices.Contains(l.BuiltinNames(), target) && slices.Contains(l.modelNames(), target):
+		if l.Command.Flags().Changed("seed") {
+			return s, cli.UsageError("leave out --seed, or write generated:PROTOCOL for a run of `sweep PROTOCOL`", "%s is a model, which has no seed", target)
+		}
 		if l.Command.Flags().Changed("refine") {
 			return s, cli.UsageError("leave out --refine", "%s is a model, and --refine applies to simulated runs", target)
 		}
