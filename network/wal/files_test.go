@@ -1,0 +1,111 @@
+package wal_test
+
+import (
+	"errors"
+	"io/fs"
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+)
+
+// A snapshot that cannot be written in the background stops the store, and the log keeps the
+// records that the snapshot was to replace.
+func TestFailedBackgroundSnapshotKeepsTheLog(t *testing.T) {
+	for _, kind := range []errorfs.OpKind{errorfs.OpCreate, errorfs.OpFileWriteAt, errorfs.OpFileSync} {
+		synctest.Test(t, func(t *testing.T) {
+			fault := &failingFS{err: syscall.EIO, fails: func(op errorfs.Op) bool { return op.Kind == kind && strings.Contains(op.Path, "snapshot-") }}
+			fault.on.Store(true)
+			options := wal.Options{Codec: recordCodec(t), FS: inMemory{errorfs.Wrap(vfs.NewMem(), fault)}}
+			store, l, _ := recoverStore(t, "/node", options)
+			snapshot := protocols.SaveSnapshot{Snapshot: Entry{}, Before: 2, Redundant: true}
+			store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1), snapshot}})
+			checkError(t, l.failure(t), syscall.EIO.Error())
+			store.Close()
+			store, _, disk := recoverStore(t, "/node", options)
+			defer store.Close()
+			if len(disk.Log) != 1 || disk.Snapshot != nil || disk.SnapshotDamaged {
+				t.Errorf("after an error in operation %v the disk holds %+v, want only the record", kind, disk)
+			}
+		})
+	}
+}
+
+// countingFS counts the files that are open.
+type countingFS struct {
+	wal.FS
+	open atomic.Int64
+}
+
+func (c *countingFS) Create(name string) (wal.File, error) { return c.count(c.FS.Create(name)) }
+
+func (c *countingFS) Open(name string) (wal.File, error) { return c.count(c.FS.Open(name)) }
+
+func (c *countingFS) count(file wal.File, err error) (wal.File, error) {
+	if err != nil {
+		return nil, err
+	}
+	c.open.Add(1)
+	return countedFile{file, &c.open}, nil
+}
+
+// countedFile is an open file of a countingFS.
+type countedFile struct {
+	wal.File
+	open *atomic.Int64
+}
+
+func (f countedFile) Close() error {
+	f.open.Add(-1)
+	return f.File.Close()
+}
+
+// A file that stays open takes a descriptor, and keeps its disk space after it is removed.
+func TestEveryFileIsClosed(t *testing.T) {
+	files := &countingFS{FS: inMemory{vfs.NewMem()}}
+	for start := range 2 { // The second start reads the files that the first has written.
+		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), FS: files, LogDir: "/log", SegmentBytes: 1})
+		for mark := uint64(1); mark <= 3; mark++ {
+			store.Persist(protocols.Persist{Mark: mark, Writes: []protocols.Write{appendRecord(mark), protocols.SetLabel{Label: "label"}, compactBefore(mark)}})
+			if err := l.await(mark); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := store.Close(); err != nil || files.open.Load() != 0 {
+			t.Fatalf("start %d: Close returned %v and left %d files open", start, err, files.open.Load())
+		}
+	}
+}
+
+// yieldingFS lets other goroutines run before it removes a snapshot.
+type yieldingFS struct{ wal.FS }
+
+func (y yieldingFS) RemoveGradually(name string) error {
+	for range 1000 {
+		runtime.Gosched()
+	}
+	return y.FS.RemoveGradually(name)
+}
+
+// A snapshot that a crash has interrupted may have the name of the next one, so a removal that
+// outlasted Recover could delete the new snapshot.
+func TestRecoverWaitsForTheRemovalOfLeftovers(t *testing.T) {
+	const leftover = "/node/snapshot-0000000000000002"
+	memory := inMemory{vfs.NewMem()}
+	if err := wal.CreateEmptyFile(memory, leftover); err != nil {
+		t.Fatal(err)
+	}
+	store, _, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), FS: yieldingFS{memory}})
+	defer store.Close()
+	if _, err := memory.Stat(leftover); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("Recover returned before %s was removed", leftover)
+	}
+}
