@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -44,4 +46,25 @@ func TestBytesOfRequests(t *testing.T) {
 	if s := driver.Stats(); s.RequestBytes != 1000 || s.Requests != 0 {
 		t.Errorf("%d bytes of %d requests count", s.RequestBytes, s.Requests)
 	}
+}
+
+// The bytes of an abandoned request count only for a while. Otherwise timeouts would add up until
+// the node refused all requests.
+func TestAbandonedRequestsStopCounting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := newScriptedNode()
+		driver := startSingleNode(t, node, &disk{}, nil)
+		defer driver.Close()
+		release := node.hold()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := driver.Request(ctx, 1, 1, sizedCommand(100)).Err; !errors.Is(err, tcp.ErrUnknown) {
+			t.Errorf("the request returned %v, want ErrUnknown", err)
+		}
+		release()
+		time.Sleep(time.Minute) // The time is virtual.
+		if s := driver.Stats(); s.RequestBytes != 0 || s.Requests != 0 {
+			t.Errorf("%d bytes of %d requests still count", s.RequestBytes, s.Requests)
+		}
+	})
 }

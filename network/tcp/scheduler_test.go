@@ -111,3 +111,20 @@ func TestMessagesWaitForAdmission(t *testing.T) {
 	other.link.Deliver([]protocols.Message{"e"})
 	l.expectEvents(1, "65534:c", "65535:a", "65535:b", "65535:-", "65534:e")
 }
+
+// The node gets a client's messages once each and in order, even if more arrive while the rest of
+// an earlier batch is held back.
+func TestHeldBackMessagesKeepTheirOrder(t *testing.T) {
+	l := newTestCluster(t, 1, protocols.Stream, nil)
+	client := l.connectClient()
+	later := []protocols.Message{"d", "e"}
+	client.onAdmit = func(admitted bool) {
+		client.isClosed.Store(admitted && len(later) > 0)
+		if !admitted {
+			client.link.Deliver(later[:1])
+			later = later[1:]
+		}
+	}
+	client.link.Deliver([]protocols.Message{"a", "b", "c"})
+	l.expectEvents(1, "65535:a", "65535:b", "65535:c", "65535:d", "65535:e")
+}
