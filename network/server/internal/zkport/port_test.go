@@ -118,14 +118,21 @@ type fixture struct {
 	address string
 }
 
-func newFixture(t testing.TB, config zkport.Config) *fixture {
+// newFakeNode returns a fakeNode and the configuration of a driver for it.
+func newFakeNode(t testing.TB) (*fakeNode, tcp.Config) {
 	t.Helper()
 	codec, err := codec.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
 	node := &fakeNode{data: "x", asked: make(chan int32, 1<<16), gone: make(chan protocols.NodeID, 100), backlogged: make(chan struct{}, 1)}
-	s := start(t, config, tcp.Config{Cluster: "test", Self: 1, Links: protocols.Stream, Node: node, Codec: codec, Disk: disk{}})
+	return node, tcp.Config{Cluster: "test", Self: 1, Links: protocols.Stream, Node: node, Codec: codec, Disk: disk{}}
+}
+
+func newFixture(t testing.TB, config zkport.Config) *fixture {
+	t.Helper()
+	node, driverConfig := newFakeNode(t)
+	s := start(t, config, driverConfig)
 	s.node = node
 	return s
 }
