@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/internal/admin"
+	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -200,5 +202,34 @@ func TestDigest(t *testing.T) {
 	}
 	if status, said := a.adminRequest("GET", "/digest?mark=other", ""); status != 410 {
 		t.Errorf("at a mark that is not known: %d %s", status, said)
+	}
+}
+
+// appendEntry is a log entry that appends text to a key.
+type appendEntry struct {
+	request uint64
+	text    string
+}
+
+func (e appendEntry) Origin() (protocols.ClientID, uint64) { return 1, e.request }
+
+func (e appendEntry) ClientCommand() protocols.Command {
+	return kv.Command{Op: kv.Append, Key: "k", Value: e.text}
+}
+
+// Retries put a request into the log several times. A local backup executes it once, whether or not
+// the node has applied its first copy.
+func TestLocalBackupSkipsDuplicates(t *testing.T) {
+	a, b, c := appendEntry{1, "a"}, appendEntry{2, "b"}, appendEntry{3, "c"}
+	node := &fakeReplica{Sessions: kv.NewSessions(kv.NewJournal()), uncommitted: []protocols.Record{a, b, c, c}}
+	for _, applied := range []appendEntry{a, b} {
+		node.Apply(1, applied.request, applied.ClientCommand())
+	}
+	var backup strings.Builder
+	if err := admin.New(admin.Config{ID: 1, Store: admin.JournalStore}).CaptureLocalBackup(node)(&backup); err != nil {
+		t.Fatal(err)
+	}
+	if keys := keysOf(backup.String()); len(keys) != 1 || !strings.Contains(keys[0], `"a b c"`) {
+		t.Errorf("the backup holds %q, want each of a, b and c once", keys)
 	}
 }

@@ -1,0 +1,121 @@
+package admin_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/internal/admin"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
+)
+
+// fakeReplica is a node whose replies and uncommitted log entries a test chooses.
+type fakeReplica struct {
+	*kv.Sessions
+	onRequest   func(protocols.Requested, *protocols.Effects)
+	uncommitted []protocols.Record
+}
+
+func (r *fakeReplica) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+	if request, ok := event.(protocols.Requested); ok {
+		r.onRequest(request, out)
+	}
+}
+
+func (r *fakeReplica) UncommittedEntries() ([]protocols.Record, uint64) { return r.uncommitted, 1 }
+
+// emptyDisk is the disk of a node that writes nothing.
+type emptyDisk struct{}
+
+func (emptyDisk) Recover(func(uint64, error)) (protocols.Disk, error) { return protocols.Disk{}, nil }
+func (emptyDisk) Persist(protocols.Persist)                           {}
+func (emptyDisk) Close() error                                        { return nil }
+
+// startFakeService returns a new Service whose node handles requests with onRequest.
+func startFakeService(t *testing.T, id protocols.NodeID, onRequest func(protocols.Requested, *protocols.Effects)) *admin.Service {
+	t.Helper()
+	types, err := codec.NewCodec()
+	if err != nil {
+		t.Fatal(err)
+	}
+	service := admin.New(admin.Config{ID: id, Store: admin.JournalStore})
+	driver, err := tcp.Start(tcp.Config{
+		Cluster: "test", Self: id, Links: protocols.Stream, Codec: types, Disk: emptyDisk{}, Observers: []func(tcp.Step){service.Observe},
+		Node: &fakeReplica{Sessions: kv.NewSessions(kv.NewJournal()), onRequest: onRequest},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { driver.Close() })
+	service.SetDriver(driver)
+	return service
+}
+
+// postWrite sends a write to a service and returns the response.
+func postWrite(service *admin.Service) *httptest.ResponseRecorder {
+	response := httptest.NewRecorder()
+	service.ClientHandler().ServeHTTP(response, httptest.NewRequest("POST", "/v1/command", strings.NewReader(`{"op":"put","key":"a","value":"1"}`)))
+	return response
+}
+
+// A write that a former leader left unanswered may have been executed. So its retries carry the same
+// ID, and their refusal does not tell the client that the write had no effect.
+func TestRefusedRetryHasAnUnknownOutcome(t *testing.T) {
+	for _, refusal := range []string{protocols.NoQuorum, protocols.NotLeader, protocols.Conflict} {
+		synctest.Test(t, func(t *testing.T) {
+			var attempts []protocols.Requested
+			response := postWrite(startFakeService(t, 1, func(r protocols.Requested, out *protocols.Effects) {
+				if attempts = append(attempts, r); len(attempts) == 1 {
+					*out = append(*out, protocols.Note{Kind: protocols.Role, Text: "following", Term: 2})
+				} else {
+					*out = append(*out, protocols.Reply{Client: r.Client, Request: r.Request, Refusal: refusal})
+				}
+			}))
+			var got adminapi.Error
+			if err := json.Unmarshal(response.Body.Bytes(), &got); err != nil || got.Done != "unknown" {
+				t.Errorf("%s: the response is %s, want an unknown outcome", refusal, response.Body)
+			}
+			if synctest.Wait(); len(attempts) < 2 || len(slices.Compact(slices.Clone(attempts))) != 1 {
+				t.Errorf("%s: the node got %v, want several equal requests", refusal, attempts)
+			}
+		})
+	}
+}
+
+// The replicas discard a write whose request number is not above the last one of its client. That
+// must happen neither after a quick restart nor because of another node's writes.
+func TestNewWritesNeverLookLikeDuplicates(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		latest, duplicates := map[protocols.ClientID]uint64{}, 0
+		onRequest := func(r protocols.Requested, out *protocols.Effects) {
+			if r.Request <= latest[r.Client] {
+				duplicates++
+			}
+			latest[r.Client] = r.Request
+			out.Reply(r.Client, r.Request, kv.Result{})
+		}
+		for range 2 {
+			for _, id := range []protocols.NodeID{1, 2} {
+				service := startFakeService(t, id, onRequest)
+				for range 300 { // This uses each client ID more than once.
+					if response := postWrite(service); response.Code != http.StatusOK {
+						t.Fatal(response.Body)
+					}
+				}
+			}
+			time.Sleep(time.Millisecond) // The time is virtual.
+		}
+		if duplicates > 0 {
+			t.Errorf("%d new writes look like duplicates", duplicates)
+		}
+	})
+}
