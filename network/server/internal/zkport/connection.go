@@ -177,11 +177,21 @@ func (c *connection) isClosed() bool {
 // word.
 const handshakeTimeout = 10 * time.Second
 
+// setReadDeadline sets the socket's read deadline, unless the port is closing. Port.Close ends the
+// reader by a deadline in the past, which must not be replaced.
+func (c *connection) setReadDeadline(deadline time.Time) {
+	c.port.mu.Lock()
+	defer c.port.mu.Unlock()
+	if !c.port.closed {
+		c.socket.SetReadDeadline(deadline)
+	}
+}
+
 // run serves the connection until it is closed, and then releases its resources. The first four
 // bytes decide whether it is TLS, a four-letter word or a session.
 func (c *connection) run(transport Transport) {
 	defer close(c.finished)
-	c.socket.SetReadDeadline(time.Now().Add(handshakeTimeout))
+	c.setReadDeadline(time.Now().Add(handshakeTimeout))
 	first, err := c.reader.Peek(4)
 	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {
 		c.conn = tls.Server(bufferedConn{c.socket, c.reader}, c.port.config.TLS)
@@ -298,7 +308,7 @@ func (c *connection) handshake() error {
 	}
 	c.omitsReadOnly = brief
 	c.addAuditUsers(hello.Identities)
-	c.conn.SetReadDeadline(time.Time{})
+	c.setReadDeadline(time.Time{})
 	c.deliver([]protocols.Message{hello}, []pendingRequest{{op: tree.CreateSession, bytes: len(packet), receivedAt: time.Now()}}, len(packet))
 	return nil
 }
