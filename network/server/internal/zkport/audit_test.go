@@ -1,10 +1,13 @@
 package zkport_test
 
 import (
+	"io"
+	"log/slog"
 	"regexp"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"quorumlab/network/server/internal/zkport"
 	service "quorumlab/protocols/zookeeper"
@@ -62,4 +65,46 @@ func TestAudit(t *testing.T) {
 			t.Errorf("operation %d is logged as\n%q, want\n%q", c.o.Op, got, c.wants)
 		}
 	}
+}
+
+// Each change is logged once, whether its answer was being written, was queued or had not come.
+func TestAuditOfDisconnectedClient(t *testing.T) {
+	var audit journal
+	runInVirtualTime(t, zkport.Config{Audit: &audit}, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(time.Hour)
+		c.send(call(1, tree.Delete))
+		wantEqual(t, "successes before the client reads", audit.count("znode=/a\tresult=success"), 1)
+		c.send(call(2, tree.Delete), call(3, tree.SetData), list(4), call(5, tree.SetData))
+		c.conn.Close()
+		s.wantIdle(0)
+		wantEqual(t, "successes", audit.count("delete\tznode=/a\tresult=success"), 2)
+		wantEqual(t, "unknown outcomes", audit.count("setData\tznode=/a\tresult=invoked"), 2)
+	})
+}
+
+func TestAuditCoversEveryKindOfChange(t *testing.T) {
+	var audit journal
+	runInVirtualTime(t, zkport.Config{Audit: &audit}, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(time.Hour)
+		c.ask(authentication("digest", "ann:one"))
+		c.ask(authentication("digest", "ann:two"))
+		acl := []tree.ACL{{Permissions: tree.Read | tree.Admin, Identity: tree.Identity{Scheme: "ip", ID: "::1"}}}
+		for _, op := range []tree.Op{tree.CreateStat, tree.CreateContainer, tree.CreateTTL, tree.Reconfigure, tree.SetACL} {
+			c.ask(tree.Operation{Op: op, Path: "/a", ACL: acl})
+		}
+		s.port.AuditAdmin("bob", "::2", "backup", "failure")
+		for text, want := range map[string]int{"user=ann\t": 5, "acl=ip:::1:ra\t": 1, "user=bob\tip=::2\toperation=backup\tresult=failure": 1} {
+			wantEqual(t, text, audit.count(text), want)
+		}
+	})
+}
+
+func TestAuditErrorIsLogged(t *testing.T) {
+	var log journal
+	_, broken := io.Pipe()
+	broken.Close()
+	runInVirtualTime(t, zkport.Config{Audit: broken, Log: slog.New(slog.NewTextHandler(&log, nil))}, func(t *testing.T, s *fixture) {
+		s.unbuffered(time.Hour).ask(tree.Operation{Op: tree.Delete, Path: "/a"})
+		wantEqual(t, "errors for the start and the change", log.count("level=ERROR"), 2)
+	})
 }

@@ -3,6 +3,7 @@ package zkport_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"quorumlab/network/server/internal/zkport"
 	service "quorumlab/protocols/zookeeper"
@@ -65,5 +66,32 @@ func TestOwnsRoot(t *testing.T) {
 	}
 	if !s.port.OwnsRoot("ann:pw") || s.port.OwnsRoot("ann:other") {
 		t.Error("the root's ACL does not decide")
+	}
+}
+
+func TestRefusalFollowsEarlierAnswers(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{RequireAuth: []string{"digest"}}, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(time.Hour)
+		c.send(call(1, tree.Authenticate), call(2, tree.Delete))
+		wantEqual(t, "first xid", c.answer(tree.Authenticate).Xid, 1)
+		wantEqual(t, "second code", c.answer(0).Result.Code, tree.AuthRequired)
+		c.ends()
+		s.wantDrops(map[string]float64{"login_required": 1})
+	})
+}
+
+// The connection itself can prove a login, which later claims neither undo nor extend.
+func TestClaimsProveOnlyWhatIsTrue(t *testing.T) {
+	s := newFixture(t, zkport.Config{RequireAuth: []string{"ip"}})
+	c, _ := s.connect(service.ConnectRequest{})
+	for i, test := range []struct {
+		scheme string
+		want   []tree.Identity
+	}{{"super", nil}, {"x509", nil}, {"ip", []tree.Identity{{Scheme: "ip", ID: "127.0.0.1"}}}} {
+		c.ask(authentication(test.scheme, "10.0.0.1"))
+		wantEqual(t, "code of the next request", c.ask(tree.Operation{Op: service.Ping}).Code, tree.OK)
+		if got := s.node.calls[2*i].Operation.Identities; !slices.Equal(got, test.want) {
+			t.Errorf("a claim of %s proves %v, want %v", test.scheme, got, test.want)
+		}
 	}
 }

@@ -24,13 +24,7 @@ import (
 // reads.
 func (s *fixture) unbuffered(timeout time.Duration) *client {
 	s.t.Helper()
-	conn, err := s.port.Dial()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.t.Cleanup(func() { conn.Close() })
-	conn.SetDeadline(time.Now().Add(waitTimeout))
-	c := &client{s.t, conn, bufio.NewReader(conn)}
+	c := s.pipe()
 	c.write(jute.AppendConnectRequest(nil, service.ConnectRequest{Timeout: int32(timeout.Milliseconds())}))
 	c.read()
 	return c
@@ -350,4 +344,46 @@ func TestDropReasons(t *testing.T) {
 	if got := s.word("mntr"); !strings.Contains(got, "zk_stale_sessions_expired\t1\n") || !strings.Contains(got, "zk_connection_drop_count\t5\n") {
 		t.Errorf("mntr answers\n%s", got)
 	}
+}
+
+// Memory that was exactly at its limit wakes a waiting client when it is freed, every time.
+func TestFreedMemoryResumesWaiters(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Queue: 100}}, func(t *testing.T, s *fixture) {
+		holder, waiter := s.unbuffered(time.Hour), s.unbuffered(time.Hour)
+		for round := range 2 {
+			s.sendEvents(0, 1)
+			waiter.send(list(round))
+			wantEqual(t, "executed requests", len(s.node.asked), round)
+			holder.read()
+			waiter.answer(tree.GetChildren)
+			s.wantIdle(2)
+		}
+	})
+}
+
+// The writer's buffer is not counted against any limit, so it must stay small.
+func TestAnswersAreWrittenInPieces(t *testing.T) {
+	for _, size := range []int{40 << 10, 300 << 10} {
+		runInVirtualTime(t, zkport.Config{}, func(t *testing.T, s *fixture) {
+			s.node.data = strings.Repeat("x", size)
+			c := s.unbuffered(time.Hour)
+			c.send(bytes.Repeat(call(1, tree.GetData), 6))
+			if n, err := c.conn.Read(make([]byte, 1<<20)); err != nil || n > 128<<10 {
+				t.Errorf("one write has %d bytes: %v", n, err)
+			}
+			wantEqual(t, "copies of the data", s.port.Usage().Bodies, 0)
+		})
+	}
+}
+
+func TestEvictedConnectionIsUncountedOnce(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Connections: 1}}, func(_ *testing.T, s *fixture) {
+		s.unbuffered(time.Hour)
+		for range zkport.SpareConnections + 1 {
+			s.pipe()
+		}
+		advance(time.Minute)
+		s.wantIdle(1)
+		s.wantDrops(map[string]float64{"too_many_connections": 1, "connect_timeout": zkport.SpareConnections})
+	})
 }

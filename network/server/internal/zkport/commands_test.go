@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"quorumlab/network/server/internal/zkport"
 	service "quorumlab/protocols/zookeeper"
@@ -69,4 +70,53 @@ func TestCommands(t *testing.T) {
 	if code, got := ask("monitor"); code != http.StatusServiceUnavailable {
 		t.Errorf("a server that is stopped answers %d %s", code, got)
 	}
+}
+
+// command executes a command for an authorized user.
+func (s *fixture) command(name string) *httptest.ResponseRecorder {
+	response := httptest.NewRecorder()
+	s.port.Commands(func(*http.Request) bool { return true }).ServeHTTP(response, httptest.NewRequest("GET", "/commands/"+name, nil))
+	return response
+}
+
+func TestOnlyHarmlessCommandsArePublic(t *testing.T) {
+	for name := range strings.FieldsSeq("ruok isro lead mntr monitor srvr stat conf dirs wchs") {
+		wantEqual(t, name, zkport.IsPublicCommand("/commands/"+name), true)
+		wantEqual(t, name+" without the prefix", zkport.IsPublicCommand(name), false)
+	}
+	for name := range strings.FieldsSeq("cons crst srst envi dump wchc wchp watches ruok/x") {
+		wantEqual(t, name, zkport.IsPublicCommand("/commands/"+name), false)
+	}
+}
+
+func TestGauges(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{PerAddress: 1}}, func(t *testing.T, s *fixture) {
+		s.node.status = service.Status{Role: "leader", Members: 5, Followers: 4, Observers: 2, Ephemerals: 7, Sessions: 8, Watches: 9, DataBytes: 10}
+		c := s.unbuffered(time.Hour)
+		for i, op := range []tree.Op{tree.Delete, tree.Exists, tree.Reconfigure, service.Ping} {
+			c.send(call(1, tree.SetData), call(2, op))
+			advance([]time.Duration{20, 10, 40, 30}[i] * time.Millisecond)
+			s.finishWrites()
+			c.read()
+			c.read()
+		}
+		c.send(call(1, tree.SetData), list(2))
+		c.send(list(3))
+		s.port.Dial() // The limit refuses it.
+		got := map[string]float64{}
+		s.port.Gauges(func(name string, value float64) { got[name] = value })
+		for name, want := range map[string]float64{
+			"min_latency": 10, "avg_latency": 25, "max_latency": 40, "packets_received": 12, "packets_sent": 9, "uptime": 100,
+			"readlatency_count": 1, "readlatency_sum": 10, "updatelatency_count": 6, "updatelatency_sum": 160,
+			"num_alive_connections": 1, "outstanding_requests": 3, "request_throttle_wait_count": 1, "connection_rejected": 1,
+			"quorum_size": 5, "learners": 6, "synced_followers": 4, "synced_observers": 2,
+			"ephemerals_count": 7, "global_sessions": 8, "watch_count": 9, "approximate_data_size": 10,
+		} {
+			wantEqual(t, name, got[name], want)
+		}
+		for i, reset := range []string{"crst", "srst"} {
+			s.command(reset)
+			wantEqual(t, "zeros after "+reset, strings.Count(s.command("stat").Body.String(), `"packets_sent":0`), i+1)
+		}
+	})
 }

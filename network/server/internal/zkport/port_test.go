@@ -31,6 +31,8 @@ const waitTimeout = 20 * time.Second
 // and what the client asks behind it, it answers only when it is told to.
 type fakeNode struct {
 	data   string
+	status service.Status
+	voters []protocols.NodeID
 	mu     sync.Mutex
 	hellos []service.ConnectRequest
 	calls  []service.Request
@@ -94,11 +96,9 @@ func (p *fakeNode) Step(_ time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-func (p *fakeNode) Status() service.Status {
-	return service.Status{Role: "leader", Leader: 1, Zxid: 0x500000001, Nodes: 6, Watches: 3}
-}
+func (p *fakeNode) Status() service.Status { return p.status }
 
-func (p *fakeNode) Voters(service.ReconfigRequest) []protocols.NodeID { return nil }
+func (p *fakeNode) Voters(service.ReconfigRequest) []protocols.NodeID { return p.voters }
 
 func (p *fakeNode) Dump() service.Dump {
 	return service.Dump{
@@ -126,6 +126,7 @@ func newFakeNode(t testing.TB) (*fakeNode, tcp.Config) {
 		t.Fatal(err)
 	}
 	node := &fakeNode{data: "x", asked: make(chan int32, 1<<16), gone: make(chan protocols.NodeID, 100), backlogged: make(chan struct{}, 1)}
+	node.status = service.Status{Role: "leader", Leader: 1, Zxid: 0x500000001, Nodes: 6, Watches: 3}
 	return node, tcp.Config{Cluster: "test", Self: 1, Links: protocols.Stream, Node: node, Codec: codec, Disk: disk{}}
 }
 
@@ -167,6 +168,7 @@ func start(t testing.TB, config zkport.Config, node tcp.Config) *fixture {
 		defer cancel()
 		s.port.Close(ctx)
 		s.driver.Close()
+		s.wantUsage(zkport.Usage{})
 	})
 	return s
 }

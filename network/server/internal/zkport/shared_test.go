@@ -1,9 +1,12 @@
 package zkport
 
 import (
+	"hash/maphash"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 // Callers that arrive during a computation share the next one.
@@ -32,5 +35,46 @@ func TestCoalescer(t *testing.T) {
 		if counts[1] != 1 || counts[2] != 100 {
 			t.Errorf("the callers by computation are %v, want 1 and 100", counts)
 		}
+	})
+}
+
+func TestSharedBodyLastsUntilItsLastRelease(t *testing.T) {
+	s := sharedBodies{budget: &budget{limit: 100}, seed: maphash.MakeSeed(), byHash: map[uint64]*sharedBody{}}
+	content := []byte("abc")
+	first, second := s.acquire(content), s.acquire(content)
+	clear(content)
+	if s.release(first); first != second || string(second.bytes) != "abc" || s.budget.used.Load() != 3 || len(s.byHash) != 1 {
+		t.Errorf("the second writer has %+v, and %d bytes are counted", second, s.budget.used.Load())
+	}
+	second.bytes = []byte("xyz") // Now the hashes of different contents collide.
+	third := s.acquire([]byte("abc"))
+	if s.release(second); string(third.bytes) != "abc" || s.byHash[third.hash] != third {
+		t.Errorf("after a collision, the writer has %+v of %v", third, s.byHash)
+	}
+}
+
+func TestCoalescerRunsOneFreshComputationAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c coalescer[time.Time]
+		var running atomic.Int64
+		var callers sync.WaitGroup
+		for range 20 {
+			callers.Go(func() {
+				called := time.Now()
+				began := c.get(func() time.Time {
+					if running.Add(1) > 1 {
+						t.Error("two computations overlap")
+					}
+					defer running.Add(-1)
+					defer time.Sleep(time.Second)
+					return time.Now()
+				})
+				if began.Before(called) {
+					t.Errorf("a result is %v older than its call", called.Sub(began))
+				}
+			})
+			time.Sleep(300 * time.Millisecond)
+		}
+		callers.Wait()
 	})
 }

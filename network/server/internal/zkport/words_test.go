@@ -1,10 +1,15 @@
 package zkport_test
 
 import (
+	"fmt"
 	"io"
+	"net/http"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
+	"time"
 
 	"quorumlab/network/server/internal/zkport"
 	service "quorumlab/protocols/zookeeper"
@@ -13,11 +18,15 @@ import (
 
 func (s *fixture) word(word string) string {
 	s.t.Helper()
-	c := s.dial()
+	return s.dial().word(word)
+}
+
+func (c *client) word(word string) string {
+	c.t.Helper()
 	c.write([]byte(word))
 	answer, err := io.ReadAll(c.in)
 	if err != nil {
-		s.t.Fatal(err)
+		c.t.Fatal(err)
 	}
 	return string(answer)
 }
@@ -68,5 +77,48 @@ func TestWordsThatAreNotAllowed(t *testing.T) {
 	s.driver.Close()
 	if got, want := s.word("srvr"), "This ZooKeeper instance is not currently serving requests\n"; got != want {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestLargeWordAnswersCountAgainstMemory(t *testing.T) {
+	config := zkport.Config{Words: []string{"*"}, Settings: strings.Repeat("x", 100<<10), Limits: zkport.Limits{Queue: 20 << 10}}
+	runInVirtualTime(t, config, func(t *testing.T, s *fixture) {
+		s.unbuffered(time.Hour) // It holds no memory, so the hard limit spares it.
+		slow := s.pipe()
+		slow.send([]byte("conf"))
+		wantEqual(t, "length of a second large answer", len(s.pipe().word("conf")), 0)
+		wantEqual(t, "small answer", s.pipe().word("ruok"), "imok")
+		advance(checkInterval)
+		s.wantDrops(map[string]float64{"output_memory_limit": 1})
+		length, _ := io.Copy(io.Discard, slow.in)
+		wantEqual(t, "length of the first answer", length, 100<<10)
+		s.wantIdle(1)
+	})
+}
+
+func TestMonitoringFollowsTheRole(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Words: []string{"*"}}, func(t *testing.T, s *fixture) {
+		for role, isro := range map[string]string{"": "null", "read-only": "ro", "follower": "rw", "leader": "rw"} {
+			s.node.status.Role = role
+			wantEqual(t, role+": isro", s.pipe().word("isro"), isro)
+			wantEqual(t, role+": ruok", s.pipe().word("ruok"), "imok")
+			wantEqual(t, role+": mntr has followers", strings.Contains(s.pipe().word("mntr"), "synced_followers"), role == "leader")
+			wantEqual(t, role+": status of ruok", s.command("ruok").Code, http.StatusOK)
+			wantEqual(t, role+": is_leader", strings.Contains(s.command("lead").Body.String(), "true"), role == "leader")
+			wantEqual(t, role+": read_only", strings.Contains(s.command("isro").Body.String(), "true"), role == "read-only")
+		}
+	})
+}
+
+func TestDirsMeasuresBothFolders(t *testing.T) {
+	data := t.TempDir()
+	if err := os.CopyFS(data, fstest.MapFS{"a": {Data: []byte("123")}, "log/b": {Data: []byte("45")}}); err != nil {
+		t.Fatal(err)
+	}
+	for log, size := range map[string]int{"": 5, data + "/log": 2, data + "/missing": 0} {
+		runInVirtualTime(t, zkport.Config{Words: []string{"*"}, Data: data, DataLog: log}, func(t *testing.T, s *fixture) {
+			wantEqual(t, "word", s.pipe().word("dirs"), fmt.Sprintf("datadir_size: 5\nlogdir_size: %d\n", size))
+			wantEqual(t, "command", s.command("dirs").Body.String(), fmt.Sprintf(`{"command":"dirs","datadir_size":5,"error":null,"logdir_size":%d}`+"\n", size))
+		})
 	}
 }

@@ -1,0 +1,174 @@
+package zkport_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"quorumlab/network/server/internal/zkport"
+	service "quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// checkInterval is the period of the housekeeping under the default limits.
+const checkInterval = 250 * time.Millisecond
+
+// isBacklogged reports whether the next housekeeping asks the node to keep a session alive.
+func (s *fixture) isBacklogged() bool {
+	if synctest.Wait(); len(s.node.backlogged) > 0 {
+		<-s.node.backlogged
+	}
+	advance(checkInterval)
+	return len(s.node.backlogged) > 0
+}
+
+func TestOnlyWaitingReadersKeepTheirSessions(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Unsent: 1}}, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(time.Hour)
+		wantEqual(t, "backlogged while idle", s.isBacklogged(), false)
+		c.send(setData(1, 20<<10))
+		wantEqual(t, "backlogged with a request at the node", s.isBacklogged(), false)
+		advance(1)
+		c.send(list(2))
+		wantEqual(t, "backlogged after a short wait", s.isBacklogged(), false)
+		wantEqual(t, "backlogged after a long wait", s.isBacklogged(), true)
+		s.finishWrites()
+		advance(2 * checkInterval)
+		wantEqual(t, "backlogged after a short stall", s.isBacklogged(), true)
+		advance(time.Second)
+		wantEqual(t, "backlogged after a long stall", s.isBacklogged(), false)
+		c.answer(tree.SetData)
+		c.answer(tree.GetChildren)
+		c.send(call(3, tree.SetData), list(4))
+		advance(time.Second)
+		wantEqual(t, "backlogged after the stall has ended", s.isBacklogged(), true)
+	})
+}
+
+func TestWaitForReadSlotKeepsTheSession(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 1}}, func(t *testing.T, s *fixture) {
+		for i := range 6 {
+			s.unbuffered(time.Duration(6-i) * 100 * time.Millisecond).send(setData(1, 20<<10)[:100])
+		}
+		wantEqual(t, "read slots", s.port.Usage().ReadSlots, 4)
+		s.sendEvents(5, 1) // The last client does not read this, and is dropped while it waits.
+		advance(2 * checkInterval)
+		wantEqual(t, "connections", s.port.Usage().Connections, 5)
+		wantEqual(t, "backlogged without a slot", s.isBacklogged(), true)
+		advance(checkInterval)
+		wantEqual(t, "backlogged with a slot", s.isBacklogged(), false)
+	})
+}
+
+func TestReadSlotIsLostOnlyThroughTheClientsFault(t *testing.T) {
+	large := setData(1, 20<<10)
+	for name, test := range map[string]struct {
+		sent  []byte
+		slots int
+	}{
+		"sends slowly":       {large[:100], 0},
+		"does not read":      {slices.Concat(list(1), large), 0},
+		"waits for the node": {slices.Concat(large, large), 1},
+	} {
+		runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 1, Unsent: 1}}, func(t *testing.T, s *fixture) {
+			s.unbuffered(time.Hour).send(test.sent)
+			advance(time.Second - 1)
+			wantEqual(t, name+": slots before the timeout", s.port.Usage().ReadSlots, 1)
+			advance(1)
+			wantEqual(t, name+": slots after the timeout", s.port.Usage().ReadSlots, test.slots)
+		})
+	}
+}
+
+func TestQueuedHeartbeatIsAnsweredOnceInTime(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{}, func(t *testing.T, s *fixture) {
+		c, began := s.unbuffered(12*time.Second), time.Now()
+		c.ask(tree.Operation{Op: tree.Exists})
+		c.send(call(1, tree.SetData), list(2), call(3, service.Ping), call(service.HeartbeatXid, tree.Exists), heartbeat())
+		got := c.answer(service.Ping)
+		wantEqual(t, "xid", got.Xid, service.HeartbeatXid)
+		wantEqual(t, "zxid", got.Zxid, 5)
+		wantEqual(t, "delay", time.Since(began), time.Second)
+		advance(time.Second)
+		wantEqual(t, "bytes of further answers", c.in.Buffered()+s.port.Usage().UnsentBytes, 0)
+		s.finishWrites()
+		for range 4 {
+			c.read()
+		}
+		s.wantIdle(1)
+	})
+}
+
+// A client that hears the server trusts its session, which a hung node cannot vouch for.
+func TestHungNodeAnswersNoHeartbeats(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Words: []string{"*"}}, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(12 * time.Second)
+		defer s.pauseNode()()
+		c.send(heartbeat())
+		advance(6 * time.Second)
+		wantEqual(t, "bytes of answers", s.port.Usage().UnsentBytes, 0)
+		began := time.Now()
+		wantEqual(t, "isro", s.pipe().word("isro"), "null")
+		wantEqual(t, "duration of isro", time.Since(began), 2*time.Second)
+	})
+}
+
+func TestWriteTimeoutCountsFromTheLastProgress(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{}, func(_ *testing.T, s *fixture) {
+		c := s.unbuffered(3 * time.Second)
+		c.send(list(1))
+		for range 3 {
+			c.conn.Read(make([]byte, 1))
+			advance(2900 * time.Millisecond)
+		}
+		s.wantDrops(nil)
+		advance(2 * checkInterval)
+		s.wantDrops(map[string]float64{"not_reading": 1})
+		s.wantIdle(0)
+	})
+}
+
+func TestStalledClientIsDroppedOnlyIfOthersWait(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Queue: 1000}}, func(_ *testing.T, s *fixture) {
+		stalled, recent, waiting := s.unbuffered(time.Hour), s.unbuffered(time.Hour), s.unbuffered(time.Hour)
+		s.sendEvents(0, 30)
+		advance(5 * time.Second)
+		s.sendEvents(1, 1)
+		advance(1500 * time.Millisecond)
+		s.wantDrops(nil)
+		waiting.send(list(1))
+		advance(checkInterval)
+		s.wantDrops(map[string]float64{"output_memory_limit": 1})
+		stalled.ends()
+		recent.read()
+		waiting.answer(tree.GetChildren)
+		s.wantIdle(2)
+	})
+}
+
+func TestHardLimitDropsAsFewClientsAsPossible(t *testing.T) {
+	for _, test := range []struct {
+		// events holds the length of each client's queue. The first client has stalled.
+		events    []int
+		remaining int64
+	}{
+		{[]int{0, 19, 20}, 39},
+		{[]int{0, 10, 25, 5}, 15},
+		{[]int{0, 30, 5, 40, 35}, 35},
+		{[]int{10, 30, 5}, 35},
+		{[]int{35, 30, 20}, 20},
+	} {
+		runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Queue: 1000}}, func(t *testing.T, s *fixture) {
+			for i, count := range test.events {
+				s.unbuffered(time.Hour)
+				if s.sendEvents(i, count); i == 0 {
+					advance(3 * time.Second)
+				}
+			}
+			advance(checkInterval)
+			wantEqual(t, fmt.Sprint("events left of ", test.events), s.port.Usage().OutputBytes/100, test.remaining)
+		})
+	}
+}
