@@ -158,3 +158,18 @@ func TestUnusableTLSFilesAreRejected(t *testing.T) {
 		t.Error("a key of another certificate was read")
 	}
 }
+
+// A node sends nothing to a peer that has the certificate of another node or authority.
+func TestDialerChecksTheCertificate(t *testing.T) {
+	ours := authority(t, "test")
+	for id, by := range map[protocols.NodeID]*tcp.Authority{3: ours, 2: authority(t, "test")} {
+		l, files := newTLSCluster(t, ours)
+		files[2].write(t, by, id)
+		if err := os.WriteFile(files[2].authority, ours.PEM(), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		l.send(1, 2, "secret")
+		l.expectEvents(1, "2:-")
+		l.expectEvents(2)
+	}
+}
