@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"runtime"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -39,38 +38,9 @@ func TestFailedBackgroundSnapshotKeepsTheLog(t *testing.T) {
 	}
 }
 
-// countingFS counts the files that are open.
-type countingFS struct {
-	wal.FS
-	open atomic.Int64
-}
-
-func (c *countingFS) Create(name string) (wal.File, error) { return c.count(c.FS.Create(name)) }
-
-func (c *countingFS) Open(name string) (wal.File, error) { return c.count(c.FS.Open(name)) }
-
-func (c *countingFS) count(file wal.File, err error) (wal.File, error) {
-	if err != nil {
-		return nil, err
-	}
-	c.open.Add(1)
-	return countedFile{file, &c.open}, nil
-}
-
-// countedFile is an open file of a countingFS.
-type countedFile struct {
-	wal.File
-	open *atomic.Int64
-}
-
-func (f countedFile) Close() error {
-	f.open.Add(-1)
-	return f.File.Close()
-}
-
 // A file that stays open takes a descriptor, and keeps its disk space after it is removed.
 func TestEveryFileIsClosed(t *testing.T) {
-	files := &countingFS{FS: inMemory{vfs.NewMem()}}
+	files := &hookedFS{FS: inMemory{vfs.NewMem()}}
 	for start := range 2 { // The second start reads the files that the first has written.
 		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), FS: files, LogDir: "/log", SegmentBytes: 1})
 		for mark := uint64(1); mark <= 3; mark++ {
@@ -85,13 +55,18 @@ func TestEveryFileIsClosed(t *testing.T) {
 	}
 }
 
+// yield lets other goroutines run.
+func yield() {
+	for range 1000 {
+		runtime.Gosched()
+	}
+}
+
 // yieldingFS lets other goroutines run before it removes a snapshot.
 type yieldingFS struct{ wal.FS }
 
 func (y yieldingFS) RemoveGradually(name string) error {
-	for range 1000 {
-		runtime.Gosched()
-	}
+	yield()
 	return y.FS.RemoveGradually(name)
 }
 
