@@ -128,6 +128,7 @@ func (s *Service) serveRestore(r *request) (any, error) {
 		return nil, err
 	}
 	_, machine, err := s.copyState(r, false)
+	r.setReadDeadline(time.Now().Add(ioTimeout)) // The wait for the node has removed the deadline.
 	var result adminapi.RestoreResult
 	switch m := machine.(type) {
 	case *kv.Journal:

@@ -12,9 +12,7 @@ import (
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/admin"
-	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
 )
 
@@ -23,6 +21,7 @@ type fakeReplica struct {
 	*kv.Sessions
 	onRequest   func(protocols.Requested, *protocols.Effects)
 	uncommitted []protocols.Record
+	isDamaged   bool
 }
 
 func (r *fakeReplica) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
@@ -32,6 +31,8 @@ func (r *fakeReplica) Step(_ time.Duration, event protocols.Event, out *protocol
 }
 
 func (r *fakeReplica) UncommittedEntries() ([]protocols.Record, uint64) { return r.uncommitted, 1 }
+
+func (r *fakeReplica) Repaired() bool { return !r.isDamaged }
 
 // emptyDisk is the disk of a node that writes nothing.
 type emptyDisk struct{}
@@ -43,21 +44,7 @@ func (emptyDisk) Close() error                                        { return n
 // startFakeService returns a new Service whose node handles requests with onRequest.
 func startFakeService(t *testing.T, id protocols.NodeID, onRequest func(protocols.Requested, *protocols.Effects)) *admin.Service {
 	t.Helper()
-	types, err := codec.NewCodec()
-	if err != nil {
-		t.Fatal(err)
-	}
-	service := admin.New(admin.Config{ID: id, Store: admin.JournalStore})
-	driver, err := tcp.Start(tcp.Config{
-		Cluster: "test", Self: id, Links: protocols.Stream, Codec: types, Disk: emptyDisk{}, Observers: []func(tcp.Step){service.Observe},
-		Node: &fakeReplica{Sessions: kv.NewSessions(kv.NewJournal()), onRequest: onRequest},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { driver.Close() })
-	service.SetDriver(driver)
-	return service
+	return newFixture(t, admin.Config{ID: id, Store: admin.JournalStore}, onRequest).Service
 }
 
 // postWrite sends a write to a service and returns the response.

@@ -154,6 +154,9 @@ func (s *Service) Observe(step tcp.Step) {
 	if persisted, ok := step.Event.(protocols.Persisted); ok {
 		s.metrics.observePersisted(persisted.Mark)
 	}
+	if _, ok := step.Event.(protocols.Recovered); ok {
+		s.metrics.pendingPersists = nil // The writes of an earlier incarnation never complete.
+	}
 	fromSnapshot := false
 	for _, effect := range step.Effects {
 		switch e := effect.(type) {

@@ -69,6 +69,7 @@ func newTestNode(t *testing.T, protocol string, parameters map[string]string) *t
 		t.Fatal(err)
 	}
 	h.service.SetDriver(h.driver)
+	t.Cleanup(func() { h.service.CheckIdle(t) })
 	t.Cleanup(func() { h.server.CloseClientConnections(); h.server.Close(); h.admin.Close(); h.driver.Close() })
 	h.await("ready", func() bool {
 		response, err := http.Get(h.admin.URL + "/readyz")

@@ -1,0 +1,64 @@
+package admin_test
+
+import (
+	"cmp"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"quorumlab/network/server/internal/admin"
+)
+
+func TestAdminRequestsAreGuardedAndAudited(t *testing.T) {
+	for _, test := range []struct {
+		ownLogin, line, host, login string
+		needsLogin                  bool
+		status                      int
+		// events lists the audit records and the call of the handler, in order.
+		events string
+	}{
+		{line: "GET /backup", login: "forged:x", status: 200, events: "/backup/invoked authorized /backup/success"},
+		{line: "GET /backup", host: "NODE1:80", status: 200, events: "/backup/invoked authorized /backup/success"},
+		{line: "GET /backup", host: "evil", status: 403, events: "/backup/failure"},
+		{line: "PUT /members", status: 400, events: "/reconfig/invoked authorized /reconfig/failure"},
+		{line: "PUT /backup", login: "root:x", status: 403, events: "root/restore/failure"},
+		{needsLogin: true, line: "PUT /backup", status: 401, events: "/restore/failure"},
+		{needsLogin: true, line: "HEAD /backup", login: "password", status: 401, events: "/backup/failure"},
+		{needsLogin: true, line: "GET /debug/pprof/", login: "root:y", status: 401, events: "root/GET /debug/pprof//failure"},
+		{needsLogin: true, line: "GET /backup", host: "other", login: "root:x", status: 200, events: "root/backup/invoked authorized root/backup/success"},
+		{needsLogin: true, line: "GET /backup", login: strings.Repeat("u", 200) + ":", status: 401, events: strings.Repeat("u", 128) + "/backup/failure"},
+		{needsLogin: true, line: "GET /v1/status", status: 200, events: "anonymous"},
+		{ownLogin: "ops:x", line: "GET /v1/status", status: 401, events: "/GET /v1/status/failure"},
+		{ownLogin: "ops:x", line: "GET /v1/status", login: "ops:x", status: 200, events: "authorized"},
+		{ownLogin: "ops:x", line: "GET /healthz", host: "other", status: 200, events: "anonymous"},
+		{ownLogin: "ops:x", line: "GET /readyz", status: 200, events: "anonymous"},
+		{ownLogin: "ops:x", line: "GET /metrics", status: 200, events: "anonymous"},
+		{ownLogin: "ops:x", line: "GET /public", status: 200, events: "anonymous"},
+	} {
+		var events []string
+		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if admin.IsAuthorized(r) {
+				events = append(events, "authorized")
+			} else {
+				events = append(events, "anonymous")
+			}
+			if r.URL.Path == "/members" {
+				w.WriteHeader(http.StatusBadRequest)
+			}
+		})
+		method, path, _ := strings.Cut(test.line, " ")
+		w, r := httptest.NewRecorder(), httptest.NewRequest(method, "http://"+cmp.Or(test.host, "localhost")+path, nil)
+		r.Header.Set("Authorization", "Digest "+test.login)
+		admin.New(admin.Config{Login: test.ownLogin, Hosts: []string{"node1"}}).GuardAdmin(handler, admin.Access{
+			NeedsLogin: test.needsLogin, Disabled: map[string]string{admin.OperationRestore: ""},
+			IsAdministrator: func(login string) bool { return login == "root:x" },
+			IsPublic:        func(path string) bool { return path == "/public" },
+			Audit:           func(user, _, operation, result string) { events = append(events, user+"/"+operation+"/"+result) },
+		}).ServeHTTP(w, r)
+		asksForLogin := w.Header().Get("WWW-Authenticate") != ""
+		if w.Code != test.status || strings.Join(events, " ") != test.events || asksForLogin != (w.Code == 401) {
+			t.Errorf("%+v: got %d and %q", test, w.Code, events)
+		}
+	}
+}

@@ -1,0 +1,155 @@
+package admin_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/internal/admin"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// twoPartBackup returns a backup of a large and a small key or znode, which fall into different parts.
+func twoPartBackup(t *testing.T, store admin.Store, letter string) string {
+	large := strings.Repeat(letter, 128<<10)
+	var machine protocols.StateMachine = kv.NewJournal()
+	if store == admin.TreeStore {
+		machine = tree.New()
+		machine.Apply(tree.Load{Part: 1, Last: true, Nodes: []tree.Znode{{Path: "/"}, {Path: "/a", Data: large}, {Path: "/a/b"}}})
+	} else {
+		machine.Apply(kv.Transaction{Commands: []kv.Command{{Op: kv.Put, Key: "a", Value: large}, {Op: kv.Put, Key: "b"}}})
+	}
+	var backup strings.Builder
+	if err := adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1, Revision: 5 << 40}, machine); err != nil {
+		t.Fatal(err)
+	}
+	return backup.String()
+}
+
+// Whichever request of a restore fails, the client learns of it, and a second attempt completes it.
+func TestRestoreResumesAfterAnyFailure(t *testing.T) {
+	for store, requests := range map[admin.Store]int{admin.JournalStore: 4, admin.TreeStore: 3} {
+		backup := twoPartBackup(t, store, "x")
+		for n := range requests {
+			for fault, status := range map[string]int{loseReply: 504, protocols.NoQuorum: 503} {
+				withFixture(t, store, func(f *fixture) {
+					f.play(append(slices.Repeat([]string{apply}, n), fault, apply)...)
+					if e := f.send("PUT /backup", backup).want(status); fault == loseReply {
+						e.want(status, unknown)
+					}
+					f.wantRequests(n + 1)
+					f.send("PUT /backup", backup).want(200)
+					download := f.newExchange(f.t.Context(), "GET /backup?local=yes", "")
+					download.writeDelay = 30 * time.Second
+					got := f.serve(download).Body.String()
+					if !slices.Equal(keysOf(got), keysOf(backup)) || znodesOf(got) != znodesOf(backup) {
+						f.t.Errorf("the data differs after %q at request %d", fault, n)
+					}
+					if !download.readDeadline.IsZero() {
+						f.t.Error("the read deadline would cancel a long download")
+					}
+				})
+			}
+		}
+	}
+}
+
+func TestRestoreSurvivesAnElectionAndIsCountedOnce(t *testing.T) {
+	for _, store := range []admin.Store{admin.JournalStore, admin.TreeStore} {
+		withFixture(t, store, func(f *fixture) {
+			f.play(apply, newEpoch, apply)
+			for range 2 {
+				f.send("PUT /backup", twoPartBackup(f.t, store, "x")).want(200)
+				f.wantMetric("restores_total", 1)
+			}
+			f.send("PUT /backup", twoPartBackup(f.t, store, "y")).want(409, noEffect)
+			if znodes, ok := f.node.StateMachine().(*tree.Tree); ok && znodes.Zxid <= 5<<40 {
+				f.t.Errorf("the zxid %x is not above the backup's", znodes.Zxid)
+			}
+		})
+	}
+}
+
+func TestRestoreNoticesOtherWriters(t *testing.T) {
+	backup := twoPartBackup(t, admin.JournalStore, "x")
+	withFixture(t, admin.JournalStore, func(f *fixture) {
+		f.send("PUT /backup", backup).want(200)
+		f.send("POST /v1/command", `{"op":"put","key":"z","value":""}`)
+		f.send("PUT /backup", backup).want(409)
+	})
+	withFixture(t, admin.JournalStore, func(f *fixture) {
+		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) {
+			if len(f.requests) == 1 {
+				f.node.StateMachine().Apply(kv.Command{Op: kv.Put, Key: "a"})
+			}
+			f.followScript(r, out)
+		}
+		f.send("PUT /backup", backup).want(429)
+	})
+}
+
+func TestRestoreReportsARejectedPart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t, admin.Config{Store: admin.TreeStore}, func(r protocols.Requested, out *protocols.Effects) {
+			out.Reply(r.Client, r.Request, tree.LoadStatus{Error: "no parent"})
+		})
+		f.send("PUT /backup", twoPartBackup(t, admin.TreeStore, "x")).want(400, "no parent")
+	})
+}
+
+func TestOnlyLocalBackupsHaveUncommittedEntries(t *testing.T) {
+	withFixture(t, admin.JournalStore, func(f *fixture) {
+		f.node.uncommitted, f.node.isDamaged = []protocols.Record{appendEntry{2, "b"}, nil, appendEntry{3, "c"}}, true
+		f.node.onRequest = func(r protocols.Requested, out *protocols.Effects) { // The node lags until it is asked.
+			f.node.Apply(1, 1, appendEntry{1, "a"}.ClientCommand())
+			f.followScript(r, out)
+		}
+		f.send("GET /backup", "").want(200, `"epoch":1,"revision":1,"local":false,"time"`, `"value":"a"`)
+		f.play(protocols.NoQuorum)
+		f.send("GET /backup?local=yes", "").want(200, `"revision":3,"local":true,"missing":1,"damaged":true`, `"a b c"`)
+		f.send("GET /v1/status", "").want(200, `"recovering":true,"revision":1,"keys":1`)
+		write := f.CaptureLocalBackup(f.node)
+		f.node.StateMachine().Apply(kv.Command{Op: kv.Delete, Key: "k"})
+		var backup strings.Builder
+		if err := write(&backup); err != nil || !strings.Contains(backup.String(), `"a b c"`) {
+			f.t.Errorf("a later write has changed the captured backup: %s, %v", &backup, err)
+		}
+	})
+}
+
+// A node that replays a restore, or gets it in a snapshot, accepts clients but does not count it.
+func TestCompletedRestoreAdmitsClients(t *testing.T) {
+	dir := t.TempDir()
+	for _, test := range []struct {
+		file    string
+		effects protocols.Effects
+		count   int
+	}{{"a", nil, 1}, {"a", nil, 0}, {"b", protocols.Effects{protocols.Note{Kind: protocols.Restored}}, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			calls := 0
+			f := newFixture(t, admin.Config{Store: admin.TreeStore, ReportedFile: fmt.Sprint(dir, "/", test.file), OnRestored: func() { calls++ }}, nil)
+			for _, step := range []struct {
+				status            tree.LoadStatus
+				inProgress, calls int
+			}{{tree.LoadStatus{Backup: "x", Parts: 1}, 1, 0}, {}, {tree.LoadStatus{Backup: "x", Parts: 2, Done: true}, 0, 1}} {
+				f.node.StateMachine().(*tree.Tree).LoadStatus = step.status
+				f.emit(test.effects...)
+				f.emit()
+				f.send("GET /backup?local=yes", "").want(200)
+				if f.wantMetric("restore_in_progress", step.inProgress); calls != step.calls {
+					t.Errorf("OnRestored has been called %d times at %+v", calls, step.status)
+				}
+			}
+			f.wantMetric("restores_total", test.count)
+			if log := f.log.String(); test.count == 1 && strings.Count(log, "a restore ") != 3 {
+				t.Errorf("want a start, a failure and a completion in the log:\n%s", log)
+			}
+		})
+	}
+}
