@@ -229,7 +229,9 @@ func (s *server) reload(ctx context.Context) error {
 	closeAll(s.incarnationClosers)
 	s.config = next
 	if err := s.startIncarnation(ctx); err != nil {
-		s.fatalErrors <- err // No incarnation is running now.
+		if ctx.Err() == nil { // A shutdown that interrupts the restart is not a failure.
+			s.fatalErrors <- err // No incarnation is running now.
+		}
 		return err
 	}
 	return nil

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/grayfailure"
@@ -96,7 +96,7 @@ func (s *server) saveDivergedData(node protocols.Node) {
 	go func() {
 		s.log.Error("this node's history diverges from the cluster's, because a node continued with an older copy of its disk: " +
 			"this node adopts the history of the others, and acknowledged writes may be lost")
-		if err := writeFileAtomically(file, write); err != nil {
+		if err := writeFileAtomically(s.files, file, write); err != nil {
 			s.log.Error("this node's old data cannot be saved", "error", err)
 			return
 		}
@@ -106,14 +106,14 @@ func (s *server) saveDivergedData(node protocols.Node) {
 
 // writeFileAtomically creates the named file, and calls write to fill it. The file appears only
 // once it is complete and synced.
-func writeFileAtomically(name string, write func(io.Writer) error) error {
-	file, err := os.OpenFile(name+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+func writeFileAtomically(files wal.FS, name string, write func(io.Writer) error) error {
+	file, err := files.Create(name + ".new")
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(write(file), file.Sync(), file.Close()); err != nil {
-		os.Remove(file.Name())
+	if err := errors.Join(write(io.NewOffsetWriter(file, 0)), file.Sync(), file.Close()); err != nil {
+		files.Remove(name + ".new")
 		return err
 	}
-	return os.Rename(file.Name(), name)
+	return errors.Join(files.Rename(name+".new", name), files.SyncFolder(filepath.Dir(name)))
 }

@@ -104,7 +104,7 @@ func (s *server) beginAwaitingRestore() error {
 	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
 		"otherwise run quorumlab cluster restore FILE --admin ADDRESS; to serve an empty tree instead, "+
 		"remove "+s.config.SettingSyntax("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
-	return failure(wal.CreateEmptyFile(wal.OS{}, s.awaitsRestoreFile()))
+	return failure(wal.CreateEmptyFile(s.files, s.awaitsRestoreFile()))
 }
 
 // onRestored makes the node accept clients. The node's event loop calls it when a backup has been

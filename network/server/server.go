@@ -77,6 +77,8 @@ type server struct {
 
 	// machine names the replicated key-value state machine: "journal" or "kv".
 	machine string
+	// files is the file system for the files that the server itself puts into the data folder.
+	files wal.FS
 	// diskMonitor watches for slow or hung fsyncs.
 	diskMonitor *wal.Monitor
 	// admin serves the node's HTTP requests.
@@ -93,6 +95,8 @@ type server struct {
 	// closers holds the HTTP listeners and the audit log file, which are closed when the server
 	// shuts down.
 	closers []io.Closer
+	// isDrained is true once a clean shutdown has closed the connections of clients.
+	isDrained bool
 	// awaitsRestore is true while clients are rejected because no backup has been restored yet.
 	awaitsRestore atomic.Bool
 	// fatalErrors receives the errors of listeners and of failed restarts, each of which shuts the
@@ -113,7 +117,7 @@ type server struct {
 // newServer returns a server that has opened nothing yet.
 func newServer(protocol protocols.Protocol, config *nodeconfig.Config, options []Option) *server {
 	s := &server{
-		protocol: protocol, config: config, logOutput: os.Stderr,
+		protocol: protocol, config: config, logOutput: os.Stderr, files: wal.OS{},
 		fatalErrors: make(chan error, 3), reloadRequests: make(chan chan<- error),
 	}
 	for _, option := range options {
@@ -154,6 +158,8 @@ func (s *server) runUnlessDiskHangs(ctx context.Context) error {
 func (s *server) run(ctx context.Context) error {
 	config, log := s.config, s.log
 	defer s.close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	hangups := make(chan os.Signal, 1)
 	defer notifyHangups(hangups)()
 	if err := s.start(ctx); ctx.Err() != nil {
@@ -182,6 +188,9 @@ func (s *server) run(ctx context.Context) error {
 			return failure(err)
 		case <-s.driver.Done():
 			err := s.driver.Close()
+			if err == nil && len(s.fatalErrors) > 0 { // A reload has stopped the node, and could not restart it.
+				err = <-s.fatalErrors
+			}
 			if errors.Is(err, tcp.ErrRolledBack) || errors.Is(err, tcp.ErrDuplicateID) {
 				log.Warn("the node restarts", "reason", err)
 				closeAll(s.incarnationClosers)
@@ -258,12 +267,18 @@ func (s *server) drain() {
 		wg.Go(func() { s.port.Close(ctx) })
 	}
 	wg.Wait()
+	s.isDrained = true
 }
 
 // close closes all listeners and files of the server, and stops the node.
 func (s *server) close() {
 	for _, httpServer := range s.httpServers {
 		httpServer.Close()
+	}
+	if s.port != nil && !s.isDrained {
+		ctx, cancel := context.WithCancel(context.Background())
+		cancel() // No request in flight can be answered any more.
+		s.port.Close(ctx)
 	}
 	closeAll(slices.Concat(s.closers, s.portListeners, s.incarnationClosers))
 }

@@ -15,8 +15,8 @@ import (
 // dialPeer is nil, so that the driver dials through the operating system.
 var dialPeer func(ctx context.Context, address string) (net.Conn, error)
 
-// listenTCP accepts TCP connections at address.
-func listenTCP(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+// listenTCP accepts TCP connections at address. Tests replace it to run in virtual time.
+var listenTCP = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 
 // notifyHangups sends each SIGHUP to hangups, until stop is called.
 func notifyHangups(hangups chan<- os.Signal) (stop func()) {

@@ -1,0 +1,112 @@
+package server
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+func TestClientsAreRejectedUntilABackupIsRestored(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		c.createFile("1/version-2/log.1")
+		s := c.add(1, "zookeeper", "awaitRestore: true")
+		marker := s.data + "/awaiting-restore"
+		synced := make(chan string, 100)
+		s.onSync(func(name string) error { synced <- name; return nil })
+		s.start().wantSession(false)
+		if s.sync.Store(nil); <-synced != marker || <-synced != s.data {
+			c.Error("the marker was not made durable before the log")
+		}
+		c.must(s.stop())
+		s.edit("true", "false")
+		s.start().wantSession(false)
+		s.want("GET /readyz", "503")
+		var backup strings.Builder
+		c.must(adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1}, tree.New()))
+		c.wantText(s.call("PUT /backup", backup.String()), "200 OK")
+		for range 2 {
+			s.wantSession(true)
+			s.want("GET /readyz", "200 OK")
+			synctest.Wait()
+			if _, err := os.Stat(marker); err == nil {
+				c.Error("the marker is still there")
+			}
+			c.must(s.stop())
+			c.createFile("1/awaiting-restore") // A crash may undo the removal.
+			s.start().want("GET /metrics", `restores_total{node="1"} 0`)
+		}
+	})
+}
+
+func TestNodeWithDataAwaitsNoRestore(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "awaitRestore: false").start()
+		c.must(s.stop())
+		s.edit("false", "true")
+		c.createFile("1/version-2/log.1")
+		s.start().wantSession(true)
+	})
+}
+
+func TestDivergedDataIsSavedBeforeItIsReplaced(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "raft", "").start()
+		s.put()
+		time.Sleep(time.Minute)
+		s.server.driver.Inspect(c.Context(), func(node protocols.Node, _ time.Duration) {
+			s.server.observeNotes(tcp.Step{Node: node, Effects: protocols.Effects{
+				protocols.Persist{}, protocols.Note{Kind: protocols.VotesLost}, protocols.Note{Kind: protocols.Diverged},
+			}})
+			replica, _ := protocols.As[protocols.Replica](node)
+			journal := replica.StateMachine().(*kv.Journal)
+			if journal.Apply(kv.Command{Op: kv.Delete, Key: "a"}); journal.Marked.Name == "" {
+				c.Error("the replicas were not compared within a minute")
+			}
+		})
+		synctest.Wait()
+		files, _ := filepath.Glob(s.data + "/diverged-*.jsonl")
+		c.wantText(s.read(strings.Join(files, " ")), "kept", `"end":true`)
+	})
+}
+
+func TestFileAppearsOnlyWhenCompleteAndSynced(t *testing.T) {
+	steps := []string{"write", "sync before the rename", "sync after the rename"}
+	for _, failing := range append(steps, "none") {
+		withCluster(t, func(c *testCluster) {
+			var got []string
+			do := func(step string) error {
+				if got = append(got, step); step == failing {
+					return syscall.EIO
+				}
+				return nil
+			}
+			name, disk := c.dir+"/file", new(testDisk)
+			disk.onSync(func(synced string) error {
+				if info, err := os.Stat(name); err == nil && synced == c.dir && info.Mode().Perm() == 0o600 {
+					return do(steps[2])
+				}
+				return do(steps[1])
+			})
+			err := writeFileAtomically(disk, name, func(io.Writer) error { return do(steps[0]) })
+			if errors.Is(err, syscall.EIO) != (failing != "none") || err == nil && !slices.Equal(got, steps) {
+				c.Errorf("failing step %q: got %q and %v", failing, got, err)
+			}
+			if left, _ := os.ReadDir(c.dir); len(left) > 0 && slices.Contains(steps[:2], failing) {
+				c.Errorf("failing step %q: %v is left", failing, left)
+			}
+		})
+	}
+}
