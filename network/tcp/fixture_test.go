@@ -319,7 +319,9 @@ func readAs[T any](p *peerEnd) T {
 // write sends one frame, and waits until the driver has reacted.
 func (p *peerEnd) write(payload []byte) *peerEnd {
 	p.f.t.Helper()
+	start := time.Now()
 	expect(p.f, "the error of a write", writeHandshake(p, payload), nil)
+	expect(p.f, "the time until the driver reads", time.Since(start), 0)
 	synctest.Wait()
 	return p
 }

@@ -3,6 +3,7 @@ package tcp
 import (
 	"context"
 	"errors"
+	"fmt"
 	"syscall"
 	"testing"
 	"time"
@@ -138,6 +139,8 @@ func (s sizedValue) Size() int { return int(s) }
 func TestNodeGetsNothingAfterADiskFailure(t *testing.T) {
 	withDriver(t, func(f *fixture) {
 		f.disk.closeErr = syscall.EBADF
+		f.open()
+		f.send(3, "a")
 		var late <-chan Response
 		f.whileBusy(func() {
 			f.emit(setTimer("timer", 0))
@@ -146,9 +149,9 @@ func TestNodeGetsNothingAfterADiskFailure(t *testing.T) {
 			f.connect(1).send("a")
 			late = inBackground(func() Response { return f.driver.Request(f.t.Context(), 1, 2, sizedValue(10)) })
 		})
+		f.expectOpenConns(0)
 		expect(f, "the error of a queued request", (<-late).Err, ErrStopped)
 		expect(f, "the size of the requests", f.driver.Stats().RequestBytes, 0)
-		f.expectOpenConns(0)
 		expect[error](f, "the reason to stop", errors.Unwrap(f.driver.Close()), syscall.EIO)
 		f.expectEvents()
 	})
@@ -230,5 +233,20 @@ func TestInspectNeverRunsAfterItReturns(t *testing.T) {
 		f.expectEvents()
 		expect(f, "the time of Inspect", timeOf(func() { expect(f, "the result of Inspect", inspect(), true) }), 0)
 		f.expectEvents("inspected")
+	})
+}
+
+func TestObserversSeeEachEffectOnceBeforeItIsCarriedOut(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.config.Observers = []func(Step){func(s Step) {
+			if len(s.Effects) > 0 {
+				f.events <- fmt.Sprintf("%d effects, %d sent", len(s.Effects), f.driver.Stats().Peers[0].Sent)
+			}
+		}}
+		f.start()
+		f.send(1, "a")
+		f.send(1, "b")
+		f.expectEvents("2 effects, 0 sent", "2 effects, 1 sent")
+		expect(f, "the length of the buffer of effects", len(f.driver.effects), 2)
 	})
 }

@@ -3,7 +3,9 @@ package tcp
 import (
 	"context"
 	"io"
+	"log/slog"
 	"net"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -341,5 +343,39 @@ func TestSurplusConnectionOfARedialIsClosed(t *testing.T) {
 		expect(f, "the number of dials", len(f.dials), 2)
 		f.expectOpenConns(1)
 		conn.Close()
+	})
+}
+
+func TestDialThatIsCanceledAfterItsHandshakeIsClosed(t *testing.T) {
+	withDriver(t, func(f *fixture) {
+		f.send(1, "a")
+		conn, p := f.nextDial(), f.driver.currentPeers()[1]
+		p.mu.Lock()
+		writeHandshake(conn, welcome{ProtocolVersion, firstProcess}.encode())
+		for range 1000 { // The dialer runs up to the mutex, for which synctest.Wait cannot wait.
+			runtime.Gosched()
+		}
+		p.abortConnecting()
+		p.mu.Unlock()
+		f.expectOpenConns(0)
+	})
+}
+
+func TestRepeatedFailuresDoNotFloodTheLog(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		var log strings.Builder
+		f.config.Log = slog.New(slog.NewTextHandler(&log, nil))
+		f.start()
+		f.peersAreDown.Store(true)
+		for outage := 1; outage <= 2; outage++ {
+			for range 3 {
+				f.send(1, "a")
+				readAs[*refusal](f.greet(9, firstProcess))
+				advance(20 * time.Second)
+			}
+			expect(f, "the number of logged dials", strings.Count(log.String(), "cannot be reached"), outage)
+			expect(f, "the number of logged refusals", strings.Count(log.String(), "was rejected"), outage)
+			f.connect(1).send().disconnect()
+		}
 	})
 }

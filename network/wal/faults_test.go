@@ -293,6 +293,13 @@ func TestAllObsoleteFilesAreRemoved(t *testing.T) {
 			if len(paths(f.memory, "log-")) != 1 || len(paths(f.memory, "snapshot-")) != 1 {
 				f.t.Errorf("%s: the files are %q, want one segment and one snapshot", name, paths(f.memory, ""))
 			}
+			f.files.hook = func(call fileCall) error {
+				if call.is("RemoveGradually", "") {
+					f.t.Errorf("%s: %s is removed again", name, call.path)
+				}
+				return nil
+			}
+			f.persist()
 			if len(slices.Compact(slices.Clone(calls))) != len(calls) {
 				f.t.Errorf("%s: a crash could leave a gap between segments, because the calls are %q", name, calls)
 			}
