@@ -97,3 +97,18 @@ func TestQueuedMessagesCountTheirContent(t *testing.T) {
 		}
 	}
 }
+
+// An evicted connection may have read its handshake already. It must neither count nor get a session.
+func TestEvictionTakesEffectAtOnce(t *testing.T) {
+	p := New(Config{Limits: Limits{Connections: 1}})
+	defer p.Close(t.Context())
+	var all []*connection
+	for i := range SpareConnections + 3 {
+		all = append(all, &connection{})
+		defer p.remove(all[i])
+		evicted, _ := p.register(all[i])
+		if oldest := i - SpareConnections - 1; oldest >= 0 && (evicted != all[oldest] || p.promote(evicted) == nil) {
+			t.Errorf("connection %d does not evict connection %d", i, oldest)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"quorumlab/network/server/internal/zkport"
@@ -385,5 +386,36 @@ func TestEvictedConnectionIsUncountedOnce(t *testing.T) {
 		advance(time.Minute)
 		s.wantIdle(1)
 		s.wantDrops(map[string]float64{"too_many_connections": 1, "connect_timeout": zkport.SpareConnections})
+	})
+}
+
+// A request stops counting as in flight when the node answers it, even if the client has not read that.
+func TestAnswerAdmitsTheNextRequest(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Requests: 2}}, func(t *testing.T, s *fixture) {
+		s.unbuffered(time.Hour).send(bytes.Repeat(call(1, tree.SetData), 6))
+		for _, want := range []int{2, 4, 6} {
+			wantEqual(t, "executed requests", len(s.node.asked), want)
+			s.finishWrites()
+			synctest.Wait()
+		}
+	})
+}
+
+// The time to write a large answer counts against its time slice, so a lower priority is next.
+func TestLargeAnswerEndsTheTimeSlice(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{}, func(t *testing.T, s *fixture) {
+		s.node.data = strings.Repeat("x", 2<<20)
+		var clients []*client
+		for range 6 {
+			clients = append(clients, s.unbuffered(time.Hour))
+		}
+		resume := s.pauseNode()
+		for _, c := range clients[:5] {
+			c.send(call(1, tree.GetData))
+		}
+		clients[5].send(setData(2, 20<<10))
+		resume()
+		synctest.Wait()
+		wantEqual(t, "xid of the last request", s.node.calls[5].Xid, 1)
 	})
 }

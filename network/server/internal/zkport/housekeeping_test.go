@@ -172,3 +172,12 @@ func TestHardLimitDropsAsFewClientsAsPossible(t *testing.T) {
 		})
 	}
 }
+
+func TestUnreadAnswerMakesEarlyHeartbeatNeedless(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Unsent: 1}}, func(_ *testing.T, s *fixture) {
+		s.unbuffered(3*time.Second).send(list(1), heartbeat())
+		before := s.port.Usage()
+		advance(time.Second)
+		s.wantUsage(before)
+	})
+}

@@ -138,7 +138,8 @@ func TestPortOutlivesItsNode(t *testing.T) {
 }
 
 func TestServeBacksOffAfterErrors(t *testing.T) {
-	runInVirtualTime(t, zkport.Config{}, func(t *testing.T, s *fixture) {
+	var log journal
+	runInVirtualTime(t, zkport.Config{Log: slog.New(slog.NewTextHandler(&log, nil))}, func(t *testing.T, s *fixture) {
 		var pauses []int64
 		last := time.Now()
 		err := s.port.Serve(scriptedListener{accept: func() (net.Conn, error) {
@@ -154,6 +155,7 @@ func TestServeBacksOffAfterErrors(t *testing.T) {
 			return nil, syscall.EMFILE
 		}}, zkport.Plain)
 		wantEqual(t, "error", err, nil)
+		wantEqual(t, "summaries of the errors", log.count("suppressed=9"), 1)
 		wantEqual(t, "pauses in ms", fmt.Sprint(pauses), "[0 5 10 20 40 80 160 320 640 1000 1000 0 5]")
 	})
 }
