@@ -288,8 +288,8 @@ func (s *testServer) FS() wal.FS           { return &s.testDisk }
 
 // testRecorder checks that it is closed after the node's last event, and before the next start.
 type testRecorder struct {
-	server   *testServer
-	isClosed atomic.Bool
+	server              *testServer
+	isClosed, hasEvents atomic.Bool
 }
 
 func (s *testServer) newRecorder(Incarnation) (Recorder, error) {
@@ -300,7 +300,7 @@ func (s *testServer) newRecorder(Incarnation) (Recorder, error) {
 }
 
 func (r *testRecorder) Observe(time.Time, time.Duration, protocols.Event, protocols.Effects) {
-	if r.isClosed.Load() {
+	if r.hasEvents.Store(true); r.isClosed.Load() {
 		r.server.Error("a closed recorder got an event")
 	}
 }
@@ -310,6 +310,9 @@ func (r *testRecorder) Close() error {
 	case <-r.server.server.driver.Done():
 	default:
 		r.server.Error("the recorder is closed while the node runs")
+	}
+	if !r.hasEvents.Load() {
+		r.server.Error("nothing was recorded")
 	}
 	if !r.isClosed.Swap(true) {
 		r.server.recorders.Add(-1)

@@ -47,6 +47,8 @@ func (c *testCluster) leaderOf(servers []*testServer) *testServer {
 func TestLeaderHandsOverBeforeItRestartsOrStops(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		servers := c.startThree()
+		servers[0].want("GET /v1/status", `"connected":[2,3]`)
+		c.wantText(servers[0].call("PUT /members", `{"members":[3,1,2,3]}`), "200 OK", "[1,2,3]")
 		first := c.leaderOf(servers)
 		first.edit("peers: {", `peers: {9: "127.0.0.9:1", `)
 		reloaded := make(chan string, 1)
@@ -314,5 +316,37 @@ func TestNodeWithADuplicateIDRestarts(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		duplicate.want("GET /healthz", "503")
 		c.must(duplicate.stop())
+	})
+}
+
+// haltingNode halts at its first request.
+type haltingNode struct{}
+
+func (haltingNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+	if _, ok := event.(protocols.Requested); ok {
+		out.Note(protocols.Note{Kind: protocols.Halted, Text: "damaged"})
+	}
+}
+
+func TestHaltedNodeIsNotRestarted(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "raft", "")
+		s.start(WithMutant(protocols.Mutant{Wrap: func(protocols.Node) protocols.Node { return haltingNode{} }})).put()
+		s.wantFailure("damaged", s.data, "no majority")
+	})
+}
+
+func TestAdminConnectionsAreLimited(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "raft", "").start()
+		var closed atomic.Int32
+		for range s.server.connectionLimits.Admin + 1 {
+			conn := s.connect(adminPort)
+			go func() { io.Copy(io.Discard, conn); closed.Add(1) }()
+		}
+		if time.Sleep(time.Second); closed.Load() != 1 {
+			c.Errorf("%d connections were closed, want 1", closed.Load())
+		}
+		s.want("GET /healthz", "200 OK")
 	})
 }

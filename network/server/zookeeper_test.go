@@ -20,6 +20,10 @@ import (
 // roundTrip sends a ZooKeeper packet of 32-bit words, and returns the reply, or nil if there is none.
 func roundTrip(conn net.Conn, words ...uint32) []byte {
 	binary.Write(conn, binary.BigEndian, append([]uint32{uint32(4 * len(words))}, words...))
+	return readPacket(conn)
+}
+
+func readPacket(conn net.Conn) []byte {
 	var length uint32
 	if binary.Read(conn, binary.BigEndian, &length) != nil || length > 1<<10 {
 		return nil
@@ -139,4 +143,31 @@ func TestClientTLSFollowsTheConfiguration(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestEphemeralZnodeFiresAWatchAndIsNotBackedUp(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "").start()
+		watcher, owner := s.wantSession(true), s.wantSession(true)
+		const zero, path = "\x00\x00\x00", "\x00\x00\x00\x04/abc"
+		const openACL = zero + "\x01" + zero + "\x1f" + zero + "\x05world" + zero + "\x06anyone"
+		send := func(conn net.Conn, op tree.Op, body string) []byte {
+			binary.Write(conn, binary.BigEndian, []uint32{uint32(8 + len(body)), 1, uint32(op)})
+			io.WriteString(conn, body)
+			return readPacket(conn)
+		}
+		send(watcher, tree.Exists, path+"\x01")
+		send(owner, tree.Create, path+zero+"\x00"+openACL+zero+"\x01")
+		c.wantText(string(readPacket(watcher)), "/abc")
+		const ctimeOffset = 32
+		if stat := send(owner, tree.Exists, path+"\x00"); time.Since(time.UnixMilli(int64(binary.BigEndian.Uint64(stat[ctimeOffset:])))).Abs() > time.Second {
+			c.Errorf("the creation time in %x is not the wall-clock time", stat)
+		}
+		backup := s.call("GET /backup", "")
+		if c.wantText(backup, "200 OK"); strings.Contains(backup, "/abc") || strings.Contains(backup, `"revision":0`) {
+			c.Errorf("want a revision and no ephemeral znode in %s", backup)
+		}
+		time.Sleep(time.Minute)
+		s.want("GET /metrics", `sessions_expired_total{node="1"} 2`)
+	})
 }

@@ -117,8 +117,12 @@ func TestDigestsAreOfTheDataAtTheLastTwoMarks(t *testing.T) {
 		if digest("3") == digest("4") {
 			f.t.Error("the digest ignores values")
 		}
+		step(kv.Command{Op: kv.Delete, Key: "ab"}, kv.Command{Op: kv.Put, Key: "ac", Value: "d"}, kv.Command{Op: kv.Mark, Value: "5"})
+		if digest("4") == digest("5") {
+			f.t.Error("the digest ignores keys")
+		}
 		f.wantMetric("digest_mismatches_count", 1)
-		f.send("GET /digest?mark=2", "").want(410)
+		f.send("GET /digest?mark=3", "").want(410)
 	})
 }
 
