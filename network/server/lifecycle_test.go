@@ -70,6 +70,7 @@ func TestReloadRestartsTheNodeOnlyForOtherPeers(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		s := c.add(1, "raft", "tick: 100ms").start()
 		s.put()
+		resources := len(s.server.incarnationClosers)
 		for _, step := range []struct {
 			from, to, want string
 			incarnations   int32
@@ -89,6 +90,9 @@ func TestReloadRestartsTheNodeOnlyForOtherPeers(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			s.want("GET /backup", "kept")
 			s.want("GET /v1/status", `"members":[1]`, `"connected":[]`)
+		}
+		if c.must(s.stop()); len(s.server.incarnationClosers) != resources {
+			c.Error("earlier incarnations are kept in memory")
 		}
 	})
 }

@@ -171,3 +171,15 @@ func TestEphemeralZnodeFiresAWatchAndIsNotBackedUp(t *testing.T) {
 		s.want("GET /metrics", `sessions_expired_total{node="1"} 2`)
 	})
 }
+
+func TestOnlySrvrIsEnabledByDefault(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "").start()
+		for word, want := range map[string]string{"srvr": "Mode:", "dump": "not executed"} {
+			conn := s.connect(clientPort)
+			io.WriteString(conn, word)
+			answer, _ := io.ReadAll(conn)
+			c.wantText(string(answer), want)
+		}
+	})
+}

@@ -254,3 +254,18 @@ func TestAnsweredRequestsLeaveNoCallbacks(t *testing.T) {
 		}
 	})
 }
+
+// Equal numbers would let a read get the reply to another node's, or to one from before a restart.
+func TestReadsOfDifferentProcessesHaveDistinctNumbers(t *testing.T) {
+	seen := map[uint64]bool{}
+	for range 10 {
+		withFixture(t, admin.JournalStore, func(f *fixture) {
+			f.send("POST /v1/command", get).want(200)
+			number := f.requests[0].Request
+			if seen[number] || number < 1<<63 {
+				f.t.Errorf("the number %x is repeated, or belongs to package zookeeper", number)
+			}
+			seen[number] = true
+		})
+	}
+}
