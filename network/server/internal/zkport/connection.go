@@ -104,6 +104,8 @@ type connection struct {
 	users []string
 	// timeout is the session's timeout in milliseconds.
 	timeout int32
+	// lastZxid is the highest zxid in a response or a watch event for the client.
+	lastZxid int64
 	// lastAnswered is the request that was answered last.
 	lastAnswered pendingRequest
 	stats        requestStats

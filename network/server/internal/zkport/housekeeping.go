@@ -93,7 +93,7 @@ func (c *connection) answerQueuedHeartbeats(now time.Time) {
 			continue
 		}
 		r.isAnswered = true
-		c.enqueue(outgoingMessage{zookeeper.Response{Xid: r.xid, Zxid: c.stats.lastZxid, Result: tree.Result{Op: r.op}}, new(*r)})
+		c.enqueue(outgoingMessage{zookeeper.Response{Xid: r.xid, Zxid: c.lastZxid, Result: tree.Result{Op: r.op}}, new(*r)})
 		c.Flush()
 	}
 }

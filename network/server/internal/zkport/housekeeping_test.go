@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/network/server/internal/zkport"
+	"quorumlab/protocols"
 	service "quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -179,5 +180,22 @@ func TestUnreadAnswerMakesEarlyHeartbeatNeedless(t *testing.T) {
 		before := s.port.Usage()
 		advance(time.Second)
 		s.wantUsage(before)
+	})
+}
+
+// The zxids that a client sees must not decrease.
+func TestEarlyHeartbeatHasTheZxidOfTheLastEvent(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{}, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(12 * time.Second)
+		s.node.mu.Lock()
+		s.node.held = []protocols.Send{{To: 65535, Message: service.WatchEvent{Zxid: 9}}}
+		s.node.mu.Unlock()
+		s.finishWrites()
+		c.read()
+		c.send(call(1, tree.SetData), list(2), heartbeat())
+		wantEqual(t, "zxid", c.answer(service.Ping).Zxid, 9)
+		s.finishWrites()
+		c.read()
+		c.read()
 	})
 }

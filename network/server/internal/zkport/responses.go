@@ -56,6 +56,12 @@ func (c *connection) Send(message protocols.Message) bool {
 // enqueue queues a message to be written to the ZooKeeper client, and returns the message's
 // approximate size in bytes. The caller holds c.mu.
 func (c *connection) enqueue(r outgoingMessage) int {
+	switch m := r.message.(type) {
+	case zookeeper.Response:
+		c.lastZxid = max(c.lastZxid, m.Zxid)
+	case zookeeper.WatchEvent:
+		c.lastZxid = max(c.lastZxid, m.Zxid)
+	}
 	unsent, own := messageSizes(r.message)
 	c.unsentBytes += unsent
 	c.chargeMemory(own)
