@@ -24,6 +24,9 @@ const sessionTimeout = 3000
 // lengthBytes is the size of the length that precedes every packet.
 const lengthBytes = 4
 
+// headerBytes is the size of the xid and the operation with which every request begins.
+const headerBytes = 8
+
 // client drives a node that uses a zookeeper.Session. It turns the node's messages into the bytes
 // of ZooKeeper's wire protocol and back, and checks the session's guarantees.
 type client struct {
@@ -144,7 +147,8 @@ func (c *client) send(e protocols.Send) {
 			conn.unanswered = append(conn.unanswered, message)
 		}
 		packet := jute.AppendRequest(nil, &message)
-		if c.cutsRequests && message.Operation.Path != "" && rand.N(40) == 0 {
+		// A request keeps its header, because the port rightly drops a client that cuts it.
+		if c.cutsRequests && message.Operation.Path != "" && rand.N(40) == 0 && len(packet) > lengthBytes+headerBytes {
 			packet = packet[:len(packet)-1]
 			binary.BigEndian.PutUint32(packet, uint32(len(packet)-lengthBytes))
 		}
