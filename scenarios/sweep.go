@@ -90,7 +90,7 @@ func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(i18n.Me
 // progress.
 type SaveOptions = sweep.SaveOptions
 
-// SaveFailures minimizes up to ten of the failures in failed, preferring different ones, and saves
+// SaveFailures minimizes the first failure of each cause, then others up to ten in all, and saves
 // their traces and scenarios. It sets the fields Trace and ScenarioFile of each saved failure, and
 // returns the minimized runs by their index in failed. If ctx ends, it saves the rest without
 // minimizing them. It returns an error if a file cannot be written or a failure does not recur.

@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -27,6 +26,9 @@ type Failure struct {
 	// Protocol is the protocol for which the run was generated, or "" if it comes from a scenario.
 	Protocol string `json:"protocol,omitempty"`
 	verdict.Verdict
+	// Cause is equal in failures that probably come from the same bug. It consists of the protocol,
+	// the property and the ID of the message that explains the violation, or the location of a panic.
+	Cause string `json:"cause"`
 	// Seed is the seed of the run.
 	Seed uint64 `json:"seed"`
 	// Mode says whether the run had the scenario's scripted faults or random ones, or was generated.
@@ -52,6 +54,7 @@ type Failure struct {
 func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdict, mode Mode, options runner.Options) Failure {
 	failure := Failure{
 		Scenario: scenario.Name, Verdict: v, Seed: options.Seed, Mode: mode, Mutant: options.Mutant, Document: runner.SingleRun(scenario, result.Run),
+		Cause: causeOf(result, v),
 	}
 	if result.Failure != nil {
 		failure.Stack = result.Failure.Stack
@@ -153,8 +156,11 @@ type Report struct {
 	// Complete is true if all seeds of the shard were finished, or if the sweep had a budget and was
 	// not interrupted.
 	Complete bool `json:"complete"`
-	// Failed holds the first unexpected verdict of each failing run, sorted by seed, scenario, run and mode.
+	// Failed holds the first unexpected verdict of failing runs, sorted by seed, scenario, run and mode.
+	// It has only the first ten runs of each cause.
 	Failed []Failure `json:"failed"`
+	// Causes counts all failing runs by their Failure.Cause.
+	Causes map[string]int `json:"causes"`
 	// Undecided lists the properties that a scenario expects a verdict on but that the checkers
 	// could not decide, sorted like Failed. If the reason is that the run gave the check nothing to
 	// examine, the property is listed only once, and only if that was so in every run.
@@ -188,7 +194,10 @@ type Report struct {
 // newReport returns an empty report on a sweep, the simulation of many random seeds. Its lists and
 // maps are not nil, so that JSON shows them as empty.
 func newReport() *Report {
-	return &Report{Schema: runner.ReportVersion, Scenarios: []string{}, Failed: []Failure{}, Undecided: []Failure{}, Reached: map[string]uint64{}, Tested: map[string]uint64{}}
+	return &Report{
+		Schema: runner.ReportVersion, Scenarios: []string{}, Failed: []Failure{}, Undecided: []Failure{},
+		Causes: map[string]int{}, Reached: map[string]uint64{}, Tested: map[string]uint64{},
+	}
 }
 
 // addResult adds one run to the report: its verdicts, and which properties and events of interest
@@ -213,7 +222,9 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 		if !v.AsExpected && v.Status == verdict.Unknown {
 			r.Undecided = append(r.Undecided, newFailure(scenario, result, v, mode, options))
 		} else if !v.AsExpected {
-			r.Failed = append(r.Failed, newFailure(scenario, result, v, mode, options))
+			failure := newFailure(scenario, result, v, mode, options)
+			r.Failed = append(r.Failed, failure)
+			r.Causes[failure.Cause]++
 			break // Later unexpected verdicts are probably consequences of this one.
 		}
 	}
@@ -256,7 +267,8 @@ func (r *Report) merge(other *Report) {
 	if first := other.FirstFailure; first != nil && (r.FirstFailure == nil || first.Seed < r.FirstFailure.Seed) {
 		r.FirstFailure = first
 	}
-	r.Failed, r.Abandoned = append(r.Failed, other.Failed...), append(r.Abandoned, other.Abandoned...)
+	r.mergeFailures(other)
+	r.Abandoned = append(r.Abandoned, other.Abandoned...)
 	for _, f := range other.Undecided {
 		i := slices.IndexFunc(r.Undecided, func(g Failure) bool { return f.IsVacuous() && g.IsVacuous() && f.key() == g.key() })
 		if i < 0 {
@@ -298,7 +310,7 @@ func (r *Report) addUnchecked(runPrefix string, unchecked []spec.Unchecked) {
 	}
 }
 
-// finish sorts the failures and computes the derived fields, once all results have been merged.
+// finish sorts the undecided runs and computes the derived fields, once all results have been merged.
 func (r *Report) finish(elapsed time.Duration) {
 	r.Seconds = elapsed.Seconds()
 	if r.Seconds > 0 {
@@ -306,11 +318,7 @@ func (r *Report) finish(elapsed time.Duration) {
 	}
 	r.Undecided = slices.DeleteFunc(r.Undecided, func(f Failure) bool { return f.IsVacuous() && r.Tested[f.key()] > 0 })
 	r.Unknown = len(r.Undecided)
-	for _, list := range [][]Failure{r.Failed, r.Undecided} {
-		slices.SortStableFunc(list, func(a, b Failure) int {
-			return cmp.Or(cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.Run, b.Run), cmp.Compare(a.Mode, b.Mode))
-		})
-	}
+	slices.SortStableFunc(r.Undecided, compareFailures)
 	r.NeverReached, r.NeverTested = keysWithZeroCount(r.Reached), keysWithZeroCount(r.Tested)
 }
 

@@ -16,8 +16,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// maxSavedFailures is the largest number of failing runs that SaveFailures minimizes and saves. The
-// others can be reproduced from their seeds.
+// maxSavedFailures is the number of failing runs that SaveFailures minimizes and saves, unless there
+// are more causes than that. The others can be reproduced from their seeds.
 const maxSavedFailures = 10
 
 // SaveOptions says where the traces of failing simulations are saved. It also holds callbacks that
@@ -35,7 +35,7 @@ type SaveOptions struct {
 	OnUnshrunk func(f *Failure, err error)
 }
 
-// SaveFailures minimizes up to maxSavedFailures of the failing runs in failed, and saves their
+// SaveFailures minimizes the failing runs that selectFailures chooses from failed, and saves their
 // traces and scenarios. It sets the fields Trace and ScenarioFile of each saved failure, and
 // returns the minimized runs by their index in failed. If ctx ends, it saves the remaining selected
 // runs without minimizing them.
@@ -70,24 +70,20 @@ func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, optio
 	return results, nil
 }
 
-// selectFailures chooses up to limit failing runs to save, and returns their indices in failed. It
-// prefers variety: a failure comes last if an earlier one has the same scenario, run name, violated
-// property and source of faults (scripted or random).
+// selectFailures chooses the failing runs to save, and returns their indices in failed. It takes the
+// first failure of every cause, and then others while it has fewer than limit.
 func selectFailures(failed []Failure, limit int) []int {
 	var first, others []int
-	type kind struct{ scenario, run, mode, property string }
-	seen := map[kind]bool{}
-	for i := range failed {
-		k := kind{failed[i].Scenario, failed[i].Run, string(failed[i].Mode), failed[i].Property}
-		if seen[k] {
+	seen := map[string]bool{}
+	for i, f := range failed {
+		if seen[f.Cause] {
 			others = append(others, i)
 		} else {
 			first = append(first, i)
 		}
-		seen[k] = true
+		seen[f.Cause] = true
 	}
-	all := append(first, others...)
-	return all[:min(len(all), limit)]
+	return append(first, others[:min(len(others), max(0, limit-len(first)))]...)
 }
 
 // Save reproduces the failure f, and writes its trace to the named file, which it makes with

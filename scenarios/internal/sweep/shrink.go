@@ -263,6 +263,10 @@ func (s *shrinker) execute(run *spec.Run, seed uint64, mutant string) *runner.Re
 // violationIn returns the verdict of a result on the property that originally failed. It returns
 // nil if that property does not fail, or if result is nil.
 func (s *shrinker) violationIn(result *runner.Result) *verdict.Verdict {
+	isPanic := s.failure.Property == property.NoFailure && len(s.failure.Stack) > 0
+	if isPanic && result != nil && result.Failure != nil && panicLocation(result.Failure.Stack) != panicLocation(s.failure.Stack) {
+		return nil // A rare panic must not shrink to a common one.
+	}
 	for i := 0; result != nil && i < len(result.Verdicts); i++ {
 		if v := &result.Verdicts[i]; v.Property == s.failure.Property && v.Subject == s.failure.Subject && v.Fails() {
 			return v

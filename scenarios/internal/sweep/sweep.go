@@ -135,7 +135,7 @@ type sweeper struct {
 	options *Options
 	started time.Time
 	// mu guards report and the counters of the targets. The order in which results are added does
-	// not matter, because Report.finish sorts them.
+	// not matter, because the report sorts them.
 	mu      sync.Mutex
 	report  *Report
 	targets []*target
@@ -204,7 +204,7 @@ func (s *sweeper) runSeed(ctx context.Context, i uint64, targets ...*target) err
 	report.merge(seedReport)
 	if s.options.Progress != nil {
 		s.options.Progress(Progress{
-			Done: report.Done, Total: count, Failed: len(report.Failed), Runs: report.Runs,
+			Done: report.Done, Total: count, Failed: report.FailureCount(), Runs: report.Runs,
 			NeverReached: keysWithZeroCount(report.Reached),
 		})
 	}

@@ -46,7 +46,7 @@ func TestCanary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := len(report.Failed); n < 10 || n > 32 {
+	if n := report.FailureCount(); n < 10 || n > 32 {
 		t.Errorf("%d of 2000 runs failed, want about 20", n)
 	}
 	for _, f := range report.Failed {

@@ -121,6 +121,8 @@ command.sweep.failed-in-generated: "in {{.Name}}, seed {{.Seed}}"
 command.sweep.first-failure: "The first failure was found after {{.Duration}}, with seed {{.Seed}}."
 command.sweep.safety-only: "The generated runs checked only safety, because {{.Setting}} may keep a correct cluster from making progress. To require progress, set liveness.within too."
 command.sweep.abandoned: "Seed {{.Seed}} of {{.Name}} was not checked: it had been running for {{.Duration}} when the time was up."
+command.sweep.same-cause: "{{.Runs}} failed in this way. First seeds: {{.Seeds}}."
+command.sweep.causes: "They have {{.Number}} different causes."
 command.sweep.more: "and {{.Count}} more ({{.Status}})"
 command.sweep.unchecked:
   one: "1 expectation is not checked with random faults"

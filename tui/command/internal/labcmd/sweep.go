@@ -55,9 +55,12 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"With --for it runs seeds until the time is up or a run fails. All protocols and scenarios get\n" +
 	"the same share of the CPU time.\n\n" +
 	"Given scenarios, it simulates them with many seeds, in two modes: with the faults written in the\n" +
-	"scenario (scripted), and with random faults (swarm). It reports each failure, and counts the\n" +
-	"events that never occurred and the checks that no run exercised. With --keep it shrinks the\n" +
-	"first failures, and saves each as a trace and as a scenario. With --shard i/n it does one of n\n" +
+	"scenario (scripted), and with random faults (swarm). It counts the events that never occurred\n" +
+	"and the checks that no run exercised.\n\n" +
+	"Failures are grouped by cause: the protocol, the property and the kind of violation, or the\n" +
+	"location of a panic. With --keep it shrinks the first failure of each cause, then others up to\n" +
+	"ten in all, and saves each as a trace and as a scenario.\n\n" +
+	"With --shard i/n it does one of n\n" +
 	"parts, for schedulers such as Slurm or Kubernetes; `sweep merge` combines their --json output.\n\n" +
 	"For one seed in four, a swarm of a replicated protocol adds a run that is slow but healthy:\n" +
 	"round trips of up to 300 ms and fsyncs of up to 1 s, with the timeouts raised to match. Until\n" +
@@ -298,25 +301,37 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 }
 
 // printReproduction prints a command line that reproduces the failure f of a sweep, whose trace was
-// not saved. Before that it prints one that opens the stepper, if `step` can repeat the run. It takes
-// the flags from the report, which may have been merged from those of other invocations.
+// not saved. Before that it prints one that opens the stepper, if `step` can repeat the run.
 func (l *lab) printReproduction(report *scenarios.SweepReport, f *scenarios.Failure) {
+	command, stepArguments := l.reproduction(report, f)
+	if stepArguments != nil {
+		l.printStepCommand(f.Verdict, stepArguments...)
+	}
+	l.PrintRepeatCommand(command)
+}
+
+// reproduction returns a command line that reproduces the failure f of a sweep, and the arguments
+// with which `step` repeats its seed, or nil. It takes the flags from the report, which may have been
+// merged from those of other invocations.
+func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) (commandLine string, stepArguments []string) {
 	withFlags := func(args ...string) []string {
 		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "" }) // With --node there is no scenario.
 		return slices.Concat(args, report.Flags)
 	}
 	var command []string
 	switch seed, argument := fmt.Sprint(f.Seed), report.Arguments[f.Scenario]; {
+	case f.Trace != "":
+		return cli.CommandLine("replay", f.Trace), nil
 	case f.Protocol != "":
-		l.printStepCommand(f.Verdict, withFlags(generatedPrefix+f.Protocol, "--seed", seed)...)
+		stepArguments = withFlags(generatedPrefix+f.Protocol, "--seed", seed)
 		command = withFlags("run", generatedPrefix+f.Protocol, "--seed", seed)
 	case f.Mode == scenarios.Scripted && argument != "": // With --node, `run` would add the random faults of --faults.
-		l.printStepCommand(f.Verdict, append(withFlags(argument, "--seed", seed), "--run", f.Run)...)
+		stepArguments = append(withFlags(argument, "--seed", seed), "--run", f.Run)
 		command = withFlags("run", argument, "--seed", seed)
 	default:
 		command = withFlags("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures")
 	}
-	l.PrintRepeatCommand(cli.CommandLine(slices.Concat(command, l.ChangedFlags(outputFlagNames...))...))
+	return cli.CommandLine(slices.Concat(command, l.ChangedFlags(outputFlagNames...))...), stepArguments
 }
 
 // sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). If

@@ -21,9 +21,11 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// maxListedFailures is the number of failing runs that the report on simulating many seeds lists
-// one by one. It lists later ones only if their traces were saved.
-const maxListedFailures = 20
+// maxListedUndecided is the number of undecided runs that the report of a sweep lists one by one.
+const maxListedUndecided = 20
+
+// maxListedSeeds is the number of seeds that the report of a sweep lists for each cause of failure.
+const maxListedSeeds = 5
 
 // addSweepOutputFlags adds --lang and --verbose to a command that prints the report on simulating
 // many seeds (a sweep).
@@ -54,8 +56,15 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	if report.Mutant != "" {
 		l.printLine(i18n.New("command.mutant-planted", "Mutant", report.Mutant))
 	}
-	l.printFailures(verdict.Violated, report.Failed, shrunk)
-	l.printFailures(verdict.Unknown, report.Undecided, nil)
+	for _, group := range report.GroupByCause() {
+		l.printCause(report, group, shrunk)
+	}
+	for _, f := range report.Undecided[:min(len(report.Undecided), maxListedUndecided)] {
+		l.printFailure(&f)
+	}
+	if unlisted := len(report.Undecided) - maxListedUndecided; unlisted > 0 {
+		l.printParagraph(i18n.New("command.sweep.more", "Count", unlisted, "Status", verdict.Unknown.Describe()))
+	}
 	l.printSweepGaps(report)
 	if report.SafetyOnlyOverride != "" {
 		l.printParagraph(i18n.New("command.sweep.safety-only", "Setting", report.SafetyOnlyOverride))
@@ -77,38 +86,43 @@ func sweptNames(scenarioNames, protocolNames []string) []string {
 	return slices.Concat(scenarioNames, cli.Map(protocolNames, func(name string) string { return generatedPrefix + name }))
 }
 
-// printFailures lists failing runs that all have the given status, each with its seed. shrunk holds
-// minimized versions of the runs, by their index in failures. A panic's stack is printed only with
-// the first failure that has it.
-func (l *lab) printFailures(status verdict.Status, failures []scenarios.Failure, shrunk map[int]*scenarios.ShrinkResult) {
-	unlisted := 0
-	for i, f := range failures {
-		if i >= maxListedFailures && f.Trace == "" {
-			unlisted++
-			continue
-		}
-		l.printVerdict(f.Verdict)
-		if !slices.ContainsFunc(failures[:i], func(earlier scenarios.Failure) bool { return slices.Equal(earlier.Stack, f.Stack) }) {
-			cli.PrintStack(l.Out, f.Stack)
-		}
-		faults := describeMode(f.Mode)
-		if f.IsSlow {
-			faults = i18n.New("command.mode.slow")
-		}
-		if f.Protocol != "" {
-			l.printDetail(i18n.New("command.sweep.failed-in-generated", "Name", generatedPrefix+f.Protocol, "Seed", f.Seed))
-		} else {
-			l.printDetail(i18n.New("command.sweep.failed-in", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Faults", faults))
-		}
+// printCause prints the first of the failures that have one cause, their number and their saved
+// traces. The elements of group and the keys of shrunk are indices in report.Failed.
+func (l *lab) printCause(report *scenarios.SweepReport, group []int, shrunk map[int]*scenarios.ShrinkResult) {
+	first := &report.Failed[group[0]]
+	l.printFailure(first)
+	if runs := report.Causes[first.Cause]; runs > 1 {
+		seeds := slices.Compact(cli.Map(group, func(i int) string { return fmt.Sprint(report.Failed[i].Seed) }))
+		l.printDetail(i18n.New("command.sweep.same-cause", "Runs", count("command.count.runs", runs), "Seeds", i18n.List(seeds[:min(len(seeds), maxListedSeeds)]...)))
+	}
+	for _, i := range group {
 		if shrunk[i] != nil {
 			l.printDetail(describeShrinking(shrunk[i]))
 		}
-		if f.Trace != "" {
-			fmt.Fprintln(l.Out, continuationIndent+f.Trace)
+		if trace := report.Failed[i].Trace; trace != "" {
+			fmt.Fprintln(l.Out, continuationIndent+trace)
 		}
 	}
-	if unlisted > 0 {
-		l.printParagraph(i18n.New("command.sweep.more", "Count", unlisted, "Status", status.Describe()))
+	if len(report.Causes) > 1 { // The command for a single cause is the last line of the output.
+		command, _ := l.reproduction(report, first)
+		fmt.Fprintln(l.Out, continuationIndent+command)
+	}
+}
+
+// printFailure prints the unexpected verdict of a run, the stack of its panic if any, and its seed.
+func (l *lab) printFailure(f *scenarios.Failure) {
+	l.printVerdict(f.Verdict)
+	if f.Status != verdict.Unknown { // The panic that has left a property undecided is listed as a failure.
+		cli.PrintStack(l.Out, f.Stack)
+	}
+	faults := describeMode(f.Mode)
+	if f.IsSlow {
+		faults = i18n.New("command.mode.slow")
+	}
+	if f.Protocol != "" {
+		l.printDetail(i18n.New("command.sweep.failed-in-generated", "Name", generatedPrefix+f.Protocol, "Seed", f.Seed))
+	} else {
+		l.printDetail(i18n.New("command.sweep.failed-in", "Scenario", f.Scenario, "Run", f.Run, "Seed", f.Seed, "Faults", faults))
 	}
 }
 
@@ -160,7 +174,10 @@ func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
 func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 	status, text := verdict.Holds, i18n.New("command.sweep.passed")
 	if len(report.Failed) > 0 {
-		status, text = verdict.Violated, count("command.sweep.failures", len(report.Failed))
+		status, text = verdict.Violated, count("command.sweep.failures", report.FailureCount())
+		if len(report.Causes) > 1 {
+			text = i18n.Sentences(text, i18n.New("command.sweep.causes", "Number", len(report.Causes)))
+		}
 	} else if reason := report.Inconclusive(); !reason.IsZero() {
 		status, text = verdict.Unknown, reason
 	}
