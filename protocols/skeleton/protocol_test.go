@@ -13,10 +13,14 @@ import (
 func TestScripts(t *testing.T) { simtest.Run(t, skeleton.Protocol(), "testdata") }
 
 // TestSweep runs the scenario with many seeds, both with its own timeline and with random faults.
-func TestSweep(t *testing.T) { labtest.Sweep(t, skeleton.Protocol(), "skeleton", 50) }
+func TestSweep(t *testing.T) {
+	labtest.Sweep(t, skeleton.Protocol(), labtest.SweepOptions{Scenario: "skeleton", Seeds: 50})
+}
 
 // TestGeneratedRuns needs no scenario: each seed draws a cluster, its clients and its faults.
-func TestGeneratedRuns(t *testing.T) { labtest.Sweep(t, skeleton.Protocol(), "", 50) }
+func TestGeneratedRuns(t *testing.T) {
+	labtest.Sweep(t, skeleton.Protocol(), labtest.SweepOptions{Seeds: 50})
+}
 
 // TestRandom draws clusters, clients and faults with rapid, which shrinks a failure.
 func TestRandom(t *testing.T) {

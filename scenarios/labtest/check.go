@@ -61,7 +61,7 @@ func Check(t rapid.TB, space Space) {
 	if space.Faults == nil {
 		space.Faults = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}
 	}
-	p := &propertyTest{lab: newLab(t, space.Protocol), space: &space, folder: failureFolder(t.Name())}
+	p := &propertyTest{lab: newLab(t, space.Protocol), space: &space, folder: failureFolder("rapid", t.Name())}
 	defer func() {
 		if err := p.saveFailure(t.Name()); err != nil {
 			t.Errorf("cannot save the failure: %v", err)

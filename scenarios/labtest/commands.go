@@ -13,8 +13,6 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/spec"
-	"quorumlab/sim/render"
 )
 
 // must stops the test if err is not nil.
@@ -33,33 +31,6 @@ func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	lab, err := runner.New(append(others, protocol))
 	must(t, err)
 	return &scenarios.Lab{Runner: lab}
-}
-
-// Sweep executes the named scenario, which is built in or belongs to protocol, with each seed from
-// 1 to seedCount, like `quorumlab sweep`. If scenario is "", it generates a run from each seed, like
-// `quorumlab sweep PROTOCOL`. It fails the test if a run misses its expectations or the result is
-// inconclusive.
-func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seedCount uint64) {
-	t.Helper()
-	lab := newLab(t, protocol)
-	options := scenarios.SweepOptions{From: 1, To: seedCount, Jobs: runtime.GOMAXPROCS(0), Refine: true}
-	if scenario == "" {
-		options.Protocols, scenario = []string{protocol.Name}, "generated:"+protocol.Name
-	} else {
-		document, err := lab.LoadBuiltin(scenario)
-		must(t, err)
-		options.Scenarios = []*spec.Scenario{document}
-	}
-	report, err := lab.Sweep(context.Background(), options)
-	must(t, err)
-	if len(report.Failed) > 0 {
-		f := report.Failed[0]
-		t.Fatalf("%s/%s, %s: %s is %s: %s\nto shrink it and keep its trace, run: sweep %s --seeds %d --keep failures",
-			scenario, f.Run, f.Mode, f.Property, f.Verdict.Status, render.English(f.Detail), scenario, f.Seed)
-	}
-	if why := report.Inconclusive(); !why.IsZero() {
-		t.Fatalf("the sweep of %s is inconclusive: %s", scenario, render.English(why))
-	}
 }
 
 // Explore model-checks the protocol, like the command `check`, and fails the test if a property is

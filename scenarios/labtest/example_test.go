@@ -15,7 +15,7 @@ func Example() {
 	testing.Benchmark(func(t *testing.B) {
 		defer t.SkipNow() // Run only once.
 		labtest.Check(t, labtest.Space{Protocol: mine})
-		labtest.Sweep(t, mine, "skeleton", 3)
+		labtest.Sweep(t, mine, labtest.SweepOptions{Seeds: 3, Overrides: []string{"cluster.nodes=3"}})
 		labtest.Explore(t, mine, "crashes=1")
 		fmt.Println("failed:", t.Failed())
 	})

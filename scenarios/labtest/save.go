@@ -12,16 +12,16 @@ import (
 	"quorumlab/sim/render"
 )
 
-// failureFolder returns the folder in which the property-testing library rapid saves the failures
-// of the named test.
-func failureFolder(test string) string {
+// failureFolder returns the folder for the failures that a tool finds in the named test. For the tool
+// "rapid", it is the folder in which that library saves its own files.
+func failureFolder(tool, test string) string {
 	safe := strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-' || r == '_' {
 			return r
 		}
 		return '_'
 	}, test)
-	return filepath.Join("testdata", "rapid", safe)
+	return filepath.Join("testdata", tool, safe)
 }
 
 // scenarioFile returns the path at which the smallest failing scenario is saved.
