@@ -8,6 +8,15 @@
 // and connections report their addresses as a *net.TCPAddr, and their errors as a *net.OpError, as
 // package net does.
 //
+// WASI has only one thread, so a blocking read of standard input would stop the goroutines that
+// serve the connections. Read the lab's messages from this file instead of os.Stdin:
+//
+//	syscall.SetNonblock(0, true)
+//	input := os.NewFile(0, "stdin")
+//
+// This package imports only the standard library. The folder protocols/external/examples/hashicorpraft
+// shows how another module gives it to a library as its transport.
+//
 // Package network/wasi describes the system calls behind this package, and protocols/external how
 // the connections behave under faults. Outside the simulator, Listen and Dial fail.
 package wasinet
@@ -56,6 +65,16 @@ func Dial(ctx context.Context, address string) (net.Conn, error) {
 		return nil, opError("dial", s.remote, err)
 	}
 	return conn{s}, nil
+}
+
+// DialTimeout is like Dial, but waits at most for the given time. As in package net, 0 means no limit.
+func DialTimeout(address string, timeout time.Duration) (net.Conn, error) {
+	if timeout == 0 {
+		return Dial(context.Background(), address)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	return Dial(ctx, address)
 }
 
 // socket is an open descriptor of a listener or a connection.
