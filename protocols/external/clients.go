@@ -52,6 +52,9 @@ type offsetKey struct {
 func (n *programNode) onRequest(e protocols.Requested, out *protocols.Effects) {
 	request, ok := e.Command.(Request)
 	if !ok {
+		request, ok = n.cluster().operatorRequest(e.Command)
+	}
+	if !ok {
 		out.Refuse(e.Client, e.Request, protocols.Unsupported)
 		return
 	}

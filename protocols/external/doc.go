@@ -25,6 +25,33 @@
 //     checkers as a protocols.Note. Maelstrom has neither.
 //   - Time is virtual. Computation takes no time, and a sleep takes at least a millisecond.
 //
+// # Consensus
+//
+// With `consensus: true` under the scenario's `protocol`, the program reports these notes to "lab".
+// Faults can then aim at the leader, and the invariants one-leader-an-epoch and prefix are checked.
+//
+//	{"kind": "leading", "term": 2}                  the node has become the leader of a term
+//	{"kind": "delivered", "slot": 7, "value": ANY}  it applies the log entry with index 7
+//	{"kind": "restored", "slot": 7}                 it loads a snapshot whose last delivered entry is 7
+//
+// Values are compared as text. Entries such as no-ops may be left out, if all nodes do so. After a
+// restart, a node delivers from the first entry again, unless it reports a snapshot.
+//
+// With `reconfigure: true` too, the faults membership and handover apply. The field `members` of
+// `init` lists the initial voters, and an extra client sends these requests:
+//
+//	{"type": "reconfigure", "members": ["n1", "n2", "n4"]}  these nodes should be the voters
+//	{"type": "transfer_leadership", "successor": "n2"}      without a successor, the leader chooses
+//
+// The node that receives one must reply itself, with reconfigure_ok once the change is committed,
+// with transfer_leadership_ok, or with an error. A membership change may add and remove several nodes,
+// and is repeated at all nodes in turn until it succeeds. The lab derives the next change from the
+// latest voters that a node has reported:
+//
+//	{"kind": "configured", "slot": 9, "members": ["n1", "n2", "n4"]}
+//
+// The folder examples/hashicorpraft has a program that does all this.
+//
 // # The disk
 //
 // With [Cluster.Disk], each node has the folder /data (package files). An fsync takes the simulated

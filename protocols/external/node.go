@@ -1,6 +1,7 @@
 package external
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -173,7 +174,7 @@ func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 		n.Phase = initializing
 		out.SetTimer(initTimer, initTimeout, initTimeout)
 		body := fmt.Sprintf(`{"type":"init","node_id":%q,"node_ids":%s,"msg_id":1}`, n.name(), maelstrom.MustMarshal(n.cluster().Names))
-		n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: n.cluster().withSettings(body)}, out)
+		n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: n.cluster().completeInit(body)}, out)
 	case initTimer:
 		unanswered := map[string]string{initializing: "init", configuring: "topology"}[n.Phase]
 		if n.PartialLine != "" {
@@ -351,7 +352,7 @@ func (n *programNode) route(name string) protocols.NodeID {
 	case client == 0:
 		return n.Self
 	case client > 0 && client <= len(c.Homes):
-		return c.Homes[client-1]
+		return cmp.Or(c.Homes[client-1], n.Self)
 	}
 	return protocols.NodeID(slices.Index(c.Names, name) + 1)
 }

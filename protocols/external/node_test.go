@@ -48,9 +48,9 @@ func step(n protocols.Node, event protocols.Event) (out protocols.Effects) {
 	return out
 }
 
-// bootNode returns the first of two nodes; client 1 asks it, and client 2 the other.
+// bootNode returns the first of two nodes; client 1 asks it, client 2 the other, and client 3 any.
 func bootNode(s *fakeProgram) protocols.Node {
-	c := &Cluster{Program: s, Names: []string{"n1", "n2"}, Homes: []protocols.NodeID{1, 2}}
+	c := &Cluster{Program: s, Names: []string{"n1", "n2"}, Homes: []protocols.NodeID{1, 2, 0}}
 	n, _ := c.Protocol().New(protocols.Config{Self: 1})
 	step(n, protocols.Recovered{})
 	step(n, protocols.TimerFired{Timer: startTimer})

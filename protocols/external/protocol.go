@@ -78,7 +78,11 @@ type Cluster struct {
 	// the next ID, hosts Maelstrom's built-in services, such as the key-value store lin-kv.
 	Names []string
 	// Homes holds the node to which each client sends its requests: client i+1 uses Homes[i].
+	// It is 0 for a client that may use any node, and takes a reply only from that node.
 	Homes []protocols.NodeID
+	// Members, if not nil, holds the initial voters, which the program receives as the field
+	// `members` of `init`.
+	Members []protocols.NodeID
 	// Topology is "grid", "line", "total" or "tree" if the nodes should receive a `topology`
 	// message after `init`, and otherwise "".
 	Topology string
@@ -112,6 +116,7 @@ func Description() protocols.Protocol {
 			"external.Message":     maelstrom.Message{},
 			"external.Request":     Request(""),
 			"external.Answer":      Answer{},
+			"external.Value":       noteValue(""),
 			"external.Segment":     streams.Segment{},
 			"external.Fsync":       fsyncRecord{},
 			"external.Files":       diskImage{},

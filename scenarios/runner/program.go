@@ -61,6 +61,11 @@ func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 	for _, client := range run.Clients {
 		c.Homes = append(c.Homes, client.Nodes[0])
 	}
+	if run.Program.Reconfigure {
+		c.Members = run.Cluster.Voters()
+		operatorSessions := len(setup.Clients) - len(run.Clients)
+		c.Homes = append(c.Homes, make([]protocols.NodeID, operatorSessions)...)
+	}
 	setup.Protocol.New, setup.Names = c.Protocol().New, NodeNames(run)
 	return c, nil
 }

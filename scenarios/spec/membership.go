@@ -71,7 +71,9 @@ func (d *decoder) requireReconfigure(where position, feature string) {
 		}
 	}
 	hint := ""
-	if len(supporting) > 0 {
+	if d.run.Program != nil {
+		hint = "if the program takes such requests, write `consensus: true, reconfigure: true` under `protocol`"
+	} else if len(supporting) > 0 {
 		hint = "use one of " + joinNames(supporting)
 	}
 	d.report(where, d.protocol.Name+" does not support "+feature, hint)

@@ -41,6 +41,13 @@ type Program struct {
 	// Streams lets the nodes connect to each other as with TCP, and makes all links streams. Default
 	// false.
 	Streams bool `yaml:"streams,omitempty"`
+	// Consensus says that the program reports its leaders and the log entries that it applies, as
+	// package protocols/external describes. Faults can then aim at the leader, and agreement is
+	// checked. Default false.
+	Consensus bool `yaml:"consensus,omitempty"`
+	// Reconfigure says that the program takes requests to change its members and to transfer
+	// leadership. It needs `consensus`. Default false.
+	Reconfigure bool `yaml:"reconfigure,omitempty"`
 }
 
 // Description returns the name, the kind of links and the invariants of the protocol under which the
@@ -52,6 +59,15 @@ func (p *Program) Description() protocols.Protocol {
 	}
 	if p.Streams {
 		protocol.Links = protocols.Stream
+	}
+	lab := &protocol.Lab
+	if p.Consensus {
+		lab.OtherNotes = append(lab.OtherNotes, protocols.Leading, protocols.Delivered, protocols.Restored)
+		lab.Invariants = append(lab.Invariants, protocols.StandardInvariants("one-leader-an-epoch", "prefix")...)
+	}
+	if p.Reconfigure {
+		protocol.SupportsLearners, protocol.SupportsReconfigure = true, true
+		lab.OtherNotes = append(lab.OtherNotes, protocols.MembershipChanged)
 	}
 	return protocol
 }
@@ -136,6 +152,9 @@ func (d *decoder) decodeProgram(t *tree) {
 	if p.Path == realserver.Program && (!p.Disk || !p.Streams || p.Workload != workloads.Registers) {
 		d.report(t.position, "the real server needs a disk, streams and the workload "+workloads.Registers,
 			"write `protocol: {program: \""+realserver.Program+"\", disk: true, streams: true}`")
+	}
+	if p.Reconfigure && !p.Consensus {
+		d.report(t.at("reconfigure"), "`reconfigure` needs to know the leader", "add `consensus: true`")
 	}
 	d.protocol = p.Description()
 	d.run.Program, d.run.Protocol = p, d.protocol.Name

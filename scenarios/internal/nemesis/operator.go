@@ -133,7 +133,7 @@ func (o *operator) sendReconfigure() {
 // contactOrder returns all servers in the order in which an administrative request tries them,
 // starting with the leader. Without a leader, each request starts with a different server.
 func (o *operator) contactOrder() []protocols.NodeID {
-	servers := o.nemesis.world.Setup().Servers()
+	servers := len(o.nemesis.run.Servers())
 	first := int(o.nemesis.backend.Leader())
 	if first == 0 {
 		first = o.requestCount%servers + 1
