@@ -73,6 +73,8 @@ protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protoco
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/bootstrap pure: protocols/mutant
 protocols/external/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
+protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
+	github.com/hashicorp/raft github.com/hashicorp/go-hclog
 protocols/external/... pure: protocols/codec protocols/external/...
 protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip hash/adler32 io/fs github.com/golang/snappy
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/grayfailure protocols/internal/pages
