@@ -22,6 +22,10 @@ type SweepProgress = sweep.Progress
 // properties and events that no seed exercised.
 type SweepReport = sweep.Report
 
+// SweepInvocation says how a command has started a sweep. The caller of Lab.Sweep may add it to the
+// report.
+type SweepInvocation = sweep.Invocation
+
 // Failure is an unexpected verdict, together with the scenario and the seed that reproduce it.
 type Failure = sweep.Failure
 

@@ -1,8 +1,7 @@
 package sweep
 
 import (
-	"errors"
-	"fmt"
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -45,7 +44,7 @@ type Failure struct {
 	// Stack holds the calls that led to a node's panic, innermost first. It is nil if no node panicked.
 	Stack []sim.StackFrame `json:"stack,omitempty"`
 	// Document is a scenario that contains only the failing run, with its random faults and
-	// operations written out.
+	// operations written out. It is nil in Report.Undecided.
 	Document *spec.Scenario `json:"-"`
 }
 
@@ -127,6 +126,9 @@ type Report struct {
 	// Protocols lists the protocols for which runs were generated.
 	Protocols []string `json:"protocols,omitempty"`
 	Invocation
+	// Checksums maps the name of each scenario to a checksum of its contents and of the programs that
+	// are its nodes. Shards on different machines may have read different files under one name.
+	Checksums map[string]string `json:"checksums,omitempty"`
 	// SafetyOnlyOverride is the override because of which the generated runs required no progress, or
 	// "" if there was none.
 	SafetyOnlyOverride string `json:"safety_only_override,omitempty"`
@@ -134,6 +136,8 @@ type Report struct {
 	Abandoned []AbandonedSeed `json:"abandoned,omitempty"`
 	// BudgetSeconds is the limit on the sweep's wall-clock time, or 0 if there was none.
 	BudgetSeconds float64 `json:"budget_seconds,omitempty"`
+	// KeepGoing is true if a sweep with a budget was to continue after a failure.
+	KeepGoing bool `json:"keep_going,omitempty"`
 	// FirstFailure is nil unless the sweep had a budget and found a failure.
 	FirstFailure *FirstFailure `json:"first_failure,omitempty"`
 	// Range is the full range of seeds, even if this report covers only a part of it (see Shard).
@@ -270,6 +274,7 @@ func (r *Report) merge(other *Report) {
 	r.mergeFailures(other)
 	r.Abandoned = append(r.Abandoned, other.Abandoned...)
 	for _, f := range other.Undecided {
+		f.Document = nil // There may be thousands of these runs, and they cannot be shrunk.
 		i := slices.IndexFunc(r.Undecided, func(g Failure) bool { return f.IsVacuous() && g.IsVacuous() && f.key() == g.key() })
 		if i < 0 {
 			r.Undecided = append(r.Undecided, f)
@@ -310,7 +315,7 @@ func (r *Report) addUnchecked(runPrefix string, unchecked []spec.Unchecked) {
 	}
 }
 
-// finish sorts the undecided runs and computes the derived fields, once all results have been merged.
+// finish sorts the lists and computes the derived fields, once all results have been merged.
 func (r *Report) finish(elapsed time.Duration) {
 	r.Seconds = elapsed.Seconds()
 	if r.Seconds > 0 {
@@ -319,6 +324,9 @@ func (r *Report) finish(elapsed time.Duration) {
 	r.Undecided = slices.DeleteFunc(r.Undecided, func(f Failure) bool { return f.IsVacuous() && r.Tested[f.key()] > 0 })
 	r.Unknown = len(r.Undecided)
 	slices.SortStableFunc(r.Undecided, compareFailures)
+	slices.SortFunc(r.Unchecked, func(a, b spec.Unchecked) int {
+		return cmp.Or(cmp.Compare(a.Run, b.Run), cmp.Compare(a.Expectation, b.Expectation), cmp.Compare(a.Reason.ID, b.Reason.ID))
+	})
 	r.NeverReached, r.NeverTested = keysWithZeroCount(r.Reached), keysWithZeroCount(r.Tested)
 }
 
@@ -349,58 +357,4 @@ func (r *Report) Inconclusive() i18n.Message {
 		return i18n.New("run.sweep.unknown-verdicts", "Count", r.Unknown)
 	}
 	return i18n.Message{}
-}
-
-// Merge combines the reports of machines that each ran a part (a shard) of one range of seeds. It
-// returns an error if they come from different sweeps, or if a shard is duplicated, missing or
-// incomplete.
-func Merge(shards []*Report) (*Report, error) {
-	if len(shards) == 0 {
-		return nil, errors.New("no reports to merge")
-	}
-	first, merged := shards[0], newReport()
-	merged.Schema, merged.Scenarios, merged.Range, merged.Shard = first.Schema, first.Scenarios, first.Range, Shard{Index: 1, Of: 1}
-	merged.Mode, merged.Mutant, merged.Refine, merged.Complete = first.Mode, first.Mutant, first.Refine, true
-	merged.Protocols, merged.BudgetSeconds = first.Protocols, first.BudgetSeconds
-	merged.Invocation, merged.SafetyOnlyOverride = first.Invocation, first.SafetyOnlyOverride
-	present := make([]bool, first.Shard.Of)
-	seconds := 0.0
-	for i, shard := range shards {
-		if err := first.checkSameSweep(shard); err != nil {
-			return nil, fmt.Errorf("report %d: %w", i+1, err)
-		}
-		if present[shard.Shard.Index-1] {
-			return nil, fmt.Errorf("report %d: shard %d/%d is there twice", i+1, shard.Shard.Index, shard.Shard.Of)
-		}
-		present[shard.Shard.Index-1] = true
-		merged.merge(shard)
-		seconds = max(seconds, shard.Seconds)
-	}
-	if missing := slices.Index(present, false); missing >= 0 {
-		return nil, fmt.Errorf("shard %d/%d is missing", missing+1, len(present))
-	}
-	merged.finish(time.Duration(seconds * float64(time.Second)))
-	return merged, nil
-}
-
-// checkSameSweep returns an error unless other can be merged with r. For that, other must be
-// complete, and have the same scenarios, range of seeds, options and build.
-func (r *Report) checkSameSweep(other *Report) error {
-	switch {
-	case other.Schema != r.Schema:
-		return fmt.Errorf("schema %d, expected %d", other.Schema, r.Schema)
-	case !slices.Equal(other.Protocols, r.Protocols), other.BudgetSeconds != r.BudgetSeconds:
-		return errors.New("it belongs to another sweep: the protocols or --for differ")
-	case !slices.Equal(other.Scenarios, r.Scenarios), other.Range != r.Range, other.Mode != r.Mode, other.Mutant != r.Mutant, other.Refine != r.Refine:
-		return errors.New("it belongs to another sweep: scenarios, seeds, mode, mutant or --refine differ")
-	case !slices.Equal(other.Flags, r.Flags):
-		return fmt.Errorf("it belongs to another sweep: its flags are %q, expected %q", strings.Join(other.Flags, " "), strings.Join(r.Flags, " "))
-	case other.Build != r.Build:
-		return fmt.Errorf("it comes from another build of the program: %q, expected %q", other.Build, r.Build)
-	case other.Shard.Of != r.Shard.Of || other.Shard.Index < 1 || other.Shard.Index > other.Shard.Of:
-		return fmt.Errorf("shard %d/%d, expected one of %d", other.Shard.Index, other.Shard.Of, r.Shard.Of)
-	case !other.Complete:
-		return fmt.Errorf("shard %d/%d is not complete: %d seeds done", other.Shard.Index, other.Shard.Of, other.Done)
-	}
-	return nil
 }

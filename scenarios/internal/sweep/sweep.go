@@ -109,6 +109,7 @@ func Run(ctx context.Context, r *runner.Runner, options Options) (*Report, error
 	report := s.report
 	report.Range, report.Shard, report.BudgetSeconds = SeedRange{options.From, options.To}, options.Shard, options.Budget.Seconds()
 	report.Mode, report.Mutant, report.Refine, report.Protocols = options.Mode, options.Mutant, options.Refine, options.Protocols
+	report.KeepGoing, report.Checksums = options.KeepGoing, checksums(options.Scenarios)
 	if err := s.addTargets(); err != nil {
 		return nil, err
 	}
@@ -299,7 +300,7 @@ func (s *sweeper) runScenario(ctx context.Context, scenario *spec.Scenario, seed
 	}
 	if executed == 0 {
 		report.Undecided = append(report.Undecided, Failure{
-			Scenario: scenario.Name, Seed: seed, Mode: options.Mode, Document: scenario,
+			Scenario: scenario.Name, Seed: seed, Mode: options.Mode,
 			Verdict: verdict.Verdict{
 				Run: scenario.Runs[0].Name, Property: property.Happens, Status: verdict.Unknown, Expected: expect.Holds,
 				Detail: i18n.New("run.sweep.no-swarm"),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"runtime"
 	"slices"
@@ -16,7 +17,9 @@ import (
 	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/scheduler"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -41,6 +44,12 @@ type sweepFlags struct {
 	// reachAll makes the result inconclusive if some event that the protocol is expected to report,
 	// such as an election, never occurred, or if some property was never exercised.
 	reachAll bool
+	// results is the folder for the reports of shards, or "".
+	results string
+	// job holds the flags that only describe a job for a scheduler.
+	job scheduler.Job
+	// submit makes the command submit that job instead of printing it.
+	submit bool
 }
 
 // sweepHelp is the long help text of the command `sweep`.
@@ -60,8 +69,7 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"Failures are grouped by cause: the protocol, the property and the kind of violation, or the\n" +
 	"location of a panic. With --keep it shrinks the first failure of each cause, then others up to\n" +
 	"ten in all, and saves each as a trace and as a scenario.\n\n" +
-	"With --shard i/n it does one of n\n" +
-	"parts, for schedulers such as Slurm or Kubernetes; `sweep merge` combines their --json output.\n\n" +
+	schedulerHelp +
 	"For one seed in four, a swarm of a replicated protocol adds a run that is slow but healthy:\n" +
 	"round trips of up to 300 ms and fsyncs of up to 1 s, with the timeouts raised to match. Until\n" +
 	"its only crash, no client may be disconnected and no leader deposed (property stability).\n\n" +
@@ -90,11 +98,14 @@ func newSweep(l *lab) *cobra.Command {
 			"  quorumlab sweep server --for 1m --set protocol=zookeeper-paxos\n" +
 			"  quorumlab sweep zab-partition zab-leader-crash --seeds 1..5000 --keep failures\n" +
 			"  quorumlab sweep zab-leader-crash --seeds 1..1000 --mutant zab-ack-before-durable\n" +
-			"  quorumlab sweep zab-partition --seeds 1..100000 --shard 3/16 --json > 3.json\n" +
+			"  quorumlab sweep raft --for 1h --scheduler slurm --shards 16 --submit\n" +
 			"  quorumlab sweep zab-reconfigure --seeds 1..500\n" +
 			"  quorumlab sweep --node node.wasm --workload lin-kv --faults partition,pause --keep failures\n" +
 			"  quorumlab sweep --mutants all",
 		Args: func(cmd *cobra.Command, args []string) error {
+			if err := checkSchedulerFlags(cmd); err != nil {
+				return err
+			}
 			if flags.mutants != "" {
 				if len(args) > 0 {
 					return cli.UsageError("", "--mutants takes no scenario: every mutant has its own")
@@ -118,12 +129,12 @@ func newSweep(l *lab) *cobra.Command {
 	f.DurationVar(&flags.budget, "for", 0, "run seeds for this `duration`, such as 10m, or until one fails")
 	f.BoolVar(&flags.keepGoing, "keep-going", false, "with --for, continue after a failure")
 	cli.CountFlag(cmd, &flags.jobs, "jobs", runtime.GOMAXPROCS(0), 1, maxJobs, "how many seeds to run at a time")
-	f.StringVar(&flags.shard, "shard", "1/1", "run only part `i/n` of the seeds, with i from 1 to n")
 	f.StringVar(&flags.keep, "keep", "", "shrink the first failures and save their traces and scenarios in a `folder`")
 	f.StringVar(&flags.mode, "mode", string(scenarios.BothModes), "which faults to inject: scripted (the scenario's), swarm (random) or both")
 	f.BoolVar(&flags.refine, "refine", true, refineHelp)
 	f.StringVar(&flags.mutants, "mutants", "", "test that known bugs are detected: all, or a comma-separated list of `names`")
 	f.BoolVar(&flags.reachAll, "reach-all", false, "exit with 3 if an event never occurred or a check was never exercised")
+	addSchedulerFlags(cmd, &flags)
 	l.addSweepOutputFlags(cmd)
 	flags.program.register(cmd, string(spec.FaultPartition))
 	flags.register(l, cmd)
@@ -223,10 +234,20 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	if flags.keep != "" && l.hasNativeProgram {
 		return cli.UsageError("", "--keep needs runs that can be repeated: compile the program to WASI")
 	}
-	if flags.keep != "" {
-		if err := os.MkdirAll(flags.keep, 0o777); err != nil {
-			return cli.FileError(flags.keep, err)
+	if flags.job.Scheduler != "" {
+		return l.scheduleSweep(ctx, names, &flags)
+	}
+	for _, folder := range []string{flags.keep, flags.results} {
+		if folder == "" {
+			continue
 		}
+		if err := os.MkdirAll(folder, 0o777); err != nil {
+			return cli.FileError(folder, err)
+		}
+	}
+	invocation := scenarios.SweepInvocation{Flags: l.runFlags(), Arguments: arguments}
+	if l.JSON || flags.results != "" {
+		invocation.Build = buildID() // The executable may be replaced while the sweep runs.
 	}
 	targets := i18n.List(sweptNames(cli.Map(sweep.Scenarios, func(s *spec.Scenario) string { return s.Name }), sweep.Protocols)...)
 	if sweep.Budget > 0 {
@@ -244,9 +265,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	if report == nil {
 		return err
 	}
-	if report.Flags, report.Arguments = l.runFlags(), arguments; l.JSON {
-		report.Build = buildID()
-	}
+	report.Invocation = invocation
 	var shrunk map[int]*scenarios.ShrinkResult
 	var saveErr error
 	if flags.keep != "" {
@@ -255,6 +274,10 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		l.Hint("to shrink the first failures and keep their traces, use --keep FOLDER")
 	}
 	l.showSweep(report, shrunk)
+	if flags.results != "" && err == nil && ctx.Err() == nil {
+		err := scheduler.WriteResult(flags.results, sweep.Shard.Index, func(w io.Writer) error { return render.WriteJSON(w, report) })
+		return cmp.Or(cli.WithFileName(flags.results, err), explainSaveError(saveErr))
+	}
 	return cmp.Or(err, explainSaveError(saveErr), ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
 }
 
@@ -381,9 +404,75 @@ const (
 func parseShard(text string) (scenarios.Shard, error) {
 	index, of, _ := strings.Cut(text, "/")
 	i, errIndex := strconv.Atoi(index)
+	if index == scheduler.AutoIndex {
+		if i, errIndex = scheduler.ShardIndex(); errIndex != nil {
+			return scenarios.Shard{}, cli.UsageError("", "--shard %s: %w", text, errIndex)
+		}
+		text = fmt.Sprintf("%d/%s", i, of)
+	}
 	n, errOf := strconv.Atoi(of)
 	if errIndex != nil || errOf != nil || i < 1 || n < i || n > maxShards {
 		return scenarios.Shard{}, cli.UsageError("for example --shard 1/4", "--shard %q: expected i/n with 1 ≤ i ≤ n ≤ %d", text, maxShards)
 	}
 	return scenarios.Shard{Index: i, Of: n}, nil
+}
+
+// schedulerHelp is the part of the help of `sweep` about using several machines.
+const schedulerHelp = "With --scheduler it runs nothing, but prints a job for Slurm, Kubernetes or GitHub Actions that\n" +
+	"runs the sweep in shards and merges their results. Each shard is a sweep with --shard auto/n and\n" +
+	"--results. It exits with 0 once its report is saved, even if runs have failed, so that it is not\n" +
+	"retried; `sweep merge` gives the verdict. See scenarios/schedulers.md.\n\n"
+
+// addSchedulerFlags adds the flags with which `sweep` writes or submits a job, or runs as a part of one.
+func addSchedulerFlags(cmd *cobra.Command, flags *sweepFlags) {
+	f, job := cmd.Flags(), &flags.job
+	f.StringVar(&flags.shard, "shard", "1/1", "run only part `i/n` of the seeds; i is from 1 to n, or auto for the scheduler's index")
+	f.StringVar(&flags.results, "results", "", "the `folder` for the reports of shards; with --scheduler kubernetes, a volume claim")
+	f.StringVar(&job.Scheduler, "scheduler", "", "print the sweep as a job for this `scheduler`: slurm, kubernetes or github")
+	cli.CountFlag(cmd, &job.Shards, "shards", 8, 1, maxShards, "with --scheduler: into how many parts to divide the seeds")
+	f.BoolVar(&flags.submit, "submit", false, "with --scheduler: submit the job with sbatch or kubectl")
+	f.StringVar(&job.Program, "program", "", "with --scheduler: the `path` of this program on the scheduler's machines")
+	f.StringVar(&job.Image, "image", "", "with --scheduler kubernetes: the container `image` that holds this program")
+	f.StringVar(&job.Setup, "setup", "", "with --scheduler github: a shell `command` to run after the checkout")
+	cli.RestrictFlag(cmd, "scheduler", "scheduler", scheduler.Names)
+}
+
+// checkSchedulerFlags returns a usage error if a flag would be ignored with, or without, --scheduler.
+func checkSchedulerFlags(cmd *cobra.Command) error {
+	if cmd.Flags().Changed("scheduler") {
+		return cli.RejectTogether(cmd, "scheduler", "", "shard", "mutants", "json", "reach-all", "verbose", "lang")
+	}
+	return cmp.Or(
+		cli.RequireFlag(cmd, "scheduler", "shards", "submit", "program", "image", "setup"),
+		cli.RequireFlag(cmd, "shard", "results"),
+		cli.RejectTogether(cmd, "results", ": a single shard gives no verdict", "reach-all"),
+	)
+}
+
+// scheduleSweep prints or submits the job for a sweep of the named protocols and scenarios.
+func (l *lab) scheduleSweep(ctx context.Context, names []string, flags *sweepFlags) error {
+	job := flags.job
+	job.Budget, job.Results, job.Keep, job.Build = flags.budget, flags.results, flags.keep, buildID()
+	if flags.program.node != "" {
+		names = nil
+	}
+	job.Arguments = slices.Concat(names, l.runFlags(), l.ChangedFlags("keep-going"))
+	for _, name := range []string{"seeds", "mode"} { // Giving these flags matters, even with their default values.
+		if f := l.Command.Flag(name); f.Changed {
+			job.Arguments = append(job.Arguments, "--"+name, f.Value.String())
+		}
+	}
+	if l.Command.Flags().Changed("jobs") {
+		job.CPUs = flags.jobs
+	}
+	var err error
+	if flags.submit {
+		err = job.Submit(ctx, l.Out, l.Err)
+	} else {
+		err = job.Write(l.Out)
+	}
+	if err != nil {
+		return cli.UsageError("", "%w", err)
+	}
+	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/scheduler"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -218,11 +219,12 @@ func sweepProgress(p scenarios.SweepProgress, elapsed, budget time.Duration) i18
 // that were simulated separately, it combines their reports.
 func newMerge(l *lab) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "merge FILE...",
-		Short: "Join the --json output of a sweep's shards",
+		Use:   "merge FILE|FOLDER...",
+		Short: "Join the reports of a sweep's shards",
 		Long: "Merge joins the reports of all shards of one sweep. They must have the same scenarios,\n" +
 			"seeds, mode, mutant and settings, and come from the same build of this program. Every shard\n" +
-			"must be present, once, and complete.\n\n" + cli.ExitCodesHelp,
+			"must be present, once, and complete. A file is the output of --json, and a folder that of\n" +
+			"--results. Failures are grouped by cause.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab sweep zab-partition --seeds 1..100 --shard 1/2 --json > 1.json\n" +
 			"  quorumlab sweep zab-partition --seeds 1..100 --shard 2/2 --json > 2.json\n" +
 			"  quorumlab sweep merge 1.json 2.json",
@@ -236,6 +238,10 @@ func newMerge(l *lab) *cobra.Command {
 // merge reads the JSON reports on separately simulated parts of a range of seeds from the named
 // files, and prints the combined report. It is the body of `sweep merge`.
 func (l *lab) merge(names []string) error {
+	names, err := scheduler.ResultFiles(names)
+	if err != nil {
+		return cli.UsageError("", "%w", err)
+	}
 	var shards []*scenarios.SweepReport
 	for _, name := range names {
 		shard, err := cli.ReadFile(name, readShard)
@@ -246,16 +252,18 @@ func (l *lab) merge(names []string) error {
 	}
 	report, err := scenarios.MergeSweepReports(shards)
 	if err != nil {
-		return cli.UsageError("the files are numbered in the given order", "%w", err)
+		return cli.UsageError("run the missing or differing shards again, with the same program and flags as the others", "%w", err)
 	}
 	l.showSweep(report, nil)
 	return cli.ExitWith(sweepExitCode(report, false))
 }
 
-// buildID identifies this build of the program: by its VCS revision if the source was unmodified, or
-// else by a checksum of the executable. It returns "" if neither is available.
+// buildID identifies this build of the program: by its VCS revision if it is quorumlab's unmodified
+// source, or else by a checksum of the executable. The revision of another module would not cover the
+// modules that it replaces with folders. It returns "" if neither is available.
 func buildID() string {
-	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "vcs.modified", Value: "false"}) {
+	info, ok := debug.ReadBuildInfo()
+	if ok && info.Main.Path == cli.ModulePath() && slices.Contains(info.Settings, debug.BuildSetting{Key: "vcs.modified", Value: "false"}) {
 		return runner.CodeVersion()
 	}
 	name, err := os.Executable()
