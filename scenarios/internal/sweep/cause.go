@@ -18,6 +18,11 @@ import (
 // the others, because each failure holds a whole scenario.
 const maxFailuresPerCause = 10
 
+// variableText matches what varies between seeds in the reason why an external program was halted:
+// words with digits, and everything from the first quoted or bracketed value. A program has no stack
+// that the simulator could see, so only the rest of that text tells its panics apart.
+var variableText = regexp.MustCompile("(?s)\\w*\\d\\w*|[{[`\"].*")
+
 // causeOf returns Failure.Cause for the unexpected verdict v of a run.
 func causeOf(result *runner.Result, v verdict.Verdict) string {
 	detail := v.Detail
@@ -27,6 +32,11 @@ func causeOf(result *runner.Result, v verdict.Verdict) string {
 	kind := detail.ID
 	if v.Property == property.NoFailure && result.Failure != nil {
 		kind = nodeFailureKind(result.Failure)
+	}
+	for _, arg := range detail.Args {
+		if detail.ID == "external.halted" && arg.Name == "Reason" {
+			kind = variableText.ReplaceAllString(arg.Message.Text, "…")
+		}
 	}
 	words := []string{result.Run.Protocol + ":", v.Property, v.Subject, kind}
 	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")

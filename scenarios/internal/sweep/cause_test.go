@@ -47,3 +47,13 @@ func TestCauseOf(t *testing.T) {
 		}
 	}
 }
+
+func TestPanicsOfAProgramAreGroupedByTheirText(t *testing.T) {
+	cause := func(reason string) string {
+		return causeOf(&runner.Result{}, verdict.Verdict{Detail: i18n.New("external.halted", "Time", 0, "Node", "n1", "Reason", reason)})
+	}
+	first, same, other := cause("panic: no entry 7 in {a}"), cause("panic: no entry 0x1f in {b}"), cause("panic: two leaders")
+	if first != same || first == other {
+		t.Errorf("the causes are %q, %q and %q; want only the first two to be equal", first, same, other)
+	}
+}
