@@ -17,6 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -50,7 +51,7 @@ func withCluster(t *testing.T, test func(*testCluster)) {
 		c := &testCluster{T: t, dir: t.TempDir()}
 		listenTCP, dialPeer = c.listen, c.dial
 		t.Cleanup(func() {
-			time.Sleep(time.Second)
+			virtualtime.Sleep(time.Second)
 			for address := range c.listeners.Range {
 				t.Errorf("the listener at %s is still open", address)
 			}
@@ -218,7 +219,7 @@ func (s *testServer) start(options ...Option) *testServer {
 			s.Errorf("%d recorders are still open", open)
 		}
 	})
-	time.Sleep(5 * time.Second)
+	virtualtime.Sleep(5 * time.Second)
 	synctest.Wait()
 	return s
 }

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/protocols"
 	"quorumlab/protocols/raft"
 )
@@ -28,7 +29,7 @@ func (c *testCluster) startThree() (servers []*testServer) {
 	for id := range 3 {
 		servers = append(servers, c.add(id+1, "raft", "", 1, 2, 3).start())
 	}
-	time.Sleep(10 * time.Second)
+	virtualtime.Sleep(10 * time.Second)
 	return servers
 }
 
@@ -57,7 +58,7 @@ func TestLeaderHandsOverBeforeItRestartsOrStops(t *testing.T) {
 			c.Error("the leader has not handed over")
 		}
 		c.wantText(<-reloaded, "200 OK")
-		time.Sleep(5 * time.Second)
+		virtualtime.Sleep(5 * time.Second)
 		c.wantText(first.put(), "200 OK")
 		second := c.leaderOf(servers)
 		second.cancel()
@@ -87,7 +88,7 @@ func TestReloadRestartsTheNodeOnlyForOtherPeers(t *testing.T) {
 			if s.want("POST /reload", step.want); s.incarnations.Load() != step.incarnations {
 				c.Errorf("%+v: the node has started %d times", step, s.incarnations.Load())
 			}
-			time.Sleep(5 * time.Second)
+			virtualtime.Sleep(5 * time.Second)
 			s.want("GET /backup", "kept")
 			s.want("GET /v1/status", `"members":[1]`, `"connected":[]`)
 		}
@@ -197,7 +198,7 @@ func TestHungDiskBlocksNeitherReloadNorShutdown(t *testing.T) {
 			c.Error("no fsync was measured")
 		}
 		repaired := make(chan struct{})
-		defer time.Sleep(time.Second)
+		defer virtualtime.Sleep(time.Second)
 		defer close(repaired)
 		s.onSync(func(string) error { <-repaired; return nil })
 		c.wantText(s.put(), `"done":"unknown"`)
@@ -216,14 +217,14 @@ func TestShutdownWaitsForASlowFsync(t *testing.T) {
 	for _, result := range []error{nil, syscall.EIO} {
 		withCluster(t, func(c *testCluster) {
 			s := c.add(1, "raft", "tick: 1s").start()
-			time.Sleep(30 * time.Second)
+			virtualtime.Sleep(30 * time.Second)
 			s.onSync(func(string) error {
 				s.sync.Store(nil)
 				s.want("GET /readyz", "200 OK")
-				time.Sleep(1500 * time.Millisecond)
+				virtualtime.Sleep(1500 * time.Millisecond)
 				s.want("GET /metrics", `fsync_stalled{node="1"} 0`) // The protocol's timeout is longer.
 				s.cancel()
-				time.Sleep(time.Second)
+				virtualtime.Sleep(time.Second)
 				return result
 			})
 			if response := s.put(); result == nil {
@@ -254,7 +255,7 @@ func TestShutdownGivesUpOnTheTransferAndOnRequests(t *testing.T) {
 		s.cancel()
 		synctest.Wait()
 		c.wantText(s.put(), "429", `"done":"no"`)
-		time.Sleep(2 * time.Second)
+		virtualtime.Sleep(2 * time.Second)
 		s.want("GET /healthz", "refused")
 		if c.must(s.wait()); time.Since(start) != 4*time.Second {
 			c.Errorf("the shutdown took %v", time.Since(start))
@@ -294,7 +295,7 @@ func TestRolledBackNodeRestartsAndRejoins(t *testing.T) {
 		s.incarnations.Store(0)
 		for _, each := range servers {
 			each.start()
-			time.Sleep(10 * time.Second)
+			virtualtime.Sleep(10 * time.Second)
 		}
 		if s.want("GET /backup", "kept"); s.incarnations.Load() != 2 {
 			c.Errorf("the node has started %d times, want 2", s.incarnations.Load())
@@ -317,7 +318,7 @@ func TestNodeWithADuplicateIDRestarts(t *testing.T) {
 		listener, _ := c.listeners.Load("127.0.0.2:1")
 		c.listeners.Store("127.0.0.2:9", listener)
 		defer c.listeners.Delete("127.0.0.2:9")
-		time.Sleep(10 * time.Second)
+		virtualtime.Sleep(10 * time.Second)
 		duplicate.want("GET /healthz", "503")
 		c.must(duplicate.stop())
 	})
@@ -348,7 +349,7 @@ func TestAdminConnectionsAreLimited(t *testing.T) {
 			conn := s.connect(adminPort)
 			go func() { io.Copy(io.Discard, conn); closed.Add(1) }()
 		}
-		if time.Sleep(time.Second); closed.Load() != 1 {
+		if virtualtime.Sleep(time.Second); closed.Load() != 1 {
 			c.Errorf("%d connections were closed, want 1", closed.Load())
 		}
 		s.want("GET /healthz", "200 OK")

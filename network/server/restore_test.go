@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -65,7 +66,7 @@ func TestDivergedDataIsSavedBeforeItIsReplaced(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		s := c.add(1, "raft", "").start()
 		s.put()
-		time.Sleep(time.Minute)
+		virtualtime.Sleep(time.Minute)
 		s.server.driver.Inspect(c.Context(), func(node protocols.Node, _ time.Duration) {
 			s.server.observeNotes(tcp.Step{Node: node, Effects: protocols.Effects{
 				protocols.Persist{}, protocols.Note{Kind: protocols.VotesLost}, protocols.Note{Kind: protocols.Diverged},

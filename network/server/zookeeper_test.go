@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper/tree"
@@ -67,13 +68,13 @@ func TestZooKeeperClientsAreServedAfterAReloadAndDuringAShutdown(t *testing.T) {
 		s.wantSession(true)
 		s.addPeer()
 		s.want("POST /reload", "200 OK")
-		time.Sleep(5 * time.Second)
+		virtualtime.Sleep(5 * time.Second)
 		conn := s.wantSession(true)
 		synctest.Wait()
 		s.onSync(func(string) error {
 			s.sync.Store(nil)
 			s.cancel()
-			time.Sleep(200 * time.Millisecond)
+			virtualtime.Sleep(200 * time.Millisecond)
 			if _, isOpen := c.listeners.Load(s.address(clientPort)); isOpen {
 				c.Error("the server accepts clients during its shutdown")
 			}
@@ -167,7 +168,7 @@ func TestEphemeralZnodeFiresAWatchAndIsNotBackedUp(t *testing.T) {
 		if c.wantText(backup, "200 OK"); strings.Contains(backup, "/abc") || strings.Contains(backup, `"revision":0`) {
 			c.Errorf("want a revision and no ephemeral znode in %s", backup)
 		}
-		time.Sleep(time.Minute)
+		virtualtime.Sleep(time.Minute)
 		s.want("GET /metrics", `sessions_expired_total{node="1"} 2`)
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/codec"
@@ -106,7 +107,7 @@ func timeOf(call func()) time.Duration {
 
 // advance lets virtual time pass, and waits until all goroutines are blocked.
 func advance(d time.Duration) {
-	<-time.After(d)
+	virtualtime.Sleep(d)
 	synctest.Wait()
 }
 
@@ -130,7 +131,7 @@ func (f *fixture) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 	case protocols.Received:
 		f.events <- fmt.Sprintf("%d:%v", e.From, e.Message)
 		if e.Message == "slow" {
-			<-time.After(timeSlice)
+			virtualtime.Sleep(timeSlice)
 		}
 	case protocols.Disconnected:
 		f.events <- fmt.Sprintf("%d:-", e.Peer)

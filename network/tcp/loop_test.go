@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/protocols"
 )
 
@@ -190,7 +191,7 @@ func TestHaltedNodeGetsNoFurtherEvent(t *testing.T) {
 type slowClosingDisk struct{ Disk }
 
 func (d slowClosingDisk) Close() error {
-	<-time.After(time.Second)
+	virtualtime.Sleep(time.Second)
 	return d.Disk.Close()
 }
 

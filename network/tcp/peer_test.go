@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/protocols"
 )
 
@@ -335,7 +336,7 @@ func TestSurplusConnectionOfARedialIsClosed(t *testing.T) {
 	withDriver(t, func(f *fixture) {
 		healed := time.Now().Add(redialInterval + time.Second)
 		config := Config{Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			<-time.After(time.Until(healed))
+			virtualtime.Sleep(time.Until(healed))
 			return f.dial(ctx, address)
 		}}
 		conn, err := config.dialPeer(f.t.Context(), "one")

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
@@ -62,7 +63,7 @@ func TestAbandonedRequestsStopCounting(t *testing.T) {
 			t.Errorf("the request returned %v, want ErrUnknown", err)
 		}
 		release()
-		time.Sleep(time.Minute) // The time is virtual.
+		virtualtime.Sleep(time.Minute)
 		if s := driver.Stats(); s.RequestBytes != 0 || s.Requests != 0 {
 			t.Errorf("%d bytes of %d requests still count", s.RequestBytes, s.Requests)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -221,7 +222,7 @@ func (f *fixture) slowDownSnapshots() *atomic.Int64 {
 	f.files.hook = func(call fileCall) error {
 		if call.is("Sync", "snapshot-") {
 			syncs.Add(1)
-			<-time.After(time.Minute)
+			virtualtime.Sleep(time.Minute)
 		}
 		return nil
 	}
@@ -237,9 +238,9 @@ func TestBackgroundSnapshotNeitherDelaysNorNeedsLaterWrites(t *testing.T) {
 			f.t.Error("the log waits for the snapshot")
 		}
 		// The snapshot takes five minutes: three fsyncs, with equally long pauses between them.
-		<-time.After(3 * time.Minute)
+		virtualtime.Sleep(3 * time.Minute)
 		for _, wantFirst := range []uint64{1, 2} {
-			<-time.After(time.Minute)
+			virtualtime.Sleep(time.Minute)
 			if disk := f.afterPowerFailure(); disk.First != wantFirst || disk.DescribeDamage() != "" {
 				f.t.Errorf("the log begins at %d, want %d; damage: %q", disk.First, wantFirst, disk.DescribeDamage())
 			}

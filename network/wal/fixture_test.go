@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -183,7 +184,7 @@ func (f *fixture) close() {
 func (f *fixture) persist(writes ...protocols.Write) {
 	f.mark++
 	f.store.Persist(protocols.Persist{Mark: f.mark, Writes: writes})
-	<-time.After(time.Second)
+	virtualtime.Sleep(time.Second)
 	synctest.Wait()
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/protocols"
@@ -99,7 +100,7 @@ func TestNewWritesNeverLookLikeDuplicates(t *testing.T) {
 					}
 				}
 			}
-			time.Sleep(time.Millisecond) // The time is virtual.
+			virtualtime.Sleep(time.Millisecond)
 		}
 		if duplicates > 0 {
 			t.Errorf("%d new writes look like duplicates", duplicates)

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -154,7 +155,7 @@ func (e *exchange) Write(b []byte) (int, error) {
 	if strings.HasPrefix(string(b), "{") && !e.writeDeadline.After(time.Now()) {
 		e.t.Errorf("%s is answered with the deadline %v", e.request.URL, e.writeDeadline)
 	}
-	time.Sleep(e.writeDelay)
+	virtualtime.Sleep(e.writeDelay)
 	return e.ResponseRecorder.Write(b)
 }
 

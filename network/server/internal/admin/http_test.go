@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/protocols"
@@ -90,7 +91,7 @@ func TestWriteSurvivesARestartOfTheNode(t *testing.T) {
 		go func() { result <- f.serve(f.newExchange(f.t.Context(), "POST /v1/command", put)) }()
 		f.wantRequests(1)
 		f.driver.Close()
-		time.Sleep(time.Second)
+		virtualtime.Sleep(time.Second)
 		for _, line := range []string{"GET /v1/status", "GET /backup?local=yes"} {
 			f.send(line, "").want(503, noEffect)
 		}

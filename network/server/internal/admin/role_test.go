@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -82,10 +83,10 @@ func TestOnlyTheLeaderComparesReplicasAndOutlastsFailures(t *testing.T) {
 	withFixture(t, admin.JournalStore, func(f *fixture) {
 		go f.CompareReplicas(f.t.Context(), time.Minute)
 		f.play(ignore, protocols.NoQuorum, apply)
-		time.Sleep(90 * time.Second)
+		virtualtime.Sleep(90 * time.Second)
 		f.wantRequests(0)
 		f.emit(protocols.Note{Kind: protocols.Leading})
-		time.Sleep(5 * time.Minute)
+		virtualtime.Sleep(5 * time.Minute)
 		f.wantRequests(5)
 		f.wantMetric("digest_mismatches_count", 0)
 	})
@@ -131,7 +132,7 @@ func TestEachDurableWriteIsTimedOnce(t *testing.T) {
 	withFixture(t, admin.OpaqueStore, func(f *fixture) {
 		for incarnation := range 2 {
 			f.emit(protocols.Persist{Mark: 1}, protocols.Persist{Mark: 2}, protocols.Persist{Mark: 3})
-			time.Sleep(time.Second)
+			virtualtime.Sleep(time.Second)
 			for range 2 {
 				f.Observe(tcp.Step{Event: protocols.Persisted{Mark: 2}})
 				f.wantMetric("persist_seconds_sum", 2+2*incarnation)

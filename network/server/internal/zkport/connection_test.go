@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/protocols"
 	service "quorumlab/protocols/zookeeper"
@@ -30,7 +31,7 @@ func TestOnlyTheHandshakeHasADeadline(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer silent.Close()
-		time.Sleep(time.Minute)
+		virtualtime.Sleep(time.Minute)
 		s.wantDrops(map[string]float64{"connect_timeout": 1})
 		c.conn.SetDeadline(time.Now().Add(waitTimeout))
 		c.ask(tree.Operation{Op: service.Ping})

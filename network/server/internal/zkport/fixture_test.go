@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -84,7 +85,7 @@ func isDone(done <-chan struct{}) bool {
 
 // advance moves the fake clock, and waits until all other goroutines are blocked.
 func advance(d time.Duration) {
-	time.Sleep(d)
+	virtualtime.Sleep(d)
 	synctest.Wait()
 }
 

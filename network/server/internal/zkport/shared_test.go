@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"quorumlab/network/internal/virtualtime"
 )
 
 // Callers that arrive during a computation share the next one.
@@ -66,14 +68,14 @@ func TestCoalescerRunsOneFreshComputationAtATime(t *testing.T) {
 						t.Error("two computations overlap")
 					}
 					defer running.Add(-1)
-					defer time.Sleep(time.Second)
+					defer virtualtime.Sleep(time.Second)
 					return time.Now()
 				})
 				if began.Before(called) {
 					t.Errorf("a result is %v older than its call", called.Sub(began))
 				}
 			})
-			time.Sleep(300 * time.Millisecond)
+			virtualtime.Sleep(300 * time.Millisecond)
 		}
 		callers.Wait()
 	})

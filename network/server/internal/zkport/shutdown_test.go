@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -72,7 +73,7 @@ func TestCloseEndsWithDiscardedHeartbeat(t *testing.T) {
 
 // The deadlines that a new connection sets must not replace the one by which Close ends its reader.
 func TestCloseDuringHandshake(t *testing.T) {
-	accepts := func() bool { time.Sleep(time.Second); return true }
+	accepts := func() bool { virtualtime.Sleep(time.Second); return true }
 	runInVirtualTime(t, zkport.Config{AcceptsClients: accepts}, func(t *testing.T, s *fixture) {
 		c := s.pipe()
 		c.send(connectRequest())
