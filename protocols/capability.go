@@ -1,6 +1,10 @@
 package protocols
 
-import "quorumlab/protocols/i18n"
+import (
+	"reflect"
+
+	"quorumlab/protocols/i18n"
+)
 
 // This file holds the optional interfaces of nodes, messages, commands and the values of notes.
 // A protocol works without any of them; each one enables further checks or features.
@@ -88,6 +92,35 @@ type FileSystemNode interface {
 	// changes survive, and the others are lost or, if torn is true, partly lost. If only the process
 	// dies, all survive.
 	FilesAfterCrash(synced uint64, power bool, keep int, torn bool) Record
+}
+
+// OpaqueNode is a Node that keeps part of its state behind a codec.Handle, as a library does in package
+// adapter. A copy of it takes its first step slowly, and it cannot be decoded.
+type OpaqueNode interface {
+	Node
+	// UpdateFingerprint stores a hash of the hidden state in the node's plain data. The model checker
+	// calls it before it compares nodes. A second call before the next step must write nothing.
+	UpdateFingerprint()
+}
+
+// OpaqueMessage is a Message whose Go type serves for many types of message, such as encoded bytes.
+// Lab.Messages must hold a value of each of those.
+type OpaqueMessage interface {
+	// MessageType returns the name by which scenarios refer to the type of this message.
+	MessageType() string
+	// Describe returns the message in one line. To a scenario, that is its only field, "Description".
+	Describe() string
+}
+
+// MessageType returns the name by which scenarios refer to the type of a message, or "" for nil.
+func MessageType(message Message) string {
+	switch m := message.(type) {
+	case nil:
+		return ""
+	case OpaqueMessage:
+		return m.MessageType()
+	}
+	return reflect.TypeOf(message).Name()
 }
 
 // DurableClaim is a Message that claims that something is on its sender's stable storage, such as a

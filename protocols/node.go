@@ -40,6 +40,13 @@ type ContractError string
 // Error implements error.
 func (e ContractError) Error() string { return string(e) }
 
+// NondeterminismError is the panic value of a node that has found that the same input gave it two
+// different results. Its text describes both.
+type NondeterminismError string
+
+// Error implements error.
+func (e NondeterminismError) Error() string { return string(e) }
+
 // Message is a value that one node sends to another. It must be a struct of exported plain data.
 type Message any
 

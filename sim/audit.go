@@ -12,6 +12,8 @@ import (
 type auditor struct {
 	// count is the number of events since the last one that was sampled.
 	count uint64
+	// nextOpaqueStep is the first step in which a protocols.OpaqueNode is checked again.
+	nextOpaqueStep uint64
 	// node is the ID of the node that is being checked.
 	node protocols.NodeID
 	// copy is a copy of the checked node from before the current event, or nil if the event is not
@@ -37,6 +39,13 @@ func (a *auditor) sample(s *Simulator, c *Choice) {
 	id := s.handler(*c)
 	if id == 0 || s.World.machine(id).Node == nil {
 		return
+	}
+	// The copy of an opaque node replays all its inputs, so regular checks would take quadratic time.
+	if _, isOpaque := protocols.As[protocols.OpaqueNode](s.World.machine(id).Node); isOpaque {
+		if s.Steps < a.nextOpaqueStep {
+			return
+		}
+		a.nextOpaqueStep = 4 * s.Steps
 	}
 	a.node, a.copy = id, s.World.setup.Codec.Clone(s.World.machine(id).Node).(protocols.Node)
 }

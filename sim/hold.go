@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"reflect"
 	"slices"
 
 	"quorumlab/network"
@@ -93,10 +92,7 @@ func (s *Simulator) withhold(c Choice) bool {
 		return false
 	}
 	message, origin := inFlight.Queue[at].Message, l.copies[c.ID] // origin is zero unless the message is a copy.
-	typeName := ""
-	if message != nil {
-		typeName = reflect.TypeOf(message).Name()
-	}
+	typeName := protocols.MessageType(message)
 	for i := range l.holds {
 		h := &l.holds[i]
 		isKnownCopy := h.began < origin.step

@@ -279,6 +279,10 @@ func (s *Simulator) recoverPanic(err *error) {
 	if node == 0 { // The disk panicked while it applied the node's writes.
 		node = s.step.Choice.Node
 	}
+	if difference, ok := r.(protocols.NondeterminismError); ok {
+		*err = &Failure{Step: s.step.Number, Time: s.World.Now, Node: s.World.setup.Name(node), What: string(difference)}
+		return
+	}
 	*err = &Failure{
 		Step: s.step.Number, Time: s.World.Now, Node: s.World.setup.Name(node),
 		Deterministic: true, What: fmt.Sprint(r), Stack: PanicStack(),

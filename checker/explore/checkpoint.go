@@ -63,6 +63,9 @@ func (s *search) checkArchivable() error {
 	if _, ok := s.model.(intern.Archivable); !ok && s.model.Bytes() > 0 {
 		return errors.New("explore: this model does not support checkpoints")
 	}
+	if model, ok := s.model.(interface{ CheckArchivable() error }); ok {
+		return model.CheckArchivable()
+	}
 	return nil
 }
 

@@ -73,12 +73,25 @@ func (m *durabilityMonitor) onBroadcast(s *Set, tx int32) {
 		return
 	}
 	m.firstTxn = growTo(m.firstTxn, number)
+	for known := m.firstTxn[number]; known != 0; known = m.nextTxn[known] {
+		if known == tx {
+			return
+		}
+	}
 	if first := m.firstTxn[number]; first != 0 {
 		m.nextTxn[tx] = m.nextTxn[first]
 		m.nextTxn[first] = tx
 		return
 	}
 	m.firstTxn[number] = tx
+}
+
+// onUnknownDelivery treats the delivery of a transaction as its broadcast, if none was reported. A
+// library shows only what it has committed. The transaction's term has had a leader, although that
+// leader may be slower to deliver it, and to announce itself, than a follower that answers a client.
+func (m *durabilityMonitor) onUnknownDelivery(s *Set, _ protocols.NodeID, tx int32) {
+	m.onBroadcast(s, tx)
+	m.maxTerm = max(m.maxTerm, s.tree.transactions[tx].term)
 }
 
 // onAcknowledged records that a client has just received a successful reply. It reports a violation

@@ -218,6 +218,9 @@ func (d *decoder) validateNameOrAny(where position, noun, name string, knownName
 // name. The parameter `with` is an optional YAML mapping from field names to values, and the type
 // must have all of these fields.
 func (d *decoder) validateMessage(where position, name string, with *tree) {
+	if d.validateOpaqueMessage(where, name, with) {
+		return
+	}
 	var known []string
 	var types []reflect.Type // Types of different packages may share a name.
 	available := d.protocol.Types
@@ -247,6 +250,28 @@ func (d *decoder) validateMessage(where position, name string, with *tree) {
 		return
 	}
 	d.rejectUnknownKeys(with, "field", slices.Compact(fields))
+}
+
+// validateOpaqueMessage is validateMessage for a protocol whose messages are of the kind
+// protocols.OpaqueMessage. It reports whether it has decided on the name.
+func (d *decoder) validateOpaqueMessage(where position, name string, with *tree) (isDecided bool) {
+	var known []string
+	for _, message := range d.protocol.Lab.Messages {
+		if opaque, ok := message.(protocols.OpaqueMessage); ok {
+			known = append(known, opaque.MessageType())
+		}
+	}
+	switch {
+	case slices.Contains(known, name):
+		if with != nil {
+			d.rejectUnknownKeys(with, "field", []string{"Description"})
+		}
+	case known == nil || len(d.run.Applications) > 0:
+		return false
+	default:
+		d.failUnknown(where, "message type", name, known)
+	}
+	return true
 }
 
 // maxFieldDepth is the most names that a path to a field of a message may have, as in A.B.C.

@@ -121,6 +121,9 @@ func TypeName(v any) string {
 	if v == nil {
 		return "<nil>"
 	}
+	if message, ok := v.(protocols.OpaqueMessage); ok {
+		return message.MessageType()
+	}
 	name := reflect.TypeOf(v).String()
 	return name[strings.LastIndexByte(name, '.')+1:]
 }

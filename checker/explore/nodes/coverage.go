@@ -184,6 +184,9 @@ func typeName(value any) string {
 	if value == nil {
 		return "nothing"
 	}
+	if message, ok := value.(protocols.OpaqueMessage); ok {
+		return message.MessageType()
+	}
 	return reflect.TypeOf(value).String()
 }
 
@@ -211,7 +214,14 @@ func (m *Model) Coverage() []explain.Branch {
 	for i := range m.messages.Len() { // Looking inside messages only now keeps the search fast.
 		collectTypes(reflect.ValueOf(m.messages.At(uint32(i))), used)
 	}
-	for _, value := range m.config.Protocol.Types.Values() {
+	declared := m.config.Protocol.Types.Values()
+	if m.hasOpaqueNodes() { // Their Go types say nothing about the protocol.
+		declared, own = nil, ""
+		for _, message := range m.config.Protocol.Lab.Messages {
+			declared = append(declared, message)
+		}
+	}
+	for _, value := range declared {
 		if name := typeName(value); strings.HasPrefix(name, own) && name != node && !used[name] {
 			all[branch{ofType, "", name}] = 0
 		}

@@ -342,6 +342,14 @@ func (m *Model) Archive(a *intern.Archive) {
 	a.Value(&m.exercised)
 }
 
+// CheckArchivable returns an error if the states of the nodes could not be read back from a checkpoint.
+func (m *Model) CheckArchivable() error {
+	if m.hasOpaqueNodes() {
+		return fmt.Errorf("a search of %s cannot be saved in a checkpoint, because its nodes are not plain data", m.config.Protocol.Name)
+	}
+	return nil
+}
+
 // decoder returns a function that decodes a value of type T from its canonical encoding.
 func decoder[T any](m *Model) func(key string) (T, error) {
 	return func(key string) (value T, err error) {

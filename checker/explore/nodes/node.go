@@ -171,6 +171,7 @@ const (
 // internNode returns the uint32 that stands for a node's state in model states, which is the same
 // for equal node states. The caller must not change c afterwards.
 func (m *Model) internNode(c *nodeState) uint32 {
+	updateFingerprint(c.Node)
 	word := shiftNumber(internEncoded(m, &m.nodeStates, c, func() *nodeState { return c }), nodeFlagBits)
 	if c.Up {
 		word |= nodeUp
@@ -179,6 +180,19 @@ func (m *Model) internNode(c *nodeState) uint32 {
 		word |= nodeSyncing
 	}
 	return word
+}
+
+// updateFingerprint makes the encoding of a node reflect any state that it keeps behind a codec.Handle.
+func updateFingerprint(node protocols.Node) {
+	if opaque, ok := protocols.As[protocols.OpaqueNode](node); ok {
+		opaque.UpdateFingerprint()
+	}
+}
+
+// hasOpaqueNodes reports whether the protocol's nodes have such state.
+func (m *Model) hasOpaqueNodes() bool {
+	_, isOpaque := protocols.As[protocols.OpaqueNode](m.newNode(&nodeState{ID: 1}))
+	return isOpaque
 }
 
 // nodeOf returns the state of one node. A model state is a slice of uint32 with one element for

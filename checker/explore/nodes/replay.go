@@ -349,7 +349,7 @@ func (m *Model) compareWithWorld(w *sim.World, state []uint32) error {
 		if read := cell.Clock.Read(w.Now); read != m.clock(is) {
 			return fmt.Errorf("the clock of %s reads %v, and not %v", m.name(id), read, m.clock(is))
 		}
-		if !bytes.Equal(m.codec.Canonical(c), m.codec.Canonical(is)) {
+		if updateFingerprint(c.Node); !bytes.Equal(m.codec.Canonical(c), m.codec.Canonical(is)) {
 			return fmt.Errorf("node %s differs", m.name(id))
 		}
 		for j := range i {

@@ -23,10 +23,11 @@ var rootEntries = []string{
 var PublicPackages = []string{
 	"protocols", "protocols/kv", "protocols/mutant", "protocols/external", "sim/simtest", "network/server",
 	"checker", "checker/history", "checker/explore", "scenarios", "scenarios/labtest", "tui/command",
+	"protocols/external/adapter",
 }
 
 // MaxPublicNames limits the exported top-level names of all public packages together.
-const MaxPublicNames = 350
+const MaxPublicNames = 365
 
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
@@ -72,6 +73,7 @@ protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/gray
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/bootstrap pure: protocols/mutant
+protocols/external/adapter pure reflection: protocols/codec protocols/kv sync sync/atomic
 protocols/external/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog

@@ -275,6 +275,9 @@ func (m *Meter) countMessage(message protocols.Message) {
 		bytes = len(m.buffer)
 	}
 	typeName := reflect.TypeOf(message).String()
+	if opaque, ok := message.(protocols.OpaqueMessage); ok {
+		typeName = opaque.MessageType()
+	}
 	m.forEachAccount(func(o *Operations) {
 		messages := findOrAppend(&o.Messages, func(m *Messages) bool { return m.Type == typeName }, Messages{Type: typeName})
 		messages.Count, messages.Bytes = messages.Count+1, messages.Bytes+int64(bytes)

@@ -318,6 +318,9 @@ func isZeroOr[T comparable](want, got T) bool {
 // fieldText formats the field of a message that a path such as "Vote.Ballot" names. It returns ""
 // if the message has no such field.
 func (r *eventRecorder) fieldText(message protocols.Message, path string) string {
+	if opaque, ok := message.(protocols.OpaqueMessage); ok {
+		return opaque.Describe()
+	}
 	v := reflect.ValueOf(message)
 	for name := range strings.SplitSeq(path, ".") {
 		if v = reflect.Indirect(v); v.Kind() != reflect.Struct {

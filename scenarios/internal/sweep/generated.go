@@ -89,13 +89,27 @@ func (r *Report) addCoverage(result *runner.Result, kinds []spec.FaultKind, sent
 		countIf(r.Reached, prefix+"fault "+string(kind), slices.ContainsFunc(result.Faults, func(f record.FaultSpan) bool { return string(f.Kind) == string(kind) }))
 	}
 	for _, message := range result.World.Setup().Protocol.Lab.Messages {
-		t := reflect.TypeOf(message)
-		countIf(r.Reached, prefix+"message "+t.Name(), slices.Contains(sent, t))
+		countIf(r.Reached, prefix+"message "+protocols.MessageType(message), slices.Contains(sent, typeOf(message)))
 	}
 }
 
 // sentMessages lists the types of the messages that the nodes have sent in a run.
-type sentMessages []reflect.Type
+type sentMessages []messageType
+
+// messageType identifies a type of message. It is cheaper to compute than the name of a Go type.
+type messageType struct {
+	goType reflect.Type
+	// opaqueType is set only for a protocols.OpaqueMessage.
+	opaqueType string
+}
+
+// typeOf returns the type of a message.
+func typeOf(message protocols.Message) messageType {
+	if opaque, ok := message.(protocols.OpaqueMessage); ok {
+		return messageType{opaqueType: opaque.MessageType()}
+	}
+	return messageType{goType: reflect.TypeOf(message)}
+}
 
 // Observe adds the types of the messages that a node sent in step. It implements sim.Observer.
 func (s *sentMessages) Observe(_ *sim.World, step *sim.Step) {
@@ -104,9 +118,9 @@ func (s *sentMessages) Observe(_ *sim.World, step *sim.Step) {
 		if !ok {
 			continue
 		}
-		switch i := slices.Index(*s, reflect.TypeOf(send.Message)); {
+		switch i := slices.Index(*s, typeOf(send.Message)); {
 		case i < 0:
-			*s = append(*s, reflect.TypeOf(send.Message))
+			*s = append(*s, typeOf(send.Message))
 		case i > 0: // Frequent types move to the front, where they are found sooner.
 			(*s)[i-1], (*s)[i] = (*s)[i], (*s)[i-1]
 		}

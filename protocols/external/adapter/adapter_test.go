@@ -1,0 +1,219 @@
+package adapter_test
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/external/adapter"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios"
+)
+
+// adapt returns a protocol whose Servers are the example's, wrapped by wrap.
+func adapt(wrap func(*replicatedLog) adapter.Server) protocols.Protocol {
+	return adapter.Protocol(protocols.Protocol{Name: "mine"}, adapter.Library{
+		NewServer:    func(env *adapter.Env) adapter.Server { return wrap(newReplicatedLog(env)) },
+		MessageTypes: []string{"Append", "Ack"},
+	})
+}
+
+func unchanged(l *replicatedLog) adapter.Server { return l }
+
+// withTick is a Server whose Tick a test supplies.
+type withTick struct {
+	*replicatedLog
+	tick func(*replicatedLog)
+}
+
+func (s withTick) Tick() { s.tick(s.replicatedLog) }
+
+func onTick(tick func(*replicatedLog)) func(*replicatedLog) adapter.Server {
+	return func(l *replicatedLog) adapter.Server { return withTick{l, tick} }
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+var tick = protocols.TimerFired{Timer: protocols.Timer{Name: "tick"}}
+
+// startLeader returns node 1 of 2 after its first start.
+func startLeader(p protocols.Protocol) protocols.Node {
+	node := must(p.New(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1, 2}, Tick: time.Second, Machine: kv.Factory(p, nil)()}))
+	step(node, protocols.Recovered{})
+	return node
+}
+
+func step(node protocols.Node, event protocols.Event) (out protocols.Effects) {
+	node.Step(0, event, &out)
+	return out
+}
+
+func write(value string) protocols.Requested {
+	return protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "x", Value: value}}
+}
+
+// sent returns the descriptions of the messages among some effects.
+func sent(effects protocols.Effects) (descriptions []string) {
+	for _, effect := range effects {
+		if send, ok := effect.(protocols.Send); ok {
+			descriptions = append(descriptions, send.Message.(protocols.OpaqueMessage).Describe())
+		}
+	}
+	return descriptions
+}
+
+func TestAppendHoldsBackLaterOutput(t *testing.T) {
+	node := startLeader(adapt(unchanged))
+	if early := slices.Concat(sent(step(node, write("a"))), sent(step(node, tick))); early != nil {
+		t.Errorf("sent before the fsync: %v", early)
+	}
+	if late := sent(step(node, protocols.Persisted{Mark: 1})); len(late) != 2 {
+		t.Errorf("sent after the fsync: %v, want both messages", late)
+	}
+}
+
+func TestCopiesAreIndependent(t *testing.T) {
+	p := adapt(unchanged)
+	original := startLeader(p)
+	clone := must(codec.NewCodec(p.Types)).Clone(original).(protocols.Node)
+	step(original, write("a"))
+	if got, want := sent(step(clone, tick)), sent(step(startLeader(p), tick)); !slices.Equal(got, want) {
+		t.Errorf("the copy sends %v, want %v", got, want)
+	}
+}
+
+func TestFingerprintDependsOnMemoryAndNotOnInputs(t *testing.T) {
+	p := adapt(onTick(func(l *replicatedLog) { l.lengths[2] = 7 }))
+	afterTicks := func(count int) string {
+		node := startLeader(p)
+		for range count {
+			step(node, tick)
+		}
+		node.(protocols.OpaqueNode).UpdateFingerprint()
+		return string(must(codec.NewCodec(p.Types)).Canonical(node))
+	}
+	if afterTicks(0) == afterTicks(1) || afterTicks(1) != afterTicks(2) {
+		t.Error("the first tick must change the state, and the second must not")
+	}
+}
+
+func TestMisuseIsExplained(t *testing.T) {
+	for want, misuse := range map[string]func(*adapter.Env){
+		"MessageTypes":        func(e *adapter.Env) { e.Send(2, "Vote", nil) },
+		"SyncHandler":         func(e *adapter.Env) { e.AppendAsync(nil) },
+		"TimerHandler":        func(e *adapter.Env) { e.SetTimer("t", 0, 0) },
+		"must be above 0":     func(e *adapter.Env) { e.Apply(0, 1, nil) },
+		"never proposed":      func(e *adapter.Env) { e.Apply(1, 1, []byte("noop")) },
+		"has never returned":  func(e *adapter.Env) { e.Restore(nil) },
+		`"size" is not found`: func(e *adapter.Env) { adapter.Field[int](newReplicatedLog(e), "size") },
+		"not int":             func(e *adapter.Env) { adapter.Field[int](newReplicatedLog(e), "entries") },
+	} {
+		t.Run(want, func(t *testing.T) {
+			defer func() {
+				if got, _ := recover().(protocols.ContractError); !strings.Contains(string(got), want) {
+					t.Errorf("the error is %q", got)
+				}
+			}()
+			step(startLeader(adapt(onTick(func(l *replicatedLog) { misuse(l.env) }))), tick)
+		})
+	}
+}
+
+const oneWrite = `
+name: one-write
+protocol: mine
+clients: [{name: a, at: n1}]
+workload: {script: [{at: 1s, client: a, write: x, value: new}]}
+`
+
+// load returns a lab with the protocol, and the scenario oneWrite with further lines.
+func load(p protocols.Protocol, lines string) (*scenarios.Lab, *scenarios.Scenario) {
+	lab := must(scenarios.NewLab(p))
+	return lab, must(lab.Parse("test", strings.NewReader(oneWrite+lines)))
+}
+
+// failedProperties runs oneWrite with further lines, and returns the properties that are not as expected.
+func failedProperties(t *testing.T, p protocols.Protocol, lines string) (failed []string) {
+	lab, scenario := load(p, lines)
+	for _, v := range must(lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: 1})).Verdicts {
+		if !v.AsExpected {
+			failed = append(failed, v.Property)
+		}
+	}
+	return failed
+}
+
+func TestFaultsAimAtOpaqueMessages(t *testing.T) {
+	failed := failedProperties(t, adapt(unchanged), `
+timeline:
+  - {on: {receive: Append, to: n2, with: {Description: '"Commit":1'}}, crash: n2, for: 1s}
+until: 5s
+expect: {all: {happens: [{note: log, node: n2, text: recovered 1 entries}]}}`)
+	if failed != nil {
+		t.Errorf("failed: %v", failed)
+	}
+}
+
+// forgetful is a Server that ignores its disk after a restart, and leads a new term.
+type forgetful struct{ *replicatedLog }
+
+func (f forgetful) Start(records [][]byte) {
+	if f.replicatedLog.Start(nil); len(records) > 0 {
+		f.env.SetRole(adapter.Leader, 2)
+		f.env.Apply(1, 2, nil)
+	}
+}
+
+func TestLostWriteViolatesDurabilityAndAgreement(t *testing.T) {
+	p := adapt(func(l *replicatedLog) adapter.Server { return forgetful{l} })
+	failed := failedProperties(t, p, "timeline: [{at: 2s, crash: n1, for: 1s}]\nuntil: 3001ms")
+	if !slices.Contains(failed, "durability") || !slices.Contains(failed, "prefix") {
+		t.Errorf("failed: %v", failed)
+	}
+}
+
+func TestNondeterminismIsLocated(t *testing.T) {
+	servers := 0
+	p := adapt(func(l *replicatedLog) adapter.Server {
+		servers++
+		l.lengths[9] = servers
+		return withTick{l, func(l *replicatedLog) { l.env.Logger().Info("timeout ", l.lengths[9]) }}
+	})
+	lab, scenario := load(p, "until: 10s")
+	err := must(lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: 1})).Runs[0].Failure
+	for _, want := range []string{"is not deterministic", "input 1 after Start (tick", "logged `timeout", "Server.replicatedLog.lengths first differs after Start"} {
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("the error lacks %q: %v", want, err)
+		}
+	}
+}
+
+func TestCheckIsTheSameForAnyNumberOfWorkers(t *testing.T) {
+	lab, scenario := load(adapt(unchanged), "timeline: [{at: 900ms, crash: n2, for: 1s}]\nuntil: 3s")
+	var counts []uint64
+	for _, workers := range []int{1, 4} {
+		result := must(lab.Check(t.Context(), scenario, scenarios.CheckOptions{Search: explore.Options{Workers: workers}}))
+		if counts = append(counts, result.Search.Distinct); result.Status() != verdict.Holds {
+			t.Errorf("the result with %d workers is %v", workers, result.Status())
+		}
+	}
+	if counts[0] != counts[1] || counts[0] < 50 {
+		t.Errorf("the numbers of states are %v", counts)
+	}
+	save := func(write func(io.Writer) error) error { return write(io.Discard) }
+	if _, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{SaveCheckpoint: save}); err == nil {
+		t.Error("a checkpoint is accepted, although it cannot be resumed")
+	}
+}

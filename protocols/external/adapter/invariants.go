@@ -1,0 +1,42 @@
+package adapter
+
+import (
+	"fmt"
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
+
+// invariants returns the invariants of every adapted library. They need only what an Env reports.
+func invariants(changesVoters bool) []protocols.Invariant {
+	standard := protocols.StandardInvariants("prefix", "durability", "one-leader-an-epoch", "snapshot", "exactly-once")
+	if !changesVoters {
+		return standard
+	}
+	return append(standard, protocols.Invariant{
+		Name:       "same-voters",
+		Statement:  "All nodes that have applied the same membership change have the same voters.",
+		Source:     "Ongaro: Consensus: Bridging Theory and Practice, 2014, chapter 4",
+		Notes:      []protocols.NoteKind{protocols.MembershipChanged},
+		NewWatcher: func() protocols.Watcher { return &votersWatcher{Voters: map[uint64][]protocols.NodeID{}} },
+	})
+}
+
+// votersWatcher checks the invariant "same-voters".
+type votersWatcher struct {
+	// Voters holds, by the index of a change, the voters of the first node that applied it.
+	Voters map[uint64][]protocols.NodeID
+}
+
+// Observe compares a node's voters after a change with those of the first node.
+func (w *votersWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	voters := note.Value.(protocols.Reconfigure).Members
+	first, isKnown := w.Voters[note.Slot]
+	if !isKnown {
+		w.Voters[note.Slot] = voters
+	} else if !slices.Equal(voters, first) {
+		violation = i18n.New("adapter.other-voters", "Node", note.Name, "Index", note.Slot, "Voters", fmt.Sprint(voters), "First", fmt.Sprint(first))
+	}
+	return isKnown, violation
+}

@@ -1,0 +1,125 @@
+package adapter
+
+import (
+	"slices"
+
+	"quorumlab/protocols"
+)
+
+// This file holds the replicated state machine, and reports its changes to the checkers.
+
+// Leader is the role, for Env.SetRole, of a node that has won an election.
+const Leader = "leader"
+
+// appliedState describes the prefix of the log that a node has applied.
+type appliedState struct {
+	// Index and Term identify the last entry. They are 0 if there is none.
+	Index, Term uint64
+	// Voters holds the voters after the last complete membership change.
+	Voters []protocols.NodeID
+	// VotersIndex is the index of the entry that completed that change, or 0 for the initial voters.
+	VotersIndex uint64
+	// IsChangingVoters is true if a later change has begun.
+	IsChangingVoters bool
+}
+
+// snapshot is the content of the bytes that Env.Snapshot returns.
+type snapshot struct {
+	Applied  appliedState
+	Sessions protocols.Record
+}
+
+// Apply applies a committed entry to the state machine, and answers the client if it waits at this
+// node. Indexes begin at 1 or above and must increase. term is the term in which the entry was created,
+// or 0 if the library has none on which all nodes agree. request is what was passed to Server.Propose,
+// or is empty for an entry of the library's own.
+//
+// A request can be in the log several times, because it is retried. Apply then reports that the entry
+// is a duplicate, and a membership change in it must not be applied again.
+func (e *Env) Apply(index, term uint64, request []byte) (isDuplicate bool) {
+	e.mustBeInStep()
+	n := e.node
+	if index <= n.Applied.Index {
+		misuse("entry %d is applied, but the next index must be above %d", index, n.Applied.Index)
+	}
+	n.Applied.Index, n.Applied.Term = index, term
+	var entry any = internalEntry{}
+	if len(request) > 0 {
+		decoded, ok := decodeRequest(request)
+		if !ok {
+			misuse("entry %d holds %.40q, which was never proposed; pass nil for an entry of the library's own", index, request)
+		}
+		_, isFresh := n.Sessions.Apply(decoded.Client, decoded.Request, decoded.Command)
+		if _, changesVoters := decoded.Command.(protocols.Reconfigure); changesVoters && isFresh {
+			n.Applied.IsChangingVoters = true
+		}
+		entry, isDuplicate = decoded, !isFresh
+	}
+	e.output().Note(protocols.Note{Kind: protocols.Delivered, Term: term, Slot: index, Value: entry})
+	e.reportEstablishedLeader()
+	return isDuplicate
+}
+
+// AppliedIndex returns the index of the last entry that the state machine reflects, or 0.
+func (e *Env) AppliedIndex() uint64 {
+	e.mustBeInStep()
+	return e.node.Applied.Index
+}
+
+// Snapshot returns the state machine as of AppliedIndex.
+func (e *Env) Snapshot() []byte {
+	e.mustBeInStep()
+	return storeCodec.Canonical(snapshot{Applied: e.node.Applied, Sessions: e.node.Sessions.Snapshot()})
+}
+
+// Restore replaces the state machine with one that Snapshot has returned, at this node or another.
+func (e *Env) Restore(data []byte) {
+	e.mustBeInStep()
+	decoded, _ := storeCodec.Decode(data) // The value is nil after an error.
+	s, ok := decoded.(snapshot)
+	if !ok {
+		misuse("the snapshot holds %.40q, which Env.Snapshot has never returned", data)
+	}
+	e.node.Applied = s.Applied
+	e.node.Sessions.Restore(s.Sessions)
+	e.output().Note(protocols.Note{Kind: protocols.Restored, Term: s.Applied.Term, Slot: s.Applied.Index})
+	if s.Applied.VotersIndex > 0 {
+		e.reportVoters()
+	}
+}
+
+// SetVoters reports that the entry which was applied last has completed a membership change. voters
+// should come from the library, so that the nodes' results can be compared.
+func (e *Env) SetVoters(voters []protocols.NodeID) {
+	e.mustBeInStep()
+	applied := &e.node.Applied
+	applied.Voters, applied.VotersIndex, applied.IsChangingVoters = slices.Sorted(slices.Values(voters)), applied.Index, false
+	e.reportVoters()
+}
+
+// reportVoters reports the current voters to the checkers.
+func (e *Env) reportVoters() {
+	applied := &e.node.Applied
+	e.output().Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: applied.VotersIndex, Value: protocols.Reconfigure{Members: applied.Voters}})
+}
+
+// SetRole reports the node's role, such as Leader or "follower", and its term. It may be called again
+// with the same values. Faults can be aimed at a leader, and its log is checked for all acknowledged
+// writes, once it has applied an entry of its own term.
+func (e *Env) SetRole(role string, term uint64) {
+	e.mustBeInStep()
+	if n := e.node; role != n.Role || term != n.Term {
+		n.Role, n.Term, n.IsEstablished = role, term, false
+		e.output().Note(protocols.Note{Kind: protocols.Role, Term: term, Text: role})
+		e.reportEstablishedLeader()
+	}
+}
+
+// reportEstablishedLeader reports, once, that a leader has applied an entry of its own term. It must
+// then have applied everything that earlier leaders have committed.
+func (e *Env) reportEstablishedLeader() {
+	if n := e.node; n.Role == Leader && n.Applied.Term == n.Term && n.Term != 0 && !n.IsEstablished {
+		n.IsEstablished = true
+		e.output().Note(protocols.Note{Kind: protocols.Leading, Term: n.Term})
+	}
+}
