@@ -89,6 +89,10 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 		d.drawGrayNode(run)
 	case d.hasCatchUp:
 		d.drawCatchUp(run)
+	case d.hasChurn:
+		d.drawChurn(run)
+	case d.hasLateDuplicates:
+		d.drawLateDuplicates(run)
 	}
 	runner.FitDataLoss(run, d.guarantees)
 	d.drawSuccessors(run)

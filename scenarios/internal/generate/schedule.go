@@ -46,6 +46,10 @@ type schedule struct {
 	hasCatchUp bool
 	// hasLeaseExpiry is true if the only faults are drifting clocks and partitions around the leader.
 	hasLeaseExpiry bool
+	// hasChurn is true if the only faults are membership changes and their interruptions.
+	hasChurn bool
+	// hasLateDuplicates is true if the only faults are absences of the leader that end with old messages.
+	hasLateDuplicates bool
 }
 
 // These constants set the lengths of a run's periods.
@@ -77,6 +81,7 @@ func (d *draft) drawSchedule() {
 		d.timeout = max(failure, minTimeoutTicks*tick)
 	}
 	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.isFixed("swarm.faults") && !d.oneIn(4)
+	d.drawLibrarySpecialty()
 	d.hasGrayNode = d.specialty == grayNode && d.suitsSpecialty() && d.mayLoseOneNode()
 	d.hasCatchUp = d.specialty == catchUp && d.protocol.HasLeader() && d.executesOnce() && d.mayLoseOneNode()
 	d.hasLeaseExpiry = d.specialty == leaseExpiry && d.suitsSpecialty() && d.protocol.HasLeader() && d.mayLoseOneNode()
@@ -149,7 +154,7 @@ func (d *draft) hasManyKeys() bool { return d.specialty == manyKeys || d.hasCatc
 
 // hasOwnFaults reports whether the faults of the run's specialty replace those of the nemesis.
 func (s *schedule) hasOwnFaults() bool {
-	return s.hasRollback || s.hasGrayNode || s.hasCatchUp || s.hasLeaseExpiry
+	return s.hasRollback || s.hasGrayNode || s.hasCatchUp || s.hasLeaseExpiry || s.hasChurn || s.hasLateDuplicates
 }
 
 // toleratedLatency returns the longest commit latency for which the protocol's timeouts suffice.
