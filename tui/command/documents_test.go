@@ -8,6 +8,7 @@ package command
 //	go       The block is an excerpt of the file that "<!-- from PATH -->" names on the line
 //	         before it. Indentation is ignored, and a line "// ..." marks an omission.
 //	yaml     The block is a whole scenario, which is run, or an excerpt like a go block.
+//	shell    The block is like a console block, but the example module etcdraft runs and checks it.
 //	text     The block is a diagram, and is not checked.
 //
 // The tutorial's blocks build on each other, and are checked by TestTutorial instead.
@@ -238,7 +239,7 @@ func (r *repository) checkNames(t *testing.T, prose string) {
 func (r *repository) checkBlock(t *testing.T, block fencedBlock) {
 	t.Chdir(t.TempDir())
 	switch {
-	case block.kind == "text":
+	case block.kind == "text", block.kind == "shell":
 	case block.directive == "from":
 		r.checkExcerpt(t, block)
 	case block.kind == "go":
