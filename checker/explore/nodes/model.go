@@ -55,6 +55,9 @@ type Model struct {
 	// operator is the index in config.Clients of the client that requests membership changes, or -1
 	// if there is none.
 	operator int
+	// nodeFailure describes the first panic of a node or, in preference, a node's report that it is not
+	// deterministic. It explains the errors for which there is no counterexample.
+	nodeFailure atomic.Pointer[sim.Failure]
 
 	// These tables give each distinct value a small ID, by which states, steps and cache keys refer
 	// to it.

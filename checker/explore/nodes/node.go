@@ -369,7 +369,10 @@ func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emi
 			sent = m.setup.FromNewer(event, effects)
 		}
 	}); panicked != nil {
-		failure = panicked.What
+		failure, panicked.Node = panicked.What, m.name(c.ID)
+		if !m.nodeFailure.CompareAndSwap(nil, panicked) && !panicked.Deterministic {
+			m.nodeFailure.Store(panicked)
+		}
 	}
 	for _, effect := range effects {
 		if e, sends := effect.(protocols.Send); sends && failure == "" {

@@ -208,6 +208,9 @@ func (m *Model) replayInstantEvents(w *sim.World, stateAfter []uint32, apply fun
 // in the path's first state. It calls `observe` for each simulator step. If the path ends with a
 // node's panic, the first result describes that panic.
 func (m *Model) replayPath(w *sim.World, path *explore.Path, observe observerFunc) (*sim.Failure, error) {
+	if err := m.checkDeterminism(); err != nil {
+		return nil, err
+	}
 	if err := m.compareWithWorld(w, path.States[0]); err != nil {
 		return nil, fmt.Errorf("the model and the simulator disagree at the start: %w", err)
 	}
@@ -245,12 +248,21 @@ func (m *Model) replayPath(w *sim.World, path *explore.Path, observe observerFun
 	return nil, nil
 }
 
+// checkDeterminism returns an error if a node has reported that it is not deterministic.
+func (m *Model) checkDeterminism() error {
+	if failure := m.nodeFailure.Load(); failure != nil && !failure.Deterministic {
+		return fmt.Errorf("node %s is not deterministic: %s", failure.Node, failure.What)
+	}
+	return nil
+}
+
 // catchPanic calls f. It returns the value and the stack of f's panic, or nil if f returned
 // normally.
 func catchPanic(f func()) (failure *sim.Failure) {
 	defer func() {
 		if r := recover(); r != nil {
-			failure = &sim.Failure{Deterministic: true, What: fmt.Sprint(r), Stack: sim.PanicStack()}
+			_, differs := r.(protocols.NondeterminismError)
+			failure = &sim.Failure{Deterministic: !differs, What: fmt.Sprint(r), Stack: sim.PanicStack()}
 		}
 	}()
 	f()

@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -72,7 +73,7 @@ func (m *Model) hasLeader() bool {
 
 // electLeader runs the modeled cluster until it has a leader, so that model checking can start from
 // there. It fires one timer of each node in turn, and completes the messages and fsyncs that
-// result. If no leader is elected, the start state stays as it was.
+// result. If no leader is elected, the start state stays as it was, or a node's panic is returned.
 func (m *Model) electLeader(stepper *explore.Stepper) error {
 	lastNode, before := 0, *m.warmUp
 	for i := 0; i < maxElectionTimers && !m.hasLeader(); i++ {
@@ -86,6 +87,10 @@ func (m *Model) electLeader(stepper *explore.Stepper) error {
 		if err := m.completeInFlight(stepper); err != nil {
 			return err
 		}
+	}
+	if failure := m.nodeFailure.Load(); failure != nil && !m.hasLeader() && !m.hasPanicked(before.States[len(before.Steps)]) {
+		// The search would start before the election, and might never reach the panic.
+		return cmp.Or(m.checkDeterminism(), fmt.Errorf("node %s panics before a leader is elected: %s", failure.Node, failure.WithLocation()))
 	}
 	if !m.hasLeader() {
 		*m.warmUp = before

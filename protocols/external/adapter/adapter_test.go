@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -48,9 +49,14 @@ func must[T any](value T, err error) T {
 
 var tick = protocols.TimerFired{Timer: protocols.Timer{Name: "tick"}}
 
-// startLeader returns node 1 of 2 after its first start.
+// newLeader returns node 1 of 2.
+func newLeader(p protocols.Protocol) (protocols.Node, error) {
+	return p.New(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1, 2}, Tick: time.Second, Machine: kv.Factory(p, nil)()})
+}
+
+// startLeader returns that node after its first start.
 func startLeader(p protocols.Protocol) protocols.Node {
-	node := must(p.New(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1, 2}, Tick: time.Second, Machine: kv.Factory(p, nil)()}))
+	node := must(newLeader(p))
 	step(node, protocols.Recovered{})
 	return node
 }
@@ -215,5 +221,36 @@ func TestCheckIsTheSameForAnyNumberOfWorkers(t *testing.T) {
 	save := func(write func(io.Writer) error) error { return write(io.Discard) }
 	if _, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{SaveCheckpoint: save}); err == nil {
 		t.Error("a checkpoint is accepted, although it cannot be resumed")
+	}
+}
+
+func TestCheckExplainsFailuresBeforeTheSearch(t *testing.T) {
+	var ticks atomic.Int64
+	for want, tick := range map[string]func(*replicatedLog){
+		"panics before a leader is elected: broken":  func(*replicatedLog) { panic("broken") },
+		"Server.replicatedLog.lengths first differs": func(l *replicatedLog) { l.lengths[9] = int(ticks.Add(1)) },
+	} {
+		lab := must(scenarios.NewLab(adapt(onTick(tick))))
+		models := must(lab.ProtocolModels(""))
+		if _, err := lab.CheckModel(t.Context(), &models[len(models)-1], scenarios.CheckOptions{}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("the error lacks %q: %v", want, err)
+		}
+	}
+}
+
+// wrongReadIndex is a Server whose ReadIndex has the wrong signature.
+type wrongReadIndex struct{ *replicatedLog }
+
+func (wrongReadIndex) ReadIndex(string) {}
+
+func TestUnusableServerIsRefused(t *testing.T) {
+	for want, wrap := range map[string]func(*replicatedLog) adapter.Server{
+		"returns nil":         func(*replicatedLog) adapter.Server { return nil },
+		"outside a method":    func(l *replicatedLog) adapter.Server { l.Start(nil); return l },
+		"adapter.ReadIndexer": func(l *replicatedLog) adapter.Server { return wrongReadIndex{l} },
+	} {
+		if _, err := newLeader(adapt(wrap)); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("the error lacks %q: %v", want, err)
+		}
 	}
 }

@@ -45,8 +45,13 @@ type opaqueRecord struct {
 func (r opaqueRecord) Describe() string { return describe(r.Describer, r.Data) }
 
 // describe returns data in one line, using the function in describer if there is one.
-func describe(describer codec.Handle, data []byte) string {
-	text := string(data)
+func describe(describer codec.Handle, data []byte) (text string) {
+	defer func() {
+		if r := recover(); r != nil { // A description must not end the session of a user who looks at a failure.
+			text = fmt.Sprintf("(the description panics: %v)", r)
+		}
+	}()
+	text = string(data)
 	if describe, _ := describer.Value().(*func([]byte) string); describe != nil && *describe != nil {
 		text = (*describe)(data)
 	} else if strings.ContainsFunc(text, func(r rune) bool { return r == unicode.ReplacementChar || !unicode.IsPrint(r) && !unicode.IsSpace(r) }) {

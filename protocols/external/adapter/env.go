@@ -112,6 +112,9 @@ func (e *Env) Now() time.Duration { return e.now }
 // IntN returns a pseudo-random number from 0 to n-1, which the run's seed determines. It depends on
 // the node and its clock, so in the model checker, whose clocks stand still, it varies only by node.
 func (e *Env) IntN(n int) int {
+	if n <= 0 {
+		misuse("IntN(%d) is called, but n must be positive", n)
+	}
 	e.draws++
 	return int(mix(mix(uint64(e.Config.Self), uint64(e.now)), e.draws) % uint64(n))
 }

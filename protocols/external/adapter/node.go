@@ -63,6 +63,9 @@ func (n *node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 	last, first := n.LastInput.Value().(*input), len(*out)
 	env := last.takeEnv()
+	if n.Fingerprint != 0 && n.Fingerprint != env.fingerprint() {
+		panic(explainDifferentMemory(last))
+	}
 	env.step(n, now, event, out)
 	next := &input{origin: last.origin, previous: last, number: last.number + 1, now: now, event: event, output: slices.Clone((*out)[first:])}
 	if next.number != earlyAuditInputs { // Without a running Server, the next step replays and compares.
@@ -75,10 +78,12 @@ func (n *node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 // checker keeps every node, and must replay the inputs for all but one of its successors anyway.
 func (n *node) UpdateFingerprint() {
 	if n.Fingerprint == 0 {
-		env := n.LastInput.Value().(*input).takeEnv()
-		n.Fingerprint = max(1, env.library.hasher.hashOf(env.server))
+		n.Fingerprint = n.LastInput.Value().(*input).takeEnv().fingerprint()
 	}
 }
+
+// fingerprint returns the hash of the Server's memory, which is never 0.
+func (e *Env) fingerprint() uint64 { return max(1, e.library.hasher.hashOf(e.server)) }
 
 // StateMachine implements protocols.Replica. It returns nil while output waits for the disk, because
 // the state machine may then be ahead of what the checkers have been told.

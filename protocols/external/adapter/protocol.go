@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"quorumlab/protocols"
@@ -34,7 +35,8 @@ type Server interface {
 // Server, reads are proposed like writes.
 type ReadIndexer interface {
 	// ReadIndex asks for the index that the node must have applied before it answers a read. The
-	// server passes it to Env.ConfirmRead, now or later. A retry has the same id.
+	// server passes it to Env.ConfirmRead, now or later. A retry has the same id, which is a short text
+	// of varying length.
 	ReadIndex(id []byte)
 }
 
@@ -150,11 +152,42 @@ func (a *adapted) newNode(p *protocols.Protocol, config protocols.Config) (proto
 		return nil, reader.Err
 	}
 	root := &input{origin: &origin{library: a, config: config, initial: storeCodec.Clone(n).(*node)}}
-	env := root.origin.newEnv()
+	env, err := root.origin.newCheckedEnv()
+	if err != nil {
+		return nil, err
+	}
 	if _, ok := env.server.(Reconfigurer); p.SupportsReconfigure && !ok {
 		return nil, fmt.Errorf("SupportsReconfigure is true, but %T does not implement adapter.Reconfigurer", env.server)
 	}
 	root.running.Store(env)
 	n.LastInput = codec.HandleOf(root)
 	return env.Config.Result(n)
+}
+
+// optionalInterfaces lists the interfaces that a Server may implement.
+var optionalInterfaces = []reflect.Type{
+	reflect.TypeFor[ReadIndexer](), reflect.TypeFor[Reconfigurer](), reflect.TypeFor[SyncHandler](),
+	reflect.TypeFor[TimerHandler](), reflect.TypeFor[DisconnectHandler](),
+}
+
+// newCheckedEnv is like newEnv, but returns an error if NewServer fails, or if the Server has a method of
+// an optional interface that would never be called.
+func (o *origin) newCheckedEnv() (env *Env, err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			err = fmt.Errorf("adapter: NewServer panics: %v", r)
+		}
+	}()
+	if env = o.newEnv(); env.server == nil {
+		return nil, errors.New("adapter: NewServer returns nil")
+	}
+	server := reflect.TypeOf(env.server)
+	for _, optional := range optionalInterfaces {
+		for method := range optional.Methods() {
+			if _, has := server.MethodByName(method.Name); has && !server.Implements(optional) {
+				return nil, fmt.Errorf("adapter: %v has a method %s, but does not implement %v", server, method.Name, optional)
+			}
+		}
+	}
+	return env, nil
 }

@@ -90,23 +90,27 @@ func explainNondeterminism(path []*input, output protocols.Effects) protocols.No
 	for at < min(len(recorded), len(output)) && isSameEffect(recorded[at], output[at]) {
 		at++
 	}
-	cause := findDivergingField(path)
-	if cause == "" {
-		cause = "No field of the Server was found to differ"
-	}
 	return protocols.NondeterminismError(fmt.Sprintf("two results of %s: first it %s, and in a replay it %s. %s. "+
 		"Look for the order of a map, a random number, the real time or a package variable",
-		describeInput(path, len(path)-1), describeOutput(recorded[at:]), describeOutput(output[at:]), cause))
+		describeInput(path, len(path)-1), describeOutput(recorded[at:]), describeOutput(output[at:]), findDivergingField(path)))
+}
+
+// explainDifferentMemory returns the error for a replay up to last that gave the same output, but left
+// the Server with other memory.
+func explainDifferentMemory(last *input) protocols.NondeterminismError {
+	return protocols.NondeterminismError("the same inputs gave two different states. " + findDivergingField(last.path()) +
+		". If a field has no effect, list it in Library.IgnoredFields")
 }
 
 // divergenceAttempts is the number of pairs of replays that are compared. One pair may agree by chance.
 const divergenceAttempts = 8
 
 // findDivergingField replays path to two Servers side by side, and says where their memory first
-// differs. That is often long before the output does. It returns "" if it finds no difference.
+// differs. That is often long before the output does.
 func findDivergingField(path []*input) (finding string) {
-	origin := path[0].origin
-	for range divergenceAttempts {
+	finding = "No field of the Server was found to differ"
+	for attempt := 0; attempt < divergenceAttempts && len(path) > 0; attempt++ {
+		origin := path[0].origin
 		a, b := origin.newReplay(), origin.newReplay()
 		for at, next := range path {
 			a.step(next)
@@ -134,7 +138,7 @@ func describeInput(path []*input, at int) string {
 	case protocols.Requested:
 		what = "a client's request"
 	case protocols.Persisted:
-		what = "the end of an fsync"
+		what = "the end of an fsync, which releases the output that Env.Append has held back"
 	}
 	return fmt.Sprintf("input %d after Start (%s, at %v)", at, what, path[at].now.Round(time.Millisecond))
 }
