@@ -28,8 +28,8 @@ type server struct {
 	applied []string
 	// restores counts the calls of Restore.
 	restores atomic.Int32
-	// release, if not nil, delays the replies to AppendEntries and RequestVote until it is closed.
-	release chan struct{}
+	// releases[peer] delays the peer's replies to AppendEntries and RequestVote until it is closed.
+	releases map[raft.ServerID]chan struct{}
 }
 
 func check(t *testing.T, err error) {
@@ -122,17 +122,21 @@ func (s *server) hasApplied(command string) bool {
 	return slices.Contains(s.applied, command)
 }
 
-// holdReplies delays the replies that s receives until the result is called.
-func (s *server) holdReplies() (release func()) {
+// holdReplies delays the replies of the given peers until the result is called.
+func (s *server) holdReplies(peers ...*server) (release func()) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.release = make(chan struct{})
-	return sync.OnceFunc(func() { close(s.release) })
+	done := make(chan struct{})
+	s.releases = map[raft.ServerID]chan struct{}{}
+	for _, peer := range peers {
+		s.releases[peer.id] = done
+	}
+	return sync.OnceFunc(func() { close(done) })
 }
 
-func (s *server) awaitRelease() {
+func (s *server) awaitRelease(peer raft.ServerID) {
 	s.mutex.Lock()
-	release := s.release
+	release := s.releases[peer]
 	s.mutex.Unlock()
 	if release != nil {
 		<-release
@@ -140,12 +144,12 @@ func (s *server) awaitRelease() {
 }
 
 func (s *server) AppendEntries(id raft.ServerID, to raft.ServerAddress, request *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse) error {
-	defer s.awaitRelease()
+	defer s.awaitRelease(id)
 	return s.InmemTransport.AppendEntries(id, to, request, reply)
 }
 
 func (s *server) RequestVote(id raft.ServerID, to raft.ServerAddress, request *raft.RequestVoteRequest, reply *raft.RequestVoteResponse) error {
-	defer s.awaitRelease()
+	defer s.awaitRelease(id)
 	return s.InmemTransport.RequestVote(id, to, request, reply)
 }
 

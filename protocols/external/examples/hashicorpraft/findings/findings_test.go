@@ -50,7 +50,7 @@ func deposeUnnoticed(t *testing.T, a, b, c *server) {
 func TestVerifyLeaderCountsAnOldReply(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, c := startCluster(t)
-		release := a.holdReplies()
+		release := a.holdReplies(b, c)
 		defer release()
 		advanceClock(200 * time.Millisecond) // The replies to a heartbeat are now in flight.
 		deposeUnnoticed(t, a, b, c)
@@ -105,7 +105,7 @@ func TestHeartbeatGivesACandidateAnotherLeadersTerm(t *testing.T) {
 		timeouts := c.raft.ReloadableConfig()
 		timeouts.ElectionTimeout = time.Minute
 		check(t, c.raft.ReloadConfig(timeouts))
-		release := c.holdReplies()
+		release := c.holdReplies(a, b)
 		defer release()
 		a.raft.LeadershipTransferToServer("c", "c")
 		synctest.Wait() // The votes for c are now in flight.
@@ -174,5 +174,34 @@ func TestSnapshotWithoutItsUnsyncedNamesPanics(t *testing.T) {
 			}
 		}()
 		_, err = raft.NewRaft(newConfig("a"), s, store, store, snapshots, transport)
+	})
+}
+
+func TestLeadershipTransferStaysInProgress(t *testing.T) {
+	defer func() {
+		if recover() == nil { // synctest.Test panics if goroutines stay blocked.
+			t.Error("not reproduced: the transfer's goroutines have ended")
+		}
+	}()
+	synctest.Test(t, func(t *testing.T) {
+		a, b, c := startCluster(t)
+		release := a.holdReplies(c)
+		defer release()
+		check(t, a.propose("unacknowledged by c", 1))
+		a.raft.LeadershipTransferToServer("c", "c")
+		advanceClock(2 * time.Second) // The first transfer times out.
+		a.raft.LeadershipTransferToServer("c", "c")
+		a.disconnect(b, c)
+		leader := awaitLeader(t, b, c)
+		advanceClock(2 * time.Second)
+		release()
+		a.connect(b, c)
+		advanceClock(20 * time.Second)
+
+		check(t, leader.raft.LeadershipTransferToServer("a", "a").Error())
+		advanceClock(time.Minute)
+		if err := a.propose("refused", 1); !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
+			t.Errorf("not reproduced: Apply returns %v", err)
+		}
 	})
 }
