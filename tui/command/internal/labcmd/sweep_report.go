@@ -92,6 +92,11 @@ func sweptNames(scenarioNames, protocolNames []string) []string {
 func (l *lab) printCause(report *scenarios.SweepReport, group []int, shrunk map[int]*scenarios.ShrinkResult) {
 	first := &report.Failed[group[0]]
 	l.printFailure(first)
+	for _, i := range group[1:] { // The list of seeds below does not show that a seed has several runs.
+		if f := &report.Failed[i]; f.Seed == first.Seed {
+			l.printFailedRun(f)
+		}
+	}
 	if runs := report.Causes[first.Cause]; runs > 1 {
 		seeds := slices.Compact(cli.Map(group, func(i int) string { return fmt.Sprint(report.Failed[i].Seed) }))
 		l.printDetail(i18n.New("command.sweep.same-cause", "Runs", count("command.count.runs", runs), "Seeds", i18n.List(seeds[:min(len(seeds), maxListedSeeds)]...)))
@@ -116,6 +121,11 @@ func (l *lab) printFailure(f *scenarios.Failure) {
 	if f.Status != verdict.Unknown { // The panic that has left a property undecided is listed as a failure.
 		cli.PrintStack(l.Out, f.Stack)
 	}
+	l.printFailedRun(f)
+}
+
+// printFailedRun prints the scenario, the seed and the kind of faults of a failure.
+func (l *lab) printFailedRun(f *scenarios.Failure) {
 	faults := describeMode(f.Mode)
 	if f.IsSlow {
 		faults = i18n.New("command.mode.slow")
