@@ -137,9 +137,9 @@ func TestClientTLSFollowsTheConfiguration(t *testing.T) {
 			if got != test.accepts {
 				c.Errorf("%+v: got %v", test, got)
 			}
-			stranger := &testCluster{T: c.T, dir: c.TempDir()}
-			stranger.writeTLSFiles(1)
-			if connect(tls.LoadX509KeyPair(stranger.dir+"/cert", stranger.dir+"/key")) && !strings.Contains(test.settings, "none") {
+			otherCluster := &testCluster{T: c.T, dir: c.TempDir()}
+			otherCluster.writeTLSFiles(1)
+			if connect(tls.LoadX509KeyPair(otherCluster.dir+"/cert", otherCluster.dir+"/key")) && !strings.Contains(test.settings, "none") {
 				c.Errorf("%+v: a certificate from another authority was accepted", test)
 			}
 		})
