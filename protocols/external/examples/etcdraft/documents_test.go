@@ -30,7 +30,11 @@ func TestDocuments(t *testing.T) {
 		return programs[flags]
 	}
 	for _, document := range []string{"README.md", "../../README.md"} {
-		for _, block := range shellBlock.FindAllStringSubmatch(string(must(os.ReadFile(document))), -1) {
+		blocks := shellBlock.FindAllStringSubmatch(string(must(os.ReadFile(document))), -1)
+		if len(blocks) == 0 {
+			t.Errorf("%s has no commands to test", document)
+		}
+		for _, block := range blocks {
 			for _, transcript := range strings.Split(block[1], "\n$ ")[1:] {
 				lines := strings.Split(transcript, "\n")
 				if match := goRun.FindStringSubmatch(lines[0]); match != nil {
