@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
+	"quorumlab/sim/narrate"
 )
 
 // termination checks that the cluster makes progress again after faults. A new client operation
@@ -52,8 +53,30 @@ func (c *runChecker) termination() (verdict.Status, i18n.Message) {
 		return verdict.Violated, i18n.New("check.termination.gray-stalls", "From", from+c.expect.Liveness/2, "Due", due)
 	case len(c.run.Faults) == 0:
 		return verdict.Violated, i18n.New("check.termination.stalled-without-fault", "Due", due)
+	case c.lacksLeader():
+		return verdict.Violated, i18n.New("check.termination.no-leader", "From", from, "Due", due)
 	}
 	return verdict.Violated, i18n.New("check.termination.stalled", "From", from, "Due", due)
+}
+
+// lacksLeader reports whether it is known that no running node leads at the end of the run. Failed
+// elections and a leader that cannot commit have different causes, so the verdict tells them apart.
+func (c *runChecker) lacksLeader() bool {
+	w := c.run.World
+	if c.run.Real || !w.Setup().Protocol.HasLeader() {
+		return false
+	}
+	narrator, isKnown := narrate.Of(w.Setup()), false
+	for i := range w.Setup().Servers() {
+		if machine := &w.Nodes[i]; machine.Up {
+			node := narrator.DescribeNode(w, machine.ID)
+			if node.Leads {
+				return false
+			}
+			isKnown = isKnown || node.Role != ""
+		}
+	}
+	return isKnown
 }
 
 // progressEvidence summarizes the client operations that began after the last fault started or

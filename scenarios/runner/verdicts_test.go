@@ -142,6 +142,8 @@ func TestTermination(t *testing.T) {
 		{"paxos", "parameters: {slots: 1}, " + writes + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}]", verdict.Unknown, "check.termination.no-quorum"},
 		{"twopc", "clients: [{at: n1}], " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: [n1, n2]}]", verdict.Unknown, "check.termination.no-quorum"},
 		{"zab", "deadline: 20ms, " + writes + "liveness: {within: 60ms}, timeline: [{at: 4s, crash: leader}]", verdict.Violated, "check.termination.stalled"},
+		// The followers notice the crash after 100 ms, and the run ends during their election.
+		{"zab", "deadline: 20ms, " + writes + "liveness: {within: 140ms}, timeline: [{at: 11850ms, crash: leader}]", verdict.Violated, "check.termination.no-leader"},
 	}
 	for _, test := range tests {
 		result := runScenario(t, scenarioHead(test.protocol, 3)+test.rest+"}", Options{Seed: 1})

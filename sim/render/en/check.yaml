@@ -14,6 +14,7 @@ check.termination.gray-not-probed: "No client wrote a large enough value at a he
 check.termination.no-request: "No client sent a request to the healthy quorum late enough after {{.From}} and in time for a reply by {{.Due}}."
 check.termination.gray-stalls: "A gray failure of a minority stalled the healthy nodes: none of their writes between {{.From}} and {{.Due}} succeeded."
 check.termination.stalled-without-fault: "No request completed in {{.Due}}, although nothing failed."
+check.termination.no-leader: "No new request completed between the last fault at {{.From}} and {{.Due}}. At the end no node leads."
 check.termination.stalled: "No new request completed between the last fault at {{.From}} and {{.Due}}."
 check.lock.unused: "No application was seen to use a lock."
 check.lock.run-too-short: "The run does not end with {{.Ticks}} ticks without a fault."

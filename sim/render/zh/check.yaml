@@ -14,6 +14,7 @@ check.termination.gray-not-probed: "{{.From}} 之后不久没有客户端向健�
 check.termination.no-request: "没有客户端在 {{.From}} 之后足够晚、又来得及在 {{.Due}} 前得到应答的时间向健康的法定人数发出请求。"
 check.termination.gray-stalls: "少数节点的灰色故障拖住了健康节点：{{.From}} 到 {{.Due}} 之间它们的写入无一成功。"
 check.termination.stalled-without-fault: "没有发生任何故障，但 {{.Due}} 内没有请求完成。"
+check.termination.no-leader: "从 {{.From}} 的最后一次故障到 {{.Due}}，没有新的请求完成。运行结束时没有节点担任领导者。"
 check.termination.stalled: "从 {{.From}} 的最后一次故障到 {{.Due}}，没有新的请求完成。"
 check.lock.unused: "没有观察到任何应用使用锁。"
 check.lock.run-too-short: "运行结束前没有连续 {{.Ticks}} 个无故障的 tick。"
