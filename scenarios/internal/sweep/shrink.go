@@ -46,6 +46,8 @@ type ShrinkResult struct {
 const (
 	// stepsMax is the work after which shrinking stops. It takes about ten seconds.
 	stepsMax = 3_000_000
+	// While a run has more than manyFaults faults, it gets that work again, up to extensionsMax times.
+	manyFaults, extensionsMax = 8, 5
 	// rerunsMin is the least work that shrinking may do, in runs as long as the original one. For an
 	// external program, whose steps are slow, it is also the most.
 	rerunsMin = 200
@@ -79,6 +81,11 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 	}
 	s.search()
 	result.Minimal = s.finish()
+	for extensions := 0; extensions < extensionsMax && s.deservesMoreWork(); extensions++ {
+		s.stepLimit = s.steps + stepsMax
+		s.search()
+		result.Minimal = s.finish()
+	}
 	result.Tests, result.Faults, result.Operations = s.tests, len(s.run.Timeline), len(s.run.Script)
 	s.expectInvariant()
 	s.dropUndecidedExpectations()
@@ -173,6 +180,12 @@ func (s *shrinker) finish() (isMinimal bool) {
 	return !s.isExhausted()
 }
 
+// deservesMoreWork reports whether the limit on work has stopped shrinking while the run is still hard
+// to read, and more work would buy a useful number of runs.
+func (s *shrinker) deservesMoreWork() bool {
+	return s.steps >= s.stepLimit && len(s.run.Timeline) > manyFaults && s.run.Program == nil && rerunsMin*s.cost() <= 2*stepsMax
+}
+
 // expectInvariant makes the run expect the violated invariant by name, if no operation is left.
 // Once the bug is fixed, the run would otherwise be inconclusive instead of passing.
 func (s *shrinker) expectInvariant() {
@@ -227,6 +240,9 @@ func (s *shrinker) try(candidate spec.Run, seeds int) bool {
 			s.lastSeed++
 			seed = s.lastSeed
 		}
+		if s.recoversSoon(candidate, seed) {
+			continue
+		}
 		result := s.execute(&candidate, seed, s.failure.Mutant)
 		switch {
 		case result == nil:
@@ -246,6 +262,26 @@ func (s *shrinker) try(candidate spec.Run, seeds int) bool {
 		return true
 	}
 	return false
+}
+
+// earlyRecoveryShare is the part of the time limit for recovery within which most clusters serve again.
+const earlyRecoveryShare = 16
+
+// recoversSoon reports whether a candidate for a failure of termination serves a request soon after its
+// last fault. Most candidates do, and executing only that part of them takes a fraction of the work.
+func (s *shrinker) recoversSoon(candidate spec.Run, seed uint64) bool {
+	if s.failure.Property != property.Termination || s.lacksRepair(s.original) {
+		return false
+	}
+	end := lastFaultEnd(&candidate) + candidate.Liveness/earlyRecoveryShare
+	if end > candidate.Until/2 {
+		return false
+	}
+	early := endingAt(candidate, end)
+	result := s.execute(&early, seed, s.failure.Mutant)
+	return result != nil && slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
+		return v.Property == property.Termination && v.Status == verdict.Holds
+	})
 }
 
 // execute returns the result of a run, or nil if the run is not valid.

@@ -29,9 +29,8 @@ func (s *shrinker) isFair(candidate *runner.Result) bool {
 	if s.failure.Property != property.Termination {
 		return true
 	}
-	lacksRepair := func(r *runner.Result) bool { return s.violationIn(r).Detail.Has("check.termination.not-repaired") }
-	if lacksRepair(candidate) || lacksRepair(s.original) { // Such a failure needs no request.
-		return lacksRepair(candidate) == lacksRepair(s.original)
+	if s.lacksRepair(candidate) || s.lacksRepair(s.original) { // Such a failure needs no request.
+		return s.lacksRepair(candidate) == s.lacksRepair(s.original)
 	}
 	before := countLateRequests(s.original)
 	for client, count := range countLateRequests(candidate) {
@@ -40,6 +39,12 @@ func (s *shrinker) isFair(candidate *runner.Result) bool {
 		}
 	}
 	return true
+}
+
+// lacksRepair reports whether a run that fails to terminate does so because a damaged disk is not
+// repaired in time.
+func (s *shrinker) lacksRepair(result *runner.Result) bool {
+	return s.violationIn(result).Detail.Has("check.termination.not-repaired")
 }
 
 // hasNewOpenFault reports whether one of the faults lasts until the end of its run, although no such

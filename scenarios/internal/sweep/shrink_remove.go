@@ -277,8 +277,10 @@ func lastStart(run *spec.Run) (last time.Duration) {
 
 // lastActivity returns the time after which no operation of the run begins, and no fault begins or
 // ends.
-func lastActivity(run *spec.Run) time.Duration {
-	last := lastStart(run)
+func lastActivity(run *spec.Run) time.Duration { return max(lastStart(run), lastFaultEnd(run)) }
+
+// lastFaultEnd returns the time after which no fault of the run begins or ends.
+func lastFaultEnd(run *spec.Run) (last time.Duration) {
 	for _, entry := range run.Timeline {
 		last = max(last, entry.At+entry.Within+nemesis.LengthOf(entry.Action))
 	}
