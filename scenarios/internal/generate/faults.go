@@ -89,10 +89,12 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 		d.drawGrayNode(run)
 	case d.hasCatchUp:
 		d.drawCatchUp(run)
-	case d.hasChurn:
-		d.drawChurn(run)
-	case d.hasLateDuplicates:
+	case d.specialty == membershipChurn:
+		d.drawMembershipChurn(run)
+	case d.specialty == lateDuplicates:
 		d.drawLateDuplicates(run)
+	case d.specialty == lostWrites:
+		d.drawLostWrites(run)
 	}
 	runner.FitDataLoss(run, d.guarantees)
 	d.drawSuccessors(run)

@@ -63,7 +63,7 @@ func (d *draft) drawMinority(first spec.Target) spec.Cut {
 			minority = append(minority, other)
 		}
 	}
-	return spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{minority, {{Role: spec.Rest}}}}
+	return isolate(minority...)
 }
 
 // drawRestart adds a short outage of a random server at the given time. If mayLoseDisk is true, the

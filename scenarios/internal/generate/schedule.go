@@ -46,10 +46,6 @@ type schedule struct {
 	hasCatchUp bool
 	// hasLeaseExpiry is true if the only faults are drifting clocks and partitions around the leader.
 	hasLeaseExpiry bool
-	// hasChurn is true if the only faults are membership changes and their interruptions.
-	hasChurn bool
-	// hasLateDuplicates is true if the only faults are absences of the leader that end with old messages.
-	hasLateDuplicates bool
 }
 
 // These constants set the lengths of a run's periods.
@@ -153,8 +149,8 @@ func (d *draft) drawLongerTick() {
 func (d *draft) hasManyKeys() bool { return d.specialty == manyKeys || d.hasCatchUp }
 
 // hasOwnFaults reports whether the faults of the run's specialty replace those of the nemesis.
-func (s *schedule) hasOwnFaults() bool {
-	return s.hasRollback || s.hasGrayNode || s.hasCatchUp || s.hasLeaseExpiry || s.hasChurn || s.hasLateDuplicates
+func (d *draft) hasOwnFaults() bool {
+	return d.hasRollback || d.hasGrayNode || d.hasCatchUp || d.hasLeaseExpiry || slices.Contains(librarySpecialties, d.specialty)
 }
 
 // toleratedLatency returns the longest commit latency for which the protocol's timeouts suffice.

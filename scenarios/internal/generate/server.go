@@ -163,7 +163,7 @@ func (d *draft) drawIsolations(run *spec.Run, until time.Duration) {
 		if at+length >= until {
 			return
 		}
-		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: isolateServer(run, d.drawServerTarget(run), length)})
+		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.Partition{Cut: isolate(d.drawServerTarget(run)), For: length}})
 		at += length
 	}
 }
@@ -171,17 +171,6 @@ func (d *draft) drawIsolations(run *spec.Run, until time.Duration) {
 // drawServerTarget returns a random node of a run.
 func (d *draft) drawServerTarget(run *spec.Run) spec.Target {
 	return spec.Target{Node: protocols.NodeID(1 + d.below(len(run.Cluster.Nodes)))}
-}
-
-// isolateServer returns a partition that cuts one node off for the given time.
-func isolateServer(run *spec.Run, alone spec.Target, length time.Duration) spec.Partition {
-	groups := [][]spec.Target{{alone}, nil}
-	for _, id := range run.Cluster.IDs() {
-		if id != alone.Node {
-			groups[1] = append(groups[1], spec.Target{Node: id})
-		}
-	}
-	return spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: groups}, For: length}
 }
 
 // drawEmptyDisk adds the loss of one node's disk to the faults of a run.
@@ -204,7 +193,8 @@ func (d *draft) drawOlderDisk(run *spec.Run) {
 		{At: d.faultsEnd, Action: spec.Heal{All: true}},
 	}
 	if d.oneIn(2) {
-		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: isolateServer(run, node, d.between(500*time.Millisecond, d.faultsEnd-at))})
+		partition := spec.Partition{Cut: isolate(node), For: d.between(500*time.Millisecond, d.faultsEnd-at)}
+		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: partition})
 	}
 }
 

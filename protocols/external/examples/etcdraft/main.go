@@ -47,6 +47,8 @@ var parameters = []protocols.Parameter{
 	{Name: "reads", Default: "index", Choices: []string{"index", "lease"}, Help: "Config.ReadOnlyOption"},
 	{Name: "messageBytes", Default: "1000000", SwarmValues: []string{"1", "200"}, Help: "Config.MaxSizePerMsg"},
 	{Name: "inflight", Default: "256", SwarmValues: []string{"1", "3"}, Help: "Config.MaxInflightMsgs"},
+	{Name: "inflightSize", Default: "0", SwarmValues: []string{"2"}, Help: "Config.MaxInflightBytes, as a multiple of messageBytes"},
+	{Name: "uncommittedBytes", Default: "0", SwarmValues: []string{"200"}, Help: "Config.MaxUncommittedEntriesSize"},
 	{Name: "snapshot", Default: "10000", SwarmValues: []string{"2", "4", "10"}, Help: "entries between two snapshots"},
 	{Name: "retain", Default: "5", SwarmValues: []string{"0"}, Help: "entries before a snapshot that stay in the log"},
 	{Name: "joint", Default: "off", Choices: onOff, SwarmValues: []string{"on"}, Help: "use joint consensus even to change one voter"},

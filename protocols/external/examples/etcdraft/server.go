@@ -35,6 +35,7 @@ func newServer(env *adapter.Env) adapter.Server {
 		ID: uint64(c.Self), Storage: s.storage, Logger: env.Logger(),
 		HeartbeatTick: 1, ElectionTick: int(c.Number("electionTick", 2)),
 		MaxSizePerMsg: c.Number("messageBytes", 1), MaxInflightMsgs: int(c.Number("inflight", 1)),
+		MaxInflightBytes: c.Number("inflightSize", 0) * c.Number("messageBytes", 1), MaxUncommittedEntriesSize: c.Number("uncommittedBytes", 0),
 		PreVote: s.isOn("preVote"), CheckQuorum: s.isOn("checkQuorum"),
 		StepDownOnRemoval: s.isOn("stepDown"), AsyncStorageWrites: s.isOn("async"),
 	}
@@ -110,7 +111,9 @@ func (s *server) TimerFired(string) {
 		s.send(m.Responses)
 	}
 	s.applies = nil
-	s.handleReady()
+	if s.handleReady(); len(s.applies) > 0 { // A thread that has a backlog goes on without a pause.
+		s.env.SetTimer("apply", 0, s.env.Config.Tick/50)
+	}
 }
 
 // reportRole reports the library's role and term to the lab.

@@ -3,6 +3,7 @@
 package findings
 
 import (
+	"cmp"
 	"io"
 	"log"
 	"testing"
@@ -33,8 +34,17 @@ type cluster struct {
 
 // newCluster starts the nodes 1, 2, … that members lists, and elects node 1.
 func newCluster(t *testing.T, config raft.Config, members *pb.ConfState) *cluster {
+	c := startNodes(t, config, members)
+	c.check(c.nodes[1].Campaign())
+	c.settle()
+	return c
+}
+
+// startNodes is like newCluster, but elects no leader.
+func startNodes(t *testing.T, config raft.Config, members *pb.ConfState) *cluster {
 	c := &cluster{t: t, nodes: []*node{nil}}
-	config.ElectionTick, config.HeartbeatTick, config.MaxInflightMsgs, config.MaxSizePerMsg = electionTick, 1, 8, 1<<20
+	config.ElectionTick, config.HeartbeatTick = electionTick, 1
+	config.MaxInflightMsgs, config.MaxSizePerMsg = cmp.Or(config.MaxInflightMsgs, 8), cmp.Or(config.MaxSizePerMsg, 1<<20)
 	config.Logger = &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}
 	for i := range len(members.Voters) + len(members.Learners) {
 		storage := raft.NewMemoryStorage()
@@ -44,8 +54,6 @@ func newCluster(t *testing.T, config raft.Config, members *pb.ConfState) *cluste
 		c.check(err)
 		c.nodes = append(c.nodes, &node{RawNode: raw, config: config, storage: storage, members: members})
 	}
-	c.check(c.nodes[1].Campaign())
-	c.settle()
 	return c
 }
 

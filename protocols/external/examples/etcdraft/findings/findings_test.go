@@ -3,6 +3,7 @@
 package findings
 
 import (
+	"math/rand/v2"
 	"testing"
 
 	"go.etcd.io/raft/v3"
@@ -142,5 +143,37 @@ func TestLearnerWithAHigherTermIsNeverReached(t *testing.T) {
 	t.Logf("node 4 is %v in term %d, and node 1 has term %d", leader.RaftState, leader.GetTerm(), c.nodes[1].Status().GetTerm())
 	if leader.GetCommit() > before {
 		t.Error("the finding no longer holds")
+	}
+}
+
+// A stale acknowledgement makes a probing leader send all outstanding entries, and a stale rejection makes
+// it probe again. If the two alternate, each round trip has more messages than the one before.
+func TestReorderingMultipliesAppends(t *testing.T) {
+	const entries, inflightMax = 200, 256
+	for _, reorders := range []bool{false, true} {
+		c := newCluster(t, raft.Config{MaxSizePerMsg: 1, MaxInflightMsgs: inflightMax}, &pb.ConfState{Voters: []uint64{1, 2}})
+		var inFlight []*pb.Message
+		c.drops = func(m *pb.Message) bool {
+			inFlight = append(inFlight, m)
+			return true
+		}
+		for range entries {
+			c.check(c.nodes[1].Propose([]byte("x")))
+		}
+		random, most := rand.New(rand.NewPCG(1, 1)), 0
+		for c.settle(); len(inFlight) > 0; c.settle() {
+			batch := inFlight
+			inFlight, most = nil, max(most, len(batch))
+			if reorders {
+				random.Shuffle(len(batch), func(i, j int) { batch[i], batch[j] = batch[j], batch[i] })
+			}
+			for _, m := range batch {
+				c.check(c.nodes[m.GetTo()].Step(m))
+			}
+		}
+		t.Logf("with reordering %t, up to %d messages are in flight for %d entries", reorders, most, entries)
+		if exceeds := most > 4*inflightMax; exceeds != reorders {
+			t.Error("the finding no longer holds")
+		}
 	}
 }
