@@ -254,3 +254,31 @@ func TestUnusableServerIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestUnstableEncodingIsExplained(t *testing.T) {
+	send := func(e *adapter.Env, data []byte) { e.Send(2, "Append", data) }
+	for name, test := range map[string]struct {
+		output    func(*adapter.Env, []byte)
+		replayed  string
+		wantsHint bool
+	}{
+		"message":       {send, "b=2 a=1", true},
+		"record":        {(*adapter.Env).Append, "b=2 a=1", true},
+		"other content": {send, "a=1 b=3", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			encoding := "a=1 b=2"
+			node := startLeader(adapt(onTick(func(l *replicatedLog) { test.output(l.env, []byte(encoding)) })))
+			step(node, tick)
+			node.(protocols.OpaqueNode).UpdateFingerprint() // The next step replays the tick.
+			encoding = test.replayed
+			defer func() {
+				got, _ := recover().(protocols.NondeterminismError)
+				if got == "" || strings.Contains(string(got), "Deterministic: true") != test.wantsHint {
+					t.Errorf("the error is %q", got)
+				}
+			}()
+			step(node, tick)
+		})
+	}
+}

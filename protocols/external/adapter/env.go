@@ -46,8 +46,11 @@ func (e *Env) mustBeInStep() {
 	}
 }
 
-// Send sends a message, such as the result of proto.Marshal, to a node. messageType is one of
-// Library.MessageTypes. A message to the node itself is received when the current call has returned.
+// Send sends an encoded message to a node. messageType is one of Library.MessageTypes. A message to the
+// node itself is received when the current call has returned.
+//
+// Equal messages must have equal bytes, and so must equal records. For a protobuf value that holds a map,
+// use proto.MarshalOptions{Deterministic: true}.
 func (e *Env) Send(to protocols.NodeID, messageType string, message []byte) {
 	e.mustBeInStep()
 	if !slices.Contains(e.library.MessageTypes, messageType) {

@@ -90,9 +90,32 @@ func explainNondeterminism(path []*input, output protocols.Effects) protocols.No
 	for at < min(len(recorded), len(output)) && isSameEffect(recorded[at], output[at]) {
 		at++
 	}
-	return protocols.NondeterminismError(fmt.Sprintf("two results of %s: first it %s, and in a replay it %s. %s. "+
-		"Look for the order of a map, a random number, the real time or a package variable",
-		describeInput(path, len(path)-1), describeOutput(recorded[at:]), describeOutput(output[at:]), findDivergingField(path)))
+	advice := "Look for the order of a map, a random number, the real time or a package variable"
+	if isReordering(payloadOf(recorded[at:]), payloadOf(output[at:])) {
+		advice = "Both have the same bytes in another order, so look for a map that is encoded without sorting. " +
+			"For protobuf, use proto.MarshalOptions{Deterministic: true}.Marshal"
+	}
+	return protocols.NondeterminismError(fmt.Sprintf("two results of %s: first it %s, and in a replay it %s. %s. %s",
+		describeInput(path, len(path)-1), describeOutput(recorded[at:]), describeOutput(output[at:]), findDivergingField(path), advice))
+}
+
+// payloadOf returns the bytes that the first of some effects sends or writes, or nil.
+func payloadOf(effects protocols.Effects) []byte {
+	if len(effects) == 0 {
+		return nil
+	}
+	switch effect := effects[0].(type) {
+	case protocols.Send:
+		return effect.Message.(opaqueMessage).Data
+	case protocols.Persist:
+		return effect.Writes[0].(protocols.Append).Record.(opaqueRecord).Data
+	}
+	return nil
+}
+
+// isReordering reports whether a and b differ, but only in the order of their bytes.
+func isReordering(a, b []byte) bool {
+	return !slices.Equal(a, b) && slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }
 
 // explainDifferentMemory returns the error for a replay up to last that gave the same output, but left
