@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sync/atomic"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -84,7 +85,8 @@ type Library struct {
 	// DescribeRecord does the same for a record on disk.
 	DescribeRecord func(record []byte) string
 	// IgnoredFields lists the fields that do not affect the library's behaviour, such as statistics, in
-	// the form "Type.field". They are left out when states are compared.
+	// the form "Type.field". They are left out when states are compared. An entry that names no field is
+	// refused, unless its type is unknown after Start and may appear later in an interface.
 	IgnoredFields []string
 }
 
@@ -92,6 +94,8 @@ type Library struct {
 type adapted struct {
 	Library
 	hasher memoryHasher
+	// hasValidIgnoredFields is true once IgnoredFields has been checked, which is too slow for every node.
+	hasValidIgnoredFields atomic.Bool
 }
 
 // types lists the plain data of an adapted node.
@@ -158,6 +162,11 @@ func (a *adapted) newNode(p *protocols.Protocol, config protocols.Config) (proto
 	}
 	if _, ok := env.server.(Reconfigurer); p.SupportsReconfigure && !ok {
 		return nil, fmt.Errorf("SupportsReconfigure is true, but %T does not implement adapter.Reconfigurer", env.server)
+	}
+	if env.Config.Err == nil { // A Server with invalid parameters must not start.
+		if err := root.origin.checkIgnoredFields(); err != nil {
+			return nil, err
+		}
 	}
 	root.running.Store(env)
 	n.LastInput = codec.HandleOf(root)

@@ -122,7 +122,7 @@ func isReordering(a, b []byte) bool {
 // the Server with other memory.
 func explainDifferentMemory(last *input) protocols.NondeterminismError {
 	return protocols.NondeterminismError("the same inputs gave two different states. " + findDivergingField(last.path()) +
-		". If a field has no effect, list it in Library.IgnoredFields")
+		". If a field has no effect, list it in Library.IgnoredFields as Type.field, with the struct type that declares it")
 }
 
 // divergenceAttempts is the number of pairs of replays that are compared. One pair may agree by chance.
