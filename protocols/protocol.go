@@ -1,6 +1,7 @@
 package protocols
 
 import (
+	"fmt"
 	"io/fs"
 	"slices"
 )
@@ -110,6 +111,10 @@ type Lab struct {
 	// Messages holds a value of each type of message that the nodes send to each other. A sweep
 	// reports the types that no run has sent.
 	Messages []Message
+	// ActiveSteps, if not nil, returns the steps that nodes are taking at this moment, so that the lab
+	// can report one that blocks. Any goroutine may call it. A step has the same comparable value for as
+	// long as it lasts, and its String method says which call it is and where that call is now.
+	ActiveSteps func() []fmt.Stringer
 }
 
 // Guarantees says what one configuration of a protocol promises, so that a generated run expects

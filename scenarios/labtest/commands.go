@@ -2,6 +2,8 @@ package labtest
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -33,11 +35,18 @@ func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	return &scenarios.Lab{Runner: lab}
 }
 
+// watchSteps reports the steps of protocol that block, until stop is called. It writes to the standard
+// error, because the log of a test appears only when the test ends.
+func watchSteps(protocol protocols.Protocol) (stop func()) {
+	return runner.WatchSteps([]protocols.Protocol{protocol}, func(text string) { fmt.Fprintln(os.Stderr, text) })
+}
+
 // Explore model-checks the protocol, like the command `check`, and fails the test if a property is
 // violated. Each of the bounds has the form name=value, such as "crashes=2", and overrides the
 // protocol's default.
 func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) *explore.Result {
 	t.Helper()
+	defer watchSteps(protocol)()
 	worlds, err := newLab(t, protocol).ProtocolModels("")
 	must(t, err)
 	model, _, err := worlds[len(worlds)-1].Build(protocols.ParseSettings(strings.Join(bounds, " ")))

@@ -56,6 +56,8 @@ func execute(ctx context.Context, args []string, s cli.Streams, extraProtocols .
 	}
 	ctx, stop := cancelOnInterrupt(ctx, signalStreams)
 	defer stop()
+	warnings := s // The watchdog's goroutine needs a copy, because s changes below.
+	defer runner.WatchSteps(extraProtocols, func(text string) { warnings.Hint("%s", text) })()
 	out := &cli.ErrorTrackingWriter{W: s.Out}
 	s.Out = out
 	return runRecovering(s, args, func() int {

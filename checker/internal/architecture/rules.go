@@ -73,7 +73,7 @@ protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/gray
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/bootstrap pure: protocols/mutant
-protocols/external/adapter pure reflection: protocols/codec protocols/kv sync sync/atomic
+protocols/external/adapter pure reflection: protocols/codec protocols/kv runtime sync sync/atomic
 protocols/external/examples/etcdraft/...: protocols/external/adapter tui/command go.etcd.io/raft/v3 google.golang.org/protobuf
 protocols/external/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk

@@ -94,6 +94,7 @@ type Library struct {
 type adapted struct {
 	Library
 	hasher memoryHasher
+	active activeSteps
 	// hasValidIgnoredFields is true once IgnoredFields has been checked, which is too slow for every node.
 	hasValidIgnoredFields atomic.Bool
 }
@@ -132,6 +133,7 @@ func Protocol(p protocols.Protocol, library Library) protocols.Protocol {
 	lab.Milestones = slices.Concat(protocols.Milestones(protocols.Delivered), lab.Milestones)
 	lab.OtherNotes = slices.Concat(lab.OtherNotes,
 		[]protocols.NoteKind{protocols.Role, protocols.Leading, protocols.Restored, protocols.MembershipChanged, logNote})
+	lab.ActiveSteps = shared.active.list
 	lab.SummaryFields = []string{"role=Role", "term=Term", "applied=Applied.Index"}
 	if lab.Variants == nil {
 		lab.Variants = []protocols.Variant{{ID: p.Name, Title: p.Name, Description: p.Summary}}

@@ -19,8 +19,8 @@ type origin struct {
 
 // newEnv returns an Env with a new Server.
 func (o *origin) newEnv() *Env {
-	env := &Env{Config: o.config.ReadParameters(nil), library: o.library}
-	env.server = o.library.NewServer(env)
+	env := &Env{Config: o.config.ReadParameters(nil), library: o.library, self: o.config.Self, firstSlot: o.library.active.servers.Add(1)}
+	env.createServer()
 	return env
 }
 
