@@ -141,6 +141,8 @@ func (n *faultyNode) Step(now time.Duration, event protocols.Event, out *protoco
 		out.Send(9, 1)
 	case n.Mistake == "panic":
 		failOnRequest()
+	case n.Mistake == "nondeterminism":
+		panic(protocols.NondeterminismError("two results"))
 	}
 }
 
@@ -176,6 +178,26 @@ func TestMistakesInAProtocolAreExplained(t *testing.T) {
 		code := execute(t.Context(), strings.Fields(test.args), cli.Streams{Out: &said, Err: &said}, own)
 		if code != test.code || !strings.Contains(said.String(), test.want) {
 			t.Errorf("%s, %s: code %d\n%s", test.mistake, test.args, code, &said)
+		}
+	}
+}
+
+func TestNondeterminismHasOneExitCode(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, test := range []struct {
+		args string
+		code int
+	}{
+		{"run skeleton", cli.ExitInternal},
+		{"sweep skeleton --seeds 1..2", cli.ExitInternal},
+		{"sweep skeleton --seeds 1 --keep failures", cli.ExitInternal},
+		{"sweep skeleton --seeds 1..2 --shard 1/1 --results shards", cli.ExitOK},
+		{"sweep merge shards", cli.ExitInternal},
+	} {
+		var output strings.Builder
+		code := execute(t.Context(), strings.Fields(test.args), cli.Streams{Out: &output, Err: &output}, faultyProtocol("nondeterminism"))
+		if code != test.code {
+			t.Errorf("%s: exit code %d, want %d\n%s", test.args, code, test.code, &output)
 		}
 	}
 }

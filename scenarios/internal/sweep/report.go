@@ -43,6 +43,8 @@ type Failure struct {
 	ScenarioFile string `json:"scenario_file,omitempty"`
 	// Stack holds the calls that led to a node's panic, innermost first. It is nil if no node panicked.
 	Stack []sim.StackFrame `json:"stack,omitempty"`
+	// IsNondeterministic is true if a node has ended the run because the same input gave it two results.
+	IsNondeterministic bool `json:"nondeterministic,omitempty"`
 	// Document is a scenario that contains only the failing run, with its random faults and
 	// operations written out. It is nil in Report.Undecided.
 	Document *spec.Scenario `json:"-"`
@@ -56,7 +58,7 @@ func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdic
 		Cause: causeOf(result, v),
 	}
 	if result.Failure != nil {
-		failure.Stack = result.Failure.Stack
+		failure.Stack, failure.IsNondeterministic = result.Failure.Stack, !result.Failure.Deterministic
 	}
 	return failure
 }

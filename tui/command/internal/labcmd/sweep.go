@@ -362,6 +362,8 @@ func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) 
 // protocol, such as an election, never occurred, or when some check never had anything to check.
 func sweepExitCode(report *scenarios.SweepReport, reachAll bool) int {
 	switch {
+	case slices.ContainsFunc(report.Failed, func(f scenarios.Failure) bool { return f.IsNondeterministic }):
+		return cli.ExitInternal
 	case len(report.Failed) > 0:
 		return cli.ExitViolated
 	case !report.Inconclusive().IsZero(), reachAll && len(report.NeverReached)+len(report.NeverTested) > 0:
