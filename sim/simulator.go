@@ -285,7 +285,7 @@ func (s *Simulator) recoverPanic(err *error) {
 	}
 	*err = &Failure{
 		Step: s.step.Number, Time: s.World.Now, Node: s.World.setup.Name(node),
-		Deterministic: true, What: fmt.Sprint(r), Stack: PanicStack(),
+		Deterministic: true, What: fmt.Sprint(r), Stack: PanicStack(r),
 	}
 }
 

@@ -5,7 +5,10 @@ import (
 	"path"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
+
+	"quorumlab/protocols"
 )
 
 // StackFrame is one function call on the stack of a panicking node.
@@ -22,8 +25,27 @@ type StackFrame struct {
 const maxStackFrames = 64
 
 // PanicStack returns the calls that led to the current panic, innermost first. It must be called
-// from a deferred function. It leaves out the Go runtime, and ends where this package called the node.
-func PanicStack() []StackFrame {
+// from a deferred function, with the result of recover. It leaves out the Go runtime, and ends where
+// this package called the node. For a protocols.ContractError it begins at the caller of the package
+// that panicked, because the mistake is there.
+func PanicStack(recovered any) []StackFrame {
+	stack := nodeStack()
+	if _, isMisuse := recovered.(protocols.ContractError); !isMisuse {
+		return stack
+	}
+	caller := slices.IndexFunc(stack, func(f StackFrame) bool { return packageOf(f.Function) != packageOf(stack[0].Function) })
+	return stack[max(0, caller):]
+}
+
+// packageOf returns the import path in the qualified name of a function.
+func packageOf(function string) string {
+	folder, name := path.Split(function)
+	name, _, _ = strings.Cut(name, ".")
+	return folder + name
+}
+
+// nodeStack returns the calls between this package and the current panic, innermost first.
+func nodeStack() []StackFrame {
 	callers := make([]uintptr, maxStackFrames)
 	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers)])
 	ownPrefix := reflect.TypeFor[World]().PkgPath() + "."

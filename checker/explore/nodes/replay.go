@@ -262,7 +262,7 @@ func catchPanic(f func()) (failure *sim.Failure) {
 	defer func() {
 		if r := recover(); r != nil {
 			_, differs := r.(protocols.NondeterminismError)
-			failure = &sim.Failure{Deterministic: !differs, What: fmt.Sprint(r), Stack: sim.PanicStack()}
+			failure = &sim.Failure{Deterministic: !differs, What: fmt.Sprint(r), Stack: sim.PanicStack(r)}
 		}
 	}()
 	f()

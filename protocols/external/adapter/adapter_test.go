@@ -282,3 +282,21 @@ func TestUnstableEncodingIsExplained(t *testing.T) {
 		})
 	}
 }
+
+func TestMisuseCitesTheCaller(t *testing.T) {
+	for name, misuse := range map[string]func(*replicatedLog){
+		"method":           func(l *replicatedLog) { l.env.Send(2, "Vote", nil) },
+		"generic function": func(l *replicatedLog) { adapter.Field[int](l, "size") },
+		"messages to itself": func(l *replicatedLog) {
+			for {
+				l.env.Send(l.env.Config.Self, "Ack", nil)
+			}
+		},
+	} {
+		lab, scenario := load(adapt(onTick(misuse)), "until: 10s")
+		err := must(lab.Run(t.Context(), scenario, scenarios.RunOptions{Seed: 1})).Runs[0].Failure
+		if !strings.Contains(fmt.Sprint(err), "(adapter/adapter_test.go:") {
+			t.Errorf("%s: the error is %v", name, err)
+		}
+	}
+}

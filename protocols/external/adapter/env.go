@@ -61,6 +61,9 @@ func (e *Env) Send(to protocols.NodeID, messageType string, message []byte) {
 		misuse("the message type %q is not among Library.MessageTypes", messageType)
 	}
 	if to == e.Config.Self {
+		if len(e.loopback) == loopbackMax {
+			misuse("the node has sent %d messages to itself in one step", loopbackMax)
+		}
 		e.loopback = append(e.loopback, bytes.Clone(message))
 		return
 	}
@@ -196,9 +199,6 @@ const loopbackMax = 100_000
 // receiveLoopback delivers the messages that the node has sent to itself, and those that they cause.
 func (e *Env) receiveLoopback() {
 	for i := 0; i < len(e.loopback); i++ {
-		if i == loopbackMax {
-			misuse("the node has sent %d messages to itself in one step", i)
-		}
 		e.server.Receive(e.Config.Self, e.loopback[i])
 	}
 	e.loopback = nil
