@@ -109,7 +109,8 @@ type Lab struct {
 	// configuration promises what the zero Guarantees do.
 	Guarantees func(Config) Guarantees
 	// Messages holds a value of each type of message that the nodes send to each other. A sweep
-	// reports the types that no run has sent.
+	// reports the types that no run has sent. Unless it is empty, a scenario without applications may
+	// name no others.
 	Messages []Message
 	// ActiveSteps, if not nil, returns the steps that nodes are taking at this moment, so that the lab
 	// can report one that blocks. Any goroutine may call it. A step has the same comparable value for as

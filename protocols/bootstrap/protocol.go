@@ -31,6 +31,9 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 		protocols.Milestones(Booted, Waiting, Bootstrapped, Linked, Observed, protocols.Leading, protocols.Delivered),
 		RolledBack.Milestones(BeforeStart, WhileRunning),
 	)
+	if inner.Lab.Messages != nil {
+		p.Lab.Messages = append(slices.Clone(inner.Lab.Messages), Hello{}, Progress{})
+	}
 	p.Lab.OtherNotes = append(inner.Notes(), OtherMembers, OtherCluster)
 	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios = mutant.Of[mutantList](), nil, nil
 	// A member that stays down from the beginning prevents the bootstrap, so a majority is not enough.

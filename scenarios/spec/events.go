@@ -218,7 +218,7 @@ func (d *decoder) validateNameOrAny(where position, noun, name string, knownName
 // name. The parameter `with` is an optional YAML mapping from field names to values, and the type
 // must have all of these fields.
 func (d *decoder) validateMessage(where position, name string, with *tree) {
-	if d.validateOpaqueMessage(where, name, with) {
+	if d.validateListedMessage(where, name, with) {
 		return
 	}
 	var known []string
@@ -252,25 +252,24 @@ func (d *decoder) validateMessage(where position, name string, with *tree) {
 	d.rejectUnknownKeys(with, "field", slices.Compact(fields))
 }
 
-// validateOpaqueMessage is validateMessage for a protocol whose messages are of the kind
-// protocols.OpaqueMessage. It reports whether it has decided on the name.
-func (d *decoder) validateOpaqueMessage(where position, name string, with *tree) (isDecided bool) {
+// validateListedMessage compares a name with the protocol's Lab.Messages, if those are all the messages
+// of the run. It reports whether nothing is left to check, which is also so for a protocols.OpaqueMessage.
+func (d *decoder) validateListedMessage(where position, name string, with *tree) (isDecided bool) {
 	var known []string
 	for _, message := range d.protocol.Lab.Messages {
-		if opaque, ok := message.(protocols.OpaqueMessage); ok {
-			known = append(known, opaque.MessageType())
+		if known = append(known, protocols.MessageType(message)); known[len(known)-1] != name {
+			continue
 		}
-	}
-	switch {
-	case slices.Contains(known, name):
-		if with != nil {
+		_, isOpaque := message.(protocols.OpaqueMessage)
+		if isOpaque && with != nil {
 			d.rejectUnknownKeys(with, "field", []string{"Description"})
 		}
-	case known == nil || len(d.run.Applications) > 0:
-		return false
-	default:
-		d.failUnknown(where, "message type", name, known)
+		return isOpaque
 	}
+	if known == nil || len(d.run.Applications) > 0 {
+		return false
+	}
+	d.failUnknown(where, "message type", name, known)
 	return true
 }
 

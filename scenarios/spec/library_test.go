@@ -68,3 +68,18 @@ func checkExpectations(t *testing.T, path string, run spec.Run) {
 		t.Errorf("%s, run %s: may pass vacuously", path, run.Name)
 	}
 }
+
+func TestOnlyMessagesAreMessageTypes(t *testing.T) {
+	for _, test := range []struct{ protocol, entry, want string }{
+		{"raft", "{at: 1s, hold: {isolate: n1}, only: Vote, for: 1s}", ""},
+		{"bootstrap", "{at: 1s, hold: {isolate: n1}, only: Hello, for: 1s}", ""},
+		{"raft", "{at: 1s, hold: {isolate: n1}, only: Entry, for: 1s}", `unknown message type "Entry", expected one of PreVote`},
+		{"raft", "{on: {send: Node}, crash: n1}", `unknown message type "Node"`},
+	} {
+		text := "name: test\nuntil: 5s\nprotocol: " + test.protocol + "\ntimeline: [" + test.entry + "]"
+		_, err := spec.Parse("test.yaml", []byte(text), libraryVocabulary())
+		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s: the error is %v, want %q", test.entry, err, test.want)
+		}
+	}
+}
