@@ -300,3 +300,12 @@ func TestMisuseCitesTheCaller(t *testing.T) {
 		}
 	}
 }
+
+func TestReportSaysThatFiguresIncludeTheAdapter(t *testing.T) {
+	for summary, want := range map[string]string{"": "The figures", "my log": "my log. The figures", "My log.": "My log. The figures"} {
+		p := adapter.Protocol(protocols.Protocol{Name: "mine", Summary: summary}, adapter.Library{})
+		if got := p.Lab.Variants[0].Description; !strings.HasPrefix(got, want) {
+			t.Errorf("the description is %q, want %q at its start", got, want)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"quorumlab/protocols"
@@ -136,7 +137,7 @@ func Protocol(p protocols.Protocol, library Library) protocols.Protocol {
 	lab.ActiveSteps = shared.active.list
 	lab.SummaryFields = []string{"role=Role", "term=Term", "applied=Applied.Index"}
 	if lab.Variants == nil {
-		lab.Variants = []protocols.Variant{{ID: p.Name, Title: p.Name, Description: p.Summary}}
+		lab.Variants = []protocols.Variant{{ID: p.Name, Title: p.Name, Description: describeVariant(p.Summary)}}
 	}
 	if lab.CheckBounds == nil {
 		lab.CheckBounds = protocols.ParseSettings("start=leader links=stream operations=2 timers=0 crashes=1")
@@ -145,6 +146,16 @@ func Protocol(p protocols.Protocol, library Library) protocols.Protocol {
 		lab.Messages = append(lab.Messages, opaqueMessage{Type: name})
 	}
 	return p
+}
+
+// describeVariant returns the description of a library in a report, whose figures a reader would
+// otherwise attribute to the library alone.
+func describeVariant(summary string) string {
+	const caveat = "The figures include the adapter: it supplies the store and the retries of reads, and it syncs every record."
+	if summary == "" {
+		return caveat
+	}
+	return strings.TrimSuffix(summary, ".") + ". " + caveat
 }
 
 // newNode returns a node that has had no input. It returns an error if a parameter is invalid.
