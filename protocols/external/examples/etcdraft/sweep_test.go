@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// The known defects of version 3.7 need leases, a single voter or a membership change.
+// The known violations of safety in version 3.7 need leases, a single voter, a membership change or a
+// stalled disk.
 func TestSweepWithoutMembershipChanges(t *testing.T) {
 	overrides := []string{"cluster.nodes=4", "cluster.members=3", "swarm.faults=[partition, hold, crash, pause, links, handover]"}
 	labtest.Sweep(t, protocol, labtest.SweepOptions{Budget: time.Minute, Seeds: 100, Overrides: overrides})
