@@ -1,6 +1,7 @@
 package adapter
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
@@ -66,49 +67,128 @@ var sharedTypes = []reflect.Type{
 	reflect.TypeFor[*Env](), reflect.TypeFor[*protocols.ParameterReader](), reflect.TypeFor[*time.Location](),
 }
 
-// reference identifies the target of a pointer or a map. A struct and its first field have the same
-// address, so the type is needed too.
+// reference identifies the target of a pointer, a map or a slice. A struct and its first field have the
+// same address, so the type is needed too.
 type reference struct {
 	address uintptr
 	typ     reflect.Type
+	// length is the length of a slice, or 0.
+	length int
+}
+
+// referenceOf returns the target of a pointer, a map or a slice.
+func referenceOf(v reflect.Value) reference {
+	target := reference{address: v.Pointer(), typ: v.Type()}
+	if v.Kind() == reflect.Slice {
+		target.length = v.Len()
+	}
+	return target
 }
 
 // hashOf returns the hash of all that can be reached from a Server. It is the same in every process.
-func (h *memoryHasher) hashOf(server Server) uint64 { return h.hash(reflect.ValueOf(server), nil) }
+func (h *memoryHasher) hashOf(server Server) uint64 { return h.hashBelow(reflect.ValueOf(server), nil) }
 
-// hash returns the hash of v. ancestors holds the references that have led to v, to detect cycles.
-func (h *memoryHasher) hash(v reflect.Value, ancestors []reference) (sum uint64) {
-	if kind := v.Kind(); kind == reflect.Pointer || kind == reflect.Map {
-		if v.IsNil() || slices.Contains(sharedTypes, v.Type()) {
-			return 0
-		}
-		target := reference{v.Pointer(), v.Type()}
-		if at := slices.Index(ancestors, target); at >= 0 {
-			return uint64(1 + at)
-		}
-		ancestors = append(ancestors, target)
+// hashBelow returns the hash of v, without following the references that have led to v again.
+func (h *memoryHasher) hashBelow(v reflect.Value, ancestors []reference) uint64 {
+	t := traversal{hasher: h, hashes: map[reference]uint64{}}
+	for _, ancestor := range ancestors {
+		t.depth++
+		t.hashes[ancestor] = t.depth
 	}
+	return t.hash(v)
+}
+
+// traversal computes one hash. It visits each target once, however many paths lead there.
+type traversal struct {
+	hasher *memoryHasher
+	// hashes holds the hash of each visited target, or its depth while its parts are being hashed.
+	hashes map[reference]uint64
+	// depth is the number of references that have led to the current value.
+	depth uint64
+}
+
+// hash returns the hash of v.
+func (t *traversal) hash(v reflect.Value) uint64 {
+	switch kind := v.Kind(); {
+	case kind != reflect.Pointer && kind != reflect.Map && kind != reflect.Slice:
+		return t.hashParts(v)
+	case kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
+		return hashBytes(v.Bytes())
+	case v.IsNil() || slices.Contains(sharedTypes, v.Type()):
+		return 0
+	case kind == reflect.Pointer && v.Elem().Kind() <= reflect.Complex128:
+		return t.hashParts(v) // Protobuf values have many pointers to numbers, which are not worth remembering.
+	}
+	target := referenceOf(v)
+	if sum, isVisited := t.hashes[target]; isVisited {
+		return sum
+	}
+	t.depth++
+	t.hashes[target] = t.depth
+	sum := t.hashParts(v)
+	t.depth--
+	t.hashes[target] = sum
+	return sum
+}
+
+// hashParts combines the hashes of the parts of v.
+func (t *traversal) hashParts(v reflect.Value) (sum uint64) {
 	switch v.Kind() {
 	case reflect.Pointer:
-		return mix(1, h.hash(v.Elem(), ancestors))
+		return mix(1, t.hash(v.Elem()))
 	case reflect.Interface:
 		if !v.IsNil() {
-			return mix(hashBytes(v.Elem().Type().String()), h.hash(v.Elem(), ancestors))
+			return mix(hashBytes(v.Elem().Type().String()), t.hash(v.Elem()))
 		}
 	case reflect.Struct:
-		for _, i := range h.stateFields(v.Type()) {
-			sum = mix(sum, h.hash(v.Field(i), ancestors))
+		for _, i := range t.hasher.stateFields(v.Type()) {
+			sum = mix(sum, t.hash(v.Field(i)))
 		}
 	case reflect.Slice, reflect.Array:
-		if v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 {
-			return hashBytes(v.Bytes())
-		}
 		for i := range v.Len() {
-			sum = mix(sum, h.hash(v.Index(i), ancestors))
+			sum = mix(sum, t.hash(v.Index(i)))
 		}
 	case reflect.Map:
-		for entries := v.MapRange(); entries.Next(); { // A sum does not depend on the order.
-			sum += mix(h.hash(entries.Key(), ancestors), h.hash(entries.Value(), ancestors))
+		for _, entry := range t.hasher.sortedEntries(v) { // The sum does not depend on the order of equal keys.
+			sum += mix(t.hash(entry.key), t.hash(entry.value))
+		}
+	default:
+		return hashScalar(v)
+	}
+	return sum
+}
+
+// mapEntry is an entry of a map, with the number by which it is sorted.
+type mapEntry struct {
+	key, value reflect.Value
+	order      uint64
+}
+
+// sortedEntries returns the entries of a map in an order that is the same in every process. The order
+// matters because the hash of a cycle depends on where the traversal enters it.
+func (h *memoryHasher) sortedEntries(m reflect.Value) []mapEntry {
+	entries := make([]mapEntry, 0, m.Len())
+	for key, value := range m.Seq2() {
+		entries = append(entries, mapEntry{key, value, h.hashKey(key, true)})
+	}
+	slices.SortFunc(entries, func(a, b mapEntry) int { return cmp.Compare(a.order, b.order) })
+	return entries
+}
+
+// hashKey returns a hash of a map's key that follows at most one pointer.
+func (h *memoryHasher) hashKey(v reflect.Value, followsPointer bool) (sum uint64) {
+	switch kind := v.Kind(); {
+	case kind == reflect.Pointer && followsPointer && !v.IsNil() && !slices.Contains(sharedTypes, v.Type()):
+		return h.hashKey(v.Elem(), false)
+	case kind == reflect.Interface && !v.IsNil():
+		return h.hashKey(v.Elem(), followsPointer)
+	case kind == reflect.Struct:
+		for _, i := range h.stateFields(v.Type()) {
+			sum = mix(sum, h.hashKey(v.Field(i), followsPointer))
+		}
+	case kind == reflect.Array:
+		for i := range v.Len() {
+			sum = mix(sum, h.hashKey(v.Index(i), followsPointer))
 		}
 	default:
 		return hashScalar(v)
@@ -155,7 +235,7 @@ func mix(sum, value uint64) uint64 {
 // "Server.raft.timeout", or "" if they are equal.
 func (h *memoryHasher) firstDifference(first, second Server) string {
 	var ancestorsA, ancestorsB []reference
-	differs := func(a, b reflect.Value) bool { return h.hash(a, ancestorsA) != h.hash(b, ancestorsB) }
+	differs := func(a, b reflect.Value) bool { return h.hashBelow(a, ancestorsA) != h.hashBelow(b, ancestorsB) }
 	a, b, path := reflect.ValueOf(first), reflect.ValueOf(second), "Server"
 	if !differs(a, b) {
 		return ""
@@ -163,7 +243,7 @@ func (h *memoryHasher) firstDifference(first, second Server) string {
 	for a.IsValid() && b.IsValid() && a.Type() == b.Type() {
 		switch a.Kind() {
 		case reflect.Pointer:
-			targetA, targetB := reference{a.Pointer(), a.Type()}, reference{b.Pointer(), b.Type()}
+			targetA, targetB := referenceOf(a), referenceOf(b)
 			if slices.Contains(ancestorsA, targetA) || slices.Contains(ancestorsB, targetB) {
 				return path
 			}
