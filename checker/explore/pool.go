@@ -88,18 +88,27 @@ func (c *workerPool) startHelpers(helpers int) {
 	for i := range helpers {
 		h := &helper{waiter{wake: make(chan struct{}, 1)}}
 		c.helpers = append(c.helpers, h)
-		go func() {
-			for phase := uint64(1); ; phase++ {
-				h.await(func() bool { return c.phase.Load() >= phase })
-				if c.runJob == nil {
-					return
-				}
-				c.work(1 + i)
-				if c.busy.Add(-1) == 0 {
-					c.caller.notify()
-				}
-			}
-		}()
+		go c.help(h, 1+i)
+	}
+}
+
+// help is the goroutine of a helper, which is the worker with the given index.
+func (c *workerPool) help(h *helper, worker int) {
+	isStopped := false
+	defer func() {
+		if !isStopped { // After runtime.Goexit, the caller would wait for this worker forever.
+			panic("explore: the model has ended a worker's goroutine")
+		}
+	}()
+	for phase := uint64(1); ; phase++ {
+		h.await(func() bool { return c.phase.Load() >= phase })
+		if isStopped = c.runJob == nil; isStopped {
+			return
+		}
+		c.work(worker)
+		if c.busy.Add(-1) == 0 {
+			c.caller.notify()
+		}
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 func must(t rapid.TB, err error) {
 	t.Helper()
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v", err)
 	}
 }
 

@@ -80,3 +80,10 @@ func TestSweepShrinksSavesAndReplaysAFailure(t *testing.T) {
 		})
 	}
 }
+
+func TestSweepRefusesAScenarioOfAnotherProtocol(t *testing.T) {
+	message := fatalMessage(t, func(t rapid.TB) { Sweep(t, brokenSkeleton(), SweepOptions{Scenario: "zab-leader-crash", Seeds: 1}) })
+	if !strings.Contains(message, "protocol=skeleton") {
+		t.Errorf("it ended with %q", message)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
 
@@ -36,7 +38,8 @@ type SweepOptions struct {
 	// Overrides fix values in all runs, like --set. Each has the form path=value, as in
 	// "cluster.nodes=5".
 	Overrides []string
-	// Scenario is the name or the file of a scenario. If it is "", each seed generates a run.
+	// Scenario is the name or the file of a scenario. It must use the protocol. If it is "", each seed
+	// generates a run.
 	Scenario string
 }
 
@@ -85,6 +88,9 @@ func (o *SweepOptions) run(lab *scenarios.Lab, protocol string) (*scenarios.Swee
 		scenario, err := lab.Load(o.Scenario, o.Overrides...)
 		if err != nil {
 			return nil, err
+		}
+		if !slices.ContainsFunc(scenario.Runs, func(run spec.Run) bool { return run.Protocol == protocol }) {
+			return nil, fmt.Errorf("no run of the scenario %s uses the protocol %s: add %q to SweepOptions.Overrides", o.Scenario, protocol, "protocol="+protocol)
 		}
 		sweep.Scenarios = append(sweep.Scenarios, scenario)
 	}

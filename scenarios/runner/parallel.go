@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"errors"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 
@@ -20,10 +21,16 @@ func AsContractError(recovered any) error {
 	return nil
 }
 
+// GoexitError returns the error for a node that has called runtime.Goexit, which cannot be recovered like
+// a panic. A deferred function of that goroutine must call it, so that the stack shows the place.
+func GoexitError() error {
+	return protocols.ContractError("a node has called runtime.Goexit, as t.Fatal and t.Skip do; it should panic instead\n" + string(debug.Stack()))
+}
+
 // Parallel calls work for each i from 0 to n-1, on up to jobs goroutines (at least one). The first
 // error cancels the context of the running calls and skips the remaining ones. Parallel returns
 // that error, or the context's cause if ctx ended first. A panic with a protocols.ContractError,
-// which reports a misuse of the node API, counts as an error.
+// which reports a misuse of the node API, counts as an error, and so does runtime.Goexit.
 func Parallel(ctx context.Context, jobs int, n uint64, work func(ctx context.Context, i uint64) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -31,12 +38,15 @@ func Parallel(ctx context.Context, jobs int, n uint64, work func(ctx context.Con
 	var workers sync.WaitGroup
 	for range max(1, jobs) {
 		workers.Go(func() {
+			hasReturned := false
 			defer func() {
 				switch r := recover(); {
 				case AsContractError(r) != nil:
 					cancel(AsContractError(r))
 				case r != nil:
 					panic(r)
+				case !hasReturned:
+					cancel(GoexitError())
 				}
 			}()
 			for i := next.Add(1) - 1; i < n && ctx.Err() == nil; i = next.Add(1) - 1 {
@@ -44,6 +54,7 @@ func Parallel(ctx context.Context, jobs int, n uint64, work func(ctx context.Con
 					cancel(err)
 				}
 			}
+			hasReturned = true
 		})
 	}
 	workers.Wait()

@@ -107,6 +107,7 @@ const duplicateSignalWindow = 500 * time.Millisecond
 // implementation misused the node API, it explains the misuse and returns ExitUsage. For any other
 // panic, it prints the stack and the command line args, and returns ExitInternal.
 func runRecovering(s cli.Streams, args []string, runCommand func() int) (code int) {
+	hasReturned := false
 	defer func() {
 		if r := recover(); runner.AsContractError(r) != nil {
 			cli.PrintError(s, runner.AsContractError(r))
@@ -115,7 +116,11 @@ func runRecovering(s cli.Streams, args []string, runCommand func() int) (code in
 			fmt.Fprintf(s.Err, "internal error: %v\n\n%s\nplease report this, with the command\n%s\n",
 				r, debug.Stack(), cli.CommandLine(args...))
 			code = cli.ExitInternal
+		} else if !hasReturned { // Nothing can return any more, and the other goroutines would wait forever.
+			cli.PrintError(s, runner.GoexitError())
+			os.Exit(cli.ExitUsage)
 		}
 	}()
-	return runCommand()
+	code, hasReturned = runCommand(), true
+	return code
 }

@@ -251,7 +251,7 @@ func (m *Model) replayPath(w *sim.World, path *explore.Path, observe observerFun
 // checkDeterminism returns an error if a node has reported that it is not deterministic.
 func (m *Model) checkDeterminism() error {
 	if failure := m.nodeFailure.Load(); failure != nil && !failure.Deterministic {
-		return fmt.Errorf("node %s is not deterministic: %s", failure.Node, failure.What)
+		return fmt.Errorf("node %s is not deterministic: %w", failure.Node, protocols.NondeterminismError(failure.What))
 	}
 	return nil
 }

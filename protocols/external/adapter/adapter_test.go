@@ -1,8 +1,10 @@
 package adapter_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -124,6 +126,7 @@ func TestMisuseIsExplained(t *testing.T) {
 		"never proposed":      func(e *adapter.Env) { e.Apply(1, 1, []byte("noop")) },
 		"has never returned":  func(e *adapter.Env) { e.Restore(nil) },
 		`"size" is not found`: func(e *adapter.Env) { adapter.Field[int](newReplicatedLog(e), "size") },
+		"Library.NewServer":   func(e *adapter.Env) { e.Config.Number("size", 1) },
 		"not int":             func(e *adapter.Env) { adapter.Field[int](newReplicatedLog(e), "entries") },
 	} {
 		t.Run(want, func(t *testing.T) {
@@ -234,6 +237,8 @@ func TestCheckExplainsFailuresBeforeTheSearch(t *testing.T) {
 		models := must(lab.ProtocolModels(""))
 		if _, err := lab.CheckModel(t.Context(), &models[len(models)-1], scenarios.CheckOptions{}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("the error lacks %q: %v", want, err)
+		} else if _, ok := errors.AsType[protocols.NondeterminismError](err); ok != strings.Contains(want, "differs") {
+			t.Errorf("the error has the wrong type: %v", err)
 		}
 	}
 }
@@ -307,5 +312,55 @@ func TestReportSaysThatFiguresIncludeTheAdapter(t *testing.T) {
 		if got := p.Lab.Variants[0].Description; !strings.HasPrefix(got, want) {
 			t.Errorf("the description is %q, want %q at its start", got, want)
 		}
+	}
+}
+
+func TestTwoLeadersOfATermViolateElectionSafety(t *testing.T) {
+	for term, want := range map[uint64][]string{0: nil, 7: {"election-safety"}} {
+		p := adapt(onTick(func(l *replicatedLog) {
+			l.env.SetRole(adapter.Leader, term)
+			l.Tick()
+		}))
+		if failed := failedProperties(t, p, "until: 2s"); !slices.Equal(failed, want) {
+			t.Errorf("in term %d, %v have failed, want %v", term, failed, want)
+		}
+	}
+}
+
+func TestPanicInAReplayIsNondeterminism(t *testing.T) {
+	ticks := 0
+	node := startLeader(adapt(onTick(func(*replicatedLog) {
+		if ticks++; ticks > 1 {
+			panic("registered twice")
+		}
+	})))
+	step(node, tick)
+	node.(protocols.OpaqueNode).UpdateFingerprint() // The next step replays the tick.
+	defer func() {
+		if got, _ := recover().(protocols.NondeterminismError); !strings.Contains(string(got), "in a replay it panicked with `registered twice`") {
+			t.Errorf("the error is %q", got)
+		}
+	}()
+	step(node, tick)
+}
+
+func TestGoexitEndsASweepWithAnError(t *testing.T) {
+	lab := must(scenarios.NewLab(adapt(onTick(func(*replicatedLog) { runtime.Goexit() }))))
+	_, err := lab.Sweep(t.Context(), scenarios.SweepOptions{Protocols: []string{"mine"}, From: 1, To: 2})
+	if !strings.Contains(fmt.Sprint(err), "runtime.Goexit") || !strings.Contains(fmt.Sprint(err), "adapter_test.go") {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+// neverReads is a Server that confirms no read.
+type neverReads struct{ *replicatedLog }
+
+func (neverReads) ReadIndex([]byte) {}
+
+func TestSweepWithoutASuccessfulReadIsInconclusive(t *testing.T) {
+	lab := must(scenarios.NewLab(adapt(func(l *replicatedLog) adapter.Server { return neverReads{l} })))
+	report := must(lab.Sweep(t.Context(), scenarios.SweepOptions{Protocols: []string{"mine"}, From: 1, To: 3}))
+	if why := report.Inconclusive(); !why.Has("run.sweep.no-read") {
+		t.Errorf("the sweep is inconclusive for the reason %v", why)
 	}
 }

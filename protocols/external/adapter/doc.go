@@ -19,10 +19,8 @@
 // # Determinism
 //
 // A replay compares the output of each input with the recorded one, and the simulator replays a sample
-// of the nodes for that purpose alone.
-//
-// A difference ends the run with an error that names the input, both
-// outputs and, if it can be found, the first field of the Server that differs between two replays.
+// of the nodes for that purpose alone. A difference ends the run with an error that names the input,
+// both outputs and, if it can be found, the first field of the Server that differs between two replays.
 //
 // # Equal states
 //

@@ -119,8 +119,9 @@ func (e *Env) SetTimer(name string, delayMin, delayMax time.Duration) {
 // Now returns the reading of the node's clock, which faults may make drift or jump.
 func (e *Env) Now() time.Duration { return e.now }
 
-// IntN returns a pseudo-random number from 0 to n-1, which the run's seed determines. It depends on
-// the node and its clock, so in the model checker, whose clocks stand still, it varies only by node.
+// IntN returns a pseudo-random number from 0 to n-1. It depends on the node and its clock, so it varies
+// with the run's seed once time has passed. During a node's first Start, and in the model checker, it
+// varies only by node. A library should therefore draw each number here, and not just a seed.
 func (e *Env) IntN(n int) int {
 	if n <= 0 {
 		misuse("IntN(%d) is called, but n must be positive", n)
@@ -159,6 +160,9 @@ func (e *Env) step(n *node, now time.Duration, event protocols.Event, out *proto
 	}
 	e.receiveLoopback()
 	e.answerClients()
+	if e.Config.Err != nil {
+		misuse("%v; read the parameters in Library.NewServer, so that a wrong one is refused before the run", e.Config.Err)
+	}
 	e.node, e.out = nil, nil
 }
 

@@ -11,8 +11,8 @@ import (
 	"quorumlab/scenarios"
 )
 
-// replicatedLog stands for a library and its Server. Node 1 always leads, and an entry is committed once
-// every node has it.
+// replicatedLog stands for a library and its Server. Node 1 always leads, so there are no terms, and an
+// entry is committed once every node has it.
 type replicatedLog struct {
 	env     *adapter.Env
 	entries [][]byte
@@ -34,7 +34,7 @@ func (l *replicatedLog) Start(records [][]byte) {
 	l.entries = records
 	l.env.Logger().Infof("recovered %d entries", len(records))
 	if l.env.Config.Self == 1 {
-		l.env.SetRole(adapter.Leader, 1)
+		l.env.SetRole(adapter.Leader, 0)
 	}
 }
 
@@ -72,7 +72,7 @@ func (l *replicatedLog) Receive(from protocols.NodeID, message []byte) {
 		l.send(1, "Ack", packet{Length: len(l.entries)})
 	}
 	for index := l.env.AppliedIndex(); index < uint64(p.Commit); index++ {
-		l.env.Apply(index+1, 1, l.entries[index])
+		l.env.Apply(index+1, 0, l.entries[index])
 	}
 }
 
@@ -91,8 +91,12 @@ func Example() {
 		NewServer:    func(env *adapter.Env) adapter.Server { return newReplicatedLog(env) },
 		MessageTypes: []string{"Append", "Ack"},
 	})
+	// Unlike a consensus protocol, this one stops while any node is down.
+	protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees {
+		return protocols.Guarantees{Waived: []string{"termination", "convergence"}}
+	}
 	lab, _ := scenarios.NewLab(protocol) // A program would call command.Main(protocol).
-	report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{Protocols: []string{"mine"}, From: 1, To: 5})
+	report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{Protocols: []string{"mine"}, From: 1, To: 100})
 	fmt.Println(report.Runs, "runs,", len(report.Failed), "failures,", err)
-	// Output: 5 runs, 0 failures, <nil>
+	// Output: 100 runs, 0 failures, <nil>
 }

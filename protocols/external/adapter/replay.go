@@ -78,11 +78,22 @@ func (o *origin) newReplay() *replay {
 	return &replay{env: o.newEnv(), node: storeCodec.Clone(o.initial).(*node)}
 }
 
-// step gives the Server its next input.
+// step gives the Server its next input. That input has been handled once before, so a panic proves that
+// the Server is not deterministic.
 func (r *replay) step(next *input) {
+	defer func() {
+		if value := recover(); value != nil {
+			path := next.path()
+			panic(protocols.NondeterminismError(fmt.Sprintf("two results of %s: first it returned, and in a replay it panicked with `%.200v`. %s",
+				describeInput(path, len(path)-1), value, usualCauses)))
+		}
+	}()
 	r.output = r.output[:0]
 	r.env.step(r.node, next.now, next.event, &r.output)
 }
+
+// usualCauses is the advice for a Server that is not deterministic.
+const usualCauses = "Look for the order of a map, a random number, the real time or a package variable"
 
 // explainNondeterminism returns the error for a replay of path whose last input had the given output.
 func explainNondeterminism(path []*input, output protocols.Effects) protocols.NondeterminismError {
@@ -90,7 +101,7 @@ func explainNondeterminism(path []*input, output protocols.Effects) protocols.No
 	for at < min(len(recorded), len(output)) && isSameEffect(recorded[at], output[at]) {
 		at++
 	}
-	advice := "Look for the order of a map, a random number, the real time or a package variable"
+	advice := usualCauses
 	if isReordering(payloadOf(recorded[at:]), payloadOf(output[at:])) {
 		advice = "Both have the same bytes in another order, so look for a map that is encoded without sorting. " +
 			"For protobuf, use proto.MarshalOptions{Deterministic: true}.Marshal"

@@ -104,8 +104,11 @@ func (e *Env) reportVoters() {
 }
 
 // SetRole reports the node's role, such as Leader or "follower", and its term. It may be called again
-// with the same values. Faults can be aimed at a leader, and its log is checked for all acknowledged
-// writes, once it has applied an entry of its own term.
+// with the same values. No two nodes may lead the same term.
+//
+// Once a leader has applied an entry of its own term, faults can be aimed at it, and it must have applied
+// all acknowledged writes. A library in which a restarted node leads the same term again must therefore
+// pass 0, which turns these checks off.
 func (e *Env) SetRole(role string, term uint64) {
 	e.mustBeInStep()
 	if n := e.node; role != n.Role || term != n.Term {

@@ -65,6 +65,10 @@ func (d *draft) newRecipeRun() *recipeRun {
 	if _, hasSessions := protocols.As[protocols.ResultCache](node); err != nil || !hasSessions && !r.isCoordination {
 		return nil
 	}
+	// The recipes expect every server to take their requests, but a library's followers may refuse them.
+	if _, isLibrary := protocols.As[protocols.OpaqueNode](node); isLibrary {
+		return nil
+	}
 	if d.protocol.Lab.Guarantees != nil {
 		d.guarantees = d.protocol.Lab.Guarantees(config)
 	}

@@ -23,6 +23,10 @@ const generatedSearchSteps = 20_000
 // successKey names the event that a client operation succeeded, in Report.Reached.
 const successKey = "a successful operation"
 
+// readSuccessKey names the event that a read succeeded, in Report.Reached. It is counted only in runs
+// that have reads.
+const readSuccessKey = "a successful read"
+
 // terminationKey names the event that a run decided termination, in Report.Reached. It is counted only
 // if the user has asked for that property.
 const terminationKey = "a verdict on termination"
@@ -76,8 +80,8 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	return nil
 }
 
-// addCoverage counts what occurred in a generated run: a successful operation, each of the given
-// kinds of fault, and each of the protocol's types of message.
+// addCoverage counts what occurred in a generated run: a successful operation, a successful read, each
+// of the given kinds of fault, and each of the protocol's types of message.
 func (r *Report) addCoverage(result *runner.Result, kinds []spec.FaultKind, sent sentMessages) {
 	prefix := result.Run.Protocol + ": "
 	succeeded := slices.ContainsFunc(result.History, func(op history.Operation) bool { return op.Outcome == history.OK })
@@ -85,6 +89,10 @@ func (r *Report) addCoverage(result *runner.Result, kinds []spec.FaultKind, sent
 		succeeded = slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Named && v.Status == verdict.Holds })
 	}
 	countIf(r.Reached, prefix+successKey, succeeded)
+	if slices.ContainsFunc(result.History, func(op history.Operation) bool { return op.Kind == history.Read }) {
+		isGoodRead := func(op history.Operation) bool { return op.Kind == history.Read && op.Outcome == history.OK }
+		countIf(r.Reached, prefix+readSuccessKey, slices.ContainsFunc(result.History, isGoodRead))
+	}
 	for _, kind := range kinds {
 		countIf(r.Reached, prefix+"fault "+string(kind), slices.ContainsFunc(result.Faults, func(f record.FaultSpan) bool { return string(f.Kind) == string(kind) }))
 	}

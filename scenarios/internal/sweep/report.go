@@ -41,7 +41,8 @@ type Failure struct {
 	Trace string `json:"trace"`
 	// ScenarioFile is the file that holds the scenario of the saved trace, or "" if there is none.
 	ScenarioFile string `json:"scenario_file,omitempty"`
-	// Stack holds the calls that led to a node's panic, innermost first. It is nil if no node panicked.
+	// Stack holds the calls that led to a node's panic, innermost first. It is nil unless the verdict
+	// reports a panic.
 	Stack []sim.StackFrame `json:"stack,omitempty"`
 	// IsNondeterministic is true if a node has ended the run because the same input gave it two results.
 	IsNondeterministic bool `json:"nondeterministic,omitempty"`
@@ -55,12 +56,20 @@ type Failure struct {
 func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdict, mode Mode, options runner.Options) Failure {
 	failure := Failure{
 		Scenario: scenario.Name, Verdict: v, Seed: options.Seed, Mode: mode, Mutant: options.Mutant, Document: runner.SingleRun(scenario, result.Run),
-		Cause: causeOf(result, v),
+		Cause: causeOf(result, v), Stack: stackOf(result, v),
 	}
 	if result.Failure != nil {
-		failure.Stack, failure.IsNondeterministic = result.Failure.Stack, !result.Failure.Deterministic
+		failure.IsNondeterministic = !result.Failure.Deterministic
 	}
 	return failure
+}
+
+// stackOf returns the stack of the panic that the verdict v reports, or nil if it reports something else.
+func stackOf(result *runner.Result, v verdict.Verdict) []sim.StackFrame {
+	if result.Failure == nil || v.Property != property.NoFailure {
+		return nil
+	}
+	return result.Failure.Stack
 }
 
 // NeedsRefine reports whether f is a step that deviates from the protocol's formal specification.
@@ -353,6 +362,8 @@ func (r *Report) Inconclusive() i18n.Message {
 		return i18n.New("run.sweep.no-steps")
 	case slices.ContainsFunc(r.Protocols, func(name string) bool { return r.Reached[name+": "+successKey] == 0 }):
 		return i18n.New("run.sweep.no-success")
+	case slices.ContainsFunc(r.Protocols, func(name string) bool { return slices.Contains(r.NeverReached, name+": "+readSuccessKey) }):
+		return i18n.New("run.sweep.no-read")
 	case slices.ContainsFunc(r.Protocols, func(name string) bool { return slices.Contains(r.NeverReached, name+": "+terminationKey) }):
 		return i18n.New("run.sweep.termination-undecided")
 	case r.Unknown > 0:

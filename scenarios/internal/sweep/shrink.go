@@ -90,10 +90,8 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 	s.expectInvariant()
 	s.dropUndecidedExpectations()
 	f := &result.Failure
-	f.Document, f.Seed, f.Verdict, f.Stack = runner.SingleRun(failure.Document, s.run), s.seed, *s.violationIn(s.result), nil
-	if s.result.Failure != nil {
-		f.Stack = s.result.Failure.Stack
-	}
+	f.Document, f.Seed, f.Verdict = runner.SingleRun(failure.Document, s.run), s.seed, *s.violationIn(s.result)
+	f.Stack = stackOf(s.result, f.Verdict)
 	return result, ctx.Err()
 }
 

@@ -27,6 +27,7 @@ run.sweep.failure: "{{.Scenario}}/{{.Run}}, seed {{.Seed}}, {{.Mode}}: {{.Verdic
 run.sweep.no-swarm: "Nothing ran, because the scenario has no `swarm` section."
 run.sweep.no-seeds: "No seed was run."
 run.sweep.termination-undecided: "No run could decide termination within the limit that liveness.within sets."
+run.sweep.no-read: "No read succeeded in any generated run, so no stale read could have been noticed."
 run.sweep.no-success: "No client operation succeeded in any generated run."
 run.sweep.no-steps: "Nothing ran."
 run.sweep.unknown-verdicts:

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -115,6 +116,9 @@ func ExitCode(err error) int {
 		if failure.Deterministic {
 			return ExitViolated
 		}
+		return ExitInternal
+	}
+	if _, ok := errors.AsType[protocols.NondeterminismError](err); ok {
 		return ExitInternal
 	}
 	switch problem, inTrace := errors.AsType[*trace.Problem](err); {

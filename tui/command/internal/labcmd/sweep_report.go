@@ -118,9 +118,7 @@ func (l *lab) printCause(report *scenarios.SweepReport, group []int, shrunk map[
 // printFailure prints the unexpected verdict of a run, the stack of its panic if any, and its seed.
 func (l *lab) printFailure(f *scenarios.Failure) {
 	l.printVerdict(f.Verdict)
-	if f.Status != verdict.Unknown { // The panic that has left a property undecided is listed as a failure.
-		cli.PrintStack(l.Out, f.Stack)
-	}
+	cli.PrintStack(l.Out, f.Stack)
 	l.printFailedRun(f)
 }
 
