@@ -69,7 +69,8 @@ func (l *Lab) Generate(protocol string, seed uint64, overrides ...string) (*Scen
 // Sweep executes scenarios, and runs that it generates for protocols, with a range of seeds or for
 // a given time. It returns an error if the options are invalid. If ctx ends, it returns the results
 // so far, with SweepReport.Complete false and no error. If a seed cannot be run after others have
-// been, it returns their results together with the error.
+// been, it returns their results together with the error. Runs that do not stop after the end of ctx
+// or of the budget are listed in SweepReport.Stuck, and their goroutines are left behind.
 func (l *Lab) Sweep(ctx context.Context, options SweepOptions) (*SweepReport, error) {
 	return sweep.Run(ctx, l.Runner, options)
 }

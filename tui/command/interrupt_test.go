@@ -3,6 +3,7 @@ package command
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"io"
 	"os"
@@ -14,6 +15,8 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/protocols"
+	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios"
 	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui/command/internal/cli"
@@ -88,6 +91,26 @@ func TestInterrupt(t *testing.T) {
 	}
 	if report.Complete || report.Range.To != 1000000000 {
 		t.Errorf("the report says complete: %v, seeds %+v", report.Complete, report.Range)
+	}
+}
+
+// A node that never returns must not keep an interrupted sweep from printing its other seeds.
+func TestInterruptWithABlockedNode(t *testing.T) {
+	t.Parallel()
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	own, calls := skeleton.Protocol(), 0
+	own.New = func(config protocols.Config) (protocols.Node, error) {
+		if calls++; calls == 100 {
+			interrupt()
+			<-t.Context().Done()
+		}
+		return skeleton.Protocol().New(config)
+	}
+	var out bytes.Buffer
+	code := execute(ctx, []string{"sweep", "skeleton", "--jobs", "1"}, cli.Streams{Out: &out, Err: io.Discard}, own)
+	if said := out.String(); code != cli.ExitInterrupted || !rendertest.Says(said, "<command.sweep.stuck>") || !rendertest.Says(said, "<run.sweep.incomplete>") {
+		t.Errorf("exit code %d\n%s", code, said)
 	}
 }
 

@@ -92,7 +92,9 @@ func TestDrawsFitTheOverrides(t *testing.T) {
 // newFakeSweeper returns a sweeper with a budget, whose only target calls runSeed.
 func newFakeSweeper(jobs int, runSeed func(ctx context.Context, seed uint64, report *Report) error) *sweeper {
 	options := &Options{From: 1, To: 100, Shard: Shard{1, 1}, Budget: time.Hour, Jobs: jobs}
-	return &sweeper{options: options, report: newReport(), targets: []*target{{name: "fake", runSeed: runSeed}}}
+	s := newSweeper(nil, options)
+	s.targets = []*target{{name: "fake", runSeed: runSeed}}
+	return s
 }
 
 func TestFirstFailureIsTheLowestSeed(t *testing.T) {

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -96,8 +97,8 @@ type FirstFailure struct {
 	Seconds float64 `json:"seconds"`
 }
 
-// AbandonedSeed is a seed that had been running for unusually long when the budget of a sweep was
-// spent. Its runs were not checked.
+// AbandonedSeed is a seed that had been running for unusually long when a sweep ended. Its runs
+// were not checked.
 type AbandonedSeed struct {
 	// Name is the name of the scenario, or "generated:" and the name of the protocol.
 	Name string `json:"name"`
@@ -136,6 +137,9 @@ type Report struct {
 	SafetyOnlyOverride string `json:"safety_only_override,omitempty"`
 	// Abandoned lists the unusually slow seeds that the end of the budget has cut off.
 	Abandoned []AbandonedSeed `json:"abandoned,omitempty"`
+	// Stuck lists the seeds that did not stop when the sweep was interrupted or its budget was spent,
+	// probably because a node is blocked.
+	Stuck []AbandonedSeed `json:"stuck,omitempty"`
 	// BudgetSeconds is the limit on the sweep's wall-clock time, or 0 if there was none.
 	BudgetSeconds float64 `json:"budget_seconds,omitempty"`
 	// KeepGoing is true if a sweep with a budget was to continue after a failure.
@@ -159,8 +163,8 @@ type Report struct {
 	Done uint64 `json:"seeds"`
 	// Runs is the number of finished runs.
 	Runs uint64 `json:"runs"`
-	// Complete is true if all seeds of the shard were finished, or if the sweep had a budget and was
-	// not interrupted.
+	// Complete is true if all seeds of the shard were finished, or if the sweep had a budget, was not
+	// interrupted, and has no stuck or lost seed.
 	Complete bool `json:"complete"`
 	// Failed holds the first unexpected verdict of failing runs, sorted by seed, scenario, run and mode.
 	// It has only the first ten runs of each cause.
@@ -332,6 +336,19 @@ func (r *Report) finish(elapsed time.Duration) {
 	r.NeverReached, r.NeverTested = keysWithZeroCount(r.Reached), keysWithZeroCount(r.Tested)
 }
 
+// checkAllSeedsDone returns an error if a seed is stuck or, in a sweep without a budget, if r.Done is
+// not the number of seeds in the shard. r.Shard must be valid.
+func (r *Report) checkAllSeedsDone() error {
+	_, count := (&Options{From: r.Range.From, To: r.Range.To, Shard: r.Shard}).seeds()
+	switch {
+	case len(r.Stuck) > 0:
+		return fmt.Errorf("seed %d of %s is stuck", r.Stuck[0].Seed, r.Stuck[0].Name)
+	case r.BudgetSeconds == 0 && r.Done != count:
+		return fmt.Errorf("it has run %d of its %d seeds", r.Done, count)
+	}
+	return nil
+}
+
 // keysWithZeroCount returns the sorted keys whose count is 0. The result is never nil.
 func keysWithZeroCount(counts map[string]uint64) []string {
 	keys := []string{}
@@ -347,6 +364,8 @@ func keysWithZeroCount(counts map[string]uint64) []string {
 // "no seed was run". It returns the empty message if there is no such reason.
 func (r *Report) Inconclusive() i18n.Message {
 	switch {
+	case !r.Complete:
+		return i18n.New("run.sweep.incomplete")
 	case r.Done == 0:
 		return i18n.New("run.sweep.no-seeds")
 	case r.Steps == 0:

@@ -100,29 +100,32 @@ type Progress struct {
 // Run simulates each of options.Scenarios and options.Protocols with each seed that options selects,
 // in parallel, and reports the failures. It returns an error if the options are invalid. If ctx
 // ends, it returns the results so far, with Report.Complete false and no error. If a seed cannot be
-// run after others have been, it returns their results together with the error.
+// run after others have been, it returns their results together with the error. Runs that do not stop
+// after the end of ctx or of the budget are listed in Report.Stuck, and their goroutines are left behind.
 func Run(ctx context.Context, r *runner.Runner, options Options) (*Report, error) {
 	if err := options.normalize(); err != nil {
 		return nil, err
 	}
-	s := &sweeper{runner: r, options: &options, report: newReport(), started: time.Now()}
-	report := s.report
-	report.Range, report.Shard, report.BudgetSeconds = SeedRange{options.From, options.To}, options.Shard, options.Budget.Seconds()
-	report.Mode, report.Mutant, report.Refine, report.Protocols = options.Mode, options.Mutant, options.Refine, options.Protocols
-	report.KeepGoing, report.Checksums = options.KeepGoing, checksums(options.Scenarios)
+	s := newSweeper(r, &options)
 	if err := s.addTargets(); err != nil {
 		return nil, err
 	}
-	run := s.runAllSeeds
-	if options.Budget > 0 {
-		run = s.runWithinBudget
+	return s.run(ctx)
+}
+
+// run runs the seeds of s.targets, and returns the results of Run.
+func (s *sweeper) run(ctx context.Context) (*Report, error) {
+	runSeeds := s.runAllSeeds
+	if s.options.Budget > 0 {
+		runSeeds = s.runWithinBudget
 	}
-	err := run(ctx)
+	err := s.runUntilStuck(ctx, runSeeds)
+	report, hasLostSeed := s.takeReport()
 	if err != nil && ctx.Err() == nil && report.Done == 0 {
 		return nil, err
 	}
-	_, count := options.seeds()
-	report.Complete = err == nil || options.Budget == 0 && report.Done == count
+	// Without a budget, an interrupt that comes after the last seed takes nothing away.
+	report.Complete = (err == nil || s.options.Budget == 0) && !hasLostSeed && report.checkAllSeedsDone() == nil
 	report.finish(time.Since(s.started))
 	if ctx.Err() != nil {
 		return report, nil
@@ -135,11 +138,24 @@ type sweeper struct {
 	runner  *runner.Runner
 	options *Options
 	started time.Time
-	// mu guards report and the counters of the targets. The order in which results are added does
-	// not matter, because the report sorts them.
+	// mu guards the fields below, the counters of the targets, and options.Progress. The order in which
+	// results are added does not matter, because the report sorts them.
 	mu      sync.Mutex
 	report  *Report
 	targets []*target
+	// inFlight holds the time at which each running seed began.
+	inFlight map[targetSeed]time.Time
+	// hasLostSeed is true if a seed has ended without returning, as with runtime.Goexit.
+	hasLostSeed bool
+}
+
+// newSweeper returns a sweeper without targets. The options must have been normalized.
+func newSweeper(r *runner.Runner, options *Options) *sweeper {
+	report := newReport()
+	report.Range, report.Shard, report.BudgetSeconds = SeedRange{options.From, options.To}, options.Shard, options.Budget.Seconds()
+	report.Mode, report.Mutant, report.Refine, report.Protocols = options.Mode, options.Mutant, options.Refine, options.Protocols
+	report.KeepGoing, report.Checksums = options.KeepGoing, checksums(options.Scenarios)
+	return &sweeper{runner: r, options: options, report: report, started: time.Now(), inFlight: map[targetSeed]time.Time{}}
 }
 
 // target is a scenario or a protocol that is being swept.
@@ -191,7 +207,7 @@ func (s *sweeper) runSeed(ctx context.Context, i uint64, targets ...*target) err
 	_, count := s.options.seeds()
 	seed, seedReport := s.options.seedAt(i), newReport()
 	for _, t := range targets {
-		if err := t.runSeed(ctx, seed, seedReport); err != nil {
+		if err := s.runTracked(ctx, t, seed, seedReport); err != nil {
 			return s.nameSeed(err, t, seed)
 		}
 	}

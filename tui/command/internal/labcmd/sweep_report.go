@@ -73,6 +73,9 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	for _, a := range report.Abandoned {
 		l.printParagraph(i18n.New("command.sweep.abandoned", "Seed", a.Seed, "Name", a.Name, "Duration", fromSeconds(a.Seconds).Round(time.Second)))
 	}
+	for _, s := range report.Stuck {
+		l.printParagraph(i18n.New("command.sweep.stuck", "Seed", s.Seed, "Name", s.Name, "Duration", fromSeconds(s.Seconds).Round(time.Second)))
+	}
 	if first := report.FirstFailure; first != nil {
 		l.printLine(i18n.New("command.sweep.first-failure", "Seed", first.Seed, "Duration", fromSeconds(first.Seconds).Round(10*time.Millisecond)))
 	}
@@ -189,14 +192,11 @@ func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 		if len(report.Causes) > 1 {
 			text = i18n.Sentences(text, i18n.New("command.sweep.causes", "Number", len(report.Causes)))
 		}
+		if !report.Complete {
+			text = i18n.Sentences(text, i18n.New("command.sweep.incomplete"))
+		}
 	} else if reason := report.Inconclusive(); !reason.IsZero() {
 		status, text = verdict.Unknown, reason
-	}
-	if !report.Complete {
-		text = i18n.Sentences(text, i18n.New("command.sweep.incomplete"))
-		if status == verdict.Holds {
-			status = verdict.Unknown
-		}
 	}
 	if m, err := l.Catalog.Mutant(report.Mutant); err == nil && len(report.Failed) == 0 {
 		cli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.sweep.mutant-missed", "Scenario", m.Scenario)))
