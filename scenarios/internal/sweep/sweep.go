@@ -52,7 +52,8 @@ type Shard struct {
 
 // Options configures a sweep, which executes scenarios with a range of random seeds.
 type Options struct {
-	// Scenarios lists the scenarios, all of whose runs are executed with each seed.
+	// Scenarios lists the scenarios, all of whose runs are executed with each seed. Their names must
+	// differ.
 	Scenarios []*spec.Scenario
 	// Protocols names the protocols for which each seed generates one run, without a scenario.
 	Protocols []string
@@ -271,6 +272,14 @@ func (o *Options) normalize() error {
 		return fmt.Errorf("no mode %q; %s", o.Mode, hint.For(string(o.Mode), Modes()))
 	case o.Shard.Of < 1 || o.Shard.Index < 1 || o.Shard.Index > o.Shard.Of:
 		return fmt.Errorf("shard %d/%d: expected i/n with 1 ≤ i ≤ n", o.Shard.Index, o.Shard.Of)
+	}
+	// A report keeps its counts, failures and checksums under the name of the scenario.
+	positions := map[string]int{}
+	for i, scenario := range o.Scenarios {
+		if earlier, isTaken := positions[scenario.Name]; isTaken {
+			return fmt.Errorf("scenarios %d and %d are both named %q\n  hint: give each its own name, or sweep them separately", earlier+1, i+1, scenario.Name)
+		}
+		positions[scenario.Name] = i
 	}
 	return nil
 }

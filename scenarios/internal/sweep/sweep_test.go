@@ -157,6 +157,7 @@ func TestSweepErrors(t *testing.T) {
 	tests := map[string]Options{
 		"no scenario":                       {From: 1, To: 2},
 		"the last seed is before the first": {Scenarios: all, From: 2, To: 1},
+		"1 and 2 are both named":            {Scenarios: slices.Concat(all, all)},
 		"too many":                          {Scenarios: all, From: 0, To: math.MaxUint64},
 		"there are: scripted, swarm, both":  {Scenarios: all, Mode: "wild"},
 		"expected i/n":                      {Scenarios: all, Shard: Shard{Index: 3, Of: 2}},

@@ -184,6 +184,10 @@ func (l *lab) addSweepTargets(sweep *scenarios.SweepOptions, names []string, fla
 		if err != nil {
 			return nil, err
 		}
+		if earlier, isTaken := arguments[scenario.Name]; isTaken {
+			return nil, cli.UsageError("give each scenario once, and each file its own `name:`",
+				"%s and %s are both named %q, so the report could not tell them apart", earlier, argument, scenario.Name)
+		}
 		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return sweep.Mode == scenarios.Swarm && !r.HasSwarm() })
 		if err := refuseUnplayedExpectations(scenario.Runs, played); err != nil {
 			return nil, err
