@@ -1,24 +1,30 @@
 package sweep
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"quorumlab/scenarios/spec"
 )
 
+// maxListedShards is the number of unusable shards that the error of Merge lists one by one.
+const maxListedShards = 10
+
 // Merge combines the reports of machines that each ran a part (a shard) of one range of seeds. It
 // returns an error if they come from different sweeps, or if a shard is duplicated, missing or
-// incomplete.
+// incomplete. The error has a line for each such problem.
 func Merge(shards []*Report) (*Report, error) {
 	if len(shards) == 0 {
 		return nil, errors.New("no reports to merge")
+	}
+	if err := checkShards(shards); err != nil {
+		return nil, err
 	}
 	first, merged := shards[0], newReport()
 	merged.Schema, merged.Scenarios, merged.Range, merged.Shard = first.Schema, first.Scenarios, first.Range, Shard{Index: 1, Of: 1}
@@ -26,48 +32,135 @@ func Merge(shards []*Report) (*Report, error) {
 	merged.Protocols, merged.BudgetSeconds = first.Protocols, first.BudgetSeconds
 	merged.Invocation, merged.SafetyOnlyOverride = first.Invocation, first.SafetyOnlyOverride
 	merged.KeepGoing, merged.Checksums = first.KeepGoing, first.Checksums
-	present := make([]bool, first.Shard.Of)
 	seconds := 0.0
 	for _, shard := range shards {
-		if err := first.checkSameSweep(shard); err != nil {
-			return nil, fmt.Errorf("shard %d/%d: %w", shard.Shard.Index, shard.Shard.Of, err)
-		}
-		if present[shard.Shard.Index-1] {
-			return nil, fmt.Errorf("shard %d/%d is there twice", shard.Shard.Index, shard.Shard.Of)
-		}
-		present[shard.Shard.Index-1] = true
 		merged.merge(shard)
 		seconds = max(seconds, shard.Seconds)
-	}
-	if err := checkAllPresent(present); err != nil {
-		return nil, err
 	}
 	merged.finish(time.Duration(seconds * float64(time.Second)))
 	return merged, nil
 }
 
-// checkSameSweep returns an error unless other can be merged with r. For that, other must be
-// complete, and have the same scenarios, range of seeds, options and build.
-func (r *Report) checkSameSweep(other *Report) error {
-	switch {
-	case other.Schema != r.Schema:
-		return fmt.Errorf("schema %d, expected %d", other.Schema, r.Schema)
-	case !slices.Equal(other.Protocols, r.Protocols), other.BudgetSeconds != r.BudgetSeconds, other.KeepGoing != r.KeepGoing:
-		return errors.New("it belongs to another sweep: the protocols, --for or --keep-going differ")
-	case !slices.Equal(other.Scenarios, r.Scenarios), other.Range != r.Range, other.Mode != r.Mode, other.Mutant != r.Mutant, other.Refine != r.Refine:
-		return errors.New("it belongs to another sweep: scenarios, seeds, mode, mutant or --refine differ")
-	case !slices.Equal(other.Flags, r.Flags):
-		return fmt.Errorf("it belongs to another sweep: its flags are %q, expected %q", strings.Join(other.Flags, " "), strings.Join(r.Flags, " "))
-	case other.Build != r.Build:
-		return fmt.Errorf("it comes from another build of the program: %q, expected %q", other.Build, r.Build)
-	case !maps.Equal(other.Checksums, r.Checksums):
-		return errors.New("it belongs to another sweep: the contents of a scenario or of the nodes' program differ")
-	case other.Shard.Of != r.Shard.Of || other.Shard.Index < 1 || other.Shard.Index > other.Shard.Of:
-		return fmt.Errorf("expected one of %d shards", r.Shard.Of)
-	case !other.Complete:
-		return fmt.Errorf("it is not complete: %d seeds done", other.Done)
+// checkShards returns an error unless shards holds each shard of one sweep once, and all are complete.
+// It reports all problems together, so that the user needs to run shards again only once.
+func checkShards(shards []*Report) error {
+	majority := largestSweep(shards)
+	present := make([]bool, max(0, majority[0].Shard.Of))
+	seen := map[Shard]*Report{}
+	var problems []error
+	for _, shard := range shards {
+		index, earlier := shard.Shard.Index, seen[shard.Shard]
+		if index < 1 || index > shard.Shard.Of {
+			problems = append(problems, fmt.Errorf("%s: expected i/n with 1 ≤ i ≤ n", shard.describeShard()))
+			continue
+		}
+		if seen[shard.Shard] = shard; shard.Shard.Of == len(present) {
+			present[index-1] = true
+		}
+		if earlier != nil {
+			problems = append(problems, fmt.Errorf("%s is there twice%s", shard.Shard.describe(), describeFiles(earlier, shard)))
+		}
+		if err := cmp.Or(shard.checkSameSweep(majority), shard.checkComplete()); err != nil {
+			problems = append(problems, err)
+		}
+	}
+	if unlisted := len(problems) - maxListedShards; unlisted > 0 {
+		problems = append(problems[:maxListedShards], fmt.Errorf("and %d more", unlisted))
+	}
+	return errors.Join(append(problems, checkAllPresent(present))...)
+}
+
+// setting is a value on which all shards of a sweep must agree.
+type setting struct {
+	// name describes the setting in an error.
+	name  string
+	value string
+}
+
+// settings returns all that identifies the sweep to which r belongs. The list of scenarios precedes
+// their checksums, so two results of different lengths differ before the shorter one ends.
+func (r *Report) settings() []setting {
+	settings := []setting{
+		{"its schema", fmt.Sprint(r.Schema)},
+		{"its number of shards", fmt.Sprint(r.Shard.Of)},
+		{"its protocols", fmt.Sprintf("%q", r.Protocols)},
+		{"its scenarios", fmt.Sprintf("%q", r.Scenarios)},
+		{"--for", time.Duration(r.BudgetSeconds * float64(time.Second)).String()},
+		{"--keep-going", fmt.Sprint(r.KeepGoing)},
+		{"its seeds", fmt.Sprintf("%d..%d", r.Range.From, r.Range.To)},
+		{"its mode", string(r.Mode)},
+		{"its mutant", strconv.Quote(r.Mutant)},
+		{"--refine", fmt.Sprint(r.Refine)},
+		{"its flags", fmt.Sprintf("%q", r.Flags)},
+		{"the build of the program", strconv.Quote(r.Build)},
+	}
+	for _, name := range r.Scenarios {
+		settings = append(settings, setting{"the contents of the scenario " + name + " or of its nodes' program", "checksum " + r.Checksums[name]})
+	}
+	return settings
+}
+
+// largestSweep returns the largest group of shards that have equal settings. The others are more
+// likely to be the mistake.
+func largestSweep(shards []*Report) (largest []*Report) {
+	groups := map[string][]*Report{}
+	for _, shard := range shards {
+		key := fmt.Sprint(shard.settings())
+		if groups[key] = append(groups[key], shard); len(groups[key]) > len(largest) {
+			largest = groups[key]
+		}
+	}
+	return largest
+}
+
+// checkSameSweep returns an error that names both sides, unless r has the same settings as others,
+// which agree with each other.
+func (r *Report) checkSameSweep(others []*Report) error {
+	expected := others[0].settings()
+	for i, found := range r.settings() {
+		if found == expected[i] {
+			continue
+		}
+		otherSide := others[0].describeShard()
+		if len(others) > 1 {
+			otherSide = fmt.Sprintf("%d shards, such as %s,", len(others), otherSide)
+		}
+		return fmt.Errorf("%s differs from %s in %s: %s instead of %s", r.describeShard(), otherSide, found.name, found.value, expected[i].value)
 	}
 	return nil
+}
+
+// checkComplete returns an error unless r has all the seeds of its shard, which must be valid. It does
+// not rely on r.Complete alone, because the report comes from a file.
+func (r *Report) checkComplete() error {
+	err := r.checkAllSeedsDone()
+	if err == nil && !r.Complete {
+		err = fmt.Errorf("it stopped after %d seeds", r.Done)
+	}
+	if err != nil {
+		return fmt.Errorf("%s is not complete: %w", r.describeShard(), err)
+	}
+	return nil
+}
+
+// describe returns a text such as "shard 1/2".
+func (s Shard) describe() string { return fmt.Sprintf("shard %d/%d", s.Index, s.Of) }
+
+// describeShard returns a text such as "shard 1/2 (results/shard-1.json)".
+func (r *Report) describeShard() string { return r.Shard.describe() + describeFiles(r) }
+
+// describeFiles returns a text such as " (1.json and 2.json)", or "" if the reports have no files.
+func describeFiles(reports ...*Report) string {
+	var files []string
+	for _, r := range reports {
+		if r.File != "" {
+			files = append(files, r.File)
+		}
+	}
+	if len(files) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(files, " and ") + ")"
 }
 
 // checkAllPresent returns an error that names every shard i for which present[i-1] is false. It

@@ -124,6 +124,8 @@ type Invocation struct {
 type Report struct {
 	// Schema is the version of the report's JSON format.
 	Schema int `json:"schema"`
+	// File is the file from which the caller has read the report, or "". The errors of merging name it.
+	File string `json:"-"`
 	// Scenarios lists the names of the scenarios.
 	Scenarios []string `json:"scenario"`
 	// Protocols lists the protocols for which runs were generated.

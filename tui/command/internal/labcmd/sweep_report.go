@@ -1,6 +1,7 @@
 package labcmd
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -253,16 +254,22 @@ func (l *lab) merge(names []string) error {
 		return cli.UsageError("", "%w", err)
 	}
 	var shards []*scenarios.SweepReport
+	var problems []error
 	for _, name := range names {
 		shard, err := cli.ReadFile(name, readShard)
 		if err != nil {
-			return err
+			problems = append(problems, err) // The other files show which shards are missing as well.
+			continue
 		}
+		shard.File = name
 		shards = append(shards, shard)
 	}
 	report, err := scenarios.MergeSweepReports(shards)
-	if err != nil {
-		return cli.UsageError("run the missing or differing shards again, with the same program and flags as the others", "%w", err)
+	if err != nil && len(shards) > 0 {
+		problems = append(problems, cli.UsageError("give each shard once; run those that are missing, incomplete or different again, with the same program and flags as the others", "%w", err))
+	}
+	if len(problems) > 0 {
+		return errors.Join(problems...)
 	}
 	l.showSweep(report, nil)
 	return cli.ExitWith(sweepExitCode(report, false))
@@ -299,14 +306,18 @@ const maxShardBytes = 64 << 20
 // readShard decodes the JSON report on one part of a range of simulated seeds, as `sweep --json`
 // writes it. It returns a usage error for any other input.
 func readShard(r io.Reader) (*scenarios.SweepReport, error) {
-	decoder := json.NewDecoder(io.LimitReader(r, maxShardBytes))
+	data, err := io.ReadAll(io.LimitReader(r, maxShardBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(data) > maxShardBytes {
+		return nil, cli.UsageError("divide the sweep into more shards", "the file is larger than %d MiB", maxShardBytes>>20)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
 	var report scenarios.SweepReport
 	if err := decoder.Decode(&report); err != nil {
-		if errors.Is(err, io.EOF) {
-			err = errors.New("the file is empty")
-		}
-		return nil, cli.UsageError("merge takes the output of sweep --json", "at byte %d: %w", decoder.InputOffset(), err)
+		return nil, cli.UsageError("merge takes the output of sweep --json", "%w", locateJSONError(err, len(data)))
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 		return nil, cli.UsageError("give each shard a file of its own", "at byte %d: found more than one object", decoder.InputOffset())
@@ -318,4 +329,22 @@ func readShard(r io.Reader) (*scenarios.SweepReport, error) {
 		return nil, cli.UsageError("", "found a shard of %d, expected 1 to %d", report.Shard.Of, maxShards)
 	}
 	return &report, nil
+}
+
+// locateJSONError adds the position, if it is known, to an error from decoding a file of the given size.
+// Decoder.InputOffset would not do, because it stays at the start of a value that cannot be parsed.
+func locateJSONError(err error, size int) error {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Errorf("at byte %d: %w", syntax.Offset, err)
+	}
+	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return fmt.Errorf("at byte %d: %w", mismatch.Offset, err)
+	}
+	switch {
+	case errors.Is(err, io.EOF):
+		return errors.New("the file is empty")
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return fmt.Errorf("at byte %d: the file ends in the middle of the report", size)
+	}
+	return err
 }
