@@ -21,6 +21,8 @@ import (
 	"strings"
 	"text/template"
 	"time"
+	"unicode"
+	"unicode/utf8"
 )
 
 // The names of the schedulers.
@@ -43,6 +45,10 @@ const (
 	mountPath = "/results"
 	// maxMatrixJobs is GitHub's limit on the size of a matrix.
 	maxMatrixJobs = 256
+	// maxIndexedPods is the limit of Kubernetes on the parallelism of an Indexed Job.
+	maxIndexedPods = 100_000
+	// maxClaimNameBytes is the limit of Kubernetes on the name of a persistent volume claim.
+	maxClaimNameBytes = 253
 	// extraTime is how long a shard may take beyond its budget, to start and to shrink its failures.
 	extraTime = 30 * time.Minute
 )
@@ -97,6 +103,50 @@ func (j *Job) validate() error {
 		return errors.New("--setup applies only to --scheduler github")
 	case j.Scheduler == GitHub && j.Shards > maxMatrixJobs:
 		return fmt.Errorf("--shards %d: a matrix on GitHub has at most %d jobs", j.Shards, maxMatrixJobs)
+	case j.Scheduler == Kubernetes && j.Shards > maxIndexedPods:
+		return fmt.Errorf("--shards %d: an Indexed Job on Kubernetes runs at most %d pods", j.Shards, maxIndexedPods)
+	case strings.ContainsFunc(j.Image, unicode.IsSpace):
+		return fmt.Errorf("--image %q: the name of an image has no spaces; expected a name such as lab:v1", j.Image)
+	case strings.HasPrefix(j.Program, "-"):
+		return fmt.Errorf("--program %q would be taken for an option; begin the path with ./", j.Program)
+	}
+	return cmp.Or(j.validateWords(), j.validateResults())
+}
+
+// validateWords returns an error if a word of the job's commands has characters that a shell's quotes
+// do not protect. A line break can end a here-document or a block of YAML, and GitHub evaluates its
+// expressions before the shell runs. Setup is exempt, because it is meant to be code.
+func (j *Job) validateWords() error {
+	type word struct{ source, text string }
+	words := []word{{"--results", j.Results}, {"--keep", j.Keep}, {"--program", j.Program}, {"--image", j.Image}}
+	for _, argument := range j.Arguments {
+		words = append(words, word{"the argument", argument})
+	}
+	for _, w := range words {
+		switch {
+		case !utf8.ValidString(w.text) || strings.ContainsFunc(w.text, func(r rune) bool { return !unicode.IsGraphic(r) }):
+			return fmt.Errorf("%s %q: a job cannot hold line breaks or other unprintable characters; write it without them", w.source, w.text)
+		case j.Scheduler == GitHub && strings.Contains(w.text, "${{"):
+			return fmt.Errorf("%s %q: GitHub would evaluate ${{ as an expression; if you want that, edit the workflow", w.source, w.text)
+		}
+	}
+	return nil
+}
+
+// claimName matches the name of a persistent volume claim, which is a DNS subdomain (RFC 1123).
+var claimName = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
+
+// validateResults returns an error if the scheduler would refuse j.Results, or not take it literally.
+func (j *Job) validateResults() error {
+	switch {
+	case j.Results == "":
+	case j.Scheduler == Kubernetes && (!claimName.MatchString(j.Results) || len(j.Results) > maxClaimNameBytes):
+		return fmt.Errorf("--results %q: on Kubernetes this names a volume claim, not a folder; expected at most %d lower-case letters, digits, hyphens and dots, as in my-claim",
+			j.Results, maxClaimNameBytes)
+	case j.Scheduler == Slurm && strings.Contains(j.Results, `\`):
+		return fmt.Errorf("--results %q: Slurm drops a backslash from the path of a log; choose a folder without one", j.Results)
+	case j.Scheduler == GitHub && (strings.ContainsAny(j.Results, `*?[\`) || strings.TrimSpace(j.Results) != j.Results):
+		return fmt.Errorf(`--results %q: GitHub reads the path of an artifact as a pattern; choose a folder without * ? [ \ or spaces at its ends`, j.Results)
 	}
 	return nil
 }
@@ -122,6 +172,8 @@ func newTemplateData(j Job) templateData {
 	d := templateData{Job: j, Name: fmt.Sprintf("sweep-%08x", crc32.ChecksumIEEE(fmt.Append(nil, j))), Folder: j.Results}
 	if j.Scheduler == Kubernetes {
 		d.Folder = mountPath
+	} else if strings.ContainsAny(d.Folder[:1], "-!#~") {
+		d.Folder = "./" + d.Folder // A command would see an option, and GitHub an exclusion, a comment or the home folder.
 	}
 	if j.Scheduler != GitHub {
 		d.CPUs = max(1, j.CPUs)
@@ -157,15 +209,15 @@ func (j *Job) Write(w io.Writer) error {
 			return errors.New("the executable of `go run` is temporary; use `go build` in a folder that the nodes share, or give --program")
 		}
 		data.Program = executable
+		if err := data.validateWords(); err != nil {
+			return err
+		}
 	}
 	functions := template.FuncMap{
 		"shell": quoteForShell,
 		"yaml":  strconv.Quote,
 		// Kubernetes expands $(NAME) in a container's arguments, and Slurm %j in the name of a log.
 		"escape": func(special, text string) string { return strings.ReplaceAll(text, special, special+special) },
-		"indent": func(width int, text string) string {
-			return strings.ReplaceAll(text, "\n", "\n"+strings.Repeat(" ", width))
-		},
 	}
 	return template.Must(template.New("").Funcs(functions).ParseFS(templates, "templates/*")).ExecuteTemplate(w, j.Scheduler+".tmpl", data)
 }

@@ -231,6 +231,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	if err != nil {
 		return err
 	}
+	names = cli.Map(names, protectPath)
 	arguments, err := l.addSweepTargets(&sweep, names, &flags)
 	if err != nil {
 		return err
@@ -283,6 +284,15 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		return cmp.Or(cli.WithFileName(flags.results, err), explainSaveError(saveErr))
 	}
 	return cmp.Or(err, explainSaveError(saveErr), ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
+}
+
+// protectPath puts "./" before a path that begins with a hyphen. The commands that a sweep writes, for
+// its shards or to repeat a failure, would otherwise take that argument for a flag.
+func protectPath(argument string) string {
+	if strings.HasPrefix(argument, "-") && isPath(argument) {
+		return "./" + argument
+	}
+	return argument
 }
 
 // saveOptions returns the options with which `sweep --keep` saves the traces of failures in folder.
