@@ -75,6 +75,10 @@ func (l *Lab) Sweep(ctx context.Context, options SweepOptions) (*SweepReport, er
 	return sweep.Run(ctx, l.Runner, options)
 }
 
+// ValidateSweep returns the error with which Sweep would refuse options or fail to set up the runs of
+// the first seed, such as that of an unknown mutant. It executes no step.
+func (l *Lab) ValidateSweep(options SweepOptions) error { return sweep.Validate(l.Runner, options) }
+
 // MergeSweepReports combines the reports of machines that each ran a part (a shard) of one range of
 // seeds. It returns an error if they come from different sweeps, or if a shard is duplicated,
 // missing or incomplete.

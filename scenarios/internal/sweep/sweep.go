@@ -114,6 +114,38 @@ func Run(ctx context.Context, r *runner.Runner, options Options) (*Report, error
 	return s.run(ctx)
 }
 
+// Validate returns the error with which Run would refuse options or fail to set up the runs of the
+// first seed, such as that of an unknown mutant. It executes no step.
+func Validate(r *runner.Runner, options Options) error {
+	if err := options.normalize(); err != nil {
+		return err
+	}
+	runOptions := options.runOptions(options.From)
+	for _, scenario := range options.Scenarios {
+		for _, run := range scenario.Runs {
+			for _, v := range variantsOf(r, run, options.Mode, options.From) {
+				if _, err := r.Prepare(scenario, &v.run, runOptions); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	for _, name := range options.Protocols {
+		generator, err := generate.New(r, name, options.Overrides)
+		if err != nil {
+			return err
+		}
+		drawn, err := generator.Draw(options.From)
+		if err != nil {
+			return err
+		}
+		if _, err := r.Prepare(drawn.Scenario, &drawn.Scenario.Runs[0], runOptions); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // run runs the seeds of s.targets, and returns the results of Run.
 func (s *sweeper) run(ctx context.Context) (*Report, error) {
 	runSeeds := s.runAllSeeds

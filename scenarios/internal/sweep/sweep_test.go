@@ -168,6 +168,9 @@ func TestSweepErrors(t *testing.T) {
 		if report, err := Run(context.Background(), lab, sweep); err == nil || !strings.Contains(err.Error(), want) || report != nil {
 			t.Errorf("%v, want %q", err, want)
 		}
+		if err := Validate(lab, sweep); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Validate: %v, want %q", err, want)
+		}
 	}
 }
 

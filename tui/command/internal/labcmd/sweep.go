@@ -240,6 +240,9 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		return cli.UsageError("", "--keep needs runs that can be repeated: compile the program to WASI")
 	}
 	if flags.job.Scheduler != "" {
+		if err := l.ValidateSweep(sweep); err != nil {
+			return err
+		}
 		return l.scheduleSweep(ctx, names, &flags)
 	}
 	for _, folder := range []string{flags.keep, flags.results} {
