@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
@@ -103,7 +104,7 @@ func newSweep(l *lab) *cobra.Command {
 			"  quorumlab sweep --node node.wasm --workload lin-kv --faults partition,pause --keep failures\n" +
 			"  quorumlab sweep --mutants all",
 		Args: func(cmd *cobra.Command, args []string) error {
-			if err := checkSchedulerFlags(cmd); err != nil {
+			if err := cmp.Or(rejectEmptyFlags(cmd), checkSchedulerFlags(cmd)); err != nil {
 				return err
 			}
 			if flags.mutants != "" {
@@ -144,6 +145,18 @@ func newSweep(l *lab) *cobra.Command {
 	cli.RestrictFlag(cmd, "mode", "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
 	return l.WithJSONFlag(cmd)
+}
+
+// rejectEmptyFlags returns a usage error if the user has given a flag an empty value, which would
+// otherwise count as leaving the flag out.
+func rejectEmptyFlags(cmd *cobra.Command) (err error) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		list, isList := f.Value.(pflag.SliceValue)
+		if f.Value.String() == "" || isList && slices.Contains(list.GetSlice(), "") {
+			err = cli.UsageError("give a value or leave the flag out; is a shell variable unset?", "--%s is empty", f.Name)
+		}
+	})
+	return err
 }
 
 // sweepOptions returns the options of a sweep that the flags give, without its scenarios and
