@@ -47,7 +47,7 @@ func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, optio
 	for _, i := range selectFailures(failed, maxSavedFailures) {
 		f := &failed[i]
 		saved := f
-		shrunk, err := Shrink(ctx, r, *f, func(text i18n.Message) {
+		shrunk, err := shrinkUntilStuck(ctx, r, *f, func(text i18n.Message) {
 			if options.Progress != nil {
 				options.Progress(f, text)
 			}

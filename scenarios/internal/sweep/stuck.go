@@ -7,7 +7,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
 )
 
 const (
@@ -83,4 +87,39 @@ func (s *sweeper) takeReport() (report *Report, hasLostSeed bool) {
 		return cmp.Or(cmp.Compare(a.Seed, b.Seed), cmp.Compare(a.Name, b.Name))
 	})
 	return report, s.hasLostSeed
+}
+
+// shrinkUntilStuck is like Shrink, but returns no result if shrinking goes on for too long after the end
+// of ctx. A smaller run may block a node although the failing run did not.
+func shrinkUntilStuck(ctx context.Context, r *runner.Runner, failure Failure, progress func(i18n.Message)) (*ShrinkResult, error) {
+	var mu sync.Mutex // It guards progress, which must not be called after this function has returned.
+	defer func() {
+		mu.Lock()
+		defer mu.Unlock()
+		progress = func(i18n.Message) {}
+	}()
+	var shrunk *ShrinkResult
+	result := make(chan error, 1)
+	go func() {
+		// Parallel turns the panic of a broken contract into an error, since no caller can recover it here.
+		result <- runner.Parallel(ctx, 1, 1, func(ctx context.Context, _ uint64) (err error) {
+			shrunk, err = Shrink(ctx, r, failure, func(text i18n.Message) {
+				mu.Lock()
+				defer mu.Unlock()
+				progress(text)
+			})
+			return err
+		})
+	}()
+	select {
+	case err := <-result:
+		return shrunk, err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-result:
+		return shrunk, err
+	case <-time.After(interruptTimeout):
+		return nil, ctx.Err()
+	}
 }

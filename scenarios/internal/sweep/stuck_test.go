@@ -2,10 +2,13 @@ package sweep
 
 import (
 	"context"
+	"io"
 	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"quorumlab/protocols"
 )
 
 // newTenSeedSweeper returns a sweeper with two jobs and the seeds 1 to 10, of which seed 3 calls thirdSeed.
@@ -70,4 +73,29 @@ func TestASlowSeedIsNotStuck(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAFailureIsSavedIfItsShrinkingIsStuck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		isShrinking := false
+		r := runnerWithZab(t, func(p *protocols.Protocol) {
+			newNode := p.New
+			p.New = func(config protocols.Config) (protocols.Node, error) {
+				if isShrinking && ctx.Err() == nil {
+					interrupt()
+					<-t.Context().Done()
+				}
+				return newNode(config)
+			}
+		})
+		scenarios := parseScenario(t, r, head("zab", 3)+"expect: {all: {happens: [{fault: crash}]}}}")
+		failed := mustSweep(t, r, Options{Scenarios: scenarios, From: 1, To: 1}).Failed
+		isShrinking = true
+		discard := func(_ string, write func(io.Writer) error) error { return write(io.Discard) }
+		if shrunk, err := SaveFailures(ctx, r, failed, SaveOptions{CreateFile: discard}); err != nil || len(shrunk) > 0 || failed[0].Trace == "" {
+			t.Errorf("found the error %v, the shrunk runs %v and the trace %q", err, shrunk, failed[0].Trace)
+		}
+	})
 }
