@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
@@ -103,7 +104,7 @@ func newSweep(l *lab) *cobra.Command {
 			"  quorumlab sweep --node node.wasm --workload lin-kv --faults partition,pause --keep failures\n" +
 			"  quorumlab sweep --mutants all",
 		Args: func(cmd *cobra.Command, args []string) error {
-			if err := checkSchedulerFlags(cmd); err != nil {
+			if err := cmp.Or(rejectEmptyFlags(cmd), checkSchedulerFlags(cmd)); err != nil {
 				return err
 			}
 			if flags.mutants != "" {
@@ -146,6 +147,18 @@ func newSweep(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
+// rejectEmptyFlags returns a usage error if the user has given a flag an empty value, which would
+// otherwise count as leaving the flag out.
+func rejectEmptyFlags(cmd *cobra.Command) (err error) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		list, isList := f.Value.(pflag.SliceValue)
+		if f.Value.String() == "" || isList && slices.Contains(list.GetSlice(), "") {
+			err = cli.UsageError("give a value or leave the flag out; is a shell variable unset?", "--%s is empty", f.Name)
+		}
+	})
+	return err
+}
+
 // sweepOptions returns the options of a sweep that the flags give, without its scenarios and
 // protocols.
 func (l *lab) sweepOptions(flags *sweepFlags) (scenarios.SweepOptions, error) {
@@ -183,6 +196,10 @@ func (l *lab) addSweepTargets(sweep *scenarios.SweepOptions, names []string, fla
 		scenario, err := l.loadScenario(argument, &flags.scenarioFlags)
 		if err != nil {
 			return nil, err
+		}
+		if earlier, isTaken := arguments[scenario.Name]; isTaken {
+			return nil, cli.UsageError("give each scenario once, and each file its own `name:`",
+				"%s and %s are both named %q, so the report could not tell them apart", earlier, argument, scenario.Name)
 		}
 		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return sweep.Mode == scenarios.Swarm && !r.HasSwarm() })
 		if err := refuseUnplayedExpectations(scenario.Runs, played); err != nil {
@@ -227,6 +244,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	if err != nil {
 		return err
 	}
+	names = cli.Map(names, protectPath)
 	arguments, err := l.addSweepTargets(&sweep, names, &flags)
 	if err != nil {
 		return err
@@ -235,6 +253,9 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		return cli.UsageError("", "--keep needs runs that can be repeated: compile the program to WASI")
 	}
 	if flags.job.Scheduler != "" {
+		if err := l.ValidateSweep(sweep); err != nil {
+			return err
+		}
 		return l.scheduleSweep(ctx, names, &flags)
 	}
 	for _, folder := range []string{flags.keep, flags.results} {
@@ -279,6 +300,15 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		return cmp.Or(cli.WithFileName(flags.results, err), explainSaveError(saveErr))
 	}
 	return cmp.Or(err, explainSaveError(saveErr), ctx.Err(), cli.ExitWith(sweepExitCode(report, flags.reachAll)))
+}
+
+// protectPath puts "./" before a path that begins with a hyphen. The commands that a sweep writes, for
+// its shards or to repeat a failure, would otherwise take that argument for a flag.
+func protectPath(argument string) string {
+	if strings.HasPrefix(argument, "-") && isPath(argument) {
+		return "./" + argument
+	}
+	return argument
 }
 
 // saveOptions returns the options with which `sweep --keep` saves the traces of failures in folder.

@@ -1,6 +1,7 @@
 package labcmd
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -72,6 +73,9 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	}
 	for _, a := range report.Abandoned {
 		l.printParagraph(i18n.New("command.sweep.abandoned", "Seed", a.Seed, "Name", a.Name, "Duration", fromSeconds(a.Seconds).Round(time.Second)))
+	}
+	for _, s := range report.Stuck {
+		l.printParagraph(i18n.New("command.sweep.stuck", "Seed", s.Seed, "Name", s.Name, "Duration", fromSeconds(s.Seconds).Round(time.Second)))
 	}
 	if first := report.FirstFailure; first != nil {
 		l.printLine(i18n.New("command.sweep.first-failure", "Seed", first.Seed, "Duration", fromSeconds(first.Seconds).Round(10*time.Millisecond)))
@@ -187,14 +191,11 @@ func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 		if len(report.Causes) > 1 {
 			text = i18n.Sentences(text, i18n.New("command.sweep.causes", "Number", len(report.Causes)))
 		}
+		if !report.Complete {
+			text = i18n.Sentences(text, i18n.New("command.sweep.incomplete"))
+		}
 	} else if reason := report.Inconclusive(); !reason.IsZero() {
 		status, text = verdict.Unknown, reason
-	}
-	if !report.Complete {
-		text = i18n.Sentences(text, i18n.New("command.sweep.incomplete"))
-		if status == verdict.Holds {
-			status = verdict.Unknown
-		}
 	}
 	if m, err := l.Catalog.Mutant(report.Mutant); err == nil && len(report.Failed) == 0 {
 		cli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.sweep.mutant-missed", "Scenario", m.Scenario)))
@@ -251,16 +252,22 @@ func (l *lab) merge(names []string) error {
 		return cli.UsageError("", "%w", err)
 	}
 	var shards []*scenarios.SweepReport
+	var problems []error
 	for _, name := range names {
 		shard, err := cli.ReadFile(name, readShard)
 		if err != nil {
-			return err
+			problems = append(problems, err) // The other files show which shards are missing as well.
+			continue
 		}
+		shard.File = name
 		shards = append(shards, shard)
 	}
 	report, err := scenarios.MergeSweepReports(shards)
-	if err != nil {
-		return cli.UsageError("run the missing or differing shards again, with the same program and flags as the others", "%w", err)
+	if err != nil && len(shards) > 0 {
+		problems = append(problems, cli.UsageError("give each shard once; run those that are missing, incomplete or different again, with the same program and flags as the others", "%w", err))
+	}
+	if len(problems) > 0 {
+		return errors.Join(problems...)
 	}
 	l.showSweep(report, nil)
 	return cli.ExitWith(sweepExitCode(report, false))
@@ -297,14 +304,18 @@ const maxShardBytes = 64 << 20
 // readShard decodes the JSON report on one part of a range of simulated seeds, as `sweep --json`
 // writes it. It returns a usage error for any other input.
 func readShard(r io.Reader) (*scenarios.SweepReport, error) {
-	decoder := json.NewDecoder(io.LimitReader(r, maxShardBytes))
+	data, err := io.ReadAll(io.LimitReader(r, maxShardBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(data) > maxShardBytes {
+		return nil, cli.UsageError("divide the sweep into more shards", "the file is larger than %d MiB", maxShardBytes>>20)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
 	var report scenarios.SweepReport
 	if err := decoder.Decode(&report); err != nil {
-		if errors.Is(err, io.EOF) {
-			err = errors.New("the file is empty")
-		}
-		return nil, cli.UsageError("merge takes the output of sweep --json", "at byte %d: %w", decoder.InputOffset(), err)
+		return nil, cli.UsageError("merge takes the output of sweep --json", "%w", locateJSONError(err, len(data)))
 	}
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 		return nil, cli.UsageError("give each shard a file of its own", "at byte %d: found more than one object", decoder.InputOffset())
@@ -316,4 +327,22 @@ func readShard(r io.Reader) (*scenarios.SweepReport, error) {
 		return nil, cli.UsageError("", "found a shard of %d, expected 1 to %d", report.Shard.Of, maxShards)
 	}
 	return &report, nil
+}
+
+// locateJSONError adds the position, if it is known, to an error from decoding a file of the given size.
+// Decoder.InputOffset would not do, because it stays at the start of a value that cannot be parsed.
+func locateJSONError(err error, size int) error {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Errorf("at byte %d: %w", syntax.Offset, err)
+	}
+	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return fmt.Errorf("at byte %d: %w", mismatch.Offset, err)
+	}
+	switch {
+	case errors.Is(err, io.EOF):
+		return errors.New("the file is empty")
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return fmt.Errorf("at byte %d: the file ends in the middle of the report", size)
+	}
+	return err
 }
