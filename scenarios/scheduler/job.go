@@ -45,6 +45,8 @@ const (
 	mountPath = "/results"
 	// maxMatrixJobs is GitHub's limit on the size of a matrix.
 	maxMatrixJobs = 256
+	// maxGitHubJobTime is how long a job may run on GitHub's own runners.
+	maxGitHubJobTime = 6 * time.Hour
 	// maxIndexedPods is the limit of Kubernetes on the parallelism of an Indexed Job.
 	maxIndexedPods = 100_000
 	// maxClaimNameBytes is the limit of Kubernetes on the name of a persistent volume claim.
@@ -103,6 +105,8 @@ func (j *Job) validate() error {
 		return errors.New("--setup applies only to --scheduler github")
 	case j.Scheduler == GitHub && j.Shards > maxMatrixJobs:
 		return fmt.Errorf("--shards %d: a matrix on GitHub has at most %d jobs", j.Shards, maxMatrixJobs)
+	case j.Scheduler == GitHub && j.Budget+extraTime > maxGitHubJobTime:
+		return fmt.Errorf("--for %v: GitHub ends a job after six hours, and its report would be lost; give at most %v, and more shards", j.Budget, maxGitHubJobTime-extraTime)
 	case j.Scheduler == Kubernetes && j.Shards > maxIndexedPods:
 		return fmt.Errorf("--shards %d: an Indexed Job on Kubernetes runs at most %d pods", j.Shards, maxIndexedPods)
 	case strings.ContainsFunc(j.Image, unicode.IsSpace):

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 )
 
 // writeJob fills in the fields that j needs, and returns the error of writing it.
@@ -44,6 +45,7 @@ func TestAJobThatCannotWorkIsRefused(t *testing.T) {
 			{Scheduler: Slurm, Results: `a\b`},
 			{Scheduler: GitHub, Results: "a/*"},
 		},
+		"--for":     {{Scheduler: GitHub, Budget: 6 * time.Hour}},
 		"--image":   {{Scheduler: Kubernetes, Image: "lab "}},
 		"--shards":  {{Scheduler: Kubernetes, Shards: maxIndexedPods + 1}},
 		"--program": {{Scheduler: Slurm, Program: "-lab"}},

@@ -269,6 +269,9 @@ func (l *lab) merge(names []string) error {
 	if len(problems) > 0 {
 		return errors.Join(problems...)
 	}
+	if len(report.Failed) > 0 && report.Build != buildID() {
+		l.Hint("warning: the shards come from another build of the program (%s); replay their failures with that one", report.Build)
+	}
 	l.showSweep(report, nil)
 	return cli.ExitWith(sweepExitCode(report, false))
 }
