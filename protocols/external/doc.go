@@ -37,6 +37,10 @@
 // Values are compared as text. Entries such as no-ops may be left out, if all nodes do so. After a
 // restart, a node delivers from the first entry again, unless it reports a snapshot.
 //
+// In three of four seeds, a swarm then draws sequences of related faults, such as an election with
+// crashes at its fsyncs, and adds bursts of requests. It takes the upper end of `swarm.last` as the
+// time that the program needs to replace a leader.
+//
 // With `reconfigure: true` too, the faults membership and handover apply. The field `members` of
 // `init` lists the initial voters, and an extra client sends these requests:
 //

@@ -24,7 +24,6 @@ func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	s := &swarm{run: &run, protocol: protocol, random: streamOf(&run, seed, "swarm"), nodes: len(run.Cluster.Nodes)}
 	s.aimedQuarters, s.transfersLeadership = []int{0, 1, 2, 4}[s.below(4)], s.oneIn(4)
 	s.extendWorkload()
-	run = workload.Generate(run, seed)
 	s.drawClusterSize()
 	if s.exploresExtremes = s.below(2) == 0; s.exploresExtremes {
 		s.drawParameters()
@@ -33,6 +32,9 @@ func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 		s.drawTiming()
 	}
 	s.drawTimeline()
+	// The operations come last, because the timeline may add bursts. They have their own random streams.
+	run.Random = slices.Concat(run.Random, s.bursts)
+	run = workload.Generate(run, seed)
 	if run.Program != nil {
 		s.adaptToProgram(run.Program)
 	}
@@ -56,6 +58,8 @@ type swarm struct {
 	// nodes is the number of nodes.
 	nodes   int
 	entries []spec.Entry // the timeline so far
+	// bursts holds the generators of additional requests that accompany the faults.
+	bursts []spec.Generator
 	// random is the source of all random choices.
 	random sim.Random
 
@@ -94,9 +98,12 @@ type swarm struct {
 func (s *swarm) drawTimeline() {
 	settings := s.run.Swarm
 	s.downUntil = make([]time.Duration, s.nodes)
-	if s.run.Episodic {
+	switch {
+	case s.run.Episodic:
 		s.drawEpisodes()
-	} else {
+	case s.isConsensusProgram() && len(settings.Faults) > 0 && !s.oneIn(4):
+		s.drawSequences()
+	default:
 		s.drawPhases()
 	}
 	if len(settings.Faults) > 0 {

@@ -1,0 +1,71 @@
+package nemesis
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+)
+
+// consensusRun returns a run of an external program with four nodes, in which the given faults are allowed.
+func consensusRun(faults ...spec.FaultKind) spec.Run {
+	var run spec.Run
+	run.Program = &spec.Program{Workload: "lin-kv", Disk: true, Streams: true, Consensus: true, Reconfigure: true}
+	run.Cluster.Nodes = []spec.Node{{ID: 1, Name: "n1"}, {ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}, {ID: 4, Name: "n4"}}
+	run.Swarm = spec.Swarm{
+		Faults: faults, From: time.Second, Until: 7 * time.Second, MaxDown: 2,
+		Every:  spec.Span{Min: 50 * time.Millisecond, Max: 400 * time.Millisecond},
+		Length: spec.Span{Min: 20 * time.Millisecond, Max: 800 * time.Millisecond},
+	}
+	run.Random = []spec.Generator{{
+		Until: 10 * time.Second, Interval: 100 * time.Millisecond, Keys: []string{"1"},
+		Mix: []spec.Weight{{Kind: spec.Write, Weight: 1}}, Clients: []protocols.ClientID{1},
+	}}
+	return run
+}
+
+func TestSequencesUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
+	all := []spec.FaultKind{
+		spec.FaultCrash, spec.FaultPartition, spec.FaultHold, spec.FaultPause, spec.FaultDisk, spec.FaultMembership, spec.FaultHandover,
+	}
+	for _, allowed := range [][]spec.FaultKind{{spec.FaultCrash}, {spec.FaultPartition, spec.FaultHandover}, all} {
+		drawn := map[spec.FaultKind]bool{}
+		for seed := range uint64(100) {
+			run := consensusRun(allowed...)
+			s := &swarm{run: &run, random: streamOf(&run, seed, "swarm"), nodes: 4, downUntil: make([]time.Duration, 4)}
+			s.drawSequences()
+			for _, e := range s.entries {
+				drawn[e.Action.Kind()] = true
+				if e.At < run.Swarm.From || e.At+e.Within+LengthOf(e.Action) >= run.Swarm.Until {
+					t.Errorf("seed %d: %+v is outside the period of faults", seed, e)
+				}
+			}
+			for _, burst := range s.bursts {
+				if burst.Until > run.Swarm.Until {
+					t.Errorf("seed %d: a burst lasts until %v, after the faults", seed, burst.Until)
+				}
+			}
+		}
+		if got, want := slices.Sorted(maps.Keys(drawn)), slices.Sorted(slices.Values(allowed)); !slices.Equal(got, want) {
+			t.Errorf("the sequences have the faults %v, want %v", got, want)
+		}
+	}
+}
+
+func TestOnlyConsensusProgramsGetBursts(t *testing.T) {
+	for _, isConsensus := range []bool{true, false} {
+		hasBurst := false
+		for seed := range uint64(20) {
+			run, healthy := consensusRun(spec.FaultCrash), consensusRun()
+			run.Program.Consensus = isConsensus
+			usual := len(Swarm(healthy, protocols.Protocol{}, seed).Script)
+			hasBurst = hasBurst || len(Swarm(run, protocols.Protocol{}, seed).Script) > usual
+		}
+		if hasBurst != isConsensus {
+			t.Errorf("with consensus=%v, hasBurst=%v", isConsensus, hasBurst)
+		}
+	}
+}
