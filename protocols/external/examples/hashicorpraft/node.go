@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -138,16 +139,24 @@ func (n *node) reconfigure(members []string) error {
 			err = n.raft.AddVoter(raft.ServerID(name), addressOf(name), 0, ioTimeout).Error()
 		}
 	}
-	takeOut := n.raft.RemoveServer
-	if n.settings["leaving"] == "demote" {
-		takeOut = n.raft.DemoteVoter
-	}
 	for _, name := range voters {
 		if err == nil && !slices.Contains(members, name) {
-			err = takeOut(raft.ServerID(name), 0, ioTimeout).Error()
+			err = n.takeOut(name)
 		}
 	}
 	return err
+}
+
+// takeOut removes or demotes a voter.
+func (n *node) takeOut(name string) error {
+	switch {
+	case name == n.name && len(n.voters()) == 2 && n.settings["two-voters"] == "transfer":
+		// This avoids finding 8. The lab repeats the request at the next leader.
+		return cmp.Or(n.raft.LeadershipTransfer().Error(), raft.ErrLeadershipLost)
+	case n.settings["leaving"] == "demote":
+		return n.raft.DemoteVoter(raft.ServerID(name), 0, ioTimeout).Error()
+	}
+	return n.raft.RemoveServer(raft.ServerID(name), 0, ioTimeout).Error()
 }
 
 // voters returns the names of the voters in the node's latest configuration.

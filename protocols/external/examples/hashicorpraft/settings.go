@@ -13,10 +13,11 @@ import (
 type settings map[string]string
 
 // settingChoices lists the values of the scenario's `protocol.settings`, with the default first. The
-// defaults avoid the known findings, so that a sweep can find others. README.md explains them.
+// defaults avoid many known findings, so that a sweep can find others. README.md explains them.
 var settingChoices = map[string][]string{
 	"reads":      {"log", "verify"},
 	"leaving":    {"remove", "demote"},
+	"two-voters": {"transfer", "leave"},
 	"heartbeats": {"queued", "fast-path"},
 	"snapshots":  {"synced", "plain"},
 	"store":      {"monotonic", "gaps"},

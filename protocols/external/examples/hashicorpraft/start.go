@@ -42,6 +42,11 @@ func startNode(name string, init body) *node {
 		Stream: streamLayer{listener}, Logger: config.Logger, MaxPool: 3, Timeout: ioTimeout, MaxRPCsInFlight: settings.maxRPCsInFlight(),
 	})
 	logs, snapshots, transport := settings.wrapLog(disk), settings.wrapSnapshots(files), settings.wrapTransport(network)
+	if pick(false, true) {
+		config.Logger.Info("using a LogCache")
+		logs, err = raft.NewLogCache(8, logs)
+		exitOnError(err)
+	}
 
 	// All voters bootstrap "with an identical configuration listing all Voter servers". After a
 	// restart that gives "an error that can be safely ignored" (raft.BootstrapCluster).
@@ -66,14 +71,15 @@ func newConfig(name string) *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(name)
 	c.Logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Info, DisableTime: true})
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = electionTimeout, electionTimeout, electionTimeout/2
+	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = electionTimeout, electionTimeout, electionTimeout/pick[time.Duration](1, 2)
 	c.CommitTimeout = 100 * time.Millisecond
 	c.ShutdownOnRemove = false // The lab may add a removed node again.
 	c.SnapshotInterval, c.SnapshotThreshold = 200*time.Millisecond, pick[uint64](4, 16)
-	c.TrailingLogs, c.MaxAppendEntries = pick[uint64](2, 8, 32), pick(2, 64)
-	c.PreVoteDisabled = pick(false, false, false, true)
+	c.TrailingLogs, c.MaxAppendEntries = pick[uint64](2, 8, 32, c.TrailingLogs), pick(2, 4, 64)
+	c.PreVoteDisabled, c.BatchApplyCh = pick(false, false, true), pick(false, true)
 	c.Logger.Info("options", "SnapshotThreshold", c.SnapshotThreshold, "TrailingLogs", c.TrailingLogs,
-		"MaxAppendEntries", c.MaxAppendEntries, "PreVoteDisabled", c.PreVoteDisabled)
+		"MaxAppendEntries", c.MaxAppendEntries, "PreVoteDisabled", c.PreVoteDisabled,
+		"BatchApplyCh", c.BatchApplyCh, "LeaderLeaseTimeout", c.LeaderLeaseTimeout)
 	return c
 }
 

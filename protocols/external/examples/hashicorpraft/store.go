@@ -98,8 +98,21 @@ func (s *store) write(r record) error {
 	if err := s.fsync(s.file); err != nil {
 		return err
 	}
+	s.checkTerm(r)
 	s.apply(r)
 	return nil
+}
+
+// termKey is the key under which the library stores its current term.
+const termKey = "CurrentTerm"
+
+// checkTerm ends the program if a record lowers the term, which "increases monotonically" (the Raft
+// paper, figure 2). Few runs would go on to show the harm that this can do.
+func (s *store) checkTerm(r record) {
+	term, err := strconv.ParseUint(string(r.Values[termKey]), 10, 64)
+	if old, _ := s.GetUint64([]byte(termKey)); err == nil && term < old {
+		panic(fmt.Sprintf("the stored term falls from %d to %d", old, term))
+	}
 }
 
 // apply makes a record visible.

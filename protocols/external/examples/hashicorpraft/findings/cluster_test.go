@@ -2,6 +2,7 @@ package findings
 
 import (
 	"encoding/json"
+	"errors"
 	"io"
 	"slices"
 	"sync"
@@ -13,11 +14,12 @@ import (
 )
 
 // server is a node with the library's in-memory stores and transport. It is its own state machine,
-// and wraps the transport so that a test can delay replies.
+// and wraps the transport so that a test can delay or lose replies.
 type server struct {
 	*raft.InmemTransport
-	raft *raft.Raft
-	id   raft.ServerID
+	raft  *raft.Raft
+	id    raft.ServerID
+	store *store
 	// onHeartbeat is the handler that NetworkTransport would call on a connection's goroutine.
 	onHeartbeat func(raft.RPC)
 
@@ -30,6 +32,27 @@ type server struct {
 	restores atomic.Int32
 	// releases[peer] delays the peer's replies to AppendEntries and RequestVote until it is closed.
 	releases map[raft.ServerID]chan struct{}
+	// losesReplies makes AppendEntries fail after the peer has handled the request.
+	losesReplies atomic.Bool
+}
+
+// store is the library's in-memory store, with two properties of durable ones that a test can select.
+type store struct {
+	*raft.InmemStore
+	isMonotonic, isSlow atomic.Bool
+	// writer is full during a slow write, so that writers take turns.
+	writer chan struct{}
+}
+
+func (s *store) IsMonotonic() bool { return s.isMonotonic.Load() }
+
+func (s *store) SetUint64(key []byte, value uint64) error {
+	if s.isSlow.Load() {
+		s.writer <- struct{}{}
+		defer func() { <-s.writer }()
+		advanceClock(10 * time.Millisecond)
+	}
+	return s.InmemStore.SetUint64(key, value)
 }
 
 func check(t *testing.T, err error) {
@@ -50,11 +73,11 @@ func newConfig(id raft.ServerID) *raft.Config {
 
 // startServer starts an empty node, which is connected to the given peers.
 func startServer(t *testing.T, id raft.ServerID, peers ...*server) *server {
-	s, store := &server{id: id}, raft.NewInmemStore()
+	s := &server{id: id, store: &store{InmemStore: raft.NewInmemStore(), writer: make(chan struct{}, 1)}}
 	_, s.InmemTransport = raft.NewInmemTransport(raft.ServerAddress(id))
 	s.connect(peers...)
 	var err error
-	s.raft, err = raft.NewRaft(newConfig(id), s, store, store, raft.NewInmemSnapshotStore(), s)
+	s.raft, err = raft.NewRaft(newConfig(id), s, s.store, s.store, raft.NewInmemSnapshotStore(), s)
 	check(t, err)
 	t.Cleanup(func() { check(t, s.raft.Shutdown().Error()) })
 	return s
@@ -116,6 +139,19 @@ func (s *server) propose(command string, count int) error {
 	return last.Error()
 }
 
+// shortenLog lowers TrailingLogs to 10. The default needs 10,000 more entries, which takes seconds.
+func (s *server) shortenLog(t *testing.T) {
+	options := s.raft.ReloadableConfig()
+	options.TrailingLogs = 10
+	check(t, s.raft.ReloadConfig(options))
+}
+
+// heartbeatOf returns the heartbeat that a leader sends in a term.
+func heartbeatOf(leader raft.ServerID, term uint64) *raft.AppendEntriesRequest {
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader), Addr: []byte(leader)}
+	return &raft.AppendEntriesRequest{RPCHeader: header, Term: term}
+}
+
 func (s *server) hasApplied(command string) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -145,7 +181,11 @@ func (s *server) awaitRelease(peer raft.ServerID) {
 
 func (s *server) AppendEntries(id raft.ServerID, to raft.ServerAddress, request *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse) error {
 	defer s.awaitRelease(id)
-	return s.InmemTransport.AppendEntries(id, to, request, reply)
+	err := s.InmemTransport.AppendEntries(id, to, request, reply)
+	if s.losesReplies.Load() {
+		return errors.New("the reply is lost")
+	}
+	return err
 }
 
 func (s *server) RequestVote(id raft.ServerID, to raft.ServerAddress, request *raft.RequestVoteRequest, reply *raft.RequestVoteResponse) error {

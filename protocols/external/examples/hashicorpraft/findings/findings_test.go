@@ -4,7 +4,9 @@ import (
 	"errors"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -112,8 +114,7 @@ func TestHeartbeatGivesACandidateAnotherLeadersTerm(t *testing.T) {
 		c.disconnect(a, b)
 		leader := awaitLeader(t, a, b)
 
-		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.id), Addr: []byte(leader.id)}
-		heartbeat := &raft.AppendEntriesRequest{RPCHeader: header, Term: leader.raft.CurrentTerm()}
+		heartbeat := heartbeatOf(leader.id, leader.raft.CurrentTerm())
 		c.onHeartbeat(raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)})
 		release()
 		synctest.Wait()
@@ -131,9 +132,7 @@ func TestSnapshotIsInstalledAgainAndAgain(t *testing.T) {
 			t.Fatal("an isolated leader has committed")
 		}
 		leader := awaitLeader(t, b, c)
-		options := leader.raft.ReloadableConfig()
-		options.TrailingLogs = 10 // The default needs 10,000 more entries, and takes seconds.
-		check(t, leader.raft.ReloadConfig(options))
+		leader.shortenLog(t)
 		check(t, leader.propose("committed", 20))
 		check(t, leader.raft.Snapshot().Error())
 		check(t, leader.propose("latest", 1))
@@ -204,4 +203,131 @@ func TestLeadershipTransferStaysInProgress(t *testing.T) {
 			t.Errorf("not reproduced: Apply returns %v", err)
 		}
 	})
+}
+
+func TestLeaderThatLeavesTwoVotersIsNeverReplaced(t *testing.T) {
+	type change func(*raft.Raft, raft.ServerID, uint64, time.Duration) raft.IndexFuture
+	for _, takeOut := range []change{(*raft.Raft).RemoveServer, (*raft.Raft).DemoteVoter} {
+		synctest.Test(t, func(t *testing.T) {
+			a, b, _ := startCluster(t)
+			check(t, a.raft.RemoveServer("c", 0, 0).Error())
+			a.disconnect(b)
+			if err := takeOut(a.raft, "a", 0, 0).Error(); !errors.Is(err, raft.ErrLeadershipLost) {
+				t.Fatalf("the change was not interrupted: %v", err)
+			}
+			advanceClock(5 * time.Second) // The replication goroutine makes a last attempt.
+			a.connect(b)
+			advanceClock(10 * time.Minute)
+			if a.raft.State() != raft.Follower || b.raft.State() != raft.Candidate {
+				t.Errorf("not reproduced: a is a %v, and b a %v", a.raft.State(), b.raft.State())
+			}
+		})
+	}
+}
+
+// The test plays two leaders, whose messages reach c at the same time after a delay.
+func TestHeartbeatLetsTheTermFall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startServer(t, "c")
+		c.store.isSlow.Store(true)
+		_, oldLeader := raft.NewInmemTransport("a")
+		oldLeader.Connect("c", c.InmemTransport)
+
+		replies := make(chan raft.RPCResponse, 1)
+		go c.onHeartbeat(raft.RPC{Command: heartbeatOf("b", 6), RespChan: replies})
+		synctest.Wait() // Node c is now writing term 6.
+		request, reply := heartbeatOf("a", 5), &raft.AppendEntriesResponse{}
+		request.Entries = []*raft.Log{{Index: 1, Term: 5}}
+		check(t, oldLeader.AppendEntries("c", "c", request, reply))
+
+		first := (<-replies).Response.(*raft.AppendEntriesResponse)
+		stored, err := c.store.GetUint64([]byte("CurrentTerm"))
+		check(t, err)
+		if !first.Success || !reply.Success || stored != 5 || c.raft.CurrentTerm() != 5 {
+			t.Errorf("not reproduced: c is in term %d, and has stored term %d", c.raft.CurrentTerm(), stored)
+		}
+	})
+}
+
+// The panic is on one of the library's goroutines, so the cluster runs in a child process.
+func TestSnapshotEmptiesAMonotonicStoreAndPanics(t *testing.T) {
+	if os.Getenv("FINDINGS_CHILD") != "" {
+		synctest.Test(t, installSnapshotBelowLastEntry)
+		return
+	}
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	child.Env = append(os.Environ(), "FINDINGS_CHILD=1")
+	output, err := child.CombinedOutput()
+	if text := string(output); !strings.Contains(text, "panic: log not found") || !strings.Contains(text, "processLogs") {
+		t.Errorf("not reproduced: the child ends with %v, and prints:\n%s", err, output)
+	}
+}
+
+// installSnapshotBelowLastEntry makes c install a snapshot that ends before its log, and then changes the leader.
+func installSnapshotBelowLastEntry(t *testing.T) {
+	a, b, c := startCluster(t)
+	c.store.isMonotonic.Store(true)
+	a.shortenLog(t)
+	a.disconnect(c)
+	check(t, a.propose("in the snapshot", 20))
+	a.disconnect(b)
+	last := a.raft.Apply([]byte("after the snapshot"), 0)
+	a.losesReplies.Store(true)
+	a.connect(c)
+	advanceClock(100 * time.Millisecond) // Node c now has all entries, but a does not know that.
+	check(t, a.raft.Snapshot().Error())
+
+	a.losesReplies.Store(false)
+	a.connect(b)
+	check(t, last.Error())
+	advanceClock(time.Second) // Node c installs the snapshot.
+	check(t, a.raft.LeadershipTransferToServer("b", "b").Error())
+	advanceClock(10 * time.Second)
+}
+
+func TestVoterRejectsACandidateThatItDoesNotKnow(t *testing.T) {
+	for _, knowsCandidate := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			a, b, c := startCluster(t)
+			d := startServer(t, "d", a, b, c)
+			if !knowsCandidate {
+				a.disconnect(c)
+			}
+			check(t, a.raft.AddVoter("d", "d", 0, 0).Error())
+			advanceClock(time.Second)
+			a.disconnect(b, c)
+			if a.propose("only at a and d", 1) == nil {
+				t.Fatal("two of four voters have committed")
+			}
+			a.disconnect(d)
+			advanceClock(10 * time.Minute)
+			hasLeader := b.raft.State() == raft.Leader || c.raft.State() == raft.Leader || d.raft.State() == raft.Leader
+			if hasLeader != knowsCandidate {
+				t.Errorf("not reproduced: with knowsCandidate=%v, hasLeader=%v", knowsCandidate, hasLeader)
+			}
+		})
+	}
+}
+
+func TestFollowerRejectsTheEntryAfterItsOwnSnapshot(t *testing.T) {
+	for _, hasSnapshot := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			a, b, c := startCluster(t)
+			a.shortenLog(t)
+			check(t, a.propose("committed", 1))
+			a.disconnect(b, c)
+			if a.propose("uncommitted", 10) == nil { // These are all that TrailingLogs keeps.
+				t.Fatal("an isolated leader has committed")
+			}
+			if hasSnapshot {
+				check(t, a.raft.Snapshot().Error())
+			}
+			check(t, awaitLeader(t, b, c).propose("latest", 1))
+			a.connect(b, c)
+			advanceClock(10 * time.Minute)
+			if a.hasApplied("latest") == hasSnapshot {
+				t.Errorf("not reproduced: with hasSnapshot=%v, a has applied index %d", hasSnapshot, a.raft.AppliedIndex())
+			}
+		})
+	}
 }
