@@ -32,6 +32,9 @@ func permits(acl []tree.ACL, permissions tree.Permissions, identities []tree.Ide
 
 // includes reports whether the identity in an ACL stands for any of a client's identities.
 func includes(grantee tree.Identity, identities []tree.Identity) bool {
+	if grantee.Scheme == "sasl" && slices.Contains(identities, tree.Identity{Scheme: "sasl", ID: "super"}) {
+		return true
+	}
 	if grantee.Scheme != "ip" {
 		return grantee == anyone || slices.Contains(identities, grantee)
 	}

@@ -30,11 +30,15 @@ func isAllowed(acl []ACL, wanted Permissions, identities []Identity) bool {
 	})
 }
 
+// saslSuper is the SASL user whom ZooKeeper lets match every identity of the scheme sasl. Unlike the
+// superuser, this user gains nothing in other schemes.
+var saslSuper = Identity{Scheme: "sasl", ID: "super"}
+
 // matches reports whether i, an identity in an ACL, matches client, one of a client's identities.
 // In the "ip" scheme, i may be a whole network.
 func (i Identity) matches(client Identity) bool {
 	if i.Scheme != "ip" || client.Scheme != "ip" {
-		return i == client
+		return i == client || i.Scheme == "sasl" && client == saslSuper
 	}
 	network, ok := parseNetwork(i.ID)
 	address, err := netip.ParseAddr(client.ID)
