@@ -23,7 +23,7 @@ func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) 
 		return err
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, row := range slices.Concat(s.describeNode(plan), s.describeListeners()) {
+	for _, row := range slices.Concat(s.describeNode(plan), s.describeListeners(), s.describeAccess()) {
 		fmt.Fprintf(table, "%s\t%s\n", row[0], row[1])
 	}
 	if config.ZooCfg != nil {

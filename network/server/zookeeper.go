@@ -25,6 +25,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 			Packet: int32(z.Packet), Connections: s.maxSessionConnections(), PerAddress: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().MaxRequestBytes,
 		},
 	}
+	s.configureAccess(&config)
 	if config.Words == nil {
 		config.Words = []string{"srvr"}
 	}

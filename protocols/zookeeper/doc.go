@@ -50,9 +50,10 @@
 //   - A new ensemble begins only when all its servers have been up, so that none with an
 //     empty disk can be mistaken for one that has voted. ZooKeeper needs only a majority.
 //     Until then no server serves read-only clients either.
-//   - SASL logins are not supported. A client that tries one gets AuthFailed and is
-//     disconnected, as ZooKeeper does after a wrong password. A ZooKeeper without a JAAS
-//     configuration answers with no token instead, and kazoo then asks again forever.
+//   - SASL logins use DIGEST-MD5 only, not Kerberos. At a server without a JAAS file they fail
+//     as with a wrong password. ZooKeeper answers with no token instead, and kazoo then asks
+//     again forever.
+//   - requireClientAuthScheme=sasl requires a login. ZooKeeper ignores that setting.
 //   - Certificates are read from PEM files only, not from the key stores of Java.
 //   - Servers use TLS between each other only if quorumlab's own configuration file says so:
 //     a certificate must name its node, and those made for sslQuorum do not.

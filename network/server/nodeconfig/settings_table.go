@@ -6,8 +6,8 @@ import "strings"
 const (
 	usePeerTLS = "TLS and SASL between servers are not implemented in ZooKeeper's form. For mutual TLS between servers, " +
 		"set quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority to PEM files instead; the certificate of server N needs the DNS name node-N.zookeeper."
-	useDigest = "SASL and Kerberos are not implemented. To keep others out, use ACLs with the scheme digest, " +
-		"or require certificates with enforce.auth.enabled and enforce.auth.schemes=x509."
+	useDigest = "Kerberos (GSSAPI) is not supported. Clients can log in by SASL with DIGEST-MD5 and passwords from a JAAS file, " +
+		"or with certificates."
 	usePEM = "Only PEM files without a password can be read. Convert a Java store with keytool -importkeystore " +
 		"-deststoretype PKCS12 and then openssl pkcs12 -nodes."
 	useProxy = "The admin port speaks plain HTTP only. Set admin.serverAddress=127.0.0.1 and quorumlab.http.login, and put a proxy with TLS in front of it."
@@ -15,6 +15,9 @@ const (
 	majority = "A quorum is always a simple majority of the voting servers."
 	javaAuth = "org.apache.zookeeper.server.auth."
 )
+
+// noPeerSASL is the advice for the settings of SASL between servers.
+const noPeerSASL = "SASL between servers is not supported. Let them authenticate each other with certificates instead: set sslQuorum=true."
 
 // settingsTable lists all known keys of a zoo.cfg, and says whether this server supports each. It
 // covers the administrator's guide of ZooKeeper 3.9, other common keys, and quorumlab's own. A
@@ -33,9 +36,18 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
 	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads."),
 	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered."),
-	honoured(security, "enforce.auth.enabled enforce.auth.schemes", "The schemes are digest, x509 and ip. A request before such a login gets error -124, and the connection is closed. "+
-		"As in ZooKeeper, every password is a digest login and every client has an ip, so only x509 or ACLs keep others out. "+
+	honoured(security, "enforce.auth.enabled enforce.auth.schemes", "The schemes are digest, sasl, x509 and ip. A request before such a login gets error -124, and the connection is closed. "+
+		"As in ZooKeeper, every password is a digest login and every client has an ip, so only sasl, x509 or ACLs keep others out. "+
 		"The admin port then needs a login on loopback, too."),
+	honoured(security, "java.security.auth.login.config sasl.serverconfig", "Clients log in by SASL with DIGEST-MD5. The users are the options user_NAME of "+
+		"ZooKeeper's DigestLoginModule or Kafka's PlainLoginModule in the section Server of this JAAS file, or in the section that sasl.serverconfig names. "+
+		"The file is read at the start. Other modules in that section are refused, also Kerberos (Krb5LoginModule)."),
+	honoured(security, "sessionRequireClientSASLAuth", "If true, it acts as enforce.auth.enabled=true with enforce.auth.schemes=sasl."),
+	honoured(security, "requireClientAuthScheme", "The value sasl acts as sessionRequireClientSASLAuth=true. ZooKeeper ignores this setting, "+
+		"so remove it if some clients do not log in."),
+	honoured(security, "allowSaslFailedClients", "If true, a client whose SASL login fails stays connected without that identity, unless SASL is required."),
+	honoured(security, "superUser superUser.*", "Each names a SASL user who passes all ACLs. As in ZooKeeper, a user named super always matches all ACL entries of the scheme sasl."),
+	honoured(security, "SASLAuthenticationProvider.superPassword", "It replaces the password of user_super, which the JAAS file must have."),
 	honoured(security, "DigestAuthenticationProvider.superDigest", "This user passes all ACLs, and can log in at the admin port."),
 	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs stores in PEM."),
 	honoured(security, "ssl.keyStore.location ssl.keyStore.type ssl.trustStore.location ssl.trustStore.type", "Stores in PEM are read again when they change. Other formats are refused."),
@@ -54,23 +66,22 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "quorumlab.log.level quorumlab.log.format", "The level is debug, info, warn or error, and the format is text or json."),
 	honoured(noConcern, "quorumlab.limits.*", "They set the limits that quorumlab help serve lists."),
 
-	unsupported(security, "sslQuorum portUnification sslQuorumReloadCertFiles ssl.quorum.crl ssl.quorum.ocsp ssl.quorum.allowReverseDnsLookup "+
-		"quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl", usePeerTLS, "false"),
+	unsupported(security, "sslQuorum portUnification sslQuorumReloadCertFiles ssl.quorum.crl ssl.quorum.ocsp ssl.quorum.allowReverseDnsLookup", usePeerTLS, "false"),
 	unsupported(security, "ssl.quorum.keyStore.location ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath ssl.quorum.keyStore.type "+
 		"ssl.quorum.trustStore.location ssl.quorum.trustStore.password ssl.quorum.trustStore.passwordPath ssl.quorum.trustStore.type "+
 		"ssl.quorum.enabledProtocols ssl.quorum.ciphersuites ssl.quorum.context.supplier.class", usePeerTLS, ""),
 	unsupported(security, "ssl.quorum.hostnameVerification ssl.quorum.clientHostnameVerification", usePeerTLS, "true", "false"),
 	unsupported(security, "ssl.quorum.protocol", usePeerTLS, "TLSv1.2", "TLSv1.3"),
 	unsupported(security, "ssl.quorum.clientAuth", usePeerTLS, "need", "none"),
-	unsupported(security, "quorum.auth.learner.saslLoginContext", usePeerTLS, "QuorumLearner"),
-	unsupported(security, "quorum.auth.server.saslLoginContext", usePeerTLS, "QuorumServer"),
-	unsupported(security, "quorum.auth.kerberos.servicePrincipal", usePeerTLS, "zkquorum/localhost"),
-	unsupported(security, "sessionRequireClientSASLAuth kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal kerberos.canonicalizeHostNames sasl.client", useDigest, "false"),
-	unsupported(security, "java.security.auth.login.config requireClientAuthScheme superUser superUser.* SASLAuthenticationProvider.superPassword letAnySaslUserDoX", useDigest, ""),
-	unsupported(security, "allowSaslFailedClients", useDigest, "true"),
-	unsupported(security, "sasl.serverconfig", useDigest, "Server"),
-	unsupported(security, "authProvider authProvider.*", useDigest,
-		javaAuth+"DigestAuthenticationProvider", javaAuth+"IPAuthenticationProvider", javaAuth+"X509AuthenticationProvider"),
+	unsupported(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl", noPeerSASL, "false"),
+	unsupported(security, "quorum.auth.learner.saslLoginContext", noPeerSASL, "QuorumLearner"),
+	unsupported(security, "quorum.auth.server.saslLoginContext", noPeerSASL, "QuorumServer"),
+	unsupported(security, "quorum.auth.kerberos.servicePrincipal", noPeerSASL, "zkquorum/localhost"),
+	unsupported(security, "kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal kerberos.canonicalizeHostNames", useDigest, "false"),
+	unsupported(security, "sasl.client", "This is a setting of clients, and has no effect on a server.", "false", "true"),
+	unsupported(security, "letAnySaslUserDoX", "No name in an ACL stands for all SASL users. Name each user, or require a login and use world:anyone.", ""),
+	unsupported(security, "authProvider authProvider.*", "Java classes cannot be plugged in. The schemes digest, ip, sasl and x509 are always available.",
+		javaAuth+"DigestAuthenticationProvider", javaAuth+"IPAuthenticationProvider", javaAuth+"SASLAuthenticationProvider", javaAuth+"X509AuthenticationProvider"),
 	unsupported(security, "ssl.keyStore.password ssl.keyStore.passwordPath ssl.trustStore.password ssl.trustStore.passwordPath", usePEM, ""),
 	unsupported(security, "ssl.ciphersuites ssl.context.supplier.class", fixedTLS, ""),
 	unsupported(security, "ssl.protocol", fixedTLS, "TLSv1.2", "TLSv1.3"),
@@ -79,7 +90,7 @@ var settingsTable = []settingGroup{
 	unsupported(security, "client.secure", "This is a setting of clients. A server offers TLS at secureClientPort.", "false"),
 	unsupported(security, "ssl.hostnameVerification", fixedTLS, "true", "false"),
 	unsupported(security, "ssl.authProvider", fixedTLS, "x509"),
-	unsupported(security, "X509AuthenticationProvider.superUser", "The only superuser is that of DigestAuthenticationProvider.superDigest.", ""),
+	unsupported(security, "X509AuthenticationProvider.superUser", "Only DigestAuthenticationProvider.superDigest and superUser name superusers.", ""),
 	unsupported(security, "DigestAuthenticationProvider.enabled", "Digest logins cannot be turned off. To require certificates, set enforce.auth.schemes=x509.", "true"),
 	unsupported(security, "DigestAuthenticationProvider.digestAlg", "Digests are always SHA-1, so ACLs with other digests would match nobody.", "SHA1", "SHA-1"),
 	unsupported(security, "IPAuthenticationProvider.usexforwardedfor", "A caller's address is always that of its connection.", "false"),

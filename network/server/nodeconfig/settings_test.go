@@ -68,10 +68,10 @@ func TestTableHasEverySettingOfTheGuide(t *testing.T) {
 func TestProtectionsAreRefusedTogether(t *testing.T) {
 	lines := []string{
 		"sslQuorum=true", "quorum.auth.enableSasl = TRUE ", "zookeeper.quorum.auth.serverRequireSasl:true", "quorum.auth.learnerRequireSasl yes",
-		"sessionRequireClientSASLAuth=true", "secureClientPort=2281", "ssl.keyStore.location=/a.jks", "ssl.keyStore.password=hunter2",
+		"kerberos.removeHostFromPrincipal=true", "secureClientPort=2281", "ssl.keyStore.location=/a.jks", "ssl.keyStore.password=hunter2",
 		"ssl.trustStore.type=PKCS12", "ssl.quorum.keyStore.location=/a.pem", "ssl.crl=true", "ssl.enabledProtocols=TLSv1.3", "portUnification=1",
-		"admin.needClientAuth=true", "admin.forceHttps=", "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-		"requireClientAuthScheme=sasl", "skipACL=yes", "superUser.2=bob", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=2",
+		"admin.needClientAuth=true", "admin.forceHttps=", "authProvider.1=com.example.Provider",
+		"requireClientAuthScheme=all", "skipACL=yes", "letAnySaslUserDoX=all", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=2",
 		"oraclePath=/oracle", "peerType=observer", "db.autocreate=false", "enforce.auth.enabled=yes", "admin.snapshot.enabled=no", "audit.enable=true # on",
 		// These keys are misspelt.
 		"sslquorum=true", "SSL.keystore.location=x", "enforce.auth.enable=true", "enforceAuthEnabled=true", "quorum.auth.new=1", "datalogdir=/log",

@@ -103,6 +103,7 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.readTimes()
 	r.readClientLimits()
 	r.readAuthentication()
+	r.readSASL()
 	r.readOwnSettings()
 	if len(r.problems) == 0 {
 		return c, c.validate()

@@ -17,9 +17,11 @@ type ZooKeeper struct {
 	Words []string `yaml:"words,omitempty,flow"`
 	// SuperDigest is the user:digest of the superuser, who passes all ACLs.
 	SuperDigest string `yaml:"superDigest,omitempty"`
-	// RequireAuth lists authentication schemes (digest, x509 or ip). A client must log in with one
-	// of them before any other request. If it is empty, clients need no login.
+	// RequireAuth lists authentication schemes (digest, sasl, x509 or ip). A client must log in with
+	// one of them before any other request. If it is empty, clients need no login.
 	RequireAuth []string `yaml:"requireAuth,omitempty,flow"`
+	// SASL configures logins by SASL.
+	SASL SASL `yaml:"sasl,omitempty"`
 	// Packet is the size of the largest request, in bytes (jute.maxbuffer).
 	Packet int `yaml:"packet,omitempty"`
 	// Connections is the maximum number of client connections (maxCnxns).
@@ -49,7 +51,7 @@ type ZooKeeper struct {
 }
 
 // AuthSchemes are the schemes by which a client can be authenticated.
-var AuthSchemes = []string{"digest", "x509", "ip"}
+var AuthSchemes = []string{"digest", "sasl", "x509", "ip"}
 
 // Servers returns the list of servers for the znode /zookeeper/config. Each entry is
 // server.N=host:port:0, perhaps followed by ;host:port for clients, and entries are separated by

@@ -114,8 +114,8 @@ func (c *coder) request(request *zookeeper.Request) {
 	w := &request.WatchRequest
 	switch request.Operation.Op {
 	case zookeeper.Ping, tree.CloseSession, tree.WhoAmI:
-	case opSASL: // SASL is not supported, so it becomes an Authenticate that fails.
-		request.Operation = tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "sasl"}}}
+	case SASL:
+		c.buffer(&request.Operation.Data, &request.Operation.NoData)
 	case tree.Check: // Clients may use Check only as part of a Multi.
 		if !c.writing {
 			request.Operation.Op = 0
@@ -187,8 +187,9 @@ func (c *coder) operation(o *tree.Operation, watch *bool) {
 	}
 }
 
-// opSASL is ZooKeeper's opcode for one step of a SASL login.
-const opSASL tree.Op = 102
+// SASL is ZooKeeper's opcode for one step of a SASL login. The field Data of the operation and of the
+// result holds the token. Such a request is for the code that serves the socket, not for the node.
+const SASL tree.Op = 102
 
 // authentication encodes or decodes the body of an Authenticate request, which holds one unverified
 // identity. In the digest scheme its ID is "user:password".

@@ -69,11 +69,13 @@ func DecodeResponse(packet []byte, op tree.Op) (response zookeeper.Response, err
 	return response, c.err
 }
 
-// response encodes or decodes a response. It has a body only if its code is OK.
+// response encodes or decodes a response. It has a body only if its code is OK, except that a failed
+// SASL step is encoded with a null token: the Java client reads the token and ignores the code.
 func (c *coder) response(response *zookeeper.Response) {
 	c.int(&response.Xid)
 	c.long(&response.Zxid)
-	if c.int((*int32)(&response.Result.Code)); response.Result.Code == tree.OK {
+	c.int((*int32)(&response.Result.Code))
+	if response.Result.Code == tree.OK || response.Result.Op == SASL && (c.writing || c.in != "") {
 		c.result(&response.Result)
 	}
 }
@@ -102,6 +104,8 @@ func (c *coder) result(r *tree.Result) {
 	case tree.GetData, tree.Reconfigure:
 		c.buffer(&r.Data, &r.NoData)
 		c.stat(&r.Stat)
+	case SASL:
+		c.buffer(&r.Data, &r.NoData)
 	case tree.GetACL:
 		c.acl(&r.ACL)
 		c.stat(&r.Stat)

@@ -36,6 +36,8 @@ type connection struct {
 	identities []tree.Identity
 	// loggedIn is true once the client has proved an identity of a scheme in Config.RequireAuth.
 	loggedIn bool
+	// sasl is the state of the client's login by SASL.
+	sasl saslLogin
 	// address is the client's IP address.
 	address string
 	// acceptedAt is when the connection was accepted.
@@ -129,6 +131,8 @@ type pendingRequest struct {
 	isAnswered bool
 	// audited is a copy of the operation for the audit log, or nil if the request is not audited.
 	audited *tree.Operation
+	// saslResult is the result of a step of a SASL login, and nil for any other request.
+	saslResult *tree.Result
 }
 
 // outgoingMessage is a message that is queued for a client, with the request that it answers.
@@ -350,8 +354,14 @@ func (c *connection) readLoop() error {
 			call, err := jute.DecodeRequest(packet)
 			a := pendingRequest{op: call.Operation.Op, xid: call.Xid, bytes: requestBytes(packet, &call), receivedAt: now, audited: c.port.copyForAudit(&call.Operation)}
 			switch {
-			case err == jute.ErrHeader, err != nil && a.op == tree.Authenticate:
+			case err == jute.ErrHeader, err != nil && (a.op == tree.Authenticate || a.op == jute.SASL):
 				return newDropError(reasonMalformed, err.Error())
+			case a.op == jute.SASL:
+				if call, a.saslResult = c.stepSASL(call.Operation.Data); a.saslResult.Code != tree.OK {
+					c.deliver(append(calls, call), append(requests, a), bytes+a.bytes)
+					<-c.closed // Nothing that follows a failed login may be executed.
+					return nil
+				}
 			case c.lacksLogin(a.op):
 				return c.refuseWithoutLogin(calls, requests, bytes, a)
 			case err != nil:

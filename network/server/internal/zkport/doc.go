@@ -15,7 +15,8 @@
 // its place, and the answer carries the error.
 //
 // If a login is required (Config.RequireAuth), any other request before it is answered
-// with the error -124, and the connection is closed.
+// with the error -124, and the connection is closed. The port verifies logins itself, also those
+// by SASL (sasl.go), and gives the node only the identities that they prove.
 //
 // # Bounds
 //

@@ -175,6 +175,7 @@ func (p *Port) Counters(report func(name, help string, value float64, label ...s
 func (p *Port) flushLogs() {
 	p.expiries.log.Flush()
 	p.acceptErrors.Flush()
+	p.saslFailures.Flush()
 	for _, counter := range p.drops.all() {
 		counter.log.Flush()
 	}

@@ -74,16 +74,6 @@ func TestCertificate(t *testing.T) {
 	}
 }
 
-// A login by SASL fails as a wrong password does in ZooKeeper.
-func TestSASL(t *testing.T) {
-	c := newService(t, zkport.Config{}).session()
-	c.write([]byte("\x00\x00\x00\x0c\x00\x00\x00\x01\x00\x00\x00\x66\x00\x00\x00\x00"))
-	if got := c.answer(0); got.Xid != 1 || got.Zxid != 0 || got.Result.Code != tree.AuthFailed {
-		t.Errorf("%+v", got)
-	}
-	c.ends()
-}
-
 // FuzzPort: whatever requests a client sends to the real service, the next client is served.
 func FuzzPort(f *testing.F) {
 	create := tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.OpenACL(), Flags: tree.Ephemeral}

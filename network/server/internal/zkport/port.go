@@ -34,6 +34,8 @@ type Config struct {
 	// RequireAuth lists the schemes with one of which a client must log in before any other request
 	// (enforce.auth.schemes). If it is empty, clients need no login.
 	RequireAuth []string
+	// SASL configures logins by SASL.
+	SASL SASL
 	// AcceptsClients, if not nil, reports whether sessions may begin or continue at this port now.
 	AcceptsClients func() bool
 	// Words lists the four-letter words that are answered; "*" stands for all.
@@ -112,6 +114,7 @@ type Port struct {
 	// expiries counts and logs the sessions that expire.
 	expiries     eventCounter
 	acceptErrors *tcp.LimitedLog
+	saslFailures *tcp.LimitedLog
 
 	// inFlight is the number of requests that were passed to the node and are not yet answered.
 	inFlight atomic.Int64
@@ -162,6 +165,7 @@ func New(config Config) *Port {
 		drops:          newDropCounters(config.Log),
 		expiries:       eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", maxExpiryLines)},
 		acceptErrors:   tcp.NewLimitedLog(config.Log, slog.LevelWarn, "no client's connection can be accepted", 1),
+		saslFailures:   tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's SASL login failed", maxDropLines),
 		largeInFlight:  budget{limit: int64(min(limits.RequestBytes, maxLargeInFlightBytes))},
 		readSlots:      make(chan struct{}, max(minReadSlots, limits.RequestBytes/int(limits.Packet))),
 		output:         budget{limit: int64(limits.Queue)},

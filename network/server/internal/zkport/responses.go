@@ -40,6 +40,12 @@ func (c *connection) Send(message protocols.Message) bool {
 		if r.request.code != tree.OK {
 			r.message = zookeeper.Response{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.request.code}}
 		}
+		if r.request.saslResult != nil {
+			r.message = r.request.saslResponse(m.Result.Code)
+			if r.request.saslResult.Code != tree.OK { // The writer may close the connection before the node does.
+				c.closeReason = zookeeper.ReasonAuthFailed
+			}
+		}
 		if r.request.code == tree.AuthRequired { // A client without a login does not even learn the zxid.
 			r.message = zookeeper.Response{Xid: m.Xid, Result: tree.Result{Code: r.request.code}}
 			c.closeReason = reasonAuthRequired

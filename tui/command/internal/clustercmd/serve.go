@@ -213,7 +213,9 @@ const serveExample = `  id: 1
                                # words that are answered; connections from one address; bytes of a
                                # request; requests in flight; also: connections, superDigest; audit, a
                                # file that records who changes what; clients, the peers' client addresses
-              requireAuth: [digest],   # clients must log in by one of digest, x509 and ip
+              requireAuth: [digest],   # clients must log in by one of digest, sasl, x509 and ip
+              sasl: {jaas: jaas.conf},   # users for DIGEST-MD5, in the file's section Server; also:
+                               # section; superUsers, who pass all ACLs; allowFailedClients
               tls: {certificate: node.pem, key: node.key, authority: ca.pem}}   # with clients;
                                # also: unified: true admits those without TLS, too; secure, a second
                                # address for TLS; clientAuth: need, want or none (a certificate)
