@@ -54,6 +54,8 @@
 //     as with a wrong password. ZooKeeper answers with no token instead, and kazoo then asks
 //     again forever.
 //   - requireClientAuthScheme=sasl requires a login. ZooKeeper ignores that setting.
+//   - skipACL applies to the clients of the server that has it. In ZooKeeper the leader's setting
+//     decides about all writes.
 //   - Certificates are read from PEM files only, not from the key stores of Java.
 //   - Servers use TLS between each other only if quorumlab's own configuration file says so:
 //     a certificate must name its node, and those made for sslQuorum do not.

@@ -458,7 +458,7 @@ func (c *Config) validateOptional() error {
 		return c.ErrorAt("$.tls", "tls: {certificate: node.pem, key: node.key, authority: ca.pem}", "a certificate, its key and an authority are needed")
 	}
 	_, err := c.parseLimits()
-	return cmp.Or(err, c.loadSASLUsers())
+	return cmp.Or(err, c.validateSkipACL(), c.loadSASLUsers())
 }
 
 // Reread reads the configuration file of c again, and returns the configuration that the file holds

@@ -48,6 +48,8 @@ var settingsTable = []settingGroup{
 	honoured(security, "allowSaslFailedClients", "If true, a client whose SASL login fails stays connected without that identity, unless SASL is required."),
 	honoured(security, "superUser superUser.*", "Each names a SASL user who passes all ACLs. As in ZooKeeper, a user named super always matches all ACL entries of the scheme sasl."),
 	honoured(security, "SASLAuthenticationProvider.superPassword", "It replaces the password of user_super, which the JAAS file must have."),
+	honoured(security, "skipACL", "If it is yes, the clients of this server pass all ACLs, and may use reconfig if reconfigEnabled is true. "+
+		"Required logins and the admin port's login still apply. The other values are no and false."),
 	honoured(security, "DigestAuthenticationProvider.superDigest", "This user passes all ACLs, and can log in at the admin port."),
 	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs stores in PEM."),
 	honoured(security, "ssl.keyStore.location ssl.keyStore.type ssl.trustStore.location ssl.trustStore.type", "Stores in PEM are read again when they change. Other formats are refused."),
@@ -95,7 +97,6 @@ var settingsTable = []settingGroup{
 	unsupported(security, "DigestAuthenticationProvider.digestAlg", "Digests are always SHA-1, so ACLs with other digests would match nobody.", "SHA1", "SHA-1"),
 	unsupported(security, "IPAuthenticationProvider.usexforwardedfor", "A caller's address is always that of its connection.", "false"),
 	unsupported(security, "ensembleAuthName", "The scheme ensemble is not implemented, so clients cannot check which cluster they have reached.", ""),
-	unsupported(security, "skipACL", "ACLs are always checked. The user of DigestAuthenticationProvider.superDigest passes them all.", "no", "false"),
 	unsupported(security, "audit.impl.class", "The audit log is always the file zookeeper_audit.log in dataDir.", "org.apache.zookeeper.audit.Slf4jAuditLogger"),
 	unsupported(security, "admin.forceHttps admin.needClientAuth admin.portUnification", useProxy, "false"),
 	unsupported(quorums, "group.N oraclePath", majority, ""),

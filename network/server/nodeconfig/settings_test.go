@@ -71,7 +71,7 @@ func TestProtectionsAreRefusedTogether(t *testing.T) {
 		"kerberos.removeHostFromPrincipal=true", "secureClientPort=2281", "ssl.keyStore.location=/a.jks", "ssl.keyStore.password=hunter2",
 		"ssl.trustStore.type=PKCS12", "ssl.quorum.keyStore.location=/a.pem", "ssl.crl=true", "ssl.enabledProtocols=TLSv1.3", "portUnification=1",
 		"admin.needClientAuth=true", "admin.forceHttps=", "authProvider.1=com.example.Provider",
-		"requireClientAuthScheme=all", "skipACL=yes", "letAnySaslUserDoX=all", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=2",
+		"requireClientAuthScheme=all", "skipACL=true", "letAnySaslUserDoX=all", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=2",
 		"oraclePath=/oracle", "peerType=observer", "db.autocreate=false", "enforce.auth.enabled=yes", "admin.snapshot.enabled=no", "audit.enable=true # on",
 		// These keys are misspelt.
 		"sslquorum=true", "SSL.keystore.location=x", "enforce.auth.enable=true", "enforceAuthEnabled=true", "quorum.auth.new=1", "datalogdir=/log",
@@ -95,7 +95,7 @@ func TestSettingsThatAskForNothingAreAccepted(t *testing.T) {
 		"sslQuorum=False ":                nodeconfig.Harmless,
 		"sslQuorum=true\nsslQuorum=false": nodeconfig.Harmless,
 		"ssl.quorum.keyStore.location=":   nodeconfig.Harmless,
-		"skipACL=no":                      nodeconfig.Harmless,
+		"skipACL=no":                      nodeconfig.Honoured,
 		"electionAlg=3":                   nodeconfig.Harmless,
 		"autopurge.purgeInterval=1":       nodeconfig.Harmless,
 		"enforce.auth.enabled=false":      nodeconfig.Honoured,

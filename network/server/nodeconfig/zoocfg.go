@@ -104,6 +104,7 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.readClientLimits()
 	r.readAuthentication()
 	r.readSASL()
+	r.readSkipACL()
 	r.readOwnSettings()
 	if len(r.problems) == 0 {
 		return c, c.validate()

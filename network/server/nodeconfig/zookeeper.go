@@ -22,6 +22,8 @@ type ZooKeeper struct {
 	RequireAuth []string `yaml:"requireAuth,omitempty,flow"`
 	// SASL configures logins by SASL.
 	SASL SASL `yaml:"sasl,omitempty"`
+	// SkipACL lets every client of this node pass all ACLs, also the one that guards reconfig (skipACL).
+	SkipACL bool `yaml:"skipACL,omitempty"`
 	// Packet is the size of the largest request, in bytes (jute.maxbuffer).
 	Packet int `yaml:"packet,omitempty"`
 	// Connections is the maximum number of client connections (maxCnxns).

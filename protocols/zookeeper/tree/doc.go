@@ -41,7 +41,8 @@
 //
 // Replicas must not diverge because their servers are configured differently, so the tree has no
 // configuration. The server that submits a request states whether the client is the superuser (in
-// Operation.Identities) and whether hard quota limits are enforced (in Batch.EnforceQuotas).
+// Operation.Identities) and whether hard quota limits are enforced (in Batch.EnforceQuotas). A server
+// with skipACL states that each of its clients is the superuser.
 //
 // # Differences from ZooKeeper 3.9.5
 //

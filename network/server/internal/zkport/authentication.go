@@ -45,6 +45,17 @@ func (p *Port) OwnsRoot(login string) bool {
 	})
 }
 
+// skipACLIdentity is given to every connection if Config.SkipACL is true. It is replicated with the
+// session, so all replicas decide alike, whatever their own configuration says. It lasts until the
+// client reconnects. Its ID sets it apart from the identity of a real superuser.
+var skipACLIdentity = tree.Identity{Scheme: "super", ID: "skipACL"}
+
+// hideSkipACL returns a response to WhoAmI without skipACLIdentity, which the client has not proved.
+func hideSkipACL(response zookeeper.Response) zookeeper.Response {
+	response.Result.Identities = slices.DeleteFunc(slices.Clone(response.Result.Identities), func(who tree.Identity) bool { return who == skipACLIdentity })
+	return response
+}
+
 // errAwaitsRestore closes a connection because the server accepts no clients until a backup has
 // been restored.
 var errAwaitsRestore = newDropError(reasonAwaitsRestore, "the server accepts no clients until a backup has been restored")

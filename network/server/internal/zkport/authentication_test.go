@@ -95,3 +95,26 @@ func TestClaimsProveOnlyWhatIsTrue(t *testing.T) {
 		}
 	}
 }
+
+// skipACL belongs to the connection, so it ends when the session moves to a port without it.
+func TestSkipACL(t *testing.T) {
+	var audit journal
+	s := newService(t, zkport.Config{Words: []string{"*"}, SkipACL: true, Audit: &audit})
+	s.awaitService()
+	c, welcome := s.connect(service.ConnectRequest{Timeout: 20_000})
+	c.ask(createFor("/ann", "sasl", "ann"))
+	for _, o := range []tree.Operation{getData("/ann"), createFor("/ann/a", "sasl", "ann"), {Op: tree.SetData, Path: "/zookeeper/config", Version: -1}} {
+		wantEqual(t, "code for "+o.Path, c.ask(o).Code, tree.OK)
+	}
+	wantEqual(t, "code of an auth ACL without a login", c.ask(createFor("/b", "auth", "")).Code, tree.InvalidACL)
+	wantEqual(t, "identities", len(c.ask(tree.Operation{Op: tree.WhoAmI}).Identities), 1)
+	wantEqual(t, "audit lines that name skipACL", audit.count("skipACL"), 0)
+
+	strict := &fixture{t: t, port: zkport.New(zkport.Config{})}
+	defer strict.port.Close(t.Context())
+	strict.port.SetDriver(s.driver)
+	c = strict.pipe()
+	c.write(jute.AppendConnectRequest(nil, service.ConnectRequest{Timeout: 20_000, Session: welcome.Session, Password: welcome.Password}))
+	c.read()
+	wantEqual(t, "code at the other port", c.ask(getData("/ann")).Code, tree.NoAuth)
+}

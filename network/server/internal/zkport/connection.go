@@ -314,6 +314,9 @@ func (c *connection) handshake() error {
 	}
 	c.omitsReadOnly = brief
 	c.addAuditUsers(hello.Identities)
+	if c.port.config.SkipACL {
+		hello.Identities = append(slices.Clip(hello.Identities), skipACLIdentity)
+	}
 	c.setReadDeadline(time.Time{})
 	c.deliver([]protocols.Message{hello}, []pendingRequest{{op: tree.CreateSession, bytes: len(packet), receivedAt: time.Now()}}, len(packet))
 	return nil

@@ -36,6 +36,8 @@ type Config struct {
 	RequireAuth []string
 	// SASL configures logins by SASL.
 	SASL SASL
+	// SkipACL lets every client of this port pass all ACLs (skipACL).
+	SkipACL bool
 	// AcceptsClients, if not nil, reports whether sessions may begin or continue at this port now.
 	AcceptsClients func() bool
 	// Words lists the four-letter words that are answered; "*" stands for all.

@@ -37,6 +37,9 @@ func (c *connection) Send(message protocols.Message) bool {
 			c.progress.Signal() // A port that closes waits for the last answer.
 			return false
 		}
+		if m.Result.Op == tree.WhoAmI {
+			r.message = hideSkipACL(m)
+		}
 		if r.request.code != tree.OK {
 			r.message = zookeeper.Response{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.request.code}}
 		}

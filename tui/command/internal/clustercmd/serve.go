@@ -216,6 +216,7 @@ const serveExample = `  id: 1
               requireAuth: [digest],   # clients must log in by one of digest, sasl, x509 and ip
               sasl: {jaas: jaas.conf},   # users for DIGEST-MD5, in the file's section Server; also:
                                # section; superUsers, who pass all ACLs; allowFailedClients
+              skipACL: false,  # if true, every client of this node passes all ACLs
               tls: {certificate: node.pem, key: node.key, authority: ca.pem}}   # with clients;
                                # also: unified: true admits those without TLS, too; secure, a second
                                # address for TLS; clientAuth: need, want or none (a certificate)
