@@ -34,6 +34,10 @@ type Application struct {
 	OnNote func(protocols.Note)
 	// AfterStep, if not nil, is called each time that the client program has handled an event.
 	AfterStep func()
+	// Access holds the TLS configuration, the login and the ACL for new znodes.
+	Access Access
+	// OnLoginRejected, if not nil, is called with an Error each time that a server rejects the login.
+	OnLoginRejected func(error)
 
 	node protocols.Node
 	// addressOf returns the host:port to dial for one of the session's servers, or "" for any other ID.
@@ -264,6 +268,7 @@ func (a *Application) send(server protocols.NodeID, message protocols.Message) {
 			if m.Xid != zookeeper.HeartbeatXid { // The response to a ping may overtake other responses.
 				c.pendingOps = append(c.pendingOps, m.Operation.Op)
 			}
+			m.Operation = a.Access.withACL(m.Operation)
 			c.unsent = jute.AppendRequest(c.unsent, &m)
 			a.queued = true
 		}
@@ -289,7 +294,7 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 			a.step(protocols.Disconnected{Peer: server})
 		}
 	})
-	socket, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	socket, err := a.Access.dial(ctx, address)
 	if err != nil {
 		return
 	}
@@ -301,24 +306,45 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 			return
 		}
 		needsFlush := a.runLocked(func() {
-			if a.connections[server] != c {
-				return
-			}
-			message, err := c.decode(socket, packet, hello.Secret)
-			if err != nil {
-				c.close()
-				return
-			}
-			a.step(protocols.Received{From: server, Message: message})
-			if _, isWelcome := message.(zookeeper.ConnectResponse); isWelcome {
-				// The session's timer is still the deadline of the handshake. Firing it early makes the session
-				// schedule its first ping, which would otherwise be too late for the response.
-				a.step(protocols.TimerFired{Timer: sessionTimer})
+			if a.connections[server] == c {
+				a.onPacket(server, c, socket, packet, hello.Secret)
 			}
 		})
 		if needsFlush {
 			a.goroutines.Go(a.flush) // The reader must not block on a write.
 		}
+	}
+}
+
+// onPacket passes a packet from a server to the client program. The login is handled here, so the
+// program sees neither its request nor its response.
+func (a *Application) onPacket(server protocols.NodeID, c *connection, socket net.Conn, packet []byte, secret string) {
+	if c.socket != nil && isLoginResponse(packet) {
+		response, err := jute.DecodeResponse(packet, tree.Authenticate)
+		if response.Result.Code == tree.AuthFailed && a.OnLoginRejected != nil {
+			a.OnLoginRejected(Error{tree.AuthFailed})
+		}
+		if err != nil || response.Result.Code != tree.OK {
+			a.disconnect(server) // The responses that follow are for a client without the login.
+			a.step(protocols.Disconnected{Peer: server})
+		}
+		return
+	}
+	message, err := c.decode(socket, packet, secret)
+	if err != nil {
+		c.close()
+		return
+	}
+	welcome, isWelcome := message.(zookeeper.ConnectResponse)
+	if isWelcome && welcome.Session != 0 { // The login must precede the request that restores the watches.
+		c.unsent = a.Access.appendLogin(c.unsent)
+		a.queued = a.queued || len(c.unsent) > 0
+	}
+	a.step(protocols.Received{From: server, Message: message})
+	if isWelcome {
+		// The session's timer is still the deadline of the handshake. Firing it early makes the session
+		// schedule its first ping, which would otherwise be too late for the response.
+		a.step(protocols.TimerFired{Timer: sessionTimer})
 	}
 }
 

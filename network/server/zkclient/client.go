@@ -27,6 +27,8 @@ type Options struct {
 	// LocalReads makes the client's key-value reads skip the ZooKeeper sync that normally precedes
 	// them. They may then return stale values.
 	LocalReads bool
+	// Access holds the TLS configuration, the login and the ACL for new znodes.
+	Access Access
 }
 
 // A Client is a ZooKeeper session with a blocking API. It fails over to another server when a
@@ -36,7 +38,9 @@ type Client struct {
 	app     *Application
 	// node may be used only inside app.Do.
 	node *clientNode
-	stop context.CancelFunc
+	stop context.CancelCauseFunc
+	// stopCause says why the client has stopped. It may be read once stopped is closed.
+	stopCause error
 	// stopped is closed when the session has been closed.
 	stopped chan struct{}
 }
@@ -44,7 +48,8 @@ type Client struct {
 // ErrClosed is the error of a call on a Client that has been closed.
 var ErrClosed = errors.New("the ZooKeeper client is closed")
 
-// Connect returns a Client that connects in the background. The Client is closed when ctx is canceled.
+// Connect returns a Client that connects in the background. The Client is closed when ctx is canceled,
+// and when a server rejects its login; its calls then return an Error with the code AuthFailed.
 func Connect(ctx context.Context, options Options) *Client {
 	node := &clientNode{
 		session: NewSession(len(options.Servers()), options.SessionTimeout), reconnectDelay: options.ReconnectDelay,
@@ -56,18 +61,20 @@ func Connect(ctx context.Context, options Options) *Client {
 		attempts++
 		return servers[(attempts-1)%len(servers)]
 	})
-	ctx, stop := context.WithCancel(ctx)
+	ctx, stop := context.WithCancelCause(ctx)
+	app.Access, app.OnLoginRejected = options.Access, stop
 	c := &Client{options: options, app: app, node: node, stop: stop, stopped: make(chan struct{})}
 	go func() {
 		defer close(c.stopped)
 		app.Run(ctx)
+		c.stopCause = context.Cause(ctx)
 	}()
 	return c
 }
 
 // Close closes the session, and waits briefly for the server to confirm that.
 func (c *Client) Close() {
-	c.stop()
+	c.stop(ErrClosed)
 	<-c.stopped
 }
 
@@ -81,7 +88,7 @@ func (c *Client) AwaitSession(ctx context.Context) error {
 
 // Call executes an operation and returns the server's result, whose Code may be an error code. If the
 // connection breaks, Call sends the operation again, so the operation may be executed more than once.
-// The error is that of ctx, or ErrClosed.
+// The error is that of ctx, ErrClosed, or the Error of a rejected login.
 func (c *Client) Call(ctx context.Context, operation tree.Operation) (tree.Result, error) {
 	result, _, err := c.call(ctx, operation, false)
 	return result, err
@@ -125,6 +132,9 @@ func receive[T any](ctx context.Context, c *Client, channel <-chan T) (value T, 
 	case <-ctx.Done():
 		return value, false, context.Cause(ctx)
 	case <-c.stopped:
+		if _, isRejected := errors.AsType[Error](c.stopCause); isRejected {
+			return value, false, c.stopCause
+		}
 		return value, false, cmp.Or(context.Cause(ctx), ErrClosed)
 	}
 }

@@ -20,6 +20,9 @@ import (
 type Client struct {
 	// Servers holds the client addresses of the ZooKeeper servers, as host:port.
 	Servers []string
+	// Access holds the TLS configuration, the login and the ACL for new znodes. If a server rejects the
+	// login or denies a permission, the program is stopped, and the error is a zkclient.Error.
+	Access zkclient.Access
 	// SessionTimeout is how long the servers are asked to wait for this process if it goes silent.
 	SessionTimeout time.Duration
 	// Logf tells the user about a long wait, a lost leadership or an alert. It must not be nil.

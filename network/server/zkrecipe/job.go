@@ -12,7 +12,6 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"quorumlab/network/server/zkclient"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/recipes"
@@ -85,7 +84,9 @@ func (c Client) RunWorker(ctx context.Context, store Store, job Job) error {
 		Shards: []recipes.Shard{{Key: job.Name}}, Schedule: job.Schedule, SkipMissed: true, AlertAfter: job.LateAfter,
 		Tick: min(time.Second, c.SessionTimeout/10), TTL: c.SessionTimeout,
 	}
-	app := zkclient.NewApplication(worker, c.Servers)
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	app := c.newApplication(worker, &client.Session, fail)
 	app.Clock = wallClock
 	var alerts sync.WaitGroup
 	defer alerts.Wait()
@@ -120,7 +121,7 @@ func (c Client) RunWorker(ctx context.Context, store Store, job Job) error {
 			worker.Step(now, protocols.Received{Message: done}, out)
 		})
 	}
-	return ctx.Err()
+	return rejectionOrErr(ctx)
 }
 
 // A Store executes one key-value command on the cluster that keeps the records of jobs.

@@ -43,7 +43,9 @@ func (c Client) RunAsLeader(ctx context.Context, name string, program Program) (
 // again.
 func (c Client) runWhileHolding(ctx context.Context, kind, name string, program Program, onLost func() error) (exitCode int, err error) {
 	lock := &recipes.ZnodeLock{Session: c.newSession(), Path: "/" + name, Kind: kind, Wanted: true}
-	app := zkclient.NewApplication(lock, c.Servers)
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	app := c.newApplication(lock, &lock.Session, fail)
 	waitMessage := func() string { return lock.Path + " is held by another process; waiting" }
 	var granted atomic.Int32 // This is the session timeout in milliseconds; servers may grant less than was requested.
 	for turn, token := range c.turns(ctx, app, &lock.Session, waitMessage, func() uint64 {
@@ -54,6 +56,9 @@ func (c Client) runWhileHolding(ctx context.Context, kind, name string, program 
 		return lock.Token
 	}) {
 		exitCode, err := program.Run(turn, time.Duration(granted.Load())*time.Millisecond/3, fmt.Sprint(TokenVariable, "=", token))
+		if rejection, ok := errors.AsType[zkclient.Error](context.Cause(ctx)); ok {
+			return 0, rejection
+		}
 		if turn.Err() == nil || ctx.Err() != nil {
 			return exitCode, err
 		}
@@ -61,7 +66,7 @@ func (c Client) runWhileHolding(ctx context.Context, kind, name string, program 
 			return 0, err
 		}
 	}
-	return 0, ctx.Err()
+	return 0, rejectionOrErr(ctx)
 }
 
 // A StaleTokenError reports that a file was not written, because a later holder of the lock has

@@ -23,6 +23,8 @@ type ZooKeeperWorkload struct {
 	Sessions int
 	// SessionTimeout is the timeout that each session requests.
 	SessionTimeout time.Duration
+	// Access holds the TLS configuration, the login and the ACL for new znodes.
+	Access zkclient.Access
 	// InFlight is how many requests of each session can be in flight at once.
 	InFlight int
 	// Keys is the number of znodes.
@@ -47,7 +49,9 @@ func RunZooKeeper(ctx context.Context, options Options, w ZooKeeperWorkload) (*R
 	defer cancel()
 	var wg sync.WaitGroup
 	for i := range clients {
-		clients[i] = zkclient.Connect(sessionCtx, zkclient.Options{Servers: w.Servers, FirstServer: i, SessionTimeout: w.SessionTimeout, ReconnectDelay: 10 * time.Millisecond})
+		clients[i] = zkclient.Connect(sessionCtx, zkclient.Options{
+			Servers: w.Servers, FirstServer: i, SessionTimeout: w.SessionTimeout, ReconnectDelay: 10 * time.Millisecond, Access: w.Access,
+		})
 		defer clients[i].Close()
 		wg.Go(func() {
 			_, errs[i] = clients[i].Call(setupCtx, tree.Operation{Op: tree.Create, Path: benchRoot, ACL: tree.OpenACL()})
