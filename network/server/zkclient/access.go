@@ -25,6 +25,9 @@ type Access struct {
 	// it is the first request on each one. Servers accept any password: a wrong one makes the client
 	// another user, whom ACLs reject.
 	Login string
+	// SASL makes the client prove Login by SASL with DIGEST-MD5 instead, as the user sasl:NAME. Servers
+	// then reject a wrong password.
+	SASL bool
 	// ACL, if not nil, replaces the ACL of every znode that the client creates. Ephemeral sequential
 	// znodes are also readable by everybody, because the next client in a lock's queue must watch them.
 	ACL []tree.ACL
@@ -43,7 +46,7 @@ const loginXid = -4
 
 // appendLogin appends the request that logs in to buffer, if there is a login.
 func (a Access) appendLogin(buffer []byte) []byte {
-	if a.Login == "" {
+	if a.Login == "" || a.SASL {
 		return buffer
 	}
 	login := tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "digest", ID: a.Login}}}

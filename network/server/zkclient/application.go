@@ -8,6 +8,7 @@ package zkclient
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"math/rand/v2"
 	"net"
@@ -300,8 +301,12 @@ func (a *Application) runConnection(ctx context.Context, server protocols.NodeID
 	}
 	context.AfterFunc(ctx, func() { socket.Close() })
 	socket.Write(jute.AppendConnectRequest(nil, hello)) // After a write error the next read fails, too.
-	for reader := bufio.NewReader(socket); ; {
+	for reader, isWelcome := bufio.NewReader(socket), true; ; isWelcome = false {
 		packet, err := jute.ReadPacket(reader, maxResponseBytes)
+		if err == nil && isWelcome && a.Access.SASL {
+			packet = bytes.Clone(packet) // The login's reads reuse the reader's buffer.
+			err = a.logInBySASL(socket, reader, packet)
+		}
 		if err != nil {
 			return
 		}

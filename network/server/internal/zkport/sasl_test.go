@@ -1,11 +1,14 @@
 package zkport_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"quorumlab/network/server/internal/digestmd5"
 	"quorumlab/network/server/internal/zkport"
+	"quorumlab/network/server/zkclient"
 	service "quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
@@ -131,4 +134,23 @@ func TestRequiredSASLLogin(t *testing.T) {
 		c.ends()
 	}
 	wantEqual(t, "code of a mere claim", s.session().ask(authentication("sasl", "ann")).Code, tree.AuthFailed)
+}
+
+func TestClientLogsInBySASL(t *testing.T) {
+	rejected := zkclient.Error{Code: tree.AuthFailed}
+	// With AllowFailedClients alone, only the missing rspauth shows the client that it has failed.
+	for _, required := range [][]string{nil, {"sasl"}} {
+		s := newService(t, zkport.Config{Words: []string{"*"}, RequireAuth: required, SASL: zkport.SASL{Passwords: passwords, AllowFailedClients: true}})
+		s.awaitService()
+		for password, want := range map[string]error{passwords["ann"]: nil, "guess": rejected} {
+			client := zkclient.Connect(t.Context(), zkclient.Options{
+				Servers: func() []string { return []string{s.address} }, SessionTimeout: 40 * time.Second, Access: zkclient.Access{Login: "ann:" + password, SASL: true},
+			})
+			got, err := client.Call(t.Context(), tree.Operation{Op: tree.WhoAmI})
+			if !errors.Is(err, want) || err == nil && !slices.Equal(got.Identities[1:], []tree.Identity{{Scheme: "sasl", ID: "ann"}}) {
+				t.Errorf("with the password %q: %v, %v", password, got.Identities, err)
+			}
+			client.Close()
+		}
+	}
 }
