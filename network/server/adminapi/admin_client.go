@@ -14,8 +14,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// The functions in this file take admin addresses, as host:port. If a node rejects a request, their
-// error wraps an *Error.
+// The functions in this file take admin addresses, as host:port or as a URL without a path. If a node
+// rejects a request, their error wraps an *Error.
 
 // GetStatus returns the status of the node at an HTTP address: its admin address, or its client
 // address if the protocol is not ZooKeeper.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ var httpClient = &http.Client{Transport: &http.Transport{
 }}
 
 // LoginVariable is the environment variable from which the command-line tools take the login
-// (NAME:PASSWORD) for a node's admin API.
+// (NAME:PASSWORD), both for the admin API and for the client port.
 const LoginVariable = "QUORUMLAB_LOGIN"
 
 // loginKey is the context key under which WithLogin stores the credentials for requests to the
@@ -42,6 +43,17 @@ func WithLogin(ctx context.Context, login string) context.Context {
 		return ctx
 	}
 	return context.WithValue(ctx, loginKey{}, login)
+}
+
+// clientKey is the context key under which WithTLS stores an HTTP client.
+type clientKey struct{}
+
+// WithTLS returns a context in which requests to addresses of the form https://host:port use the given
+// configuration, instead of the system's certificate authorities and no client certificate.
+func WithTLS(ctx context.Context, config *tls.Config) context.Context {
+	transport := httpClient.Transport.(*http.Transport).Clone()
+	transport.TLSClientConfig = config
+	return context.WithValue(ctx, clientKey{}, &http.Client{Transport: transport})
 }
 
 // request describes an HTTP request to a node, and where its response is to be stored.
@@ -81,7 +93,10 @@ func (r request) send(ctx context.Context, address string) error {
 		// With this header, even without a value, net/http resends a request on a stale idle connection.
 		header[IdempotencyHeader] = strings.Fields(r.idempotencyKey)
 	}
-	httpRequest, err := http.NewRequestWithContext(ctx, r.method, "http://"+address+r.path, body)
+	if !strings.HasPrefix(address, "http://") && !strings.HasPrefix(address, "https://") {
+		address = "http://" + address
+	}
+	httpRequest, err := http.NewRequestWithContext(ctx, r.method, address+r.path, body)
 	if err != nil {
 		return notSentError{err}
 	}
@@ -90,7 +105,8 @@ func (r request) send(ctx context.Context, address string) error {
 		name, password, _ := strings.Cut(login, ":")
 		httpRequest.SetBasicAuth(name, password)
 	}
-	response, err := httpClient.Do(httpRequest)
+	client, _ := ctx.Value(clientKey{}).(*http.Client)
+	response, err := cmp.Or(client, httpClient).Do(httpRequest)
 	if opError, ok := errors.AsType[*net.OpError](err); ok && opError.Op == "dial" {
 		return notSentError{err}
 	} else if err != nil {

@@ -13,7 +13,7 @@ import (
 
 // A Replica is one node's result in a comparison of all nodes' data.
 type Replica struct {
-	// ID is the node's ID.
+	// ID is the node's ID. It is 0 for a node of a remote cluster that does not tell it.
 	ID protocols.NodeID
 	// IsMember is true if the node votes.
 	IsMember bool
@@ -32,6 +32,11 @@ type Replica struct {
 // inconclusive.
 func (c Cluster) CompareReplicas(ctx context.Context) ([]Replica, error) {
 	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n supervisor.NodeLayout) bool { return n.Removed })
+	if c.IsRemote() {
+		for i, node := range c.remoteStatus(ctx).Nodes {
+			c.Nodes[i].ID = node.ID
+		}
+	}
 	mark, err := adminapi.AppendMark(ctx, c.AdminAddresses(), 5*time.Second)
 	if err != nil {
 		return nil, inconclusive(err)
@@ -54,8 +59,10 @@ func (c Cluster) CompareReplicas(ctx context.Context) ([]Replica, error) {
 		return replicas, failed(errors.New("the replicas differ\n  hint: stop a node that differs from the majority, move its data away and start it again; " +
 			"it then gets everything from the others. Keep that data: if an old copy of a disk was put back, the node that differs may be the only one with the latest writes"))
 	}
-	if slices.ContainsFunc(replicas, func(r Replica) bool { return r.IsMember && r.Err != nil }) {
-		return replicas, inconclusive(errors.New("a voting node does not answer; the other replicas are equal"))
+	for _, member := range mark.Members { // The user may have named only some nodes of a remote cluster.
+		if !slices.ContainsFunc(replicas, func(r Replica) bool { return r.ID == member && r.Err == nil }) {
+			return replicas, inconclusive(errors.New("a voting node does not answer; the other replicas are equal"))
+		}
 	}
 	return replicas, nil
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -193,12 +194,16 @@ func (c Cluster) TransferLeadership(ctx context.Context, successor protocols.Nod
 // transferRemoteLeadership makes node successor the leader of a cluster that is known only by its
 // admin addresses. It sends the request to one address after another, until it reaches the current
 // leader.
-func (c Cluster) transferRemoteLeadership(ctx context.Context, successor protocols.NodeID) (err error) {
+func (c Cluster) transferRemoteLeadership(ctx context.Context, successor protocols.NodeID) error {
+	var answers strings.Builder
 	for _, address := range c.AdminAddresses() {
-		err = adminapi.TransferLeadership(ctx, address, successor)
-		if apiError, ok := errors.AsType[*adminapi.Error](err); err == nil || ok && apiError.Kind != protocols.NotLeader && apiError.Kind != adminapi.Stopped {
-			break
+		err := adminapi.TransferLeadership(ctx, address, successor)
+		apiError, ok := errors.AsType[*adminapi.Error](err)
+		if err == nil || ok && apiError.Kind != protocols.NotLeader && apiError.Kind != adminapi.Stopped {
+			return failed(err)
 		}
+		answer, _, _ := strings.Cut(err.Error(), "\n") // A node's hint is to ask another node.
+		fmt.Fprintf(&answers, "\n  %s: %s", address, answer)
 	}
-	return failed(err)
+	return inconclusive(fmt.Errorf("none of these servers has answered as the leader%s\n  hint: `quorumlab cluster status` shows whether there is one", &answers))
 }

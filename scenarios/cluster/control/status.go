@@ -21,9 +21,10 @@ type Status struct {
 	Dir string `json:"dir"`
 	// Protocol is the name of the protocol that the nodes run.
 	Protocol string `json:"protocol"`
-	// Up is true if the process that supervises the cluster's nodes is running.
+	// Up is true if the process that supervises the cluster's nodes is running. For a remote cluster
+	// it is true if any node has answered.
 	Up bool `json:"up"`
-	// Nodes holds the state of each node, in the order of their IDs.
+	// Nodes holds the state of each node, in the order of their IDs, or of a remote cluster's addresses.
 	Nodes []NodeStatus `json:"nodes"`
 	// Cuts holds the one-way links between nodes that are cut.
 	Cuts []network.Pair `json:"cuts"`
@@ -32,7 +33,7 @@ type Status struct {
 // NodeStatus is the state of one node of a cluster.
 type NodeStatus struct {
 	// ProcessStatus describes the node's operating system process. Its State is "down" if the
-	// cluster is down.
+	// cluster is down, and "unknown" for a node of a remote cluster that did not answer.
 	supervisor.ProcessStatus
 	// Clients is the node's client address.
 	Clients string `json:"clients"`
@@ -40,6 +41,10 @@ type NodeStatus struct {
 	Admin string `json:"admin"`
 	// Report is the status that the node itself reports, or nil if it did not answer.
 	Report *adminapi.Status `json:"report,omitempty"`
+	// Err says why a node of a remote cluster did not answer or is not ready. It is nil if it is ready.
+	Err error `json:"-"`
+	// Problem is Err in words.
+	Problem string `json:"problem,omitempty"`
 }
 
 // statusTimeout is how long a node may take to report its status.
@@ -48,6 +53,9 @@ const statusTimeout = time.Second
 // Status collects the state of the cluster from all running nodes and from the process that
 // supervises them. A cluster that is down is not an error.
 func (c Cluster) Status(ctx context.Context) (Status, error) {
+	if c.IsRemote() {
+		return c.remoteStatus(ctx), nil
+	}
 	s := Status{Schema: 1, Dir: c.Dir, Cuts: []network.Pair{}}
 	layout, err := supervisor.ReadLayout(c.Dir) // Nodes may have been added since Open.
 	if err != nil {
