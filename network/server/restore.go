@@ -88,7 +88,7 @@ func (s *server) importInstructions(snapshotDir, logDir string) string {
 		"        They accept no clients until you have run this once%s:\n"+
 		"          %s\n"+
 		"        If ZooKeeper's data is no longer needed, move the folder version-2 away instead.",
-		commandLine(arguments...), strings.Join(settings, " and "), login, commandLine("cluster", "restore", backup, "--admin", address))
+		commandLine(arguments...), strings.Join(settings, " and "), login, commandLine("cluster", "restore", backup, "--servers", address))
 }
 
 // awaitsRestoreFile returns the path of a marker file that exists while a new, empty node waits for
@@ -102,7 +102,7 @@ func (s *server) awaitsRestoreFile() string { return filepath.Join(s.config.Data
 func (s *server) beginAwaitingRestore() error {
 	s.awaitsRestore.Store(true)
 	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
-		"otherwise run quorumlab cluster restore FILE --admin ADDRESS; to serve an empty tree instead, "+
+		"otherwise run quorumlab cluster restore FILE --servers ADMIN_ADDRESS; to serve an empty tree instead, "+
 		"remove "+s.config.SettingSyntax("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
 	return failure(wal.CreateEmptyFile(s.files, s.awaitsRestoreFile()))
 }

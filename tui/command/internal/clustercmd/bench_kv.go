@@ -72,7 +72,7 @@ type kvRun struct {
 // cluster.
 func NewBenchKV(e *cli.Env) *cobra.Command {
 	a := &app{e}
-	b := kvBench{cluster: kvFlags{app: a}}
+	b := kvBench{cluster: kvFlags{app: a, timeout: defaultClientTimeout}}
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Measure a real cluster: durable writes per second, and latency",
@@ -116,15 +116,15 @@ func NewBenchKV(e *cli.Env) *cobra.Command {
 // measure runs the benchmark against a real cluster. It connects the clients, sends the reads and
 // writes, and stores the measurements in b.report.
 func (b *kvBench) measure(ctx context.Context) error {
-	servers, err := b.cluster.addresses(ctx)
-	if err == nil {
-		err = checkSpeaksZooKeeper(ctx, servers)
+	if err := b.cluster.read(); err != nil {
+		return err
 	}
+	servers, err := b.cluster.checkServes(ctx)
 	if err != nil {
 		return err
 	}
 	current := func() []string { return servers }
-	if c, err := b.cluster.app.openCluster(b.cluster.dir); len(b.cluster.servers) == 0 && err == nil {
+	if c, err := b.cluster.app.openCluster(b.cluster.dir); !b.cluster.isRemote && err == nil {
 		current = func() []string { // Nodes may be added and removed during the measurement.
 			if layout, err := supervisor.ReadLayout(c.Dir); err == nil {
 				return layout.ClientAddresses()
@@ -138,10 +138,10 @@ func (b *kvBench) measure(ctx context.Context) error {
 	}
 	result, err := load.RunZooKeeper(ctx, b.load, load.ZooKeeperWorkload{
 		Servers: current, Sessions: b.report.Clients, SessionTimeout: sessionTimeout, InFlight: b.report.Ahead,
-		Keys: b.report.Keys, ValueBytes: b.report.Bytes, ReadPercent: b.report.Reads,
+		Keys: b.report.Keys, ValueBytes: b.report.Bytes, ReadPercent: b.report.Reads, Access: b.cluster.access,
 	})
 	if err != nil {
-		return noServerError(servers, err)
+		return b.cluster.explain(ctx, servers, err)
 	}
 	if result.Done == 0 {
 		if cause := errors.Join(result.FirstError, ctx.Err()); cause != nil {

@@ -27,14 +27,12 @@ import (
 // newCluster returns the command `cluster`, whose subcommands run a real cluster on this machine
 // and inject faults into it.
 func newCluster(a *app) *cobra.Command {
-	return cli.Group(&cobra.Command{
-		Use:   "cluster",
-		Short: "Run a real cluster on this machine, and inject faults",
-		Long: "Cluster runs each node as a process of its own, and keeps everything in one folder.\n" +
-			"Traffic between nodes goes through a proxy that can block it, so partitions need no\n" +
-			"special privileges. The nodes stop with `cluster down`, or when their supervisor ends.",
-	}, " of cluster",
-		newClusterUp(a), newClusterSupervise(a), newClusterStatus(a), newClusterDown(a),
+	const (
+		useMembers = "start or stop the server on its own machine, and change who votes with `quorumlab cluster members --servers …`"
+		useOthers  = "status, members, lead, backup, restore and compare work with --servers"
+	)
+	local := []*cobra.Command{
+		newClusterUp(a), newClusterDown(a), newClusterImport(a),
 		a.newFaultCommand(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
 		a.newNodeCommand("stop", "Shut a node down cleanly", "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 			return c.Send(ctx, supervisor.Request{Stop: id})
@@ -45,9 +43,24 @@ func newCluster(a *app) *cobra.Command {
 		a.newFaultCommand(sim.PauseNode, "Pause a node, as SIGSTOP does"),
 		a.newFaultCommand(sim.ResumeNode, "Resume a paused node"),
 		newClusterPartition(a), newClusterCut(a), newClusterHeal(a),
-		withAdminFlag(newClusterMembers(a)), newClusterAdd(a), newClusterRemove(a), withAdminFlag(newClusterLead(a)),
-		withAdminFlag(newClusterBackup(a)), withAdminFlag(newClusterRestore(a)), newClusterImport(a), newClusterCompare(a),
+	}
+	cmd := cli.Group(&cobra.Command{
+		Use:   "cluster",
+		Short: "Run a real cluster on this machine, and inject faults",
+		Long: "Cluster runs each node as a process of its own, and keeps everything in one folder.\n" +
+			"Traffic between nodes goes through a proxy that can block it, so partitions need no\n" +
+			"special privileges. The nodes stop with `cluster down`, or when their supervisor ends.\n\n" +
+			"The commands status, members, lead, backup, restore and compare also operate servers on other\n" +
+			"machines, given their admin ports in --servers.",
+	}, " of cluster",
+		newClusterSupervise(a), withServers(newClusterStatus(a)), withServers(newClusterMembers(a)), withServers(newClusterLead(a)),
+		withServers(newClusterBackup(a)), withServers(newClusterRestore(a)), withServers(newClusterCompare(a)),
+		localOnly(useMembers, newClusterAdd(a)), localOnly(useMembers, newClusterRemove(a)),
 	)
+	for _, subcommand := range local {
+		cmd.AddCommand(localOnly(useOthers, subcommand))
+	}
+	return cmd
 }
 
 // clusterFlags holds the flags of `cluster up`, which starts a cluster on this machine. They are
@@ -145,13 +158,6 @@ func newClusterSupervise(a *app) *cobra.Command {
 	return cmd
 }
 
-// withAdminFlag adds the flag --admin to cmd, and returns cmd. The flag gives the admin addresses
-// of a cluster's nodes, so that the command can work on a cluster that `cluster up` did not start.
-func withAdminFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringSlice("admin", nil, "the admin `addresses` (host:port,…) of a cluster that \"cluster up\" did not start; the login, NAME:PASSWORD, is taken from "+adminapi.LoginVariable)
-	return cmd
-}
-
 // thenPrintStatus sets the function that runs the CLI command cmd, and returns cmd. When run, the
 // command selects a cluster from its flags, and fails if that cluster is down. It then calls
 // `action` with a time limit. If `action` succeeds and the cluster is on this machine, the command
@@ -242,22 +248,23 @@ func checkUp(ctx context.Context, c control.Cluster) error {
 type clusterAction func(ctx context.Context, c control.Cluster, args []string) error
 
 // onCluster gives cmd the flag --dir, makes cmd call action on the selected cluster, and returns
-// cmd. The cluster may be down. If cmd also has the flag --admin, that flag selects a remote
-// cluster instead.
+// cmd. The cluster may be down. If cmd has also been passed to withServers, it may be a remote one.
 func (a *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
 	var dir string
-	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
-		adminAddresses, _ := cmd.Flags().GetStringSlice("admin")
-		c := control.Remote(adminAddresses)
-		if len(adminAddresses) == 0 {
-			c, err = a.openCluster(dir)
-		} else if dir != "" {
-			err = cli.UsageError(cli.HelpHint(cmd), "use either --admin or --dir")
-		}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		conn, err := readConnection(cmd.Flags(), adminPort)
 		if err != nil {
 			return err
 		}
-		return withExitCode(action(adminapi.WithLogin(cmd.Context(), os.Getenv(adminapi.LoginVariable)), c, args))
+		ctx := adminapi.WithLogin(cmd.Context(), conn.login)
+		if len(conn.servers) > 0 {
+			return withExitCode(conn.explainDenial(conn.onRemoteCluster(ctx, action, args)))
+		}
+		c, err := a.openCluster(dir)
+		if err != nil {
+			return err
+		}
+		return withExitCode(conn.explainDenial(action(ctx, c, args)))
 	}
 	addDirFlag(cmd, &dir)
 	return cmd

@@ -36,8 +36,8 @@ func newClusterBackup(a *app) *cobra.Command {
 			"Take the node with the highest epoch, and among several the one with the highest revision: both are\n" +
 			"printed. Then restore the file into a new cluster, and never start the old nodes again. The exit\n" +
 			"code is 3 if the chosen node's own disk was replaced or damaged.\n\n" +
-			"For a cluster that `cluster up` did not start, use --admin; --local then counts the given addresses\n" +
-			"from 1. The admin address serves the same as GET /backup, or /backup?local=yes.",
+			"With --servers, --local counts the given addresses from 1. The admin address serves the same as\n" +
+			"GET /backup, or /backup?local=yes.",
 		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +
 			"  curl -f --user ops:secret http://10.0.0.1:4301/backup > monday.jsonl",
 	}
@@ -56,8 +56,10 @@ func newClusterBackup(a *app) *cobra.Command {
 			sources = admins[local-1 : local]
 		}
 		body, err := adminapi.OpenBackup(ctx, sources, local != 0)
-		if apiError, ok := errors.AsType[*adminapi.Error](err); ok && slices.Contains([]string{protocols.Unsupported, adminapi.Unauthorized, adminapi.Forbidden}, apiError.Kind) {
+		if apiError, ok := errors.AsType[*adminapi.Error](err); ok && apiError.Kind == protocols.Unsupported {
 			return cli.UsageError(apiError.Hint, "%s", apiError.Message)
+		} else if ok && isDenial(apiError) {
+			return err
 		}
 		if err != nil || local != 0 {
 			a.printReplicaPositions(ctx, admins)
@@ -140,7 +142,7 @@ func newClusterRestore(a *app) *cobra.Command {
 			"until all are there. Then the clients of the old cluster can continue with it: they are told that\n" +
 			"their sessions have expired, and see the znodes with the same versions and zxids. New zxids start\n" +
 			"above all that the old cluster assigned.\n\n" +
-			"For a cluster that `cluster up` did not start, use --admin, or PUT /backup at an admin address.",
+			"The admin address does the same for PUT /backup.",
 		Example: "  quorumlab cluster up --dir /tmp/new\n  quorumlab cluster restore monday.jsonl --dir /tmp/new\n" +
 			"  curl -f --user ops:secret -T monday.jsonl http://10.0.1.1:4301/backup",
 	}, func(ctx context.Context, c control.Cluster, args []string) error {
@@ -160,7 +162,9 @@ func newClusterRestore(a *app) *cobra.Command {
 			a.Hint("%s", warning)
 		}
 		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file)
-		if err != nil {
+		if apiError, ok := errors.AsType[*adminapi.Error](err); ok && slices.Contains([]string{protocols.NoQuorum, protocols.NotLeader, adminapi.Timeout}, apiError.Kind) {
+			return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
+		} else if err != nil {
 			return failure(err)
 		}
 		a.Hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)

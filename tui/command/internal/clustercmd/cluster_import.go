@@ -30,7 +30,7 @@ func newClusterImport(a *app) *cobra.Command {
 			"logs still have everything since the previous one.\n\n" +
 			"To replace ZooKeeper in place, add quorumlab.awaitRestore=true and an admin.serverPort to the zoo.cfg\n" +
 			"of each server, and start them all. They accept no clients until you have run `cluster restore FILE\n" +
-			"--admin ADDRESS` once. ZooKeeper's folder version-2 stays as it is.",
+			"--servers ADMIN_ADDRESS` once. ZooKeeper's folder version-2 stays as it is.",
 		Example: "  quorumlab cluster import /var/lib/zookeeper old.jsonl\n" +
 			"  quorumlab cluster import /data/zookeeper old.jsonl --logs /log/zookeeper\n" +
 			"  quorumlab cluster up --dir /tmp/new --protocol zookeeper\n  quorumlab cluster restore old.jsonl --dir /tmp/new",

@@ -18,8 +18,8 @@ func newClusterMembers(a *app) *cobra.Command {
 		Use:   "members [NODES]",
 		Short: "Show or change which nodes vote",
 		Long: "Members gives votes to the named nodes, and to no others. A node that is left out keeps running but\n" +
-			"does not count: its machine can be removed. At any moment only one set of nodes decides. To ask a\n" +
-			"node that `cluster up` did not start, use --admin, or PUT /members at its admin address, with\n" +
+			"does not count: its machine can be removed. At any moment only one set of nodes decides. The same\n" +
+			"can be asked of any node directly, by a request PUT /members at its admin address with the body\n" +
 			"{\"members\": [1, 2, 3]}. A zoo.cfg must have reconfigEnabled=true. Without NODES it lists the members.",
 		Example: "  quorumlab cluster members 1,2",
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -89,8 +89,8 @@ func newClusterRemove(a *app) *cobra.Command {
 // node.
 func newClusterLead(a *app) *cobra.Command {
 	const long = "Lead has the leader hand over to another node, without an election: clients notice only a short\n" +
-		"pause. A node that is shut down cleanly hands over by itself. To ask a leader that `cluster up` did\n" +
-		"not start, use --admin, or PUT /leader at its admin address, with {\"leader\": 2}."
+		"pause. A node that is shut down cleanly hands over by itself. The leader's admin address does the\n" +
+		"same for PUT /leader, with {\"leader\": 2}."
 	return a.newNodeCommand("lead", "Make another node the leader", long, func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 		return c.TransferLeadership(ctx, id)
 	})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols/display"
 	"quorumlab/scenarios/cluster/control"
@@ -21,9 +22,20 @@ import (
 // newClusterStatus returns the command `cluster status`, which shows the state of each node and the
 // links that are cut.
 func newClusterStatus(a *app) *cobra.Command {
-	cmd := a.onCluster(&cobra.Command{
+	cmd := &cobra.Command{
 		Use: "status", Short: "Show the nodes of a cluster, and which links are cut", Args: cli.NoArgs,
-	}, func(ctx context.Context, c control.Cluster, _ []string) error {
+		Long: "Status shows the nodes of a cluster, and which links are cut. With --servers it shows what each of them\n" +
+			"reports, or why it does not; the exit code is 3 if none is ready to serve clients.",
+		Example: "  quorumlab cluster status\n  quorumlab cluster status --servers zk1:8080,zk2:8080,zk3:8080 --cacert ca.pem",
+	}
+	a.onCluster(cmd, func(ctx context.Context, c control.Cluster, _ []string) error {
+		if c.IsRemote() {
+			conn, err := readConnection(cmd.Flags(), adminPort)
+			if err != nil {
+				return err
+			}
+			return a.printRemoteStatus(ctx, c, conn)
+		}
 		a.Hint("the cluster in %s", c.Dir)
 		return a.printStatus(ctx, c)
 	})
@@ -37,11 +49,7 @@ func writeStatus(w io.Writer, s *control.Status, electsLeader bool) {
 		fmt.Fprintf(w, "n%d  %-8s", node.ID, node.State)
 		switch {
 		case node.Report != nil:
-			role := node.Report.Role
-			if node.Report.Leading {
-				role = cmp.Or(role, "leading") + ", established"
-			}
-			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", role, display.Term(node.Report.Epoch), node.Report.Revision, node.Clients, node.PID)
+			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", describeRole(node.Report), display.Term(node.Report.Epoch), node.Report.Revision, node.Clients, node.PID)
 			if node.Report.Recovering {
 				fmt.Fprint(w, "  recovering")
 			}
@@ -72,6 +80,14 @@ func writeStatus(w io.Writer, s *control.Status, electsLeader bool) {
 		}
 		fmt.Fprintf(w, "cut: %s\n", strings.Join(words, " "))
 	}
+}
+
+// describeRole returns a node's role in words.
+func describeRole(report *adminapi.Status) string {
+	if report.Leading {
+		return cmp.Or(report.Role, "leading") + ", established"
+	}
+	return report.Role
 }
 
 // printClusterIntro prints the addresses of the cluster in dir, and suggests some commands to try
@@ -130,8 +146,10 @@ func newClusterCompare(a *app) *cobra.Command {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		replicas, err := c.CompareReplicas(ctx)
-		for _, r := range replicas {
+		for i, r := range replicas {
 			switch {
+			case r.ID == 0:
+				fmt.Fprintf(a.Out, "n?  %s  does not report its status\n", c.Nodes[i].Admin)
 			case r.Err != nil && !r.IsMember:
 				fmt.Fprintf(a.Out, "n%d  is not a member, and does not answer\n", r.ID)
 			case r.Err != nil:

@@ -197,7 +197,7 @@ func TestInvalidCommands(t *testing.T) {
 		{"cluster cut 1", `"1" is not a direction`, "cluster cut 1-2"},
 		{"cluster partition 1|1", "node 1 is named twice", "each node once"},
 		{"cluster cut 1-1", "node 1 sends nothing to itself", "cluster cut 1-2"},
-		{"kv get a --servers here", `"here" is not an address`, "--servers 127.0.0.1:4101"},
+		{"kv get a --servers here", `"here" is not an address`, "--servers zk1:2181"},
 		{"kv put a b c", "put needs a key", "kv put --help"},
 		{"kv txn \"put", "end with one", "put \"a key\""},
 		{"cluster crash 9", "no node 9", "there are 1 to 1"},
@@ -205,7 +205,7 @@ func TestInvalidCommands(t *testing.T) {
 		{"cluster up --nodes 3 --dir " + c.dir, "has a cluster of 1 nodes of zookeeper, and it is up", "another folder"},
 		{"cluster up --protocol paxos --dir " + c.dir, "has a cluster of 1 nodes of zookeeper, and it is up", "another folder"},
 		{"cluster up --dir /dev/null/x", "/dev/null", "a folder that can be written to"},
-		{"kv get a --servers 127.0.0.1:1 --timeout 100ms", "no node serves", "quorumlab cluster status"},
+		{"kv get a --servers 127.0.0.1:1 --timeout 100ms", "connection refused", "quorumlab cluster status"},
 	} {
 		code, _, errText := c.run(strings.Fields(test.order)...)
 		if code == 0 || !strings.Contains(errText, test.want) || !strings.Contains(errText, test.hint) {

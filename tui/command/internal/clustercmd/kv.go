@@ -6,15 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
 	"os"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
@@ -22,19 +19,9 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/scenarios/cluster"
 	"quorumlab/tui/command/internal/cli"
 )
-
-// kvFlags are the flags that select the cluster which a client command talks to, and limit how long
-// it waits.
-type kvFlags struct {
-	app     *app
-	dir     string
-	servers []string
-	timeout time.Duration
-}
 
 // newKV returns the command `kv`, whose subcommands read, write and watch the keys of a real
 // cluster.
@@ -47,45 +34,15 @@ func newKV(a *app) *cobra.Command {
 			"is a path: `a` means /a, and writing a/b creates /a if necessary. A cluster that was started with\n" +
 			"another --protocol, such as raft, does not speak ZooKeeper's client protocol; send it commands\n" +
 			"over HTTP instead, as `cluster up` shows. A write takes effect at most once, whatever\n" +
-			"fails. The cluster is the one given by --servers or --dir, or the last one started with `cluster\n" +
-			"up`. The exit code is 1 if a key has no value or a condition did not hold, and 3 if nobody answers\n" +
-			"in time; the message says whether a write may have taken effect.",
+			"fails. The exit code is 1 if a key has no value or a condition did not hold, and 3 if nobody answers\n" +
+			"in time; the message says whether a write may have taken effect.\n\n" + clientHelp,
+		Example: "  quorumlab kv put a 1\n  QUORUMLAB_LOGIN=ann:secret quorumlab kv get a --servers zk1:2281,zk2:2281/shop --cacert ca.pem",
 	}
 	f := flags.register(cmd)
-	f.DurationVar(&flags.timeout, "timeout", 15*time.Second, "how long to keep trying")
+	f.DurationVar(&flags.timeout, "timeout", defaultClientTimeout, "how long to keep trying")
 	f.BoolVar(&a.JSON, "json", false, "print one JSON object")
 	return cli.Group(cmd, " of kv",
 		newKVPut(a, flags), newKVGet(a, flags), newKVDelete(a, flags), newKVCAS(a, flags), newKVWatch(a, flags), newKVTxn(a, flags), newKVLock(a, flags))
-}
-
-// register adds the flags --dir and --servers to cmd and its subcommands, and returns the flag set
-// that holds them.
-func (f *kvFlags) register(cmd *cobra.Command) *pflag.FlagSet {
-	set := cmd.PersistentFlags()
-	set.StringVar(&f.dir, "dir", "", "the cluster's `folder` (default: that of the last `cluster up`)")
-	set.StringSliceVar(&f.servers, "servers", nil, "`addresses` of servers, host:port,…")
-	return set
-}
-
-// addresses returns the addresses of --servers, or else the client addresses of the selected local
-// cluster, which must be up and speak ZooKeeper's protocol.
-func (f *kvFlags) addresses(ctx context.Context) ([]string, error) {
-	for _, server := range f.servers {
-		if _, _, err := net.SplitHostPort(server); err != nil {
-			return nil, cli.UsageError("for example --servers 127.0.0.1:4101", "%q is not an address: use host:port", server)
-		}
-	}
-	if len(f.servers) > 0 {
-		return f.servers, nil
-	}
-	c, err := f.app.openCluster(f.dir)
-	if err != nil {
-		return nil, err
-	}
-	if !nodeconfig.IsZooKeeper(c.Protocol) {
-		return nil, notZooKeeperError(c.Nodes[0].Clients, c.Protocol)
-	}
-	return c.ClientAddresses(), checkUp(ctx, c)
 }
 
 // parseKey validates a key that the user gave, and returns it without a leading slash.
@@ -176,7 +133,12 @@ func (a *app) runKVCommand(ctx context.Context, flags *kvFlags, c kv.Command) (e
 	if len(c.Value) > maxValueBytes {
 		return cli.UsageError("", "a value may have at most %d bytes", maxValueBytes)
 	}
-	result, err := execute[kv.Result](ctx, flags, c)
+	if err := flags.read(); err != nil {
+		return err
+	}
+	sent := c
+	sent.Key = flags.underChroot(c.Key)
+	result, err := execute[kv.Result](ctx, flags, sent)
 	if err != nil {
 		return err
 	}
@@ -287,16 +249,19 @@ func (f *kvFlags) watch(ctx context.Context, name string, onChange func(key stri
 	if err != nil {
 		return err
 	}
+	if err := f.read(); err != nil {
+		return err
+	}
 	servers, z, err := f.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer z.Close()
-	err = z.Watch(ctx, "/"+key, func(now zkclient.Znode) bool { return onChange(key, now) })
+	err = z.Watch(ctx, "/"+f.underChroot(key), func(now zkclient.Znode) bool { return onChange(key, now) })
 	if ctx.Err() != nil {
 		return nil // An interrupt is the normal end of a watch.
 	}
-	return kvError(ctx, servers, err)
+	return f.explain(ctx, servers, err)
 }
 
 // describeValue returns a phrase that states the value of a key, or that it has none.
@@ -322,13 +287,21 @@ func execute[R any](ctx context.Context, f *kvFlags, command protocols.Command) 
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
 	var untyped protocols.Result
-	if c, err := f.app.openCluster(f.dir); len(f.servers) == 0 && err == nil && !nodeconfig.IsZooKeeper(c.Protocol) {
+	if c, err := f.app.openCluster(f.dir); !f.isRemote && err == nil && !nodeconfig.IsZooKeeper(c.Protocol) {
+		if f.set.Changed("login") || f.set.Changed("acl") {
+			return result, cli.UsageError("", "the cluster runs %s, which takes neither --login nor --acl", c.Protocol)
+		}
 		if err := checkUp(ctx, c); err != nil {
 			return result, err
 		}
 		untyped, err = adminapi.NewCommandClient(c.ClientAddresses(), adminapi.RetryOptions{}).Do(ctx, command)
 		result, _ = untyped.(R)
-		return result, kvError(ctx, c.ClientAddresses(), err)
+		if errors.Is(err, tcp.ErrUnknown) {
+			err = &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
+		} else if err != nil && ctx.Err() != nil {
+			err = noServerError(c.ClientAddresses(), err)
+		}
+		return result, err
 	}
 	servers, client, err := f.connect(ctx)
 	if err != nil {
@@ -337,83 +310,7 @@ func execute[R any](ctx context.Context, f *kvFlags, command protocols.Command) 
 	defer client.Close()
 	untyped, err = client.Do(ctx, command)
 	result, _ = untyped.(R)
-	return result, kvError(ctx, servers, err)
-}
-
-// connect opens a ZooKeeper session with the cluster within --timeout, and returns the cluster's
-// addresses and the client. The caller must close the client.
-func (f *kvFlags) connect(ctx context.Context) ([]string, *zkclient.Client, error) {
-	servers, err := f.addresses(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	client := zkclient.Connect(ctx, zkclient.Options{
-		Servers: func() []string { return servers }, FirstServer: rand.IntN(len(servers)), SessionTimeout: sessionTimeout,
-	})
-	connectCtx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	defer time.AfterFunc(f.timeout, func() { cancel(context.DeadlineExceeded) }).Stop()
-	// If there is no session after a second, the servers have no leader yet or speak another protocol.
-	defer time.AfterFunc(time.Second, func() {
-		if err := checkSpeaksZooKeeper(connectCtx, servers); err != nil {
-			cancel(err)
-		}
-	}).Stop()
-	if err = client.AwaitSession(connectCtx); err == nil {
-		return servers, client, nil
-	}
-	client.Close()
-	if _, isUsageError := errors.AsType[*cli.ExitError](err); !isUsageError {
-		err = noServerError(servers, err)
-	}
-	return nil, nil, err
-}
-
-// checkSpeaksZooKeeper returns a usage error if one of the servers says over HTTP that it runs a
-// protocol without znodes.
-func checkSpeaksZooKeeper(ctx context.Context, servers []string) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	for _, server := range servers {
-		if status, err := adminapi.GetStatus(ctx, server); err == nil && !nodeconfig.IsZooKeeper(status.Protocol) {
-			return notZooKeeperError(server, status.Protocol)
-		}
-	}
-	return nil
-}
-
-// notZooKeeperError returns the error for a ZooKeeper request to a server with another protocol.
-func notZooKeeperError(server, protocol string) error {
-	return cli.UsageError(fmt.Sprintf(`send it a raw command: curl http://%s/v1/command -d '{"op": "get", "key": "a"}'`+"\n"+
-		"        or start a cluster for ZooKeeper's clients: quorumlab cluster up --dir /tmp/q (on Paxos: --protocol zookeeper-paxos)", server),
-		"the node at %s runs %s, which has no znodes", server, protocol)
-}
-
-// noServerError returns the error for a request that none of the servers answered in time.
-func noServerError(servers []string, cause error) error {
-	const hint = "`quorumlab cluster status` shows which nodes run. Without a majority none serves; " +
-		"a node also rejects connections above its limit per client address (maxClientCnxns)"
-	return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("no node serves at %s: %w\n  hint: %s", strings.Join(servers, ", "), cause, hint)}
-}
-
-// kvError prepares the error of a request to the given servers for the user, by adding an exit code
-// and a hint. It returns nil if err is nil.
-func kvError(ctx context.Context, servers []string, err error) error {
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, tcp.ErrUnknown):
-		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
-	case ctx.Err() != nil:
-		return noServerError(servers, err)
-	case errors.Is(err, zkclient.Error{Code: tree.NotEmpty}):
-		return cli.UsageError("delete those first", "there are other keys below this one")
-	case errors.Is(err, zkclient.Error{Code: tree.NoAuth}):
-		return cli.UsageError("", "the znode's ACL forbids this")
-	case errors.Is(err, zkclient.Error{Code: tree.NoChildrenForEphemerals}):
-		return cli.UsageError("", "the parent znode is ephemeral, and cannot have children")
-	}
-	return &cli.ExitError{Code: cli.ExitUsage, Err: err}
+	return result, f.explain(ctx, servers, err)
 }
 
 // newKVLock returns the hidden command `kv lock`, which repeatedly takes a lock and prints what
@@ -424,6 +321,9 @@ func newKVLock(a *app, flags *kvFlags) *cobra.Command {
 		Use: "lock", Short: "Take turns with a lock until the standard input ends, and print what happens", Hidden: true, Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := untilReturns(cmd.Context(), func() { io.Copy(io.Discard, a.In) })
+			if err := flags.read(); err != nil {
+				return err
+			}
 			servers, err := flags.addresses(ctx)
 			if err == nil {
 				cluster.RunLockApplication(ctx, servers, hold, rest, a.Out)

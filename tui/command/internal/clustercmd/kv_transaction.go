@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -39,7 +40,14 @@ func newKVTxn(a *app, flags *kvFlags) *cobra.Command {
 				}
 				t.Commands = append(t.Commands, c)
 			}
-			done, err := execute[kv.TransactionResult](cmd.Context(), flags, t)
+			if err := flags.read(); err != nil {
+				return err
+			}
+			sent := kv.Transaction{Commands: slices.Clone(t.Commands)}
+			for i, c := range t.Commands {
+				sent.Commands[i].Key = flags.underChroot(c.Key)
+			}
+			done, err := execute[kv.TransactionResult](cmd.Context(), flags, sent)
 			switch {
 			case err != nil:
 				return err

@@ -32,16 +32,16 @@ type recipeFlags struct {
 // newRecipe returns the command `recipe`, whose subcommands run a program under a ZooKeeper lock,
 // as the elected leader, on a schedule, or at each change of a key.
 func newRecipe(a *app) *cobra.Command {
-	flags := &recipeFlags{kvFlags: kvFlags{app: a, timeout: 15 * time.Second}}
+	flags := &recipeFlags{kvFlags: kvFlags{app: a}}
 	cmd := &cobra.Command{
 		Use:   "recipe",
 		Short: "Run commands under a lock, as the leader, on a schedule or at each change",
 		Long: "Recipe has only one process at a time run a command, on any number of machines. A cluster\n" +
 			"coordinates them: one of the lab's, or ZooKeeper servers. It runs the same code that the scenarios\n" +
-			"simulate. The cluster is the one given by --servers or --dir, or the last one started with `cluster\n" +
-			"up`.",
+			"simulate. Once lock, elect or schedule has reached the cluster, it outlasts any outage. The command\n" +
+			"that it runs inherits the environment, including a login.\n\n" + clientHelp,
 	}
-	flags.register(cmd)
+	flags.register(cmd).DurationVar(&flags.timeout, "timeout", defaultClientTimeout, "how long to keep trying to reach the cluster at the start")
 	return cli.Group(cmd, " of recipe", newRecipeLock(a, flags), newRecipeWrite(a), newRecipeElect(a, flags), newRecipeWatch(a, flags),
 		newRecipeSchedule(a, flags), newRecipeHistory(a, flags),
 		newJobCommand(flags, "pause", "Pause a job on all machines"),
@@ -68,7 +68,7 @@ func newRecipeLock(a *app, flags *recipeFlags) *cobra.Command {
 		Example: "  quorumlab recipe lock --name jobs -- make deploy",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return flags.withClient(cmd.Context(), func(ctx context.Context, client zkrecipe.Client) error {
-				code, err := client.RunUnderLock(ctx, flags.name, a.program(args, a.In))
+				code, err := client.RunUnderLock(ctx, flags.underChroot(flags.name), a.program(args, a.In))
 				if errors.Is(err, zkrecipe.ErrLockLost) {
 					return failure(fmt.Errorf("the lock %s was lost while %s ran", flags.name, args[0]))
 				}
@@ -91,7 +91,7 @@ func newRecipeElect(a *app, flags *recipeFlags) *cobra.Command {
 		Example: "  quorumlab recipe elect --name scheduler -- ./scheduler --port 80",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return flags.withClient(cmd.Context(), func(ctx context.Context, client zkrecipe.Client) error {
-				code, err := client.RunAsLeader(ctx, flags.name, a.program(args, a.In))
+				code, err := client.RunAsLeader(ctx, flags.underChroot(flags.name), a.program(args, a.In))
 				return cmp.Or(err, cli.ExitWith(code))
 			})
 		},
@@ -140,11 +140,14 @@ func checkRunnable(cmd *cobra.Command, args []string) error {
 func (f *recipeFlags) withClient(ctx context.Context, use func(context.Context, zkrecipe.Client) error) error {
 	ctx, end := untilHangup(ctx)
 	defer end()
-	servers, err := f.addresses(ctx)
+	if err := f.read(); err != nil {
+		return err
+	}
+	servers, err := f.checkServes(ctx)
 	if err != nil {
 		return err
 	}
-	return use(ctx, zkrecipe.Client{Servers: servers, SessionTimeout: f.session, Logf: f.app.Hint})
+	return f.explainRejection(use(ctx, zkrecipe.Client{Servers: servers, Access: f.access, SessionTimeout: f.session, Logf: f.app.Hint}))
 }
 
 // untilHangup returns a context that also ends when the terminal hangs up, unless nohup(1) prevents that.

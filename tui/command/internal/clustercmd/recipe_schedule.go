@@ -38,8 +38,9 @@ func newRecipeSchedule(a *app, flags *recipeFlags) *cobra.Command {
 			if late < 0 {
 				return cli.UsageError("", "--late %v: it cannot be negative", late)
 			}
-			job := zkrecipe.Job{Name: flags.name, Schedule: times, LateAfter: late, Program: a.program(args, nil), AlertCommand: alert}
+			job := zkrecipe.Job{Schedule: times, LateAfter: late, Program: a.program(args, nil), AlertCommand: alert}
 			return flags.withClient(cmd.Context(), func(ctx context.Context, client zkrecipe.Client) error {
+				job.Name = flags.underChroot(flags.name)
 				return client.RunWorker(ctx, flags.jobStore(), job)
 			})
 		},
@@ -65,7 +66,10 @@ func (f *recipeFlags) updateExistingJob(ctx context.Context, name string, modify
 	if err != nil {
 		return recipes.Row{}, err
 	}
-	row, err := f.jobStore().UpdateJob(ctx, key, modify)
+	if err := f.read(); err != nil {
+		return recipes.Row{}, err
+	}
+	row, err := f.jobStore().UpdateJob(ctx, f.underChroot(key), modify)
 	if errors.Is(err, zkrecipe.ErrNoJob) {
 		err = cli.UsageError("create it with `quorumlab recipe schedule`", "%w", err)
 	}

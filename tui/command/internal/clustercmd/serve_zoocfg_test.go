@@ -152,7 +152,7 @@ func TestAdminPortFailsClosed(t *testing.T) {
 			}
 		}
 	}
-	if code, output := s.runShell(adminapi.LoginVariable + "= quorumlab cluster backup b --admin " + s.admin); code != cli.ExitUsage || !strings.Contains(output, adminapi.LoginVariable) {
+	if code, output := s.runShell(adminapi.LoginVariable + "= quorumlab cluster backup b --servers " + s.admin); code != cli.ExitUsage || !strings.Contains(output, adminapi.LoginVariable) {
 		t.Errorf("a backup without a login: code %d, %s", code, output)
 	}
 	audit := s.read("zookeeper_audit.log")
@@ -261,7 +261,7 @@ func TestTakeOverZooKeeperData(t *testing.T) {
 	}
 	follow(commands[1][1])
 	follow("quorumlab kv put a 1 --servers " + second.clients)
-	follow("quorumlab cluster members 1 --admin " + second.admin)
+	follow("quorumlab cluster members 1 --servers " + second.admin)
 	for i, s := range servers {
 		s.await("GET /metrics", fmt.Sprintf(`quorumlab_restores_total{node="%d"} 1`, i+1))
 		s.await("GET /metrics", fmt.Sprintf(`quorumlab_member_changes_total{node="%d"} 1`, i+1))

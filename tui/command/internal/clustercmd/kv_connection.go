@@ -1,0 +1,232 @@
+package clustercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/server/zkclient"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// kvFlags are the flags that select the cluster which a client command talks to, and limit how long
+// it waits.
+type kvFlags struct {
+	app     *app
+	set     *pflag.FlagSet
+	dir     string
+	timeout time.Duration
+
+	// The method read sets the remaining fields.
+	connection connection
+	access     zkclient.Access
+	// isRemote is true if the servers were named, and false for a cluster of `cluster up`.
+	isRemote bool
+}
+
+// clientHelp is the part of the help of `kv` and `recipe` that is about reaching a cluster.
+const clientHelp = "The cluster is the one given by --servers or --dir, or the last one started with `cluster up`. A path\n" +
+	"after the last server, as in zk1:2181,zk2:2181/shop, is a chroot: all keys and names are below it.\n" +
+	connectionHelp + "\n\n" +
+	"The login is ZooKeeper's scheme digest. The znodes that a user creates after a login, including their\n" +
+	"parents, are for that user alone; without a login they are open to everybody. --acl chooses otherwise,\n" +
+	"as in ZooKeeper's shell: world:anyone:cdrwa is open, and auth::cdrwa,world:anyone:r lets others read.\n\n" +
+	"The exit code is 2 for an unknown host, a failed TLS handshake, or a missing login or permission. It is\n" +
+	"3 if the servers are down or have no quorum. The command waits for a quorum until --timeout; for\n" +
+	"--servers that are all down it waits only if that flag is given."
+
+// defaultClientTimeout is the default of --timeout.
+const defaultClientTimeout = 15 * time.Second
+
+// register adds the flags that select a cluster to cmd and its subcommands, and returns the flag set
+// that holds them.
+func (f *kvFlags) register(cmd *cobra.Command) *pflag.FlagSet {
+	f.set = cmd.PersistentFlags()
+	f.set.StringVar(&f.dir, "dir", "", "the cluster's `folder` (default: that of the last `cluster up`)")
+	addConnectionFlags(f.set, clientPort)
+	f.set.String("acl", "", "the `ACL` of new znodes, SCHEME:ID:PERMISSIONS,… ($"+variableOf("acl")+")")
+	return f.set
+}
+
+// read validates the flags and the environment, and reads the files that they name. Each command
+// calls it once, before it uses the cluster.
+func (f *kvFlags) read() (err error) {
+	if f.connection, err = readConnection(f.set, clientPort); err != nil {
+		return err
+	}
+	f.access = zkclient.Access{Login: f.connection.login}
+	if f.isRemote = len(f.connection.servers) > 0; f.isRemote {
+		f.access.TLS = f.connection.servers[0].tls
+	}
+	if acl := readOption(f.set, "acl"); acl.value != "" {
+		if f.access.ACL, err = zkclient.ParseACL(acl.value); err != nil {
+			return cli.UsageError("for example --acl auth::cdrwa,world:anyone:r", "%s: %w", acl.source, err)
+		}
+	} else if f.access.Login != "" {
+		f.access.ACL = zkclient.UserACL(f.access.Login)
+	}
+	return nil
+}
+
+// underChroot returns the key that the servers know for one that the user has named.
+func (f *kvFlags) underChroot(key string) string { return path.Join(f.connection.chroot, key) }
+
+// addresses returns the addresses of --servers, or else the client addresses of the selected local
+// cluster, which must be up and speak ZooKeeper's protocol.
+func (f *kvFlags) addresses(ctx context.Context) ([]string, error) {
+	if f.isRemote {
+		return f.connection.addresses(), nil
+	}
+	c, err := f.app.openCluster(f.dir)
+	if err != nil {
+		return nil, err
+	}
+	if !nodeconfig.IsZooKeeper(c.Protocol) {
+		return nil, notZooKeeperError(c.Nodes[0].Clients, c.Protocol)
+	}
+	return c.ClientAddresses(), checkUp(ctx, c)
+}
+
+// diagnoseAll probes the client ports at the given addresses.
+func (f *kvFlags) diagnoseAll(ctx context.Context, servers []string, timeout time.Duration) diagnoses {
+	endpoints := cli.Map(servers, func(address string) endpoint { return endpoint{address, f.access.TLS} })
+	return connection{kind: clientPort, servers: endpoints}.diagnoseAll(ctx, timeout)
+}
+
+// diagnosisDelay is how long a client waits for its session before it looks for a reason.
+const diagnosisDelay = 200 * time.Millisecond
+
+// connect opens a ZooKeeper session with the cluster within --timeout, and returns the cluster's
+// addresses and the client. The caller must close the client.
+func (f *kvFlags) connect(ctx context.Context) ([]string, *zkclient.Client, error) {
+	servers, err := f.addresses(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	client := zkclient.Connect(ctx, zkclient.Options{
+		Servers: func() []string { return servers }, FirstServer: rand.IntN(len(servers)), SessionTimeout: sessionTimeout, Access: f.access,
+	})
+	connectCtx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer time.AfterFunc(f.timeout, func() { cancel(context.DeadlineExceeded) }).Stop()
+	defer time.AfterFunc(diagnosisDelay, func() {
+		if err := f.checkWorthWaiting(connectCtx, servers); err != nil {
+			cancel(err)
+		}
+	}).Stop()
+	if err = client.AwaitSession(connectCtx); err == nil {
+		return servers, client, nil
+	}
+	client.Close()
+	if _, isExplained := errors.AsType[*cli.ExitError](err); !isExplained {
+		err = f.explain(connectCtx, servers, err)
+	}
+	return nil, nil, err
+}
+
+// checkWorthWaiting probes the servers, and returns an error if none of them will grant a session.
+func (f *kvFlags) checkWorthWaiting(ctx context.Context, servers []string) error {
+	all := f.diagnoseAll(ctx, servers, probeTimeout)
+	if all.has(func(c condition) bool { return c == speaksHTTP }) {
+		if err := checkSpeaksZooKeeper(ctx, servers); err != nil {
+			return err
+		}
+	}
+	if all.isHopeless(!f.isRemote || f.set.Changed("timeout")) {
+		return all.toError()
+	}
+	if f.isRemote && ctx.Err() == nil && all.has(func(c condition) bool { return c == noQuorum }) {
+		f.app.Hint("no server has a quorum; waiting for up to %v", f.timeout)
+	}
+	return nil
+}
+
+// checkServes returns the cluster's addresses once one of its servers has granted a session. Commands
+// whose own clients retry forever call it first.
+func (f *kvFlags) checkServes(ctx context.Context) ([]string, error) {
+	servers, client, err := f.connect(ctx)
+	if err == nil {
+		client.Close()
+	}
+	return servers, err
+}
+
+// checkSpeaksZooKeeper returns a usage error if one of the servers says over HTTP that it runs a
+// protocol without znodes.
+func checkSpeaksZooKeeper(ctx context.Context, servers []string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	for _, server := range servers {
+		if status, err := adminapi.GetStatus(ctx, server); err == nil && !nodeconfig.IsZooKeeper(status.Protocol) {
+			return notZooKeeperError(server, status.Protocol)
+		}
+	}
+	return nil
+}
+
+// notZooKeeperError returns the error for a ZooKeeper request to a server with another protocol.
+func notZooKeeperError(server, protocol string) error {
+	return cli.UsageError(fmt.Sprintf(`send it a raw command: curl http://%s/v1/command -d '{"op": "get", "key": "a"}'`+"\n"+
+		"        or start a cluster for ZooKeeper's clients: quorumlab cluster up --dir /tmp/q (on Paxos: --protocol zookeeper-paxos)", server),
+		"the node at %s runs %s, which has no znodes", server, protocol)
+}
+
+// noServerError returns the error for a request over HTTP that none of the nodes answered in time.
+func noServerError(servers []string, cause error) error {
+	const hint = "`quorumlab cluster status` shows which nodes run. Without a majority none serves"
+	return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("no node serves at %s: %w\n  hint: %s", strings.Join(servers, ", "), cause, hint)}
+}
+
+// explain prepares the error of a request to the given client ports for the user. If the time ran
+// out, it probes them for the reason. It returns nil if err is nil.
+func (f *kvFlags) explain(ctx context.Context, servers []string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, tcp.ErrUnknown):
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
+	case errors.Is(err, context.DeadlineExceeded):
+		return f.diagnoseAll(context.WithoutCancel(ctx), servers, time.Second).toError()
+	}
+	return f.explainRejection(err)
+}
+
+// explainRejection puts a zkclient.Error into words. It returns any other error unchanged.
+func (f *kvFlags) explainRejection(err error) error {
+	const loginHint = "log in with " + adminapi.LoginVariable + "=NAME:PASSWORD"
+	rejection, _ := errors.AsType[zkclient.Error](err)
+	user, _, hasLogin := strings.Cut(f.access.Login, ":")
+	switch code := rejection.Code; {
+	case code == tree.NotEmpty:
+		return cli.UsageError("delete those first", "there are other keys below this one")
+	case code == tree.NoChildrenForEphemerals:
+		return cli.UsageError("", "the parent znode is ephemeral, and cannot have children")
+	case code == tree.QuotaExceeded:
+		return cli.UsageError("", "a quota forbids this")
+	case code == tree.InvalidACL:
+		return cli.UsageError("check --acl; the scheme auth needs a login or a client certificate", "the server rejected the ACL for new znodes")
+	case code == tree.NoAuth && hasLogin:
+		return cli.UsageError("check the password too: servers accept any password, and take a wrong one for another user",
+			"permission denied: an ACL forbids this for the user %s", user)
+	case code == tree.NoAuth:
+		return cli.UsageError(loginHint, "permission denied: an ACL forbids this without a login")
+	case code == tree.AuthRequired && hasLogin:
+		return cli.UsageError("see enforce.auth.schemes in its zoo.cfg", "the server requires a login by another scheme than digest")
+	case code == tree.AuthRequired:
+		return cli.UsageError(loginHint, "the server requires a login")
+	case code == tree.AuthFailed:
+		return cli.UsageError("it may have turned the scheme digest off", "the server rejected the login of %s", user)
+	}
+	return err
+}
