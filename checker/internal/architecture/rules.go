@@ -89,6 +89,7 @@ protocols/catalog pure: protocols/...
 # The virtual links, and the real node. A real node knows nothing of the simulator or the checkers.
 network pure:
 network/internal/virtualtime tests:
+network/keystore: github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
 network/tcp: protocols/codec protocols/bootstrap network golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/wasi/wasidisk
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs

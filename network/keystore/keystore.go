@@ -1,0 +1,208 @@
+// Package keystore reads the key stores and trust stores with which servers and clients use TLS.
+//
+// A store is a file in PEM, PKCS12 or JKS. The format is recognized by the content, not by the name.
+// That covers what Java does: it opens a PKCS12 file that is declared as JKS, and the reverse.
+//
+// [Load] reads the files once, which is enough for a command. A [Reloader] follows their changes.
+package keystore
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+)
+
+// Files names the stores of one end of a TLS connection. One file may serve as both stores.
+type Files struct {
+	// Certificate is the key store, or a PEM file with a certificate chain. It is "" if this end
+	// shows no certificate.
+	Certificate string
+	// Key is the PEM file with the private key. It is "" if the key is in the file Certificate.
+	Key string
+	// KeyPassword is the password of the key store and of the key in it.
+	KeyPassword string
+	// KeyPasswordPath, if not "", is a file whose content replaces KeyPassword.
+	KeyPasswordPath string
+	// Authority is the trust store. It is "" if this end trusts no certificate.
+	Authority string
+	// AuthorityPassword is the password of the trust store.
+	AuthorityPassword string
+	// AuthorityPasswordPath, if not "", is a file whose content replaces AuthorityPassword.
+	AuthorityPasswordPath string
+}
+
+// Credentials is the content of a key store and a trust store. It must not be modified.
+type Credentials struct {
+	// Certificate is the private key with its certificate chain. It is empty if there is no key store.
+	Certificate tls.Certificate
+	// Issuers holds the certificates of the authorities above Certificate, as far as either store
+	// has them. The direct issuer comes first.
+	Issuers []*x509.Certificate
+	// Trusted holds the trusted certificates. It is never nil, because crypto/tls would take that
+	// for the authorities of the operating system.
+	Trusted *x509.CertPool
+}
+
+// A Field identifies a field of Files. Its value is the field's name in a YAML configuration.
+type Field string
+
+// The fields of Files.
+const (
+	FieldCertificate           Field = "certificate"
+	FieldKey                   Field = "key"
+	FieldKeyPassword           Field = "keyPassword"
+	FieldKeyPasswordPath       Field = "keyPasswordPath"
+	FieldAuthority             Field = "authority"
+	FieldAuthorityPassword     Field = "authorityPassword"
+	FieldAuthorityPasswordPath Field = "authorityPasswordPath"
+)
+
+// An Error says why the stores cannot be used. It never contains a password.
+type Error struct {
+	// Field is the setting that has to be corrected.
+	Field Field
+	// Err is the cause.
+	Err error
+}
+
+// Error returns the message of the cause.
+func (e *Error) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.Err }
+
+// ErrPassword means that a store fails its integrity check with the given password.
+var ErrPassword = errors.New("the password is wrong or missing, or the file is damaged")
+
+// Load reads and decodes the stores. Its error is an *Error.
+func Load(files Files) (*Credentials, error) {
+	content, err := files.read()
+	if err != nil {
+		return nil, err
+	}
+	return files.decode(content)
+}
+
+// contents holds the bytes of the files that a Files names, and the passwords in effect.
+type contents struct {
+	certificate, key, keyPassword, authority, authorityPassword string
+}
+
+// read reads all files without decoding them.
+func (f Files) read() (contents, error) {
+	c := contents{keyPassword: f.KeyPassword, authorityPassword: f.AuthorityPassword}
+	for _, file := range []struct {
+		field      Field
+		name       string
+		content    *string
+		isPassword bool
+	}{
+		{FieldCertificate, f.Certificate, &c.certificate, false},
+		{FieldKey, f.Key, &c.key, false},
+		{FieldKeyPasswordPath, f.KeyPasswordPath, &c.keyPassword, true},
+		{FieldAuthority, f.Authority, &c.authority, false},
+		{FieldAuthorityPasswordPath, f.AuthorityPasswordPath, &c.authorityPassword, true},
+	} {
+		if file.name == "" {
+			continue
+		}
+		data, err := readFile(file.name)
+		if err != nil {
+			return contents{}, &Error{file.field, err}
+		}
+		if *file.content = string(data); file.isPassword { // ZooKeeper also removes one line break only.
+			*file.content = strings.TrimSuffix(*file.content, "\n")
+		}
+	}
+	return c, nil
+}
+
+// readFile reads a small regular file. A pipe or a device could block a handshake forever.
+func readFile(name string) ([]byte, error) {
+	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 1<<20) {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: errors.New("not a regular file of at most 1 MiB")}
+	}
+	return os.ReadFile(name)
+}
+
+// decode decrypts and parses the content of the files.
+func (f Files) decode(c contents) (*Credentials, error) {
+	credentials := &Credentials{Trusted: x509.NewCertPool()}
+	var known []*x509.Certificate
+	var err error
+	if f.Certificate != "" {
+		if credentials.Certificate, err = decodeKeyStore([]byte(c.certificate), []byte(cmp.Or(c.key, c.certificate)), c.keyPassword); err != nil {
+			field := FieldCertificate
+			if errors.Is(err, ErrPassword) {
+				field = cmp.Or(ifSet(f.KeyPasswordPath, FieldKeyPasswordPath), ifSet(f.KeyPassword, FieldKeyPassword), field)
+			}
+			return nil, &Error{field, fmt.Errorf("the key store %s: %w", f.Certificate, err)}
+		}
+		known = parseCertificates(credentials.Certificate.Certificate)
+	}
+	if f.Authority != "" {
+		trusted, err := decodeTrustStore([]byte(c.authority), c.authorityPassword)
+		if err != nil {
+			field := FieldAuthority
+			if errors.Is(err, ErrPassword) {
+				field = cmp.Or(ifSet(f.AuthorityPasswordPath, FieldAuthorityPasswordPath), ifSet(f.AuthorityPassword, FieldAuthorityPassword), field)
+			}
+			return nil, &Error{field, fmt.Errorf("the trust store %s: %w", f.Authority, err)}
+		}
+		for _, certificate := range trusted {
+			credentials.Trusted.AddCert(certificate)
+		}
+		known = append(known, trusted...)
+	}
+	if leaf := credentials.Certificate.Leaf; leaf != nil {
+		credentials.Issuers = buildChain(leaf, known)[1:]
+	}
+	return credentials, nil
+}
+
+// ifSet returns field if its value is not empty, and otherwise "".
+func ifSet(value string, field Field) Field {
+	if value == "" {
+		return ""
+	}
+	return field
+}
+
+// buildChain returns leaf, followed by its issuer, that one's issuer and so on, as far as they are
+// among the candidates.
+func buildChain(leaf *x509.Certificate, candidates []*x509.Certificate) []*x509.Certificate {
+	chain := []*x509.Certificate{leaf}
+	for {
+		i := slices.IndexFunc(candidates, func(c *x509.Certificate) bool {
+			return isIssuedBy(chain[len(chain)-1], c) && !slices.ContainsFunc(chain, c.Equal)
+		})
+		if i < 0 {
+			return chain
+		}
+		chain = append(chain, candidates[i])
+	}
+}
+
+// isIssuedBy reports whether issuer has signed a certificate that is not self-issued.
+func isIssuedBy(certificate, issuer *x509.Certificate) bool {
+	return !bytes.Equal(certificate.RawIssuer, certificate.RawSubject) && bytes.Equal(certificate.RawIssuer, issuer.RawSubject) &&
+		issuer.CheckSignature(certificate.SignatureAlgorithm, certificate.RawTBSCertificate, certificate.Signature) == nil
+}
+
+// parseCertificates parses certificates in DER. It skips those that Go rejects, because a store
+// with many authorities often has an old one, for example with a negative serial number.
+func parseCertificates(encoded [][]byte) (all []*x509.Certificate) {
+	for _, der := range encoded {
+		if certificate, err := x509.ParseCertificate(der); err == nil {
+			all = append(all, certificate)
+		}
+	}
+	return all
+}

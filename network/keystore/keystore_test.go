@@ -1,0 +1,186 @@
+package keystore_test
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"log/slog"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
+	"software.sslmate.com/src/go-pkcs12"
+
+	"quorumlab/network/keystore"
+	"quorumlab/network/tcp"
+)
+
+// must returns value, and panics if there is an error.
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func write(t *testing.T, name string, content []byte) {
+	t.Helper()
+	if err := os.WriteFile(name, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// writeStores writes a new key and its authority into the current folder, in every format. The
+// password is "sécret".
+func writeStores(t *testing.T) (leaf, root *x509.Certificate) {
+	t.Helper()
+	authority := must(tcp.NewAuthority("test"))
+	certificate, key, err := authority.Issue(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair := must(tls.X509KeyPair(certificate, key))
+	block, _ := pem.Decode(authority.PEM())
+	leaf, root = pair.Leaf, must(x509.ParseCertificate(block.Bytes))
+	write(t, "key.pem", append(key, certificate...))
+	write(t, "trust.pem", authority.PEM())
+	write(t, "password", []byte("sécret\n"))
+	write(t, "key.p12", must(pkcs12.Modern2023.Encode(pair.PrivateKey, leaf, []*x509.Certificate{root}, "sécret")))
+	write(t, "reversed-p12.jks", must(pkcs12.LegacyRC2.Encode(pair.PrivateKey, root, []*x509.Certificate{leaf}, "sécret")))
+	write(t, "trust.p12", must(pkcs12.Modern2023.EncodeTrustStore([]*x509.Certificate{root}, "sécret")))
+
+	store, latin1 := jks.New(), []byte("s\xe9cret")
+	chain := []jks.Certificate{{Type: "X.509", Content: leaf.Raw}, {Type: "X.509", Content: root.Raw}}
+	var keyOnly, both bytes.Buffer
+	if err := errors.Join(
+		store.SetPrivateKeyEntry("key", jks.PrivateKeyEntry{PrivateKey: must(x509.MarshalPKCS8PrivateKey(pair.PrivateKey)), CertificateChain: chain}, latin1),
+		store.Store(&keyOnly, latin1),
+		store.SetTrustedCertificateEntry("ca", jks.TrustedCertificateEntry{Certificate: chain[1]}),
+		store.Store(&both, latin1),
+	); err != nil {
+		t.Fatal(err)
+	}
+	write(t, "key.jks", keyOnly.Bytes())
+	write(t, "both.jks", both.Bytes())
+	return leaf, root
+}
+
+func poolOf(certificates ...*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, certificate := range certificates {
+		pool.AddCert(certificate)
+	}
+	return pool
+}
+
+func TestEveryFormatIsRead(t *testing.T) {
+	t.Chdir(t.TempDir())
+	leaf, root := writeStores(t)
+	for _, test := range []struct {
+		keyStore, trustStore string
+		trusted              *x509.CertPool
+	}{
+		{"key.pem", "trust.pem", poolOf(root)},
+		{"key.p12", "trust.p12", poolOf(root)},
+		{"reversed-p12.jks", "", poolOf()},
+		{"both.jks", "both.jks", poolOf(leaf, root)},
+		// The issuer in a key's chain is not trusted.
+		{"key.jks", "key.jks", poolOf(leaf)},
+		{"key.p12", "key.p12", poolOf(leaf)},
+	} {
+		got, err := keystore.Load(keystore.Files{
+			Certificate: test.keyStore, KeyPassword: "overridden", KeyPasswordPath: "password", Authority: test.trustStore, AuthorityPassword: "sécret",
+		})
+		if err != nil {
+			t.Errorf("%s and %s: %v", test.keyStore, test.trustStore, err)
+		} else if !bytes.Equal(got.Certificate.Certificate[0], leaf.Raw) || len(got.Issuers) != 1 || !got.Issuers[0].Equal(root) || !got.Trusted.Equal(test.trusted) {
+			t.Errorf("%s and %s give the wrong certificates", test.keyStore, test.trustStore)
+		}
+	}
+}
+
+func TestErrorsNameTheFieldToCorrect(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeStores(t)
+	write(t, "wrong", []byte("hunter2"))
+	write(t, "cut.jks", must(os.ReadFile("key.jks"))[:100])
+	for files, want := range map[keystore.Files]keystore.Field{
+		{Certificate: "key.p12", KeyPassword: "hunter2"}:                          keystore.FieldKeyPassword,
+		{Certificate: "key.jks", KeyPassword: "hunter2"}:                          keystore.FieldKeyPassword,
+		{Certificate: "key.jks", KeyPassword: "sécret", KeyPasswordPath: "wrong"}: keystore.FieldKeyPasswordPath,
+		{Certificate: "key.jks", KeyPasswordPath: "missing"}:                      keystore.FieldKeyPasswordPath,
+		{Certificate: "key.p12"}:                                                  keystore.FieldCertificate,
+		{Certificate: "trust.p12", KeyPassword: "sécret"}:                         keystore.FieldCertificate,
+		{Certificate: "cut.jks", KeyPassword: "sécret"}:                           keystore.FieldCertificate,
+		{Certificate: "trust.pem", Key: "missing"}:                                keystore.FieldKey,
+		{Authority: "trust.p12", AuthorityPassword: "hunter2"}:                    keystore.FieldAuthorityPassword,
+		{Authority: "both.jks", AuthorityPasswordPath: "wrong"}:                   keystore.FieldAuthorityPasswordPath,
+		{Authority: "wrong"}:                                                      keystore.FieldAuthority,
+	} {
+		_, err := keystore.Load(files)
+		if invalid, ok := errors.AsType[*keystore.Error](err); !ok || invalid.Field != want || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%+v: got %#v, want an error in %s", files, err, want)
+		}
+	}
+}
+
+func TestStoresAreDecodedOnlyAfterAChange(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeStores(t)
+	var log strings.Builder
+	stores := must(keystore.NewReloader(keystore.Files{Certificate: "key.p12", KeyPasswordPath: "password"}, slog.New(slog.NewTextHandler(&log, nil))))
+	first := stores.Current()
+	if stores.Current() != first {
+		t.Error("an unchanged store was decoded again")
+	}
+	write(t, "password", []byte("wrong"))
+	for range 3 {
+		if stores.Current() != first {
+			t.Error("an unusable store has replaced the former one")
+		}
+	}
+	if count := strings.Count(log.String(), "level=ERROR"); count != 1 {
+		t.Errorf("the unusable store was decoded %d times", count)
+	}
+	if leaf, _ := writeStores(t); !stores.Current().Certificate.Leaf.Equal(leaf) {
+		t.Error("the new certificate is not used")
+	}
+}
+
+// Which certificates a PKCS12 file with a key trusts is inferred from how keytool writes it.
+func TestStoresFromKeytoolAndOpenSSL(t *testing.T) {
+	if _, err := exec.LookPath("keytool"); err != nil || os.Getenv("QUORUMLAB_LARGE") == "" {
+		t.Skip("this test needs keytool, openssl and QUORUMLAB_LARGE=1")
+	}
+	t.Chdir(t.TempDir())
+	_, other := writeStores(t)
+	write(t, "other.pem", must(os.ReadFile("trust.pem")))
+	leaf, root := writeStores(t)
+	const (
+		export    = "openssl pkcs12 -export -in key.pem -passout pass:secret -out store"
+		withChain = export + " -certfile trust.pem"
+		keytool   = " && keytool -J-XX:TieredStopAtLevel=1 -noprompt -keystore store -storepass secret "
+		addRoot   = keytool + "-importcert -alias root -file trust.pem"
+		addOther  = keytool + "-importcert -alias other -file other.pem"
+	)
+	for script, want := range map[string]*x509.CertPool{
+		withChain:                   poolOf(leaf),
+		withChain + addRoot:         poolOf(leaf, root),
+		withChain + addOther:        poolOf(leaf, other),
+		export + addRoot:            poolOf(leaf, root),
+		export + addRoot + addOther: poolOf(leaf, root, other),
+		export + addOther + addRoot: poolOf(leaf, root, other),
+	} {
+		if output, err := exec.Command("sh", "-c", script).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v: %s", script, err, output)
+		}
+		got, err := keystore.Load(keystore.Files{Certificate: "store", KeyPassword: "secret", Authority: "store", AuthorityPassword: "secret"})
+		if err != nil || !got.Certificate.Leaf.Equal(leaf) || !got.Trusted.Equal(want) {
+			t.Errorf("%s: wrong certificates, or the error %v", script, err)
+		}
+	}
+}
