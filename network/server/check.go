@@ -80,7 +80,7 @@ func (s *server) describeListeners() (rows [][2]string) {
 		}
 	}
 	if c.TLS != nil {
-		add("peer", c.Listen.Peers, "with mutual TLS")
+		add("peer", c.Listen.Peers, describePeerTLS(c.PeerTLS))
 	} else {
 		add("peer", c.Listen.Peers, "without TLS: anybody who reaches it can act as a server")
 	}
@@ -110,6 +110,6 @@ func (s *server) describeListeners() (rows [][2]string) {
 	if disabled := slices.Sorted(maps.Keys(s.disabledOperations())); len(disabled) > 0 {
 		admin += "; disabled: " + strings.Join(disabled, ", ")
 	}
-	add("admin", httpAddress(c.Listen.Admin), admin)
+	add("admin", httpAddress(c.Listen.Admin), describeAdminTLS(c.Admin)+admin)
 	return rows
 }

@@ -58,9 +58,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	store := wal.New(c.Data, disk)
 	s.incarnationClosers = []io.Closer{store}
 	driver.Disk = store
-	if driver.TLS, err = s.loadTLSIdentity("$.tls", c.TLS); err != nil {
-		return err
-	}
+	driver.TLS = s.peerIdentity()
 	if c.Listen.Peers != "" {
 		if driver.Listener, err = s.listen("$.listen.peers", c.Listen.Peers, &s.incarnationClosers); err != nil {
 			return err

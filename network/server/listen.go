@@ -119,7 +119,7 @@ func (s *server) listenForAdmins() error {
 		access.IsPublic, access.Audit = zkport.IsPublicCommand, s.port.AuditAdmin
 		access.IsAdministrator = func(login string) bool { return s.port.IsSuperuser(login) || c.HTTP.RootACL && s.port.OwnsRoot(login) }
 	}
-	s.serveHTTP(tcp.LimitListener(listener, s.connectionLimits.Admin), s.admin.GuardAdmin(handler, access))
+	s.serveHTTP(s.withAdminTLS(tcp.LimitListener(listener, s.connectionLimits.Admin)), s.admin.GuardAdmin(handler, access))
 	return nil
 }
 

@@ -46,10 +46,7 @@ func (s *server) preflight() (p startPlan, err error) {
 	if s.machine, err = s.chooseMachine(p.parameters); err != nil {
 		return p, err
 	}
-	if _, err := s.loadTLSIdentity("$.tls", c.TLS); err != nil {
-		return p, err
-	}
-	if _, err := s.loadTLSIdentity("$.zookeeper.tls", c.ZooKeeper.TLS); err != nil {
+	if err := s.loadStores(); err != nil {
 		return p, err
 	}
 	if s.connectionLimits, err = tcp.DivideDescriptors(tcp.MaxOpenFiles(), len(c.Peers), c.DriverLimits()); err != nil {
@@ -73,20 +70,6 @@ func (s *server) preflight() (p startPlan, err error) {
 		return p, nil
 	}
 	return p, s.rejectZooKeeperData()
-}
-
-// loadTLSIdentity reads a certificate, its key and the certificate authority from the given files.
-// It returns nil if the argument `files` is nil. yamlPath locates the TLS settings in the
-// configuration, for error messages.
-func (s *server) loadTLSIdentity(yamlPath string, files *nodeconfig.TLS) (*tcp.TLSIdentity, error) {
-	if files == nil {
-		return nil, nil
-	}
-	identity, err := tcp.NewTLSIdentity(files.Certificate, files.Key, files.Authority, s.log)
-	if err != nil {
-		return nil, s.config.ErrorAt(yamlPath, "files in PEM; relative names start from the folder in which the program was started", "%v", err)
-	}
-	return identity, nil
 }
 
 // checkWritable returns an error unless this process can write to the given file or folder, or can

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"quorumlab/network/keystore"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/server/nodeconfig"
@@ -81,6 +82,8 @@ type server struct {
 	files wal.FS
 	// diskMonitor watches for slow or hung fsyncs.
 	diskMonitor *wal.Monitor
+	// stores holds the key store and trust store of each port that uses TLS, by the port's name.
+	stores map[string]*keystore.Reloader
 	// admin serves the node's HTTP requests.
 	admin *admin.Service
 	// port serves ZooKeeper's clients. It is nil for other protocols.
@@ -229,6 +232,7 @@ func (s *server) start(ctx context.Context) error {
 		SupportsReconfigure: s.protocol.SupportsReconfigure, Disk: s.diskMonitor, Reload: s.requestReload,
 		ReportedFile: filepath.Join(c.Data, "reported"), AwaitsRestore: s.awaitsRestore.Load, OnRestored: s.onRestored,
 	}
+	adminConfig.CertificateGauges = s.reportCertificateExpiry
 	adminConfig.FailureTimeout, _ = s.protocol.Timeouts.Durations(plan.parameters, c.Tick)
 	if s.machine == machineJournal {
 		adminConfig.Store = admin.JournalStore

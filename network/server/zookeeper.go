@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"crypto/tls"
 	"fmt"
 	"net"
 	"os"
@@ -45,7 +44,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	}
 	tlsSettings := "zookeeper.tls"
 	if c.ZooCfg != nil {
-		tlsSettings = "secureClientPort in the place of clientPort, with ssl.keyStore.location and ssl.trustStore.location in PEM"
+		tlsSettings = "secureClientPort in the place of clientPort, with ssl.keyStore.location and ssl.trustStore.location"
 	}
 	switch {
 	case isLoopback(c.Listen.Clients) && (z.Secure == "" || isLoopback(z.Secure)):
@@ -55,24 +54,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	case z.ClientAuth == "want" || z.ClientAuth == "none":
 		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates: "+c.SettingSyntax("zookeeper.clientAuth", "need"))
 	}
-	if z.TLS == nil {
-		return zkport.New(config), nil
-	}
-	identity, err := s.loadTLSIdentity("$.zookeeper.tls", z.TLS)
-	if err != nil {
-		return nil, err
-	}
-	config.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		tlsConfig := identity.ServerConfig()
-		tlsConfig.MinVersion = tls.VersionTLS12 // ZooKeeper also accepts TLS 1.2, for older clients.
-		switch z.ClientAuth {
-		case "want":
-			tlsConfig.ClientAuth = tls.VerifyClientCertIfGiven
-		case "none":
-			tlsConfig.ClientAuth = tls.NoClientCert
-		}
-		return tlsConfig, nil
-	}}
+	config.TLS = s.clientTLSConfig()
 	return zkport.New(config), nil
 }
 

@@ -83,6 +83,8 @@ func (a *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 		if refused.Code != refuseDialing && a.shouldWarn(refused.Text) {
 			level = slog.LevelWarn
 		}
+	} else if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && a.shouldWarn(err.Error()) {
+		level = slog.LevelWarn
 	}
 	conn.Close()
 	a.rejected.Add(1)
@@ -125,7 +127,7 @@ func (d *Driver) acceptPeer(conn net.Conn, h hello) error {
 // send it to the dialer.
 func (d *Driver) readHello(conn net.Conn) (net.Conn, hello, error) {
 	if d.config.TLS != nil {
-		conn = tls.Server(conn, d.config.TLS.ServerConfig()) // The TLS handshake happens with the first read.
+		conn = d.config.TLS.server(conn)
 	}
 	frame, err := readHandshake(conn)
 	if err != nil {
@@ -157,10 +159,9 @@ func (d *Driver) checkHello(h hello, conn net.Conn) *refusal {
 	case d.currentPeers()[h.From] == nil:
 		return &refusal{refuseNode, fmt.Sprintf("node %d is not of this cluster", h.From)}
 	}
-	if secured, ok := conn.(*tls.Conn); ok {
-		name := PeerName(h.From, c.Cluster)
-		if err := secured.ConnectionState().PeerCertificates[0].VerifyHostname(name); err != nil {
-			return &refusal{refuseNode, fmt.Sprintf("the certificate is not that of %s", name)}
+	if c.TLS != nil {
+		if err := c.TLS.verifyDialer(conn, h.From, c.Cluster, d.currentPeers()[h.From].address); err != nil {
+			return &refusal{refuseNode, err.Error()}
 		}
 	}
 	return nil

@@ -53,8 +53,8 @@
 //
 // # Security
 //
-// With a [TLSIdentity], both ends of a connection present certificates from the same authority and
-// prove their node IDs. Without one, anybody who can reach the port can speak as any node. In both
+// With a [TLSIdentity], both ends of a connection present certificates that the other trusts, for
+// their node IDs or their hosts. Without one, anybody who can reach the port can speak as any node. In both
 // cases nodes trust each other's messages: they may crash, but they do not lie.
 //
 // # Time

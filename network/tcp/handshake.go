@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -311,7 +310,7 @@ func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address 
 	}
 	// Closing the connection when ctx ends interrupts a read or write in flight.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	agreed, answer, err := c.exchangeHello(conn, id, h)
+	agreed, answer, err := c.exchangeHello(conn, id, address, h)
 	if !stop() {
 		return nil, nil, fmt.Errorf("the handshake timed out: %w", cmp.Or(err, ctx.Err()))
 	} else if err != nil {
@@ -324,9 +323,9 @@ func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address 
 // reads the answer. h is that frame, in which exchangeHello first fills in the protocol versions,
 // the node IDs and the cluster's description. The results are the connection, wrapped in TLS if
 // that is configured, and the answer. If the node refuses the connection, its refusal is the error.
-func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
+func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, address string, h hello) (net.Conn, any, error) {
 	if c.TLS != nil {
-		conn = tls.Client(conn, c.TLS.clientConfig(id, c.Cluster)) // The TLS handshake happens with the first write.
+		conn = c.TLS.client(conn, id, c.Cluster, address)
 	}
 	h.VersionLow, h.VersionHigh, h.From, h.To = ProtocolVersion, ProtocolVersion, c.Self, id
 	h.Cluster, h.Format = c.Cluster, c.Format

@@ -1,10 +1,14 @@
 package tcp
 
 import (
+	"bytes"
 	"container/list"
+	"crypto/tls"
 	"errors"
+	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -88,3 +92,76 @@ func (c *limitedConn) Close() error {
 	c.open.remove(c.element)
 	return c.Conn.Close()
 }
+
+// UnifiedListener returns a listener whose clients choose whether they use TLS, which ZooKeeper
+// calls port unification. The client must send first.
+func UnifiedListener(listener net.Listener, config *tls.Config) net.Listener {
+	return &unifiedListener{listener, config}
+}
+
+// unifiedListener accepts connections with and without TLS.
+type unifiedListener struct {
+	net.Listener
+	config *tls.Config
+}
+
+// Accept implements net.Listener. It does not wait for the client's first bytes.
+func (l *unifiedListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return &unifiedConn{Conn: conn, config: l.config}, nil
+}
+
+// unifiedConn is an incoming connection that uses TLS if its first bytes begin a TLS handshake.
+type unifiedConn struct {
+	net.Conn
+	config *tls.Config
+	// reader is nil until the first bytes have been read.
+	reader io.Reader
+	// secured is nil unless the connection has turned out to use TLS.
+	secured atomic.Pointer[tls.Conn]
+}
+
+// tlsPrefix is the start of a TLS handshake: the type of its record, and the major version.
+var tlsPrefix = []byte{0x16, 0x03}
+
+// Read implements net.Conn.
+func (c *unifiedConn) Read(b []byte) (int, error) {
+	if c.reader == nil {
+		first := make([]byte, len(tlsPrefix))
+		if _, err := io.ReadFull(c.Conn, first); err != nil {
+			return 0, err
+		}
+		c.reader = io.MultiReader(bytes.NewReader(first), c.Conn)
+		if bytes.Equal(first, tlsPrefix) {
+			c.secured.Store(tls.Server(replayConn{c.Conn, c.reader}, c.config))
+			c.reader = c.secured.Load()
+		}
+	}
+	return c.reader.Read(b)
+}
+
+// Write implements net.Conn.
+func (c *unifiedConn) Write(b []byte) (int, error) { return c.outer().Write(b) }
+
+// Close implements net.Conn.
+func (c *unifiedConn) Close() error { return c.outer().Close() }
+
+// outer returns the TLS connection if there is one, and otherwise the socket.
+func (c *unifiedConn) outer() net.Conn {
+	if secured := c.secured.Load(); secured != nil {
+		return secured
+	}
+	return c.Conn
+}
+
+// replayConn is a connection whose reader repeats the bytes that were already taken from it.
+type replayConn struct {
+	net.Conn
+	reader io.Reader
+}
+
+// Read implements net.Conn.
+func (c replayConn) Read(b []byte) (int, error) { return c.reader.Read(b) }

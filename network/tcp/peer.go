@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -250,6 +251,9 @@ func (p *peer) onDialFailed(reason error) {
 // Other failures are only informational.
 func dialErrorLevel(reason error) slog.Level {
 	if _, refused := errors.AsType[*refusal](reason); refused {
+		return slog.LevelWarn
+	}
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](reason); untrusted {
 		return slog.LevelWarn
 	}
 	return slog.LevelInfo

@@ -1,8 +1,7 @@
 package tcp
 
 import (
-	"bytes"
-	"cmp"
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -11,87 +10,202 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"log/slog"
-	"sync"
+	"net"
+	"slices"
+	"strings"
 	"time"
 
+	"quorumlab/network/keystore"
 	"quorumlab/protocols"
 )
 
-// TLSIdentity holds the certificate and key with which a node proves its ID to its peers, and the
-// certificate authority against which it checks theirs. A node's certificate must contain the DNS
-// name that the function PeerName returns for it. The files are read again for every handshake, so
-// a certificate is renewed by replacing them, and existing connections continue. If the new files
-// are unusable, that is logged and the previous content stays in use.
+// NameCheck says which name the certificate of a peer must contain.
+type NameCheck string
+
+// The checks of a peer's name. Any other value, such as "", means NodeName.
+const (
+	// NodeName requires the DNS name that PeerName returns for the peer.
+	NodeName NameCheck = "node"
+	// HostName requires the host of the peer's configured address, whichever node has dialed.
+	HostName NameCheck = "host"
+	// DialedHostName is like HostName, but only the node that dials checks the name.
+	DialedHostName NameCheck = "dialedHost"
+	// AnyName lets every trusted certificate stand for every node.
+	AnyName NameCheck = "any"
+)
+
+// TLSIdentity holds the certificate with which a node proves its identity to its peers, and the
+// rules by which it checks theirs.
 type TLSIdentity struct {
-	certificateFile, keyFile, authorityFile string
-	log                                     *slog.Logger
-
-	// mu guards the remaining fields, which hold the last usable content of the files.
-	mu          sync.Mutex
-	certificate *tls.Certificate
-	authority   *x509.CertPool
+	// Stores provides the node's key and the trusted certificates. A change of the files applies to
+	// new connections, and existing ones continue.
+	Stores *keystore.Reloader
+	// Name says which name a peer's certificate must contain.
+	Name NameCheck
+	// NoReverseLookup is true if a peer that is configured by its IP address needs that address in
+	// its certificate. Otherwise the name that DNS gives for the address is accepted too.
+	NoReverseLookup bool
+	// ServerUsageSuffices is true if a peer that dials needs a certificate for server authentication,
+	// like one that is dialed, instead of one for client authentication.
+	ServerUsageSuffices bool
+	// AcceptsPlain is true if peers may also connect without TLS, and so without any proof.
+	AcceptsPlain bool
+	// DialsPlain is true if this node connects to its peers without TLS.
+	DialsPlain bool
 }
 
-// NewTLSIdentity reads a certificate, its key and the certificate authority from PEM files.
-func NewTLSIdentity(certificateFile, keyFile, authorityFile string, log *slog.Logger) (*TLSIdentity, error) {
-	i := &TLSIdentity{certificateFile: certificateFile, keyFile: keyFile, authorityFile: authorityFile, log: log}
-	return i, i.load()
-}
-
-// load reads the files of the certificate, its key and the certificate authority. If any of them is
-// unusable, it returns an error and changes nothing.
-func (i *TLSIdentity) load() error {
-	public, noPublic := ReadConfigFile(i.certificateFile)
-	private, noPrivate := ReadConfigFile(i.keyFile)
-	certificate, err := tls.X509KeyPair(public, private)
-	if err = cmp.Or(noPublic, noPrivate, err); err != nil {
-		return fmt.Errorf("certificate %s with key %s: %w", i.certificateFile, i.keyFile, err)
+// client wraps a connection that was dialed to the given node and address in TLS. The TLS handshake
+// happens with the first write.
+func (i *TLSIdentity) client(conn net.Conn, id protocols.NodeID, cluster, address string) net.Conn {
+	if i.DialsPlain {
+		return conn
 	}
-	text, err := ReadConfigFile(i.authorityFile)
+	credentials, serverName := i.Stores.Current(), PeerName(id, cluster)
+	if i.Name == HostName || i.Name == DialedHostName || i.Name == AnyName {
+		serverName, _, _ = net.SplitHostPort(address)
+	}
+	return tls.Client(conn, &tls.Config{
+		MinVersion: tls.VersionTLS13, ServerName: serverName, Certificates: []tls.Certificate{credentials.Certificate},
+		InsecureSkipVerify: true, // VerifyConnection replaces Go's check, which knows fewer kinds of names.
+		VerifyConnection: func(state tls.ConnectionState) error {
+			if err := verifyChain(state.PeerCertificates, credentials.Trusted, x509.ExtKeyUsageServerAuth); err != nil {
+				return err
+			}
+			if err := i.verifyName(state.PeerCertificates[0], id, cluster, address); err != nil {
+				return &tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: err}
+			}
+			return nil
+		},
+	})
+}
+
+// server wraps an incoming connection in TLS, and requires a trusted certificate. The TLS handshake
+// happens with the first read. The name is checked later, when the peer has said which node it is.
+func (i *TLSIdentity) server(conn net.Conn) net.Conn {
+	config := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		credentials, usage := i.Stores.Current(), x509.ExtKeyUsageClientAuth
+		if i.ServerUsageSuffices {
+			usage = x509.ExtKeyUsageServerAuth
+		}
+		return &tls.Config{
+			MinVersion: tls.VersionTLS13, ClientAuth: tls.RequireAnyClientCert, Certificates: []tls.Certificate{credentials.Certificate},
+			SessionTicketsDisabled: true,
+			VerifyConnection: func(state tls.ConnectionState) error {
+				return verifyChain(state.PeerCertificates, credentials.Trusted, usage)
+			},
+		}, nil
+	}}
+	if i.AcceptsPlain {
+		return &unifiedConn{Conn: conn, config: config}
+	}
+	return tls.Server(conn, config)
+}
+
+// verifyDialer checks that the certificate on an incoming connection is that of the given node,
+// whose configured address is address. conn is a result of server, and has been read from.
+func (i *TLSIdentity) verifyDialer(conn net.Conn, id protocols.NodeID, cluster, address string) error {
+	secured, _ := conn.(*tls.Conn)
+	if unified, ok := conn.(*unifiedConn); ok {
+		secured = unified.secured.Load()
+	}
+	if secured == nil && i.AcceptsPlain || i.Name == DialedHostName {
+		return nil
+	}
+	return i.verifyName(secured.ConnectionState().PeerCertificates[0], id, cluster, address)
+}
+
+// verifyChain checks that a chain, which is not empty, leads to a trusted certificate and allows
+// usage. As in Java, a certificate that is itself in the trust store may have any usage.
+func verifyChain(chain []*x509.Certificate, trusted *x509.CertPool, usage x509.ExtKeyUsage) error {
+	options := x509.VerifyOptions{Roots: trusted, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
+	for _, certificate := range chain[1:] {
+		options.Intermediates.AddCert(certificate)
+	}
+	paths, err := chain[0].Verify(options)
+	if err == nil && len(paths[0]) > 1 {
+		options.KeyUsages = []x509.ExtKeyUsage{usage}
+		if _, err = chain[0].Verify(options); err != nil {
+			err = fmt.Errorf("%w: a server's certificate needs both extended key usages, serverAuth and clientAuth", err)
+		}
+	}
 	if err != nil {
-		return err
+		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
 	}
-	authority := x509.NewCertPool()
-	if !authority.AppendCertsFromPEM(text) {
-		return fmt.Errorf("%s contains no certificate in PEM format", i.authorityFile)
-	}
-	i.certificate, i.authority = &certificate, authority
 	return nil
 }
 
-// reload reads the certificate files again, and returns the node's certificate and the certificate
-// authority. If the files are unusable, it returns their last usable content.
-func (i *TLSIdentity) reload() (*tls.Certificate, *x509.CertPool) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	former := i.certificate.Certificate[0]
-	if err := i.load(); err != nil {
-		i.log.Error("the certificate cannot be read again; the former one is used", "error", err)
-	} else if !bytes.Equal(former, i.certificate.Certificate[0]) {
-		i.log.Info("the certificate was read again", "file", i.certificateFile)
+// verifyName checks that a certificate is that of the given node, whose configured address is address.
+//
+// ZooKeeper compares a dialer's certificate with the address from which it connects, so that any
+// host with a certificate can claim to be any server. Using the configured address closes that gap.
+// It rejects no certificate of a working ensemble, because every server is also dialed there.
+func (i *TLSIdentity) verifyName(certificate *x509.Certificate, id protocols.NodeID, cluster, address string) error {
+	switch i.Name {
+	case AnyName:
+	case HostName, DialedHostName:
+		host, _, _ := net.SplitHostPort(address)
+		if !isForHost(certificate, host) && !slices.ContainsFunc(i.lookUpAliases(host), func(alias string) bool { return isForHost(certificate, alias) }) {
+			return fmt.Errorf("the certificate is for %q, not for %q, the host of node %d; reissue it, or turn host name verification off",
+				hostsOf(certificate), host, id)
+		}
+	default:
+		if name := PeerName(id, cluster); certificate.VerifyHostname(name) != nil {
+			return fmt.Errorf("the certificate is not that of %s", name)
+		}
 	}
-	return i.certificate, i.authority
+	return nil
 }
 
-// clientConfig returns the TLS configuration for dialing the given node of a cluster.
-func (i *TLSIdentity) clientConfig(id protocols.NodeID, cluster string) *tls.Config {
-	certificate, authority := i.reload()
-	return &tls.Config{
-		MinVersion: tls.VersionTLS13, ServerName: PeerName(id, cluster),
-		RootCAs: authority, Certificates: []tls.Certificate{*certificate},
+// lookupTimeout bounds the DNS queries for one certificate.
+const lookupTimeout = 3 * time.Second
+
+// lookUpAliases returns the IP addresses of a host name, or the names of an IP address. A name
+// counts only if it resolves to that address again.
+func (i *TLSIdentity) lookUpAliases(host string) []string {
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+	ip := net.ParseIP(host)
+	if ip == nil {
+		addresses, _ := net.DefaultResolver.LookupHost(ctx, host) // After a failure, no alias is accepted.
+		return addresses
 	}
+	if i.NoReverseLookup {
+		return nil
+	}
+	names, _ := net.DefaultResolver.LookupAddr(ctx, host)
+	return slices.DeleteFunc(names, func(name string) bool {
+		addresses, _ := net.DefaultResolver.LookupIP(ctx, "ip", name)
+		return !slices.ContainsFunc(addresses, ip.Equal)
+	})
 }
 
-// ServerConfig returns the TLS configuration for incoming connections. It requires a certificate
-// from the cluster's certificate authority. The name in that certificate is checked later, against
-// the node ID that the peer claims in the handshake.
-func (i *TLSIdentity) ServerConfig() *tls.Config {
-	certificate, authority := i.reload()
-	return &tls.Config{
-		MinVersion: tls.VersionTLS13, ClientAuth: tls.RequireAndVerifyClientCert,
-		ClientCAs: authority, Certificates: []tls.Certificate{*certificate},
+// hostsOf returns the DNS names and IP addresses of a certificate. If it has none, the result is
+// the common name of its subject, as in ZooKeeper.
+func hostsOf(certificate *x509.Certificate) []string {
+	hosts := slices.Clone(certificate.DNSNames)
+	for _, ip := range certificate.IPAddresses {
+		hosts = append(hosts, ip.String())
 	}
+	if len(hosts) == 0 && certificate.Subject.CommonName != "" {
+		return []string{certificate.Subject.CommonName}
+	}
+	return hosts
+}
+
+// isForHost reports whether a certificate names a host, which is a DNS name or an IP address. An
+// asterisk in the certificate stands for one label of a DNS name, or for a part of one.
+func isForHost(certificate *x509.Certificate, host string) bool {
+	normalize := func(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
+	host = normalize(host)
+	return host != "" && slices.ContainsFunc(hostsOf(certificate), func(pattern string) bool {
+		if ip := net.ParseIP(host); ip != nil {
+			return ip.Equal(net.ParseIP(pattern))
+		}
+		prefix, suffix, hasWildcard := strings.Cut(normalize(pattern), "*")
+		rest, hasPrefix := strings.CutPrefix(host, prefix)
+		middle, hasSuffix := strings.CutSuffix(rest, suffix)
+		return hasPrefix && hasSuffix && (middle == "" || hasWildcard && !strings.Contains(middle, "."))
+	})
 }
 
 // Authority is a private certificate authority for the nodes of one cluster. It is a convenience

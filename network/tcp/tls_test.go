@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"quorumlab/network"
+	"quorumlab/network/keystore"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
@@ -54,11 +55,11 @@ func newTLSCluster(t *testing.T, by *tcp.Authority) (*testCluster, map[protocols
 			all[c.Self].write(t, by, c.Self)
 		}
 		p := all[c.Self]
-		identity, err := tcp.NewTLSIdentity(p.certificate, p.key, p.authority, slog.New(slog.DiscardHandler))
+		stores, err := keystore.NewReloader(keystore.Files{Certificate: p.certificate, Key: p.key, Authority: p.authority}, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.TLS = identity
+		c.TLS = &tcp.TLSIdentity{Stores: stores}
 	})
 	return l, all
 }
@@ -136,7 +137,7 @@ func TestCertificatesAreReadAgain(t *testing.T) {
 func TestUnusableTLSFilesAreRejected(t *testing.T) {
 	p := newTLSFiles(t)
 	load := func() error {
-		_, err := tcp.NewTLSIdentity(p.certificate, p.key, p.authority, slog.New(slog.DiscardHandler))
+		_, err := keystore.NewReloader(keystore.Files{Certificate: p.certificate, Key: p.key, Authority: p.authority}, slog.New(slog.DiscardHandler))
 		return err
 	}
 	if err := load(); err == nil {

@@ -53,9 +53,8 @@
 //   - SASL logins are not supported. A client that tries one gets AuthFailed and is
 //     disconnected, as ZooKeeper does after a wrong password. A ZooKeeper without a JAAS
 //     configuration answers with no token instead, and kazoo then asks again forever.
-//   - Certificates are read from PEM files only, not from the key stores of Java.
-//   - Servers use TLS between each other only if quorumlab's own configuration file says so:
-//     a certificate must name its node, and those made for sslQuorum do not.
+//   - With sslQuorum, a server that dials must always show a certificate. It is compared with the
+//     host of that server's server.N line, not with the address from which it connects.
 //   - Servers are numbered from 1, because 0 stands for no node.
 //   - A quorum is a majority of the voters. Groups, weights and oracles are not supported: Zab
 //     is verified here for majorities only.

@@ -78,8 +78,8 @@
 // http.login is set. Each such request is logged and audited with the caller's address, even if it is
 // rejected.
 //
-// A login is sent as HTTP Basic, or as "Authorization: digest NAME:PASSWORD". It is in clear text, so a
-// proxy with TLS is needed outside a trusted network. Requests from other sites' web pages are rejected.
+// A login is sent as HTTP Basic, or as "Authorization: digest NAME:PASSWORD". It is in clear text, so
+// admin.tls is needed outside a trusted network. Requests from other sites' web pages are rejected.
 // So are requests without a login for a host name that is neither localhost nor in http.hosts.
 //
 // # Backups

@@ -55,6 +55,10 @@ type Config struct {
 	Listen Listen `yaml:"listen"`
 	// TLS, if not nil, turns on mutual TLS between the nodes.
 	TLS *TLS `yaml:"tls,omitempty"`
+	// PeerTLS holds the options of TLS between the nodes.
+	PeerTLS PeerTLS `yaml:"peerTLS,omitempty"`
+	// Admin configures TLS at the admin address.
+	Admin Admin `yaml:"admin,omitempty"`
 	// HTTP controls access to the node's HTTP listeners.
 	HTTP HTTP `yaml:"http,omitempty"`
 	// Log controls the node's log output.
@@ -87,15 +91,23 @@ type Listen struct {
 	Admin string `yaml:"admin,omitempty"`
 }
 
-// TLS names the PEM files that a node needs for TLS: its certificate, its key and the trusted
-// certificate authorities.
+// TLS names the files that a node needs for TLS: its certificate, its key and the trusted
+// certificate authorities. They are in PEM, PKCS12 or JKS.
 type TLS struct {
-	// Certificate is the file with the node's certificate chain.
+	// Certificate is the key store, or a PEM file with the node's certificate chain.
 	Certificate string `yaml:"certificate"`
-	// Key is the file with the certificate's private key.
-	Key string `yaml:"key"`
-	// Authority is the file with the certificates of the trusted authorities.
+	// Key is the PEM file with the private key. It is "" if the key is in the file Certificate.
+	Key string `yaml:"key,omitempty"`
+	// KeyPassword is the password of the key store.
+	KeyPassword string `yaml:"keyPassword,omitempty"`
+	// KeyPasswordPath, if not "", is a file whose content replaces KeyPassword.
+	KeyPasswordPath string `yaml:"keyPasswordPath,omitempty"`
+	// Authority is the trust store, which has the certificates of the trusted authorities.
 	Authority string `yaml:"authority"`
+	// AuthorityPassword is the password of the trust store.
+	AuthorityPassword string `yaml:"authorityPassword,omitempty"`
+	// AuthorityPasswordPath, if not "", is a file whose content replaces AuthorityPassword.
+	AuthorityPasswordPath string `yaml:"authorityPasswordPath,omitempty"`
 }
 
 // HTTP controls access to a node's HTTP APIs. One is for operators, at the admin address. The other
@@ -365,7 +377,7 @@ func (c *Config) SettingSyntax(yamlPath, value string) string {
 }
 
 // secretValue matches a YAML key whose value must not get into a log, with that value.
-var secretValue = regexp.MustCompile(`(?i)(login|superDigest)\w*"?: +("[^"]*"|'[^']*'|[^,}]*)`)
+var secretValue = regexp.MustCompile(`(?i)(login|superDigest|password)\w*"?: +("[^"]*"|'[^']*'|[^,}]*)`)
 
 // excerpt returns the given line of the configuration file, for an error message. It hides any
 // secrets, and adds a caret below the given column.
@@ -454,11 +466,9 @@ func (c *Config) validateOptional() error {
 		return c.ErrorAt("$.log.fsyncWarning", "fsyncWarning: 1s", "fsyncWarning is %v, and must be positive", c.Log.FsyncWarning)
 	case c.HTTP.Login != "" && !strings.Contains(c.HTTP.Login, ":"):
 		return c.ErrorAt("$.http.login", c.SettingSyntax("http.login", "NAME:PASSWORD"), "the login has no colon")
-	case c.TLS != nil && (c.TLS.Certificate == "" || c.TLS.Key == "" || c.TLS.Authority == ""):
-		return c.ErrorAt("$.tls", "tls: {certificate: node.pem, key: node.key, authority: ca.pem}", "a certificate, its key and an authority are needed")
 	}
 	_, err := c.parseLimits()
-	return err
+	return cmp.Or(c.validateTLS(), err)
 }
 
 // Reread reads the configuration file of c again, and returns the configuration that the file holds

@@ -4,17 +4,17 @@ import "strings"
 
 // These texts of advice for operators are shared by several settings in the table below.
 const (
-	usePeerTLS = "TLS and SASL between servers are not implemented in ZooKeeper's form. For mutual TLS between servers, " +
-		"set quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority to PEM files instead; the certificate of server N needs the DNS name node-N.zookeeper."
+	usePeerTLS = "SASL between servers is not implemented. To keep other servers out, set sslQuorum=true, with ssl.quorum.keyStore.location " +
+		"and ssl.quorum.trustStore.location."
 	useDigest = "SASL and Kerberos are not implemented. To keep others out, use ACLs with the scheme digest, " +
 		"or require certificates with enforce.auth.enabled and enforce.auth.schemes=x509."
-	usePEM = "Only PEM files without a password can be read. Convert a Java store with keytool -importkeystore " +
-		"-deststoretype PKCS12 and then openssl pkcs12 -nodes."
-	useProxy = "The admin port speaks plain HTTP only. Set admin.serverAddress=127.0.0.1 and quorumlab.http.login, and put a proxy with TLS in front of it."
 	fixedTLS = "Clients get TLS 1.2 or 1.3 with Go's cipher suites, and their certificates are checked against the trust store only."
 	majority = "A quorum is always a simple majority of the voting servers."
 	javaAuth = "org.apache.zookeeper.server.auth."
 )
+
+// quorumTLS is the advice for the options of TLS between servers that cannot be changed.
+const quorumTLS = "Servers use TLS 1.3 with Go's cipher suites, and their certificates are not checked for revocation."
 
 // settingsTable lists all known keys of a zoo.cfg, and says whether this server supports each. It
 // covers the administrator's guide of ZooKeeper 3.9, other common keys, and quorumlab's own. A
@@ -37,8 +37,23 @@ var settingsTable = []settingGroup{
 		"As in ZooKeeper, every password is a digest login and every client has an ip, so only x509 or ACLs keep others out. "+
 		"The admin port then needs a login on loopback, too."),
 	honoured(security, "DigestAuthenticationProvider.superDigest", "This user passes all ACLs, and can log in at the admin port."),
-	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs stores in PEM."),
-	honoured(security, "ssl.keyStore.location ssl.keyStore.type ssl.trustStore.location ssl.trustStore.type", "Stores in PEM are read again when they change. Other formats are refused."),
+	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs ssl.keyStore.location and, unless ssl.clientAuth is none, ssl.trustStore.location."),
+	honoured(security, "ssl.keyStore.location ssl.keyStore.type ssl.keyStore.password ssl.keyStore.passwordPath "+
+		"ssl.trustStore.location ssl.trustStore.type ssl.trustStore.password ssl.trustStore.passwordPath",
+		"Stores are in PEM, PKCS12 or JKS, which is recognized by their content. They are reloaded when they change. A passwordPath overrides a password. "+
+			"A key store in PKCS12 must have exactly one key, and a key in PEM must not be encrypted."),
+	honoured(security, "ssl.quorum.keyStore.location ssl.quorum.keyStore.type ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath "+
+		"ssl.quorum.trustStore.location ssl.quorum.trustStore.type ssl.quorum.trustStore.password ssl.quorum.trustStore.passwordPath",
+		"These stores are used by sslQuorum, portUnification, admin.forceHttps and admin.portUnification. They are read like those for clients."),
+	honoured(security, "sslQuorum portUnification", "With sslQuorum, servers use mutual TLS. With portUnification, a server accepts other servers with and without TLS. "+
+		"To turn TLS on without an outage, restart the servers in turn three times: with portUnification, with both, and with sslQuorum alone."),
+	honoured(security, "ssl.quorum.hostnameVerification ssl.quorum.clientHostnameVerification ssl.quorum.allowReverseDnsLookup",
+		"All are true by default, whatever fips-mode says. The certificate of server N must name the host in its server.N line, an IP address of that host, "+
+			"or the name that a reverse lookup gives for that IP address. The common name counts if there is no subject alternative name."),
+	honoured(security, "ssl.quorum.clientAuth", "Unlike in ZooKeeper, a server that dials must always show a trusted certificate. "+
+		"With want or none, that certificate needs only the extended key usage serverAuth, and not clientAuth."),
+	honoured(security, "admin.forceHttps admin.portUnification admin.needClientAuth", "The admin port uses HTTPS, or both HTTP and HTTPS. "+
+		"With admin.needClientAuth, every caller that uses HTTPS needs a trusted certificate, even for health and metrics. A certificate does not replace a login."),
 	honoured(security, "audit.enable", "Changes by clients and requests at the admin port are recorded in zookeeper_audit.log in dataDir."),
 	honoured(noConcern, "admin.enableServer admin.serverAddress admin.serverPort", "The admin port is opened only if one of these asks for it. The defaults are 127.0.0.1 and 8080."),
 	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup or PUT /backup."),
@@ -54,14 +69,11 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "quorumlab.log.level quorumlab.log.format", "The level is debug, info, warn or error, and the format is text or json."),
 	honoured(noConcern, "quorumlab.limits.*", "They set the limits that quorumlab help serve lists."),
 
-	unsupported(security, "sslQuorum portUnification sslQuorumReloadCertFiles ssl.quorum.crl ssl.quorum.ocsp ssl.quorum.allowReverseDnsLookup "+
-		"quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl", usePeerTLS, "false"),
-	unsupported(security, "ssl.quorum.keyStore.location ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath ssl.quorum.keyStore.type "+
-		"ssl.quorum.trustStore.location ssl.quorum.trustStore.password ssl.quorum.trustStore.passwordPath ssl.quorum.trustStore.type "+
-		"ssl.quorum.enabledProtocols ssl.quorum.ciphersuites ssl.quorum.context.supplier.class", usePeerTLS, ""),
-	unsupported(security, "ssl.quorum.hostnameVerification ssl.quorum.clientHostnameVerification", usePeerTLS, "true", "false"),
-	unsupported(security, "ssl.quorum.protocol", usePeerTLS, "TLSv1.2", "TLSv1.3"),
-	unsupported(security, "ssl.quorum.clientAuth", usePeerTLS, "need", "none"),
+	unsupported(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl", usePeerTLS, "false"),
+	unsupported(security, "ssl.quorum.crl ssl.quorum.ocsp", quorumTLS, "false"),
+	unsupported(security, "ssl.quorum.ciphersuites ssl.quorum.context.supplier.class", quorumTLS, ""),
+	unsupported(security, "ssl.quorum.enabledProtocols", quorumTLS, "", "TLSv1.3", "TLSv1.2,TLSv1.3", "TLSv1.3,TLSv1.2"),
+	unsupported(security, "ssl.quorum.protocol", quorumTLS, "TLSv1.2", "TLSv1.3"),
 	unsupported(security, "quorum.auth.learner.saslLoginContext", usePeerTLS, "QuorumLearner"),
 	unsupported(security, "quorum.auth.server.saslLoginContext", usePeerTLS, "QuorumServer"),
 	unsupported(security, "quorum.auth.kerberos.servicePrincipal", usePeerTLS, "zkquorum/localhost"),
@@ -71,7 +83,6 @@ var settingsTable = []settingGroup{
 	unsupported(security, "sasl.serverconfig", useDigest, "Server"),
 	unsupported(security, "authProvider authProvider.*", useDigest,
 		javaAuth+"DigestAuthenticationProvider", javaAuth+"IPAuthenticationProvider", javaAuth+"X509AuthenticationProvider"),
-	unsupported(security, "ssl.keyStore.password ssl.keyStore.passwordPath ssl.trustStore.password ssl.trustStore.passwordPath", usePEM, ""),
 	unsupported(security, "ssl.ciphersuites ssl.context.supplier.class", fixedTLS, ""),
 	unsupported(security, "ssl.protocol", fixedTLS, "TLSv1.2", "TLSv1.3"),
 	unsupported(security, "ssl.enabledProtocols", fixedTLS, "TLSv1.2,TLSv1.3", "TLSv1.3,TLSv1.2"),
@@ -86,7 +97,6 @@ var settingsTable = []settingGroup{
 	unsupported(security, "ensembleAuthName", "The scheme ensemble is not implemented, so clients cannot check which cluster they have reached.", ""),
 	unsupported(security, "skipACL", "ACLs are always checked. The user of DigestAuthenticationProvider.superDigest passes them all.", "no", "false"),
 	unsupported(security, "audit.impl.class", "The audit log is always the file zookeeper_audit.log in dataDir.", "org.apache.zookeeper.audit.Slf4jAuditLogger"),
-	unsupported(security, "admin.forceHttps admin.needClientAuth admin.portUnification", useProxy, "false"),
 	unsupported(quorums, "group.N oraclePath", majority, ""),
 	unsupported(quorums, "weight.N", majority, "1"),
 	unsupported(quorums, "electionAlg", "There is one election algorithm, as in ZooKeeper since 3.6.", "3"),
@@ -126,9 +136,9 @@ var settingsTable = []settingGroup{
 		"learner.asyncSending forward_learner_requests_to_commit_processor_disabled follower.skipLearnerRequestToNextProcessor "+
 		"multiAddress.reachabilityCheckEnabled multiAddress.reachabilityCheckTimeoutMs version",
 		"They tune how ZooKeeper's servers talk to each other, and do not change who forms a quorum."),
-	harmless("ssl.sslProvider ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis client.certReload fips-mode outstandingHandshake.limit "+
+	harmless("ssl.sslProvider ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis client.certReload sslQuorumReloadCertFiles fips-mode outstandingHandshake.limit "+
 		"netty.server.outstandingHandshake.limit netty.server.earlyDropSecureConnectionHandshakes jaasLoginRenew",
-		"They tune Java's TLS and SASL libraries, and turn no protection on."),
+		"They tune Java's TLS and SASL libraries, and turn no protection on. Certificates are always reloaded."),
 	harmless("messageTracker.BufferSize messageTracker.Enabled metricsProvider.exportJvmInfo metricsProvider.numWorkerThreads metricsProvider.maxQueueSize "+
 		"metricsProvider.workerShutdownTimeoutMs jvm.pause.* pathStats.* jmx.* log.* tracelog.* root.logger audit.logger auditlog.* console.threshold",
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),

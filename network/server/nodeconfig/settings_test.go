@@ -68,8 +68,8 @@ func TestTableHasEverySettingOfTheGuide(t *testing.T) {
 func TestProtectionsAreRefusedTogether(t *testing.T) {
 	lines := []string{
 		"sslQuorum=true", "quorum.auth.enableSasl = TRUE ", "zookeeper.quorum.auth.serverRequireSasl:true", "quorum.auth.learnerRequireSasl yes",
-		"sessionRequireClientSASLAuth=true", "secureClientPort=2281", "ssl.keyStore.location=/a.jks", "ssl.keyStore.password=hunter2",
-		"ssl.trustStore.type=PKCS12", "ssl.quorum.keyStore.location=/a.pem", "ssl.crl=true", "ssl.enabledProtocols=TLSv1.3", "portUnification=1",
+		"sessionRequireClientSASLAuth=true", "secureClientPort=2281", "ssl.keyStore.passwd=hunter2",
+		"ssl.trustStore.type=BCFKS", "ssl.quorum.crl=true", "ssl.crl=true", "ssl.enabledProtocols=TLSv1.3", "portUnification=1",
 		"admin.needClientAuth=true", "admin.forceHttps=", "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
 		"requireClientAuthScheme=sasl", "skipACL=yes", "superUser.2=bob", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=2",
 		"oraclePath=/oracle", "peerType=observer", "db.autocreate=false", "enforce.auth.enabled=yes", "admin.snapshot.enabled=no", "audit.enable=true # on",
@@ -92,9 +92,9 @@ func TestProtectionsAreRefusedTogether(t *testing.T) {
 
 func TestSettingsThatAskForNothingAreAccepted(t *testing.T) {
 	for line, want := range map[string]nodeconfig.Support{
-		"sslQuorum=False ":                nodeconfig.Harmless,
-		"sslQuorum=true\nsslQuorum=false": nodeconfig.Harmless,
-		"ssl.quorum.keyStore.location=":   nodeconfig.Harmless,
+		"sslQuorum=False ":                nodeconfig.Honoured,
+		"sslQuorum=true\nsslQuorum=false": nodeconfig.Honoured,
+		"ssl.quorum.keyStore.location=":   nodeconfig.Honoured,
 		"skipACL=no":                      nodeconfig.Harmless,
 		"electionAlg=3":                   nodeconfig.Harmless,
 		"autopurge.purgeInterval=1":       nodeconfig.Harmless,
@@ -119,7 +119,7 @@ func TestPropertiesSyntaxHidesNothing(t *testing.T) {
 		"ssl\\\n   Quorum=tr\\\n\tue", `\u0073slQuorum=true`, `s\slQuorum true`, "# a comment is not continued \\\nsslQuorum=true",
 		"a=b\\\\\nsslQuorum=true", "a=b\rsslQuorum=true\r", "\f sslQuorum\t:\ttrue\\", "sslQuorum=false\nsslQuorum=true",
 	} {
-		if _, _, err := parseZooCfgText(t, minimalZooCfg+text, ""); err == nil || !strings.Contains(err.Error(), "sslQuorum=true is not supported") {
+		if _, _, err := parseZooCfgText(t, minimalZooCfg+text, ""); err == nil || !strings.Contains(err.Error(), "sslQuorum=true needs") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

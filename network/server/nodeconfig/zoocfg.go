@@ -104,6 +104,9 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.readClientLimits()
 	r.readAuthentication()
 	r.readOwnSettings()
+	r.checkStoreTypes()
+	r.readQuorumTLS()
+	r.readAdminTLS()
 	if len(r.problems) == 0 {
 		return c, c.validate()
 	}

@@ -205,52 +205,6 @@ func (p *zooCfgParser) readClientAddresses() {
 // host returns the value of a key that is a host name or an address, without the brackets of IPv6.
 func (p *zooCfgParser) host(key string) string { return strings.Trim(p.text(key), "[]") }
 
-// readClientTLS reads the key store, the trust store and ssl.clientAuth for the client ports that
-// use TLS.
-func (p *zooCfgParser) readClientTLS() {
-	z := &p.config.ZooKeeper
-	keys, trusted := p.readStore("ssl.keyStore"), p.readStore("ssl.trustStore")
-	clientAuth := strings.ToLower(p.text("ssl.clientAuth"))
-	if !slices.Contains([]string{"", "need", "want", "none"}, clientAuth) {
-		p.reject("ssl.clientAuth", "write need, want or none", "ssl.clientAuth cannot be %q", clientAuth)
-	}
-	if clientAuth == "none" { // No certificate is checked, so no trust store is needed.
-		trusted = keys
-	}
-	var users []string
-	if z.Secure != "" {
-		users = append(users, "secureClientPort")
-	}
-	if z.Unified {
-		users = append(users, "client.portUnification")
-	}
-	for _, key := range users {
-		if keys == "" || trusted == "" {
-			p.reject(key, "Set both, or remove this setting to start without TLS.", "%s needs ssl.keyStore.location and ssl.trustStore.location in PEM", key)
-		}
-		z.TLS, z.ClientAuth = &TLS{Certificate: keys, Key: keys, Authority: trusted}, clientAuth
-	}
-}
-
-// readStore returns the file name of the TLS key store or trust store whose zoo.cfg keys begin with
-// keyPrefix, such as ssl.keyStore. It returns "" if the store is not configured. It also returns
-// "", and records an error, if the store is not in PEM format.
-func (p *zooCfgParser) readStore(keyPrefix string) string {
-	file, format := p.text(keyPrefix+".location"), p.text(keyPrefix+".type")
-	if keyPrefix == "ssl.keyStore" {
-		p.text(keyPrefix+".location", "zookeeper.tls")
-	}
-	if strings.EqualFold(cmp.Or(format, strings.TrimPrefix(filepath.Ext(file), ".")), "pem") {
-		return file
-	}
-	for _, key := range []string{keyPrefix + ".location", keyPrefix + ".type"} {
-		if p.text(key) != "" {
-			p.reject(key, usePEM+" If the file is PEM, set "+keyPrefix+".type=PEM.", "%v is not supported, because the store is not PEM", p.properties[key])
-		}
-	}
-	return ""
-}
-
 // readAdmin reads the zoo.cfg settings for the administrative HTTP API: its address, and whether it
 // allows backups, restores and membership changes.
 func (p *zooCfgParser) readAdmin() {

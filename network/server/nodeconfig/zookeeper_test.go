@@ -139,7 +139,7 @@ func TestServerList(t *testing.T) {
 
 func TestZooKeepersTLS(t *testing.T) {
 	const stores = "ssl.keyStore.location=node.pem\nssl.trustStore.location=ca\nssl.trustStore.type=PEM\n"
-	files := &nodeconfig.TLS{Certificate: "node.pem", Key: "node.pem", Authority: "ca"}
+	files := &nodeconfig.TLS{Certificate: "node.pem", Authority: "ca"}
 	for _, c := range []struct {
 		config, clients string
 		want            nodeconfig.ZooKeeper
@@ -154,7 +154,7 @@ func TestZooKeepersTLS(t *testing.T) {
 			t.Errorf("%s\nis %+v, %v", c.config, got, err)
 		}
 	}
-	if _, _, err := parseZooCfgText(t, "dataDir=DIR\nssl.keyStore.location=node.jks\nsecureClientPort=2281", ""); err == nil || !strings.Contains(err.Error(), "zoo.cfg:3:1: secureClientPort needs") {
-		t.Errorf("with a key store of Java: %v", err)
+	if _, _, err := parseZooCfgText(t, "dataDir=DIR\nssl.keyStore.location=node.jks\nsecureClientPort=2281", ""); err == nil || !strings.Contains(err.Error(), "zoo.cfg:3:1: secureClientPort=2281 needs") {
+		t.Errorf("without a trust store: %v", err)
 	}
 }

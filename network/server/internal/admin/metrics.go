@@ -155,6 +155,9 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	if s.config.Counters != nil {
 		s.config.Counters(func(name, help string, value float64, label ...string) { write(counter, name, value, help, label...) })
 	}
+	if s.config.CertificateGauges != nil {
+		s.config.CertificateGauges(func(name, help string, value float64, label ...string) { write(gauge, name, value, help, label...) })
+	}
 	node := s.driver.Load()
 	if node == nil {
 		return

@@ -62,6 +62,9 @@ type Config struct {
 	// Counters, if not nil, supplies further Prometheus counters for /metrics. It calls report once
 	// for each counter, optionally with a label's name and value.
 	Counters func(report func(name, help string, value float64, label ...string))
+	// CertificateGauges, if not nil, supplies the expiry times of certificates for /metrics, in the
+	// same way as Counters.
+	CertificateGauges func(report func(name, help string, value float64, label ...string))
 	// Disk, if not nil, knows how long the current fsync has been outstanding.
 	Disk *wal.Monitor
 	// FailureTimeout is how long the other nodes wait for a sign of life before they take this node

@@ -208,7 +208,14 @@ const serveExample = `  id: 1
   peers: {2: "10.0.0.2:4201", 3: "10.0.0.3:4201"}
   listen: {peers: "10.0.0.1:4201", clients: ":4101", admin: "127.0.0.1:4301"}
   tls: {certificate: node.pem, key: node.key, authority: ca.pem}   # between nodes; read
-                               # again when they change; the DNS name is node-1.my-cluster
+                               # again when they change; the DNS name is node-1.my-cluster;
+                               # certificate and authority may be stores in PKCS12 or JKS, with
+                               # keyPassword and authorityPassword, or keyPasswordPath and so on
+  peerTLS: {name: node}        # what a peer's certificate names: node, host, dialedHost or any;
+                               # also: noReverseLookup, serverUsageSuffices; for a rolling upgrade
+                               # to TLS, unified (accept peers without it) and dialPlain
+  admin: {tls: {certificate: node.pem, key: node.key, authority: ca.pem},   # HTTPS at the admin
+          needClientAuth: true}   # address; also: unified: true admits plain HTTP, too
   zookeeper: {words: [srvr, ruok], perAddress: 60, packet: 1048575, requests: 1000,   # four-letter
                                # words that are answered; connections from one address; bytes of a
                                # request; requests in flight; also: connections, superDigest; audit, a

@@ -1,0 +1,151 @@
+package server
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+
+	"quorumlab/network/keystore"
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/tcp"
+)
+
+// The ports that can use TLS, as the metrics name them.
+const (
+	portPeer   = "peer"
+	portClient = "client"
+	portAdmin  = "admin"
+)
+
+// loadStores loads the key store and the trust store of each port that uses TLS.
+func (s *server) loadStores() error {
+	c := s.config
+	s.stores = map[string]*keystore.Reloader{}
+	for _, use := range []struct {
+		port, yamlPath string
+		files          *nodeconfig.TLS
+	}{{portPeer, "$.tls", c.TLS}, {portClient, "$.zookeeper.tls", c.ZooKeeper.TLS}, {portAdmin, "$.admin.tls", c.Admin.TLS}} {
+		if use.files == nil {
+			continue
+		}
+		stores, err := keystore.NewReloader(keystore.Files(*use.files), s.log.With("port", use.port))
+		if invalid, ok := errors.AsType[*keystore.Error](err); ok {
+			hint := "stores are files in PEM, PKCS12 or JKS; relative names start from the folder in which the program was started"
+			if errors.Is(err, keystore.ErrPassword) {
+				hint = "set the password with which keytool -list -keystore FILE opens the store"
+			}
+			return c.ErrorAt(use.yamlPath+"."+string(invalid.Field), hint, "%v", err)
+		} else if err != nil {
+			return err
+		}
+		s.stores[use.port] = stores
+	}
+	if c.PeerTLS.Unified {
+		s.log.Warn("the peer port also accepts connections without TLS, so anybody who reaches it can act as a server",
+			"hint", "turn port unification off when all servers dial with TLS")
+	}
+	return nil
+}
+
+// peerIdentity returns the TLS settings for connections between nodes, or nil if they use no TLS.
+func (s *server) peerIdentity() *tcp.TLSIdentity {
+	if s.config.TLS == nil {
+		return nil
+	}
+	options := s.config.PeerTLS
+	return &tcp.TLSIdentity{
+		Stores: s.stores[portPeer], Name: options.Name, NoReverseLookup: options.NoReverseLookup,
+		ServerUsageSuffices: options.ServerUsageSuffices, AcceptsPlain: options.Unified, DialsPlain: options.DialPlain,
+	}
+}
+
+// newTLSConfig returns the TLS configuration of a port for clients or operators. Each handshake
+// uses the current content of the stores.
+func newTLSConfig(stores *keystore.Reloader, clientAuth tls.ClientAuthType) *tls.Config {
+	return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		credentials := stores.Current()
+		return &tls.Config{
+			MinVersion: tls.VersionTLS12, // ZooKeeper also accepts TLS 1.2, for older clients.
+			ClientAuth: clientAuth, ClientCAs: credentials.Trusted, Certificates: []tls.Certificate{credentials.Certificate},
+		}, nil
+	}}
+}
+
+// clientTLSConfig returns the TLS configuration for ZooKeeper's clients, or nil if they use no TLS.
+func (s *server) clientTLSConfig() *tls.Config {
+	switch z := &s.config.ZooKeeper; {
+	case z.TLS == nil:
+		return nil
+	case z.ClientAuth == "want":
+		return newTLSConfig(s.stores[portClient], tls.VerifyClientCertIfGiven)
+	case z.ClientAuth == "none":
+		return newTLSConfig(s.stores[portClient], tls.NoClientCert)
+	}
+	return newTLSConfig(s.stores[portClient], tls.RequireAndVerifyClientCert)
+}
+
+// withAdminTLS adds TLS to the listener of the admin port, if the configuration asks for it.
+func (s *server) withAdminTLS(listener net.Listener) net.Listener {
+	options, clientAuth := s.config.Admin, tls.NoClientCert
+	if options.NeedClientAuth {
+		clientAuth = tls.RequireAndVerifyClientCert
+	}
+	switch {
+	case options.TLS == nil:
+		return listener
+	case options.Unified:
+		return tcp.UnifiedListener(listener, newTLSConfig(s.stores[portAdmin], clientAuth))
+	}
+	return tls.NewListener(listener, newTLSConfig(s.stores[portAdmin], clientAuth))
+}
+
+// reportCertificateExpiry reports when the certificate of each port expires, and when the first of
+// its issuers does. Other trusted certificates are left out, because a trust store may keep
+// authorities that have long expired.
+func (s *server) reportCertificateExpiry(report func(name, help string, value float64, label ...string)) {
+	ports := slices.Sorted(maps.Keys(s.stores))
+	for _, port := range ports {
+		report("quorumlab_certificate_expiry_timestamp_seconds", "When the certificate that the node shows at a port expires, in Unix time.",
+			float64(s.stores[port].Current().Certificate.Leaf.NotAfter.Unix()), "port", port)
+	}
+	for _, port := range ports {
+		if issuers := s.stores[port].Current().Issuers; len(issuers) > 0 {
+			first := slices.MinFunc(issuers, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+			report("quorumlab_certificate_issuer_expiry_timestamp_seconds", "When the first of the authorities above that certificate expires, in Unix time.",
+				float64(first.NotAfter.Unix()), "port", port)
+		}
+	}
+}
+
+// describePeerTLS describes the protection of a peer port that has TLS, for a configuration check.
+func describePeerTLS(options nodeconfig.PeerTLS) string {
+	switch {
+	case options.DialPlain:
+		return "without or with TLS, and this server dials without: anybody who reaches it can act as a server"
+	case options.Unified:
+		return "without or with TLS: anybody who reaches it can act as a server"
+	case options.Name == tcp.HostName:
+		return "with mutual TLS; host names are verified"
+	case options.Name == tcp.DialedHostName, options.Name == tcp.AnyName:
+		return "with mutual TLS; any trusted certificate can act as a server"
+	}
+	return "with mutual TLS"
+}
+
+// describeAdminTLS returns the start of the admin port's description in a configuration check.
+func describeAdminTLS(options nodeconfig.Admin) string {
+	text := "HTTPS"
+	switch {
+	case options.TLS == nil:
+		return ""
+	case options.Unified:
+		text = "HTTP or HTTPS"
+	}
+	if options.NeedClientAuth {
+		text += " with client certificates"
+	}
+	return text + "; "
+}

@@ -1,0 +1,174 @@
+package server
+
+import (
+	"bufio"
+	"cmp"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/network/server/nodeconfig"
+)
+
+// issue writes a key and a certificate for an IP address to the named file, and returns them. The
+// certificate is valid for the given number of days. If issuer is nil, it is that of an authority.
+func (c *testCluster) issue(file string, issuer *tls.Certificate, ip string, days int, usages ...x509.ExtKeyUsage) *tls.Certificate {
+	public, private, _ := ed25519.GenerateKey(nil)
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: file}, NotAfter: time.Now().AddDate(0, 0, days), IPAddresses: []net.IP{net.ParseIP(ip)},
+		ExtKeyUsage: usages, IsCA: issuer == nil, BasicConstraintsValid: true,
+	}
+	if issuer == nil {
+		issuer = &tls.Certificate{Leaf: template, PrivateKey: private}
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, issuer.Leaf, public, issuer.PrivateKey)
+	c.must(err)
+	key, err := x509.MarshalPKCS8PrivateKey(private)
+	c.must(err)
+	text := slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))
+	c.must(os.WriteFile(filepath.Join(c.dir, file), text, 0o600))
+	pair, err := tls.X509KeyPair(text, text)
+	c.must(err)
+	return &pair
+}
+
+func TestWhichPeersFormAQuorum(t *testing.T) {
+	const (
+		host   = "{name: host, noReverseLookup: true}"
+		first  = "{name: host, unified: true, dialPlain: true}"
+		second = "{name: host, unified: true}"
+	)
+	serverOnly := []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	for name, test := range map[string]struct {
+		// options holds peerTLS of the two servers, or "" for a server without TLS.
+		options [2]string
+		// secondIP is the address in the second server's certificate, if that is not its own.
+		secondIP              string
+		usages                []x509.ExtKeyUsage
+		isSelfSigned, isReady bool
+		authority             string
+	}{
+		"right hosts":             {options: [2]string{host, host}, isReady: true},
+		"no keys":                 {options: [2]string{host, ""}},
+		"another server's host":   {options: [2]string{host, "{name: any}"}, secondIP: "127.0.0.1"},
+		"names are not checked":   {options: [2]string{"{name: any}", host}, secondIP: "127.0.0.1", isReady: true},
+		"another authority":       {options: [2]string{"{name: any}", host}, isSelfSigned: true},
+		"no client usage":         {options: [2]string{host, host}, usages: serverOnly},
+		"server usage suffices":   {options: [2]string{"{name: host, serverUsageSuffices: true}", host}, usages: serverOnly, isReady: true},
+		"trusted with any usage":  {options: [2]string{host, host}, usages: serverOnly, authority: "both", isReady: true},
+		"first round of upgrade":  {options: [2]string{first, ""}, isReady: true},
+		"second round of upgrade": {options: [2]string{second, first}, isReady: true},
+		"third round of upgrade":  {options: [2]string{host, second}, isReady: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, func(c *testCluster) {
+				authority := c.issue("ca", nil, "127.0.0.9", 9)
+				c.issue("key1", authority, "127.0.0.1", 1, test.usages...)
+				if test.isSelfSigned {
+					authority = nil
+				}
+				c.issue("key2", authority, cmp.Or(test.secondIP, "127.0.0.2"), 1, test.usages...)
+				var servers []*testServer
+				for i, options := range test.options {
+					if options != "" {
+						options = fmt.Sprintf("tls: {certificate: DIR/key%d, authority: DIR/%s}\npeerTLS: %s", i+1, cmp.Or(test.authority, "ca"), options)
+					}
+					servers = append(servers, c.add(i+1, "zab", options, 1, 2))
+				}
+				s := servers[0]
+				c.must(os.WriteFile(c.dir+"/both", []byte(s.read(c.dir+"/key1")+s.read(c.dir+"/key2")), 0o600))
+				s.start()
+				servers[1].start()
+				if got := s.call("GET /readyz", ""); strings.HasPrefix(got, "200") != test.isReady {
+					c.Errorf("got %s, want ready: %v", got, test.isReady)
+				}
+			})
+		})
+	}
+}
+
+// getMetrics returns the metrics of the admin port over HTTPS, or "" if the request fails.
+func (s *testServer) getMetrics(certificate *tls.Certificate) string {
+	conn := tls.Client(s.connect(adminPort), &tls.Config{
+		InsecureSkipVerify: true, GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate, nil },
+	})
+	defer conn.NetConn().Close()
+	io.WriteString(conn, "GET /metrics HTTP/1.0\r\n\r\n")
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	if err != nil {
+		return ""
+	}
+	defer response.Body.Close()
+	text, _ := io.ReadAll(response.Body)
+	return string(text)
+}
+
+func TestAdminTLSFollowsTheConfiguration(t *testing.T) {
+	// The results are for plain HTTP, and for HTTPS with no, an untrusted and a trusted certificate.
+	for options, want := range map[string][4]bool{
+		"unified: false":                      {false, true, true, true},
+		"needClientAuth: true":                {false, false, false, true},
+		"needClientAuth: true, unified: true": {true, false, false, true},
+	} {
+		withCluster(t, func(c *testCluster) {
+			trusted := c.issue("key", c.issue("ca", nil, "127.0.0.9", 9), "127.0.0.1", 1)
+			s := c.add(1, "zab", "admin: {tls: {certificate: DIR/key, authority: DIR/ca}, "+options+"}").start()
+			got := [4]bool{
+				strings.HasPrefix(s.call("GET /metrics", ""), "200"), s.getMetrics(&tls.Certificate{}) != "",
+				s.getMetrics(c.issue("other", nil, "127.0.0.1", 1)) != "", s.getMetrics(trusted) != "",
+			}
+			if got != want {
+				c.Errorf("%s: got %v, want %v", options, got, want)
+			}
+		})
+	}
+}
+
+func TestRenewedCertificatesAreUsedAndReported(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		former := c.issue("key", c.issue("ca", nil, "127.0.0.9", 9), "127.0.0.1", 1)
+		s := c.add(1, "zab", "admin: {tls: {certificate: DIR/key, authority: DIR/ca}, needClientAuth: true}").start()
+		gauge := func(name string, certificate *tls.Certificate) string {
+			return fmt.Sprintf(`%s_expiry_timestamp_seconds{node="1",port="admin"} %v`, name, float64(certificate.Leaf.NotAfter.Unix()))
+		}
+		c.wantText(s.getMetrics(former), gauge("certificate", former))
+		authority := c.issue("ca", nil, "127.0.0.9", 20)
+		renewed := c.issue("key", authority, "127.0.0.1", 2)
+		c.wantText(s.getMetrics(renewed), gauge("certificate", renewed), gauge("issuer", authority))
+		if s.getMetrics(former) != "" {
+			c.Error("the former authority is still trusted")
+		}
+	})
+}
+
+func TestWrongPasswordIsReportedAtItsLine(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		const emptyJKS = "\xfe\xed\xfe\xed\x00\x00\x00\x02\x00\x00\x00\x00" + "twenty bytes of hash"
+		c.must(os.WriteFile(c.dir+"/store", []byte(emptyJKS), 0o600))
+		protocol := c.add(1, "zookeeper", "").protocol
+		for text, want := range map[string]string{
+			"dataDir=DIR\nsecureClientPort=1\nssl.clientAuth=none\nssl.keyStore.location=DIR/store\nssl.keyStore.password=hunter2":                          "file:5:1: ssl.keyStore.password: ",
+			"id: 1\ncluster: a\nprotocol: zookeeper\ndata: DIR\nlisten: {clients: ':1'}\nadmin: {tls: {certificate: DIR/store,\n    keyPassword: hunter2}}": "file:7:",
+		} {
+			config, err := nodeconfig.Parse("file", []byte(strings.ReplaceAll(text, "DIR", c.dir)))
+			c.must(err)
+			err = Check(io.Discard, protocol, config)
+			if c.wantText(err, want, "password is wrong"); strings.Contains(fmt.Sprint(err), "hunter2") {
+				c.Errorf("the password is shown: %v", err)
+			}
+		}
+	})
+}
