@@ -56,9 +56,8 @@
 //   - requireClientAuthScheme=sasl requires a login. ZooKeeper ignores that setting.
 //   - skipACL applies to the clients of the server that has it. In ZooKeeper the leader's setting
 //     decides about all writes.
-//   - Certificates are read from PEM files only, not from the key stores of Java.
-//   - Servers use TLS between each other only if quorumlab's own configuration file says so:
-//     a certificate must name its node, and those made for sslQuorum do not.
+//   - With sslQuorum, a server that dials must always show a certificate. It is compared with the
+//     host of that server's server.N line, not with the address from which it connects.
 //   - Servers are numbered from 1, because 0 stands for no node.
 //   - A quorum is a majority of the voters. Groups, weights and oracles are not supported: Zab
 //     is verified here for majorities only.

@@ -106,6 +106,9 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.readSASL()
 	r.readSkipACL()
 	r.readOwnSettings()
+	r.checkStoreTypes()
+	r.readQuorumTLS()
+	r.readAdminTLS()
 	if len(r.problems) == 0 {
 		return c, c.validate()
 	}
