@@ -101,6 +101,7 @@ func (s *server) describeListeners() (rows [][2]string) {
 		add("client", c.Listen.Clients, "without TLS; "+login)
 	}
 	add("secure client", z.Secure, withTLS+login)
+	add("metrics", httpAddress(c.Listen.Metrics), "only /metrics; no login is needed")
 	admin := "no login is needed"
 	if needsLogin := s.adminNeedsLogin(isLoopback(httpAddress(c.Listen.Admin))); needsLogin && !s.hasAdminLogin() {
 		admin = "only health and metrics, because no login is configured"

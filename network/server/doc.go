@@ -11,7 +11,8 @@
 //     zookeeper-*. Every other protocol gets a single HTTP endpoint there, POST /v1/command.
 //   - The optional admin address serves health, metrics, membership changes and backups over HTTP.
 //
-// Package adminapi documents both HTTP interfaces.
+// Package adminapi documents both HTTP interfaces. A further optional address serves only /metrics;
+// monitoring.md lists the metrics.
 //
 // One process may run several incarnations of its node, one after the other. When the list of peers
 // changes, the node restarts from its disk as it would after a crash, while the client and admin

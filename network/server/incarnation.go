@@ -36,7 +36,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	}
 	disk := wal.Options{
 		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: c.DataLog, SegmentBytes: s.segmentBytes,
-		OnSync:   s.admin.ObserveFsync,
+		OnSync:   s.observeFsync,
 		Monitor:  s.diskMonitor,
 		OnDamage: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
@@ -48,6 +48,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
 	if nodeconfig.IsZooKeeper(c.Protocol) {
 		driver.Observers = append(driver.Observers, s.port.Observe)
+		disk.OnSnapshot = s.port.ObserveSnapshot
 		driver.WallClockCommand = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
 	if s.injector != nil {

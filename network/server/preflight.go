@@ -113,6 +113,7 @@ func checkListeners(c *nodeconfig.Config) error {
 	}
 	addresses := map[string]string{
 		"$.listen.peers": c.Listen.Peers, "$.listen.clients": clients, "$.listen.admin": httpAddress(c.Listen.Admin), "$.zookeeper.secure": c.ZooKeeper.Secure,
+		"$.listen.metrics": httpAddress(c.Listen.Metrics),
 	}
 	isWildcard := func(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
 	paths := slices.Sorted(maps.Keys(addresses))

@@ -230,6 +230,7 @@ func (s *server) start(ctx context.Context) error {
 		ReportedFile: filepath.Join(c.Data, "reported"), AwaitsRestore: s.awaitsRestore.Load, OnRestored: s.onRestored,
 	}
 	adminConfig.FailureTimeout, _ = s.protocol.Timeouts.Durations(plan.parameters, c.Tick)
+	adminConfig.Data, adminConfig.DataLog = c.Data, c.DataLog
 	if s.machine == machineJournal {
 		adminConfig.Store = admin.JournalStore
 	}
@@ -238,11 +239,14 @@ func (s *server) start(ctx context.Context) error {
 		if s.port, err = s.newPort(plan.parameters); err != nil {
 			return err
 		}
-		adminConfig.Store, adminConfig.Gauges, adminConfig.Counters = admin.TreeStore, s.port.Gauges, s.port.Counters
+		adminConfig.Store, adminConfig.ZooKeeperMetrics, adminConfig.Counters = admin.TreeStore, s.port.Metrics, s.port.Counters
 		listenForClients = s.listenForZooKeeperClients
 	}
 	s.admin = admin.New(adminConfig)
 	if err := listenForClients(); err != nil {
+		return err
+	}
+	if err := s.listenForScrapes(); err != nil {
 		return err
 	}
 	if err := s.listenForAdmins(); err != nil {

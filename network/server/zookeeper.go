@@ -25,6 +25,8 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 			Packet: int32(z.Packet), Connections: s.maxSessionConnections(), PerAddress: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().MaxRequestBytes,
 		},
 	}
+	config.UsesPrometheusNames = c.Listen.Metrics != ""
+	config.DigestMismatches = func() uint64 { return s.admin.DigestMismatches() } // s.admin is not set yet.
 	if config.Words == nil {
 		config.Words = []string{"srvr"}
 	}

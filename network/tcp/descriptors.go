@@ -19,9 +19,12 @@ const (
 	// minListenerDescriptors is the least number of file descriptors that must be left for incoming
 	// connections, at all of a node's listeners together.
 	minListenerDescriptors = 56
-	// maxAdminConnections limits the open connections to a node's admin address. It is enough for
-	// all operators and monitoring systems.
+	// maxAdminConnections limits the open connections to a node's admin and metrics addresses
+	// together. It is enough for all operators and monitoring systems.
 	maxAdminConnections = 128
+	// maxMetricsConnections limits the open connections to a node's address for metrics. Each
+	// monitoring system keeps one.
+	maxMetricsConnections = 8
 )
 
 // ConnectionLimits are the maximum numbers of open connections at a node's listeners.
@@ -31,6 +34,8 @@ type ConnectionLimits struct {
 	Unauthenticated int
 	// Admin limits the connections to the admin address.
 	Admin int
+	// Metrics limits the connections to the address that serves only metrics.
+	Metrics int
 	// Clients limits the connections to all client ports together.
 	Clients int
 }
@@ -45,6 +50,8 @@ func DivideDescriptors(maxOpenFiles, peerCount int, limits Limits) (ConnectionLi
 		return ConnectionLimits{}, fmt.Errorf("the process may open %d files, and a node needs at least %d", maxOpenFiles, reserved+minListenerDescriptors)
 	}
 	c := ConnectionLimits{Unauthenticated: min(limits.withDefaults().MaxUnauthenticated, shared/8), Admin: min(maxAdminConnections, shared/16)}
-	c.Clients = shared - c.Unauthenticated - 2*c.Admin // An admin request may have a file open.
+	c.Metrics = min(maxMetricsConnections, c.Admin/3)
+	c.Admin -= c.Metrics
+	c.Clients = shared - c.Unauthenticated - 2*(c.Admin+c.Metrics) // An HTTP request may have a file open.
 	return c, nil
 }

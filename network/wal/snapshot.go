@@ -46,7 +46,10 @@ func (s *Store) saveSnapshot(write protocols.SaveSnapshot) error {
 	}
 	s.snapshotJob = &snapshotJob{SaveSnapshot: write, pointer: snapshotPointer{file: s.sequence + 1}, logIsWaiting: make(chan struct{})}
 	go func(v *snapshotJob) {
-		v.err = s.writeSnapshot(v)
+		started := time.Now()
+		if v.err = s.writeSnapshot(v); v.err == nil && s.options.OnSnapshot != nil {
+			s.options.OnSnapshot(time.Since(started))
+		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.snapshotDone = true

@@ -37,6 +37,9 @@ type Options struct {
 	// OnSync, if not nil, is called with the time that each batch of writes took from its first
 	// byte to the end of its fsync. It must not block.
 	OnSync func(took time.Duration)
+	// OnSnapshot, if not nil, is called with the time that it took to write each snapshot. It must
+	// not block.
+	OnSnapshot func(took time.Duration)
 	// OnDamage, if not nil, is called during recovery for each file that differs from what was
 	// written. problem completes a sentence about the file, such as "is damaged". The recovered
 	// protocols.Disk shows which data is affected.

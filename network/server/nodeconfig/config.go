@@ -85,6 +85,8 @@ type Listen struct {
 	Clients string `yaml:"clients"`
 	// Admin is the address for operators. If it is "", the node has no admin API.
 	Admin string `yaml:"admin,omitempty"`
+	// Metrics, if not "", is a further address that serves only /metrics.
+	Metrics string `yaml:"metrics,omitempty"`
 }
 
 // TLS names the PEM files that a node needs for TLS: its certificate, its key and the trusted
@@ -401,7 +403,7 @@ func (c *Config) validate() error {
 	case c.Data == "":
 		return c.ErrorAt("$.data", "data: /var/lib/quorumlab", "the node needs a folder for its data")
 	}
-	addresses := map[string]string{"$.listen.admin": c.Listen.Admin, "$.zookeeper.secure": c.ZooKeeper.Secure}
+	addresses := map[string]string{"$.listen.admin": c.Listen.Admin, "$.listen.metrics": c.Listen.Metrics, "$.zookeeper.secure": c.ZooKeeper.Secure}
 	maps.DeleteFunc(addresses, func(_, address string) bool { return address == "" }) // These addresses are optional.
 	if addresses["$.listen.clients"] = c.Listen.Clients; len(c.Peers) > 0 || c.Listen.Peers != "" {
 		addresses["$.listen.peers"] = c.Listen.Peers

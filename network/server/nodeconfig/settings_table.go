@@ -30,6 +30,8 @@ var settingsTable = []settingGroup{
 	honoured(security, "clientPortAddress", "Clients are accepted at this address only."),
 	honoured(noConcern, "tickTime initLimit syncLimit minSessionTimeout maxSessionTimeout znode.container.checkIntervalMs", "Times are rounded down to 100 ms, and initLimit is cut to 109 minutes."),
 	honoured(noConcern, "maxClientCnxns maxCnxns globalOutstandingLimit jute.maxbuffer enforceQuota", "They limit clients as in ZooKeeper. The limits on messages between servers grow with jute.maxbuffer."),
+	honoured(noConcern, "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort", "With the class "+prometheusProvider+
+		", /metrics is served at this address. The defaults are 0.0.0.0 and 7000. Other classes than that and the default one are refused."),
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
 	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads."),
 	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered."),
@@ -102,8 +104,6 @@ var settingsTable = []settingGroup{
 	unsupported(noConcern, "connectionMaxTokens connection_throttle_tokens", "The rate of new connections is not limited. maxClientCnxns and maxCnxns limit their number.", "0"),
 	unsupported(noConcern, "admin.commandURL", "The commands are always below /commands.", "/commands"),
 	unsupported(noConcern, "admin.rateLimiterIntervalInMS", "Backups and restores are not limited in rate.", "0"),
-	unsupported(noConcern, "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort", "Prometheus metrics are at /metrics of admin.serverPort.",
-		"org.apache.zookeeper.metrics.impl.DefaultMetricsProvider"),
 
 	harmless("preAllocSize snapCount commitLogCount snapSizeLimitInKb txnLogSizeLimitInKb snapshotSizeFactor autopurge.snapRetainCount autopurge.purgeInterval "+
 		"snapshot.compression.method snapshot.trust.empty serializeLastProcessedZxid.enabled flushDelay maxWriteQueuePollTime maxBatchSize "+

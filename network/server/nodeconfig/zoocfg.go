@@ -100,6 +100,7 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.readServers()
 	r.readClientAddresses()
 	r.readAdmin()
+	r.readMetricsProvider()
 	r.readTimes()
 	r.readClientLimits()
 	r.readAuthentication()

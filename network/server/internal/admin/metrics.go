@@ -9,6 +9,7 @@ import (
 
 	prometheus "github.com/VictoriaMetrics/metrics"
 
+	"quorumlab/network/server/internal/metric"
 	"quorumlab/protocols"
 )
 
@@ -108,12 +109,32 @@ func (m *metrics) observePersisted(mark uint64) {
 	}
 }
 
-// serveMetrics serves GET /metrics, in Prometheus' text format.
+// DigestMismatches returns how often the node's data has differed from the leader's.
+func (s *Service) DigestMismatches() uint64 {
+	f := s.metrics.digestMismatches
+	return f.set.GetOrCreateCounter(f.series()).Get()
+}
+
+// MetricsHandler returns the handler for a port that serves only GET /metrics. As at ZooKeeper's
+// metrics port, the metrics with ZooKeeper's names have no label for the node.
+func (s *Service) MetricsHandler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) { s.writeMetrics(w, "") })
+	return mux
+}
+
+// serveMetrics serves GET /metrics at the admin address.
 func (s *Service) serveMetrics(w http.ResponseWriter, _ *http.Request) {
+	s.writeMetrics(w, fmt.Sprintf(`node="%d"`, s.config.ID))
+}
+
+// writeMetrics responds with all metrics, in Prometheus' text format. zooKeeperLabel, if not "", is
+// added to those that have ZooKeeper's names.
+func (s *Service) writeMetrics(w http.ResponseWriter, zooKeeperLabel string) {
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	m := s.metrics
 	for _, f := range []*family{
-		m.requestLatency, m.persistLatency, m.fsyncLatency, m.requestErrors, m.roleChanges, m.electionsWon, m.digestMismatches, m.restores, m.memberChanges,
+		m.requestLatency, m.persistLatency, m.fsyncLatency, m.requestErrors, m.roleChanges, m.electionsWon, m.restores, m.memberChanges,
 	} {
 		f.writeHeader(w)
 		f.set.WritePrometheus(w)
@@ -121,6 +142,12 @@ func (s *Service) serveMetrics(w http.ResponseWriter, _ *http.Request) {
 	for _, f := range s.transfers.families() {
 		f.writeHeader(w)
 		f.set.WritePrometheus(w)
+	}
+	if s.config.ZooKeeperMetrics != nil {
+		metric.WritePrometheus(w, s.config.ZooKeeperMetrics(), zooKeeperLabel)
+	} else {
+		m.digestMismatches.writeHeader(w)
+		m.digestMismatches.set.WritePrometheus(w)
 	}
 	s.writeSampledMetrics(w)
 	prometheus.WriteProcessMetrics(w)
@@ -150,6 +177,9 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	write(gauge, prefix+"fsync_outstanding_seconds", disk.Outstanding.Seconds(), "How long the current fsync has been outstanding; 0 if the disk is idle.")
 	write(gauge, prefix+"fsync_stalled", zeroOrOne(s.DiskStall() != ""), "1 if the current fsync has taken so long that the node is not ready.")
 	write(counter, prefix+"fsync_slow_total", float64(disk.SlowCalls), "Fsyncs that have exceeded the warning threshold.")
+	s.reportDiskUse(func(name, help, folder string, bytes float64) {
+		write(gauge, prefix+name, bytes, help, "folder", folder)
+	})
 	write(gauge, prefix+"members", float64(len(role.members)), "How many nodes vote, as far as this node knows.")
 	write(gauge, prefix+"restore_in_progress", zeroOrOne(s.restoring.Load()), "1 while the node has only a part of a backup, and accepts no clients.")
 	if s.config.Counters != nil {
@@ -158,9 +188,6 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	node := s.driver.Load()
 	if node == nil {
 		return
-	}
-	if s.config.Gauges != nil {
-		s.config.Gauges(func(name string, value float64) { write(gauge, name, value, "As in ZooKeeper.") })
 	}
 	stats := node.Stats()
 	write(counter, prefix+"steps_total", float64(stats.Steps), "Steps of the node.")

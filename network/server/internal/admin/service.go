@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/internal/metric"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -56,12 +57,16 @@ type Config struct {
 	Hosts []string
 	// Login is the NAME:PASSWORD that requests must carry, or "" if none is configured.
 	Login string
-	// Gauges, if not nil, supplies further gauges for /metrics, under ZooKeeper's names. It calls
-	// report once for each gauge.
-	Gauges func(report func(name string, value float64))
+	// ZooKeeperMetrics, if not nil, supplies further metrics for /metrics, under ZooKeeper's names.
+	// They include digest_mismatches_count.
+	ZooKeeperMetrics func() []metric.Metric
 	// Counters, if not nil, supplies further Prometheus counters for /metrics. It calls report once
 	// for each counter, optionally with a label's name and value.
 	Counters func(report func(name, help string, value float64, label ...string))
+	// Data is the node's data folder, whose size /metrics reports.
+	Data string
+	// DataLog is the folder of the node's log, or "" if that is in Data.
+	DataLog string
 	// Disk, if not nil, knows how long the current fsync has been outstanding.
 	Disk *wal.Monitor
 	// FailureTimeout is how long the other nodes wait for a sign of life before they take this node

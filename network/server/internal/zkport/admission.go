@@ -165,6 +165,10 @@ func (c *connection) Admit(priority tcp.Priority) bool {
 	if c.released {
 		// Nobody reads the answer any more, but a client may close its session and its socket at once.
 		if priority == tcp.Bulk {
+			if !c.hasDroppedRequests {
+				c.hasDroppedRequests = true
+				c.port.stats.staleRequests.Add(int64(len(c.pending)))
+			}
 			return false
 		}
 		c.pending = c.pending[1:]
@@ -179,7 +183,9 @@ func (c *connection) Admit(priority tcp.Priority) bool {
 		return false
 	}
 	hadRoom := c.hasRoom()
-	c.admitted++
+	if c.admitted++; c.admitted == 1 {
+		c.port.stats.waitingSessions.Add(1)
+	}
 	c.queuedBytes -= r.bytes
 	c.port.countInFlight(r, 1)
 	if !hadRoom && c.hasRoom() {

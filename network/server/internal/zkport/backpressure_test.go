@@ -61,11 +61,7 @@ func (s *fixture) awaitHeldBack(count float64) {
 		if time.Now().After(limit) {
 			s.t.Fatalf("%v requests were held back, want %v", got, count)
 		}
-		s.port.Gauges(func(name string, value float64) {
-			if name == "request_throttle_wait_count" {
-				got = value
-			}
-		})
+		got = s.samples()["request_throttle_wait_count"]
 	}
 }
 

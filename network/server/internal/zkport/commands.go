@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"quorumlab/network/server/internal/metric"
 )
 
 // jsonObject holds the fields of a JSON response.
@@ -23,8 +25,8 @@ var commands = map[string]func(portStatus) jsonObject{
 		return jsonObject{"is_leader": q.Role == "leader", "leader_id": q.Leader}
 	},
 	"monitor": func(q portStatus) jsonObject {
-		all := jsonObject{"version": version, "server_state": q.Role}
-		q.monitor(func(name string, value float64) { all[name] = value })
+		all := jsonObject{}
+		q.monitor(func(key string, value any) { all[key] = value })
 		return all
 	},
 	"server_stats": portStatus.serverStats,
@@ -42,7 +44,7 @@ var commands = map[string]func(portStatus) jsonObject{
 	"watches":               func(q portStatus) jsonObject { return jsonObject{"session_id_to_watched_paths": q.dump().Watched} },
 	"watches_by_path":       func(q portStatus) jsonObject { return jsonObject{"path_to_session_ids": q.dump().Watchers} },
 	"dirs": func(q portStatus) jsonObject {
-		return jsonObject{"datadir_size": folderSize(q.config.Data), "logdir_size": folderSize(cmp.Or(q.config.DataLog, q.config.Data))}
+		return jsonObject{"datadir_size": metric.FolderSize(q.config.Data), "logdir_size": metric.FolderSize(cmp.Or(q.config.DataLog, q.config.Data))}
 	},
 	"watch_summary": func(q portStatus) jsonObject {
 		l := q.dump()

@@ -61,8 +61,7 @@ func TestCommands(t *testing.T) {
 	if code, got := ask("nothing"); code != http.StatusNotFound {
 		t.Errorf("%d %s", code, got)
 	}
-	figures := map[string]float64{}
-	s.port.Gauges(func(name string, value float64) { figures[name] = value })
+	figures := s.samples()
 	if figures["readlatency_count"] != 1 || figures["updatelatency_count"] != 0 {
 		t.Errorf("%v", figures)
 	}
@@ -89,6 +88,17 @@ func TestOnlyHarmlessCommandsArePublic(t *testing.T) {
 	}
 }
 
+// samples returns the values that Prometheus would scrape.
+func (s *fixture) samples() map[string]float64 {
+	all := map[string]float64{}
+	for _, m := range s.port.Metrics() {
+		for _, sample := range m.PrometheusSamples() {
+			all[sample.Series("")] = sample.Value
+		}
+	}
+	return all
+}
+
 func TestGauges(t *testing.T) {
 	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{PerAddress: 1}}, func(t *testing.T, s *fixture) {
 		s.node.status = service.Status{Role: "leader", Members: 5, Followers: 4, Observers: 2, Ephemerals: 7, Sessions: 8, Watches: 9, DataBytes: 10}
@@ -103,12 +113,12 @@ func TestGauges(t *testing.T) {
 		c.send(call(1, tree.SetData), list(2))
 		c.send(list(3))
 		s.port.Dial() // The limit refuses it.
-		got := map[string]float64{}
-		s.port.Gauges(func(name string, value float64) { got[name] = value })
+		got := s.samples()
 		for name, want := range map[string]float64{
 			"min_latency": 10, "avg_latency": 25, "max_latency": 40, "packets_received": 12, "packets_sent": 9, "uptime": 100,
 			"readlatency_count": 1, "readlatency_sum": 10, "updatelatency_count": 6, "updatelatency_sum": 160,
 			"num_alive_connections": 1, "outstanding_requests": 3, "request_throttle_wait_count": 1, "connection_rejected": 1,
+			"connection_request_count": 1, `readlatency{quantile="0.99"}`: 10,
 			"quorum_size": 5, "learners": 6, "synced_followers": 4, "synced_observers": 2,
 			"ephemerals_count": 7, "global_sessions": 8, "watch_count": 9, "approximate_data_size": 10,
 		} {

@@ -95,6 +95,8 @@ type connection struct {
 	// released is true once the connection is closed and no longer counts against the limits that
 	// all clients share.
 	released bool
+	// hasDroppedRequests is true once the requests that a closed connection left behind are counted.
+	hasDroppedRequests bool
 	// closeReason is set once a message has been queued that ends the connection, and says why it
 	// ends. Until then it is "".
 	closeReason zookeeper.Reason
@@ -196,9 +198,14 @@ func (c *connection) run(transport Transport) {
 	c.setReadDeadline(time.Now().Add(handshakeTimeout))
 	first, err := c.reader.Peek(4)
 	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {
-		c.conn = tls.Server(bufferedConn{c.socket, c.reader}, c.port.config.TLS)
-		c.reader = bufio.NewReaderSize(c.conn, c.reader.Size())
-		first, err = c.reader.Peek(4)
+		tlsConn := tls.Server(bufferedConn{c.socket, c.reader}, c.port.config.TLS)
+		c.conn, c.reader = tlsConn, bufio.NewReaderSize(tlsConn, c.reader.Size())
+		c.port.stats.tlsHandshakes.Add(1)
+		err = tlsConn.Handshake()
+		c.port.stats.tlsHandshakes.Add(-1)
+		if err == nil {
+			first, err = c.reader.Peek(4)
+		}
 	}
 	if err == nil {
 		if word := string(first); fourLetterWords[word] != nil {
@@ -288,6 +295,7 @@ func (c *connection) handshake() error {
 	if err := c.port.promote(c); err != nil {
 		return err
 	}
+	c.port.stats.sessionRequests.Add(1)
 	secret := make([]byte, 16)
 	rand.Read(secret) // This function never fails.
 	hello.Secret = string(secret)

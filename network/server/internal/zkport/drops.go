@@ -149,9 +149,10 @@ func (c *connection) reportClose(cause error) {
 	c.port.drops.counter(drop.reason).record(attributes...)
 }
 
-// Observe logs and counts the ZooKeeper sessions that expire. It must be called after every event
-// that the node handles.
+// Observe logs and counts the ZooKeeper sessions that expire, and updates the metrics. It must be
+// called after every event that the node handles.
 func (p *Port) Observe(step tcp.Step) {
+	p.nodeStats.observe(&step, p.stats.waitingSessions.Load())
 	for _, effect := range step.Effects {
 		if note, ok := effect.(protocols.Note); ok && note.Kind == zookeeper.SessionExpired {
 			p.expiries.record("session", zookeeper.SessionID(note.Term).String(), "ephemerals", note.Value)

@@ -47,6 +47,11 @@ type Config struct {
 	DataLog string
 	// Audit, if not nil, receives a line for each change that a client requests.
 	Audit io.Writer
+	// UsesPrometheusNames makes mntr name the parts of a summary as ZooKeeper does when it has the
+	// PrometheusMetricsProvider: fsynctime_sum in the place of sum_fsynctime.
+	UsesPrometheusNames bool
+	// DigestMismatches, if not nil, returns how often the node's data has differed from the leader's.
+	DigestMismatches func() uint64
 	// Limits bounds the resources that clients can use.
 	Limits Limits
 	// Log receives the port's log. If it is nil, nothing is logged.
@@ -104,6 +109,8 @@ type Port struct {
 	log    *slog.Logger
 	driver atomic.Pointer[tcp.Driver]
 	stats  portStats
+	// nodeStats holds the statistics that do not concern clients.
+	nodeStats nodeStats
 	// stopped is closed when the port has closed all connections.
 	stopped chan struct{}
 

@@ -104,7 +104,9 @@ func (c *connection) popAnswered() *pendingRequest {
 	}
 	request := &c.pending[0]
 	c.lastAnswered, c.pending = *request, c.pending[1:]
-	c.admitted--
+	if c.admitted--; c.admitted == 0 {
+		c.port.stats.waitingSessions.Add(-1)
+	}
 	c.port.countInFlight(request, -1)
 	c.resume()
 	return request

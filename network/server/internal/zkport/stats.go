@@ -1,11 +1,11 @@
 package zkport
 
 import (
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"quorumlab/network/server/internal/metric"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -15,8 +15,8 @@ import (
 type requestStats struct {
 	received, sent    uint64
 	shortest, longest time.Duration
-	// all sums the latencies of all requests. reads and updates exclude pings.
-	all, reads, updates latencySum
+	// all sums the latencies of all requests.
+	all latencySum
 	// lastZxid, lastLatency and lastAnswer are the zxid, the latency and the time of the latest
 	// response.
 	lastZxid    int64
@@ -48,13 +48,6 @@ func (s *requestStats) add(out []outgoingMessage, now time.Time) {
 		}
 		s.longest, s.lastZxid, s.lastLatency, s.lastAnswer = max(s.longest, latency), answer.Zxid, latency, now
 		s.all.add(latency)
-		switch op := out[i].request.op; {
-		case op == zookeeper.Ping:
-		case op == tree.Reconfigure || zookeeper.IsWrite(op):
-			s.updates.add(latency)
-		default:
-			s.reads.add(latency)
-		}
 	}
 }
 
@@ -68,8 +61,19 @@ type portStats struct {
 	startTime time.Time
 	// throttled counts the requests that a limit has delayed.
 	throttled atomic.Int64
-	mu        sync.Mutex
-	requests  requestStats
+	// staleRequests counts the requests that were not executed because their connection had closed.
+	staleRequests atomic.Int64
+	// sessionRequests counts the requests to open or resume a session.
+	sessionRequests atomic.Int64
+	// tlsHandshakes is the number of TLS handshakes in flight.
+	tlsHandshakes atomic.Int64
+	// waitingSessions is the number of connections with a request that the node has not answered.
+	waitingSessions atomic.Int64
+
+	mu       sync.Mutex
+	requests requestStats
+	// reads and updates hold the latencies of all requests but pings. They are never reset.
+	reads, updates metric.Distribution
 }
 
 // count updates the statistics of the client port. The first argument is the number of newly
@@ -79,6 +83,18 @@ func (s *portStats) count(received int, out []outgoingMessage, now time.Time) {
 	defer s.mu.Unlock()
 	s.requests.received += uint64(received)
 	s.requests.add(out, now)
+	for i := range out {
+		if _, ok := out[i].message.(zookeeper.Response); !ok {
+			continue
+		}
+		switch request := out[i].request; {
+		case request.op == zookeeper.Ping:
+		case request.op == tree.Reconfigure || zookeeper.IsWrite(request.op):
+			s.updates.AddDuration(now.Sub(request.receivedAt), now)
+		default:
+			s.reads.AddDuration(now.Sub(request.receivedAt), now)
+		}
+	}
 }
 
 // snapshot returns a copy of the current statistics.
@@ -98,46 +114,4 @@ func (s *portStats) reset() {
 // resetConnectionStats sets the statistics of each connection to zero.
 func (p *Port) resetConnectionStats() {
 	p.forEachConnection(func(c *connection) { c.stats = requestStats{} })
-}
-
-// Gauges calls report once for each gauge of the server, under the name that ZooKeeper exports to
-// Prometheus. Latencies are in milliseconds.
-func (p *Port) Gauges(report func(name string, value float64)) {
-	p.monitor(report)
-	f := p.stats.snapshot()
-	report("readlatency_count", float64(f.reads.count))
-	report("readlatency_sum", float64(f.reads.sum.Microseconds())/1000)
-	report("updatelatency_count", float64(f.updates.count))
-	report("updatelatency_sum", float64(f.updates.sum.Microseconds())/1000)
-}
-
-// monitor calls report once for each metric that ZooKeeper's four-letter word mntr shows, with the
-// metric's name minus "zk_".
-func (p *Port) monitor(report func(name string, value float64)) {
-	f, s := p.stats.snapshot(), p.status()
-	files, _ := os.ReadDir("/proc/self/fd") // Without /proc the count is 0.
-	report("avg_latency", f.average())
-	report("max_latency", float64(f.longest.Milliseconds()))
-	report("min_latency", float64(f.shortest.Milliseconds()))
-	report("packets_received", float64(f.received))
-	report("packets_sent", float64(f.sent))
-	report("num_alive_connections", float64(len(p.connections())))
-	report("outstanding_requests", float64(p.outstanding()))
-	report("connection_rejected", float64(p.drops.counter(reasonConnectionLimit).count.Load()+p.drops.counter(reasonAddressLimit).count.Load()))
-	report("connection_drop_count", float64(p.drops.total()))
-	report("stale_sessions_expired", float64(p.expiries.count.Load()))
-	report("request_throttle_wait_count", float64(p.stats.throttled.Load()))
-	report("quorum_size", float64(s.Members))
-	if s.Role == "leader" { // Monitors compare these with the size of the ensemble.
-		report("learners", float64(s.Followers+s.Observers))
-		report("synced_followers", float64(s.Followers))
-		report("synced_observers", float64(s.Observers))
-	}
-	report("znode_count", float64(s.Nodes))
-	report("ephemerals_count", float64(s.Ephemerals))
-	report("approximate_data_size", float64(s.DataBytes))
-	report("watch_count", float64(s.Watches))
-	report("global_sessions", float64(s.Sessions))
-	report("uptime", float64(time.Since(p.stats.startTime).Milliseconds()))
-	report("open_file_descriptor_count", float64(len(files)))
 }

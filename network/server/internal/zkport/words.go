@@ -5,16 +5,14 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"quorumlab/network/server/internal/metric"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -47,18 +45,12 @@ var fourLetterWords = map[string]func(portStatus) string{
 	"stat": func(q portStatus) string {
 		return versionLine + "Clients:\n" + q.connectionLines(true) + q.statsLines()
 	},
-	"mntr": func(q portStatus) string {
-		text := fmt.Sprintf("zk_version\t%s\nzk_server_state\t%s\n", version, q.Role)
-		q.monitor(func(name string, value float64) {
-			text += "zk_" + name + "\t" + strconv.FormatFloat(value, 'f', -1, 64) + "\n"
-		})
-		return text
-	},
+	"mntr": portStatus.monitorLines,
 	"cons": func(q portStatus) string { return q.connectionLines(false) },
 	"conf": func(q portStatus) string { return q.config.Settings },
 	"envi": func(portStatus) string { return "Environment:\n" + environment() },
 	"dirs": func(q portStatus) string {
-		return fmt.Sprintf("datadir_size: %d\nlogdir_size: %d\n", folderSize(q.config.Data), folderSize(cmp.Or(q.config.DataLog, q.config.Data)))
+		return fmt.Sprintf("datadir_size: %d\nlogdir_size: %d\n", metric.FolderSize(q.config.Data), metric.FolderSize(cmp.Or(q.config.DataLog, q.config.Data)))
 	},
 	"crst": func(q portStatus) string { q.resetConnectionStats(); return "Connection stats reset.\n" },
 	"srst": func(q portStatus) string { q.stats.reset(); return "Server stats reset.\n" },
@@ -234,18 +226,4 @@ func groupLines[G cmp.Ordered, M any](groups map[G][]M, keyFormat string) string
 		}
 	}
 	return to.String()
-}
-
-// folderSize returns the total size of the files below a folder, in bytes.
-func folderSize(folder string) (size int64) {
-	filepath.WalkDir(folder, func(_ string, entry fs.DirEntry, _ error) error { // Files may disappear during the walk.
-		if entry == nil || entry.IsDir() {
-			return nil
-		}
-		if info, err := entry.Info(); err == nil {
-			size += info.Size()
-		}
-		return nil
-	})
-	return size
 }

@@ -47,7 +47,7 @@ func TestWords(t *testing.T) {
 		"stat": version + `Clients:\n /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=2,sent=2\)\n /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=0,sent=0\)\n\n` + figures,
 		"cons": ` /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=2,sent=2,sid=0x7,lop=GETD,est=\d+,to=5000,lcxid=0x3,lzxid=0x5,lresp=\d+,llat=\d+,minlat=\d+,avglat=\d+,maxlat=\d+\)\n` +
 			` /127\.0\.0\.1:\d+\[1\]\(queued=0,recved=0,sent=0\)\n\n`,
-		"mntr": `zk_version\t3\.9\.5[^\n]*\nzk_server_state\tleader\n(zk_[a-z_]+\t[0-9.]+\n)+`,
+		"mntr": `zk_version\t3\.9\.5[^\n]*\nzk_server_state\tleader\nzk_peer_state\tleading - broadcast\n(zk_[a-z0-9_]+\t[0-9.]+\n)+`,
 		"conf": "clientPort=2181\n",
 		"envi": `Environment:\nzookeeper\.version=3\.9\.5(.*\n)+`,
 		"dirs": `datadir_size: 0\nlogdir_size: 0\n`,

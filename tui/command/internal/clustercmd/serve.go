@@ -180,7 +180,10 @@ const serveEventsHelp = `These events have a line in the log, and metrics at /me
   a snapshot transfer started  quorumlab_snapshot_transfers_started_total, and likewise completed
                                and aborted; a node that lags only a little needs no snapshot
   a restore is complete        quorumlab_restores_total, quorumlab_restore_in_progress
-  the members have changed     quorumlab_member_changes_total, quorumlab_members`
+  the members have changed     quorumlab_member_changes_total, quorumlab_members
+
+ZooKeeper's metrics are there too, under ZooKeeper's names. With listen.metrics, or with
+metricsProvider.className in a zoo.cfg, /metrics is also served at a port of its own.`
 
 // serveZooCfgHelp is the paragraph of the help of `serve` on ZooKeeper's configuration file.
 const serveZooCfgHelp = `Each setting of a zoo.cfg is honoured, harmless or unsupported; --settings lists them all. If an

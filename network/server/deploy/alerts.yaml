@@ -1,0 +1,79 @@
+# Alert rules for Prometheus. They expect the servers of one ensemble in the scrape job "zookeeper", at
+# the admin port or at metricsProvider.httpPort. ../monitoring.md describes the metrics.
+groups:
+  - name: zookeeper
+    rules:
+      - alert: ZooKeeperServerDown
+        expr: up{job="zookeeper"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped."
+          description: Read the server's log. If it has exited, the last lines say why.
+      - alert: ZooKeeperNoLeader
+        expr: max by (job) (quorumlab_leading{job="zookeeper"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The ensemble has no leader, so no client can write.
+          description: Start a majority of the servers, and check that they reach each other. GET /readyz says why a server does not serve.
+      - alert: ZooKeeperFollowerMissing
+        expr: synced_followers{job="zookeeper"} < quorum_size - 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A voting server is not synchronized with the leader.
+          description: The ensemble survives fewer failures than it should. Restart no other server until this one is back.
+      - alert: ZooKeeperFrequentElections
+        expr: increase(quorumlab_elections_won_total{job="zookeeper"}[15m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} was elected several times in 15 minutes."
+          description: Each election disconnects all clients. The log gives the reason; look for slow disks and lost packets.
+      - alert: ZooKeeperDigestMismatch
+        expr: digest_mismatches_count{job="zookeeper"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The data of {{ $labels.instance }} differs from the leader's."
+          description: Keep a copy of every server's data folder, and run quorumlab cluster compare.
+      - alert: ZooKeeperDiskStalled
+        expr: quorumlab_fsync_stalled{job="zookeeper"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "An fsync of {{ $labels.instance }} does not return."
+          description: The server neither leads nor votes until it does. Check the device with dmesg and iostat -x.
+      - alert: ZooKeeperSlowFsync
+        expr: rate(fsynctime_sum{job="zookeeper"}[5m]) / rate(fsynctime_count[5m]) > 100
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The fsyncs of {{ $labels.instance }} take more than 100 ms on average."
+          description: Every write waits for the fsyncs of a majority. Give the log a disk of its own with dataLogDir.
+      - alert: ZooKeeperDiskAlmostFull
+        expr: quorumlab_disk_available_bytes{job="zookeeper"} / quorumlab_disk_size_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Less than 10% of the {{ $labels.folder }} disk of {{ $labels.instance }} is free."
+          description: The server stops when a write fails. Enlarge the disk; do not delete files in the data folder.
+      - alert: ZooKeeperSlowWrites
+        expr: updatelatency{job="zookeeper", quantile="0.99"} > 1000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "1% of the writes at {{ $labels.instance }} take more than a second."
+          description: Look at fsynctime, at outstanding_requests, and at the load of the processors.
+      - alert: ZooKeeperFewFileDescriptors
+        expr: open_file_descriptor_count{job="zookeeper"} / max_file_descriptor_count > 0.7
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 70% of its file descriptors."
+          description: It will soon refuse clients. Raise the limit with LimitNOFILE or ulimit -n.
+      - alert: ZooKeeperConnectionsRejected
+        expr: increase(connection_rejected{job="zookeeper"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing connections."
+          description: The log names the client and the limit. Look for a client that leaks connections, or raise maxClientCnxns.

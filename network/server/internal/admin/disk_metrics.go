@@ -1,0 +1,35 @@
+package admin
+
+import (
+	"cmp"
+
+	"quorumlab/network/server/internal/metric"
+)
+
+// reportDiskUse calls report for each gauge of the space that the node's folders take and have left.
+// folder is "data" or "log". The gauges of one name are reported in a row, as Prometheus requires.
+func (s *Service) reportDiskUse(report func(name, help, folder string, bytes float64)) {
+	if s.config.Data == "" {
+		return
+	}
+	type fileSystem struct {
+		folder          string
+		size, available float64
+	}
+	var fileSystems []fileSystem
+	for _, f := range []struct{ name, path string }{{"data", s.config.Data}, {"log", cmp.Or(s.config.DataLog, s.config.Data)}} {
+		if f.name == "log" && f.path == s.config.Data {
+			continue // A sum over the folders must not count a file twice.
+		}
+		report("disk_used_bytes", "Size of the node's files in the folder.", f.name, float64(metric.FolderSize(f.path)))
+		if size, available, err := metric.DiskSpace(f.path); err == nil {
+			fileSystems = append(fileSystems, fileSystem{f.name, size, available})
+		}
+	}
+	for _, f := range fileSystems {
+		report("disk_size_bytes", "Size of the file system that holds the folder.", f.folder, f.size)
+	}
+	for _, f := range fileSystems {
+		report("disk_available_bytes", "Space that is left in the file system that holds the folder.", f.folder, f.available)
+	}
+}

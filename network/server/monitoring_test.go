@@ -1,0 +1,128 @@
+package server
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"net/http"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"quorumlab/network/internal/virtualtime"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+const metricsPort = 7000
+
+// word returns the response to a four-letter word.
+func (s *testServer) word(word string) string {
+	conn := s.connect(clientPort)
+	io.WriteString(conn, word)
+	answer, _ := io.ReadAll(conn)
+	return string(answer)
+}
+
+// monitored returns the value of a key of mntr, which must exist.
+func (s *testServer) monitored(key string) float64 {
+	s.Helper()
+	_, rest, _ := strings.Cut(s.word("mntr"), "\nzk_"+key+"\t")
+	text, _, _ := strings.Cut(rest, "\n")
+	value, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		s.Fatalf("mntr lacks %s", key)
+	}
+	return value
+}
+
+// scrape returns the body of the response to a GET request at the metrics port.
+func (s *testServer) scrape(path string) string {
+	conn := s.connect(metricsPort)
+	defer conn.Close()
+	io.WriteString(conn, "GET "+path+" HTTP/1.0\r\n\r\n")
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	s.must(err)
+	body, err := io.ReadAll(response.Body)
+	s.must(errors.Join(err, response.Body.Close()))
+	return string(body)
+}
+
+// startPair starts an ensemble of two servers, with or without a port for metrics.
+func (c *testCluster) startPair(withMetricsPort bool) (leader, follower *testServer) {
+	leader, follower = c.add(1, "zookeeper", "zookeeper: {words: [mntr]}", 2), c.add(2, "zookeeper", "zookeeper: {words: [mntr]}", 1)
+	for _, s := range []*testServer{leader, follower} {
+		if withMetricsPort {
+			s.edit("listen: {", `listen: {metrics: "`+s.address(metricsPort)+`", `)
+		}
+		s.start()
+	}
+	if strings.Contains(follower.word("mntr"), "zk_server_state\tleader") {
+		return follower, leader
+	}
+	return leader, follower
+}
+
+func TestMntrMeasuresTheEnsemble(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		leader, follower := c.startPair(false)
+		c.wantText(leader.word("mntr"), "zk_peer_state\tleading - broadcast\n", "zk_pending_syncs\t0\n", "zk_diff_count\t1\n", "zk_cnt_election_time\t1\n")
+		c.wantText(follower.word("mntr"), "zk_peer_state\tfollowing - broadcast\n", "zk_cnt_follower_sync_time\t1\n", "zk_looking_count\t1\n")
+		follower.want("GET /commands/monitor", `"peer_state":"following - broadcast"`, `"commit_count":0`)
+		conn := follower.wantSession(true)
+		commits, uptime, fsyncTime := leader.monitored("commit_count"), leader.monitored("leader_uptime"), leader.monitored("sum_fsynctime")
+		setData(conn)
+		synctest.Wait()
+		leader.onSync(func(string) error { leader.sync.Store(nil); virtualtime.Sleep(80 * time.Millisecond); return nil })
+		go roundTrip(conn, 2, uint32(tree.Sync), 4, '/'<<24|'a'<<16|'b'<<8|'c')
+		virtualtime.Sleep(40 * time.Millisecond)
+		c.wantText(leader.word("mntr"), "zk_pending_syncs\t1\n", "zk_last_proposal_size\t36\n")
+		virtualtime.Sleep(60 * time.Millisecond)
+		got := [...]float64{
+			leader.monitored("commit_count") - commits, leader.monitored("leader_uptime") - uptime, leader.monitored("sum_fsynctime") - fsyncTime,
+			leader.monitored("pending_syncs"), follower.monitored("max_pending_session_queue_size"), follower.monitored("max_updatelatency"),
+		}
+		if want := [...]float64{1, 100, 80, 0, 1, 80}; got != want {
+			c.Errorf("got %v, want %v", got, want)
+		}
+		c.must(leader.stop())
+		virtualtime.Sleep(time.Minute)
+		if page := follower.call("GET /metrics", ""); strings.Contains(page, "znode_count") || !strings.Contains(page, "looking_count") {
+			c.Errorf("a server without a leader must report its elections, but no tree:\n%s", page)
+		}
+	})
+}
+
+func TestMetricsPortHasWhatAlertsAndDocumentsName(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		leader, _ := c.startPair(true)
+		page := leader.scrape("/metrics")
+		c.wantText(page, "\nsynced_followers 1\n", "# TYPE fsynctime summary\n", "# TYPE connection_rejected counter\n", "\nfsynctime{quantile=\"0.5\"} 0\n")
+		c.wantText(leader.word("mntr"), "\nzk_fsynctime_sum\t")
+		c.wantText(leader.scrape("/backup"), "404")
+		if !regexp.MustCompile(`\nquorumlab_disk_used_bytes\{node="\d",folder="data"\} [1-9]`).MatchString(page) {
+			c.Error("the data folder has no size")
+		}
+		checked := 0
+		for _, rule := range regexp.MustCompile(`expr: (.*)`).FindAllStringSubmatch(leader.read("deploy/alerts.yaml"), -1) {
+			operands := regexp.MustCompile(`\{.*?\}|\[.*?\]|\w+ by \(.*?\)|\w+\(|\bup\b`).ReplaceAllString(rule[1], " ")
+			for _, name := range regexp.MustCompile(`[a-z]\w+`).FindAllString(operands, -1) {
+				if checked++; !strings.Contains(page, "\n"+name+" ") && !strings.Contains(page, "\n"+name+"{") {
+					c.Errorf("an alert reads %s, which is not exported", name)
+				}
+			}
+		}
+		documented := 0
+		for _, row := range regexp.MustCompile(`(?m)^\| (.*) \| (gauge|counter|summary) \|`).FindAllStringSubmatch(leader.read("monitoring.md"), -1) {
+			for name := range strings.SplitSeq(strings.ReplaceAll(row[1], "`", ""), ", ") {
+				documented++
+				c.wantText(page, "# TYPE "+name+" "+row[2]+"\n")
+			}
+		}
+		if exported := strings.Count(page, " As in ZooKeeper.\n"); checked < 10 || documented != exported {
+			c.Errorf("alerts read %d metrics; %d of ZooKeeper's are exported, and %d are documented", checked, exported, documented)
+		}
+	})
+}

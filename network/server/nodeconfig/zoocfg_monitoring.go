@@ -1,0 +1,26 @@
+package nodeconfig
+
+import (
+	"cmp"
+	"net"
+)
+
+// The classes of ZooKeeper's metrics providers.
+const (
+	defaultProvider    = "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider"
+	prometheusProvider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"
+)
+
+// readMetricsProvider reads the address at which Prometheus scrapes the server. As in ZooKeeper, only
+// the class opens that port: charts write metricsProvider.httpPort even if metrics are turned off.
+func (p *zooCfgParser) readMetricsProvider() {
+	const key = "metricsProvider.className"
+	switch class := p.text(key, "listen.metrics"); class {
+	case "", defaultProvider:
+	case prometheusProvider:
+		host, port := p.host("metricsProvider.httpHost"), p.port("metricsProvider.httpPort", "listen.metrics")
+		p.config.Listen.Metrics = net.JoinHostPort(cmp.Or(host, "0.0.0.0"), cmp.Or(port, "7000"))
+	default:
+		p.reject(key, "write "+prometheusProvider+", or remove this setting", "the metrics provider %s is not supported", class)
+	}
+}
