@@ -95,6 +95,22 @@ func TestMntrMeasuresTheEnsemble(t *testing.T) {
 	})
 }
 
+func TestSilentClientsAreCounted(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "zookeeper: {words: [mntr], unified: true, "+c.writeTLSFiles(1)+"}").start()
+		const startOfHandshake = "\x16\x03\x01\x00"
+		silent, failing := s.connect(clientPort), s.connect(clientPort)
+		io.WriteString(silent, startOfHandshake)
+		io.WriteString(failing, startOfHandshake)
+		synctest.Wait()
+		c.wantText(s.word("mntr"), "zk_outstanding_tls_handshake\t2\n")
+		io.WriteString(failing, "\x04\x01\x00\x00\x00") // This completes an empty ClientHello.
+		io.ReadAll(failing)
+		io.ReadAll(silent)
+		c.wantText(s.word("mntr"), "zk_outstanding_tls_handshake\t0\n", "zk_unsuccessful_handshake\t1\n", "zk_sessionless_connections_expired\t1\n")
+	})
+}
+
 func TestMetricsPortHasWhatAlertsAndDocumentsName(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		leader, _ := c.startPair(true)

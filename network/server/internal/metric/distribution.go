@@ -27,15 +27,27 @@ type Distribution struct {
 	windowEnd time.Time
 }
 
-// Statistics describes the observations of a Distribution.
+// Statistics describes the observations of a Distribution. The percentiles cover the last five to ten
+// minutes, and are NaN if nothing was observed in that time.
 type Statistics struct {
 	// Count is the number of all observations.
 	Count uint64
-	// Sum, Min and Max cover all observations. They are 0 if there is none.
-	Sum, Min, Max float64
-	// P50, P90, P95, P99 and P999 are percentiles of the last five to ten minutes. They are NaN if
-	// nothing was observed in that time.
-	P50, P90, P95, P99, P999 float64
+	// Sum is the sum of all observations.
+	Sum float64
+	// Min is the least of all observations, or 0 if there is none.
+	Min float64
+	// Max is the greatest of all observations, or 0 if there is none.
+	Max float64
+	// P50 is the median.
+	P50 float64
+	// P90 is the 90th percentile.
+	P90 float64
+	// P95 is the 95th percentile.
+	P95 float64
+	// P99 is the 99th percentile.
+	P99 float64
+	// P999 is the 99.9th percentile.
+	P999 float64
 }
 
 // Add records a value that was observed at time now.

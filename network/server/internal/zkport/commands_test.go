@@ -99,6 +99,16 @@ func (s *fixture) samples() map[string]float64 {
 	return all
 }
 
+func TestDroppedRequestsAreCounted(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{}, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(time.Hour)
+		c.send(call(1, tree.SetData), list(2), list(3)) // The listings wait for the write.
+		c.conn.Close()
+		advance(time.Second)
+		wantEqual(t, "dropped requests", s.samples()["stale_requests_dropped"], 2)
+	})
+}
+
 func TestGauges(t *testing.T) {
 	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{PerAddress: 1}}, func(t *testing.T, s *fixture) {
 		s.node.status = service.Status{Role: "leader", Members: 5, Followers: 4, Observers: 2, Ephemerals: 7, Sessions: 8, Watches: 9, DataBytes: 10}
