@@ -45,6 +45,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
 		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
+	driver.OnWaiting = s.reportMissingMembers
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
 	if nodeconfig.IsZooKeeper(c.Protocol) {
 		driver.Observers = append(driver.Observers, s.port.Observe)
@@ -63,7 +64,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		return err
 	}
 	if c.Listen.Peers != "" {
-		if driver.Listener, err = s.listen("$.listen.peers", c.Listen.Peers, &s.incarnationClosers); err != nil {
+		if driver.Listener, err = s.listenForPeers(ctx); err != nil {
 			return err
 		}
 	}
@@ -193,6 +194,7 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 	if s.port != nil {
 		s.port.SetDriver(s.driver)
 	}
+	s.notifySystemd("READY=1\nSTATUS=running")
 	return nil
 }
 

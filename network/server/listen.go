@@ -18,9 +18,19 @@ import (
 )
 
 // listen opens a TCP listener at address, and appends it to closers. yamlPath locates the address
-// in the configuration, for error messages. If the address is in use, listen retries briefly,
-// because another cluster that is starting on this machine may be testing whether it is free.
+// in the configuration, for error messages.
 func (s *server) listen(yamlPath, address string, closers *[]io.Closer) (net.Listener, error) {
+	listener, err := s.bind(address, closers)
+	if err != nil {
+		return nil, s.config.ErrorAt(yamlPath, s.bindHint(yamlPath, address, err), "%v", err)
+	}
+	return listener, nil
+}
+
+// bind opens a TCP listener at address, and appends it to closers. If the address is in use, bind
+// retries briefly, because another cluster that is starting on this machine may be testing whether it
+// is free.
+func (s *server) bind(address string, closers *[]io.Closer) (net.Listener, error) {
 	for deadline := time.Now().Add(300 * time.Millisecond); ; time.Sleep(10 * time.Millisecond) {
 		listener, err := listenTCP(address)
 		if err == nil {
@@ -28,8 +38,7 @@ func (s *server) listen(yamlPath, address string, closers *[]io.Closer) (net.Lis
 			return listener, nil
 		}
 		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
-			_, port, _ := net.SplitHostPort(address)
-			return nil, s.config.ErrorAt(yamlPath, "ss -ltnp 'sport = :"+port+"' shows which process listens there", "%v", err)
+			return nil, err
 		}
 	}
 }
@@ -95,7 +104,11 @@ func (s *server) listenForAdmins() error {
 		return nil
 	}
 	listener, err := s.listen("$.listen.admin", httpAddress(c.Listen.Admin), &s.closers)
-	if err != nil {
+	if problem, ok := errors.AsType[*nodeconfig.Problem](err); ok && c.ZooCfg != nil && c.ZooCfg.HasDefaultAdminPort {
+		// Several servers on one machine all have this default, and a ZooKeeper ensemble carries on, too.
+		s.log.Warn("the server runs without an admin port", "error", problem.Message, "hint", "set admin.serverPort to a free port, or admin.enableServer=false")
+		return nil
+	} else if err != nil {
 		return err
 	}
 	access := admin.Access{

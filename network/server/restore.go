@@ -67,7 +67,7 @@ func (s *server) importInstructions(snapshotDir, logDir string) string {
 	if address == "" {
 		settings, address = append(settings, c.SettingSyntax("listen.admin", "8080")), "127.0.0.1:8080"
 		if c.ZooCfg != nil {
-			settings = append(settings, "admin.enableServer=true")
+			settings = append(settings, "admin.serverAddress=127.0.0.1", "admin.enableServer=true")
 		}
 	}
 	login := ""

@@ -181,6 +181,7 @@ func (s *server) run(ctx context.Context) error {
 			result <- s.reload(ctx)
 		case <-ctx.Done():
 			log.Info("stopping")
+			s.notifySystemd("STOPPING=1")
 			s.transferLeadership()
 			s.drain()
 			err := s.driver.Close()

@@ -83,7 +83,11 @@ func (d *Driver) createNode() (err error) {
 func (d *Driver) logBootstrapNote(note protocols.Note) {
 	switch note.Kind {
 	case bootstrap.Waiting:
-		d.log.Info("a new cluster starts when all its members are up", "missing", note.Value)
+		d.log.Info("a new cluster starts when all its members are up", "missing", note.Value,
+			"hint", "start them; a StatefulSet needs podManagementPolicy: Parallel, and its Service publishNotReadyAddresses: true")
+		if d.config.OnWaiting != nil {
+			d.config.OnWaiting(note.Value.([]protocols.NodeID))
+		}
 	case bootstrap.OtherMembers:
 		d.log.Warn("the cluster cannot start, because a peer is configured with other members", "peer", note.Value, "members", d.bootstrap.Members)
 	case bootstrap.OtherCluster:

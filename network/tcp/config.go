@@ -53,6 +53,9 @@ type Config struct {
 	// actions that it requests (its effects) are carried out. They may keep the event and the
 	// individual effects, but not the slice that holds the effects.
 	Observers []func(Step)
+	// OnWaiting, if not nil, is called by the event loop whenever a new cluster begins to wait for
+	// another set of its initial members.
+	OnWaiting func(missing []protocols.NodeID)
 	// Limits bounds the memory and the time that peers and clients can use.
 	Limits Limits
 	// Log receives the driver's log lines. If it is nil, they are discarded.

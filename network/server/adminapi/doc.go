@@ -6,7 +6,7 @@
 // The admin address is for operators, and should not be open to everybody.
 //
 //	GET  /healthz                             the node is running
-//	GET  /readyz                              a linearizable read succeeds, and no fsync is stalled
+//	GET  /readyz                              a linearizable read succeeds, and no fsync is stalled; else, why not
 //	GET  /metrics                             metrics for Prometheus
 //	GET  /debug/pprof/                        Go's profiles
 //	GET  /v1/status                           → a Status

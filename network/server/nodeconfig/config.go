@@ -81,6 +81,9 @@ type Config struct {
 type Listen struct {
 	// Peers is the address for the other nodes. A node without peers needs none.
 	Peers string `yaml:"peers"`
+	// PeersAttempts is how often the node tries to listen at Peers, once a second, before it gives up.
+	// 0 stands for one attempt, and a negative number for no limit.
+	PeersAttempts int `yaml:"peersAttempts,omitempty"`
 	// Clients is the address for clients.
 	Clients string `yaml:"clients"`
 	// Admin is the address for operators. If it is "", the node has no admin API.

@@ -27,6 +27,8 @@ var settingsTable = []settingGroup{
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
 	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members."),
 	honoured(noConcern, "clientPort quorumListenOnAllIPs", "They say where the server listens. A clientPort of 0 is closed."),
+	honoured(noConcern, "electionPortBindRetry", "The server tries this often, once a second, to listen at its own name; the default is 3, and 0 means no limit. It answers ruok meanwhile."),
+	honoured(quorums, "group.N weight.N", majority+" One group of all of them and equal weights are accepted; anything else is refused."),
 	honoured(security, "clientPortAddress", "Clients are accepted at this address only."),
 	honoured(noConcern, "tickTime initLimit syncLimit minSessionTimeout maxSessionTimeout znode.container.checkIntervalMs", "Times are rounded down to 100 ms, and initLimit is cut to 109 minutes."),
 	honoured(noConcern, "maxClientCnxns maxCnxns globalOutstandingLimit jute.maxbuffer enforceQuota", "They limit clients as in ZooKeeper. The limits on messages between servers grow with jute.maxbuffer."),
@@ -42,7 +44,8 @@ var settingsTable = []settingGroup{
 	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs stores in PEM."),
 	honoured(security, "ssl.keyStore.location ssl.keyStore.type ssl.trustStore.location ssl.trustStore.type", "Stores in PEM are read again when they change. Other formats are refused."),
 	honoured(security, "audit.enable", "Changes by clients and requests at the admin port are recorded in zookeeper_audit.log in dataDir."),
-	honoured(noConcern, "admin.enableServer admin.serverAddress admin.serverPort", "The admin port is opened only if one of these asks for it. The defaults are 127.0.0.1 and 8080."),
+	honoured(noConcern, "admin.enableServer admin.serverAddress", "The admin port is open by default, at 0.0.0.0. Unless it is on loopback, all but health and metrics need a login."),
+	honoured(noConcern, "admin.serverPort", "The default is 8080. If this is not set and that port is taken, the server warns and runs without an admin port."),
 	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup or PUT /backup."),
 
 	honoured(security, "quorumlab.http.login", "NAME:PASSWORD is a login for the admin port, which then needs a login on loopback, too."),
@@ -89,8 +92,7 @@ var settingsTable = []settingGroup{
 	unsupported(security, "skipACL", "ACLs are always checked. The user of DigestAuthenticationProvider.superDigest passes them all.", "no", "false"),
 	unsupported(security, "audit.impl.class", "The audit log is always the file zookeeper_audit.log in dataDir.", "org.apache.zookeeper.audit.Slf4jAuditLogger"),
 	unsupported(security, "admin.forceHttps admin.needClientAuth admin.portUnification", useProxy, "false"),
-	unsupported(quorums, "group.N oraclePath", majority, ""),
-	unsupported(quorums, "weight.N", majority, "1"),
+	unsupported(quorums, "oraclePath", majority, ""),
 	unsupported(quorums, "electionAlg", "There is one election algorithm, as in ZooKeeper since 3.6.", "3"),
 	unsupported(dataLocation, "db.autocreate", "The file initialize is not used. A server with an empty disk votes only after it has caught up, or if all servers are new.", "true"),
 
@@ -121,7 +123,7 @@ var settingsTable = []settingGroup{
 		"request_throttler.shutdownTimeout throttledOpWaitTime throttled_op_wait_time largeRequestMaxBytes largeRequestThreshold",
 		"They tune ZooKeeper's throttlers. The server applies back-pressure, within globalOutstandingLimit and quorumlab.limits.requestBytes."),
 	harmless("standaloneEnabled fastleader.minNotificationInterval fastleader.maxNotificationInterval maxTimeToWaitForEpoch leader.maxTimeToWaitForEpoch "+
-		"connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs quorum.cnxn.threads.size tcpKeepAlive electionPortBindRetry observer.reconnectDelayMs observer.election.DelayMs "+
+		"connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs quorum.cnxn.threads.size tcpKeepAlive observer.reconnectDelayMs observer.election.DelayMs "+
 		"maxConcurrentSnapSyncs leader.maxConcurrentSnapSyncs maxConcurrentDiffSyncs leader.maxConcurrentDiffSyncs learner.closeSocketAsync leader.closeSocketAsync "+
 		"learner.asyncSending forward_learner_requests_to_commit_processor_disabled follower.skipLearnerRequestToNextProcessor "+
 		"multiAddress.reachabilityCheckEnabled multiAddress.reachabilityCheckTimeoutMs version",

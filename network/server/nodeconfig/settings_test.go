@@ -71,7 +71,7 @@ func TestProtectionsAreRefusedTogether(t *testing.T) {
 		"sessionRequireClientSASLAuth=true", "secureClientPort=2281", "ssl.keyStore.location=/a.jks", "ssl.keyStore.password=hunter2",
 		"ssl.trustStore.type=PKCS12", "ssl.quorum.keyStore.location=/a.pem", "ssl.crl=true", "ssl.enabledProtocols=TLSv1.3", "portUnification=1",
 		"admin.needClientAuth=true", "admin.forceHttps=", "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-		"requireClientAuthScheme=sasl", "skipACL=yes", "superUser.2=bob", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=2",
+		"requireClientAuthScheme=sasl", "skipACL=yes", "superUser.2=bob", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=0",
 		"oraclePath=/oracle", "peerType=observer", "db.autocreate=false", "enforce.auth.enabled=yes", "admin.snapshot.enabled=no", "audit.enable=true # on",
 		// These keys are misspelt.
 		"sslquorum=true", "SSL.keystore.location=x", "enforce.auth.enable=true", "enforceAuthEnabled=true", "quorum.auth.new=1", "datalogdir=/log",
@@ -133,7 +133,7 @@ func TestPropertiesSyntaxHidesNothing(t *testing.T) {
 
 func TestDynamicFileIsChecked(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "zoo.cfg.dynamic")
-	if err := os.WriteFile(file, []byte("server.1=a:2888:3888\nserver.2=b:2888:3888:obsrever\ngroup.1=1:2\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("server.1=a:2888:3888\nserver.2=b:2888:3888:obsrever\ngroup.1=1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	_, _, err := parseZooCfgText(t, minimalZooCfg+"dynamicConfigFile="+file, "1")

@@ -22,6 +22,9 @@ type ZooCfg struct {
 	DataDir string
 	// DataLogDir is the folder in which ZooKeeper would keep its log. It equals DataDir unless it is set.
 	DataLogDir string
+	// HasDefaultAdminPort is true if admin.serverPort is not set. The server then starts even if it
+	// cannot open that port.
+	HasDefaultAdminPort bool
 	// Settings holds the settings from the zoo.cfg and from JVM flags (-Dkey=value), except those
 	// that another one overrides. They are ordered by file or environment variable, and then by
 	// line.
@@ -99,6 +102,8 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.readFolders()
 	r.readServers()
 	r.readClientAddresses()
+	r.checkWeights()
+	r.readBindAttempts()
 	r.readAdmin()
 	r.readMetricsProvider()
 	r.readTimes()

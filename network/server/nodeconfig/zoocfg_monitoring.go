@@ -24,3 +24,9 @@ func (p *zooCfgParser) readMetricsProvider() {
 		p.reject(key, "write "+prometheusProvider+", or remove this setting", "the metrics provider %s is not supported", class)
 	}
 }
+
+// readBindAttempts reads how often the server tries to listen for its peers. In ZooKeeper 0 stands for
+// no limit.
+func (p *zooCfgParser) readBindAttempts() {
+	p.config.Listen.PeersAttempts = cmp.Or(p.number("electionPortBindRetry", 3, 0), -1)
+}

@@ -256,8 +256,8 @@ func (p *zooCfgParser) readStore(keyPrefix string) string {
 func (p *zooCfgParser) readAdmin() {
 	c := p.config
 	host, port := p.host("admin.serverAddress"), p.port("admin.serverPort", "listen.admin")
-	if p.boolean("admin.enableServer", host != "" || port != "") {
-		c.Listen.Admin = net.JoinHostPort(cmp.Or(host, "127.0.0.1"), cmp.Or(port, "8080"))
+	if p.boolean("admin.enableServer", true) {
+		c.Listen.Admin, c.ZooCfg.HasDefaultAdminPort = net.JoinHostPort(cmp.Or(host, "0.0.0.0"), cmp.Or(port, "8080")), port == ""
 	}
 	c.HTTP.DisableBackup = !p.boolean("admin.snapshot.enabled", true)
 	c.HTTP.DisableRestore = !p.boolean("admin.restore.enabled", true)

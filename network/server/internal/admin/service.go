@@ -98,6 +98,8 @@ type Service struct {
 	// driver is the event loop that currently runs the node. It is nil until SetDriver is first
 	// called.
 	driver atomic.Pointer[tcp.Driver]
+	// startDelay says why the node has not started yet. It is nil or "" if no reason is known.
+	startDelay atomic.Pointer[string]
 	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
 	largeSlots chan struct{}
 	// idleClients is a pool of client IDs under which the service submits HTTP requests to the
@@ -150,7 +152,14 @@ func (s *Service) SetInitialMembers(members []protocols.NodeID) {
 
 // SetDriver directs all further requests to the given event loop. It must be called at each start
 // or restart of the node.
-func (s *Service) SetDriver(driver *tcp.Driver) { s.driver.Store(driver) }
+func (s *Service) SetDriver(driver *tcp.Driver) {
+	s.driver.Store(driver)
+	s.startDelay.Store(nil)
+}
+
+// SetStartDelay makes /readyz report why the node cannot start yet, until SetDriver is called. A reason
+// of "" withdraws the report.
+func (s *Service) SetStartDelay(reason string) { s.startDelay.Store(&reason) }
 
 // Observe updates the node's role, the metrics and the hashes of its data after the node has
 // handled an event. The node's event loop must call it after every event.

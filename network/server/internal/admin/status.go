@@ -71,6 +71,9 @@ func (s *Service) checkReady(ctx context.Context) error {
 	if stall := s.DiskStall(); stall != "" {
 		return errors.New(stall)
 	}
+	if reason := s.startDelay.Load(); reason != nil && *reason != "" {
+		return errors.New(*reason)
+	}
 	if s.driver.Load() == nil {
 		return stoppedError()
 	}

@@ -28,7 +28,7 @@ func newClusterImport(a *app) *cobra.Command {
 			"Stop the servers first, and take the folder of the one that was the leader, or of any other whose\n" +
 			"log goes as far: the zxid is printed. The folder is only read. A damaged snapshot is skipped if the\n" +
 			"logs still have everything since the previous one.\n\n" +
-			"To replace ZooKeeper in place, add quorumlab.awaitRestore=true and an admin.serverPort to the zoo.cfg\n" +
+			"To replace ZooKeeper in place, add quorumlab.awaitRestore=true and quorumlab.http.login to the zoo.cfg\n" +
 			"of each server, and start them all. They accept no clients until you have run `cluster restore FILE\n" +
 			"--admin ADDRESS` once. ZooKeeper's folder version-2 stays as it is.",
 		Example: "  quorumlab cluster import /var/lib/zookeeper old.jsonl\n" +
