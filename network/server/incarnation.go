@@ -36,7 +36,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	}
 	disk := wal.Options{
 		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: c.DataLog, SegmentBytes: s.segmentBytes,
-		OnSync:   s.admin.ObserveFsync,
+		OnSync:   s.observeFsync,
 		Monitor:  s.diskMonitor,
 		OnDamage: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
@@ -45,9 +45,11 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
 		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
+	driver.OnWaiting = s.reportMissingMembers
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
 	if nodeconfig.IsZooKeeper(c.Protocol) {
 		driver.Observers = append(driver.Observers, s.port.Observe)
+		disk.OnSnapshot = s.port.ObserveSnapshot
 		driver.WallClockCommand = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
 	if s.injector != nil {
@@ -60,7 +62,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	driver.Disk = store
 	driver.TLS = s.peerIdentity()
 	if c.Listen.Peers != "" {
-		if driver.Listener, err = s.listen("$.listen.peers", c.Listen.Peers, &s.incarnationClosers); err != nil {
+		if driver.Listener, err = s.listenForPeers(ctx); err != nil {
 			return err
 		}
 	}
@@ -190,6 +192,7 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 	if s.port != nil {
 		s.port.SetDriver(s.driver)
 	}
+	s.notifySystemd("READY=1\nSTATUS=running")
 	return nil
 }
 

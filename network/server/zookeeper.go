@@ -25,6 +25,8 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 		},
 	}
 	s.configureAccess(&config)
+	config.UsesPrometheusNames = c.Listen.Metrics != ""
+	config.DigestMismatches = func() uint64 { return s.admin.DigestMismatches() } // s.admin is not set yet.
 	if config.Words == nil {
 		config.Words = []string{"srvr"}
 	}

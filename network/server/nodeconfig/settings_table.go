@@ -28,9 +28,13 @@ var settingsTable = []settingGroup{
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
 	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members."),
 	honoured(noConcern, "clientPort quorumListenOnAllIPs", "They say where the server listens. A clientPort of 0 is closed."),
+	honoured(noConcern, "electionPortBindRetry", "The server tries this often, once a second, to listen at its own name; the default is 3, and 0 means no limit. It answers ruok meanwhile."),
+	honoured(quorums, "group.N weight.N", majority+" One group of all of them and equal weights are accepted; anything else is refused."),
 	honoured(security, "clientPortAddress", "Clients are accepted at this address only."),
 	honoured(noConcern, "tickTime initLimit syncLimit minSessionTimeout maxSessionTimeout znode.container.checkIntervalMs", "Times are rounded down to 100 ms, and initLimit is cut to 109 minutes."),
 	honoured(noConcern, "maxClientCnxns maxCnxns globalOutstandingLimit jute.maxbuffer enforceQuota", "They limit clients as in ZooKeeper. The limits on messages between servers grow with jute.maxbuffer."),
+	honoured(noConcern, "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort", "With the class "+prometheusProvider+
+		", /metrics is served at this address. The defaults are 0.0.0.0 and 7000. Other classes than that and the default one are refused."),
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
 	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads."),
 	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered."),
@@ -67,7 +71,8 @@ var settingsTable = []settingGroup{
 	honoured(security, "admin.forceHttps admin.portUnification admin.needClientAuth", "The admin port uses HTTPS, or both HTTP and HTTPS. "+
 		"With admin.needClientAuth, every caller that uses HTTPS needs a trusted certificate, even for health and metrics. A certificate does not replace a login."),
 	honoured(security, "audit.enable", "Changes by clients and requests at the admin port are recorded in zookeeper_audit.log in dataDir."),
-	honoured(noConcern, "admin.enableServer admin.serverAddress admin.serverPort", "The admin port is opened only if one of these asks for it. The defaults are 127.0.0.1 and 8080."),
+	honoured(noConcern, "admin.enableServer admin.serverAddress", "The admin port is open by default, at 0.0.0.0. Unless it is on loopback, all but health and metrics need a login."),
+	honoured(noConcern, "admin.serverPort", "The default is 8080. If this is not set and that port is taken, the server warns and runs without an admin port."),
 	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup or PUT /backup."),
 
 	honoured(security, "quorumlab.http.login", "NAME:PASSWORD is a login for the admin port, which then needs a login on loopback, too."),
@@ -107,8 +112,7 @@ var settingsTable = []settingGroup{
 	unsupported(security, "IPAuthenticationProvider.usexforwardedfor", "A caller's address is always that of its connection.", "false"),
 	unsupported(security, "ensembleAuthName", "The scheme ensemble is not implemented, so clients cannot check which cluster they have reached.", ""),
 	unsupported(security, "audit.impl.class", "The audit log is always the file zookeeper_audit.log in dataDir.", "org.apache.zookeeper.audit.Slf4jAuditLogger"),
-	unsupported(quorums, "group.N oraclePath", majority, ""),
-	unsupported(quorums, "weight.N", majority, "1"),
+	unsupported(quorums, "oraclePath", majority, ""),
 	unsupported(quorums, "electionAlg", "There is one election algorithm, as in ZooKeeper since 3.6.", "3"),
 	unsupported(dataLocation, "db.autocreate", "The file initialize is not used. A server with an empty disk votes only after it has caught up, or if all servers are new.", "true"),
 
@@ -122,8 +126,6 @@ var settingsTable = []settingGroup{
 	unsupported(noConcern, "connectionMaxTokens connection_throttle_tokens", "The rate of new connections is not limited. maxClientCnxns and maxCnxns limit their number.", "0"),
 	unsupported(noConcern, "admin.commandURL", "The commands are always below /commands.", "/commands"),
 	unsupported(noConcern, "admin.rateLimiterIntervalInMS", "Backups and restores are not limited in rate.", "0"),
-	unsupported(noConcern, "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort", "Prometheus metrics are at /metrics of admin.serverPort.",
-		"org.apache.zookeeper.metrics.impl.DefaultMetricsProvider"),
 
 	harmless("preAllocSize snapCount commitLogCount snapSizeLimitInKb txnLogSizeLimitInKb snapshotSizeFactor autopurge.snapRetainCount autopurge.purgeInterval "+
 		"snapshot.compression.method snapshot.trust.empty serializeLastProcessedZxid.enabled flushDelay maxWriteQueuePollTime maxBatchSize "+
@@ -141,7 +143,7 @@ var settingsTable = []settingGroup{
 		"request_throttler.shutdownTimeout throttledOpWaitTime throttled_op_wait_time largeRequestMaxBytes largeRequestThreshold",
 		"They tune ZooKeeper's throttlers. The server applies back-pressure, within globalOutstandingLimit and quorumlab.limits.requestBytes."),
 	harmless("standaloneEnabled fastleader.minNotificationInterval fastleader.maxNotificationInterval maxTimeToWaitForEpoch leader.maxTimeToWaitForEpoch "+
-		"connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs quorum.cnxn.threads.size tcpKeepAlive electionPortBindRetry observer.reconnectDelayMs observer.election.DelayMs "+
+		"connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs quorum.cnxn.threads.size tcpKeepAlive observer.reconnectDelayMs observer.election.DelayMs "+
 		"maxConcurrentSnapSyncs leader.maxConcurrentSnapSyncs maxConcurrentDiffSyncs leader.maxConcurrentDiffSyncs learner.closeSocketAsync leader.closeSocketAsync "+
 		"learner.asyncSending forward_learner_requests_to_commit_processor_disabled follower.skipLearnerRequestToNextProcessor "+
 		"multiAddress.reachabilityCheckEnabled multiAddress.reachabilityCheckTimeoutMs version",

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/internal/metric"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -56,15 +57,19 @@ type Config struct {
 	Hosts []string
 	// Login is the NAME:PASSWORD that requests must carry, or "" if none is configured.
 	Login string
-	// Gauges, if not nil, supplies further gauges for /metrics, under ZooKeeper's names. It calls
-	// report once for each gauge.
-	Gauges func(report func(name string, value float64))
+	// ZooKeeperMetrics, if not nil, supplies further metrics for /metrics, under ZooKeeper's names.
+	// They include digest_mismatches_count.
+	ZooKeeperMetrics func() []metric.Metric
 	// Counters, if not nil, supplies further Prometheus counters for /metrics. It calls report once
 	// for each counter, optionally with a label's name and value.
 	Counters func(report func(name, help string, value float64, label ...string))
 	// CertificateGauges, if not nil, supplies the expiry times of certificates for /metrics, in the
 	// same way as Counters.
 	CertificateGauges func(report func(name, help string, value float64, label ...string))
+	// Data is the node's data folder, whose size /metrics reports.
+	Data string
+	// DataLog is the folder of the node's log, or "" if that is in Data.
+	DataLog string
 	// Disk, if not nil, knows how long the current fsync has been outstanding.
 	Disk *wal.Monitor
 	// FailureTimeout is how long the other nodes wait for a sign of life before they take this node
@@ -96,6 +101,8 @@ type Service struct {
 	// driver is the event loop that currently runs the node. It is nil until SetDriver is first
 	// called.
 	driver atomic.Pointer[tcp.Driver]
+	// startDelay says why the node has not started yet. It is nil or "" if no reason is known.
+	startDelay atomic.Pointer[string]
 	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
 	largeSlots chan struct{}
 	// idleClients is a pool of client IDs under which the service submits HTTP requests to the
@@ -148,7 +155,14 @@ func (s *Service) SetInitialMembers(members []protocols.NodeID) {
 
 // SetDriver directs all further requests to the given event loop. It must be called at each start
 // or restart of the node.
-func (s *Service) SetDriver(driver *tcp.Driver) { s.driver.Store(driver) }
+func (s *Service) SetDriver(driver *tcp.Driver) {
+	s.driver.Store(driver)
+	s.startDelay.Store(nil)
+}
+
+// SetStartDelay makes /readyz report why the node cannot start yet, until SetDriver is called. A reason
+// of "" withdraws the report.
+func (s *Service) SetStartDelay(reason string) { s.startDelay.Store(&reason) }
 
 // Observe updates the node's role, the metrics and the hashes of its data after the node has
 // handled an event. The node's event loop must call it after every event.
