@@ -143,6 +143,9 @@ func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 // ever had; those that the file lacks are logged too.
 func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 	c := s.config
+	if c.Parameters["resize"] == "yes" {
+		return // The node itself reports a difference, once it knows the current voters.
+	}
 	if c.Members != nil && !slices.Equal(c.Members, members) {
 		s.log.Warn("the members in the configuration are ignored: the cluster began with others, and its log has all changes since",
 			"configured", c.Members, "first", members, "hint", "to change who votes: PUT /members at the admin address")

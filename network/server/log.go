@@ -16,6 +16,7 @@ import (
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/zab"
+	"quorumlab/protocols/zookeeper"
 )
 
 // newLogger returns a logger that writes to w with the configured level and format.
@@ -63,6 +64,12 @@ func (s *server) observeNotes(step tcp.Step) {
 			s.log.Info("the node has a new role", "role", note.Text)
 		case protocols.Leading:
 			s.log.Info("the node leads", "epoch", display.Term(note.Term))
+		case protocols.MembershipChanged:
+			s.log.Info("the voters have changed", "voters", note.Value.(protocols.Reconfigure).Members)
+		case zookeeper.VotersDiffer:
+			s.log.Warn("the voters are not the participants in this server's file", "voters", note.Value.(protocols.Reconfigure).Members,
+				"hint", "they change once a majority of the voters and all new ones have been restarted with the same participants, "+
+					"and all running servers have a server.N line for each; if the others are right, correct this file")
 		case zab.RoleAbandoned:
 			s.log.Info("the node is looking for a leader", "reason", note.Text)
 		case grayfailure.DiskStalled:

@@ -13,6 +13,7 @@
 //   - watches.go sends watch events, before any response that shows the change;
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
 //   - reconfig.go and configuration.go implement dynamic reconfiguration;
+//   - resize.go changes the voters when the servers' configuration files agree on others;
 //   - readonly.go serves read-only clients while there is no leader;
 //   - session.go is the client library for nodes that use the service, and client.go is an
 //     application that stores keys. Package recipes has other applications, such as locks.
@@ -45,6 +46,8 @@
 //     timeout. That timeout must therefore exceed six round trips between servers plus 600 ms.
 //   - Servers know their peers' addresses from their configuration files. A client can
 //     give a vote only to a server that they know.
+//   - Editing the server.N lines and restarting in turn changes the voters only once enough of the
+//     files agree (resize.go). In ZooKeeper each server counts votes by its own file.
 //   - A reconfig request without permission gets NoAuth even if the new members have no quorum.
 //     ZooKeeper reports NewConfigNoQuorum first.
 //   - A new ensemble begins only when all its servers have been up, so that none with an

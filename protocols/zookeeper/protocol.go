@@ -37,7 +37,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		return t
 	}
 	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), invariants()...)
-	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired)
+	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer)
 	p.Lab.SweepValues, p.Lab.SweepApplications, p.Lab.Guarantees = sweepValues(replicator), sweepApplications(), guarantees(replicator)
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
@@ -47,6 +47,9 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		}
 		if options.ReconfigEnabled && !replicator.SupportsReconfigure {
 			return nil, &protocols.ParameterError{Name: "reconfigure", Value: "yes", Must: "no, because " + replicator.Name + " cannot change its members"}
+		}
+		if options.Resizes && !replicator.SupportsReconfigure {
+			return nil, &protocols.ParameterError{Name: "resize", Value: "yes", Must: "no, because " + replicator.Name + " cannot change its members"}
 		}
 		state, ok := config.Machine.(*tree.Tree)
 		if !ok {
@@ -88,6 +91,7 @@ func serviceTypes() protocols.Types {
 		"zookeeper.WallClock":        WallClock(0),
 		"zookeeper.ForwardReconfig":  ForwardReconfig{},
 		"zookeeper.ReconfigRejected": ReconfigRejected{},
+		"zookeeper.StaticConfig":     StaticConfig{},
 		"tree.ChangeKind":            tree.ChangeKind(0),
 	}
 }
@@ -140,6 +144,7 @@ func parameters() []protocols.Parameter {
 		{Name: "readOnly", Default: "no", Choices: []string{"no", "yes"}, Help: "whether a server that has been without a leader for 2 s serves read-only clients"},
 		{Name: "servers", Help: "server addresses to publish in the znode /zookeeper/config, as a comma-separated list of server.N=host:port:port[;host:port]; empty to publish none"},
 		{Name: "reconfigure", Default: "no", Choices: []string{"no", "yes"}, Help: "whether clients with write permission on /zookeeper/config may change the members"},
+		{Name: "resize", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the members change when enough servers list other participants in the parameter servers"},
 	}
 }
 
@@ -160,7 +165,12 @@ func parseOptions(config protocols.Config) (Options, error) {
 	if !ok {
 		r.Fail("servers", "a list such as server.1=host:2888:3888;2181,server.2=…")
 	}
+	resizes := config.Parameters["resize"] == "yes"
+	if resizes && config.Parameters["reconfigure"] == "yes" {
+		r.Fail("resize", "no if clients may change the members, because it would undo their changes", "reconfigure")
+	}
 	return Options{
+		Resizes: resizes, ResizeTicks: resizeTicks,
 		Specs: specs, ReconfigEnabled: config.Parameters["reconfigure"] == "yes", ReadOnly: config.Parameters["readOnly"] == "yes",
 		Tick: config.Tick, MinSessionTimeout: int32(least.Milliseconds()), MaxSessionTimeout: int32(most.Milliseconds()),
 		ContainerInterval: interval, MaxBatchLength: int(batchMax), EnforceQuota: config.Parameters["enforceQuota"] == "yes",

@@ -206,22 +206,25 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 }
 
 // wantedConfig returns the list of servers in /zookeeper/config, corrected to have the current voters.
+// If the voters follow the configuration files, the leader's file also decides the addresses and the
+// observers. Otherwise the znode does, since clients may have changed them there.
 func (s *Server) wantedConfig() string {
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)
 	var next []ServerSpec
 	votes := func(id protocols.NodeID) bool { return slices.Contains(s.Members, id) }
 	for _, known := range s.Options.Specs {
-		if known.Observer = !votes(known.ID); text == "" || !known.Observer {
+		if known.Observer = !votes(known.ID); text == "" || !known.Observer || s.Options.Resizes {
 			next = append(next, known)
 		}
 	}
-	for _, published := range specs { // Addresses in the znode override those in the options.
-		before := published.Observer
+	for _, published := range specs {
+		staysObserver := published.Observer && !s.Options.Resizes
 		published.Observer = !votes(published.ID)
-		if at := slices.IndexFunc(next, func(s ServerSpec) bool { return s.ID == published.ID }); at >= 0 {
+		at := slices.IndexFunc(next, func(s ServerSpec) bool { return s.ID == published.ID })
+		if at >= 0 && !s.Options.Resizes {
 			next[at] = published
-		} else if before {
+		} else if at < 0 && (staysObserver || !published.Observer) { // A voter is listed even if the leader's file lacks it.
 			next = append(next, published)
 		}
 	}

@@ -40,6 +40,7 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 		}
 	case protocols.Disconnected:
 		if s.isServer(e.Peer) {
+			delete(s.StaticConfigs, e.Peer)
 			if e.Peer == s.Leader {
 				s.ResubmitAt = min(s.ResubmitAt, now) // The batch in flight may have been lost.
 			}
@@ -67,6 +68,8 @@ func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *p
 		s.startReconfig(now, e.From, &m, out)
 	case ReconfigRejected:
 		s.onReconfigRejected(now, &m, out)
+	case StaticConfig:
+		put(&s.StaticConfigs, e.From, m)
 	default:
 		return false
 	}
@@ -153,7 +156,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		s.InFlight = 0 // The batch in flight may be lost. Submitting it again is safe.
 		s.Deadlines, s.DeletionCandidates = nil, nil
 		s.Deletions, s.DeletionRequest = nil, 0
-		s.Reconfig, s.ConfigWrittenAt, s.ConfigRequest = PendingReconfig{}, 0, 0
+		s.Reconfig, s.ConfigWrittenAt, s.ConfigRequest, s.AgreedTicks = PendingReconfig{}, 0, 0, 0
 		// The outcome of a pending reconfiguration is unknown. Read-only clients reconnect to get
 		// full service.
 		s.closeConnections(Connection.awaitsReconfig, ReasonLeaderChanged, out)

@@ -83,6 +83,14 @@ type Server struct {
 	ConfigRequest uint64
 	// DeletionsProposedAt is when the batch of deletions in flight was proposed.
 	DeletionsProposedAt time.Duration
+	// StaticConfigs holds what each server has reported about its configuration file. A report is kept
+	// until the link to that server breaks, as it does at a restart.
+	StaticConfigs map[protocols.NodeID]StaticConfig
+	// AgreedTicks counts the ticks for which the leader has seen those files agree on other voters.
+	AgreedTicks int
+	// DifferingTicks counts the ticks with a leader for which this server's file has listed other
+	// participants than the voters.
+	DifferingTicks int
 }
 
 // Options holds the parameters of a Server.
@@ -105,6 +113,10 @@ type Options struct {
 	Specs []ServerSpec
 	// ReconfigEnabled is true if clients may change the members.
 	ReconfigEnabled bool
+	// Resizes is true if the voters follow the participants in the Specs of the servers.
+	Resizes bool
+	// ResizeTicks is the number of ticks for which the servers must agree before the voters change.
+	ResizeTicks int
 }
 
 // Connection is a server's state for one connected client.

@@ -23,7 +23,7 @@ var settingsTable = []settingGroup{
 	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the server refuses to start and explains the import."),
 	honoured(dataLocation, "dataLogDir", "The log is kept in its subfolder quorumlab. If the log is not where this says, the server refuses to start and explains how to move it."),
 	honoured(dataLocation, "datadir.autocreate", "If false, dataDir and dataLogDir must exist."),
-	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes when the cluster is new. The election port and further addresses after a | are not used."),
+	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port and further addresses after a | are not used."),
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
 	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members."),
 	honoured(noConcern, "clientPort quorumListenOnAllIPs", "They say where the server listens. A clientPort of 0 is closed."),

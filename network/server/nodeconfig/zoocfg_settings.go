@@ -263,6 +263,8 @@ func (p *zooCfgParser) readAdmin() {
 	c.HTTP.DisableRestore = !p.boolean("admin.restore.enabled", true)
 	if c.HTTP.DisableMembers = !p.boolean("reconfigEnabled", false); !c.HTTP.DisableMembers {
 		c.Parameters["reconfigure"] = "yes"
+	} else {
+		c.Parameters["resize"] = "yes"
 	}
 }
 
@@ -341,7 +343,7 @@ func (p *zooCfgParser) readAuthentication() {
 // reservedParameters lists the protocol parameters whose values are derived from ZooKeeper's own
 // settings, so that a zoo.cfg may not set them directly.
 var reservedParameters = []string{
-	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "servers",
+	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "resize", "servers",
 }
 
 // readOwnSettings reads the zoo.cfg keys that are specific to this server. Each is "quorumlab."

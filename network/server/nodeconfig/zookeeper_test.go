@@ -54,7 +54,7 @@ func TestZooKeepersConfiguration(t *testing.T) {
 		!reflect.DeepEqual(c.Members, []protocols.NodeID{1, 2}) || c.Listen.Peers != "[::1]:2888" || c.Listen.Clients != "0.0.0.0:2181" {
 		t.Errorf("%+v", c)
 	}
-	if want := map[string]string{"initLimit": "200", "syncLimit": "100", "minSessionTimeout": "40", "maxSessionTimeout": "400", "containerInterval": "600"}; !reflect.DeepEqual(c.Parameters, want) {
+	if want := map[string]string{"initLimit": "200", "syncLimit": "100", "minSessionTimeout": "40", "maxSessionTimeout": "400", "containerInterval": "600", "resize": "yes"}; !reflect.DeepEqual(c.Parameters, want) {
 		t.Errorf("in ticks of %v: %v, want %v", c.Tick, c.Parameters, want)
 	}
 	want := nodeconfig.ZooKeeper{Words: []string{"ruok", "mntr", "srvr"}, SuperDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", PerAddress: -1, Packet: 0x1fffff}

@@ -1,0 +1,109 @@
+package zookeeper
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
+)
+
+// Most operators resize a ZooKeeper ensemble by editing each server's zoo.cfg and restarting the
+// servers in turn. In ZooKeeper each server then counts votes by its own file, so a careless edit can
+// give two quorums. Here the voters stay replicated state, and the files only say what is wanted. Each
+// server reports its file to the leader, which makes an ordinary reconfiguration once all of this holds:
+//
+//  1. A majority of the current voters lists the same participants.
+//  2. Every server that would get a vote lists them too.
+//  3. Every server that reports has the addresses of all of them, without which it could not go on.
+//
+// A half-finished edit therefore changes nothing. Nor can the voters swing between two lists while the
+// files stay the same: a return would need all servers that lost their vote to have the old list, so
+// both majorities would have to be among the servers that are in both lists, where they do not fit.
+
+// resizeTicks is the default of Options.ResizeTicks. It gives all running servers time to report to a
+// new leader.
+const resizeTicks = 20
+
+// VotersDiffer is the note of a server whose file lists other participants than the current voters. Its
+// Value is a protocols.Reconfigure with those voters.
+const VotersDiffer protocols.NoteKind = "voters-differ"
+
+// differenceNoteTicks is the interval at which VotersDiffer is repeated. The first note comes after a
+// tenth of it, when the server has caught up and a finished edit has taken effect.
+const differenceNoteTicks = 600
+
+// StaticConfig is a server's report to the leader of the servers in its configuration file.
+type StaticConfig struct {
+	// Servers lists all servers in the file, in increasing order.
+	Servers []protocols.NodeID
+	// Participants lists those that are not observers, in increasing order.
+	Participants []protocols.NodeID
+}
+
+// staticConfig returns the report on this server's own file.
+func (s *Server) staticConfig() StaticConfig {
+	config := StaticConfig{Participants: votersOf(s.Options.Specs)}
+	for _, spec := range s.Options.Specs {
+		config.Servers = append(config.Servers, spec.ID)
+	}
+	return config
+}
+
+// resize is called at every tick while there is a leader. A follower or an observer reports its file.
+// The leader changes the voters if the files have agreed on others for Options.ResizeTicks, and tries
+// again after as many ticks if the consensus protocol refuses.
+func (s *Server) resize(now time.Duration, out *protocols.Effects) {
+	if !s.Options.Resizes || len(s.Options.Specs) == 0 {
+		return
+	}
+	own := s.staticConfig()
+	if s.DifferingTicks++; slices.Equal(own.Participants, s.Members) {
+		s.DifferingTicks = 0
+	} else if s.DifferingTicks%differenceNoteTicks == differenceNoteTicks/10 {
+		out.Note(protocols.Note{Kind: VotersDiffer, Value: protocols.Reconfigure{Members: s.Members}})
+	}
+	if s.Leader != s.Self {
+		out.Send(s.Leader, own)
+		return
+	}
+	put(&s.StaticConfigs, s.Self, own)
+	voters := s.agreedVoters()
+	if s.AgreedTicks++; voters == nil {
+		s.AgreedTicks = 0
+	} else if s.AgreedTicks >= s.Options.ResizeTicks {
+		s.AgreedTicks = 0
+		s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: protocols.Reconfigure{Members: voters}}, out)
+	}
+}
+
+// agreedVoters returns the participants on which the servers' files agree, or nil if there is no
+// agreement or they are the current voters.
+func (s *Server) agreedVoters() []protocols.NodeID {
+	for _, id := range s.Members {
+		if wanted := s.StaticConfigs[id].Participants; len(wanted) > 0 && !slices.Equal(wanted, s.Members) && s.isAgreed(wanted) {
+			return wanted
+		}
+	}
+	return nil
+}
+
+// isAgreed reports whether the three conditions for a change to the given voters hold.
+func (s *Server) isAgreed(voters []protocols.NodeID) bool {
+	agrees := func(id protocols.NodeID) bool { return slices.Equal(s.StaticConfigs[id].Participants, voters) }
+	agreeing := 0
+	for _, id := range s.Members {
+		if agrees(id) {
+			agreeing++
+		}
+	}
+	if agreeing <= len(s.Members)/2 {
+		return false
+	}
+	if slices.ContainsFunc(voters, func(id protocols.NodeID) bool { return !slices.Contains(s.Members, id) && !agrees(id) }) {
+		return false
+	}
+	return !slices.ContainsFunc(ordered.Keys(s.StaticConfigs), func(id protocols.NodeID) bool {
+		return !protocols.ValidMembers(voters, s.StaticConfigs[id].Servers)
+	})
+}

@@ -1,0 +1,150 @@
+package scenarios_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zab"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/scenarios"
+)
+
+// These tests sweep and explore the rule by which ZooKeeper's servers resize their ensemble. A scenario
+// gives all nodes the same parameters, so a wrapper plays the operator who edits each server's file.
+
+// fileRead is the note with which a server reports the participants in its file, when it starts.
+const fileRead protocols.NoteKind = "file-read"
+
+// editPeriod is the time between two edits of a file.
+const editPeriod = 6 * time.Second
+
+// editedServer is a server that reads its file again at each start.
+type editedServer struct {
+	Inner protocols.Node
+	// Versions holds the participants in the successive versions of the file.
+	Versions [][]protocols.NodeID
+	// ResizesFrom is the time before which the server does not act on its file.
+	ResizesFrom time.Duration
+}
+
+func (e *editedServer) Unwrap() protocols.Node { return e.Inner }
+
+func (e *editedServer) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	s := e.Inner.(*zookeeper.Server)
+	if _, starts := event.(protocols.Recovered); starts {
+		// The operator reaches one server after another, so for a while the files differ.
+		version := int((now + editPeriod - time.Duration(s.Self)*400*time.Millisecond) / editPeriod)
+		participants := e.Versions[min(max(0, version), len(e.Versions)-1)]
+		s.Options.Specs = nil
+		for _, id := range s.Servers {
+			s.Options.Specs = append(s.Options.Specs, zookeeper.ServerSpec{ID: id, Address: "h:1:2", Observer: !slices.Contains(participants, id)})
+		}
+		out.Note(protocols.Note{Kind: fileRead, Value: protocols.Reconfigure{Members: participants}})
+	}
+	s.Options.Resizes, s.Options.ResizeTicks = now >= e.ResizesFrom, 1
+	s.Step(now, event, out)
+}
+
+// agreementWatcher checks that the voters change only to a list that a majority of them, and all new
+// voters, have read from their files.
+type agreementWatcher struct {
+	Voters []protocols.NodeID
+	// Slot is the position in the log at which Voters were decided.
+	Slot uint64
+	// Read holds a key for each server and each list that it has read.
+	Read map[string]bool
+}
+
+func (w *agreementWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	list := note.Value.(protocols.Reconfigure).Members
+	if note.Kind == fileRead {
+		w.Read[fmt.Sprint(note.Node, list)] = true
+	}
+	if note.Kind == fileRead || note.Slot <= w.Slot {
+		return false, violation
+	}
+	before := w.Voters
+	if w.Voters, w.Slot = list, note.Slot; slices.Equal(list, before) {
+		return false, violation
+	}
+	disagrees := func(id protocols.NodeID) bool { return !w.Read[fmt.Sprint(id, list)] }
+	isUnwilling := func(id protocols.NodeID) bool { return !slices.Contains(before, id) && disagrees(id) }
+	if agreeing := slices.DeleteFunc(slices.Clone(before), disagrees); len(agreeing) <= len(before)/2 || slices.ContainsFunc(list, isUnwilling) {
+		violation = i18n.Plain(fmt.Sprintf("the voters have changed from %v to %v without agreement", before, list))
+	}
+	return true, violation
+}
+
+// loadEdited returns a lab and a scenario in which the servers' files go through the given versions.
+func loadEdited(t *testing.T, scenario string, resizesFrom time.Duration, versions ...[]protocols.NodeID) (*scenarios.Lab, *scenarios.Scenario) {
+	p := zookeeper.Protocol("edited", zab.Protocol())
+	newServer := p.New
+	p.New = func(config protocols.Config) (protocols.Node, error) {
+		server, err := newServer(config)
+		return &editedServer{Inner: server, Versions: versions, ResizesFrom: resizesFrom}, err
+	}
+	p.Types = p.Types.With(protocols.Types{"test.EditedServer": (*editedServer)(nil)})
+	p.Lab.OtherNotes = append(p.Lab.OtherNotes, fileRead)
+	p.Lab.Invariants = append(p.Lab.Invariants, protocols.Invariant{
+		Name: "files-agree", Statement: "The voters change only as the files say.", Source: "protocols/zookeeper/resize.go",
+		Notes:      []protocols.NoteKind{fileRead, protocols.MembershipChanged},
+		NewWatcher: func() protocols.Watcher { return &agreementWatcher{Voters: versions[0], Read: map[string]bool{}} },
+	})
+	lab, err := scenarios.NewLab(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	parsed, err := lab.Parse("resize", strings.NewReader("name: resize\nprotocol: edited\n"+scenario))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return lab, parsed
+}
+
+func TestSweepOfResizing(t *testing.T) {
+	lab, scenario := loadEdited(t, `
+applications: {web: [u1, u2]}
+cluster: {nodes: [s1, s2, s3, s4, s5], members: [s1, s2, s3], tick: 100ms}
+clients: [{name: a, at: u1, timeout: 2s}, {name: b, at: u2, timeout: 2s}]
+workload: {random: {from: 1s, until: 28s, rate: 3/s, keys: [x]}}
+until: 30s
+swarm: {faults: [crash], from: 1s, until: 24s, every: [100ms, 400ms], last: [10ms, 300ms]}
+expect: {all: {linearizable: holds}}
+`, 0, []protocols.NodeID{1, 2, 3}, []protocols.NodeID{1, 2, 3, 4, 5}, []protocols.NodeID{3, 4, 5}, []protocols.NodeID{4}, []protocols.NodeID{1, 2, 4})
+	report, err := lab.Sweep(t.Context(), scenarios.SweepOptions{Scenarios: []*scenarios.Scenario{scenario}, Mode: scenarios.Swarm, From: 1, To: uint64(effort.Of(10, 10, 100))})
+	if err != nil || len(report.Failed) > 0 {
+		t.Fatal(err, report.Failed)
+	}
+	if report.Tested["edited: files-agree"] == 0 {
+		t.Error("the voters have never changed")
+	}
+}
+
+// The search begins when all three files agree that server 3 takes the place of server 1. A server that
+// crashes then reads the next version, which takes the edit back.
+func TestCheckOfResizing(t *testing.T) {
+	before, after := []protocols.NodeID{1, 2}, []protocols.NodeID{2, 3}
+	lab, scenario := loadEdited(t, `
+cluster: {nodes: [s1, s2, s3], members: [s1, s2], tick: 100ms}
+timeline: [{at: 2s, crash: s1, for: 10ms}, {at: 3s, crash: s2, for: 10ms}, {at: 4s, crash: s3, for: 10ms}]
+until: 12s
+check: {from: 9s, clients: 0, timers: 3, fires: sessions, crashes: 1, idle: 0, power: off, endings: 0}
+`, 9*time.Second, before, after, before)
+	result, err := lab.Check(t.Context(), scenario, scenarios.CheckOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.Search.HasFailure() || !result.Search.IsComplete() {
+		t.Errorf("the search is incomplete, or has found a violation: %+v", result.Verdicts)
+	}
+	if !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == "files-agree" && v.Exercised > 0 }) {
+		t.Error("the voters change on no path")
+	}
+}
