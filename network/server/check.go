@@ -56,12 +56,14 @@ func (s *server) describeNode(plan startPlan) [][2]string {
 	if plan.hasLog {
 		data = c.Data + ", which has this node's data"
 	}
-	if plan.awaitsRestore {
+	if t := plan.takeover; t != nil {
+		data += fmt.Sprintf("; ZooKeeper's data is taken over, and this server's copy ends at zxid %#x", t.zxid)
+	} else if plan.awaitsRestore {
 		data += "; no client is accepted until a backup has been restored"
 	}
 	var parameters []string
 	for _, name := range slices.Sorted(maps.Keys(plan.parameters)) {
-		if name != "servers" {
+		if name != "servers" && name != "takeover" {
 			parameters = append(parameters, name+"="+plan.parameters[name])
 		}
 	}

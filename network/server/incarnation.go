@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,6 +30,9 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	parameters, err := Parameters(s.protocol, c)
 	if err != nil {
 		return err
+	}
+	if t := s.takeover.Load(); t != nil {
+		parameters["takeover"] = strconv.FormatInt(t.zxid, 10)
 	}
 	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), s.protocol.Types))
 	if err != nil {

@@ -64,8 +64,11 @@ func (s *server) observeNotes(step tcp.Step) {
 			s.log.Info("the node has a new role", "role", note.Text)
 		case protocols.Leading:
 			s.log.Info("the node leads", "epoch", display.Term(note.Term))
-		case protocols.MembershipChanged:
-			s.log.Info("the voters have changed", "voters", note.Value.(protocols.Reconfigure).Members)
+		case zookeeper.TakeoverChosen:
+			select {
+			case s.takeoverChosen <- struct{}{}:
+			default: // An earlier incarnation's choice has not been acted on yet.
+			}
 		case zookeeper.VotersDiffer:
 			s.log.Warn("the voters are not the participants in this server's file", "voters", note.Value.(protocols.Reconfigure).Members,
 				"hint", "they change once a majority of the voters and all new ones have been restarted with the same participants, "+

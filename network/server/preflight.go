@@ -27,6 +27,8 @@ type startPlan struct {
 	hasLog bool
 	// awaitsRestore is true if the node accepts no clients until a backup has been restored.
 	awaitsRestore bool
+	// takeover is the node's copy of ZooKeeper's data, or nil if there is none to take over.
+	takeover *takeover
 }
 
 // preflight validates the configuration as far as it can without opening a port or changing a file.
@@ -61,7 +63,7 @@ func (s *server) preflight() (p startPlan, err error) {
 	if err := checkWritable(c.ZooKeeper.Audit); err != nil {
 		return p, c.ErrorAt("$.zookeeper.audit", "the user that runs the node must be able to write there", "the audit log cannot be written: %v", err)
 	}
-	p.hasLog, err = wal.New(c.Data, wal.Options{Identity: s.diskIdentity(p.parameters), LogDir: c.DataLog}).Check()
+	p.hasLog, err = s.checkDisk(p.parameters)
 	if errors.Is(err, wal.ErrLogMisplaced) {
 		return p, err
 	}
@@ -69,10 +71,28 @@ func (s *server) preflight() (p startPlan, err error) {
 		return p, failure(fmt.Errorf("the disk cannot be used: %w", err))
 	}
 	_, err = os.Stat(s.awaitsRestoreFile())
-	if p.awaitsRestore = err == nil || c.AwaitRestore && !p.hasLog; p.awaitsRestore || p.hasLog {
-		return p, nil
+	p.awaitsRestore = err == nil || c.AwaitRestore && !p.hasLog
+	p.takeover, err = s.planTakeover(p)
+	return p, err
+}
+
+// checkDisk reports whether the node's folders have a log, and returns an error if it is another node's.
+func (s *server) checkDisk(parameters map[string]string) (hasLog bool, err error) {
+	c := s.config
+	check := func() (bool, error) {
+		return wal.New(c.Data, wal.Options{Identity: s.diskIdentity(parameters), LogDir: c.DataLog}).Check()
 	}
-	return p, s.rejectZooKeeperData()
+	if hasLog, err = check(); err == nil || c.ZooCfg == nil || len(c.Peers) > 0 {
+		return hasLog, err
+	}
+	// Earlier versions made every standalone server node 1, whatever its myid said.
+	id := c.ID
+	c.ID = 1
+	if hasLog, errAsFirst := check(); errAsFirst == nil {
+		return hasLog, nil
+	}
+	c.ID = id
+	return hasLog, err
 }
 
 // loadTLSIdentity reads a certificate, its key and the certificate authority from the given files.

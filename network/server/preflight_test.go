@@ -24,9 +24,9 @@ func TestCheckAndRunRejectTheSameMistakes(t *testing.T) {
 		{settings: "zookeeper: {" + missingTLS + "}", want: "PEM"},
 		{settings: "zookeeper: {audit: DIR/file/audit}", file: "file", want: "audit log"},
 		{settings: "dataLog: DIR/file/log", file: "file", want: "cannot be used"},
-		{file: "1/version-2/snapshot.1", want: "has not been imported"},
+		{file: "1/version-2/snapshot.1", want: "cannot be taken over"},
 		{file: "1/version-2", want: "cannot be read"},
-		{settings: "dataLog: DIR/log", file: "log/version-2/log.1", want: "--logs"},
+		{settings: "dataLog: DIR/log", file: "log/version-2/log.1", want: "cannot be taken over"},
 	} {
 		withCluster(t, func(c *testCluster) {
 			s := c.add(1, "zookeeper", test.settings)

@@ -111,13 +111,3 @@ func TestFileAppearsOnlyWhenCompleteAndSynced(t *testing.T) {
 		})
 	}
 }
-
-func TestImportInstructionsCanBePasted(t *testing.T) {
-	withCluster(t, func(c *testCluster) {
-		c.createFile("1/version-2/snapshot.1")
-		s := c.add(1, "zookeeper", "dataLog: DIR/new")
-		s.edit("127.0.0.1:3", "0.0.0.0:3")
-		c.wantText(Check(io.Discard, s.protocol, s.config()), "zookeeper.jsonl\n", "--admin 127.0.0.1:3", "http: {login:")
-		c.wantText(commandLine("it's here"), `'it'\''s here'`)
-	})
-}

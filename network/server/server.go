@@ -99,6 +99,10 @@ type server struct {
 	isDrained bool
 	// awaitsRestore is true while clients are rejected because no backup has been restored yet.
 	awaitsRestore atomic.Bool
+	// takeover is the node's copy of ZooKeeper's data, until a copy has been loaded.
+	takeover atomic.Pointer[takeover]
+	// takeoverChosen receives a value when the nodes have decided that this node loads its copy.
+	takeoverChosen chan struct{}
 	// fatalErrors receives the errors of listeners and of failed restarts, each of which shuts the
 	// server down.
 	fatalErrors chan error
@@ -118,7 +122,7 @@ type server struct {
 func newServer(protocol protocols.Protocol, config *nodeconfig.Config, options []Option) *server {
 	s := &server{
 		protocol: protocol, config: config, logOutput: os.Stderr, files: wal.OS{},
-		fatalErrors: make(chan error, 3), reloadRequests: make(chan chan<- error),
+		fatalErrors: make(chan error, 3), reloadRequests: make(chan chan<- error), takeoverChosen: make(chan struct{}, 1),
 	}
 	for _, option := range options {
 		option(s)
@@ -179,6 +183,8 @@ func (s *server) run(ctx context.Context) error {
 			}
 		case result := <-s.reloadRequests:
 			result <- s.reload(ctx)
+		case <-s.takeoverChosen:
+			go s.loadTakeover(ctx)
 		case <-ctx.Done():
 			log.Info("stopping")
 			s.transferLeadership()
@@ -219,10 +225,13 @@ func (s *server) start(ctx context.Context) error {
 	}
 	s.logIgnoredSettings()
 	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.MaxOpenFiles(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
-	if plan.awaitsRestore {
-		if err := s.beginAwaitingRestore(); err != nil {
-			return err
-		}
+	if plan.takeover != nil {
+		err = s.beginTakeover(plan.takeover)
+	} else if plan.awaitsRestore {
+		err = s.beginAwaitingRestore()
+	}
+	if err != nil {
+		return err
 	}
 	adminConfig := admin.Config{
 		ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log,

@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/protocols/zookeeper"
 )
 
 // newPort creates the component that serves ZooKeeper's clients, according to the configuration and
@@ -29,7 +30,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 		config.Words = []string{"srvr"}
 	}
 	_, port, _ := net.SplitHostPort(c.Listen.Clients)
-	config.Settings = fmt.Sprintf("clientPort=%s\ndataDir=%s\ntickTime=%d\nserverId=%d\nmaxClientCnxns=%d\n", port, c.Data, c.Tick.Milliseconds(), c.ID, z.PerAddress)
+	config.Settings = fmt.Sprintf("clientPort=%s\ndataDir=%s\ntickTime=%d\nserverId=%d\nmaxClientCnxns=%d\n", port, c.Data, c.Tick.Milliseconds(), zookeeper.ServerNumber(c.ID), z.PerAddress)
 	config.Settings += "dataLogDir=" + cmp.Or(c.DataLog, c.Data) + "\n"
 	for _, name := range []string{"minSessionTimeout", "maxSessionTimeout"} {
 		ticks, _ := strconv.ParseInt(parameters[name], 10, 64) // The protocol has validated the number.

@@ -11,6 +11,27 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
+// serverZero is the node ID of ZooKeeper's server.0, because the ID 0 stands for no node.
+const serverZero = protocols.MaxNodeID
+
+// ParseServerNumber returns the node ID of the server with the given N in server.N or in myid. It
+// returns false unless that is a number from 0 to 999.
+func ParseServerNumber(text string) (protocols.NodeID, bool) {
+	number, err := strconv.ParseUint(text, 10, 16)
+	if err != nil || number >= uint64(serverZero) {
+		return 0, false
+	}
+	return cmp.Or(protocols.NodeID(number), serverZero), true
+}
+
+// ServerNumber returns the number by which ZooKeeper's clients and files know a node, or -1 for the ID 0.
+func ServerNumber(id protocols.NodeID) int {
+	if id == 0 {
+		return -1
+	}
+	return int(id % serverZero)
+}
+
 // ServerSpec gives a server's addresses and role, like a server.N line of ZooKeeper's
 // configuration.
 type ServerSpec struct {
@@ -34,7 +55,7 @@ func (s ServerSpec) String() string {
 	if s.Client != "" {
 		client = ";" + s.Client
 	}
-	return fmt.Sprintf("server.%d=%s%s%s", s.ID, s.Address, role, client)
+	return fmt.Sprintf("server.%d=%s%s%s", ServerNumber(s.ID), s.Address, role, client)
 }
 
 // ports returns the host:port pairs that the server listens on, leaving out those with port 0.
@@ -53,8 +74,8 @@ func (s *ServerSpec) ports() []string {
 func parseSpec(text string) (s ServerSpec, ok bool) {
 	name, value, _ := strings.Cut(strings.TrimSpace(text), "=")
 	number, isServer := strings.CutPrefix(strings.TrimSpace(name), "server.")
-	id, err := strconv.ParseUint(number, 10, 16)
-	if !isServer || err != nil || id == 0 {
+	id, isNumber := ParseServerNumber(number)
+	if !isServer || !isNumber {
 		return s, false
 	}
 	address, client, hasClient := strings.Cut(strings.TrimSpace(value), ";")
@@ -78,7 +99,7 @@ func parseSpec(text string) (s ServerSpec, ok bool) {
 			return s, false
 		}
 	}
-	s.ID, s.Address, s.Client = protocols.NodeID(id), address, client
+	s.ID, s.Address, s.Client = id, address, client
 	return s, true
 }
 
@@ -152,7 +173,7 @@ func (m *ReconfigRequest) apply(servers []ServerSpec) ([]ServerSpec, tree.Code) 
 		if err != nil {
 			return nil, tree.BadArguments
 		}
-		servers = slices.DeleteFunc(servers, func(s ServerSpec) bool { return int64(s.ID) == number })
+		servers = slices.DeleteFunc(servers, func(s ServerSpec) bool { return int64(ServerNumber(s.ID)) == number })
 	}
 	joining, ok := parseSpecs(m.Joining)
 	if !ok {

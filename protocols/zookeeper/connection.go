@@ -47,6 +47,9 @@ func (s *Server) onConnectRequest(now time.Duration, client protocols.NodeID, co
 	case s.Leader == 0 && !reads:
 		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
 		return
+	case s.awaitsTakeover():
+		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonSessionRefused})
+		return
 	case connect.LastZxid > s.tree().Zxid:
 		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonClientAhead})
 		return

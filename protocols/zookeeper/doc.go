@@ -14,6 +14,7 @@
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
 //   - reconfig.go and configuration.go implement dynamic reconfiguration;
 //   - resize.go changes the voters when the servers' configuration files agree on others;
+//   - takeover.go chooses the copy of Apache ZooKeeper's data with which a new ensemble begins;
 //   - readonly.go serves read-only clients while there is no leader;
 //   - session.go is the client library for nodes that use the service, and client.go is an
 //     application that stores keys. Package recipes has other applications, such as locks.
@@ -59,7 +60,8 @@
 //   - Certificates are read from PEM files only, not from the key stores of Java.
 //   - Servers use TLS between each other only if quorumlab's own configuration file says so:
 //     a certificate must name its node, and those made for sslQuorum do not.
-//   - Servers are numbered from 1, because 0 stands for no node.
+//   - Servers are numbered up to 999. Inside, 0 stands for no node, so the log and the admin API
+//     call server.0 node 1000.
 //   - A quorum is a majority of the voters. Groups, weights and oracles are not supported: Zab
 //     is verified here for majorities only.
 //   - A quorum confirms each Sync, so a read after it is up to date. In ZooKeeper a deposed leader

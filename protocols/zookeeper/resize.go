@@ -21,8 +21,8 @@ import (
 // files stay the same: a return would need all servers that lost their vote to have the old list, so
 // both majorities would have to be among the servers that are in both lists, where they do not fit.
 
-// resizeTicks is the default of Options.ResizeTicks. It gives all running servers time to report to a
-// new leader.
+// resizeTicks is the default of Options.ResizeTicks. It tells a server that is down from one that has
+// yet to report to a new leader.
 const resizeTicks = 20
 
 // VotersDiffer is the note of a server whose file lists other participants than the current voters. Its
@@ -50,31 +50,59 @@ func (s *Server) staticConfig() StaticConfig {
 	return config
 }
 
-// resize is called at every tick while there is a leader. A follower or an observer reports its file.
-// The leader changes the voters if the files have agreed on others for Options.ResizeTicks, and tries
-// again after as many ticks if the consensus protocol refuses.
+// followsFile reports whether this server has a file that the voters are to follow.
+func (s *Server) followsFile() bool { return s.Options.Resizes && len(s.Options.Specs) > 0 }
+
+// resize is called at every tick while there is a leader. The leader changes the voters if the files have
+// agreed on others for Options.ResizeTicks, and tries again after as many if the consensus protocol refuses.
 func (s *Server) resize(now time.Duration, out *protocols.Effects) {
-	if !s.Options.Resizes || len(s.Options.Specs) == 0 {
+	if !s.followsFile() {
 		return
 	}
-	own := s.staticConfig()
-	if s.DifferingTicks++; slices.Equal(own.Participants, s.Members) {
+	if s.DifferingTicks++; slices.Equal(votersOf(s.Options.Specs), s.Members) {
 		s.DifferingTicks = 0
 	} else if s.DifferingTicks%differenceNoteTicks == differenceNoteTicks/10 {
 		out.Note(protocols.Note{Kind: VotersDiffer, Value: protocols.Reconfigure{Members: s.Members}})
 	}
-	if s.Leader != s.Self {
-		out.Send(s.Leader, own)
+	if s.reportStaticConfig(out); s.Leader != s.Self {
 		return
 	}
-	put(&s.StaticConfigs, s.Self, own)
 	voters := s.agreedVoters()
 	if s.AgreedTicks++; voters == nil {
 		s.AgreedTicks = 0
 	} else if s.AgreedTicks >= s.Options.ResizeTicks {
-		s.AgreedTicks = 0
-		s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: protocols.Reconfigure{Members: voters}}, out)
+		s.requestVoters(now, voters, out)
 	}
+}
+
+// reportStaticConfig tells the leader, which may be this server, what this server's file lists.
+func (s *Server) reportStaticConfig(out *protocols.Effects) {
+	switch {
+	case !s.followsFile() || s.Leader == 0:
+	case s.Leader == s.Self:
+		put(&s.StaticConfigs, s.Self, s.staticConfig())
+	default:
+		out.Send(s.Leader, s.staticConfig())
+	}
+}
+
+// onStaticConfig records a server's report. If that completes an agreement and no report is missing, the
+// leader acts at once, because an operator who sees the last server serve may go on to stop another.
+func (s *Server) onStaticConfig(now time.Duration, from protocols.NodeID, config StaticConfig, out *protocols.Effects) {
+	put(&s.StaticConfigs, from, config)
+	if !s.followsFile() || s.Leader != s.Self {
+		return
+	}
+	isMissing := func(id protocols.NodeID) bool { _, isKnown := s.StaticConfigs[id]; return !isKnown }
+	if voters := s.agreedVoters(); voters != nil && !slices.ContainsFunc(slices.Concat(s.Members, s.staticConfig().Servers), isMissing) {
+		s.requestVoters(now, voters, out)
+	}
+}
+
+// requestVoters asks the consensus protocol to change the voters.
+func (s *Server) requestVoters(now time.Duration, voters []protocols.NodeID, out *protocols.Effects) {
+	s.AgreedTicks = 0
+	s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: protocols.Reconfigure{Members: voters}}, out)
 }
 
 // agreedVoters returns the participants on which the servers' files agree, or nil if there is no

@@ -34,6 +34,7 @@ func newResizeFixture(t *testing.T, voters, files string) *fixture {
 		options := Options{Specs: specsOf(file)}
 		if i == 0 {
 			b.server.Options.Specs, b.server.Options.Resizes, b.server.Options.ResizeTicks = options.Specs, true, 2
+			b.server.reportStaticConfig(nil)
 		} else if file != "-" {
 			b.step(protocols.Received{From: protocols.NodeID(i + 1), Message: (&Server{Options: options}).staticConfig()})
 		}
@@ -59,8 +60,12 @@ func TestVotersFollowTheFiles(t *testing.T) {
 		"replace":                            {"123", "124 124 - 124", "124"},
 	} {
 		b := newResizeFixture(t, test.voters, test.files)
-		if b.tick(); !slices.Equal(b.server.Members, idsOf(test.voters)) {
-			t.Errorf("%s: the voters have changed before all servers had time to report", name)
+		atOnce := test.want
+		if strings.Contains(test.files, "-") { // The silent server may yet report.
+			atOnce = test.voters
+		}
+		if b.tick(); !slices.Equal(b.server.Members, idsOf(atOnce)) {
+			t.Errorf("%s: after one tick the voters are %v, want %s", name, b.server.Members, atOnce)
 		}
 		if b.tick(); !slices.Equal(b.server.Members, idsOf(test.want)) {
 			t.Errorf("%s: the voters are %v, want %s", name, b.server.Members, test.want)
@@ -69,7 +74,7 @@ func TestVotersFollowTheFiles(t *testing.T) {
 }
 
 func TestResizeForgetsTheFileOfARestartedServer(t *testing.T) {
-	b := newResizeFixture(t, "123", "12 12 123")
+	b := newResizeFixture(t, "123", "12 12 -")
 	b.tick()
 	b.step(protocols.Disconnected{Peer: 2})
 	for range 3 {

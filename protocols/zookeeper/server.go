@@ -23,6 +23,7 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 			s.LeaderLostAt = now
 		}
 		out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
+		s.offerData(out) // The offer precedes the election, so that a server without data accepts no client.
 		s.stepReplicator(now, event, out)
 	case protocols.TimerFired:
 		if e.Timer.Name == timerTick {
@@ -68,8 +69,10 @@ func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *p
 		s.startReconfig(now, e.From, &m, out)
 	case ReconfigRejected:
 		s.onReconfigRejected(now, &m, out)
+	case TakeoverOffer:
+		s.onTakeoverOffer(e.From, m, out)
 	case StaticConfig:
-		put(&s.StaticConfigs, e.From, m)
+		s.onStaticConfig(now, e.From, m, out)
 	default:
 		return false
 	}
@@ -148,7 +151,12 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		// A snapshot skipped some operations, so the server knows neither which watches to trigger
 		// nor which queued entries took effect. Clients find out when they reconnect.
 		s.Restores, s.Queue, s.InFlight = restored, nil, 0
+		s.Deadlines = nil // The clients of sessions that are being taken over could not reconnect so far.
 		s.closeConnections(func(Connection) bool { return true }, ReasonStateReplaced, out)
+		if s.Leader == s.Self && s.tree().LoadStatus.Done { // A backup has no list of servers.
+			s.ConfigWrittenAt = 0
+			s.writeConfig(now, out)
+		}
 	}
 	s.processOutcomes(now, out)
 	if leader := s.Replicator.CurrentLeader(); leader != s.Leader {
@@ -164,6 +172,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		if leader == 0 && s.Options.ReadOnly {
 			s.LeaderLostAt = now
 		}
+		s.reportStaticConfig(out)
 		if leader == s.Self {
 			s.writeConfig(now, out) // This must precede any client's read of the configuration.
 		}

@@ -43,6 +43,7 @@ const retryTicks = 10
 func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
 	s.limitWatches(out)
+	s.offerData(out)
 	var heard []int64
 	for _, id := range ordered.Keys(s.Connections) {
 		switch c := s.Connections[id]; {
@@ -76,6 +77,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	} else if len(heard) > 0 {
 		out.Send(s.Leader, TouchSessions{Sessions: heard})
 	}
+	s.chooseCopy(out)
 	s.resize(now, out)
 	s.probeLeader(now, out)
 }

@@ -91,6 +91,10 @@ type Server struct {
 	// DifferingTicks counts the ticks with a leader for which this server's file has listed other
 	// participants than the voters.
 	DifferingTicks int
+	// Offers holds what each server has said about its copy of Apache ZooKeeper's data.
+	Offers map[protocols.NodeID]TakeoverOffer
+	// IsChosen is true once the server has reported that its own copy is to be loaded.
+	IsChosen bool
 }
 
 // Options holds the parameters of a Server.
@@ -115,8 +119,11 @@ type Options struct {
 	ReconfigEnabled bool
 	// Resizes is true if the voters follow the participants in the Specs of the servers.
 	Resizes bool
-	// ResizeTicks is the number of ticks for which the servers must agree before the voters change.
+	// ResizeTicks is the number of ticks for which the servers must agree before the voters change,
+	// unless all of them have reported.
 	ResizeTicks int
+	// Offer describes this server's copy of Apache ZooKeeper's data, if it has one to take over.
+	Offer TakeoverOffer
 }
 
 // Connection is a server's state for one connected client.

@@ -20,7 +20,7 @@ const (
 // covers the administrator's guide of ZooKeeper 3.9, other common keys, and quorumlab's own. A
 // setting that has a different name as a Java system property is listed under both names.
 var settingsTable = []settingGroup{
-	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the server refuses to start and explains the import."),
+	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the ensemble takes that over with its sessions, and leaves ZooKeeper's files as they are."),
 	honoured(dataLocation, "dataLogDir", "The log is kept in its subfolder quorumlab. If the log is not where this says, the server refuses to start and explains how to move it."),
 	honoured(dataLocation, "datadir.autocreate", "If false, dataDir and dataLogDir must exist."),
 	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port and further addresses after a | are not used."),

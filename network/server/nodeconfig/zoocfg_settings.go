@@ -16,6 +16,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/zookeeper"
 )
 
 // This file gives effect to the settings that settingsTable lists as honoured.
@@ -101,15 +102,18 @@ func (p *zooCfgParser) readServers() {
 	lines := map[protocols.NodeID]serverLine{}
 	for _, number := range p.withPrefix("server.") {
 		key := "server." + number
-		if id, err := strconv.ParseUint(number, 10, 16); err == nil {
-			lines[protocols.NodeID(id)] = p.readServerLine(key)
+		if id, ok := zookeeper.ParseServerNumber(number); ok {
+			lines[id] = p.readServerLine(key)
 		} else if lookUpSetting(key) != nil { // Other keys have been refused as unknown.
-			p.reject(key, "use a number up to 65535, here and in the server's myid", "%s is too large as the number of a server", number)
+			p.reject(key, "use a number up to 999, here and in the server's myid", "%s is too large as the number of a server", number)
 		}
 	}
 	var own serverLine
 	if len(lines) < 2 {
-		c.ID = 1
+		// A standalone server needs no number, but it keeps the one with which it may join an ensemble later.
+		myid, _ := tcp.ReadConfigFile(filepath.Join(c.ZooCfg.DataDir, "myid"))
+		id, _ := zookeeper.ParseServerNumber(strings.TrimSpace(string(myid)))
+		c.ID = cmp.Or(id, 1)
 		for _, line := range lines { // The line may have the client port, as in ZooKeeper's Docker image.
 			own = line
 		}
@@ -135,10 +139,6 @@ func (p *zooCfgParser) readServers() {
 // serverLines, the parsed server.N lines of the zoo.cfg. If the ID is missing or invalid, readMyID
 // records an error and returns 0.
 func (p *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) protocols.NodeID {
-	if zero, ok := serverLines[0]; ok {
-		p.reject(zero.key, "give this server another number, here and in its myid", "servers are numbered from 1")
-		return 0
-	}
 	file := filepath.Join(p.config.ZooCfg.DataDir, "myid")
 	content, err := tcp.ReadConfigFile(file)
 	if err != nil {
@@ -146,12 +146,12 @@ func (p *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) pro
 		return 0
 	}
 	text := strings.TrimSpace(string(content))
-	id, err := strconv.ParseUint(text, 10, 16)
-	if _, listed := serverLines[protocols.NodeID(id)]; err != nil || !listed {
+	id, _ := zookeeper.ParseServerNumber(text)
+	if _, listed := serverLines[id]; !listed {
 		p.reject("dataDir", "the number of this server belongs there: N of its line server.N", "%s has %q, and there is no such server.N", file, text)
 		return 0
 	}
-	return protocols.NodeID(id)
+	return id
 }
 
 // setPeers sets the peers, the initial members and the peer address of the configuration from the
@@ -343,7 +343,7 @@ func (p *zooCfgParser) readAuthentication() {
 // reservedParameters lists the protocol parameters whose values are derived from ZooKeeper's own
 // settings, so that a zoo.cfg may not set them directly.
 var reservedParameters = []string{
-	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "resize", "servers",
+	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "resize", "servers", "takeover",
 }
 
 // readOwnSettings reads the zoo.cfg keys that are specific to this server. Each is "quorumlab."

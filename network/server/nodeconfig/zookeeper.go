@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
 )
 
 // ZooKeeper configures the port for ZooKeeper's clients. Omitted settings have ZooKeeper's
@@ -69,7 +70,7 @@ func (c *Config) Servers() string {
 				value += ";" + net.JoinHostPort(cmp.Or(host, "0.0.0.0"), port)
 			}
 		}
-		all = append(all, fmt.Sprintf("server.%d=%s", id, value))
+		all = append(all, fmt.Sprintf("server.%d=%s", zookeeper.ServerNumber(id), value))
 	}
 	return strings.Join(all, ",")
 }

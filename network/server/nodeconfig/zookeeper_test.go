@@ -66,6 +66,17 @@ func TestZooKeepersConfiguration(t *testing.T) {
 	}
 }
 
+func TestServersNumberedFromZero(t *testing.T) {
+	ensemble, _, err := parseZooCfgText(t, zooCfg+"server.0=zoo0:2888:3888", "0")
+	if err != nil || ensemble.Listen.Peers != "zoo0:2888" || !strings.HasSuffix(ensemble.Servers(), ",server.0=zoo0:2888:3888") {
+		t.Fatalf("%+v, %v", ensemble, err)
+	}
+	// Otherwise its data folder would belong to another node once the server is given peers.
+	if alone, _, err := parseZooCfgText(t, "dataDir=DIR\nclientPort=2181", "0"); err != nil || alone.ID != ensemble.ID {
+		t.Errorf("a standalone server is %+v, %v", alone, err)
+	}
+}
+
 func TestZooKeeperAlone(t *testing.T) {
 	for _, config := range []string{
 		"dataDir=DIR\nclientPort=2181\nclientPortAddress=127.0.0.1\n",
@@ -84,7 +95,7 @@ func TestZooKeepersConfigurationIsWrong(t *testing.T) {
 	for _, c := range []struct{ config, myid, want string }{
 		{zooCfg, "", "zoo.cfg:5:1: the number of this server is missing"},
 		{zooCfg, "7", `has "7", and there is no such server.N`},
-		{zooCfg + "server.0=zoo0:2888:3888", "1", "zoo.cfg:15:1: servers are numbered from 1"},
+		{zooCfg + "server.1000=zoo0:2888:3888", "1", "zoo.cfg:15:1: 1000 is too large"},
 		{"dataDir=DIR\n", "", "zoo.cfg:1:1: clientPort is missing"},
 		{"dataDir=DIR\nclientPort=99999\n", "", `zoo.cfg:2:1: clientPort is "99999", which is not a port`},
 		{strings.Replace(zooCfg, "=2000", "=soon", 1), "1", `zoo.cfg:2:1: tickTime is "soon", and must be a whole number from 1`},

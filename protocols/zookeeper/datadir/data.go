@@ -101,10 +101,15 @@ func (d *Data) Configuration() string {
 // Ephemeral znodes are left out, as if all sessions had ended; the result ephemerals says how many
 // there were. Load returns an error if the ACL of a znode is missing from the data.
 func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
+	return d.load(func(int64) bool { return false })
+}
+
+// load is like Load, but keeps the ephemeral znodes of the sessions for which isKept is true.
+func (d *Data) load(isKept func(session int64) bool) (load tree.Load, ephemerals int, err error) {
 	load = tree.Load{Part: 1, Last: true, Zxid: d.Zxid, Time: d.Time}
 	paths := slices.Sorted(maps.Keys(d.nodes))
 	for _, path := range paths {
-		if d.nodes[path].session == 0 {
+		if session := d.nodes[path].session; session == 0 || isKept(session) {
 			continue
 		}
 		ephemerals++
@@ -116,12 +121,12 @@ func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 	for _, path := range paths {
 		z := d.nodes[path]
 		switch {
-		case z.session != 0:
+		case z.session != 0 && !isKept(z.session):
 			continue
 		case z.aclUnknown:
 			return load, 0, fmt.Errorf("neither the snapshot nor the logs contain the ACL of %s", path)
 		}
-		z.Path = cmp.Or(path, "/")
+		z.Path, z.Session = cmp.Or(path, "/"), z.session
 		load.Nodes = append(load.Nodes, z.Znode)
 	}
 	return load, ephemerals, nil

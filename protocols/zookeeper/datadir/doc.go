@@ -6,7 +6,8 @@
 // it. A snapshot is fuzzy: it also contains some changes made while it was being written.
 // Transactions therefore record results rather than requests, and replaying one twice is harmless.
 //
-// The import leaves out sessions, their ephemeral znodes, and the data of /zookeeper/config.
+// The data of /zookeeper/config is left out. [Data.Load], for a backup, also leaves out sessions and their
+// ephemeral znodes, which [Data.Takeover] keeps.
 //
 // # Invariants
 //

@@ -9,8 +9,9 @@ import (
 	"strings"
 )
 
-// Operators move a tree to another cluster as a series of Load commands. Sessions do not move: the
-// exporter first calls Tree.EndSessions, which also deletes the ephemeral znodes.
+// Operators move a tree to another cluster as a series of Load commands. Sessions move only when
+// an ensemble takes over from ZooKeeper. A backup first calls Tree.EndSessions, which also deletes the
+// ephemeral znodes.
 
 // Znode is the form in which a znode is exported to a backup or another cluster. Backups store it
 // as JSON, and encode Data and ACL separately because they need not be UTF-8.
@@ -43,6 +44,18 @@ type Znode struct {
 	Container bool `json:"container,omitempty"`
 	// TTL is the time to live in milliseconds, or 0 if the znode has none.
 	TTL int64 `json:"ttl,omitempty"`
+	// Session, if not 0, makes Load create an ephemeral znode of that session. Tree.Znodes never sets it.
+	Session int64 `json:"-"`
+}
+
+// LoadedSession is a session that was opened in another cluster.
+type LoadedSession struct {
+	// ID is the session's ID, which is positive.
+	ID int64
+	// Password is what its client presents to reopen it.
+	Password string
+	// Timeout is the session timeout in milliseconds.
+	Timeout int32
 }
 
 // Load is the command that adds one part of a backup to an empty tree. Until the last part is
@@ -62,6 +75,8 @@ type Load struct {
 	Time int64
 	// Nodes holds the znodes, each after its parent. It may include the built-in znodes.
 	Nodes []Znode
+	// Sessions holds sessions to open. Each must come before its ephemeral znodes, or in the same part.
+	Sessions []LoadedSession
 }
 
 // maxBackupNameBytes is the maximum length of the name that identifies a backup while it is being
@@ -104,6 +119,14 @@ const NotEmptyError = "the cluster has znodes that are not from this backup"
 // server whose zxid is lower.
 const zxidsPerCluster = 1 << 40
 
+// builtinCount is the number of znodes in a new tree.
+var builtinCount = New().Nodes.Count
+
+// CanLoad reports whether the tree has not been loaded completely, and has no znodes from elsewhere.
+func (t *Tree) CanLoad() bool {
+	return t.LoadStatus.InProgress() || !t.LoadStatus.Done && t.Nodes.Count == builtinCount
+}
+
 // load adds one part of a backup to the tree, and returns how much of the backup has been loaded.
 // Repeating a part changes nothing.
 func (t *Tree) load(l Load) LoadStatus {
@@ -118,10 +141,13 @@ func (t *Tree) load(l Load) LoadStatus {
 	case same && l.Part <= t.LoadStatus.Parts:
 		return t.LoadStatus
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
-	case l.Part == 1 && (t.LoadStatus.InProgress() || t.Nodes.Count == New().Nodes.Count):
+	case l.Part == 1 && (t.LoadStatus.InProgress() || t.Nodes.Count == builtinCount):
 		t.clear()
 	default:
 		return refused(NotEmptyError)
+	}
+	for _, s := range l.Sessions {
+		t.Sessions[s.ID] = Session{Password: s.Password, Timeout: s.Timeout, Attachment: 1}
 	}
 	if err := t.addZnodes(l.Nodes, l.Zxid); err != nil {
 		t.clear()
@@ -144,7 +170,7 @@ func (t *Tree) clear() {
 }
 
 // addZnodes adds the znodes of a backup to the tree. It returns an error if a znode is invalid,
-// lacks its parent, already exists, or has a zxid above maxZxid.
+// lacks its parent or its session, already exists, or has a zxid above maxZxid.
 func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 	above, parent := "", node{} // Siblings are adjacent, so their parent is written once.
 	end := func() {
@@ -156,6 +182,9 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 		z := &nodes[i]
 		if !ValidPath(z.Path) || z.TTL < 0 || z.TTL > maxTTL || max(z.Czxid, z.Mzxid, z.Pzxid) > maxZxid {
 			return fmt.Errorf("the znode %q has an invalid path, TTL or zxid", z.Path)
+		}
+		if _, isOpen := t.Sessions[z.Session]; z.Session != 0 && !isOpen {
+			return fmt.Errorf("the ephemeral znode %q has no session", z.Path)
 		}
 		directory, _, _ := splitPath(z.Path)
 		if directory = normalizeRoot(directory); directory != above || z.Path == "/" {
@@ -178,6 +207,8 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 			ACL: z.ACL, Data: z.Data, NoData: z.NoData,
 		}
 		switch {
+		case z.Session != 0:
+			n.Owner = z.Session
 		case z.Container:
 			n.Owner = containerOwner
 		case z.TTL > 0:

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"errors"
 	"io"
 	"iter"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper/tree"
@@ -210,6 +212,24 @@ func (s *Service) restoreTree(r *request, progress tree.LoadStatus) (result admi
 		return err
 	})
 	return result, err
+}
+
+// LoadTree writes the parts of a tree of znodes to an empty cluster, and repeats each until it has an
+// answer or ctx is canceled. It may be called again after an interruption.
+func (s *Service) LoadTree(ctx context.Context, parts []tree.Load) error {
+	for _, part := range parts {
+		answer := s.submitIdempotent(ctx, part)
+		for answerError(answer) != nil {
+			if !tcp.Sleep(ctx, maxBackoff) {
+				return ctx.Err()
+			}
+			answer = s.submitIdempotent(ctx, part)
+		}
+		if status, _ := answer.Result.(tree.LoadStatus); status.Error != "" {
+			return errors.New(status.Error)
+		}
+	}
+	return nil
 }
 
 // notEmptyError returns the error for a restore into a cluster that holds other data.

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"quorumlab/protocols/zookeeper"
 )
 
 // jsonObject holds the fields of a JSON response.
@@ -20,7 +22,7 @@ var commands = map[string]func(portStatus) jsonObject{
 	"ruok":         func(portStatus) jsonObject { return nil },
 	"is_read_only": func(q portStatus) jsonObject { return jsonObject{"read_only": q.Role == "read-only"} },
 	"leader": func(q portStatus) jsonObject {
-		return jsonObject{"is_leader": q.Role == "leader", "leader_id": q.Leader}
+		return jsonObject{"is_leader": q.Role == "leader", "leader_id": zookeeper.ServerNumber(q.Leader)}
 	},
 	"monitor": func(q portStatus) jsonObject {
 		all := jsonObject{"version": version, "server_state": q.Role}

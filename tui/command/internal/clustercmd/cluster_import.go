@@ -28,9 +28,8 @@ func newClusterImport(a *app) *cobra.Command {
 			"Stop the servers first, and take the folder of the one that was the leader, or of any other whose\n" +
 			"log goes as far: the zxid is printed. The folder is only read. A damaged snapshot is skipped if the\n" +
 			"logs still have everything since the previous one.\n\n" +
-			"To replace ZooKeeper in place, add quorumlab.awaitRestore=true and an admin.serverPort to the zoo.cfg\n" +
-			"of each server, and start them all. They accept no clients until you have run `cluster restore FILE\n" +
-			"--admin ADDRESS` once. ZooKeeper's folder version-2 stays as it is.",
+			"To replace ZooKeeper in place, you need no import: servers that are started on its folders take the\n" +
+			"data over by themselves, with the sessions.",
 		Example: "  quorumlab cluster import /var/lib/zookeeper old.jsonl\n" +
 			"  quorumlab cluster import /data/zookeeper old.jsonl --logs /log/zookeeper\n" +
 			"  quorumlab cluster up --dir /tmp/new --protocol zookeeper\n  quorumlab cluster restore old.jsonl --dir /tmp/new",

@@ -187,8 +187,8 @@ const serveZooCfgHelp = `Each setting of a zoo.cfg is honoured, harmless or unsu
 unsupported or unknown one concerns security, quorums or where data lives, serve exits with code 2
 and names it. The -D flags in SERVER_JVMFLAGS, JVMFLAGS and KAFKA_OPTS count like lines of a
 zoo.cfg. What ZooKeeper has no setting for is written with a prefix: quorumlab.http.login=ops:secret
-or quorumlab.parameters.reads=local. A dataDir with only ZooKeeper's data is refused; see
-"quorumlab help cluster import".`
+or quorumlab.parameters.reads=local. A new ensemble takes over the data that ZooKeeper has left in
+its folders, with the sessions, and leaves ZooKeeper's files as they are.`
 
 // serveAdminHelp is the paragraph of the help of `serve` on access to the admin address.
 const serveAdminHelp = `At the admin address, health and metrics are answered under any host name. Everything that reveals

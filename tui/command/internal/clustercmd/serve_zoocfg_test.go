@@ -111,10 +111,22 @@ func (s *zooServer) request(what, login, body string) (int, string) {
 // await waits until the answer to a request contains a text.
 func (s *zooServer) await(what, want string) {
 	s.t.Helper()
+	s.awaitText(what, want, func() string { _, answer := s.request(what, "", ""); return answer })
+}
+
+// awaitLog waits until the log contains a text.
+func (s *zooServer) awaitLog(want string) {
+	s.t.Helper()
+	s.awaitText("the log", want, func() string { return s.read("stderr") })
+}
+
+// awaitText waits until the result of get, which is described by what, contains a text.
+func (s *zooServer) awaitText(what, want string, get func() string) {
+	s.t.Helper()
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
 	for deadline := time.Now().Add(30 * time.Second); ; <-ticker.C {
-		_, got := s.request(what, "", "")
+		got := get()
 		if strings.Contains(got, want) {
 			return
 		}
@@ -224,7 +236,7 @@ func TestFlagsAreNotIgnoredBesideYAML(t *testing.T) {
 
 // The test follows the hint with which a server refuses ZooKeeper's data, and then changes the members.
 // Each server reports both events, and only once.
-func TestTakeOverZooKeeperData(t *testing.T) {
+func TestRestoreOfImportedZooKeeperData(t *testing.T) {
 	t.Parallel()
 	first, second := newZooServer(t, 1), newZooServer(t, 2)
 	servers := []*zooServer{first, second}
@@ -235,19 +247,14 @@ func TestTakeOverZooKeeperData(t *testing.T) {
 		s.configure(linesOf(s))
 		s.runShell(fmt.Sprintf("mkdir -p version-2 log/version-2 && cp %[1]s/snapshot.* version-2 && cp %[1]s/log.* log/version-2", cli.QuoteArgument(data)))
 	}
-	code, refusal := first.runShell("quorumlab serve --config zoo.cfg")
-	commands := regexp.MustCompile(`(?m)^ +(quorumlab cluster .*)$`).FindAllStringSubmatch(refusal, -1)
-	if code != cli.ExitUsage || len(commands) != 2 {
-		t.Fatalf("code %d, %s", code, refusal)
-	}
 	follow := func(line string) {
 		if code, output := first.runShell(line); code != 0 {
 			t.Fatalf("%s: code %d, %s", line, code, output)
 		}
 	}
-	follow(commands[0][1])
+	follow("quorumlab cluster import . zookeeper.jsonl --logs log")
 	for _, s := range servers {
-		s.start(linesOf(s) + regexp.MustCompile(`quorumlab\.\w+=true`).FindString(refusal))
+		s.start(linesOf(s) + "quorumlab.awaitRestore=true")
 	}
 	first.await("GET /readyz", "until a backup has been restored")
 	// If one of two servers dies between voting and joining, the elected leader waits for it until
@@ -259,7 +266,7 @@ func TestTakeOverZooKeeperData(t *testing.T) {
 	if code, output := first.runShell("quorumlab kv put a 1 --timeout 300ms --servers " + first.clients); code == 0 {
 		t.Errorf("a client can write before the restore: %s", output)
 	}
-	follow(commands[1][1])
+	follow("quorumlab cluster restore zookeeper.jsonl --admin " + first.admin)
 	follow("quorumlab kv put a 1 --servers " + second.clients)
 	follow("quorumlab cluster members 1 --admin " + second.admin)
 	for i, s := range servers {

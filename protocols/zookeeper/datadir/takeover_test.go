@@ -1,0 +1,44 @@
+package datadir
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+func TestTakeoverKeepsSessionsAndEphemerals(t *testing.T) {
+	for version, all := range folders(t) {
+		d, err := Read(all.folder(), all.folder())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range 3 { // The ephemeral znodes then come in another part than their sessions.
+			d.add(fmt.Sprint("/a", i), &znode{Znode: tree.Znode{Data: strings.Repeat("x", partBytes/2)}})
+		}
+		parts, err := d.Takeover()
+		if err != nil || len(parts) < 3 {
+			t.Fatalf("%s: %d parts, %v", version, len(parts), err)
+		}
+		loaded := tree.New()
+		for _, part := range parts {
+			if status := loaded.Apply(part).(tree.LoadStatus); status.Error != "" {
+				t.Fatal(status.Error)
+			}
+		}
+		if !loaded.LoadStatus.Done || loaded.Zxid <= d.Zxid || len(loaded.Sessions) != 2 || loaded.EphemeralCount() == 0 {
+			t.Errorf("%s: %+v with %d sessions and %d ephemeral znodes", version, loaded.LoadStatus, len(loaded.Sessions), loaded.EphemeralCount())
+		}
+		if loaded.EndSessions(); loaded.Nodes.Count != loadTree(t, d).Nodes.Count {
+			t.Errorf("%s: the ephemeral znodes have outlived their sessions", version)
+		}
+	}
+}
+
+// ZooKeeper 3.9.5 gave this session and password to a client.
+func TestPassword(t *testing.T) {
+	if got := fmt.Sprintf("%x", password(0x20001d311210000)); got != "e5d9c0fb0eb691b6cbe3834607a89623" {
+		t.Errorf("the password is %s", got)
+	}
+}

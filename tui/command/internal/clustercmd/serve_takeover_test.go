@@ -1,0 +1,57 @@
+package clustercmd
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"quorumlab/tui/command/internal/cli"
+)
+
+// Server 0 has lost its disk, server 1 lacks the last transactions, and server 2 has them all.
+func TestTakeoverOfZooKeepersFolders(t *testing.T) {
+	t.Parallel()
+	data, _ := filepath.Abs("../../../../protocols/zookeeper/datadir/testdata/3.9.5")
+	servers, lines := []*zooServer{newZooServer(t, 0), newZooServer(t, 1), newZooServer(t, 2)}, ""
+	for id, s := range servers {
+		lines += fmt.Sprintf("server.%d=%s:0\n", id, s.peers)
+	}
+	run := func(s *zooServer, line string) string {
+		t.Helper()
+		code, output := s.runShell(line)
+		if code != 0 {
+			t.Fatalf("%s: code %d, %s", line, code, output)
+		}
+		return output
+	}
+	run(servers[1], fmt.Sprintf("mkdir version-2 && cp %[1]s/snapshot.0 %[1]s/log.1 version-2", cli.QuoteArgument(data)))
+	run(servers[2], fmt.Sprintf("cp -r %s version-2", cli.QuoteArgument(data)))
+
+	// A server that is restarted before the ensemble has formed must offer its copy again.
+	servers[2].start(lines)
+	servers[2].awaitLog("a new cluster starts when all its members are up")
+	servers[2].kill()
+	for _, s := range servers {
+		s.start(lines)
+	}
+	for _, s := range servers {
+		s.awaitLog("a restore is complete")
+		s.await("GET /readyz", "ok\n")
+		if loads := strings.Contains(s.read("stderr"), `and loads it" node=2 zxid=0x21`); loads != (s == servers[2]) {
+			t.Errorf("the log is:\n%s", s.read("stderr"))
+		}
+	}
+	run(servers[0], "quorumlab kv put a 1 --servers "+servers[0].clients)
+
+	last := servers[2]
+	last.kill()
+	run(last, fmt.Sprintf("diff -r %s version-2", cli.QuoteArgument(data)))
+	if output := run(last, "quorumlab serve --check --config zoo.cfg"); strings.Contains(output, "is taken over") {
+		t.Errorf("the data would be taken over again: %s", output)
+	}
+	run(last, "touch version-2/log.100000001") // The operator has gone back to ZooKeeper for a while.
+	if code, output := last.runShell("quorumlab serve --config zoo.cfg"); code != cli.ExitUsage || !strings.Contains(output, "since its data was taken over") {
+		t.Errorf("code %d, %s", code, output)
+	}
+}
