@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,6 +30,9 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	parameters, err := Parameters(s.protocol, c)
 	if err != nil {
 		return err
+	}
+	if t := s.takeover.Load(); t != nil {
+		parameters["takeover"] = strconv.FormatInt(t.zxid, 10)
 	}
 	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), s.protocol.Types))
 	if err != nil {
@@ -143,6 +147,9 @@ func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 // ever had; those that the file lacks are logged too.
 func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 	c := s.config
+	if c.Parameters["resize"] == "yes" {
+		return // The node itself reports a difference, once it knows the current voters.
+	}
 	if c.Members != nil && !slices.Equal(c.Members, members) {
 		s.log.Warn("the members in the configuration are ignored: the cluster began with others, and its log has all changes since",
 			"configured", c.Members, "first", members, "hint", "to change who votes: PUT /members at the admin address")

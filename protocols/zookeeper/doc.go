@@ -13,6 +13,8 @@
 //   - watches.go sends watch events, before any response that shows the change;
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
 //   - reconfig.go and configuration.go implement dynamic reconfiguration;
+//   - resize.go changes the voters when the servers' configuration files agree on others;
+//   - takeover.go chooses the copy of Apache ZooKeeper's data with which a new ensemble begins;
 //   - readonly.go serves read-only clients while there is no leader;
 //   - session.go is the client library for nodes that use the service, and client.go is an
 //     application that stores keys. Package recipes has other applications, such as locks.
@@ -45,6 +47,8 @@
 //     timeout. That timeout must therefore exceed six round trips between servers plus 600 ms.
 //   - Servers know their peers' addresses from their configuration files. A client can
 //     give a vote only to a server that they know.
+//   - Editing the server.N lines and restarting in turn changes the voters only once enough of the
+//     files agree (resize.go). In ZooKeeper each server counts votes by its own file.
 //   - A reconfig request without permission gets NoAuth even if the new members have no quorum.
 //     ZooKeeper reports NewConfigNoQuorum first.
 //   - A new ensemble begins only when all its servers have been up, so that none with an
@@ -58,7 +62,8 @@
 //     decides about all writes.
 //   - With sslQuorum, a server that dials must always show a certificate. It is compared with the
 //     host of that server's server.N line, not with the address from which it connects.
-//   - Servers are numbered from 1, because 0 stands for no node.
+//   - Servers are numbered up to 999. Inside, 0 stands for no node, so the log and the admin API
+//     call server.0 node 1000.
 //   - A quorum is a majority of the voters. Groups, weights and oracles are not supported: Zab
 //     is verified here for majorities only.
 //   - A quorum confirms each Sync, so a read after it is up to date. In ZooKeeper a deposed leader

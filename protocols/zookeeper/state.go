@@ -83,6 +83,18 @@ type Server struct {
 	ConfigRequest uint64
 	// DeletionsProposedAt is when the batch of deletions in flight was proposed.
 	DeletionsProposedAt time.Duration
+	// StaticConfigs holds what each server has reported about its configuration file. A report is kept
+	// until the link to that server breaks, as it does at a restart.
+	StaticConfigs map[protocols.NodeID]StaticConfig
+	// AgreedTicks counts the ticks for which the leader has seen those files agree on other voters.
+	AgreedTicks int
+	// DifferingTicks counts the ticks with a leader for which this server's file has listed other
+	// participants than the voters.
+	DifferingTicks int
+	// Offers holds what each server has said about its copy of Apache ZooKeeper's data.
+	Offers map[protocols.NodeID]TakeoverOffer
+	// IsChosen is true once the server has reported that its own copy is to be loaded.
+	IsChosen bool
 }
 
 // Options holds the parameters of a Server.
@@ -105,6 +117,13 @@ type Options struct {
 	Specs []ServerSpec
 	// ReconfigEnabled is true if clients may change the members.
 	ReconfigEnabled bool
+	// Resizes is true if the voters follow the participants in the Specs of the servers.
+	Resizes bool
+	// ResizeTicks is the number of ticks for which the servers must agree before the voters change,
+	// unless all of them have reported.
+	ResizeTicks int
+	// Offer describes this server's copy of Apache ZooKeeper's data, if it has one to take over.
+	Offer TakeoverOffer
 }
 
 // Connection is a server's state for one connected client.

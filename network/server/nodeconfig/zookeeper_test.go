@@ -54,7 +54,7 @@ func TestZooKeepersConfiguration(t *testing.T) {
 		!reflect.DeepEqual(c.Members, []protocols.NodeID{1, 2}) || c.Listen.Peers != "[::1]:2888" || c.Listen.Clients != "0.0.0.0:2181" {
 		t.Errorf("%+v", c)
 	}
-	if want := map[string]string{"initLimit": "200", "syncLimit": "100", "minSessionTimeout": "40", "maxSessionTimeout": "400", "containerInterval": "600"}; !reflect.DeepEqual(c.Parameters, want) {
+	if want := map[string]string{"initLimit": "200", "syncLimit": "100", "minSessionTimeout": "40", "maxSessionTimeout": "400", "containerInterval": "600", "resize": "yes"}; !reflect.DeepEqual(c.Parameters, want) {
 		t.Errorf("in ticks of %v: %v, want %v", c.Tick, c.Parameters, want)
 	}
 	want := nodeconfig.ZooKeeper{Words: []string{"ruok", "mntr", "srvr"}, SuperDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", PerAddress: -1, Packet: 0x1fffff}
@@ -63,6 +63,17 @@ func TestZooKeepersConfiguration(t *testing.T) {
 	}
 	if again, err := c.Reread(); err != nil || !c.EqualExceptPeers(again) {
 		t.Errorf("read again: %+v, %v", again, err)
+	}
+}
+
+func TestServersNumberedFromZero(t *testing.T) {
+	ensemble, _, err := parseZooCfgText(t, zooCfg+"server.0=zoo0:2888:3888", "0")
+	if err != nil || ensemble.Listen.Peers != "zoo0:2888" || !strings.HasSuffix(ensemble.Servers(), ",server.0=zoo0:2888:3888") {
+		t.Fatalf("%+v, %v", ensemble, err)
+	}
+	// Otherwise its data folder would belong to another node once the server is given peers.
+	if alone, _, err := parseZooCfgText(t, "dataDir=DIR\nclientPort=2181", "0"); err != nil || alone.ID != ensemble.ID {
+		t.Errorf("a standalone server is %+v, %v", alone, err)
 	}
 }
 
@@ -84,7 +95,7 @@ func TestZooKeepersConfigurationIsWrong(t *testing.T) {
 	for _, c := range []struct{ config, myid, want string }{
 		{zooCfg, "", "zoo.cfg:5:1: the number of this server is missing"},
 		{zooCfg, "7", `has "7", and there is no such server.N`},
-		{zooCfg + "server.0=zoo0:2888:3888", "1", "zoo.cfg:15:1: servers are numbered from 1"},
+		{zooCfg + "server.1000=zoo0:2888:3888", "1", "zoo.cfg:15:1: 1000 is too large"},
 		{"dataDir=DIR\n", "", "zoo.cfg:1:1: clientPort is missing"},
 		{"dataDir=DIR\nclientPort=99999\n", "", `zoo.cfg:2:1: clientPort is "99999", which is not a port`},
 		{strings.Replace(zooCfg, "=2000", "=soon", 1), "1", `zoo.cfg:2:1: tickTime is "soon", and must be a whole number from 1`},

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"quorumlab/network/server/internal/metric"
+	"quorumlab/protocols/zookeeper"
 )
 
 // jsonObject holds the fields of a JSON response.
@@ -22,7 +23,7 @@ var commands = map[string]func(portStatus) jsonObject{
 	"ruok":         func(portStatus) jsonObject { return nil },
 	"is_read_only": func(q portStatus) jsonObject { return jsonObject{"read_only": q.Role == "read-only"} },
 	"leader": func(q portStatus) jsonObject {
-		return jsonObject{"is_leader": q.Role == "leader", "leader_id": q.Leader}
+		return jsonObject{"is_leader": q.Role == "leader", "leader_id": zookeeper.ServerNumber(q.Leader)}
 	},
 	"monitor": func(q portStatus) jsonObject {
 		all := jsonObject{}
