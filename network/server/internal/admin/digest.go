@@ -31,10 +31,32 @@ type pendingDigest struct {
 // serveMark serves POST /mark: it appends a log entry at which every node hashes its data, so that
 // the replicas can be compared.
 func (s *Service) serveMark(r *request) (any, error) {
-	mark := adminapi.Mark{Name: s.newMarkName(), Members: s.roles.get().members}
-	_, err := s.execute(r, "mark", s.submitOnce, s.markCommand(mark.Name))
+	var mark adminapi.Mark
+	// A mark may be lost while the leader changes. It is then repeated under another name, because two marks
+	// with one name could make nodes hash their data at different positions.
+	submit := func(ctx context.Context, _ protocols.Command) tcp.Response {
+		for timeout := firstMarkTimeout; ; timeout *= 2 {
+			mark = adminapi.Mark{Name: s.newMarkName(), Members: s.roles.get().members}
+			attemptCtx, cancel := context.WithTimeout(ctx, timeout)
+			answer := s.submitOnce(attemptCtx, s.markCommand(mark.Name))
+			isLate := attemptCtx.Err() != nil
+			switch cancel(); {
+			case answerError(answer) == nil:
+				return answer
+			case isLate && ctx.Err() == nil:
+			case timeout == firstMarkTimeout:
+				return answer
+			default:
+				return tcp.Response{Err: tcp.ErrUnknown} // An earlier attempt may have been executed.
+			}
+		}
+	}
+	_, err := s.execute(r, "mark", submit, nil)
 	return mark, err
 }
+
+// firstMarkTimeout is how long a mark may take before it is repeated for the first time.
+const firstMarkTimeout = time.Second
 
 // newMarkName returns a unique name for a mark, a log entry at which every node hashes its data.
 func (s *Service) newMarkName() string { return strconv.FormatUint(s.lastRequest.Add(1), 36) }
