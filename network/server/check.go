@@ -63,7 +63,7 @@ func (s *server) describeNode(plan startPlan) [][2]string {
 	}
 	var parameters []string
 	for _, name := range slices.Sorted(maps.Keys(plan.parameters)) {
-		if name != "servers" && name != "takeover" {
+		if name != "servers" && name != "copyZxid" {
 			parameters = append(parameters, name+"="+plan.parameters[name])
 		}
 	}

@@ -31,8 +31,11 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.recallPeers(); err != nil {
+		return err
+	}
 	if t := s.takeover.Load(); t != nil {
-		parameters["takeover"] = strconv.FormatInt(t.zxid, 10)
+		parameters["copyZxid"] = strconv.FormatInt(t.zxid, 10)
 	}
 	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), s.protocol.Types))
 	if err != nil {
@@ -45,7 +48,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		OnDamage: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
 	driver := tcp.Config{
-		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Peers: c.Peers, Links: s.protocol.Links, Dial: dialPeer,
+		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Peers: s.peers, Links: s.protocol.Links, Dial: dialPeer,
 		Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
 		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
@@ -147,7 +150,7 @@ func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 // ever had; those that the file lacks are logged too.
 func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 	c := s.config
-	if c.Parameters["resize"] == "yes" {
+	if s.followsFile() {
 		return // The node itself reports a difference, once it knows the current voters.
 	}
 	if c.Members != nil && !slices.Equal(c.Members, members) {
@@ -155,7 +158,10 @@ func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
 			"configured", c.Members, "first", members, "hint", "to change who votes: PUT /members at the admin address")
 	}
 	missing := slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool { return slices.Contains(c.Nodes(), id) })
-	if len(missing) > 0 {
+	if len(missing) > 0 && c.Parameters["resize"] == "yes" {
+		s.log.Warn("this server is configured to be alone, but has had peers, and cannot serve while they still vote", "nodes", missing,
+			"hint", "if it does not serve, put their server.N lines back with :observer in all files, restart all servers in turn, and only then remove those lines")
+	} else if len(missing) > 0 {
 		s.log.Info("nodes of this cluster are missing from the peers: they are presumed gone for good", "nodes", missing,
 			"hint", "add those that still vote to the peers, or take their votes away: PUT /members at the admin address")
 	}
@@ -193,6 +199,7 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 	if err != nil {
 		return cmp.Or(nodeErr, failure(err))
 	}
+	s.rememberPeers(slices.Collect(maps.Keys(s.peers))) // Any of them may vote, until the node says otherwise.
 	s.driver = driver
 	s.incarnationClosers = append(s.incarnationClosers, s.driver)
 	s.admin.SetDriver(s.driver)

@@ -64,6 +64,12 @@ func (s *server) observeNotes(step tcp.Step) {
 			s.log.Info("the node has a new role", "role", note.Text)
 		case protocols.Leading:
 			s.log.Info("the node leads", "epoch", display.Term(note.Term))
+		case protocols.MembershipChanged:
+			s.onVotersChanged(note.Value.(protocols.Reconfigure).Members)
+		case zookeeper.TakeoverMissed:
+			s.log.Error("the ensemble is in use without this server's copy of ZooKeeper's data, and the server serves the ensemble's data",
+				"hint", "if the copy in the folder version-2 is the right data, stop all servers, move their data folders away, and start them again")
+			s.onRestored()
 		case zookeeper.TakeoverChosen:
 			select {
 			case s.takeoverChosen <- struct{}{}:

@@ -56,6 +56,8 @@ func (c *testCluster) startPair(withMetricsPort bool) (leader, follower *testSer
 	for _, s := range []*testServer{leader, follower} {
 		if withMetricsPort {
 			s.edit("listen: {", `listen: {metrics: "`+s.address(metricsPort)+`", `)
+			s.edit("words: [mntr]", "words: [mntr], unified: true, "+c.writeTLSFiles(1)) // An alert reads the certificate's expiry.
+			s.edit("DIR", c.dir)
 		}
 		s.start()
 	}

@@ -29,6 +29,8 @@ type startPlan struct {
 	awaitsRestore bool
 	// takeover is the node's copy of ZooKeeper's data, or nil if there is none to take over.
 	takeover *takeover
+	// foundFiles describes ZooKeeper's files if the node is new and has found some. Otherwise it is nil.
+	foundFiles *foundFiles
 }
 
 // preflight validates the configuration as far as it can without opening a port or changing a file.
@@ -69,7 +71,7 @@ func (s *server) preflight() (p startPlan, err error) {
 	}
 	_, err = os.Stat(s.awaitsRestoreFile())
 	p.awaitsRestore = err == nil || c.AwaitRestore && !p.hasLog
-	p.takeover, err = s.planTakeover(p)
+	err = s.planTakeover(&p)
 	return p, err
 }
 

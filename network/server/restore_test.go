@@ -57,8 +57,16 @@ func TestNodeWithDataAwaitsNoRestore(t *testing.T) {
 		s := c.add(1, "zookeeper", "awaitRestore: false").start()
 		c.must(s.stop())
 		s.edit("false", "true")
-		c.createFile("1/version-2/log.1")
 		s.start().wantSession(true)
+	})
+}
+
+func TestDataThatZooKeeperHasWrittenLaterIsNotIgnored(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "").start()
+		c.must(s.stop())
+		c.createFile("1/version-2/log.1")
+		c.wantText(Check(io.Discard, s.protocol, s.config()), "since this server first started")
 	})
 }
 

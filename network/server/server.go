@@ -106,6 +106,12 @@ type server struct {
 	takeover atomic.Pointer[takeover]
 	// takeoverChosen receives a value when the nodes have decided that this node loads its copy.
 	takeoverChosen chan struct{}
+	// peers holds the addresses of the configured peers, and of former ones that may still vote.
+	peers map[protocols.NodeID]string
+	// savedPeers holds the addresses that are in the data folder.
+	savedPeers map[protocols.NodeID]string
+	// voterChanges holds the latest voters, until the main goroutine has taken them.
+	voterChanges chan []protocols.NodeID
 	// fatalErrors receives the errors of listeners and of failed restarts, each of which shuts the
 	// server down.
 	fatalErrors chan error
@@ -125,7 +131,8 @@ type server struct {
 func newServer(protocol protocols.Protocol, config *nodeconfig.Config, options []Option) *server {
 	s := &server{
 		protocol: protocol, config: config, logOutput: os.Stderr, files: wal.OS{},
-		fatalErrors: make(chan error, 3), reloadRequests: make(chan chan<- error), takeoverChosen: make(chan struct{}, 1),
+		fatalErrors: make(chan error, 3), reloadRequests: make(chan chan<- error),
+		takeoverChosen: make(chan struct{}, 1), voterChanges: make(chan []protocols.NodeID, 1),
 	}
 	for _, option := range options {
 		option(s)
@@ -186,6 +193,8 @@ func (s *server) run(ctx context.Context) error {
 			}
 		case result := <-s.reloadRequests:
 			result <- s.reload(ctx)
+		case voters := <-s.voterChanges:
+			s.rememberPeers(voters)
 		case <-s.takeoverChosen:
 			go s.loadTakeover(ctx)
 		case <-ctx.Done():
@@ -229,12 +238,7 @@ func (s *server) start(ctx context.Context) error {
 	}
 	s.logIgnoredSettings()
 	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.MaxOpenFiles(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
-	if plan.takeover != nil {
-		err = s.beginTakeover(plan.takeover)
-	} else if plan.awaitsRestore {
-		err = s.beginAwaitingRestore()
-	}
-	if err != nil {
+	if err := s.awaitData(plan); err != nil {
 		return err
 	}
 	adminConfig := admin.Config{

@@ -3,13 +3,13 @@ package server
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"quorumlab/network/server/nodeconfig"
@@ -22,15 +22,21 @@ import (
 type takeover struct {
 	// zxid is the zxid of the copy's last transaction.
 	zxid int64
-	// newestFile is the result of datadir.NewestFile.
-	newestFile int64
 	// sessions is the number of open sessions.
 	sessions int
 	parts    []tree.Load
 }
 
-// takeoverFile returns the path of the file that records the newest of ZooKeeper's files at the takeover.
-func (s *server) takeoverFile() string { return filepath.Join(s.config.Data, "taken-over") }
+// foundFiles describes the files of ZooKeeper that a new node has found in its folders.
+type foundFiles struct {
+	// Newest is the result of datadir.NewestFile.
+	Newest int64 `json:"newest"`
+	// AreTakenOver is false if the node was told to await a backup instead.
+	AreTakenOver bool `json:"taken_over"`
+}
+
+// foundFilesPath returns the path of the file that holds foundFiles. It is missing if none were found.
+func (s *server) foundFilesPath() string { return filepath.Join(s.config.Data, "zookeeper-files.json") }
 
 // zooKeeperFolders returns the folders in which ZooKeeper would keep its snapshots and its logs.
 func (s *server) zooKeeperFolders() (snapshots, logs string, err error) {
@@ -53,30 +59,36 @@ func (s *server) zooKeeperFolders() (snapshots, logs string, err error) {
 	return snapshots, logs, nil
 }
 
-// planTakeover reads ZooKeeper's data if the node is new and its folders have some, or if it was
-// interrupted while it waited for a takeover. Otherwise it returns nil. It returns an error if ZooKeeper
-// has run on these folders since the takeover, because one of the two histories would be lost.
-func (s *server) planTakeover(plan startPlan) (*takeover, error) {
+// planTakeover looks for ZooKeeper's data. If the node is new, or was interrupted while it waited for a
+// takeover, it sets plan.foundFiles and plan.takeover. It returns an error if ZooKeeper has written to
+// these folders since the node's first start, because one of the two histories would be lost.
+func (s *server) planTakeover(plan *startPlan) error {
 	c := s.config
-	recorded, err := os.ReadFile(s.takeoverFile())
-	hasBegun, isNew := err == nil, !plan.hasLog && !c.AwaitRestore
-	if !hasBegun && !isNew {
-		return nil, nil
-	}
 	snapshots, logs, err := s.zooKeeperFolders()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	newest := datadir.NewestFile(os.DirFS(snapshots), os.DirFS(logs))
-	before, _ := strconv.ParseInt(strings.TrimSpace(string(recorded)), 16, 64) // The file is written atomically.
-	switch {
-	case plan.hasLog && newest > before:
-		return nil, c.ErrorAt("$.data", "to take ZooKeeper's present data over, delete "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" on all servers; "+
-			"to keep this server's data instead, move the folder version-2 away", "ZooKeeper has written to %s since its data was taken over", logs)
-	case newest < 0, plan.hasLog && !plan.awaitsRestore:
-		return nil, nil
-	case !nodeconfig.IsZooKeeper(c.Protocol):
-		return nil, c.ErrorAt("$.data", "choose another folder, or the protocol zookeeper", "%s holds ZooKeeper's data, which the protocol %s cannot take over", snapshots, c.Protocol)
+	found := foundFiles{Newest: datadir.NewestFile(os.DirFS(snapshots), os.DirFS(logs)), AreTakenOver: !c.AwaitRestore}
+	if found.Newest < 0 {
+		return nil
+	}
+	if plan.hasLog {
+		before := foundFiles{Newest: -1}
+		text, _ := os.ReadFile(s.foundFilesPath())
+		json.Unmarshal(text, &before) // Without a readable record, all files count as new.
+		if found.Newest > before.Newest {
+			return c.ErrorAt("$.data", "to take ZooKeeper's present data over, delete "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" on all servers; "+
+				"to keep this server's data instead, move the folder version-2 away", "ZooKeeper has written to %s since this server first started", logs)
+		}
+		found.AreTakenOver = before.AreTakenOver && plan.awaitsRestore
+	} else {
+		plan.foundFiles = &found
+	}
+	if !found.AreTakenOver {
+		return nil
+	}
+	if !nodeconfig.IsZooKeeper(c.Protocol) {
+		return c.ErrorAt("$.data", "choose another folder, or the protocol zookeeper", "%s holds ZooKeeper's data, which the protocol %s cannot take over", snapshots, c.Protocol)
 	}
 	data, err := datadir.Read(os.DirFS(snapshots), os.DirFS(logs))
 	var parts []tree.Load
@@ -84,24 +96,29 @@ func (s *server) planTakeover(plan startPlan) (*takeover, error) {
 		parts, err = data.Takeover()
 	}
 	if err != nil {
-		return nil, c.ErrorAt("$.data", "check that "+c.SettingSyntax("dataLog", "FOLDER")+" is as it was for ZooKeeper. If another server has all the data, move this folder version-2 away",
+		return c.ErrorAt("$.data", "check that "+c.SettingSyntax("dataLog", "FOLDER")+" is as it was for ZooKeeper. "+
+			"If this server has never logged a transaction, or another has all the data, move its folder version-2 away",
 			"ZooKeeper's data in %s cannot be taken over: %v", snapshots, err)
 	}
-	return &takeover{zxid: data.Zxid, newestFile: newest, sessions: len(data.Sessions), parts: parts}, nil
+	plan.takeover = &takeover{zxid: data.Zxid, sessions: len(data.Sessions), parts: parts}
+	return nil
 }
 
-// beginTakeover makes the node offer its copy of ZooKeeper's data, and reject clients until one is loaded.
-func (s *server) beginTakeover(t *takeover) error {
-	s.log.Info("the node takes over ZooKeeper's data, and accepts clients once the most advanced copy of all voters is loaded",
-		"zxid", fmt.Sprintf("%#x", t.zxid), "sessions", t.sessions)
-	if err := s.rejectClientsUntilRestored(); err != nil {
+// awaitData makes the node reject clients if it is to take over ZooKeeper's data, or to get a backup. It
+// records ZooKeeper's files before the node has a log.
+func (s *server) awaitData(plan startPlan) (err error) {
+	if t := plan.takeover; t != nil {
+		s.log.Info("the node takes over ZooKeeper's data, and accepts clients once the most advanced copy is loaded",
+			"zxid", fmt.Sprintf("%#x", t.zxid), "sessions", t.sessions)
+		s.takeover.Store(t)
+		err = s.rejectClientsUntilRestored()
+	} else if plan.awaitsRestore {
+		err = s.beginAwaitingRestore()
+	}
+	if err != nil || plan.foundFiles == nil {
 		return err
 	}
-	s.takeover.Store(t)
-	return failure(writeFileAtomically(s.files, s.takeoverFile(), func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "%x\n", t.newestFile)
-		return err
-	}))
+	return failure(writeFileAtomically(s.files, s.foundFilesPath(), func(w io.Writer) error { return json.NewEncoder(w).Encode(plan.foundFiles) }))
 }
 
 // loadTakeover loads this server's copy of ZooKeeper's data into the cluster.
@@ -112,7 +129,6 @@ func (s *server) loadTakeover(ctx context.Context) {
 	}
 	s.log.Info("this server has the most advanced copy of ZooKeeper's data, and loads it", "zxid", fmt.Sprintf("%#x", t.zxid))
 	if err := s.admin.LoadTree(ctx, t.parts); err != nil && ctx.Err() == nil {
-		s.log.Error("ZooKeeper's data cannot be loaded", "error", err,
-			"hint", "if the cluster is in use without that data, move the folder version-2 away, delete "+s.awaitsRestoreFile()+" and restart the node")
+		s.log.Error("ZooKeeper's data cannot be loaded", "error", err)
 	}
 }

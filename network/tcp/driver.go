@@ -231,6 +231,9 @@ func (d *Driver) run(content protocols.Disk) {
 	defer d.shutDown()
 	d.goroutines.Go(func() { d.acceptor.run(d.ctx) })
 	if d.bootstrap != nil {
+		if label, _ := content.Label.(bootstrap.Label); !label.Complete {
+			d.joinIfObserverIsInUse()
+		}
 		if d.awaitUniqueID(); d.ctx.Err() != nil {
 			return
 		}

@@ -58,6 +58,28 @@ func (d *Driver) awaitUniqueID() {
 	}
 }
 
+// joinIfObserverIsInUse keeps a member of a new cluster from starting that cluster if a running observer
+// refuses it as unknown. That observer belongs to an existing cluster, whose configuration is still to be
+// edited. The members do not wait for observers, and would start a second, empty cluster beside it.
+func (d *Driver) joinIfObserverIsInUse() {
+	for _, id := range slices.Sorted(maps.Keys(d.config.Peers)) {
+		if members := d.bootstrap.Members; slices.Contains(members, d.config.Self) && !slices.Contains(members, id) && d.isUnknownTo(id) {
+			d.log.Warn("an observer is running and does not know this node, so the node waits to join that one's cluster", "peer", id,
+				"hint", "add this node to the observer's peers (server.N in a zoo.cfg), and restart the observer; if the cluster is new, restart this node after that")
+			d.bootstrap.Members = nil // A node that is no member only learns the outcome of the bootstrap.
+		}
+	}
+}
+
+// isUnknownTo reports whether a peer answers a probe by saying that this node is not of its cluster.
+func (d *Driver) isUnknownTo(id protocols.NodeID) bool {
+	ctx, cancel := context.WithTimeout(d.ctx, min(probeTimeout, d.config.Limits.HandshakeTimeout))
+	defer cancel()
+	_, err := d.config.probe(ctx, id, d.config.Peers[id])
+	refused, ok := errors.AsType[*refusal](err)
+	return ok && refused.Code == refuseNode
+}
+
 // duplicateIDText returns the log message for two processes that use the same node ID.
 func duplicateIDText(id protocols.NodeID) string {
 	return fmt.Sprintf("another process is connected as node %d, and no two may have one id", id)

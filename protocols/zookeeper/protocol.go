@@ -38,7 +38,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		return t
 	}
 	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), invariants()...)
-	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, TakeoverChosen)
+	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, TakeoverChosen, TakeoverMissed)
 	p.Lab.SweepValues, p.Lab.SweepApplications, p.Lab.Guarantees = sweepValues(replicator), sweepApplications(), guarantees(replicator)
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
@@ -147,7 +147,7 @@ func parameters() []protocols.Parameter {
 		{Name: "servers", Help: "server addresses to publish in the znode /zookeeper/config, as a comma-separated list of server.N=host:port:port[;host:port]; empty to publish none"},
 		{Name: "reconfigure", Default: "no", Choices: []string{"no", "yes"}, Help: "whether clients with write permission on /zookeeper/config may change the members"},
 		{Name: "resize", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the members change when enough servers list other participants in the parameter servers"},
-		{Name: "takeover", Help: "the last zxid in this server's copy of Apache ZooKeeper's data, or empty if it has none; a real server sets it by itself"},
+		{Name: "copyZxid", Help: "the last zxid in this server's copy of Apache ZooKeeper's data, or empty if it has none; a real server sets it by itself"},
 	}
 }
 
@@ -169,8 +169,8 @@ func parseOptions(config protocols.Config) (Options, error) {
 		r.Fail("servers", "a list such as server.1=host:2888:3888;2181,server.2=…")
 	}
 	var offer TakeoverOffer
-	if offer.HasData = config.Parameters["takeover"] != ""; offer.HasData {
-		offer.Zxid = int64(r.Between("takeover", 0, math.MaxInt64))
+	if offer.HasData = config.Parameters["copyZxid"] != ""; offer.HasData {
+		offer.Zxid = int64(r.Between("copyZxid", 0, math.MaxInt64))
 	}
 	resizes := config.Parameters["resize"] == "yes"
 	if resizes && config.Parameters["reconfigure"] == "yes" {

@@ -77,7 +77,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	} else if len(heard) > 0 {
 		out.Send(s.Leader, TouchSessions{Sessions: heard})
 	}
-	s.chooseCopy(out)
+	s.decideOnCopy(out)
 	s.resize(now, out)
 	s.probeLeader(now, out)
 }

@@ -28,6 +28,7 @@ func TestMostAdvancedCopyIsChosen(t *testing.T) {
 		"equal to a higher ID": {offers{1: copyAt(6), 3: copyAt(7)}, true},
 		"equal to a lower ID":  {offers{1: copyAt(7), 3: copyAt(6)}, false},
 		"the only copy":        {offers{1: {}, 3: {}}, true},
+		"an observer is ahead": {offers{1: {}, 3: {}, 4: copyAt(8)}, false},
 		"a voter is silent":    {offers{1: copyAt(6), 4: copyAt(6)}, false},
 	} {
 		b := newTakeoverFixture(t, copyAt(7))
@@ -67,5 +68,16 @@ func TestEnsembleInUseIgnoresOffers(t *testing.T) {
 	b.step(protocols.Received{From: 1, Message: copyAt(7)})
 	if len(b.got[1]) > 0 || b.connect(9, "secret").Session == 0 {
 		t.Errorf("the offer has had an effect: %v", b.got)
+	}
+}
+
+func TestCopyThatComesTooLateIsReported(t *testing.T) {
+	for backup, isMissed := range map[string]bool{"zookeeper-6": true, "zookeeper-7": false, "zookeeper-8": false, "a backup": true} {
+		b := newTakeoverFixture(t, copyAt(7))
+		b.log.Replica.Apply(tree.Load{Backup: backup, Part: 1, Last: true})
+		b.tick()
+		if slices.ContainsFunc(b.notes, func(n protocols.Note) bool { return n.Kind == TakeoverMissed }) != isMissed {
+			t.Errorf("after %s, the notes are %v", backup, b.notes)
+		}
 	}
 }

@@ -77,3 +77,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps refusing connections."
           description: The log names the client and the limit. Look for a client that leaks connections, or raise maxClientCnxns.
+      - alert: ZooKeeperCertificateExpires
+        expr: quorumlab_certificate_expiry_timestamp_seconds{job="zookeeper"} - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} for its {{ $labels.port }} port expires within 14 days."
+          description: Replace its file. The server notices that without a restart.

@@ -44,7 +44,7 @@ func (d *Data) Takeover() ([]tree.Load, error) {
 	partFor := func(size int) *tree.Load {
 		if bytes += size; bytes > partBytes {
 			bytes = size
-			parts = append(parts, tree.Load{Backup: fmt.Sprintf("zookeeper-%x", d.Zxid), Part: len(parts) + 1, Zxid: all.Zxid, Time: all.Time})
+			parts = append(parts, tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup, d.Zxid), Part: len(parts) + 1, Zxid: all.Zxid, Time: all.Time})
 		}
 		return &parts[len(parts)-1]
 	}

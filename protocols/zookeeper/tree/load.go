@@ -79,6 +79,10 @@ type Load struct {
 	Sessions []LoadedSession
 }
 
+// TakeoverBackup is the format of Load.Backup for the data of Apache ZooKeeper. Its argument is the last
+// zxid of that data.
+const TakeoverBackup = "zookeeper-%x"
+
 // maxBackupNameBytes is the maximum length of the name that identifies a backup while it is being
 // restored.
 const maxBackupNameBytes = 32

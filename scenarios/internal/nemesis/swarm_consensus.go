@@ -107,8 +107,10 @@ func (s *swarm) drawUnnoticedTransfer(at time.Duration) time.Duration {
 			s.addInPeriod(spec.Entry{At: from, Action: spec.Hold{Links: link, For: s.between(election/8, election/3)}})
 		}
 	} else {
-		s.addInPeriod(spec.Entry{At: transfer, On: &spec.Event{Fsync: spec.AnyName, Count: 1 + s.below(3)}, Within: election / 8,
-			Action: spec.Partition{Cut: s.drawMinorityWith(currentLeader), For: s.between(election/4, election/2)}})
+		s.addInPeriod(spec.Entry{
+			At: transfer, On: &spec.Event{Fsync: spec.AnyName, Count: 1 + s.below(3)}, Within: election / 8,
+			Action: spec.Partition{Cut: s.drawMinorityWith(currentLeader), For: s.between(election/4, election/2)},
+		})
 	}
 	s.addInPeriod(spec.Entry{At: transfer, Action: spec.Handover{To: spec.Target{Role: spec.Follower}}})
 	return transfer + election/3

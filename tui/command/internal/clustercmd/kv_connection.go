@@ -39,8 +39,9 @@ type kvFlags struct {
 const clientHelp = "The cluster is the one given by --servers or --dir, or the last one started with `cluster up`. A path\n" +
 	"after the last server, as in zk1:2181,zk2:2181/shop, is a chroot: all keys and names are below it.\n" +
 	connectionHelp + "\n\n" +
-	"The login is ZooKeeper's scheme digest. The znodes that a user creates after a login, including their\n" +
-	"parents, are for that user alone; without a login they are open to everybody. --acl chooses otherwise,\n" +
+	"The login is ZooKeeper's scheme digest, or SASL with DIGEST-MD5 for --login-scheme sasl.\n" +
+	"The znodes that a user creates after a login, including their parents,\n" +
+	"are for that user alone; without a login they are open to everybody. --acl chooses otherwise,\n" +
 	"as in ZooKeeper's shell: world:anyone:cdrwa is open, and auth::cdrwa,world:anyone:r lets others read.\n\n" +
 	"The exit code is 2 for an unknown host, a failed TLS handshake, or a missing login or permission. It is\n" +
 	"3 if the servers are down or have no quorum. The command waits for a quorum until --timeout; for\n" +
@@ -55,6 +56,7 @@ func (f *kvFlags) register(cmd *cobra.Command) *pflag.FlagSet {
 	f.set = cmd.PersistentFlags()
 	f.set.StringVar(&f.dir, "dir", "", "the cluster's `folder` (default: that of the last `cluster up`)")
 	addConnectionFlags(f.set, clientPort)
+	f.set.String("login-scheme", "", "the `scheme` of the login: digest (the default) or sasl ($"+variableOf("login-scheme")+")")
 	f.set.String("acl", "", "the `ACL` of new znodes, SCHEME:ID:PERMISSIONS,… ($"+variableOf("acl")+")")
 	return f.set
 }
@@ -69,10 +71,20 @@ func (f *kvFlags) read() (err error) {
 	if f.isRemote = len(f.connection.servers) > 0; f.isRemote {
 		f.access.TLS = f.connection.servers[0].tls
 	}
+	switch scheme := readOption(f.set, "login-scheme"); {
+	case scheme.value != "" && scheme.value != "digest" && scheme.value != "sasl":
+		return cli.UsageError("write digest or sasl", "%s cannot be %q", scheme.source, scheme.value)
+	case scheme.value != "" && f.access.Login == "":
+		return cli.UsageError("set "+adminapi.LoginVariable+"=NAME:PASSWORD", "%s needs a login", scheme.source)
+	default:
+		f.access.SASL = scheme.value == "sasl"
+	}
 	if acl := readOption(f.set, "acl"); acl.value != "" {
 		if f.access.ACL, err = zkclient.ParseACL(acl.value); err != nil {
 			return cli.UsageError("for example --acl auth::cdrwa,world:anyone:r", "%s: %w", acl.source, err)
 		}
+	} else if user, _, _ := strings.Cut(f.access.Login, ":"); f.access.SASL {
+		f.access.ACL = []tree.ACL{{Permissions: tree.All, Identity: tree.Identity{Scheme: "sasl", ID: user}}}
 	} else if f.access.Login != "" {
 		f.access.ACL = zkclient.UserACL(f.access.Login)
 	}
@@ -216,13 +228,17 @@ func (f *kvFlags) explainRejection(err error) error {
 		return cli.UsageError("", "a quota forbids this")
 	case code == tree.InvalidACL:
 		return cli.UsageError("check --acl; the scheme auth needs a login or a client certificate", "the server rejected the ACL for new znodes")
+	case code == tree.NoAuth && f.access.SASL:
+		return cli.UsageError("", "permission denied: an ACL forbids this for the SASL user %s", user)
+	case code == tree.AuthFailed && f.access.SASL:
+		return cli.UsageError("compare the name and the password with the server's JAAS file", "the server rejected the SASL login of %s", user)
 	case code == tree.NoAuth && hasLogin:
 		return cli.UsageError("check the password too: servers accept any password, and take a wrong one for another user",
 			"permission denied: an ACL forbids this for the user %s", user)
 	case code == tree.NoAuth:
 		return cli.UsageError(loginHint, "permission denied: an ACL forbids this without a login")
 	case code == tree.AuthRequired && hasLogin:
-		return cli.UsageError("see enforce.auth.schemes in its zoo.cfg", "the server requires a login by another scheme than digest")
+		return cli.UsageError("see enforce.auth.schemes in its zoo.cfg, and --login-scheme", "the server requires a login by another scheme")
 	case code == tree.AuthRequired:
 		return cli.UsageError(loginHint, "the server requires a login")
 	case code == tree.AuthFailed:

@@ -49,8 +49,9 @@ func newServe(a *app) *cobra.Command {
 			"Settings may be edited node by node, except those on which safety depends, such as the sizes of\n" +
 			"quorums and the length of leases (\"fixed\" and \"timed\" in `quorumlab list protocols --json`): a node\n" +
 			"refuses to run with other values than its cluster began with. Editing `peers` or `members` never\n" +
-			"changes who votes; see `quorumlab help cluster add`. A replica with an empty or outdated data\n" +
-			"folder catches up from the others, and votes again once they have agreed to that.\n\n" +
+			"changes who votes; see `quorumlab help cluster add`. Editing the server.N lines of a zoo.cfg does,\n" +
+			"once enough servers agree. A replica with an empty or outdated data folder\n" +
+			"catches up from the others, and votes again once they have agreed to that.\n\n" +
 			"The limit on open files (ulimit -n) bounds the connections at every address, so that descriptors\n" +
 			"remain for the disk and the peers. The log shows these bounds at the start.\n\n" +
 			"With protocol zookeeper the admin address also answers GET /commands/monitor and other commands of\n" +

@@ -115,8 +115,14 @@ func TestResizeByRollingRestarts(t *testing.T) {
 	e.awaitVoters(5)
 	e.surviveLossOf(5, 1, 2)
 
-	e.restart(3, 1, 2, 3)
+	// A server that is restarted with the shorter list must still reach a leader that is not in it.
+	for id := 1; id <= 3; id++ {
+		e.restart(3, id)
+		e.servers[id-1].await("GET /readyz", "ok\n")
+	}
 	e.awaitVoters(3)
+	endsWithThird := fmt.Sprintf(`"3":%q}`, e.servers[2].peers)
+	e.servers[0].awaitText("peers.json", endsWithThird, func() string { return e.servers[0].read("quorumlab/peers.json") })
 	e.servers[3].kill()
 	e.servers[4].kill()
 	e.surviveLossOf(3, 1)
@@ -131,5 +137,24 @@ func TestResizeByRollingRestarts(t *testing.T) {
 		if !exists[path] {
 			t.Fatalf("%s is lost, one of %d acknowledged writes", path, len(e.acknowledged))
 		}
+	}
+}
+
+// The new server is the only participant in its file, and is started while the old one does not know it.
+func TestNewParticipantStartsNoSecondEnsemble(t *testing.T) {
+	t.Parallel()
+	old, observer, successor := newZooServer(t, 1), newZooServer(t, 2), newZooServer(t, 3)
+	old.start(fmt.Sprintf("server.1=%s:0\nserver.2=%s:0:observer\n", old.peers, observer.peers))
+	old.await("GET /readyz", "ok\n")
+	if code, output := old.runShell("quorumlab kv put a kept --servers " + old.clients); code != 0 {
+		t.Fatal(output)
+	}
+	edited := fmt.Sprintf("server.1=%s:0:observer\nserver.3=%s:0\n", old.peers, successor.peers)
+	successor.start(edited)
+	successor.awaitLog("does not know this node")
+	old.kill()
+	old.start(edited)
+	if _, output := old.runShell("quorumlab kv get a --timeout 15s --servers " + successor.clients); !strings.Contains(output, "kept") {
+		t.Errorf("the new server answers %q", output)
 	}
 }

@@ -1,0 +1,80 @@
+# Three servers in Kubernetes, which clients reach at zk:2181. Put your image, built with the Dockerfile beside
+# this file, in place of "quorumlab", and run `kubectl apply --filename statefulset.yaml`.
+#
+# This configuration has no TLS and no logins; ../README.md shows the settings for those. To resize, edit the
+# server.N lines and run `kubectl rollout restart statefulset/zk`. When growing, raise the replicas after that
+# restart. When shrinking, delete the pods that stay one by one instead, and then lower the replicas.
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: zk}
+data:
+  zoo.cfg: |
+    dataDir=/data
+    clientPort=2181
+    tickTime=2000
+    4lw.commands.whitelist=ruok,mntr
+    quorumListenOnAllIPs=true
+    server.0=zk-0.zk-peers:2888:3888
+    server.1=zk-1.zk-peers:2888:3888
+    server.2=zk-2.zk-peers:2888:3888
+---
+apiVersion: v1
+kind: Service
+metadata: {name: zk-peers}
+spec:
+  clusterIP: None
+  # No server is ready before the servers have found each other.
+  publishNotReadyAddresses: true
+  selector: {app: zk}
+  ports: [{name: peers, port: 2888}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: zk}
+spec:
+  selector: {app: zk}
+  ports: [{name: clients, port: 2181}]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: zk}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: zk}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: zk}
+spec:
+  serviceName: zk-peers
+  replicas: 3
+  # A new ensemble begins only when all its servers are up, so the pods must not wait for each other.
+  podManagementPolicy: Parallel
+  selector: {matchLabels: {app: zk}}
+  template:
+    metadata: {labels: {app: zk}}
+    spec:
+      automountServiceAccountToken: false
+      securityContext: {runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: zk}}}
+      containers:
+        - name: server
+          image: quorumlab
+          command: [sh, -c, 'echo "${HOSTNAME##*-}" >/data/myid && exec quorumlab serve --config /conf/zoo.cfg']
+          ports:
+            - {name: clients, containerPort: 2181}
+            - {name: peers, containerPort: 2888}
+            - {name: admin, containerPort: 8080}
+          livenessProbe: {httpGet: {path: /commands/ruok, port: admin}, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: admin}, timeoutSeconds: 5, periodSeconds: 5}
+          resources: {requests: {cpu: 500m, memory: 512Mi}}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: conf, mountPath: /conf}
+      volumes: [{name: conf, configMap: {name: zk}}]
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}
