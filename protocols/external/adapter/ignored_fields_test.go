@@ -21,7 +21,9 @@ type (
 	pair[T any] struct{ first, second T }
 )
 
-func (s *withInterface) Start([][]byte) { s.metrics = &counters{} }
+func (s *withInterface) Start([][]byte) {
+	s.metrics, s.pending = &counters{ticks: 1}, map[int][]*pair[packet]{1: {{first: packet{}, second: packet{}}}}
+}
 
 func TestIgnoredFieldsAreChecked(t *testing.T) {
 	open := func(l *replicatedLog) adapter.Server { return &withInterface{replicatedLog: l} }
