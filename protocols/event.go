@@ -108,6 +108,10 @@ type Reconfigure struct {
 	// Disks holds, for each of Members, the serial number of the disk with which it votes
 	// (Disk.Serial). The leader fills it in; clients leave it empty.
 	Disks []uint64
+	// Addresses is nil, or says for each of Members how to reach it, in a syntax that only the
+	// program around the node reads. A member with an address need not be among Config.Nodes. One
+	// with "" keeps the address that it has. It may be set only if Protocol.SupportsNewNodes is true.
+	Addresses []string
 }
 
 // TransferLeadership is the command that makes the leader hand over to another member. Only the

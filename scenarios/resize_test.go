@@ -148,3 +148,39 @@ check: {from: 9s, clients: 0, timers: 3, fires: sessions, crashes: 1, idle: 0, p
 		t.Error("the voters change on no path")
 	}
 }
+
+// Fuzzers change the members by reconfig, and a model of ZooKeeper checks every response. The ensemble
+// begins with the first server alone, and each of the others is configured only with that one and itself.
+func TestSweepOfServersThatNoFileNames(t *testing.T) {
+	p := zookeeper.Protocol("joining", zab.Protocol())
+	newServer := p.New
+	p.New = func(config protocols.Config) (protocols.Node, error) {
+		config.Nodes = slices.Compact([]protocols.NodeID{1, config.Self})
+		return newServer(config)
+	}
+	lab, err := scenarios.NewLab(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Parse("joining", strings.NewReader(`
+name: joining
+protocol: joining
+applications: {fuzzer: [ann, bob, kim]}
+parameters:
+  reconfigure: "yes"
+  addServers: "yes"
+  servers: "server.1=s1:2888:3888;s1:2181"
+  fuzzFeatures: reconfigure,reconnect,sync
+cluster: {nodes: [s1, s2, s3, s4], members: [s1], tick: 100ms}
+until: 15s
+swarm: {faults: [crash, pause, partition], from: 1s, until: 10s}
+expect: {all: {zookeeper-model: holds, linearizable: any, happens: [{note: configured, count: ">= 2"}]}}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := lab.Sweep(t.Context(), scenarios.SweepOptions{Scenarios: []*scenarios.Scenario{scenario}, Mode: scenarios.Swarm, From: 1, To: uint64(effort.Of(10, 10, 100))})
+	if err != nil || len(report.Failed) > 0 {
+		t.Fatal(err, report.Failed)
+	}
+}

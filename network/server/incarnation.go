@@ -31,9 +31,6 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.recallPeers(); err != nil {
-		return err
-	}
 	if t := s.takeover.Load(); t != nil {
 		parameters["copyZxid"] = strconv.FormatInt(t.zxid, 10)
 	}
@@ -48,9 +45,12 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		OnDamage: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
 	driver := tcp.Config{
-		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Peers: s.peers, Links: s.protocol.Links, Dial: dialPeer,
+		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Links: s.protocol.Links, Dial: dialPeer,
 		Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
 		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
+	}
+	if err := s.recallPeers(&driver, parameters); err != nil {
+		return err
 	}
 	driver.OnWaiting = s.reportMissingMembers
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
@@ -148,10 +148,10 @@ func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
 // has learned from its disk or its peers. members lists the voters with which the cluster really
 // began; a warning is logged if the file lists others. nodes lists all nodes that the cluster has
 // ever had; those that the file lacks are logged too.
-func (s *server) logConfigDifferences(members, nodes []protocols.NodeID) {
+func (s *server) logConfigDifferences(parameters map[string]string, members, nodes []protocols.NodeID) {
 	c := s.config
-	if s.followsFile() {
-		return // The node itself reports a difference, once it knows the current voters.
+	if s.remembersPeers(parameters) {
+		return // Either the file need not list the voters, or the node reports a difference once it knows them.
 	}
 	if c.Members != nil && !slices.Equal(c.Members, members) {
 		s.log.Warn("the members in the configuration are ignored: the cluster began with others, and its log has all changes since",
@@ -178,7 +178,7 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 	var nodeErr error
 	newNode := func(members, nodes []protocols.NodeID) (node protocols.Node, err error) {
 		defer func() { nodeErr = err }()
-		s.logConfigDifferences(members, nodes)
+		s.logConfigDifferences(incarnation.Parameters, members, nodes)
 		incarnation.Members, incarnation.Nodes = members, nodes
 		if node, err = s.newNode(incarnation); err != nil {
 			return nil, err
@@ -199,7 +199,6 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 	if err != nil {
 		return cmp.Or(nodeErr, failure(err))
 	}
-	s.rememberPeers(slices.Collect(maps.Keys(s.peers))) // Any of them may vote, until the node says otherwise.
 	s.driver = driver
 	s.incarnationClosers = append(s.incarnationClosers, s.driver)
 	s.admin.SetDriver(s.driver)

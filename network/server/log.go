@@ -65,7 +65,7 @@ func (s *server) observeNotes(step tcp.Step) {
 		case protocols.Leading:
 			s.log.Info("the node leads", "epoch", display.Term(note.Term))
 		case protocols.MembershipChanged:
-			s.onVotersChanged(note.Value.(protocols.Reconfigure).Members)
+			s.warnIfMoved(note.Value.(protocols.Reconfigure))
 		case zookeeper.TakeoverMissed:
 			s.log.Error("the ensemble is in use without this server's copy of ZooKeeper's data, and the server serves the ensemble's data",
 				"hint", "if the copy in the folder version-2 is the right data, stop all servers, move their data folders away, and start them again")

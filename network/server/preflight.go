@@ -117,7 +117,7 @@ func checkListeners(c *nodeconfig.Config) error {
 		clients = httpAddress(clients)
 	}
 	addresses := map[string]string{
-		"$.listen.peers": c.Listen.Peers, "$.listen.clients": clients, "$.listen.admin": httpAddress(c.Listen.Admin), "$.zookeeper.secure": c.ZooKeeper.Secure,
+		"$.listen.peers": tcp.SplitAddresses(c.Listen.Peers)[0], "$.listen.clients": clients, "$.listen.admin": httpAddress(c.Listen.Admin), "$.zookeeper.secure": c.ZooKeeper.Secure,
 		"$.listen.metrics": httpAddress(c.Listen.Metrics),
 	}
 	isWildcard := func(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
@@ -149,6 +149,9 @@ func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[str
 	maps.Copy(values, protocol.ServerDefaults)
 	if nodeconfig.IsZooKeeper(config.Protocol) {
 		values["servers"] = config.Servers()
+	}
+	if config.ZooCfg != nil && config.Parameters["reconfigure"] == "yes" && protocol.SupportsNewNodes {
+		values["addServers"] = "yes"
 	}
 	for _, name := range slices.Sorted(maps.Keys(config.Parameters)) {
 		values[name] = config.Parameters[name]

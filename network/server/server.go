@@ -106,12 +106,10 @@ type server struct {
 	takeover atomic.Pointer[takeover]
 	// takeoverChosen receives a value when the nodes have decided that this node loads its copy.
 	takeoverChosen chan struct{}
-	// peers holds the addresses of the configured peers, and of former ones that may still vote.
-	peers map[protocols.NodeID]string
 	// savedPeers holds the addresses that are in the data folder.
 	savedPeers map[protocols.NodeID]string
-	// voterChanges holds the latest voters, until the main goroutine has taken them.
-	voterChanges chan []protocols.NodeID
+	// peerChanges holds the latest addresses of the peers, until the main goroutine has saved them.
+	peerChanges chan map[protocols.NodeID]string
 	// fatalErrors receives the errors of listeners and of failed restarts, each of which shuts the
 	// server down.
 	fatalErrors chan error
@@ -132,7 +130,7 @@ func newServer(protocol protocols.Protocol, config *nodeconfig.Config, options [
 	s := &server{
 		protocol: protocol, config: config, logOutput: os.Stderr, files: wal.OS{},
 		fatalErrors: make(chan error, 3), reloadRequests: make(chan chan<- error),
-		takeoverChosen: make(chan struct{}, 1), voterChanges: make(chan []protocols.NodeID, 1),
+		takeoverChosen: make(chan struct{}, 1), peerChanges: make(chan map[protocols.NodeID]string, 1),
 	}
 	for _, option := range options {
 		option(s)
@@ -193,8 +191,8 @@ func (s *server) run(ctx context.Context) error {
 			}
 		case result := <-s.reloadRequests:
 			result <- s.reload(ctx)
-		case voters := <-s.voterChanges:
-			s.rememberPeers(voters)
+		case peers := <-s.peerChanges:
+			s.savePeers(peers)
 		case <-s.takeoverChosen:
 			go s.loadTakeover(ctx)
 		case <-ctx.Done():

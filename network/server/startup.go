@@ -22,12 +22,12 @@ const bindRetryInterval = time.Second
 func (s *server) listenForPeers(ctx context.Context) (net.Listener, error) {
 	addresses := s.config.Listen
 	for attempt := 1; ; attempt++ {
-		listener, err := s.bind(addresses.Peers, &s.incarnationClosers)
+		listener, err := s.bindPeerAddresses()
 		if err == nil {
 			s.admin.SetStartDelay("")
 			return listener, nil
 		}
-		hint := s.bindHint("$.listen.peers", addresses.Peers, err)
+		hint := s.bindHint("$.listen.peers", tcp.SplitAddresses(addresses.Peers)[0], err)
 		if addresses.PeersAttempts >= 0 && attempt >= addresses.PeersAttempts {
 			return nil, s.config.ErrorAt("$.listen.peers", hint, "%v", err)
 		}
@@ -39,6 +39,29 @@ func (s *server) listenForPeers(ctx context.Context) (net.Listener, error) {
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// bindPeerAddresses listens at each of the node's addresses for peers. As in ZooKeeper one of them is
+// enough, because several exist so that a network can fail. Otherwise the error is that of the first.
+func (s *server) bindPeerAddresses() (net.Listener, error) {
+	var listeners []net.Listener
+	var errs []error
+	for _, address := range tcp.SplitAddresses(s.config.Listen.Peers) {
+		if listener, err := s.bind(address, &s.incarnationClosers); err == nil {
+			listeners = append(listeners, listener)
+		} else {
+			errs = append(errs, err)
+		}
+	}
+	if len(listeners) == 0 {
+		return nil, errs[0]
+	}
+	for _, err := range errs {
+		s.log.Warn("the node listens for its peers only at its other addresses", "error", err, "hint", "restart the node when this address is usable")
+	}
+	listener := joinListeners(listeners)
+	s.incarnationClosers = append(s.incarnationClosers, listener)
+	return listener, nil
 }
 
 // bindHint returns advice on err, the failure to listen at the address of the setting yamlPath.

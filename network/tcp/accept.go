@@ -65,14 +65,15 @@ func (a *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 	a.accepted.Add(1)
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	conn.SetDeadline(time.Now().Add(d.config.Limits.HandshakeTimeout))
-	secured, h, err := d.readHello(conn)
+	addresses := d.addresses()
+	secured, h, err := d.readHello(conn, addresses)
 	switch {
 	case err != nil:
 	case h.IsProbe:
 		writeHandshake(secured, d.answerProbe(h).encode()) // If this fails, the prober times out.
 		conn.Close()
 	default:
-		err = d.acceptPeer(secured, h)
+		err = d.acceptPeer(secured, h, addresses[h.From])
 	}
 	if a.unauthenticated.remove(element); err == nil {
 		return
@@ -105,12 +106,12 @@ func (a *acceptor) shouldWarn(reason string) bool {
 }
 
 // acceptPeer completes the handshake of an incoming connection from a peer. h is the first frame
-// that the peer sent.
+// that the peer sent, and verified is the address with which that frame was checked.
 //
 // If this node is still starting, acceptPeer waits rather than refuses. A starting peer asks the
 // other nodes whether its disk has lost writes, as after a restore from a backup. If it were
 // refused, the peer would take this node for down and would not ask it.
-func (d *Driver) acceptPeer(conn net.Conn, h hello) error {
+func (d *Driver) acceptPeer(conn net.Conn, h hello, verified string) error {
 	select {
 	case <-d.idIsUnique:
 	case <-d.ctx.Done():
@@ -119,13 +120,13 @@ func (d *Driver) acceptPeer(conn net.Conn, h hello) error {
 		return errors.New("this node has not started yet")
 	}
 	conn.SetDeadline(time.Now().Add(d.config.Limits.HandshakeTimeout))
-	return d.currentPeers()[h.From].accept(conn, h)
+	return d.peerWithID(h.From).accept(conn, h, verified)
 }
 
 // readHello reads and checks the first handshake frame of an incoming connection. It returns the
 // connection, wrapped in TLS if that is configured. If the error is a *refusal, the caller must
-// send it to the dialer.
-func (d *Driver) readHello(conn net.Conn) (net.Conn, hello, error) {
+// send it to the dialer. addresses holds the peers' addresses.
+func (d *Driver) readHello(conn net.Conn, addresses map[protocols.NodeID]string) (net.Conn, hello, error) {
 	if d.config.TLS != nil {
 		conn = d.config.TLS.server(conn)
 	}
@@ -137,16 +138,18 @@ func (d *Driver) readHello(conn net.Conn) (net.Conn, hello, error) {
 	if !ok {
 		return conn, h, errNoHandshake
 	}
-	if refused := d.checkHello(h, conn); refused != nil {
+	if refused := d.checkHello(h, conn, addresses[h.From]); refused != nil {
 		return conn, h, refused
 	}
 	return conn, h, nil
 }
 
 // checkHello checks h, the first handshake frame of an incoming connection. It returns the refusal
-// to send if the dialer does not belong to this cluster, and otherwise nil.
-func (d *Driver) checkHello(h hello, conn net.Conn) *refusal {
+// to send if the dialer does not belong to this cluster, and otherwise nil. address is that of the
+// node that the dialer claims to be, or "".
+func (d *Driver) checkHello(h hello, conn net.Conn, address string) *refusal {
 	c := &d.config
+	mayJoin := c.AdmitsUnknown && h.From != 0 && h.From != c.Self && h.From <= protocols.MaxNodeID
 	switch {
 	case h.VersionLow > ProtocolVersion || h.VersionHigh < ProtocolVersion:
 		return &refusal{refuseVersion, fmt.Sprintf("node %d speaks version %d, not %d to %d as node %d does", c.Self, ProtocolVersion, h.VersionLow, h.VersionHigh, h.From)}
@@ -156,11 +159,14 @@ func (d *Driver) checkHello(h hello, conn net.Conn) *refusal {
 		return &refusal{refuseCluster, fmt.Sprintf("this cluster speaks %q, not %q", c.Format, h.Format)}
 	case h.To != c.Self:
 		return &refusal{refuseNode, fmt.Sprintf("this is node %d, not %d", c.Self, h.To)}
-	case d.currentPeers()[h.From] == nil:
+	case d.currentPeers()[h.From] == nil && !mayJoin:
 		return &refusal{refuseNode, fmt.Sprintf("node %d is not of this cluster", h.From)}
 	}
 	if c.TLS != nil {
-		if err := c.TLS.verifyDialer(conn, h.From, c.Cluster, d.currentPeers()[h.From].address); err != nil {
+		if address == "" && mayJoin {
+			address = conn.RemoteAddr().String()
+		}
+		if err := c.TLS.verifyPeer(conn, h.From, c.Cluster, address); err != nil {
 			return &refusal{refuseNode, err.Error()}
 		}
 	}

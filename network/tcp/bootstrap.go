@@ -66,13 +66,11 @@ func randomID() uint64 { return 1 + rand.Uint64N(math.MaxInt64) }
 // make the node send to them.
 func (d *Driver) createNode() (err error) {
 	label := &d.bootstrap.Label
-	peers := maps.Clone(d.currentPeers())
 	for _, id := range label.Nodes {
-		if id != d.config.Self && peers[id] == nil {
-			peers[id] = d.newPeer(id, "")
+		if id != d.config.Self {
+			d.peerWithID(id)
 		}
 	}
-	d.peers.Store(&peers)
 	d.node, err = d.newNode(label.Members(), label.Nodes)
 	return err
 }

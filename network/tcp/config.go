@@ -24,8 +24,14 @@ type Config struct {
 	Format string
 	// Self is the ID of this node.
 	Self protocols.NodeID
-	// Peers holds the address of each other node, as host:port.
+	// Peers holds the address of each other node, as host:port, or several that are separated by "|".
 	Peers map[protocols.NodeID]string
+	// PeersAfter, if not nil, is called by the event loop whenever the node reports other members.
+	// Its result takes the place of Peers.
+	PeersAfter func(change protocols.Reconfigure) map[protocols.NodeID]string
+	// AdmitsUnknown is true if a node whose address this one does not know may connect. With TLS,
+	// its certificate is compared with the address from which it connects, as in ZooKeeper.
+	AdmitsUnknown bool
 	// Links says whether the protocol expects reliable, ordered streams or datagrams between nodes.
 	Links protocols.LinkKind
 	// Node is the consensus node that the function Start runs. It must not have received any event.

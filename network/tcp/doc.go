@@ -25,6 +25,9 @@
 // runs the same cases against both. Protocols with datagram links use the same connections, but are
 // not told when one breaks.
 //
+// A peer may have several addresses, which are dialed in turn. They can change while the node runs
+// ([Config.PeersAfter]), and a node without an address may be allowed to connect ([Config.AdmitsUnknown]).
+//
 // Frames and their checksums are those of package network. A frame holds all messages that were
 // queued (outbox.go), each in the canonical encoding of package codec, where a type is identified by
 // its stable name from protocols.Types. An oversized frame, a wrong checksum, undecodable bytes or a

@@ -49,8 +49,9 @@ type Driver struct {
 	// uses the same node ID.
 	processID uint64
 	// peers holds the connection state of every other node, by ID. The map is never modified; it is
-	// replaced once, when the cluster's membership becomes known.
+	// replaced when a node is added, with peersMu held.
 	peers          atomic.Pointer[map[protocols.NodeID]*peer]
+	peersMu        sync.Mutex
 	clients        clientTable
 	scheduler      scheduler
 	acceptor       acceptor
@@ -149,11 +150,6 @@ func newDriver(config Config) (*Driver, protocols.Disk, error) {
 	d.clients.all = map[protocols.NodeID]Client{}
 	d.scheduler.wakeLoop = d.mailbox.wake
 	d.acceptor.driver = d
-	peers := map[protocols.NodeID]*peer{}
-	for id, address := range config.Peers {
-		peers[id] = d.newPeer(id, address)
-	}
-	d.peers.Store(&peers)
 	content, err := config.Disk.Recover(d.onSynced)
 	if err != nil {
 		return nil, content, fmt.Errorf("the disk cannot be used: %w", err)
@@ -163,11 +159,10 @@ func newDriver(config Config) (*Driver, protocols.Disk, error) {
 			"hint", "if no node is serving, quorumlab cluster backup --help explains how to save the readable data")
 	}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
+	d.peers.Store(&map[protocols.NodeID]*peer{})
+	d.setAddresses(config.Peers)
 	return d, content, nil
 }
-
-// currentPeers returns the driver's peers by ID. The caller must not modify the map.
-func (d *Driver) currentPeers() map[protocols.NodeID]*peer { return *d.peers.Load() }
 
 // hasStarted reports whether the consensus node has handled its first event, which gives it the
 // content of its disk.
@@ -254,9 +249,7 @@ func (d *Driver) shutDown() {
 	if d.config.Listener != nil {
 		d.config.Listener.Close()
 	}
-	for _, p := range d.currentPeers() {
-		p.close()
-	}
+	d.closePeers()
 	d.goroutines.Wait()
 	if err := d.config.Disk.Close(); err != nil && d.err == nil {
 		d.err = fmt.Errorf("the disk could not be closed: %w", err)
@@ -425,29 +418,32 @@ func (d *Driver) step(event protocols.Event) {
 }
 
 // onNote handles a note, an event that the node reports about itself. If the note says that the
-// node has halted, the driver stops. Notes about forming a new cluster, which come from package
-// bootstrap, are logged.
+// node has halted, the driver stops. New members may bring new addresses. Notes about forming a new
+// cluster, which come from package bootstrap, are logged.
 func (d *Driver) onNote(note protocols.Note) {
 	switch {
 	case note.Kind == protocols.Halted && d.bootstrap != nil && d.bootstrap.Phase == bootstrap.Halted:
 		d.err = ErrRolledBack
 	case note.Kind == protocols.Halted:
 		d.err = &HaltedError{Reason: note.Text}
+	case note.Kind == protocols.MembershipChanged && d.config.PeersAfter != nil:
+		d.setAddresses(d.config.PeersAfter(note.Value.(protocols.Reconfigure)))
 	case d.bootstrap != nil:
 		d.logBootstrapNote(note)
 	}
 }
 
 // send queues a message for a peer or a client. A message to a client that has disconnected is
-// dropped. send panics if the receiver is neither a peer nor a client, which is a bug in the node.
+// dropped. A node that the log or a vote names, but whose address is unknown, is unreachable. send
+// panics if the receiver is no other node, which is a bug in the sender.
 func (d *Driver) send(e protocols.Send) {
 	var to Client
 	if e.To > protocols.MaxNodeID {
 		if to = d.clients.get(e.To); to == nil {
 			return
 		}
-	} else if p := d.currentPeers()[e.To]; p != nil {
-		to = p
+	} else if e.To != 0 && e.To != d.config.Self {
+		to = d.peerWithID(e.To)
 	} else {
 		panic(fmt.Sprintf("tcp: node %d sends to node %d, which is not one of its peers", d.config.Self, e.To))
 	}

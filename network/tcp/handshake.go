@@ -10,6 +10,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"time"
 
 	"quorumlab/network"
@@ -115,7 +116,7 @@ func (r *refusal) Error() string { return "the peer refuses the connection: " + 
 // errNoHandshake means that the other end of a connection does not speak this package's handshake.
 var errNoHandshake = errors.New("the other end is not a quorumlab node")
 
-// errNoAddress is the result of dialing a former node of the cluster that is no longer configured.
+// errNoAddress is the result of dialing a node whose address is not known.
 var errNoAddress = errors.New("the configuration does not list it among the peers")
 
 // fields returns pointers to the fields of a dialer's first handshake frame, in their order on the
@@ -281,7 +282,7 @@ func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
 	d := p.driver
 	ctx, cancel := context.WithTimeout(ctx, d.config.Limits.HandshakeTimeout)
 	defer cancel()
-	conn, answer, err := d.config.dialAndGreet(ctx, p.id, p.address, hello{ProcessID: d.processID})
+	conn, answer, err := d.config.dialAndGreet(ctx, p.id, p.currentAddress(), hello{ProcessID: d.processID})
 	if err != nil {
 		return nil, 0, err
 	}
@@ -297,17 +298,39 @@ func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
 	return nil, 0, err
 }
 
-// dialAndGreet dials a peer and sends it h, the first handshake frame. It returns the connection,
-// wrapped in TLS if that is configured, and the peer's answer. If the peer refuses the connection,
-// its refusal is returned as the error.
-func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, address string, h hello) (net.Conn, any, error) {
-	if address == "" {
+// SplitAddresses returns the addresses in an entry of Config.Peers. The result has at least one element.
+func SplitAddresses(addresses string) []string { return strings.Split(addresses, "|") }
+
+// dialAndGreet dials a peer at its addresses, and sends h, the first handshake frame, to each that
+// accepts until one of them turns out to be the peer. It returns the connection, wrapped in TLS if that
+// is configured, and the peer's answer. If the peer refuses the connection, its refusal is the error.
+func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, addresses string, h hello) (net.Conn, any, error) {
+	if addresses == "" {
 		return nil, nil, errNoAddress
 	}
-	conn, err := c.dialPeer(ctx, address)
-	if err != nil {
-		return nil, nil, err
+	var errs []error
+	all := SplitAddresses(addresses)
+	for dialed := range c.dialInTurn(ctx, all) {
+		conn, err := dialed.conn, dialed.err
+		var answer any
+		if err == nil {
+			// An address that accepts and stays silent must leave time for the others.
+			attempt, cancel := withShareOfTime(ctx, len(all)-len(errs))
+			conn, answer, err = c.greet(attempt, conn, id, dialed.address, h)
+			cancel()
+		}
+		refused, _ := errors.AsType[*refusal](err)
+		if err == nil || refused != nil && refused.Code != refuseNode && refused.Code != refuseCluster {
+			return conn, answer, err
+		}
+		errs = append(errs, err)
 	}
+	return nil, nil, errors.Join(errs...)
+}
+
+// greet sends h to the node that has been dialed at address, and returns the results of exchangeHello.
+// It closes conn if that fails, or ctx ends first.
+func (c *Config) greet(ctx context.Context, conn net.Conn, id protocols.NodeID, address string, h hello) (net.Conn, any, error) {
 	// Closing the connection when ctx ends interrupts a read or write in flight.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	agreed, answer, err := c.exchangeHello(conn, id, address, h)

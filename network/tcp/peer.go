@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"sync"
 	"time"
@@ -52,14 +53,14 @@ var (
 type peer struct {
 	driver *Driver
 	id     protocols.NodeID
-	// address is the peer's host:port, or "" for a former node that is no longer configured.
-	address string
 	// acceptMu is held while a handshake of the peer is answered.
 	acceptMu sync.Mutex
 
 	// mu guards the remaining fields.
-	mu    sync.Mutex
-	state connectionState
+	mu sync.Mutex
+	// address is the peer's entry in Config.Peers, or "" if it has none.
+	address string
+	state   connectionState
 	// stream is the established connection, or nil.
 	stream *stream
 	out    outbox
@@ -84,10 +85,89 @@ type peer struct {
 	stats           PeerStats
 }
 
-// newPeer returns the state that this node keeps for talking to another node, which has the given
-// ID and network address. It does not open a connection.
-func (d *Driver) newPeer(id protocols.NodeID, address string) *peer {
-	return &peer{driver: d, id: id, address: address, out: outbox{maxFrameBytes: d.config.Limits.MaxFrameBytes, maxQueuedBytes: d.config.Limits.MaxQueueBytes}}
+// currentPeers returns the driver's peers by ID. The caller must not modify the map.
+func (d *Driver) currentPeers() map[protocols.NodeID]*peer { return *d.peers.Load() }
+
+// peerWithID returns the state that this node keeps for talking to another node. For a node that is
+// new, it adds a peer without an address. Any goroutine may call it.
+func (d *Driver) peerWithID(id protocols.NodeID) *peer {
+	if p := d.currentPeers()[id]; p != nil {
+		return p
+	}
+	d.peersMu.Lock()
+	defer d.peersMu.Unlock()
+	peers := maps.Clone(d.currentPeers())
+	if peers[id] == nil {
+		peers[id] = &peer{
+			driver: d, id: id, closed: d.ctx.Err() != nil,
+			out: outbox{maxFrameBytes: d.config.Limits.MaxFrameBytes, maxQueuedBytes: d.config.Limits.MaxQueueBytes},
+		}
+		d.peers.Store(&peers)
+	}
+	return peers[id]
+}
+
+// closePeers closes all peers, after the driver's context has ended.
+func (d *Driver) closePeers() {
+	d.peersMu.Lock()
+	defer d.peersMu.Unlock()
+	for _, p := range d.currentPeers() {
+		p.close()
+	}
+}
+
+// setAddresses gives the peers the addresses in a map like Config.Peers. The others lose theirs.
+func (d *Driver) setAddresses(addresses map[protocols.NodeID]string) {
+	for id := range addresses {
+		d.peerWithID(id)
+	}
+	for id, p := range d.currentPeers() {
+		p.setAddress(addresses[id])
+	}
+}
+
+// addresses returns the current addresses of the peers that have one.
+func (d *Driver) addresses() map[protocols.NodeID]string {
+	addresses := map[protocols.NodeID]string{}
+	for id, p := range d.currentPeers() {
+		if address := p.currentAddress(); address != "" {
+			addresses[id] = address
+		}
+	}
+	return addresses
+}
+
+// currentAddress returns p.address.
+func (p *peer) currentAddress() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.address
+}
+
+// setAddress changes where the peer is dialed from now on. An existing connection continues, unless its
+// certificate is not for the new address.
+func (p *peer) setAddress(address string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if address != p.address {
+		p.address, p.backoff = address, 0
+		p.verifyStream()
+	}
+}
+
+// verifyStream breaks the connection with the peer if its certificate is not for the peer's address.
+// Otherwise any host that had connected under an unused ID would get the vote of a new member with that
+// ID. The check runs in the background, because it may query DNS. The caller holds p.mu.
+func (p *peer) verifyStream() {
+	d, s, address := p.driver, p.stream, p.address
+	if d.config.TLS == nil || s == nil || address == "" || p.closed {
+		return
+	}
+	d.goroutines.Go(func() {
+		if err := d.config.TLS.verifyPeer(s.conn, p.id, d.config.Cluster, address); err != nil {
+			s.fail(err)
+		}
+	})
 }
 
 // Send queues a message for the peer, and dials if there is no connection. It reports whether Flush
@@ -297,8 +377,8 @@ func (p *peer) close() {
 
 // accept answers h, the first handshake frame of an incoming connection, and makes conn the
 // connection with the peer once the peer has confirmed it. If the error is a *refusal, the caller
-// must send it.
-func (p *peer) accept(conn net.Conn, h hello) error {
+// must send it. verified is the address of the peer at the time when its certificate was checked.
+func (p *peer) accept(conn net.Conn, h hello, verified string) error {
 	p.replaceUnconfirmed(conn)
 	p.acceptMu.Lock()
 	defer p.acceptMu.Unlock()
@@ -337,6 +417,9 @@ func (p *peer) accept(conn net.Conn, h hello) error {
 	p.abortConnecting()
 	p.backoff = 0
 	p.startStream(conn, h.ProcessID, false)
+	if p.address != verified {
+		p.verifyStream()
+	}
 	return nil
 }
 

@@ -35,7 +35,7 @@ const (
 // machine that has just crashed.
 func (d *Driver) awaitUniqueID() {
 	for warned := false; ; warned = true {
-		replies := d.config.probePeers(d.ctx, probeTimeout)
+		replies := d.config.probePeers(d.ctx, d.config.Peers, probeTimeout)
 		var reporters []protocols.NodeID
 		for _, id := range slices.Sorted(maps.Keys(replies)) {
 			if replies[id].DuplicateID {
@@ -43,7 +43,7 @@ func (d *Driver) awaitUniqueID() {
 			}
 		}
 		if len(reporters) == 0 {
-			if nodes := d.config.unconfiguredNodes(replies); len(nodes) > 0 {
+			if nodes := d.config.unconfiguredNodes(replies); len(nodes) > 0 && !d.config.AdmitsUnknown {
 				d.log.Warn("the peers have addresses for nodes that this node's configuration lacks, so it may not reach the leader", "nodes", nodes,
 					"hint", "add them to the peers of this node (server.N in a zoo.cfg), or remove them from the other configurations")
 			}
@@ -85,9 +85,9 @@ func duplicateIDText(id protocols.NodeID) string {
 	return fmt.Sprintf("another process is connected as node %d, and no two may have one id", id)
 }
 
-// configuredNodes returns the IDs of the configured peers, followed by this node's own.
-func (c *Config) configuredNodes() []protocols.NodeID {
-	return append(slices.Sorted(maps.Keys(c.Peers)), c.Self)
+// reachableNodes returns the IDs of the peers that have an address, followed by this node's own.
+func (d *Driver) reachableNodes() []protocols.NodeID {
+	return append(slices.Sorted(maps.Keys(d.addresses())), d.config.Self)
 }
 
 // unconfiguredNodes returns, in increasing order, the nodes that are missing from this node's
@@ -111,8 +111,11 @@ func (c *Config) unconfiguredNodes(replies map[protocols.NodeID]probeReply) []pr
 // whose address is missing. It checks this node's own configuration too, but not that of a peer
 // that does not answer. It returns 0, 0 if it finds no address missing.
 func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeID) (node, missing protocols.NodeID) {
-	replies := d.config.probePeers(ctx, probeTimeout)
-	replies[d.config.Self] = probeReply{Nodes: d.config.configuredNodes()}
+	if len(nodes) == 0 {
+		return 0, 0
+	}
+	replies := d.config.probePeers(ctx, d.addresses(), probeTimeout)
+	replies[d.config.Self] = probeReply{Nodes: d.reachableNodes()}
 	for _, id := range nodes {
 		for _, other := range nodes {
 			if reply, answered := replies[id]; answered && !slices.Contains(reply.Nodes, other) {
@@ -123,11 +126,11 @@ func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeI
 	return 0, 0
 }
 
-// probePeers asks all configured peers in parallel which nodes they know, and whether another
+// probePeers asks the given peers in parallel which nodes they know, and whether another
 // process uses this node's ID. It returns the replies that arrive within the timeout. After the
 // first reply it waits only briefly for the rest, so that an unreachable peer does not delay a
 // start.
-func (c *Config) probePeers(ctx context.Context, timeout time.Duration) map[protocols.NodeID]probeReply {
+func (c *Config) probePeers(ctx context.Context, peers map[protocols.NodeID]string, timeout time.Duration) map[protocols.NodeID]probeReply {
 	ctx, cancel := context.WithTimeout(ctx, min(timeout, c.Limits.HandshakeTimeout))
 	defer cancel()
 	var (
@@ -136,13 +139,13 @@ func (c *Config) probePeers(ctx context.Context, timeout time.Duration) map[prot
 		replies            = map[protocols.NodeID]probeReply{}
 		start              = time.Now()
 	)
-	firstAttempts.Add(len(c.Peers))
+	firstAttempts.Add(len(peers))
 	retryCtx, stopRetries := context.WithCancel(ctx)
 	all.Go(func() {
 		firstAttempts.Wait()
 		stopRetries()
 	})
-	for id, address := range c.Peers {
+	for id, address := range peers {
 		all.Go(func() {
 			reply, err := c.probe(ctx, id, address)
 			firstAttempts.Done()
@@ -183,7 +186,7 @@ func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string)
 // under the asking peer's ID.
 func (d *Driver) answerProbe(h hello) probeReply {
 	return probeReply{
-		DuplicateID: d.currentPeers()[h.From].isConnectedToOtherProcess(h.ProcessID),
-		Nodes:       d.config.configuredNodes(),
+		DuplicateID: d.peerWithID(h.From).isConnectedToOtherProcess(h.ProcessID),
+		Nodes:       d.reachableNodes(),
 	}
 }

@@ -113,7 +113,7 @@ func TestStopWaitsBrieflyForTheLabel(t *testing.T) {
 
 func TestProbeWaitsBrieflyForSilentPeers(t *testing.T) {
 	withDriver(t, func(f *fixture) {
-		probe := func() int { return len(f.config.probePeers(f.t.Context(), probeTimeout)) }
+		probe := func() int { return len(f.config.probePeers(f.t.Context(), f.config.Peers, probeTimeout)) }
 		for roundTrip, want := range map[time.Duration]time.Duration{0: minStragglerWait, 400 * time.Millisecond: 800 * time.Millisecond} {
 			replies := inBackground(probe)
 			advance(roundTrip)

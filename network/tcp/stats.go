@@ -22,7 +22,7 @@ type Stats struct {
 	// RequestBytes is the total size of the client commands in flight, as counted against
 	// Limits.MaxRequestBytes.
 	RequestBytes int
-	// Peers holds the counters of each peer, in increasing order of ID.
+	// Peers holds the counters of each peer that has an address or is connected, in increasing order of ID.
 	Peers []PeerStats
 }
 
@@ -62,7 +62,9 @@ func (d *Driver) Stats() Stats {
 		p := peers[id]
 		p.mu.Lock()
 		p.stats.ID, p.stats.Connected, p.stats.Queued = id, p.state == stateConnected, p.out.bytes
-		s.Peers = append(s.Peers, p.stats)
+		if p.address != "" || p.stats.Connected {
+			s.Peers = append(s.Peers, p.stats)
+		}
 		p.mu.Unlock()
 	}
 	return s

@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"context"
+	"iter"
 	"net"
 	"time"
 )
@@ -53,6 +54,65 @@ func (c *Config) dialPeer(ctx context.Context, address string) (net.Conn, error)
 		second.Close()
 	}
 	return conn, err
+}
+
+// nextAddressDelay is how long a dial may stay unanswered before the peer's next address is dialed too.
+// It is the delay that RFC 8305 recommends.
+const nextAddressDelay = 250 * time.Millisecond
+
+// dialResult is the outcome of dialing one address.
+type dialResult struct {
+	address string
+	conn    net.Conn
+	err     error
+}
+
+// dialInTurn dials the addresses in their order, and yields each outcome as it arrives. The next dial
+// begins when the caller has rejected an outcome, or after nextAddressDelay. When the caller stops, the
+// remaining dials are canceled and their connections closed.
+func (c *Config) dialInTurn(ctx context.Context, addresses []string) iter.Seq[dialResult] {
+	return func(yield func(dialResult) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		results, inFlight := make(chan dialResult, len(addresses)), 0
+		defer func() {
+			cancel()
+			for range inFlight {
+				if result := <-results; result.err == nil {
+					result.conn.Close()
+				}
+			}
+		}()
+		for next := 0; next < len(addresses) || inFlight > 0; {
+			if next < len(addresses) {
+				address := addresses[next]
+				next, inFlight = next+1, inFlight+1
+				go func() {
+					conn, err := c.dialPeer(ctx, address)
+					results <- dialResult{address, conn, err}
+				}()
+			}
+			var delay <-chan time.Time
+			if next < len(addresses) {
+				delay = time.After(nextAddressDelay)
+			}
+			select {
+			case result := <-results:
+				if inFlight--; !yield(result) {
+					return
+				}
+			case <-delay:
+			}
+		}
+	}
+}
+
+// withShareOfTime returns a context that ends after one of `shares` equal parts of the time that ctx has
+// left.
+func withShareOfTime(ctx context.Context, shares int) (context.Context, context.CancelFunc) {
+	if deadline, ok := ctx.Deadline(); ok && shares > 1 {
+		return context.WithTimeout(ctx, time.Until(deadline)/time.Duration(shares))
+	}
+	return context.WithCancel(ctx)
 }
 
 // dialTCP connects to address through the operating system.

@@ -101,17 +101,22 @@ func (i *TLSIdentity) server(conn net.Conn) net.Conn {
 	return tls.Server(conn, config)
 }
 
-// verifyDialer checks that the certificate on an incoming connection is that of the given node,
-// whose configured address is address. conn is a result of server, and has been read from.
-func (i *TLSIdentity) verifyDialer(conn net.Conn, id protocols.NodeID, cluster, address string) error {
+// verifyPeer checks that the certificate on a connection is that of the given node, at one of its
+// addresses, which are separated by "|". conn is a result of server or client, and has been read from.
+func (i *TLSIdentity) verifyPeer(conn net.Conn, id protocols.NodeID, cluster, addresses string) (err error) {
 	secured, _ := conn.(*tls.Conn)
 	if unified, ok := conn.(*unifiedConn); ok {
 		secured = unified.secured.Load()
 	}
-	if secured == nil && i.AcceptsPlain || i.Name == DialedHostName {
+	if secured == nil && (i.AcceptsPlain || i.DialsPlain) || i.Name == DialedHostName {
 		return nil
 	}
-	return i.verifyName(secured.ConnectionState().PeerCertificates[0], id, cluster, address)
+	for _, address := range SplitAddresses(addresses) {
+		if err = i.verifyName(secured.ConnectionState().PeerCertificates[0], id, cluster, address); err == nil {
+			break
+		}
+	}
+	return err
 }
 
 // verifyChain checks that a chain, which is not empty, leads to a trusted certificate and allows

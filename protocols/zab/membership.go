@@ -26,12 +26,16 @@ type Configuration struct {
 	// may vote. A member whose disk was replaced has forgotten its promises, and so has no vote.
 	// Nil means that all members have their original disks.
 	Disks []uint64
+	// Addresses holds, in the order of Members, the address of each member or "". It is nil if no
+	// client has given any. Zab does not read them, but spreads them with its votes, as ZooKeeper
+	// does, so that a node that has missed a change can reach the new members.
+	Addresses []string
 }
 
 // configurationOf returns the configuration that command sets. version is the zxid of the
 // transaction that carries command.
 func configurationOf(version Zxid, command protocols.Reconfigure) Configuration {
-	return Configuration{Version: version, Members: command.Members, Disks: command.Disks}
+	return Configuration{Version: version, Members: command.Members, Disks: command.Disks, Addresses: command.Addresses}
 }
 
 // QuorumVerifier is a configuration prepared for counting votes, like ZooKeeper's class of that
@@ -79,16 +83,41 @@ func (d DiskID) String() string {
 	return strconv.FormatUint(uint64(d), 10)
 }
 
-// newQuorumVerifier converts the configuration c into a table for counting votes. If c names a node
-// whose address this node does not know, it sets n.UnknownMember, which makes this node halt.
+// addNode returns the position of a node, and first appends the node to n.Nodes if it is not there.
+// The new entries are those of a node from which nothing has been heard. So a node that learns of a
+// peer late behaves like one that knew the peer all along, and whose messages to it were lost.
+func (n *Node) addNode(id protocols.NodeID) (position int) {
+	if position, isKnown := n.positionOf(id); isKnown {
+		return position
+	}
+	n.Nodes, n.Disks = append(n.Nodes, id), append(n.Disks, unknownDisk)
+	n.EarlyFollowers = appendIfInUse(n.EarlyFollowers, FollowerInfo{})
+	n.Election.Votes = appendIfInUse(n.Election.Votes, Notification{})
+	n.Election.OutOfElection = appendIfInUse(n.Election.OutOfElection, Notification{})
+	n.Leading.Learners = appendIfInUse(n.Leading.Learners, Learner{})
+	n.ActiveConfig.Voters = appendIfInUse(n.ActiveConfig.Voters, noDisk)
+	n.PendingConfig.Voters = appendIfInUse(n.PendingConfig.Voters, noDisk)
+	return len(n.Nodes) - 1
+}
+
+// appendIfInUse appends an entry to a slice that has one entry for each node. It leaves an empty slice
+// empty, because that belongs to a role that the node does not have.
+func appendIfInUse[T any](byPosition []T, entry T) []T {
+	if len(byPosition) == 0 {
+		return byPosition
+	}
+	return append(byPosition, entry)
+}
+
+// newQuorumVerifier converts the configuration c into a table for counting votes. It adds the members
+// that n.Nodes lacks.
 func (n *Node) newQuorumVerifier(c Configuration) QuorumVerifier {
+	for _, id := range c.Members {
+		n.addNode(id)
+	}
 	v := QuorumVerifier{Configuration: c, Voters: slices.Repeat([]DiskID{noDisk}, len(n.Nodes)), Quorum: len(c.Members)/2 + 1}
 	for i, id := range c.Members {
-		position, ok := n.positionOf(id)
-		if !ok {
-			n.UnknownMember = id
-			continue
-		}
+		position, _ := n.positionOf(id)
 		v.Voters[position] = 0
 		if c.Disks != nil {
 			v.Voters[position] = DiskID(c.Disks[i])
@@ -238,29 +267,35 @@ func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
 	n.ActiveConfig = n.newQuorumVerifier(c)
 	out.Note(protocols.Note{
 		Kind: protocols.MembershipChanged, Term: uint64(c.Version.Epoch()), Slot: uint64(c.Version),
-		Value: protocols.Reconfigure{Members: slices.Clone(c.Members), Disks: slices.Clone(c.Disks)},
+		Value: protocols.Reconfigure{Members: slices.Clone(c.Members), Disks: slices.Clone(c.Disks), Addresses: slices.Clone(c.Addresses)},
 	})
 }
 
 // Reconfiguration must never leave two quorums that know nothing of each other. The command
-// is an ordinary transaction. It is refused while another is pending, and unless each new
-// member has been heard from and a quorum of them is connected and synchronized, so that
-// they can go on at once. From then on, commits need a quorum of both the old and the new
-// members. The leader announces its commit with COMMITANDACTIVATE and INFORMANDACTIVATE.
+// is an ordinary transaction. It is refused while another is pending, and unless a quorum
+// of the new members is connected and synchronized, so that they can go on at once. From
+// then on, commits need a quorum of both the old and the new members. The leader announces
+// its commit with COMMITANDACTIVATE and INFORMANDACTIVATE.
+//
+// A new member must have been heard from, unless the command gives its address. ZooKeeper's
+// clients add servers in that way before they start them. Such a member is recorded with
+// unknownDisk, and gets its vote like one whose disk was replaced.
 
 // reconfigure makes the leader propose the membership change in command on behalf of the client
 // request w. It returns "" on success, and otherwise the reason for refusal to send to the client.
 func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
 	leading := &n.Leading
 	switch {
-	case !protocols.ValidMembers(command.Members, n.Nodes):
+	case !n.isValidChange(command):
 		return protocols.Aborted
 	case n.PendingConfig.Quorum > 0:
 		return protocols.Conflict
 	}
-	command.Disks = n.votingDisks(command.Members)
-	if slices.ContainsFunc(command.Disks, func(d uint64) bool { return DiskID(d) == damagedDisk || DiskID(d) == unknownDisk }) {
-		return protocols.NoQuorum // A member without a usable disk could never vote.
+	command.Addresses, command.Disks = n.memberAddresses(command), n.votingDisks(command.Members)
+	for i, disk := range command.Disks {
+		if DiskID(disk) == damagedDisk || DiskID(disk) == unknownDisk && !hasAddress(command, i) {
+			return protocols.NoQuorum // A member without a usable disk could never vote.
+		}
 	}
 	next := n.newQuorumVerifier(configurationOf(0, command))
 	acknowledges := func(p int) bool {
@@ -276,6 +311,42 @@ func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocol
 	}
 	n.broadcast(w.Client, w.Request, command, out)
 	return ""
+}
+
+// hasAddress reports whether command gives the address of command.Members[i].
+func hasAddress(command protocols.Reconfigure, i int) bool {
+	return i < len(command.Addresses) && command.Addresses[i] != ""
+}
+
+// isValidChange reports whether command lists members in increasing order, each of which is either
+// known to this node or comes with its address.
+func (n *Node) isValidChange(command protocols.Reconfigure) bool {
+	nodes := slices.Clone(n.Nodes)
+	for i, id := range command.Members {
+		if hasAddress(command, i) && id <= protocols.MaxNodeID {
+			nodes = append(nodes, id)
+		}
+	}
+	slices.Sort(nodes)
+	return protocols.ValidMembers(command.Members, nodes)
+}
+
+// memberAddresses returns the addresses for the configuration that command asks for: those that it
+// gives, and for the other members those of the active configuration. It returns nil if there are none.
+func (n *Node) memberAddresses(command protocols.Reconfigure) []string {
+	active := &n.ActiveConfig.Configuration
+	if command.Addresses == nil && active.Addresses == nil {
+		return nil
+	}
+	addresses := make([]string, len(command.Members))
+	for i, id := range command.Members {
+		if hasAddress(command, i) {
+			addresses[i] = command.Addresses[i]
+		} else if at := slices.Index(active.Members, id); at >= 0 && at < len(active.Addresses) {
+			addresses[i] = active.Addresses[at]
+		}
+	}
+	return addresses
 }
 
 // sendOutstandingProposals sends the uncommitted proposals to n.Nodes[position], an observer that
@@ -294,7 +365,7 @@ func (n *Node) sendOutstandingProposals(position int, out *protocols.Effects) {
 func (n *Node) votingDisks(members []protocols.NodeID) []uint64 {
 	disks := make([]uint64, len(members))
 	for i, id := range members {
-		p, _ := n.positionOf(id)
+		p := n.addNode(id)
 		disks[i] = uint64(n.Disks[p])
 		if away := p != n.Position && n.Leading.Learners[p].Stage != Serving; away && n.ActiveConfig.Voters[p] != noDisk {
 			disks[i] = uint64(n.ActiveConfig.Voters[p])

@@ -1,7 +1,6 @@
 package zab
 
 import (
-	"fmt"
 	"time"
 
 	"quorumlab/protocols"
@@ -54,10 +53,6 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	if leading := &n.Leading; leading.Epoch != 0 && leading.Nonce == 0 {
 		leading.Nonce = protocols.Nonce(now)
 	}
-	if n.UnknownMember != 0 && !n.Halted {
-		// The node could neither count that member's votes nor reach it.
-		n.halt(fmt.Sprintf("node %d is a member, but this node does not know its address: add it to the peers", n.UnknownMember), out)
-	}
 	if !n.Halted {
 		n.flush(out)
 		n.checkHealth(now, out)
@@ -95,10 +90,10 @@ type (
 // receive dispatches a message to its handler, unless the message is left over from an earlier
 // epoch or from an earlier attempt of a follower to join the leader, or is out of order.
 func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
-	position, ok := n.positionOf(from)
-	if !ok || from == n.Self {
+	if from == n.Self || from == 0 || from > protocols.MaxNodeID {
 		return
 	}
+	position := n.addNode(from) // The program around the node decides who may connect.
 	if n.DiskHealth.Stalled {
 		n.receiveWhileStalled(from, message, out)
 		return

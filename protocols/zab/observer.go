@@ -72,6 +72,9 @@ func (o *observer) Observe(s *steprule.Step) {
 	if n.Halted {
 		return
 	}
+	for len(o.acked) < len(n.Nodes) { // The node has learned of further peers.
+		o.acked, o.answered = append(o.acked, 0), append(o.answered, 0)
+	}
 	after := observedState{
 		acceptedEpoch: n.AcceptedEpoch, currentEpoch: n.CurrentEpoch, epoch: max(n.Leading.Epoch, n.Following.Epoch),
 		last: n.History.Last(), committed: n.History.Committed(), isLeading: n.Role == LeadingFollowers && n.Phase == Broadcast,

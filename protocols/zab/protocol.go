@@ -21,6 +21,7 @@ func Protocol() protocols.Protocol {
 		Links:               protocols.Stream,
 		SupportsLearners:    true,
 		SupportsReconfigure: true,
+		SupportsNewNodes:    true,
 		Parameters:          parameters(),
 		Types:               stableTypes(),
 		New:                 newNode,

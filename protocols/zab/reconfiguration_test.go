@@ -318,8 +318,8 @@ func TestElectionDuringReconfiguration(t *testing.T) {
 	}
 }
 
-// TestUnknownMember checks that a node halts if a configuration names a member whose address it
-// does not know.
+// TestUnknownMember checks that a follower acknowledges a configuration with a member that it has never
+// heard of, and counts that member from then on.
 func TestUnknownMember(t *testing.T) {
 	p := newNodeDriver(t, 1, protocols.Disk{}, nil)
 	p.finishWrite()
@@ -327,7 +327,43 @@ func TestUnknownMember(t *testing.T) {
 	add := txn(1, 1)
 	add.Command = protocols.Reconfigure{Members: []protocols.NodeID{1, 2, 3, 4}}
 	p.receive(3, Propose{Epoch: 1, Transaction: add})
-	if !p.node.Halted || !p.hasNote(protocols.Halted) || len(sent[Ack](p)) > 0 {
-		t.Errorf("the node did not stop: %v", p.out)
+	p.finishWrite()
+	if position, isKnown := p.node.positionOf(4); !isKnown || !p.node.isMember(position) || p.node.PendingConfig.Quorum != 3 || len(sent[Ack](p)) != 1 {
+		t.Errorf("the nodes are %v, and the effects %v", p.node.Nodes, p.out)
+	}
+}
+
+// TestMemberIsAddedBeforeItStarts adds a node that no other is configured with, and that has never run.
+// It needs an address for that, and gets its vote once it has synchronized.
+func TestMemberIsAddedBeforeItStarts(t *testing.T) {
+	w := newTestCluster(1, 4, nil)
+	all := w.config.Nodes
+	w.config.Nodes, w.config.Members = all[:3], all[:3]
+	for _, id := range all[:3] {
+		w.boot(id)
+	}
+	if !w.runUntil(5*time.Second, func() bool { return w.leader() != 0 }) {
+		t.Fatal("no epoch was established")
+	}
+	w.run(time.Second)
+	if reply := w.request(w.leader(), operator, 1, members(all...)); reply == nil || reply.Refusal != protocols.Aborted {
+		t.Fatalf("without an address the reply is %+v", reply)
+	}
+	change := protocols.Reconfigure{Members: all, Addresses: []string{"a", "", "", "d"}}
+	if reply := w.request(w.leader(), operator, 2, change); reply == nil || reply.Refusal != "" {
+		t.Fatalf("with an address the reply is %+v", reply)
+	}
+	w.config.Nodes = all
+	w.boot(4)
+	if !w.runUntil(5*time.Second, func() bool { return w.nodes[4].node.isEligible() && w.haveMembers(all...)() }) {
+		t.Fatal("the new member gets no vote")
+	}
+	w.mustReconfigure(t, 3, 2, 3, 4)
+	w.runUntil(2*time.Second, w.haveMembers(2, 3, 4))
+	w.crash(2, 0)
+	w.run(5 * time.Second)
+	w.mustIncrement(t, 4, 1, 1) // A quorum now needs the new member.
+	if got := w.nodes[3].node.ActiveConfig.Configuration.Addresses; !slices.Equal(got, []string{"", "", "d"}) {
+		t.Errorf("after further changes the addresses are %q", got)
 	}
 }

@@ -15,8 +15,9 @@ import (
 type Node struct {
 	// Self is this node's ID.
 	Self protocols.NodeID
-	// Nodes lists all nodes in increasing order of ID. A node's index in Nodes is called its
-	// position. Every slice with one entry per node is indexed by position.
+	// Nodes lists the configured nodes in increasing order of ID, followed by those that this node has
+	// learned of since it started. A node's index in Nodes is called its position, and never changes.
+	// Every slice with one entry per node is indexed by position.
 	Nodes []protocols.NodeID
 	// Position is the index of Self in Nodes.
 	Position int
@@ -50,11 +51,8 @@ type Node struct {
 	QuorumLossReported bool
 
 	// Halted is true if the node ignores all events until it is restarted, because its disk is
-	// unusable or a configuration names a member that it cannot reach.
+	// unusable.
 	Halted bool
-	// UnknownMember is the ID of a node that a configuration names but that is missing from Nodes,
-	// or 0. This node halts if there is one.
-	UnknownMember protocols.NodeID
 	// Role is looking, following, leading or observing. It is 0 before recovery.
 	Role Role
 	// Phase is the phase of Zab that the node is in. It is 0 while the node is looking.

@@ -69,6 +69,25 @@ func (s *ServerSpec) ports() []string {
 	return slices.DeleteFunc(all, func(port string) bool { return port == "" || strings.HasSuffix(port, ":0") })
 }
 
+// QuorumAddresses returns host:quorumPort for each of the server's addresses.
+func (s ServerSpec) QuorumAddresses() (addresses []string) {
+	for address := range strings.SplitSeq(s.Address, "|") {
+		addresses = append(addresses, address[:strings.LastIndexByte(address, ':')])
+	}
+	return addresses
+}
+
+// MemberSpecs returns the addresses in a membership change that a Server has made, in increasing order
+// of ID. It leaves out the members for which the change has none.
+func MemberSpecs(change protocols.Reconfigure) (specs []ServerSpec) {
+	for _, line := range change.Addresses {
+		if s, ok := parseSpec(line); ok {
+			specs = append(specs, s)
+		}
+	}
+	return specs
+}
+
 // parseSpec parses server.N=host:port:electionPort[:role][;[host:]clientPort], and reports whether
 // the text is valid.
 func parseSpec(text string) (s ServerSpec, ok bool) {
@@ -157,12 +176,12 @@ func votersOf(all []ServerSpec) (voters []protocols.NodeID) {
 }
 
 // apply returns the list of servers that results from applying this membership change to servers.
-// It returns BadArguments if the request is malformed, reuses a port, or leaves fewer than two
-// voters.
-func (m *ReconfigRequest) apply(servers []ServerSpec) ([]ServerSpec, tree.Code) {
+// It returns BadArguments if the request is malformed, reuses a port, or leaves fewer than
+// minVoters voters.
+func (m *ReconfigRequest) apply(servers []ServerSpec, minVoters int) ([]ServerSpec, tree.Code) {
 	if m.Members != "" {
 		servers, ok := parseSpecs(m.Members)
-		if !ok || len(votersOf(servers)) < 2 {
+		if !ok || len(votersOf(servers)) < minVoters {
 			return nil, tree.BadArguments
 		}
 		return servers, tree.OK
@@ -190,7 +209,7 @@ func (m *ReconfigRequest) apply(servers []ServerSpec) ([]ServerSpec, tree.Code) 
 		at, _ := slices.BinarySearchFunc(servers, s.ID, func(s ServerSpec, id protocols.NodeID) int { return cmp.Compare(s.ID, id) })
 		servers = slices.Insert(servers, at, s)
 	}
-	if len(votersOf(servers)) < 2 {
+	if len(votersOf(servers)) < minVoters {
 		return nil, tree.BadArguments
 	}
 	return servers, tree.OK

@@ -16,6 +16,15 @@ import (
 // through the log, and listings are too expensive to compute on every server, so writes wait behind
 // these two kinds.
 
+// isClientMessage reports whether a message is one of those that clients send.
+func isClientMessage(message protocols.Message) bool {
+	switch message.(type) {
+	case ConnectRequest, CloseConnection, Backlogged, Request, protocols.UnknownMessage:
+		return true
+	}
+	return false
+}
+
 // onClientMessage handles a message from a client.
 func (s *Server) onClientMessage(now time.Duration, from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	switch m := message.(type) {

@@ -45,8 +45,8 @@
 //     tick (100 ms), so that a slow commit does not cost the client its connection.
 //   - A server disconnects a client if the leader has not answered for a third of the session
 //     timeout. That timeout must therefore exceed six round trips between servers plus 600 ms.
-//   - Servers know their peers' addresses from their configuration files. A client can
-//     give a vote only to a server that they know.
+//   - A reconfig request rewrites no configuration file, and a server keeps listening at the
+//     addresses in its own file until that is edited and the server restarted.
 //   - Editing the server.N lines and restarting in turn changes the voters only once enough of the
 //     files agree (resize.go). In ZooKeeper each server counts votes by its own file.
 //   - A reconfig request without permission gets NoAuth even if the new members have no quorum.

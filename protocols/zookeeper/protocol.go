@@ -52,6 +52,9 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		if options.Resizes && !replicator.SupportsReconfigure {
 			return nil, &protocols.ParameterError{Name: "resize", Value: "yes", Must: "no, because " + replicator.Name + " cannot change its members"}
 		}
+		if options.AddsServers && !replicator.SupportsNewNodes {
+			return nil, &protocols.ParameterError{Name: "addServers", Value: "yes", Must: "no, because " + replicator.Name + " works only with configured nodes"}
+		}
 		state, ok := config.Machine.(*tree.Tree)
 		if !ok {
 			return nil, fmt.Errorf("the state machine must be a *tree.Tree, not %T", config.Machine)
@@ -146,6 +149,8 @@ func parameters() []protocols.Parameter {
 		{Name: "readOnly", Default: "no", Choices: []string{"no", "yes"}, Help: "whether a server that has been without a leader for 2 s serves read-only clients"},
 		{Name: "servers", Help: "server addresses to publish in the znode /zookeeper/config, as a comma-separated list of server.N=host:port:port[;host:port]; empty to publish none"},
 		{Name: "reconfigure", Default: "no", Choices: []string{"no", "yes"}, Help: "whether clients with write permission on /zookeeper/config may change the members"},
+		{Name: "addServers", Default: "no", Choices: []string{"no", "yes"}, Help: "whether servers that are not configured may connect, and clients may make them members"},
+		{Name: "minVoters", Default: "2", Choices: []string{"1", "2"}, Help: "the lowest number of voters that a client may leave"},
 		{Name: "resize", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the members change when enough servers list other participants in the parameter servers"},
 		{Name: "copyZxid", Help: "the last zxid in this server's copy of Apache ZooKeeper's data, or empty if it has none; a real server sets it by itself"},
 	}
@@ -176,7 +181,12 @@ func parseOptions(config protocols.Config) (Options, error) {
 	if resizes && config.Parameters["reconfigure"] == "yes" {
 		r.Fail("resize", "no if clients may change the members, because it would undo their changes", "reconfigure")
 	}
+	addsServers, minVoters := config.Parameters["addServers"] == "yes", r.Between("minVoters", 1, 2)
+	if addsServers && config.Parameters["reconfigure"] != "yes" {
+		r.Fail("addServers", "no unless clients may change the members", "reconfigure")
+	}
 	return Options{
+		AddsServers: addsServers, MinVoters: int(minVoters),
 		Resizes: resizes, ResizeTicks: resizeTicks, Offer: offer,
 		Specs: specs, ReconfigEnabled: config.Parameters["reconfigure"] == "yes", ReadOnly: config.Parameters["readOnly"] == "yes",
 		Tick: config.Tick, MinSessionTimeout: int32(least.Milliseconds()), MaxSessionTimeout: int32(most.Milliseconds()),

@@ -14,6 +14,10 @@ import (
 // a reconfig request to its own server, which forwards it to the leader. The leader makes one
 // change at a time. Once the new members are in force, it proposes an entry that writes them to
 // the znode, and the outcome of that entry is the response to the client.
+//
+// With Options.AddsServers, the voters' addresses are part of the change that the replication
+// protocol commits. So a voter cannot lack an address, even if the leader fails before it has
+// written the znode, and a server that has missed the change learns them in the next election.
 
 // ReconfigRequest holds the arguments of a client's request to change the members.
 type ReconfigRequest struct {
@@ -106,7 +110,8 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 		return
 	}
 	text, version := s.tree().Configuration()
-	specs, _ := parseSpecs(text)
+	before, _ := parseSpecs(text)
+	var specs []ServerSpec
 	code := tree.OK
 	switch {
 	case s.isChangingConfig(now), s.wantedConfig() != text: // The request would build on an outdated text.
@@ -114,7 +119,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 	case m.Change.FromVersion != -1 && m.Change.FromVersion != version:
 		code = tree.BadVersion
 	default:
-		specs, code = m.Change.apply(specs)
+		specs, code = m.Change.apply(before, s.Options.MinVoters)
 	}
 	if code == tree.OK && !s.tree().MayConfigure(m.Entry.Session) {
 		code = tree.NoAuth
@@ -124,13 +129,46 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 		return
 	}
 	m.Entry.Operation = tree.Operation{Op: tree.Reconfigure, Data: formatSpecs(specs)}
-	voters := votersOf(specs)
-	if slices.Equal(voters, s.Members) {
+	command := protocols.Reconfigure{Members: votersOf(specs)}
+	if s.Options.AddsServers {
+		command.Addresses = voterLines(specs)
+	}
+	if slices.Equal(command.Members, s.Members) && !(s.Options.AddsServers && movesVoter(before, specs)) {
 		s.proposeConfig(now, m.Entry, out)
 		return
 	}
 	s.Reconfig = PendingReconfig{Request: s.nextRequestID(), From: from, Entry: m.Entry}
-	s.stepReplicator(now, protocols.Requested{Request: s.Reconfig.Request, Command: protocols.Reconfigure{Members: voters}}, out)
+	s.stepReplicator(now, protocols.Requested{Request: s.Reconfig.Request, Command: command}, out)
+}
+
+// voterLines returns the server.N line of each of the servers that vote.
+func voterLines(specs []ServerSpec) (lines []string) {
+	for _, spec := range specs {
+		if !spec.Observer {
+			lines = append(lines, spec.String())
+		}
+	}
+	return lines
+}
+
+// movesVoter reports whether a voter in the list `after` has another address for servers than before.
+func movesVoter(before, after []ServerSpec) bool {
+	return slices.ContainsFunc(after, func(next ServerSpec) bool {
+		return !next.Observer && !slices.ContainsFunc(before, next.hasSameAddress)
+	})
+}
+
+// hasSameAddress reports whether s and other are the same server, with the same address for servers.
+func (s ServerSpec) hasSameAddress(other ServerSpec) bool {
+	return s.ID == other.ID && s.Address == other.Address
+}
+
+// onMembersChanged records the voters, and their addresses, that the consensus protocol has put in force.
+func (s *Server) onMembersChanged(change protocols.Reconfigure) {
+	s.Members, s.MemberSpecs = change.Members, MemberSpecs(change)
+	for _, id := range s.Members {
+		s.addServer(id)
+	}
 }
 
 // finishReconfig completes the pending membership change once the consensus protocol has replied:
@@ -207,7 +245,8 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 
 // wantedConfig returns the list of servers in /zookeeper/config, corrected to have the current voters.
 // If the voters follow the configuration files, the leader's file also decides the addresses and the
-// observers. Otherwise the znode does, since clients may have changed them there.
+// observers. Otherwise the znode does, since clients may have changed them there, unless it has yet to
+// get an address that the consensus protocol has committed.
 func (s *Server) wantedConfig() string {
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)
@@ -228,16 +267,25 @@ func (s *Server) wantedConfig() string {
 			next = append(next, published)
 		}
 	}
+	for _, member := range s.MemberSpecs {
+		if !s.Options.Resizes && !slices.ContainsFunc(next, member.hasSameAddress) {
+			next = append(slices.DeleteFunc(next, func(other ServerSpec) bool { return other.ID == member.ID }), member)
+		}
+	}
 	slices.SortFunc(next, func(a, b ServerSpec) int { return int(a.ID) - int(b.ID) })
 	return formatSpecs(next)
 }
 
-// Voters returns the IDs of the current voters, in increasing order. If change is a valid
-// membership change, the result also includes the voters that it would add.
-func (s *Server) Voters(change ReconfigRequest) []protocols.NodeID {
+// VotersToConfigure returns, in increasing order, the servers whose configuration files must all name
+// each other before a client's membership change: the current voters, and those that a valid change
+// would add. It returns nil if addresses are replicated.
+func (s *Server) VotersToConfigure(change ReconfigRequest) []protocols.NodeID {
+	if s.Options.AddsServers {
+		return nil
+	}
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)
-	next, _ := change.apply(specs)
+	next, _ := change.apply(specs, s.Options.MinVoters)
 	all := append(votersOf(next), s.Members...)
 	slices.Sort(all)
 	return slices.Compact(all)

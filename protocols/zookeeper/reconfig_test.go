@@ -218,3 +218,27 @@ func TestRefusedReconfigKeepsSessionAlive(t *testing.T) {
 		t.Error("the session has expired")
 	}
 }
+
+// A leader may fail after the voters have changed and before it has written the znode. Its successor
+// takes the addresses from the consensus protocol, because its own file may lack them.
+func TestConfigIsCompletedFromReplicatedAddresses(t *testing.T) {
+	const moved, added = "server.3=e:1:2:participant;e:9", "server.4=d:1:2:participant;d:9"
+	b := newReconfigFixture(t)
+	b.server.onMembersChanged(protocols.Reconfigure{Members: []protocols.NodeID{1, 3, 4}, Addresses: []string{"", moved, added}})
+	b.tick()
+	if text, _ := b.server.tree().Configuration(); text != "server.1=a:1:2:participant\n"+moved+"\n"+added+"\n" {
+		t.Errorf("the configuration is %q", text)
+	}
+}
+
+func TestReconfigMayLeaveOneVoter(t *testing.T) {
+	b := newReconfigFixture(t)
+	b.server.Options.MinVoters = 1
+	b.enter(5, true)
+	if result := b.change(5, ReconfigRequest{Leaving: "1,2,3", FromVersion: -1}); result.Code != tree.BadArguments {
+		t.Errorf("leaving none: %+v", result)
+	}
+	if result := b.change(5, ReconfigRequest{Leaving: "2,3", FromVersion: -1}); result.Code != tree.OK {
+		t.Errorf("leaving one: %+v", result)
+	}
+}

@@ -15,7 +15,7 @@ import (
 //
 //  1. A majority of the current voters lists the same participants.
 //  2. Every server that would get a vote lists them too.
-//  3. Every server that reports has the addresses of all of them, without which it could not go on.
+//  3. Every server that reports has the addresses of all of them, without which it could not follow them.
 //
 // A half-finished edit therefore changes nothing. Nor can the voters swing between two lists while the
 // files stay the same: a return would need all servers that lost their vote to have the old list, so

@@ -32,6 +32,9 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 			s.stepReplicator(now, event, out)
 		}
 	case protocols.Received:
+		if s.Options.AddsServers && e.From <= protocols.MaxNodeID && !isClientMessage(e.Message) {
+			s.addServer(e.From)
+		}
 		if s.isServer(e.From) {
 			if !s.onServerMessage(now, e, out) {
 				s.stepReplicator(now, event, out)
@@ -106,6 +109,13 @@ func (s *Server) isServer(id protocols.NodeID) bool {
 	return found
 }
 
+// addServer records that a node is a server, if that is not known yet.
+func (s *Server) addServer(id protocols.NodeID) {
+	if at, found := slices.BinarySearch(s.Servers, id); !found {
+		s.Servers = slices.Insert(s.Servers, at, id)
+	}
+}
+
 // stepReplicator passes an event to the consensus node, such as Zab's, that the server wraps. If
 // the node replies to a request that the server itself made, stepReplicator handles that reply and
 // removes it from out. The results of clients' operations are not handled here; the state machine
@@ -114,15 +124,20 @@ func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *p
 	first := len(*out)
 	s.Replicator.Step(now, event, out)
 	kept := slices.DeleteFunc((*out)[first:], func(e protocols.Effect) bool {
-		if note, ok := e.(protocols.Note); ok && note.Kind == protocols.MembershipChanged {
-			s.Members = note.Value.(protocols.Reconfigure).Members
+		switch e := e.(type) {
+		case protocols.Send:
+			s.addServer(e.To) // The consensus node must learn if this link breaks.
+		case protocols.Note:
+			if e.Kind == protocols.MembershipChanged {
+				s.onMembersChanged(e.Value.(protocols.Reconfigure))
+			}
+		case protocols.Reply:
+			if e.Client == 0 && e.Request>>48 == uint64(s.Self) {
+				s.onOwnReply(e)
+				return true
+			}
 		}
-		reply, ok := e.(protocols.Reply)
-		own := ok && reply.Client == 0 && reply.Request>>48 == uint64(s.Self)
-		if own {
-			s.onOwnReply(reply)
-		}
-		return own
+		return false
 	})
 	*out = (*out)[:first+len(kept)]
 }

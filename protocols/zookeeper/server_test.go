@@ -55,7 +55,7 @@ func newFixture(t *testing.T) *fixture {
 	b := &fixture{T: t, log: l, got: map[protocols.NodeID][]protocols.Message{}}
 	b.server = &Server{
 		Self: 1, Servers: []protocols.NodeID{1}, Replicator: l,
-		Options: Options{Tick: 100 * time.Millisecond, MinSessionTimeout: 1000, MaxSessionTimeout: 10_000, MaxBatchLength: 1000},
+		Options: Options{Tick: 100 * time.Millisecond, MinSessionTimeout: 1000, MaxSessionTimeout: 10_000, MaxBatchLength: 1000, MinVoters: 2},
 	}
 	b.step(protocols.Recovered{})
 	return b

@@ -12,7 +12,7 @@ import (
 type Server struct {
 	// Self is the server's node ID.
 	Self protocols.NodeID
-	// Servers lists all servers in increasing order. Any other sender is a client.
+	// Servers lists all servers that this one has learned of, in increasing order.
 	Servers []protocols.NodeID
 	// Options holds the server's settings, such as the limits on session timeouts.
 	Options Options
@@ -95,6 +95,8 @@ type Server struct {
 	Offers map[protocols.NodeID]TakeoverOffer
 	// CopyDecision is the last of TakeoverChosen and TakeoverMissed that the server has reported, or "".
 	CopyDecision protocols.NoteKind
+	// MemberSpecs holds the addresses that the consensus protocol has replicated with the members.
+	MemberSpecs []ServerSpec
 }
 
 // Options holds the parameters of a Server.
@@ -124,6 +126,10 @@ type Options struct {
 	ResizeTicks int
 	// Offer describes this server's copy of Apache ZooKeeper's data, if it has one to take over.
 	Offer TakeoverOffer
+	// AddsServers is true if servers that are not among Specs may connect, and may be given a vote.
+	AddsServers bool
+	// MinVoters is the lowest number of voters that a client's membership change may leave.
+	MinVoters int
 }
 
 // Connection is a server's state for one connected client.

@@ -58,11 +58,11 @@ func (s *Server) Status() Status {
 	case s.ReadOnly:
 		status.Role = "read-only"
 	case s.Leader == 0:
-	case len(s.Servers) == 1:
+	case len(s.Servers) == 1 && len(s.Options.Specs) == 0:
 		status.Role = "standalone"
 	case s.Leader == s.Self:
 		status.Role = "leader"
-	case !slices.Contains(s.Members, s.Self):
+	case !s.hasVote():
 		status.Role = "observer"
 	default:
 		status.Role = "follower"
@@ -109,4 +109,11 @@ func (s *Server) Dump() Dump {
 // ephemerals returns the paths of a session's ephemeral nodes.
 func (s *Server) ephemerals(session int64) []string {
 	return s.tree().Read(session, tree.Operation{Op: tree.GetEphemerals, Path: "/"}).Children
+}
+
+// hasVote reports whether the server is a member whose vote counts. That of a member with a new disk does
+// not, until the others have admitted the disk.
+func (s *Server) hasVote() bool {
+	repairable, ok := protocols.As[protocols.Repairable](s.Replicator)
+	return slices.Contains(s.Members, s.Self) && (!ok || repairable.Repaired())
 }

@@ -48,6 +48,7 @@ type Config struct {
 	// restored into its cluster.
 	AwaitRestore bool `yaml:"awaitRestore,omitempty"`
 	// Peers holds, for every other node, the address (host:port) at which this node connects to it.
+	// A node may have several, separated by "|", which are tried in turn.
 	Peers map[protocols.NodeID]string `yaml:"peers,omitempty"`
 	// Members holds the nodes that vote when the cluster is new. If it is empty, all nodes do.
 	Members []protocols.NodeID `yaml:"members,omitempty,flow"`
@@ -83,7 +84,8 @@ type Config struct {
 
 // Listen holds the addresses at which a node listens, as host:port.
 type Listen struct {
-	// Peers is the address for the other nodes. A node without peers needs none.
+	// Peers is the address for the other nodes, or several that are separated by "|". A node without
+	// peers needs none.
 	Peers string `yaml:"peers"`
 	// PeersAttempts is how often the node tries to listen at Peers, once a second, before it gives up.
 	// 0 stands for one attempt, and a negative number for no limit.
@@ -436,8 +438,11 @@ func (c *Config) validate() error {
 		}
 	}
 	for _, path := range slices.Sorted(maps.Keys(addresses)) {
-		_, port, err := net.SplitHostPort(addresses[path])
-		if number, portErr := strconv.ParseUint(port, 10, 16); err != nil || portErr != nil || number == 0 && strings.HasPrefix(path, "$.peers") {
+		all, isDialed := []string{addresses[path]}, strings.HasPrefix(path, "$.peers")
+		if isDialed || path == "$.listen.peers" {
+			all = tcp.SplitAddresses(addresses[path])
+		}
+		if slices.ContainsFunc(all, func(address string) bool { return !isAddress(address, isDialed) }) {
 			example := path[strings.LastIndex(path, ".")+1:] + ": 127.0.0.1:4100"
 			if c.ZooCfg != nil {
 				example = "server.1=host:2888:3888;2181"
@@ -446,6 +451,13 @@ func (c *Config) validate() error {
 		}
 	}
 	return c.validateOptional()
+}
+
+// isAddress reports whether a text is host:port. The port of an address that is dialed cannot be 0.
+func isAddress(text string, isDialed bool) bool {
+	_, port, err := net.SplitHostPort(text)
+	number, portErr := strconv.ParseUint(port, 10, 16)
+	return err == nil && portErr == nil && (number != 0 || !isDialed)
 }
 
 // validateOptional returns a Problem for the first invalid setting among those for TLS,

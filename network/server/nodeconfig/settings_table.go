@@ -24,9 +24,11 @@ var settingsTable = []settingGroup{
 	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the ensemble takes that over with its sessions, and leaves ZooKeeper's files as they are."),
 	honoured(dataLocation, "dataLogDir", "The log is kept in its subfolder quorumlab. If the log is not where this says, the server refuses to start and explains how to move it."),
 	honoured(dataLocation, "datadir.autocreate", "If false, dataDir and dataLogDir must exist."),
-	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port and further addresses after a | are not used."),
+	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port is not used."),
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
-	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members."),
+	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members. If it is true, servers that no file names may connect, and reconfig can add them. No file is rewritten."),
+	honoured(quorums, "standaloneEnabled", "If it is false, a single server.N line makes an ensemble of one, to which reconfig can add servers, and reconfig may leave one voter."),
+	honoured(noConcern, "multiAddress.enabled", "Unless it is false, a server.N line may have several addresses, separated by |. A server listens at all of its own, and dials those of the others in turn."),
 	honoured(noConcern, "clientPort quorumListenOnAllIPs", "They say where the server listens. A clientPort of 0 is closed."),
 	honoured(noConcern, "electionPortBindRetry", "The server tries this often, once a second, to listen at its own name; the default is 3, and 0 means no limit. It answers ruok meanwhile."),
 	honoured(quorums, "group.N weight.N", majority+" One group of all of them and equal weights are accepted; anything else is refused."),
@@ -120,7 +122,6 @@ var settingsTable = []settingGroup{
 	unsupported(noConcern, "leaderServes", "The leader always serves clients.", "yes"),
 	unsupported(noConcern, "localSessionsEnabled localSessionsUpgradingEnabled", "All sessions are global.", "false"),
 	unsupported(noConcern, "observerMasterPort", "Observers always follow the leader.", "", "0"),
-	unsupported(noConcern, "multiAddress.enabled", "Only the first address of each server is used.", "false"),
 	unsupported(noConcern, "extendedTypesEnabled", "Nodes with a time to live are always available.", "true"),
 	unsupported(noConcern, "znode.container.maxNeverUsedIntervalMs", "A container that never had children is kept.", "0"),
 	unsupported(noConcern, "connectionMaxTokens connection_throttle_tokens", "The rate of new connections is not limited. maxClientCnxns and maxCnxns limit their number.", "0"),
@@ -142,7 +143,7 @@ var settingsTable = []settingGroup{
 		"requestThrottleDropStale request_throttle_drop_stale requestStaleLatencyCheck request_stale_latency_check requestStaleConnectionCheck request_stale_connection_check "+
 		"request_throttler.shutdownTimeout throttledOpWaitTime throttled_op_wait_time largeRequestMaxBytes largeRequestThreshold",
 		"They tune ZooKeeper's throttlers. The server applies back-pressure, within globalOutstandingLimit and quorumlab.limits.requestBytes."),
-	harmless("standaloneEnabled fastleader.minNotificationInterval fastleader.maxNotificationInterval maxTimeToWaitForEpoch leader.maxTimeToWaitForEpoch "+
+	harmless("fastleader.minNotificationInterval fastleader.maxNotificationInterval maxTimeToWaitForEpoch leader.maxTimeToWaitForEpoch "+
 		"connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs quorum.cnxn.threads.size tcpKeepAlive observer.reconnectDelayMs observer.election.DelayMs "+
 		"maxConcurrentSnapSyncs leader.maxConcurrentSnapSyncs maxConcurrentDiffSyncs leader.maxConcurrentDiffSyncs learner.closeSocketAsync leader.closeSocketAsync "+
 		"learner.asyncSending forward_learner_requests_to_commit_processor_disabled follower.skipLearnerRequestToNextProcessor "+

@@ -54,11 +54,12 @@ func isSameFolder(a, b string) bool {
 	return filepath.Clean(a) == filepath.Clean(b) || errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
-// serverLine is the value of server.N: host:port:electionPort[:role][;[host:]clientPort].
+// serverLine is the value of server.N: host:port:electionPort[|...][:role][;[host:]clientPort].
 type serverLine struct {
-	key      string
-	address  string
-	observer bool
+	key string
+	// addresses holds host:port for each of the addresses that the line separates by "|".
+	addresses []string
+	observer  bool
 	// clients is the address for clients, or "" if the line has none.
 	clients string
 }
@@ -83,7 +84,7 @@ func (p *zooCfgParser) readServerLine(key string) serverLine {
 			p.reject(key, key+"=host:2888:3888", "%q is no address of a server", address)
 			break
 		}
-		line.address = cmp.Or(line.address, net.JoinHostPort(strings.Trim(parts[1], "[]"), parts[2]))
+		line.addresses = append(line.addresses, net.JoinHostPort(strings.Trim(parts[1], "[]"), parts[2]))
 		switch strings.ToLower(parts[3]) {
 		case "observer":
 			line.observer = true
@@ -92,7 +93,25 @@ func (p *zooCfgParser) readServerLine(key string) serverLine {
 			p.reject(key, "write participant or observer", "%s has the unknown role %q", key, parts[3])
 		}
 	}
+	if !p.boolean("multiAddress.enabled", true) && len(line.addresses) > 1 {
+		p.reject(key, "set multiAddress.enabled=true, or keep one address", "%s has several addresses, but multiAddress.enabled is false", key)
+	}
 	return line
+}
+
+// listenAddresses returns the value of Listen.Peers for a server's own line. If allIPs is true, it has
+// each of the line's ports once, without a host.
+func (line serverLine) listenAddresses(allIPs bool) string {
+	var addresses []string
+	for _, address := range line.addresses {
+		if _, port, _ := net.SplitHostPort(address); allIPs {
+			address = ":" + port
+		}
+		if !slices.Contains(addresses, address) {
+			addresses = append(addresses, address)
+		}
+	}
+	return strings.Join(addresses, "|")
 }
 
 // readServers reads the server.N lines, and finds out from myid which of them describes this
@@ -109,7 +128,11 @@ func (p *zooCfgParser) readServers() {
 		}
 	}
 	var own serverLine
-	if len(lines) < 2 {
+	allIPs, mayBeStandalone := p.boolean("quorumListenOnAllIPs", false), p.boolean("standaloneEnabled", true)
+	if !mayBeStandalone {
+		c.Parameters["minVoters"] = "1"
+	}
+	if len(lines) == 0 || len(lines) == 1 && mayBeStandalone {
 		// A standalone server needs no number, but it keeps the one with which it may join an ensemble later.
 		myid, _ := tcp.ReadConfigFile(filepath.Join(c.ZooCfg.DataDir, "myid"))
 		id, _ := zookeeper.ParseServerNumber(strings.TrimSpace(string(myid)))
@@ -120,12 +143,10 @@ func (p *zooCfgParser) readServers() {
 	} else if c.ID = p.readMyID(lines); c.ID != 0 {
 		own = lines[c.ID]
 		p.setPeers(lines)
+		c.Listen.Peers = own.listenAddresses(allIPs)
 	}
 	p.text(own.key, "listen.clients", "listen.peers")
 	c.Listen.Clients = own.clients
-	if _, port, _ := net.SplitHostPort(c.Listen.Peers); p.boolean("quorumListenOnAllIPs", false) && port != "" {
-		c.Listen.Peers = ":" + port
-	}
 	switch peerType := p.text("peerType"); {
 	case peerType == "", strings.EqualFold(peerType, "participant"):
 	case !strings.EqualFold(peerType, "observer"):
@@ -154,8 +175,7 @@ func (p *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) pro
 	return id
 }
 
-// setPeers sets the peers, the initial members and the peer address of the configuration from the
-// server.N lines.
+// setPeers sets the peers and the initial members of the configuration from the server.N lines.
 func (p *zooCfgParser) setPeers(lines map[protocols.NodeID]serverLine) {
 	c := p.config
 	c.Peers, c.servers = map[protocols.NodeID]string{}, map[protocols.NodeID]string{}
@@ -164,10 +184,8 @@ func (p *zooCfgParser) setPeers(lines map[protocols.NodeID]serverLine) {
 		if !line.observer {
 			c.Members = append(c.Members, id)
 		}
-		if id == c.ID {
-			c.Listen.Peers = line.address
-		} else {
-			c.Peers[id] = line.address
+		if id != c.ID {
+			c.Peers[id] = strings.Join(line.addresses, "|")
 		}
 	}
 	slices.Sort(c.Members)
@@ -297,7 +315,7 @@ func (p *zooCfgParser) readAuthentication() {
 // reservedParameters lists the protocol parameters whose values are derived from ZooKeeper's own
 // settings, so that a zoo.cfg may not set them directly.
 var reservedParameters = []string{
-	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "resize", "servers", "copyZxid",
+	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "addServers", "minVoters", "resize", "servers", "copyZxid",
 }
 
 // readOwnSettings reads the zoo.cfg keys that are specific to this server. Each is "quorumlab."

@@ -6,6 +6,7 @@ import (
 	"net"
 	"strings"
 
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 )
@@ -58,19 +59,23 @@ var AuthSchemes = []string{"digest", "sasl", "x509", "ip"}
 
 // Servers returns the list of servers for the znode /zookeeper/config. Each entry is
 // server.N=host:port:0, perhaps followed by ;host:port for clients, and entries are separated by
-// commas. It returns "" for a node without peers.
+// commas. It returns "" for a standalone server.
 func (c *Config) Servers() string {
-	if len(c.Peers) == 0 {
+	if len(c.Peers) == 0 && len(c.servers) == 0 {
 		return ""
 	}
 	var all []string
 	for _, id := range c.Nodes() {
 		value := c.servers[id]
 		if value == "" {
-			host, port, _ := net.SplitHostPort(cmp.Or(c.Peers[id], c.Listen.Peers))
-			value = net.JoinHostPort(cmp.Or(host, "0.0.0.0"), port) + ":0" // This server has no separate election port.
+			addresses := tcp.SplitAddresses(cmp.Or(c.Peers[id], c.Listen.Peers))
+			for i, address := range addresses {
+				host, port, _ := net.SplitHostPort(address)
+				addresses[i] = net.JoinHostPort(cmp.Or(host, "0.0.0.0"), port) + ":0" // This server has no separate election port.
+			}
+			value = strings.Join(addresses, "|")
 			if len(c.ZooKeeper.Clients) == len(c.Peers) {
-				host, port, _ = net.SplitHostPort(cmp.Or(c.ZooKeeper.Clients[id], c.Listen.Clients))
+				host, port, _ := net.SplitHostPort(cmp.Or(c.ZooKeeper.Clients[id], c.Listen.Clients))
 				value += ";" + net.JoinHostPort(cmp.Or(host, "0.0.0.0"), port)
 			}
 		}

@@ -169,3 +169,32 @@ func TestZooKeepersTLS(t *testing.T) {
 		t.Errorf("without a trust store: %v", err)
 	}
 }
+
+func TestSingleServerLine(t *testing.T) {
+	const line = "server.1=a:2888:3888;2181"
+	for setting, want := range map[string]string{"": "", "standaloneEnabled=true": "", "standaloneEnabled=false": line} {
+		c, _, err := parseZooCfgText(t, "dataDir=DIR\n"+line+"\n"+setting, "1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if isEnsemble := want != ""; c.Servers() != want || (c.Listen.Peers == "a:2888") != isEnsemble || (c.Parameters["minVoters"] == "1") != isEnsemble {
+			t.Errorf("%q: the servers are %q, and the configuration is %+v", setting, c.Servers(), c)
+		}
+	}
+}
+
+func TestServersWithSeveralAddresses(t *testing.T) {
+	const lines = "dataDir=DIR\nserver.1=a:2888:3888|[::1]:2888:3888|a:2889:3889;2181\nserver.2=b:2888:3888|c:2888:3888:observer;2181\n"
+	for setting, want := range map[string]string{"multiAddress.enabled=true": "a:2888|[::1]:2888|a:2889", "quorumListenOnAllIPs=true": ":2888|:2889"} {
+		c, _, err := parseZooCfgText(t, lines+setting, "1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c.Listen.Peers != want || c.Peers[2] != "b:2888|c:2888" || len(c.Members) != 1 {
+			t.Errorf("%s: the server listens at %q, with the peers %v and the members %v", setting, c.Listen.Peers, c.Peers, c.Members)
+		}
+	}
+	if _, _, err := parseZooCfgText(t, lines+"multiAddress.enabled=false", "1"); err == nil {
+		t.Error("several addresses are accepted although they are switched off")
+	}
+}

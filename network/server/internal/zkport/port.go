@@ -369,10 +369,10 @@ func (p *Port) outstanding() (requests int) {
 }
 
 // allVotersKnown reports whether every server knows the address of every node that would vote after
-// a membership change. A server that did not would have to halt.
+// a membership change. A server that did not could not follow that node.
 func (p *Port) allVotersKnown(driver *tcp.Driver, change zookeeper.ReconfigRequest) bool {
 	var voters []protocols.NodeID
-	p.inspect(func(s inspectableServer) { voters = s.Voters(change) })
+	p.inspect(func(s inspectableServer) { voters = s.VotersToConfigure(change) })
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
 	node, unknownPeer := driver.FindMissingAddress(ctx, voters)

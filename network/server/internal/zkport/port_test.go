@@ -98,7 +98,7 @@ func (p *fakeNode) Step(_ time.Duration, event protocols.Event, out *protocols.E
 
 func (p *fakeNode) Status() service.Status { return p.status }
 
-func (p *fakeNode) Voters(service.ReconfigRequest) []protocols.NodeID { return p.voters }
+func (p *fakeNode) VotersToConfigure(service.ReconfigRequest) []protocols.NodeID { return p.voters }
 
 func (p *fakeNode) Dump() service.Dump {
 	return service.Dump{

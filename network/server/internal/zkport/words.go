@@ -124,7 +124,7 @@ type inspectableServer interface {
 	protocols.Node
 	Status() zookeeper.Status
 	Dump() zookeeper.Dump
-	Voters(zookeeper.ReconfigRequest) []protocols.NodeID
+	VotersToConfigure(zookeeper.ReconfigRequest) []protocols.NodeID
 }
 
 // inspectTimeout is how long a monitoring request waits for the node's event loop to let it read
