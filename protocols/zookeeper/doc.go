@@ -57,6 +57,8 @@
 //   - SASL logins use DIGEST-MD5 only, not Kerberos. At a server without a JAAS file they fail
 //     as with a wrong password. ZooKeeper answers with no token instead, and kazoo then asks
 //     again forever.
+//   - In an x509 identity, a T61String or BMPString of the subject is decoded by its character set.
+//     ZooKeeper on Java 17 reads it as UTF-8, and so loses all accented letters.
 //   - requireClientAuthScheme=sasl requires a login. ZooKeeper ignores that setting.
 //   - skipACL applies to the clients of the server that has it. In ZooKeeper the leader's setting
 //     decides about all writes.

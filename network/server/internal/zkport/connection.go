@@ -306,7 +306,11 @@ func (c *connection) handshake() error {
 	hello.Identities = []tree.Identity{{Scheme: "ip", ID: c.address}}
 	if tlsConn, ok := c.conn.(*tls.Conn); ok {
 		if certificates := tlsConn.ConnectionState().PeerCertificates; len(certificates) > 0 {
-			hello.Identities = append(hello.Identities, tree.Identity{Scheme: "x509", ID: certificates[0].Subject.String()})
+			subject, err := formatSubject(certificates[0].RawSubject)
+			if err != nil {
+				return newDropError(reasonMalformed, err.Error())
+			}
+			hello.Identities = append(hello.Identities, tree.Identity{Scheme: "x509", ID: subject})
 		}
 	}
 	c.identities = hello.Identities
