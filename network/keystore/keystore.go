@@ -19,7 +19,8 @@ import (
 	"strings"
 )
 
-// Files names the stores of one end of a TLS connection. One file may serve as both stores.
+// Files names the stores of one end of a TLS connection, and the algorithms that it may use. One file
+// may serve as both stores.
 type Files struct {
 	// Certificate is the key store, or a PEM file with a certificate chain. It is "" if this end
 	// shows no certificate.
@@ -36,6 +37,10 @@ type Files struct {
 	AuthorityPassword string
 	// AuthorityPasswordPath, if not "", is a file whose content replaces AuthorityPassword.
 	AuthorityPasswordPath string
+	// Protocols, if not "", lists the allowed versions of TLS with commas, as in TLSv1.2,TLSv1.3.
+	Protocols string
+	// CipherSuites, if not "", lists the allowed cipher suites with commas, by their standard names.
+	CipherSuites string
 }
 
 // Credentials is the content of a key store and a trust store. It must not be modified.
@@ -48,6 +53,8 @@ type Credentials struct {
 	// Trusted holds the trusted certificates. It is never nil, because crypto/tls would take that
 	// for the authorities of the operating system.
 	Trusted *x509.CertPool
+
+	algorithms algorithms
 }
 
 // A Field identifies a field of Files. Its value is the field's name in a YAML configuration.
@@ -62,6 +69,8 @@ const (
 	FieldAuthority             Field = "authority"
 	FieldAuthorityPassword     Field = "authorityPassword"
 	FieldAuthorityPasswordPath Field = "authorityPasswordPath"
+	FieldProtocols             Field = "protocols"
+	FieldCipherSuites          Field = "cipherSuites"
 )
 
 // An Error says why the stores cannot be used. It never contains a password.
@@ -137,6 +146,9 @@ func (f Files) decode(c contents) (*Credentials, error) {
 	credentials := &Credentials{Trusted: x509.NewCertPool()}
 	var known []*x509.Certificate
 	var err error
+	if credentials.algorithms, err = f.parseAlgorithms(); err != nil {
+		return nil, err
+	}
 	if f.Certificate != "" {
 		if credentials.Certificate, err = decodeKeyStore([]byte(c.certificate), []byte(cmp.Or(c.key, c.certificate)), c.keyPassword); err != nil {
 			field := FieldCertificate

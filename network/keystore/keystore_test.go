@@ -119,6 +119,9 @@ func TestErrorsNameTheFieldToCorrect(t *testing.T) {
 		{Certificate: "trust.pem", Key: "missing"}:                                keystore.FieldKey,
 		{Authority: "trust.p12", AuthorityPassword: "hunter2"}:                    keystore.FieldAuthorityPassword,
 		{Authority: "both.jks", AuthorityPasswordPath: "wrong"}:                   keystore.FieldAuthorityPasswordPath,
+		{Protocols: "TLSv1.1"}:                                                    keystore.FieldProtocols,
+		{CipherSuites: "TLS_RSA_WITH_RC4_128_SHA"}:                                keystore.FieldCipherSuites,
+		{Protocols: "TLSv1.3", CipherSuites: "TLS_AES_256_GCM_SHA384"}:            keystore.FieldCipherSuites,
 		{Authority: "wrong"}:                                                      keystore.FieldAuthority,
 	} {
 		_, err := keystore.Load(files)

@@ -36,6 +36,8 @@ func (s *server) loadStores() error {
 			hint := "stores are files in PEM, PKCS12 or JKS; relative names start from the folder in which the program was started"
 			if errors.Is(err, keystore.ErrPassword) {
 				hint = "set the password with which keytool -list -keystore FILE opens the store"
+			} else if invalid.Field == keystore.FieldProtocols || invalid.Field == keystore.FieldCipherSuites {
+				hint = "allow TLSv1.3 with TLS_AES_128_GCM_SHA256, or TLSv1.2 with a cipher suite that begins with TLS_ECDHE"
 			}
 			return c.ErrorAt(use.yamlPath+"."+string(invalid.Field), hint, "%v", err)
 		} else if err != nil {
@@ -67,10 +69,10 @@ func (s *server) peerIdentity() *tcp.TLSIdentity {
 func newTLSConfig(stores *keystore.Reloader, clientAuth tls.ClientAuthType) *tls.Config {
 	return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		credentials := stores.Current()
-		return &tls.Config{
+		return credentials.Restrict(&tls.Config{
 			MinVersion: tls.VersionTLS12, // ZooKeeper also accepts TLS 1.2, for older clients.
 			ClientAuth: clientAuth, ClientCAs: credentials.Trusted, Certificates: []tls.Certificate{credentials.Certificate},
-		}, nil
+		}), nil
 	}}
 }
 

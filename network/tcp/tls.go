@@ -64,7 +64,7 @@ func (i *TLSIdentity) client(conn net.Conn, id protocols.NodeID, cluster, addres
 	if i.Name == HostName || i.Name == DialedHostName || i.Name == AnyName {
 		serverName, _, _ = net.SplitHostPort(address)
 	}
-	return tls.Client(conn, &tls.Config{
+	return tls.Client(conn, credentials.Restrict(&tls.Config{
 		MinVersion: tls.VersionTLS13, ServerName: serverName, Certificates: []tls.Certificate{credentials.Certificate},
 		InsecureSkipVerify: true, // VerifyConnection replaces Go's check, which knows fewer kinds of names.
 		VerifyConnection: func(state tls.ConnectionState) error {
@@ -76,7 +76,7 @@ func (i *TLSIdentity) client(conn net.Conn, id protocols.NodeID, cluster, addres
 			}
 			return nil
 		},
-	})
+	}))
 }
 
 // server wraps an incoming connection in TLS, and requires a trusted certificate. The TLS handshake
@@ -87,13 +87,13 @@ func (i *TLSIdentity) server(conn net.Conn) net.Conn {
 		if i.ServerUsageSuffices {
 			usage = x509.ExtKeyUsageServerAuth
 		}
-		return &tls.Config{
+		return credentials.Restrict(&tls.Config{
 			MinVersion: tls.VersionTLS13, ClientAuth: tls.RequireAnyClientCert, Certificates: []tls.Certificate{credentials.Certificate},
 			SessionTicketsDisabled: true,
 			VerifyConnection: func(state tls.ConnectionState) error {
 				return verifyChain(state.PeerCertificates, credentials.Trusted, usage)
 			},
-		}, nil
+		}), nil
 	}}
 	if i.AcceptsPlain {
 		return &unifiedConn{Conn: conn, config: config}

@@ -113,6 +113,10 @@ type TLS struct {
 	AuthorityPassword string `yaml:"authorityPassword,omitempty"`
 	// AuthorityPasswordPath, if not "", is a file whose content replaces AuthorityPassword.
 	AuthorityPasswordPath string `yaml:"authorityPasswordPath,omitempty"`
+	// Protocols, if not "", lists the allowed versions of TLS with commas, as in TLSv1.2,TLSv1.3.
+	Protocols string `yaml:"protocols,omitempty"`
+	// CipherSuites, if not "", lists the allowed cipher suites with commas, by their standard names.
+	CipherSuites string `yaml:"cipherSuites,omitempty"`
 }
 
 // HTTP controls access to a node's HTTP APIs. One is for operators, at the admin address. The other

@@ -6,7 +6,7 @@ import "strings"
 const (
 	useDigest = "Kerberos (GSSAPI) is not supported. Clients can log in by SASL with DIGEST-MD5 and passwords from a JAAS file, " +
 		"or with certificates."
-	fixedTLS = "Clients get TLS 1.2 or 1.3 with Go's cipher suites, and their certificates are checked against the trust store only."
+	fixedTLS = "Clients' certificates are checked against the trust store only."
 	majority = "A quorum is always a simple majority of the voting servers."
 	javaAuth = "org.apache.zookeeper.server.auth."
 )
@@ -15,7 +15,7 @@ const (
 const noPeerSASL = "SASL between servers is not supported. Let them authenticate each other with certificates instead: set sslQuorum=true."
 
 // quorumTLS is the advice for the options of TLS between servers that cannot be changed.
-const quorumTLS = "Servers use TLS 1.3 with Go's cipher suites, and their certificates are not checked for revocation."
+const quorumTLS = "Servers' certificates are checked against the trust store only, and not for revocation."
 
 // settingsTable lists all known keys of a zoo.cfg, and says whether this server supports each. It
 // covers the administrator's guide of ZooKeeper 3.9, other common keys, and quorumlab's own. A
@@ -61,6 +61,10 @@ var settingsTable = []settingGroup{
 	honoured(security, "ssl.quorum.keyStore.location ssl.quorum.keyStore.type ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath "+
 		"ssl.quorum.trustStore.location ssl.quorum.trustStore.type ssl.quorum.trustStore.password ssl.quorum.trustStore.passwordPath",
 		"These stores are used by sslQuorum, portUnification, admin.forceHttps and admin.portUnification. They are read like those for clients."),
+	honoured(security, "ssl.enabledProtocols ssl.ciphersuites ssl.quorum.enabledProtocols ssl.quorum.ciphersuites",
+		"Nothing outside these lists is used. Of what they name, the server has TLSv1.2, TLSv1.3 and Go's secure cipher suites. "+
+			"TLSv1.3 is used only if TLS_AES_128_GCM_SHA256 is allowed; on processors without AES instructions, allow TLS_CHACHA20_POLY1305_SHA256 too. "+
+			"Without the lists, servers use TLSv1.3 among themselves. Those for the quorum also apply to the admin port."),
 	honoured(security, "sslQuorum portUnification", "With sslQuorum, servers use mutual TLS. With portUnification, a server accepts other servers with and without TLS. "+
 		"To turn TLS on without an outage, restart the servers in turn three times: with portUnification, with both, and with sslQuorum alone."),
 	honoured(security, "ssl.quorum.hostnameVerification ssl.quorum.clientHostnameVerification ssl.quorum.allowReverseDnsLookup",
@@ -87,9 +91,7 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "quorumlab.limits.*", "They set the limits that quorumlab help serve lists."),
 
 	unsupported(security, "ssl.quorum.crl ssl.quorum.ocsp", quorumTLS, "false"),
-	unsupported(security, "ssl.quorum.ciphersuites ssl.quorum.context.supplier.class", quorumTLS, ""),
-	unsupported(security, "ssl.quorum.enabledProtocols", quorumTLS, "", "TLSv1.3", "TLSv1.2,TLSv1.3", "TLSv1.3,TLSv1.2"),
-	unsupported(security, "ssl.quorum.protocol", quorumTLS, "TLSv1.2", "TLSv1.3"),
+	unsupported(security, "ssl.quorum.context.supplier.class", quorumTLS, ""),
 	unsupported(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl", noPeerSASL, "false"),
 	unsupported(security, "quorum.auth.learner.saslLoginContext", noPeerSASL, "QuorumLearner"),
 	unsupported(security, "quorum.auth.server.saslLoginContext", noPeerSASL, "QuorumServer"),
@@ -99,9 +101,8 @@ var settingsTable = []settingGroup{
 	unsupported(security, "letAnySaslUserDoX", "No name in an ACL stands for all SASL users. Name each user, or require a login and use world:anyone.", ""),
 	unsupported(security, "authProvider authProvider.*", "Java classes cannot be plugged in. The schemes digest, ip, sasl and x509 are always available.",
 		javaAuth+"DigestAuthenticationProvider", javaAuth+"IPAuthenticationProvider", javaAuth+"SASLAuthenticationProvider", javaAuth+"X509AuthenticationProvider"),
-	unsupported(security, "ssl.ciphersuites ssl.context.supplier.class", fixedTLS, ""),
-	unsupported(security, "ssl.protocol", fixedTLS, "TLSv1.2", "TLSv1.3"),
-	unsupported(security, "ssl.enabledProtocols", fixedTLS, "TLSv1.2,TLSv1.3", "TLSv1.3,TLSv1.2"),
+	unsupported(security, "ssl.context.supplier.class", fixedTLS, ""),
+	unsupported(security, "ssl.protocol ssl.quorum.protocol", "Choose the versions of TLS with ssl.enabledProtocols and ssl.quorum.enabledProtocols.", "", "TLS", "TLSv1.2", "TLSv1.3"),
 	unsupported(security, "ssl.crl ssl.ocsp ssl.clientHostnameVerification ssl.allowReverseDnsLookup", fixedTLS, "false"),
 	unsupported(security, "client.secure", "This is a setting of clients. A server offers TLS at secureClientPort.", "false"),
 	unsupported(security, "ssl.hostnameVerification", fixedTLS, "true", "false"),

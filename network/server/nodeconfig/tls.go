@@ -82,6 +82,8 @@ func (p *zooCfgParser) readStores(user, prefix, yamlPath string, needsTrustStore
 		Authority:             text("trustStore.location", keystore.FieldAuthority),
 		AuthorityPassword:     text("trustStore.password", keystore.FieldAuthorityPassword),
 		AuthorityPasswordPath: text("trustStore.passwordPath", keystore.FieldAuthorityPasswordPath),
+		Protocols:             text("enabledProtocols", keystore.FieldProtocols),
+		CipherSuites:          text("ciphersuites", keystore.FieldCipherSuites),
 	}
 	if files.Certificate == "" || needsTrustStore && files.Authority == "" {
 		needed := prefix + "keyStore.location"
