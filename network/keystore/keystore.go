@@ -104,9 +104,10 @@ type contents struct {
 	certificate, key, keyPassword, authority, authorityPassword string
 }
 
-// read reads all files without decoding them.
-func (f Files) read() (contents, error) {
-	c := contents{keyPassword: f.KeyPassword, authorityPassword: f.AuthorityPassword}
+// read reads all files without decoding them. If some cannot be read, it returns the others and the
+// first error.
+func (f Files) read() (c contents, firstErr error) {
+	c = contents{keyPassword: f.KeyPassword, authorityPassword: f.AuthorityPassword}
 	for _, file := range []struct {
 		field      Field
 		name       string
@@ -124,13 +125,13 @@ func (f Files) read() (contents, error) {
 		}
 		data, err := readFile(file.name)
 		if err != nil {
-			return contents{}, &Error{file.field, err}
+			firstErr = cmp.Or[error](firstErr, &Error{file.field, err})
 		}
 		if *file.content = string(data); file.isPassword { // ZooKeeper also removes one line break only.
 			*file.content = strings.TrimSuffix(*file.content, "\n")
 		}
 	}
-	return c, nil
+	return c, firstErr
 }
 
 // readFile reads a small regular file. A pipe or a device could block a handshake forever.

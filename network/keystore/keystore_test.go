@@ -187,3 +187,18 @@ func TestStoresFromKeytoolAndOpenSSL(t *testing.T) {
 		}
 	}
 }
+
+func TestTrustStoreIsReloadedWithoutTheKeyStore(t *testing.T) {
+	t.Chdir(t.TempDir())
+	leaf, _ := writeStores(t)
+	write(t, "own.pem", must(os.ReadFile("key.pem")))
+	stores := must(keystore.NewReloader(keystore.Files{Certificate: "own.pem", Authority: "trust.pem"}, slog.New(slog.DiscardHandler)))
+	if err := os.Remove("own.pem"); err != nil {
+		t.Fatal(err)
+	}
+	stores.Current()
+	_, root := writeStores(t)
+	if got := stores.Current(); !got.Certificate.Leaf.Equal(leaf) || !got.Trusted.Equal(poolOf(root)) {
+		t.Error("want the former key, and only the new authority")
+	}
+}

@@ -13,10 +13,11 @@ type Reloader struct {
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
-	// lastRead is what the files held at the last call of Current, even if it was unusable. It is
-	// empty if they could not be read.
+	// lastRead is what the files held at the last call of Current, even if it was unusable.
 	lastRead contents
-	// credentials is the last usable content of the files.
+	// lastUsable is the last content in which both stores were usable.
+	lastUsable contents
+	// credentials is the last usable content of the stores.
 	credentials *Credentials
 }
 
@@ -30,7 +31,7 @@ func NewReloader(files Files, log *slog.Logger) (*Reloader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reloader{files: files, log: log, lastRead: content, credentials: credentials}, nil
+	return &Reloader{files: files, log: log, lastRead: content, lastUsable: content, credentials: credentials}, nil
 }
 
 // Current returns the content of the stores. If they have become unusable, it logs that once and
@@ -50,11 +51,18 @@ func (r *Reloader) Current() *Credentials {
 	if err == nil {
 		credentials, err = r.files.decode(content)
 	}
-	if err != nil {
-		r.log.Error("the certificates cannot be reloaded; the former ones are used", "error", err)
-	} else {
-		r.credentials = credentials
+	if err == nil {
+		r.credentials, r.lastUsable = credentials, content
 		r.log.Info("the certificates were reloaded", "key_store", r.files.Certificate, "trust_store", r.files.Authority)
+		return credentials
+	}
+	r.log.Error("the certificates cannot be reloaded; the former ones are used", "error", err)
+	// An unusable key store must not keep an authority trusted that has been removed.
+	withFormerKey := r.lastUsable
+	withFormerKey.authority, withFormerKey.authorityPassword = content.authority, content.authorityPassword
+	if credentials, err = r.files.decode(withFormerKey); err == nil && !credentials.Trusted.Equal(r.credentials.Trusted) {
+		r.credentials = credentials
+		r.log.Info("only the trust store was reloaded", "trust_store", r.files.Authority)
 	}
 	return r.credentials
 }
