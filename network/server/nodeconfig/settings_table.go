@@ -34,7 +34,7 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "tickTime initLimit syncLimit minSessionTimeout maxSessionTimeout znode.container.checkIntervalMs", "Times are rounded down to 100 ms, and initLimit is cut to 109 minutes."),
 	honoured(noConcern, "maxClientCnxns maxCnxns globalOutstandingLimit jute.maxbuffer enforceQuota", "They limit clients as in ZooKeeper. The limits on messages between servers grow with jute.maxbuffer."),
 	honoured(noConcern, "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort", "With the class "+prometheusProvider+
-		", /metrics is served at this address. The defaults are 0.0.0.0 and 7000. Other classes than that and the default one are refused."),
+		", /metrics is served at this address. The defaults are 0.0.0.0 and 7000. Classes that are not part of ZooKeeper are refused."),
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
 	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads."),
 	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered."),
@@ -51,9 +51,10 @@ var settingsTable = []settingGroup{
 	honoured(security, "superUser superUser.*", "Each names a SASL user who passes all ACLs. As in ZooKeeper, a user named super always matches all ACL entries of the scheme sasl."),
 	honoured(security, "SASLAuthenticationProvider.superPassword", "It replaces the password of user_super, which the JAAS file must have."),
 	honoured(security, "skipACL", "If it is yes, the clients of this server pass all ACLs, and may use reconfig if reconfigEnabled is true. "+
-		"Required logins and the admin port's login still apply. The other values are no and false."),
+		"Required logins and the admin port's login still apply. As in ZooKeeper, every other value keeps the ACLs, even true; the server warns of that."),
 	honoured(security, "DigestAuthenticationProvider.superDigest", "This user passes all ACLs, and can log in at the admin port."),
 	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs ssl.keyStore.location and, unless ssl.clientAuth is none, ssl.trustStore.location."),
+	honoured(security, "client.secure", "This is a setting of clients, which some images also write for the server. If it is true, a client port must have TLS."),
 	honoured(security, "ssl.keyStore.location ssl.keyStore.type ssl.keyStore.password ssl.keyStore.passwordPath "+
 		"ssl.trustStore.location ssl.trustStore.type ssl.trustStore.password ssl.trustStore.passwordPath",
 		"Stores are in PEM, PKCS12 or JKS, which is recognized by their content. They are reloaded when they change. A passwordPath overrides a password. "+
@@ -93,18 +94,14 @@ var settingsTable = []settingGroup{
 	unsupported(security, "ssl.quorum.crl ssl.quorum.ocsp", quorumTLS, "false"),
 	unsupported(security, "ssl.quorum.context.supplier.class", quorumTLS, ""),
 	unsupported(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl", noPeerSASL, "false"),
-	unsupported(security, "quorum.auth.learner.saslLoginContext", noPeerSASL, "QuorumLearner"),
-	unsupported(security, "quorum.auth.server.saslLoginContext", noPeerSASL, "QuorumServer"),
 	unsupported(security, "quorum.auth.kerberos.servicePrincipal", noPeerSASL, "zkquorum/localhost"),
 	unsupported(security, "kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal kerberos.canonicalizeHostNames", useDigest, "false"),
-	unsupported(security, "sasl.client", "This is a setting of clients, and has no effect on a server.", "false", "true"),
 	unsupported(security, "letAnySaslUserDoX", "No name in an ACL stands for all SASL users. Name each user, or require a login and use world:anyone.", ""),
 	unsupported(security, "authProvider authProvider.*", "Java classes cannot be plugged in. The schemes digest, ip, sasl and x509 are always available.",
 		javaAuth+"DigestAuthenticationProvider", javaAuth+"IPAuthenticationProvider", javaAuth+"SASLAuthenticationProvider", javaAuth+"X509AuthenticationProvider"),
 	unsupported(security, "ssl.context.supplier.class", fixedTLS, ""),
 	unsupported(security, "ssl.protocol ssl.quorum.protocol", "Choose the versions of TLS with ssl.enabledProtocols and ssl.quorum.enabledProtocols.", "", "TLS", "TLSv1.2", "TLSv1.3"),
 	unsupported(security, "ssl.crl ssl.ocsp ssl.clientHostnameVerification ssl.allowReverseDnsLookup", fixedTLS, "false"),
-	unsupported(security, "client.secure", "This is a setting of clients. A server offers TLS at secureClientPort.", "false"),
 	unsupported(security, "ssl.hostnameVerification", fixedTLS, "true", "false"),
 	unsupported(security, "ssl.authProvider", fixedTLS, "x509"),
 	unsupported(security, "X509AuthenticationProvider.superUser", "Only DigestAuthenticationProvider.superDigest and superUser name superusers.", ""),
@@ -152,6 +149,10 @@ var settingsTable = []settingGroup{
 	harmless("ssl.sslProvider ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis client.certReload sslQuorumReloadCertFiles fips-mode outstandingHandshake.limit "+
 		"netty.server.outstandingHandshake.limit netty.server.earlyDropSecureConnectionHandshakes jaasLoginRenew",
 		"They tune Java's TLS and SASL libraries, and turn no protection on. Certificates are always reloaded."),
+	harmless("sasl.client sasl.clientconfig sasl.client.username sasl.client.canonicalize.hostname",
+		"They are settings of clients, which share JVMFLAGS with the server."),
+	harmless("quorum.auth.learner.saslLoginContext quorum.auth.server.saslLoginContext quorum.auth.learner.loginContext quorum.auth.server.loginContext",
+		"They name sections of the JAAS file for SASL between servers, and do not turn it on."),
 	harmless("messageTracker.BufferSize messageTracker.Enabled metricsProvider.exportJvmInfo metricsProvider.numWorkerThreads metricsProvider.maxQueueSize "+
 		"metricsProvider.workerShutdownTimeoutMs jvm.pause.* pathStats.* jmx.* log.* tracelog.* root.logger audit.logger auditlog.* console.threshold",
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),

@@ -71,7 +71,7 @@ func TestProtectionsAreRefusedTogether(t *testing.T) {
 		"kerberos.removeHostFromPrincipal=true", "secureClientPort=2281", "ssl.keyStore.passwd=hunter2",
 		"ssl.trustStore.type=BCFKS", "ssl.quorum.crl=true", "ssl.crl=true", "ssl.protocol=SSLv3", "portUnification=1",
 		"admin.needClientAuth=true", "admin.forceHttps=", "authProvider.1=com.example.Provider",
-		"requireClientAuthScheme=all", "skipACL=true", "letAnySaslUserDoX=all", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=0",
+		"requireClientAuthScheme=all", "client.secure=yes", "letAnySaslUserDoX=all", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=0",
 		"oraclePath=/oracle", "peerType=observer", "db.autocreate=false", "enforce.auth.enabled=yes", "admin.snapshot.enabled=no", "audit.enable=true # on",
 		// These keys are misspelt.
 		"sslquorum=true", "SSL.keystore.location=x", "enforce.auth.enable=true", "enforceAuthEnabled=true", "quorum.auth.new=1", "datalogdir=/log",

@@ -1,15 +1,21 @@
 package nodeconfig
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
-// readSkipACL reads skipACL. ZooKeeper takes every value but yes for no, even true and YES, so the
-// operator's intent is unclear with those, and they are refused.
+// readSkipACL reads skipACL. ZooKeeper takes every value but yes for no, even true and YES. Some
+// charts write true, so that is accepted with a warning, and the ACLs stay in force.
 func (p *zooCfgParser) readSkipACL() {
 	value := p.text("skipACL", "zookeeper.skipACL")
 	p.config.ZooKeeper.SkipACL = value == "yes"
-	if value != "yes" && value != "" && !strings.EqualFold(value, "no") && !strings.EqualFold(value, "false") {
-		p.reject("skipACL", "write yes to turn ACLs off, or no to keep them", "skipACL is %q, which ZooKeeper takes for no", value)
+	if value == "yes" || value == "" || strings.EqualFold(value, "no") || strings.EqualFold(value, "false") {
+		return
 	}
+	settings := p.config.ZooCfg.Settings
+	i := slices.IndexFunc(settings, func(s Setting) bool { return s.Text == p.properties["skipACL"].String() })
+	settings[i].Support, settings[i].Note = Unsupported, "ACLs are checked, as in ZooKeeper. Only skipACL=yes turns them off."
 }
 
 // validateSkipACL returns a Problem if skipACL has no effect, or defeats another protection.

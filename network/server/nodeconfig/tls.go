@@ -67,7 +67,7 @@ func (c *Config) validateTLS() error {
 
 // leavesTLSOff reports whether a setting only says that TLS is not used, which is the default.
 func leavesTLSOff(p property) bool {
-	switches := []string{"sslQuorum", "portUnification", "admin.forceHttps", "admin.portUnification", "admin.needClientAuth"}
+	switches := []string{"sslQuorum", "portUnification", "admin.forceHttps", "admin.portUnification", "admin.needClientAuth", "client.secure"}
 	return slices.Contains(switches, p.key) && strings.EqualFold(p.value, "false")
 }
 
@@ -123,6 +123,9 @@ func (p *zooCfgParser) readClientTLS() {
 	}
 	if z.Secure != "" || z.Unified {
 		z.TLS, z.ClientAuth = p.readStores(user, "ssl.", "zookeeper.tls", clientAuth != "none"), clientAuth
+	}
+	if p.boolean("client.secure", false) && z.TLS == nil {
+		p.reject("client.secure", "set secureClientPort, or remove this setting to start without TLS", "client.secure is true, but no client port has TLS")
 	}
 }
 

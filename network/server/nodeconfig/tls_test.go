@@ -45,6 +45,13 @@ func TestAdminTLSIsRead(t *testing.T) {
 	}
 }
 
+func TestListsOfAlgorithmsAreRead(t *testing.T) {
+	c, _, err := parseZooCfgText(t, quorumStores+"sslQuorum=true\nssl.quorum.enabledProtocols=a\nssl.quorum.ciphersuites=b\nssl.ciphersuites=c", "")
+	if err != nil || c.TLS.Protocols != "a" || c.TLS.CipherSuites != "b" {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
 func TestIncompleteTLSIsRefused(t *testing.T) {
 	const files = "tls: {certificate: a, authority: b}\n"
 	for text, want := range map[string]string{
@@ -55,6 +62,7 @@ func TestIncompleteTLSIsRefused(t *testing.T) {
 		good + "admin: {needClientAuth: true, tls: {certificate: a}}": "an authority",
 		minimalZooCfg + "admin.serverPort=1\nadmin.forceHttps=true":   "needs ssl.quorum.keyStore.location",
 		quorumStores + "sslQuorum=true\nquorumlab.tls.key=a":          "both configure",
+		minimalZooCfg + "client.secure=true":                          "no client port has TLS",
 	} {
 		if _, err := nodeconfig.Parse("file", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", text, err, want)

@@ -8,6 +8,7 @@ import (
 // The classes of ZooKeeper's metrics providers.
 const (
 	defaultProvider    = "org.apache.zookeeper.metrics.impl.DefaultMetricsProvider"
+	nullProvider       = "org.apache.zookeeper.metrics.impl.NullMetricsProvider"
 	prometheusProvider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"
 )
 
@@ -16,7 +17,7 @@ const (
 func (p *zooCfgParser) readMetricsProvider() {
 	const key = "metricsProvider.className"
 	switch class := p.text(key, "listen.metrics"); class {
-	case "", defaultProvider:
+	case "", defaultProvider, nullProvider:
 	case prometheusProvider:
 		host, port := p.host("metricsProvider.httpHost"), p.port("metricsProvider.httpPort", "listen.metrics")
 		p.config.Listen.Metrics = net.JoinHostPort(cmp.Or(host, "0.0.0.0"), cmp.Or(port, "7000"))
