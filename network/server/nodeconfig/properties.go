@@ -104,10 +104,16 @@ func unescape(text string) string {
 	})
 }
 
-// flagVariables lists the environment variables from which the start scripts of ZooKeeper and Kafka
-// take JVM flags. They are in the order in which ZooKeeper's zkServer.sh applies them, so a flag in
-// a later variable overrides one in an earlier variable.
-var flagVariables = []string{"SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS"}
+// flagVariables lists the environment variables from which the JVM itself, or the start scripts of
+// ZooKeeper, Debian, Kafka, Pulsar and HBase, take JVM flags. They are in the order in which they are
+// applied, so a flag in a later variable overrides one in an earlier variable.
+var flagVariables = []string{
+	"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "JAVA_OPTS", serverFlagVariable, "JVMFLAGS", "KAFKA_OPTS", "EXTRA_ARGS",
+	"PULSAR_EXTRA_OPTS", "HBASE_ZOOKEEPER_OPTS", "_JAVA_OPTIONS",
+}
+
+// serverFlagVariable is the one of flagVariables that hints recommend.
+const serverFlagVariable = "SERVER_JVMFLAGS"
 
 // jvmFlag matches one command-line flag of the JVM. Quotes count only around a whole flag or a
 // whole value, so that an apostrophe in one value cannot hide the flags that follow it.
@@ -143,6 +149,9 @@ func parseFlags(variable, text string) (all []property, argumentFiles []string) 
 	return all, argumentFiles
 }
 
+// flagAssignment matches the end of the name of a variable for JVM flags, where a script assigns it.
+var flagAssignment = regexp.MustCompile(`(FLAGS|OPTS|OPTIONS|ARGS)=`)
+
 // flagsInScript returns the JVM flags of the form -Dkey=value that a shell script such as java.env
 // sets for a ZooKeeper server, with their line numbers. It does not run the script, so a value may
 // still contain shell variables.
@@ -151,7 +160,7 @@ func flagsInScript(file string, text []byte) (all []property) {
 		if line, _, _ = strings.Cut(" "+strings.TrimSpace(line), " #"); strings.Contains(line, "CLIENT_JVMFLAGS=") {
 			continue
 		}
-		flags, _ := parseFlags(file, quotesToBlanks.Replace(strings.ReplaceAll(line, "FLAGS=", " ")))
+		flags, _ := parseFlags(file, quotesToBlanks.Replace(flagAssignment.ReplaceAllString(line, " ")))
 		for _, p := range slices.DeleteFunc(flags, isForJVM) {
 			p.line = i + 1
 			all = append(all, p)

@@ -108,7 +108,7 @@ func (c *Config) loadSASLUsers() error {
 	if s.JAAS != "" {
 		advice = "add users to the section " + cmp.Or(s.Section, defaultSection) + " of " + s.JAAS + ", " + jaasHint
 	} else if c.ZooCfg != nil {
-		advice = "name a JAAS file with -D" + jaasKey + "=FILE in " + flagVariables[0]
+		advice = "name a JAAS file with -D" + jaasKey + "=FILE in " + serverFlagVariable
 	}
 	switch {
 	case len(s.passwords) == 0 && slices.Contains(c.ZooKeeper.RequireAuth, "sasl"):
@@ -140,7 +140,7 @@ func passwordsOf(file string, modules []jaasModule) (map[string]string, *Problem
 			}
 			password, ok := expandProperties(option.value.text)
 			if !ok {
-				return nil, option.value.problem(file, "write the password itself, or set the property with -D in "+flagVariables[0],
+				return nil, option.value.problem(file, "write the password itself, or set the property with -D in "+serverFlagVariable,
 					"the password refers to a system property, as ${name}, that is not set")
 			}
 			if user == "" || password == "" { // This is what a template leaves if a variable is not set.

@@ -212,11 +212,12 @@ names each key that it cannot accept, with its place and what to do.
 
 - The file has the syntax of Java properties. A key may have the prefix "zookeeper.". If a key is
   repeated, its last line counts. A boolean is true or false, in any case; other words are refused.
-- Flags of the form -Dkey=value in %s count like lines of the file.
+- Flags of the form -Dkey=value count like lines of the file. They are taken from
+  %s.
   A later flag overrides an earlier one, in that order of the variables, and the file overrides all
   flags, as in ZooKeeper. If the file and a flag disagree on a setting that concerns security, quorums
   or where data lives, the server refuses to start. Flags for the JVM itself are ignored.
-- The scripts java.env and zookeeper-env.sh beside the file are not run. If one of them has a flag for
+- The scripts java.env, zookeeper-env.sh and environment beside the file are not run. If one has a flag for
   such a setting, and neither the file nor the environment has that key, the server refuses to start.
   It also refuses such a flag in the environment if its configuration is YAML.
 - An unknown key is refused if it looks like a misspelling of such a setting, if it begins with

@@ -143,7 +143,7 @@ func TestDynamicFileIsChecked(t *testing.T) {
 }
 
 func TestFlagsAreRefusedLikeLines(t *testing.T) {
-	for _, variable := range []string{"SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS"} {
+	for _, variable := range []string{"SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS", "JAVA_OPTS", "JAVA_TOOL_OPTIONS", "EXTRA_ARGS"} {
 		t.Run(variable, func(t *testing.T) {
 			for _, flags := range []string{
 				"-Xmx1g -Dzookeeper.sslQuorum=true", `"-Dzookeeper.sslQuorum=true"`, `-DsslQuorum='true'`, "-Da=it's\n-Dzookeeper.sslQuorum=true -Db=it's",
@@ -252,6 +252,17 @@ export SERVER_JVMFLAGS=-Dzookeeper.audit.enable=true
 		return s.Text == "jute.maxbuffer=5" && s.Support == nodeconfig.Unsupported
 	}) {
 		t.Errorf("with the flag exported, want only a warning about jute.maxbuffer: %+v, %v", c, err)
+	}
+}
+
+func TestProtectionsInDebiansEnvironmentFileAreNotIgnored(t *testing.T) {
+	c, dir, err := parseZooCfgText(t, minimalZooCfg, "")
+	if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "environment"), []byte("NAME=zookeeper\nJAVA_OPTS=-Dzookeeper.audit.enable=true\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	_, err = c.Reread()
+	if got := refusals(t, err); len(got) != 1 || !strings.HasPrefix(got[0], "environment:2:1: zookeeper.audit.enable=true") {
+		t.Errorf("%q", got)
 	}
 }
 

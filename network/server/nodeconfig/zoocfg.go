@@ -141,12 +141,12 @@ func (p *zooCfgParser) readFlags() []property {
 	return all
 }
 
-// checkStartScripts looks at the scripts from which zkServer.sh takes JVM flags. This server does
-// not run them, so it refuses to start if a setting that concerns security, quorums or the location
-// of data appears only there.
+// checkStartScripts looks at the scripts from which zkServer.sh and Debian's service take JVM flags.
+// This server does not run them, so it refuses to start if a setting that concerns security, quorums
+// or the location of data appears only there.
 func (p *zooCfgParser) checkStartScripts() {
-	const notRun = "zkServer.sh runs this script, but this server does not. Export the JVM flags that it sets, or move them into the zoo.cfg."
-	for _, script := range []string{"java.env", "zookeeper-env.sh"} {
+	const notRun = "ZooKeeper's start runs this script, but this server does not. Export the JVM flags that it sets, or move them into the zoo.cfg."
+	for _, script := range []string{"java.env", "zookeeper-env.sh", "environment"} {
 		path := filepath.Join(filepath.Dir(p.config.name), script)
 		text, err := tcp.ReadConfigFile(path)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -189,7 +189,7 @@ metricsProvider.className in a zoo.cfg, /metrics is also served at a port of its
 // serveZooCfgHelp is the paragraph of the help of `serve` on ZooKeeper's configuration file.
 const serveZooCfgHelp = `Each setting of a zoo.cfg is honoured, harmless or unsupported; --settings lists them all. If an
 unsupported or unknown one concerns security, quorums or where data lives, serve exits with code 2
-and names it. The -D flags in SERVER_JVMFLAGS, JVMFLAGS and KAFKA_OPTS count like lines of a
+and names it. The -D flags in SERVER_JVMFLAGS, KAFKA_OPTS and the like count like lines of a
 zoo.cfg. What ZooKeeper has no setting for is written with a prefix: quorumlab.http.login=ops:secret
 or quorumlab.parameters.reads=local. A new ensemble takes over the data that ZooKeeper has left in
 its folders, with the sessions, and leaves ZooKeeper's files as they are.`
