@@ -6,11 +6,12 @@ import (
 	"quorumlab/network/server/internal/zkport"
 )
 
-// configureAccess fills in how the port for ZooKeeper's clients verifies logins by SASL, and whether
+// configureAccess fills in how the port for ZooKeeper's clients verifies logins by SASL, and to whom
 // ACLs apply. It logs a warning for each such setting that may surprise the operator.
 func (s *server) configureAccess(config *zkport.Config) {
 	z := &s.config.ZooKeeper
 	config.SASL = zkport.SASL{Passwords: z.SASL.Passwords(), SuperUsers: z.SASL.SuperUsers, AllowFailedClients: z.SASL.AllowFailedClients}
+	config.SuperSubject = z.SuperSubject
 	if config.SkipACL = z.SkipACL; z.SkipACL {
 		s.log.Warn("ACLs are not checked: every client of this server can read and change all znodes, and the members if reconfig is enabled",
 			"hint", "remove skipACL, and give administrators the login of a superuser")

@@ -464,9 +464,9 @@ func (c *Config) validateOptional() error {
 		return c.ErrorAt("$.zookeeper.clientAuth", hint.For(z.ClientAuth, clientAuths), "clientAuth cannot be %q", z.ClientAuth)
 	case slices.ContainsFunc(z.RequireAuth, func(scheme string) bool { return !slices.Contains(AuthSchemes, scheme) }):
 		return c.ErrorAt("$.zookeeper.requireAuth", "the schemes are "+strings.Join(AuthSchemes, ", "), "requireAuth cannot be %v", z.RequireAuth)
-	case !IsZooKeeper(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.TLS != nil || z.Audit != "" || z.SuperDigest != ""):
+	case !IsZooKeeper(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.TLS != nil || z.Audit != "" || z.SuperDigest != "" || z.SuperSubject != ""):
 		return c.ErrorAt("$.protocol", "remove these settings; http.login protects the clients' address of other protocols",
-			"awaitRestore, http.rootACL, and zookeeper's requireAuth, tls, audit and superDigest need the protocol zookeeper")
+			"awaitRestore, http.rootACL, and zookeeper's requireAuth, tls, audit, superDigest and superSubject need the protocol zookeeper")
 	case c.Log.Level != "" && !slices.Contains(levels, c.Log.Level):
 		return c.ErrorAt("$.log.level", hint.For(c.Log.Level, levels), "no log level %q", c.Log.Level)
 	case c.Log.Format != "" && !slices.Contains(formats, c.Log.Format):

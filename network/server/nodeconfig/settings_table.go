@@ -53,6 +53,8 @@ var settingsTable = []settingGroup{
 	honoured(security, "skipACL", "If it is yes, the clients of this server pass all ACLs, and may use reconfig if reconfigEnabled is true. "+
 		"Required logins and the admin port's login still apply. As in ZooKeeper, every other value keeps the ACLs, even true; the server warns of that."),
 	honoured(security, "DigestAuthenticationProvider.superDigest", "This user passes all ACLs, and can log in at the admin port."),
+	honoured(security, "X509AuthenticationProvider.superUser", "A client whose certificate has this subject passes all ACLs. "+
+		"As in ACLs of the scheme x509, it is written in the form of RFC 2253, such as CN=ops,O=Example."),
 	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs ssl.keyStore.location and, unless ssl.clientAuth is none, ssl.trustStore.location."),
 	honoured(security, "client.secure", "This is a setting of clients, which some images also write for the server. If it is true, a client port must have TLS."),
 	honoured(security, "ssl.keyStore.location ssl.keyStore.type ssl.keyStore.password ssl.keyStore.passwordPath "+
@@ -104,7 +106,6 @@ var settingsTable = []settingGroup{
 	unsupported(security, "ssl.crl ssl.ocsp ssl.clientHostnameVerification ssl.allowReverseDnsLookup", fixedTLS, "false"),
 	unsupported(security, "ssl.hostnameVerification", fixedTLS, "true", "false"),
 	unsupported(security, "ssl.authProvider", fixedTLS, "x509"),
-	unsupported(security, "X509AuthenticationProvider.superUser", "Only DigestAuthenticationProvider.superDigest and superUser name superusers.", ""),
 	unsupported(security, "DigestAuthenticationProvider.enabled", "Digest logins cannot be turned off. To require certificates, set enforce.auth.schemes=x509.", "true"),
 	unsupported(security, "DigestAuthenticationProvider.digestAlg", "Digests are always SHA-1, so ACLs with other digests would match nobody.", "SHA1", "SHA-1"),
 	unsupported(security, "IPAuthenticationProvider.usexforwardedfor", "A caller's address is always that of its connection.", "false"),

@@ -52,6 +52,13 @@ func TestListsOfAlgorithmsAreRead(t *testing.T) {
 	}
 }
 
+func TestSuperSubjectIsRead(t *testing.T) {
+	c, _, err := parseZooCfgText(t, minimalZooCfg+"X509AuthenticationProvider.superUser=CN=ops,O=Example", "")
+	if err != nil || c.ZooKeeper.SuperSubject != "CN=ops,O=Example" {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
 func TestIncompleteTLSIsRefused(t *testing.T) {
 	const files = "tls: {certificate: a, authority: b}\n"
 	for text, want := range map[string]string{

@@ -278,6 +278,7 @@ func (p *zooCfgParser) readAuthentication() {
 		z.Audit = filepath.Join(p.config.ZooCfg.DataDir, "zookeeper_audit.log")
 	}
 	z.SuperDigest = p.text("DigestAuthenticationProvider.superDigest")
+	z.SuperSubject = p.text("X509AuthenticationProvider.superUser")
 	if !p.boolean("enforce.auth.enabled", false) {
 		return
 	}

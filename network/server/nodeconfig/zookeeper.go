@@ -18,6 +18,9 @@ type ZooKeeper struct {
 	Words []string `yaml:"words,omitempty,flow"`
 	// SuperDigest is the user:digest of the superuser, who passes all ACLs.
 	SuperDigest string `yaml:"superDigest,omitempty"`
+	// SuperSubject is the subject of the client certificate that passes all ACLs, in the form of RFC
+	// 2253 (X509AuthenticationProvider.superUser).
+	SuperSubject string `yaml:"superSubject,omitempty"`
 	// RequireAuth lists authentication schemes (digest, sasl, x509 or ip). A client must log in with
 	// one of them before any other request. If it is empty, clients need no login.
 	RequireAuth []string `yaml:"requireAuth,omitempty,flow"`

@@ -306,7 +306,7 @@ func (c *connection) handshake() error {
 	hello.Identities = []tree.Identity{{Scheme: "ip", ID: c.address}}
 	if tlsConn, ok := c.conn.(*tls.Conn); ok {
 		if certificates := tlsConn.ConnectionState().PeerCertificates; len(certificates) > 0 {
-			hello.Identities = append(hello.Identities, tree.Identity{Scheme: "x509", ID: certificates[0].Subject.String()})
+			hello.Identities = append(hello.Identities, c.port.certificateIdentities(certificates[0])...)
 		}
 	}
 	c.identities = hello.Identities

@@ -31,6 +31,8 @@ type Config struct {
 	TLS *tls.Config
 	// SuperDigest is the user:digest of the superuser, or "" if there is none.
 	SuperDigest string
+	// SuperSubject is the subject of the client certificate that passes all ACLs, or "" if there is none.
+	SuperSubject string
 	// RequireAuth lists the schemes with one of which a client must log in before any other request
 	// (enforce.auth.schemes). If it is empty, clients need no login.
 	RequireAuth []string
