@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"quorumlab/network/internal/virtualtime"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -142,5 +144,23 @@ func TestMetricsPortHasWhatAlertsAndDocumentsName(t *testing.T) {
 		if exported := strings.Count(page, " As in ZooKeeper.\n"); checked < 10 || documented != exported {
 			c.Errorf("alerts read %d metrics; %d of ZooKeeper's are exported, and %d are documented", checked, exported, documented)
 		}
+	})
+}
+
+func TestConfShowsTheMembers(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s, other := c.add(1, "zookeeper", "zookeeper: {words: [conf]}", 2), c.add(2, "zookeeper", "", 1)
+		s.start()
+		other.start()
+		c.wantText(s.word("conf"), "secureClientPort=-1\n", "quorumPort=1\nmembership: \nserver.1=127.0.0.1:1:0", "\nserver.2=127.0.0.2:1:0", "\nversion=")
+	})
+}
+
+func TestConfHasTheUnitsOfTheZooCfg(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		c.must(os.WriteFile(c.dir+"/myid", []byte("1"), 0o600))
+		config, err := nodeconfig.Parse("zoo.cfg", []byte("dataDir="+c.dir+"\ntickTime=2000\ninitLimit=7\nserver.1=a:1:2;3\nserver.2=b:1:2"))
+		c.must(err)
+		c.wantText(describeSettings(config, config.Parameters), "clientPort=3\n", "tickTime=2000\n", "maxSessionTimeout=40000\n", "initLimit=7\n")
 	})
 }

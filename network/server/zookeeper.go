@@ -31,13 +31,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	if config.Words == nil {
 		config.Words = []string{"srvr"}
 	}
-	_, port, _ := net.SplitHostPort(c.Listen.Clients)
-	config.Settings = fmt.Sprintf("clientPort=%s\ndataDir=%s\ntickTime=%d\nserverId=%d\nmaxClientCnxns=%d\n", port, c.Data, c.Tick.Milliseconds(), zookeeper.ServerNumber(c.ID), z.PerAddress)
-	config.Settings += "dataLogDir=" + cmp.Or(c.DataLog, c.Data) + "\n"
-	for _, name := range []string{"minSessionTimeout", "maxSessionTimeout"} {
-		ticks, _ := strconv.ParseInt(parameters[name], 10, 64) // The protocol has validated the number.
-		config.Settings += fmt.Sprintf("%s=%d\n", name, ticks*c.Tick.Milliseconds())
-	}
+	config.Settings = describeSettings(c, parameters)
 	if z.Audit != "" {
 		file, err := openForAppend(z.Audit)
 		if err != nil {
@@ -60,6 +54,37 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	}
 	config.TLS = s.clientTLSConfig()
 	return zkport.New(config), nil
+}
+
+// describeSettings returns the settings that the four-letter word conf shows, in ZooKeeper's units.
+func describeSettings(c *nodeconfig.Config, parameters map[string]string) string {
+	portOf := func(address string) string {
+		_, port, _ := net.SplitHostPort(address)
+		return cmp.Or(port, "-1") // This is how ZooKeeper shows a closed port.
+	}
+	milliseconds := func(parameter string) int64 {
+		ticks, _ := strconv.ParseInt(parameters[parameter], 10, 64) // The protocol has validated the number.
+		return ticks * c.Tick.Milliseconds()
+	}
+	plain, secure, tick := c.Listen.Clients, c.ZooKeeper.Secure, c.Tick.Milliseconds()
+	if clientTransport(&c.ZooKeeper) == zkport.Secure {
+		plain, secure = "", plain
+	}
+	if c.ZooCfg != nil {
+		tick = int64(c.ZooCfg.TickTime)
+	}
+	text := fmt.Sprintf("clientPort=%s\nsecureClientPort=%s\ndataDir=%s\ndataLogDir=%s\n", portOf(plain), portOf(secure), c.Data, cmp.Or(c.DataLog, c.Data))
+	text += fmt.Sprintf("tickTime=%d\nmaxClientCnxns=%d\nminSessionTimeout=%d\nmaxSessionTimeout=%d\nserverId=%d\n",
+		tick, c.ZooKeeper.PerAddress, milliseconds("minSessionTimeout"), milliseconds("maxSessionTimeout"), zookeeper.ServerNumber(c.ID))
+	if len(c.Peers) == 0 {
+		return text
+	}
+	for _, name := range []string{"initLimit", "syncLimit"} {
+		if limit := milliseconds(name); limit > 0 { // Only Zab has these limits.
+			text += fmt.Sprintf("%s=%d\n", name, (limit+tick-1)/tick)
+		}
+	}
+	return text + "quorumPort=" + portOf(c.Listen.Peers) + "\n"
 }
 
 // clientTransport says whether ZooKeeper clients use TLS at the server's main client port, as

@@ -22,6 +22,8 @@ type ZooCfg struct {
 	DataDir string
 	// DataLogDir is the folder in which ZooKeeper would keep its log. It equals DataDir unless it is set.
 	DataLogDir string
+	// TickTime is ZooKeeper's unit of time, in milliseconds. This server's own is Config.Tick.
+	TickTime int
 	// HasDefaultAdminPort is true if admin.serverPort is not set. The server then starts even if it
 	// cannot open that port.
 	HasDefaultAdminPort bool

@@ -228,6 +228,7 @@ func (p *zooCfgParser) readAdmin() {
 func (p *zooCfgParser) readTimes() {
 	p.config.Log.FsyncWarning = time.Duration(max(1, p.number("fsync.warningthresholdms", 1000, 0))) * time.Millisecond
 	tick := p.number("tickTime", 3000, 1)
+	p.config.ZooCfg.TickTime = tick
 	for _, setting := range []struct {
 		key, parameter  string
 		byDefault, unit int

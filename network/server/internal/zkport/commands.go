@@ -3,6 +3,7 @@ package zkport
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/http"
 	"regexp"
@@ -24,6 +25,10 @@ var commands = map[string]func(portStatus) jsonObject{
 	"is_read_only": func(q portStatus) jsonObject { return jsonObject{"read_only": q.Role == "read-only"} },
 	"leader": func(q portStatus) jsonObject {
 		return jsonObject{"is_leader": q.Role == "leader", "leader_id": zookeeper.ServerNumber(q.Leader)}
+	},
+	"zabstate": func(q portStatus) jsonObject {
+		_, state, _ := strings.Cut(peerStates[q.Role], " - ")
+		return jsonObject{"voting": q.Role == "leader" || q.Role == "follower", "zabstate": state}
 	},
 	"monitor": func(q portStatus) jsonObject {
 		all := jsonObject{}
@@ -106,19 +111,30 @@ func (p *Port) connectionStats() []jsonObject {
 
 // publicCommands lists the AdminServer commands that need no login, because they change nothing and
 // show no paths or sessions.
-var publicCommands = []string{"ruok", "is_read_only", "leader", "monitor", "server_stats", "stats", "configuration", "dirs", "watch_summary"}
+var publicCommands = []string{"ruok", "is_read_only", "leader", "zabstate", "monitor", "server_stats", "stats", "configuration", "dirs", "watch_summary"}
 
 // IsPublicCommand reports whether a URL path names a command of ZooKeeper's AdminServer that needs
-// no login.
+// no login, or the list of all commands.
 func IsPublicCommand(path string) bool {
 	name, ok := strings.CutPrefix(path, "/commands/")
-	return ok && slices.Contains(publicCommands, cmp.Or(aliases[name], name))
+	return isCommandList(path) || ok && slices.Contains(publicCommands, cmp.Or(aliases[name], name))
 }
+
+// isCommandList reports whether a URL path is that of the page that lists the commands. Some health
+// checks request it.
+func isCommandList(path string) bool { return path == "/commands" || path == "/commands/" }
 
 // Commands returns a handler that answers GET /commands/NAME as ZooKeeper's AdminServer does, in
 // JSON. A response lists the client connections only if isAuthorized accepts the request.
 func (p *Port) Commands(isAuthorized func(*http.Request) bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isCommandList(r.URL.Path) {
+			w.Header().Set("Content-Type", "text/html")
+			for _, name := range slices.Sorted(maps.Keys(commands)) {
+				fmt.Fprintf(w, "<a href=\"/commands/%[1]s\">%[1]s</a><br/>\n", name)
+			}
+			return
+		}
 		name := strings.TrimPrefix(r.URL.Path, "/commands/")
 		name = cmp.Or(aliases[name], name)
 		answer, code := jsonObject{"command": name, "error": nil}, http.StatusOK

@@ -38,6 +38,8 @@ func TestCommands(t *testing.T) {
 		"ruok":          `{"command":"ruok","error":null}`,
 		"isro":          `{"command":"is_read_only","error":null,"read_only":false}`,
 		"leader":        `{"command":"leader","error":null,"is_leader":true,"leader_id":1}`,
+		"zabstate":      `{"command":"zabstate","error":null,"voting":true,"zabstate":"broadcast"}`,
+		"":              `(?s).*<a href="/commands/ruok">.*`,
 		"monitor":       `{.*"packets_received":2,.*"server_state":"leader",.*"znode_count":6}`,
 		"server_stats":  `{.*"node_count":6,.*"packets_received":2,.*}`,
 		"stat":          `{"command":"stats","connections":\[{.*"session_id":7,"session_timeout":5000}\],.*"node_count":6,.*}`,

@@ -27,6 +27,8 @@ func (s portStatus) metrics() []metric.Metric {
 		all = append(all, metric.NewGauge("open_file_descriptor_count", len(files)))
 	}
 	all = append(all, metric.NewGauge("max_file_descriptor_count", tcp.MaxOpenFiles()), metric.NewGauge("uptime", now.Sub(s.stats.startTime).Milliseconds()))
+	// These are 0 by design: such an error ends the process, and all sessions are global.
+	all = append(all, metric.NewCounter("unrecoverable_error_count", int64(0)), metric.NewGauge("local_sessions", 0))
 	if count := s.config.DigestMismatches; count != nil {
 		all = append(all, metric.NewCounter("digest_mismatches_count", count()))
 	}
@@ -79,6 +81,7 @@ func (p *Port) connectionMetrics() []metric.Metric {
 		metric.NewCounter("connection_drop_count", p.drops.total()),
 		metric.NewCounter("sessionless_connections_expired", dropped(reasonConnectTimeout)),
 		metric.NewCounter("unsuccessful_handshake", dropped(reasonTLSFailed)),
+		metric.NewCounter("large_requests_rejected", dropped(reasonPacketTooLarge)),
 		metric.NewCounter("stale_sessions_expired", p.expiries.count.Load()),
 	}
 }

@@ -47,7 +47,7 @@ var fourLetterWords = map[string]func(portStatus) string{
 	},
 	"mntr": portStatus.monitorLines,
 	"cons": func(q portStatus) string { return q.connectionLines(false) },
-	"conf": func(q portStatus) string { return q.config.Settings },
+	"conf": func(q portStatus) string { return q.config.Settings + q.membershipLines() },
 	"envi": func(portStatus) string { return "Environment:\n" + environment() },
 	"dirs": func(q portStatus) string {
 		return fmt.Sprintf("datadir_size: %d\nlogdir_size: %d\n", metric.FolderSize(q.config.Data), metric.FolderSize(cmp.Or(q.config.DataLog, q.config.Data)))
@@ -168,6 +168,18 @@ func (p *Port) dump() zookeeper.Dump {
 		p.inspect(func(s inspectableServer) { l = s.Dump() })
 		return l
 	})
+}
+
+// membershipLines returns the end of the response to the four-letter word conf: the content of
+// /zookeeper/config, from which scripts learn the servers. It is "" for a standalone server.
+func (s portStatus) membershipLines() (lines string) {
+	s.inspect(func(server inspectableServer) {
+		if replica, ok := protocols.As[protocols.Replica](server); ok && s.Role != "standalone" {
+			servers, version := replica.StateMachine().(*tree.Tree).Configuration()
+			lines = fmt.Sprintf("membership: \n%sversion=%x", servers, version)
+		}
+	})
+	return lines
 }
 
 // statsLines returns the lines of statistics that the four-letter words srvr and stat share.
