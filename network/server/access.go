@@ -1,9 +1,13 @@
 package server
 
 import (
+	"context"
 	"fmt"
+	"net"
 
+	"quorumlab/network/server/internal/peerlogin"
 	"quorumlab/network/server/internal/zkport"
+	"quorumlab/network/tcp"
 )
 
 // configureAccess fills in how the port for ZooKeeper's clients verifies logins by SASL, and to whom
@@ -16,10 +20,31 @@ func (s *server) configureAccess(config *zkport.Config) {
 		s.log.Warn("ACLs are not checked: every client of this server can read and change all znodes, and the members if reconfig is enabled",
 			"hint", "remove skipACL, and give administrators the login of a superuser")
 	}
-	if z.SASL.JAAS != "" && len(config.SASL.Passwords) == 0 {
+	if z.SASL.JAAS != "" && len(config.SASL.Passwords) == 0 && z.SASL.Peers == nil {
 		s.log.Warn("no client can log in by SASL, because the JAAS file has no users for the server", "file", z.SASL.JAAS,
 			"hint", "add options user_NAME to its section Server")
 	}
+}
+
+// addPeerLogins makes the driver's connections begin with a login by SASL, if the configuration asks for it.
+func (s *server) addPeerLogins(driver *tcp.Config) {
+	peers := s.config.ZooKeeper.SASL.Peers
+	if peers == nil || driver.Listener == nil {
+		return
+	}
+	if driver.Listener = peerlogin.Listener(driver.Listener, peers.Passwords(), peers.RequiresLogin); !peers.RequiresLogin {
+		s.log.Warn("the peer port also accepts servers that do not log in", "hint", "require the login when all servers log in")
+	}
+	if !peers.LogsIn {
+		return
+	}
+	if driver.Dial == nil {
+		driver.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		}
+	}
+	user, password := peers.Login()
+	driver.Dial = peerlogin.Dialer(driver.Dial, user, password)
 }
 
 // describeAccess returns rows (heading and text) about logins by SASL and ACLs, for the report of a
@@ -28,6 +53,11 @@ func (s *server) describeAccess() (rows [][2]string) {
 	z := &s.config.ZooKeeper
 	if z.SASL.JAAS != "" {
 		rows = append(rows, [2]string{"SASL users", fmt.Sprintf("%d in %s, with DIGEST-MD5", len(z.SASL.Passwords()), z.SASL.JAAS)})
+	}
+	if peers := z.SASL.Peers; peers != nil && peers.RequiresLogin {
+		rows = append(rows, [2]string{"peers' login", "required, with DIGEST-MD5"})
+	} else if peers != nil {
+		rows = append(rows, [2]string{"peers' login", "accepted, but not required"})
 	}
 	if z.SkipACL {
 		rows = append(rows, [2]string{"ACLs", "not checked for the clients of this node (skipACL)"})

@@ -83,6 +83,8 @@ func (s *server) describeListeners() (rows [][2]string) {
 	}
 	if c.TLS != nil {
 		add("peer", c.Listen.Peers, describePeerTLS(c.PeerTLS))
+	} else if z.SASL.Peers != nil && z.SASL.Peers.RequiresLogin {
+		add("peer", c.Listen.Peers, "without TLS; servers must log in by SASL")
 	} else {
 		add("peer", c.Listen.Peers, "without TLS: anybody who reaches it can act as a server")
 	}

@@ -73,6 +73,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 			return err
 		}
 	}
+	s.addPeerLogins(&driver)
 	return s.startDriver(ctx, driver, s.describeIncarnation(parameters))
 }
 

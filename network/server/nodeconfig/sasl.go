@@ -22,6 +22,8 @@ type SASL struct {
 	// AllowFailedClients keeps a connection open after its login has failed, unless a login by SASL is
 	// required (allowSaslFailedClients).
 	AllowFailedClients bool `yaml:"allowFailedClients,omitempty"`
+	// Peers, if not nil, lets the nodes log in to each other, too (quorum.auth.enableSasl).
+	Peers *PeerSASL `yaml:"peers,omitempty"`
 
 	// superPassword, if not "", replaces the password that the JAAS file has for the user super.
 	superPassword string
@@ -55,6 +57,7 @@ func (p *zooCfgParser) readSASL() {
 	s.JAAS = strings.TrimPrefix(strings.TrimPrefix(s.JAAS, "file://"), "file:")
 	s.Section = p.text("sasl.serverconfig", "zookeeper.sasl.section")
 	s.superPassword = p.text(superPasswordKey, "zookeeper.sasl.superPassword")
+	p.readPeerSASL()
 	s.AllowFailedClients = p.boolean("allowSaslFailedClients", false)
 	for _, suffix := range p.withPrefix("superUser") {
 		if user := p.text("superUser" + suffix); user != "" && (suffix == "" || suffix[0] == '.') {
@@ -88,6 +91,7 @@ func (p *zooCfgParser) requireSASL(key string) {
 // cannot take effect.
 func (c *Config) loadSASLUsers() error {
 	s := &c.ZooKeeper.SASL
+	var sections map[string][]jaasModule
 	if s.JAAS != "" {
 		if !IsZooKeeper(c.Protocol) {
 			return c.ErrorAt("$.zookeeper.sasl.jaas", "remove it; http.login protects the clients' address of other protocols", "SASL needs the protocol zookeeper")
@@ -96,8 +100,8 @@ func (c *Config) loadSASLUsers() error {
 		if err != nil {
 			return c.ErrorAt("$.zookeeper.sasl.jaas", "the user that runs the node must be able to read it", "the JAAS file cannot be read: %v", err)
 		}
-		sections, problem := parseJAAS(s.JAAS, text)
-		if problem == nil {
+		var problem *Problem
+		if sections, problem = parseJAAS(s.JAAS, text); problem == nil {
 			s.passwords, problem = passwordsOf(s.JAAS, sections[cmp.Or(s.Section, defaultSection)])
 		}
 		if problem != nil {
@@ -120,7 +124,7 @@ func (c *Config) loadSASLUsers() error {
 	case s.superPassword != "":
 		s.passwords["super"] = s.superPassword
 	}
-	return nil
+	return c.loadPeerLogins(sections)
 }
 
 // passwordsOf returns the users and passwords that the login modules of a section of a JAAS file have.
@@ -128,7 +132,7 @@ func passwordsOf(file string, modules []jaasModule) (map[string]string, *Problem
 	passwords := map[string]string{}
 	for _, module := range modules {
 		if strings.HasSuffix(module.class.text, "Krb5LoginModule") {
-			return nil, module.class.problem(file, "give clients passwords instead, "+jaasHint, "Kerberos (Krb5LoginModule, GSSAPI) is not supported")
+			return nil, module.class.problem(file, "use passwords instead, "+jaasHint, "Kerberos (Krb5LoginModule, GSSAPI) is not supported")
 		}
 		if module.class.text != digestModule && module.class.text != plainModule {
 			return nil, module.class.problem(file, "use "+digestModule+" or "+plainModule, "this login module is not supported")

@@ -109,7 +109,7 @@ func TestSASLSettingsWithoutEffectAreRefused(t *testing.T) {
 	for lines, want := range map[string]string{
 		"sasl.serverconfig=Other":                          "no section Other",
 		"SASLAuthenticationProvider.superPassword=hunter2": "no user super",
-		"quorum.auth.enableSasl=true":                      "sslQuorum",
+		"quorum.auth.enableSasl=true":                      "has no users",
 		"kerberos.removeRealmFromPrincipal=true":           "Kerberos (GSSAPI) is not supported",
 		"sessionRequireClientSASLAuth=true\nenforce.auth.enabled=true\nenforce.auth.schemes=digest": "requires another login",
 	} {
@@ -138,5 +138,38 @@ func TestSASLInYAML(t *testing.T) {
 	}
 	if again, err := nodeconfig.Read(file); err != nil || !reflect.DeepEqual(again.ZooKeeper.SASL, c.ZooKeeper.SASL) {
 		t.Errorf("%+v, %v", again, err)
+	}
+}
+
+func TestLoginsOfServersAreRead(t *testing.T) {
+	const (
+		module  = " { org.apache.zookeeper.server.auth.DigestLoginModule required "
+		users   = "QuorumServer" + module + `user_zk="a"; };`
+		own     = "Own" + module + `username="zk" password="b"; };`
+		enabled = "\nquorum.auth.enableSasl=true\nquorum.auth.serverRequireSasl=true\nquorum.auth.learner.saslLoginContext=Own"
+		logsIn  = "\nquorum.auth.learnerRequireSasl=true"
+	)
+	parse := func(jaas, lines string) (*nodeconfig.Config, error) {
+		c, _, err := parseZooCfgText(t, minimalZooCfg+"java.security.auth.login.config="+writeJAAS(t, jaas)+lines, "")
+		return c, err
+	}
+	c, err := parse(users+own, enabled+logsIn)
+	if err != nil {
+		t.Fatal(err)
+	}
+	peers := c.ZooKeeper.SASL.Peers
+	if user, password := peers.Login(); user != "zk" || password != "b" || peers.Passwords()["zk"] != "a" || !peers.LogsIn || !peers.RequiresLogin {
+		t.Errorf("%+v", peers)
+	}
+	for _, test := range []struct{ jaas, lines, want string }{
+		{users + own, enabled, "would not log in itself"},
+		{users + own, logsIn, "is not enabled"},
+		{own, enabled + logsIn, "has no users"},
+		{users, enabled + logsIn, "has no login"},
+		{users + "Own { com.sun.security.auth.module.Krb5LoginModule required; };", enabled + logsIn, "Kerberos"},
+	} {
+		if _, err := parse(test.jaas, test.lines); err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("got %v, want %s", err, test.want)
+		}
 	}
 }

@@ -160,7 +160,7 @@ func classify(p property) (Setting, *Problem) {
 // could affect security, quorums or the location of data.
 func isUnsafeToIgnore(p property) bool {
 	setting, problem := classify(p)
-	return problem != nil || setting.Support == Honoured && lookUpSetting(p.key).concern != noConcern && !leavesTLSOff(p)
+	return problem != nil || setting.Support == Honoured && lookUpSetting(p.key).concern != noConcern && !leavesDefault(p)
 }
 
 // describeUnknown returns advice for an unknown key of a zoo.cfg, which names the key that was

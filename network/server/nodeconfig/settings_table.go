@@ -4,15 +4,12 @@ import "strings"
 
 // These texts of advice for operators are shared by several settings in the table below.
 const (
-	useDigest = "Kerberos (GSSAPI) is not supported. Clients can log in by SASL with DIGEST-MD5 and passwords from a JAAS file, " +
+	useDigest = "Kerberos (GSSAPI) is not supported. Clients and servers can log in by SASL with DIGEST-MD5 and passwords from a JAAS file, " +
 		"or with certificates."
 	fixedTLS = "Clients' certificates are checked against the trust store only."
 	majority = "A quorum is always a simple majority of the voting servers."
 	javaAuth = "org.apache.zookeeper.server.auth."
 )
-
-// noPeerSASL is the advice for the settings of SASL between servers.
-const noPeerSASL = "SASL between servers is not supported. Let them authenticate each other with certificates instead: set sslQuorum=true."
 
 // quorumTLS is the advice for the options of TLS between servers that cannot be changed.
 const quorumTLS = "Servers' certificates are checked against the trust store only, and not for revocation."
@@ -44,6 +41,11 @@ var settingsTable = []settingGroup{
 	honoured(security, "java.security.auth.login.config sasl.serverconfig", "Clients log in by SASL with DIGEST-MD5. The users are the options user_NAME of "+
 		"ZooKeeper's DigestLoginModule or Kafka's PlainLoginModule in the section Server of this JAAS file, or in the section that sasl.serverconfig names. "+
 		"The file is read at the start. Other modules in that section are refused, also Kerberos (Krb5LoginModule)."),
+	honoured(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl "+
+		"quorum.auth.learner.saslLoginContext quorum.auth.server.saslLoginContext",
+		"Servers log in to each other with DIGEST-MD5: with username and password from the section QuorumLearner of the JAAS file, as a user of its section QuorumServer. "+
+			"To turn this on without an outage, set the first three keys to true one after another, and restart the servers in turn each time. "+
+			"Unlike in ZooKeeper, the login precedes TLS. Whoever records it can try passwords against it, so choose a long random one."),
 	honoured(security, "sessionRequireClientSASLAuth", "If true, it acts as enforce.auth.enabled=true with enforce.auth.schemes=sasl."),
 	honoured(security, "requireClientAuthScheme", "The value sasl acts as sessionRequireClientSASLAuth=true. ZooKeeper ignores this setting, "+
 		"so remove it if some clients do not log in."),
@@ -95,8 +97,7 @@ var settingsTable = []settingGroup{
 
 	unsupported(security, "ssl.quorum.crl ssl.quorum.ocsp", quorumTLS, "false"),
 	unsupported(security, "ssl.quorum.context.supplier.class", quorumTLS, ""),
-	unsupported(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl", noPeerSASL, "false"),
-	unsupported(security, "quorum.auth.kerberos.servicePrincipal", noPeerSASL, "zkquorum/localhost"),
+	unsupported(security, "quorum.auth.kerberos.servicePrincipal", useDigest, "zkquorum/localhost"),
 	unsupported(security, "kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal kerberos.canonicalizeHostNames", useDigest, "false"),
 	unsupported(security, "letAnySaslUserDoX", "No name in an ACL stands for all SASL users. Name each user, or require a login and use world:anyone.", ""),
 	unsupported(security, "authProvider authProvider.*", "Java classes cannot be plugged in. The schemes digest, ip, sasl and x509 are always available.",
@@ -152,8 +153,8 @@ var settingsTable = []settingGroup{
 		"They tune Java's TLS and SASL libraries, and turn no protection on. Certificates are always reloaded."),
 	harmless("sasl.client sasl.clientconfig sasl.client.username sasl.client.canonicalize.hostname",
 		"They are settings of clients, which share JVMFLAGS with the server."),
-	harmless("quorum.auth.learner.saslLoginContext quorum.auth.server.saslLoginContext quorum.auth.learner.loginContext quorum.auth.server.loginContext",
-		"They name sections of the JAAS file for SASL between servers, and do not turn it on."),
+	harmless("quorum.auth.learner.loginContext quorum.auth.server.loginContext",
+		"Many guides have them, but ZooKeeper ignores them, too. The keys that count end in saslLoginContext."),
 	harmless("messageTracker.BufferSize messageTracker.Enabled metricsProvider.exportJvmInfo metricsProvider.numWorkerThreads metricsProvider.maxQueueSize "+
 		"metricsProvider.workerShutdownTimeoutMs jvm.pause.* pathStats.* jmx.* log.* tracelog.* root.logger audit.logger auditlog.* console.threshold",
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),

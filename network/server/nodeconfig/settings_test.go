@@ -67,9 +67,9 @@ func TestTableHasEverySettingOfTheGuide(t *testing.T) {
 
 func TestProtectionsAreRefusedTogether(t *testing.T) {
 	lines := []string{
-		"sslQuorum=true", "quorum.auth.enableSasl = TRUE ", "zookeeper.quorum.auth.serverRequireSasl:true", "quorum.auth.learnerRequireSasl yes",
+		"sslQuorum=true", "quorum.auth.kerberos.servicePrincipal = zk/_HOST ", "quorum.auth.serverRequireSasl:true", "quorum.auth.learnerRequireSasl yes",
 		"kerberos.removeHostFromPrincipal=true", "secureClientPort=2281", "ssl.keyStore.passwd=hunter2",
-		"ssl.trustStore.type=BCFKS", "ssl.quorum.crl=true", "ssl.crl=true", "ssl.protocol=SSLv3", "portUnification=1",
+		"ssl.trustStore.type=BCFKS", "ssl.quorum.crl=true", "zookeeper.ssl.crl=true", "ssl.protocol=SSLv3", "portUnification=1",
 		"admin.needClientAuth=true", "admin.forceHttps=", "authProvider.1=com.example.Provider",
 		"requireClientAuthScheme=all", "client.secure=yes", "letAnySaslUserDoX=all", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=0",
 		"oraclePath=/oracle", "peerType=observer", "db.autocreate=false", "enforce.auth.enabled=yes", "admin.snapshot.enabled=no", "audit.enable=true # on",

@@ -65,9 +65,12 @@ func (c *Config) validateTLS() error {
 	return nil
 }
 
-// leavesTLSOff reports whether a setting only says that TLS is not used, which is the default.
-func leavesTLSOff(p property) bool {
-	switches := []string{"sslQuorum", "portUnification", "admin.forceHttps", "admin.portUnification", "admin.needClientAuth", "client.secure"}
+// leavesDefault reports whether a setting only says that TLS or SASL is not used, which is the default.
+func leavesDefault(p property) bool {
+	switches := []string{
+		"sslQuorum", "portUnification", "admin.forceHttps", "admin.portUnification", "admin.needClientAuth", "client.secure",
+		"quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl",
+	}
 	return slices.Contains(switches, p.key) && strings.EqualFold(p.value, "false")
 }
 

@@ -1,0 +1,155 @@
+// Package peerlogin makes servers log in to each other with DIGEST-MD5, as ZooKeeper's settings
+// quorum.auth.* ask. It wraps the connections that the driver dials and accepts.
+//
+//	dialer → acceptor   "SASL"
+//	acceptor → dialer   challenge
+//	dialer → acceptor   response
+//	acceptor → dialer   rspauth, or an empty token if the login has failed
+//
+// A token is preceded by its length in two bytes, big-endian. The login takes place with the first read
+// or write, so the driver's limits and deadlines for a handshake cover it. It precedes TLS, and protects
+// nothing that follows it.
+package peerlogin
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+
+	"quorumlab/network/server/internal/digestmd5"
+)
+
+// magic begins a login. Neither TLS nor the driver's handshake can begin with it.
+const magic = "SASL"
+
+// DialFunc opens a connection to an address.
+type DialFunc = func(ctx context.Context, address string) (net.Conn, error)
+
+// Dialer returns a function that dials with dial, and whose connections log in as the given user. They
+// fail unless the other end proves that it knows the password, too.
+func Dialer(dial DialFunc, user, password string) DialFunc {
+	return func(ctx context.Context, address string) (net.Conn, error) {
+		raw, err := dial(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		return newConn(raw, func() (io.Reader, error) { return raw, logIn(raw, user, password) }), nil
+	}
+}
+
+// Listener returns a listener whose connections verify a login against the password of each user. Unless
+// isRequired is true, it also accepts connections that attempt none.
+func Listener(inner net.Listener, passwords map[string]string, isRequired bool) net.Listener {
+	return &listener{inner, passwords, isRequired}
+}
+
+type listener struct {
+	net.Listener
+	passwords  map[string]string
+	isRequired bool
+}
+
+// Accept implements net.Listener.
+func (l *listener) Accept() (net.Conn, error) {
+	raw, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return newConn(raw, func() (io.Reader, error) {
+		start := make([]byte, len(magic))
+		switch _, err := io.ReadFull(raw, start); {
+		case err != nil:
+			return nil, err
+		case string(start) == magic:
+			return raw, verifyLogin(raw, l.passwords)
+		case l.isRequired:
+			return nil, errors.New("the peer does not log in by SASL; set quorum.auth.learnerRequireSasl=true there")
+		}
+		return io.MultiReader(bytes.NewReader(start), raw), nil
+	}), nil
+}
+
+// conn is a connection that carries no data before a login has been settled.
+type conn struct {
+	net.Conn
+	// settle carries the login out at its first call, and returns the source of the data after it.
+	settle func() (io.Reader, error)
+}
+
+func newConn(raw net.Conn, settle func() (io.Reader, error)) net.Conn {
+	return &conn{raw, sync.OnceValues(settle)}
+}
+
+// Read implements net.Conn.
+func (c *conn) Read(b []byte) (int, error) {
+	rest, err := c.settle()
+	if err != nil {
+		return 0, err
+	}
+	return rest.Read(b)
+}
+
+// Write implements net.Conn.
+func (c *conn) Write(b []byte) (int, error) {
+	if _, err := c.settle(); err != nil {
+		return 0, err
+	}
+	return c.Conn.Write(b)
+}
+
+// logIn is the dialer's part of a login.
+func logIn(raw net.Conn, user, password string) error {
+	challenge, err := exchange(raw, []byte(magic))
+	if err != nil {
+		return fmt.Errorf("the peer does not offer a login by SASL; set quorum.auth.enableSasl=true there: %w", err)
+	}
+	response, want, err := digestmd5.Respond(challenge, user, password, rand.Text())
+	if err != nil {
+		return err
+	}
+	rspauth, err := exchange(raw, encodeToken(response))
+	if err == nil && subtle.ConstantTimeCompare([]byte(rspauth), []byte(want)) != 1 {
+		return fmt.Errorf("the login by SASL has failed: the peer does not have the user %s with this password", user)
+	}
+	return err
+}
+
+// verifyLogin is the acceptor's part of a login, after magic.
+func verifyLogin(raw net.Conn, passwords map[string]string) error {
+	nonce := rand.Text()
+	response, err := exchange(raw, encodeToken(digestmd5.Challenge(nonce)))
+	if err != nil {
+		return err
+	}
+	_, rspauth, rejection := digestmd5.Verify(response, nonce, passwords)
+	if _, err = raw.Write(encodeToken(rspauth)); rejection != nil {
+		return fmt.Errorf("the peer's login by SASL has failed: %w", rejection)
+	}
+	return err
+}
+
+// encodeToken returns the wire form of a token.
+func encodeToken(token string) []byte {
+	return append(binary.BigEndian.AppendUint16(nil, uint16(len(token))), token...)
+}
+
+// exchange sends a message, and returns the token that answers it.
+func exchange(raw net.Conn, message []byte) (string, error) {
+	if _, err := raw.Write(message); err != nil {
+		return "", err
+	}
+	var length uint16
+	if err := binary.Read(raw, binary.BigEndian, &length); err != nil {
+		return "", err
+	}
+	token := make([]byte, length)
+	_, err := io.ReadFull(raw, token)
+	return string(token), err
+}

@@ -1,0 +1,49 @@
+package peerlogin
+
+import (
+	"context"
+	"io"
+	"net"
+	"testing"
+
+	"quorumlab/network/server/internal/digestmd5"
+)
+
+// pipeListener accepts one end of a pipe.
+type pipeListener struct {
+	net.Listener
+	end net.Conn
+}
+
+func (l pipeListener) Accept() (net.Conn, error) { return l.end, nil }
+
+func TestAcceptorReadsNothingAfterAFailedLogin(t *testing.T) {
+	for password, want := range map[string]string{"right": "data", "wrong": ""} {
+		near, far := net.Pipe()
+		go func() {
+			logIn(near, "ann", password) // An intruder ignores the result.
+			io.WriteString(near, "data")
+			near.Close()
+		}()
+		accepted, _ := Listener(pipeListener{end: far}, map[string]string{"ann": "right"}, true).Accept()
+		if got, _ := io.ReadAll(accepted); string(got) != want {
+			t.Errorf("with the %s password, %q arrives", password, got)
+		}
+		far.Close()
+	}
+}
+
+func TestDialerWritesNothingToAnImpostor(t *testing.T) {
+	near, far := net.Pipe()
+	defer near.Close()
+	go func() {
+		io.ReadFull(far, make([]byte, len(magic)))
+		exchange(far, encodeToken(digestmd5.Challenge("nonce")))
+		far.Write(encodeToken("rspauth=guess"))
+		io.Copy(io.Discard, far)
+	}()
+	dialed, _ := Dialer(func(context.Context, string) (net.Conn, error) { return near, nil }, "ann", "right")(t.Context(), "")
+	if _, err := io.WriteString(dialed, "data"); err == nil {
+		t.Error("an acceptor without the password gets data")
+	}
+}
