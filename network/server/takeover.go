@@ -91,6 +91,10 @@ func (s *server) planTakeover(plan *startPlan) error {
 		return c.ErrorAt("$.data", "choose another folder, or the protocol zookeeper", "%s holds ZooKeeper's data, which the protocol %s cannot take over", snapshots, c.Protocol)
 	}
 	data, err := datadir.Read(os.DirFS(snapshots), os.DirFS(logs))
+	// ZooKeeper has created the separate folder, so the logs are not missing because of a forgotten dataLogDir.
+	if errors.Is(err, datadir.ErrNoLog) && logs != snapshots {
+		data, err = datadir.ReadWithoutLog(os.DirFS(snapshots))
+	}
 	var parts []tree.Load
 	if err == nil {
 		parts, err = data.Takeover()

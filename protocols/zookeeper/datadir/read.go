@@ -22,10 +22,18 @@ var (
 // transaction logs. ZooKeeper names both "version-2", and they may be the same. Read uses the
 // newest intact snapshot, and fails unless the logs hold all later transactions.
 func Read(snapshots, logs fs.FS) (*Data, error) {
-	names, logNames := listFiles(snapshots, "snapshot"), listFiles(logs, "log")
-	if len(names) > 0 && len(logNames) == 0 {
+	if len(listFiles(snapshots, "snapshot")) > 0 && len(listFiles(logs, "log")) == 0 {
 		return nil, ErrNoLog
 	}
+	return read(snapshots, logs)
+}
+
+// ReadWithoutLog is like Read, for a server that is known to have no logs in any other directory.
+func ReadWithoutLog(snapshots fs.FS) (*Data, error) { return read(snapshots, snapshots) }
+
+// read implements Read, but does not require a log.
+func read(snapshots, logs fs.FS) (*Data, error) {
+	names, logNames := listFiles(snapshots, "snapshot"), listFiles(logs, "log")
 	var skipped []error
 	for _, name := range slices.Backward(names) {
 		content, err := fs.ReadFile(snapshots, name)

@@ -55,3 +55,15 @@ func TestTakeoverOfZooKeepersFolders(t *testing.T) {
 		t.Errorf("code %d, %s", code, output)
 	}
 }
+
+func TestTakeoverNeedsNoLogIfZooKeeperHasMadeItsFolder(t *testing.T) {
+	t.Parallel()
+	snapshot, _ := filepath.Abs("../../../../protocols/zookeeper/datadir/testdata/3.9.5/snapshot.0")
+	const check = " && quorumlab serve --check --config idle.cfg"
+	s := newZooServer(t, 1)
+	s.write("idle.cfg", "dataDir=idle\ndataLogDir=log\nclientPort=2181\n")
+	s.check("", []shellCase{
+		{"mkdir -p idle/version-2 && cp " + cli.QuoteArgument(snapshot) + " idle/version-2" + check, cli.ExitUsage, "there is no log"},
+		{"mkdir -p log/version-2" + check, 0, "is taken over"},
+	})
+}
