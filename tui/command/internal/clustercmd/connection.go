@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"quorumlab/network/keystore"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -38,8 +39,15 @@ var (
 // tlsFlags are the flags of which any one turns TLS on.
 var tlsFlags = []string{"cacert", "cert", "key", "tls-server-name"}
 
+// The passwords of the stores in --cacert and --cert have no flags, which other users could see with ps.
+const (
+	trustPasswordVariable = "QUORUMLAB_CACERT_PASSWORD"
+	keyPasswordVariable   = "QUORUMLAB_CERT_PASSWORD"
+)
+
 // connectionHelp is the paragraph of help that all commands with --servers have in common.
-const connectionHelp = "Any of --cacert, --cert and --tls-server-name turns TLS on; the files are in PEM. The flags for the\n" +
+const connectionHelp = "Any of --cacert, --cert and --tls-server-name turns TLS on. The files are in PEM, PKCS12 or JKS, with\n" +
+	"passwords in " + trustPasswordVariable + " and " + keyPasswordVariable + ". The flags for the\n" +
 	"connection can also be set in the environment, by the variables named below; a flag overrides its\n" +
 	"variable. Prefer " + adminapi.LoginVariable + " to --login, which other users can see with ps. With --dir, the\n" +
 	"variables for servers and TLS do not apply."
@@ -216,7 +224,11 @@ func readTLS(set *pflag.FlagSet) (config *tls.Config, hasOptions bool, err error
 			return nil, false, cli.UsageError("", "%s: %w", authorities.source, err)
 		}
 		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, false, cli.UsageError("convert a Java store with keytool -exportcert -rfc", "%s: %s has no certificate in PEM", authorities.source, authorities.value)
+			store, err := keystore.Load(keystore.Files{Authority: authorities.value, AuthorityPassword: os.Getenv(trustPasswordVariable)})
+			if err != nil {
+				return nil, false, cli.UsageError("a store in PKCS12 or JKS needs its password in "+trustPasswordVariable, "%s: %w", authorities.source, err)
+			}
+			config.RootCAs = store.Trusted
 		}
 	}
 	if certificate.value == "" && key.value != "" {
@@ -224,11 +236,19 @@ func readTLS(set *pflag.FlagSet) (config *tls.Config, hasOptions bool, err error
 	}
 	if certificate.value != "" {
 		load := func() (tls.Certificate, error) {
-			return tls.LoadX509KeyPair(certificate.value, cmp.Or(key.value, certificate.value))
+			// Unlike package keystore, this also reads a pipe, as in --key <(command).
+			if pair, err := tls.LoadX509KeyPair(certificate.value, cmp.Or(key.value, certificate.value)); err == nil {
+				return pair, nil
+			}
+			store, err := keystore.Load(keystore.Files{Certificate: certificate.value, Key: key.value, KeyPassword: os.Getenv(keyPasswordVariable)})
+			if err != nil {
+				return tls.Certificate{}, err
+			}
+			return store.Certificate, nil
 		}
 		first, err := load()
 		if err != nil {
-			return nil, false, cli.UsageError("--cert needs a certificate in PEM, and its key without a password, in the same file or in --key",
+			return nil, false, cli.UsageError("a certificate in PEM needs its key in the same file or in --key; a store in PKCS12 or JKS needs its password in "+keyPasswordVariable,
 				"%s: the client certificate %s cannot be used: %w", certificate.source, certificate.value, err)
 		}
 		// A recipe may run for longer than a certificate is valid. Also, Config.Certificates would hold

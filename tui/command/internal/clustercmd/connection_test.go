@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/spf13/pflag"
+	"software.sslmate.com/src/go-pkcs12"
 
 	"quorumlab/network/tcp"
 	"quorumlab/tui/command/internal/cli"
@@ -163,6 +164,26 @@ func TestClientsWithTLSAndLogin(t *testing.T) {
 	})
 }
 
+func TestClientsWithJavaStores(t *testing.T) {
+	t.Parallel()
+	s, secure, _ := startSecuredServer(t, "")
+	pair, err := tls.X509KeyPair([]byte(s.read("good.crt")), []byte(s.read("good.key")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	store, err := pkcs12.Modern2023.Encode(pair.PrivateKey, pair.Leaf, nil, "hunter2")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.write("good.p12", string(store)) // As a trust store it trusts its own certificate, which is also the server's.
+	const put = " quorumlab kv put a 1 --cacert good.p12 --cert good.p12"
+	s.check("QUORUMLAB_TLS_SERVER_NAME="+certifiedName+" QUORUMLAB_SERVERS="+secure, []shellCase{
+		{"QUORUMLAB_CACERT_PASSWORD=hunter2 QUORUMLAB_CERT_PASSWORD=hunter2" + put, 0, ""},
+		{"QUORUMLAB_CACERT_PASSWORD=hunter2 QUORUMLAB_CERT_PASSWORD=hunter22" + put, cli.ExitUsage, keyPasswordVariable},
+		{put, cli.ExitUsage, trustPasswordVariable},
+	})
+}
+
 func TestLoginHoldsAfterReconnect(t *testing.T) {
 	t.Parallel()
 	s, _, lines := startSecuredServer(t, "enforce.auth.enabled=true\nenforce.auth.schemes=digest\n")
@@ -235,7 +256,7 @@ func TestConnectionFlagsAreValidated(t *testing.T) {
 		"kv get a --acl digest:ann:hunter2":           "cdrwa",
 		"kv get a --key good.key":                     "no client certificate",
 		"kv get a --cert good.crt":                    "cannot be used",
-		"kv get a --cacert good.key":                  "no certificate in PEM",
+		"kv get a --cacert good.key":                  "has no certificate",
 		"kv get a --dir b --cacert good-ca.pem":       "has no effect",
 		"cluster status":                              "only QUORUMLAB_SERVERS is set",
 		"cluster status --servers ann:hunter2@a:1":    "must not contain a login",
