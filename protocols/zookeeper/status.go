@@ -55,6 +55,7 @@ func (s *Server) Status() Status {
 		status.Followers, status.Observers = leader.CountSyncedLearners()
 	}
 	switch {
+	case s.awaitsTakeover(): // Probes must not send clients here yet.
 	case s.ReadOnly:
 		status.Role = "read-only"
 	case s.Leader == 0:

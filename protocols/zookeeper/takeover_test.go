@@ -54,6 +54,9 @@ func TestServerWithoutDataWaitsForTheTakeover(t *testing.T) {
 	if _, isRefused := b.next(9).(CloseConnection); !isRefused {
 		t.Error("a client would see an empty tree")
 	}
+	if role := b.server.Status().Role; role != "" {
+		t.Errorf("a server that refuses clients reports the role %s", role)
+	}
 	b.log.Replica.Apply(tree.Load{Backup: "b", Part: 1, Last: true})
 	b.tick()
 	if b.connect(9, "late").Session == 0 {
