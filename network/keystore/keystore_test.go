@@ -119,6 +119,9 @@ func TestErrorsNameTheFieldToCorrect(t *testing.T) {
 		{Certificate: "trust.pem", Key: "missing"}:                                keystore.FieldKey,
 		{Authority: "trust.p12", AuthorityPassword: "hunter2"}:                    keystore.FieldAuthorityPassword,
 		{Authority: "both.jks", AuthorityPasswordPath: "wrong"}:                   keystore.FieldAuthorityPasswordPath,
+		{Protocols: "TLSv1.1"}:                                                    keystore.FieldProtocols,
+		{CipherSuites: "TLS_RSA_WITH_RC4_128_SHA"}:                                keystore.FieldCipherSuites,
+		{Protocols: "TLSv1.3", CipherSuites: "TLS_AES_256_GCM_SHA384"}:            keystore.FieldCipherSuites,
 		{Authority: "wrong"}:                                                      keystore.FieldAuthority,
 	} {
 		_, err := keystore.Load(files)
@@ -182,5 +185,20 @@ func TestStoresFromKeytoolAndOpenSSL(t *testing.T) {
 		if err != nil || !got.Certificate.Leaf.Equal(leaf) || !got.Trusted.Equal(want) {
 			t.Errorf("%s: wrong certificates, or the error %v", script, err)
 		}
+	}
+}
+
+func TestTrustStoreIsReloadedWithoutTheKeyStore(t *testing.T) {
+	t.Chdir(t.TempDir())
+	leaf, _ := writeStores(t)
+	write(t, "own.pem", must(os.ReadFile("key.pem")))
+	stores := must(keystore.NewReloader(keystore.Files{Certificate: "own.pem", Authority: "trust.pem"}, slog.New(slog.DiscardHandler)))
+	if err := os.Remove("own.pem"); err != nil {
+		t.Fatal(err)
+	}
+	stores.Current()
+	_, root := writeStores(t)
+	if got := stores.Current(); !got.Certificate.Leaf.Equal(leaf) || !got.Trusted.Equal(poolOf(root)) {
+		t.Error("want the former key, and only the new authority")
 	}
 }

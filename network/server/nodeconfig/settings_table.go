@@ -4,18 +4,15 @@ import "strings"
 
 // These texts of advice for operators are shared by several settings in the table below.
 const (
-	useDigest = "Kerberos (GSSAPI) is not supported. Clients can log in by SASL with DIGEST-MD5 and passwords from a JAAS file, " +
+	useDigest = "Kerberos (GSSAPI) is not supported. Clients and servers can log in by SASL with DIGEST-MD5 and passwords from a JAAS file, " +
 		"or with certificates."
-	fixedTLS = "Clients get TLS 1.2 or 1.3 with Go's cipher suites, and their certificates are checked against the trust store only."
+	fixedTLS = "Clients' certificates are checked against the trust store only."
 	majority = "A quorum is always a simple majority of the voting servers."
 	javaAuth = "org.apache.zookeeper.server.auth."
 )
 
-// noPeerSASL is the advice for the settings of SASL between servers.
-const noPeerSASL = "SASL between servers is not supported. Let them authenticate each other with certificates instead: set sslQuorum=true."
-
 // quorumTLS is the advice for the options of TLS between servers that cannot be changed.
-const quorumTLS = "Servers use TLS 1.3 with Go's cipher suites, and their certificates are not checked for revocation."
+const quorumTLS = "Servers' certificates are checked against the trust store only, and not for revocation."
 
 // settingsTable lists all known keys of a zoo.cfg, and says whether this server supports each. It
 // covers the administrator's guide of ZooKeeper 3.9, other common keys, and quorumlab's own. A
@@ -36,7 +33,7 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "tickTime initLimit syncLimit minSessionTimeout maxSessionTimeout znode.container.checkIntervalMs", "Times are rounded down to 100 ms, and initLimit is cut to 109 minutes."),
 	honoured(noConcern, "maxClientCnxns maxCnxns globalOutstandingLimit jute.maxbuffer enforceQuota", "They limit clients as in ZooKeeper. The limits on messages between servers grow with jute.maxbuffer."),
 	honoured(noConcern, "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort", "With the class "+prometheusProvider+
-		", /metrics is served at this address. The defaults are 0.0.0.0 and 7000. Other classes than that and the default one are refused."),
+		", /metrics is served at this address. The defaults are 0.0.0.0 and 7000. Classes that are not part of ZooKeeper are refused."),
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
 	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads."),
 	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered."),
@@ -46,6 +43,11 @@ var settingsTable = []settingGroup{
 	honoured(security, "java.security.auth.login.config sasl.serverconfig", "Clients log in by SASL with DIGEST-MD5. The users are the options user_NAME of "+
 		"ZooKeeper's DigestLoginModule or Kafka's PlainLoginModule in the section Server of this JAAS file, or in the section that sasl.serverconfig names. "+
 		"The file is read at the start. Other modules in that section are refused, also Kerberos (Krb5LoginModule)."),
+	honoured(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl "+
+		"quorum.auth.learner.saslLoginContext quorum.auth.server.saslLoginContext",
+		"Servers log in to each other with DIGEST-MD5: with username and password from the section QuorumLearner of the JAAS file, as a user of its section QuorumServer. "+
+			"To turn this on without an outage, set the first three keys to true one after another, and restart the servers in turn each time. "+
+			"Unlike in ZooKeeper, the login precedes TLS. Whoever records it can try passwords against it, so choose a long random one."),
 	honoured(security, "sessionRequireClientSASLAuth", "If true, it acts as enforce.auth.enabled=true with enforce.auth.schemes=sasl."),
 	honoured(security, "requireClientAuthScheme", "The value sasl acts as sessionRequireClientSASLAuth=true. ZooKeeper ignores this setting, "+
 		"so remove it if some clients do not log in."),
@@ -53,9 +55,12 @@ var settingsTable = []settingGroup{
 	honoured(security, "superUser superUser.*", "Each names a SASL user who passes all ACLs. As in ZooKeeper, a user named super always matches all ACL entries of the scheme sasl."),
 	honoured(security, "SASLAuthenticationProvider.superPassword", "It replaces the password of user_super, which the JAAS file must have."),
 	honoured(security, "skipACL", "If it is yes, the clients of this server pass all ACLs, and may use reconfig if reconfigEnabled is true. "+
-		"Required logins and the admin port's login still apply. The other values are no and false."),
+		"Required logins and the admin port's login still apply. As in ZooKeeper, every other value keeps the ACLs, even true; the server warns of that."),
 	honoured(security, "DigestAuthenticationProvider.superDigest", "This user passes all ACLs, and can log in at the admin port."),
+	honoured(security, "X509AuthenticationProvider.superUser", "A client whose certificate has this subject passes all ACLs. "+
+		"As in ACLs of the scheme x509, it is written in the form of RFC 2253, such as CN=ops,O=Example."),
 	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs ssl.keyStore.location and, unless ssl.clientAuth is none, ssl.trustStore.location."),
+	honoured(security, "client.secure", "This is a setting of clients, which some images also write for the server. If it is true, a client port must have TLS."),
 	honoured(security, "ssl.keyStore.location ssl.keyStore.type ssl.keyStore.password ssl.keyStore.passwordPath "+
 		"ssl.trustStore.location ssl.trustStore.type ssl.trustStore.password ssl.trustStore.passwordPath",
 		"Stores are in PEM, PKCS12 or JKS, which is recognized by their content. They are reloaded when they change. A passwordPath overrides a password. "+
@@ -63,6 +68,10 @@ var settingsTable = []settingGroup{
 	honoured(security, "ssl.quorum.keyStore.location ssl.quorum.keyStore.type ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath "+
 		"ssl.quorum.trustStore.location ssl.quorum.trustStore.type ssl.quorum.trustStore.password ssl.quorum.trustStore.passwordPath",
 		"These stores are used by sslQuorum, portUnification, admin.forceHttps and admin.portUnification. They are read like those for clients."),
+	honoured(security, "ssl.enabledProtocols ssl.ciphersuites ssl.quorum.enabledProtocols ssl.quorum.ciphersuites",
+		"Nothing outside these lists is used. Of what they name, the server has TLSv1.2, TLSv1.3 and Go's secure cipher suites. "+
+			"TLSv1.3 is used only if TLS_AES_128_GCM_SHA256 is allowed; on processors without AES instructions, allow TLS_CHACHA20_POLY1305_SHA256 too. "+
+			"Without the lists, servers use TLSv1.3 among themselves. Those for the quorum also apply to the admin port."),
 	honoured(security, "sslQuorum portUnification", "With sslQuorum, servers use mutual TLS. With portUnification, a server accepts other servers with and without TLS. "+
 		"To turn TLS on without an outage, restart the servers in turn three times: with portUnification, with both, and with sslQuorum alone."),
 	honoured(security, "ssl.quorum.hostnameVerification ssl.quorum.clientHostnameVerification ssl.quorum.allowReverseDnsLookup",
@@ -89,26 +98,17 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "quorumlab.limits.*", "They set the limits that quorumlab help serve lists."),
 
 	unsupported(security, "ssl.quorum.crl ssl.quorum.ocsp", quorumTLS, "false"),
-	unsupported(security, "ssl.quorum.ciphersuites ssl.quorum.context.supplier.class", quorumTLS, ""),
-	unsupported(security, "ssl.quorum.enabledProtocols", quorumTLS, "", "TLSv1.3", "TLSv1.2,TLSv1.3", "TLSv1.3,TLSv1.2"),
-	unsupported(security, "ssl.quorum.protocol", quorumTLS, "TLSv1.2", "TLSv1.3"),
-	unsupported(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl", noPeerSASL, "false"),
-	unsupported(security, "quorum.auth.learner.saslLoginContext", noPeerSASL, "QuorumLearner"),
-	unsupported(security, "quorum.auth.server.saslLoginContext", noPeerSASL, "QuorumServer"),
-	unsupported(security, "quorum.auth.kerberos.servicePrincipal", noPeerSASL, "zkquorum/localhost"),
+	unsupported(security, "ssl.quorum.context.supplier.class", quorumTLS, ""),
+	unsupported(security, "quorum.auth.kerberos.servicePrincipal", useDigest, "zkquorum/localhost"),
 	unsupported(security, "kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal kerberos.canonicalizeHostNames", useDigest, "false"),
-	unsupported(security, "sasl.client", "This is a setting of clients, and has no effect on a server.", "false", "true"),
 	unsupported(security, "letAnySaslUserDoX", "No name in an ACL stands for all SASL users. Name each user, or require a login and use world:anyone.", ""),
 	unsupported(security, "authProvider authProvider.*", "Java classes cannot be plugged in. The schemes digest, ip, sasl and x509 are always available.",
 		javaAuth+"DigestAuthenticationProvider", javaAuth+"IPAuthenticationProvider", javaAuth+"SASLAuthenticationProvider", javaAuth+"X509AuthenticationProvider"),
-	unsupported(security, "ssl.ciphersuites ssl.context.supplier.class", fixedTLS, ""),
-	unsupported(security, "ssl.protocol", fixedTLS, "TLSv1.2", "TLSv1.3"),
-	unsupported(security, "ssl.enabledProtocols", fixedTLS, "TLSv1.2,TLSv1.3", "TLSv1.3,TLSv1.2"),
+	unsupported(security, "ssl.context.supplier.class", fixedTLS, ""),
+	unsupported(security, "ssl.protocol ssl.quorum.protocol", "Choose the versions of TLS with ssl.enabledProtocols and ssl.quorum.enabledProtocols.", "", "TLS", "TLSv1.2", "TLSv1.3"),
 	unsupported(security, "ssl.crl ssl.ocsp ssl.clientHostnameVerification ssl.allowReverseDnsLookup", fixedTLS, "false"),
-	unsupported(security, "client.secure", "This is a setting of clients. A server offers TLS at secureClientPort.", "false"),
 	unsupported(security, "ssl.hostnameVerification", fixedTLS, "true", "false"),
 	unsupported(security, "ssl.authProvider", fixedTLS, "x509"),
-	unsupported(security, "X509AuthenticationProvider.superUser", "Only DigestAuthenticationProvider.superDigest and superUser name superusers.", ""),
 	unsupported(security, "DigestAuthenticationProvider.enabled", "Digest logins cannot be turned off. To require certificates, set enforce.auth.schemes=x509.", "true"),
 	unsupported(security, "DigestAuthenticationProvider.digestAlg", "Digests are always SHA-1, so ACLs with other digests would match nobody.", "SHA1", "SHA-1"),
 	unsupported(security, "IPAuthenticationProvider.usexforwardedfor", "A caller's address is always that of its connection.", "false"),
@@ -152,6 +152,10 @@ var settingsTable = []settingGroup{
 	harmless("ssl.sslProvider ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis client.certReload sslQuorumReloadCertFiles fips-mode outstandingHandshake.limit "+
 		"netty.server.outstandingHandshake.limit netty.server.earlyDropSecureConnectionHandshakes jaasLoginRenew",
 		"They tune Java's TLS and SASL libraries, and turn no protection on. Certificates are always reloaded."),
+	harmless("sasl.client sasl.clientconfig sasl.client.username sasl.client.canonicalize.hostname",
+		"They are settings of clients, which share JVMFLAGS with the server."),
+	harmless("quorum.auth.learner.loginContext quorum.auth.server.loginContext",
+		"Many guides have them, but ZooKeeper ignores them, too. The keys that count end in saslLoginContext."),
 	harmless("messageTracker.BufferSize messageTracker.Enabled metricsProvider.exportJvmInfo metricsProvider.numWorkerThreads metricsProvider.maxQueueSize "+
 		"metricsProvider.workerShutdownTimeoutMs jvm.pause.* pathStats.* jmx.* log.* tracelog.* root.logger audit.logger auditlog.* console.threshold",
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),

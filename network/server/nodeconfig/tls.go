@@ -65,9 +65,12 @@ func (c *Config) validateTLS() error {
 	return nil
 }
 
-// leavesTLSOff reports whether a setting only says that TLS is not used, which is the default.
-func leavesTLSOff(p property) bool {
-	switches := []string{"sslQuorum", "portUnification", "admin.forceHttps", "admin.portUnification", "admin.needClientAuth"}
+// leavesDefault reports whether a setting only says that TLS or SASL is not used, which is the default.
+func leavesDefault(p property) bool {
+	switches := []string{
+		"sslQuorum", "portUnification", "admin.forceHttps", "admin.portUnification", "admin.needClientAuth", "client.secure",
+		"quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl",
+	}
 	return slices.Contains(switches, p.key) && strings.EqualFold(p.value, "false")
 }
 
@@ -82,6 +85,8 @@ func (p *zooCfgParser) readStores(user, prefix, yamlPath string, needsTrustStore
 		Authority:             text("trustStore.location", keystore.FieldAuthority),
 		AuthorityPassword:     text("trustStore.password", keystore.FieldAuthorityPassword),
 		AuthorityPasswordPath: text("trustStore.passwordPath", keystore.FieldAuthorityPasswordPath),
+		Protocols:             text("enabledProtocols", keystore.FieldProtocols),
+		CipherSuites:          text("ciphersuites", keystore.FieldCipherSuites),
 	}
 	if files.Certificate == "" || needsTrustStore && files.Authority == "" {
 		needed := prefix + "keyStore.location"
@@ -121,6 +126,9 @@ func (p *zooCfgParser) readClientTLS() {
 	}
 	if z.Secure != "" || z.Unified {
 		z.TLS, z.ClientAuth = p.readStores(user, "ssl.", "zookeeper.tls", clientAuth != "none"), clientAuth
+	}
+	if p.boolean("client.secure", false) && z.TLS == nil {
+		p.reject("client.secure", "set secureClientPort, or remove this setting to start without TLS", "client.secure is true, but no client port has TLS")
 	}
 }
 

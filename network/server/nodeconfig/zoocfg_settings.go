@@ -246,6 +246,7 @@ func (p *zooCfgParser) readAdmin() {
 func (p *zooCfgParser) readTimes() {
 	p.config.Log.FsyncWarning = time.Duration(max(1, p.number("fsync.warningthresholdms", 1000, 0))) * time.Millisecond
 	tick := p.number("tickTime", 3000, 1)
+	p.config.ZooCfg.TickTime = tick
 	for _, setting := range []struct {
 		key, parameter  string
 		byDefault, unit int
@@ -296,6 +297,7 @@ func (p *zooCfgParser) readAuthentication() {
 		z.Audit = filepath.Join(p.config.ZooCfg.DataDir, "zookeeper_audit.log")
 	}
 	z.SuperDigest = p.text("DigestAuthenticationProvider.superDigest")
+	z.SuperSubject = p.text("X509AuthenticationProvider.superUser")
 	if !p.boolean("enforce.auth.enabled", false) {
 		return
 	}

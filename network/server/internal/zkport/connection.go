@@ -310,7 +310,7 @@ func (c *connection) handshake() error {
 			if err != nil {
 				return newDropError(reasonMalformed, err.Error())
 			}
-			hello.Identities = append(hello.Identities, tree.Identity{Scheme: "x509", ID: subject})
+			hello.Identities = append(hello.Identities, c.port.identitiesOfSubject(subject)...)
 		}
 	}
 	c.identities = hello.Identities

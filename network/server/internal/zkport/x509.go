@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf16"
+
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // nameAttribute is one attribute of a distinguished name, with its value still encoded.
@@ -99,4 +101,13 @@ func decodeText(value asn1.RawValue) (string, bool) {
 		return "", false
 	}
 	return string(utf16.Decode(units)), true
+}
+
+// identitiesOfSubject returns the identities that a client proves with a certificate for a subject.
+func (p *Port) identitiesOfSubject(subject string) []tree.Identity {
+	who := []tree.Identity{{Scheme: "x509", ID: subject}}
+	if subject != "" && subject == p.config.SuperSubject {
+		who = append(who, tree.Identity{Scheme: "super"})
+	}
+	return who
 }
