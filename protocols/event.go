@@ -112,6 +112,9 @@ type Reconfigure struct {
 	// program around the node reads. A member with an address need not be among Config.Nodes. One
 	// with "" keeps the address that it has. It may be set only if Protocol.SupportsNewNodes is true.
 	Addresses []string
+	// Context is data of the client that is stored with the members, until a later change brings other
+	// data. It may be set only if Protocol.SupportsNewNodes is true.
+	Context string
 }
 
 // TransferLeadership is the command that makes the leader hand over to another member. Only the

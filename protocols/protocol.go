@@ -33,7 +33,7 @@ type Protocol struct {
 	// SupportsReconfigure is true if clients can change the voters with Reconfigure.
 	SupportsReconfigure bool
 	// SupportsNewNodes is true if a node also works with peers that are not in Config.Nodes, and
-	// replicates Reconfigure.Addresses together with the members.
+	// replicates Reconfigure.Addresses and Reconfigure.Context together with the members.
 	SupportsNewNodes bool
 	// Sharded is true if each key is stored on one node only, so that every node is needed.
 	Sharded bool

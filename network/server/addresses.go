@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -56,12 +55,12 @@ func (s *server) recallPeers(driver *tcp.Config, parameters map[string]string) e
 	driver.PeersAfter = func(change protocols.Reconfigure) map[protocols.NodeID]string {
 		peers := peersAfter(change, configured, recalled)
 		if delete(peers, self); remembers {
-			s.onPeersChanged(peers)
+			s.onPeersChanged(peerChange{peers, change.Members})
 		}
 		return peers
 	}
 	if remembers {
-		s.onPeersChanged(driver.Peers) // Any of them may vote, until the node says otherwise.
+		s.onPeersChanged(peerChange{peers: driver.Peers}) // Any of them may vote, until the node says otherwise.
 	}
 	return nil
 }
@@ -88,14 +87,22 @@ func peersAfter(change protocols.Reconfigure, configured, recalled map[protocols
 	return peers
 }
 
-// onPeersChanged passes the peers' addresses to the server's main goroutine, in place of any that it has
+// peerChange holds what the server saves when the members change.
+type peerChange struct {
+	// peers holds the addresses of the peers.
+	peers map[protocols.NodeID]string
+	// voters is nil if the node has not reported its voters yet.
+	voters []protocols.NodeID
+}
+
+// onPeersChanged passes a change to the server's main goroutine, in place of any that it has
 // not taken yet. The node's event loop calls it, and must not wait for the disk.
-func (s *server) onPeersChanged(peers map[protocols.NodeID]string) {
+func (s *server) onPeersChanged(change peerChange) {
 	select {
 	case <-s.peerChanges:
 	default:
 	}
-	s.peerChanges <- peers
+	s.peerChanges <- change
 }
 
 // savePeers writes the peers' addresses to the data folder, if they have changed.
@@ -107,17 +114,5 @@ func (s *server) savePeers(peers map[protocols.NodeID]string) {
 	if err := writeFileAtomically(s.files, s.peersFile(), func(w io.Writer) error { return json.NewEncoder(w).Encode(peers) }); err != nil {
 		s.savedPeers = nil
 		s.log.Warn("the addresses of the peers cannot be saved", "error", err)
-	}
-}
-
-// warnIfMoved logs a warning if a client has given this server an address that is not in its file.
-func (s *server) warnIfMoved(change protocols.Reconfigure) {
-	_, port, _ := net.SplitHostPort(tcp.SplitAddresses(s.config.Listen.Peers)[0])
-	for _, spec := range zookeeper.MemberSpecs(change) {
-		hasPort := func(address string) bool { return strings.HasSuffix(address, ":"+port) }
-		if spec.ID == s.config.ID && !slices.ContainsFunc(spec.QuorumAddresses(), hasPort) {
-			s.log.Warn("the ensemble's configuration gives this server another port than its own file", "configuration", spec.String(),
-				"hint", "put that line into this server's file, and restart the server")
-		}
 	}
 }

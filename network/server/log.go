@@ -64,8 +64,9 @@ func (s *server) observeNotes(step tcp.Step) {
 			s.log.Info("the node has a new role", "role", note.Text)
 		case protocols.Leading:
 			s.log.Info("the node leads", "epoch", display.Term(note.Term))
-		case protocols.MembershipChanged:
-			s.warnIfMoved(note.Value.(protocols.Reconfigure))
+		case zookeeper.AddressDiffers:
+			s.log.Warn("the ensemble's configuration gives this server another address than its own file", "published", note.Text,
+				"hint", "if the file is right, run reconfig -add with this server's line; otherwise correct the file, and restart the server")
 		case zookeeper.TakeoverMissed:
 			s.log.Error("the ensemble is in use without this server's copy of ZooKeeper's data, and the server serves the ensemble's data",
 				"hint", "if the copy in the folder version-2 is the right data, stop all servers, move their data folders away, and start them again")

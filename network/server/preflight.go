@@ -56,7 +56,7 @@ func (s *server) preflight() (p startPlan, err error) {
 	if s.connectionLimits, err = tcp.DivideDescriptors(tcp.MaxOpenFiles(), len(c.Peers), c.DriverLimits()); err != nil {
 		return p, fmt.Errorf("%w\n  hint: raise the limit with ulimit -n, or with LimitNOFILE in a systemd unit", err)
 	}
-	if err := checkListeners(c); err != nil {
+	if err := cmp.Or(checkListeners(c), s.checkReconfiguredVoters()); err != nil {
 		return p, err
 	}
 	if err := checkWritable(c.ZooKeeper.Audit); err != nil {

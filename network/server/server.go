@@ -108,8 +108,8 @@ type server struct {
 	takeoverChosen chan struct{}
 	// savedPeers holds the addresses that are in the data folder.
 	savedPeers map[protocols.NodeID]string
-	// peerChanges holds the latest addresses of the peers, until the main goroutine has saved them.
-	peerChanges chan map[protocols.NodeID]string
+	// peerChanges holds the latest change of the members, until the main goroutine has saved it.
+	peerChanges chan peerChange
 	// fatalErrors receives the errors of listeners and of failed restarts, each of which shuts the
 	// server down.
 	fatalErrors chan error
@@ -130,7 +130,7 @@ func newServer(protocol protocols.Protocol, config *nodeconfig.Config, options [
 	s := &server{
 		protocol: protocol, config: config, logOutput: os.Stderr, files: wal.OS{},
 		fatalErrors: make(chan error, 3), reloadRequests: make(chan chan<- error),
-		takeoverChosen: make(chan struct{}, 1), peerChanges: make(chan map[protocols.NodeID]string, 1),
+		takeoverChosen: make(chan struct{}, 1), peerChanges: make(chan peerChange, 1),
 	}
 	for _, option := range options {
 		option(s)
@@ -191,8 +191,9 @@ func (s *server) run(ctx context.Context) error {
 			}
 		case result := <-s.reloadRequests:
 			result <- s.reload(ctx)
-		case peers := <-s.peerChanges:
-			s.savePeers(peers)
+		case change := <-s.peerChanges:
+			s.savePeers(change.peers)
+			s.saveReconfiguredVoters(change.voters)
 		case <-s.takeoverChosen:
 			go s.loadTakeover(ctx)
 		case <-ctx.Done():

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"quorumlab/network/server/internal/zkport"
@@ -49,11 +50,17 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	case clientTransport(z) != zkport.Secure && !isLoopback(c.Listen.Clients):
 		s.log.Warn("anybody on the way to the clients' port can read passwords, and anybody who reaches it can change all nodes without an ACL", "clients", c.Listen.Clients,
 			"hint", "let clients use TLS ("+tlsSettings+"), or listen at an address that only they reach")
-	case z.ClientAuth == "want" || z.ClientAuth == "none":
+	case (z.ClientAuth == "want" || z.ClientAuth == "none") && !requiresSecret(z):
 		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates: "+c.SettingSyntax("zookeeper.clientAuth", "need"))
 	}
 	config.TLS = s.clientTLSConfig()
 	return zkport.New(config), nil
+}
+
+// requiresSecret reports whether every client must log in with a password or a certificate that the server
+// verifies. The schemes digest and ip do not count, because any client can log in with them.
+func requiresSecret(z *nodeconfig.ZooKeeper) bool {
+	return len(z.RequireAuth) > 0 && !slices.Contains(z.RequireAuth, "digest") && !slices.Contains(z.RequireAuth, "ip")
 }
 
 // describeSettings returns the settings that the four-letter word conf shows, in ZooKeeper's units.

@@ -163,11 +163,12 @@ func (d *Driver) checkHello(h hello, conn net.Conn, address string) *refusal {
 		return &refusal{refuseNode, fmt.Sprintf("node %d is not of this cluster", h.From)}
 	}
 	if c.TLS != nil {
+		note := ""
 		if address == "" && mayJoin {
-			address = conn.RemoteAddr().String()
+			address, note = conn.RemoteAddr().String(), " (a node that is no member is taken to be at the address from which it connects)"
 		}
 		if err := c.TLS.verifyPeer(conn, h.From, c.Cluster, address); err != nil {
-			return &refusal{refuseNode, err.Error()}
+			return &refusal{refuseNode, err.Error() + note}
 		}
 	}
 	return nil

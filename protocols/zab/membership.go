@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -30,12 +31,14 @@ type Configuration struct {
 	// client has given any. Zab does not read them, but spreads them with its votes, as ZooKeeper
 	// does, so that a node that has missed a change can reach the new members.
 	Addresses []string
+	// Context is the latest protocols.Reconfigure.Context that was not empty.
+	Context string
 }
 
 // configurationOf returns the configuration that command sets. version is the zxid of the
 // transaction that carries command.
 func configurationOf(version Zxid, command protocols.Reconfigure) Configuration {
-	return Configuration{Version: version, Members: command.Members, Disks: command.Disks, Addresses: command.Addresses}
+	return Configuration{Version: version, Members: command.Members, Disks: command.Disks, Addresses: command.Addresses, Context: command.Context}
 }
 
 // QuorumVerifier is a configuration prepared for counting votes, like ZooKeeper's class of that
@@ -196,7 +199,9 @@ func (n *Node) assumeVotingDisks() {
 // reportQuorumLoss reports in the trace, once, if so many members have lost their disks that no
 // quorum can form. The report names those members.
 func (n *Node) reportQuorumLoss(out *protocols.Effects) {
-	lost := !n.hasQuorum(func(int) bool { return true })
+	// A node with a new disk knows only the initial members. Another node may know later ones.
+	mayBeOutdated := n.History.Last() == 0 && slices.Contains(n.Disks, unknownDisk)
+	lost := !mayBeOutdated && !n.hasQuorum(func(int) bool { return true })
 	if lost && !n.QuorumLossReported {
 		var lostMembers []protocols.NodeID
 		for p, id := range n.Nodes {
@@ -267,7 +272,7 @@ func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
 	n.ActiveConfig = n.newQuorumVerifier(c)
 	out.Note(protocols.Note{
 		Kind: protocols.MembershipChanged, Term: uint64(c.Version.Epoch()), Slot: uint64(c.Version),
-		Value: protocols.Reconfigure{Members: slices.Clone(c.Members), Disks: slices.Clone(c.Disks), Addresses: slices.Clone(c.Addresses)},
+		Value: protocols.Reconfigure{Members: slices.Clone(c.Members), Disks: slices.Clone(c.Disks), Addresses: slices.Clone(c.Addresses), Context: c.Context},
 	})
 }
 
@@ -291,6 +296,7 @@ func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocol
 	case n.PendingConfig.Quorum > 0:
 		return protocols.Conflict
 	}
+	command.Context = cmp.Or(command.Context, n.ActiveConfig.Configuration.Context)
 	command.Addresses, command.Disks = n.memberAddresses(command), n.votingDisks(command.Members)
 	for i, disk := range command.Disks {
 		if DiskID(disk) == damagedDisk || DiskID(disk) == unknownDisk && !hasAddress(command, i) {

@@ -2,7 +2,9 @@ package zookeeper
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"quorumlab/protocols"
@@ -16,8 +18,8 @@ import (
 // the znode, and the outcome of that entry is the response to the client.
 //
 // With Options.AddsServers, the voters' addresses are part of the change that the replication
-// protocol commits. So a voter cannot lack an address, even if the leader fails before it has
-// written the znode, and a server that has missed the change learns them in the next election.
+// protocol commits, so a server that has missed the change learns them in the next election. So is
+// the new content of the znode, which the next leader writes if this one fails or loses its vote.
 
 // ReconfigRequest holds the arguments of a client's request to change the members.
 type ReconfigRequest struct {
@@ -131,7 +133,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 	m.Entry.Operation = tree.Operation{Op: tree.Reconfigure, Data: formatSpecs(specs)}
 	command := protocols.Reconfigure{Members: votersOf(specs)}
 	if s.Options.AddsServers {
-		command.Addresses = voterLines(specs)
+		command.Addresses, command.Context = voterLines(specs), changeContext(version, m.Entry.Operation.Data)
 	}
 	if slices.Equal(command.Members, s.Members) && !(s.Options.AddsServers && movesVoter(before, specs)) {
 		s.proposeConfig(now, m.Entry, out)
@@ -139,6 +141,12 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 	}
 	s.Reconfig = PendingReconfig{Request: s.nextRequestID(), From: from, Entry: m.Entry}
 	s.stepReplicator(now, protocols.Requested{Request: s.Reconfig.Request, Command: command}, out)
+}
+
+// changeContext returns the text that says that the given version of /zookeeper/config is to be replaced
+// by servers.
+func changeContext(version int64, servers string) string {
+	return fmt.Sprintf("version=%x\n%s", version, servers)
 }
 
 // voterLines returns the server.N line of each of the servers that vote.
@@ -163,9 +171,9 @@ func (s ServerSpec) hasSameAddress(other ServerSpec) bool {
 	return s.ID == other.ID && s.Address == other.Address
 }
 
-// onMembersChanged records the voters, and their addresses, that the consensus protocol has put in force.
+// onMembersChanged records the voters that the consensus protocol has put in force.
 func (s *Server) onMembersChanged(change protocols.Reconfigure) {
-	s.Members, s.MemberSpecs = change.Members, MemberSpecs(change)
+	s.Members, s.MembersContext = change.Members, change.Context
 	for _, id := range s.Members {
 		s.addServer(id)
 	}
@@ -230,13 +238,37 @@ func (c Connection) awaitsReconfig() bool {
 	return len(c.Pending) > 0 && c.Pending[0].Number != 0 && c.Pending[0].Op == tree.Reconfigure
 }
 
-// writeConfig proposes a write to /zookeeper/config if that znode does not list the current voters.
-// Only the leader calls it.
-func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
-	if len(s.Options.Specs) == 0 || s.isChangingConfig(now) || s.ConfigWrittenAt != 0 && now-s.ConfigWrittenAt <= retryTicks*s.Options.Tick {
+// AddressDiffers is the note of a server whose line in /zookeeper/config has another address for servers
+// than the one in its own file. Its Text is that line.
+const AddressDiffers protocols.NoteKind = "address-differs"
+
+// compareOwnAddress is called at every tick while there is a leader. If only clients can change the
+// published addresses, it emits AddressDiffers at the same times as resize emits VotersDiffer.
+func (s *Server) compareOwnAddress(out *protocols.Effects) {
+	if !s.Options.AddsServers {
+		return
+	}
+	if s.DifferingTicks++; s.DifferingTicks%differenceNoteTicks != differenceNoteTicks/10 {
 		return
 	}
 	text, _ := s.tree().Configuration()
+	specs, _ := parseSpecs(text)
+	isOwn := func(spec ServerSpec) bool { return spec.ID == s.Self }
+	published, own := slices.IndexFunc(specs, isOwn), slices.IndexFunc(s.Options.Specs, isOwn)
+	// Many files give their own server the address 0.0.0.0, which says nothing about where it is.
+	if published >= 0 && own >= 0 && !specs[published].hasSameAddress(s.Options.Specs[own]) && !strings.HasPrefix(s.Options.Specs[own].Address, "0.0.0.0:") {
+		out.Note(protocols.Note{Kind: AddressDiffers, Text: specs[published].String()})
+	}
+}
+
+// writeConfig proposes a write to /zookeeper/config if that znode does not list the current voters.
+// Only the leader calls it.
+func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
+	text, _ := s.tree().Configuration()
+	hasShrunk := s.Options.Resizes && text != "" // The file of a standalone server lists nobody.
+	if len(s.Options.Specs) == 0 && !hasShrunk || s.isChangingConfig(now) || s.ConfigWrittenAt != 0 && now-s.ConfigWrittenAt <= retryTicks*s.Options.Tick {
+		return
+	}
 	if wanted := s.wantedConfig(); wanted != text {
 		s.ConfigWrittenAt = now
 		s.proposeBatch(now, []tree.Entry{{Operation: tree.Operation{Op: tree.Reconfigure, Data: wanted}}}, out)
@@ -246,9 +278,12 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 // wantedConfig returns the list of servers in /zookeeper/config, corrected to have the current voters.
 // If the voters follow the configuration files, the leader's file also decides the addresses and the
 // observers. Otherwise the znode does, since clients may have changed them there, unless it has yet to
-// get an address that the consensus protocol has committed.
+// get a client's change that the consensus protocol has committed.
 func (s *Server) wantedConfig() string {
-	text, _ := s.tree().Configuration()
+	text, version := s.tree().Configuration()
+	if changed, isUnwritten := strings.CutPrefix(s.MembersContext, changeContext(version, "")); isUnwritten {
+		text = changed
+	}
 	specs, _ := parseSpecs(text)
 	var next []ServerSpec
 	votes := func(id protocols.NodeID) bool { return slices.Contains(s.Members, id) }
@@ -265,11 +300,6 @@ func (s *Server) wantedConfig() string {
 			next[at] = published
 		} else if at < 0 && (staysObserver || !published.Observer) { // A voter is listed even if the leader's file lacks it.
 			next = append(next, published)
-		}
-	}
-	for _, member := range s.MemberSpecs {
-		if !s.Options.Resizes && !slices.ContainsFunc(next, member.hasSameAddress) {
-			next = append(slices.DeleteFunc(next, func(other ServerSpec) bool { return other.ID == member.ID }), member)
 		}
 	}
 	slices.SortFunc(next, func(a, b ServerSpec) int { return int(a.ID) - int(b.ID) })

@@ -220,14 +220,21 @@ func TestRefusedReconfigKeepsSessionAlive(t *testing.T) {
 }
 
 // A leader may fail after the voters have changed and before it has written the znode. Its successor
-// takes the addresses from the consensus protocol, because its own file may lack them.
-func TestConfigIsCompletedFromReplicatedAddresses(t *testing.T) {
-	const moved, added = "server.3=e:1:2:participant;e:9", "server.4=d:1:2:participant;d:9"
+// takes the text from the consensus protocol, but only as long as the znode has not changed since.
+func TestNextLeaderCompletesAChange(t *testing.T) {
+	const changed = "server.1=a:1:2:participant;a:9\nserver.2=b:1:2:observer\nserver.4=d:1:2:participant;d:9\n"
 	b := newReconfigFixture(t)
-	b.server.onMembersChanged(protocols.Reconfigure{Members: []protocols.NodeID{1, 3, 4}, Addresses: []string{"", moved, added}})
+	_, version := b.server.tree().Configuration()
+	b.server.onMembersChanged(protocols.Reconfigure{Members: []protocols.NodeID{1, 4}, Context: changeContext(version, changed)})
 	b.tick()
-	if text, _ := b.server.tree().Configuration(); text != "server.1=a:1:2:participant\n"+moved+"\n"+added+"\n" {
+	if text, _ := b.server.tree().Configuration(); text != changed {
 		t.Errorf("the configuration is %q", text)
+	}
+	b.enter(5, true)
+	b.change(5, ReconfigRequest{Leaving: "2", FromVersion: -1})
+	b.tick()
+	if text, _ := b.server.tree().Configuration(); strings.Contains(text, "server.2") {
+		t.Errorf("a later change is undone: %q", text)
 	}
 }
 
@@ -240,5 +247,28 @@ func TestReconfigMayLeaveOneVoter(t *testing.T) {
 	}
 	if result := b.change(5, ReconfigRequest{Leaving: "2,3", FromVersion: -1}); result.Code != tree.OK {
 		t.Errorf("leaving one: %+v", result)
+	}
+}
+
+func TestStandaloneServerForgetsItsFormerPeers(t *testing.T) {
+	b := newReconfigFixture(t)
+	b.server.Members, b.server.Options.Specs, b.server.Options.Resizes = []protocols.NodeID{1}, nil, true
+	b.tick()
+	if text, _ := b.server.tree().Configuration(); text != "server.1=a:1:2:participant\n" {
+		t.Errorf("the configuration is %q", text)
+	}
+}
+
+func TestServerReportsThatItsAddressDiffers(t *testing.T) {
+	for own, differs := range map[string]bool{"a:1:2": false, "0.0.0.0:1:2": false, "moved:1:2": true} {
+		b := newReconfigFixture(t)
+		b.server.Options.AddsServers, b.server.Options.Specs[0].Address = true, own
+		var out protocols.Effects
+		for range differenceNoteTicks {
+			b.server.compareOwnAddress(&out)
+		}
+		if (len(out) == 1) != differs {
+			t.Errorf("%s: the effects are %v", own, out)
+		}
 	}
 }

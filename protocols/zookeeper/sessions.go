@@ -79,6 +79,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	}
 	s.decideOnCopy(out)
 	s.resize(now, out)
+	s.compareOwnAddress(out)
 	s.probeLeader(now, out)
 }
 

@@ -89,14 +89,15 @@ type Server struct {
 	// AgreedTicks counts the ticks for which the leader has seen those files agree on other voters.
 	AgreedTicks int
 	// DifferingTicks counts the ticks with a leader for which this server's file has listed other
-	// participants than the voters.
+	// participants than the voters. With Options.AddsServers it counts all ticks with a leader.
 	DifferingTicks int
 	// Offers holds what each server has said about its copy of Apache ZooKeeper's data.
 	Offers map[protocols.NodeID]TakeoverOffer
 	// CopyDecision is the last of TakeoverChosen and TakeoverMissed that the server has reported, or "".
 	CopyDecision protocols.NoteKind
-	// MemberSpecs holds the addresses that the consensus protocol has replicated with the members.
-	MemberSpecs []ServerSpec
+	// MembersContext is the result of changeContext that the consensus protocol has stored with the
+	// members, or "".
+	MembersContext string
 }
 
 // Options holds the parameters of a Server.

@@ -2,7 +2,8 @@
 #
 #   docker build --file network/server/deploy/Dockerfile --tag quorumlab .
 #
-# Mount the configuration at /conf/zoo.cfg, and a volume that the user 1000 can write to at /data.
+# Mount the configuration at /conf/zoo.cfg, and a volume that the user 1000 can write to at /data. The
+# configuration needs dataDir=/data, and the volume a file myid with the server's number.
 FROM golang:1.26 AS build
 WORKDIR /source
 COPY . .

@@ -16,7 +16,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The ensemble has no leader, so no client can write.
-          description: Start a majority of the servers, and check that they reach each other. GET /readyz says why a server does not serve.
+          description: Start a majority of the servers, and check that they reach each other. GET /readyz says why a server does not serve. If most disks are lost, follow "Restore" in the operator's guide.
       - alert: ZooKeeperFollowerMissing
         expr: synced_followers{job="zookeeper"} < quorum_size - 1
         for: 5m

@@ -1,9 +1,16 @@
 # Three servers in Kubernetes, which clients reach at zk:2181. Put your image, built with the Dockerfile beside
-# this file, in place of "quorumlab", and run `kubectl apply --filename statefulset.yaml`.
+# this file, in place of "quorumlab". Each pod needs a Kubernetes node of its own. Then:
 #
-# This configuration has no TLS and no logins; ../README.md shows the settings for those. To resize, edit the
-# server.N lines and run `kubectl rollout restart statefulset/zk`. When growing, raise the replicas after that
-# restart. When shrinking, delete the pods that stay one by one instead, and then lower the replicas.
+#   kubectl create secret generic zk --from-literal "login=ops:$(openssl rand -hex 16)"
+#   kubectl apply --filename statefulset.yaml
+#   kubectl exec zk-0 -- quorumlab cluster status --servers localhost:8080
+#
+# The login protects the admin port, and backups need it. Clients have no TLS and no logins here; ../README.md
+# shows the settings for those. Pod zk-0 is server.1.
+#
+# To resize, edit the server.N lines. To grow, run `kubectl rollout restart statefulset/zk`, and raise the replicas
+# after that restart. To shrink, delete the pods that stay one by one, wait until `quorumlab cluster members` no
+# longer lists the others, and then lower the replicas.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: zk}
@@ -14,9 +21,9 @@ data:
     tickTime=2000
     4lw.commands.whitelist=ruok,mntr
     quorumListenOnAllIPs=true
-    server.0=zk-0.zk-peers:2888:3888
-    server.1=zk-1.zk-peers:2888:3888
-    server.2=zk-2.zk-peers:2888:3888
+    server.1=zk-0.zk-peers:2888:3888
+    server.2=zk-1.zk-peers:2888:3888
+    server.3=zk-2.zk-peers:2888:3888
 ---
 apiVersion: v1
 kind: Service
@@ -26,7 +33,8 @@ spec:
   # No server is ready before the servers have found each other.
   publishNotReadyAddresses: true
   selector: {app: zk}
-  ports: [{name: peers, port: 2888}]
+  # Prometheus finds each server's /metrics through the port "admin".
+  ports: [{name: peers, port: 2888}, {name: admin, port: 8080}]
 ---
 apiVersion: v1
 kind: Service
@@ -63,7 +71,10 @@ spec:
       containers:
         - name: server
           image: quorumlab
-          command: [sh, -c, 'echo "${HOSTNAME##*-}" >/data/myid && exec quorumlab serve --config /conf/zoo.cfg']
+          command: [sh, -c, 'expr "${HOSTNAME##*-}" + 1 >/data/myid && exec quorumlab serve --config /conf/zoo.cfg']
+          env:
+            - {name: QUORUMLAB_LOGIN, valueFrom: {secretKeyRef: {name: zk, key: login}}}
+            - {name: SERVER_JVMFLAGS, value: "-Dzookeeper.quorumlab.http.login=$(QUORUMLAB_LOGIN)"}
           ports:
             - {name: clients, containerPort: 2181}
             - {name: peers, containerPort: 2888}

@@ -83,7 +83,8 @@ func (a *app) printRemoteStatus(ctx context.Context, c control.Cluster, conn con
 	}
 	reason := "none of these servers is ready to serve clients"
 	if _, leader := status.MembersAndLeader(); leader == nil {
-		reason += ", and none leads\n  hint: a quorum needs a majority of the members to run and to reach each other"
+		reason += ", and none leads\n  hint: a quorum needs a majority of the members to run and to reach each other, with the disks that had a vote; " +
+			"if most disks are lost, see quorumlab cluster backup --help"
 	}
 	return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(reason)}
 }

@@ -71,9 +71,10 @@ func TestDeploymentFiles(t *testing.T) {
 	t.Run("StatefulSet", func(t *testing.T) {
 		_, config, _ := strings.Cut(readServerFile(t, "deploy/statefulset.yaml"), "zoo.cfg: |\n")
 		config, _, _ = strings.Cut(config, "---")
-		s := newZooServer(t, 0)
+		s := newZooServer(t, 1)
 		s.write("zoo.cfg", strings.Replace(config, "/data", s.dir, 1))
-		if code, output := s.runShell("quorumlab serve --config zoo.cfg --check"); code != 0 || !strings.Contains(output, "zk-2.zk-peers:2888") {
+		if code, output := s.runShell("SERVER_JVMFLAGS=-Dzookeeper.quorumlab.http.login=ops:secret quorumlab serve --config zoo.cfg --check"); code != 0 ||
+			!strings.Contains(output, "zk-2.zk-peers:2888") || !strings.Contains(output, "quorumlab.http.login") {
 			t.Errorf("code %d, %s", code, output)
 		}
 	})

@@ -119,3 +119,29 @@ func TestServersWithSeveralAddresses(t *testing.T) {
 	a.mustRun("kv put greeting hello")
 	b.awaitLog("only at its other addresses")
 }
+
+// Without reconfigEnabled the files decide who votes, so an outdated one would undo the clients' changes.
+func TestOutdatedFileCannotUndoAReconfig(t *testing.T) {
+	t.Parallel()
+	a, b := newZooServer(t, 1), newZooServer(t, 2)
+	const settings = "tickTime=200\nstandaloneEnabled=false\nskipACL=yes\n"
+	outdated := settings + a.line(1, "participant") + "\n"
+	current := outdated + b.line(2, "participant") + "\n"
+	a.start(outdated + "reconfigEnabled=true")
+	a.mustRun("kv put greeting hello")
+	b.start(current + "reconfigEnabled=true")
+	a.reconfig(zookeeper.ReconfigRequest{Joining: b.line(2, "participant")})
+	a.awaitText("voters.json", "[1,2]", func() string { return a.read("quorumlab/voters.json") })
+	a.kill()
+	a.configure(outdated)
+	if code, output := a.runShell("quorumlab serve --config zoo.cfg --check"); code == 0 || !strings.Contains(output, "reconfig") {
+		t.Errorf("code %d, %s", code, output)
+	}
+	a.start(current)
+	a.mustRun("kv get greeting")
+	a.kill()
+	a.configure(outdated)
+	if code, output := a.runShell("quorumlab serve --config zoo.cfg --check"); code != 0 {
+		t.Errorf("after a start with the current voters, the file cannot be edited: %s", output)
+	}
+}
