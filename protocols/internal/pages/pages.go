@@ -252,7 +252,11 @@ func (p *Map) Get(key string) (value string, found bool) {
 }
 
 // Set inserts a key or replaces its value.
-func (p *Map) Set(key, value string) {
+func (p *Map) Set(key, value string) { p.SetJoined(key, nil, value) }
+
+// SetJoined is like Set with the value string(head)+tail, but copies a long tail only once.
+func (p *Map) SetJoined(key string, head []byte, tail string) {
+	valueSize := uint64(len(head) + len(tail))
 	if len(p.Groups) == 0 {
 		p.Groups = append(p.Groups, []string{""})
 	}
@@ -263,7 +267,7 @@ func (p *Map) Set(key, value string) {
 		p.Count++
 	}
 	if !at.found && len(page) > maxPageSize { // The page holds one large entry, which is not worth copying.
-		own := string(binary.AppendUvarint(appendKey(nil, 0, key), uint64(len(value)))) + value
+		own := string(binary.AppendUvarint(appendKey(nil, 0, key), valueSize)) + string(head) + tail
 		if at.from == 0 {
 			p.replace(where, own, page)
 		} else {
@@ -272,7 +276,7 @@ func (p *Map) Set(key, value string) {
 		return
 	}
 	// Buffers of 64 bytes hold most keys, and stay on the stack.
-	entry := binary.AppendUvarint(appendKey(make([]byte, 0, 64), at.shared, key[at.shared:]), uint64(len(value)))
+	entry := binary.AppendUvarint(appendKey(make([]byte, 0, 64), at.shared, key[at.shared:]), valueSize)
 	var after []byte
 	if !at.found && at.to < len(page) {
 		if shared, rest, body := keyAt(page, at.to); shared == at.shared { // The next key may share more with the new one.
@@ -280,7 +284,7 @@ func (p *Map) Set(key, value string) {
 			after, at.to = appendKey(make([]byte, 0, 64), shared+n, rest[n:]), body
 		}
 	}
-	page = page[:at.from] + string(entry) + value + string(after) + page[at.to:]
+	page = page[:at.from] + string(entry) + string(head) + tail + string(after) + page[at.to:]
 	if _, more := p.next(where); len(page) > maxPageSize {
 		p.replace(where, splitPage(page, !more)...)
 	} else {

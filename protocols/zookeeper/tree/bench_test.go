@@ -79,3 +79,40 @@ func BenchmarkGetChildren(b *testing.B) {
 		t.Read(0, Operation{Op: GetChildren, Path: "/"})
 	}
 }
+
+// largeValueBytes is the size of a value that has a page of its own.
+const largeValueBytes = 32 << 10
+
+// largeValueWrite returns a function that replaces a znode's large value.
+func largeValueWrite(tb testing.TB) func() {
+	ann := openSession(New())
+	ann.do(create("/a", 0))
+	set := Operation{Op: SetData, Path: "/a", Version: -1, Data: strings.Repeat("x", largeValueBytes)}
+	return func() {
+		if code := ann.do(set).Result.Code; code != OK {
+			tb.Fatal(code)
+		}
+	}
+}
+
+func TestLargeValueIsCopiedOnce(t *testing.T) {
+	const writes = 100
+	write := largeValueWrite(t)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range writes {
+		write()
+	}
+	runtime.ReadMemStats(&after)
+	if bytes := (after.TotalAlloc - before.TotalAlloc) / writes; bytes >= 2*largeValueBytes {
+		t.Errorf("a write of %d bytes allocates %d", largeValueBytes, bytes)
+	}
+}
+
+func BenchmarkSetLargeValue(b *testing.B) {
+	write := largeValueWrite(b)
+	b.ReportAllocs()
+	for b.Loop() {
+		write()
+	}
+}

@@ -55,8 +55,14 @@ func (n *node) numbers() [10]int64 {
 }
 
 // pack encodes the znode as a string: its numbers as varints, then its ACL, then its data.
-func (n *node) pack() string {
-	packed := make([]byte, 0, 64) // Without an ACL this buffer stays on the stack.
+func (n *node) pack() string { return string(n.appendHead(make([]byte, 0, usualHeadBytes))) + n.Data }
+
+// usualHeadBytes is enough for the encoding of a znode without data and ACL. A buffer of this size
+// stays on the stack.
+const usualHeadBytes = 64
+
+// appendHead appends the part of the znode's encoding that precedes its data.
+func (n *node) appendHead(packed []byte) []byte {
 	for _, number := range n.numbers() {
 		packed = binary.AppendVarint(packed, number)
 	}
@@ -69,7 +75,7 @@ func (n *node) pack() string {
 		packed = binary.AppendVarint(packed, int64(acl.Permissions))
 		packed = appendText(appendText(packed, acl.Identity.Scheme), acl.Identity.ID)
 	}
-	return string(packed) + n.Data
+	return packed
 }
 
 // appendText appends the length of text as a varint, followed by its bytes.

@@ -221,14 +221,19 @@ func (c *txn) executeServerOp(o Operation) Result {
 // of znodes, or its index of ephemeral, container and TTL znodes. During a Multi, set records the
 // old value, so that the change can be undone.
 func (c *txn) set(table *pages.Map, key, value string, exists bool) {
-	if c.atomic {
-		before, found := table.Get(key)
-		c.undo = append(c.undo, undoRecord{table: table, key: key, value: before, found: found})
-	}
+	c.recordUndo(table, key)
 	if exists {
 		table.Set(key, value)
 	} else {
 		table.Remove(key)
+	}
+}
+
+// recordUndo records the value under key in table, if the current operation may have to be undone.
+func (c *txn) recordUndo(table *pages.Map, key string) {
+	if c.atomic {
+		before, found := table.Get(key)
+		c.undo = append(c.undo, undoRecord{table: table, key: key, value: before, found: found})
 	}
 }
 
@@ -244,7 +249,9 @@ func (c *txn) node(path string) (node, bool) {
 // put encodes a znode as a string and stores it at a path.
 func (c *txn) put(path string, n node) {
 	delete(c.large, normalizeRoot(path))
-	c.set(&c.Nodes, nodeKey(path), n.pack(), true)
+	key := nodeKey(path)
+	c.recordUndo(&c.Nodes, key)
+	c.Nodes.SetJoined(key, n.appendHead(make([]byte, 0, usualHeadBytes)), n.Data)
 }
 
 // update stores a change to an existing znode. If the znode is large and the current operation may
