@@ -84,3 +84,28 @@ func TestRecoverWaitsForTheRemovalOfLeftovers(t *testing.T) {
 		t.Errorf("Recover returned before %s was removed", leftover)
 	}
 }
+
+// A small write that extends the segment is followed by zeros for the next ones, and a large one is not.
+func TestOnlySmallWritesPreallocate(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 0
+		f.open()
+		growth := func(recordBytes int) int {
+			segment := paths(f.memory, "log-")[0]
+			before, err := f.memory.Stat(segment)
+			f.must(err)
+			size := before.Size()
+			f.persist(protocols.Append{Record: Entry{Text: strings.Repeat("x", recordBytes)}})
+			after, err := f.memory.Stat(segment)
+			f.must(err)
+			return int(after.Size() - size)
+		}
+		growth(300_000)
+		if grown := growth(300_000); grown > 301_000 {
+			f.t.Errorf("a record of 300,000 bytes has extended the segment by %d", grown)
+		}
+		if first, second := growth(100), growth(100); first < 100_000 || second != 0 {
+			f.t.Errorf("two small records have extended the segment by %d and %d bytes", first, second)
+		}
+	})
+}

@@ -25,6 +25,9 @@ const (
 	// also sync the file system's own metadata, which takes about 50% longer and waits for other
 	// writers, such as a snapshot.
 	maxPreallocateBytes = 256 << 10
+	// maxSmallWriteBytes is the size of the largest write that is followed by such zeros. Larger
+	// writes would use them up at once, so the zeros would only add to what the disk has to write.
+	maxSmallWriteBytes = maxPreallocateBytes / 4
 )
 
 // segment describes one file of the log.
@@ -179,7 +182,9 @@ func (s *Store) appendFrame(k frameKind, payload []byte) error {
 func (s *Store) flush() error {
 	at := s.frameBytes
 	if s.frameBytes += len(s.buffer); s.frameBytes > s.fileBytes {
-		s.buffer = append(s.buffer, make([]byte, min(at, maxPreallocateBytes))...)
+		if len(s.buffer) <= maxSmallWriteBytes {
+			s.buffer = append(s.buffer, make([]byte, min(at, maxPreallocateBytes))...)
+		}
 		s.fileBytes = at + len(s.buffer)
 	}
 	_, err := s.segmentFile.WriteAt(s.buffer, int64(at))
