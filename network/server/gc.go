@@ -5,51 +5,65 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"time"
 )
 
 // Most of a node's heap is stored data, which Go's default GOGC=100 would double. So the garbage
-// collector gets a fixed headroom above the live heap instead: a small heap is collected less often
+// collector gets a bounded headroom above the live heap instead: a small heap is collected less often
 // than by default, and a large heap grows only a little between collections.
 const (
-	// gcHeadroomBytes is how much the node allocates between two garbage collections.
-	gcHeadroomBytes = 8 << 20
+	// minGCHeadroomBytes is how much a node under light load allocates between two garbage collections.
+	minGCHeadroomBytes = 8 << 20
+	// maxGCHeadroomBytes is how much a node under heavy load allocates between two garbage collections.
+	maxGCHeadroomBytes = 64 << 20
+	// gcInterval is the time between two garbage collections at which the headroom is aimed. Even the
+	// collection of an empty tree takes milliseconds, and large values use up 8 MiB just as quickly.
+	gcInterval = 250 * time.Millisecond
 	// minGCPercent is the least that the heap may grow between two garbage collections, as a
 	// percentage of the live heap.
 	minGCPercent = 12
-	// maxGCPercent is the most that the heap may grow between two garbage collections, as a
-	// percentage of the live heap.
-	maxGCPercent = 400
+	// minLiveBytes is the least live heap from which the percentage is computed, because Go also
+	// scales its minimum size of the heap by the percentage.
+	minLiveBytes = 2 << 20
 )
 
-// tuneGC adjusts the GC percentage after every garbage collection, so that the heap grows by
-// gcHeadroomBytes before the next one. It does nothing if the environment sets GOGC.
+// tuneGC adjusts the GC percentage after every garbage collection, so that the heap grows by the
+// headroom before the next one. It does nothing if the environment sets GOGC.
 func tuneGC() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	percent := 0
+	percent, headroom, last := 0, uint64(minGCHeadroomBytes), time.Time{}
 	afterEachGC(func() {
-		if target := targetGCPercent(); target != percent {
+		headroom, last = nextGCHeadroom(headroom, time.Since(last)), time.Now()
+		if target := targetGCPercent(headroom); target != percent {
 			percent = target
 			debug.SetGCPercent(percent)
 		}
 	})
 }
 
-// targetGCPercent returns gcHeadroomBytes as a percentage of the current live heap, clamped to the
-// range from minGCPercent to maxGCPercent.
-func targetGCPercent() int {
+// nextGCHeadroom returns the headroom that will last for gcInterval, given how long the previous
+// one has lasted. It at most doubles, so that a short burst does not grow the heap much.
+func nextGCHeadroom(previous uint64, lasted time.Duration) uint64 {
+	wanted := previous * uint64(gcInterval) / uint64(max(lasted, gcInterval/2))
+	return min(max(wanted, minGCHeadroomBytes), maxGCHeadroomBytes)
+}
+
+// targetGCPercent returns headroom as a percentage of the current live heap, but at least
+// minGCPercent.
+func targetGCPercent(headroom uint64) int {
 	samples := []metrics.Sample{
 		{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/globals:bytes"}, {Name: "/gc/scan/stack:bytes"},
 	}
 	metrics.Read(samples)
-	liveBytes := uint64(1)
+	liveBytes := uint64(0)
 	for _, sample := range samples {
 		if sample.Value.Kind() == metrics.KindUint64 {
 			liveBytes += sample.Value.Uint64()
 		}
 	}
-	return int(min(max(gcHeadroomBytes*100/liveBytes, minGCPercent), maxGCPercent))
+	return int(max(headroom*100/max(liveBytes, minLiveBytes), minGCPercent))
 }
 
 // afterEachGC calls f now, and again soon after each garbage collection. It uses an unreachable object

@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"testing"
+	"time"
 )
 
 // The GC percentage is small while the live heap is large, and grows again when the heap shrinks.
@@ -13,13 +14,13 @@ func TestGCPercentFollowsLiveHeap(t *testing.T) {
 	defer debug.SetGCPercent(before)
 	ballast := make([]byte, 256<<20)
 	runtime.GC()
-	if percent := targetGCPercent(); percent != minGCPercent {
+	if percent := targetGCPercent(minGCHeadroomBytes); percent != minGCPercent {
 		t.Errorf("with %d MiB alive the percentage is %d", len(ballast)>>20, percent)
 	}
 	runtime.KeepAlive(ballast)
 	ballast = nil
 	runtime.GC()
-	if percent := targetGCPercent(); percent <= minGCPercent || percent > maxGCPercent {
+	if percent := targetGCPercent(minGCHeadroomBytes); percent <= minGCPercent || percent > 400 {
 		t.Errorf("with little alive the percentage is %d", percent)
 	}
 	called := make(chan bool, 1)
@@ -33,5 +34,23 @@ func TestGCPercentFollowsLiveHeap(t *testing.T) {
 	for range 3 {
 		runtime.GC()
 		<-called
+	}
+}
+
+// The headroom grows while collections are frequent, and shrinks at once when they are rare.
+func TestGCHeadroomFollowsAllocationRate(t *testing.T) {
+	for _, c := range []struct {
+		previousMiB, wantMiB uint64
+		lasted               time.Duration
+	}{
+		{previousMiB: 8, lasted: 0, wantMiB: 16},
+		{previousMiB: 16, lasted: 200 * time.Millisecond, wantMiB: 20},
+		{previousMiB: 64, lasted: time.Millisecond, wantMiB: 64},
+		{previousMiB: 64, lasted: time.Second, wantMiB: 16},
+		{previousMiB: 64, lasted: time.Since(time.Time{}), wantMiB: 8},
+	} {
+		if got := nextGCHeadroom(c.previousMiB<<20, c.lasted); got != c.wantMiB<<20 {
+			t.Errorf("%d MiB lasted %v, and are followed by %d bytes, want %d MiB", c.previousMiB, c.lasted, got, c.wantMiB)
+		}
 	}
 }
