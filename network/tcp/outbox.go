@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"quorumlab/network"
+	"quorumlab/network/internal/bufferpool"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 )
@@ -27,8 +28,8 @@ type outbox struct {
 	// bytes and messages are the total size and the number of the queued messages.
 	bytes    int
 	messages int
-	// spare holds empty frames whose memory can be used again.
-	spare [][]byte
+	// spare holds the memory of frames that have been written.
+	spare bufferpool.Pool
 }
 
 // add encodes a message and queues it. If it returns an error, the outbox is unchanged.
@@ -70,10 +71,8 @@ func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
 // newFrame returns a buffer in which to encode one message for the peer. Its first bytes are
 // reserved for the frame's header. The buffer of an earlier frame is reused if there is one.
 func (o *outbox) newFrame() []byte {
-	if n := len(o.spare); n > 0 {
-		frame := o.spare[n-1]
-		o.spare = o.spare[:n-1]
-		return frame
+	if frame := o.spare.Get(); frame != nil {
+		return frame[:network.FrameHeader]
 	}
 	return make([]byte, network.FrameHeader, 4<<10)
 }
@@ -86,11 +85,10 @@ func (o *outbox) take(previous [][]byte) [][]byte {
 	return taken
 }
 
-// recycle keeps a few of the given frames, which have been written or dropped, for reuse.
+// recycle keeps the given frames, which have been written or dropped, for reuse.
 func (o *outbox) recycle(frames [][]byte) {
 	for _, frame := range frames {
-		if len(o.spare) < 4 && cap(frame) <= 2*fullFrameBytes {
-			o.spare = append(o.spare, frame[:network.FrameHeader])
-		}
+		o.spare.Put(frame)
 	}
+	clear(frames)
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/internal/bufferpool"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 )
@@ -128,11 +129,11 @@ func (s *stream) readLoop() error {
 	config := &s.peer.driver.config
 	limits := config.Limits
 	reader := bufio.NewReaderSize(progressConn{conn: s.conn, timeout: limits.SilenceTimeout}, fullFrameBytes)
-	var buffer []byte
+	var buffers bufferpool.Pool
 	var messages []protocols.Message
 	for {
 		s.lastFrameAge.Store(int64(time.Since(s.startTime)))
-		frame, err := network.ReadFrame(reader, buffer, uint32(limits.MaxFrameBytes))
+		frame, err := readFrame(reader, &buffers, limits.MaxFrameBytes)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("the peer is silent: %w", err)
 		} else if err != nil {
@@ -146,11 +147,17 @@ func (s *stream) readLoop() error {
 		}
 		s.peer.onFrameReceived(len(messages), network.FrameHeader+len(frame))
 		clear(messages)
-		buffer = frame
-		if cap(buffer) > 4*fullFrameBytes { // Large frames are rare, so their memory is not kept.
-			buffer = nil
-		}
+		buffers.Put(frame)
 	}
+}
+
+// readFrame returns the payload of the next frame, in a buffer from the pool. It takes the buffer
+// only when the frame has begun to arrive, so that a connection holds none while it waits.
+func readFrame(reader *bufio.Reader, buffers *bufferpool.Pool, maxBytes int) ([]byte, error) {
+	if _, err := reader.Peek(1); err != nil {
+		return nil, err
+	}
+	return network.ReadFrame(reader, buffers.Get(), uint32(maxBytes))
 }
 
 // decodeFrame decodes the payload of a frame, and returns messages with the decoded messages

@@ -88,14 +88,18 @@ protocols/catalog pure: protocols/...
 
 # The virtual links, and the real node. A real node knows nothing of the simulator or the checkers.
 network pure:
+network/internal/bufferpool:
+network/internal/socketio: unsafe
 network/internal/virtualtime tests:
 network/keystore: github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
-network/tcp: protocols/codec protocols/bootstrap network network/keystore golang.org/x/sys/unix
+network/tcp: protocols/codec protocols/bootstrap network network/keystore network/internal/bufferpool
+	network/internal/socketio unsafe golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/wasi/wasidisk
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
 network/wasi/...:
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
+	network/internal/bufferpool network/internal/socketio
 	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.

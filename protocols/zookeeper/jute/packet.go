@@ -28,6 +28,12 @@ func PeekLength(r *bufio.Reader) (int32, error) {
 // length prefix. A packet longer than maxBytes is an error. The result may alias r's buffer, and is
 // valid until the next read. Memory is allocated only for bytes that have arrived.
 func ReadPacket(r *bufio.Reader, maxBytes int32) ([]byte, error) {
+	return ReadPacketInto(r, new([]byte), maxBytes)
+}
+
+// ReadPacketInto is like ReadPacket, but reads a packet that does not fit into r's buffer into
+// *buffer, which it grows if necessary.
+func ReadPacketInto(r *bufio.Reader, buffer *[]byte, maxBytes int32) ([]byte, error) {
 	length, err := PeekLength(r)
 	if err != nil {
 		return nil, err
@@ -44,9 +50,10 @@ func ReadPacket(r *bufio.Reader, maxBytes int32) ([]byte, error) {
 		return packet[lengthBytes:], nil
 	}
 	r.Discard(lengthBytes)
-	var packet bytes.Buffer
-	_, err = io.CopyN(&packet, r, int64(length))
-	return packet.Bytes(), err
+	packet := bytes.NewBuffer((*buffer)[:0])
+	_, err = io.CopyN(packet, r, int64(length))
+	*buffer = packet.Bytes()
+	return *buffer, err
 }
 
 // HasPacket reports whether the next packet is entirely in r's buffer, so that reading it will not

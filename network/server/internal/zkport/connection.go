@@ -335,8 +335,9 @@ func (c *connection) handshake() error {
 }
 
 // readPacket reads one request from the client. Before it reads a large request, it waits for one
-// of the few permits that bound the memory of such requests.
-func (c *connection) readPacket() ([]byte, error) {
+// of the few permits that bound the memory of such requests. A packet that is longer than the
+// reader's buffer is read into one from the port's pool, which the caller finds in *pooled.
+func (c *connection) readPacket(pooled *[]byte) ([]byte, error) {
 	limit := c.port.config.Limits.Packet
 	switch length, err := jute.PeekLength(c.reader); {
 	case err != nil:
@@ -345,8 +346,10 @@ func (c *connection) readPacket() ([]byte, error) {
 		return nil, newDropError(reasonPacketTooLarge, fmt.Sprintf("a packet has %d bytes, and the limit is %d (jute.maxbuffer)", length, limit))
 	case length > maxSmallRequestBytes && !c.acquireReadSlot():
 		return nil, errConnectionClosed
+	case !jute.HasPacket(c.reader):
+		*pooled = c.port.packetBuffers.Get()
 	}
-	return jute.ReadPacket(c.reader, limit)
+	return jute.ReadPacketInto(c.reader, pooled, limit)
 }
 
 // readLoop waits until the handshake is answered, and then passes the client's requests to the node
@@ -359,7 +362,8 @@ func (c *connection) readLoop() error {
 		calls, requests = calls[:0], requests[:0]
 		bytes, now := 0, time.Time{}
 		for len(calls) == 0 || len(calls) < maxQueuedRequests && bytes <= maxSmallRequestBytes && jute.HasPacket(c.reader) {
-			packet, err := c.readPacket()
+			var pooled []byte
+			packet, err := c.readPacket(&pooled)
 			if err != nil {
 				return err
 			}
@@ -368,6 +372,7 @@ func (c *connection) readLoop() error {
 			}
 			call, err := jute.DecodeRequest(packet)
 			a := pendingRequest{op: call.Operation.Op, xid: call.Xid, bytes: requestBytes(packet, &call), receivedAt: now, audited: c.port.copyForAudit(&call.Operation)}
+			c.port.packetBuffers.Put(pooled) // The request was decoded from a copy.
 			switch {
 			case err == jute.ErrHeader, err != nil && (a.op == tree.Authenticate || a.op == jute.SASL):
 				return newDropError(reasonMalformed, err.Error())

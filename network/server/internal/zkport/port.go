@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"quorumlab/network/internal/bufferpool"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
@@ -134,6 +135,8 @@ type Port struct {
 	// readSlots is a semaphore that bounds the number of large requests that are being read or wait
 	// for the node.
 	readSlots chan struct{}
+	// packetBuffers holds the buffers for requests that do not fit into a connection's own.
+	packetBuffers bufferpool.Pool
 	// output counts the memory of all queued responses and watch events, including large responses
 	// that several clients share.
 	output budget

@@ -1,0 +1,73 @@
+package tcp
+
+import (
+	"bufio"
+	"bytes"
+	"math"
+	"runtime"
+	"strings"
+	"testing"
+
+	"quorumlab/network"
+	"quorumlab/network/internal/bufferpool"
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+)
+
+// largeMessageBytes is the size of a full batch of ZooKeeper's writes.
+const largeMessageBytes = 1 << 20
+
+// largeMessageTransfer returns a function that queues a large message, and reads it as a peer does.
+func largeMessageTransfer(tb testing.TB) func() {
+	codec, err := codec.NewCodec()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	s := &stream{peer: &peer{driver: &Driver{config: Config{Codec: codec}}}}
+	out := &outbox{maxFrameBytes: 2 * largeMessageBytes, maxQueuedBytes: 2 * largeMessageBytes}
+	var message protocols.Message = protocols.Requested{Command: strings.Repeat("x", largeMessageBytes)}
+	var wire bytes.Buffer
+	var buffers bufferpool.Pool
+	reader := bufio.NewReader(&wire)
+	return func() {
+		if err := out.add(codec, message); err != nil {
+			tb.Fatal(err)
+		}
+		frames := out.take(nil)
+		network.SealFrame(frames[0])
+		wire.Write(frames[0])
+		out.recycle(frames)
+		frame, err := readFrame(reader, &buffers, out.maxFrameBytes)
+		if err != nil {
+			tb.Fatal(err)
+		}
+		if _, err := s.decodeFrame(frame, nil); err != nil {
+			tb.Fatal(err)
+		}
+		buffers.Put(frame)
+	}
+}
+
+// Only the decoded message needs new memory. The best run counts, because a pool may drop buffers.
+func TestLargeMessageIsAllocatedOnce(t *testing.T) {
+	transfer, least := largeMessageTransfer(t), uint64(math.MaxUint64)
+	for range 30 {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		transfer()
+		runtime.ReadMemStats(&after)
+		least = min(least, after.TotalAlloc-before.TotalAlloc)
+	}
+	if least > largeMessageBytes*3/2 {
+		t.Errorf("a message of %d bytes allocates %d", largeMessageBytes, least)
+	}
+}
+
+// BenchmarkLargeMessage measures the encoding, framing and decoding of a large message.
+func BenchmarkLargeMessage(b *testing.B) {
+	transfer := largeMessageTransfer(b)
+	b.ReportAllocs()
+	for b.Loop() {
+		transfer()
+	}
+}
