@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"quorumlab/network/internal/socketio"
+
 	"quorumlab/protocols"
 )
 
@@ -66,7 +68,7 @@ func (a *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	conn.SetDeadline(time.Now().Add(d.config.Limits.HandshakeTimeout))
 	addresses := d.addresses()
-	secured, h, err := d.readHello(conn, addresses)
+	secured, h, err := d.readHello(socketio.Wrap(conn), addresses)
 	switch {
 	case err != nil:
 	case h.IsProbe:

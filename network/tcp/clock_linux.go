@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -11,8 +12,9 @@ import (
 // lease for a valid one.
 func BootTime() time.Duration {
 	var t unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
-		panic("tcp: the machine's clock cannot be read: " + err.Error())
+	// The call never blocks, so it need not be announced to Go's scheduler (see package socketio).
+	if _, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&t)), 0); errno != 0 {
+		panic("tcp: the machine's clock cannot be read: " + errno.Error())
 	}
 	return time.Duration(t.Nano())
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/internal/socketio"
 	"quorumlab/protocols"
 )
 
@@ -333,7 +334,7 @@ func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, addresse
 func (c *Config) greet(ctx context.Context, conn net.Conn, id protocols.NodeID, address string, h hello) (net.Conn, any, error) {
 	// Closing the connection when ctx ends interrupts a read or write in flight.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	agreed, answer, err := c.exchangeHello(conn, id, address, h)
+	agreed, answer, err := c.exchangeHello(socketio.Wrap(conn), id, address, h)
 	if !stop() {
 		return nil, nil, fmt.Errorf("the handshake timed out: %w", cmp.Or(err, ctx.Err()))
 	} else if err != nil {

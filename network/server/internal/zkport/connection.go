@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"quorumlab/network/internal/socketio"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
@@ -152,7 +153,7 @@ func newConnection(p *Port, conn net.Conn) *connection {
 		port: p, address: address, acceptedAt: time.Now(), closed: make(chan struct{}), finished: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
 	c.progress.L = &c.mu
-	c.socket = &socket{Conn: conn, retryInterval: p.config.Limits.checkInterval()}
+	c.socket = &socket{Conn: socketio.Wrap(conn), retryInterval: p.config.Limits.checkInterval()}
 	c.socket.timeout.Store(int64(handshakeTimeout))
 	c.conn = c.socket
 	c.reader = bufio.NewReaderSize(c.conn, 8<<10)
