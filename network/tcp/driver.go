@@ -267,22 +267,26 @@ func (d *Driver) loop() {
 		// Yielding lets other goroutines post more work first. A few large batches are cheaper, for
 		// this node and its peers, than many small ones.
 		runtime.Gosched()
-		handled := d.drainMailbox()
-		if served := d.serveClients(Bulk); !handled && !served && d.err == nil {
+		select {
+		case <-d.mailbox.wake: // This round does the work that has been announced so far.
+		default:
+		}
+		d.drainMailbox()
+		if d.serveClients(Bulk); !d.scheduler.hasQueuedLinks() && d.err == nil {
 			d.waitForWork(alarm)
 		}
 	}
 }
 
-// drainMailbox handles all work that other goroutines have queued for the event loop, and reports
-// whether there was any. After each time slice it also fires timers, flushes outgoing messages and
-// serves the clients' urgent messages. It reads the clock once per slice, because a system call for
-// each item would cost more than handling most of them.
-func (d *Driver) drainMailbox() bool {
+// drainMailbox handles all work that other goroutines have queued for the event loop. After each
+// time slice it also fires timers, flushes outgoing messages and serves the clients' urgent
+// messages. It reads the clock once per slice, because a system call for each item would cost more
+// than handling most of them.
+func (d *Driver) drainMailbox() {
 	entries := d.mailbox.take(d.batch)
 	d.batch = entries
 	if len(entries) == 0 {
-		return false
+		return
 	}
 	d.readClock()
 	d.reportWallClock()
@@ -302,7 +306,6 @@ func (d *Driver) drainMailbox() bool {
 			d.step(l.event)
 		}
 	}
-	return true
 }
 
 // wallClockTolerance is how much the offset between the wall clock and the monotonic clock may

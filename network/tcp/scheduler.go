@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -126,6 +127,12 @@ func (s *scheduler) collect(node protocols.Node) {
 	s.spare = woken
 }
 
+// hasQueuedLinks reports whether a client connection still waits for its turn in one of the queues.
+// All other work for the event loop is announced on the channel wakeLoop.
+func (s *scheduler) hasQueuedLinks() bool {
+	return slices.ContainsFunc(s.queues[:], func(q linkQueue) bool { return !q.isEmpty() })
+}
+
 // prioritize sets l.priority, which decides how soon the event loop serves this client's
 // connection. The priority is that of the client's next message, or of its pending disconnection.
 // The result is false if the client has neither.
@@ -139,11 +146,10 @@ func (l *Link) prioritize(node protocols.Node) bool {
 }
 
 // serveClients passes clients' messages to the node, in order of priority. Each priority gets one
-// time slice, from Urgent down to the one given as the argument lowest. The result is true if any
-// client was served.
-func (d *Driver) serveClients(lowest Priority) (served bool) {
+// time slice, from Urgent down to the one given as the argument lowest.
+func (d *Driver) serveClients(lowest Priority) {
 	if d.err != nil {
-		return false
+		return
 	}
 	s := &d.scheduler
 	s.collect(d.node)
@@ -155,7 +161,7 @@ func (d *Driver) serveClients(lowest Priority) (served bool) {
 		if priority == Bulk { // Earlier answers must not wait for an expensive request.
 			d.wakeWriters()
 		}
-		served, s.charged = true, 0
+		s.charged = 0
 		d.readClock()
 		d.reportWallClock()
 		for d.err == nil {
@@ -166,7 +172,6 @@ func (d *Driver) serveClients(lowest Priority) (served bool) {
 		}
 	}
 	d.wakeWriters()
-	return served
 }
 
 // serveLink gives one client connection its turn in the event loop. It passes the connection's
