@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"runtime"
 	"time"
 
 	"quorumlab/protocols"
@@ -44,6 +45,7 @@ type segment struct {
 func (s *Store) runWriter() {
 	defer close(s.stopped)
 	for batch, snapshotDone := s.nextBatch(); batch != nil || snapshotDone; batch, snapshotDone = s.nextBatch() {
+		runtime.Gosched() // The proposals go out first, so that the followers sync while the leader does.
 		if err := s.writeBatch(batch, snapshotDone); err != nil {
 			s.fail(err)
 		} else if batch != nil {

@@ -94,7 +94,7 @@ network/internal/virtualtime tests:
 network/keystore: github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
 network/tcp: protocols/codec protocols/bootstrap network network/keystore network/internal/bufferpool
 	network/internal/socketio unsafe golang.org/x/sys/unix
-network/wal: protocols/codec protocols/bootstrap network/wasi/wasidisk
+network/wal: protocols/codec protocols/bootstrap network/wasi/wasidisk unsafe
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
 network/wasi/...:
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
