@@ -44,6 +44,7 @@ type testCluster struct {
 // goroutine behind.
 func withCluster(t *testing.T, test func(*testCluster)) {
 	t.Setenv("GOGC", "100")
+	t.Setenv("GOMAXPROCS", "2")
 	notifyHangups(make(chan os.Signal, 1))() // The runtime must start its signal handling outside the bubble.
 	listen := listenTCP
 	defer func() { listenTCP, dialPeer = listen, nil }()

@@ -32,11 +32,15 @@ import (
 // configuration file the mistake is.
 //
 // Run is meant to be the main work of its process. It reloads the list of peers from the configuration
-// file on SIGHUP, and it tunes the garbage collector unless GOGC is set.
+// file on SIGHUP, it tunes the garbage collector unless GOGC is set, and it adapts the number of
+// processors to the load unless GOMAXPROCS is set.
 func Run(ctx context.Context, protocol protocols.Protocol, config *nodeconfig.Config, options ...Option) error {
 	s := newServer(protocol, config, options)
 	s.diskMonitor = wal.NewMonitor(config.Log.FsyncWarning, s.log)
 	tuneGC()
+	tuning, stopTuning := context.WithCancel(ctx)
+	defer stopTuning()
+	go tuneProcessors(tuning)
 	return s.runUnlessDiskHangs(ctx)
 }
 

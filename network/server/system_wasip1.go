@@ -3,6 +3,7 @@ package server
 import (
 	"net"
 	"os"
+	"time"
 
 	"quorumlab/network/wasi/wasinet"
 )
@@ -21,3 +22,6 @@ func checkWriteAccess(path string) error {
 	_, err := os.Stat(path)
 	return err
 }
+
+// processorTime returns 0. WASI has one processor, so there is nothing to decide from it.
+func processorTime() time.Duration { return 0 }
