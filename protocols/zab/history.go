@@ -262,7 +262,7 @@ func (n *Node) compactLog() {
 		return
 	}
 	n.trimHistory()
-	if !h.Compaction.Due(h.Applied-h.SnapshotIndex >= every) {
+	if !h.Compaction.DueOnDisk(h.Applied-h.SnapshotIndex >= every) {
 		return
 	}
 	n.SavedSnapshot = n.takeSnapshot()

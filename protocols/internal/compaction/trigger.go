@@ -15,6 +15,11 @@ const (
 	// MaxRetainedBytes is the number of bytes of commands that a log may keep from before its
 	// snapshot, for followers that lag behind.
 	MaxRetainedBytes = 4 << 20
+	// amortizationFactor is how many times as large as the snapshot a log on disk may grow, so that
+	// snapshots add little to what the disk has to write.
+	amortizationFactor = 8
+	// maxAmortizationBytes limits that growth, because a node reads its whole log when it starts.
+	maxAmortizationBytes = 128 << 20
 )
 
 // Trigger decides when a node should take a snapshot and compact its log. It counts the bytes of
@@ -47,6 +52,13 @@ func (t *Trigger) Full(factor uint64) bool {
 // with these commands.
 func (t *Trigger) Due(enoughCommands bool) bool {
 	return enoughCommands && t.Bytes >= t.Limit/4 || t.Full(1)
+}
+
+// DueOnDisk is like Due, for a node whose memory does not grow with its log. The size of the log
+// makes a snapshot due only when it is several times that of the last snapshot.
+func (t *Trigger) DueOnDisk(enoughCommands bool) bool {
+	isAmortized := t.Bytes/amortizationFactor >= t.SnapshotSize || t.Bytes >= maxAmortizationBytes
+	return t.Due(enoughCommands) && (enoughCommands || isAmortized)
 }
 
 // Reset restarts the count of logged bytes after the node has taken the given snapshot. A large

@@ -43,3 +43,28 @@ func TestTrigger(t *testing.T) {
 		}
 	}
 }
+
+// A log on disk grows to eight times the last snapshot, between 32 and 128 MiB, and at least to the
+// size of that snapshot.
+func TestDueOnDisk(t *testing.T) {
+	value := strings.Repeat("v", 200<<20)
+	for _, c := range []struct {
+		snapshotMiB, wantMiB int
+		enoughCommands       bool
+	}{
+		{snapshotMiB: 0, wantMiB: 32},
+		{snapshotMiB: 10, wantMiB: 80},
+		{snapshotMiB: 50, wantMiB: 128},
+		{snapshotMiB: 200, wantMiB: 200},
+		{snapshotMiB: 10, enoughCommands: true, wantMiB: 0},
+	} {
+		var trigger compaction.Trigger
+		trigger.Reset(kv.Command{Value: value[:c.snapshotMiB<<20]})
+		for !trigger.DueOnDisk(c.enoughCommands) {
+			trigger.Bytes += 1 << 10
+		}
+		if got := trigger.Bytes >> 20; got != c.wantMiB {
+			t.Errorf("%+v: a snapshot is due after %d MiB", c, got)
+		}
+	}
+}
