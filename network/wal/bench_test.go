@@ -1,7 +1,9 @@
 package wal_test
 
 import (
+	"math"
 	"strconv"
+	"strings"
 	"testing"
 
 	"quorumlab/network/wal"
@@ -31,3 +33,30 @@ func BenchmarkPersist(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkLargeRecord measures the writing of a record of 1 MiB, to a file system that discards it.
+func BenchmarkLargeRecord(b *testing.B) {
+	store, l, _ := recoverStore(b, b.TempDir(), wal.Options{Codec: recordCodec(b), FS: discardingFS{}, SegmentBytes: math.MaxInt})
+	defer store.Close()
+	writes := []protocols.Write{protocols.Append{Record: Entry{Text: strings.Repeat("x", 1<<20)}}}
+	for mark := uint64(1); b.Loop(); mark++ {
+		store.Persist(protocols.Persist{Mark: mark, Writes: writes})
+		if err := l.await(mark); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
+// discardingFS creates files that ignore writes and fsyncs.
+type discardingFS struct{ wal.OS }
+
+func (d discardingFS) Create(name string) (wal.File, error) {
+	file, err := d.OS.Create(name)
+	return discardingFile{file}, err
+}
+
+type discardingFile struct{ wal.File }
+
+func (discardingFile) WriteAt(b []byte, _ int64) (int, error) { return len(b), nil }
+
+func (discardingFile) Sync() error { return nil }

@@ -77,19 +77,17 @@ const headerBytes = 4 + 1 + 4 + 4 + 5*8
 // castagnoli is the table for the CRC-32C checksums of the write-ahead log.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// append appends the encoded frame to dst. segment is the number of the log file that will hold the
-// frame. The header's checksum covers that number, so leftovers of another file are not taken for
-// frames of this one.
-func (f *frame) append(dst []byte, segment uint64) []byte {
-	at := len(dst)
-	dst = append(dst, 0, 0, 0, 0, byte(f.kind))
+// putHeader encodes the frame's header into the first headerBytes of header. segment is the number
+// of the log file that will hold the frame. The header's checksum covers that number, so leftovers
+// of another file are not taken for frames of this one.
+func (f *frame) putHeader(header []byte, segment uint64) {
+	dst := append(header[:0], 0, 0, 0, 0, byte(f.kind))
 	dst = binary.BigEndian.AppendUint32(dst, uint32(len(f.payload)))
 	dst = binary.BigEndian.AppendUint32(dst, crc32.Checksum(f.payload, castagnoli))
 	for _, number := range []uint64{f.sequence, f.syncedSequence, f.first, f.next, f.writes} {
 		dst = binary.BigEndian.AppendUint64(dst, number)
 	}
-	binary.BigEndian.PutUint32(dst[at:], headerChecksum(dst[at:], segment))
-	return append(dst, f.payload...)
+	binary.BigEndian.PutUint32(dst, headerChecksum(dst, segment))
 }
 
 // headerChecksum returns the CRC-32C of a segment's number and of a frame header without its

@@ -9,11 +9,11 @@ import (
 // frame, a snapshot pointer or a sync marker encodes to the same bytes.
 func FuzzParse(f *testing.F) {
 	intact := frame{kind: kindRecord, sequence: 7, syncedSequence: 3, bounds: bounds{2, 5}, payload: []byte("payload")}
-	f.Add(intact.append(nil, 4), uint64(4))
+	f.Add(encodeFrame(intact, 4), uint64(4))
 	f.Add(snapshotPointer{file: 1, bytes: 2, sum: 3}.encode(), uint64(0))
 	f.Add(syncMarker{12, 9, bounds{1, 4}}.encode(), uint64(0))
 	f.Fuzz(func(t *testing.T, b []byte, segment uint64) {
-		if got, size := parseFrame(b, segment); size > 0 && !got.damaged && !bytes.Equal(got.append(nil, segment), b[:size]) {
+		if got, size := parseFrame(b, segment); size > 0 && !got.damaged && !bytes.Equal(encodeFrame(got, segment), b[:size]) {
 			t.Errorf("%x is taken for %+v", b[:size], got)
 		}
 		if p, err := decodePointer(b); err == nil && !bytes.Equal(p.encode(), b) {
@@ -23,4 +23,11 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("%x is taken for %+v", b, w)
 		}
 	})
+}
+
+// encodeFrame returns the bytes of a frame in the given segment.
+func encodeFrame(f frame, segment uint64) []byte {
+	header := make([]byte, headerBytes)
+	f.putHeader(header, segment)
+	return append(header, f.payload...)
 }

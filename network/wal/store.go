@@ -97,8 +97,6 @@ type Store struct {
 	// metaDamaged and snapshotDamaged are true if the metadata or the snapshot was found damaged and
 	// has not been replaced since.
 	metaDamaged, snapshotDamaged bool
-	// payload is a scratch buffer for encoding records.
-	payload []byte
 	// snapshotJob is the snapshot that is being written, or nil.
 	snapshotJob *snapshotJob
 	// removeMu is held while obsolete files are being removed.

@@ -138,10 +138,11 @@ func (s *Store) applyWrite(write protocols.Write) (err error) {
 	switch w := write.(type) {
 	case protocols.Append:
 		s.segments[len(s.segments)-1].end = s.bounds.next
-		if s.payload, err = s.options.Codec.AppendCanonical(s.payload[:0], w.Record); err != nil {
+		start := s.beginFrame()
+		if s.buffer, err = s.options.Codec.AppendCanonical(s.buffer, w.Record); err != nil {
 			return err
 		}
-		return s.appendFrame(kindRecord, s.payload)
+		return s.endFrame(kindRecord, start)
 	case protocols.Truncate:
 		s.truncateSegments(w.From)
 	case protocols.SetMeta:
@@ -171,9 +172,23 @@ func (s *Store) appendMetaFrames() error {
 
 // appendFrame adds a frame to the buffer, and writes the buffer to the file if it is full.
 func (s *Store) appendFrame(k frameKind, payload []byte) error {
+	start := s.beginFrame()
+	s.buffer = append(s.buffer, payload...)
+	return s.endFrame(k, start)
+}
+
+// beginFrame adds room for a frame's header to the buffer, and returns its offset. The caller appends
+// the payload, so that a large record is encoded in its place and need not be copied.
+func (s *Store) beginFrame() (start int) {
+	s.buffer = append(s.buffer, make([]byte, headerBytes)...)
+	return len(s.buffer) - headerBytes
+}
+
+// endFrame completes the frame at offset start, and writes the buffer to the file if it is full.
+func (s *Store) endFrame(k frameKind, start int) error {
 	s.sequence++
-	f := frame{kind: k, sequence: s.sequence, syncedSequence: s.syncedSequence, writes: s.writes, bounds: s.bounds, payload: payload}
-	s.buffer = f.append(s.buffer, s.segments[len(s.segments)-1].first)
+	f := frame{kind: k, sequence: s.sequence, syncedSequence: s.syncedSequence, writes: s.writes, bounds: s.bounds, payload: s.buffer[start+headerBytes:]}
+	f.putHeader(s.buffer[start:], s.segments[len(s.segments)-1].first)
 	if len(s.buffer) < maxBufferBytes {
 		return nil
 	}
