@@ -331,7 +331,7 @@ func (d *Driver) readClock() { d.wallTime, d.now = time.Now(), d.config.Clock() 
 // timer is due, or the driver stops. It resets and reuses alarm for the wait.
 func (d *Driver) waitForWork(alarm *time.Timer) {
 	if _, first := d.timers.earliest(); first != never {
-		alarm.Reset(first - d.config.Clock())
+		alarm.Reset(first - d.now - time.Since(d.wallTime)) // The node's clock would cost a system call.
 	} else {
 		alarm.Stop()
 	}
