@@ -38,7 +38,8 @@
 //
 //   - Snapshots (history.go): after snapCount transactions a node writes a snapshot to
 //     disk and drops the beginning of the log, except commitLogCount transactions for
-//     nodes that lag behind, or more if the state is large.
+//     nodes that lag behind, or more if the state is large. A large state is also written
+//     less often, so that snapshots do not outweigh the log.
 //
 //   - Sessions (client.go) are part of the replicated state. Only the leader ends those
 //     of silent clients, by a transaction.

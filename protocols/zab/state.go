@@ -166,8 +166,8 @@ type Options struct {
 	LocalReads bool
 	// CounterMax is the highest counter of a zxid. A leader that reaches it begins a new epoch.
 	CounterMax uint32
-	// SnapCount is the maximum number of transactions delivered between two snapshots. Zero
-	// disables snapshots.
+	// SnapCount is the number of delivered transactions after which a node takes a snapshot, unless
+	// they are small compared with a large state. Zero disables snapshots.
 	SnapCount uint64
 	// CommitLogCount is the number of delivered transactions that stay in memory, so that a lagging
 	// follower can catch up without a snapshot.

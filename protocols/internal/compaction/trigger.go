@@ -55,10 +55,13 @@ func (t *Trigger) Due(enoughCommands bool) bool {
 }
 
 // DueOnDisk is like Due, for a node whose memory does not grow with its log. The size of the log
-// makes a snapshot due only when it is several times that of the last snapshot.
+// makes a snapshot due only when it is several times that of the last snapshot. The number of
+// commands does so only when they are as large as that snapshot, or as defaultLimit.
 func (t *Trigger) DueOnDisk(enoughCommands bool) bool {
-	isAmortized := t.Bytes/amortizationFactor >= t.SnapshotSize || t.Bytes >= maxAmortizationBytes
-	return t.Due(enoughCommands) && (enoughCommands || isAmortized)
+	if enoughCommands {
+		return t.Due(true) && t.Bytes >= min(t.SnapshotSize, defaultLimit)
+	}
+	return t.Due(false) && (t.Bytes/amortizationFactor >= t.SnapshotSize || t.Bytes >= maxAmortizationBytes)
 }
 
 // Reset restarts the count of logged bytes after the node has taken the given snapshot. A large

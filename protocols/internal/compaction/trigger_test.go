@@ -45,7 +45,7 @@ func TestTrigger(t *testing.T) {
 }
 
 // A log on disk grows to eight times the last snapshot, between 32 and 128 MiB, and at least to the
-// size of that snapshot.
+// size of that snapshot. With enough commands a smaller log suffices.
 func TestDueOnDisk(t *testing.T) {
 	value := strings.Repeat("v", 200<<20)
 	for _, c := range []struct {
@@ -56,7 +56,10 @@ func TestDueOnDisk(t *testing.T) {
 		{snapshotMiB: 10, wantMiB: 80},
 		{snapshotMiB: 50, wantMiB: 128},
 		{snapshotMiB: 200, wantMiB: 200},
-		{snapshotMiB: 10, enoughCommands: true, wantMiB: 0},
+		{snapshotMiB: 0, enoughCommands: true, wantMiB: 0},
+		{snapshotMiB: 10, enoughCommands: true, wantMiB: 10},
+		{snapshotMiB: 50, enoughCommands: true, wantMiB: 32},
+		{snapshotMiB: 200, enoughCommands: true, wantMiB: 50},
 	} {
 		var trigger compaction.Trigger
 		trigger.Reset(kv.Command{Value: value[:c.snapshotMiB<<20]})
