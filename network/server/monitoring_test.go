@@ -137,7 +137,9 @@ func TestMetricsPortHasWhatAlertsAndDocumentsName(t *testing.T) {
 		documented := 0
 		for _, row := range regexp.MustCompile(`(?m)^\| (.*) \| (gauge|counter|summary) \|`).FindAllStringSubmatch(leader.read("monitoring.md"), -1) {
 			for name := range strings.SplitSeq(strings.ReplaceAll(row[1], "`", ""), ", ") {
-				documented++
+				if !strings.HasPrefix(name, "quorumlab_") {
+					documented++
+				}
 				c.wantText(page, "# TYPE "+name+" "+row[2]+"\n")
 			}
 		}
