@@ -152,19 +152,13 @@ check: {from: 9s, clients: 0, timers: 3, fires: sessions, crashes: 1, idle: 0, p
 // Fuzzers change the members by reconfig, and a model of ZooKeeper checks every response. The ensemble
 // begins with the first server alone, and each of the others is configured only with that one and itself.
 func TestSweepOfServersThatNoFileNames(t *testing.T) {
-	p := zookeeper.Protocol("joining", zab.Protocol())
-	newServer := p.New
-	p.New = func(config protocols.Config) (protocols.Node, error) {
-		config.Nodes = slices.Compact([]protocols.NodeID{1, config.Self})
-		return newServer(config)
-	}
-	lab, err := scenarios.NewLab(p)
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
 	scenario, err := lab.Parse("joining", strings.NewReader(`
 name: joining
-protocol: joining
+protocol: zookeeper
 applications: {fuzzer: [ann, bob, kim]}
 parameters:
   reconfigure: "yes"

@@ -65,6 +65,9 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 				config.Parameters["reads"] = parameter.Default
 			}
 		}
+		if options.AddsServers {
+			config.Nodes = initialNodes(config, options.Specs)
+		}
 		config.Machine = &Replica{Tree: *state}
 		node, err := replicator.New(config)
 		if err != nil {
@@ -75,6 +78,15 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		}, nil
 	}
 	return p
+}
+
+// initialNodes returns the nodes that a server knows at its start if it can learn of others: itself, the
+// initial voters, and those in specs. It thereby forgets the servers that have joined and left.
+func initialNodes(config protocols.Config, specs []ServerSpec) []protocols.NodeID {
+	return slices.DeleteFunc(slices.Clone(config.Nodes), func(id protocols.NodeID) bool {
+		isListed := slices.ContainsFunc(specs, func(spec ServerSpec) bool { return spec.ID == id })
+		return id != config.Self && !isListed && !slices.Contains(config.Voters(), id)
+	})
 }
 
 // serviceTypes returns the nodes, messages and commands of the service by their stable names.
