@@ -75,10 +75,10 @@ func impliesModel(stronger, weaker string) bool {
 	return isolationRank(weaker) >= 0 && isolationRank(weaker) < isolationRank(stronger)
 }
 
-// isolationRank returns the index of the named level in history.Levels, where the weakest level is
+// isolationRank returns the index of the named level in history.ScenarioLevels, where the weakest level is
 // first. It returns -1 if the name is not an isolation level.
 func isolationRank(name string) int {
-	return slices.IndexFunc(history.Levels(), func(level history.Level) bool { return level.Name == name })
+	return slices.IndexFunc(history.ScenarioLevels(), func(level history.Level) bool { return level.Name == name })
 }
 
 // hierarchyChecker checks one history against several consistency models and isolation levels. It

@@ -12,7 +12,7 @@ func TestModelsImplyOnlyWeakerModels(t *testing.T) {
 	for _, guarantee := range history.Guarantees() {
 		strongestFirst = append(strongestFirst, string(guarantee))
 	}
-	levels := history.Levels()
+	levels := history.ScenarioLevels()
 	for i := range levels {
 		strongestFirst = append(strongestFirst, levels[len(levels)-1-i].Name)
 	}

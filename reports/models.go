@@ -38,7 +38,7 @@ func modelHierarchy(withIsolation bool) []Model {
 	}
 	models = append(models, Model{Name: property.Eventual, StickyAvailable: true})
 	if withIsolation {
-		for _, level := range slices.Backward(history.Levels()) {
+		for _, level := range slices.Backward(history.ScenarioLevels()) {
 			models = append(models, Model{Name: level.Name, StickyAvailable: level.Name == "read-uncommitted" || level.Name == "read-committed"})
 		}
 	}

@@ -96,7 +96,7 @@ func (e *Expectations) SafetyModels() []string {
 // checked: those that Properties lists, and always the strictest.
 func (e *Expectations) IsolationLevels() []string {
 	var levels []string
-	for _, level := range history.Levels() {
+	for _, level := range history.ScenarioLevels() {
 		if e.Names(level.Name) || level.Name == property.StrictestIsolation() {
 			levels = append(levels, level.Name)
 		}

@@ -11,98 +11,6 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Isolation levels are defined as by Adya ("Weak consistency", 1999), and inferred from the
-// clients' observations as by Elle (Kingsbury and Alvaro, "Elle: inferring isolation anomalies from
-// experimental observations", VLDB 2020). Each value is written only once, so a read reveals whose
-// write it saw, and a read of a list also reveals the order of the writes. That yields dependencies
-// between transactions. A cycle of dependencies is an anomaly, and the kinds of its edges say which
-// one. Where the reads leave the order of versions open, a level is violated if every order leads
-// to an anomaly that the level forbids.
-
-// Anomaly is the name that Adya or Elle gives to a violation of isolation: "garbage-read",
-// "duplicate-elements", "incompatible-order", "internal", "G0", "G1a", "G1b", "future-read", "G1c",
-// "lost-update", "G-single", "G-nonadjacent" or "G2-item". The name of a cycle ends in "-realtime"
-// or "-process" if the cycle depends on real-time order or on session order.
-type Anomaly string
-
-// The violations of transaction isolation that the checker detects, from the most severe to the
-// least.
-const (
-	// garbageRead means that a read returned a value that no transaction wrote.
-	garbageRead Anomaly = "garbage-read"
-	// duplicateElements means that a read returned an element twice.
-	duplicateElements Anomaly = "duplicate-elements"
-	// incompatibleOrder means that no single order of a list's elements explains all reads of it.
-	incompatibleOrder Anomaly = "incompatible-order"
-	// internalInconsistency means that a transaction did not see its own latest write.
-	internalInconsistency Anomaly = "internal"
-	// g0 (dirty write) is a cycle of write-write dependencies.
-	g0 Anomaly = "G0"
-	// g1a (aborted read) means that a read returned a write of an aborted transaction.
-	g1a Anomaly = "G1a"
-	// g1b (intermediate read) means that a read returned a value that its writer later overwrote in
-	// the same transaction.
-	g1b Anomaly = "G1b"
-	// futureRead means that a transaction read a value that it wrote only later.
-	futureRead Anomaly = "future-read"
-	// g1c (circular information flow) is a cycle of write-write and write-read dependencies.
-	g1c Anomaly = "G1c"
-	// lostUpdate means that two transactions read the same version of a key and both replaced it.
-	lostUpdate Anomaly = "lost-update"
-	// gSingle (read skew) is a cycle with exactly one anti-dependency.
-	gSingle Anomaly = "G-single"
-	// gNonadjacent (such as a long fork) is a cycle with several anti-dependencies, no two of which
-	// are adjacent. Snapshot isolation forbids it.
-	gNonadjacent Anomaly = "G-nonadjacent"
-	// g2Item (such as write skew) is any other cycle with several anti-dependencies. Histories have
-	// no predicate reads, so Adya's G2 and G2-item coincide.
-	g2Item Anomaly = "G2-item"
-)
-
-// These suffixes are added to the name of an isolation anomaly if its dependency cycle needs
-// real-time order or session order.
-const (
-	realtimeSuffix = "-realtime"
-	processSuffix  = "-process"
-)
-
-// SessionSerializable names the isolation level that replaces strict serializability if
-// Options.SessionOrder is set. It requires a serial order that keeps the order of each session
-// (Daudjee and Salem, "Lazy database replication with ordering guarantees", ICDE 2004).
-const SessionSerializable = "strong-session-serializable"
-
-// Level is an isolation level, defined by the anomalies that it forbids.
-type Level struct {
-	// Name is the level's name in Elle, such as "read-committed".
-	Name string
-	// Forbids lists all anomalies that violate the level, including those of weaker levels.
-	Forbids []Anomaly
-}
-
-// Levels returns the isolation levels from the weakest to the strictest: read-uncommitted,
-// read-committed, consistent-view, serializable and strict-serializable. They are Adya's PL-1,
-// PL-2, PL-2+, PL-3 and PL-SS. Without predicate reads, repeatable read (PL-2.99) equals
-// serializable.
-func Levels() []Level {
-	cycles := []Anomaly{g0, g1c, gSingle, gNonadjacent, g2Item}
-	for i := range cycles {
-		cycles[i] += realtimeSuffix
-	}
-	var forbids []Anomaly
-	var levels []Level
-	for _, next := range []Level{
-		{"read-uncommitted", []Anomaly{garbageRead, duplicateElements, incompatibleOrder, internalInconsistency, g0}},
-		{"read-committed", []Anomaly{g1a, g1b, futureRead, g1c}},
-		{"consistent-view", []Anomaly{lostUpdate, gSingle}},
-		{"serializable", []Anomaly{gNonadjacent, g2Item}},
-		{"strict-serializable", cycles},
-	} {
-		forbids = append(slices.Clip(forbids), next.Forbids...)
-		levels = append(levels, Level{next.Name, forbids})
-	}
-	return levels
-}
-
 // These constants are the indices of the isolation levels in the result of Levels.
 const (
 	readUncommitted = iota
@@ -172,7 +80,7 @@ func checkTransactions(ctx context.Context, history History, model Model, option
 // intermediate ones, because most correct histories satisfy it.
 func (t *isolationChecker) checkLevels(b *budget) []LevelResult {
 	verdicts := make([]LevelResult, strictSerializable+1)
-	for i, level := range Levels() {
+	for i, level := range ScenarioLevels() {
 		verdicts[i].Level = level.Name
 	}
 	if t.sessionOrder {

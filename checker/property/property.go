@@ -53,7 +53,7 @@ const (
 // StrictestIsolation returns the name of the strictest isolation level. Every run with list-append
 // transactions is checked against that level.
 func StrictestIsolation() string {
-	levels := history.Levels()
+	levels := history.ScenarioLevels()
 	return levels[len(levels)-1].Name
 }
 
@@ -72,7 +72,7 @@ func All() []invariant.Description {
 // isolationLevels returns the definitions of the isolation levels, from the weakest to the strictest.
 func isolationLevels() []invariant.Description {
 	var all []invariant.Description
-	for _, level := range history.Levels() {
+	for _, level := range history.ScenarioLevels() {
 		names := make([]string, len(level.Forbids))
 		for i, anomaly := range level.Forbids {
 			names[i] = string(anomaly)
