@@ -47,6 +47,17 @@ type Options struct {
 	// that of the servers' log. Check tries this order first on keys that bank transfers connect,
 	// where a search is slow. It is only a hint: a wrong order costs time, but is never believed.
 	LikelyOrder []int
+	// Progress, if not nil, is called from time to time with the name of the current phase of the
+	// check, such as "search", and says that done of total units of that phase are finished. total
+	// is 0 if it is not known. The calls never overlap, and they do not affect the result.
+	Progress func(phase string, done, total int)
+}
+
+// reportProgress calls o.Progress if it is set.
+func (o *Options) reportProgress(phase string, done, total int) {
+	if o.Progress != nil {
+		o.Progress(phase, done, total)
+	}
 }
 
 // Result says whether a history satisfies a consistency model or isolation level. For a violation
@@ -109,7 +120,8 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	// first get a short search.
 	for _, steps := range [...]int{total.limit / firstPassDivisor, total.limit} {
 		var undecided []History
-		for _, part := range pending {
+		for i, part := range pending {
+			options.reportProgress("search", i, len(pending))
 			switch checkObject(part, total.withLimit(max(steps, 1)), options.LikelyOrder) {
 			case verdict.Holds:
 			case verdict.Violated:
