@@ -36,13 +36,15 @@ type Options struct {
 	MaxSteps int
 	// Clock is the unit of the history's times.
 	Clock Clock
-	// SessionOrder replaces the strictest isolation level, strict serializability, by
-	// [SessionSerializable]. That level respects only the order within each client session, instead
-	// of real time.
+	// SessionOrder leaves out the isolation levels that depend on real time. The strictest level is
+	// then [SessionSerializable], which respects only the order within each client session.
 	SessionOrder bool
 	// Level names the isolation level that determines the overall status of the check. "" means the
 	// strictest. The result reports on all levels regardless.
 	Level string
+	// Allow and Forbid change that level by single anomalies; see [ParseAnomalies] for their names.
+	// A cycle has one name, so allowing G-single allows neither lost-update nor G-single-realtime.
+	Allow, Forbid []Anomaly
 	// LikelyOrder lists operations by ID in the order in which they probably took effect, such as
 	// that of the servers' log. Check tries this order first on keys that bank transfers connect,
 	// where a search is slow. It is only a hint: a wrong order costs time, but is never believed.
@@ -76,14 +78,16 @@ type Result struct {
 	// Counterexample is a small subset of the history that proves the violation. It is empty
 	// unless Status is Violated.
 	Counterexample History
+	// Cycle is the dependency cycle that violates the requested isolation level, if a cycle does.
+	Cycle []Dependency
 	// Undecided lists the keys for which the search for a linearization reached its step limit or
 	// was cancelled.
 	Undecided []string
 	// Explanation describes the violation, or says why Status is Unknown. It is empty if Status
 	// is Holds.
 	Explanation i18n.Message
-	// Levels has the result for each isolation level, from the weakest to the strictest. It is set
-	// only for histories of transactions.
+	// Levels has the result for each isolation level, in the order of [Levels], and then for
+	// the level that Options.Allow and Options.Forbid define. It is set only for transactions.
 	Levels []LevelResult
 	// Exercised counts the reads or ordering constraints that could have revealed a violation. If
 	// it is 0, the property holds vacuously. The checks of linearizability and of sequential

@@ -3,203 +3,320 @@ package history
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"quorumlab/checker/internal/depgraph"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
 
-// These constants are the indices of the isolation levels in the result of Levels.
-const (
-	readUncommitted = iota
-	readCommitted
-	consistentView
-	serializable
-	strictSerializable
-)
-
 // LevelResult is the outcome of checking one isolation level.
 type LevelResult struct {
-	// Level is the name of the isolation level.
+	// Level is the name of the isolation level. If Options.Allow or Options.Forbid changed the level,
+	// the changes follow, as in "serializable -G2-item" for an anomaly that is no longer forbidden
+	// and "read-committed +lost-update" for one that is.
 	Level string
 	// Status says whether the isolation level holds or is violated. It is Unknown if the search for
-	// a valid order of the transactions reached its step limit.
+	// a valid order of the transactions reached its step limit or was cancelled.
 	Status verdict.Status
 	// Anomaly names the way in which the isolation level is violated, such as "G1a". It is ""
 	// unless Status is Violated.
 	Anomaly Anomaly
-	// Counterexample holds the transactions that violate the isolation level. If they form a
-	// dependency cycle, they are in cycle order.
+	// Counterexample holds the transactions that violate the isolation level. Those of Cycle come
+	// first, in its order. Any others show that no other order of the writes avoids a cycle.
 	Counterexample History
+	// Cycle is the dependency cycle that violates the level. It is empty if the anomaly is not a cycle.
+	Cycle []Dependency
 	// Explanation describes how the isolation level is violated, or says why it could not be
 	// decided.
 	Explanation i18n.Message
 }
 
-// finding is an anomaly that was found in a history, with the transactions that show it.
+// Dependency is an edge of a cycle. It says that one transaction must precede another.
+type Dependency struct {
+	// From and To are the IDs of the earlier and the later transaction.
+	From int `json:"from"`
+	To   int `json:"to"`
+	// Kind is Elle's name for the reason: "ww", "wr", "rw", "process" or "realtime".
+	Kind string `json:"kind"`
+	// Key and Value identify the write that To made (ww), that To read (wr), or that To made and
+	// From missed (rw). Both are "" for the other kinds.
+	Key   string `json:"key,omitempty"`
+	Value string `json:"value,omitempty"`
+}
+
+// finding is a violation, as a LevelResult without a Level.
 type finding struct {
-	Anomaly        Anomaly
-	Counterexample History
-	Explanation    i18n.Message
+	LevelResult
+	// isCertain is true if the anomaly exists in every order of the writes. It then violates every
+	// level that forbids it, and not only the one that was being checked.
+	isCertain bool
 }
 
 // checkTransactions checks a history of transactions on lists, registers or sets against all
 // isolation levels. The overall status is that of the level that the options select, by default the
 // strictest.
 func checkTransactions(ctx context.Context, history History, model Model, options Options) (Result, error) {
-	if err := validateTransactions(history); err != nil {
+	levels, requested, err := selectLevels(&options)
+	if err != nil {
 		return Result{}, err
 	}
-	if err := validateSet(history); model.Name == "set" && err != nil {
+	if err := history.validateEach("transaction", (*Operation).validateOutcome); err != nil {
 		return Result{}, err
 	}
-	t := newIsolationChecker(history, model, options.Clock)
-	t.sessionOrder = options.SessionOrder
-	result := Result{Levels: t.checkLevels(newBudget(ctx, options)), Exercised: t.numDependencies}
-	at := slices.IndexFunc(result.Levels, func(v LevelResult) bool {
-		return v.Level == cmp.Or(options.Level, result.Levels[strictSerializable].Level)
-	})
-	if at < 0 {
-		return Result{}, fmt.Errorf("unknown level %q", options.Level)
+	if model.Name == "set" {
+		if err := validateSet(history); err != nil {
+			return Result{}, err
+		}
 	}
-	reads := func(t Operation) bool {
-		return t.Outcome == OK && slices.ContainsFunc(t.MicroOps, func(s MicroOp) bool { return s.Read })
+	t := newIsolationChecker(ctx, history, model, options)
+	if err := t.indexWrites(); err != nil {
+		return Result{}, err
 	}
-	if slices.ContainsFunc(history, reads) {
-		result.Exercised = max(result.Exercised, 1) // Even a single read can be an anomaly.
+	t.indexReads()
+	results := t.checkLevels(levels, requested)
+	r := &results[requested]
+	result := Result{Status: r.Status, Counterexample: r.Counterexample, Cycle: r.Cycle, Explanation: r.Explanation, Levels: results}
+	if results[1].Status == verdict.Holds { // That is read-committed.
+		result.Exercised = t.view(true).CountDependencies()
 	}
-	asked := &result.Levels[at]
-	result.Status, result.Counterexample, result.Explanation = asked.Status, asked.Counterexample, asked.Explanation
+	result.Exercised = max(result.Exercised, min(len(t.reads), 1)) // Even a single read can be an anomaly.
 	return result, nil
 }
 
-// checkLevels returns the result for each isolation level. If a level holds, so do the weaker ones,
-// and if it is violated, so are the stricter ones. The strictest level is checked before the
-// intermediate ones, because most correct histories satisfy it.
-func (t *isolationChecker) checkLevels(b *budget) []LevelResult {
-	verdicts := make([]LevelResult, strictSerializable+1)
-	for i, level := range ScenarioLevels() {
-		verdicts[i].Level = level.Name
+// selectLevels returns the levels to check, and the index of the one that decides the overall
+// status. If the options allow or forbid anomalies, that is an additional level at the end.
+func selectLevels(options *Options) (levels []Level, requested int, err error) {
+	levels = slices.DeleteFunc(Levels(), func(l Level) bool { return options.SessionOrder && l.NeedsRealTime() })
+	level, err := LevelByName(cmp.Or(options.Level, levels[len(levels)-1].Name))
+	if err != nil {
+		return nil, 0, err
 	}
-	if t.sessionOrder {
-		verdicts[strictSerializable].Level = SessionSerializable
+	adjusted, err := level.adjust(options.Allow, options.Forbid)
+	if err != nil {
+		return nil, 0, err
 	}
-	settle := func(level int, found *finding) {
-		if found != nil {
-			for i := level; i < len(verdicts); i++ {
-				verdicts[i] = LevelResult{verdicts[i].Level, verdict.Violated, found.Anomaly, found.Counterexample, found.Explanation}
+	isRealTime := func(a Anomaly) bool { return strings.HasSuffix(string(a), realtimeSuffix) }
+	if options.SessionOrder && slices.ContainsFunc(adjusted.Forbids, isRealTime) {
+		return nil, 0, fmt.Errorf("%s depends on real time, which is being ignored; try %s", adjusted.Name, SessionSerializable)
+	}
+	if adjusted.Name != level.Name {
+		return append(levels, adjusted), len(levels), nil
+	}
+	return levels, slices.IndexFunc(levels, func(l Level) bool { return l.Name == level.Name }), nil
+}
+
+// adjust returns a level that differs from l by the given anomalies. Its name lists the differences.
+func (l Level) adjust(allow, forbid []Anomaly) (Level, error) {
+	adjusted := Level{Name: l.Name, Forbids: slices.Clone(l.Forbids)}
+	for i, given := range slices.Concat(allow, forbid) {
+		anomalies, err := ParseAnomalies([]string{string(given)})
+		if err != nil {
+			return Level{}, err
+		}
+		for _, a := range anomalies {
+			switch at := slices.Index(adjusted.Forbids, a); {
+			case i < len(allow) && at >= 0:
+				adjusted.Name, adjusted.Forbids = adjusted.Name+" -"+string(a), slices.Delete(adjusted.Forbids, at, at+1)
+			case i < len(allow) && (a == fracturedRead || a == causalityViolation) && l.forbids(gSingle):
+				return Level{}, fmt.Errorf("%s reports %s as G-single; allow that instead", l.Name, a)
+			case i >= len(allow) && slices.Contains(allow, a):
+				return Level{}, fmt.Errorf("%s is both allowed and forbidden", a)
+			case i >= len(allow) && at < 0:
+				adjusted.Name, adjusted.Forbids = adjusted.Name+" +"+string(a), append(adjusted.Forbids, a)
 			}
-			return
-		}
-		for i := range verdicts[:level+1] {
-			verdicts[i] = LevelResult{Level: verdicts[i].Level, Status: verdict.Holds}
 		}
 	}
-	found := t.findImpossibleRead()
-	if found == nil {
-		_, found = t.buildAcyclicGraph(t.committedTxns(false), ww)
+	if (adjusted.forbids(fracturedRead) || adjusted.forbids(causalityViolation)) && !adjusted.forbids(g0, g1c, fracturedRead) {
+		return Level{}, errors.New("fractured-read can be forbidden only with G0 and G1c, and causality-violation only with all three")
 	}
-	if settle(readUncommitted, found); found != nil {
-		return verdicts
+	return adjusted, nil
+}
+
+// forbids reports whether the level forbids all the given anomalies.
+func (l Level) forbids(anomalies ...Anomaly) bool {
+	return !slices.ContainsFunc(anomalies, func(a Anomaly) bool { return !slices.Contains(l.Forbids, a) })
+}
+
+// otherLevelsDivisor divides the limit on search steps for the levels that were not requested, so
+// that they cannot multiply the time of a check.
+const otherLevelsDivisor = 4
+
+// checkLevels returns the result for each level. It checks the requested level first, and then the
+// others from the strictest down, because a level that holds settles all that it implies.
+func (t *isolationChecker) checkLevels(levels []Level, requested int) []LevelResult {
+	results := make([]LevelResult, len(levels))
+	order := []int{requested}
+	for i := range slices.Backward(levels) {
+		if i != requested {
+			order = append(order, i)
+		}
 	}
-	found = t.findDirtyRead()
-	committed := t.committedTxns(true)
-	var g *dependencyGraph
-	if found == nil {
-		g, found = t.buildAcyclicGraph(committed, ww|wr)
-	}
-	if settle(readCommitted, found); found != nil {
-		return verdicts
-	}
-	for i := range g.out {
-		t.numDependencies += len(g.out[i])
-	}
-	for _, level := range []int{strictSerializable, consistentView, serializable} {
-		if verdicts[level].Status != "" {
+	for done, i := range order {
+		if results[i].Status != "" {
 			continue
 		}
-		b.remaining = b.limit
-		status, found := g.checkLevel(level, committed, verdicts[strictSerializable].Counterexample, b)
-		if status == verdict.Unknown {
-			verdicts[level].Status, verdicts[level].Explanation = verdict.Unknown, b.explainUnknown()
+		t.options.reportProgress("levels", done, len(levels))
+		b := t.budget.withLimit(t.budget.limit)
+		if i != requested && results[requested].Status != verdict.Unknown {
+			b = b.withLimit(max(b.limit/otherLevelsDivisor, 1))
+		}
+		found := t.checkLevel(levels[i], b)
+		results[i] = found.LevelResult
+		for j, other := range levels {
+			// A level that allows G1a does not count the same transactions as committed.
+			isViolated := found.isCertain && other.forbids(found.Anomaly) && other.forbids(g1a) == levels[i].forbids(g1a) && other.Implies != nil
+			holds := found.Status == verdict.Holds && slices.Contains(levels[i].Implies, other.Name)
+			isSame := slices.Equal(other.Forbids, levels[i].Forbids)
+			if (results[j].Status == "" || results[j].Status == verdict.Unknown) && (isViolated || holds || isSame) {
+				results[j] = found.LevelResult
+			}
+		}
+	}
+	for i, level := range levels {
+		for j, weaker := range slices.Backward(levels[:i]) {
+			if slices.Contains(level.Implies, weaker.Name) && level.prefers(&results[j], &results[i]) {
+				results[i] = results[j]
+			}
+		}
+		results[i].Level = level.Name
+	}
+	return results
+}
+
+// prefers reports whether the result of a weaker level should replace l's own. The violation of a
+// weaker level is the more severe one, so it is shown unless its cycle is longer.
+func (l Level) prefers(weaker, own *LevelResult) bool {
+	isShort := len(weaker.Cycle) == 0 || len(weaker.Counterexample) <= len(own.Counterexample)
+	return weaker.Status == verdict.Violated && (own.Status == verdict.Unknown || l.forbids(weaker.Anomaly) && isShort)
+}
+
+// edgesPerStep is the number of edges of the dependency graph whose visit counts as one search step.
+const edgesPerStep = 64
+
+// checkLevel checks one level within the given budget.
+func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
+	for _, anomaly := range level.Forbids {
+		if found := t.readAnomalies[anomaly]; found != nil {
+			return *found
+		}
+	}
+	view := t.view(level.forbids(g1a))
+	switch {
+	case b.exhausted():
+		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: b.explainUnknown()}}
+	case view.incompatible != nil && level.forbids(incompatibleOrder):
+		return *view.incompatible
+	case view.lostUpdate != nil && level.forbids(lostUpdate):
+		return *view.lostUpdate
+	}
+	work := 0
+	spend := func(edges int) bool {
+		steps := (work+edges)/edgesPerStep - work/edgesPerStep
+		if work += edges; steps > 0 && (b.remaining-steps)>>progressShift != b.remaining>>progressShift {
+			t.options.reportProgress("search", b.limit-b.remaining, b.limit)
+		}
+		return b.spend(steps)
+	}
+	within, around, isExact := level.rules()
+	result, rule := view.Check(within, spend), within
+	if !isExact && result.Status == verdict.Holds {
+		if result = view.Check(around, spend); result.Status != verdict.Holds {
+			rule = level.selectingRule(within)
+			result = view.Check(rule, spend)
+		}
+	}
+	switch {
+	case result.Status == verdict.Violated:
+		return *t.explainCycle(level, rule, result)
+	case result.Status == verdict.Unknown && !b.exhausted():
+		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: i18n.New("history.unknown.allowed-G0")}}
+	case result.Status == verdict.Unknown:
+		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: b.explainUnknown()}}
+	}
+	return finding{LevelResult: LevelResult{Status: verdict.Holds}}
+}
+
+// progressShift is the binary logarithm of the number of steps or transactions between two reports
+// of progress.
+const progressShift = 12
+
+// classOf returns the least class of cycles that includes an anomaly, and the order in time that the
+// anomaly needs. The class is NoCycles if the anomaly is not a cycle.
+func classOf(anomaly Anomaly) (depgraph.Class, depgraph.Kind) {
+	var order depgraph.Kind
+	name, isRealTime := strings.CutSuffix(string(anomaly), realtimeSuffix)
+	name, isProcess := strings.CutSuffix(name, processSuffix)
+	if isRealTime {
+		order = depgraph.Realtime
+	} else if isProcess {
+		order = depgraph.Process
+	}
+	switch Anomaly(name) {
+	case g0:
+		return depgraph.WriteCycles, order
+	case g1c:
+		return depgraph.FlowCycles, order
+	case fracturedRead:
+		return depgraph.FracturedReads, order
+	case causalityViolation:
+		return depgraph.CausalCycles, order
+	case lostUpdate, gSingle:
+		return depgraph.SingleCycles, order
+	case gNonadjacent:
+		return depgraph.NonadjacentCycles, order
+	case g2Item:
+		return depgraph.AllCycles, order
+	}
+	return depgraph.NoCycles, 0
+}
+
+// rules returns two rules that can be checked quickly: within forbids only cycles that the level
+// forbids, and around forbids all of them. isExact is true if they are the same, as they are unless
+// the level was adjusted.
+func (l Level) rules() (within, around depgraph.Rule, isExact bool) {
+	for _, anomaly := range l.Forbids {
+		class, order := classOf(anomaly)
+		around.Class, around.Order = max(around.Class, class), max(around.Order, order)
+	}
+	var needed []Anomaly
+	for _, anomaly := range []Anomaly{g0, g1c, fracturedRead, causalityViolation, gSingle, gNonadjacent, g2Item} {
+		class, _ := classOf(anomaly)
+		if class == depgraph.FracturedReads || class == depgraph.CausalCycles {
+			if l.forbids(anomaly) {
+				within.Class = class
+			}
 			continue
 		}
-		settle(level, found)
-	}
-	return verdicts
-}
-
-// buildAcyclicGraph builds the dependency graph of the committed transactions, and checks it for
-// cycles. committed[i] says whether t.txns[i] committed. Only dependencies of the given kinds count
-// toward a cycle. The second result is nil if all is well. It describes an anomaly if there is a
-// cycle, or if the reads contradict each other.
-func (t *isolationChecker) buildAcyclicGraph(committed []bool, kinds dependencyKind) (*dependencyGraph, *finding) {
-	orders, found := t.versionOrders(committed)
-	if found != nil {
-		return nil, found
-	}
-	g := t.buildGraph(orders)
-	return g, g.findCycle(kinds)
-}
-
-// validateTransactions returns an error if a transaction has a duplicate ID or an invalid outcome,
-// or if a value is written to the same key twice.
-func validateTransactions(history History) error {
-	if err := history.validateEach("transaction", (*Operation).validateOutcome); err != nil {
-		return err
-	}
-	written := map[element]int{}
-	for i := range history {
-		t := &history[i]
-		for _, step := range t.MicroOps {
-			if step.Read {
-				continue
-			}
-			e := element{step.Key, step.In}
-			if other, twice := written[e]; twice {
-				where := ""
-				if step.Key != "" {
-					where = "to " + quoteKey(step.Key) + " "
-				}
-				return fmt.Errorf("transaction %d: %q is written %sagain, after transaction %d; each value must be unique", t.ID, step.In, where, other)
-			}
-			written[e] = t.ID
+		if !l.forbids(anomaly) || anomaly == gSingle && !l.forbids(lostUpdate) {
+			break
 		}
+		within.Class, needed = class, append(needed, anomaly)
 	}
-	return nil
+	switch {
+	case within.Class == depgraph.NoCycles || within.Class == depgraph.FracturedReads || within.Class == depgraph.CausalCycles:
+	case l.forbids(withOrderedCycles(needed, realtimeSuffix)...):
+		within.Order = depgraph.Realtime
+	case l.forbids(withOrderedCycles(needed, processSuffix)...):
+		within.Order = depgraph.Process
+	}
+	return within, around, within.Class == around.Class && within.Order == around.Order
 }
 
-// element identifies one write by its key and the value that was written or appended.
-type element struct{ key, text string }
-
-// txnName returns the short name, such as "T7", of the i-th transaction of the history being
-// checked.
-func (t *isolationChecker) txnName(i int) string { return fmt.Sprintf("T%d", t.txns[i].ID) }
-
-// describeTxn names transaction i together with its client, as in "T7 (client 2)".
-func (t *isolationChecker) describeTxn(i int) i18n.Message {
-	return i18n.New("history.txn", "Name", t.txnName(i), "Client", clientName(&t.txns[i]))
-}
-
-// describeRead returns a clause such as "transaction T7 (client 2) read x = [1 2]".
-func (t *isolationChecker) describeRead(r txnRead) i18n.Message {
-	return i18n.New("history.txn-read", "Txn", t.describeTxn(r.txn), "Result", t.model.describeRead(r.Key, r.Out))
-}
-
-// newFinding builds the report of an isolation anomaly. txns gives the transactions involved, by
-// their positions in the history being checked. The report's explanation is the anomaly's name,
-// followed by the text in detail.
-func (t *isolationChecker) newFinding(anomaly Anomaly, detail i18n.Message, txns ...int) *finding {
-	heading := string(anomaly)
-	if strings.HasSuffix(heading, realtimeSuffix) || strings.HasSuffix(heading, processSuffix) {
-		heading = "ordered-cycle"
+// selectingRule returns the rule that forbids exactly the cycles that the level forbids, but is slow
+// to check. within is the first result of rules.
+func (l Level) selectingRule(within depgraph.Rule) depgraph.Rule {
+	rule := depgraph.Rule{Class: min(within.Class, depgraph.CausalCycles)}
+	for _, anomaly := range l.Forbids {
+		_, order := classOf(anomaly)
+		rule.Order |= order
 	}
-	explanation := i18n.New("history.anomaly."+heading, "Name", anomaly, "Detail", detail)
-	found := &finding{Anomaly: anomaly, Explanation: withDistinctTimes(explanation)}
-	for _, i := range txns {
-		found.Counterexample = append(found.Counterexample, t.txns[i])
+	if rule.Class > depgraph.FlowCycles && within.Class > depgraph.CausalCycles {
+		rule.Class = depgraph.FlowCycles // Forbids covers the cycles with one anti-dependency.
 	}
-	return found
+	rule.Forbids = func(cycle []depgraph.Dependency) bool { return l.forbids(classifyCycle(cycle, kindsOf(cycle))) }
+	return rule
 }

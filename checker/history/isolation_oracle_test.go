@@ -1,17 +1,11 @@
 package history
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"testing"
 
-	"quorumlab/checker/effort"
-	"quorumlab/checker/verdict"
-	"quorumlab/sim/render"
 )
 
 // isolationOracle checks isolation levels by their definitions. It tries every outcome of the
@@ -35,6 +29,12 @@ func (o *isolationOracle) fates(at int, level string) bool {
 		switch level {
 		case "serializable", "strict-serializable", SessionSerializable:
 			return o.hasSerialOrder(make([]bool, len(o.txns)), map[string][]string{}, level)
+		case "repeatable-read":
+			return o.hasLockingRun()
+		case "snapshot-isolation", "strong-session-snapshot-isolation", "strong-snapshot-isolation":
+			return o.hasSnapshotRun(make([]bool, len(o.txns)), nil, level)
+		case "read-atomic", "causal-cerone":
+			return o.hasAbstractExecution(nil, make([][]int, len(o.txns)), level == "causal-cerone")
 		}
 		return o.readsArePossible(level) && o.tryVersionOrders(o.keys(), map[string][]writeRef{}, level)
 	}
@@ -449,55 +449,12 @@ func asRegisters(history History) History {
 	return history
 }
 
-// TestIsolationAgainstDefinitions compares the check with the definition of each level.
-func TestIsolationAgainstDefinitions(t *testing.T) {
-	for _, model := range []Model{ListAppend(), RWRegister(), mustModel("set")} {
-		t.Run(model.Name, func(t *testing.T) {
-			kept, broken := map[string]int{}, map[string]int{}
-			for seed := range effort.Of(500, 4000, 100_000) {
-				random := rand.New(rand.NewPCG(uint64(seed), 1))
-				history := drawn(random, model.Name == "append")
-				if model.Name == "set" {
-					history = drawSetHistory(random)
-				}
-				result, err := Check(context.Background(), history, model, Options{Clock: LineNumbers})
-				bySession, again := Check(context.Background(), history, model, Options{Clock: LineNumbers, SessionOrder: true})
-				if err := errors.Join(err, again); err != nil {
-					t.Fatal(err)
-				}
-				oracle := &isolationOracle{txns: history, lists: model.Name == "append"}
-				if model.Name == "set" {
-					oracle.txns = asRegisters(history)
-				}
-				for _, level := range append(result.Levels, bySession.Levels[strictSerializable]) {
-					want := verdict.Violated
-					if oracle.satisfies(level.Level) {
-						want = verdict.Holds
-						kept[level.Level]++
-					} else {
-						broken[level.Level]++
-					}
-					if level.Status != want {
-						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Status, want, render.English(level.Explanation), formatTxns(history))
-					}
-				}
-			}
-			for level := range kept {
-				if !testing.Short() && model.Name != "set" && (kept[level] < 100 || broken[level] < 100) {
-					t.Errorf("%s: %d histories keep it, %d do not", level, kept[level], broken[level])
-				}
-			}
-			t.Log(kept, broken)
-		})
-	}
-}
-
 // formatTxns formats a history for a failure message, with one transaction per line.
 func formatTxns(history History) string {
 	text := ""
 	for i := range history {
 		op := &history[i]
-		text += fmt.Sprintf("%d %s %d-%d: %s\n", op.ID, op.Outcome, op.Invoke, op.Return, render.English(describeMicroOps(op)))
+		text += fmt.Sprintf("%d %s %d-%d: %s\n", op.ID, op.Outcome, op.Invoke, op.Return, fmt.Sprint(op.Session, op.MicroOps))
 	}
 	return text
 }

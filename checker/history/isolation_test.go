@@ -104,9 +104,9 @@ func TestAnomalies(t *testing.T) {
 		{"circular flow", "read-committed", g1c, []int{1, 2}, "", History{
 			txn(1, 1, writes("x", "1"), reads("y", "2")), txn(2, 1, writes("y", "2"), reads("x", "1")),
 		}},
-		{"fuzzy read", "consistent-view", gSingle, []int{1, 2}, "", History{txn(1, 1, reads("x"), reads("x", "2")), txn(2, 1, writes("x", "2"))}},
+		{"fuzzy read", "read-atomic", gSingle, []int{1, 2}, "", History{txn(1, 1, reads("x"), reads("x", "2")), txn(2, 1, writes("x", "2"))}},
 		{
-			"read skew", "consistent-view", gSingle,
+			"read skew", "read-atomic", gSingle,
 			[]int{2, 1},
 			`<history.anomaly.G-single Name=G-single ` +
 				`Detail=<history.isolation.cycle Txns=<list.and First=<history.txn Name=T2 Client=<history.client ` +
@@ -115,7 +115,7 @@ func TestAnomalies(t *testing.T) {
 				`Second=T2 Value=1 Key=y>>>>`,
 			History{txn(1, 1, writes("x", "1"), writes("y", "1")), txn(2, 1, reads("x"), reads("y", "1")), txn(3, 20, reads("x", "1"))},
 		},
-		{"fractured read of an unknown outcome", "consistent-view", gSingle, []int{2, 1}, "", History{unknown, txn(2, 1, reads("x", "1"), reads("y"))}},
+		{"fractured read of an unknown outcome", "read-atomic", gSingle, []int{2, 1}, "", History{unknown, txn(2, 1, reads("x", "1"), reads("y"))}},
 		{
 			"lost update, nobody looked", "consistent-view", lostUpdate,
 			[]int{2, 3},
@@ -127,14 +127,17 @@ func TestAnomalies(t *testing.T) {
 		{"lost update, of which the result was read", "consistent-view", lostUpdate, []int{1, 2}, "", History{
 			txn(1, 1, reads("x"), writes("x", "1")), txn(2, 1, reads("x"), writes("x", "2")), txn(3, 20, reads("x", "1", "2")),
 		}},
-		{"write skew", "serializable", g2Item, []int{1, 2}, "", History{
+		{"effect without its cause", "causal-cerone", gSingle, []int{3, 1, 2}, "", History{
+			txn(1, 1, writes("x", "1")), txn(2, 1, reads("x", "1"), writes("y", "2")), txn(3, 1, reads("y", "2"), reads("x")),
+		}},
+		{"write skew", "repeatable-read", g2Item, []int{1, 2}, "", History{
 			txn(1, 1, reads("x"), writes("y", "1")), txn(2, 1, reads("y"), writes("x", "2")),
 		}},
-		{"long fork", "serializable", gNonadjacent, []int{3, 2, 4, 1}, "", History{
+		{"long fork", "snapshot-isolation", gNonadjacent, []int{3, 2, 4, 1}, "", History{
 			txn(1, 1, writes("x", "1")), txn(2, 1, writes("y", "2")), txn(3, 1, reads("x", "1"), reads("y")), txn(4, 1, reads("x"), reads("y", "2")),
 		}},
 		{
-			"stale read", "strict-serializable", gSingle + realtimeSuffix,
+			"stale read", "strong-snapshot-isolation", gSingle + realtimeSuffix,
 			[]int{2, 1},
 			`<history.anomaly.ordered-cycle Name=G-single-realtime ` +
 				`Detail=<history.isolation.cycle Txns=<list.and First=<history.txn Name=T2 Client=<history.client ` +
@@ -150,9 +153,8 @@ func TestAnomalies(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			violated := false
-			for _, level := range result.Levels {
-				violated = violated || level.Level == test.weakest
+			for i, level := range result.Levels {
+				violated := level.Level == test.weakest || slices.Contains(Levels()[i].Implies, test.weakest)
 				if violated != (level.Status == verdict.Violated) {
 					t.Errorf("%s: %s (%s)", level.Level, level.Status, render.English(level.Explanation))
 				}
@@ -161,7 +163,7 @@ func TestAnomalies(t *testing.T) {
 			for _, w := range result.Counterexample {
 				ids = append(ids, w.ID)
 			}
-			strict := result.Levels[strictSerializable]
+			strict := result.Levels[len(result.Levels)-1]
 			if strict.Anomaly != test.anomaly || !slices.Equal(ids, test.ids) || test.words != "" && !rendertest.Says(strict.Explanation, "^"+test.words+"$") {
 				t.Errorf("found %s by %v: %s", strict.Anomaly, ids, render.English(strict.Explanation))
 			}
@@ -190,7 +192,7 @@ func TestAnomalyAmongMany(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	found := result.Levels[consistentView]
+	found := levelOf(&result, "consistent-view")
 	if result.Status != verdict.Violated || found.Anomaly != gSingle || found.Counterexample[0].ID != skewed {
 		t.Errorf("found %+v", found)
 	}
@@ -207,5 +209,72 @@ func TestTransactionsThatHaveNoMeaning(t *testing.T) {
 		if _, err := Check(context.Background(), history, ListAppend(), Options{}); err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("%q: %v", words, err)
 		}
+	}
+}
+
+// levelOf returns the result for the named level.
+func levelOf(result *Result, name string) LevelResult {
+	return result.Levels[slices.IndexFunc(result.Levels, func(l LevelResult) bool { return l.Level == name })]
+}
+
+// TestAllowAndForbid checks that single anomalies can be allowed and forbidden, and that an allowed
+// anomaly does not hide another.
+func TestAllowAndForbid(t *testing.T) {
+	skew := History{txn(1, 1, reads("a"), writes("b", "1")), txn(2, 1, reads("b"), writes("a", "1"))}
+	lost := History{txn(3, 1, reads("c"), writes("c", "1")), txn(4, 1, reads("c"), writes("c", "2"))}
+	single := History{txn(5, 1, writes("d", "1"), writes("e", "1")), txn(6, 1, reads("d"), reads("e", "1"))}
+	garbage := History{txn(7, 1, reads("f", "9"))}
+	// T1 and T2 form a G-single, and T1, T2 and T3 a longer G2-item.
+	nested := History{
+		txn(1, 1, reads("x"), reads("y", "1"), writes("w", "1")),
+		txn(2, 1, writes("x", "1"), writes("y", "1"), reads("z")), txn(3, 1, writes("z", "1"), reads("w")),
+	}
+	for _, test := range []struct {
+		level, allow, forbid string
+		history              History
+		want                 Anomaly
+	}{
+		{"serializable", "G2-item", "", skew, ""},
+		{"serializable", "G2", "", slices.Concat(skew, single), gSingle},
+		{"serializable", "G-single", "", single, ""},
+		{"serializable", "G-single", "", slices.Concat(single, skew), g2Item},
+		{"serializable", "G-single", "", nested, g2Item},
+		{"serializable", "lost-update", "", lost, ""},
+		{"serializable", "lost-update", "", slices.Concat(lost, single), gSingle},
+		{"serializable", "garbage-read", "", slices.Concat(garbage, skew), g2Item},
+		{"strict-serializable", "G-single", "", single, ""},
+		{"read-committed", "", "lost-update", slices.Concat(single, skew), ""},
+		{"read-committed", "", "lost-update", slices.Concat(single, lost), lostUpdate},
+		{"read-committed", "", "write-skew", slices.Concat(single, lost), ""},
+		{"read-committed", "", "write-skew", slices.Concat(single, lost, skew), g2Item},
+		{"causal", "", "lost-update", single, fracturedRead},
+	} {
+		allow, _ := ParseAnomalies(strings.Fields(test.allow))
+		forbid, _ := ParseAnomalies(strings.Fields(test.forbid))
+		for _, model := range []Model{ListAppend(), RWRegister()} {
+			result, err := Check(context.Background(), test.history, model, Options{Level: test.level, Allow: allow, Forbid: forbid})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := result.Levels[len(Levels())]; got.Anomaly != test.want || (result.Status == verdict.Holds) != (test.want == "") {
+				t.Errorf("%s, %s of %v: %s %s, want %q", model.Name, got.Level, test.history.IDs(), result.Status, got.Anomaly, test.want)
+			}
+		}
+	}
+}
+
+// TestLongCycle checks that a long cycle is summarized, and that its excerpt shows it again.
+func TestLongCycle(t *testing.T) {
+	const n = 500
+	history := History{txn(n+1, 1, writes("unrelated", "1"))}
+	for i := range n {
+		history = append(history, txn(i+1, 1, reads(fmt.Sprint(i)), writes(fmt.Sprint((i+1)%n), "1")))
+	}
+	result, err := Check(context.Background(), history, RWRegister(), Options{})
+	if text := render.English(result.Explanation); err != nil || len(result.Cycle) != n || !result.IsSummarized() || len(text) > 400 {
+		t.Fatalf("a cycle of %d, %v: %s", len(result.Cycle), err, text)
+	}
+	if excerpt := result.Excerpt(history); len(excerpt) != n {
+		t.Errorf("the excerpt has %d transactions", len(excerpt))
 	}
 }

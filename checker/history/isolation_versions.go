@@ -2,91 +2,391 @@ package history
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"iter"
-	"maps"
 	"slices"
 
+	"quorumlab/checker/internal/depgraph"
 	"quorumlab/protocols/i18n"
 )
 
 // This file finds the anomalies that single reads reveal, and infers the order of each key's
-// versions together with their writers and readers.
+// versions together with their writers and readers. Transactions, keys and writes are numbered once,
+// so that a history of millions of operations needs few pointers and few lookups of strings.
+
+// noWrite stands in for the number of a write where there is none.
+const noWrite = -1
 
 // isolationChecker checks a history of transactions against the isolation levels. Transactions
 // are identified by their index in txns.
 type isolationChecker struct {
 	// txns holds the transactions, sorted by invocation.
-	txns  History
-	clock Clock
-	model Model
-	// sessionOrder is true if the strictest isolation level must respect only the order within each
-	// client session, instead of real time.
-	sessionOrder bool
-	// writer maps each written pair of key and value to the index of the transaction that wrote it.
-	writer map[element]int
-	// isFinalWrite is true for a pair of key and value that is its transaction's last write to that
-	// key.
-	isFinalWrite map[element]bool
-	// numDependencies counts the edges of the dependency graph. It is reported as a measure of how
-	// much the history tested.
-	numDependencies int
+	txns    []*Operation
+	model   Model
+	options Options
+	budget  *budget
+	// keys holds the keys in the order of their first use, and keyNumbers their indices by name.
+	keys       []txnKey
+	keyNumbers map[string]int32
+	// writes and reads hold all writes, and the reads of successful transactions, in order.
+	writes []txnWrite
+	reads  []txnRead
+	// isObserved says, for each transaction, whether some read returned one of its writes.
+	isObserved []bool
+	// readAnomalies holds the first instance of each anomaly that a single read reveals.
+	readAnomalies map[Anomaly]*finding
+	// views holds the results of view for false and for true, or nil.
+	views [2]*versionView
 }
 
-// newIsolationChecker returns a checker of isolation levels for the transactions in the given
-// history. The checker holds a sorted copy of the transactions and an index of their writes.
-func newIsolationChecker(history History, model Model, clock Clock) *isolationChecker {
-	t := &isolationChecker{
-		txns: sortByInvocation(slices.Clone(history)), clock: clock, model: model,
-		writer: map[element]int{}, isFinalWrite: map[element]bool{},
-	}
-	for i := range t.txns {
-		steps := t.txns[i].MicroOps
-		for at, step := range steps {
-			if !step.Read {
-				t.writer[element{step.Key, step.In}] = i
-				_, again := lastWrite(steps[at+1:], step.Key)
-				t.isFinalWrite[element{step.Key, step.In}] = !again
-			}
-		}
-	}
-	return t
+// txnKey holds what is known about one key.
+type txnKey struct {
+	name string
+	// writes holds the number of the write of each value.
+	writes map[string]int32
+	// lastWrite is the number of the last write of the key that a pass over the history has reached.
+	lastWrite int32
+	// texts is the result of an earlier read, and elements holds the numbers of its writes. Reads of
+	// a growing list repeat nearly all its elements, and share the memory for them.
+	texts    []string
+	elements []int32
 }
 
-// lastWrite returns the last value that the given micro-operations write to key, and whether they
-// write to it at all.
-func lastWrite(microOps []MicroOp, key string) (text string, wrote bool) {
-	for _, step := range slices.Backward(microOps) {
-		if step.Key == key && !step.Read {
-			return step.In, true
-		}
-	}
-	return "", false
+// txnWrite is one write or append.
+type txnWrite struct {
+	// txn is the writing transaction, index the position in its MicroOps, and key the key's number.
+	txn, index, key int32
+	// previous and next are the neighboring writes of the key in the same transaction, or noWrite.
+	previous, next int32
+	// readAt is the index at which a read last returned the value.
+	readAt int32
 }
 
 // txnRead is one read within a successful transaction.
 type txnRead struct {
-	// txn is the index of the reading transaction among the transactions being checked.
-	txn   int
-	index int // index is the position of the read in the transaction's MicroOps.
-	MicroOp
+	// elements holds the numbers of the writes that the read returned, without repetitions.
+	elements []int32
+	// txn is the reading transaction, index the position in its MicroOps, and key the key's number.
+	txn, index, key int32
+	// isInvalid is true if the result is no state of the key that the transaction could have seen.
+	// Such a read is an anomaly of its own, and causes no dependencies.
+	isInvalid bool
 }
 
-// lastElement returns the last element of the list that this read returned. That element identifies
-// the version of the key that the read saw. The boolean is false if the list is empty.
-func (r *txnRead) lastElement() (e element, ok bool) {
-	if len(r.Out) == 0 {
-		return element{}, false
+// newIsolationChecker returns a checker for the transactions in the given history.
+func newIsolationChecker(ctx context.Context, history History, model Model, options Options) *isolationChecker {
+	t := &isolationChecker{
+		txns: make([]*Operation, len(history)), model: model, options: options, budget: newBudget(ctx, options),
+		keyNumbers: map[string]int32{}, isObserved: make([]bool, len(history)), readAnomalies: map[Anomaly]*finding{},
 	}
-	return element{r.Key, r.Out[len(r.Out)-1]}, true
+	numReads, numWrites := 0, 0
+	for i := range history {
+		t.txns[i] = &history[i]
+		for j := range history[i].MicroOps {
+			if history[i].MicroOps[j].Read {
+				numReads++
+			} else {
+				numWrites++
+			}
+		}
+	}
+	slices.SortFunc(t.txns, compareInvocations)
+	t.reads, t.writes = make([]txnRead, 0, numReads), make([]txnWrite, 0, numWrites)
+	return t
 }
 
-// reads iterates over all reads of the transactions with the outcome OK.
-func (t *isolationChecker) reads() iter.Seq[txnRead] {
-	return func(yield func(txnRead) bool) {
-		for i := range t.txns {
-			for at, step := range t.txns[i].MicroOps {
-				if t.txns[i].Outcome == OK && step.Read && !yield(txnRead{i, at, step}) {
+// proceed reports the progress of a pass over the history, and returns false if the context is done.
+func (t *isolationChecker) proceed(phase string, done, total int) bool {
+	if done%(1<<progressShift) == 0 {
+		t.options.reportProgress(phase, done, total)
+	}
+	return !t.budget.exhausted()
+}
+
+// keyNumber returns the number of a key, and gives it one if it has none.
+func (t *isolationChecker) keyNumber(name string) int32 {
+	number, isKnown := t.keyNumbers[name]
+	if !isKnown {
+		number = int32(len(t.keys))
+		t.keyNumbers[name], t.keys = number, append(t.keys, txnKey{name: name, lastWrite: noWrite})
+	}
+	return number
+}
+
+// valueOf returns the value of a write.
+func (t *isolationChecker) valueOf(write int32) string {
+	return t.txns[t.writes[write].txn].MicroOps[t.writes[write].index].In
+}
+
+// indexWrites fills t.writes. It returns an error if a value is written to the same key twice.
+func (t *isolationChecker) indexWrites() error {
+	for i := 0; i < len(t.txns) && t.proceed("writes", i, len(t.txns)); i++ {
+		for at, step := range t.txns[i].MicroOps {
+			if step.Read {
+				continue
+			}
+			w := txnWrite{txn: int32(i), index: int32(at), key: t.keyNumber(step.Key), previous: noWrite, next: noWrite}
+			key, number := &t.keys[w.key], int32(len(t.writes))
+			if other, isTwice := key.writes[step.In]; isTwice {
+				where := ""
+				if step.Key != "" {
+					where = "to " + quoteKey(step.Key) + " "
+				}
+				return fmt.Errorf("transaction %d: %q is written %sagain, after transaction %d; each value must be unique",
+					t.txns[i].ID, step.In, where, t.txns[t.writes[other].txn].ID)
+			}
+			if key.lastWrite == noWrite {
+				key.writes = map[string]int32{}
+			} else if t.writes[key.lastWrite].txn == w.txn {
+				w.previous, t.writes[key.lastWrite].next = key.lastWrite, number
+			}
+			key.writes[step.In], key.lastWrite, t.writes = number, number, append(t.writes, w)
+		}
+	}
+	return nil
+}
+
+// indexReads fills t.reads, t.isObserved and t.readAnomalies.
+func (t *isolationChecker) indexReads() {
+	for i := range t.keys {
+		t.keys[i].lastWrite = noWrite
+	}
+	var write int32 // the number of the next write
+	for i := 0; i < len(t.txns) && t.proceed("reads", i, len(t.txns)); i++ {
+		for at, step := range t.txns[i].MicroOps {
+			if !step.Read {
+				t.keys[t.writes[write].key].lastWrite = write
+				write++
+			} else if t.txns[i].Outcome == OK {
+				r := txnRead{txn: int32(i), index: int32(at), key: t.keyNumber(step.Key)}
+				t.resolveElements(&r, step.Out)
+				t.checkOwnWrites(&r, write)
+				t.reads = append(t.reads, r)
+			}
+		}
+	}
+	for i := range t.keys {
+		t.keys[i].writes = nil // The maps take more memory than anything else.
+	}
+}
+
+// report records an anomaly of a read, unless there is one of that name already. id and args make
+// its description, and write is the write that it concerns, or noWrite.
+func (t *isolationChecker) report(anomaly Anomaly, r *txnRead, write int32, id string, args ...any) {
+	if t.readAnomalies[anomaly] != nil {
+		return
+	}
+	txns := []int32{r.txn}
+	args = slices.Concat([]any{"Read", t.describeRead(r)}, args)
+	if write != noWrite {
+		txns = append(txns, t.writes[write].txn)
+		args = slices.Insert(args, 2, "Writer", any(t.describeTxn(txns[1])), "Value", any(Some(t.valueOf(write)).describe()))
+	}
+	t.readAnomalies[anomaly] = t.newFinding(anomaly, i18n.New(id, args...), txns...)
+}
+
+// resolveElements sets r.elements to the writes of the given values. It reports values that nobody
+// wrote, that occur twice, or whose writer aborted.
+func (t *isolationChecker) resolveElements(r *txnRead, texts []string) {
+	key := &t.keys[r.key]
+	shared := 0
+	for shared < min(len(texts), len(key.texts)) && texts[shared] == key.texts[shared] {
+		shared++
+	}
+	if r.elements = key.elements[:shared]; shared == len(texts) {
+		return
+	}
+	if shared < len(key.elements) {
+		r.elements = slices.Clip(r.elements) // Other reads still use the rest.
+	}
+	for _, text := range texts[shared:] {
+		number, isWritten := key.writes[text]
+		if !isWritten {
+			t.report(garbageRead, r, noWrite, "history.isolation.unwritten", "Value", Some(text).describe())
+			r.isInvalid = r.isInvalid || t.model.Name == "rw-register"
+			continue
+		}
+		w := &t.writes[number]
+		if int(w.readAt) < len(r.elements) && r.elements[w.readAt] == number {
+			t.report(duplicateElements, r, noWrite, "history.isolation.duplicate", "Value", Some(text).describe())
+			continue
+		}
+		if t.isObserved[w.txn] = true; t.txns[w.txn].Outcome == Fail {
+			t.report(g1a, r, number, "history.isolation.aborted")
+		}
+		w.readAt, r.elements = int32(len(r.elements)), append(r.elements, number)
+	}
+	if key.texts, key.elements = texts, r.elements; len(texts) != len(r.elements) {
+		key.texts, key.elements = nil, nil
+	}
+}
+
+// checkOwnWrites reports a read that misses its transaction's latest write, that returns one of its
+// later writes, or that returns an intermediate write of another transaction. next is the number of
+// the first write after the read.
+func (t *isolationChecker) checkOwnWrites(r *txnRead, next int32) {
+	last := r.lastElement()
+	if own := t.keys[r.key].lastWrite; own != noWrite && t.writes[own].txn == r.txn && last != own {
+		t.report(internalInconsistency, r, noWrite, "history.isolation.own-write", "Value", Some(t.valueOf(own)).describe())
+		r.isInvalid = true
+	}
+	for later := next; int(later) < len(t.writes) && t.writes[later].txn == r.txn; later++ {
+		if at := t.writes[later].readAt; int(at) < len(r.elements) && r.elements[at] == later {
+			t.report(futureRead, r, noWrite, "history.isolation.future", "Value", Some(t.valueOf(later)).describe())
+			r.isInvalid = true
+		}
+	}
+	if last != noWrite && t.writes[last].txn != r.txn && t.writes[last].next != noWrite {
+		t.report(g1b, r, last, "history.isolation.intermediate", "Final", Some(t.valueOf(t.finalWrite(last))).describe())
+	}
+}
+
+// lastElement returns the write that identifies the version that the read saw, or noWrite.
+func (r *txnRead) lastElement() int32 {
+	if len(r.elements) == 0 {
+		return noWrite
+	}
+	return r.elements[len(r.elements)-1]
+}
+
+// finalWrite returns the last write of the same transaction to the same key.
+func (t *isolationChecker) finalWrite(write int32) int32 {
+	for t.writes[write].next != noWrite {
+		write = t.writes[write].next
+	}
+	return write
+}
+
+// versionView holds the versions of all keys, for one choice of the committed transactions.
+type versionView struct {
+	depgraph.History
+	// incompatible and lostUpdate are the first instances of these anomalies, or nil.
+	incompatible, lostUpdate *finding
+}
+
+// view returns the versions that the committed transactions wrote. A transaction counts as
+// committed if its client saw it succeed or, if includeObserved is true, if its outcome is unknown
+// and a read saw one of its writes. The view is incomplete if the context is done.
+func (t *isolationChecker) view(includeObserved bool) *versionView {
+	which := 0
+	if includeObserved {
+		which = 1
+	}
+	if t.views[which] != nil {
+		return t.views[which]
+	}
+	view := &versionView{}
+	t.views[which] = view
+	if t.budget.exhausted() {
+		return view
+	}
+	view.Txns, view.IsLists = make([]depgraph.Txn, len(t.txns)), t.model.Name == "append"
+	for i, txn := range t.txns {
+		isCommitted := txn.Outcome == OK || includeObserved && txn.Outcome == Info && t.isObserved[i]
+		view.Txns[i] = depgraph.Txn{Invoke: txn.Invoke, Return: txn.Return, Session: txn.Session, IsOK: txn.Outcome == OK, IsCommitted: isCommitted}
+	}
+	if t.model.Name == "set" {
+		t.addSetVersions(view)
+	} else {
+		t.addVersions(view)
+		t.findLostUpdate(view)
+	}
+	return view
+}
+
+// addVersions fills view.Orders for a history of lists or registers, with one order for each key.
+func (t *isolationChecker) addVersions(view *versionView) {
+	versions := make([]depgraph.Version, len(t.writes)+len(t.keys)) // by write, and then the initial ones
+	isVersion := make([]bool, len(t.writes))
+	view.Orders = make([]depgraph.Order, len(t.keys))
+	add := func(write int32) {
+		w := &t.writes[write]
+		versions[write], isVersion[write] = depgraph.Version{Writer: w.txn, Key: w.key, Write: write}, true
+		view.Orders[w.key].Versions = append(view.Orders[w.key].Versions, &versions[write])
+	}
+	longest, isIncompatible := t.longestReads(view)
+	for key := range t.keys {
+		initial := &versions[len(t.writes)+key]
+		*initial = depgraph.Version{Writer: depgraph.NoWriter, Key: int32(key), Write: noWrite}
+		elements := longest[key].elements
+		view.Orders[key] = depgraph.Order{Versions: append(make([]*depgraph.Version, 0, len(elements)+2), initial), Known: 1 + len(elements)}
+		for _, write := range elements {
+			if earlier := t.writes[write].previous; earlier != noWrite && !isVersion[earlier] && view.incompatible == nil {
+				view.incompatible = t.explainReorderedAppend(&longest[key], earlier, write)
+			}
+			add(write)
+		}
+	}
+	for write, w := range t.writes {
+		if !isVersion[write] && w.next == noWrite && view.Txns[w.txn].IsCommitted {
+			add(int32(write))
+		}
+	}
+	for i := 0; i < len(t.reads) && t.proceed("versions", i, len(t.reads)); i++ {
+		r := &t.reads[i]
+		v := &versions[len(t.writes)+int(r.key)]
+		if last := r.lastElement(); last != noWrite {
+			if t.writes[last].txn != r.txn {
+				last = t.finalWrite(last) // If G1b is allowed, the reader still depends on the writer.
+			}
+			if v = &versions[last]; !isVersion[last] {
+				continue
+			}
+		}
+		switch {
+		case r.isInvalid || isIncompatible[i]:
+		case v.Writer == r.txn:
+			v.IsReadByWriter = true
+		case len(v.Readers) == 0 || v.Readers[len(v.Readers)-1] != r.txn:
+			v.Readers = append(v.Readers, r.txn)
+		}
+	}
+}
+
+// longestReads returns the longest read of each list, which gives the order of its elements, and
+// says for each read whether it contradicts that order. Uncommitted elements are left out, because an
+// isolation level that allows reading them also allows them to vanish.
+func (t *isolationChecker) longestReads(view *versionView) (longest []txnRead, isIncompatible []bool) {
+	longest, isIncompatible = make([]txnRead, len(t.keys)), make([]bool, len(t.reads))
+	vanishes := func(write int32) bool { return !view.Txns[t.writes[write].txn].IsCommitted }
+	for i := 0; view.IsLists && i < len(t.reads) && !t.budget.exhausted(); i++ {
+		r, known := t.reads[i], &longest[t.reads[i].key]
+		shared := 0
+		for shared < min(len(r.elements), len(known.elements)) && r.elements[shared] == known.elements[shared] {
+			shared++
+		}
+		if slices.ContainsFunc(r.elements[shared:], vanishes) {
+			r.elements = slices.DeleteFunc(slices.Clone(r.elements), vanishes)
+		}
+		if n := min(len(known.elements), len(r.elements)); !slices.Equal(known.elements[shared:n], r.elements[shared:n]) {
+			if isIncompatible[i] = true; view.incompatible == nil {
+				detail := i18n.New("history.isolation.reads-differ", "First", t.describeRead(known), "Second", t.describeRead(&r))
+				view.incompatible = t.newFinding(incompatibleOrder, detail, known.txn, r.txn)
+			}
+		} else if len(r.elements) > len(known.elements) {
+			*known = r
+		}
+	}
+	return longest, isIncompatible
+}
+
+// findLostUpdate sets view.lostUpdate if two transactions read the same version of a key and both
+// wrote that key. Whichever of them came second missed the other's write.
+func (t *isolationChecker) findLostUpdate(view *versionView) {
+	written := make([]*depgraph.Version, len(t.txns)) // the version that each one wrote of the last key that it was seen to write
+	for _, order := range view.Orders {
+		for _, v := range order.Versions[1:] {
+			written[v.Writer] = v
+		}
+		for _, v := range order.Versions {
+			var first *depgraph.Version
+			for _, reader := range v.Readers {
+				switch own := written[reader]; {
+				case own == nil || own.Key != v.Key:
+				case first == nil:
+					first = own
+				default:
+					view.lostUpdate = t.explainLostUpdate(v, first, own)
 					return
 				}
 			}
@@ -94,319 +394,72 @@ func (t *isolationChecker) reads() iter.Seq[txnRead] {
 	}
 }
 
-// readsWithNewElements is like reads, and also yields each read's result without the prefix that it
-// shares with the previous read of the key. Reads of a growing list repeat nearly all its elements,
-// so looking up each of them would take most of the time of the check.
-func (t *isolationChecker) readsWithNewElements() iter.Seq2[txnRead, []string] {
-	return func(yield func(txnRead, []string) bool) {
-		previous := map[string][]string{}
-		for r := range t.reads() {
-			if !yield(r, withoutSharedPrefix(r.Out, previous[r.Key])) {
+// addSetVersions fills view.Orders for a history of sets. Each element that a committed transaction
+// added is treated as a key of its own with two versions, absent and present.
+func (t *isolationChecker) addSetVersions(view *versionView) {
+	reads, added := make([][]txnRead, len(t.keys)), make([][]int32, len(t.keys))
+	vanishes := func(write int32) bool { return !view.Txns[t.writes[write].txn].IsCommitted }
+	for i := 0; i < len(t.reads) && t.proceed("versions", i, len(t.reads)); i++ {
+		r := t.reads[i]
+		r.elements = slices.DeleteFunc(slices.Sorted(slices.Values(r.elements)), vanishes)
+		reads[r.key] = append(reads[r.key], r)
+	}
+	for write, w := range t.writes {
+		if !vanishes(int32(write)) {
+			added[w.key] = append(added[w.key], int32(write))
+		}
+	}
+	for key := range t.keys {
+		slices.SortStableFunc(reads[key], func(a, b txnRead) int { return cmp.Compare(len(a.elements), len(b.elements)) })
+		t.addElementVersions(view, added[key], reads[key])
+	}
+}
+
+// addElementVersions adds the versions of the elements of one set. added holds their writes, and the
+// reads are sorted by size. Each read must contain the previous one, so it is enough to relate an
+// element to the last reads that lack it and the first that contain it. If two reads each contain an
+// element that the other lacks, the function stops early, because those already prove a violation.
+func (t *isolationChecker) addElementVersions(view *versionView, added []int32, reads []txnRead) {
+	link := func(writes, without, with []int32) {
+		for _, write := range writes {
+			w := &t.writes[write]
+			absent := &depgraph.Version{Writer: depgraph.NoWriter, Key: w.key, Write: noWrite, Readers: without}
+			present := &depgraph.Version{Writer: w.txn, Key: w.key, Write: write, Readers: with}
+			view.Orders = append(view.Orders, depgraph.Order{Versions: []*depgraph.Version{absent, present}, Known: 2})
+		}
+	}
+	var previous txnRead
+	var before []int32 // the transactions that read the same as previous
+	for len(reads) > 0 && !t.budget.exhausted() {
+		var same []int32
+		first := reads[0]
+		for last := previous; len(reads) > 0 && len(reads[0].elements) == len(first.elements); last, reads = reads[0], reads[1:] {
+			r := reads[0]
+			if lost := difference(last.elements, r.elements); len(lost) > 0 {
+				link(lost[:1], []int32{r.txn}, []int32{last.txn})
+				link(difference(r.elements, last.elements)[:1], []int32{last.txn}, []int32{r.txn})
 				return
 			}
-			previous[r.Key] = r.Out
+			same = append(same, r.txn)
 		}
+		link(difference(first.elements, previous.elements), before, same)
+		before, previous = same, first
 	}
+	link(difference(added, previous.elements), before, nil)
 }
 
-// withoutSharedPrefix returns list from the first element on in which it differs from other.
-func withoutSharedPrefix(list, other []string) []string {
-	i := 0
-	for i < min(len(list), len(other)) && list[i] == other[i] {
-		i++
-	}
-	return list[i:]
-}
-
-// findImpossibleRead returns the first read of a list that violates every isolation level, or nil.
-// Such a read returns an element that nobody appended, returns an element twice, or misses its own
-// transaction's write.
-func (t *isolationChecker) findImpossibleRead() *finding {
-	// lastIndex holds the index at which each element was last read. That is also its index in the
-	// prefix that a read shares with the previous one, if it is in that prefix.
-	lastIndex := map[element]int{}
-	for r, added := range t.readsWithNewElements() {
-		for i := len(r.Out) - len(added); i < len(r.Out); i++ {
-			e := element{r.Key, r.Out[i]}
-			if _, written := t.writer[e]; !written {
-				return t.newFinding(garbageRead, i18n.New("history.isolation.unwritten", "Read", t.describeRead(r), "Value", Some(e.text).describe()), r.txn)
-			}
-			if earlier := lastIndex[e]; earlier < i && r.Out[earlier] == e.text {
-				return t.newFinding(duplicateElements, i18n.New("history.isolation.duplicate", "Read", t.describeRead(r), "Value", Some(e.text).describe()), r.txn)
-			}
-			lastIndex[e] = i
+// difference returns the numbers that are in a but not in b. Both must be sorted.
+func difference(a, b []int32) []int32 {
+	var only []int32
+	for _, number := range a {
+		for len(b) > 0 && b[0] < number {
+			b = b[1:]
 		}
-		own, wrote := lastWrite(t.txns[r.txn].MicroOps[:r.index], r.Key)
-		if last, some := r.lastElement(); wrote && (!some || last.text != own) {
-			return t.newFinding(internalInconsistency, i18n.New("history.isolation.own-write", "Read", t.describeRead(r), "Value", Some(own).describe()), r.txn)
+		if len(b) == 0 || b[0] != number {
+			only = append(only, number)
 		}
 	}
-	return nil
-}
-
-// findDirtyRead returns the first read of an aborted write (G1a), of an intermediate write (G1b) or
-// of its own transaction's later write. It returns nil if there is none.
-func (t *isolationChecker) findDirtyRead() *finding {
-	for r, added := range t.readsWithNewElements() {
-		for _, text := range added {
-			if by := t.writer[element{r.Key, text}]; t.txns[by].Outcome == Fail {
-				return t.newFinding(g1a, i18n.New("history.isolation.aborted", "Read", t.describeRead(r),
-					"Writer", t.describeTxn(by), "Value", Some(text).describe()), r.txn, by)
-			}
-		}
-		for _, later := range t.txns[r.txn].MicroOps[r.index:] {
-			if !later.Read && later.Key == r.Key && slices.Contains(r.Out, later.In) {
-				return t.newFinding(futureRead, i18n.New("history.isolation.future", "Read", t.describeRead(r), "Value", Some(later.In).describe()), r.txn)
-			}
-		}
-		last, some := r.lastElement()
-		if by := t.writer[last]; some && by != r.txn && !t.isFinalWrite[last] {
-			final, _ := lastWrite(t.txns[by].MicroOps, r.Key)
-			return t.newFinding(g1b, i18n.New("history.isolation.intermediate", "Read", t.describeRead(r),
-				"Writer", t.describeTxn(by), "Value", Some(last.text).describe(), "Final", Some(final).describe()), r.txn, by)
-		}
-	}
-	return nil
-}
-
-// version is one state of a key, identified by the value whose write or append created it.
-type version struct {
-	element
-	writer  int   // writer is the index of the writing transaction, or initialWriter.
-	readers []int // readers holds the indices of the other transactions that read this version.
-}
-
-// versionOrder is the known order of one key's versions, as a sequence of groups. Every version in
-// a group precedes all versions in the next group. The order within a group is unknown.
-type versionOrder [][]*version
-
-// longestReads returns the longest read of each key in a list-append history, which gives the order
-// of that list's elements. It returns an anomaly instead if some other read is not a prefix of the
-// longest. Uncommitted elements are ignored, because an isolation level that allows reading them
-// also allows them to vanish.
-func (t *isolationChecker) longestReads(committed []bool) (map[string]txnRead, *finding) {
-	longest := map[string]txnRead{}
-	if t.model.Name != "append" {
-		return longest, nil
-	}
-	for r := range t.reads() {
-		vanishes := func(text string) bool { return !committed[t.writer[element{r.Key, text}]] }
-		known := longest[r.Key]
-		if slices.ContainsFunc(withoutSharedPrefix(r.Out, known.Out), vanishes) {
-			r.Out = slices.DeleteFunc(slices.Clone(r.Out), vanishes)
-		}
-		if shared := min(len(known.Out), len(r.Out)); !slices.Equal(known.Out[:shared], r.Out[:shared]) {
-			return nil, t.newFinding(incompatibleOrder,
-				i18n.New("history.isolation.reads-differ", "First", t.describeRead(known), "Second", t.describeRead(r)), known.txn, r.txn)
-		}
-		if len(r.Out) > len(known.Out) {
-			longest[r.Key] = r
-		}
-	}
-	for _, key := range slices.Sorted(maps.Keys(longest)) {
-		if found := t.findReorderedAppend(longest[key]); found != nil {
-			return nil, found
-		}
-	}
-	return longest, nil
-}
-
-// findReorderedAppend checks the list that the read r returned. It returns an anomaly if the
-// elements that one transaction appended appear out of order, or if one of them appears while an
-// earlier one is missing. Otherwise it returns nil.
-func (t *isolationChecker) findReorderedAppend(r txnRead) *finding {
-	next := map[int]int{} // by transaction, the index of its next unmatched micro-operation
-	for _, text := range r.Out {
-		by := t.writer[element{r.Key, text}]
-		steps := t.txns[by].MicroOps
-		at := next[by]
-		for steps[at].Read || steps[at].Key != r.Key {
-			at++
-		}
-		if steps[at].In != text {
-			return t.newFinding(incompatibleOrder, i18n.New("history.isolation.reordered", "Read", t.describeRead(r),
-				"Writer", t.describeTxn(by), "First", Some(steps[at].In).describe(), "Second", Some(text).describe()), r.txn, by)
-		}
-		next[by] = at + 1
-	}
-	return nil
-}
-
-// committedTxns returns, for each transaction, whether the check treats it as committed. A
-// transaction counts as committed if its client saw it succeed. If includeObserved is true, a
-// transaction also counts if some read saw one of its writes. Any other transaction with an unknown
-// outcome had no visible effect, and is treated as aborted.
-func (t *isolationChecker) committedTxns(includeObserved bool) []bool {
-	committed := make([]bool, len(t.txns))
-	for i := range t.txns {
-		committed[i] = t.txns[i].Outcome == OK
-	}
-	if includeObserved {
-		for r, added := range t.readsWithNewElements() {
-			for _, text := range added {
-				committed[t.writer[element{r.Key, text}]] = true
-			}
-		}
-	}
-	return committed
-}
-
-// versionOrders infers the order in which the committed versions of each key were written. The
-// result is sorted by key. committed[i] says whether t.txns[i] committed. If the reads of a list
-// contradict each other, the method returns that anomaly instead.
-func (t *isolationChecker) versionOrders(committed []bool) ([]versionOrder, *finding) {
-	if t.model.Name == "set" {
-		return t.setVersionOrders(committed), nil
-	}
-	longest, found := t.longestReads(committed)
-	if found != nil {
-		return nil, found
-	}
-	orders, of := map[string]versionOrder{}, map[element]*version{}
-	open := map[string][]*version{}
-	key := func(name string) {
-		if orders[name] == nil {
-			orders[name] = versionOrder{{{element: element{key: name}, writer: initialWriter}}}
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(longest)) {
-		key(name)
-		for _, text := range longest[name].Out {
-			e := element{name, text}
-			of[e] = &version{element: e, writer: t.writer[e]}
-			orders[name] = append(orders[name], []*version{of[e]})
-		}
-	}
-	for i := range t.txns {
-		for _, step := range t.txns[i].MicroOps {
-			key(step.Key)
-			e := element{step.Key, step.In}
-			if !step.Read && t.isFinalWrite[e] && of[e] == nil && committed[i] {
-				of[e] = &version{element: e, writer: i}
-				open[step.Key] = append(open[step.Key], of[e])
-			}
-		}
-	}
-	for r := range t.reads() {
-		v := orders[r.Key][0][0]
-		if last, some := r.lastElement(); some {
-			v = of[last]
-		}
-		// A version that is not committed is not in the order.
-		if v != nil && v.writer != r.txn && (len(v.readers) == 0 || v.readers[len(v.readers)-1] != r.txn) {
-			v.readers = append(v.readers, r.txn)
-		}
-	}
-	var all []versionOrder
-	for _, name := range slices.Sorted(maps.Keys(orders)) {
-		order := orders[name]
-		if len(open[name]) > 0 {
-			order = append(order, open[name])
-		}
-		all = append(all, order)
-	}
-	return all, nil
-}
-
-// The rest of this file handles the model set. Each element is treated as a key of its own with two
-// versions, absent and present. When the reads of a set are sorted by size, each must contain the
-// previous one. It is then enough to relate an element to the last reads that lack it and the first
-// reads that contain it.
-
-// setVersionOrders infers the order of each key's versions, for a history whose transactions add
-// elements to sets and read them. It treats each element that a committed transaction added as a
-// key of its own, with the two versions "absent" and "present". committed[i] says whether t.txns[i]
-// committed.
-func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
-	reads := map[string][]txnRead{}
-	for r := range t.reads() {
-		reads[r.Key] = append(reads[r.Key], r)
-	}
-	added := map[string]map[string]bool{} // the committed elements of each set
-	for i := range t.txns {
-		for _, step := range t.txns[i].MicroOps {
-			if added[step.Key] == nil {
-				added[step.Key] = map[string]bool{}
-			}
-			if !step.Read && committed[i] {
-				added[step.Key][step.In] = true
-			}
-		}
-	}
-	var orders []versionOrder
-	for _, key := range slices.Sorted(maps.Keys(added)) {
-		slices.SortStableFunc(reads[key], func(a, b txnRead) int { return cmp.Compare(len(a.Out), len(b.Out)) })
-		orders = append(orders, t.elementVersionOrders(key, added[key], reads[key])...)
-	}
-	return orders
-}
-
-// elementVersionOrders lets the isolation check treat the set stored under key like a group of
-// registers. Each element becomes a register with two versions, "absent" and then "present". The
-// result records, for each element, which reads saw which version.
-//
-// The map `added` holds the elements that committed transactions added, and is modified. The reads
-// must be sorted by the size of their results. If two reads each contain an element that the other
-// lacks, the function stops early, because these two elements already prove a violation.
-func (t *isolationChecker) elementVersionOrders(key string, added map[string]bool, reads []txnRead) []versionOrder {
-	var orders []versionOrder
-	link := func(text string, without, with []int) {
-		e := element{key, text}
-		first := &version{element: element{key: key}, writer: initialWriter, readers: without}
-		orders = append(orders, versionOrder{{first}, {{element: e, writer: t.writer[e], readers: with}}})
-	}
-	var before []int // the transactions of the largest reads so far, which all returned shown
-	var shown []string
-	for len(reads) > 0 {
-		n := 1
-		for n < len(reads) && len(reads[n].Out) == len(reads[0].Out) {
-			n++
-		}
-		same, r := []int{}, reads[0]
-		for _, other := range reads[:n] {
-			if lost, more := findDifference(r.Out, other.Out); lost != "" {
-				link(lost, []int{other.txn}, []int{r.txn})
-				link(more, []int{r.txn}, []int{other.txn})
-				return orders
-			}
-			same = append(same, other.txn)
-		}
-		if lost, more := findDifference(shown, r.Out); lost != "" {
-			link(lost, []int{r.txn}, before)
-			link(more, before, []int{r.txn})
-			return orders
-		}
-		for _, text := range r.Out {
-			if added[text] {
-				delete(added, text)
-				link(text, before, same)
-			}
-		}
-		before, shown, reads = same, r.Out, reads[n:]
-	}
-	for _, text := range slices.Sorted(maps.Keys(added)) {
-		link(text, before, nil)
-	}
-	return orders
-}
-
-// findDifference returns an element that is only in set a, and one that is only in set b. b must be
-// at least as large as a. Both results are "" if a is a subset of b.
-func findDifference(a, b []string) (onlyInA, onlyInB string) {
-	in := func(list []string) map[string]bool {
-		all := make(map[string]bool, len(list))
-		for _, text := range list {
-			all[text] = true
-		}
-		return all
-	}
-	has := in(b)
-	at := slices.IndexFunc(a, func(text string) bool { return !has[text] })
-	if at < 0 {
-		return "", ""
-	}
-	has = in(a)
-	return a[at], b[slices.IndexFunc(b, func(text string) bool { return !has[text] })]
+	return only
 }
 
 // validateSet checks the form of a history of operations on sets. It returns an error unless every

@@ -15,14 +15,14 @@ type polygraph struct {
 	// edges holds the outgoing edges of each vertex. Once the polygraph has been solved, they
 	// include the edges of all choices that were made.
 	edges [][]edge
-	// forbiddenBackPaths holds pairs of vertices (a, b) such that no path may lead from b to a.
-	forbiddenBackPaths [][2]int
 	// choices holds the pairs of versions of a key whose order is still undecided.
 	choices [][2]*version
-	// antiDependenciesAreEdges selects which dependency cycles are forbidden. If it is true, all
-	// cycles are, because anti-dependencies count as ordinary edges. If it is false, cycles with
-	// two or more anti-dependencies are allowed.
-	antiDependenciesAreEdges bool
+}
+
+// version is one value of a key, with the indices of the operations that wrote and read it.
+type version struct {
+	writer  int
+	readers []int
 }
 
 // orderVersions decides that version a of a key precedes version b. It adds edges to the dependency
@@ -31,12 +31,8 @@ func (p *polygraph) orderVersions(a, b *version) {
 	add := func(from int) { p.edges[from] = append(p.edges[from], edge{from: from, to: b.writer}) }
 	add(a.writer)
 	for _, reader := range a.readers {
-		switch {
-		case reader == b.writer:
-		case p.antiDependenciesAreEdges:
+		if reader != b.writer {
 			add(reader)
-		default:
-			p.forbiddenBackPaths = append(p.forbiddenBackPaths, [2]int{reader, b.writer})
 		}
 	}
 }
@@ -49,7 +45,7 @@ func (p *polygraph) withoutChoices() *polygraph {
 	for i := range edges {
 		edges[i] = slices.Clip(edges[i])
 	}
-	return &polygraph{edges: edges, forbiddenBackPaths: slices.Clip(p.forbiddenBackPaths), antiDependenciesAreEdges: p.antiDependenciesAreEdges}
+	return &polygraph{edges: edges}
 }
 
 // withChoice returns a copy of the graph in which version a of a key is ordered before version b.
@@ -71,8 +67,8 @@ func mustPrecede(o *partialOrder, a, b *version) bool {
 	return o.before(a.writer, b.writer) || slices.ContainsFunc(b.readers, func(reader int) bool { return o.before(a.writer, reader) })
 }
 
-// solve tries to order all versions of each key so that the transactions' dependencies form no
-// cycle that the isolation level forbids. It first orders the pairs of versions for which only one
+// solve tries to order all versions of each key so that the dependencies between operations form no
+// cycle. It first orders the pairs of versions for which only one
 // order is possible, and then searches over the rest. It returns Holds if it finds a solution,
 // Violated if there is none, and Unknown if it exceeds b, the limit on search steps.
 func (p *polygraph) solve(b *budget) verdict.Status {
@@ -85,9 +81,6 @@ func (p *polygraph) solve(b *budget) verdict.Status {
 			return verdict.Violated
 		}
 		o.computeClosure()
-		if slices.ContainsFunc(p.forbiddenBackPaths, func(n [2]int) bool { return o.before(n[1], n[0]) }) {
-			return verdict.Violated
-		}
 		progress = false
 		var open [][2]*version
 		for i, pair := range p.choices {
@@ -115,7 +108,7 @@ func (p *polygraph) solve(b *budget) verdict.Status {
 	return p.guess(o, b)
 }
 
-// choicesPerBudgetCheck says how often the serializability check looks whether it has been
+// choicesPerBudgetCheck says how often the search looks whether it has been
 // cancelled. The check has to choose an order for pairs of versions of a key, and looks once per
 // this many pairs.
 const choicesPerBudgetCheck = 1 << 10
@@ -131,9 +124,9 @@ func (p *polygraph) cost() int {
 	return 1 + edges*len(p.edges)/(1<<12) + len(p.choices)/(1<<4)
 }
 
-// guess is a step in the search for an order of writes that satisfies an isolation level. It takes
+// guess is a step in the search for an order of writes without a cycle. It takes
 // all pairs of writes to the same key whose order is still open, and orders them as a topological
-// sort of o does. If that creates a forbidden dependency cycle, it picks one of the pairs involved
+// sort of o does. If that creates a dependency cycle, it picks one of the pairs involved
 // and tries both of its orders recursively. b limits the work.
 func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 	place := make([]int, len(p.edges))
@@ -174,7 +167,7 @@ func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
 	return status
 }
 
-// findConflict looks for a cycle of transaction dependencies that the isolation level forbids, once
+// findConflict looks for a cycle of dependencies, once
 // an order has been chosen for the versions (written values) of each key. It returns nil if there
 // is none. Otherwise it returns a function that reports whether ordering version a before version b
 // contributes to such a cycle.
@@ -187,15 +180,7 @@ func (p *polygraph) findConflict() func(a, b *version) bool {
 			return in(a.writer) || slices.ContainsFunc(a.readers, func(r int) bool { return r != b.writer && in(r) })
 		}
 	}
-	o.computeClosure()
-	at := slices.IndexFunc(p.forbiddenBackPaths, func(n [2]int) bool { return o.before(n[1], n[0]) })
-	if at < 0 {
-		return nil
-	}
-	from, to := p.forbiddenBackPaths[at][1], p.forbiddenBackPaths[at][0]
-	return func(a, b *version) bool {
-		return (from == a.writer || o.before(from, a.writer)) && (to == b.writer || o.before(b.writer, to))
-	}
+	return nil
 }
 
 // edge says that the operation or transaction with index from must precede the one with index to.

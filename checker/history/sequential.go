@@ -402,7 +402,7 @@ func (s *sequentialSearch) inferOrder(initial map[string]Value) (impossible, dec
 // session order, and the dependencies of reads whose value was written only once or is the initial
 // value.
 func (s *sequentialSearch) buildPolygraph(initial map[string]Value) *polygraph {
-	p := &polygraph{edges: make([][]edge, len(s.ops)), antiDependenciesAreEdges: true}
+	p := &polygraph{edges: make([][]edge, len(s.ops))}
 	add := func(a, b int) { p.edges[a] = append(p.edges[a], edge{from: a, to: b}) }
 	for a := range s.successors {
 		for _, b := range s.successors[a] {

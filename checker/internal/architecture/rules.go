@@ -114,9 +114,10 @@ sim/simtest tests: protocols/codec protocols/kv network sim sim/narrate sim/rend
 checker/verdict pure:
 checker/shrink pure:
 checker/internal/cycles pure:
+checker/internal/depgraph pure: checker/internal/cycles checker/verdict
 checker/internal/architecture: golang.org/x/tools/go/packages
 checker/effort tests:
-checker/history pure: checker/internal/cycles checker/shrink checker/verdict github.com/anishathalye/porcupine
+checker/history pure: checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict

@@ -1,0 +1,263 @@
+package history
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
+)
+
+// This file defines the levels between read committed and serializable without cycles, and compares
+// the check with all definitions.
+
+// apply executes one micro-operation of a transaction on a state, and reports whether a read
+// returned what the history says.
+func (o *isolationOracle) apply(state map[string][]string, txn int, step MicroOp) bool {
+	switch {
+	case step.Read:
+		return o.txns[txn].Outcome != OK || slices.Equal(step.Out, state[step.Key])
+	case o.lists:
+		state[step.Key] = append(slices.Clip(state[step.Key]), step.In)
+	default:
+		state[step.Key] = []string{step.In}
+	}
+	return true
+}
+
+// readsFit reports whether a transaction's reads are right if it starts from the writes of the
+// visible transactions, applied in the given order.
+func (o *isolationOracle) readsFit(txn int, visible []int) bool {
+	state := map[string][]string{}
+	for _, other := range visible {
+		for _, step := range o.txns[other].MicroOps {
+			o.apply(state, other, step)
+		}
+	}
+	return !slices.ContainsFunc(o.txns[txn].MicroOps, func(step MicroOp) bool { return !o.apply(state, txn, step) })
+}
+
+// hasSnapshotRun reports whether the remaining transactions can commit after those in commits under
+// the rules of Berenson et al. (1995): each reads the commits up to its start, and none that wrote
+// one of its keys commits between its start and its commit. In the strong variants (Daudjee and
+// Salem, 2006) it starts after the commits of those that returned before it was invoked.
+func (o *isolationOracle) hasSnapshotRun(done []bool, commits []int, level string) bool {
+	mustSee := func(txn, other int) bool {
+		a, b := &o.txns[other], &o.txns[txn]
+		counts := level == "strong-snapshot-isolation" || level == "strong-session-snapshot-isolation" && a.Session == b.Session
+		return counts && a.Outcome == OK && a.Return < b.Invoke
+	}
+	conflicts := func(txn, other int) bool {
+		return slices.ContainsFunc(o.txns[txn].MicroOps, func(a MicroOp) bool {
+			return slices.ContainsFunc(o.txns[other].MicroOps, func(b MicroOp) bool { return !a.Read && !b.Read && a.Key == b.Key })
+		})
+	}
+	isLeft := false
+	for txn := range o.txns {
+		if done[txn] || !o.committed[txn] {
+			continue
+		}
+		isLeft = true
+		canStart := false
+		for start := range len(commits) + 1 {
+			fits := !slices.ContainsFunc(commits[start:], func(other int) bool { return conflicts(txn, other) })
+			for other := range o.txns {
+				fits = fits && (!mustSee(txn, other) || slices.Contains(commits[:start], other))
+			}
+			canStart = canStart || fits && o.readsFit(txn, commits[:start])
+		}
+		done[txn] = true
+		if canStart && o.hasSnapshotRun(done, append(slices.Clip(commits), txn), level) {
+			return true
+		}
+		done[txn] = false
+	}
+	return !isLeft
+}
+
+// hasAbstractExecution reports whether the arbitration order can be completed, with a set of visible
+// earlier transactions for each, so that the axioms INT and EXT of Cerone, Bernardi and Gotsman
+// (2015) hold, and TRANSVIS if isTransitive is true. A list has a single order of appends, so a
+// transaction that reads it sees a prefix of its writers.
+func (o *isolationOracle) hasAbstractExecution(order []int, visible [][]int, isTransitive bool) bool {
+	isLeft := false
+	for txn := range o.txns {
+		if slices.Contains(order, txn) || !o.committed[txn] {
+			continue
+		}
+		isLeft = true
+		for subset := range 1 << len(order) {
+			var seen []int
+			for i, other := range order {
+				if subset>>i&1 != 0 {
+					seen = append(seen, other)
+				}
+			}
+			misses := func(other int) bool { return !slices.Contains(seen, other) }
+			if isTransitive && slices.ContainsFunc(seen, func(other int) bool { return slices.ContainsFunc(visible[other], misses) }) ||
+				!o.readsFit(txn, seen) || o.lists && !o.readsArePrefixes(txn, order) {
+				continue
+			}
+			if visible[txn] = seen; o.hasAbstractExecution(append(slices.Clip(order), txn), visible, isTransitive) {
+				return true
+			}
+			if !isTransitive {
+				break // What a transaction sees does not matter to the others.
+			}
+		}
+	}
+	return !isLeft
+}
+
+// readsArePrefixes reports whether each list that a transaction read is a prefix of the list that
+// the earlier transactions and then the transaction itself made.
+func (o *isolationOracle) readsArePrefixes(txn int, earlier []int) bool {
+	state := map[string][]string{}
+	for _, other := range append(slices.Clip(earlier), txn) {
+		for _, step := range o.txns[other].MicroOps {
+			o.apply(state, other, step)
+		}
+	}
+	return !slices.ContainsFunc(o.txns[txn].MicroOps, func(step MicroOp) bool {
+		return len(step.Out) > len(state[step.Key]) || !slices.Equal(step.Out, state[step.Key][:len(step.Out)])
+	})
+}
+
+// hasLockingRun reports whether the micro-operations can be interleaved if every transaction holds
+// its read and write locks on items until it commits, which is repeatable read in Berenson et al.
+func (o *isolationOracle) hasLockingRun() bool {
+	next := make([]int, len(o.txns)) // the number of executed micro-operations of each transaction
+	hasFailed := map[string]bool{}
+	isRunning := func(txn int) bool { return o.committed[txn] && next[txn] < len(o.txns[txn].MicroOps) }
+	var run func(state map[string][]string) bool
+	run = func(state map[string][]string) bool {
+		name, isLeft := fmt.Sprint(next, state), false
+		for txn := range o.txns {
+			if isLeft = isLeft || isRunning(txn); !isRunning(txn) || hasFailed[name] {
+				continue
+			}
+			step, isBlocked := o.txns[txn].MicroOps[next[txn]], false
+			for other := range o.txns {
+				isBlocked = isBlocked || other != txn && isRunning(other) && slices.ContainsFunc(o.txns[other].MicroOps[:next[other]],
+					func(held MicroOp) bool { return held.Key == step.Key && (!held.Read || !step.Read) })
+			}
+			if after := maps.Clone(state); !isBlocked && o.apply(after, txn, step) {
+				if next[txn]++; run(after) {
+					return true
+				}
+				next[txn]--
+			}
+		}
+		hasFailed[name] = true
+		return !isLeft
+	}
+	return run(map[string][]string{})
+}
+
+// drawReplicated generates a history in which each transaction sees a random subset of the earlier
+// ones. Such histories separate the levels from read atomic to snapshot isolation.
+func drawReplicated(random *rand.Rand, lists bool) History {
+	history := make(History, 3+random.IntN(4))
+	o := &isolationOracle{txns: history, lists: lists}
+	numKeys := 2 + random.IntN(3)
+	for i := range history {
+		at := int64(4 * i)
+		history[i] = Operation{ID: i + 1, Session: random.Uint64N(3), Kind: Txn, Outcome: OK, Invoke: at - random.Int64N(9), Return: at + random.Int64N(9)}
+		state := map[string][]string{}
+		for other := range i {
+			if random.IntN(3) > 0 {
+				for _, step := range history[other].MicroOps {
+					o.apply(state, other, step)
+				}
+			}
+		}
+		for n := range 1 + random.IntN(3) {
+			step := MicroOp{Key: fmt.Sprint("k", random.IntN(numKeys)), In: fmt.Sprint(i+1, "-", n)}
+			if random.IntN(len(history)+1) <= i {
+				step = MicroOp{Key: step.Key, Read: true, Out: state[step.Key]}
+			}
+			o.apply(state, i, step)
+			history[i].MicroOps = append(history[i].MicroOps, step)
+		}
+	}
+	return history
+}
+
+// TestIsolationAgainstDefinitions compares the check with the definition of each level. It also
+// checks that the excerpt of a violation is one too.
+func TestIsolationAgainstDefinitions(t *testing.T) {
+	for _, model := range []Model{ListAppend(), RWRegister(), mustModel("set")} {
+		t.Run(model.Name, func(t *testing.T) {
+			levels := Levels()
+			held, violated := make([]int, len(levels)), make([]int, len(levels))
+			for seed := range effort.Of(300, 1200, 100_000) {
+				random := rand.New(rand.NewPCG(uint64(seed), 1))
+				oracle := &isolationOracle{lists: model.Name == "append"}
+				history := drawn(random, oracle.lists)
+				if seed%2 == 1 {
+					history = drawReplicated(random, oracle.lists)
+				}
+				if oracle.txns = history; model.Name == "set" {
+					history = drawSetHistory(random)
+					oracle.txns = asRegisters(history)
+				}
+				options := Options{Clock: LineNumbers, Level: levels[seed/2%len(levels)].Name}
+				result := checkWith(t, history, model, options)
+				for i, level := range result.Levels {
+					want, counts := verdict.Violated, violated
+					if oracle.satisfies(level.Level) {
+						want, counts = verdict.Holds, held
+					}
+					if counts[i]++; level.Status != want {
+						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Status, want, render.English(level.Explanation), formatTxns(history))
+					}
+				}
+				if result.Status == verdict.Violated && checkWith(t, result.Excerpt(history), model, options).Status != verdict.Violated {
+					t.Fatalf("seed %d: the excerpt satisfies %s: %s\n%s", seed, options.Level, render.English(result.Explanation), formatTxns(history))
+				}
+			}
+			for i, level := range levels {
+				if !testing.Short() && model.Name != "set" && min(held[i], violated[i]) < 20 {
+					t.Errorf("too few histories on one side of %s", level.Name)
+				}
+				t.Logf("%s: %d hold, %d are violated", level.Name, held[i], violated[i])
+			}
+		})
+	}
+}
+
+func checkWith(t testing.TB, history History, model Model, options Options) Result {
+	t.Helper()
+	result, err := Check(context.Background(), history, model, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
+}
+
+// TestSelectedCyclesAgainstLevels checks the slow search for adjusted levels on the standard ones,
+// where it must agree with the fast search.
+func TestSelectedCyclesAgainstLevels(t *testing.T) {
+	for seed := range effort.Of(100, 600, 30_000) {
+		model := []Model{ListAppend(), RWRegister()}[seed%2]
+		history := drawReplicated(rand.New(rand.NewPCG(uint64(seed), 2)), model.Name == "append")
+		result := checkWith(t, history, model, Options{})
+		checker := newIsolationChecker(context.Background(), history, model, Options{})
+		if err := checker.indexWrites(); err != nil || result.Levels[1].Status != verdict.Holds {
+			continue
+		}
+		checker.indexReads()
+		for i, level := range Levels() {
+			within, _, _ := level.rules()
+			got := checker.view(true).Check(level.selectingRule(within), func(int) bool { return true })
+			if want := result.Levels[i]; got.Status != want.Status {
+				t.Fatalf("seed %d: %s is %s, want %s: %s\n%s", seed, level.Name, got.Status, want.Status, render.English(want.Explanation), formatTxns(history))
+			}
+		}
+	}
+}

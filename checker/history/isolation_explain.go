@@ -1,0 +1,286 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/internal/depgraph"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// This file names and describes the anomalies in a history of transactions.
+
+// explainedTxnsMax is the largest number of transactions in a counterexample that an explanation
+// describes in full. A larger one gets a summary.
+const explainedTxnsMax = 12
+
+// explainedCyclesMax limits the cycles that an explanation lists for the other orders of the writes.
+const explainedCyclesMax = 4
+
+// txnName returns the short name, such as "T7", of a transaction.
+func (t *isolationChecker) txnName(i int32) string { return fmt.Sprintf("T%d", t.txns[i].ID) }
+
+// describeTxn names transaction i together with its client, as in "T7 (client 2)".
+func (t *isolationChecker) describeTxn(i int32) i18n.Message {
+	return i18n.New("history.txn", "Name", t.txnName(i), "Client", clientName(t.txns[i]))
+}
+
+// describeRead returns a clause such as "transaction T7 (client 2) read x = [1 2]".
+func (t *isolationChecker) describeRead(r *txnRead) i18n.Message {
+	step := &t.txns[r.txn].MicroOps[r.index]
+	return i18n.New("history.txn-read", "Txn", t.describeTxn(r.txn), "Result", t.model.describeRead(step.Key, step.Out))
+}
+
+// newFinding builds the report of an anomaly that exists in every order of the writes. Its
+// explanation is the anomaly's name, followed by the text in detail.
+func (t *isolationChecker) newFinding(anomaly Anomaly, detail i18n.Message, txns ...int32) *finding {
+	heading := string(anomaly)
+	if _, order := classOf(anomaly); order != 0 {
+		heading = "ordered-cycle"
+	}
+	explanation := i18n.New("history.anomaly."+heading, "Name", anomaly, "Detail", detail)
+	found := &finding{LevelResult{Status: verdict.Violated, Anomaly: anomaly, Explanation: withDistinctTimes(explanation)}, true}
+	for _, i := range txns {
+		found.Counterexample = append(found.Counterexample, *t.txns[i])
+	}
+	return found
+}
+
+// explainReorderedAppend reports a read that returned the append later without the append earlier
+// of the same transaction before it.
+func (t *isolationChecker) explainReorderedAppend(r *txnRead, earlier, later int32) *finding {
+	writer := t.writes[later].txn
+	return t.newFinding(incompatibleOrder, i18n.New("history.isolation.reordered", "Read", t.describeRead(r), "Writer", t.describeTxn(writer),
+		"First", Some(t.valueOf(earlier)).describe(), "Second", Some(t.valueOf(later)).describe()), r.txn, writer)
+}
+
+// explainLostUpdate reports that the writers of the versions first and second both read the version read.
+func (t *isolationChecker) explainLostUpdate(read, first, second *depgraph.Version) *finding {
+	var value Value
+	if read.Write != noWrite {
+		value = Some(t.valueOf(read.Write))
+	}
+	found := t.newFinding(lostUpdate, i18n.New("history.isolation.lost-update", "First", t.describeTxn(first.Writer), "Second", t.describeTxn(second.Writer),
+		"Key", t.model.keyName(t.keys[read.Key].name), "Value", value.describeState()), first.Writer, second.Writer)
+	found.Cycle = t.exportCycle([]depgraph.Dependency{
+		{From: first.Writer, To: second.Writer, Kind: depgraph.RW, Version: second},
+		{From: second.Writer, To: first.Writer, Kind: depgraph.RW, Version: first},
+	})
+	return found
+}
+
+// kindsOf returns the kinds of all dependencies in the cycles.
+func kindsOf(cycles ...[]depgraph.Dependency) (kinds depgraph.Kind) {
+	for _, cycle := range cycles {
+		for _, d := range cycle {
+			kinds |= d.Kind
+		}
+	}
+	return kinds
+}
+
+// classifyCycle returns the anomaly that a cycle represents. needed holds the kinds of dependency
+// on which the cycle relies, and determines the suffix.
+func classifyCycle(cycle []depgraph.Dependency, needed depgraph.Kind) Anomaly {
+	var suffix Anomaly
+	if needed&depgraph.Realtime != 0 {
+		suffix = realtimeSuffix
+	} else if needed&depgraph.Process != 0 {
+		suffix = processSuffix
+	}
+	kinds, numRW, isAdjacent := kindsOf(cycle), 0, false
+	for i, d := range cycle {
+		if d.Kind == depgraph.RW {
+			numRW++
+			isAdjacent = isAdjacent || cycle[(i+1)%len(cycle)].Kind == depgraph.RW
+		}
+	}
+	hasOtherKey := func(d depgraph.Dependency) bool { return d.Version.Key != cycle[0].Version.Key }
+	switch {
+	case numRW == 0 && kinds&depgraph.WR == 0:
+		return g0 + suffix
+	case numRW == 0:
+		return g1c + suffix
+	case numRW == 1 && suffix == "" && kinds == depgraph.RW|depgraph.WW && !slices.ContainsFunc(cycle, hasOtherKey):
+		return lostUpdate
+	case numRW == 1:
+		return gSingle + suffix
+	case !isAdjacent:
+		return gNonadjacent + suffix
+	}
+	return g2Item + suffix
+}
+
+// explainCycle reports the cycle by which a history violates a rule of the given level.
+func (t *isolationChecker) explainCycle(level Level, rule depgraph.Rule, result depgraph.Result) *finding {
+	all := append([][]depgraph.Dependency{result.Cycle}, result.Others...)
+	anomaly := classifyCycle(result.Cycle, kindsOf(all...))
+	if !level.forbids(anomaly) && (rule.Class == depgraph.FracturedReads || rule.Class == depgraph.CausalCycles) {
+		isIndirect := func(cycle []depgraph.Dependency) bool { return len(cycle) > 2 && kindsOf(cycle)&depgraph.RW != 0 }
+		if anomaly = fracturedRead; slices.ContainsFunc(all, isIndirect) {
+			anomaly = causalityViolation
+		}
+	}
+	var txns []int32
+	isListed := map[int32]bool{}
+	for _, d := range slices.Concat(all...) {
+		if !isListed[d.From] {
+			isListed[d.From], txns = true, append(txns, d.From)
+		}
+	}
+	detail := i18n.New("history.isolation.long-cycle", "Count", len(result.Cycle), "Start", t.formatCycle(result.Cycle))
+	if len(result.Cycle) <= explainedTxnsMax {
+		var names, reasons []i18n.Message
+		for _, d := range result.Cycle {
+			names, reasons = append(names, t.describeTxn(d.From)), append(reasons, t.explainDependency(d))
+		}
+		detail = i18n.New("history.isolation.cycle", "Txns", i18n.And(names...), "Reasons", i18n.Sentences(reasons...))
+	}
+	if len(result.Others) > explainedCyclesMax {
+		detail = i18n.Sentences(detail, i18n.New("history.isolation.many-other-orders", "Cycles", len(result.Others), "Count", len(txns)))
+	} else if len(result.Others) > 0 {
+		var cycles []i18n.Message
+		for _, cycle := range result.Others {
+			cycles = append(cycles, i18n.Plain(t.formatCycle(cycle)))
+		}
+		detail = i18n.Sentences(detail, i18n.New("history.isolation.other-orders", "Cycles", i18n.Clauses(cycles...)))
+	}
+	found := t.newFinding(anomaly, detail, txns...)
+	found.Cycle, found.isCertain = t.exportCycle(result.Cycle), len(result.Others) == 0 && rule.Forbids == nil
+	return found
+}
+
+// kindName returns Elle's name for a kind of dependency.
+func kindName(kind depgraph.Kind) string {
+	switch kind {
+	case depgraph.WW:
+		return "ww"
+	case depgraph.WR:
+		return "wr"
+	case depgraph.RW:
+		return "rw"
+	case depgraph.Process:
+		return "process"
+	}
+	return "realtime"
+}
+
+// exportCycle converts a cycle to the form of LevelResult.Cycle.
+func (t *isolationChecker) exportCycle(cycle []depgraph.Dependency) []Dependency {
+	exported := make([]Dependency, len(cycle))
+	for i, d := range cycle {
+		exported[i] = Dependency{From: t.txns[d.From].ID, To: t.txns[d.To].ID, Kind: kindName(d.Kind)}
+		if d.Version != nil {
+			exported[i].Key, exported[i].Value = t.keys[d.Version.Key].name, t.valueOf(d.Version.Write)
+		}
+	}
+	return exported
+}
+
+// formatCycle writes a cycle, or the start of a long one, as in "T1 -ww-> T2 -realtime-> T1".
+func (t *isolationChecker) formatCycle(cycle []depgraph.Dependency) string {
+	var text strings.Builder
+	text.WriteString(t.txnName(cycle[0].From))
+	for _, d := range cycle[:min(len(cycle), explainedTxnsMax)] {
+		fmt.Fprintf(&text, " -%s-> %s", kindName(d.Kind), t.txnName(d.To))
+	}
+	if len(cycle) > explainedTxnsMax {
+		text.WriteString(" …")
+	}
+	return text.String()
+}
+
+// explainDependency returns a sentence that says why one transaction must precede another.
+func (t *isolationChecker) explainDependency(d depgraph.Dependency) i18n.Message {
+	first, second := t.txnName(d.From), t.txnName(d.To)
+	if d.Version == nil {
+		return i18n.New("history.dependency.rt", "First", first, "Second", second, "At", t.options.Clock.at(t.txns[d.To].Invoke))
+	}
+	value, key := Some(t.valueOf(d.Version.Write)).describe(), t.model.keyName(t.keys[d.Version.Key].name)
+	switch d.Kind {
+	case depgraph.WW:
+		return i18n.New("history.dependency.ww", "First", first, "Second", second, "Value", value, "Key", key)
+	case depgraph.WR:
+		return i18n.New("history.dependency.wr", "First", first, "Second", second, "Value", value, "Key", key)
+	}
+	return i18n.New("history.dependency.rw", "First", first, "Second", second, "Value", value, "Key", key)
+}
+
+// IsSummarized reports whether the counterexample to an isolation level has so many transactions
+// that the explanation does not describe them all.
+func (r *Result) IsSummarized() bool { return len(r.Cycle) > 0 && len(r.Counterexample) > explainedTxnsMax }
+
+// Excerpt returns a part of a history of transactions that shows the violation in r when it is
+// checked by itself. It holds the counterexample, the writers of what that read, and readers that
+// reveal its writes. Values that other transactions wrote are removed from the reads.
+func (r *Result) Excerpt(history History) History {
+	type element struct{ key, value string }
+	isKept, isRead := r.Counterexample.idSet(), map[element]bool{}
+	isWritten, longest := map[element]bool{}, map[string]int{}
+	for i := range r.Counterexample {
+		for _, step := range r.Counterexample[i].MicroOps {
+			if !step.Read {
+				isWritten[element{step.Key, step.In}], longest[step.Key] = true, 0
+			}
+			for at, value := range step.Out {
+				if len(r.Cycle) == 0 || at == len(step.Out)-1 {
+					isRead[element{step.Key, value}] = true
+				}
+			}
+		}
+	}
+	witnesses := map[element]int{} // the reader of each written value with the longest result
+	for i := range history {
+		for _, step := range history[i].MicroOps {
+			if !step.Read && isRead[element{step.Key, step.In}] {
+				isKept[history[i].ID] = true
+			}
+			if length, isWanted := longest[step.Key]; isWanted && len(step.Out) >= length {
+				longest[step.Key] = len(step.Out)
+				for _, value := range step.Out {
+					if isWritten[element{step.Key, value}] {
+						witnesses[element{step.Key, value}] = history[i].ID
+					}
+				}
+			}
+		}
+	}
+	for i := range r.Counterexample {
+		for _, step := range r.Counterexample[i].MicroOps {
+			if id, isSeen := witnesses[element{step.Key, step.In}]; isSeen && !step.Read {
+				isKept[id] = true
+			}
+		}
+	}
+	var kept History
+	for i := range history {
+		if isKept[history[i].ID] {
+			kept = append(kept, history[i])
+			for _, step := range history[i].MicroOps {
+				if !step.Read {
+					isRead[element{step.Key, step.In}] = true
+				}
+			}
+		}
+	}
+	return withValues(kept, func(key, value string) bool { return isRead[element{key, value}] })
+}
+
+// withValues removes the values that are not kept from the reads of the transactions. A read that
+// loses all its values is removed, and so is a transaction that has nothing left.
+func withValues(txns History, isKept func(key, value string) bool) History {
+	for i := range txns {
+		var steps []MicroOp
+		for _, step := range txns[i].MicroOps {
+			wasEmpty := len(step.Out) == 0
+			step.Out = slices.DeleteFunc(slices.Clone(step.Out), func(value string) bool { return !isKept(step.Key, value) })
+			if wasEmpty || len(step.Out) > 0 {
+				steps = append(steps, step)
+			}
+		}
+		txns[i].MicroOps = steps
+	}
+	return slices.DeleteFunc(txns, func(txn Operation) bool { return len(txn.MicroOps) == 0 })
+}
