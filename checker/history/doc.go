@@ -29,5 +29,6 @@
 //     returns is concurrent with it. Only the order within one session is an exception.
 //   - An indeterminate operation (outcome [Info]) may take effect at any time after its
 //     invocation, even after its client gave up, or never. A failed one ([Fail]) had no effect.
-//   - A counterexample is a violation by itself, and proves that the full history is one.
+//   - A counterexample is a violation by itself, and proves that the full history is one. For
+//     transactions, [Result.Excerpt] adds the writers and readers that it needs for that.
 package history

@@ -159,7 +159,7 @@ func (t *isolationChecker) checkLevels(levels []Level, requested int) []LevelRes
 		if results[i].Status != "" {
 			continue
 		}
-		t.options.reportProgress("levels", done, len(levels))
+		t.options.reportProgress("check", done, len(levels))
 		b := t.budget.withLimit(t.budget.limit)
 		if i != requested && results[requested].Status != verdict.Unknown {
 			b = b.withLimit(max(b.limit/otherLevelsDivisor, 1))

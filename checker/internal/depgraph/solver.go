@@ -151,7 +151,7 @@ func (s *solver) refute(p pair) *proof {
 }
 
 // assignmentCost is the work of an assignment, apart from its searches, in visited edges.
-const assignmentCost = 32
+const assignmentCost = 128
 
 // assign fixes the order of a pair, which must not close a cycle. A nil reason makes it a decision.
 func (s *solver) assign(p pair, reason *proof) {
