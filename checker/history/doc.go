@@ -2,7 +2,8 @@
 //
 // A [History] records what clients requested, what the system responded, and when. It is the
 // only input, so the package works for any system, simulated or real. Package historyfile
-// reads and writes histories in Jepsen's formats.
+// reads and writes histories in Jepsen's formats. Package linearizability checks a model that the
+// caller writes, and records histories from goroutines.
 //
 // # Checks
 //

@@ -23,7 +23,7 @@ var rootEntries = []string{
 var PublicPackages = []string{
 	"protocols", "protocols/kv", "protocols/mutant", "protocols/external", "sim/simtest", "network/server",
 	"checker", "checker/history", "checker/explore", "scenarios", "scenarios/labtest", "tui/command",
-	"protocols/external/adapter",
+	"protocols/external/adapter", "checker/history/linearizability",
 }
 
 // MaxPublicNames limits the exported top-level names of all public packages together.
@@ -117,6 +117,7 @@ checker/internal/cycles pure:
 checker/internal/architecture: golang.org/x/tools/go/packages
 checker/effort tests:
 checker/history pure: checker/internal/cycles checker/shrink checker/verdict github.com/anishathalye/porcupine
+checker/history/linearizability: checker/history checker/verdict github.com/anishathalye/porcupine
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict

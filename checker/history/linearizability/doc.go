@@ -1,0 +1,17 @@
+// Package linearizability checks concurrent code against a sequential model that the caller writes.
+// It is meant for the tests of other projects. Package history checks the built-in models, such as
+// registers, queues and transactions.
+//
+// A test has three parts, which the example shows:
+//
+//   - A [Model] says how the data type behaves if one operation runs at a time.
+//   - A [Recorder] notes when each operation is invoked and what it returns. Many goroutines may
+//     share one.
+//   - [Check] searches for an order of the operations that the model allows, and in which an
+//     operation follows all those that returned before it was invoked.
+//
+// An operation that timed out is indeterminate: it may take effect at any time after its invocation,
+// or never. The model needs no case for that. The search is Porcupine's, limited by a number of
+// steps, so a history gets the same verdict on every machine. For a violation, [Result] has a short
+// counterexample, and [Visualize] draws it on a web page.
+package linearizability
