@@ -182,7 +182,7 @@ func (w *rowWriter) writeHistoryPages(ctx context.Context, pathPrefix, preferred
 			page = name
 		}
 		err = w.create(name, func(out io.Writer) error {
-			return history.Visualize(out, remaining, violation, result.HistoryFaults(), translate)
+			return history.Visualize(ctx, out, remaining, violation, result.HistoryFaults(), translate)
 		})
 		if err != nil {
 			return page, err

@@ -52,7 +52,7 @@ func TestTransfersJoinKeys(t *testing.T) {
 		}
 	}
 	var page bytes.Buffer
-	if err := Visualize(&page, torn, result, nil, render.English); err != nil || !rendertest.Says(page.String(), `<history.request.transfer Amount=4 From=a To=b ReadKey=>`) {
+	if err := Visualize(t.Context(), &page, torn, result, nil, render.English); err != nil || !rendertest.Says(page.String(), `<history.request.transfer Amount=4 From=a To=b ReadKey=>`) {
 		t.Errorf("%v", err)
 	}
 	atomic := bank(transfer(10, 1, "a", "b", 4, true, 10, 20), readOf(11, "b", "14", 11, 12), readOf(12, "a", "6", 13, 14))

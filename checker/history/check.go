@@ -125,7 +125,12 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 			switch checkObject(part, total.withLimit(max(steps, 1)), options.LikelyOrder) {
 			case verdict.Holds:
 			case verdict.Violated:
+				options.reportProgress("shrink", 0, 0)
 				offender, counterexample := findCounterexample(part, total)
+				if ctx.Err() != nil { // The offender may not be the first, so an explanation could be false.
+					why := i18n.New("history.linearizable.not-shrunk", "Key", keyName(part[0].Key), "Count", len(counterexample))
+					return Result{Status: verdict.Violated, Key: part[0].Key, Counterexample: counterexample, Explanation: why}, nil
+				}
 				result.Status, result.Key = verdict.Violated, offender.Key
 				result.OffendingID, result.Counterexample = offender.ID, counterexample
 				e := explainer{ops: part, counterexample: counterexample, offender: &offender, clock: options.Clock}
@@ -296,7 +301,7 @@ func (b *budget) explainUnknown(keys ...string) i18n.Message {
 	if len(keys) > maxNamed {
 		names = append(names, i18n.New("history.more-keys", "Count", len(keys)-maxNamed))
 	}
-	if err := b.ctx.Err(); err != nil {
+	if err := context.Cause(b.ctx); err != nil {
 		return i18n.New("history.unknown.stopped", "Keys", i18n.And(names...), "Error", err.Error())
 	}
 	return i18n.New("history.unknown.step-limit", "Keys", i18n.And(names...), "Limit", b.limit)

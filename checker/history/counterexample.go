@@ -29,7 +29,7 @@ func findCounterexample(ops History, b *budget) (Operation, History) {
 	// A longer prefix only has more constraints, so binary search finds the shortest prefix that is
 	// not linearizable. The longest prefix is the full history.
 	at, _ := slices.BinarySearchFunc(returned[:len(returned)-1], true, func(op Operation, _ bool) int {
-		if checkObject(prefixUntil(ops, op), b.withLimit(b.limit), nil) == verdict.Violated {
+		if b.ctx.Err() == nil && checkObject(prefixUntil(ops, op), b.withLimit(b.limit), nil) == verdict.Violated {
 			return 0
 		}
 		return -1
@@ -37,6 +37,9 @@ func findCounterexample(ops History, b *budget) (Operation, History) {
 	offender := returned[at]
 	part := prefixUntil(ops, offender)
 	part = reduce(part, offender.ID, b.withLimit(min(b.limit, maxReduceSteps)))
+	if b.ctx.Err() != nil {
+		return offender, part
+	}
 	// Restore the outcomes that prefixUntil made indeterminate. That only adds constraints, so the
 	// result is still a violation.
 	in := part.idSet()
@@ -78,7 +81,7 @@ func prefixUntil(ops History, last Operation) History {
 // never removes offenderID, the operation whose response cannot be explained. b limits the number
 // of search steps.
 func reduce(ops History, offenderID int, b *budget) History {
-	for {
+	for b.ctx.Err() == nil {
 		before := len(ops)
 		if isQueueOrLock(ops) {
 			ops = removeGroups(ops, offenderID, queueOrLockGroups(ops), b)
@@ -87,9 +90,10 @@ func reduce(ops History, offenderID int, b *budget) History {
 		}
 		ops = removeGroups(ops, offenderID, singletonGroups(ops), b)
 		if len(ops) == before {
-			return ops
+			break
 		}
 	}
+	return ops
 }
 
 // groupByValue groups operation IDs by the value that the operations write or observe, for
@@ -146,7 +150,7 @@ func singletonGroups(ops History) [][]int {
 // limits the search.
 func removeGroups(ops History, offenderID int, groups [][]int, b *budget) History {
 	for size := max(1, len(groups)/2); ; size /= 2 {
-		for from := 0; from < len(groups); {
+		for from := 0; from < len(groups) && b.ctx.Err() == nil; {
 			to := min(from+size, len(groups))
 			rest := withoutGroups(ops, groups[from:to], offenderID)
 			if len(rest) < len(ops) && isSoundReduction(ops, rest) && checkObject(rest, b.withLimit(b.limit), nil) == verdict.Violated {

@@ -115,8 +115,8 @@ func (m Model) validateHistory(history History) error {
 	for i := range history {
 		op := &history[i]
 		if !m.Supports(op.Kind) {
-			return fmt.Errorf("operation %d is %s, which the model %s does not have; try the model %s",
-				op.ID, op.Kind.withArticle(), m.Name, strings.Join(op.Kind.ModelNames(), " or "))
+			return fmt.Errorf("operation %d is %s, which the model %s does not have%s",
+				op.ID, op.Kind.withArticle(), m.Name, suggestModels(history))
 		}
 		if !m.MultiKey && op.Key != history[0].Key {
 			return fmt.Errorf("the model %s has one key, but the history has %q and %q; try the model kv",
@@ -126,15 +126,18 @@ func (m Model) validateHistory(history History) error {
 	return nil
 }
 
-// ModelNames returns the names of the data types (models) that support operations of kind k, for
-// suggestions in error messages. For transactions it omits sets, counters and banks, whose
-// transactions have only one operation.
-func (k Kind) ModelNames() []string {
+// suggestModels returns the end of an error message that names the models of linearizability which
+// have every operation of the history, or "" if there is none. It never names other models, because
+// the kinds of operation do not tell a list from a set or a counter.
+func suggestModels(history History) string {
 	var names []string
 	for _, m := range Models() {
-		if m.Supports(k) && (k != Txn || !m.HasSingleOpTxns()) {
+		if m.ChecksLinearizability() && !history.contains(func(op *Operation) bool { return !m.Supports(op.Kind) }) {
 			names = append(names, m.Name)
 		}
 	}
-	return names
+	if len(names) == 0 {
+		return ""
+	}
+	return "; try the model " + strings.Join(names, " or ")
 }

@@ -24,6 +24,7 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 	}
 	b := newBudget(ctx, options)
 	ops := sortByInvocation(slices.Clone(history))
+	options.reportProgress("search", 0, 0)
 	status := findSequentialOrder(ops, initial, b)
 	switch status {
 	case verdict.Holds:
@@ -31,8 +32,9 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 	case verdict.Unknown:
 		return Result{Status: verdict.Unknown, Explanation: b.explainUnknown()}, nil
 	}
+	options.reportProgress("shrink", 0, 0)
 	smallest := shrink.Minimize(ops, func(part []Operation) bool {
-		return containsAllWriters(part, ops) && findSequentialOrder(part, initial, b.withLimit(b.limit/firstPassDivisor)) == verdict.Violated
+		return ctx.Err() == nil && containsAllWriters(part, ops) && findSequentialOrder(part, initial, b.withLimit(b.limit/firstPassDivisor)) == verdict.Violated
 	}, shrink.Options{MaxTests: maxSequentialShrinkTests})
 	counterexample := History(smallest.Items)
 	return Result{Status: verdict.Violated, Counterexample: counterexample, Explanation: explainSequential(counterexample)}, nil

@@ -20,17 +20,17 @@ import (
 // an unknown outcome appear as annotations. render translates the page's labels; render.English is
 // an example. The same arguments always produce the same bytes.
 //
-// Visualize returns an error if result is not a violation on a key of the history, or if writing
-// fails.
-func Visualize(w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string) error {
-	return visualize(w, history, result, faults, render, DefaultMaxSteps)
+// Visualize returns an error if result is not a violation on a key of the history, if writing
+// fails, or if ctx is done before the search ends.
+func Visualize(ctx context.Context, w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string) error {
+	return visualize(ctx, w, history, result, faults, render, DefaultMaxSteps)
 }
 
 // visualize writes an HTML timeline of a linearizability violation to w. To draw it, visualize
 // searches for a linearization again; the parameter steps limits that search. If the limit is
 // reached, the page shows the partial linearizations found until then. The timeline also marks the
 // given faults, and render turns its texts into the reader's language.
-func visualize(w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string, steps int) error {
+func visualize(ctx context.Context, w io.Writer, history History, result Result, faults []Fault, render func(i18n.Message) string, steps int) error {
 	if result.Status != verdict.Violated {
 		return errors.New("only a violated key can be shown")
 	}
@@ -59,8 +59,11 @@ func visualize(w io.Writer, history History, result Result, faults []Fault, rend
 	for i := range searched {
 		operations[i] = toPorcupine(c, &searched[i], byID[searched[i].ID], rows[searched[i].ID])
 	}
-	b := newBudget(context.Background(), Options{MaxSteps: steps})
+	b := newBudget(ctx, Options{MaxSteps: steps})
 	_, info := porcupine.CheckOperationsVerbose(b.limitModel(c.searchModel()), operations, 0)
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
 	sortPartials(info)
 	info.AddAnnotations(annotations(ops, searched, rows, faults, render))
 	// The display model needs no budget, because it only replays the partial linearizations.

@@ -36,7 +36,7 @@ func TestVisualize(t *testing.T) {
 	}
 	faults := []Fault{{From: 5, To: 70, Name: "partition {N1} | {N2, N3}"}}
 	var first bytes.Buffer
-	if err := Visualize(&first, history, result, faults, render.English); err != nil {
+	if err := Visualize(t.Context(), &first, history, result, faults, render.English); err != nil {
 		t.Fatal(err)
 	}
 	page := first.String()
@@ -70,7 +70,7 @@ func TestVisualizeIsDeterministic(t *testing.T) {
 	var first string
 	for try := range 20 {
 		var page strings.Builder
-		if err := Visualize(&page, history, result, nil, render.English); err != nil {
+		if err := Visualize(t.Context(), &page, history, result, nil, render.English); err != nil {
 			t.Fatal(err)
 		}
 		if try == 0 {
@@ -85,7 +85,7 @@ func TestVisualizeIsDeterministic(t *testing.T) {
 func TestVisualizeAppends(t *testing.T) {
 	history := onKey("x", appendOf(1, 1, "p", 0, 1), appendOf(2, 1, "q", 2, 3), read(3, 2, "qp", 4, 5))
 	var page bytes.Buffer
-	if err := Visualize(&page, history, mustCheck(t, history, KV()), nil, render.English); err != nil {
+	if err := Visualize(t.Context(), &page, history, mustCheck(t, history, KV()), nil, render.English); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(page.String(), `\"pq\"`) {
@@ -97,16 +97,16 @@ func TestVisualizeAppends(t *testing.T) {
 func TestVisualizeHard(t *testing.T) {
 	history := onKey("x", hardHistory()...)
 	result := Result{Status: verdict.Violated, Key: "x"}
-	if err := visualize(io.Discard, history, result, nil, render.English, 1000); err != nil {
+	if err := visualize(t.Context(), io.Discard, history, result, nil, render.English, 1000); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestVisualizeRejects(t *testing.T) {
-	if err := Visualize(io.Discard, oneViolatedKey(), Result{Status: verdict.Holds}, nil, render.English); err == nil {
+	if err := Visualize(t.Context(), io.Discard, oneViolatedKey(), Result{Status: verdict.Holds}, nil, render.English); err == nil {
 		t.Error("a result that holds was shown")
 	}
-	if err := Visualize(io.Discard, oneViolatedKey(), Result{Status: verdict.Violated, Key: "other"}, nil, render.English); err == nil {
+	if err := Visualize(t.Context(), io.Discard, oneViolatedKey(), Result{Status: verdict.Violated, Key: "other"}, nil, render.English); err == nil {
 		t.Error("a key without operations was shown")
 	}
 }

@@ -1,10 +1,16 @@
 package historyfile
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"io"
+	"math/rand/v2"
+	"os"
 	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strings"
 	"testing"
 
 	"quorumlab/checker/history"
@@ -54,6 +60,70 @@ func BenchmarkEncode(b *testing.B) {
 	for b.Loop() {
 		if err := Encode(io.Discard, ops); err != nil {
 			b.Fatal(err)
+		}
+	}
+}
+
+// writeListAppends writes a serial history like those of Elle's generator: transactions have up to
+// 4 micro-operations on 10 active keys, and a key is replaced after 32 appends.
+func writeListAppends(w io.Writer, transactions int, isJSON bool) error {
+	event, appendOp, readOp, null, comma := "{:index %d, :time %d, :type :%s, :process %d, :f :txn, :value [%s]}\n", "[:append %d %d]", "[:r %d %s]", "nil", " "
+	if isJSON {
+		event, appendOp, readOp = `{"index":%d,"time":%d,"type":"%s","process":%d,"f":"txn","value":[%s]}`+"\n", `["append",%d,%d]`, `["r",%d,%s]`
+		null, comma = "null", ","
+	}
+	out, random := bufio.NewWriter(w), rand.New(rand.NewPCG(1, 2))
+	var generations [10]int
+	var lists [10][]string
+	for i := range transactions {
+		var invoked, completed []string
+		for range 1 + random.IntN(4) {
+			slot := random.IntN(len(lists))
+			key := generations[slot]*len(lists) + slot
+			if random.IntN(2) == 0 {
+				invoked = append(invoked, fmt.Sprintf(readOp, key, null))
+				completed = append(completed, fmt.Sprintf(readOp, key, "["+strings.Join(lists[slot], comma)+"]"))
+				continue
+			}
+			lists[slot] = append(lists[slot], fmt.Sprint(len(lists[slot])+1))
+			step := fmt.Sprintf(appendOp, key, len(lists[slot]))
+			if invoked, completed = append(invoked, step), append(completed, step); len(lists[slot]) == 32 {
+				generations[slot], lists[slot] = generations[slot]+1, nil
+			}
+		}
+		fmt.Fprintf(out, event, 2*i, int64(i)*2e6, "invoke", i%10, strings.Join(invoked, comma))
+		fmt.Fprintf(out, event, 2*i+1, int64(i)*2e6+1e6, "ok", i%10, strings.Join(completed, comma))
+	}
+	return out.Flush()
+}
+
+// BenchmarkDecodeListAppend reads files of three sizes. peak-MB is the most heap that the process
+// has ever had, so it is right for the first format and an upper bound for the second.
+func BenchmarkDecodeListAppend(b *testing.B) {
+	defer debug.SetGCPercent(debug.SetGCPercent(50)) // The command linearize uses this setting.
+	for _, transactions := range []int{10_000, 100_000, 1_000_000} {
+		for _, format := range []string{"EDN", "JSON"} {
+			b.Run(fmt.Sprint(format, "/", transactions), func(b *testing.B) {
+				file, err := os.Create(filepath.Join(b.TempDir(), "history"))
+				if err != nil {
+					b.Fatal(err)
+				}
+				defer file.Close()
+				if err := writeListAppends(file, transactions, format == "JSON"); err != nil {
+					b.Fatal(err)
+				}
+				size, _ := file.Seek(0, io.SeekCurrent)
+				b.SetBytes(size)
+				for b.Loop() {
+					ops, _, err := Decode(io.NewSectionReader(file, 0, size), DecodeOptions{Model: history.ListAppend(), Size: size})
+					if err != nil || len(ops) != transactions {
+						b.Fatal(len(ops), err)
+					}
+				}
+				var memory runtime.MemStats
+				runtime.ReadMemStats(&memory)
+				b.ReportMetric(float64(memory.HeapSys)/1e6, "peak-MB")
+			})
 		}
 	}
 }

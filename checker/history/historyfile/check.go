@@ -9,11 +9,13 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // CheckOptions configures [Check].
 type CheckOptions struct {
 	// Model is the data type, such as a register or a queue, that the history is checked against.
+	// If it is the zero Model, Check guesses it from the file.
 	Model history.Model
 	// Initial gives the keys' initial values: either one value for all keys, or a list
 	// KEY=VALUE,KEY=VALUE. If it is "", all keys start absent.
@@ -21,11 +23,19 @@ type CheckOptions struct {
 	// SessionOrder makes the check ignore real time and rely only on the order within each session.
 	// Registers are then checked for sequential consistency instead of linearizability.
 	SessionOrder bool
-	// Level is the isolation level that transactions must satisfy. "" means the strictest.
+	// Level is the isolation level that transactions must satisfy. "" means the strictest. It
+	// may list several levels, separated by commas, all of which must hold.
 	Level string
 	// MaxSteps limits the steps of the search for a valid order of each key's operations. 0 means
 	// history.DefaultMaxSteps.
 	MaxSteps int
+	// Size is the length of the file in bytes, or 0 if it is not known.
+	Size int64
+	// Progress is as in history.Options. The first phase is "read", which counts kilobytes.
+	Progress func(phase string, done, total int)
+	// AcceptModel, if not nil, is called with a guessed model. If it returns an error, Check returns
+	// that error and does not check the history.
+	AcceptModel func(history.Model) error
 }
 
 // FileResult is the outcome of reading a history file and checking its consistency.
@@ -35,6 +45,8 @@ type FileResult struct {
 	// Report describes the file's format, its faults, and anything in it that was ignored or
 	// adjusted.
 	Report Report
+	// Model is the model that the history was checked against, whether it was given or guessed.
+	Model history.Model
 	// History holds the operations in the file.
 	History history.History
 	// InitialWrites holds the artificial writes that were put before the history to set the keys'
@@ -51,12 +63,11 @@ type FileResult struct {
 // [ParseInitial] and history.Check. Unless decoding failed, the result contains the history even
 // after an error.
 func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, error) {
-	model := options.Model
-	ops, report, err := Decode(r, DecodeOptions{Model: model, IgnoreTimes: options.SessionOrder})
-	if err != nil {
-		return FileResult{}, err
+	result, err := readFile(ctx, r, options)
+	if err != nil || result.Status == verdict.Unknown {
+		return result, err
 	}
-	result := FileResult{Report: report, History: ops, Property: model.Property}
+	model, ops, report := result.Model, result.History, result.Report
 	var initial map[string]history.Value
 	if options.Initial != "" {
 		if initial, err = ParseInitial(options.Initial, model, ops); err != nil {
@@ -64,12 +75,15 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 		}
 	}
 	search := history.Options{MaxSteps: options.MaxSteps, Clock: report.Clock, Level: options.Level, SessionOrder: options.SessionOrder}
+	if search.Progress = options.Progress; search.Progress != nil {
+		search.Progress("check", 0, 0)
+	}
 	if options.SessionOrder && !model.ChecksIsolation() {
 		result.Property = "sequential"
 		result.Result, err = history.CheckSequential(ctx, ops, initial, search)
 	} else {
 		result.InitialWrites = history.InitialWrites(initial, ops)
-		result.Result, err = history.Check(ctx, slices.Concat(result.InitialWrites, ops), model, search)
+		result.Result, err = checkLevels(ctx, result.CheckedHistory(), model, search)
 	}
 	if why := ops.WhyVacuous(model); !why.IsZero() && result.Status == verdict.Holds {
 		result.Status, result.Explanation = verdict.Unknown, why
@@ -78,6 +92,77 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 		}
 	}
 	return result, err
+}
+
+// CheckedHistory returns the initial writes followed by the operations in the file.
+func (r *FileResult) CheckedHistory() history.History {
+	if len(r.InitialWrites) == 0 {
+		return r.History // A copy of a large history would take hundreds of megabytes.
+	}
+	return slices.Concat(r.InitialWrites, r.History)
+}
+
+// checkLevels checks ops for each of the comma-separated levels in options.Level. It returns the
+// first violation, or else the first undecided result, or else the first result.
+func checkLevels(ctx context.Context, ops history.History, model history.Model, options history.Options) (history.Result, error) {
+	var worst history.Result
+	for i, level := range strings.Split(options.Level, ",") {
+		options.Level = level
+		result, err := history.Check(ctx, ops, model, options)
+		if err != nil || result.Status == verdict.Violated {
+			return result, err
+		}
+		if i == 0 || worst.Status == verdict.Holds && result.Status != verdict.Holds {
+			worst = result
+		}
+	}
+	return worst, nil
+}
+
+// readFile decodes a history and settles its model. If ctx is done before the end of the file, the
+// status of the result is Unknown.
+func readFile(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, error) {
+	in := &watchedReader{countingReader: countingReader{reader: r}, ctx: ctx, options: &options}
+	result := FileResult{Model: options.Model, Property: options.Model.Property}
+	ops, report, err := Decode(in, DecodeOptions{
+		Model: options.Model, GuessModel: options.Model.Name == "", IgnoreTimes: options.SessionOrder, Size: options.Size,
+	})
+	if err != nil && ctx.Err() != nil {
+		result.Status = verdict.Unknown
+		result.Explanation = i18n.New("history.unknown.reading-stopped", "Error", context.Cause(ctx).Error())
+		return result, nil
+	} else if err != nil {
+		return FileResult{}, err
+	}
+	if report.GuessedModel != "" {
+		report.GuessedModel = narrowModel(report.GuessedModel, ops)
+		if result.Model, err = ModelNamed(report.GuessedModel); err == nil && options.AcceptModel != nil {
+			err = options.AcceptModel(result.Model)
+		}
+	}
+	if result.Model.Name == mutex {
+		mergeSessions(ops)
+	}
+	result.Report, result.History, result.Property = report, ops, result.Model.Property
+	return result, err
+}
+
+// watchedReader reports how much has been read, and fails once its context is done.
+type watchedReader struct {
+	countingReader
+	ctx     context.Context
+	options *CheckOptions
+}
+
+// Read reads from the underlying reader, unless the context is done.
+func (w *watchedReader) Read(p []byte) (int, error) {
+	if w.options.Progress != nil {
+		w.options.Progress("read", int(w.count/1000), int(w.options.Size/1000))
+	}
+	if err := w.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return w.countingReader.Read(p)
 }
 
 // ParseInitial parses the initial values that a user gives for the keys in ops, a history of client
@@ -102,9 +187,18 @@ func ParseInitial(text string, model history.Model, ops history.History) (map[st
 			return nil, fmt.Errorf("initial value %s, expected KEY=VALUE with each key once", quote(pair))
 		}
 		if !slices.Contains(keys, key) {
-			return nil, fmt.Errorf("initial value of %s, which the history does not have; its keys are %s", quote(key), strings.Join(keys, ", "))
+			return nil, fmt.Errorf("initial value of %s, which the history does not have; its keys are %s", quote(key), listKeys(keys))
 		}
 		values[key] = history.Some(value)
 	}
 	return values, nil
+}
+
+// listKeys lists the first few keys for an error message.
+func listKeys(keys []string) string {
+	const listedMax = 20
+	if len(keys) > listedMax {
+		return strings.Join(keys[:listedMax], ", ") + ", …"
+	}
+	return strings.Join(keys, ", ")
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -23,6 +24,8 @@ type Report struct {
 	Format string
 	// Clock is the unit of the decoded times: nanoseconds, or line numbers if the file has no times.
 	Clock history.Clock
+	// GuessedModel is the name of the model that DecodeOptions.GuessModel chose, or "".
+	GuessedModel string
 	// Open counts the operations that were invoked and never completed.
 	Open int
 	// HasRegisterTxns is true if some transaction writes a register ([:w KEY VALUE]).
@@ -74,22 +77,44 @@ type DecodeOptions struct {
 	// IgnoreTimes makes Decode use line numbers as times, for histories recorded with skewed
 	// clocks.
 	IgnoreTimes bool
+	// GuessModel makes Decode choose the model by the operations in the file, instead of using
+	// Model. It is a *GuessError if no model fits or several do.
+	GuessModel bool
+	// Size is the length of the input in bytes, or 0 if it is not known. It only saves memory.
+	Size int64
 }
 
 // Decode reads a history of client operations in JSON, EDN or Jepsen's text format; see the package
 // comment. It numbers the operations from 1, in the order of their invocations in the file. It
 // returns a *SyntaxError for input that it does not understand, or an error from r. The Report
-// counts everything that was ignored.
+// counts everything that was ignored. The lists that transactions read may share their memory, so
+// the caller must not change their elements.
 func Decode(r io.Reader, options DecodeOptions) (history.History, Report, error) {
-	in := bufio.NewReaderSize(r, 1<<16)
-	next, format, err := detectFormat(in)
+	candidates, r, err := surveyFile(r, options.GuessModel)
 	if err != nil {
 		return nil, Report{}, err
 	}
 	d := &decoder{
-		options: options, report: Report{Format: format}, open: map[string]openCall{},
+		options: options, input: &countingReader{reader: r}, open: map[string]*openCall{}, longestList: map[string][]string{},
 		sessionByName: map[string]uint64{}, unused: map[string]int{}, declaredCount: -1,
 	}
+	if len(candidates) == 1 {
+		d.suggestion = candidates[0]
+	}
+	if options.GuessModel {
+		if d.suggestion == "" {
+			return nil, Report{}, &GuessError{Candidates: candidates}
+		}
+		d.report.GuessedModel = d.suggestion
+		if d.options.Model, err = ModelNamed(d.suggestion); err != nil {
+			return nil, Report{}, err
+		}
+	}
+	next, format, err := detectFormat(d.input)
+	if err != nil {
+		return nil, Report{}, err
+	}
+	d.report.Format = format
 	for {
 		event, err := next()
 		if errors.Is(err, io.EOF) {
@@ -104,14 +129,28 @@ func Decode(r io.Reader, options DecodeOptions) (history.History, Report, error)
 	}
 }
 
+// countingReader counts the bytes that are read through it.
+type countingReader struct {
+	reader io.Reader
+	count  int64
+}
+
+// Read reads from the underlying reader.
+func (c *countingReader) Read(p []byte) (int, error) {
+	n, err := c.reader.Read(p)
+	c.count += int64(n)
+	return n, err
+}
+
 // detectFormat recognizes the format of a history file by its first bytes. It returns a function
 // that reads the file's entries, and the format's name. That function returns each entry as a map
 // with Jepsen's fields, and then io.EOF.
-func detectFormat(in *bufio.Reader) (next func() (form, error), format string, err error) {
+func detectFormat(r io.Reader) (next func() (form, error), format string, err error) {
+	in := bufio.NewReaderSize(r, readSize)
 	if mark, _ := in.Peek(3); string(mark) == "\ufeff" {
 		_, _ = in.Discard(len(mark))
 	}
-	head, err := in.Peek(4096)
+	head, err := in.Peek(readSize)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, "", err
 	}
@@ -121,15 +160,15 @@ func detectFormat(in *bufio.Reader) (next func() (form, error), format string, e
 	}
 	line, _, _ := bytes.Cut(text, []byte("\n"))
 	switch {
-	case len(text) > 0 && strings.ContainsRune("{[(#;", rune(text[0])):
+	case len(text) > 0 && strings.ContainsRune("{[(#;^", rune(text[0])) && !logStart.Match(line):
 		if inside := bytes.TrimLeft(text, "[{ \t\r\n"); len(inside) > 0 && inside[0] == '"' {
 			return newEDNReader(in).next, "JSON", nil
 		}
 		return newEDNReader(in).next, "EDN", nil
-	case logStart.Match(line) || operationStart.Match(line):
-		lines := bufio.NewScanner(in)
-		lines.Buffer(nil, maxEventBytes)
-		return (&textReader{lines: lines, isLog: logStart.Match(line)}).next, "text", nil
+	case operationStart.Match(line) && !logStart.Match(line):
+		return newTextReader(in, false).next, "text", nil
+	case slices.ContainsFunc(bytes.Split(text, []byte("\n")), logStart.Match): // Other output may precede a log.
+		return newTextReader(in, true).next, "text", nil
 	}
 	return nil, "", &SyntaxError{
 		Line: 1 + bytes.Count(head[:len(head)-len(text)], []byte("\n")), Found: quote(string(line)),

@@ -1,7 +1,6 @@
 package historyfile
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -12,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/history"
@@ -69,8 +69,8 @@ func TestFiles(t *testing.T) {
 		},
 		{
 			"jepsen.log", history.KV(),
-			Report{Format: "text", Clock: history.LineNumbers, Faults: []history.Fault{{From: 7, To: 15, Name: "kill", Details: `{"n1" :killed}`}}},
-			3, verdict.Violated, `<history.unwritten-value Event=.*<history.time.lines From=14 To=15>.*>`,
+			Report{Format: "text", Faults: []history.Fault{{From: 15e6, To: 50e6, Name: "kill", Details: `{"n1" :killed}`}}},
+			3, verdict.Violated, `<history.unwritten-value Event=.*<history.time.between From=40 ms To=50 ms>.*>`,
 		},
 		{
 			"register.log", mustModel("cas"),
@@ -184,7 +184,7 @@ func TestBadInput(t *testing.T) {
 		{"after the vector", "[]{}", "line 1, column 3: found '{', expected the end of the file"},
 		{"odd map", "{:process 0 :type}", "line 1, column 13: found a key without a value"},
 		{"key twice", "{:process 0 :process 1}", `line 1, column 13: found the key ":process" again`},
-		{"deep", "{:process " + strings.Repeat("[", 100), "found more than 64 nested collections"},
+		{"deep", "{:process " + strings.Repeat("[", 2000), "found more than 1000 nested collections"},
 		{"bad number", "{:process 0x1}", `line 1, column 11: found "0x1", expected a number`},
 		{"bad escape", `{:process "\q"}`, `found "\\q", expected an escape`},
 		{"half a surrogate", `{"process":"\ud83d"}`, `expected an escape`},
@@ -195,7 +195,7 @@ func TestBadInput(t *testing.T) {
 		{"no type", "{:process 0}", `line 1, column 1: found :type nothing, expected :invoke, :ok, :fail or :info`},
 		{"bad type", "{:process 0 :type :maybe}", `line 1, column 19: found :type a keyword, ":maybe", expected :invoke, :ok, :fail or :info`},
 		{"bad f", "{:process 0 :type :invoke :f :echo}", `line 1, column 30: found :f a keyword, ":echo", expected read, write,`},
-		{"an add", "{:process 0 :type :invoke :f :add :value 1}", "try the model set or counter"},
+		{"an add", "{:process 0 :type :invoke :f :add :value 1}", `found :f a keyword, ":add", expected read,`},
 		{"bad time", "{:process 0 :type :invoke :f :read :time 1.5}", `found the time a float, "1.5", expected an integer, in nanoseconds`},
 		{"bad cas", "{:process 0 :type :invoke :f :cas :value 3}", `found a cas of an integer, "3", expected [EXPECTED NEW]`},
 		{"bad transfer", "{:process 0 :type :invoke :f :transfer :value {:from 3}}", `line 1, column 47: found a transfer of a map, "{:from 3}", expected a map, {:from KEY, :to KEY, :amount NUMBER}`},
@@ -317,8 +317,9 @@ func TestValues(t *testing.T) {
 		{"-1/2", "-1/2"},
 		{"##NaN", "##NaN"},
 	} {
-		edn := newEDNReader(bufio.NewReader(strings.NewReader(c.text)))
-		if f := edn.readForm(); edn.err != nil || f.value() != history.Some(c.want) {
+		var f form
+		edn := newEDNReader(iotest.OneByteReader(strings.NewReader(c.text)))
+		if edn.readForm(&f); edn.err != nil || edn.flaw != nil || f.value() != history.Some(c.want) {
 			t.Errorf("%s: %v %v, want %q", c.text, f.value(), edn.err, c.want)
 		}
 	}

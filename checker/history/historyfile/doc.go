@@ -26,6 +26,14 @@
 // several keys, either the value is [key value] (jepsen.independent) or there is a field "key". An
 // acquire may return a fencing token. For get and put, the empty string is the absent value.
 //
+// A value that is a transaction is read as one, whatever its f. A drain returns all elements of a
+// queue, and becomes one dequeue for each. Fields that no check uses, and the values of the nemesis,
+// may hold anything that Clojure prints, such as #object[…] or a stack trace. The timestamps of a
+// jepsen.log are its times, counted from the start of the test.
+//
+// [ModelNamed] also knows the names that elle-cli gives to models, and [Check] guesses the model if
+// none is given.
+//
 // [Encode] writes a header line and then one JSON event per operation, with both of its times:
 //
 //	{"format":"quorumlab-history","version":2,"operations":1}

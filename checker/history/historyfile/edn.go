@@ -1,130 +1,90 @@
 package historyfile
 
 import (
-	"bufio"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
-	"strings"
-	"unicode"
-	"unicode/utf16"
-	"unicode/utf8"
 )
 
 // This file reads EDN (github.com/edn-format/edn) and JSON as a stream, with the position
 // of every value. JSON is read as EDN: commas are white space in EDN, and JSON adds only
 // null and the colon after a key. The only EDN library for Go has not changed since 2020,
 // never had a release, and reports no positions.
+//
+// Jepsen writes its files with Clojure's printer, whose output is not always EDN, or even readable
+// by Clojure. So the reader distinguishes errors, after which it cannot go on, from flaws, such as a
+// malformed number. A flaw is an error only in a field that a check uses.
 
 // maxNesting is the deepest nesting of collections that the EDN reader accepts.
-const maxNesting = 64
+const maxNesting = 1000
 
-// ednReader parses EDN or JSON values from a stream. It keeps the first error in err, and
-// afterwards behaves as if the input had ended.
+// ednReader parses EDN or JSON values from a stream.
 type ednReader struct {
-	in           *bufio.Reader
-	line, column int // line and column are the position of the next character.
-	// size counts the bytes read for the current entry of the history file.
-	size int
+	input
 	// depth is the number of values that are being parsed inside each other.
 	depth int
 	// started is true once the reader has looked for a bracket that encloses the whole file.
 	started bool
 	// closer is the closing bracket of the vector or list that encloses the whole file, or 0.
-	closer rune
-	err    error
+	closer int
+	// flaw is the first flaw in the field that is being read, or nil.
+	flaw error
+	// usedFlaw is the first flaw in those fields of the current event that a check uses, or nil.
+	usedFlaw error
+	// stack holds the elements of the collections that are still open.
+	stack []form
+	// items holds the elements of the finished collections of the current event. The next event
+	// reuses the memory.
+	items []form
+	texts textCache
 }
-
-// endOfInput is the character that an ednReader returns at the end of the input and after an error.
-const endOfInput rune = -1
 
 // newEDNReader returns a reader that starts at line 1, column 1.
-func newEDNReader(in *bufio.Reader) *ednReader { return &ednReader{in: in, line: 1, column: 1} }
+func newEDNReader(r io.Reader) *ednReader { return &ednReader{input: input{reader: r, line: 1}} }
 
-// fail records a syntax error at the given line and column of the EDN input, unless there was an
-// earlier error. The last two arguments say what was found there and what was expected instead.
-func (e *ednReader) fail(line, column int, found, expected string) {
-	if e.err == nil {
-		e.err = &SyntaxError{Line: line, Column: column, Found: found, Expected: expected}
+// noteFlaw records a flaw at the position of f, unless the current field already has one.
+func (e *ednReader) noteFlaw(f *form, found, expected string) {
+	if e.flaw == nil {
+		e.flaw = f.syntaxError(found, expected)
 	}
-}
-
-// readRune consumes and returns the next character, or endOfInput.
-func (e *ednReader) readRune() rune {
-	if e.err != nil {
-		return endOfInput
-	}
-	r, size, err := e.in.ReadRune()
-	e.size += size
-	switch {
-	case errors.Is(err, io.EOF):
-		return endOfInput
-	case err != nil:
-		e.err = err
-		return endOfInput
-	case r == utf8.RuneError && size == 1:
-		e.fail(e.line, e.column, "bytes that are not UTF-8", "text")
-		return endOfInput
-	case e.size > maxEventBytes:
-		e.fail(e.line, e.column, "an event of more than 16 MiB", "a shorter one")
-		return endOfInput
-	}
-	if e.column++; r == '\n' {
-		e.line, e.column = e.line+1, 1
-	}
-	return r
-}
-
-// peek returns the next character without consuming it.
-func (e *ednReader) peek() rune {
-	line, column, size := e.line, e.column, e.size
-	r := e.readRune()
-	if r != endOfInput {
-		_ = e.in.UnreadRune() // This cannot fail directly after ReadRune.
-		e.line, e.column, e.size = line, column, size
-	}
-	return r
 }
 
 // next returns the next entry of the history file, or io.EOF after the last one. The entries are
-// the top-level values, or the elements of one vector or list that encloses the entire file.
+// the top-level values, or the elements of one vector or list that encloses the entire file. An
+// entry is valid only until the next call; see form.copyTo.
 func (e *ednReader) next() (form, error) {
-	e.size = 0
-	r := e.skipSpace()
-	if !e.started && (r == '[' || r == '(') {
-		e.closer = closerOf(r)
-		e.readRune()
-		r = e.skipSpace()
+	e.eventStart, e.items, e.flaw, e.usedFlaw = e.at, e.items[:0], nil, nil
+	c := e.skipSpace()
+	if !e.started && (c == '[' || c == '(') {
+		e.closer = closerOf(e.readByte())
+		c = e.skipSpace()
 	}
 	e.started = true
 	var f form
 	switch {
-	case r == endOfInput && e.closer != 0:
-		e.failTruncated("more events, or " + string(e.closer))
-	case r == endOfInput:
+	case c == endOfInput && e.closer != 0:
+		e.failTruncated("more events, or " + string(rune(e.closer)))
+	case c == endOfInput:
 		return f, cmp.Or(e.err, io.EOF)
-	case r == e.closer:
-		e.readRune()
-		e.closer, e.size = 0, 0
-		if r = e.skipSpace(); r == endOfInput {
+	case c == e.closer && c != 0:
+		e.at++
+		e.closer, e.eventStart = 0, e.at
+		if c = e.skipSpace(); c == endOfInput {
 			return f, cmp.Or(e.err, io.EOF)
 		}
-		e.fail(e.line, e.column, strconv.QuoteRune(r), "the end of the file")
+		e.fail(e.line, e.column(), strconv.QuoteRune(rune(c)), "the end of the file")
 	default:
-		f = e.readForm()
+		e.readForm(&f)
+	}
+	if e.err == nil && e.usedFlaw != nil && f.field("process").text != nemesis {
+		return f, e.usedFlaw
 	}
 	return f, e.err
 }
 
-// failTruncated records the syntax error that the file ends too early.
-func (e *ednReader) failTruncated(expected string) {
-	e.fail(e.line, e.column, "the end of the file", expected+"; the file seems cut off")
-}
-
 // closerOf returns the bracket that closes the given opening bracket.
-func closerOf(opener rune) rune {
+func closerOf(opener int) int {
 	switch opener {
 	case '[':
 		return ']'
@@ -134,259 +94,179 @@ func closerOf(opener rune) rune {
 	return '}'
 }
 
-// skipSpace consumes white space, comments and values discarded with #_, and returns the next
-// character without consuming it.
-func (e *ednReader) skipSpace() rune {
-	for {
-		r := e.peek()
-		switch {
-		case r == ',' || unicode.IsSpace(r):
-			e.readRune()
-		case r == ';':
-			for r != '\n' && r != endOfInput {
-				r = e.readRune()
+// skipSpace consumes white space, comments and values discarded with #_, and returns the next byte
+// without consuming it.
+func (e *ednReader) skipSpace() int {
+	for e.at < len(e.window) || e.extend() {
+		switch c := int(e.window[e.at]); c {
+		case ' ', ',', '\t', '\r', '\v', '\f':
+			e.at++
+		case '\n':
+			e.readByte()
+		case ';':
+			for c != '\n' && c != endOfInput {
+				c = e.readByte()
 			}
-		case r == '#':
-			if ahead, _ := e.in.Peek(2); string(ahead) != "#_" {
-				return r
+		case '#':
+			if e.peek(1) == '_' {
+				e.at += 2
+				e.skipForm()
+			} else if e.err == nil {
+				return c
 			}
-			e.readRune()
-			e.readRune()
-			e.readForm()
 		default:
-			return r
+			return c
 		}
 	}
+	return endOfInput
 }
 
-// readForm parses the next EDN or JSON value.
-func (e *ednReader) readForm() form {
-	r := e.skipSpace()
-	f := form{line: e.line, column: e.column}
+// skipForm consumes a value, and ignores its flaws.
+func (e *ednReader) skipForm() {
+	var skipped form
+	flaw := e.flaw
+	e.depth++ // Otherwise a map before an event would be taken for the event.
+	e.readForm(&skipped)
+	e.depth--
+	e.flaw = flaw
+}
+
+// readForm parses the next EDN or JSON value into f.
+func (e *ednReader) readForm(f *form) {
 	if e.depth++; e.depth > maxNesting {
-		e.fail(f.line, f.column, fmt.Sprintf("more than %d nested collections", maxNesting), "fewer")
+		e.fail(e.line, e.column(), fmt.Sprintf("more than %d nested collections", maxNesting), "fewer")
 	}
-	defer func() { e.depth-- }()
-	switch r {
+	c := e.skipSpace()
+	f.line, f.column = e.line, e.column()
+	switch c {
 	case endOfInput:
 		e.failTruncated("a value")
 	case '{':
-		return e.readMap(f)
+		e.readMap(f)
 	case '[', '(':
 		f.kind = vectorForm
-		return e.readCollection(f, closerOf(r))
+		e.readCollection(f, closerOf(c))
 	case '"':
-		return e.readString(f)
+		e.readString(f, false)
 	case '#':
-		return e.readDispatch(f)
+		e.readDispatch(f)
+	case '^': // Metadata precedes the value that it belongs to.
+		e.at++
+		e.skipForm()
+		e.readTagged(f)
 	case ']', ')', '}':
-		e.fail(f.line, f.column, strconv.QuoteRune(r), "a value")
+		e.fail(f.line, f.column, strconv.QuoteRune(rune(c)), "a value")
 	default:
-		return e.readAtom(f)
+		e.readAtom(f)
 	}
-	return f
+	e.depth--
 }
 
-// readCollection parses a vector, set or map, from its opening bracket to the bracket closer. It
-// returns f with the elements appended to f.items.
-func (e *ednReader) readCollection(f form, closer rune) form {
-	e.readRune()
-	for {
-		switch e.skipSpace() {
-		case endOfInput:
+// readTagged parses the value after a tag into f, which keeps the position of the tag.
+func (e *ednReader) readTagged(f *form) {
+	line, column := f.line, f.column
+	isEvent := e.depth == 1 && e.skipSpace() == '{'
+	if isEvent {
+		e.readMap(f)
+	} else {
+		e.readForm(f)
+	}
+	f.line, f.column = line, column
+}
+
+// readCollection parses a vector, set or map into f, from its opening bracket to the bracket closer.
+func (e *ednReader) readCollection(f *form, closer int) {
+	e.at++
+	start, isEvent := len(e.stack), f.kind == mapForm && e.depth == 1
+	for c := e.skipSpace(); c != closer; c = e.skipSpace() {
+		if c == endOfInput {
 			e.failTruncated(fmt.Sprintf("%c for the one opened in line %d, column %d", closer, f.line, f.column))
-			return f
-		case closer:
-			e.readRune()
-			return f
+			e.stack = e.stack[:start]
+			return
 		}
-		item := e.readForm()
-		f.items = append(f.items, item)
-		if f.kind == mapForm && len(f.items)%2 == 1 && item.kind == stringForm {
+		var item form
+		e.readForm(&item)
+		isKey := f.kind == mapForm && (len(e.stack)-start)%2 == 0
+		if isKey && item.kind == stringForm {
 			e.skipJSONColon()
 		}
+		if isEvent && isKey && item.kind != keywordForm && item.kind != stringForm && len(e.stack) > start {
+			// A keyword with spaces in it is printed like several values.
+			e.noteFlaw(&item, item.describe(), "the name of a field")
+		} else {
+			e.stack = append(e.stack, item)
+		}
+		if isEvent && e.flaw != nil {
+			e.assignFlaw(e.stack[start:])
+		}
 	}
+	e.at++
+	first := len(e.items)
+	e.items = append(e.items, e.stack[start:]...)
+	f.items, e.stack = e.items[first:len(e.items):len(e.items)], e.stack[:start]
+}
+
+// assignFlaw moves e.flaw to e.usedFlaw, unless it is in the value of a field that no verdict
+// depends on. fields holds the names and values of the event so far.
+func (e *ednReader) assignFlaw(fields []form) {
+	if len(fields)%2 == 1 || affectsVerdict(fields[len(fields)-2].text) {
+		e.usedFlaw = cmp.Or(e.usedFlaw, e.flaw)
+	}
+	e.flaw = nil
 }
 
 // skipJSONColon consumes the colon between a key and its value in JSON, if there is one. It leaves
 // the colon of an EDN keyword, which has white space before it and a name after it.
 func (e *ednReader) skipJSONColon() {
-	if e.peek() != ':' {
-		e.skipSpace()
-		ahead, _ := e.in.Peek(2)
-		if len(ahead) < 2 || ahead[0] != ':' || !strings.ContainsRune(" \t\r\n\"[{-0123456789", rune(ahead[1])) {
+	if e.peek(0) != ':' {
+		if e.skipSpace() != ':' {
+			return
+		}
+		if c := e.peek(1); c == endOfInput || !isDelimiter[c] && c != '-' && (c < '0' || c > '9') {
 			return
 		}
 	}
-	e.readRune()
+	e.at++
 }
 
-// readMap parses a map into f, and records an error if a key has no value or occurs twice.
-func (e *ednReader) readMap(f form) form {
+// readMap parses a map into f. A key that has no value or occurs twice is a flaw.
+func (e *ednReader) readMap(f *form) {
 	f.kind = mapForm
-	f = e.readCollection(f, '}')
+	e.readCollection(f, '}')
 	if len(f.items)%2 != 0 {
-		last := f.items[len(f.items)-1]
-		e.fail(last.line, last.column, "a key without a value", "pairs in a map")
+		e.noteFlaw(&f.items[len(f.items)-1], "a key without a value", "pairs in a map")
+		f.items = f.items[:len(f.items)-1]
 	}
-	seen := make(map[string]struct{}, len(f.items)/2)
-	for i := 0; i < len(f.items); i += 2 {
-		key := f.items[i].String()
-		if _, twice := seen[key]; twice {
-			e.fail(f.items[i].line, f.items[i].column, "the key "+quote(key)+" again", "it once")
-		}
-		seen[key] = struct{}{}
+	if key := f.repeatedKey(); key != nil {
+		e.noteFlaw(key, "the key "+quote(key.String())+" again", "it once")
 	}
-	return f
+	if e.depth == 1 {
+		e.usedFlaw = cmp.Or(e.usedFlaw, e.flaw)
+	}
 }
 
-// readDispatch parses a value that begins with #: a set, a symbolic number such as ##NaN, or a
-// tagged value, whose tag it drops.
-func (e *ednReader) readDispatch(f form) form {
-	e.readRune()
-	switch r := e.peek(); {
-	case r == '{':
+// readDispatch parses a value that begins with # into f. It drops tags, such as the class of a
+// record or the namespace of a map.
+func (e *ednReader) readDispatch(f *form) {
+	e.at++
+	switch c := e.peek(0); {
+	case c == '{':
 		f.kind = setForm
-		return e.readCollection(f, '}')
-	case r == '#': // ##NaN, ##Inf, ##-Inf
-		f.kind, f.text = floatForm, "#"+e.readToken()
-	case unicode.IsLetter(r):
-		e.readToken()
-		tagged := e.readForm()
-		tagged.line, tagged.column = f.line, f.column
-		return tagged
+		e.readCollection(f, '}')
+	case c == '"':
+		e.readString(f, true)
+	case c == '<':
+		e.readUnreadable(f)
+	case c == '(': // This is a function, #(…).
+		e.readTagged(f)
+	case c == '#': // ##NaN, ##Inf, ##-Inf
+		f.kind, f.text = floatForm, "#"+string(e.readToken(f))
+	case c == '\'': // This is a var, #'name.
+		f.kind, f.text = symbolForm, "#"+string(e.readToken(f))
+	case c != endOfInput && !isDelimiter[c]:
+		e.readToken(f)
+		e.readTagged(f)
 	default:
 		e.fail(f.line, f.column, "#", "a tag like #jepsen.history.Op, or #{, #_ or ##NaN")
 	}
-	return f
-}
-
-// readString parses a quoted string into f.
-func (e *ednReader) readString(f form) form {
-	f.kind = stringForm
-	e.readRune()
-	var b strings.Builder
-	for {
-		r := e.readRune()
-		switch r {
-		case '"':
-			f.text = b.String()
-			return f
-		case '\\':
-			r = e.readEscape()
-		}
-		if r == endOfInput {
-			e.failTruncated(fmt.Sprintf("the end of the string begun in line %d, column %d", f.line, f.column))
-			return f
-		}
-		b.WriteRune(r)
-	}
-}
-
-// readEscape parses the escape sequence after a backslash in a string, and returns the character
-// that it stands for.
-func (e *ednReader) readEscape() rune {
-	line, column := e.line, e.column
-	r := e.readRune()
-	if i := strings.IndexRune(`tnrbf"\/`, r); i >= 0 {
-		return []rune("\t\n\r\b\f\"\\/")[i]
-	}
-	code := r
-	if r == 'u' {
-		code = e.readCodePoint()
-	}
-	if ahead, _ := e.in.Peek(2); utf16.IsSurrogate(code) && string(ahead) == `\u` {
-		e.readRune()
-		e.readRune()
-		code = utf16.DecodeRune(code, e.readCodePoint())
-	}
-	if code != endOfInput && (r != 'u' || !utf8.ValidRune(code)) {
-		e.fail(line, column, quote(`\`+string(r)), `an escape such as \n, \" or \u0041`)
-	}
-	return code
-}
-
-// readCodePoint parses the four hexadecimal digits after \u.
-func (e *ednReader) readCodePoint() rune {
-	line, column := e.line, e.column
-	var code rune
-	for range 4 {
-		digit := e.readRune()
-		if digit == endOfInput {
-			return endOfInput
-		}
-		value, err := strconv.ParseUint(string(digit), 16, 8)
-		if err != nil {
-			e.fail(line, column, quote(string(digit)), "four hexadecimal digits after \\u")
-		}
-		code = code<<4 | rune(value)
-	}
-	return code
-}
-
-// readToken consumes and returns the characters up to the next delimiter.
-func (e *ednReader) readToken() string {
-	var b strings.Builder
-	for {
-		r := e.peek()
-		delimits := unicode.IsSpace(r) || strings.ContainsRune(`,;"[](){}`, r)
-		// The first character always belongs to the token, and so does the one after a backslash,
-		// as in \(.
-		if r == endOfInput || delimits && b.Len() > 0 && b.String() != `\` {
-			return b.String()
-		}
-		b.WriteRune(e.readRune())
-	}
-}
-
-// readAtom parses nil, a boolean, a keyword, a character, a number or a symbol into f.
-func (e *ednReader) readAtom(f form) form {
-	token := e.readToken()
-	f.text = token
-	first, _ := utf8.DecodeRuneInString(token)
-	second, _ := utf8.DecodeRuneInString(strings.TrimLeft(token, "+-"))
-	switch {
-	case token == "nil" || token == "null":
-		f.kind, f.text = nilForm, ""
-	case token == "true" || token == "false":
-		f.kind = boolForm
-	case first == ':' && len(token) > 1:
-		f.kind, f.text = keywordForm, token[1:]
-	case first == '\\' && len(token) > 1:
-		f.kind = charForm
-	case second >= '0' && second <= '9':
-		return e.normalizeNumber(f)
-	case unicode.IsLetter(first) || strings.ContainsRune(".*+!-_?$%&=<>/", first):
-		f.kind = symbolForm
-	default:
-		e.fail(f.line, f.column, quote(token), "an EDN value")
-	}
-	return f
-}
-
-// normalizeNumber sets the kind of the number in f and rewrites its text, so that equal numbers
-// such as 3 and 3N, or 1.0 and 1.00, have the same text.
-func (e *ednReader) normalizeNumber(f form) form {
-	sign, digits := "", strings.TrimPrefix(f.text, "+")
-	if rest, negative := strings.CutPrefix(f.text, "-"); negative {
-		sign, digits = "-", rest
-	}
-	if integer := strings.TrimSuffix(digits, "N"); strings.Trim(integer, "0123456789") == "" {
-		f.kind = intForm
-		if integer = strings.TrimLeft(integer, "0"); integer == "" {
-			sign, integer = "", "0"
-		}
-		f.text = sign + integer
-		return f
-	}
-	if over, under, ratio := strings.Cut(digits, "/"); ratio && strings.Trim(over+under, "0123456789") == "" && over != "" && under != "" {
-		f.kind = floatForm // Clojure writes ratios in lowest terms, so the text is already canonical.
-		return f
-	}
-	value, err := strconv.ParseFloat(sign+strings.TrimSuffix(digits, "M"), 64)
-	if err != nil || strings.Trim(digits, "+-0123456789.eEM") != "" {
-		e.fail(f.line, f.column, quote(f.text), "a number")
-	}
-	f.kind, f.text = floatForm, strconv.FormatFloat(value, 'g', -1, 64)
-	return f
 }

@@ -22,7 +22,19 @@ type decoder struct {
 	report  Report
 	// open holds the operation that each client (in Jepsen, a process) has invoked and not yet
 	// completed.
-	open map[string]openCall
+	open map[string]*openCall
+	// spare holds the openCalls of completed operations, whose memory is reused.
+	spare []*openCall
+	// suggestion is the name of the only model that fits the beginning of the file, or "".
+	suggestion string
+	// longestList holds, for each key, the longest list that a transaction has read. Reads of a
+	// prefix share its memory.
+	longestList map[string][]string
+	// unfinishedDrains holds the indices in ops of the drains that may have removed more elements
+	// than the file says.
+	unfinishedDrains []int
+	// input counts the bytes that have been read.
+	input *countingReader
 	// sessionByName holds the session number that was assigned to each client that the file
 	// identifies by a name instead of a number.
 	sessionByName map[string]uint64
@@ -53,8 +65,9 @@ type decoder struct {
 
 // openCall is an operation that has been invoked and has not completed yet.
 type openCall struct {
-	index   int  // index is the position of the operation in decoder.ops.
-	invoked form // invoked is the invocation event.
+	index   int    // index is the position of the operation in decoder.ops.
+	invoked form   // invoked is the invocation event.
+	storage []form // storage holds the elements of invoked.
 }
 
 // addEvent processes the next entry of a history file. That is the header, an action of the fault
@@ -63,7 +76,7 @@ func (d *decoder) addEvent(event form) error {
 	switch {
 	case event.kind != mapForm:
 		return event.syntaxError(event.describe(), "a map, {:process …, :type …, :f …, :value …}")
-	case event.field("format").isPresent():
+	case event.field("format").isPresent() && !event.field("type").isPresent():
 		return d.readHeader(event)
 	case event.field("process").text == nemesis:
 		return d.addNemesisEvent(event)
@@ -72,7 +85,10 @@ func (d *decoder) addEvent(event form) error {
 		d.detectTimeField(event)
 	}
 	for i := 0; i < len(event.items); i += 2 {
-		if name := event.items[i].text; !slices.Contains(knownFields(), name) {
+		switch name := event.items[i].text; {
+		case name == "value":
+			d.disambiguate(&event.items[i+1])
+		case !affectsVerdict(name) && !isDescriptive(name):
 			d.unused[name]++
 		}
 	}
@@ -94,13 +110,23 @@ func (d *decoder) addEvent(event form) error {
 	return d.addCompletion(event, outcome)
 }
 
-// knownFields returns the names of the fields that are recognized in the entries of a history file.
-// Any other field is reported as unused.
-func knownFields() []string {
-	return []string{
-		"process", "type", "f", "value", "time", "error", "index",
-		"key", "client", "node", "side", "invoke", "return", "refused",
+// affectsVerdict reports whether a verdict can depend on the named field of an event.
+func affectsVerdict(field string) bool {
+	switch field {
+	case "process", "type", "f", "value", "time", "key", "invoke", "return", "refused":
+		return true
 	}
+	return false
+}
+
+// isDescriptive reports whether the named field of an event only helps people to identify the
+// operation. A field that neither does that nor affects a verdict is reported as unused.
+func isDescriptive(field string) bool {
+	switch field {
+	case "error", "index", "client", "node", "side":
+		return true
+	}
+	return false
 }
 
 // readHeader validates the first line of a history file in quorumlab's own format, and records the
@@ -149,7 +175,9 @@ func (d *decoder) advanceClock(event form) error {
 	}
 	time, err := parseTime(event.field(d.timeField))
 	if d.timeField == "time" && len(d.ops) > 0 && time <= d.clock {
-		d.report.Shifted++
+		if d.report.Format != "text" { // A log has only milliseconds, so equal times are normal.
+			d.report.Shifted++
+		}
 		time = d.clock + 1
 	}
 	d.clock = time
@@ -176,10 +204,10 @@ func (d *decoder) addInvocation(event form) error {
 		}
 		return event.syntaxError("a second invocation by process "+cmp.Or(process.text, "0"), expected)
 	}
-	op := history.Operation{
-		ID: len(d.ops) + 1, Client: event.field("client").text, Node: event.field("node").text, Side: event.field("side").text,
+	op := d.appendOperation(history.Operation{
+		Client: event.field("client").text, Node: event.field("node").text, Side: event.field("side").text,
 		Invoke: d.clock, Return: history.Never, Outcome: history.Info,
-	}
+	})
 	number, err := strconv.ParseUint(process.text, 10, 63)
 	switch {
 	case err == nil || process.kind == noForm:
@@ -192,12 +220,35 @@ func (d *decoder) addInvocation(event form) error {
 		number, op.Client = d.sessionByName[process.text], cmp.Or(op.Client, process.text)
 	}
 	op.Session = number
-	if err := d.interpret(&op, event, form{line: event.line, column: event.column}); err != nil {
+	if err := d.interpret(op, event, form{line: event.line, column: event.column}); err != nil {
 		return err
 	}
-	d.open[process.text] = openCall{len(d.ops), event}
-	d.ops = append(d.ops, op)
+	if len(d.spare) == 0 {
+		d.spare = append(d.spare, &openCall{})
+	}
+	c := d.spare[len(d.spare)-1]
+	d.spare = d.spare[:len(d.spare)-1]
+	c.index, c.invoked = len(d.ops)-1, event
+	c.storage = c.invoked.copyTo(c.storage[:0])
+	d.open[process.text] = c
+	if event.field("f").text == drain {
+		d.unfinishedDrains = append(d.unfinishedDrains, c.index)
+	}
 	return nil
+}
+
+// appendOperation adds op to the history with the next ID, and returns its place there.
+func (d *decoder) appendOperation(op history.Operation) *history.Operation {
+	// Operations are large, so copying them at every step of append's growth would double the
+	// memory that is needed. The size of the file tells how many will come.
+	const sampleMin, growthMax = 10_000, 200
+	if count := len(d.ops); count == cap(d.ops) && count >= sampleMin && d.options.Size > d.input.count {
+		growth := min(1.05*float64(d.options.Size)/float64(d.input.count), growthMax)
+		d.ops = append(make(history.History, 0, int(float64(count)*max(growth, 1.1))), d.ops...)
+	}
+	op.ID = len(d.ops) + 1
+	d.ops = append(d.ops, op)
+	return &d.ops[len(d.ops)-1]
 }
 
 // addCompletion handles an entry of the history file that completes a client's pending operation.
@@ -212,6 +263,7 @@ func (d *decoder) addCompletion(event form, outcome history.Outcome) error {
 		return f.syntaxError("the completion of a "+f.text, fmt.Sprintf("that of the %s invoked in line %d", invoked.text, c.invoked.line))
 	}
 	delete(d.open, process.text)
+	d.spare = append(d.spare, c)
 	op := &d.ops[c.index]
 	op.Outcome, op.Return = outcome, d.clock
 	if reason := event.field("error"); reason.isPresent() {
@@ -227,6 +279,9 @@ func (d *decoder) addCompletion(event form, outcome history.Outcome) error {
 	}
 	if err := op.Validate(); err != nil {
 		return event.syntaxError("an impossible operation: "+err.Error(), "a possible one")
+	}
+	if c.invoked.field("f").text == drain {
+		return d.expandDrain(c, event)
 	}
 	return nil
 }
@@ -265,5 +320,6 @@ func (d *decoder) finish() (history.History, Report, error) {
 			Expected: fmt.Sprintf("%d, as the header says; the file was cut or changed", d.declaredCount),
 		}
 	}
+	d.expandUnfinishedDrains()
 	return d.ops, d.report, nil
 }

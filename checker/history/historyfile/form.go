@@ -8,24 +8,32 @@ import (
 	"quorumlab/checker/history"
 )
 
-// formKind is the type of an EDN value, worded for use in error messages.
-type formKind string
+// formKind is the type of an EDN value.
+type formKind uint8
 
 // The types of value that the parser of EDN and JSON distinguishes.
 const (
-	noForm      formKind = "" // noForm is the kind of a missing field.
-	nilForm     formKind = "nil"
-	boolForm    formKind = "a boolean"
-	intForm     formKind = "an integer"
-	floatForm   formKind = "a float"
-	stringForm  formKind = "a string"
-	charForm    formKind = "a character"
-	keywordForm formKind = "a keyword"
-	symbolForm  formKind = "a symbol"
-	vectorForm  formKind = "a vector" // Lists are read as vectors too.
-	setForm     formKind = "a set"
-	mapForm     formKind = "a map"
+	noForm formKind = iota // noForm is the kind of a missing field.
+	nilForm
+	boolForm
+	intForm
+	floatForm
+	stringForm
+	charForm
+	keywordForm
+	symbolForm
+	vectorForm // Lists are read as vectors too.
+	setForm
+	mapForm
 )
+
+// String returns the name of the type for an error message.
+func (k formKind) String() string {
+	return [...]string{
+		"nothing", "nil", "a boolean", "an integer", "a float", "a string", "a character", "a keyword", "a symbol",
+		"a vector", "a set", "a map",
+	}[k]
+}
 
 // form is a parsed EDN or JSON value with its position in the file. Tags are dropped, so
 // #jepsen.history.Op{…} is the same as {…}.
@@ -96,7 +104,7 @@ func (f form) name() string {
 
 // field returns the value of the named field of a parsed map. For a missing field it returns a
 // placeholder (kind noForm) with the map's position in the file.
-func (f form) field(name string) form {
+func (f *form) field(name string) form {
 	for i := 0; i+1 < len(f.items); i += 2 {
 		if f.items[i].text == name {
 			return f.items[i+1]
@@ -116,11 +124,57 @@ func (f form) syntaxError(found, expected string) error {
 
 // describe returns the type and text of a parsed value, for an error message.
 func (f form) describe() string {
-	switch f.kind {
-	case noForm:
-		return "nothing"
-	case nilForm:
-		return "nil"
+	if !f.isPresent() {
+		return f.kind.String()
 	}
-	return string(f.kind) + ", " + quote(f.String())
+	return f.kind.String() + ", " + quote(f.String())
+}
+
+// isCollection reports whether f is a vector, set or map.
+func (f *form) isCollection() bool { return f.kind >= vectorForm }
+
+// equals reports whether two parsed values are equal.
+func (f *form) equals(other *form) bool {
+	if f.kind == other.kind && !f.isCollection() {
+		return f.text == other.text
+	}
+	return f.String() == other.String()
+}
+
+// repeatedKey returns the first key of the map f that equals an earlier one, or nil.
+func (f *form) repeatedKey() *form {
+	const smallMapItems = 32 // Up to this size, comparing all pairs is faster than hashing.
+	if len(f.items) <= smallMapItems {
+		for i := 2; i < len(f.items); i += 2 {
+			for j := 0; j < i; j += 2 {
+				if f.items[i].text == f.items[j].text && f.items[i].equals(&f.items[j]) {
+					return &f.items[i]
+				}
+			}
+		}
+		return nil
+	}
+	seen := make(map[string]bool, len(f.items)/2)
+	for i := 0; i < len(f.items); i += 2 {
+		key := f.items[i].String()
+		if seen[key] {
+			return &f.items[i]
+		}
+		seen[key] = true
+	}
+	return nil
+}
+
+// copyTo moves the elements of f, at every depth, to the end of storage, and returns the longer
+// storage. Afterwards f stays valid when its reader goes on.
+func (f *form) copyTo(storage []form) []form {
+	first := len(storage)
+	storage = append(storage, f.items...)
+	f.items = storage[first:len(storage):len(storage)]
+	for i := range f.items {
+		if len(f.items[i].items) > 0 {
+			storage = f.items[i].copyTo(storage)
+		}
+	}
+	return storage
 }

@@ -100,8 +100,8 @@ func TestQueueAndLockErrors(t *testing.T) {
 	}{
 		{objectLines(queueLines), mustModel("lock"), `line 2, column 28: found the operation enqueue, expected an operation of the model lock: acquire, release; try the model queue`},
 		{queueEDN, history.KV(), `line 1, column 32: found the operation enqueue, expected an operation of the model kv: `},
-		{logOf(lockEDN), mustModel("queue"), `line 1, column 31: found the operation acquire, expected an operation of the model queue: enqueue, dequeue; try the model lock`},
-		{`{:process 0, :type :invoke, :f :drain, :value nil}`, mustModel("queue"), `line 1, column 32: found :f :drain, many dequeues in one`},
+		{logOf(lockEDN), mustModel("queue"), `line 1, column 31: found the operation acquire, expected an operation of the model queue: enqueue, dequeue; try the model mutex`},
+		{`{:process 0, :type :invoke, :f :drain}{:process 0, :type :ok, :value 3}`, mustModel("queue"), `found a drain that returned an integer`},
 		{objectLines(`pop "1" 0 1`), mustModel("queue"), `line 2, column 28: found :f a string, "\"pop\"", expected read,`},
 		{objectLines(`acquire "x" 0 1`), mustModel("lock"), `line 2, column 46: found an acquire that returned a string`},
 		{strings.Replace(lockEDN, "33", ":x", 1), mustModel("lock"), `line 2, column 45: found an acquire that returned a keyword`},

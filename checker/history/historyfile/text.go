@@ -2,11 +2,14 @@ package historyfile
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"errors"
 	"io"
 	"regexp"
+	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 )
 
@@ -20,14 +23,28 @@ type textReader struct {
 	// inErrorText is true if the last history entry that was read had an error message, whose text
 	// may continue on further lines.
 	inErrorText bool
+	// edn parses the fields of one line at a time.
+	edn *ednReader
+	// origin is the timestamp that counts as time 0. It is zero until one has been read.
+	origin time.Time
+	// elapsed is the time of the latest event of a log with timestamps.
+	elapsed time.Duration
+}
+
+// newTextReader returns a reader of a jepsen.log if isLog is true, and otherwise of a history.txt.
+func newTextReader(r io.Reader, isLog bool) *textReader {
+	lines := bufio.NewScanner(r)
+	lines.Buffer(nil, maxEventBytes)
+	return &textReader{lines: lines, isLog: isLog, edn: newEDNReader(nil)}
 }
 
 // These patterns are for reading Jepsen's logs. They match the start of a log line, the part of a
-// log line that precedes a history entry, and the start of such an entry.
+// log line that precedes a history entry, the start of such an entry, and a timestamp.
 var (
-	logStart       = regexp.MustCompile(`^(\d{4}-\d\d-\d\d[ T]|(TRACE|DEBUG|INFO|WARN|ERROR)\b)`)
-	logPrefix      = regexp.MustCompile(`^.*?\bjepsen\.(util|print)(\s+-|:)?\s+`)
+	logStart       = regexp.MustCompile(`^\[?(\d{4}-\d\d-\d\d[ T]|\d\d:\d\d:\d\d|(TRACE|DEBUG|INFO|WARN|ERROR)\b)`)
+	logPrefix      = regexp.MustCompile(`^.*?\bjepsen\.(util|print)\]?(\s+-|\s*:)?\s+`)
 	operationStart = regexp.MustCompile(`^\S+\s+:(invoke|ok|fail|info)\b`)
+	timestamp      = regexp.MustCompile(`(?:(\d{4}-\d\d-\d\d)[ T])?(\d\d:\d\d:\d\d(?:[.,]\d{1,9})?)`)
 )
 
 // next returns the next history entry in Jepsen's text output, as a map with the fields that it
@@ -36,10 +53,13 @@ func (t *textReader) next() (form, error) {
 	for t.lines.Scan() && t.lines.Err() == nil {
 		t.lineNumber++
 		line, start := t.lines.Bytes(), 0
-		if !utf8.Valid(line) {
-			return form{}, &SyntaxError{Line: t.lineNumber, Found: "bytes that are not UTF-8", Expected: "text"}
-		}
 		if t.isLog {
+			if !bytes.Contains(line, []byte("jepsen.")) {
+				continue
+			}
+			if t.origin.IsZero() && bytes.HasSuffix(line, []byte("Relative time begins now")) {
+				t.readTimestamp(line) // The times then agree with those in history.edn.
+			}
 			prefix := logPrefix.FindIndex(line)
 			if prefix == nil {
 				continue
@@ -49,7 +69,12 @@ func (t *textReader) next() (form, error) {
 		if (t.isLog || t.inErrorText) && !operationStart.Match(line[start:]) {
 			continue
 		}
-		return t.parseOperation(string(line[start:]), 1+utf8.RuneCount(line[:start]))
+		event, err := t.parseOperation(line[start:], 1+utf8.RuneCount(line[:start]))
+		if t.readTimestamp(line[:start]); !t.origin.IsZero() {
+			elapsed := form{kind: intForm, text: strconv.FormatInt(int64(t.elapsed), 10), line: t.lineNumber}
+			event.items = append(event.items, form{kind: keywordForm, text: "time"}, elapsed)
+		}
+		return event, err
 	}
 	if errors.Is(t.lines.Err(), bufio.ErrTooLong) {
 		return form{}, &SyntaxError{Line: t.lineNumber + 1, Found: "a line of more than 16 MiB", Expected: "one operation or event a line"}
@@ -57,35 +82,51 @@ func (t *textReader) next() (form, error) {
 	return form{}, cmp.Or(t.lines.Err(), io.EOF)
 }
 
+// readTimestamp sets t.elapsed from the first timestamp in text, if there is one.
+func (t *textReader) readTimestamp(text []byte) {
+	match := timestamp.FindSubmatch(text)
+	if match == nil {
+		return
+	}
+	at, err := time.Parse(time.DateTime, cmp.Or(string(match[1]), "2000-01-01")+" "+string(match[2]))
+	if err != nil {
+		return
+	}
+	if t.origin.IsZero() {
+		t.origin = at
+	}
+	if t.elapsed = at.Sub(t.origin); t.elapsed < -time.Hour && len(match[1]) == 0 {
+		t.elapsed += 24 * time.Hour // A log without dates has passed midnight.
+	}
+}
+
 // parseOperation parses one history entry in Jepsen's text format. The text starts at the given
 // column of the current line.
-func (t *textReader) parseOperation(text string, column int) (form, error) {
-	event := form{kind: mapForm, line: t.lineNumber, column: column}
-	edn := newEDNReader(bufio.NewReaderSize(strings.NewReader(text), 64))
-	edn.line, edn.column = t.lineNumber, column
+func (t *textReader) parseOperation(text []byte, column int) (form, error) {
+	event, edn := form{kind: mapForm, line: t.lineNumber, column: column}, t.edn
+	edn.input = input{window: text, line: t.lineNumber, lineStart: 1 - column}
+	edn.items, edn.flaw, edn.depth = edn.items[:0], nil, 1 // The values are inside an event.
 	for _, name := range [...]string{"process", "type", "f", "value"} {
 		if name == "value" && event.field("process").text == nemesis {
 			break // The values that the nemesis prints are not always EDN.
 		}
-		event.items = append(event.items, form{kind: keywordForm, text: name}, edn.readForm())
+		var value form
+		edn.readForm(&value)
+		event.items = append(event.items, form{kind: keywordForm, text: name}, value)
 	}
-	if edn.err != nil {
-		return event, edn.err
-	}
-	at := form{kind: stringForm, line: t.lineNumber, column: edn.column}
-	left, err := io.ReadAll(edn.in)
-	if err != nil {
+	if err := cmp.Or(edn.err, edn.flaw); err != nil {
 		return event, err
 	}
-	at.text = strings.TrimSpace(string(left))
+	left := strings.ToValidUTF8(string(text[edn.at:]), "\ufffd")
+	at := form{kind: stringForm, text: strings.TrimSpace(left), line: t.lineNumber, column: edn.column()}
 	name := "error"
 	switch {
 	case event.field("process").text == nemesis:
 		name = "value"
-	case at.text != "" && left[0] != '\t':
+	case at.text != "" && left[0] != '\t' && bytes.ContainsRune(text, '\t'): // Pasted logs have spaces for tabs.
 		return event, at.syntaxError(quote(at.text)+" after the value", "one value, and optionally a tab and an error")
 	}
-	if t.inErrorText = name == "error" && at.text != ""; at.text != "" && at.text != "nil" {
+	if t.inErrorText = at.text != "" && at.text != "nil"; t.inErrorText {
 		event.items = append(event.items, form{kind: keywordForm, text: name}, at)
 	}
 	return event, nil

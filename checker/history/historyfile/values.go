@@ -15,53 +15,87 @@ import (
 // error messages.
 const expectedKinds = "read, write, cas, append, transfer, enqueue, dequeue, acquire, release or txn"
 
-// parseKind returns the kind of operation that the field "f" of a history entry names. Its meaning
-// can depend on the data type m. It returns a *SyntaxError if the name is unknown or the data type
-// does not support it.
-func parseKind(m history.Model, f form) (history.Kind, error) {
-	kind := history.Kind(f.text)
-	switch kind {
-	case "get":
-		kind = history.Read
-	case "put":
-		kind = history.Write
-	case "txn", "":
+// parseKind returns the kind of operation that the fields "f" and "value" of an invocation stand
+// for. That can depend on the model. It returns a *SyntaxError if the name is unknown or the model
+// does not support the operation.
+func (d *decoder) parseKind(f, value form) (history.Kind, error) {
+	m, kind := &d.options.Model, kindNamed(f.text)
+	switch {
+	case isTransaction(&value): // Some tests label transactions by what they do, such as :read.
 		kind = history.Txn
-	case "add", history.Read:
-		if m.HasSingleOpTxns() {
-			kind = history.Txn
-		}
-	case "drain":
-		return "", f.syntaxError(":f :drain, many dequeues in one", "a :dequeue for each of its elements; write it out, one after another")
+	case (kind == add || kind == history.Read) && m.HasSingleOpTxns():
+		kind = history.Txn
+	case kind == history.Read && !value.isPresent() && m.ChecksIsolation():
+		kind = history.Txn
 	}
 	switch {
-	case kind == "add":
-		return "", f.syntaxError(":f "+f.describe(), expectedKinds+"; try the model set or counter")
 	case !kind.IsValid():
-		return "", f.syntaxError(":f "+f.describe(), expectedKinds)
+		return "", f.syntaxError(":f "+f.describe(), expectedKinds+d.suggestModel())
 	case !m.Supports(kind):
 		names := make([]string, len(m.Kinds))
 		for i, supported := range m.Kinds {
 			names[i] = string(supported)
 		}
-		return "", f.syntaxError("the operation "+string(kind), fmt.Sprintf("an operation of the model %s: %s; try the model %s",
-			m.Name, strings.Join(names, ", "), strings.Join(kind.ModelNames(), " or ")))
+		return "", f.syntaxError("the operation "+string(kind),
+			fmt.Sprintf("an operation of the model %s: %s%s", m.Name, strings.Join(names, ", "), d.suggestModel()))
 	}
 	return kind, nil
+}
+
+// add is the function that adds to a set or a counter. In a history it becomes a transaction.
+const add history.Kind = "add"
+
+// kindNamed returns the kind of operation that a value of the field "f" names. It may be invalid.
+func kindNamed(f string) history.Kind {
+	switch f {
+	case "get":
+		return history.Read
+	case "put":
+		return history.Write
+	case "txn", "":
+		return history.Txn
+	case "broadcast": // Maelstrom checks its broadcast workload as a set.
+		return add
+	case drain:
+		return history.Dequeue
+	}
+	return history.Kind(f)
+}
+
+// isTransaction reports whether value begins like a vector of micro-operations.
+func isTransaction(value *form) bool {
+	if value.kind != vectorForm || len(value.items) == 0 || value.items[0].kind != vectorForm || len(value.items[0].items) != 3 {
+		return false
+	}
+	function := value.items[0].items[0].text
+	return function == "r" || function == "w" || function == "append"
+}
+
+// suggestModel returns the end of an error message that names the model that fits the file. It
+// returns "" unless exactly one does, because a wrong model could give a false verdict.
+func (d *decoder) suggestModel() string {
+	if d.suggestion == "" || d.suggestion == d.options.Model.Name {
+		return ""
+	}
+	return "; try the model " + d.suggestion
 }
 
 // interpret fills in op's kind, key, argument and result from its invocation and completion events.
 // The caller has set op.Outcome. If the operation has not completed yet, the completion event is an
 // empty placeholder. Either event may omit the value or repeat that of the other.
 func (d *decoder) interpret(op *history.Operation, invoked, completed form) error {
-	f := invoked.field("f")
-	kind, err := parseKind(d.options.Model, f)
+	f, in, out := invoked.field("f"), invoked.field("value"), completed.field("value")
+	kind, err := d.parseKind(f, in)
 	if err != nil {
 		return err
 	}
 	op.Kind = kind
-	in, out := d.disambiguate(invoked.field("value")), d.disambiguate(completed.field("value"))
-	single := f.text == "add" || f.text == string(history.Read) // For a Txn, this means that it is a lone add or read.
+	isAdd := kindNamed(f.text) == add
+	// For a Txn, single means that it is a lone add or read.
+	single := d.options.Model.HasSingleOpTxns() && (isAdd || kindNamed(f.text) == history.Read) && !isTransaction(&in)
+	if f.text == drain {
+		return d.extractDrainKey(op, invoked)
+	}
 	if kind != history.Txn || single {
 		if in, out, err = d.extractKey(op, invoked, in, out); err != nil {
 			return err
@@ -77,8 +111,11 @@ func (d *decoder) interpret(op *history.Operation, invoked, completed form) erro
 	switch kind {
 	case history.Txn:
 		if single {
-			op.MicroOps = singleMicroOps(op.Key, f.text == "add", argument, result, op.Outcome == history.OK)
-			return nil
+			op.MicroOps = singleMicroOps(op.Key, isAdd, argument, result, op.Outcome == history.OK)
+			return d.validateSingleRead(op, result)
+		}
+		if kindNamed(f.text) == history.Read && !argument.isPresent() {
+			return nil // Only the completion says which keys were read.
 		}
 		return d.readMicroOps(op, argument, result)
 	case history.Release:
@@ -96,7 +133,7 @@ func (d *decoder) interpret(op *history.Operation, invoked, completed form) erro
 		}
 		return nil
 	}
-	if op.Outcome == history.OK && in.isPresent() && out.isPresent() && in.String() != out.String() {
+	if op.Outcome == history.OK && in.isPresent() && out.isPresent() && !in.equals(&out) {
 		return out.syntaxError("another value, "+quote(out.String()), fmt.Sprintf("that invoked in line %d, %s", invoked.line, quote(in.String())))
 	}
 	return readUpdate(op, f, argument, completed.field("refused").text == "true")
@@ -108,16 +145,17 @@ func isFencingToken(text string) bool {
 	return err == nil && !strings.HasPrefix(text, "+")
 }
 
-// disambiguate returns the parsed value f in a form that keeps a string such as "1" distinct from
+// disambiguate changes the parsed value f so that a string such as "1" stays distinct from
 // the number or boolean with the same text. Values of the type that occurred first in the history
 // file keep their plain text, and the others get their type's name appended. Maps are left
 // unchanged, because their keys are always strings in JSON.
-func (d *decoder) disambiguate(f form) form {
+func (d *decoder) disambiguate(f *form) {
 	switch f.kind {
 	case vectorForm, setForm:
-		f.items = slices.Clone(f.items)
 		for i := range f.items {
-			f.items[i] = d.disambiguate(f.items[i])
+			if f.items[i].kind != d.bareScalarKind {
+				d.disambiguate(&f.items[i])
+			}
 		}
 	case stringForm, intForm, floatForm, boolForm:
 		kind := f.kind
@@ -131,10 +169,9 @@ func (d *decoder) disambiguate(f form) form {
 			d.bareScalarKind = kind
 		}
 		if d.bareScalarKind != kind {
-			f.text += " (" + string(f.kind) + ")"
+			f.text += " (" + f.kind.String() + ")"
 		}
 	}
-	return f
 }
 
 // extractKey sets op.Key while a history file is decoded. The parameter invoked is the file's entry
@@ -223,9 +260,12 @@ func (d *decoder) readMicroOps(op *history.Operation, argument, result form) err
 	if argument.kind != vectorForm {
 		return argument.syntaxError("a transaction of "+argument.describe(), "a vector of [:append KEY ELEMENT], [:w KEY VALUE] and [:r KEY ANSWER]")
 	}
-	writes := writeFunctions(d.options.Model)
-	op.MicroOps = make([]history.MicroOp, 0, len(argument.items))
-	for _, item := range argument.items {
+	writes := writeFunctions(d.options.Model.Name)
+	if op.MicroOps = op.MicroOps[:0]; op.MicroOps == nil {
+		op.MicroOps = make([]history.MicroOp, 0, len(argument.items))
+	}
+	for i := range argument.items {
+		item := &argument.items[i]
 		if item.kind != vectorForm || len(item.items) != 3 {
 			return item.syntaxError(item.describe(), "[:"+writes[0]+" KEY VALUE] or [:r KEY ANSWER]")
 		}
@@ -237,16 +277,58 @@ func (d *decoder) readMicroOps(op *history.Operation, argument, result form) err
 			step.In = value.value().Text
 			d.report.HasRegisterTxns = d.report.HasRegisterTxns || what.text == "w"
 		case what.text != "r":
-			return what.syntaxError(what.describe(), ":"+strings.Join(writes, ", :")+" or :r")
+			return what.syntaxError(what.describe(), ":"+strings.Join(writes, ", :")+" or :r"+d.suggestModel())
 		default:
 			step.Read = true
 			if known {
-				step.Out = readElements(value)
+				step.Out = d.readList(step.Key, value)
 			}
 		}
 		op.MicroOps = append(op.MicroOps, step)
 	}
 	return nil
+}
+
+// readList returns the elements that a transaction read from key. In a correct database, all lists
+// that are read from a key are prefixes of one list, so they can share its memory.
+func (d *decoder) readList(key string, value form) []string {
+	if value.kind != vectorForm || len(value.items) == 0 {
+		return readElements(value)
+	}
+	longest := d.longestList[key]
+	known := len(longest)
+	for i := range value.items {
+		switch item := &value.items[i]; {
+		case item.kind != intForm && item.kind != stringForm, i < known && longest[i] != item.text:
+			return readElements(value)
+		case i >= known:
+			longest = append(longest, item.text)
+		}
+	}
+	if len(longest) > known {
+		d.longestList[key] = longest
+	}
+	return slices.Clip(longest[:len(value.items)])
+}
+
+// validateSingleRead returns an error if op is a successful read of a set, counter or bank, and its
+// result cannot be one of that model. Checking it anyway would give a false verdict.
+func (d *decoder) validateSingleRead(op *history.Operation, result form) error {
+	if op.Outcome != history.OK || !result.isPresent() || len(op.MicroOps) > 0 && !op.MicroOps[0].Read {
+		return nil
+	}
+	expected := ""
+	switch name := d.options.Model.Name; {
+	case name == "counter" && result.isCollection():
+		expected = "a number"
+	case name == "bank" && result.kind != mapForm:
+		expected = "a map from accounts to balances"
+	case name != "counter" && name != "bank" && result.kind != vectorForm && result.kind != setForm:
+		expected = "the elements of a set"
+	default:
+		return nil
+	}
+	return result.syntaxError("a read of "+result.describe(), expected+d.suggestModel())
 }
 
 // singleMicroOps converts one operation of a Jepsen history on a set, counter or bank to a list of
@@ -277,8 +359,9 @@ func readElements(value form) []string {
 		value = form{items: []form{value}}
 	}
 	var texts []string
-	for _, item := range value.items {
-		if item.isPresent() {
+	for i := range value.items {
+		if item := &value.items[i]; item.isPresent() {
+			texts = slices.Grow(texts, len(value.items)-i)
 			texts = append(texts, item.value().Text)
 		}
 	}
@@ -290,14 +373,14 @@ func readElements(value form) []string {
 func sameMicroOps(invoked, completed form) bool {
 	return slices.EqualFunc(invoked.items, completed.items, func(a, b form) bool {
 		return len(a.items) == 3 && len(b.items) == 3 && a.items[0].text == b.items[0].text &&
-			a.items[1].String() == b.items[1].String() && (a.items[0].text == "r" || a.items[2].String() == b.items[2].String())
+			a.items[1].equals(&b.items[1]) && (a.items[0].text == "r" || a.items[2].equals(&b.items[2]))
 	})
 }
 
 // writeFunctions returns the names, such as "append" or "w", that a history file may use for a
-// write within a transaction on the given data type.
-func writeFunctions(m history.Model) []string {
-	switch m.Name {
+// write within a transaction on the named model.
+func writeFunctions(model string) []string {
+	switch model {
 	case "append":
 		return []string{"append"}
 	case "rw-register":

@@ -240,6 +240,16 @@ command.progress.runs: "{{.Runs}}, {{.Rate}} runs/s, {{.Failures}}, about {{.Lef
 command.progress.not-reached:
   one: "{{.Progress}}; 1 kind of event is yet to occur: \"{{.Event}}\" in {{.Owner}}"
   other: "{{.Progress}}; {{.Count}} kinds of event are yet to occur, such as \"{{.Event}}\" in {{.Owner}}"
+command.linearize.guessed: "guessed model: {{.Model}}"
+command.linearize.limit.timeout: "The time limit of {{.Timeout}} was reached; --timeout sets it."
+command.linearize.limit.memory: "The memory limit of {{.Megabytes}} MB was reached; --memory sets it."
+command.linearize.abbreviated: "{{.Text}} … (--json prints the whole explanation.)"
+command.linearize.progress: "{{.File}}: {{.Phase}}{{if .Total}}, {{.Percent}}%{{end}}, {{.Seconds}} s"
+command.linearize.phase.read: "reading"
+command.linearize.phase.check: "checking"
+command.linearize.phase.search: "searching for an order"
+command.linearize.phase.shrink: "shrinking the counterexample"
+command.linearize.phase.page: "drawing the page"
 command.linearize.summary: "{{if .Claim}}{{.Claim}}, {{end}}{{.Checked}} on {{.Keys}}, format {{.Format}}, checked in {{.Seconds}} s"
 command.count.transactions:
   one: "{{.Number}} transaction"

@@ -147,6 +147,8 @@ history.dependency.rt: "{{.First}} must precede {{.Second}}, because {{.First}} 
 # Why there is no verdict.
 history.unknown.step-limit: "The search{{if .Keys}} on {{.Keys}}{{end}} did not finish within {{.Limit}} steps; allow more steps."
 history.unknown.stopped: "The search{{if .Keys}} on {{.Keys}}{{end}} was stopped before it finished ({{.Error}})."
+history.unknown.reading-stopped: "Reading was stopped before the end of the file ({{.Error}})."
+history.linearizable.not-shrunk: "No order of {{.Count}} operations on {{.Key}} explains their responses. The check was stopped before it found a smaller counterexample."
 history.unknown.unsupported-kind: "This check does not support operations of kind {{.Kind}}."
 history.unknown.too-long: "The history has {{.Operations}} operations, but this check supports at most {{.Limit}}."
 history.vacuous.empty: "The history has no client operations."

@@ -147,6 +147,8 @@ history.dependency.rt: "{{.First}} 必须先于 {{.Second}}，因为 {{.Second}}
 # Why there is no verdict.
 history.unknown.step-limit: "{{if .Keys}}对 {{.Keys}} 的{{end}}搜索未能在 {{.Limit}} 步内完成；请放宽步数上限。"
 history.unknown.stopped: "{{if .Keys}}对 {{.Keys}} 的{{end}}搜索在完成前被中止（{{.Error}}）。"
+history.unknown.reading-stopped: "读取在文件结束前被中止（{{.Error}}）。"
+history.linearizable.not-shrunk: "{{.Key}} 上的 {{.Count}} 个操作没有任何顺序能解释其响应。检查在找到更小的反例之前被中止。"
 history.unknown.unsupported-kind: "此项检查不支持 {{.Kind}} 类型的操作。"
 history.unknown.too-long: "历史包含 {{.Operations}} 个操作，而此项检查最多支持 {{.Limit}} 个。"
 history.vacuous.empty: "历史中没有客户端操作。"

@@ -225,13 +225,20 @@ func parseSettings(sets []string) (map[string]string, error) {
 // quarters of the free memory. It sets Go's soft memory limit a third higher than that, because a
 // search makes little garbage and collecting more often would only cost time.
 func (f *checkFlags) limitMemory() (err error) {
-	if f.MaxMemory = freeMemory() / 4 * 3; f.memory != "" {
-		f.MaxMemory, err = parseSize(f.memory)
-	}
+	f.MaxMemory, err = parseMemoryFlag(f.memory)
 	if f.MaxMemory > 0 && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(int64(f.MaxMemory + f.MaxMemory/3))
 	}
 	return err
+}
+
+// parseMemoryFlag returns the number of bytes that the flag --memory allows. Without the flag, that
+// is three quarters of the free memory.
+func parseMemoryFlag(text string) (uint64, error) {
+	if text == "" {
+		return freeMemory() / 4 * 3, nil
+	}
+	return parseSize(text)
 }
 
 // freeMemory returns the available memory in bytes, or 0 if the system has no /proc/meminfo.

@@ -1,13 +1,17 @@
 package labcmd
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
+	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,6 +35,7 @@ type linearizeFlags struct {
 	html    string
 	steps   int
 	timeout time.Duration
+	memory  string
 	level   string
 }
 
@@ -45,6 +50,11 @@ const (
 type fileSummary struct {
 	File   string `json:"file"`
 	Format string `json:"format"`
+	// Model is the model that the file was checked against. Guessed is true if --model was not given.
+	Model   string `json:"model"`
+	Guessed bool   `json:"guessed"`
+	// Limit is "timeout" or "memory" if the limit that this flag sets was reached.
+	Limit cli.LimitError `json:"limit,omitempty"`
 	// Order is the value of --order: "real-time" if the timestamps were trusted, or "session" if
 	// only each client's own order was.
 	Order      string `json:"order"`
@@ -86,7 +96,7 @@ type levelSummary struct {
 func newLinearize(l *lab) *cobra.Command {
 	var flags linearizeFlags
 	cmd := &cobra.Command{
-		Use:   "linearize --model MODEL FILE...",
+		Use:   "linearize [--model MODEL] FILE...",
 		Short: "Check recorded histories for linearizability or transaction isolation",
 		Long: "Linearize checks histories of client operations. It reads the output of `run --history`,\n" +
 			"Jepsen's history.edn, history.txt and jepsen.log, and the same events in elle-cli's JSON.\n" +
@@ -97,6 +107,8 @@ func newLinearize(l *lab) *cobra.Command {
 			"keys, either the value is [KEY,VALUE] or there is a field \"key\". Faults of the process \"nemesis\"\n" +
 			"are drawn on the page that --html writes. A line that cannot be parsed is an error.\n\n" +
 			"The models, with the values of f that each accepts:\n" + modelTable() +
+			"\nWithout --model, the model is guessed from each file. The names of elle-cli work too: list-append,\n" +
+			"set-full, cas-register (cas, for any number of keys) and mutex (a lock that anyone may release).\n" +
 			"\nTransactions are checked for Adya's anomalies (G0, G1, G-single, G2) at each isolation level.\n\n" +
 			"If the recording clocks were skewed, use --order session to ignore real time. Registers are then\n" +
 			"checked for sequential consistency, and the strictest level is strong-session-serializable.\n\n" + cli.ExitCodesHelp,
@@ -107,14 +119,17 @@ func newLinearize(l *lab) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return l.linearize(cmd.Context(), args, flags) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.model, "model", "", "the data type to check against: "+strings.Join(modelNames(), ", "))
+	f.StringVar(&flags.model, "model", "", "the data type to check against: "+strings.Join(modelNames(), ", ")+"; default: a guess")
 	f.StringVar(&flags.initial, "initial", "", "the initial `value` of all keys, or a list KEY=VALUE,...")
 	f.StringVar(&flags.order, "order", orderRealTime, "which `order` to trust: real-time, or session if clocks were skewed")
 	f.StringVar(&flags.html, "html", "", "write porcupine's page for the violated key to a `file`")
 	cli.CountFlag(cmd, &flags.steps, "steps", history.DefaultMaxSteps, 1, math.MaxInt, "maximum number of search steps per key")
 	f.DurationVar(&flags.timeout, "timeout", 0, "time limit for each file; 0: none")
+	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
 	f.StringVar(&flags.level, "level", "", "the isolation `level` that transactions must have; default: the strictest")
-	cli.RestrictFlag(cmd, "model", "model", modelNames)
+	f.StringVar(&flags.level, "consistency-models", "", "elle-cli's name for --level; both take several `levels`, separated by commas")
+	cmd.MarkFlagsMutuallyExclusive("level", "consistency-models")
+	cli.CompleteFlag(cmd, "model", historyfile.ModelNames)
 	cli.RestrictFlag(cmd, "order", "order", func() []string { return []string{orderRealTime, orderSession} })
 	cli.CompleteFlag(cmd, "level", levelNames)
 	l.AddLanguageFlag(cmd)
@@ -146,30 +161,43 @@ func modelTable() string {
 // files. It returns a usage error if the flags do not fit together.
 func (f *linearizeFlags) checkOptions(files []string) (historyfile.CheckOptions, error) {
 	options := historyfile.CheckOptions{Initial: f.initial, SessionOrder: f.order == orderSession, Level: f.level, MaxSteps: f.steps}
-	if f.model == "" {
-		return options, cli.UsageError("for example --model kv", "linearize needs a --model: %s", strings.Join(modelNames(), ", "))
-	}
-	model := history.Models()[slices.Index(modelNames(), f.model)] // The flag accepts only these names.
-	options.Model = model
 	levels := levelNames()
 	if options.SessionOrder {
 		levels[len(levels)-1] = history.SessionSerializable // The weaker levels ignore time anyway.
 	}
+	for level := range strings.SplitSeq(f.level, ",") {
+		if f.level != "" && !slices.Contains(levels, level) {
+			return options, cli.UsageError("", "no level %q; %s", level, hint.For(level, levels))
+		}
+	}
 	switch {
 	case f.html != "" && len(files) > 1:
 		return options, cli.UsageError("check them one by one", "--html is for one history, found %d", len(files))
-	case f.html != "" && (!model.ChecksLinearizability() || options.SessionOrder):
-		return options, cli.UsageError("", "--html shows one key in real time, so it cannot be combined with --model %s or --order session", f.model)
-	case options.SessionOrder && !model.ChecksLinearizability() && !model.ChecksIsolation():
-		return options, cli.UsageError("", "--order session does not apply to --model %s", f.model)
-	case f.level != "" && !slices.Contains(levels, f.level):
-		return options, cli.UsageError("", "no level %q; %s", f.level, hint.For(f.level, levels))
-	case f.level != "" && !model.ChecksIsolation():
-		return options, cli.UsageError("", "--level applies to transactions, not to --model %s", f.model)
 	case f.timeout < 0:
 		return options, cli.UsageError("", "--timeout must not be negative, found %v", f.timeout)
+	case f.model == "":
+		options.AcceptModel = f.validateForModel
+		return options, nil
 	}
-	return options, nil
+	var err error
+	if options.Model, err = historyfile.ModelNamed(f.model); err != nil {
+		return options, cli.UsageError("", "--model: %v", err)
+	}
+	return options, f.validateForModel(options.Model)
+}
+
+// validateForModel returns a usage error if a flag does not apply to the given or guessed model.
+func (f *linearizeFlags) validateForModel(model history.Model) error {
+	sessionOrder := f.order == orderSession
+	switch {
+	case f.html != "" && (!model.ChecksLinearizability() || sessionOrder):
+		return cli.UsageError("", "--html shows one key in real time, so it cannot be combined with --model %s or --order session", model.Name)
+	case sessionOrder && !model.ChecksLinearizability() && !model.ChecksIsolation():
+		return cli.UsageError("", "--order session does not apply to --model %s", model.Name)
+	case f.level != "" && !model.ChecksIsolation():
+		return cli.UsageError("", "--level applies to transactions, not to --model %s", model.Name)
+	}
+	return nil
 }
 
 // linearize checks the histories in the named files for linearizability or transaction isolation,
@@ -180,14 +208,19 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 	if err != nil {
 		return err
 	}
+	limits := cli.Limits{Timeout: flags.timeout}
+	if limits.MemoryMax, err = parseMemoryFlag(flags.memory); err != nil {
+		return err
+	}
 	var files []fileSummary
 	var inputErr error
 	for _, name := range names {
 		started := time.Now()
-		result, err := checkHistoryFile(ctx, name, options, flags.timeout)
+		result, limit, err := l.checkHistoryFile(ctx, name, options, limits)
 		file := summarizeFile(name, flags.order, &result, time.Since(started))
-		if err == nil {
-			err = l.reportHistoryResult(&file, &result, flags)
+		if file.Limit = limit; err == nil {
+			l.reportHistoryResult(&file, &result, flags, limits)
+			err = l.writeHistoryPage(ctx, &file, &result, flags.html, remainingLimits(limits, started))
 		}
 		if err != nil {
 			inputErr, file.Error = cli.ExitWith(cli.ExitUsage), err.Error()
@@ -203,23 +236,13 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 	return cmp.Or(ctx.Err(), inputErr, cli.ExitWith(cli.WorstExitCode(statuses)))
 }
 
-// checkHistoryFile reads a history of client operations from the named file, and checks it for
-// linearizability or transaction isolation. A timeout of 0 means no time limit.
-func checkHistoryFile(ctx context.Context, name string, options historyfile.CheckOptions, timeout time.Duration) (historyfile.FileResult, error) {
-	if timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, timeout)
-		defer cancel()
-	}
-	return cli.ReadFile(name, func(r io.Reader) (historyfile.FileResult, error) { return historyfile.Check(ctx, r, options) })
-}
-
 // summarizeFile converts the result of checking one history file to its JSON form, in which lists
 // are never null.
 func summarizeFile(name, order string, result *historyfile.FileResult, elapsed time.Duration) fileSummary {
 	report := &result.Report
 	return fileSummary{
 		File: name, Format: report.Format, Order: order, Operations: len(result.History), Keys: len(result.History.Keys()),
+		Model: result.Model.Name, Guessed: report.GuessedModel != "",
 		Open: report.Open, Faults: len(report.Faults), Shifted: report.Shifted,
 		Unused:  append([]historyfile.UnusedField{}, report.Unused...),
 		Verdict: result.Status, Key: result.Key, Offender: result.OffendingID, Counterexample: result.Counterexample.IDs(),
@@ -231,34 +254,30 @@ func summarizeFile(name, order string, result *historyfile.FileResult, elapsed t
 	}
 }
 
-// reportHistoryResult prints the result of checking one history file, unless --json is set. If
-// --html is set and the history has a violation, it also writes a web page that visualizes it.
-func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileResult, flags linearizeFlags) error {
+// reportHistoryResult prints the result of checking one history file, unless --json is set.
+func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileResult, flags linearizeFlags, limits cli.Limits) {
 	if !l.JSON {
 		l.printFileSummary(file, result)
+		l.printReachedLimit(file.Limit, limits)
 	}
 	if flags.initial == "" && result.Explanation.Has("history.unwritten-value") {
 		l.Hint("%s: if the value was there before the history began, give it with --initial", file.File)
 	}
-	if flags.html == "" {
-		return nil
-	}
-	if result.Status != verdict.Violated {
-		l.Hint("%s: no page is written, because no key is violated", file.File)
-		return nil
-	}
-	return cli.CreateFile(flags.html, func(w io.Writer) error {
-		ops := slices.Concat(result.InitialWrites, result.History)
-		return history.Visualize(w, ops, result.Result, result.Report.Faults, l.Text)
-	})
 }
 
 // printFileSummary prints whether one history file has the checked property, such as
 // linearizability, with an explanation and with hints about irregularities in the file.
 func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult) {
 	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, l.Text(file.Verdict.Describe())), file.File)
+	if file.Format == "" { // The file was not read to its end.
+		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(result.Explanation))
+		return
+	}
+	if file.Guessed {
+		fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.guessed", "Model", file.Model)))
+	}
 	checked, claim := count("command.count.transactions", file.Operations), i18n.Message{}
-	if len(file.Levels) == 0 {
+	if len(file.Levels) == 0 && !result.Model.ChecksIsolation() {
 		checked = count("command.count.operations", file.Operations)
 		claim = i18n.New("history.claim."+string(file.Verdict), "Property", i18n.New("history.property."+result.Property))
 	}
@@ -271,7 +290,7 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 		fmt.Fprintf(l.Out, "    %s: %s\n", l.Paint.ForStatus(level.Verdict, l.Text(level.Verdict.Describe())), level.Level)
 	}
 	if file.Explanation != "" {
-		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(result.Explanation))
+		cli.PrintParagraph(l.Out, "    ", "    ", l.abbreviateExplanation(result.Explanation))
 	}
 	if file.Open > 0 {
 		l.Hint("%s: %s never completed", file.File, cli.Plural(file.Open, "operation"))
@@ -279,7 +298,148 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 	if file.Shifted > 0 {
 		l.Hint("%s: the time did not increase at %s; the order in the file was used", file.File, cli.Plural(file.Shifted, "event"))
 	}
-	for _, unused := range file.Unused {
+	l.hintUnusedFields(file)
+}
+
+// The rest of this file keeps `linearize` within its limits on time, memory and the length of its output.
+
+// historyProgress passes the progress of a check from its goroutine to the one that shows it.
+type historyProgress struct {
+	file    string
+	started time.Time
+	latest  atomic.Pointer[historyPhase]
+}
+
+// historyPhase holds the arguments of one call of history.Options.Progress.
+type historyPhase struct {
+	name        string
+	done, total int
+}
+
+// newHistoryProgress returns the progress of work on the named file, which begins with the given phase.
+func newHistoryProgress(file, phase string) *historyProgress {
+	p := &historyProgress{file: file, started: time.Now()}
+	p.record(phase, 0, 0)
+	return p
+}
+
+// record has the form of history.Options.Progress.
+func (p *historyProgress) record(phase string, done, total int) {
+	p.latest.Store(&historyPhase{phase, done, total})
+}
+
+// describe returns the progress line.
+func (p *historyProgress) describe() i18n.Message {
+	phase := p.latest.Load()
+	return i18n.New("command.linearize.progress", "File", p.file, "Phase", i18n.New("command.linearize.phase."+phase.name),
+		"Total", phase.total, "Percent", 100*phase.done/max(phase.total, 1), "Seconds", int(time.Since(p.started).Seconds()))
+}
+
+// progressTicker returns a function that shows p whenever the progress line is due.
+func (l *lab) progressTicker(p *historyProgress) func() {
+	return func() {
+		if l.Progress.IsDue() {
+			l.showProgress(p.describe())
+		}
+	}
+}
+
+// checkHistoryFile reads a history of client operations from the named file, and checks it. It also
+// returns the limit that was reached, or "".
+func (l *lab) checkHistoryFile(
+	ctx context.Context, name string, options historyfile.CheckOptions, limits cli.Limits,
+) (historyfile.FileResult, cli.LimitError, error) {
+	type checked struct {
+		result historyfile.FileResult
+		err    error
+	}
+	progress := newHistoryProgress(name, "read")
+	options.Progress = progress.record
+	if info, err := os.Stat(name); err == nil {
+		options.Size = info.Size()
+	}
+	defer l.Progress.Clear()
+	c, cause := cli.RunWithLimits(ctx, limits, l.progressTicker(progress), func(ctx context.Context) *checked {
+		result, err := cli.ReadFile(name, func(r io.Reader) (historyfile.FileResult, error) { return historyfile.Check(ctx, r, options) })
+		return &checked{result, err}
+	})
+	if c == nil {
+		c = &checked{result: historyfile.FileResult{Model: options.Model}}
+		c.result.Status, c.result.Explanation = verdict.Unknown, i18n.New("history.unknown.stopped", "Keys", "", "Error", cause.Error())
+	}
+	if _, isGuess := errors.AsType[*historyfile.GuessError](c.err); isGuess {
+		c.err = cli.UsageError("name it with --model; `quorumlab linearize --help` lists the models", "%v", c.err)
+	}
+	limit, _ := errors.AsType[cli.LimitError](cause)
+	if c.result.Status == verdict.Holds {
+		limit = "" // The check had finished.
+	}
+	return c.result, limit, c.err
+}
+
+// remainingLimits returns what is left of limits for work that began at the given time.
+func remainingLimits(limits cli.Limits, started time.Time) cli.Limits {
+	if limits.Timeout > 0 {
+		limits.Timeout = max(limits.Timeout-time.Since(started), time.Nanosecond)
+	}
+	return limits
+}
+
+// writeHistoryPage writes a web page that visualizes a violation to the named file, unless the name
+// is "". If there is no violation or a limit is reached, it prints a hint instead.
+func (l *lab) writeHistoryPage(ctx context.Context, file *fileSummary, result *historyfile.FileResult, name string, limits cli.Limits) error {
+	if name == "" {
+		return nil
+	}
+	if result.Status != verdict.Violated {
+		l.Hint("%s: no page is written, because no key is violated", file.File)
+		return nil
+	}
+	var page bytes.Buffer // The page is built in memory, so that abandoned work leaves no file.
+	defer l.Progress.Clear()
+	err, cause := cli.RunWithLimits(ctx, limits, l.progressTicker(newHistoryProgress(file.File, "page")), func(ctx context.Context) error {
+		return history.Visualize(ctx, &page, result.CheckedHistory(), result.Result, result.Report.Faults, l.Text)
+	})
+	if cause != nil {
+		file.Limit, _ = errors.AsType[cli.LimitError](cause)
+		l.Hint("%s: no page is written, because drawing it was stopped (%v)", file.File, cause)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return cli.CreateFile(name, func(w io.Writer) error {
+		_, err := page.WriteTo(w)
+		return err
+	})
+}
+
+// printReachedLimit says which of the limits was reached, unless limit is "".
+func (l *lab) printReachedLimit(limit cli.LimitError, limits cli.Limits) {
+	switch limit {
+	case cli.TimeLimit:
+		fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.limit.timeout", "Timeout", limits.Timeout.String())))
+	case cli.MemoryLimit:
+		fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.limit.memory", "Megabytes", int(limits.MemoryMax/1e6))))
+	}
+}
+
+// abbreviateExplanation returns the text of an explanation, cut off after about two screens.
+func (l *lab) abbreviateExplanation(explanation i18n.Message) string {
+	const runesMax = 5000
+	text := []rune(l.Text(explanation))
+	if len(text) <= runesMax {
+		return string(text)
+	}
+	return l.Text(i18n.New("command.linearize.abbreviated", "Text", string(text[:runesMax])))
+}
+
+// hintUnusedFields names the first few fields of a history file that were ignored.
+func (l *lab) hintUnusedFields(file *fileSummary) {
+	const namedMax = 5
+	for _, unused := range file.Unused[:min(len(file.Unused), namedMax)] {
 		l.Hint("%s: the field %s was ignored in %s", file.File, unused.Field, cli.Plural(unused.Count, "event"))
+	}
+	if others := len(file.Unused) - namedMax; others > 0 {
+		l.Hint("%s: --json lists %s that no check uses", file.File, cli.Plural(others, "more field"))
 	}
 }
