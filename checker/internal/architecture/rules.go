@@ -75,6 +75,7 @@ protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/bootstrap pure: protocols/mutant
 protocols/external/adapter pure reflection: protocols/codec protocols/kv runtime sync sync/atomic
 protocols/external/examples/etcdraft/...: protocols/external/adapter tui/command go.etcd.io/raft/v3 google.golang.org/protobuf
+protocols/external/examples/glomers: protocols/external/maelstrom
 protocols/external/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog
