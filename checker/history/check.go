@@ -8,6 +8,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"quorumlab/checker/history/elements"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
@@ -68,9 +69,12 @@ type Result struct {
 	// Undecided lists the keys for which the search for a linearization reached its step limit or
 	// was cancelled.
 	Undecided []string
-	// Explanation describes the violation, or says why Status is Unknown. It is empty if Status
-	// is Holds.
+	// Explanation describes the violation, or says why Status is Unknown. For a set or a queue
+	// it ends with the counts in Elements. Otherwise it is empty if Status is Holds.
 	Explanation i18n.Message
+	// Elements counts the lost, stale, duplicated and unexpected elements of sets and queues. It is
+	// nil for other models.
+	Elements *elements.Report
 	// Levels has the result for each isolation level, from the weakest to the strictest. It is set
 	// only for histories of transactions.
 	Levels []LevelResult
@@ -85,12 +89,24 @@ type Result struct {
 // For registers, queues and locks it checks linearizability: the operations on each object must
 // have a total order that the model allows, in which an operation follows all operations that
 // returned before it was invoked. For transactions it checks the isolation [Levels], and for
-// counters and banks it checks the sums.
+// counters and banks it checks the sums. For sets it checks that no element is lost, duplicated or
+// unexpected, unless options selects an isolation level.
 //
 // If ctx is done or a search reaches options.MaxSteps before a violation is found, the status is
 // Unknown. Check returns an error if the history is invalid or does not fit the model, or if
 // options.Level is unknown.
 func Check(ctx context.Context, history History, model Model, options Options) (Result, error) {
+	switch model.Name {
+	case "set":
+		return checkSets(ctx, history, model, options)
+	case "queue", "total-queue":
+		return checkQueues(ctx, history, model, options)
+	}
+	return checkProperty(ctx, history, model, options)
+}
+
+// checkProperty checks the property that model.Property names, without counting elements.
+func checkProperty(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	if model.ChecksIsolation() {
 		return checkTransactions(ctx, history, model, options)
 	} else if !model.ChecksLinearizability() {

@@ -19,7 +19,7 @@ type Model struct {
 	// is linearizable if and only if each object's part of it is (Herlihy and Wing's locality).
 	MultiKey bool
 	// Property is the name of the property that is checked: "linearizable", "isolated",
-	// "constant-total" or "within-bounds".
+	// "constant-total", "within-bounds" or "complete".
 	Property string
 }
 
@@ -30,6 +30,7 @@ const (
 	propertyIsolated      = "isolated"
 	propertyConstantTotal = "constant-total"
 	propertyWithinBounds  = "within-bounds"
+	propertyComplete      = "complete"
 )
 
 // Models returns all data types that a history can be checked against, sorted by name. Initially a
@@ -65,7 +66,12 @@ func Models() []Model {
 		{Name: "register", Summary: "one register: read, write", Kinds: []Kind{Read, Write}, Property: propertyLinearizable},
 		{Name: "rw-register", Summary: "transactions on registers: write, read", Kinds: txn, Property: propertyIsolated},
 		// An add adds one element and a read returns all of them, as in Jepsen's set and set-full.
-		{Name: "set", Summary: "sets: add, read (each a transaction)", Kinds: txn, Property: propertyIsolated},
+		{Name: "set", Summary: "sets that lose nothing; a level also forbids stale reads: add, read", Kinds: txn, Property: propertyIsolated},
+		// As in Jepsen's total-queue, the order is free and an element may be delivered twice.
+		{
+			Name: "total-queue", Summary: "drained queues that lose nothing, in any order: enqueue, dequeue",
+			Kinds: []Kind{Enqueue, Dequeue}, MultiKey: true, Property: propertyComplete,
+		},
 	}
 }
 

@@ -71,6 +71,9 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 		result.InitialWrites = history.InitialWrites(initial, ops)
 		result.Result, err = history.Check(ctx, slices.Concat(result.InitialWrites, ops), model, search)
 	}
+	if model.ChecksIsolation() && result.Elements != nil && result.Levels == nil {
+		result.Property = "complete"
+	}
 	if why := ops.WhyVacuous(model); !why.IsZero() && result.Status == verdict.Holds {
 		result.Status, result.Explanation = verdict.Unknown, why
 		for i := range result.Levels {

@@ -1,0 +1,181 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"quorumlab/checker/history/elements"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+)
+
+// This file checks sets and queues by what happened to each element; see package elements.
+
+// checkSets checks that no element of a set is lost, duplicated or unexpected. As in Jepsen's
+// set-full, an element is lost if the last read lacks it, and a stale read alone is valid. If the
+// options ask for isolation, that decides the status instead, and the elements are only counted.
+func checkSets(ctx context.Context, history History, model Model, options Options) (Result, error) {
+	if err := cmp.Or(history.validateEach("transaction", (*Operation).validateOutcome), validateSetOperations(history)); err != nil {
+		return Result{}, err
+	}
+	switch {
+	case options.SessionOrder: // Lost and stale elements are defined by real time.
+		return checkProperty(ctx, history, model, options)
+	case options.Level != "":
+		result, err := checkProperty(ctx, history, model, options)
+		return result.withElements(countSets(history)), err
+	}
+	report := countSets(history)
+	result := elementViolation(history, report, true)
+	if result.Status == verdict.Holds && report.Unread.Count > 0 && report.Unread.Count == report.Acknowledged+report.Recovered {
+		result.Status, result.Explanation = verdict.Unknown, i18n.New("elements.no-final-read")
+	}
+	return result.withElements(report), nil
+}
+
+// validateSetOperations returns an error unless every operation is a single add or read.
+func validateSetOperations(history History) error {
+	for i := range history {
+		if count := len(history[i].MicroOps); count != 1 {
+			return fmt.Errorf("transaction %d has %d micro-operations, but the model set has single adds and reads; try the model append", history[i].ID, count)
+		}
+	}
+	return nil
+}
+
+// inInvocationOrder returns pointers to the operations, sorted so that the examples in a report do
+// not depend on the order of recording.
+func (h History) inInvocationOrder() []*Operation {
+	sorted := make([]*Operation, len(h))
+	for i := range h {
+		sorted[i] = &h[i]
+	}
+	slices.SortFunc(sorted, compareInvocations)
+	return sorted
+}
+
+// countSets counts the elements of all sets in a history.
+func countSets(history History) *elements.Report {
+	sets := map[string]elements.Set{}
+	for _, op := range history.inInvocationOrder() {
+		step, times := &op.MicroOps[0], elements.Op{ID: op.ID, Invoke: op.Invoke, Return: op.Return}
+		set := sets[step.Key]
+		switch {
+		case step.Read && op.Outcome == OK:
+			set.Reads = append(set.Reads, elements.Read{Op: times, Elements: step.Out})
+		case !step.Read && op.Outcome != Fail:
+			set.Adds = append(set.Adds, elements.Add{Op: times, Element: step.In, Acknowledged: op.Outcome == OK})
+		}
+		sets[step.Key] = set
+	}
+	report := &elements.Report{}
+	for _, key := range slices.Sorted(maps.Keys(sets)) {
+		set := sets[key]
+		if set.Key = key; len(set.Reads) > 0 {
+			set.Reads[len(set.Reads)-1].Final = true
+		}
+		report.CountSet(set)
+	}
+	return report
+}
+
+// searchedQueueMax is the largest number of operations for which a queue's linearizability is
+// searched although its elements already prove a violation. The search explains a violation
+// better, but its time grows much faster than the history.
+const searchedQueueMax = 1000
+
+// checkQueues counts the elements of queues. The model queue demands linearizability too. The model
+// total-queue only demands that no element is lost or unexpected, as Jepsen's checker of that name.
+func checkQueues(ctx context.Context, history History, model Model, options Options) (Result, error) {
+	if err := cmp.Or(history.Validate(), model.validateHistory(history)); err != nil {
+		return Result{}, err
+	}
+	isFIFO := model.ChecksLinearizability()
+	report, unknownDequeues := countQueues(history, !isFIFO)
+	proven, excuse := *report, i18n.Message{}
+	if report.Lost.Count > 0 && report.Lost.Count <= unknownDequeues {
+		proven.Lost, excuse = elements.Group{}, i18n.New("elements.unknown-dequeues", "Number", unknownDequeues)
+	}
+	result := elementViolation(history, &proven, isFIFO)
+	if isFIFO && (result.Status != verdict.Violated || len(history) <= searchedQueueMax) {
+		searched, err := checkProperty(ctx, history, model, options)
+		if err != nil {
+			return Result{}, err
+		}
+		if result.Status != verdict.Violated || searched.Status == verdict.Violated {
+			result = searched
+		}
+	} else if result.Status == verdict.Holds && !excuse.IsZero() {
+		result.Status = verdict.Unknown
+	}
+	result = result.withElements(report)
+	result.Explanation = i18n.Sentences(result.Explanation, excuse)
+	return result, nil
+}
+
+// countQueues counts the elements of all queues in a history, and the dequeues with an unknown
+// outcome. drained is as in elements.Queue.
+func countQueues(history History, drained bool) (report *elements.Report, unknownDequeues int) {
+	queues := map[string]elements.Queue{}
+	for _, op := range history.inInvocationOrder() {
+		queue, times := queues[op.Key], elements.Op{ID: op.ID, Invoke: op.Invoke, Return: op.Return}
+		switch {
+		case op.Outcome == Fail:
+		case op.Kind == Enqueue:
+			queue.Enqueues = append(queue.Enqueues, elements.Add{Op: times, Element: op.In.Text, Acknowledged: op.Outcome == OK})
+		case op.Outcome == Info:
+			unknownDequeues++
+		case op.Out.Present:
+			queue.Dequeues = append(queue.Dequeues, elements.Dequeue{Op: times, Element: op.Out.Text})
+		default:
+			queue.Empty = append(queue.Empty, times)
+		}
+		queues[op.Key] = queue
+	}
+	report = &elements.Report{}
+	for _, key := range slices.Sorted(maps.Keys(queues)) {
+		queue := queues[key]
+		queue.Key, queue.Drained = key, drained
+		report.CountQueue(queue)
+	}
+	return report, unknownDequeues
+}
+
+// elementViolation returns a violation for the first lost, unexpected or, if forbidsDuplicates is
+// true, duplicated element. If there is none, the status is Holds.
+func elementViolation(history History, report *elements.Report, forbidsDuplicates bool) Result {
+	result := Result{Status: verdict.Holds, Exercised: report.Acknowledged + report.Recovered - report.Unread.Count}
+	var example elements.Example
+	var id string
+	switch {
+	case report.Lost.Count > 0:
+		if example, id = report.Lost.Examples[0], "elements.example.lost"; len(example.Operations) == 1 {
+			id = "elements.example.not-dequeued"
+		}
+	case report.Unexpected.Count > 0:
+		example, id = report.Unexpected.Examples[0], "elements.example.unexpected"
+	case report.Duplicated.Count > 0 && forbidsDuplicates:
+		example, id = report.Duplicated.Examples[0], "elements.example.duplicated"
+	default:
+		return result
+	}
+	first, last := example.Operations[0], example.Operations[len(example.Operations)-1]
+	result.Status, result.Key, result.OffendingID, result.Exercised = verdict.Violated, example.Key, last, max(1, result.Exercised)
+	result.Explanation = i18n.New(id, "Element", example.Element, "First", first, "Last", last)
+	for i := range history {
+		if slices.Contains(example.Operations, history[i].ID) {
+			result.Counterexample = append(result.Counterexample, history[i])
+		}
+	}
+	sortByInvocation(result.Counterexample)
+	return result
+}
+
+// withElements returns the result with the counts of elements, which also end its explanation.
+func (r Result) withElements(report *elements.Report) Result {
+	r.Elements, r.Explanation = report, i18n.Sentences(r.Explanation, report.Describe())
+	return r
+}
