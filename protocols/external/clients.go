@@ -14,7 +14,8 @@ import (
 // Request is a client's request to an external program that speaks Jepsen's Maelstrom protocol. It
 // is the body of a Maelstrom message: a JSON object without msg_id. In Maelstrom's Kafka workload,
 // a "poll" or "commit_offsets" request may list just "keys" instead of "offsets". The offsets are
-// then filled in from the client's earlier polls.
+// then filled in from the client's earlier polls. A poll with "to_end": true is repeated until it
+// returns nothing new, and its answer has the messages of all these polls.
 type Request string
 
 // Describe returns the JSON text of the request.
@@ -38,6 +39,8 @@ type pendingRequest struct {
 	Number uint64
 	// Body is the request's JSON body as the program received it, without msg_id.
 	Body string
+	// Poll is the state of a poll that goes on to the end of its keys, and zero for other requests.
+	Poll repeatedPoll
 }
 
 // offsetKey identifies one client's consumer offset in Maelstrom's Kafka workload, where each key
@@ -62,7 +65,7 @@ func (n *programNode) onRequest(e protocols.Requested, out *protocols.Effects) {
 	if n.Pending == nil {
 		n.Pending, n.Offsets = map[protocols.ClientID]pendingRequest{}, map[offsetKey]int64{}
 	}
-	n.Pending[e.Client] = pendingRequest{e.Request, body}
+	n.Pending[e.Client] = pendingRequest{e.Request, body, newRepeatedPoll(request)}
 	m := maelstrom.Message{Src: fmt.Sprint("c", uint32(e.Client)), Dest: n.name(), Body: maelstrom.WithField(body, "msg_id", strconv.FormatUint(e.Request, 10))}
 	if n.Phase != ready {
 		n.Queued = append(n.Queued, m)
@@ -99,7 +102,7 @@ func (n *programNode) onClientMessage(client protocols.ClientID, body string, ou
 		return
 	}
 	open, waits := n.Pending[client]
-	if !waits || open.Number != reply.InReplyTo {
+	if !waits || open.messageID() != reply.InReplyTo {
 		return
 	}
 	delete(n.Pending, client)
@@ -111,7 +114,10 @@ func (n *programNode) onClientMessage(client protocols.ClientID, body string, ou
 		n.halt(out, "answers %s with %s, but the type must be %s_ok or error", open.Body, maelstrom.Abridge(body, 120), request.Type)
 		return
 	case request.Type == "poll":
-		n.advanceOffsets(client, body)
+		if advanced := n.advanceOffsets(client, body); advanced && n.repeatPoll(client, open, body, out) {
+			return
+		}
+		body = open.Poll.mergeReplies(body)
 	}
 	out.Reply(client, open.Number, Answer{Request: open.Body, Body: body})
 }
@@ -138,16 +144,18 @@ func (n *programNode) onHandshakeReply(reply maelstrom.Header, body string, out 
 
 // advanceOffsets moves a client's consumer offsets past the messages in the reply to a poll, in
 // Maelstrom's Kafka workload. It skips malformed entries, which the workload's checker reports.
-func (n *programNode) advanceOffsets(client protocols.ClientID, body string) {
+// It returns whether any offset has moved.
+func (n *programNode) advanceOffsets(client protocols.ClientID, body string) (advanced bool) {
 	var reply struct {
 		Msgs map[string][][2]json.RawMessage
 	}
 	_ = json.Unmarshal([]byte(body), &reply)
 	for _, key := range slices.Sorted(maps.Keys(reply.Msgs)) {
 		for _, pair := range reply.Msgs[key] {
-			if offset, err := strconv.ParseInt(string(pair[0]), 10, 63); err == nil {
-				n.Offsets[offsetKey{client, key}] = max(n.Offsets[offsetKey{client, key}], offset+1)
+			if offset, err := strconv.ParseInt(string(pair[0]), 10, 63); err == nil && offset >= n.Offsets[offsetKey{client, key}] {
+				n.Offsets[offsetKey{client, key}], advanced = offset+1, true
 			}
 		}
 	}
+	return advanced
 }

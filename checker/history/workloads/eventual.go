@@ -1,26 +1,24 @@
 package workloads
 
 import (
+	"cmp"
 	"encoding/json"
 	"math/big"
+	"slices"
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/elements"
 	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 )
 
 // Sets and counters are eventually consistent: a read may be stale, unless it is final.
 
-// countIfFinal reports whether the given read began so long after the last fault that the nodes
-// must have converged. If so, it also adds the read to the count of checks made, which shows that
-// the test did not pass vacuously.
-func (ch *checker) countIfFinal(read call) bool {
-	is := time.Duration(read.Invoke) >= ch.FaultsEnd+ch.SettleTime
-	if is {
-		ch.exercised++
-	}
-	return is
+// isSettled reports whether a request began so long after the last fault that the nodes must have
+// converged.
+func (ch *checker) isSettled(c call) bool {
+	return time.Duration(c.Invoke) >= ch.FaultsEnd+ch.SettleTime
 }
 
 // mustReflect reports whether the given read must include an update that was known to have taken
@@ -30,135 +28,132 @@ func (ch *checker) mustReflect(knownAt int64, read call) bool {
 	return knownAt <= read.Invoke-int64(ch.SettleTime)
 }
 
-// requireFinalRead marks the check of an eventually consistent workload as inconclusive if there
-// was no read to show that the nodes converged. Such a read must begin long enough after the last
-// fault. A violation that was already found stands.
-func (ch *checker) requireFinalRead() {
-	if ch.exercised == 0 && ch.offender == nil {
-		ch.explanation = i18n.New("maelstrom.no-final-read", "Time", ch.FaultsEnd+ch.SettleTime, "Settle", ch.SettleTime)
+// finalReads returns the IDs of the final reads: the last successful read at each node, if it began
+// when the nodes must have converged. The check is inconclusive if there is none, or if a node was
+// asked for one and did not answer.
+func (ch *checker) finalReads() map[int]bool {
+	last, isFinal := map[string]int{}, map[int]bool{}
+	for _, read := range ch.successfulCalls("read") {
+		if ch.isSettled(read) {
+			delete(isFinal, last[read.Node])
+			last[read.Node], isFinal[read.ID] = read.ID, true
+		}
 	}
-}
-
-// element is a value that a client tried to add to a set.
-type element struct {
-	value string
-	// add is the first client request that tried to add the value to the set.
-	add call
-	// evidence is the earliest client operation that showed the value to be in the set: a
-	// successful add or a read.
-	evidence *call
-	// lastReadID is the operation ID of the latest read that returned the value.
-	lastReadID int
-}
-
-// recordEvidence records op as the earliest proof that this element is in the set. It does nothing
-// if an operation that returned before op has already proved that.
-func (e *element) recordEvidence(op *call) {
-	if e.evidence == nil || op.Return < e.evidence.Return {
-		e.evidence = op
+	ch.exercised += len(isFinal)
+	if len(isFinal) == 0 {
+		ch.whyUnknown = i18n.New("maelstrom.no-final-read", "Time", ch.FaultsEnd+ch.SettleTime, "Settle", ch.SettleTime)
+		return nil
 	}
+	for _, c := range ch.calls {
+		if _, answered := last[c.Node]; !answered && c.hasType("read") && ch.isSettled(c) {
+			ch.whyUnknown = i18n.New("maelstrom.failed-final-read", "Call", c.describe(), "Response", c.DescribeResponse())
+		}
+	}
+	return isFinal
 }
 
 // setChecker returns the checker for a Maelstrom workload with a grow-only set (Jepsen's set-full).
-// No read may return an element that was not added. After the last fault and a grace period, a read
-// must return every element whose addition was acknowledged, or that was seen, at least that period
-// earlier.
+// No read may return an element that was not added. Each node's final read must return every
+// element that was acknowledged or read at least the settle time earlier. Stale and duplicated
+// elements are only counted, because Maelstrom accepts them.
 //
 // The arguments give the workload's JSON names. addType is the type of the request that adds an
 // element, and elementField is that request's field with the element. setField is the field of a
 // read's reply that holds the set.
 func setChecker(addType, elementField, setField string) func(*checker) {
 	return func(ch *checker) {
-		var all []*element
-		byValue := map[string]*element{}
+		set, isFinal := elements.Set{SettleTime: int64(ch.SettleTime)}, ch.finalReads()
+		byID := map[int]call{}
 		for _, c := range ch.calls {
-			if !c.hasType(addType) || c.Outcome == history.Fail {
-				continue
-			}
-			value := maelstrom.CanonicalJSON(c.request[elementField])
-			if byValue[value] == nil {
-				byValue[value] = &element{value: value, add: c}
-				all = append(all, byValue[value])
-			}
-			if c.Outcome == history.OK {
-				byValue[value].recordEvidence(&c)
-			}
-		}
-		for _, read := range ch.successfulCalls("read") {
-			var values []json.RawMessage
-			if !ch.decodeReply(read, setField, &values, "maelstrom.type.list") {
-				continue
-			}
-			for _, raw := range values {
-				e := byValue[maelstrom.CanonicalJSON(raw)]
-				if e == nil || e.add.Invoke > read.Return {
-					ch.reportViolation(read, "maelstrom.unexpected-element", "Value", abbreviate(string(raw)))
-					break
+			byID[c.ID] = c
+			op := elements.Op{ID: c.ID, Invoke: c.Invoke, Return: c.Return}
+			var values []element
+			switch {
+			case c.hasType(addType) && c.Outcome != history.Fail:
+				text := maelstrom.CanonicalJSON(c.request[elementField])
+				set.Adds = append(set.Adds, elements.Add{Op: op, Element: text, Acknowledged: c.Outcome == history.OK})
+			case c.hasType("read") && c.Outcome == history.OK && ch.decodeReply(c, setField, &values, "maelstrom.type.list"):
+				read := elements.Read{Op: op, Elements: make([]string, len(values)), Final: isFinal[c.ID]}
+				for i, value := range values {
+					read.Elements[i] = string(value)
 				}
-				e.lastReadID = read.ID
-				e.recordEvidence(&read)
-			}
-			if ch.countIfFinal(read) {
-				ch.checkNoElementLost(read, all)
+				set.Reads = append(set.Reads, read)
 			}
 		}
-		ch.requireFinalRead()
+		ch.elements = &elements.Report{}
+		ch.elements.CountSet(set)
+		for _, e := range ch.elements.Unexpected.Examples {
+			ch.reportViolation(byID[e.Operations[0]], "maelstrom.unexpected-element", "Value", abbreviate(e.Element))
+		}
+		for _, e := range ch.elements.Lost.Examples {
+			evidence, id := byID[e.Operations[0]], "maelstrom.lost-acknowledged-element"
+			if evidence.hasType("read") {
+				id = "maelstrom.lost-read-element"
+			}
+			ch.reportViolation(byID[e.Operations[1]], id, "Value", abbreviate(e.Element), "Earlier", evidence.describe(), "Settle", ch.SettleTime)
+		}
 	}
 }
 
-// checkNoElementLost checks one read in a workload whose clients add elements to a replicated set.
-// The read must have begun after the nodes had time to converge. It violates the workload's rules
-// if it lacks an element that was acknowledged, or seen by another read, long enough before. The
-// argument `all` lists the elements to look for.
-func (ch *checker) checkNoElementLost(read call, all []*element) {
-	var lacks []*element
-	for _, e := range all {
-		if e.lastReadID != read.ID && e.evidence != nil && ch.mustReflect(e.evidence.Return, read) {
-			lacks = append(lacks, e)
-		}
-	}
-	if len(lacks) == 0 {
-		return
-	}
-	first, id := lacks[0], "maelstrom.lost-acknowledged-element"
-	if first.evidence.hasType("read") {
-		id = "maelstrom.lost-read-element"
-	}
-	ch.reportViolation(read, id, "Value", abbreviate(first.value), "More", len(lacks)-1,
-		"Earlier", first.evidence.describe(), "Settle", ch.SettleTime)
+// element is the canonical JSON of an element of a set.
+type element string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (e *element) UnmarshalJSON(text []byte) error {
+	*e = element(maelstrom.CanonicalJSON(text))
+	return nil
 }
 
-// checkCounter checks the reads of a counter that began after the nodes should have converged. Each
-// must equal the sum of the adds acknowledged long enough before, plus any subset of the adds that
-// are recent or have an unknown outcome.
+// counterAdd is an add to a counter that did not certainly fail.
+type counterAdd struct {
+	call
+	delta int64
+	// least and most are the sums of the negative and of the positive deltas of the adds up to this
+	// one, in the order of their invocations.
+	least, most int64
+}
+
+// checkCounter checks each node's final read of a counter. It must equal the sum of the adds
+// acknowledged long enough before, plus any subset of the adds that are recent or have an unknown
+// outcome. Maelstrom ignores the earlier reads, so impossible values among them are only counted.
 func checkCounter(ch *checker) {
-	var adds []call
-	var deltas []int64
+	adds := []counterAdd{{call: call{Operation: &history.Operation{}}}} // The counter begins at 0.
 	for _, c := range ch.calls {
 		var delta int64
 		if c.hasType("add") && c.Outcome != history.Fail && json.Unmarshal(c.request["delta"], &delta) == nil {
-			adds, deltas = append(adds, c), append(deltas, delta)
+			before := adds[len(adds)-1]
+			adds = append(adds, counterAdd{c, delta, before.least + min(delta, 0), before.most + max(delta, 0)})
 		}
 	}
+	isFinal, impossible := ch.finalReads(), 0
 	for _, read := range ch.successfulCalls("read") {
 		var value int64
-		if !ch.decodeReply(read, "value", &value, "maelstrom.type.integer") || !ch.countIfFinal(read) {
+		if !ch.decodeReply(read, "value", &value, "maelstrom.type.integer") {
 			continue
 		}
-		sum, open := int64(0), []int64{}
-		for i, add := range adds {
-			if add.Outcome == history.OK && ch.mustReflect(add.Return, read) {
-				sum += deltas[i]
-			} else if add.Invoke <= read.Return {
-				open = append(open, deltas[i])
-			}
+		invoked, _ := slices.BinarySearchFunc(adds, read.Return+1, func(a counterAdd, t int64) int { return cmp.Compare(a.Invoke, t) })
+		if bounds := adds[invoked-1]; isFinal[read.ID] {
+			ch.checkFinalCount(read, value, adds[1:invoked])
+		} else if value < bounds.least || value > bounds.most {
+			impossible++
+			ch.remark = i18n.New("maelstrom.impossible-counts", "Number", impossible, "Call", read.describe(), "Value", value)
 		}
-		if hasSubsetSum(open, value-sum) {
-			continue
+	}
+}
+
+// checkFinalCount checks the value of a final read against the adds that began before it returned.
+func (ch *checker) checkFinalCount(read call, value int64, adds []counterAdd) {
+	sum, open := int64(0), []int64{}
+	for _, add := range adds {
+		if add.Outcome == history.OK && ch.mustReflect(add.Return, read) {
+			sum += add.delta
+		} else {
+			open = append(open, add.delta)
 		}
+	}
+	if !hasSubsetSum(open, value-sum) {
 		ch.reportViolation(read, "maelstrom.wrong-count", "Value", value, "Settle", ch.SettleTime, "Sum", sum, "Open", len(open))
 	}
-	ch.requireFinalRead()
 }
 
 // hasSubsetSum reports whether some subset of the numbers adds up to sum. If the numbers are very

@@ -2,44 +2,15 @@ package workloads
 
 import (
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/elements"
 	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 )
-
-// requestForKeys returns the JSON of a request of type kind in Maelstrom's kafka workload, for the
-// keys "1" to keyCount.
-func requestForKeys(kind string, keyCount int) string {
-	names := make([]string, keyCount)
-	for i := range names {
-		names[i] = fmt.Sprintf(`"%d"`, i+1)
-	}
-	return `{"type":"` + kind + `","keys":[` + strings.Join(names, ",") + "]}"
-}
-
-// generateKafka returns a client's next requests in Maelstrom's kafka workload. A producer sends a
-// message. A consumer usually polls and commits, and sometimes lists the committed offsets.
-func generateKafka(t Turn) []string {
-	switch {
-	case !t.IsRead:
-		return []string{fmt.Sprintf(`{"type":"send","key":"%d","msg":%d}`, 1+t.randomBelow(t.Keys), t.Number)}
-	case t.randomBelow(8) == 0:
-		return []string{requestForKeys("list_committed_offsets", t.Keys)}
-	}
-	return []string{requestForKeys("poll", t.Keys), requestForKeys("commit_offsets", t.Keys)}
-}
-
-// finalKafkaRequests returns the requests that a client of Maelstrom's kafka workload sends at the
-// end of a run, given the number of keys. They include several polls, because one poll may return
-// only a few messages.
-func finalKafkaRequests(keyCount int) []string {
-	return append(slices.Repeat([]string{requestForKeys("poll", keyCount)}, 4), requestForKeys("list_committed_offsets", keyCount))
-}
 
 // entry is a message at an offset of a Kafka partition, together with the client's send or poll
 // that showed it there.
@@ -57,6 +28,19 @@ type partition struct {
 	byOffset  map[int64]entry
 	byMessage map[string]entry
 	offsets   []int64 // offsets holds the sorted keys of byOffset, once all are known.
+	// acknowledged holds the messages of the successful sends.
+	acknowledged []entry
+	// polled holds the messages that some poll returned.
+	polled map[string]bool
+	// skipped holds the offsets of the messages that some poll skipped.
+	skipped map[int64]bool
+	// highestRequested is the highest offset at which a poll began.
+	highestRequested int64
+	// emptyPolls holds the polls that returned nothing for this key although the nodes must have
+	// converged. It keeps the last one of each node.
+	emptyPolls map[string]entry
+	// reported holds the messages that have been counted as unexpected or duplicated.
+	reported map[string]bool
 }
 
 // kafkaChecker checks Maelstrom's kafka workload. It reconstructs each key's log (partition) from
@@ -70,7 +54,10 @@ type kafkaChecker struct {
 // record if the key is new.
 func (kc kafkaChecker) partition(key string) *partition {
 	if kc.partitions[key] == nil {
-		kc.partitions[key] = &partition{sent: map[string]bool{}, byOffset: map[int64]entry{}, byMessage: map[string]entry{}}
+		kc.partitions[key] = &partition{
+			sent: map[string]bool{}, byOffset: map[int64]entry{}, byMessage: map[string]entry{},
+			polled: map[string]bool{}, skipped: map[int64]bool{}, emptyPolls: map[string]entry{}, reported: map[string]bool{},
+		}
 	}
 	return kc.partitions[key]
 }
@@ -85,10 +72,11 @@ type pollBatch struct {
 
 // checkKafka checks append-only logs for the anomalies of Jepsen's Kafka test: two messages at one
 // offset, one message at two offsets, a message that was never sent, offsets that do not increase,
-// and polls that skip a message. A message may stay unobserved as long as no later one is polled,
-// but the status is Unknown if no message is polled at all.
+// polls that skip a message, and acknowledged messages that no poll returns. It also checks the
+// committed offsets.
 func checkKafka(ch *checker) {
 	kc := kafkaChecker{ch, map[string]*partition{}}
+	ch.elements = &elements.Report{}
 	kc.checkSends()
 	polls := kc.checkPolls()
 	for _, key := range slices.Sorted(maps.Keys(kc.partitions)) {
@@ -102,13 +90,53 @@ func checkKafka(ch *checker) {
 			} else if skipped, is := kc.partition(r.key).firstEntryIn(next, e.offset); is {
 				ch.reportViolation(e.source, "maelstrom.kafka.poll-skip", "Offset", e.offset, "Key", r.key,
 					"Skipped", skipped.offset, "Earlier", skipped.source.describe())
+				kc.partition(r.key).markSkipped(next, e.offset)
 			}
 			next = e.offset + 1
 		}
 	}
-	kc.checkCommits(polls)
-	if ch.offender == nil && len(ch.successfulCalls("send")) > 0 && !slices.ContainsFunc(polls, func(r pollBatch) bool { return len(r.entries) > 0 }) {
-		ch.explanation = i18n.New("maelstrom.kafka.nothing-polled")
+	kc.checkUncommittedOffsets(polls)
+	kc.checkForgottenCommits()
+	for _, key := range slices.Sorted(maps.Keys(kc.partitions)) {
+		kc.checkAcknowledged(key)
+	}
+	if ch.elements.Acknowledged > 0 && !slices.ContainsFunc(polls, func(r pollBatch) bool { return len(r.entries) > 0 }) {
+		ch.whyUnknown = i18n.New("maelstrom.kafka.nothing-polled")
+	}
+}
+
+// checkAcknowledged counts the acknowledged messages of a key. A message that no poll returned is
+// lost if a poll skipped it, or if a node's last poll ended before it. If another poll did return it,
+// it is only stale, because Maelstrom has no recency requirement.
+func (kc kafkaChecker) checkAcknowledged(key string) {
+	p, report := kc.partitions[key], kc.elements
+	nodes := slices.Sorted(maps.Keys(p.emptyPolls))
+	end := kc.calls[len(kc.calls)-1]
+	report.Acknowledged += len(p.acknowledged)
+	for _, sent := range p.acknowledged {
+		var empty *call
+		for _, node := range nodes {
+			if poll := p.emptyPolls[node]; poll.offset <= sent.offset && kc.mustReflect(sent.source.Return, poll.source) {
+				empty = &poll.source
+			}
+		}
+		switch isPolled := p.polled[sent.message]; {
+		case isPolled && empty != nil:
+			report.Stale.Add(key, sent.message, sent.source.ID, empty.ID)
+		case isPolled:
+		case p.skipped[sent.offset]:
+			report.Lost.Add(key, sent.message, sent.source.ID)
+		case sent.offset < p.highestRequested:
+			// A consumer has received the message in a reply that came too late to be recorded.
+		case empty != nil:
+			report.Lost.Add(key, sent.message, sent.source.ID, empty.ID)
+			kc.reportViolation(*empty, "maelstrom.kafka.lost", "Key", key, "Offset", sent.offset, "Earlier", sent.source.describe(), "Settle", kc.SettleTime)
+		default:
+			report.Unread.Add(key, sent.message, sent.source.ID)
+			if kc.mustReflect(sent.source.Return, end) {
+				kc.whyUnknown = i18n.New("maelstrom.kafka.unfinished-polls")
+			}
+		}
 	}
 }
 
@@ -121,6 +149,13 @@ func (p *partition) firstEntryIn(from, to int64) (entry, bool) {
 	return entry{}, false
 }
 
+// markSkipped records that a poll skipped the messages with offsets in the range [from, to).
+func (p *partition) markSkipped(from, to int64) {
+	for at, _ := slices.BinarySearch(p.offsets, from); at < len(p.offsets) && p.offsets[at] < to; at++ {
+		p.skipped[p.offsets[at]] = true
+	}
+}
+
 // recordEntry records that a client saw a message at some offset in the Kafka-style log named key.
 // It reports a violation if the message was never sent, was seen at another offset, or shares its
 // offset with another message.
@@ -129,13 +164,21 @@ func (kc kafkaChecker) recordEntry(key string, e entry) {
 	p := kc.partition(key)
 	there, taken := p.byOffset[e.offset]
 	before, placed := p.byMessage[e.message]
+	countOnce := func(group *elements.Group) {
+		if !p.reported[e.message] {
+			p.reported[e.message] = true
+			group.Add(key, abbreviate(e.message), e.source.ID)
+		}
+	}
 	switch {
 	case !p.sent[e.message]:
+		countOnce(&kc.elements.Unexpected)
 		kc.reportViolation(e.source, "maelstrom.kafka.unsent", "Value", abbreviate(e.message), "Key", key)
 	case taken && there.message != e.message:
 		kc.reportViolation(e.source, "maelstrom.kafka.inconsistent-offset", "Value", e.message, "Offset", e.offset, "Key", key,
 			"Earlier", there.source.describe(), "EarlierValue", there.message)
 	case placed && before.offset != e.offset:
+		countOnce(&kc.elements.Duplicated)
 		kc.reportViolation(e.source, "maelstrom.kafka.duplicate", "Value", e.message, "Offset", e.offset, "Key", key,
 			"Earlier", before.source.describe(), "EarlierOffset", before.offset)
 	case !taken:
@@ -162,6 +205,7 @@ func (kc kafkaChecker) checkSends() {
 			continue
 		}
 		kc.recordEntry(key, e)
+		kc.partition(key).acknowledged = append(kc.partition(key).acknowledged, e)
 		if before, sent := last[producer{c.Session, key}]; sent && before.offset > e.offset {
 			kc.reportViolation(c, "maelstrom.kafka.nonmonotonic-send", "Offset", e.offset, "Earlier", before.source.describe(), "EarlierOffset", before.offset)
 		}
@@ -178,8 +222,16 @@ func (kc kafkaChecker) checkPolls() (polls []pollBatch) {
 		if !kc.decodeReply(c, "msgs", &polled, "maelstrom.type.messages") {
 			continue
 		}
+		requested := requestedOffsets(c)
+		for _, key := range slices.Sorted(maps.Keys(requested)) {
+			p := kc.partition(key)
+			p.highestRequested = max(p.highestRequested, requested[key])
+			if len(polled[key]) == 0 && kc.isSettled(c) {
+				p.emptyPolls[c.Node] = entry{offset: requested[key], source: c}
+			}
+		}
 		for _, key := range slices.Sorted(maps.Keys(polled)) {
-			r := pollBatch{key: key, from: requestedOffsets(c)[key]}
+			r := pollBatch{key: key, from: requested[key]}
 			for _, pair := range polled[key] {
 				e := entry{message: maelstrom.CanonicalJSON(pair[1]), source: c}
 				if json.Unmarshal(pair[0], &e.offset) != nil {
@@ -187,6 +239,7 @@ func (kc kafkaChecker) checkPolls() (polls []pollBatch) {
 					break
 				}
 				kc.recordEntry(key, e)
+				kc.partition(key).polled[e.message] = true
 				r.entries = append(r.entries, e)
 			}
 			polls = append(polls, r)
@@ -200,41 +253,4 @@ func (kc kafkaChecker) checkPolls() (polls []pollBatch) {
 func requestedOffsets(c call) (offsets map[string]int64) {
 	_ = json.Unmarshal(c.request["offsets"], &offsets) // The field is optional.
 	return offsets
-}
-
-// checkCommits checks the replies to list_committed_offsets requests in Maelstrom's kafka workload.
-// It reports a violation if a consumer that resumed at a listed offset would skip a message that
-// nobody committed.
-//
-// polls holds the results of all poll requests. If a commit request got no reply, its offsets are
-// unknown, and it is assumed to cover every message that its client polled.
-func (kc kafkaChecker) checkCommits(polls []pollBatch) {
-	uncommitted := map[string]int64{} // the offset after the highest committed one
-	for _, c := range kc.calls {
-		if !c.hasType("commit_offsets") || c.Outcome == history.Fail {
-			continue
-		}
-		for i := 0; c.Outcome != history.OK && i < len(polls); i++ {
-			for _, e := range polls[i].entries {
-				if e.source.Session == c.Session {
-					uncommitted[polls[i].key] = max(uncommitted[polls[i].key], e.offset+1)
-				}
-			}
-		}
-		offsets := requestedOffsets(c)
-		for _, key := range slices.Sorted(maps.Keys(offsets)) {
-			uncommitted[key] = max(uncommitted[key], offsets[key]+1)
-		}
-	}
-	for _, c := range kc.successfulCalls("list_committed_offsets") {
-		var listed map[string]int64
-		if !kc.decodeReply(c, "offsets", &listed, "maelstrom.type.offsets") {
-			continue
-		}
-		for _, key := range slices.Sorted(maps.Keys(listed)) {
-			if skipped, is := kc.partition(key).firstEntryIn(uncommitted[key], listed[key]); is {
-				kc.reportViolation(c, "maelstrom.kafka.uncommitted-offset", "Offset", listed[key], "Key", key, "Skipped", skipped.offset)
-			}
-		}
-	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/i18n"
 )
 
 // These constants shape the random transactions that clients send in Maelstrom's workloads.
@@ -84,7 +85,34 @@ func transactionChecker(onLists bool) func(*checker) {
 			}
 			ch.transactions = append(ch.transactions, t)
 		}
+		if isNeverReplicated(ch.transactions) {
+			ch.remark = i18n.New("maelstrom.never-replicated")
+		}
 	}
+}
+
+// isNeverReplicated reports whether no transaction read a value that was written at another node,
+// although some read a key that another node had written before. The weak isolation levels allow
+// that, but the challenges 6b and 6c ask for replication.
+func isNeverReplicated(transactions history.History) bool {
+	type write struct{ key, value string }
+	writtenAt, lastWriter, couldRead := map[write]string{}, map[string]string{}, false
+	for i := range transactions {
+		t := &transactions[i]
+		for _, m := range t.MicroOps {
+			if !m.Read {
+				writtenAt[write{m.Key, m.In}], lastWriter[m.Key] = t.Node, t.Node
+			} else if node, is := lastWriter[m.Key]; is && node != t.Node && t.Outcome == history.OK {
+				couldRead = true
+			}
+			for _, value := range m.Out {
+				if writtenAt[write{m.Key, value}] != t.Node {
+					return false
+				}
+			}
+		}
+	}
+	return couldRead
 }
 
 // toMicroOp converts one read or write of a Maelstrom transaction to the type that the isolation

@@ -6,12 +6,32 @@
 // Transactions are converted for history's isolation check; the other checkers are in this package.
 //
 // No checker relies on which requests were generated, so any subset of them can be checked, as
-// shrinking requires. Whether a read counts as final depends only on its time; see [Recording].
+// shrinking requires. A read is final if it is the last at its node and began late enough; see
+// [Recording].
 //
-// The checkers are stricter than Maelstrom's in three respects. In lin-kv, the errors "key does
-// not exist" and "precondition failed" must be linearizable. A transaction must read null, not 0,
-// from a key that was never written. And a poll must not skip a message, even if another poll
-// returns it.
+// # Violations and remarks
+//
+// Every reply must have the fields and types that Maelstrom demands. The other violations are:
+//
+//	echo             another payload
+//	unique-ids       the same ID twice
+//	broadcast, g-set an element that nobody added; a lost element, which a final read lacks
+//	counters         a final read that is not the sum of the acknowledged and some unknown adds
+//	kafka            two messages at an offset; a message at two offsets; one that nobody sent; a
+//	                 client's offsets going back; a poll that skips a message; a lost message, which
+//	                 no poll ever returns; a committed offset that skips a message or is forgotten
+//	transactions     other micro-operations in the reply; the anomalies of the isolation level
+//
+// The following are reported but are not violations, because Maelstrom accepts them: stale and
+// duplicated elements of a set; impossible values of a counter before the final reads; messages of
+// a log that only some nodes return in the end; committed offsets that go back or that only some
+// clients see; and writes of transactions that never reach another node.
+//
+// The checkers are stricter than Maelstrom's where the description of a workload or challenge is. In
+// lin-kv, the errors "key does not exist" and "precondition failed" must be linearizable. A
+// transaction must read null, not 0, from a key that was never written. The final read of every node
+// counts, and not only the last one. A poll must not skip a message, even if another poll returns
+// it. And committed offsets are checked at all.
 package workloads
 
 import (
@@ -24,6 +44,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/elements"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols/external"
@@ -39,8 +60,11 @@ type Workload struct {
 	// workload lin-kv, which uses the reads and writes that the scenario defines.
 	Generate func(Turn) []string
 	// FinalRequests returns the requests that each client sends at the end of a run, when all nodes
-	// should agree, given the number of keys. It is nil if the workload has no such requests.
-	FinalRequests func(keys int) []string
+	// should agree, given the last turn of the run. It is nil if the workload has no such requests.
+	FinalRequests func(last Turn) []string
+	// CatchUpRequests returns the requests that each client sends a few times while the nodes
+	// converge, so that little is left to do for the final requests. It may be nil.
+	CatchUpRequests func(last Turn) []string
 	// Model returns the data type, lists or registers, that the workload's transactions operate on.
 	// It is nil if the workload has no transactions.
 	Model func() history.Model
@@ -77,7 +101,7 @@ func (t Turn) randomBelow(n int) int { return int(network.Below(t.Random, uint64
 // All returns the workloads, in the order of Maelstrom's tutorial and challenges.
 func All() []Workload {
 	const read = `{"type":"read"}`
-	final := func(int) []string { return []string{read} }
+	final := func(Turn) []string { return []string{read} }
 	orRead := func(format string, value func(Turn) int) func(Turn) []string {
 		return func(t Turn) []string {
 			if t.IsRead {
@@ -100,7 +124,7 @@ func All() []Workload {
 		{Name: Registers, check: func(ch *checker) { ch.exercised = ch.succeeded }},
 		{Name: "txn-list-append", check: transactionChecker(true), Generate: transactionGenerator("append"), Model: history.ListAppend},
 		{Name: "txn-rw-register", check: transactionChecker(false), Generate: transactionGenerator("w"), Model: history.RWRegister},
-		{Name: "kafka", check: checkKafka, Generate: generateKafka, FinalRequests: finalKafkaRequests},
+		{Name: "kafka", check: checkKafka, Generate: generateKafka, FinalRequests: finalKafkaRequests, CatchUpRequests: pollsToEnd},
 	}
 }
 
@@ -123,8 +147,8 @@ type Recording struct {
 	History history.History
 	// FaultsEnd is the time at which the last fault ended.
 	FaultsEnd time.Duration
-	// SettleTime is how long nodes may take to converge. It applies to reads that begin at least
-	// this long after the last fault. Such a read must reflect every update that was acknowledged
+	// SettleTime is how long nodes may take to converge. A node's last read is final if it begins at
+	// least this long after the last fault. It must then reflect every update that was acknowledged
 	// or read at least this long before it began.
 	SettleTime time.Duration
 }
@@ -150,7 +174,7 @@ func (w Workload) Check(recording Recording) (found history.Result, transactions
 		}
 	}
 	w.check(ch)
-	found = history.Result{Status: verdict.Holds, Exercised: ch.exercised, Explanation: ch.explanation}
+	found = history.Result{Status: verdict.Holds, Exercised: ch.exercised, Explanation: ch.explanation, Elements: ch.elements}
 	switch {
 	case ch.offender != nil:
 		found.Status, found.OffendingID, found.Exercised = verdict.Violated, ch.offender.ID, max(1, ch.exercised)
@@ -161,8 +185,14 @@ func (w Workload) Check(recording Recording) (found history.Result, transactions
 	case change != nil && !changed:
 		found.Status, found.Explanation = verdict.Unknown, i18n.New("maelstrom.no-update",
 			"Request", change.DescribeRequest(), "Response", change.DescribeResponse())
-	case !ch.explanation.IsZero():
-		found.Status = verdict.Unknown
+	case !ch.whyUnknown.IsZero():
+		found.Status, found.Explanation = verdict.Unknown, ch.whyUnknown
+	}
+	if ch.elements != nil && ch.succeeded > 0 {
+		found.Explanation = i18n.Sentences(found.Explanation, ch.elements.Describe())
+	}
+	if !ch.remark.IsZero() {
+		found.Explanation = i18n.Sentences(found.Explanation, ch.remark)
 	}
 	return found, ch.transactions
 }
@@ -188,9 +218,14 @@ type checker struct {
 	// offender is the operation whose reply violates the workload's rules, or nil. If there are
 	// several, it is the one that returned first.
 	offender *history.Operation
-	// explanation describes the violation that was found. If there is none, it is empty or says why
-	// the result is inconclusive.
+	// explanation describes the offender's violation.
 	explanation i18n.Message
+	// whyUnknown says why the result is inconclusive if there is no violation. It is usually empty.
+	whyUnknown i18n.Message
+	// elements counts what happened to the elements of a set or of logs. It is nil in other workloads.
+	elements *elements.Report
+	// remark reports something that does not change the verdict. It is usually empty.
+	remark i18n.Message
 	// transactions holds the Maelstrom requests of type "txn" with their replies, converted for the
 	// check of isolation.
 	transactions history.History
@@ -241,7 +276,9 @@ func (ch *checker) reportViolation(c call, id string, namesAndValues ...any) {
 // If that fails, it reports a violation and returns false. typeMessageID identifies the
 // translatable name of the field's proper type.
 func (ch *checker) decodeReply(c call, field string, target any, typeMessageID string) bool {
-	if json.Unmarshal(parseObject(c.Out.Text)[field], target) != nil {
+	raw := parseObject(c.Out.Text)[field]
+	// Go encodes an empty list or map as null, which is accepted. A null is not a number, though.
+	if _, isInteger := target.(*int64); json.Unmarshal(raw, target) != nil || isInteger && string(raw) == "null" {
 		ch.reportViolation(c, "maelstrom.malformed-field", "Reply", c.DescribeResponse(), "Field", field, "Expected", i18n.New(typeMessageID))
 		return false
 	}
@@ -261,7 +298,7 @@ func checkEcho(ch *checker) {
 // checkUniqueIDs checks Maelstrom's unique-ids workload: no two requests of type "generate" may
 // return the same ID.
 func checkUniqueIDs(ch *checker) {
-	first := map[string]call{}
+	first, duplicates := map[string]call{}, 0
 	for _, c := range ch.successfulCalls("generate") {
 		var raw json.RawMessage
 		if !ch.decodeReply(c, "id", &raw, "maelstrom.type.any") {
@@ -270,11 +307,15 @@ func checkUniqueIDs(ch *checker) {
 		id := maelstrom.CanonicalJSON(raw)
 		if other, taken := first[id]; taken {
 			ch.reportViolation(c, "maelstrom.duplicate-id", "Value", abbreviate(id), "Earlier", other.describe())
+			duplicates++
 		} else {
 			first[id] = c
 		}
 	}
 	ch.exercised = max(0, len(first)-1)
+	if duplicates > 0 {
+		ch.remark = i18n.New("maelstrom.duplicate-ids", "Number", duplicates, "Total", len(first)+duplicates)
+	}
 }
 
 // abbreviate shortens a long JSON value for use in an explanation.

@@ -12,7 +12,8 @@ import (
 )
 
 // recordedHistory reads lines "TYPE FIELDS → FIELDS", one operation a second. In place of the reply's
-// fields, ? is an unknown outcome and ! a failure. A line "wait" lets a minute pass.
+// fields, ? is an unknown outcome and ! a failure. A line "wait" lets a minute pass. The client is c1
+// at n1, or c2 at n2 if the line begins with "n2".
 func recordedHistory(text string) (h history.History) {
 	now := time.Duration(0)
 	for line := range strings.SplitSeq(text, ";") {
@@ -20,10 +21,14 @@ func recordedHistory(text string) (h history.History) {
 			now += time.Minute
 			continue
 		}
+		line, isSecond := strings.CutPrefix(strings.TrimSpace(line), "n2 ")
 		asked, reply, _ := strings.Cut(line, "→")
 		kind, fields, _ := strings.Cut(strings.TrimSpace(asked), " ")
 		request := `{"type":"` + kind + `",` + cmp.Or(fields, `"":0`) + "}"
 		op := history.Operation{ID: len(h) + 1, Session: 1, Client: "c1", Node: "n1", Invoke: int64(now), Return: int64(now) + 1, Outcome: history.OK}
+		if isSecond {
+			op.Session, op.Client, op.Node = 2, "c2", "n2"
+		}
 		SetRequest(&op, external.Request(request))
 		switch reply = strings.TrimSpace(reply); reply {
 		case "?":

@@ -159,6 +159,8 @@ type Header struct {
 	// Keys lists the keys of a poll or commit_offsets request in Maelstrom's Kafka workload, if
 	// that request gives no offsets.
 	Keys []string
+	// ToEnd is true in a poll that the lab should repeat until it returns nothing new.
+	ToEnd bool `json:"to_end"`
 }
 
 // ParseHeader decodes the type and the other common fields of a Maelstrom message's body. A field

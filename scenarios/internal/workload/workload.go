@@ -211,11 +211,18 @@ func toProgramRequests(run *spec.Run, drawn []spec.Operation, seed uint64) (scri
 		}
 		script = append(script, op)
 	}
+	final := run.Until - spec.FinalRequestLead
 	for i := 0; w.FinalRequests != nil && i < len(run.Clients); i++ {
-		addRequests(max(0, run.Until-spec.FinalRequestLead), run.Clients[i].ID, w.FinalRequests(turn.Keys))
+		for left := time.Duration(catchUpRounds); w.CatchUpRequests != nil && left > 0; left-- {
+			addRequests(max(0, final-run.Program.Settle*left/catchUpRounds), run.Clients[i].ID, w.CatchUpRequests(turn))
+		}
+		addRequests(max(0, final), run.Clients[i].ID, w.FinalRequests(turn))
 	}
 	return script
 }
+
+// catchUpRounds is how often a client sends its workload's catch-up requests while the nodes converge.
+const catchUpRounds = 4
 
 // maxListSteps is the largest number of reads and appends in a random list-append transaction.
 const maxListSteps = 4

@@ -1,0 +1,82 @@
+package workloads
+
+import (
+	"testing"
+	"time"
+
+	"quorumlab/checker/verdict"
+)
+
+// guaranteeCase is a history with its status, and the ID of a message that its explanation has.
+type guaranteeCase struct {
+	name, workload, history string
+	status                  verdict.Status
+	id                      string
+}
+
+func checkGuarantees(t *testing.T, cases []guaranteeCase) {
+	t.Helper()
+	for _, c := range cases {
+		found, _ := ByName(c.workload).Check(Recording{History: recordedHistory(c.history), SettleTime: 10 * time.Second})
+		if found.Status != c.status || c.id != "" && !found.Explanation.Has(c.id) {
+			t.Errorf("%s: got %s: %v\nwant %s: %s", c.name, found.Status, found.Explanation, c.status, c.id)
+		}
+	}
+}
+
+func TestGuaranteesOfSetsCountersAndTransactions(t *testing.T) {
+	const one, three = `broadcast "message":1 →; wait; `, `add "delta":3 →; wait; `
+	const write, read = `txn "txn":[["w",1,5]] → "txn":[["w",1,5]]; `, `n2 txn "txn":[["r",1,null]] → "txn":`
+	checkGuarantees(t, []guaranteeCase{
+		{"slow gossip", "broadcast", one + `read → "messages":[]; read → "messages":[1]`, verdict.Holds, "elements.stale"},
+		{"duplicates", "broadcast", one + `read → "messages":[1,1]`, verdict.Holds, "elements.duplicated"},
+		{"lost at one node", "broadcast", one + `n2 read → "messages":[]; read → "messages":[1]`, verdict.Violated, "maelstrom.lost-acknowledged-element"},
+		{"forgotten", "g-set", `add "element":1 →; wait; read → "value":[1]; read → "value":[]`, verdict.Violated, "maelstrom.lost-acknowledged-element"},
+		{"changed type", "broadcast", one + `read → "messages":["1"]`, verdict.Violated, "maelstrom.unexpected-element"},
+		{"silent node", "broadcast", one + `read → "messages":[1]; n2 read → ?`, verdict.Unknown, "maelstrom.failed-final-read"},
+		{"stale count", "g-counter", three + `read → "value":0; read → "value":3`, verdict.Holds, ""},
+		{"stale final count", "g-counter", three + `n2 read → "value":0; read → "value":3`, verdict.Violated, "maelstrom.wrong-count"},
+		{"add applied twice", "pn-counter", three + `read → "value":6`, verdict.Violated, "maelstrom.wrong-count"},
+		{"decrement ignored", "pn-counter", `add "delta":-2 →; ` + three + `read → "value":3`, verdict.Violated, "maelstrom.wrong-count"},
+		{"early impossible count", "g-counter", three + `read → "value":6; read → "value":3`, verdict.Holds, "maelstrom.impossible-counts"},
+		{"null count", "g-counter", `add "delta":0 →; wait; read → "value":null`, verdict.Violated, "maelstrom.type.integer"},
+		{"IDs of two nodes", "unique-ids", `generate → "id":1; n2 generate → "id":1`, verdict.Violated, "maelstrom.duplicate-ids"},
+		{"no replication", "txn-rw-register", write + read + `[["r",1,null]]`, verdict.Holds, "maelstrom.never-replicated"},
+		{"aborts", "txn-rw-register", `txn "txn":[["w",1,4]] → !; ` + write + read + `[["r",1,5]]`, verdict.Holds, ""},
+	})
+}
+
+func TestGuaranteesOfKafka(t *testing.T) {
+	const (
+		sent   = `send "key":"1","msg":7 → "offset":10; send "key":"1","msg":8 → "offset":20; `
+		first  = `poll "offsets":{"1":0} → "msgs":{"1":[[10,7]]}; `
+		second = `poll "offsets":{"1":11} → "msgs":{"1":[[20,8]]}; `
+		empty  = `poll "offsets":{"1":11} → "msgs":{}`
+		polled = sent + first + second
+		commit = `commit_offsets "offsets":{"1":20} →; `
+		older  = `n2 commit_offsets "offsets":{"1":10} →; `
+		list   = `list_committed_offsets "keys":["1"] → "offsets":`
+	)
+	checkGuarantees(t, []guaranteeCase{
+		{"short polls and sparse offsets", "kafka", sent + "wait;" + first + second + `poll "offsets":{"1":21} → "msgs":{"1":[]}`, verdict.Holds, ""},
+		{"lost tail", "kafka", sent + first + "wait;" + empty, verdict.Violated, "maelstrom.kafka.lost"},
+		{"late tail", "kafka", sent + first + "wait;" + empty + ";" + second + "wait", verdict.Holds, ""},
+		{"tail at one node only", "kafka", polled + "wait; n2 " + empty, verdict.Holds, "elements.example"},
+		{"unfinished polls", "kafka", sent + "wait;" + first + `poll → ?`, verdict.Unknown, "maelstrom.kafka.unfinished-polls"},
+		{"reply after a timeout", "kafka", sent + first + `poll → ?; wait; poll "offsets":{"1":21} → "msgs":{}`, verdict.Holds, ""},
+		{"failed send", "kafka", `send "key":"1","msg":6 → !; ` + sent + `poll "offsets":{"1":0} → "msgs":{"1":[[1,6]]}`, verdict.Violated, "maelstrom.kafka.unsent"},
+		{"unknown send", "kafka", `send "key":"1","msg":6 → ?; ` + polled + `wait; poll "offsets":{"1":21} → "msgs":{}`, verdict.Holds, ""},
+		{"wrong key", "kafka", sent + `poll "offsets":{"2":0} → "msgs":{"2":[[10,7]]}`, verdict.Violated, "maelstrom.kafka.unsent"},
+		{"poll before its offset", "kafka", sent + `poll "offsets":{"1":11} → "msgs":{"1":[[10,7],[20,8]]}`, verdict.Violated, "maelstrom.kafka.nonmonotonic-poll"},
+		{"null offset", "kafka", `send "key":"1","msg":7 → "offset":null`, verdict.Violated, "maelstrom.type.integer"},
+
+		{"kept commit", "kafka", polled + commit + "wait;" + list + `{"1":20}`, verdict.Holds, ""},
+		{"next offset listed", "kafka", polled + commit + "wait;" + list + `{"1":21}`, verdict.Holds, ""},
+		{"recent commit", "kafka", polled + "wait;" + commit + list + `{}`, verdict.Holds, ""},
+		{"forgotten commit", "kafka", polled + commit + "wait;" + list + `{}`, verdict.Violated, "maelstrom.kafka.forgotten-commit"},
+		{"first commit wins", "kafka", polled + older + "wait;" + commit + "wait;" + list + `{"1":10}`, verdict.Violated, "maelstrom.kafka.forgotten-commit"},
+		{"latest commit wins", "kafka", polled + commit + older + "wait;" + list + `{"1":10}`, verdict.Holds, "maelstrom.kafka.lagging-commits"},
+		{"commits stay at their node", "kafka", polled + commit + "wait; n2 " + list + `{}`, verdict.Holds, "maelstrom.kafka.lagging-commits"},
+		{"stale list", "kafka", polled + commit + "wait;" + list + `{};` + list + `{"1":20}`, verdict.Holds, ""},
+	})
+}
