@@ -85,6 +85,9 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 		result.InitialWrites = history.InitialWrites(initial, ops)
 		result.Result, err = checkLevels(ctx, result.CheckedHistory(), model, search)
 	}
+	if model.ChecksIsolation() && result.Elements != nil && result.Levels == nil {
+		result.Property = "complete"
+	}
 	if why := ops.WhyVacuous(model); !why.IsZero() && result.Status == verdict.Holds {
 		result.Status, result.Explanation = verdict.Unknown, why
 		for i := range result.Levels {
