@@ -107,11 +107,11 @@ func checkKafka(ch *checker) {
 
 // checkAcknowledged counts the acknowledged messages of a key. A message that no poll returned is
 // lost if a poll skipped it, or if a node's last poll ended before it. If another poll did return it,
-// it is only stale, because Maelstrom has no recency requirement.
+// it is only stale, because Maelstrom has no recency requirement. If the polls stopped too early to
+// tell, the check is inconclusive.
 func (kc kafkaChecker) checkAcknowledged(key string) {
 	p, report := kc.partitions[key], kc.elements
 	nodes := slices.Sorted(maps.Keys(p.emptyPolls))
-	end := kc.calls[len(kc.calls)-1]
 	report.Acknowledged += len(p.acknowledged)
 	for _, sent := range p.acknowledged {
 		var empty *call
@@ -133,9 +133,7 @@ func (kc kafkaChecker) checkAcknowledged(key string) {
 			kc.reportViolation(*empty, "maelstrom.kafka.lost", "Key", key, "Offset", sent.offset, "Earlier", sent.source.describe(), "Settle", kc.SettleTime)
 		default:
 			report.Unread.Add(key, sent.message, sent.source.ID)
-			if kc.mustReflect(sent.source.Return, end) {
-				kc.whyUnknown = i18n.New("maelstrom.kafka.unfinished-polls")
-			}
+			kc.whyUnknown = i18n.New("maelstrom.kafka.unfinished-polls")
 		}
 	}
 }

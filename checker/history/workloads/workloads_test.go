@@ -47,6 +47,7 @@ func TestCheckers(t *testing.T) {
 	const (
 		sent = `send "key":"1","msg":7 → "offset":10; send "key":"1","msg":8 → "offset":20; `
 		poll = `poll "offsets":{"1":0} → "msgs":`
+		rest = `n2 poll "offsets":{"1":11} → "msgs":{"1":[[20,8]]}`
 	)
 	for _, c := range []struct{ workload, history, want string }{
 		{"echo", `echo "echo":{"a":1,"b":2} → "echo":{"b":2, "a":1}`, "holds"},
@@ -76,8 +77,8 @@ func TestCheckers(t *testing.T) {
 		{"kafka", sent + poll + `{"1":[[10,7],[20,8],[30,7]]}`, "maelstrom.kafka.duplicate"},
 		{"kafka", sent + `send "key":"1","msg":9 → "offset":20`, "maelstrom.kafka.inconsistent-offset"},
 		{"kafka", sent + `send "key":"1","msg":9 → "offset":15`, "maelstrom.kafka.nonmonotonic-send"},
-		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":11}`, "holds"},
-		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":11}`, "holds"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":11}; ` + rest, "holds"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":11}; ` + rest, "holds"},
 		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":21}`, "Skipped=20"},
 		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → !; list_committed_offsets → "offsets":{"1":11}`, "Skipped=10"},
 		{"kafka", sent + poll + `{}`, "maelstrom.kafka.nothing-polled"},
