@@ -76,6 +76,8 @@ type Assessment struct {
 	// Work says how many operations succeeded under faults in a run on real processes, which shows
 	// whether the run was busy enough to be conclusive. It is nil for a simulated run.
 	Work *Work
+	// Stats holds Maelstrom's measurements. It is nil unless the nodes are an external program.
+	Stats *ProgramStats
 	// lostWrites is the number of acknowledged writes that were lost. It is set only if the
 	// scenario expects such a loss.
 	lostWrites int64
@@ -124,6 +126,7 @@ func Check(ctx context.Context, recording *Recording, expectations Expectations)
 	}
 	c.addUnchecked()
 	c.checkMeasurements()
+	c.checkProgramStats()
 	c.Verdicts = append(c.Verdicts, checkNotIdle(&recording.Plan, c.expect, len(recording.History) > 0, c.Verdicts)...)
 	c.checkConditions()
 	if recording.Real {

@@ -1,6 +1,7 @@
 package network
 
 import (
+	"math/bits"
 	"time"
 )
 
@@ -25,6 +26,8 @@ const (
 	// LogNormal is the kind of distribution whose delay is Median × e^(z × Sigma/1000). Median and
 	// Sigma are fields of Distribution, and z has the standard normal distribution.
 	LogNormal DistributionKind = "log-normal"
+	// Exponential is the kind of distribution whose delay is exponential, with Distribution.Mean.
+	Exponential DistributionKind = "exponential"
 )
 
 // Distribution is the probability distribution of a delay. The zero value is no delay. The fields
@@ -41,6 +44,8 @@ type Distribution struct {
 	// Sigma is the standard deviation of the natural logarithm of a log-normal delay, in thousandths.
 	// With 500, one delay in six exceeds e^0.5 = 1.65 times the median.
 	Sigma uint32 `json:"sigma,omitzero"`
+	// Mean is the mean of an exponential delay.
+	Mean time.Duration `json:"mean,omitzero"`
 	// Spike occasionally adds a further delay.
 	Spike Spike `json:"spike,omitzero"`
 }
@@ -72,10 +77,13 @@ func LogNormalDelay(median time.Duration, sigma uint32) Distribution {
 }
 
 // Typical returns the median delay of the distribution, ignoring its rare extra delays (spikes).
-func (d Distribution) Typical() time.Duration { return max(d.Median, d.Min, (d.Min+d.Max)/2) }
+func (d Distribution) Typical() time.Duration {
+	return max(d.Median, d.Min, (d.Min+d.Max)/2, d.Mean*693/1000) // ln 2 is 0.693.
+}
 
 // Draw returns a random delay between 0 and MaxDelay. A constant distribution takes no random
-// number from s, and the others take one. If the distribution has a spike (a rare extra delay), one
+// number from s, an exponential one takes several, and the others take one.
+// If the distribution has a spike (a rare extra delay), one
 // more number decides whether that occurs, and another how long it is.
 func (d *Distribution) Draw(s Source) time.Duration {
 	delay := d.Min
@@ -84,9 +92,27 @@ func (d *Distribution) Draw(s Source) time.Duration {
 		delay = Between(s, d.Min, d.Max)
 	case LogNormal:
 		delay = logNormal(s.Uint64(), d.Median, d.Sigma)
+	case Exponential:
+		delay = exponential(s, d.Mean)
 	}
 	if d.Spike.Chance > 0 && Chance(s, d.Spike.Chance) {
 		delay += Between(s, d.Spike.Min, d.Spike.Max)
 	}
 	return min(delay, MaxDelay)
+}
+
+// exponential draws an exponential delay by von Neumann's method (Knuth, TAOCP 3.4.1). It only
+// compares integers, and so gives the same result on every machine.
+func exponential(s Source, mean time.Duration) time.Duration {
+	for whole := time.Duration(0); ; whole += mean {
+		first := s.Uint64()
+		length := 1
+		for previous, next := first, s.Uint64(); next < previous; previous, next = next, s.Uint64() {
+			length++
+		}
+		if length%2 == 1 {
+			fraction, _ := bits.Mul64(first, uint64(mean))
+			return whole + time.Duration(fraction)
+		}
+	}
 }

@@ -22,6 +22,9 @@ type Client struct {
 	Contacts []protocols.NodeID
 	// Timeout is how long the client waits for a reply from each node that it tries.
 	Timeout time.Duration
+	// TimeLimit, if positive, makes the client skip the operations that were due before it, but have
+	// not started by then.
+	TimeLimit time.Duration
 	// Script holds the client's operations.
 	Script []Operation
 	// Next is the index in Script of the next operation to start.
@@ -117,4 +120,11 @@ type ClientStep struct {
 	// Reason says why the last attempt failed. It is set if Outcome is Fail, or Info (Jepsen's word
 	// for an unknown outcome).
 	Reason string
+}
+
+// skipOverdue skips the operations that the client may no longer start at the given time.
+func (c *Client) skipOverdue(now time.Duration) {
+	for now > c.TimeLimit && c.Next < len(c.Script) && c.Script[c.Next].At < c.TimeLimit {
+		c.Next++
+	}
 }

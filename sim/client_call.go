@@ -178,6 +178,7 @@ func (w *World) retry(client *Client, reason string, step *Step) {
 // finish ends the client's current operation with the given outcome, and records that in step.
 func (w *World) finish(client *Client, outcome Outcome, step *Step) {
 	operation := client.Script[client.Next-1]
+	client.skipOverdue(w.Now)
 	client.Open = false
 	step.Client = ClientStep{
 		Client: client.ID, Operation: operation.Number, Node: w.contact(client), Command: operation.Command,

@@ -79,7 +79,8 @@ type Simulator struct {
 	// power.
 	cuttingPower    bool
 	externalChanges []ExternalChange
-	stepsAtInstant  int // stepsAtInstant counts the steps since time last advanced.
+	storm           *Failure // storm is set by ReportStorm.
+	stepsAtInstant  int      // stepsAtInstant counts the steps since time last advanced.
 }
 
 // maxStepsAtInstant limits how many events may happen without simulated time advancing. A node that
@@ -210,6 +211,9 @@ func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped boo
 		if s.auditor.failure != nil {
 			return false, s.auditor.failure
 		}
+		if s.storm != nil {
+			return false, s.storm
+		}
 		if limit := s.config.MaxSteps; limit > 0 && s.Steps >= limit && s.step.Done && s.step.Node != 0 {
 			return false, &Failure{
 				Step: s.Steps, Time: s.World.Now, Node: s.World.setup.Name(s.step.Node), Deterministic: true, IsStorm: true,
@@ -221,6 +225,12 @@ func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped boo
 		s.World.Now = max(s.World.Now, until)
 	}
 	return false, nil
+}
+
+// ReportStorm makes RunUntil return a Failure after the current step, which says that the named node
+// is in a message storm. what describes the storm. An observer may call it.
+func (s *Simulator) ReportStorm(node, what string) {
+	s.storm = &Failure{Step: s.Steps, Time: s.World.Now, Node: node, Deterministic: true, IsStorm: true, What: what}
 }
 
 // callStop calls stop, the caller's condition for ending a simulation, and returns its result. It
@@ -244,8 +254,8 @@ type Failure struct {
 	// Deterministic is false if the node handled the same event twice from the same state, with
 	// different results.
 	Deterministic bool
-	// IsStorm is true if the run has reached Config.MaxSteps. Node is then the node that took the
-	// last step.
+	// IsStorm is true if the run has reached Config.MaxSteps, in which case Node is the node that took
+	// the last step, or if Simulator.ReportStorm was called.
 	IsStorm bool
 	// What is the value of the panic, the limit that was reached, or the difference between the two
 	// executions.

@@ -50,6 +50,8 @@ type Expectations struct {
 	// WorkloadSettleTime is how long after the last fault the reads of a Maelstrom workload, such
 	// as broadcast, may still be stale.
 	WorkloadSettleTime time.Duration
+	// Stats holds the expected ranges of Maelstrom's measurements. It needs a Workload.
+	Stats []Stat
 	// MaxSearchSteps bounds the search for a linearization, after which the verdict is unknown.
 	// If it is 0, checker.DefaultMaxSearchSteps applies.
 	MaxSearchSteps int
@@ -68,7 +70,7 @@ func (e *Expectations) Names(property string) bool {
 // HasBounds reports whether the scenario gives an expected range for any measurement, such as
 // latency, or for how often an event occurs.
 func (e *Expectations) HasBounds() bool {
-	return len(e.Availability)+len(e.Waits)+len(e.InDoubt)+len(e.Happens) > 0
+	return len(e.Availability)+len(e.Waits)+len(e.InDoubt)+len(e.Stats)+len(e.Happens) > 0
 }
 
 // SafetyModels returns the names of the consistency models that must hold at every point of a run.

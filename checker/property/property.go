@@ -35,6 +35,8 @@ const (
 	Waits = "waits"
 	// InDoubt is the cost of waiting for the outcome of an atomic commit after voting yes.
 	InDoubt = "in-doubt"
+	// Stats names the verdicts on an external program's messages per operation and stable latencies.
+	Stats = "stats"
 	// Happens names the verdicts on how often an event, such as a successful write, occurred in a
 	// run.
 	Happens = "happens"

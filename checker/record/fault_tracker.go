@@ -244,6 +244,9 @@ func isDegraded(current, normal network.Conditions) bool {
 // stays below the typical normal delay, or if both are log-normal and no parameter has grown.
 func isSlower(current, normal network.Distribution) bool {
 	limit := normal.Typical() - current.Spike.Max
+	if current.Kind == network.Exponential {
+		return current != normal && 7*current.Mean > limit // All but one delay in 1000 are below 7 × Mean.
+	}
 	if current.Kind != network.LogNormal {
 		return max(current.Min, current.Max) > limit
 	}

@@ -80,6 +80,10 @@ type Recording struct {
 	GroundTruth *GroundTruth
 	// SkippedOperations counts the overdue operations that the clients of a real cluster left out.
 	SkippedOperations int
+	// ServerMessages counts the messages that external programs and their services sent each other.
+	ServerMessages int
+	// HandshakeMessages counts the messages `init` and `topology` before the run, and their replies.
+	HandshakeMessages int
 	// Explored is true if the model checker chose part of the run's steps, and the simulator then
 	// continued the run to its end.
 	Explored bool

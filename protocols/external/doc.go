@@ -4,7 +4,7 @@
 // error.
 //
 //	GOOS=wasip1 GOARCH=wasm go build -o node.wasm .
-//	quorumlab run --node node.wasm --workload broadcast
+//	quorumlab test -w broadcast --bin node.wasm
 //
 // [Cluster.Protocol] wraps a [Program] in ordinary nodes, which turn events into input for a
 // [Process] and its output into effects. The simulator, the checkers, the shrinker and the stepper
@@ -16,6 +16,12 @@
 //
 //   - Every boot starts a new process, which receives `init` and, for broadcast, `topology`. Client
 //     requests are queued until it has replied to both. Without a disk, a crash loses all state.
+//   - As in Maelstrom, the run begins when all nodes have answered `init`, and then `topology`. That
+//     moment is time 0, and faults come only after it. Until then the services answer, but messages
+//     between nodes are held. Those from and to a node that has sent a request with a msg_id before
+//     its own answer are not, and after 5 s none are, because a node may need its peers to answer.
+//     A restarted node gets its peers' messages by the same rule. Programs with streams or
+//     `consensus` are servers that start by themselves, at time 0.
 //   - Nodes have the names that the scenario gives them. Clients are c1, c2, …, and c0 sends `init`.
 //     A client sends each request to one node and never retries. Any node may send the reply.
 //   - The services lin-kv, seq-kv, lww-kv and lin-tso run on an extra node, which has the highest
@@ -103,7 +109,8 @@
 // A node halts if its program exits, traps, never waits, exceeds its memory limit, writes anything
 // but messages, floods the network, computes more in a virtual second than a processor could, or
 // does not reply to `init`. That violates the invariant well-behaved, whose verdict gives the step
-// and the reason. The other nodes continue.
+// and the reason. The other nodes continue. A message storm among several nodes ends the run, and
+// violates no-failure.
 //
 // The nodes are deterministic if the Program is. The nodes of one Cluster and all their clones
 // must be used by one goroutine at a time.

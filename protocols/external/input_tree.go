@@ -74,6 +74,9 @@ func (t *inputTree) step(previous *recordedStep, event machineEvent, input Input
 	}
 	next := &recordedStep{parent: previous, input: input, event: event}
 	next.output, next.requests = t.execute(next)
+	if c := t.cluster; c.Stderr != nil && next.output.Stderr != "" {
+		c.Stderr(c.Names[t.self-1], next.output.Stderr)
+	}
 	next.log, next.output.Stderr = excerpt(next.output.Stderr), ""
 	previous.children, t.at = append(previous.children, next), next
 	if next.output.Failure != "" {

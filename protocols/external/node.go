@@ -24,6 +24,11 @@ type programNode struct {
 	// Phase says how far the program's startup handshake has progressed, or that it has been
 	// halted.
 	Phase string
+	// IsPrepared is true if the process has answered `init` and `topology` before the run began.
+	IsPrepared bool
+	// NeedsPeers is true if a restarted program gets messages from its peers although it has not
+	// answered `init` and `topology`, because it may be waiting for them.
+	NeedsPeers bool
 	// Inputs is the number of inputs that the process has received.
 	Inputs uint64
 	// Digest is a hash of all those inputs. It stands in for the state of the process.
@@ -53,6 +58,8 @@ type programNode struct {
 	Offsets map[offsetKey]int64
 	// Sent is the number of messages that the program has written.
 	Sent int
+	// SentToSelf is the number of those messages that the program has addressed to its own node.
+	SentToSelf int
 	// BytesWritten is the number of bytes that the program has written on standard output.
 	BytesWritten int
 	// Unsynced is the number of changes to the program's files that a power failure may lose.
@@ -82,10 +89,12 @@ const (
 )
 
 // These are the timers of a node that runs an external program. They start the program, limit its
-// startup handshake, wake it from a sleep, and deliver the messages that it sends to itself.
+// startup handshake and the holding of its peers' messages, wake it from a sleep, and deliver the
+// messages that it sends to itself.
 var (
 	startTimer    = protocols.Timer{Name: "start"}
 	initTimer     = protocols.Timer{Name: "init timeout"}
+	holdTimer     = protocols.Timer{Name: "hold timeout"}
 	sleepTimer    = protocols.Timer{Name: "sleep"}
 	loopbackTimer = protocols.Timer{Name: "message to itself"}
 )
@@ -115,6 +124,7 @@ func (n *programNode) Step(now time.Duration, event protocols.Event, out *protoc
 	n.Clock = now
 	switch e := event.(type) {
 	case protocols.Recovered:
+		n.adoptStartup(e.Disk)
 		n.mount(e.Disk, out)
 		// Start the program after all nodes have booted, so that its first messages are not lost.
 		out.SetTimer(startTimer, 0, 0)
@@ -158,7 +168,7 @@ func (n *programNode) onMessage(m maelstrom.Message, out *protocols.Effects) {
 	switch client := maelstrom.ClientNumber(m.Dest); {
 	case client >= 0:
 		n.onClientMessage(protocols.ClientID(client), m.Body, out)
-	case n.Phase == starting:
+	case n.Phase == starting || n.holdsMessage(m):
 		n.Queued = append(n.Queued, m)
 	default:
 		n.deliver(m, out)
@@ -171,10 +181,16 @@ func (n *programNode) onMessage(m maelstrom.Message, out *protocols.Effects) {
 func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 	switch timer {
 	case startTimer:
-		n.Phase = initializing
-		out.SetTimer(initTimer, initTimeout, initTimeout)
-		body := fmt.Sprintf(`{"type":"init","node_id":%q,"node_ids":%s,"msg_id":1}`, n.name(), maelstrom.MustMarshal(n.cluster().Names))
-		n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: n.cluster().completeInit(body)}, out)
+		if n.IsPrepared {
+			n.joinRun(out)
+			return
+		}
+		n.sendInit(out)
+		if n.cluster().StartTogether && n.Phase != ready && n.Phase != halted {
+			out.SetTimer(holdTimer, holdTimeout, holdTimeout)
+		}
+	case holdTimer:
+		n.releasePeerMessages(out)
 	case initTimer:
 		unanswered := map[string]string{initializing: "init", configuring: "topology"}[n.Phase]
 		if n.PartialLine != "" {
@@ -194,6 +210,21 @@ func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 	}
 }
 
+// sendInit starts the program with the message `init`.
+func (n *programNode) sendInit(out *protocols.Effects) {
+	n.Phase = initializing
+	out.SetTimer(initTimer, initTimeout, initTimeout)
+	body := fmt.Sprintf(`{"type":"init","node_id":%q,"node_ids":%s,"msg_id":1}`, n.name(), maelstrom.MustMarshal(n.cluster().Names))
+	n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: n.cluster().completeInit(body)}, out)
+}
+
+// sendTopology gives the program the message `topology`.
+func (n *programNode) sendTopology(out *protocols.Effects) {
+	c := n.cluster()
+	body := `{"type":"topology","topology":` + maelstrom.MustMarshal(maelstrom.Neighbours(c.Topology, c.Names)) + `,"msg_id":2}`
+	n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: body}, out)
+}
+
 // deliver writes a message to the standard input of the external program that implements this node,
 // and lets the program run.
 func (n *programNode) deliver(m maelstrom.Message, out *protocols.Effects) {
@@ -208,7 +239,7 @@ func (n *programNode) run(event machineEvent, line string, out *protocols.Effect
 		return
 	}
 	p := n.Position.Value().(treePosition)
-	p.at = p.cluster.trees[n.Self-1].step(p.at, event, Input{Clock: n.Clock, Uptime: n.Uptime, Stdin: line})
+	p.at = p.cluster.trees[n.Self-1].step(p.at, event, Input{Clock: n.Clock + p.cluster.wallClockOffset(), Uptime: n.Uptime, Stdin: line})
 	n.Digest = hashAfter(n.Digest, int64(n.Clock), int64(n.Uptime), line, event.key())
 	n.Inputs, n.Position, n.Log, n.Unsynced = n.Inputs+1, codec.HandleOf(p), p.at.log, p.at.requests.unsynced
 	for i := 0; p.cluster.Logs && i < len(n.Log); i++ {
@@ -265,12 +296,20 @@ func (n *programNode) sleep(wakeAt time.Duration, out *protocols.Effects) {
 // handshake. It sends the topology if that comes next, and otherwise delivers the messages that
 // were queued during the startup.
 func (n *programNode) continueStartup(out *protocols.Effects) {
-	if c := n.cluster(); n.Phase == configuring {
-		n.deliver(maelstrom.Message{Src: "c0", Dest: n.name(), Body: `{"type":"topology","topology":` + maelstrom.MustMarshal(maelstrom.Neighbours(c.Topology, c.Names)) + `,"msg_id":2}`}, out)
-		return
+	switch {
+	case n.Phase == configuring && n.cluster().isStarting(): // The topology follows when all nodes have answered.
+		out.CancelTimer(initTimer)
+	case n.Phase == configuring:
+		n.sendTopology(out)
+	default:
+		out.CancelTimer(initTimer)
+		out.Note(protocols.Note{Kind: protocols.Role, Text: ready})
+		n.deliverQueued(out)
 	}
-	out.CancelTimer(initTimer)
-	out.Note(protocols.Note{Kind: protocols.Role, Text: ready})
+}
+
+// deliverQueued gives the program the messages that were queued until it was ready.
+func (n *programNode) deliverQueued(out *protocols.Effects) {
 	queued := n.Queued
 	n.Queued = nil
 	for _, m := range queued {
@@ -290,7 +329,8 @@ func (n *programNode) enforceLimits(output *Output, out *protocols.Effects) {
 	n.BytesWritten += len(output.Stdout)
 	switch {
 	case s.Lines > maxLinesPerSecond:
-		n.halt(out, "floods the network: it writes more than %d lines within a second", maxLinesPerSecond)
+		n.halt(out, "floods the network: it writes more than %d lines within a second, the last of type %q",
+			maxLinesPerSecond, lastType(output.Stdout))
 	case s.Work > MaxWork:
 		n.halt(out, "floods or is flooded: within a second it handles %d events and sends %d messages, which is more than a processor can compute",
 			s.Inputs, s.Lines)
@@ -299,6 +339,13 @@ func (n *programNode) enforceLimits(output *Output, out *protocols.Effects) {
 	case len(n.PartialLine) > MaxOutput:
 		n.halt(out, "floods its output: it writes more than %d MiB without a newline", MaxOutput>>20)
 	}
+}
+
+// lastType returns the type of the last message in a program's output, or "" if that is no message.
+func lastType(stdout string) string {
+	stdout = strings.TrimSuffix(stdout, "\n")
+	m, _ := maelstrom.Parse(stdout[strings.LastIndexByte(stdout, '\n')+1:])
+	return maelstrom.Abridge(maelstrom.ParseHeader(m.Body).Type, 40)
 }
 
 // processStdout sends each complete line of the program's output as a message, and halts the
@@ -331,10 +378,14 @@ func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 		n.halt(out, "sends %s from %s to %s, but the nodes are %s (in a scenario, `cluster: {nodes: [n0, n1, n2]}` names them)",
 			maelstrom.Abridge(m.Body, 120), strconv.Quote(maelstrom.Abridge(m.Src, 40)), strconv.Quote(maelstrom.Abridge(m.Dest, 40)), strings.Join(n.cluster().Names, ", "))
 	case to != n.Self:
+		if n.holdsMessage(m) && !maelstrom.IsService(m.Dest) && expectsReply(m) {
+			n.NeedsPeers = true
+		}
 		out.Send(to, m)
 	case maelstrom.ClientNumber(m.Dest) >= 0:
 		n.onClientMessage(protocols.ClientID(maelstrom.ClientNumber(m.Dest)), m.Body, out)
 	default:
+		n.SentToSelf++
 		if n.Loopback = append(n.Loopback, m); len(n.Loopback) == 1 {
 			out.SetTimer(loopbackTimer, minSleep, minSleep)
 		}

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external/files"
 	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/external/streams"
@@ -83,7 +82,7 @@ type Cluster struct {
 	// Members, if not nil, holds the initial voters, which the program receives as the field
 	// `members` of `init`.
 	Members []protocols.NodeID
-	// Topology is "grid", "line", "total" or "tree" if the nodes should receive a `topology`
+	// Topology is one of maelstrom.Topologies if the nodes should receive a `topology`
 	// message after `init`, and otherwise "".
 	Topology string
 	// Logs makes the nodes add each line that their program writes on standard error to the trace,
@@ -97,7 +96,17 @@ type Cluster struct {
 	Streams bool
 	// Seed determines the random numbers of programs and services.
 	Seed uint64
+	// StartTogether makes all nodes answer `init` and `topology` before time 0, as in Maelstrom.
+	// Otherwise each node starts by itself, at time 0. It cannot be combined with Streams.
+	StartTogether bool
+	// BootClocks holds the reading at time 0 of each node's clock that is not exact. A node that
+	// starts together with the others tells its first boot from a restart by it.
+	BootClocks map[protocols.NodeID]time.Duration
+	// Stderr, if not nil, receives what the programs write on standard error.
+	Stderr func(node, text string)
 
+	// startup is nil unless StartTogether is set and a node has been created.
+	startup *startup
 	// trees holds, at index ID-1, the process that runs a node's program and the inputs that the
 	// process has been given.
 	trees []inputTree
@@ -156,11 +165,11 @@ func (c *Cluster) Protocol() protocols.Protocol {
 		p.Links = protocols.Stream
 	}
 	p.New = func(config protocols.Config) (protocols.Node, error) {
+		c.startUp()
 		if int(config.Self) > len(c.Names) {
-			return newServices(c.Seed), nil
+			return c.newStartedServices(), nil
 		}
-		root := &c.trees[config.Self-1].root
-		return &programNode{Self: config.Self, Phase: starting, Position: codec.HandleOf(treePosition{c, root})}, nil
+		return new(c.newNode(config.Self)), nil
 	}
 	return p
 }

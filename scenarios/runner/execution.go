@@ -41,6 +41,7 @@ type Execution struct {
 	applications *applicationMeter
 	trace        *trace.Recorder
 	cost         *cost.Meter
+	traffic      *trafficMeter
 
 	// failure is the panic or nondeterminism of a node that ended the run early, or nil.
 	failure *sim.Failure
@@ -83,6 +84,10 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	}
 	if err := x.addObservers(clients, options); err != nil {
 		return nil, err
+	}
+	if x.programs != nil {
+		x.traffic = newTrafficMeter(x.sim, len(x.programs.Names))
+		x.Watch(x.traffic)
 	}
 	if options.Cost {
 		x.cost = cost.NewMeter(r.codec)
@@ -198,6 +203,10 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	recording.Membership = record.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}
 	recording.Invariants = append(recording.Invariants, x.backendReport.Verdicts...)
 	recording.SkippedOperations = x.backendReport.SkippedOperations
+	if x.programs != nil {
+		recording.HandshakeMessages, recording.ServerMessages = x.programs.StartupMessages()
+		recording.ServerMessages += x.traffic.total
+	}
 	result := &Result{
 		Recording: *recording, Assessment: checker.Check(ctx, recording, x.expect), Run: *x.run,
 		Unplayed: x.nemesis.Skipped(), Unchecked: slices.Concat(x.run.Unchecked, x.backendReport.Unchecked), Maintenance: x.backendReport.Maintenance,

@@ -34,6 +34,7 @@ func Expectations(run *spec.Run) checker.Expectations {
 	}
 	if run.Program != nil {
 		e.Workload, e.WorkloadSettleTime = run.Program.Workload, run.Program.Settle
+		e.Stats = convertStats(run.Expect.Stats)
 	}
 	return e
 }
@@ -55,6 +56,22 @@ func convertBound(b spec.Bound, unit expect.Unit) expect.Bound {
 // operations to the type that package checker uses.
 func convertAvailability(a spec.AvailabilityExpectation) expect.Availability {
 	return expect.Availability{Side: a.Side, Kind: history.Kind(a.Kind), Bound: convertBound(a.Bound, expect.Millionths)}
+}
+
+// convertStats converts a scenario's bounds on Maelstrom's measurements to the checker's type.
+func convertStats(s spec.StatsExpectation) (stats []expect.Stat) {
+	add := func(name expect.StatName, bound *spec.Bound, unit expect.Unit) {
+		if bound != nil {
+			stats = append(stats, expect.Stat{Name: name, Bound: convertBound(*bound, unit)})
+		}
+	}
+	add(expect.OKFraction, s.OKFraction, expect.Millionths)
+	add(expect.MessagesPerOperation, s.MessagesPerOperation, expect.Times)
+	add(expect.MedianStableLatency, s.MedianLatency, expect.Nanoseconds)
+	add(expect.P95StableLatency, s.P95Latency, expect.Nanoseconds)
+	add(expect.P99StableLatency, s.P99Latency, expect.Nanoseconds)
+	add(expect.MaxStableLatency, s.MaxLatency, expect.Nanoseconds)
+	return stats
 }
 
 // convertWait converts a scenario's limit on latency to the checker's type.

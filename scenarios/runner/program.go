@@ -3,6 +3,7 @@ package runner
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
@@ -55,10 +56,15 @@ func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 	}
 	c := &external.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Settings: run.Program.Settings, Seed: options.Seed}
 	c.Disk, c.Streams = run.Program.Disk, run.Program.Streams
+	c.StartTogether, c.Stderr, c.BootClocks = run.Program.IsMaelstromNode(), options.Stderr, map[protocols.NodeID]time.Duration{}
+	for i, name := range run.Cluster.Names() {
+		c.BootClocks[protocols.NodeID(i+1)] = run.Cluster.Clocks[name].Skew
+	}
 	if run.Program.Workload == workloads.Broadcast {
 		c.Topology = run.Program.Topology
 	}
-	for _, client := range run.Clients {
+	for i, client := range run.Clients {
+		setup.Clients[i].TimeLimit = run.Program.TimeLimit
 		c.Homes = append(c.Homes, client.Nodes[0])
 	}
 	if run.Program.Reconfigure {

@@ -106,6 +106,8 @@ type Report struct {
 	InDoubt []record.InDoubt `json:"in_doubt,omitempty"`
 	// Cost has an entry for each run if Options.Cost was set.
 	Cost []RunCost `json:"cost,omitempty"`
+	// Stats has Maelstrom's measurements of each run whose nodes are an external program.
+	Stats []checker.ProgramStats `json:"stats,omitempty"`
 	// Unplayed describes the scheduled faults and other actions that could not be executed, without
 	// repetitions.
 	Unplayed []i18n.Message `json:"unplayed,omitempty"`
@@ -186,6 +188,9 @@ func (r *Report) add(result Result) {
 	r.Unchecked = append(r.Unchecked, result.Unchecked...)
 	if result.Work != nil {
 		r.Work = append(r.Work, *result.Work)
+	}
+	if result.Stats != nil {
+		r.Stats = append(r.Stats, *result.Stats)
 	}
 	if result.InDoubt != nil {
 		r.InDoubt = append(r.InDoubt, *result.InDoubt)

@@ -103,6 +103,8 @@ type Options struct {
 	// MaxSearchSteps bounds the search for a linearization. If it is 0,
 	// checker.DefaultMaxSearchSteps applies.
 	MaxSearchSteps int
+	// Stderr, if not nil, receives what the nodes of an external program write on standard error.
+	Stderr func(node, text string)
 	// IgnoreExpectations makes every verdict acceptable, for a run that a user has changed by hand.
 	IgnoreExpectations bool
 }

@@ -38,6 +38,8 @@ type Expectation struct {
 	Waits []WaitExpectation `yaml:"waits"`
 	// InDoubt bounds the cost of in-doubt transactions in atomic commitment protocols.
 	InDoubt InDoubtExpectation `yaml:"in-doubt,omitempty"`
+	// Stats bounds what Maelstrom measures, such as messages per operation. It needs a program.
+	Stats StatsExpectation `yaml:"stats,omitempty"`
 	// Happens lists events that must occur, so that the run cannot pass vacuously.
 	Happens []Condition `yaml:"happens"`
 }
@@ -45,7 +47,7 @@ type Expectation struct {
 // HasMeasurements reports whether e expects anything besides verdicts on properties: a bound on
 // availability, on latency, on the cost of in-doubt transactions, or on how often an event occurs.
 func (e *Expectation) HasMeasurements() bool {
-	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != InDoubtExpectation{}
+	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != InDoubtExpectation{} || e.Stats != StatsExpectation{}
 }
 
 // AvailabilityExpectation is a scenario's limit on the share of operations that succeeded within
@@ -233,6 +235,9 @@ func (e *Expectation) decode(d *decoder, t *tree) {
 	if d.decodeStructs(known, e) {
 		d.decodeInto(properties, &e.Properties)
 	}
+	if d.resolving && d.run.Program == nil && t.entry("stats") != nil {
+		d.report(t.at("stats"), "`stats` applies only to an external program", "use `availability` or `waits`")
+	}
 }
 
 // propertyNames returns the names of all properties that can be checked in the run being decoded,
@@ -269,6 +274,7 @@ func (e *Expectation) merge(override Expectation) {
 	e.Waits = append(e.Waits, override.Waits...)
 	old, new := e.InDoubt, override.InDoubt
 	e.InDoubt = InDoubtExpectation{cmp.Or(new.Longest, old.Longest), cmp.Or(new.LockTime, old.LockTime), cmp.Or(new.Bystanders, old.Bystanders)}
+	e.Stats.merge(override.Stats)
 	e.Happens = append(e.Happens, override.Happens...)
 }
 
@@ -382,4 +388,30 @@ func (c *Condition) encode(e encoder) *tree {
 		key = "fault"
 	}
 	return e.encodeVariant(key, conditionForms, c)
+}
+
+// StatsExpectation bounds what Maelstrom measures in a run of an external program. The bounds cover
+// the whole run, and also apply under random faults.
+type StatsExpectation struct {
+	// OKFraction bounds the share of all operations that succeed, such as 100% or ">= 90%".
+	OKFraction *Bound `yaml:"ok-fraction,omitempty" as:"share"`
+	// MessagesPerOperation bounds the messages between servers per operation, such as "< 30".
+	MessagesPerOperation *Bound `yaml:"msgs-per-op,omitempty" as:"whole"`
+	// MedianLatency bounds the median stable latency of broadcast or g-set, such as "< 400ms".
+	MedianLatency *Bound `yaml:"median-latency,omitempty" as:"duration"`
+	// P95Latency bounds the quantile 0.95 of the stable latencies.
+	P95Latency *Bound `yaml:"p95-latency,omitempty" as:"duration"`
+	// P99Latency bounds the quantile 0.99 of the stable latencies.
+	P99Latency *Bound `yaml:"p99-latency,omitempty" as:"duration"`
+	// MaxLatency bounds the longest stable latency.
+	MaxLatency *Bound `yaml:"max-latency,omitempty" as:"duration"`
+}
+
+// merge replaces the bounds of s by those that override has.
+func (s *StatsExpectation) merge(override StatsExpectation) {
+	*s = StatsExpectation{
+		cmp.Or(override.OKFraction, s.OKFraction), cmp.Or(override.MessagesPerOperation, s.MessagesPerOperation),
+		cmp.Or(override.MedianLatency, s.MedianLatency), cmp.Or(override.P95Latency, s.P95Latency),
+		cmp.Or(override.P99Latency, s.P99Latency), cmp.Or(override.MaxLatency, s.MaxLatency),
+	}
 }

@@ -214,7 +214,7 @@ func setIfGiven[T any](field, value *T) {
 }
 
 // distributionForm holds the YAML keys of a network.Distribution that is written as a mapping
-// instead of a single duration. Exactly one of Constant, Uniform and LogNormal is set.
+// instead of a single duration. Exactly one of Constant, Uniform, LogNormal and Exponential is set.
 type distributionForm struct {
 	// Constant is a fixed delay.
 	Constant *time.Duration `yaml:"constant,omitempty"`
@@ -222,6 +222,8 @@ type distributionForm struct {
 	Uniform *Span `yaml:"uniform,omitempty"`
 	// LogNormal makes most delays close to the median and a few much longer.
 	LogNormal *logNormalForm `yaml:"lognormal,omitempty"`
+	// Exponential is the mean of exponentially distributed delays.
+	Exponential *time.Duration `yaml:"exponential,omitempty"`
 	// Spikes adds a rare extra delay.
 	Spikes *spikesForm `yaml:"spikes,omitempty"`
 }
@@ -261,8 +263,11 @@ func (d *decoder) distribution(t *tree) network.Distribution {
 	if form.LogNormal != nil {
 		all = append(all, network.LogNormalDelay(form.LogNormal.Median, form.LogNormal.Sigma))
 	}
+	if form.Exponential != nil {
+		all = append(all, network.Distribution{Kind: network.Exponential, Mean: *form.Exponential})
+	}
 	if len(all) != 1 {
-		d.fail(t.position, t.describe(), "a duration, or exactly one of the keys constant, uniform, lognormal", "")
+		d.fail(t.position, t.describe(), "a duration, or exactly one of the keys constant, uniform, lognormal, exponential", "")
 		return network.Distribution{}
 	}
 	if s := form.Spikes; s != nil {
@@ -279,6 +284,8 @@ func (e encoder) distribution(d network.Distribution) *tree {
 		form.Uniform = &Span{d.Min, d.Max}
 	case network.LogNormal:
 		form.LogNormal = &logNormalForm{d.Median, d.Sigma}
+	case network.Exponential:
+		form.Exponential = &d.Mean
 	default:
 		form.Constant = &d.Min
 	}

@@ -27,10 +27,18 @@ type Program struct {
 	// names. Default lin-kv.
 	Workload string `yaml:"workload" as:"name"`
 	// Topology selects the neighbours that nodes are given in the broadcast workload. Default grid.
-	Topology string `yaml:"topology" as:"grid|line|total|tree"`
+	Topology string `yaml:"topology" as:"grid|line|total|tree|tree2|tree3|tree4"`
 	// Settle is how long the nodes may take to converge on a set or counter after the last fault
 	// and update. Default 10s.
 	Settle time.Duration `yaml:"settle"`
+	// TimeLimit is the time after which clients no longer start the operations that were due before
+	// it, so that slow replies do not delay the final requests. Default: no limit.
+	TimeLimit time.Duration `yaml:"time-limit,omitempty"`
+	// MaxTxnLength is the largest number of reads and writes in a random transaction. Default 4.
+	MaxTxnLength int `yaml:"max-txn-length,omitempty" above0:"a length"`
+	// MaxWritesPerKey is how often random transactions write a key before a new key replaces it.
+	// Default 16.
+	MaxWritesPerKey int `yaml:"max-writes-per-key,omitempty" above0:"a count"`
 	// Settings is passed to the program as the field `settings` of the message `init`.
 	Settings map[string]string `yaml:"settings,omitempty"`
 	// Log shows the program's standard error in the steps of the run. Default false.
@@ -71,6 +79,10 @@ func (p *Program) Description() protocols.Protocol {
 	}
 	return protocol
 }
+
+// IsMaelstromNode reports whether the program is tested as in Maelstrom, where all nodes start
+// together and talk by messages. Otherwise it is a server that starts by itself.
+func (p *Program) IsMaelstromNode() bool { return !p.Streams && !p.Consensus }
 
 // Supports reports whether the program's disk can have a fault. The lab does not know the format
 // of a program's files, so it cannot damage a chosen part of them.

@@ -31,6 +31,11 @@ type Swarm struct {
 	// Length is the length of a fault: a duration or [shortest, longest]. Some faults are much
 	// shorter, or twice as long. Default [200ms, 3s].
 	Length Span `yaml:"last"`
+	// Interval, if given, replaces the swarm's faults by those of Maelstrom's nemesis: a partition
+	// begins or heals after this time on average. `faults` must be [partition].
+	Interval time.Duration `yaml:"interval,omitempty"`
+	// FixedTiming keeps the scenario's delays of links and disks. Default: half of the seeds draw others.
+	FixedTiming bool `yaml:"fixed-timing,omitempty"`
 	// MaxDown is the maximum number of nodes that are down at the same time. Default: a minority.
 	MaxDown int `yaml:"down"`
 	// MaxNodes is the maximum size to which a seed may grow the cluster. Default: the cluster's
@@ -74,6 +79,9 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 		if at := slices.Index(s.Faults, FaultHandover); at >= 0 {
 			d.requireReconfigure(items[at].position, "leadership transfers")
 		}
+	}
+	if s.Interval > 0 && (s.Interval < time.Millisecond || !slices.Equal(s.Faults, []FaultKind{FaultPartition})) {
+		d.report(t.at("interval"), "`interval` must be at least 1ms, and needs `faults: [partition]`", "other faults take `every` and `last`")
 	}
 	if len(s.Gray) > 0 {
 		d.rejectDuplicates(child(t, "gray").items, "%s a second time", "each gray failure once")

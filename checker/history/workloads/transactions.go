@@ -12,23 +12,22 @@ import (
 
 // These constants shape the random transactions that clients send in Maelstrom's workloads.
 const (
-	// maxMicroOps is the largest number of micro-operations in a generated transaction, as in
-	// Maelstrom.
-	maxMicroOps = 4
-	// turnsPerKey is the number of transactions per key after which the generator moves on to new
-	// keys. That keeps lists short, at about Maelstrom's 16 writes per key.
-	turnsPerKey = 13
+	// DefaultMaxTxnLength is Maelstrom's default for the micro-operations in a transaction.
+	DefaultMaxTxnLength = 4
+	// DefaultMaxWritesPerKey is Maelstrom's default for the writes after which a key is replaced.
+	DefaultMaxWritesPerKey = 16
 )
 
 // transactionGenerator returns a generator of random Maelstrom transactions. They write with the
 // micro-operation writeOp: "append" for lists, or "w" for registers.
 func transactionGenerator(writeOp string) func(Turn) []string {
 	return func(t Turn) []string {
-		steps := make([]string, 1+t.randomBelow(maxMicroOps))
+		steps := make([]string, 1+t.randomBelow(t.MaxTxnLength))
 		for i := range steps {
-			key := t.Number/(turnsPerKey*t.Keys)*t.Keys + 1 + t.randomBelow(t.Keys)
-			if steps[i] = fmt.Sprintf(`["r",%d,null]`, key); t.randomBelow(2) == 0 {
-				steps[i] = fmt.Sprintf(`[%q,%d,%d]`, writeOp, key, 10*t.Number+i)
+			index, isWrite := t.randomBelow(t.Keys), t.randomBelow(2) == 0
+			key := t.Pool.use(index, isWrite)
+			if steps[i] = fmt.Sprintf(`["r",%d,null]`, key); isWrite {
+				steps[i] = fmt.Sprintf(`[%q,%d,%d]`, writeOp, key, max(10, t.MaxTxnLength)*t.Number+i)
 			}
 		}
 		return []string{`{"type":"txn","txn":[` + strings.Join(steps, ",") + "]}"}

@@ -67,6 +67,10 @@ type Turn struct {
 	IsRead bool
 	// Keys is how many different keys the generated requests may use at any one time.
 	Keys int
+	// MaxTxnLength is the largest number of micro-operations in a transaction.
+	MaxTxnLength int
+	// Pool holds the keys of transactions. All turns of a run share it.
+	Pool *KeyPool
 	// Random is the source of the random choices in generating the requests.
 	Random network.Source
 }

@@ -187,12 +187,14 @@ func Refusal(request, reply Header) string {
 	return name + " (" + Abridge(reply.Text, 120) + ")"
 }
 
-// topologies returns the names of the network topologies that nodes can be told to use, with
+// Topologies returns the names of the network topologies that nodes can be told to use, with
 // Maelstrom's default first.
-func topologies() []string { return []string{"grid", "line", "total", "tree"} }
+func Topologies() []string {
+	return []string{"grid", "line", "total", "tree", "tree2", "tree3", "tree4"}
+}
 
 // Neighbours maps each of the node names to the names of its neighbours in topology, which is
-// "grid", "line", "total" or "tree".
+// one of Topologies. The digit in the name of a tree is the number of children of a node.
 func Neighbours(topology string, names []string) map[string][]string {
 	side := 1
 	for side*side < len(names) {
@@ -203,8 +205,11 @@ func Neighbours(topology string, names []string) map[string][]string {
 		all[name] = []string{}
 		for k, other := range names {
 			low, high := min(i, k), max(i, k)
-			adjacent := []bool{high-low == side || high-low == 1 && high%side != 0, high-low == 1, true, low == (high-1)/2}
-			if i != k && adjacent[slices.Index(topologies(), topology)] {
+			adjacent := []bool{
+				high-low == side || high-low == 1 && high%side != 0, high-low == 1, true,
+				low == (high-1)/2, low == (high-1)/2, low == (high-1)/3, low == (high-1)/4,
+			}
+			if i != k && adjacent[slices.Index(Topologies(), topology)] {
 				all[name] = append(all[name], other)
 			}
 		}

@@ -28,7 +28,7 @@ func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	if s.exploresExtremes = s.below(2) == 0; s.exploresExtremes {
 		s.drawParameters()
 	}
-	if run.HasSwarm() && !run.Episodic {
+	if run.HasSwarm() && !run.Episodic && !run.Swarm.FixedTiming {
 		s.drawTiming()
 	}
 	s.drawTimeline()
@@ -101,6 +101,9 @@ func (s *swarm) drawTimeline() {
 	switch {
 	case s.run.Episodic:
 		s.drawEpisodes()
+	case settings.Interval > 0:
+		s.drawPeriodicPartitions()
+		return
 	case s.isConsensusProgram() && len(settings.Faults) > 0 && !s.oneIn(4):
 		s.drawSequences()
 	default:

@@ -183,6 +183,8 @@ func toProgramRequests(run *spec.Run, drawn []spec.Operation, seed uint64) (scri
 	for i := range run.Random {
 		turn.Keys = max(turn.Keys, len(run.Random[i].Keys))
 	}
+	turn.MaxTxnLength = cmp.Or(run.Program.MaxTxnLength, workloads.DefaultMaxTxnLength)
+	turn.Pool = workloads.NewKeyPool(turn.Keys, cmp.Or(run.Program.MaxWritesPerKey, workloads.DefaultMaxWritesPerKey))
 	addRequests := func(at time.Duration, client protocols.ClientID, bodies []string) {
 		for _, body := range bodies {
 			script = append(script, spec.Operation{At: at, Client: client, Kind: spec.Request, Body: spec.Body(body)})

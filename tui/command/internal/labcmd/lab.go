@@ -12,7 +12,7 @@ import (
 // holds the streams, the common flags, and the runtime for nodes that are external programs.
 type lab struct {
 	*cli.Env
-	// programs executes the external programs that the flag --node or a scenario names as nodes.
+	// programs executes the external programs that the flag --bin or a scenario names as nodes.
 	programs *wasi.Host
 	// hasNativeProgram is true if an external program that runs as a node is a native executable
 	// rather than WebAssembly. Its runs cannot be repeated.
@@ -24,7 +24,7 @@ func Commands(e *cli.Env) []*cobra.Command {
 	l := &lab{Env: e, programs: newHost()}
 	e.Lab = e.WithPrograms(l.programs.Open)
 	return []*cobra.Command{
-		newList(l), newRun(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l),
+		newList(l), newRun(l), newTest(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l),
 		newBench(l), newReport(l), newExport(l), newAnimate(l), newSite(l), newTorture(l), newNew(l),
 	}
 }

@@ -27,6 +27,8 @@ type runFlags struct {
 	trace   string
 	history string
 	save    bool
+	// logStderr makes the standard error of external programs appear on the command's own.
+	logStderr bool
 }
 
 // newRun returns the command `run`, which simulates a scenario with one seed and compares the
@@ -40,17 +42,23 @@ func newRun(l *lab) *cobra.Command {
 			"scenario's `expect` section. The scenario is built in (`quorumlab list scenarios`) or a file.\n\n" +
 			"It shows the events and the checks that the scenario is about, and counts the other checks;\n" +
 			"--verbose shows everything. A check is \"not exercised\" if nothing in the run could have\n" +
-			"violated it, such as a check of snapshots in a run that takes none.\n\n" + programHelp + cli.ExitCodesHelp,
+			"violated it, such as a check of snapshots in a run that takes none.\n\n" + programInScenarioHelp + cli.ExitCodesHelp,
 		Example: "  quorumlab run cap-partition\n" +
 			"  quorumlab run paused-owners --run curator\n" +
 			"  quorumlab run zab-partition --seed 7 --trace zab.trace.jsonl\n" +
 			"  quorumlab run my.yaml --set cluster.nodes=5 --json\n" +
-			"  quorumlab run --node node.wasm --workload broadcast --faults partition",
+			"  quorumlab run --bin node.wasm --workload broadcast --nemesis partition",
 		Args: flags.program.validateArgs(cli.OneArg("a scenario")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.run(cmd.Context(), strings.Join(args, ""), flags)
 		},
 	}
+	flags.registerAll(l, cmd)
+	return l.WithJSONFlag(cmd)
+}
+
+// registerAll adds the flags that `run` and `test` have in common.
+func (flags *runFlags) registerAll(l *lab, cmd *cobra.Command) {
 	flags.registerWithSeed(l, cmd)
 	l.addRunOutputFlags(cmd)
 	flags.program.register(cmd, noFaults)
@@ -59,7 +67,7 @@ func newRun(l *lab) *cobra.Command {
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")
 	f.StringVar(&flags.history, "history", "", "write the client history to a `file`, for linearize")
 	f.BoolVar(&flags.save, "save", false, "save trace, histories and report in runs/SCENARIO/TIME-seedN, and link runs/SCENARIO/latest to it")
-	return l.WithJSONFlag(cmd)
+	f.BoolVar(&flags.logStderr, "log-stderr", false, "also print what the nodes of a program write on standard error")
 }
 
 // run simulates the scenario nameOrPath with one seed, writes any requested trace and history
@@ -69,7 +77,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	if err != nil {
 		return err
 	}
-	last := l.repeatCommand("run", nameOrPath, "--seed", fmt.Sprint(flags.seed))
+	last := l.repeatCommand(l.Command.Name(), nameOrPath, "--seed", fmt.Sprint(flags.seed))
 	stepArgs := l.stepArguments(nameOrPath, flags.seed)
 	if flags.run != "" {
 		at, err := runner.RunIndex(scenario, flags.run)
@@ -94,7 +102,13 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		flags.trace = cmp.Or(flags.trace, filepath.Join(folder, "run"+trace.Extension))
 		flags.history = cmp.Or(flags.history, filepath.Join(folder, historyFileName))
 	}
-	report, err := l.runWithTrace(ctx, scenario, runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine}, flags.trace)
+	logs, err := l.openNodeLogs(scenario, &flags, folder)
+	if err != nil {
+		return err
+	}
+	options := runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine, Stderr: logs.write}
+	report, err := l.runWithTrace(ctx, scenario, options, flags.trace)
+	err = cmp.Or(err, logs.close())
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
 	}
@@ -102,11 +116,8 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		report.AcceptUnknown()
 	}
 	if flags.history != "" && ctx.Err() == nil {
-		if err := writeHistories(flags.history, report); err != nil {
+		if err := l.writeHistories(flags.history, report); err != nil {
 			return err
-		}
-		if p := scenario.Runs[0].Program; p != nil && p.Workload != workloads.Registers {
-			l.Hint("a history holds only the operations of lin-kv; the requests of %s are in the trace", p.Workload)
 		}
 	}
 	if flags.save {
@@ -118,7 +129,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	if flags.trace != "" && ctx.Err() == nil && !l.hasNativeProgram {
 		last, stepArgs = cli.CommandLine("replay", flags.trace), []string{flags.trace}
 	}
-	l.PrintResult(report, func() { l.printReport(scenario, report) })
+	l.PrintResult(report, func() { l.printRunOrTest(scenario, report, logs) })
 	l.printFirstStepCommand(report, stepArgs...)
 	if !l.JSON || !report.Passed() {
 		l.PrintRepeatCommand(last)
@@ -161,7 +172,10 @@ func exitCodeOf(report *runner.Report) int {
 // writeHistories saves the history of client operations from each run of a scenario. If there is
 // only one run, its history goes to the named file. Otherwise each run's name is inserted into the
 // file name, before the extension.
-func writeHistories(file string, report *runner.Report) error {
+func (l *lab) writeHistories(file string, report *runner.Report) error {
+	if p := report.Runs[0].Run.Program; p != nil && p.Workload != workloads.Registers {
+		l.Hint("a history holds only the operations of lin-kv; the requests of %s are in the trace", p.Workload)
+	}
 	for i := range report.Runs {
 		name := file
 		if len(report.Runs) > 1 {

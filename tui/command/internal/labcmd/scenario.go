@@ -63,7 +63,7 @@ func (l *lab) checkRefineFlag(refine bool, all ...*spec.Scenario) error {
 // repeatCommand returns a shell command line with which the user can reproduce a result. The line
 // consists of the given subcommand, scenario name and flags, followed by those flags of the current
 // invocation that affect a run, such as --set. The scenario name is "" if the nodes are an external
-// program given with --node.
+// program given with --bin.
 func (l *lab) repeatCommand(subcommand, scenario string, flags ...string) string {
 	if scenario != "" {
 		flags = append([]string{scenario}, flags...)
@@ -92,7 +92,7 @@ func (l *lab) stepArguments(scenario string, seed uint64) []string {
 	return slices.Concat(args, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant"))
 }
 
-// loadScenario returns the scenario that nameOrPath names or, if --node gives an external program,
+// loadScenario returns the scenario that nameOrPath names or, if --bin gives an external program,
 // a scenario generated from the flags. It loads any external programs that the scenario uses as
 // nodes, and translates the scenario's commentary into the language of --lang.
 func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
@@ -104,18 +104,18 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 		return nil, err
 	}
 	l.markRequiredExpectations(scenario, p)
-	if p.program.node != "" && l.Command.Flag("seed") != nil && scenario.HasSwarm() {
-		scenario = l.SwarmScenario(scenario, p.seed) // This draws the faults of --faults. A sweep does so for each seed.
+	if p.program.bin != "" && l.Command.Flag("seed") != nil && scenario.HasSwarm() {
+		scenario = l.SwarmScenario(scenario, p.seed) // This draws the faults of --nemesis. A sweep does so for each seed.
 	}
 	return course.Translate(scenario, l.Lang)
 }
 
 // readScenario parses the scenario file at nameOrPath or, if nameOrPath does not look like a path,
-// the built-in scenario of that name. If --node gives an external program to run as the nodes, the
+// the built-in scenario of that name. If --bin gives an external program to run as the nodes, the
 // scenario is generated from the flags instead. A protocol stands for the run that --seed generates.
 func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
-	if p.program.node != "" {
-		return l.Parse("--node", strings.NewReader(p.program.scenarioYAML()), p.sets...)
+	if p.program.bin != "" {
+		return l.Parse("--bin", strings.NewReader(p.program.scenarioYAML(l.Command)), p.sets...)
 	}
 	if protocol, ok := l.generatedProtocol(nameOrPath); ok && l.Command.Flag("seed") != nil {
 		return l.Generate(protocol, p.seed, p.sets...)

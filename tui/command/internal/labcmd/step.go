@@ -50,7 +50,7 @@ func newStep(l *lab) *cobra.Command {
 			"  quorumlab step cap-partition\n" +
 			"  quorumlab step cap-partition --run stale-answer --at violation\n" +
 			"  quorumlab step cap-partition --run stale-answer | grep asks\n" +
-			"  quorumlab step --node node.wasm --workload broadcast --faults partition --at violation",
+			"  quorumlab step --bin node.wasm --workload broadcast --nemesis partition --at violation",
 		Args: flags.program.validateArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.step(cmd.Context(), strings.Join(args, ""), &flags)
@@ -89,7 +89,7 @@ func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 		return err
 	}
 	onScreen := l.Interactive && !l.JSON
-	if target == "" && flags.program.node == "" {
+	if target == "" && flags.program.bin == "" {
 		if !onScreen {
 			return l.printCourse()
 		}

@@ -101,7 +101,7 @@ func newSweep(l *lab) *cobra.Command {
 			"  quorumlab sweep zab-leader-crash --seeds 1..1000 --mutant zab-ack-before-durable\n" +
 			"  quorumlab sweep raft --for 1h --scheduler slurm --shards 16 --submit\n" +
 			"  quorumlab sweep zab-reconfigure --seeds 1..500\n" +
-			"  quorumlab sweep --node node.wasm --workload lin-kv --faults partition,pause --keep failures\n" +
+			"  quorumlab sweep --bin node.wasm --workload lin-kv --nemesis partition,pause --keep failures\n" +
 			"  quorumlab sweep --mutants all",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if err := cmp.Or(rejectEmptyFlags(cmd), checkSchedulerFlags(cmd)); err != nil {
@@ -119,7 +119,7 @@ func newSweep(l *lab) *cobra.Command {
 			if flags.mutants != "" {
 				return l.sweepMutants(cmd.Context(), flags)
 			}
-			if flags.program.node != "" {
+			if flags.program.bin != "" {
 				args = []string{""}
 			}
 			return l.sweep(cmd.Context(), args, flags)
@@ -231,7 +231,7 @@ func (l *lab) addSweepTargets(sweep *scenarios.SweepOptions, names []string, fla
 		sweep.Mode = scenarios.Swarm
 	case !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).HasSwarm):
 		sweep.Mode = scenarios.Scripted // No scenario allows random faults.
-	case flags.program.node != "" && !hasMode:
+	case flags.program.bin != "" && !hasMode:
 		sweep.Mode = scenarios.Swarm
 	}
 	return arguments, nil
@@ -368,7 +368,7 @@ func (l *lab) printReproduction(report *scenarios.SweepReport, f *scenarios.Fail
 // merged from those of other invocations.
 func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) (commandLine string, stepArguments []string) {
 	withFlags := func(args ...string) []string {
-		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "" }) // With --node there is no scenario.
+		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "" }) // With --bin there is no scenario.
 		return slices.Concat(args, report.Flags)
 	}
 	var command []string
@@ -378,7 +378,7 @@ func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) 
 	case f.Protocol != "":
 		stepArguments = withFlags(generatedPrefix+f.Protocol, "--seed", seed)
 		command = withFlags("run", generatedPrefix+f.Protocol, "--seed", seed)
-	case f.Mode == scenarios.Scripted && argument != "": // With --node, `run` would add the random faults of --faults.
+	case f.Mode == scenarios.Scripted && argument != "": // With --bin, `run` would add the random faults of --nemesis.
 		stepArguments = append(withFlags(argument, "--seed", seed), "--run", f.Run)
 		command = withFlags("run", argument, "--seed", seed)
 	default:
@@ -485,7 +485,7 @@ func checkSchedulerFlags(cmd *cobra.Command) error {
 func (l *lab) scheduleSweep(ctx context.Context, names []string, flags *sweepFlags) error {
 	job := flags.job
 	job.Budget, job.Results, job.Keep, job.Build = flags.budget, flags.results, flags.keep, buildID()
-	if flags.program.node != "" {
+	if flags.program.bin != "" {
 		names = nil
 	}
 	job.Arguments = slices.Concat(names, l.runFlags(), l.ChangedFlags("keep-going"))

@@ -1,0 +1,10 @@
+# Package checker and the command test: Maelstrom's measurements of an external program.
+stats.operations: "{{.OK}} of {{.Total}} operations succeeded"
+stats.messages: "messages per operation: {{.Servers}} between servers, {{.All}} in all"
+stats.latencies: "stable latencies: median {{.Median}} ms, 95% {{.P95}} ms, 99% {{.P99}} ms, maximum {{.Max}} ms"
+stats.server-messages: "servers sent {{.Servers}} messages per operation"
+stats.latency: "{{.Name}} is {{.Value}} ms"
+stats.no-operations: "No operation was invoked."
+stats.no-stable-element: "There is no stable latency, because no element of a set was in the last read."
+stats.more-events: "… and {{.Count}} more events; --verbose lists them all."
+stats.node-logs: "the nodes' standard error is in {{.Folder}}"
