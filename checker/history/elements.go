@@ -24,7 +24,7 @@ func checkSets(ctx context.Context, history History, model Model, options Option
 	switch {
 	case options.SessionOrder: // Lost and stale elements are defined by real time.
 		return checkProperty(ctx, history, model, options)
-	case options.Level != "":
+	case options.Level != "" || len(options.Allow)+len(options.Forbid) > 0:
 		result, err := checkProperty(ctx, history, model, options)
 		return result.withElements(countSets(history)), err
 	}

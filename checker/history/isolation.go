@@ -67,11 +67,6 @@ func checkTransactions(ctx context.Context, history History, model Model, option
 	if err := history.validateEach("transaction", (*Operation).validateOutcome); err != nil {
 		return Result{}, err
 	}
-	if model.Name == "set" {
-		if err := validateSet(history); err != nil {
-			return Result{}, err
-		}
-	}
 	t := newIsolationChecker(ctx, history, model, options)
 	if err := t.indexWrites(); err != nil {
 		return Result{}, err

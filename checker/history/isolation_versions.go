@@ -461,14 +461,3 @@ func difference(a, b []int32) []int32 {
 	}
 	return only
 }
-
-// validateSet checks the form of a history of operations on sets. It returns an error unless every
-// transaction consists of exactly one add or one read.
-func validateSet(history History) error {
-	for i := range history {
-		if len(history[i].MicroOps) != 1 {
-			return fmt.Errorf("transaction %d has %d micro-operations, but the model set has single adds and reads; try the model append", history[i].ID, len(history[i].MicroOps))
-		}
-	}
-	return nil
-}

@@ -26,6 +26,8 @@ type CheckOptions struct {
 	// Level is the isolation level that transactions must satisfy. "" means the strictest. It
 	// may list several levels, separated by commas, all of which must hold.
 	Level string
+	// Allow and Forbid change each of those levels by single anomalies, as in history.Options.
+	Allow, Forbid []history.Anomaly
 	// MaxSteps limits the steps of the search for a valid order of each key's operations. 0 means
 	// history.DefaultMaxSteps.
 	MaxSteps int
@@ -75,7 +77,7 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 		}
 	}
 	search := history.Options{MaxSteps: options.MaxSteps, Clock: report.Clock, Level: options.Level, SessionOrder: options.SessionOrder}
-	if search.Progress = options.Progress; search.Progress != nil {
+	if search.Progress, search.Allow, search.Forbid = options.Progress, options.Allow, options.Forbid; search.Progress != nil {
 		search.Progress("check", 0, 0)
 	}
 	if options.SessionOrder && !model.ChecksIsolation() {

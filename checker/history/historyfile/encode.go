@@ -59,6 +59,36 @@ type transferJSON struct {
 // package comment. Every write within a transaction is encoded as an append to a list. Encode
 // returns an error if the history is invalid or writing fails.
 func Encode(w io.Writer, ops history.History, faults ...history.Fault) error {
+	return encode(w, ops, faults, toEvent)
+}
+
+// EncodeTransactions is like [Encode] for a history of the model append, rw-register or set. It
+// writes the operations of that model, so that the file can be checked against it.
+func EncodeTransactions(w io.Writer, ops history.History, model history.Model) error {
+	return encode(w, ops, nil, func(o *history.Operation) eventJSON {
+		event, steps := toEvent(o), microOpsJSON(o)
+		switch model.Name {
+		case "set":
+			event.F, event.Key, event.Value = "add", &o.MicroOps[0].Key, steps[0][2]
+			if o.MicroOps[0].Read {
+				event.F = history.Read
+			}
+		case "rw-register":
+			for i, step := range o.MicroOps {
+				if steps[i][2] = nil; !step.Read {
+					steps[i][0], steps[i][2] = "w", step.In
+				} else if len(step.Out) > 0 {
+					steps[i][2] = step.Out[0]
+				}
+			}
+			event.Value = steps
+		}
+		return event
+	})
+}
+
+// encode writes a history file, in which toLine gives the line of each operation.
+func encode(w io.Writer, ops history.History, faults []history.Fault, toLine func(*history.Operation) eventJSON) error {
 	if err := ops.Validate(); err != nil {
 		return err
 	}
@@ -69,7 +99,7 @@ func Encode(w io.Writer, ops history.History, faults ...history.Fault) error {
 		return err
 	}
 	for i := range ops {
-		if err := encoder.Encode(toEvent(&ops[i])); err != nil {
+		if err := encoder.Encode(toLine(&ops[i])); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -17,9 +16,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/cyclesvg"
 	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
@@ -37,6 +36,10 @@ type linearizeFlags struct {
 	timeout time.Duration
 	memory  string
 	level   string
+	// allow and forbid name anomalies by which the level is changed.
+	allow, forbid []string
+	// picture and excerpt name the files for a counterexample to an isolation level.
+	picture, excerpt string
 }
 
 // These are the values of the flag --order, which says what ordering of a history's operations to
@@ -84,11 +87,12 @@ type fileSummary struct {
 // levelSummary is the result of checking a history against one isolation level, in the JSON output.
 // Transactions are given by their IDs.
 type levelSummary struct {
-	Level          string          `json:"level"`
-	Verdict        verdict.Status  `json:"verdict"`
-	Anomaly        history.Anomaly `json:"anomaly,omitempty"`
-	Counterexample []int           `json:"counterexample,omitempty"`
-	Explanation    string          `json:"explanation,omitempty"`
+	Level          string               `json:"level"`
+	Verdict        verdict.Status       `json:"verdict"`
+	Anomaly        history.Anomaly      `json:"anomaly,omitempty"`
+	Counterexample []int                `json:"counterexample,omitempty"`
+	Cycle          []history.Dependency `json:"cycle,omitempty"`
+	Explanation    string               `json:"explanation,omitempty"`
 }
 
 // newLinearize returns the command `linearize`, which checks recorded histories of client
@@ -109,7 +113,7 @@ func newLinearize(l *lab) *cobra.Command {
 			"The models, with the values of f that each accepts:\n" + modelTable() +
 			"\nWithout --model, the model is guessed from each file. The names of elle-cli work too: list-append,\n" +
 			"set-full, cas-register (cas, for any number of keys) and mutex (a lock that anyone may release).\n" +
-			"\nTransactions are checked for Adya's anomalies (G0, G1, G-single, G2) at each isolation level.\n\n" +
+			isolationHelp +
 			"If the recording clocks were skewed, use --order session to ignore real time. Registers are then\n" +
 			"checked for sequential consistency, and the strictest level is strong-session-serializable.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab linearize --model cas --initial 0 store/latest/history.edn\n" +
@@ -132,6 +136,10 @@ func newLinearize(l *lab) *cobra.Command {
 	cli.CompleteFlag(cmd, "model", historyfile.ModelNames)
 	cli.RestrictFlag(cmd, "order", "order", func() []string { return []string{orderRealTime, orderSession} })
 	cli.CompleteFlag(cmd, "level", levelNames)
+	f.StringSliceVar(&flags.allow, "allow", nil, "`anomalies` that do not violate the level, such as G2-item")
+	f.StringSliceVar(&flags.forbid, "forbid", nil, "further `anomalies` that violate the level, such as lost-update")
+	f.StringVar(&flags.picture, "svg", "", "draw the cycle of transactions that violates the level in a `file`")
+	f.StringVar(&flags.excerpt, "counterexample", "", "write the transactions that violate the level to a history `file`")
 	l.AddLanguageFlag(cmd)
 	return l.WithJSONFlag(cmd)
 }
@@ -142,7 +150,7 @@ func modelNames() []string {
 	return cli.Map(history.Models(), func(m history.Model) string { return m.Name })
 }
 
-// levelNames returns the names of the isolation levels, from the weakest to the strictest.
+// levelNames returns the names of the isolation levels, each after those that it implies.
 func levelNames() []string {
 	return cli.Map(history.Levels(), func(l history.Level) string { return l.Name })
 }
@@ -161,14 +169,8 @@ func modelTable() string {
 // files. It returns a usage error if the flags do not fit together.
 func (f *linearizeFlags) checkOptions(files []string) (historyfile.CheckOptions, error) {
 	options := historyfile.CheckOptions{Initial: f.initial, SessionOrder: f.order == orderSession, Level: f.level, MaxSteps: f.steps}
-	levels := levelNames()
-	if options.SessionOrder {
-		levels[len(levels)-1] = history.SessionSerializable // The weaker levels ignore time anyway.
-	}
-	for level := range strings.SplitSeq(f.level, ",") {
-		if f.level != "" && !slices.Contains(levels, level) {
-			return options, cli.UsageError("", "no level %q; %s", level, hint.For(level, levels))
-		}
+	if err := f.setIsolationOptions(&options, files); err != nil {
+		return options, err
 	}
 	switch {
 	case f.html != "" && len(files) > 1:
@@ -196,6 +198,8 @@ func (f *linearizeFlags) validateForModel(model history.Model) error {
 		return cli.UsageError("", "--order session does not apply to --model %s", model.Name)
 	case f.level != "" && !model.ChecksIsolation():
 		return cli.UsageError("", "--level applies to transactions, not to --model %s", model.Name)
+	case (len(f.allow)+len(f.forbid) > 0 || f.picture != "" || f.excerpt != "") && !model.ChecksIsolation():
+		return cli.UsageError("", "--allow, --forbid, --svg and --counterexample apply to transactions, not to --model %s", model.Name)
 	}
 	return nil
 }
@@ -221,6 +225,7 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 		if file.Limit = limit; err == nil {
 			l.reportHistoryResult(&file, &result, flags, limits)
 			err = l.writeHistoryPage(ctx, &file, &result, flags.html, remainingLimits(limits, started))
+			err = cmp.Or(err, l.drawCycle(name, &result, flags.picture), l.writeExcerpt(name, &result, flags.excerpt))
 		}
 		if err != nil {
 			inputErr, file.Error = cli.ExitWith(cli.ExitUsage), err.Error()
@@ -248,7 +253,7 @@ func summarizeFile(name, order string, result *historyfile.FileResult, elapsed t
 		Verdict: result.Status, Key: result.Key, Offender: result.OffendingID, Counterexample: result.Counterexample.IDs(),
 		Undecided: append([]string{}, result.Undecided...), Explanation: render.English(result.Explanation),
 		Levels: cli.Map(result.Levels, func(level history.LevelResult) levelSummary {
-			return levelSummary{level.Level, level.Status, level.Anomaly, level.Counterexample.IDs(), render.English(level.Explanation)}
+			return levelSummary{level.Level, level.Status, level.Anomaly, level.Counterexample.IDs(), level.Cycle, render.English(level.Explanation)}
 		}),
 		Seconds: elapsed.Seconds(),
 	}
@@ -442,4 +447,84 @@ func (l *lab) hintUnusedFields(file *fileSummary) {
 	if others := len(file.Unused) - namedMax; others > 0 {
 		l.Hint("%s: --json lists %s that no check uses", file.File, cli.Plural(others, "more field"))
 	}
+}
+
+// isolationHelp is the part of the help text of `linearize` about isolation levels.
+const isolationHelp = `
+Transactions are checked at each of Elle's isolation levels, and --level selects the one that decides:
+  read-uncommitted, read-committed   forbid G0, and then G1a, G1b and G1c
+  read-atomic, causal-cerone         also forbid fractured-read, and then causality-violation
+  consistent-view                    also forbids lost-update and G-single
+  snapshot-isolation                 also forbids G-nonadjacent, such as a long fork
+  repeatable-read, serializable      also forbid G2-item, such as write skew
+  strong-session-snapshot-isolation, strong-session-serializable   also keep each session's order
+  strong-snapshot-isolation, strict-serializable                   also keep the order in real time
+A cycle that needs one of these orders has a name such as G-single-process or G-single-realtime.
+--allow and --forbid change the level by single anomalies. A counterexample that is too large to
+print is written to a temporary file, unless --counterexample names one.
+
+`
+
+// setIsolationOptions validates the flags that concern isolation levels, and copies them to options.
+func (f *linearizeFlags) setIsolationOptions(options *historyfile.CheckOptions, files []string) error {
+	for name := range strings.SplitSeq(f.level, ",") {
+		if level, err := history.LevelByName(name); f.level != "" && err != nil {
+			return cli.UsageError("", "%v", err)
+		} else if options.SessionOrder && level.NeedsRealTime() {
+			return cli.UsageError("try --level "+history.SessionSerializable, "%s depends on real time, which --order session ignores", name)
+		}
+	}
+	var err error
+	if options.Allow, err = history.ParseAnomalies(f.allow); err != nil {
+		return cli.UsageError("", "--allow: %v", err)
+	}
+	if options.Forbid, err = history.ParseAnomalies(f.forbid); err != nil {
+		return cli.UsageError("", "--forbid: %v", err)
+	}
+	if (f.picture != "" || f.excerpt != "") && len(files) > 1 {
+		return cli.UsageError("check them one by one", "--svg and --counterexample are for one history, found %d", len(files))
+	}
+	return nil
+}
+
+// drawCycle writes a picture of the cycle that violates the isolation level to the file name, unless
+// name is "". source is the name of the history's file.
+func (l *lab) drawCycle(source string, result *historyfile.FileResult, name string) error {
+	if name == "" {
+		return nil
+	}
+	if len(result.Cycle) == 0 {
+		l.Hint("%s: no picture is written, because no cycle violates the level", source)
+		return nil
+	}
+	return cli.CreateFile(name, func(w io.Writer) error { return cyclesvg.Write(w, &result.Result, result.Model, l.Text) })
+}
+
+// writeExcerpt writes the transactions that violate the isolation level to the history file name. If
+// name is "", it writes them to a temporary file, and only if the explanation left some of them out.
+// source is the name of the history's file.
+func (l *lab) writeExcerpt(source string, result *historyfile.FileResult, name string) error {
+	switch {
+	case name == "" && !result.IsSummarized():
+		return nil
+	case result.Status != verdict.Violated || len(result.Levels) == 0:
+		l.Hint("%s: no counterexample is written, because the isolation level is not violated", source)
+		return nil
+	case name == "":
+		file, err := os.CreateTemp("", "counterexample-*.jsonl")
+		if err != nil {
+			l.Hint("%s: the counterexample is not written (%v); name a file with --counterexample", source, err)
+			return nil
+		}
+		name = file.Name()
+		if err := file.Close(); err != nil {
+			return cli.FileError(name, err)
+		}
+	}
+	excerpt := result.Excerpt(result.History)
+	err := cli.CreateFile(name, func(w io.Writer) error { return historyfile.EncodeTransactions(w, excerpt, result.Model) })
+	if err == nil {
+		l.Hint("%s: the counterexample is in %s (%s), which linearize can check with the same flags", source, name, cli.Plural(len(excerpt), "transaction"))
+	}
+	return err
 }
