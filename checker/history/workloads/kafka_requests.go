@@ -3,6 +3,8 @@ package workloads
 import (
 	"fmt"
 	"strings"
+
+	"quorumlab/protocols/external/maelstrom"
 )
 
 // turnsPerLog is the number of turns per key after which the kafka workload moves on to new keys.
@@ -36,10 +38,17 @@ func generateKafka(t Turn) []string {
 	return []string{requestForKeys("poll", first, t.Keys), requestForKeys("commit_offsets", first, t.Keys)}
 }
 
-// pollsToEnd returns polls that read all keys of a run to their ends, given the run's last turn.
-func pollsToEnd(last Turn) (requests []string) {
-	for first := 1; first <= firstKey(last); first += last.Keys {
-		requests = append(requests, strings.TrimSuffix(requestForKeys("poll", first, last.Keys), "}")+`,"to_end":true}`)
+// pollToEnd returns a poll that reads count consecutive keys to their ends.
+func pollToEnd(first, count int) string {
+	return maelstrom.WithField(requestForKeys("poll", first, count), "to_end", "true")
+}
+
+// kafkaCatchUpRequests returns polls that read all keys of a run to their ends, given the run's last
+// turn. Each key has its own poll, because some solutions fail a whole poll if one of its keys has no
+// message, and Maelstrom's final polls have no such key.
+func kafkaCatchUpRequests(last Turn) (requests []string) {
+	for key := 1; key < firstKey(last)+last.Keys; key++ {
+		requests = append(requests, pollToEnd(key, 1))
 	}
 	return requests
 }
@@ -47,8 +56,8 @@ func pollsToEnd(last Turn) (requests []string) {
 // finalKafkaRequests returns the requests that a client of Maelstrom's kafka workload sends at the
 // end of a run: it polls all keys to their ends, and lists their committed offsets.
 func finalKafkaRequests(last Turn) (requests []string) {
-	for i, poll := range pollsToEnd(last) {
-		requests = append(requests, poll, requestForKeys("list_committed_offsets", 1+i*last.Keys, last.Keys))
+	for first := 1; first <= firstKey(last); first += last.Keys {
+		requests = append(requests, pollToEnd(first, last.Keys), requestForKeys("list_committed_offsets", first, last.Keys))
 	}
 	return requests
 }

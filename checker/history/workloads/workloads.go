@@ -128,7 +128,7 @@ func All() []Workload {
 		{Name: Registers, check: func(ch *checker) { ch.exercised = ch.succeeded }},
 		{Name: "txn-list-append", check: transactionChecker(true), Generate: transactionGenerator("append"), Model: history.ListAppend},
 		{Name: "txn-rw-register", check: transactionChecker(false), Generate: transactionGenerator("w"), Model: history.RWRegister},
-		{Name: "kafka", check: checkKafka, Generate: generateKafka, FinalRequests: finalKafkaRequests, CatchUpRequests: pollsToEnd},
+		{Name: "kafka", check: checkKafka, Generate: generateKafka, FinalRequests: finalKafkaRequests, CatchUpRequests: kafkaCatchUpRequests},
 	}
 }
 

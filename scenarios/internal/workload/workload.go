@@ -224,7 +224,7 @@ func toProgramRequests(run *spec.Run, drawn []spec.Operation, seed uint64) (scri
 }
 
 // catchUpRounds is how often a client sends its workload's catch-up requests while the nodes converge.
-const catchUpRounds = 4
+const catchUpRounds = 2
 
 // maxListSteps is the largest number of reads and appends in a random list-append transaction.
 const maxListSteps = 4
