@@ -17,6 +17,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/cyclesvg"
+	"quorumlab/checker/history/elements"
 	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
@@ -78,6 +79,8 @@ type fileSummary struct {
 	Undecided      []string       `json:"undecided"`
 	Explanation    string         `json:"explanation"`
 	Levels         []levelSummary `json:"levels,omitempty"`
+	// Elements counts the lost, stale, duplicated and unexpected elements of a set or a queue.
+	Elements *elements.Report `json:"elements,omitempty"`
 	// Seconds is the time that reading and checking the file took.
 	Seconds float64 `json:"seconds"`
 	// Error says why the file could not be checked. Verdict is then "".
@@ -113,6 +116,9 @@ func newLinearize(l *lab) *cobra.Command {
 			"The models, with the values of f that each accepts:\n" + modelTable() +
 			"\nWithout --model, the model is guessed from each file. The names of elle-cli work too: list-append,\n" +
 			"set-full, cas-register (cas, for any number of keys) and mutex (a lock that anyone may release).\n" +
+			"\nSets and queues get counts of their lost, stale, duplicated and unexpected elements. As in Jepsen, an\n" +
+			"element of a set is lost if the last read lacks it. Stale reads alone are valid, unless you give a\n" +
+			"--level that forbids them, such as strict-serializable.\n" +
 			isolationHelp +
 			"If the recording clocks were skewed, use --order session to ignore real time. Registers are then\n" +
 			"checked for sequential consistency, and the strictest level is strong-session-serializable.\n\n" + cli.ExitCodesHelp,
@@ -255,7 +261,7 @@ func summarizeFile(name, order string, result *historyfile.FileResult, elapsed t
 		Levels: cli.Map(result.Levels, func(level history.LevelResult) levelSummary {
 			return levelSummary{level.Level, level.Status, level.Anomaly, level.Counterexample.IDs(), level.Cycle, render.English(level.Explanation)}
 		}),
-		Seconds: elapsed.Seconds(),
+		Elements: result.Elements, Seconds: elapsed.Seconds(),
 	}
 }
 
