@@ -178,13 +178,14 @@ func (e *ednReader) readTagged(f *form) {
 func (e *ednReader) readCollection(f *form, closer int) {
 	e.at++
 	start, isEvent := len(e.stack), f.kind == mapForm && e.depth == 1
+	var item form // Declared in the loop, it would be allocated for every element.
 	for c := e.skipSpace(); c != closer; c = e.skipSpace() {
 		if c == endOfInput {
 			e.failTruncated(fmt.Sprintf("%c for the one opened in line %d, column %d", closer, f.line, f.column))
 			e.stack = e.stack[:start]
 			return
 		}
-		var item form
+		item = form{}
 		e.readForm(&item)
 		isKey := f.kind == mapForm && (len(e.stack)-start)%2 == 0
 		if isKey && item.kind == stringForm {
