@@ -26,7 +26,8 @@
 // several keys, either the value is [key value] (jepsen.independent) or there is a field "key". An
 // acquire may return a fencing token. For get and put, the empty string is the absent value.
 //
-// A value that is a transaction is read as one, whatever its f. A drain returns all elements of a
+// A value that is a transaction is read as one, whatever its f, and a file of transactions may
+// omit all invocations. A drain returns all elements of a
 // queue, and becomes one dequeue for each. Fields that no check uses, and the values of the nemesis,
 // may hold anything that Clojure prints, such as #object[…] or a stack trace. The timestamps of a
 // jepsen.log are its times, counted from the start of the test.

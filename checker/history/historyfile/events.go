@@ -33,6 +33,9 @@ type decoder struct {
 	// unfinishedDrains holds the indices in ops of the drains that may have removed more elements
 	// than the file says.
 	unfinishedDrains []int
+	// lastReturn holds the time of each session's latest completion. It is nil unless the file has
+	// only the completions of transactions, as Elle's examples do.
+	lastReturn map[uint64]int64
 	// input counts the bytes that have been read.
 	input *countingReader
 	// sessionByName holds the session number that was assigned to each client that the file
@@ -98,6 +101,8 @@ func (d *decoder) addEvent(event form) error {
 	kind := event.field("type")
 	outcome := history.Outcome(kind.text)
 	switch {
+	case kind.text == "invoke" && d.lastReturn != nil:
+		return event.syntaxError("an invocation", fmt.Sprintf("none, because the completion in line %d has none", d.firstEvent.line))
 	case kind.text == "invoke":
 		return d.addInvocation(event)
 	case outcome != history.OK && outcome != history.Fail && outcome != history.Info:
@@ -106,8 +111,33 @@ func (d *decoder) addEvent(event form) error {
 		if err := d.addInvocation(event); err != nil {
 			return err
 		}
+	case d.lastReturn != nil || len(d.ops) == 0:
+		if err := d.inferInvocation(event); err != nil {
+			return err
+		}
 	}
 	return d.addCompletion(event, outcome)
+}
+
+// inferInvocation adds the invocation of a transaction in a file that has only completions. All that
+// is known is that it followed the previous completion of its process.
+func (d *decoder) inferInvocation(completed form) error {
+	if d.lastReturn == nil {
+		if value := completed.field("value"); !isTransaction(&value) {
+			return nil // The caller reports the missing invocation.
+		}
+		d.lastReturn = map[uint64]int64{}
+	}
+	if err := d.addInvocation(completed); err != nil {
+		return err
+	}
+	op := &d.ops[len(d.ops)-1]
+	op.Invoke = d.ops[0].Invoke
+	if previous, known := d.lastReturn[op.Session]; known {
+		op.Invoke = previous + 1
+	}
+	d.lastReturn[op.Session] = d.clock
+	return nil
 }
 
 // affectsVerdict reports whether a verdict can depend on the named field of an event.

@@ -18,7 +18,7 @@ type GuessError struct {
 // Error names the models that fit.
 func (e *GuessError) Error() string {
 	if len(e.Candidates) == 0 {
-		return "cannot guess the model, because the operations fit none"
+		return "cannot guess the model, because the file has no operations that fit one"
 	}
 	return "cannot guess the model, because the operations fit " + strings.Join(e.Candidates, " and ")
 }
@@ -32,6 +32,9 @@ type survey struct {
 	microOps map[string]bool
 	// isOwnFormat is true if the file has the header that Encode writes.
 	isOwnFormat bool
+	// hasDrain is true if a client drained a queue. Jepsen checks such a test with total-queue, which
+	// does not require FIFO order.
+	hasDrain bool
 	// hasKeys is true if the values have the form [KEY VALUE].
 	hasKeys bool
 	// read is the type of the first result of a read that is not nil, in or outside a transaction.
@@ -76,6 +79,7 @@ func (s *survey) addEvent(event form) {
 		return
 	}
 	kind, value, isOK := kindNamed(event.field("f").text), event.field("value"), event.field("type").text == "ok"
+	s.hasDrain = s.hasDrain || event.field("f").text == drain
 	if kind == history.Txn || isTransaction(&value) {
 		s.addTransaction(value, isOK)
 		return
@@ -116,7 +120,7 @@ func (s *survey) addTransaction(value form, isOK bool) {
 func (s *survey) isSettled() bool {
 	has := s.functions
 	updates := has[history.Write] || has[history.CAS] || has[history.Append] || has[history.Transfer] || has[add]
-	return len(s.microOps) > 0 || has[history.Enqueue] || has[history.Acquire] || updates && s.read != noForm
+	return len(s.microOps) > 0 || s.hasDrain || has[history.Acquire] || updates && s.read != noForm
 }
 
 // hasOnly reports whether the file has no functions other than the given ones.
@@ -134,6 +138,10 @@ func (s *survey) hasOnly(kinds ...history.Kind) bool {
 // register and cas too, which give the same verdicts.
 func (s *survey) candidates() []string {
 	has, unread := s.functions, s.read == noForm
+	if len(has) == 0 {
+		return nil
+	}
+	isQueue := s.hasOnly(history.Enqueue, history.Dequeue)
 	readsList, readsScalar := s.read == vectorForm || s.read == setForm, !unread && s.read < vectorForm
 	writes := has[history.Write] || has[history.CAS] || has[history.Append]
 	isTxn := has[history.Txn] && s.hasOnly(history.Txn, history.Read)
@@ -150,9 +158,10 @@ func (s *survey) candidates() []string {
 			(unread || readsScalar || writes && s.writesCollections)},
 		{"lock", isLock && s.isOwnFormat},
 		{mutex, isLock && !s.isOwnFormat},
-		{"queue", len(has) > 0 && s.hasOnly(history.Enqueue, history.Dequeue)},
+		{"queue", isQueue && !s.hasDrain},
 		{"rw-register", isTxn && (len(s.microOps) == 1 && s.microOps["w"] || len(s.microOps) == 0 && !readsList)},
 		{"set", s.hasOnly(history.Read, add) && (unread || readsList)},
+		{"total-queue", isQueue && s.hasDrain},
 	} {
 		if model.fits {
 			names = append(names, model.name)

@@ -47,13 +47,30 @@ func TestGuessedModels(t *testing.T) {
 		{events("read nil = {0 5, 1 5}", "read nil = {0 4, 1 5}"), "bank", verdict.Violated},
 		{events("acquire nil", "release nil", "acquire nil"), "mutex", verdict.Holds},
 		{events("acquire nil", "acquire nil"), "mutex", verdict.Violated},
-		{events("enqueue 1", "enqueue 2", "drain nil = [1 2]"), "queue", verdict.Holds},
-		{events("enqueue 1", "enqueue 2", "drain nil = [1]"), "queue", verdict.Violated},
-		{events("enqueue 1", "enqueue 2") + crashedDrain + events("drain nil = []"), "queue", verdict.Holds},
+		{events("enqueue 1", "enqueue 2", "drain nil = [2 1]"), "total-queue", verdict.Holds},
+		{events("enqueue 1", "enqueue 2", "drain nil = [1]"), "total-queue", verdict.Violated},
+		{events("enqueue 1", "enqueue 2") + crashedDrain + events("drain nil = []"), "total-queue", verdict.Unknown},
+		{events("enqueue 1", "enqueue 2", "dequeue nil = 2"), "queue", verdict.Violated},
+		{"{:process 0 :type :ok :value [[:append 1 1]]}{:process 1 :type :ok :value [[:r 1 []]]}{:process 1 :type :ok :value [[:r 1 [1]]]}", "append", verdict.Holds},
+		{"{:process 0 :type :ok :value [[:append 1 1]]}{:process 0 :type :ok :value [[:r 1 []]]}{:process 1 :type :ok :value [[:r 1 [1]]]}", "append", verdict.Violated},
 	} {
 		result, err := Check(t.Context(), strings.NewReader(c.text), CheckOptions{})
 		if err != nil || result.Report.GuessedModel != c.model || result.Status != c.want {
 			t.Errorf("%s%s with the model %q, %v; want %s with %s", c.text, result.Status, result.Model.Name, err, c.want, c.model)
+		}
+	}
+}
+
+// TestDrainOfFIFOQueue checks that a drain empties the queue, and that a crashed one may have.
+func TestDrainOfFIFOQueue(t *testing.T) {
+	for drains, want := range map[string]verdict.Status{
+		events("drain nil = [1 2]"): verdict.Holds,
+		events("drain nil = [1]"):   verdict.Violated,
+		"{:process 9 :type :invoke :f :drain}" + events("drain nil = []"): verdict.Holds,
+	} {
+		result, err := Check(t.Context(), strings.NewReader(events("enqueue 1", "enqueue 2")+drains), CheckOptions{Model: mustModel("queue")})
+		if err != nil || result.Status != want {
+			t.Errorf("%s%s, %v, want %s", drains, result.Status, err, want)
 		}
 	}
 }
@@ -129,6 +146,19 @@ func TestLogLayouts(t *testing.T) {
 		if err != nil || len(ops) != 1 || report.Clock == history.LineNumbers || ops[0].Return != 1_005_000_000 || ops[0].Error != "timed out" {
 			t.Errorf("%s%v, %+v", text, err, ops)
 		}
+	}
+}
+
+// TestLogWithRelativeTimes checks that the times before the entries of a log take precedence, and
+// that an entry after anything else is not skipped.
+func TestLogWithRelativeTimes(t *testing.T) {
+	const prefix = "2024-12-18 01:04:10,882{GMT}\tINFO\t[jepsen worker 3] jepsen.util: "
+	ops, _, err := Decode(strings.NewReader(prefix+"[ 23 ] 3\t:invoke\t:read\tnil\n"+prefix+"[ 57 ] 3\t:ok\t:read\t1\n"), DecodeOptions{})
+	if err != nil || len(ops) != 1 || ops[0].Invoke != 23 || ops[0].Return != 57 {
+		t.Errorf("%v, %+v", err, ops)
+	}
+	if _, _, err := Decode(strings.NewReader(prefix+"on n1 3\t:invoke\t:read\tnil\n"), DecodeOptions{}); err == nil {
+		t.Error("an entry in an unknown layout was skipped")
 	}
 }
 

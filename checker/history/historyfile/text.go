@@ -47,6 +47,14 @@ var (
 	timestamp      = regexp.MustCompile(`(?:(\d{4}-\d\d-\d\d)[ T])?(\d\d:\d\d:\d\d(?:[.,]\d{1,9})?)`)
 )
 
+// These patterns are for logs in which something comes between the logger's name and the entry.
+// They match the time of the test in nanoseconds, which some versions of Jepsen print there, and
+// the type of an entry anywhere in a line.
+var (
+	relativeTime = regexp.MustCompile(`^\[\s*(\d{1,18})\s*\]\s*`)
+	entryType    = regexp.MustCompile(`\t:(invoke|ok|fail|info)\t`)
+)
+
 // next returns the next history entry in Jepsen's text output, as a map with the fields that it
 // would have in EDN. It returns io.EOF at the end.
 func (t *textReader) next() (form, error) {
@@ -66,12 +74,22 @@ func (t *textReader) next() (form, error) {
 			}
 			start = prefix[1]
 		}
-		if (t.isLog || t.inErrorText) && !operationStart.Match(line[start:]) {
+		prefix, relative := line[:start], relativeTime.FindSubmatch(line[start:])
+		if relative != nil {
+			start += len(relative[0])
+		}
+		// An entry in an unknown layout must be an error, because skipping it could change the verdict.
+		if (t.isLog || t.inErrorText) && !operationStart.Match(line[start:]) && !entryType.Match(line[start:]) {
 			continue
 		}
 		event, err := t.parseOperation(line[start:], 1+utf8.RuneCount(line[:start]))
-		if t.readTimestamp(line[:start]); !t.origin.IsZero() {
-			elapsed := form{kind: intForm, text: strconv.FormatInt(int64(t.elapsed), 10), line: t.lineNumber}
+		elapsed := form{kind: intForm, line: t.lineNumber}
+		if relative != nil {
+			elapsed.text = string(relative[1])
+		} else if t.readTimestamp(prefix); !t.origin.IsZero() {
+			elapsed.text = strconv.FormatInt(int64(t.elapsed), 10)
+		}
+		if elapsed.text != "" {
 			event.items = append(event.items, form{kind: keywordForm, text: "time"}, elapsed)
 		}
 		return event, err
