@@ -49,18 +49,17 @@ const maxSequentialShrinkTests = 2000
 // explain one of its responses. Such writes are those of a value that an operation in the subset
 // observed and, if the subset has a failed CAS, all writes to that key.
 func containsAllWriters(subset, all []Operation) bool {
-	there := History(subset).idSet()
+	there, missingValues, missingKeys := History(subset).idSet(), map[keyValue]bool{}, map[string]bool{}
+	for i := range all {
+		if in, writes := all[i].writtenValue(); writes && !there[all[i].ID] {
+			missingValues[keyValue{all[i].Key, in}], missingKeys[all[i].Key] = true, true
+		}
+	}
 	for i := range subset {
 		o := &subset[i]
 		v, observes := o.observedValue()
-		if o.Outcome != OK || !observes && !o.isFailedComparison() {
-			continue
-		}
-		for k := range all {
-			w := &all[k]
-			if in, writes := w.writtenValue(); writes && w.Key == o.Key && !there[w.ID] && (o.isFailedComparison() || in == v) {
-				return false
-			}
+		if o.Outcome == OK && (observes && missingValues[keyValue{o.Key, v}] || o.isFailedComparison() && missingKeys[o.Key]) {
+			return false
 		}
 	}
 	return true
@@ -72,6 +71,9 @@ func containsAllWriters(subset, all []Operation) bool {
 // all orders.
 func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) verdict.Status {
 	s := newSequentialSearch(ops, initial, b)
+	if b.ctx.Err() != nil { // The order of the sessions may be incomplete.
+		return verdict.Unknown
+	}
 	impossible, decided := s.inferOrder(initial)
 	if impossible {
 		return verdict.Violated
@@ -80,7 +82,9 @@ func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) v
 	if status == verdict.Holds || !decided {
 		return status
 	}
-	s = newSequentialSearch(ops, initial, b)
+	if s = newSequentialSearch(ops, initial, b); b.ctx.Err() != nil {
+		return verdict.Unknown
+	}
 	return s.run()
 }
 
@@ -150,7 +154,7 @@ func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *
 		s.state[key] = s.register.intern(initial[key])
 	}
 	s.unplacedPredecessors, s.successors, s.placed = make([]int, len(s.ops)), make([][]int, len(s.ops)), make([]byte, len(s.ops)/8+1)
-	for i := range s.ops {
+	for i := 0; i < len(s.ops) && b.ctx.Err() == nil; i++ {
 		for k := range i {
 			// An indeterminate operation precedes nothing, because it may take effect much later or
 			// never.
