@@ -219,7 +219,7 @@ func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
 	within, around, isExact := level.rules()
 	result, rule := view.Check(within, spend), within
 	if !isExact && result.Status == verdict.Holds {
-		if result = view.Check(around, spend); result.Status != verdict.Holds {
+		if result, rule = view.Check(around, spend), around; result.Status != verdict.Holds && !t.hasOnlyForbiddenCycles(level, result) {
 			rule = level.selectingRule(within)
 			result = view.Check(rule, spend)
 		}
@@ -233,6 +233,21 @@ func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
 		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: b.explainUnknown()}}
 	}
 	return finding{LevelResult: LevelResult{Status: verdict.Holds}}
+}
+
+// hasOnlyForbiddenCycles reports whether a result is a violation all of whose cycles the level
+// forbids. An anti-dependency on a key that the reader also wrote does not count, because in the
+// actual order of the writes it may be part of a lost update or another allowed anomaly.
+func (t *isolationChecker) hasOnlyForbiddenCycles(level Level, result depgraph.Result) bool {
+	isAmbiguous := func(d depgraph.Dependency) bool {
+		return d.Kind == depgraph.RW && slices.ContainsFunc(t.txns[d.From].MicroOps, func(step MicroOp) bool {
+			return !step.Read && step.Key == t.keys[d.Version.Key].name
+		})
+	}
+	all := append([][]depgraph.Dependency{result.Cycle}, result.Others...)
+	return result.Status == verdict.Violated && !slices.ContainsFunc(all, func(cycle []depgraph.Dependency) bool {
+		return !level.forbids(classifyCycle(cycle, kindsOf(cycle)), classifyCycle(cycle, kindsOf(all...))) || slices.ContainsFunc(cycle, isAmbiguous)
+	})
 }
 
 // progressShift is the binary logarithm of the number of steps or transactions between two reports

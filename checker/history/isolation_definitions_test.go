@@ -213,6 +213,11 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 					if oracle.satisfies(level.Level) {
 						want, counts = verdict.Holds, held
 					}
+					for j, other := range levels {
+						if other.forbids(g1a, level.Anomaly) && result.Levels[j].Status == verdict.Holds {
+							t.Fatalf("seed %d: %s holds, although %s has %s\n%s", seed, other.Name, level.Level, level.Anomaly, formatTxns(history))
+						}
+					}
 					if counts[i]++; level.Status != want {
 						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Status, want, render.English(level.Explanation), formatTxns(history))
 					}

@@ -90,24 +90,18 @@ func classifyCycle(cycle []depgraph.Dependency, needed depgraph.Kind) Anomaly {
 	} else if needed&depgraph.Process != 0 {
 		suffix = processSuffix
 	}
-	kinds, numRW, isAdjacent := kindsOf(cycle), 0, false
-	for i, d := range cycle {
-		if d.Kind == depgraph.RW {
-			numRW++
-			isAdjacent = isAdjacent || cycle[(i+1)%len(cycle)].Kind == depgraph.RW
-		}
-	}
 	hasOtherKey := func(d depgraph.Dependency) bool { return d.Version.Key != cycle[0].Version.Key }
-	switch {
-	case numRW == 0 && kinds&depgraph.WR == 0:
+	switch depgraph.ClassOf(cycle) {
+	case depgraph.WriteCycles:
 		return g0 + suffix
-	case numRW == 0:
+	case depgraph.FlowCycles:
 		return g1c + suffix
-	case numRW == 1 && suffix == "" && kinds == depgraph.RW|depgraph.WW && !slices.ContainsFunc(cycle, hasOtherKey):
-		return lostUpdate
-	case numRW == 1:
+	case depgraph.SingleCycles:
+		if suffix == "" && kindsOf(cycle) == depgraph.RW|depgraph.WW && !slices.ContainsFunc(cycle, hasOtherKey) {
+			return lostUpdate
+		}
 		return gSingle + suffix
-	case !isAdjacent:
+	case depgraph.NonadjacentCycles:
 		return gNonadjacent + suffix
 	}
 	return g2Item + suffix

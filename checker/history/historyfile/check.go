@@ -112,6 +112,11 @@ func (r *FileResult) CheckedHistory() history.History {
 func checkLevels(ctx context.Context, ops history.History, model history.Model, options history.Options) (history.Result, error) {
 	var worst history.Result
 	for i, level := range strings.Split(options.Level, ",") {
+		known, _ := history.LevelByName(level) // history.Check reports a wrong name.
+		holds := func(r history.LevelResult) bool { return r.Level == known.Name && r.Status == verdict.Holds }
+		if len(options.Forbid) == 0 && slices.ContainsFunc(worst.Levels, holds) {
+			continue // An earlier check has settled this level too.
+		}
 		options.Level = level
 		result, err := history.Check(ctx, ops, model, options)
 		if err != nil || result.Status == verdict.Violated {

@@ -158,7 +158,7 @@ func (h *History) Check(rule Rule, spend func(work int) bool) Result {
 		order = 0
 	}
 	g := newGraph(h, kinds|order, rule.Class == NonadjacentCycles, spend)
-	if g.isStopped {
+	if g.build(false); g.isStopped {
 		return Result{Status: verdict.Unknown}
 	}
 	if onCycles := g.sortTopologically(); len(onCycles) > 0 {
@@ -166,6 +166,9 @@ func (h *History) Check(rule Rule, spend func(work int) bool) Result {
 	}
 	if rule.Class <= FlowCycles && rule.Forbids == nil && g.charge(0) {
 		return Result{Status: verdict.Holds} // The open versions can follow the topological order.
+	}
+	if rule.Class >= SingleCycles && rule.Order&Realtime == 0 && !h.IsLists && g.guessFromRealTime(rule.Class) {
+		g.sortTopologically()
 	}
 	s := newSolver(g)
 	if kinds&RW != 0 {
@@ -184,21 +187,85 @@ func (h *History) Check(rule Rule, spend func(work int) bool) Result {
 	return g.violation(s.refutation.cycles())
 }
 
+// guessRoundsMax limits the searches of guessFromRealTime.
+const guessRoundsMax = 5
+
+// guessFromRealTime tries to set g.guess to an order that satisfies the class, and reports whether
+// it did. The search is much faster with real-time order, which leaves few choices and which most
+// databases nearly respect. After a violation it tries again without the times that are involved.
+func (g *graph) guessFromRealTime(class Class) bool {
+	if !slices.ContainsFunc(g.Orders, func(o Order) bool { return len(o.Versions) > o.Known+1 }) {
+		return false
+	}
+	isUntimed := make([]bool, len(g.Txns))
+	for range guessRoundsMax {
+		timed := newGraph(g.History, WW|WR|RW|Realtime, class != AllCycles, g.charge)
+		timed.isUntimed = isUntimed
+		if timed.build(false); timed.isStopped {
+			return false
+		}
+		var cycles [][]Dependency
+		if onCycles := timed.sortTopologically(); len(onCycles) > 0 {
+			cycles = append(cycles, timed.shortestCycle(onCycles))
+		} else {
+			s := newSolver(timed)
+			if s.orderNeighbors(); s.refutation == nil {
+				g.guess = timed
+				return !timed.isStopped
+			}
+			cycles = s.refutation.cycles()
+		}
+		needsTime := false
+		for _, d := range slices.Concat(cycles...) {
+			if d.Kind == Realtime {
+				isUntimed[d.From], isUntimed[d.To], needsTime = true, true, true
+			}
+		}
+		if !needsTime {
+			return false
+		}
+	}
+	return false
+}
+
 // violation returns the result for the given cycles, one of which exists in every order of the open
-// versions. It shows the first cycle with an RW, since that names the read that went wrong.
+// versions. It shows the first of the mildest class, because a more severe cycle might be avoidable.
 func (g *graph) violation(cycles [][]Dependency) Result {
 	if g.isStopped && cycles[0] == nil {
 		return Result{Status: verdict.Unknown}
 	}
-	isRW := func(d Dependency) bool { return d.Kind == RW }
 	g.label(cycles)
-	shown := max(0, slices.IndexFunc(cycles, func(cycle []Dependency) bool { return slices.ContainsFunc(cycle, isRW) }))
+	shown := 0
+	for i := range cycles {
+		if ClassOf(cycles[i]) > ClassOf(cycles[shown]) {
+			shown = i
+		}
+	}
 	cycle := cycles[shown]
-	first := slices.IndexFunc(cycle, isRW)
+	first := slices.IndexFunc(cycle, func(d Dependency) bool { return d.Kind == RW })
 	if first < 0 {
 		first = slices.Index(cycle, slices.MinFunc(cycle, func(a, b Dependency) int { return cmp.Compare(a.From, b.From) }))
 	}
 	return Result{Status: verdict.Violated, Cycle: slices.Concat(cycle[first:], cycle[:first]), Others: slices.Delete(cycles, shown, shown+1)}
+}
+
+// ClassOf returns the first class that forbids a cycle, other than FracturedReads and CausalCycles.
+func ClassOf(cycle []Dependency) Class {
+	class, numRW := WriteCycles, 0
+	for i, d := range cycle {
+		switch {
+		case d.Kind == WR:
+			class = max(class, FlowCycles)
+		case d.Kind != RW:
+		case cycle[(i+1)%len(cycle)].Kind == RW:
+			return AllCycles
+		case numRW == 0:
+			class, numRW = SingleCycles, 1
+		default:
+			class = NonadjacentCycles
+		}
+	}
+	return class
 }
 
 // label finds the versions that cause the dependencies of the cycles, which the graph omits to save

@@ -47,6 +47,10 @@ type graph struct {
 	// RW leads from a start to a commit, and all other kinds from a commit to a start, so that no
 	// path has two RW in a row.
 	shift int32
+	// isUntimed, if not nil, marks the transactions that the order in time does not constrain.
+	isUntimed []bool
+	// guess, if not nil, is a graph of the same history whose order sortTopologically starts from.
+	guess *graph
 	// out and in hold the edges that exist in every order of the open versions.
 	out, in table[arc]
 	// added holds the other edges of each vertex, or nil.
@@ -65,14 +69,13 @@ type graph struct {
 	work int
 }
 
-// newGraph returns the graph of the dependencies of the given kinds. If isSplit is true, each
-// transaction gets two vertices.
+// newGraph returns a graph for the dependencies of the given kinds, whose edges build creates. If
+// isSplit is true, each transaction gets two vertices.
 func newGraph(h *History, kinds Kind, isSplit bool, spend func(int) bool) *graph {
 	g := &graph{History: h, kinds: kinds, spend: spend}
 	if isSplit {
 		g.shift = 1
 	}
-	g.build(false)
 	return g
 }
 
@@ -139,11 +142,16 @@ func (g *graph) chain(txn int32) uint64 {
 	return g.Txns[txn].Session
 }
 
+// isTimed reports whether the order in time constrains a transaction.
+func (g *graph) isTimed(txn int32) bool {
+	return g.Txns[txn].IsCommitted && (g.isUntimed == nil || !g.isUntimed[txn])
+}
+
 // endsInOrder returns the transactions whose return is a point in time, sorted by chain and time.
 func (g *graph) endsInOrder() []int32 {
 	var ends []int32
 	for i := range g.Txns {
-		if g.Txns[i].IsOK && g.kinds&(Process|Realtime) != 0 {
+		if g.Txns[i].IsOK && g.isTimed(int32(i)) && g.kinds&(Process|Realtime) != 0 {
 			ends = append(ends, int32(i))
 		}
 	}
@@ -165,7 +173,7 @@ func (g *graph) latestEnds(ends []int32) []int32 {
 		at := sort.Search(len(ends), func(i int) bool {
 			return g.chain(ends[i]) > chain || g.chain(ends[i]) == chain && g.Txns[ends[i]].Return >= invoke
 		}) - 1
-		if latest[txn] = -1; at >= 0 && g.Txns[txn].IsCommitted && g.chain(ends[at]) == chain {
+		if latest[txn] = -1; at >= 0 && g.isTimed(txn) && g.chain(ends[at]) == chain {
 			latest[txn] = int32(at)
 		}
 	}
@@ -201,7 +209,10 @@ func (g *graph) likelyOrder() []int32 {
 	}
 	for i, txn := range g.Txns {
 		start, commit := g.start(int32(i)), g.commit(int32(i))
-		if times[start], times[commit] = math.MaxInt64, math.MaxInt64; txn.IsOK {
+		if times[start], times[commit] = math.MaxInt64, math.MaxInt64; g.guess != nil {
+			times[start] = int64(g.guess.position[g.guess.start(int32(i))])
+			times[commit] = int64(g.guess.position[g.guess.commit(int32(i))])
+		} else if txn.IsOK {
 			times[start] = txn.Invoke
 			times[commit] = txn.Return
 		}
