@@ -2,11 +2,11 @@
 // from the messages that it receives, so one build serves them all:
 //
 //	GOOS=wasip1 GOARCH=wasm go build -o glomers.wasm ./protocols/external/examples/glomers
-//	quorumlab run --node glomers.wasm --workload broadcast
+//	quorumlab test --bin glomers.wasm --workload broadcast
 //
 // The setting `bug` makes the node subtly wrong; bugs.go lists the choices:
 //
-//	quorumlab run --node glomers.wasm --workload broadcast --faults partition --set protocol.settings.bug=no-retry
+//	quorumlab test --bin glomers.wasm --workload broadcast --nemesis partition --set protocol.settings.bug=no-retry
 package main
 
 import (

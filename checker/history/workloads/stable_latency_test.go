@@ -1,0 +1,40 @@
+package workloads
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"quorumlab/checker/history"
+)
+
+func TestStableLatencies(t *testing.T) {
+	op := func(from, to time.Duration, request, reply string) history.Operation {
+		return history.Operation{
+			Kind: history.Request, Outcome: history.OK, In: history.Some(request), Out: history.Some(reply),
+			Invoke: int64(from * time.Millisecond), Return: int64(to * time.Millisecond),
+		}
+	}
+	const read = `{"type":"read"}`
+	h := history.History{
+		op(0, 10, `{"type":"broadcast","message":1}`, `{}`),
+		op(0, 500, `{"type":"broadcast","message":2}`, `{}`), // A read makes it known before its acknowledgement.
+		op(0, 10, `{"type":"broadcast","message":3}`, `{}`),  // It is lost.
+		op(0, 10, `{"type":"broadcast","message":4}`, `{}`),
+		op(20, 30, read, `{"messages":[2,3,4]}`),
+		op(100, 110, read, `{"messages":[1,4]}`),
+		op(200, 210, read, `{"messages":[1,2,4]}`),
+	}
+	want := []time.Duration{0, 10 * time.Millisecond, 70 * time.Millisecond}
+	if got := ByName(Broadcast).StableLatencies(h); !slices.Equal(got, want) {
+		t.Errorf("the stable latencies are %v, want %v", got, want)
+	}
+}
+
+func TestKeyPoolReplacesAKeyAfterItsLastWrite(t *testing.T) {
+	p := NewKeyPool(2, 2)
+	got := []int{p.use(0, true), p.use(0, true), p.use(0, false), p.use(0, true), p.use(1, true)}
+	if want := []int{1, 1, 1, 3, 2}; !slices.Equal(got, want) {
+		t.Errorf("the keys are %v, want %v", got, want)
+	}
+}
