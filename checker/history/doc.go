@@ -10,7 +10,8 @@
 // [Check] checks a history against a [Model]. For registers, queues and locks it checks
 // linearizability (Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent
 // Objects", 1990) with porcupine. For transactions it checks the isolation [Levels] as Elle
-// does, and for counters and banks it checks sums as Jepsen does.
+// does, and for counters and banks it checks sums as Jepsen does. For sets and queues it counts
+// the lost, stale, duplicated and unexpected elements.
 //
 // The other checks are for weaker models of registers:
 //
