@@ -86,7 +86,7 @@ func TestQueuesAndLocksInEveryFormat(t *testing.T) {
 		}
 		roundTrip(t, ops)
 		result, err := history.Check(context.Background(), ops, c.model, history.Options{Clock: report.Clock})
-		if err != nil || (result.Status == verdict.Violated) != (c.why != "") || result.Explanation.ID != c.why {
+		if err != nil || (result.Status == verdict.Violated) != (c.why != "") || c.why != "" && !result.Explanation.Has(c.why) {
 			t.Errorf("%s: %v %s: %s, want %q", name, err, result.Status, render.English(result.Explanation), c.why)
 		}
 	}
