@@ -118,7 +118,8 @@ checker/internal/cycles pure:
 checker/internal/depgraph pure: checker/internal/cycles checker/verdict
 checker/internal/architecture: golang.org/x/tools/go/packages
 checker/effort tests:
-checker/history pure: checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
+checker/history/elements pure:
+checker/history pure: checker/history/elements checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
 checker/history/linearizability: checker/history checker/verdict github.com/anishathalye/porcupine
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
