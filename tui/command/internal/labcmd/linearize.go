@@ -288,7 +288,7 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 		fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.guessed", "Model", file.Model)))
 	}
 	checked, claim := count("command.count.transactions", file.Operations), i18n.Message{}
-	if len(file.Levels) == 0 && !result.Model.ChecksIsolation() {
+	if len(file.Levels) == 0 && (!result.Model.ChecksIsolation() || result.Elements != nil) {
 		checked = count("command.count.operations", file.Operations)
 		claim = i18n.New("history.claim."+string(file.Verdict), "Property", i18n.New("history.property."+result.Property))
 	}
