@@ -43,9 +43,11 @@ type Options struct {
 	// Level names the isolation level that determines the overall status of the check. "" means the
 	// strictest. The result reports on all levels regardless.
 	Level string
-	// Allow and Forbid change that level by single anomalies; see [ParseAnomalies] for their names.
+	// Allow lists anomalies that do not violate that level; see [ParseAnomalies] for their names.
 	// A cycle has one name, so allowing G-single allows neither lost-update nor G-single-realtime.
-	Allow, Forbid []Anomaly
+	Allow []Anomaly
+	// Forbid lists further anomalies that violate that level.
+	Forbid []Anomaly
 	// LikelyOrder lists operations by ID in the order in which they probably took effect, such as
 	// that of the servers' log. Check tries this order first on keys that bank transfers connect,
 	// where a search is slow. It is only a hint: a wrong order costs time, but is never believed.

@@ -37,14 +37,16 @@ type LevelResult struct {
 
 // Dependency is an edge of a cycle. It says that one transaction must precede another.
 type Dependency struct {
-	// From and To are the IDs of the earlier and the later transaction.
+	// From is the ID of the transaction that must come first.
 	From int `json:"from"`
-	To   int `json:"to"`
+	// To is the ID of the transaction that must follow it.
+	To int `json:"to"`
 	// Kind is Elle's name for the reason: "ww", "wr", "rw", "process" or "realtime".
 	Kind string `json:"kind"`
-	// Key and Value identify the write that To made (ww), that To read (wr), or that To made and
-	// From missed (rw). Both are "" for the other kinds.
-	Key   string `json:"key,omitempty"`
+	// Key is the key of the write that To made (ww), that To read (wr), or that To made and From
+	// missed (rw). It is "" for the other kinds.
+	Key string `json:"key,omitempty"`
+	// Value is the value of that write.
 	Value string `json:"value,omitempty"`
 }
 

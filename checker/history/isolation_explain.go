@@ -204,7 +204,9 @@ func (t *isolationChecker) explainDependency(d depgraph.Dependency) i18n.Message
 
 // IsSummarized reports whether the counterexample to an isolation level has so many transactions
 // that the explanation does not describe them all.
-func (r *Result) IsSummarized() bool { return len(r.Cycle) > 0 && len(r.Counterexample) > explainedTxnsMax }
+func (r *Result) IsSummarized() bool {
+	return len(r.Cycle) > 0 && len(r.Counterexample) > explainedTxnsMax
+}
 
 // Excerpt returns a part of a history of transactions that shows the violation in r when it is
 // checked by itself. It holds the counterexample, the writers of what that read, and readers that

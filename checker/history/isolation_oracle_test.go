@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-
 )
 
 // isolationOracle checks isolation levels by their definitions. It tries every outcome of the

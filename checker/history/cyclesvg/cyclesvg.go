@@ -3,7 +3,6 @@ package cyclesvg
 
 import (
 	"fmt"
-	"html"
 	"io"
 	"strings"
 	"unicode"
@@ -147,7 +146,8 @@ func (p *picture) addText(x, y int, attributes, line string) {
 		}
 		return r
 	}, line)
-	fmt.Fprintf(&p.body, `<text x="%d" y="%d" %s>%s</text>`+"\n", x, y, attributes, html.EscapeString(line))
+	escaped := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(line)
+	fmt.Fprintf(&p.body, `<text x="%d" y="%d" %s>%s</text>`+"\n", x, y, attributes, escaped)
 	p.right = max(p.right, x+textWidth(line))
 }
 

@@ -26,8 +26,10 @@ type CheckOptions struct {
 	// Level is the isolation level that transactions must satisfy. "" means the strictest. It
 	// may list several levels, separated by commas, all of which must hold.
 	Level string
-	// Allow and Forbid change each of those levels by single anomalies, as in history.Options.
-	Allow, Forbid []history.Anomaly
+	// Allow lists anomalies that do not violate those levels, as in history.Options.
+	Allow []history.Anomaly
+	// Forbid lists further anomalies that violate those levels.
+	Forbid []history.Anomaly
 	// MaxSteps limits the steps of the search for a valid order of each key's operations. 0 means
 	// history.DefaultMaxSteps.
 	MaxSteps int

@@ -38,8 +38,10 @@ const NoWriter = -1
 
 // Txn holds what the order of transactions in time depends on.
 type Txn struct {
-	// Invoke and Return are the times of the request and of the response.
-	Invoke, Return int64
+	// Invoke is the time of the request.
+	Invoke int64
+	// Return is the time of the response.
+	Return int64
 	// Session identifies the client.
 	Session uint64
 	// IsOK is true if the client saw the transaction commit. Otherwise Return means nothing.
@@ -54,8 +56,10 @@ type Version struct {
 	Readers []int32
 	// Writer is the transaction that wrote the version, or NoWriter.
 	Writer int32
-	// Key and Write are the caller's numbers for the key and for the write.
-	Key, Write int32
+	// Key is the caller's number for the key.
+	Key int32
+	// Write is the caller's number for the write.
+	Write int32
 	// IsReadByWriter is true if the writer read the version itself.
 	IsReadByWriter bool
 	// order is the index of the version's Order in History.Orders.
@@ -87,8 +91,10 @@ type History struct {
 
 // Dependency says that the transaction From must precede the transaction To.
 type Dependency struct {
-	// From and To are indices in History.Txns.
-	From, To int32
+	// From is the index in History.Txns of the earlier transaction.
+	From int32
+	// To is the index of the later transaction.
+	To int32
 	// Kind is a single kind.
 	Kind Kind
 	// Version is the version that To wrote or, for WR, read. It is nil for Process and Realtime.
