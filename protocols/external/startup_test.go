@@ -42,7 +42,7 @@ func (p *startupProgram) Step(in Input) Output {
 		return map[string]Output{
 			"sleeps":         {Wake: 3 * time.Second},
 			"asks a peer":    outputTo("n1", `{"type":"read","msg_id":1}`),
-			"asks a service": outputTo("lin-tso", `{"type":"ts","msg_id":1}`),
+			"asks a service": {Stdout: maelstrom.Message{Src: "n2", Dest: "lin-tso", Body: `{"type":"ts","msg_id":1}`}.Line(0)},
 		}[p.second]
 	}
 	return outputTo("c0", initOK)

@@ -31,8 +31,8 @@ type Swarm struct {
 	// Length is the length of a fault: a duration or [shortest, longest]. Some faults are much
 	// shorter, or twice as long. Default [200ms, 3s].
 	Length Span `yaml:"last"`
-	// Interval, if given, replaces the swarm's faults by those of Maelstrom's nemesis: a partition
-	// begins or heals after this time on average. `faults` must be [partition].
+	// Interval replaces the swarm's faults by those of Maelstrom's nemesis: a partition begins or
+	// heals after this time on average. `faults` must be [partition]. Default: none.
 	Interval time.Duration `yaml:"interval,omitempty"`
 	// FixedTiming keeps the scenario's delays of links and disks. Default: half of the seeds draw others.
 	FixedTiming bool `yaml:"fixed-timing,omitempty"`

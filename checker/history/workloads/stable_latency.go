@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
@@ -56,8 +57,8 @@ func (w Workload) StableLatencies(h history.History) (latencies []time.Duration)
 			}
 		}
 	}
-	for _, e := range elements {
-		switch {
+	for _, element := range slices.Sorted(maps.Keys(elements)) {
+		switch e := elements[element]; {
 		case e.lastPresent < 0 || e.lastPresent < len(reads)-1:
 		case e.lastAbsent < 0:
 			latencies = append(latencies, 0)
