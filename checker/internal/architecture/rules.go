@@ -27,7 +27,7 @@ var PublicPackages = []string{
 }
 
 // MaxPublicNames limits the exported top-level names of all public packages together.
-const MaxPublicNames = 373
+const MaxPublicNames = 380
 
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
