@@ -8,6 +8,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"quorumlab/checker/history/elements"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
@@ -36,17 +37,32 @@ type Options struct {
 	MaxSteps int
 	// Clock is the unit of the history's times.
 	Clock Clock
-	// SessionOrder replaces the strictest isolation level, strict serializability, by
-	// [SessionSerializable]. That level respects only the order within each client session, instead
-	// of real time.
+	// SessionOrder leaves out the isolation levels that depend on real time. The strictest level is
+	// then [SessionSerializable], which respects only the order within each client session.
 	SessionOrder bool
 	// Level names the isolation level that determines the overall status of the check. "" means the
 	// strictest. The result reports on all levels regardless.
 	Level string
+	// Allow lists anomalies that do not violate that level; see [ParseAnomalies] for their names.
+	// A cycle has one name, so allowing G-single allows neither lost-update nor G-single-realtime.
+	Allow []Anomaly
+	// Forbid lists further anomalies that violate that level.
+	Forbid []Anomaly
 	// LikelyOrder lists operations by ID in the order in which they probably took effect, such as
 	// that of the servers' log. Check tries this order first on keys that bank transfers connect,
 	// where a search is slow. It is only a hint: a wrong order costs time, but is never believed.
 	LikelyOrder []int
+	// Progress, if not nil, is called from time to time with the name of the current phase of the
+	// check, such as "search", and says that done of total units of that phase are finished. total
+	// is 0 if it is not known. The calls never overlap, and they do not affect the result.
+	Progress func(phase string, done, total int)
+}
+
+// reportProgress calls o.Progress if it is set.
+func (o *Options) reportProgress(phase string, done, total int) {
+	if o.Progress != nil {
+		o.Progress(phase, done, total)
+	}
 }
 
 // Result says whether a history satisfies a consistency model or isolation level. For a violation
@@ -65,14 +81,19 @@ type Result struct {
 	// Counterexample is a small subset of the history that proves the violation. It is empty
 	// unless Status is Violated.
 	Counterexample History
+	// Cycle is the dependency cycle that violates the requested isolation level, if a cycle does.
+	Cycle []Dependency
 	// Undecided lists the keys for which the search for a linearization reached its step limit or
 	// was cancelled.
 	Undecided []string
-	// Explanation describes the violation, or says why Status is Unknown. It is empty if Status
-	// is Holds.
+	// Explanation describes the violation, or says why Status is Unknown. For a set or a queue
+	// it ends with the counts in Elements. Otherwise it is empty if Status is Holds.
 	Explanation i18n.Message
-	// Levels has the result for each isolation level, from the weakest to the strictest. It is set
-	// only for histories of transactions.
+	// Elements counts the lost, stale, duplicated and unexpected elements of sets and queues. It is
+	// nil for other models.
+	Elements *elements.Report
+	// Levels has the result for each isolation level, in the order of [Levels], and then for
+	// the level that Options.Allow and Options.Forbid define. It is set only for transactions.
 	Levels []LevelResult
 	// Exercised counts the reads or ordering constraints that could have revealed a violation. If
 	// it is 0, the property holds vacuously. The checks of linearizability and of sequential
@@ -85,12 +106,24 @@ type Result struct {
 // For registers, queues and locks it checks linearizability: the operations on each object must
 // have a total order that the model allows, in which an operation follows all operations that
 // returned before it was invoked. For transactions it checks the isolation [Levels], and for
-// counters and banks it checks the sums.
+// counters and banks it checks the sums. For sets it checks that no element is lost, duplicated or
+// unexpected, unless options selects an isolation level.
 //
 // If ctx is done or a search reaches options.MaxSteps before a violation is found, the status is
 // Unknown. Check returns an error if the history is invalid or does not fit the model, or if
 // options.Level is unknown.
 func Check(ctx context.Context, history History, model Model, options Options) (Result, error) {
+	switch model.Name {
+	case "set":
+		return checkSets(ctx, history, model, options)
+	case "queue", "total-queue":
+		return checkQueues(ctx, history, model, options)
+	}
+	return checkProperty(ctx, history, model, options)
+}
+
+// checkProperty checks the property that model.Property names, without counting elements.
+func checkProperty(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	if model.ChecksIsolation() {
 		return checkTransactions(ctx, history, model, options)
 	} else if !model.ChecksLinearizability() {
@@ -109,11 +142,17 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	// first get a short search.
 	for _, steps := range [...]int{total.limit / firstPassDivisor, total.limit} {
 		var undecided []History
-		for _, part := range pending {
+		for i, part := range pending {
+			options.reportProgress("search", i, len(pending))
 			switch checkObject(part, total.withLimit(max(steps, 1)), options.LikelyOrder) {
 			case verdict.Holds:
 			case verdict.Violated:
+				options.reportProgress("shrink", 0, 0)
 				offender, counterexample := findCounterexample(part, total)
+				if ctx.Err() != nil { // The offender may not be the first, so an explanation could be false.
+					why := i18n.New("history.linearizable.not-shrunk", "Key", keyName(part[0].Key), "Count", len(counterexample))
+					return Result{Status: verdict.Violated, Key: part[0].Key, Counterexample: counterexample, Explanation: why}, nil
+				}
 				result.Status, result.Key = verdict.Violated, offender.Key
 				result.OffendingID, result.Counterexample = offender.ID, counterexample
 				e := explainer{ops: part, counterexample: counterexample, offender: &offender, clock: options.Clock}
@@ -284,7 +323,7 @@ func (b *budget) explainUnknown(keys ...string) i18n.Message {
 	if len(keys) > maxNamed {
 		names = append(names, i18n.New("history.more-keys", "Count", len(keys)-maxNamed))
 	}
-	if err := b.ctx.Err(); err != nil {
+	if err := context.Cause(b.ctx); err != nil {
 		return i18n.New("history.unknown.stopped", "Keys", i18n.And(names...), "Error", err.Error())
 	}
 	return i18n.New("history.unknown.step-limit", "Keys", i18n.And(names...), "Limit", b.limit)

@@ -24,6 +24,7 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 	}
 	b := newBudget(ctx, options)
 	ops := sortByInvocation(slices.Clone(history))
+	options.reportProgress("search", 0, 0)
 	status := findSequentialOrder(ops, initial, b)
 	switch status {
 	case verdict.Holds:
@@ -31,8 +32,9 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 	case verdict.Unknown:
 		return Result{Status: verdict.Unknown, Explanation: b.explainUnknown()}, nil
 	}
+	options.reportProgress("shrink", 0, 0)
 	smallest := shrink.Minimize(ops, func(part []Operation) bool {
-		return containsAllWriters(part, ops) && findSequentialOrder(part, initial, b.withLimit(b.limit/firstPassDivisor)) == verdict.Violated
+		return ctx.Err() == nil && containsAllWriters(part, ops) && findSequentialOrder(part, initial, b.withLimit(b.limit/firstPassDivisor)) == verdict.Violated
 	}, shrink.Options{MaxTests: maxSequentialShrinkTests})
 	counterexample := History(smallest.Items)
 	return Result{Status: verdict.Violated, Counterexample: counterexample, Explanation: explainSequential(counterexample)}, nil
@@ -47,18 +49,17 @@ const maxSequentialShrinkTests = 2000
 // explain one of its responses. Such writes are those of a value that an operation in the subset
 // observed and, if the subset has a failed CAS, all writes to that key.
 func containsAllWriters(subset, all []Operation) bool {
-	there := History(subset).idSet()
+	there, missingValues, missingKeys := History(subset).idSet(), map[keyValue]bool{}, map[string]bool{}
+	for i := range all {
+		if in, writes := all[i].writtenValue(); writes && !there[all[i].ID] {
+			missingValues[keyValue{all[i].Key, in}], missingKeys[all[i].Key] = true, true
+		}
+	}
 	for i := range subset {
 		o := &subset[i]
 		v, observes := o.observedValue()
-		if o.Outcome != OK || !observes && !o.isFailedComparison() {
-			continue
-		}
-		for k := range all {
-			w := &all[k]
-			if in, writes := w.writtenValue(); writes && w.Key == o.Key && !there[w.ID] && (o.isFailedComparison() || in == v) {
-				return false
-			}
+		if o.Outcome == OK && (observes && missingValues[keyValue{o.Key, v}] || o.isFailedComparison() && missingKeys[o.Key]) {
+			return false
 		}
 	}
 	return true
@@ -70,6 +71,9 @@ func containsAllWriters(subset, all []Operation) bool {
 // all orders.
 func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) verdict.Status {
 	s := newSequentialSearch(ops, initial, b)
+	if b.ctx.Err() != nil { // The order of the sessions may be incomplete.
+		return verdict.Unknown
+	}
 	impossible, decided := s.inferOrder(initial)
 	if impossible {
 		return verdict.Violated
@@ -78,7 +82,9 @@ func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) v
 	if status == verdict.Holds || !decided {
 		return status
 	}
-	s = newSequentialSearch(ops, initial, b)
+	if s = newSequentialSearch(ops, initial, b); b.ctx.Err() != nil {
+		return verdict.Unknown
+	}
 	return s.run()
 }
 
@@ -148,7 +154,7 @@ func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *
 		s.state[key] = s.register.intern(initial[key])
 	}
 	s.unplacedPredecessors, s.successors, s.placed = make([]int, len(s.ops)), make([][]int, len(s.ops)), make([]byte, len(s.ops)/8+1)
-	for i := range s.ops {
+	for i := 0; i < len(s.ops) && b.ctx.Err() == nil; i++ {
 		for k := range i {
 			// An indeterminate operation precedes nothing, because it may take effect much later or
 			// never.
@@ -402,7 +408,7 @@ func (s *sequentialSearch) inferOrder(initial map[string]Value) (impossible, dec
 // session order, and the dependencies of reads whose value was written only once or is the initial
 // value.
 func (s *sequentialSearch) buildPolygraph(initial map[string]Value) *polygraph {
-	p := &polygraph{edges: make([][]edge, len(s.ops)), antiDependenciesAreEdges: true}
+	p := &polygraph{edges: make([][]edge, len(s.ops))}
 	add := func(a, b int) { p.edges[a] = append(p.edges[a], edge{from: a, to: b}) }
 	for a := range s.successors {
 		for _, b := range s.successors[a] {

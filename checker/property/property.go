@@ -35,6 +35,8 @@ const (
 	Waits = "waits"
 	// InDoubt is the cost of waiting for the outcome of an atomic commit after voting yes.
 	InDoubt = "in-doubt"
+	// Stats names the verdicts on an external program's messages per operation and stable latencies.
+	Stats = "stats"
 	// Happens names the verdicts on how often an event, such as a successful write, occurred in a
 	// run.
 	Happens = "happens"
@@ -53,7 +55,7 @@ const (
 // StrictestIsolation returns the name of the strictest isolation level. Every run with list-append
 // transactions is checked against that level.
 func StrictestIsolation() string {
-	levels := history.Levels()
+	levels := history.ScenarioLevels()
 	return levels[len(levels)-1].Name
 }
 
@@ -72,7 +74,7 @@ func All() []invariant.Description {
 // isolationLevels returns the definitions of the isolation levels, from the weakest to the strictest.
 func isolationLevels() []invariant.Description {
 	var all []invariant.Description
-	for _, level := range history.Levels() {
+	for _, level := range history.ScenarioLevels() {
 		names := make([]string, len(level.Forbids))
 		for i, anomaly := range level.Forbids {
 			names[i] = string(anomaly)

@@ -8,27 +8,27 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/i18n"
 )
 
 // These constants shape the random transactions that clients send in Maelstrom's workloads.
 const (
-	// maxMicroOps is the largest number of micro-operations in a generated transaction, as in
-	// Maelstrom.
-	maxMicroOps = 4
-	// turnsPerKey is the number of transactions per key after which the generator moves on to new
-	// keys. That keeps lists short, at about Maelstrom's 16 writes per key.
-	turnsPerKey = 13
+	// DefaultMaxTxnLength is Maelstrom's default for the micro-operations in a transaction.
+	DefaultMaxTxnLength = 4
+	// DefaultMaxWritesPerKey is Maelstrom's default for the writes after which a key is replaced.
+	DefaultMaxWritesPerKey = 16
 )
 
 // transactionGenerator returns a generator of random Maelstrom transactions. They write with the
 // micro-operation writeOp: "append" for lists, or "w" for registers.
 func transactionGenerator(writeOp string) func(Turn) []string {
 	return func(t Turn) []string {
-		steps := make([]string, 1+t.randomBelow(maxMicroOps))
+		steps := make([]string, 1+t.randomBelow(t.MaxTxnLength))
 		for i := range steps {
-			key := t.Number/(turnsPerKey*t.Keys)*t.Keys + 1 + t.randomBelow(t.Keys)
-			if steps[i] = fmt.Sprintf(`["r",%d,null]`, key); t.randomBelow(2) == 0 {
-				steps[i] = fmt.Sprintf(`[%q,%d,%d]`, writeOp, key, 10*t.Number+i)
+			index, isWrite := t.randomBelow(t.Keys), t.randomBelow(2) == 0
+			key := t.Pool.use(index, isWrite)
+			if steps[i] = fmt.Sprintf(`["r",%d,null]`, key); isWrite {
+				steps[i] = fmt.Sprintf(`[%q,%d,%d]`, writeOp, key, max(10, t.MaxTxnLength)*t.Number+i)
 			}
 		}
 		return []string{`{"type":"txn","txn":[` + strings.Join(steps, ",") + "]}"}
@@ -84,7 +84,34 @@ func transactionChecker(onLists bool) func(*checker) {
 			}
 			ch.transactions = append(ch.transactions, t)
 		}
+		if isNeverReplicated(ch.transactions) {
+			ch.remark = i18n.New("maelstrom.never-replicated")
+		}
 	}
+}
+
+// isNeverReplicated reports whether no transaction read a value that was written at another node,
+// although some read a key that another node had written before. The weak isolation levels allow
+// that, but the challenges 6b and 6c ask for replication.
+func isNeverReplicated(transactions history.History) bool {
+	type write struct{ key, value string }
+	writtenAt, lastWriter, couldRead := map[write]string{}, map[string]string{}, false
+	for i := range transactions {
+		t := &transactions[i]
+		for _, m := range t.MicroOps {
+			if !m.Read {
+				writtenAt[write{m.Key, m.In}], lastWriter[m.Key] = t.Node, t.Node
+			} else if node, is := lastWriter[m.Key]; is && node != t.Node && t.Outcome == history.OK {
+				couldRead = true
+			}
+			for _, value := range m.Out {
+				if writtenAt[write{m.Key, value}] != t.Node {
+					return false
+				}
+			}
+		}
+	}
+	return couldRead
 }
 
 // toMicroOp converts one read or write of a Maelstrom transaction to the type that the isolation

@@ -12,7 +12,8 @@ import (
 )
 
 // recordedHistory reads lines "TYPE FIELDS → FIELDS", one operation a second. In place of the reply's
-// fields, ? is an unknown outcome and ! a failure. A line "wait" lets a minute pass.
+// fields, ? is an unknown outcome and ! a failure. A line "wait" lets a minute pass. The client is c1
+// at n1, or c2 at n2 if the line begins with "n2".
 func recordedHistory(text string) (h history.History) {
 	now := time.Duration(0)
 	for line := range strings.SplitSeq(text, ";") {
@@ -20,10 +21,14 @@ func recordedHistory(text string) (h history.History) {
 			now += time.Minute
 			continue
 		}
+		line, isSecond := strings.CutPrefix(strings.TrimSpace(line), "n2 ")
 		asked, reply, _ := strings.Cut(line, "→")
 		kind, fields, _ := strings.Cut(strings.TrimSpace(asked), " ")
 		request := `{"type":"` + kind + `",` + cmp.Or(fields, `"":0`) + "}"
 		op := history.Operation{ID: len(h) + 1, Session: 1, Client: "c1", Node: "n1", Invoke: int64(now), Return: int64(now) + 1, Outcome: history.OK}
+		if isSecond {
+			op.Session, op.Client, op.Node = 2, "c2", "n2"
+		}
 		SetRequest(&op, external.Request(request))
 		switch reply = strings.TrimSpace(reply); reply {
 		case "?":
@@ -42,6 +47,7 @@ func TestCheckers(t *testing.T) {
 	const (
 		sent = `send "key":"1","msg":7 → "offset":10; send "key":"1","msg":8 → "offset":20; `
 		poll = `poll "offsets":{"1":0} → "msgs":`
+		rest = `n2 poll "offsets":{"1":11} → "msgs":{"1":[[20,8]]}`
 	)
 	for _, c := range []struct{ workload, history, want string }{
 		{"echo", `echo "echo":{"a":1,"b":2} → "echo":{"b":2, "a":1}`, "holds"},
@@ -71,8 +77,8 @@ func TestCheckers(t *testing.T) {
 		{"kafka", sent + poll + `{"1":[[10,7],[20,8],[30,7]]}`, "maelstrom.kafka.duplicate"},
 		{"kafka", sent + `send "key":"1","msg":9 → "offset":20`, "maelstrom.kafka.inconsistent-offset"},
 		{"kafka", sent + `send "key":"1","msg":9 → "offset":15`, "maelstrom.kafka.nonmonotonic-send"},
-		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":11}`, "holds"},
-		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":11}`, "holds"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":11}; ` + rest, "holds"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":11}; ` + rest, "holds"},
 		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":21}`, "Skipped=20"},
 		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → !; list_committed_offsets → "offsets":{"1":11}`, "Skipped=10"},
 		{"kafka", sent + poll + `{}`, "maelstrom.kafka.nothing-polled"},

@@ -23,11 +23,11 @@ var rootEntries = []string{
 var PublicPackages = []string{
 	"protocols", "protocols/kv", "protocols/mutant", "protocols/external", "sim/simtest", "network/server",
 	"checker", "checker/history", "checker/explore", "scenarios", "scenarios/labtest", "tui/command",
-	"protocols/external/adapter",
+	"protocols/external/adapter", "checker/history/linearizability",
 }
 
 // MaxPublicNames limits the exported top-level names of all public packages together.
-const MaxPublicNames = 365
+const MaxPublicNames = 380
 
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
@@ -75,6 +75,7 @@ protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/bootstrap pure: protocols/mutant
 protocols/external/adapter pure reflection: protocols/codec protocols/kv runtime sync sync/atomic
 protocols/external/examples/etcdraft/...: protocols/external/adapter tui/command go.etcd.io/raft/v3 google.golang.org/protobuf
+protocols/external/examples/glomers: protocols/external/maelstrom
 protocols/external/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog
@@ -114,9 +115,12 @@ sim/simtest tests: protocols/codec protocols/kv network sim sim/narrate sim/rend
 checker/verdict pure:
 checker/shrink pure:
 checker/internal/cycles pure:
+checker/internal/depgraph pure: checker/internal/cycles checker/verdict
 checker/internal/architecture: golang.org/x/tools/go/packages
 checker/effort tests:
-checker/history pure: checker/internal/cycles checker/shrink checker/verdict github.com/anishathalye/porcupine
+checker/history/elements pure:
+checker/history pure: checker/history/elements checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
+checker/history/linearizability: checker/history checker/verdict github.com/anishathalye/porcupine
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict

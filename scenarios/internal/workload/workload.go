@@ -183,6 +183,8 @@ func toProgramRequests(run *spec.Run, drawn []spec.Operation, seed uint64) (scri
 	for i := range run.Random {
 		turn.Keys = max(turn.Keys, len(run.Random[i].Keys))
 	}
+	turn.MaxTxnLength = cmp.Or(run.Program.MaxTxnLength, workloads.DefaultMaxTxnLength)
+	turn.Pool = workloads.NewKeyPool(turn.Keys, cmp.Or(run.Program.MaxWritesPerKey, workloads.DefaultMaxWritesPerKey))
 	addRequests := func(at time.Duration, client protocols.ClientID, bodies []string) {
 		for _, body := range bodies {
 			script = append(script, spec.Operation{At: at, Client: client, Kind: spec.Request, Body: spec.Body(body)})
@@ -211,11 +213,18 @@ func toProgramRequests(run *spec.Run, drawn []spec.Operation, seed uint64) (scri
 		}
 		script = append(script, op)
 	}
+	final := run.Until - spec.FinalRequestLead
 	for i := 0; w.FinalRequests != nil && i < len(run.Clients); i++ {
-		addRequests(max(0, run.Until-spec.FinalRequestLead), run.Clients[i].ID, w.FinalRequests(turn.Keys))
+		for left := time.Duration(catchUpRounds); w.CatchUpRequests != nil && left > 0; left-- {
+			addRequests(max(0, final-run.Program.Settle*left/catchUpRounds), run.Clients[i].ID, w.CatchUpRequests(turn))
+		}
+		addRequests(max(0, final), run.Clients[i].ID, w.FinalRequests(turn))
 	}
 	return script
 }
+
+// catchUpRounds is how often a client sends its workload's catch-up requests while the nodes converge.
+const catchUpRounds = 2
 
 // maxListSteps is the largest number of reads and appends in a random list-append transaction.
 const maxListSteps = 4
