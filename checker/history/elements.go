@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,7 +17,7 @@ import (
 
 // checkSets checks that no element of a set is lost, duplicated or unexpected. As in Jepsen's
 // set-full, an element is lost if the last read lacks it, and a stale read alone is valid. If the
-// options ask for isolation, that decides the status instead, and the elements are only counted.
+// options name an isolation level, that must hold as well.
 func checkSets(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	if err := cmp.Or(history.validateEach("transaction", (*Operation).validateOutcome), validateSetOperations(history)); err != nil {
 		return Result{}, err
@@ -24,12 +25,18 @@ func checkSets(ctx context.Context, history History, model Model, options Option
 	switch {
 	case options.SessionOrder: // Lost and stale elements are defined by real time.
 		return checkProperty(ctx, history, model, options)
-	case options.Level != "" || len(options.Allow)+len(options.Forbid) > 0:
-		result, err := checkProperty(ctx, history, model, options)
-		return result.withElements(countSets(history)), err
+	case options.Level == "" && len(options.Allow)+len(options.Forbid) > 0:
+		return Result{}, errors.New("a set is checked for anomalies only at an isolation level; name one")
 	}
 	report := countSets(history)
 	result := elementViolation(history, report, true)
+	if options.Level != "" {
+		isolation, err := checkProperty(ctx, history, model, options)
+		if err != nil || result.Status != verdict.Violated || isolation.Status == verdict.Violated {
+			return isolation.withElements(report), err
+		}
+		result.Levels = isolation.Levels
+	}
 	if result.Status == verdict.Holds && report.Unread.Count > 0 && report.Unread.Count == report.Acknowledged+report.Recovered {
 		result.Status, result.Explanation = verdict.Unknown, i18n.New("elements.no-final-read")
 	}

@@ -106,7 +106,20 @@ func selectLevels(options *Options) (levels []Level, requested int, err error) {
 	return levels, slices.IndexFunc(levels, func(l Level) bool { return l.Name == level.Name }), nil
 }
 
-// adjust returns a level that differs from l by the given anomalies. Its name lists the differences.
+// specialCases returns the anomalies that are reported under a name of their own, although they also
+// meet Adya's definition of a.
+func specialCases(a Anomaly) []Anomaly {
+	switch a {
+	case g2Item:
+		return []Anomaly{lostUpdate, gSingle, gNonadjacent}
+	case gSingle:
+		return []Anomaly{lostUpdate}
+	}
+	return nil
+}
+
+// adjust returns a level that differs from l by the given anomalies. Its name lists the differences. To
+// forbid an anomaly also forbids its special cases, unless those are allowed.
 func (l Level) adjust(allow, forbid []Anomaly) (Level, error) {
 	adjusted := Level{Name: l.Name, Forbids: slices.Clone(l.Forbids)}
 	for i, given := range slices.Concat(allow, forbid) {
@@ -115,6 +128,10 @@ func (l Level) adjust(allow, forbid []Anomaly) (Level, error) {
 			return Level{}, err
 		}
 		for _, a := range anomalies {
+			specials := specialCases(a)
+			if a == writeSkew {
+				a = g2Item
+			}
 			switch at := slices.Index(adjusted.Forbids, a); {
 			case i < len(allow) && at >= 0:
 				adjusted.Name, adjusted.Forbids = adjusted.Name+" -"+string(a), slices.Delete(adjusted.Forbids, at, at+1)
@@ -124,6 +141,11 @@ func (l Level) adjust(allow, forbid []Anomaly) (Level, error) {
 				return Level{}, fmt.Errorf("%s is both allowed and forbidden", a)
 			case i >= len(allow) && at < 0:
 				adjusted.Name, adjusted.Forbids = adjusted.Name+" +"+string(a), append(adjusted.Forbids, a)
+			}
+			for _, special := range specials {
+				if i >= len(allow) && !slices.Contains(allow, special) && !adjusted.forbids(special) {
+					adjusted.Forbids = append(adjusted.Forbids, special)
+				}
 			}
 		}
 	}

@@ -167,11 +167,14 @@ func LevelByName(name string) (Level, error) {
 	return Level{}, fmt.Errorf("no level %q; %s", name, hint.For(name, names))
 }
 
+// writeSkew stands for G2-item without its special cases, in Options.Allow and Options.Forbid.
+const writeSkew Anomaly = "write-skew"
+
 // ParseAnomalies converts names to anomalies for Options.Allow and Options.Forbid. It ignores case,
 // and also accepts Elle's "G1" for G1a, G1b and G1c, "G2" and "write-skew" for G2-item, and the
 // names with "-item". The error suggests a name.
 func ParseAnomalies(names []string) ([]Anomaly, error) {
-	known := map[string][]Anomaly{"g1": {g1a, g1b, g1c}, "write-skew": {g2Item}, "long-fork": {gNonadjacent}}
+	known := map[string][]Anomaly{"g1": {g1a, g1b, g1c}, string(writeSkew): {writeSkew}, "long-fork": {gNonadjacent}}
 	normalize := func(name string) string { return strings.Replace(strings.ToLower(name), "-item", "", 1) }
 	var spellings []string
 	for _, level := range Levels() {

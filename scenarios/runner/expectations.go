@@ -58,19 +58,32 @@ func convertAvailability(a spec.AvailabilityExpectation) expect.Availability {
 	return expect.Availability{Side: a.Side, Kind: history.Kind(a.Kind), Bound: convertBound(a.Bound, expect.Millionths)}
 }
 
+// statField describes one field of a spec.StatsExpectation.
+type statField struct {
+	name  expect.StatName
+	bound **spec.Bound
+	unit  expect.Unit
+}
+
+// statFields returns all fields of s.
+func statFields(s *spec.StatsExpectation) []statField {
+	return []statField{
+		{expect.OKFraction, &s.OKFraction, expect.Millionths},
+		{expect.MessagesPerOperation, &s.MessagesPerOperation, expect.Times},
+		{expect.MedianStableLatency, &s.MedianLatency, expect.Nanoseconds},
+		{expect.P95StableLatency, &s.P95Latency, expect.Nanoseconds},
+		{expect.P99StableLatency, &s.P99Latency, expect.Nanoseconds},
+		{expect.MaxStableLatency, &s.MaxLatency, expect.Nanoseconds},
+	}
+}
+
 // convertStats converts a scenario's bounds on Maelstrom's measurements to the checker's type.
 func convertStats(s spec.StatsExpectation) (stats []expect.Stat) {
-	add := func(name expect.StatName, bound *spec.Bound, unit expect.Unit) {
-		if bound != nil {
-			stats = append(stats, expect.Stat{Name: name, Bound: convertBound(*bound, unit)})
+	for _, field := range statFields(&s) {
+		if *field.bound != nil {
+			stats = append(stats, expect.Stat{Name: field.name, Bound: convertBound(**field.bound, field.unit)})
 		}
 	}
-	add(expect.OKFraction, s.OKFraction, expect.Millionths)
-	add(expect.MessagesPerOperation, s.MessagesPerOperation, expect.Times)
-	add(expect.MedianStableLatency, s.MedianLatency, expect.Nanoseconds)
-	add(expect.P95StableLatency, s.P95Latency, expect.Nanoseconds)
-	add(expect.P99StableLatency, s.P99Latency, expect.Nanoseconds)
-	add(expect.MaxStableLatency, s.MaxLatency, expect.Nanoseconds)
 	return stats
 }
 

@@ -87,6 +87,11 @@ func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 			*field.bound = nil
 		}
 	}
+	for _, field := range statFields(&e.Stats) {
+		if *field.bound != nil && !keepsBound(property.Stats, string(field.name), i18n.Plain(string(field.name)), convertBound(**field.bound, field.unit)) {
+			*field.bound = nil
+		}
+	}
 	e.Happens = filter(e.Happens, func(written spec.Condition) bool {
 		c := convertCondition(run, written)
 		kept := keeps(expectationItem{
@@ -206,11 +211,12 @@ func AllUnchecked(run spec.Run, reason i18n.Message) []spec.Unchecked {
 }
 
 // waiveUnderDrawnFaults removes the expectations that depend on a run's scripted faults, before
-// random faults replace them. It keeps liveness, the properties that must hold, and expectations
-// from the command line. hadFaults says whether the run had any scripted fault.
+// random faults replace them. It keeps liveness, the properties that must hold, Maelstrom's
+// measurements, and expectations from the command line.
+// hadFaults says whether the run had any scripted fault.
 func waiveUnderDrawnFaults(run *spec.Run, hadFaults bool) {
 	waive(run, func(item expectationItem) i18n.Message {
-		isGeneral := item.key == livenessKey || item.verdict == spec.Holds
+		isGeneral := item.key == livenessKey || item.key == property.Stats || item.verdict == spec.Holds
 		isMinimumWork := run.Episodic && !hadFaults && item.condition != nil && item.condition.RequiresProgress()
 		if item.required || isGeneral || isMinimumWork {
 			return i18n.Message{}
@@ -227,7 +233,7 @@ func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 		switch {
 		case item.key == property.Timeline:
 			return i18n.New("timeline.unchecked.model")
-		case item.condition != nil && !item.condition.DecidesLoss():
+		case item.key == property.Stats, item.condition != nil && !item.condition.DecidesLoss():
 			return i18n.New("run.unchecked.model-counts-nothing")
 		case item.boundName != "" && expected[item.boundName] == expect.Any && !exploration.HasFaults:
 			return i18n.New("run.unchecked.model-moves-requests")

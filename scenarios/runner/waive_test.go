@@ -63,6 +63,9 @@ func leafFields(of reflect.Type) (paths [][]int) {
 
 func TestNoExpectationIsDroppedSilently(t *testing.T) {
 	lab, scenario := parseExpecting(t, expectingEverything)
+	for _, field := range statFields(&scenario.Runs[0].Expect.Stats) { // Only the scenario of a program may have these.
+		*field.bound = &scenario.Runs[0].Expect.Availability[0].Bound
+	}
 	for _, path := range leafFields(reflect.TypeFor[spec.Expectation]()) {
 		name := reflect.TypeFor[spec.Expectation]().FieldByIndex(path).Name
 		value := reflect.ValueOf(scenario.Runs[0].Expect).FieldByIndex(path)

@@ -136,8 +136,12 @@ func newLinearize(l *lab) *cobra.Command {
 	cli.CountFlag(cmd, &flags.steps, "steps", history.DefaultMaxSteps, 1, math.MaxInt, "maximum number of search steps per key")
 	f.DurationVar(&flags.timeout, "timeout", 0, "time limit for each file; 0: none")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
-	f.StringVar(&flags.level, "level", "", "the isolation `level` that transactions must have; default: the strictest")
-	f.StringVar(&flags.level, "consistency-models", "", "elle-cli's name for --level; both take several `levels`, separated by commas")
+	addLevels := func(names string) error {
+		flags.level = strings.TrimPrefix(flags.level+","+names, ",")
+		return nil
+	}
+	f.Func("level", "the isolation `level` that transactions must have; default: the strictest", addLevels)
+	f.Func("consistency-models", "elle-cli's name for --level; both take several `levels`, separated by commas", addLevels)
 	cmd.MarkFlagsMutuallyExclusive("level", "consistency-models")
 	cli.CompleteFlag(cmd, "model", historyfile.ModelNames)
 	cli.RestrictFlag(cmd, "order", "order", func() []string { return []string{orderRealTime, orderSession} })
@@ -457,8 +461,8 @@ func (l *lab) hintUnusedFields(file *fileSummary) {
 
 // isolationHelp is the part of the help text of `linearize` about isolation levels.
 const isolationHelp = `
-Transactions are checked at each of Elle's isolation levels, and --level selects the one that decides:
-  read-uncommitted, read-committed   forbid G0, and then G1a, G1b and G1c
+Transactions are checked at these of Elle's isolation levels, and --level selects the one that decides:
+  read-uncommitted, read-committed   forbid G0 and internal, and then G1a, G1b and G1c
   read-atomic, causal-cerone         also forbid fractured-read, and then causality-violation
   consistent-view                    also forbids lost-update and G-single
   snapshot-isolation                 also forbids G-nonadjacent, such as a long fork
@@ -466,8 +470,9 @@ Transactions are checked at each of Elle's isolation levels, and --level selects
   strong-session-snapshot-isolation, strong-session-serializable   also keep each session's order
   strong-snapshot-isolation, strict-serializable                   also keep the order in real time
 A cycle that needs one of these orders has a name such as G-single-process or G-single-realtime.
---allow and --forbid change the level by single anomalies. A counterexample that is too large to
-print is written to a temporary file, unless --counterexample names one.
+--allow and --forbid change the level by single anomalies. To forbid G2-item also forbids its special
+cases: G-nonadjacent, G-single and lost-update. A counterexample that is too large to print is
+written to a temporary file, unless --counterexample names one.
 
 `
 
