@@ -12,13 +12,17 @@ import (
 // collector gets a bounded headroom above the live heap instead: a small heap is collected less often
 // than by default, and a large heap grows only a little between collections.
 const (
-	// minGCHeadroomBytes is how much a node under light load allocates between two garbage collections.
+	// minGCHeadroomBytes is how much a node normally allocates between two garbage collections.
 	minGCHeadroomBytes = 8 << 20
-	// maxGCHeadroomBytes is how much a node under heavy load allocates between two garbage collections.
+	// maxGCHeadroomBytes is how much a node allocates between two garbage collections while it gets
+	// many large values.
 	maxGCHeadroomBytes = 64 << 20
 	// gcInterval is the time between two garbage collections at which the headroom is aimed. Even the
 	// collection of an empty tree takes milliseconds, and large values use up 8 MiB just as quickly.
 	gcInterval = 250 * time.Millisecond
+	// largeObjectBytes is the mean size of allocations from which the headroom may grow. With small
+	// values it stays at its minimum, which keeps the resident memory close to the size of the data.
+	largeObjectBytes = 512
 	// minGCPercent is the least that the heap may grow between two garbage collections, as a
 	// percentage of the live heap.
 	minGCPercent = 12
@@ -34,8 +38,12 @@ func tuneGC() {
 		return
 	}
 	percent, headroom, last := 0, uint64(minGCHeadroomBytes), time.Time{}
+	var bytesBefore, objectsBefore uint64
 	afterEachGC(func() {
-		headroom, last = nextGCHeadroom(headroom, time.Since(last)), time.Now()
+		bytes, objects := countAllocations()
+		meanBytes := (bytes - bytesBefore) / max(1, objects-objectsBefore)
+		headroom = nextGCHeadroom(headroom, time.Since(last), meanBytes)
+		last, bytesBefore, objectsBefore = time.Now(), bytes, objects
 		if target := targetGCPercent(headroom); target != percent {
 			percent = target
 			debug.SetGCPercent(percent)
@@ -43,9 +51,20 @@ func tuneGC() {
 	})
 }
 
+// countAllocations returns the bytes and the objects that the process has allocated so far.
+func countAllocations() (bytes, objects uint64) {
+	samples := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/allocs:objects"}}
+	metrics.Read(samples)
+	return samples[0].Value.Uint64(), samples[1].Value.Uint64()
+}
+
 // nextGCHeadroom returns the headroom that will last for gcInterval, given how long the previous
-// one has lasted. It at most doubles, so that a short burst does not grow the heap much.
-func nextGCHeadroom(previous uint64, lasted time.Duration) uint64 {
+// one has lasted and the mean size of the objects that filled it. It at most doubles, so that a short
+// burst does not grow the heap much.
+func nextGCHeadroom(previous uint64, lasted time.Duration, meanObjectBytes uint64) uint64 {
+	if meanObjectBytes < largeObjectBytes {
+		return minGCHeadroomBytes
+	}
 	wanted := previous * uint64(gcInterval) / uint64(max(lasted, gcInterval/2))
 	return min(max(wanted, minGCHeadroomBytes), maxGCHeadroomBytes)
 }

@@ -49,8 +49,11 @@ func TestGCHeadroomFollowsAllocationRate(t *testing.T) {
 		{previousMiB: 64, lasted: time.Second, wantMiB: 16},
 		{previousMiB: 64, lasted: time.Since(time.Time{}), wantMiB: 8},
 	} {
-		if got := nextGCHeadroom(c.previousMiB<<20, c.lasted); got != c.wantMiB<<20 {
+		if got := nextGCHeadroom(c.previousMiB<<20, c.lasted, largeObjectBytes); got != c.wantMiB<<20 {
 			t.Errorf("%d MiB lasted %v, and are followed by %d bytes, want %d MiB", c.previousMiB, c.lasted, got, c.wantMiB)
 		}
+	}
+	if got := nextGCHeadroom(maxGCHeadroomBytes, time.Millisecond, 100); got != minGCHeadroomBytes {
+		t.Errorf("small objects are followed by a headroom of %d bytes", got)
 	}
 }
