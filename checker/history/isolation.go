@@ -3,7 +3,6 @@ package history
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -77,7 +76,7 @@ func checkTransactions(ctx context.Context, history History, model Model, option
 	results := t.checkLevels(levels, requested)
 	r := &results[requested]
 	result := Result{Status: r.Status, Counterexample: r.Counterexample, Cycle: r.Cycle, Explanation: r.Explanation, Levels: results}
-	if results[1].Status == verdict.Holds { // That is read-committed.
+	if slices.ContainsFunc(results, func(r LevelResult) bool { return r.Level == "read-committed" && r.Status == verdict.Holds }) {
 		result.Exercised = t.view(true).CountDependencies()
 	}
 	result.Exercised = max(result.Exercised, min(len(t.reads), 1)) // Even a single read can be an anomaly.
@@ -100,64 +99,10 @@ func selectLevels(options *Options) (levels []Level, requested int, err error) {
 	if options.SessionOrder && slices.ContainsFunc(adjusted.Forbids, isRealTime) {
 		return nil, 0, fmt.Errorf("%s depends on real time, which is being ignored; try %s", adjusted.Name, SessionSerializable)
 	}
-	if adjusted.Name != level.Name {
+	if adjusted.isAdjusted {
 		return append(levels, adjusted), len(levels), nil
 	}
 	return levels, slices.IndexFunc(levels, func(l Level) bool { return l.Name == level.Name }), nil
-}
-
-// specialCases returns the anomalies that are reported under a name of their own, although they also
-// meet Adya's definition of a.
-func specialCases(a Anomaly) []Anomaly {
-	switch a {
-	case g2Item:
-		return []Anomaly{lostUpdate, gSingle, gNonadjacent}
-	case gSingle:
-		return []Anomaly{lostUpdate}
-	}
-	return nil
-}
-
-// adjust returns a level that differs from l by the given anomalies. Its name lists the differences. To
-// forbid an anomaly also forbids its special cases, unless those are allowed.
-func (l Level) adjust(allow, forbid []Anomaly) (Level, error) {
-	adjusted := Level{Name: l.Name, Forbids: slices.Clone(l.Forbids)}
-	for i, given := range slices.Concat(allow, forbid) {
-		anomalies, err := ParseAnomalies([]string{string(given)})
-		if err != nil {
-			return Level{}, err
-		}
-		for _, a := range anomalies {
-			specials := specialCases(a)
-			if a == writeSkew {
-				a = g2Item
-			}
-			switch at := slices.Index(adjusted.Forbids, a); {
-			case i < len(allow) && at >= 0:
-				adjusted.Name, adjusted.Forbids = adjusted.Name+" -"+string(a), slices.Delete(adjusted.Forbids, at, at+1)
-			case i < len(allow) && (a == fracturedRead || a == causalityViolation) && l.forbids(gSingle):
-				return Level{}, fmt.Errorf("%s reports %s as G-single; allow that instead", l.Name, a)
-			case i >= len(allow) && slices.Contains(allow, a):
-				return Level{}, fmt.Errorf("%s is both allowed and forbidden", a)
-			case i >= len(allow) && at < 0:
-				adjusted.Name, adjusted.Forbids = adjusted.Name+" +"+string(a), append(adjusted.Forbids, a)
-			}
-			for _, special := range specials {
-				if i >= len(allow) && !slices.Contains(allow, special) && !adjusted.forbids(special) {
-					adjusted.Forbids = append(adjusted.Forbids, special)
-				}
-			}
-		}
-	}
-	if (adjusted.forbids(fracturedRead) || adjusted.forbids(causalityViolation)) && !adjusted.forbids(g0, g1c, fracturedRead) {
-		return Level{}, errors.New("fractured-read can be forbidden only with G0 and G1c, and causality-violation only with all three")
-	}
-	return adjusted, nil
-}
-
-// forbids reports whether the level forbids all the given anomalies.
-func (l Level) forbids(anomalies ...Anomaly) bool {
-	return !slices.ContainsFunc(anomalies, func(a Anomaly) bool { return !slices.Contains(l.Forbids, a) })
 }
 
 // otherLevelsDivisor divides the limit on search steps for the levels that were not requested, so
@@ -179,18 +124,13 @@ func (t *isolationChecker) checkLevels(levels []Level, requested int) []LevelRes
 			continue
 		}
 		t.options.reportProgress("check", done, len(levels))
-		b := t.budget.withLimit(t.budget.limit)
+		steps := t.budget.limit
 		if i != requested && results[requested].Status != verdict.Unknown {
-			b = b.withLimit(max(b.limit/otherLevelsDivisor, 1))
+			steps = max(steps/otherLevelsDivisor, 1)
 		}
-		found := t.checkLevel(levels[i], b)
-		results[i] = found.LevelResult
+		found := t.checkLevel(levels[i], t.budget.withLimit(steps))
 		for j, other := range levels {
-			// A level that allows G1a does not count the same transactions as committed.
-			isViolated := found.isCertain && other.forbids(found.Anomaly) && other.forbids(g1a) == levels[i].forbids(g1a) && other.Implies != nil
-			holds := found.Status == verdict.Holds && slices.Contains(levels[i].Implies, other.Name)
-			isSame := slices.Equal(other.Forbids, levels[i].Forbids)
-			if (results[j].Status == "" || results[j].Status == verdict.Unknown) && (isViolated || holds || isSame) {
+			if isOpen := results[j].Status == "" || results[j].Status == verdict.Unknown; isOpen && found.settles(levels[i], other) {
 				results[j] = found.LevelResult
 			}
 		}
@@ -204,6 +144,20 @@ func (t *isolationChecker) checkLevels(levels []Level, requested int) []LevelRes
 		results[i].Level = level.Name
 	}
 	return results
+}
+
+// settles reports whether f, the result of the level checked, is also the result of another level.
+func (f *finding) settles(checked, other Level) bool {
+	switch {
+	case slices.Equal(checked.Forbids, other.Forbids):
+		return true
+	case f.Status == verdict.Holds:
+		return slices.Contains(checked.Implies, other.Name)
+	case other.isAdjusted:
+		return false // The cycle may have an allowed name once all its dependencies are known.
+	}
+	// A level that allows G1a does not count the same transactions as committed.
+	return f.isCertain && other.forbids(f.Anomaly) && other.forbids(g1a) == checked.forbids(g1a)
 }
 
 // prefers reports whether the result of a weaker level should replace l's own. The violation of a
@@ -240,117 +194,37 @@ func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
 		}
 		return b.spend(steps)
 	}
-	within, around, isExact := level.rules()
-	result, rule := view.Check(within, spend), within
-	if !isExact && result.Status == verdict.Holds {
-		if result, rule = view.Check(around, spend), around; result.Status != verdict.Holds && !t.hasOnlyForbiddenCycles(level, result) {
-			rule = level.selectingRule(within)
-			result = view.Check(rule, spend)
-		}
-	}
+	result, rule := checkCycles(&view.History, level, spend)
 	switch {
 	case result.Status == verdict.Violated:
 		return *t.explainCycle(level, rule, result)
 	case result.Status == verdict.Unknown && !b.exhausted():
 		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: i18n.New("history.unknown.allowed-G0")}}
+	case result.Status == verdict.Unknown && rule.Selects != nil:
+		why := i18n.Sentences(b.explainUnknown(), i18n.New("history.unknown.allowed-cycles"))
+		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: why}}
 	case result.Status == verdict.Unknown:
 		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: b.explainUnknown()}}
 	}
 	return finding{LevelResult: LevelResult{Status: verdict.Holds}}
 }
 
-// hasOnlyForbiddenCycles reports whether a result is a violation all of whose cycles the level
-// forbids. An anti-dependency on a key that the reader also wrote does not count, because in the
-// actual order of the writes it may be part of a lost update or another allowed anomaly.
-func (t *isolationChecker) hasOnlyForbiddenCycles(level Level, result depgraph.Result) bool {
-	isAmbiguous := func(d depgraph.Dependency) bool {
-		return d.Kind == depgraph.RW && slices.ContainsFunc(t.txns[d.From].MicroOps, func(step MicroOp) bool {
-			return !step.Read && step.Key == t.keys[d.Version.Key].name
-		})
+// checkCycles looks for a cycle that the level forbids, and also returns the rule that decided. The
+// slow search for exactly these cycles is needed only if the history satisfies the next weaker rule
+// that can be checked quickly, but not the next stronger one.
+func checkCycles(history *depgraph.History, level Level, spend func(int) bool) (depgraph.Result, depgraph.Rule) {
+	weaker, stronger := level.weakerRule(), level.strongerRule()
+	isExact := weaker.Class == stronger.Class && weaker.Order == stronger.Order && !weaker.ExemptsUpdaters
+	if result := history.Check(weaker, spend); isExact || result.Status != verdict.Holds {
+		return result, weaker
 	}
-	all := append([][]depgraph.Dependency{result.Cycle}, result.Others...)
-	return result.Status == verdict.Violated && !slices.ContainsFunc(all, func(cycle []depgraph.Dependency) bool {
-		return !level.forbids(classifyCycle(cycle, kindsOf(cycle)), classifyCycle(cycle, kindsOf(all...))) || slices.ContainsFunc(cycle, isAmbiguous)
-	})
+	if result := history.Check(stronger, spend); result.Status != verdict.Violated {
+		return result, stronger
+	}
+	exact := level.exactRule()
+	return history.Check(exact, spend), exact
 }
 
 // progressShift is the binary logarithm of the number of steps or transactions between two reports
 // of progress.
 const progressShift = 12
-
-// classOf returns the least class of cycles that includes an anomaly, and the order in time that the
-// anomaly needs. The class is NoCycles if the anomaly is not a cycle.
-func classOf(anomaly Anomaly) (depgraph.Class, depgraph.Kind) {
-	var order depgraph.Kind
-	name, isRealTime := strings.CutSuffix(string(anomaly), realtimeSuffix)
-	name, isProcess := strings.CutSuffix(name, processSuffix)
-	if isRealTime {
-		order = depgraph.Realtime
-	} else if isProcess {
-		order = depgraph.Process
-	}
-	switch Anomaly(name) {
-	case g0:
-		return depgraph.WriteCycles, order
-	case g1c:
-		return depgraph.FlowCycles, order
-	case fracturedRead:
-		return depgraph.FracturedReads, order
-	case causalityViolation:
-		return depgraph.CausalCycles, order
-	case lostUpdate, gSingle:
-		return depgraph.SingleCycles, order
-	case gNonadjacent:
-		return depgraph.NonadjacentCycles, order
-	case g2Item:
-		return depgraph.AllCycles, order
-	}
-	return depgraph.NoCycles, 0
-}
-
-// rules returns two rules that can be checked quickly: within forbids only cycles that the level
-// forbids, and around forbids all of them. isExact is true if they are the same, as they are unless
-// the level was adjusted.
-func (l Level) rules() (within, around depgraph.Rule, isExact bool) {
-	for _, anomaly := range l.Forbids {
-		class, order := classOf(anomaly)
-		around.Class, around.Order = max(around.Class, class), max(around.Order, order)
-	}
-	var needed []Anomaly
-	for _, anomaly := range []Anomaly{g0, g1c, fracturedRead, causalityViolation, gSingle, gNonadjacent, g2Item} {
-		class, _ := classOf(anomaly)
-		if class == depgraph.FracturedReads || class == depgraph.CausalCycles {
-			if l.forbids(anomaly) {
-				within.Class = class
-			}
-			continue
-		}
-		if !l.forbids(anomaly) || anomaly == gSingle && !l.forbids(lostUpdate) {
-			break
-		}
-		within.Class, needed = class, append(needed, anomaly)
-	}
-	switch {
-	case within.Class == depgraph.NoCycles || within.Class == depgraph.FracturedReads || within.Class == depgraph.CausalCycles:
-	case l.forbids(withOrderedCycles(needed, realtimeSuffix)...):
-		within.Order = depgraph.Realtime
-	case l.forbids(withOrderedCycles(needed, processSuffix)...):
-		within.Order = depgraph.Process
-	}
-	return within, around, within.Class == around.Class && within.Order == around.Order
-}
-
-// selectingRule returns the rule that forbids exactly the cycles that the level forbids, but is slow
-// to check. within is the first result of rules.
-func (l Level) selectingRule(within depgraph.Rule) depgraph.Rule {
-	rule := depgraph.Rule{Class: min(within.Class, depgraph.CausalCycles)}
-	for _, anomaly := range l.Forbids {
-		_, order := classOf(anomaly)
-		rule.Order |= order
-	}
-	if rule.Class > depgraph.FlowCycles && within.Class > depgraph.CausalCycles {
-		rule.Class = depgraph.FlowCycles // Forbids covers the cycles with one anti-dependency.
-	}
-	rule.Forbids = func(cycle []depgraph.Dependency) bool { return l.forbids(classifyCycle(cycle, kindsOf(cycle))) }
-	return rule
-}

@@ -42,6 +42,73 @@ func (o *isolationOracle) readsFit(txn int, visible []int) bool {
 	return !slices.ContainsFunc(o.txns[txn].MicroOps, func(step MicroOp) bool { return !o.apply(state, txn, step) })
 }
 
+// writesKey reports whether a transaction writes the key.
+func (o *isolationOracle) writesKey(txn int, key string) bool {
+	return slices.ContainsFunc(o.txns[txn].MicroOps, func(step MicroOp) bool { return !step.Read && step.Key == key })
+}
+
+// conflicts reports whether two transactions write the same key.
+func (o *isolationOracle) conflicts(txn, other int) bool {
+	return slices.ContainsFunc(o.txns[txn].MicroOps, func(step MicroOp) bool { return !step.Read && o.writesKey(other, step.Key) })
+}
+
+// hasCommitOrder reports whether the remaining transactions can commit after those in commits, if
+// each single read may return the state after any number of the earlier commits, but not too few. In
+// cursor stability (Berenson et al.), the cursor stays on an item that the transaction will write, so
+// nobody else commits a write of it after the read. In monotonic atomic view (Bailis et al., 2013), a
+// read includes the writes of all transactions of which an earlier read returned a write.
+func (o *isolationOracle) hasCommitOrder(commits []int, level string) bool {
+	isLeft := false
+	for txn := range o.txns {
+		if slices.Contains(commits, txn) || !o.committed[txn] {
+			continue
+		}
+		isLeft = true
+		fits, observed := true, map[int]bool{}
+		for at, step := range o.txns[txn].MicroOps {
+			if !step.Read {
+				continue
+			}
+			mustSee := func(other int) bool {
+				if level == "cursor-stability" {
+					return o.writesKey(other, step.Key) && o.writesKey(txn, step.Key)
+				}
+				return o.writesKey(other, step.Key) && observed[other]
+			}
+			fits = fits && o.readFitsSomePrefix(txn, at, commits, mustSee)
+			for _, text := range step.Out {
+				w, _ := o.writeOf(step.Key, text)
+				observed[w.txn] = true
+			}
+		}
+		if fits && (!o.lists || o.readsArePrefixes(txn, commits)) && o.hasCommitOrder(append(slices.Clip(commits), txn), level) {
+			return true
+		}
+	}
+	return !isLeft
+}
+
+// readFitsSomePrefix reports whether the read with the index at is right after a prefix of the
+// commits that has all which it must see, and after its own transaction's earlier writes.
+func (o *isolationOracle) readFitsSomePrefix(txn, at int, commits []int, mustSee func(int) bool) bool {
+	steps, state := o.txns[txn].MicroOps, map[string][]string{}
+	for n := 0; ; n++ {
+		own := maps.Clone(state)
+		for _, step := range steps[:at] {
+			o.apply(own, txn, step)
+		}
+		if !slices.ContainsFunc(commits[n:], mustSee) && o.apply(own, txn, steps[at]) {
+			return true
+		}
+		if n == len(commits) {
+			return false
+		}
+		for _, step := range o.txns[commits[n]].MicroOps {
+			o.apply(state, commits[n], step)
+		}
+	}
+}
+
 // hasSnapshotRun reports whether the remaining transactions can commit after those in commits under
 // the rules of Berenson et al. (1995): each reads the commits up to its start, and none that wrote
 // one of its keys commits between its start and its commit. In the strong variants (Daudjee and
@@ -52,11 +119,6 @@ func (o *isolationOracle) hasSnapshotRun(done []bool, commits []int, level strin
 		counts := level == "strong-snapshot-isolation" || level == "strong-session-snapshot-isolation" && a.Session == b.Session
 		return counts && a.Outcome == OK && a.Return < b.Invoke
 	}
-	conflicts := func(txn, other int) bool {
-		return slices.ContainsFunc(o.txns[txn].MicroOps, func(a MicroOp) bool {
-			return slices.ContainsFunc(o.txns[other].MicroOps, func(b MicroOp) bool { return !a.Read && !b.Read && a.Key == b.Key })
-		})
-	}
 	isLeft := false
 	for txn := range o.txns {
 		if done[txn] || !o.committed[txn] {
@@ -65,7 +127,7 @@ func (o *isolationOracle) hasSnapshotRun(done []bool, commits []int, level strin
 		isLeft = true
 		canStart := false
 		for start := range len(commits) + 1 {
-			fits := !slices.ContainsFunc(commits[start:], func(other int) bool { return conflicts(txn, other) })
+			fits := !slices.ContainsFunc(commits[start:], func(other int) bool { return o.conflicts(txn, other) })
 			for other := range o.txns {
 				fits = fits && (!mustSee(txn, other) || slices.Contains(commits[:start], other))
 			}
@@ -82,9 +144,10 @@ func (o *isolationOracle) hasSnapshotRun(done []bool, commits []int, level strin
 
 // hasAbstractExecution reports whether the arbitration order can be completed, with a set of visible
 // earlier transactions for each, so that the axioms INT and EXT of Cerone, Bernardi and Gotsman
-// (2015) hold, and TRANSVIS if isTransitive is true. A list has a single order of appends, so a
-// transaction that reads it sees a prefix of its writers.
-func (o *isolationOracle) hasAbstractExecution(order []int, visible [][]int, isTransitive bool) bool {
+// (2015) hold. Causal consistency adds TRANSVIS, and parallel snapshot isolation also NOCONFLICT. A
+// list has a single order of appends, so a transaction that reads it sees a prefix of its writers.
+func (o *isolationOracle) hasAbstractExecution(order []int, visible [][]int, level string) bool {
+	isTransitive := level != "read-atomic"
 	isLeft := false
 	for txn := range o.txns {
 		if slices.Contains(order, txn) || !o.committed[txn] {
@@ -99,11 +162,15 @@ func (o *isolationOracle) hasAbstractExecution(order []int, visible [][]int, isT
 				}
 			}
 			misses := func(other int) bool { return !slices.Contains(seen, other) }
+			missesConflict := func(other int) bool { return misses(other) && o.conflicts(txn, other) }
+			if level == "parallel-snapshot-isolation" && slices.ContainsFunc(order, missesConflict) {
+				continue
+			}
 			if isTransitive && slices.ContainsFunc(seen, func(other int) bool { return slices.ContainsFunc(visible[other], misses) }) ||
 				!o.readsFit(txn, seen) || o.lists && !o.readsArePrefixes(txn, order) {
 				continue
 			}
-			if visible[txn] = seen; o.hasAbstractExecution(append(slices.Clip(order), txn), visible, isTransitive) {
+			if visible[txn] = seen; o.hasAbstractExecution(append(slices.Clip(order), txn), visible, level) {
 				return true
 			}
 			if !isTransitive {
@@ -243,26 +310,4 @@ func checkWith(t testing.TB, history History, model Model, options Options) Resu
 		t.Fatal(err)
 	}
 	return result
-}
-
-// TestSelectedCyclesAgainstLevels checks the slow search for adjusted levels on the standard ones,
-// where it must agree with the fast search.
-func TestSelectedCyclesAgainstLevels(t *testing.T) {
-	for seed := range effort.Of(100, 600, 30_000) {
-		model := []Model{ListAppend(), RWRegister()}[seed%2]
-		history := drawReplicated(rand.New(rand.NewPCG(uint64(seed), 2)), model.Name == "append")
-		result := checkWith(t, history, model, Options{})
-		checker := newIsolationChecker(context.Background(), history, model, Options{})
-		if err := checker.indexWrites(); err != nil || result.Levels[1].Status != verdict.Holds {
-			continue
-		}
-		checker.indexReads()
-		for i, level := range Levels() {
-			within, _, _ := level.rules()
-			got := checker.view(true).Check(level.selectingRule(within), func(int) bool { return true })
-			if want := result.Levels[i]; got.Status != want.Status {
-				t.Fatalf("seed %d: %s is %s, want %s: %s\n%s", seed, level.Name, got.Status, want.Status, render.English(want.Explanation), formatTxns(history))
-			}
-		}
-	}
 }

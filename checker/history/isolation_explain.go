@@ -90,14 +90,13 @@ func classifyCycle(cycle []depgraph.Dependency, needed depgraph.Kind) Anomaly {
 	} else if needed&depgraph.Process != 0 {
 		suffix = processSuffix
 	}
-	hasOtherKey := func(d depgraph.Dependency) bool { return d.Version.Key != cycle[0].Version.Key }
 	switch depgraph.ClassOf(cycle) {
 	case depgraph.WriteCycles:
 		return g0 + suffix
 	case depgraph.FlowCycles:
 		return g1c + suffix
 	case depgraph.SingleCycles:
-		if suffix == "" && kindsOf(cycle) == depgraph.RW|depgraph.WW && !slices.ContainsFunc(cycle, hasOtherKey) {
+		if suffix == "" && depgraph.IsLostUpdate(cycle) {
 			return lostUpdate
 		}
 		return gSingle + suffix
@@ -107,16 +106,31 @@ func classifyCycle(cycle []depgraph.Dependency, needed depgraph.Kind) Anomaly {
 	return g2Item + suffix
 }
 
+// nameViolation returns the name under which a level forbids the first of the cycles. The others are
+// those to which the other orders of the writes lead.
+func nameViolation(level Level, rule depgraph.Rule, cycles [][]depgraph.Dependency) Anomaly {
+	// The violation needs the order in time if any of the cycles does.
+	for _, needed := range []depgraph.Kind{kindsOf(cycles...), kindsOf(cycles[0])} {
+		if anomaly := classifyCycle(cycles[0], needed); level.forbids(anomaly) {
+			return anomaly
+		}
+	}
+	isIndirect := func(cycle []depgraph.Dependency) bool { return len(cycle) > 2 && kindsOf(cycle)&depgraph.RW != 0 }
+	switch {
+	case rule.Class == depgraph.VanishedTxns:
+		return observedTxnVanishes
+	case rule.Class == depgraph.CausalCycles && slices.ContainsFunc(cycles, isIndirect):
+		return causalityViolation
+	case rule.Class == depgraph.FracturedReads || rule.Class == depgraph.CausalCycles:
+		return fracturedRead
+	}
+	return classifyCycle(cycles[0], kindsOf(cycles...))
+}
+
 // explainCycle reports the cycle by which a history violates a rule of the given level.
 func (t *isolationChecker) explainCycle(level Level, rule depgraph.Rule, result depgraph.Result) *finding {
 	all := append([][]depgraph.Dependency{result.Cycle}, result.Others...)
-	anomaly := classifyCycle(result.Cycle, kindsOf(all...))
-	if !level.forbids(anomaly) && (rule.Class == depgraph.FracturedReads || rule.Class == depgraph.CausalCycles) {
-		isIndirect := func(cycle []depgraph.Dependency) bool { return len(cycle) > 2 && kindsOf(cycle)&depgraph.RW != 0 }
-		if anomaly = fracturedRead; slices.ContainsFunc(all, isIndirect) {
-			anomaly = causalityViolation
-		}
-	}
+	anomaly := nameViolation(level, rule, all)
 	var txns []int32
 	isListed := map[int32]bool{}
 	for _, d := range slices.Concat(all...) {
@@ -142,7 +156,7 @@ func (t *isolationChecker) explainCycle(level Level, rule depgraph.Rule, result 
 		detail = i18n.Sentences(detail, i18n.New("history.isolation.other-orders", "Cycles", i18n.Clauses(cycles...)))
 	}
 	found := t.newFinding(anomaly, detail, txns...)
-	found.Cycle, found.isCertain = t.exportCycle(result.Cycle), len(result.Others) == 0 && rule.Forbids == nil
+	found.Cycle, found.isCertain = t.exportCycle(result.Cycle), len(result.Others) == 0 && !level.isAdjusted
 	return found
 }
 

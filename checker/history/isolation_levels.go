@@ -1,10 +1,13 @@
 package history
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"quorumlab/checker/internal/depgraph"
 	"quorumlab/protocols/hint"
 )
 
@@ -18,7 +21,7 @@ import (
 
 // Anomaly is the name that Adya or Elle gives to a violation of isolation: "garbage-read",
 // "duplicate-elements", "incompatible-order", "internal", "G0", "G1a", "G1b", "future-read", "G1c",
-// "lost-update", "G-single", "G-nonadjacent" or "G2-item", or else "fractured-read" or
+// "lost-update", "G-single", "G-nonadjacent" or "G2-item", or else "OTV", "fractured-read" or
 // "causality-violation". The name of a cycle ends in "-realtime" or "-process"
 // if the cycle depends on real-time order or on session order.
 type Anomaly string
@@ -45,13 +48,17 @@ const (
 	futureRead Anomaly = "future-read"
 	// g1c (circular information flow) is a cycle of write-write and write-read dependencies.
 	g1c Anomaly = "G1c"
+	// observedTxnVanishes means that a transaction saw one write of another transaction, and
+	// afterward missed another one (Bailis et al., "Highly available transactions", 2013).
+	observedTxnVanishes Anomaly = "OTV"
 	// fracturedRead means that a transaction saw one write of another transaction, but missed
 	// another one (Bailis et al., "Scalable atomic visibility with RAMP transactions", 2014).
 	fracturedRead Anomaly = "fractured-read"
 	// causalityViolation means that a transaction missed a write of a transaction from which a chain
 	// of reads leads to it.
 	causalityViolation Anomaly = "causality-violation"
-	// lostUpdate means that two transactions read the same version of a key and both replaced it.
+	// lostUpdate means that two transactions read the same version of a key and both replaced it, or
+	// that a transaction read a key and then replaced a later version (Adya's G-cursor).
 	lostUpdate Anomaly = "lost-update"
 	// gSingle (read skew) is a cycle with exactly one anti-dependency.
 	gSingle Anomaly = "G-single"
@@ -81,11 +88,14 @@ type Level struct {
 	Name string
 	// Aliases lists other names of the level, such as Adya's "PL-2".
 	Aliases []string
-	// Forbids lists the anomalies that violate the level. It omits fractured-read and
-	// causality-violation if it has G-single, of which they are special cases.
+	// Forbids lists the anomalies that violate the level. It omits OTV if it has fractured-read, and
+	// also that and causality-violation if it has G-single, because they are special cases.
 	Forbids []Anomaly
 	// Implies names all other levels that hold whenever this one does.
 	Implies []string
+	// isAdjusted is true if anomalies were allowed or forbidden by name. Such a level may allow an
+	// anomaly that is more severe than one that it forbids.
+	isAdjusted bool
 }
 
 // NeedsRealTime reports whether the level depends on the times of different sessions.
@@ -98,7 +108,9 @@ func (l Level) NeedsRealTime() bool { return slices.Contains(l.Forbids, g0+realt
 // As in Elle, only the levels whose names begin with "strong" or "strict" constrain the order
 // within a session. In particular causal-cerone does not (Cerone, Bernardi and Gotsman, "A
 // framework for transactional consistency models with atomic visibility", 2015). Histories have no
-// predicate reads, so repeatable-read and serializable always get the same verdict.
+// predicate reads, so repeatable-read and serializable always get the same verdict. So do
+// consistent-view and parallel-snapshot-isolation (Cerone and Gotsman, "Analysing snapshot
+// isolation", 2016).
 func Levels() []Level {
 	uncommitted := []Anomaly{garbageRead, duplicateElements, incompatibleOrder, internalInconsistency, g0}
 	committed := slices.Concat(uncommitted, []Anomaly{g1a, g1b, futureRead, g1c})
@@ -120,10 +132,13 @@ func Levels() []Level {
 	}
 	add("read-uncommitted PL-1", uncommitted)
 	add("read-committed PL-2", committed, "read-uncommitted")
-	add("read-atomic", slices.Concat(committed, []Anomaly{fracturedRead}), "read-committed")
+	add("cursor-stability PL-CS", slices.Concat(committed, []Anomaly{lostUpdate}), "read-committed")
+	add("monotonic-atomic-view", slices.Concat(committed, []Anomaly{observedTxnVanishes}), "read-committed")
+	add("read-atomic", slices.Concat(committed, []Anomaly{fracturedRead}), "monotonic-atomic-view")
 	add("causal-cerone causal", slices.Concat(committed, []Anomaly{fracturedRead, causalityViolation}), "read-atomic")
-	add("consistent-view PL-2+", view, "causal-cerone")
-	add("snapshot-isolation PL-SI", snapshot, "consistent-view")
+	add("consistent-view PL-2+", view, "causal-cerone", "cursor-stability")
+	add("parallel-snapshot-isolation", view, "consistent-view")
+	add("snapshot-isolation PL-SI", snapshot, "parallel-snapshot-isolation")
 	add(sessionSnapshot, withOrderedCycles(snapshot, processSuffix), "snapshot-isolation")
 	add(strongSnapshot, withOrderedCycles(snapshot, realtimeSuffix), sessionSnapshot)
 	add("repeatable-read PL-2.99", serial, "snapshot-isolation")
@@ -164,17 +179,63 @@ func LevelByName(name string) (Level, error) {
 		}
 		names = append(names, level.Name)
 	}
+	if instead := substituteForLevel(name); instead != "" {
+		return Level{}, fmt.Errorf("the level %s is not supported; %s", name, instead)
+	}
 	return Level{}, fmt.Errorf("no level %q; %s", name, hint.For(name, names))
 }
 
-// writeSkew stands for G2-item without its special cases, in Options.Allow and Options.Forbid.
-const writeSkew Anomaly = "write-skew"
+// substituteForLevel says what to check instead of a level that Elle knows but Levels lacks. It
+// returns "" for any other name.
+func substituteForLevel(name string) string {
+	const nearest = "the nearest weaker level is %s, and the nearest stronger one is %s"
+	const same = "%s is the same if you also forbid %s"
+	switch name {
+	case "prefix":
+		return fmt.Sprintf(nearest, "causal-cerone", "snapshot-isolation")
+	case "update-atomic":
+		return fmt.Sprintf(nearest, "read-atomic", "parallel-snapshot-isolation")
+	case "monotonic-view", "PL-2L":
+		return fmt.Sprintf(nearest, "monotonic-atomic-view", "consistent-view")
+	case "monotonic-snapshot-read", "PL-MSR":
+		return fmt.Sprintf(nearest, "read-committed", "snapshot-isolation")
+	case "forward-consistent-view", "PL-FCV":
+		return fmt.Sprintf(nearest, "consistent-view", "snapshot-isolation")
+	case "update-serializable", "PL-3U":
+		return fmt.Sprintf(nearest, "consistent-view", "serializable")
+	case "view-serializable", "1SR":
+		return fmt.Sprintf(nearest, "read-committed", "serializable")
+	case "session-serializable":
+		return fmt.Sprintf(nearest, "serializable", SessionSerializable)
+	case "strong-session-read-uncommitted", "strong-session-PL-1":
+		return fmt.Sprintf(same, "read-uncommitted", g0+processSuffix)
+	case "strong-read-uncommitted", "strong-PL-1":
+		return fmt.Sprintf(same, "read-uncommitted", g0+realtimeSuffix)
+	case "strong-session-read-committed", "strong-session-PL-2":
+		return fmt.Sprintf(same, "read-committed", g1c+processSuffix)
+	case "strong-read-committed", "strong-PL-2":
+		return fmt.Sprintf(same, "read-committed", g1c+realtimeSuffix)
+	}
+	return ""
+}
+
+// These names in Options.Allow and Options.Forbid stand for a cycle without its special cases.
+const (
+	// writeSkew stands for G2-item.
+	writeSkew Anomaly = "write-skew"
+	// longFork stands for G-nonadjacent.
+	longFork Anomaly = "long-fork"
+)
 
 // ParseAnomalies converts names to anomalies for Options.Allow and Options.Forbid. It ignores case,
-// and also accepts Elle's "G1" for G1a, G1b and G1c, "G2" and "write-skew" for G2-item, and the
-// names with "-item". The error suggests a name.
+// and also accepts Elle's "G1" for G1a, G1b and G1c, "G-cursor" for lost-update, "long-fork" for
+// G-nonadjacent, "G2" and "write-skew" for G2-item, and the names with "-item". The error suggests a
+// name.
 func ParseAnomalies(names []string) ([]Anomaly, error) {
-	known := map[string][]Anomaly{"g1": {g1a, g1b, g1c}, string(writeSkew): {writeSkew}, "long-fork": {gNonadjacent}}
+	known := map[string][]Anomaly{"g-cursor": {lostUpdate}, string(writeSkew): {writeSkew}, string(longFork): {longFork}}
+	for _, suffix := range []Anomaly{"", processSuffix, realtimeSuffix} {
+		known["g1"+string(suffix)] = []Anomaly{g1a, g1b, g1c + suffix}
+	}
 	normalize := func(name string) string { return strings.Replace(strings.ToLower(name), "-item", "", 1) }
 	var spellings []string
 	for _, level := range Levels() {
@@ -192,4 +253,225 @@ func ParseAnomalies(names []string) ([]Anomaly, error) {
 		anomalies = append(anomalies, known[normalize(name)]...)
 	}
 	return anomalies, nil
+}
+
+// normalizeAnomalies applies ParseAnomalies to anomalies that a caller may have spelled in any way.
+func normalizeAnomalies(given []Anomaly) ([]Anomaly, error) {
+	names := make([]string, len(given))
+	for i, anomaly := range given {
+		names[i] = string(anomaly)
+	}
+	return ParseAnomalies(names)
+}
+
+// reportedName returns the name under which a check reports the anomaly.
+func (a Anomaly) reportedName() Anomaly {
+	switch a {
+	case writeSkew:
+		return g2Item
+	case longFork:
+		return gNonadjacent
+	}
+	return a
+}
+
+// splitSuffix returns the anomaly without its suffix, and the suffix or "".
+func (a Anomaly) splitSuffix() (base, suffix Anomaly) {
+	for _, suffix := range []string{processSuffix, realtimeSuffix} {
+		if base, isFound := strings.CutSuffix(string(a), suffix); isFound {
+			return Anomaly(base), Anomaly(suffix)
+		}
+	}
+	return a, ""
+}
+
+// withSpecialCases returns the anomaly and those that also meet its definition, but are reported
+// under a name of their own. As in Elle, a cycle that needs a weaker order in time is such a case.
+func (a Anomaly) withSpecialCases() []Anomaly {
+	base, suffix := a.splitSuffix()
+	cases := []Anomaly{base.reportedName()}
+	for _, family := range [][]Anomaly{{g0, g1c}, {fracturedRead, causalityViolation}, {lostUpdate, gSingle, gNonadjacent, g2Item}} {
+		if at := slices.Index(family, base); at >= 0 {
+			cases = family[:at+1]
+		}
+	}
+	switch suffix {
+	case processSuffix:
+		return withOrderedCycles(cases, processSuffix)
+	case realtimeSuffix:
+		return withOrderedCycles(withOrderedCycles(cases, processSuffix), realtimeSuffix)
+	}
+	return cases
+}
+
+// forbids reports whether the level forbids all the given anomalies.
+func (l Level) forbids(anomalies ...Anomaly) bool {
+	return !slices.ContainsFunc(anomalies, func(a Anomaly) bool { return !slices.Contains(l.Forbids, a) })
+}
+
+// adjust returns a level that differs from l by the given anomalies, and whose name lists the
+// differences. It returns l itself if there are none.
+func (l Level) adjust(allow, forbid []Anomaly) (Level, error) {
+	allow, allowErr := normalizeAnomalies(allow)
+	forbid, forbidErr := normalizeAnomalies(forbid)
+	if err := cmp.Or(allowErr, forbidErr); err != nil {
+		return Level{}, err
+	}
+	for i := range allow {
+		allow[i] = allow[i].reportedName()
+	}
+	adjusted := Level{Name: l.Name, Forbids: slices.Clone(l.Forbids), isAdjusted: true}
+	for _, anomaly := range allow {
+		adjusted.allow(anomaly)
+	}
+	for _, anomaly := range forbid {
+		if slices.Contains(allow, anomaly.reportedName()) {
+			return Level{}, fmt.Errorf("%s is both allowed and forbidden", anomaly)
+		}
+		adjusted.forbid(anomaly, allow)
+	}
+	for _, anomaly := range allow {
+		if general := adjusted.generalName(anomaly); general != "" {
+			return Level{}, fmt.Errorf("%s reports %s as %s; allow that instead", l.Name, anomaly, general)
+		}
+	}
+	if slices.ContainsFunc(adjusted.Forbids, isMissedWrite) && !adjusted.forbids(g0, g1c) {
+		return Level{}, errors.New("OTV, fractured-read and causality-violation can be forbidden only together with G0 and G1c")
+	}
+	if adjusted.Name == l.Name {
+		return l, nil
+	}
+	return adjusted, nil
+}
+
+// allow removes an anomaly from those that the level forbids.
+func (l *Level) allow(anomaly Anomaly) {
+	if at := slices.Index(l.Forbids, anomaly); at >= 0 {
+		l.Name, l.Forbids = l.Name+" -"+string(anomaly), slices.Delete(l.Forbids, at, at+1)
+	}
+}
+
+// forbid adds an anomaly and its special cases, except the allowed ones, to those that the level forbids.
+func (l *Level) forbid(anomaly Anomaly, allowed []Anomaly) {
+	before := len(l.Forbids)
+	for _, special := range anomaly.withSpecialCases() {
+		if !l.forbids(special) && !slices.Contains(allowed, special) {
+			l.Forbids = append(l.Forbids, special)
+		}
+	}
+	if len(l.Forbids) > before {
+		l.Name += " +" + string(anomaly)
+	}
+}
+
+// generalName returns the forbidden anomaly under whose name the level reports every instance of the
+// given one, or "" if there is none. Allowing the given anomaly would then have no effect.
+func (l Level) generalName(anomaly Anomaly) Anomaly {
+	var general []Anomaly
+	if base, suffix := anomaly.splitSuffix(); suffix == processSuffix {
+		general = []Anomaly{base + realtimeSuffix}
+	} else if isMissedWrite(anomaly) {
+		general = []Anomaly{observedTxnVanishes, fracturedRead, causalityViolation, gSingle}
+		general = general[slices.Index(general, anomaly)+1:]
+	}
+	if at := slices.IndexFunc(general, func(a Anomaly) bool { return l.forbids(a) }); at >= 0 {
+		return general[at]
+	}
+	return ""
+}
+
+// isMissedWrite reports whether an anomaly is one of the special cases of G-single in which only
+// reads lead from the missed write to the transaction that missed it.
+func isMissedWrite(a Anomaly) bool {
+	return a == observedTxnVanishes || a == fracturedRead || a == causalityViolation
+}
+
+// classOf returns the least class of cycles that includes an anomaly, and the order in time that the
+// anomaly needs. The class is NoCycles if the anomaly is not a cycle.
+func classOf(anomaly Anomaly) (depgraph.Class, depgraph.Kind) {
+	var order depgraph.Kind
+	base, suffix := anomaly.splitSuffix()
+	switch suffix {
+	case realtimeSuffix:
+		order = depgraph.Realtime
+	case processSuffix:
+		order = depgraph.Process
+	}
+	switch base {
+	case g0:
+		return depgraph.WriteCycles, order
+	case g1c:
+		return depgraph.FlowCycles, order
+	case observedTxnVanishes:
+		return depgraph.VanishedTxns, order
+	case fracturedRead:
+		return depgraph.FracturedReads, order
+	case causalityViolation:
+		return depgraph.CausalCycles, order
+	case lostUpdate, gSingle:
+		return depgraph.SingleCycles, order
+	case gNonadjacent:
+		return depgraph.NonadjacentCycles, order
+	case g2Item:
+		return depgraph.AllCycles, order
+	}
+	return depgraph.NoCycles, 0
+}
+
+// weakerRule returns a rule that can be checked quickly, and forbids as many of the level's cycles as
+// possible but no others. For the levels in Levels, it forbids all of them.
+func (l Level) weakerRule() depgraph.Rule {
+	var rule depgraph.Rule
+	var covered []Anomaly
+	for _, anomaly := range cycleAnomalies() {
+		allowsSpecialCase := anomaly == gSingle && !l.forbids(lostUpdate)
+		if !l.forbids(anomaly) || allowsSpecialCase && slices.ContainsFunc(l.Forbids, isMissedWrite) {
+			break
+		}
+		rule.Class, _ = classOf(anomaly)
+		covered = append(covered, anomaly)
+		if allowsSpecialCase {
+			rule.ExemptsUpdaters = true
+			break
+		}
+	}
+	for _, anomaly := range l.Forbids {
+		if class, _ := classOf(anomaly); isMissedWrite(anomaly) {
+			rule.Class = max(rule.Class, class)
+		}
+	}
+	rule.ForbidsLostUpdates = l.forbids(g0, g1c, lostUpdate) && rule.Class < depgraph.SingleCycles
+	switch {
+	case rule.Class == depgraph.NoCycles:
+	case l.forbids(withOrderedCycles(covered, realtimeSuffix)...):
+		rule.Order = depgraph.Realtime
+	case l.forbids(withOrderedCycles(covered, processSuffix)...):
+		rule.Order = depgraph.Process
+	}
+	return rule
+}
+
+// strongerRule returns a rule that can be checked quickly, and forbids all of the level's cycles and
+// as few others as possible.
+func (l Level) strongerRule() depgraph.Rule {
+	rule := l.weakerRule()
+	rule.ExemptsUpdaters = false
+	for _, anomaly := range l.Forbids {
+		if class, order := classOf(anomaly); anomaly != lostUpdate || !rule.ForbidsLostUpdates {
+			rule.Class, rule.Order = max(rule.Class, class), max(rule.Order, order)
+		}
+	}
+	return rule
+}
+
+// exactRule returns the rule that forbids exactly the level's cycles, but is slow to check.
+func (l Level) exactRule() depgraph.Rule {
+	rule := l.weakerRule()
+	rule.Class = min(rule.Class, depgraph.SingleCycles)
+	for _, anomaly := range l.Forbids {
+		_, order := classOf(anomaly)
+		rule.SelectedOrder |= order
+	}
+	rule.Selects = func(cycle []depgraph.Dependency) bool { return l.forbids(classifyCycle(cycle, kindsOf(cycle))) }
+	return rule
 }

@@ -32,10 +32,13 @@ func (o *isolationOracle) fates(at int, level string) bool {
 			return o.hasLockingRun()
 		case "snapshot-isolation", "strong-session-snapshot-isolation", "strong-snapshot-isolation":
 			return o.hasSnapshotRun(make([]bool, len(o.txns)), nil, level)
-		case "read-atomic", "causal-cerone":
-			return o.hasAbstractExecution(nil, make([][]int, len(o.txns)), level == "causal-cerone")
+		case "read-atomic", "causal-cerone", "parallel-snapshot-isolation":
+			return o.hasAbstractExecution(nil, make([][]int, len(o.txns)), level)
+		case "cursor-stability", "monotonic-atomic-view":
+			return o.hasCommitOrder(nil, level)
 		}
-		return o.readsArePossible(level) && o.tryVersionOrders(o.keys(), map[string][]writeRef{}, level)
+		isValid := func(orders map[string][]writeRef) bool { return o.graphSatisfies(orders, level) }
+		return o.readsArePossible(level) && o.tryVersionOrders(o.keys(), map[string][]writeRef{}, isValid)
 	}
 	o.committed[at] = false
 	if o.txns[at].Outcome != OK && o.fates(at+1, level) {
@@ -168,10 +171,10 @@ func (o *isolationOracle) readsArePossible(level string) bool {
 }
 
 // tryVersionOrders tries every order of each key's committed writes that agrees with the reads and
-// with the order within each transaction.
-func (o *isolationOracle) tryVersionOrders(keys []string, orders map[string][]writeRef, level string) bool {
+// with the order within each transaction, and reports whether one is valid.
+func (o *isolationOracle) tryVersionOrders(keys []string, orders map[string][]writeRef, isValid func(map[string][]writeRef) bool) bool {
 	if len(keys) == 0 {
-		return o.graphSatisfies(orders, level)
+		return isValid(orders)
 	}
 	key := keys[0]
 	var writes []writeRef
@@ -190,7 +193,7 @@ func (o *isolationOracle) tryVersionOrders(keys []string, orders map[string][]wr
 	try = func(order, rest []writeRef) bool {
 		if len(rest) == 0 {
 			orders[key] = order
-			return o.tryVersionOrders(keys[1:], orders, level)
+			return o.tryVersionOrders(keys[1:], orders, isValid)
 		}
 		for at, w := range rest {
 			if slices.ContainsFunc(rest[:at], func(earlier writeRef) bool { return earlier.txn == w.txn }) ||

@@ -55,7 +55,7 @@ func TestAnomalies(t *testing.T) {
 	aborted.Outcome, unknown.Outcome, unknown.Return = Fail, Info, Never
 	for _, test := range []struct {
 		name    string
-		weakest string // level that is violated; "" if none is
+		weakest string // weakest names the weakest levels that are violated.
 		anomaly Anomaly
 		ids     []int
 		words   string // of the explanation; "" for any
@@ -115,16 +115,16 @@ func TestAnomalies(t *testing.T) {
 				`Second=T2 Value=1 Key=y>>>>`,
 			History{txn(1, 1, writes("x", "1"), writes("y", "1")), txn(2, 1, reads("x"), reads("y", "1")), txn(3, 20, reads("x", "1"))},
 		},
-		{"fractured read of an unknown outcome", "read-atomic", gSingle, []int{2, 1}, "", History{unknown, txn(2, 1, reads("x", "1"), reads("y"))}},
+		{"fractured read of an unknown outcome", "monotonic-atomic-view", gSingle, []int{2, 1}, "", History{unknown, txn(2, 1, reads("x", "1"), reads("y"))}},
 		{
-			"lost update, nobody looked", "consistent-view", lostUpdate,
+			"lost update, nobody looked", "cursor-stability", lostUpdate,
 			[]int{2, 3},
 			`<history.anomaly.lost-update ` +
 				`Detail=<history.isolation.lost-update Value=0 Key=x First=<history.txn Name=T2 Client=<history.client ` +
 				`Session=2>> Second=<history.txn Name=T3 Client=<history.client Session=3>>>>`,
 			History{txn(1, 1, writes("x", "0")), txn(2, 2, reads("x", "0"), writes("x", "1")), txn(3, 2, reads("x", "0"), writes("x", "2"))},
 		},
-		{"lost update, of which the result was read", "consistent-view", lostUpdate, []int{1, 2}, "", History{
+		{"lost update, of which the result was read", "cursor-stability", lostUpdate, []int{1, 2}, "", History{
 			txn(1, 1, reads("x"), writes("x", "1")), txn(2, 1, reads("x"), writes("x", "2")), txn(3, 20, reads("x", "1", "2")),
 		}},
 		{"effect without its cause", "causal-cerone", gSingle, []int{3, 1, 2}, "", History{
@@ -154,7 +154,9 @@ func TestAnomalies(t *testing.T) {
 				t.Fatal(err)
 			}
 			for i, level := range result.Levels {
-				violated := level.Level == test.weakest || slices.Contains(Levels()[i].Implies, test.weakest)
+				violated := slices.ContainsFunc(strings.Fields(test.weakest), func(weakest string) bool {
+					return level.Level == weakest || slices.Contains(Levels()[i].Implies, weakest)
+				})
 				if violated != (level.Status == verdict.Violated) {
 					t.Errorf("%s: %s (%s)", level.Level, level.Status, render.English(level.Explanation))
 				}
@@ -248,6 +250,10 @@ func TestAllowAndForbid(t *testing.T) {
 		{"read-committed", "", "write-skew", slices.Concat(single, lost), ""},
 		{"read-committed", "", "write-skew", slices.Concat(single, lost, skew), g2Item},
 		{"causal", "", "lost-update", single, fracturedRead},
+		{"read-committed", "", "G-nonadjacent", single, gSingle},
+		{"read-committed", "", "long-fork", single, ""},
+		{"read-committed", "", "G2-realtime", skew, g2Item},
+		{"read-committed", "", "causality-violation", single, fracturedRead},
 	} {
 		allow, _ := ParseAnomalies(strings.Fields(test.allow))
 		forbid, _ := ParseAnomalies(strings.Fields(test.forbid))

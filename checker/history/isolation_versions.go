@@ -257,6 +257,30 @@ func (t *isolationChecker) finalWrite(write int32) int32 {
 	return write
 }
 
+// versionRead returns the write whose version a read depends on, or noWrite for the initial version.
+// If G1b is allowed, a read of an intermediate write depends on its writer's final write.
+func (t *isolationChecker) versionRead(r *txnRead) int32 {
+	last := r.lastElement()
+	if last == noWrite || t.writes[last].txn == r.txn {
+		return last
+	}
+	return t.finalWrite(last)
+}
+
+// readsBefore implements depgraph.History.ReadsBefore.
+func (t *isolationChecker) readsBefore(txn int32, first, second *depgraph.Version) bool {
+	at, _ := slices.BinarySearchFunc(t.reads, txn, func(r txnRead, txn int32) int { return cmp.Compare(r.txn, txn) })
+	hasReadFirst := false
+	for ; at < len(t.reads) && t.reads[at].txn == txn; at++ {
+		key, write := t.reads[at].key, t.versionRead(&t.reads[at])
+		if hasReadFirst && key == second.Key && write == second.Write {
+			return true
+		}
+		hasReadFirst = hasReadFirst || key == first.Key && write == first.Write
+	}
+	return false
+}
+
 // versionView holds the versions of all keys, for one choice of the committed transactions.
 type versionView struct {
 	depgraph.History
@@ -281,6 +305,7 @@ func (t *isolationChecker) view(includeObserved bool) *versionView {
 		return view
 	}
 	view.Txns, view.IsLists = make([]depgraph.Txn, len(t.txns)), t.model.Name == "append"
+	view.ReadsBefore = t.readsBefore
 	for i, txn := range t.txns {
 		isCommitted := txn.Outcome == OK || includeObserved && txn.Outcome == Info && t.isObserved[i]
 		view.Txns[i] = depgraph.Txn{Invoke: txn.Invoke, Return: txn.Return, Session: txn.Session, IsOK: txn.Outcome == OK, IsCommitted: isCommitted}
@@ -325,11 +350,8 @@ func (t *isolationChecker) addVersions(view *versionView) {
 	for i := 0; i < len(t.reads) && t.proceed("versions", i, len(t.reads)); i++ {
 		r := &t.reads[i]
 		v := &versions[len(t.writes)+int(r.key)]
-		if last := r.lastElement(); last != noWrite {
-			if t.writes[last].txn != r.txn {
-				last = t.finalWrite(last) // If G1b is allowed, the reader still depends on the writer.
-			}
-			if v = &versions[last]; !isVersion[last] {
+		if write := t.versionRead(r); write != noWrite {
+			if v = &versions[write]; !isVersion[write] {
 				continue
 			}
 		}
@@ -373,7 +395,8 @@ func (t *isolationChecker) longestReads(view *versionView) (longest []txnRead, i
 // findLostUpdate sets view.lostUpdate if two transactions read the same version of a key and both
 // wrote that key. Whichever of them came second missed the other's write.
 func (t *isolationChecker) findLostUpdate(view *versionView) {
-	written := make([]*depgraph.Version, len(t.txns)) // the version that each one wrote of the last key that it was seen to write
+	// written holds each transaction's version of the current key, or else one of an earlier key, or nil.
+	written := make([]*depgraph.Version, len(t.txns))
 	for _, order := range view.Orders {
 		for _, v := range order.Versions[1:] {
 			written[v.Writer] = v

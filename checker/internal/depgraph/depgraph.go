@@ -85,6 +85,9 @@ type History struct {
 	Orders []Order
 	// IsLists is true if a read also sees all versions before the one that it returns.
 	IsLists bool
+	// ReadsBefore reports whether a transaction read the version first at some point before it read
+	// the version second. Only the class VanishedTxns needs it.
+	ReadsBefore func(txn int32, first, second *Version) bool
 	// written and read hold the versions that each transaction wrote and read. See index.
 	written, read table[*Version]
 }
@@ -112,7 +115,10 @@ const (
 	WriteCycles
 	// FlowCycles forbids cycles without RW (G1c).
 	FlowCycles
-	// FracturedReads forbids a transaction to miss a write of a transaction that it read from.
+	// VanishedTxns forbids a read to miss a write of a transaction that an earlier read of the same
+	// transaction saw.
+	VanishedTxns
+	// FracturedReads forbids it also if a later read saw that transaction.
 	FracturedReads
 	// CausalCycles forbids it also if a chain of reads connects the two transactions.
 	CausalCycles
@@ -131,9 +137,17 @@ type Rule struct {
 	Class Class
 	// Order holds Process or Realtime if those dependencies count, like WW, toward a cycle.
 	Order Kind
-	// Forbids, if not nil, selects further forbidden cycles. Class must then be at most
-	// CausalCycles, and Order applies only to these cycles. Finding them can take exponential time.
-	Forbids func(cycle []Dependency) bool
+	// ForbidsLostUpdates is true if the cycles that IsLostUpdate recognizes are forbidden as well.
+	// Class must then be at least FlowCycles.
+	ForbidsLostUpdates bool
+	// ExemptsUpdaters is true if a cycle is allowed when its RW leads from a transaction that read and
+	// wrote the same key. No remaining cycle can be a lost update. Class must then be SingleCycles.
+	ExemptsUpdaters bool
+	// Selects, if not nil, reports whether a simple cycle is forbidden as well. Class must then be at
+	// most SingleCycles. Finding these cycles can take exponential time.
+	Selects func(cycle []Dependency) bool
+	// SelectedOrder holds those of Process and Realtime that the cycles for Selects may contain.
+	SelectedOrder Kind
 }
 
 // Result is the outcome of a check.
@@ -151,7 +165,7 @@ type Result struct {
 // edges that its search has visited since the last call, and stops if spend returns false. Work that
 // is linear in the size of the history is reported as 0.
 func (h *History) Check(rule Rule, spend func(work int) bool) Result {
-	kinds, order := WW|WR, rule.Order
+	kinds := WW | WR
 	switch {
 	case rule.Class == NoCycles:
 		kinds = 0
@@ -160,20 +174,18 @@ func (h *History) Check(rule Rule, spend func(work int) bool) Result {
 	case rule.Class >= NonadjacentCycles:
 		kinds |= RW
 	}
-	if rule.Forbids != nil {
-		order = 0
-	}
-	g := newGraph(h, kinds|order, rule.Class == NonadjacentCycles, spend)
+	g := newGraph(h, kinds|rule.Order, rule.Class == NonadjacentCycles, spend)
 	if g.build(false); g.isStopped {
 		return Result{Status: verdict.Unknown}
 	}
 	if onCycles := g.sortTopologically(); len(onCycles) > 0 {
-		return g.violation([][]Dependency{g.shortestCycle(onCycles)})
+		return g.violation(rule, [][]Dependency{g.shortestCycle(onCycles)})
 	}
-	if rule.Class <= FlowCycles && rule.Forbids == nil && g.charge(0) {
+	if rule.Class <= FlowCycles && !rule.ForbidsLostUpdates && rule.Selects == nil && g.charge(0) {
 		return Result{Status: verdict.Holds} // The open versions can follow the topological order.
 	}
-	if rule.Class >= SingleCycles && rule.Order&Realtime == 0 && !h.IsLists && g.guessFromRealTime(rule.Class) {
+	needsGuess := rule.Class >= SingleCycles || rule.ForbidsLostUpdates || rule.Selects != nil
+	if needsGuess && rule.Order&Realtime == 0 && !h.IsLists && g.guessFromRealTime(rule.Class) {
 		g.sortTopologically()
 	}
 	s := newSolver(g)
@@ -187,10 +199,10 @@ func (h *History) Check(rule Rule, spend func(work int) bool) Result {
 		return Result{Status: verdict.Unknown}
 	case s.refutation == nil:
 		return Result{Status: verdict.Holds}
-	case rule.Class == NoCycles && s.hasExcludedWriteCycle:
+	case rule.Class == NoCycles && s.hasSkippedG0:
 		return Result{Status: verdict.Unknown} // The search cannot try orders with the allowed G0.
 	}
-	return g.violation(s.refutation.cycles())
+	return g.violation(rule, s.refutation.cycles())
 }
 
 // guessRoundsMax limits the searches of guessFromRealTime.
@@ -236,14 +248,20 @@ func (g *graph) guessFromRealTime(class Class) bool {
 
 // violation returns the result for the given cycles, one of which exists in every order of the open
 // versions. It shows the first of the mildest class, because a more severe cycle might be avoidable.
-func (g *graph) violation(cycles [][]Dependency) Result {
+func (g *graph) violation(rule Rule, cycles [][]Dependency) Result {
 	if g.isStopped && cycles[0] == nil {
 		return Result{Status: verdict.Unknown}
 	}
-	g.label(cycles)
+	// The cycles that rule.Selects has seen are complete, and other labels could change their names.
+	isComplete := func(cycle []Dependency) bool {
+		isUnlabeled := func(d Dependency) bool { return d.Version == nil && (d.Kind <= RW || rule.Selects == nil) }
+		return !slices.ContainsFunc(cycle, isUnlabeled)
+	}
+	g.label(slices.DeleteFunc(slices.Clone(cycles), isComplete))
 	shown := 0
 	for i := range cycles {
-		if ClassOf(cycles[i]) > ClassOf(cycles[shown]) {
+		class, shownClass := ClassOf(cycles[i]), ClassOf(cycles[shown])
+		if class > shownClass || class == shownClass && IsLostUpdate(cycles[shown]) && !IsLostUpdate(cycles[i]) {
 			shown = i
 		}
 	}
@@ -255,7 +273,8 @@ func (g *graph) violation(cycles [][]Dependency) Result {
 	return Result{Status: verdict.Violated, Cycle: slices.Concat(cycle[first:], cycle[:first]), Others: slices.Delete(cycles, shown, shown+1)}
 }
 
-// ClassOf returns the first class that forbids a cycle, other than FracturedReads and CausalCycles.
+// ClassOf returns the first class that forbids a cycle, other than those from VanishedTxns to
+// CausalCycles.
 func ClassOf(cycle []Dependency) Class {
 	class, numRW := WriteCycles, 0
 	for i, d := range cycle {
@@ -272,6 +291,14 @@ func ClassOf(cycle []Dependency) Class {
 		}
 	}
 	return class
+}
+
+// IsLostUpdate reports whether a cycle consists of one RW and otherwise of WW, all on the same key.
+// Adya calls such a cycle G-cursor.
+func IsLostUpdate(cycle []Dependency) bool {
+	return ClassOf(cycle) == SingleCycles && !slices.ContainsFunc(cycle, func(d Dependency) bool {
+		return d.Kind != WW && d.Kind != RW || d.Version.Key != cycle[0].Version.Key
+	})
 }
 
 // label finds the versions that cause the dependencies of the cycles, which the graph omits to save
@@ -291,9 +318,6 @@ func (g *graph) label(cycles [][]Dependency) {
 		}
 	})
 	for _, cycle := range cycles {
-		if !slices.ContainsFunc(cycle, func(d Dependency) bool { return d.Version == nil }) {
-			continue
-		}
 		for i, d := range cycle {
 			for _, other := range between[[2]int32{d.From, d.To}] {
 				if other.Kind < min(cycle[i].Kind, RW) || other.Kind == cycle[i].Kind && cycle[i].Version == nil {

@@ -3,9 +3,9 @@ package depgraph
 import "slices"
 
 // This file finds the cycles with a single RW: a transaction missed a write, although it depends on
-// the writer. The classes differ in what counts as depending. For read atomic and causal consistency
-// these are the axioms of Biswas and Enea, "On the complexity of checking transactional
-// consistency", OOPSLA 2019.
+// the writer. The classes differ in what counts as depending. For monotonic atomic view, read atomic
+// and causal consistency these are the axioms of Biswas and Enea, "On the complexity of checking
+// transactional consistency", OOPSLA 2019, who call the first of them read committed.
 
 // link is a way in which a transaction depends on an earlier one.
 type link struct {
@@ -24,12 +24,38 @@ type missedSearch struct {
 	queue  []int32
 }
 
+// excludeLostUpdates excludes the current order of the open versions wherever a transaction read a
+// version of a key and wrote that key, but another transaction's version lies between the two.
+func (s *solver) excludeLostUpdates() {
+	for txn := int32(0); int(txn) < len(s.Txns) && s.isRunning(); txn++ {
+		for _, read := range s.read.of(txn) {
+			for _, own := range s.written.of(txn) {
+				if own.order != read.order || own.index <= read.index || s.refutation != nil {
+					continue
+				}
+				if missed := s.Orders[read.order].Versions[read.index+1]; missed.Writer != txn {
+					cycle := []Dependency{{txn, missed.Writer, RW, missed}, {missed.Writer, txn, WW, own}}
+					s.exclude(cycle, s.openPairs(pair{read, missed}, pair{missed, own}))
+				}
+			}
+		}
+	}
+}
+
+// openPairs returns those of the pairs whose order is not known. Each pair must be in its current order.
+func (s *solver) openPairs(pairs ...pair) []pair {
+	return slices.DeleteFunc(pairs, func(p pair) bool { return !s.isOpen(p.first) })
+}
+
 // excludeMissedWrites looks at every read, and excludes the current order of the open versions
-// wherever it leads to a cycle of the given class.
-func (s *solver) excludeMissedWrites(class Class) {
-	m := &missedSearch{solver: s, class: class, toward: make([]link, len(s.position))}
+// wherever it leads to a cycle of the rule's class.
+func (s *solver) excludeMissedWrites(rule Rule) {
+	m := &missedSearch{solver: s, class: rule.Class, toward: make([]link, len(s.position))}
 	var shortest []Dependency // the shortest cycle so far that exists in every order
 	for reader := int32(0); int(reader) < len(s.Txns) && s.isRunning(); reader++ {
+		if rule.ExemptsUpdaters && s.isUpdater(reader) {
+			continue
+		}
 		for _, v := range s.read.of(reader) {
 			switch cycle, pairs := m.find(reader, v); {
 			case cycle == nil || s.refutation != nil:
@@ -46,6 +72,13 @@ func (s *solver) excludeMissedWrites(class Class) {
 	if shortest != nil {
 		s.refutation, s.isStopped = newProof(shortest), false
 	}
+}
+
+// isUpdater reports whether a transaction wrote a key of which it also read another's version.
+func (s *solver) isUpdater(txn int32) bool {
+	return slices.ContainsFunc(s.read.of(txn), func(read *Version) bool {
+		return slices.ContainsFunc(s.written.of(txn), func(own *Version) bool { return own.Key == read.Key })
+	})
 }
 
 // find returns a cycle in which the reader of a version missed a later one, together with the pairs
@@ -75,7 +108,7 @@ func (m *missedSearch) find(reader int32, read *Version) ([]Dependency, []pair) 
 		if m.class == SingleCycles {
 			m.followDependencies(v, low)
 		} else if i == 0 || m.class == CausalCycles {
-			m.followReads(v, low)
+			m.followReads(v, read, low)
 		}
 	}
 	return nil, nil
@@ -92,9 +125,13 @@ func (m *missedSearch) follow(l link, low int32) bool {
 	return true
 }
 
-// followReads follows the links to the transactions whose writes txn saw.
-func (m *missedSearch) followReads(txn, low int32) {
+// followReads follows the links to the transactions whose writes txn saw. For VanishedTxns, only
+// what it saw before it read the version stale counts.
+func (m *missedSearch) followReads(txn int32, stale *Version, low int32) {
 	see := func(v *Version) {
+		if m.class == VanishedTxns && !m.ReadsBefore(txn, v, stale) {
+			return
+		}
 		for m.follow(link{Dependency: Dependency{v.Writer, txn, WR, v}}, low) && m.IsLists {
 			v = m.Orders[v.order].Versions[v.index-1]
 		}

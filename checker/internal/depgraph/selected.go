@@ -2,18 +2,20 @@ package depgraph
 
 import "slices"
 
-// This file finds the cycles that Rule.Forbids selects. If a rule allows a severe anomaly but
+// This file finds the cycles that Rule.Selects forbids. If a rule allows a severe anomaly but
 // forbids a milder one, the shortest cycle may be allowed while a longer one is not. So the search
-// lists the simple cycles, the shortest first.
+// lists the simple cycles, the shortest first. As in Adya's graph, WW and RW lead only to the next
+// version of a key. Where one transaction depends on another in several ways, only the most severe
+// counts: WW, then WR, and then either RW or the order in time.
 
-// cycleSearch lists the simple cycles of one strongly connected component.
+// cycleSearch lists the simple cycles of the strongly connected components.
 type cycleSearch struct {
 	*solver
 	rule Rule
-	// members holds the transactions of the component.
+	// members holds the transactions of the component that is being searched, in ascending order.
 	members []int32
 	// out holds, for each transaction, its most severe dependency to each other one in its component.
-	out map[int32][]Dependency
+	out [][]Dependency
 	// between holds all WW, WR and RW dependencies between two transactions of a component.
 	between map[[2]int32][]Dependency
 	// path is the beginning of a cycle, and isOnPath marks its transactions.
@@ -23,27 +25,19 @@ type cycleSearch struct {
 	isCut bool
 }
 
+// rebuildCost is the work, in visited edges, that one read or write adds to a new cycleSearch.
+const rebuildCost = 32
+
 // excludeSelectedCycles excludes the current order of the open versions in each strongly connected
-// component in which it leads to a cycle that rule.Forbids selects.
+// component in which it leads to a cycle that rule.Selects forbids.
 func (s *solver) excludeSelectedCycles(rule Rule) {
-	full := &graph{History: s.History, kinds: WW | WR | RW | rule.Order, spend: s.spend}
+	full := &graph{History: s.History, kinds: WW | WR | RW | rule.SelectedOrder, spend: s.spend}
 	if full.build(true); full.isStopped {
 		s.isStopped = true
 		return
 	}
 	component := full.components()
-	c := &cycleSearch{solver: s, rule: rule, out: map[int32][]Dependency{}, between: map[[2]int32][]Dependency{}, isOnPath: make([]bool, len(s.Txns))}
-	full.eachDependency(true, func(d Dependency) {
-		if component[d.From] != component[d.To] {
-			return
-		}
-		ends, out := [2]int32{d.From, d.To}, c.out[d.From]
-		if c.between[ends] = append(c.between[ends], d); len(c.between[ends]) == 1 {
-			c.out[d.From] = append(out, d)
-		} else if at := slices.IndexFunc(out, func(o Dependency) bool { return o.To == d.To }); d.Kind < out[at].Kind {
-			out[at] = d
-		}
-	})
+	c := newCycleSearch(s, rule, component)
 	members := newTable(len(component)+1, func(add func(int32, int32)) {
 		for txn := range s.Txns {
 			add(int32(component[txn]), int32(txn))
@@ -57,41 +51,72 @@ func (s *solver) excludeSelectedCycles(rule Rule) {
 			open = append(open, members.of(i))
 		}
 	}
+	before := s.numAssignments
 	for length := 2; len(open) > 0 && s.isRunning(); length++ {
 		open = slices.DeleteFunc(open, func(members []int32) bool { return !s.isRunning() || c.searchComponent(members, length) })
 	}
+	if s.numAssignments != before && s.refutation == nil {
+		s.charge(rebuildCost * (len(s.written.items) + len(s.read.items)))
+	}
 }
 
-// searchComponent looks for a forbidden cycle of the given length, and excludes the order that leads
-// to it. It reports whether it is done with the component.
+// newCycleSearch returns a search in the current order of the open versions. component holds the
+// number of each transaction's strongly connected component.
+func newCycleSearch(s *solver, rule Rule, component []int) *cycleSearch {
+	c := &cycleSearch{
+		solver: s, rule: rule, out: make([][]Dependency, len(s.Txns)), between: map[[2]int32][]Dependency{}, isOnPath: make([]bool, len(s.Txns)),
+	}
+	s.eachDependency(true, func(d Dependency) {
+		if component[d.From] != component[d.To] {
+			return
+		}
+		ends, out := [2]int32{d.From, d.To}, c.out[d.From]
+		if c.between[ends] = append(c.between[ends], d); len(c.between[ends]) == 1 {
+			c.out[d.From] = append(out, d)
+		} else if at := slices.IndexFunc(out, func(o Dependency) bool { return o.To == d.To }); d.Kind < out[at].Kind {
+			out[at] = d
+		}
+	})
+	return c
+}
+
+// searchComponent looks for forbidden cycles of the given length, and excludes the orders that lead
+// to them. It goes on after the first, because a later one may exist in every order and end the whole
+// search. It reports whether it is done with the component.
 func (c *cycleSearch) searchComponent(members []int32, length int) bool {
 	c.members, c.isCut = members, false
-	for _, first := range members {
-		if cycle := c.extend(first, first, length); cycle != nil {
+	isFound := false
+	for i := 0; i < len(members) && c.refutation == nil && !c.isStopped; i++ {
+		if cycle := c.extend(members[i], members[i], length); cycle != nil {
 			c.exclude(cycle, c.pairsBehind(cycle))
-			return true
+			isFound = true
 		}
 	}
-	return !c.isCut
+	return isFound || !c.isCut
 }
 
 // extend returns a forbidden cycle that continues the path from the transaction last with the given
-// number of dependencies, or nil. first is the start of the path, and the least of its transactions.
+// number of dependencies, or nil. first is the start of the path, and was invoked after all its other
+// transactions. That leaves few transactions to which the order in time can lead.
 func (c *cycleSearch) extend(first, last int32, length int) []Dependency {
 	c.isOnPath[last] = true
 	defer func() { c.isOnPath[last] = false }()
-	for _, d := range c.successors(last) {
+	lowest := int32(0)
+	if length == 1 && c.isCut {
+		lowest = first // Only a dependency that closes the cycle is still of interest.
+	}
+	for _, d := range c.successors(last, lowest, first) {
 		var cycle []Dependency
 		c.path = append(c.path, d)
 		switch {
-		case !c.charge(2):
+		case !c.charge(pathCost):
 		case d.To == first && length == 1:
 			c.charge(assignmentCost)
 			cycle = slices.Clone(c.path)
-			if preferOneKey(cycle, c.between); !c.rule.Forbids(cycle) {
+			if preferOneKey(cycle, c.between); !c.rule.Selects(cycle) {
 				cycle = nil
 			}
-		case d.To < first || c.isOnPath[d.To]:
+		case d.To > first || c.isOnPath[d.To]:
 		case length == 1:
 			c.isCut = true
 		default:
@@ -104,44 +129,69 @@ func (c *cycleSearch) extend(first, last int32, length int) []Dependency {
 	return nil
 }
 
+// pathCost is the work, in visited edges, of extending a path by one dependency.
+const pathCost = 4
+
 // successors returns the dependencies that lead from a transaction to others in its component. It
-// omits the order in time where a WW or WR says the same.
-func (c *cycleSearch) successors(txn int32) []Dependency {
+// includes the order in time only toward the transactions from lowest to highest, and only where no WW
+// or WR says the same.
+func (c *cycleSearch) successors(txn, lowest, highest int32) []Dependency {
 	out, from := slices.Clip(c.out[txn]), &c.Txns[txn]
-	if c.rule.Order == 0 || !from.IsOK || !c.charge(len(c.members)) {
+	if c.rule.SelectedOrder == 0 || !from.IsOK {
 		return out
 	}
-	for _, to := range c.members {
+	start, _ := slices.BinarySearch(c.members, max(lowest, txn))
+	for _, to := range c.members[start:] {
+		if to > highest || !c.charge(pathCost) {
+			break
+		}
 		if from.Return >= c.Txns[to].Invoke || slices.ContainsFunc(c.between[[2]int32{txn, to}], func(d Dependency) bool { return d.Kind != RW }) {
 			continue
 		}
-		if c.rule.Order&Process != 0 && from.Session == c.Txns[to].Session {
+		if c.rule.SelectedOrder&Process != 0 && from.Session == c.Txns[to].Session {
 			out = append(out, Dependency{From: txn, To: to, Kind: Process})
 		}
-		if c.rule.Order&Realtime != 0 {
+		if c.rule.SelectedOrder&Realtime != 0 {
 			out = append(out, Dependency{From: txn, To: to, Kind: Realtime})
 		}
 	}
 	return out
 }
 
-// pairsBehind returns the current order of all open versions of the keys that the transactions of a
-// cycle wrote. The kinds of the cycle's dependencies depend on which versions are neighbors, so no
-// smaller set of pairs is certain to lead to the same anomaly.
+// pairsBehind returns pairs of open versions such that every order with these pairs has the same
+// dependencies from each transaction of the cycle to the next, and so the same anomaly.
 func (c *cycleSearch) pairsBehind(cycle []Dependency) []pair {
-	var orders []int32
 	var pairs []pair
 	for _, d := range cycle {
-		for _, v := range c.written.of(d.From) {
-			if !c.isOpen(v) || slices.Contains(orders, v.order) {
-				continue
-			}
-			orders = append(orders, v.order)
-			order := c.Orders[v.order]
-			for i := order.Known + 1; i < len(order.Versions); i++ {
-				pairs = append(pairs, pair{order.Versions[i-1], order.Versions[i]})
+		for _, v := range slices.Concat(c.read.of(d.From), c.written.of(d.From)) {
+			for _, w := range c.written.of(d.To) {
+				if v.order == w.order && v != w {
+					pairs = append(pairs, c.openPairs(c.adjacencyPairs(v, w)...)...)
+				}
 			}
 		}
 	}
+	return pairs
+}
+
+// adjacencyPairs returns pairs in their current order that settle whether w is the next version after v.
+func (c *cycleSearch) adjacencyPairs(v, w *Version) []pair {
+	order := c.Orders[v.order]
+	switch {
+	case w.index < v.index:
+		return []pair{{w, v}}
+	case w.index > v.index+1:
+		between := order.Versions[v.index+1]
+		return []pair{{v, between}, {between, w}}
+	}
+	pairs := []pair{{v, w}}
+	for _, other := range order.Versions[order.Known:] {
+		if other.index < v.index {
+			pairs = append(pairs, pair{other, v})
+		} else if other.index > w.index {
+			pairs = append(pairs, pair{w, other})
+		}
+	}
+	c.charge(len(pairs))
 	return pairs
 }

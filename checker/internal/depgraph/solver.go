@@ -74,8 +74,9 @@ type solver struct {
 	onMove func(txn int32)
 	// refutation is not nil once every order is known to lead to a forbidden cycle.
 	refutation *proof
-	// hasExcludedWriteCycle is true if an order was excluded because the graph must stay acyclic.
-	hasExcludedWriteCycle bool
+	// hasSkippedG0 is true if the search has passed over orders with a cycle of WW. It keeps the graph
+	// acyclic, and it never interleaves the open appends of two transactions.
+	hasSkippedG0 bool
 }
 
 // newSolver returns a solver for a graph that is sorted topologically.
@@ -144,7 +145,7 @@ func (s *solver) refute(p pair) *proof {
 				premises = append(premises, edge.cause.reason)
 			}
 		}
-		s.hasExcludedWriteCycle = true
+		s.hasSkippedG0 = true
 		return newProof(s.toCycle(append(path, step{source, kind, &assignment{pair: p}})), premises...)
 	}
 	return nil
@@ -300,6 +301,7 @@ func (q *neighborQueue) repair(v *Version, mayDecide bool) {
 func (s *solver) exclude(cycle []Dependency, pairs []pair) {
 	var premises []*proof
 	var free []pair
+	s.hasSkippedG0 = s.hasSkippedG0 || s.IsLists && len(pairs) > 0
 	for _, p := range pairs {
 		if s.assigned[p.reversed()] != nil || !s.charge(1) {
 			return // The search has changed the order since the cycle was found.
@@ -310,6 +312,9 @@ func (s *solver) exclude(cycle []Dependency, pairs []pair) {
 			premises = append(premises, against)
 		} else if !slices.Contains(free, p) {
 			free = append(free, p)
+		}
+		if len(free) > 1 {
+			break // The search has to decide, and needs no proof for that.
 		}
 	}
 	switch len(free) {
@@ -331,10 +336,13 @@ func (s *solver) removeCycles(rule Rule) {
 			s.sortOpenVersions()
 		}
 		before = s.numAssignments
-		if rule.Class >= FracturedReads {
-			s.excludeMissedWrites(rule.Class)
+		if rule.ForbidsLostUpdates {
+			s.excludeLostUpdates()
 		}
-		if rule.Forbids != nil && before == s.numAssignments && s.isRunning() {
+		if rule.Class >= VanishedTxns && before == s.numAssignments {
+			s.excludeMissedWrites(rule)
+		}
+		if rule.Selects != nil && before == s.numAssignments && s.isRunning() {
 			s.excludeSelectedCycles(rule)
 		}
 	}

@@ -463,16 +463,19 @@ func (l *lab) hintUnusedFields(file *fileSummary) {
 const isolationHelp = `
 Transactions are checked at these of Elle's isolation levels, and --level selects the one that decides:
   read-uncommitted, read-committed   forbid G0 and internal, and then G1a, G1b and G1c
+  cursor-stability                   read-committed that also forbids lost-update
+  monotonic-atomic-view              read-committed that also forbids OTV (observed transaction vanishes)
   read-atomic, causal-cerone         also forbid fractured-read, and then causality-violation
-  consistent-view                    also forbids lost-update and G-single
+  consistent-view, parallel-snapshot-isolation   also forbid lost-update and G-single
   snapshot-isolation                 also forbids G-nonadjacent, such as a long fork
   repeatable-read, serializable      also forbid G2-item, such as write skew
   strong-session-snapshot-isolation, strong-session-serializable   also keep each session's order
   strong-snapshot-isolation, strict-serializable                   also keep the order in real time
 A cycle that needs one of these orders has a name such as G-single-process or G-single-realtime.
 --allow and --forbid change the level by single anomalies. To forbid G2-item also forbids its special
-cases: G-nonadjacent, G-single and lost-update. A counterexample that is too large to print is
-written to a temporary file, unless --counterexample names one.
+cases: G-nonadjacent, G-single and lost-update; write-skew names G2-item without them. To allow an
+anomaly allows only that name. A counterexample that is too large to print is written to a temporary
+file, unless --counterexample names one.
 
 `
 
