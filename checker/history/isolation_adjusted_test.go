@@ -102,7 +102,7 @@ func (g *serializationGraph) kindsBetween(from, to int) (kinds []string) {
 	case g.ww[ends] != nil:
 		return []string{"ww"}
 	case g.wr[ends] != nil:
-		return []string{"wr"}
+		kinds = []string{"wr"}
 	case g.rw[ends] != nil:
 		kinds = []string{"rw"}
 	}
@@ -128,6 +128,7 @@ func (g *serializationGraph) nameCycles(path []int, kinds []string) {
 }
 
 // nameCycle returns the name of the cycle in which kinds[i] leads from txns[i] to the next transaction.
+// It returns "" if the cycle is not G0 and uses the order in time where a wr says the same.
 func (g *serializationGraph) nameCycle(txns []int, kinds []string) Anomaly {
 	text, name := strings.Join(kinds, " "), g0
 	switch antiDependencies := strings.Count(text, "rw"); {
@@ -149,6 +150,12 @@ func (g *serializationGraph) nameCycle(txns []int, kinds []string) Anomaly {
 		}
 		return true
 	}
+	for i, kind := range kinds {
+		isTime := kind == "realtime" || kind == "process"
+		if isTime && name != g0 && g.wr[[2]int{txns[i], txns[(i+1)%len(txns)]}] != nil {
+			return ""
+		}
+	}
 	switch {
 	case slices.Contains(kinds, "realtime"):
 		return name + realtimeSuffix
@@ -162,7 +169,7 @@ func (g *serializationGraph) nameCycle(txns []int, kinds []string) Anomaly {
 
 // avoids reports whether some order of the versions has none of the anomalies. As in Elle, a
 // transaction with an unknown outcome counts only if a read returned one of its writes. isJudged is
-// false if a read is wrong by itself.
+// false if a read is wrong by itself, or if there are too many orders.
 func (o *isolationOracle) avoids(anomalies []Anomaly) (isValid, isJudged bool) {
 	o.committed = make([]bool, len(o.txns))
 	for i := range o.txns {
@@ -178,10 +185,14 @@ func (o *isolationOracle) avoids(anomalies []Anomaly) (isValid, isJudged bool) {
 	if !o.readsArePossible("read-committed") {
 		return false, false
 	}
-	return o.tryVersionOrders(o.keys(), map[string][]writeRef{}, func(orders map[string][]writeRef) bool {
+	const ordersMax = 300
+	tried := 0
+	isValid = o.tryVersionOrders(o.keys(), map[string][]writeRef{}, func(orders map[string][]writeRef) bool {
 		found := o.anomaliesOf(orders)
-		return !slices.ContainsFunc(anomalies, func(a Anomaly) bool { return found[a] })
-	}), true
+		tried++
+		return tried > ordersMax || !slices.ContainsFunc(anomalies, func(a Anomaly) bool { return found[a] })
+	})
+	return isValid, tried <= ordersMax
 }
 
 // drawAdjustment returns options that change a level by a few cycles, and the level that results.

@@ -6,7 +6,8 @@ import "slices"
 // forbids a milder one, the shortest cycle may be allowed while a longer one is not. So the search
 // lists the simple cycles, the shortest first. As in Adya's graph, WW and RW lead only to the next
 // version of a key. Where one transaction depends on another in several ways, only the most severe
-// counts: WW, then WR, and then either RW or the order in time.
+// counts: WW, then WR, and then either RW or the order in time. The exception is that a cycle of only
+// WW and the order in time counts although a WR runs beside it, because G0 is defined without reads.
 
 // cycleSearch lists the simple cycles of the strongly connected components.
 type cycleSearch struct {
@@ -113,7 +114,7 @@ func (c *cycleSearch) extend(first, last int32, length int) []Dependency {
 		case d.To == first && length == 1:
 			c.charge(assignmentCost)
 			cycle = slices.Clone(c.path)
-			if preferOneKey(cycle, c.between); !c.rule.Selects(cycle) {
+			if preferOneKey(cycle, c.between); c.bypassesRead(cycle) || !c.rule.Selects(cycle) {
 				cycle = nil
 			}
 		case d.To > first || c.isOnPath[d.To]:
@@ -129,12 +130,24 @@ func (c *cycleSearch) extend(first, last int32, length int) []Dependency {
 	return nil
 }
 
+// hasDependency reports whether a dependency of the given kind leads from one transaction to another.
+func (c *cycleSearch) hasDependency(from, to int32, kind Kind) bool {
+	return slices.ContainsFunc(c.between[[2]int32{from, to}], func(d Dependency) bool { return d.Kind == kind })
+}
+
+// bypassesRead reports whether a cycle uses the order in time where a WR has to count instead.
+func (c *cycleSearch) bypassesRead(cycle []Dependency) bool {
+	return ClassOf(cycle) != WriteCycles && slices.ContainsFunc(cycle, func(d Dependency) bool {
+		return d.Kind >= Process && c.hasDependency(d.From, d.To, WR)
+	})
+}
+
 // pathCost is the work, in visited edges, of extending a path by one dependency.
 const pathCost = 4
 
 // successors returns the dependencies that lead from a transaction to others in its component. It
 // includes the order in time only toward the transactions from lowest to highest, and only where no WW
-// or WR says the same.
+// says the same.
 func (c *cycleSearch) successors(txn, lowest, highest int32) []Dependency {
 	out, from := slices.Clip(c.out[txn]), &c.Txns[txn]
 	if c.rule.SelectedOrder == 0 || !from.IsOK {
@@ -145,7 +158,7 @@ func (c *cycleSearch) successors(txn, lowest, highest int32) []Dependency {
 		if to > highest || !c.charge(pathCost) {
 			break
 		}
-		if from.Return >= c.Txns[to].Invoke || slices.ContainsFunc(c.between[[2]int32{txn, to}], func(d Dependency) bool { return d.Kind != RW }) {
+		if from.Return >= c.Txns[to].Invoke || c.hasDependency(txn, to, WW) {
 			continue
 		}
 		if c.rule.SelectedOrder&Process != 0 && from.Session == c.Txns[to].Session {
