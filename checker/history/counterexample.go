@@ -14,7 +14,8 @@ import (
 //   - It cuts the history off at some time. Operations that had not returned by then become
 //     indeterminate, and later ones are removed. A linearization of the full history, cut at that
 //     time, is a linearization of the prefix.
-//   - It removes operations that no remaining operation depends on (see isSoundReduction).
+//   - It removes operations that no remaining operation depends on (see isSoundReduction), or the
+//     beginning of the history of a lock without owners (see lockSuffix).
 
 // maxReduceSteps limits the steps of each of the many linearizability checks that are made while a
 // counterexample is shrunk. Reaching the limit does no harm, except that the counterexample stays
@@ -36,7 +37,11 @@ func findCounterexample(ops History, b *budget) (Operation, History) {
 	})
 	offender := returned[at]
 	part := prefixUntil(ops, offender)
-	part = reduce(part, offender.ID, b.withLimit(min(b.limit, maxReduceSteps)))
+	small := b.withLimit(min(b.limit, maxReduceSteps))
+	if isOwnerlessLock(part) {
+		part = dropEarlyLockOps(part, offender.ID, small)
+	}
+	part = reduce(part, offender.ID, small)
 	if b.ctx.Err() != nil {
 		return offender, part
 	}

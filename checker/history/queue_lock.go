@@ -10,6 +10,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
 
@@ -220,6 +221,56 @@ func queueOrLockGroups(ops History) [][]int {
 		}
 	}
 	return slices.Concat(elements.ids, pairs, sessions.ids)
+}
+
+// isOwnerlessLock reports whether ops are operations on a lock that any of their clients may release,
+// because they share one session, and that has no fencing tokens.
+func isOwnerlessLock(ops History) bool {
+	return !ops.contains(func(op *Operation) bool {
+		return op.Kind != Acquire && op.Kind != Release || op.Session != ops[0].Session || op.Out.Present
+	})
+}
+
+// lockSuffix returns the history of an ownerless lock without the given operations, which must be all
+// that succeeded by some time. If they have one acquire more than releases, the last acquire stays.
+// The boolean is false if their numbers differ otherwise.
+//
+// The suffix is linearizable if ops is. In a linearization of ops, acquires and releases alternate.
+// The remaining operations that it places by that time are still in flight then, so they can all move
+// to that time and alternate there, which leaves the lock in the same state.
+func lockSuffix(ops, finished History) (History, bool) {
+	isRemoved, surplus, lastAcquire := finished.idSet(), 0, 0
+	for i := range finished {
+		if finished[i].Kind == Acquire {
+			surplus, lastAcquire = surplus+1, finished[i].ID
+		} else {
+			surplus--
+		}
+	}
+	if surplus == 1 {
+		delete(isRemoved, lastAcquire)
+	}
+	return ops.filter(func(op *Operation) bool { return !isRemoved[op.ID] }), surplus == 0 || surplus == 1
+}
+
+// dropEarlyLockOps returns a short suffix of ops, the history of an ownerless lock, that is still not
+// linearizable. It keeps the operation offenderID.
+func dropEarlyLockOps(ops History, offenderID int, b *budget) History {
+	returned := sortedByReturn(ops)
+	offender := slices.IndexFunc(returned, func(op Operation) bool { return op.ID == offenderID })
+	// The cuts are close together near the offender, and ever farther apart before it.
+	for count := offender; count > 0 && b.ctx.Err() == nil; count -= 1 + (offender-count)/8 {
+		suffix, isSound := lockSuffix(ops, returned[:count])
+		if !isSound || checkObject(suffix, b.withLimit(b.limit), nil) != verdict.Violated {
+			continue
+		}
+		if suffix.contains(func(op *Operation) bool { return op.Kind == Release }) {
+			return suffix
+		}
+		// Without a release, no response can depend on an acquire whose outcome is unknown.
+		return suffix.filter(func(op *Operation) bool { return op.Outcome == OK })
+	}
+	return ops
 }
 
 // keepDequeuesUnknown finishes a minimized counterexample for a queue. Both arguments hold the same

@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -199,5 +200,44 @@ func TestLongQueue(t *testing.T) {
 	history[2*n-1].Out = Some("3")
 	if result := mustCheck(t, history, mustModel("queue")); result.Status != verdict.Violated || len(result.Counterexample) != 3 {
 		t.Errorf("%s: %d operations: %s", result.Status, len(result.Counterexample), render.English(result.Explanation))
+	}
+}
+
+// TestLockSuffixIsSound checks that each suffix of a linearizable history of an ownerless lock is
+// linearizable too.
+func TestLockSuffixIsSound(t *testing.T) {
+	useful := 0
+	for seed := range effort.Of(300, 1500, 50_000) {
+		random := rand.New(rand.NewPCG(uint64(seed), 3))
+		ops := make(History, 3+random.IntN(5))
+		for i := range ops { // The operations alternate at the times 0, 3, 6 and so on.
+			ops[i] = Operation{
+				ID: i + 1, Kind: []Kind{Acquire, Release}[i%2], Outcome: []Outcome{OK, OK, OK, OK, Info}[random.IntN(5)],
+				Invoke: int64(3*i - random.IntN(8)), Return: int64(3*i + random.IntN(8)),
+			}
+		}
+		returned := sortedByReturn(ops)
+		for count := 1; count < len(returned); count++ {
+			if suffix, isSound := lockSuffix(ops, returned[:count]); isSound {
+				if useful++; !oracleOf(suffix) {
+					t.Fatalf("seed %d: %+v is linearizable, %+v is not", seed, ops, suffix)
+				}
+			}
+		}
+	}
+	if useful < 100 {
+		t.Errorf("only %d suffixes", useful)
+	}
+}
+
+// TestCounterexampleOfOwnerlessLock checks a long history in which all operations overlap others.
+func TestCounterexampleOfOwnerlessLock(t *testing.T) {
+	var history History
+	for i := range 401 {
+		history = append(history, Operation{ID: i + 1, Kind: []Kind{Acquire, Release}[i%2], Outcome: OK, Invoke: int64(3 * i), Return: int64(3*i + 4)})
+	}
+	history = append(history, Operation{ID: 402, Kind: Acquire, Outcome: OK, Invoke: 1202, Return: 1210})
+	if result := mustCheck(t, history, mustModel("lock")); !slices.Equal(result.Counterexample.IDs(), []int{401, 402}) {
+		t.Errorf("%s: %v", result.Status, result.Counterexample.IDs())
 	}
 }
