@@ -48,6 +48,11 @@ type Options struct {
 	Allow []Anomaly
 	// Forbid lists further anomalies that violate that level.
 	Forbid []Anomaly
+	// TotalAmount, if not nil, is the sum that the balances of a bank must have. Otherwise the first
+	// read determines it.
+	TotalAmount *int64
+	// AllowNegativeBalances is true if an account of a bank may be overdrawn.
+	AllowNegativeBalances bool
 	// LikelyOrder lists operations by ID in the order in which they probably took effect, such as
 	// that of the servers' log. Check tries this order first on keys that bank transfers connect,
 	// where a search is slow. It is only a hint: a wrong order costs time, but is never believed.

@@ -166,8 +166,16 @@ func (m Model) keyName(key string) i18n.Message {
 	return keyName(key)
 }
 
-// describeRead describes the result of a read within a transaction, as in "x = [1 2]".
+// describeRead describes the result of a read within a transaction, as in "x = [1 2]" for a list
+// and "x = nil" for a register.
 func (m Model) describeRead(key string, elements []string) i18n.Message {
+	if m.Name == "rw-register" && len(elements) <= 1 {
+		value := i18n.Plain("nil")
+		if len(elements) == 1 {
+			value = Some(elements[0]).describe()
+		}
+		return i18n.New("history.response.register", "Key", m.keyName(key), "Value", value)
+	}
 	return i18n.New("history.response.list", "Key", m.keyName(key), "Elements", strings.Join(elements, " "))
 }
 

@@ -17,27 +17,34 @@ import (
 
 // checkSets checks that no element of a set is lost, duplicated or unexpected. As in Jepsen's
 // set-full, an element is lost if the last read lacks it, and a stale read alone is valid. If the
-// options name an isolation level, that must hold as well.
+// options name an isolation level, that must hold as well. Without real time only a level can be
+// violated, and elements that seem to be lost leave the status unknown.
 func checkSets(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	if err := cmp.Or(history.validateEach("transaction", (*Operation).validateOutcome), validateSetOperations(history)); err != nil {
 		return Result{}, err
 	}
-	switch {
-	case options.SessionOrder: // Lost and stale elements are defined by real time.
-		return checkProperty(ctx, history, model, options)
-	case options.Level == "" && len(options.Allow)+len(options.Forbid) > 0:
+	if !options.SessionOrder && options.Level == "" && len(options.Allow)+len(options.Forbid) > 0 {
 		return Result{}, errors.New("a set is checked for anomalies only at an isolation level; name one")
 	}
 	report := countSets(history)
-	result := elementViolation(history, report, true)
-	if options.Level != "" {
-		isolation, err := checkProperty(ctx, history, model, options)
-		if err != nil || result.Status != verdict.Violated || isolation.Status == verdict.Violated {
-			return isolation.withElements(report), err
-		}
-		result.Levels = isolation.Levels
+	result := Result{Status: verdict.Holds}
+	if !options.SessionOrder {
+		result = elementViolation(history, report, true)
 	}
-	if result.Status == verdict.Holds && report.Unread.Count > 0 && report.Unread.Count == report.Acknowledged+report.Recovered {
+	if options.Level != "" || options.SessionOrder {
+		isolation, err := checkProperty(ctx, history, model, options)
+		if err != nil {
+			return Result{}, err
+		}
+		if result.Levels = isolation.Levels; result.Status != verdict.Violated || isolation.Status == verdict.Violated {
+			result = isolation
+		}
+	}
+	switch {
+	case result.Status != verdict.Holds:
+	case report.Lost.Count > 0: // The times that say so are not trusted.
+		result.Status, result.Explanation = verdict.Unknown, i18n.New("elements.lost-without-real-time")
+	case report.Unread.Count > 0 && report.Unread.Count == report.Acknowledged+report.Recovered:
 		result.Status, result.Explanation = verdict.Unknown, i18n.New("elements.no-final-read")
 	}
 	return result.withElements(report), nil

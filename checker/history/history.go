@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"unicode/utf8"
-
-	"quorumlab/protocols/i18n"
 )
 
 // Kind is the type of an operation, which Jepsen calls its function (:f).
@@ -404,33 +402,3 @@ func InitialWrites(values map[string]Value, history History) History {
 // isInitialWrite reports whether the operation is an artificial write that sets a key's initial
 // value before the history begins.
 func (o *Operation) isInitialWrite() bool { return o.ID < 0 }
-
-// WhyVacuous explains why no response in h could violate the model, for example because nothing
-// was read. Such a history passes every check but is no evidence of correctness. WhyVacuous
-// returns the empty message if some response could have been wrong.
-func (h History) WhyVacuous(model Model) i18n.Message {
-	anySucceeded, observations := false, 0
-	for i := range h {
-		op := &h[i]
-		if op.Outcome != OK {
-			continue
-		}
-		anySucceeded = true
-		reads := slices.ContainsFunc(op.MicroOps, func(m MicroOp) bool { return m.Read })
-		if op.Kind != Write && op.Kind != Append && op.Kind != Enqueue && (op.Kind != Txn || reads) &&
-			(op.Kind != Transfer || model.Name != "bank") { // The bank check ignores transfers.
-			observations++
-		}
-	}
-	switch {
-	case observations > 1, observations == 1 && model.Name != "bank":
-		return i18n.Message{}
-	case observations == 1:
-		return i18n.New("history.vacuous.single-total")
-	case len(h) == 0:
-		return i18n.New("history.vacuous.empty")
-	case !anySucceeded:
-		return i18n.New("history.vacuous.no-success")
-	}
-	return i18n.New("history.vacuous.no-read")
-}

@@ -35,7 +35,7 @@ func parseAmount(op *Operation, text string) (int64, error) {
 type totalsChecker struct {
 	history      History // history is sorted by invocation.
 	model        Model
-	clock        Clock
+	options      Options
 	budget       *budget
 	checkedReads int
 }
@@ -43,7 +43,7 @@ type totalsChecker struct {
 // checkTotals checks a history of a counter or a bank by its sums. A read of a counter must lie
 // within the bounds that the adds allow, and all reads of a bank must show the same total.
 func checkTotals(ctx context.Context, history History, model Model, options Options) (Result, error) {
-	t := &totalsChecker{history: sortByInvocation(slices.Clone(history)), model: model, clock: options.Clock, budget: newBudget(ctx, options)}
+	t := &totalsChecker{history: sortByInvocation(slices.Clone(history)), model: model, options: options, budget: newBudget(ctx, options)}
 	check := t.checkBank
 	if model.Name == "counter" {
 		check = t.checkCounters
@@ -136,7 +136,7 @@ func (t *totalsChecker) checkCounters() (Result, error) {
 			return Result{
 				Key: op.MicroOps[0].Key, OffendingID: op.ID, Counterexample: t.counterCounterexample(op, value, value < least),
 				Explanation: i18n.New("history.counter.out-of-bounds", "Client", clientName(op), "Value", value,
-					"Key", t.model.keyName(op.MicroOps[0].Key), "When", t.clock.when(op), "Min", least, "Max", most),
+					"Key", t.model.keyName(op.MicroOps[0].Key), "When", t.options.Clock.when(op), "Min", least, "Max", most),
 			}, nil
 		}
 	}
@@ -163,7 +163,8 @@ func (t *totalsChecker) counterCounterexample(read *Operation, value int64, tooL
 
 // checkBank checks the transactions that read all bank accounts at once. Such a read is a violation
 // if a balance is missing or negative, or if its set of accounts or its total differs from that of
-// the first such read. checkBank returns the zero Result if there is no violation, and an error if
+// the first such read. The options can allow negative balances, and prescribe the total.
+// checkBank returns the zero Result if there is no violation, and an error if
 // a transaction is not a read of integer balances.
 func (t *totalsChecker) checkBank() (Result, error) {
 	var first *Operation
@@ -180,20 +181,26 @@ func (t *totalsChecker) checkBank() (Result, error) {
 			}
 			if len(step.Out) == 0 {
 				return t.violation(i18n.New("history.bank.missing-balance", "Client", clientName(op),
-					"Key", t.model.keyName(step.Key), "When", t.clock.when(op)), op), nil
+					"Key", quoteKey(step.Key), "When", t.options.Clock.when(op)), op), nil
 			}
 			n, err := parseAmount(op, step.Out[0])
 			if err != nil {
 				return Result{}, err
 			}
-			if n < 0 {
+			if n < 0 && !t.options.AllowNegativeBalances {
 				return t.violation(i18n.New("history.bank.negative-balance", "Client", clientName(op), "Balance", n,
-					"Key", t.model.keyName(step.Key), "When", t.clock.when(op)), op), nil
+					"Key", quoteKey(step.Key), "When", t.options.Clock.when(op)), op), nil
 			}
 			sum += n
 		}
 		if t.checkedReads++; first == nil {
 			first, total = op, sum
+		}
+		if want := t.options.TotalAmount; want != nil && sum != *want {
+			return t.violation(i18n.New("history.bank.wrong-total", "Found", t.describeTotal(op, sum), "Total", *want), op), nil
+		}
+		if len(op.MicroOps) == 0 {
+			return t.violation(i18n.New("history.bank.no-accounts", "Client", clientName(op), "When", t.options.Clock.when(op)), op), nil
 		}
 		if sum != total || !slices.Equal(History{*first}.Keys(), History{*op}.Keys()) || len(first.MicroOps) != len(op.MicroOps) {
 			return t.violation(i18n.New("history.bank.reads-differ",
@@ -207,7 +214,7 @@ func (t *totalsChecker) checkBank() (Result, error) {
 // text says when the given operation read all accounts, and what total their balances had.
 func (t *totalsChecker) describeTotal(read *Operation, total int64) i18n.Message {
 	return i18n.New("history.bank.total", "Client", clientName(read), "Total", total,
-		"Count", len(read.MicroOps), "When", t.clock.when(read))
+		"Count", len(read.MicroOps), "When", t.options.Clock.when(read))
 }
 
 // violation returns a failed Result with the given explanation and with ops as its counterexample.

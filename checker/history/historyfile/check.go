@@ -30,6 +30,10 @@ type CheckOptions struct {
 	Allow []history.Anomaly
 	// Forbid lists further anomalies that violate those levels.
 	Forbid []history.Anomaly
+	// TotalAmount, if not nil, is the sum that the balances of a bank must have.
+	TotalAmount *int64
+	// AllowNegativeBalances is true if an account of a bank may be overdrawn.
+	AllowNegativeBalances bool
 	// MaxSteps limits the steps of the search for a valid order of each key's operations. 0 means
 	// history.DefaultMaxSteps.
 	MaxSteps int
@@ -62,8 +66,8 @@ type FileResult struct {
 }
 
 // Check reads a history of client operations from r, and checks its consistency against the data
-// type options.Model. A history that proves nothing, because none of its responses could have been
-// wrong, gets the status Unknown rather than Holds. Check passes on the errors of [Decode],
+// type options.Model. A history that proves nothing, because nothing was read or no write
+// succeeded, gets the status Unknown rather than Holds. Check passes on the errors of [Decode],
 // [ParseInitial] and history.Check. Unless decoding failed, the result contains the history even
 // after an error.
 func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, error) {
@@ -78,8 +82,12 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 			return result, err
 		}
 	}
-	search := history.Options{MaxSteps: options.MaxSteps, Clock: report.Clock, Level: options.Level, SessionOrder: options.SessionOrder}
-	if search.Progress, search.Allow, search.Forbid = options.Progress, options.Allow, options.Forbid; search.Progress != nil {
+	search := history.Options{
+		MaxSteps: options.MaxSteps, Clock: report.Clock, SessionOrder: options.SessionOrder, Progress: options.Progress,
+		Level: options.Level, Allow: options.Allow, Forbid: options.Forbid,
+		TotalAmount: options.TotalAmount, AllowNegativeBalances: options.AllowNegativeBalances,
+	}
+	if search.Progress != nil {
 		search.Progress("check", 0, 0)
 	}
 	if options.SessionOrder && !model.ChecksIsolation() {
@@ -92,7 +100,7 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 	if model.ChecksIsolation() && result.Elements != nil && result.Levels == nil {
 		result.Property = "complete"
 	}
-	if why := ops.WhyVacuous(model); !why.IsZero() && result.Status == verdict.Holds {
+	if why := whyVacuous(ops, model, &options); !why.IsZero() && result.Status == verdict.Holds {
 		result.Status, result.Explanation = verdict.Unknown, why
 		for i := range result.Levels {
 			result.Levels[i].Status = verdict.Unknown

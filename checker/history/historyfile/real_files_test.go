@@ -203,3 +203,35 @@ func TestStopInEachPhase(t *testing.T) {
 		}
 	}
 }
+
+// TestHistoriesThatProveNothing checks that no model passes a system in which nothing happened.
+func TestHistoriesThatProveNothing(t *testing.T) {
+	ended := func(outcome, op string) string { return strings.Replace(events(op), ":ok", outcome, 1) }
+	const noSuccess, noWrite = "history.vacuous.no-successful-write", "history.vacuous.no-write"
+	for _, c := range []struct{ model, initial, text, why string }{
+		{"register", "", ended(":fail", "write 1") + events("read nil"), noSuccess},
+		{"register", "", ended(":info", "write 1") + events("read nil"), noSuccess},
+		{"register", "", ended(":info", "write 1") + events("read nil = 1"), ""},
+		{"register", "", events("read nil"), ""},
+		{"register", "0", events("read nil = 0"), ""},
+		{"cas", "0", ended(":fail", "cas [0 1]") + events("read nil = 0"), noSuccess},
+		{"append", "", ended(":fail", "txn [[:append 1 1]]") + events("txn [[:r 1 nil]]"), noSuccess},
+		{"rw-register", "", events("txn [[:r 1 nil]]"), noWrite},
+		{"set", "", ended(":fail", "add 1") + events("read nil = #{}"), noSuccess},
+		{"set", "", events("read nil = #{}"), noWrite},
+		{"counter", "", ended(":info", "add 1") + events("read nil = 0"), noSuccess},
+		{"queue", "", ended(":fail", "enqueue 1") + events("dequeue nil"), noSuccess},
+		{"total-queue", "", events("drain nil = []"), noWrite},
+		{"bank", "", ended(":fail", "transfer {:from 0 :to 1 :amount 1}") + events("read nil = {0 5, 1 5}", "read nil = {0 5, 1 5}"), noSuccess},
+		{"bank", "", events("read nil = {0 5, 1 5}", "read nil = {0 4, 1 6}"), ""},
+	} {
+		result, err := Check(t.Context(), strings.NewReader(c.text), CheckOptions{Model: mustModel(c.model), Initial: c.initial})
+		want := verdict.Holds
+		if c.why != "" {
+			want = verdict.Unknown
+		}
+		if err != nil || result.Status != want || result.Explanation.ID != c.why {
+			t.Errorf("%s: %s%s, %v, %v; want %s %s", c.model, c.text, result.Status, result.Explanation, err, want, c.why)
+		}
+	}
+}

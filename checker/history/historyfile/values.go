@@ -111,7 +111,7 @@ func (d *decoder) interpret(op *history.Operation, invoked, completed form) erro
 	switch kind {
 	case history.Txn:
 		if single {
-			op.MicroOps = singleMicroOps(op.Key, isAdd, argument, result, op.Outcome == history.OK)
+			op.MicroOps = d.singleMicroOps(op, isAdd, argument, result)
 			return d.validateSingleRead(op, result)
 		}
 		if kindNamed(f.text) == history.Read && !argument.isPresent() {
@@ -331,19 +331,19 @@ func (d *decoder) validateSingleRead(op *history.Operation, result form) error {
 	return result.syntaxError("a read of "+result.describe(), expected+d.suggestModel())
 }
 
-// singleMicroOps converts one operation of a Jepsen history on a set, counter or bank to a list of
-// micro-operations, the reads and writes of a transaction. If isAdd is true, the operation adds the
-// value `argument` to the given key. Otherwise it is a read that returned `result`, which is
-// ignored unless `succeeded` is true. A read of a bank returns a map of balances, which becomes one
-// read per account.
-func singleMicroOps(key string, isAdd bool, argument, result form, succeeded bool) []history.MicroOp {
+// singleMicroOps converts an operation on a set, counter or bank to the reads and writes of a
+// transaction. If isAdd is true, op adds the value argument to its key. Otherwise it is a read, and
+// returned result if it succeeded. A read of a bank becomes one read for each account that it returned.
+func (d *decoder) singleMicroOps(op *history.Operation, isAdd bool, argument, result form) []history.MicroOp {
 	switch {
 	case isAdd:
-		return []history.MicroOp{{Key: key, In: argument.value().Text}}
-	case !succeeded:
-		return []history.MicroOp{{Key: key, Read: true}}
+		return []history.MicroOp{{Key: op.Key, In: argument.value().Text}}
+	case d.options.Model.Name == "bank" && (op.Outcome != history.OK || result.kind != mapForm):
+		return nil
+	case op.Outcome != history.OK:
+		return []history.MicroOp{{Key: op.Key, Read: true}}
 	case result.kind != mapForm:
-		return []history.MicroOp{{Key: key, Read: true, Out: readElements(result)}}
+		return []history.MicroOp{{Key: op.Key, Read: true, Out: readElements(result)}}
 	}
 	var steps []history.MicroOp
 	for i := 0; i < len(result.items); i += 2 {

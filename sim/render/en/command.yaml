@@ -257,6 +257,9 @@ command.linearize.summary: "{{if .Claim}}{{.Claim}}, {{end}}{{.Checked}} on {{.K
 command.count.transactions:
   one: "{{.Number}} transaction"
   other: "{{.Number}} transactions"
+command.count.accounts:
+  one: "{{.Number}} account"
+  other: "{{.Number}} accounts"
 command.count.keys:
   one: "{{.Number}} key"
   other: "{{.Number}} keys"

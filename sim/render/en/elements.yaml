@@ -13,4 +13,5 @@ elements.example.not-dequeued: "Operation {{.First}} enqueued {{.Element}}, and 
 elements.example.duplicated: "Operation {{.Last}} returned {{.Element}} more often than it was added."
 elements.example.unexpected: "Operation {{.Last}} returned {{.Element}}, which no client had added."
 elements.no-final-read: "No read began after the last acknowledged add, so nothing shows that the elements were kept."
+elements.lost-without-real-time: "The last read in the history lacks elements. Without real time they are not certainly lost, because that read may have preceded their adds."
 elements.unknown-dequeues: "The dequeues with an unknown outcome ({{.Number}}) may have taken the missing elements."

@@ -39,6 +39,7 @@ history.response.not-done: "not done"
 history.response.fail: "refused{{if .Error}}: {{.Error}}{{end}}"
 history.response.info: "unknown{{if .Error}}: {{.Error}}{{end}}"
 history.response.list: "{{.Key}} = [{{.Elements}}]"
+history.response.register: "{{.Key}} = {{.Value}}"
 history.request-and-response: "{{.Request}} → {{.Response}}"
 history.label: "{{.Client}}{{if .Node}} at {{.Node}}{{end}}: {{.Request}} → {{.Response}}"
 history.timed-label: "{{.Label}} {{.When}}"
@@ -103,9 +104,11 @@ history.eventual.indeterminate-write: "Convergence cannot be checked: {{.Event}}
 
 # Counters and banks.
 history.counter.out-of-bounds: "Wrong count: {{.Client}} got {{.Value}} for {{.Key}} {{.When}}, but the adds allow only {{.Min}}{{if ne .Max .Min}} to {{.Max}}{{end}}."
-history.bank.missing-balance: "Missing account: {{.Client}} found no balance for {{.Key}} {{.When}}."
-history.bank.negative-balance: "Negative balance: {{.Client}} found {{.Balance}} in {{.Key}} {{.When}}."
+history.bank.missing-balance: "Missing account: {{.Client}} found no balance for account {{.Key}} {{.When}}."
+history.bank.negative-balance: "Negative balance: {{.Client}} found {{.Balance}} in account {{.Key}} {{.When}}."
 history.bank.reads-differ: "Inconsistent accounts: {{.First}}, but {{.Second}}."
+history.bank.no-accounts: "Missing accounts: {{.Client}} found no balance at all {{.When}}."
+history.bank.wrong-total: "Wrong total: {{.Found}}, but it must be {{.Total}}."
 history.bank.total: "{{.Client}} found a total of {{.Total}} in {{.Count}} account{{if ne .Count 1}}s{{end}} {{.When}}"
 
 # Isolation. An anomaly is followed by one of the details below.
@@ -165,6 +168,8 @@ history.unknown.too-long: "The history has {{.Operations}} operations, but this 
 history.vacuous.empty: "The history has no client operations."
 history.vacuous.no-success: "No operation succeeded, so no response could be wrong."
 history.vacuous.no-read: "Nothing was read, so no response could be wrong."
+history.vacuous.no-write: "Nothing was written, so no read could miss anything."
+history.vacuous.no-successful-write: "No write is known to have succeeded, so no read could miss one."
 history.vacuous.single-total: "The balances were read only once, so there is no other total to compare with."
 
 # The summary that the linearize command prints.

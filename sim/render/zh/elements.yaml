@@ -13,4 +13,5 @@ elements.example.not-dequeued: "操作 {{.First}} 将 {{.Element}} 入队，但�
 elements.example.duplicated: "操作 {{.Last}} 返回 {{.Element}} 的次数多于它被添加的次数。"
 elements.example.unexpected: "操作 {{.Last}} 返回了 {{.Element}}，但没有客户端添加过它。"
 elements.no-final-read: "最后一次已确认的添加之后没有开始任何读取，因此无法表明元素都被保留。"
+elements.lost-without-real-time: "历史中的最后一次读取缺少一些元素。不依据真实时间就无法断定它们已丢失，因为该读取可能发生在添加之前。"
 elements.unknown-dequeues: "结果未知的出队（{{.Number}} 次）可能取走了缺失的元素。"

@@ -39,6 +39,7 @@ history.response.not-done: "未执行"
 history.response.fail: "被拒绝{{if .Error}}：{{.Error}}{{end}}"
 history.response.info: "结果未知{{if .Error}}：{{.Error}}{{end}}"
 history.response.list: "{{.Key}} = [{{.Elements}}]"
+history.response.register: "{{.Key}} = {{.Value}}"
 history.request-and-response: "{{.Request}} → {{.Response}}"
 history.label: "{{.Client}}{{if .Node}}（经 {{.Node}}）{{end}}：{{.Request}} → {{.Response}}"
 history.timed-label: "{{.Label}}（{{.When}}）"
@@ -103,9 +104,11 @@ history.eventual.indeterminate-write: "无法检查收敛：{{.Event}}，这个�
 
 # Counters and banks.
 history.counter.out-of-bounds: "计数错误：{{.Client}} {{.When}} 读到{{.Key}}的值 {{.Value}}，但按已有的加法只可能是 {{.Min}}{{if ne .Max .Min}} 到 {{.Max}}{{end}}。"
-history.bank.missing-balance: "账户缺失：{{.Client}} {{.When}} 没有读到 {{.Key}} 的余额。"
-history.bank.negative-balance: "余额为负：{{.Client}} {{.When}} 读到 {{.Key}} 的余额为 {{.Balance}}。"
+history.bank.missing-balance: "账户缺失：{{.Client}} {{.When}} 没有读到账户 {{.Key}} 的余额。"
+history.bank.negative-balance: "余额为负：{{.Client}} {{.When}} 读到账户 {{.Key}} 的余额为 {{.Balance}}。"
 history.bank.reads-differ: "账目不一致：{{.First}}，但{{.Second}}。"
+history.bank.no-accounts: "账户缺失：{{.Client}} {{.When}} 没有读到任何余额。"
+history.bank.wrong-total: "总额错误：{{.Found}}，但总额应为 {{.Total}}。"
 history.bank.total: "{{.Client}} {{.When}} 读到 {{.Count}} 个账户共 {{.Total}}"
 
 # Isolation. An anomaly is followed by one of the details below.
@@ -165,6 +168,8 @@ history.unknown.too-long: "历史包含 {{.Operations}} 个操作，而此项检
 history.vacuous.empty: "历史中没有客户端操作。"
 history.vacuous.no-success: "没有操作成功，因此不可能有错误的响应。"
 history.vacuous.no-read: "没有任何读取，因此不可能有错误的响应。"
+history.vacuous.no-write: "没有任何写入，因此读取不可能有遗漏。"
+history.vacuous.no-successful-write: "没有已知成功的写入，因此读取不可能遗漏任何写入。"
 history.vacuous.single-total: "余额只被读取了一次，没有可供比较的其他总额。"
 
 # The summary that the linearize command prints.

@@ -21,7 +21,7 @@ maelstrom.wrong-count: "计数错误：{{.Call}} 返回了 {{.Value}}，但至�
 maelstrom.failed-final-read: "有一个节点没有回答任何最终读取：{{.Call}} → {{.Response}}。"
 maelstrom.duplicate-ids: "{{.Total}} 个 ID 中有 {{.Number}} 个与更早的重复。"
 maelstrom.impossible-counts: "Maelstrom 只检查最终读取，但有 {{.Number}} 次更早的读取返回了当时的加法不可能得到的值：{{.Call}} 返回了 {{.Value}}。"
-maelstrom.never-replicated: "没有事务读到过在其他节点写入的值。弱隔离级别允许这样，但写入似乎没有被复制。"
+maelstrom.never-replicated: "没有事务读到在其他节点上写入的值。写入似乎没有被复制。"
 maelstrom.kafka.lost: "消息丢失：{{.Call}} 对键 {{.Key}} 没有返回任何消息，而 {{.Earlier}} 已得到偏移量 {{.Offset}}，且节点已有 {{.Settle}} 用于收敛。其他拉取也都没有返回这条消息。"
 maelstrom.kafka.unfinished-polls: "最终拉取没有到达每个键的末尾。"
 maelstrom.kafka.forgotten-commit: "提交被遗忘：{{.Call}} 返回了 {{.Reply}}，而 {{.Earlier}} 已对键 {{.Key}} 提交了更高的偏移量，且节点已有 {{.Settle}} 用于收敛。"

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -41,6 +42,9 @@ type linearizeFlags struct {
 	allow, forbid []string
 	// picture and excerpt name the files for a counterexample to an isolation level.
 	picture, excerpt string
+	// totalAmount is the sum of a bank's balances, or nil if the first read determines it.
+	totalAmount           *int64
+	allowNegativeBalances bool
 }
 
 // These are the values of the flag --order, which says what ordering of a history's operations to
@@ -129,20 +133,14 @@ func newLinearize(l *lab) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return l.linearize(cmd.Context(), args, flags) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.model, "model", "", "the data type to check against: "+strings.Join(modelNames(), ", ")+"; default: a guess")
+	f.StringVarP(&flags.model, "model", "m", "", "the data type to check against: "+strings.Join(modelNames(), ", ")+"; default: a guess")
 	f.StringVar(&flags.initial, "initial", "", "the initial `value` of all keys, or a list KEY=VALUE,...")
 	f.StringVar(&flags.order, "order", orderRealTime, "which `order` to trust: real-time, or session if clocks were skewed")
 	f.StringVar(&flags.html, "html", "", "write porcupine's page for the violated key to a `file`")
 	cli.CountFlag(cmd, &flags.steps, "steps", history.DefaultMaxSteps, 1, math.MaxInt, "maximum number of search steps per key")
 	f.DurationVar(&flags.timeout, "timeout", 0, "time limit for each file; 0: none")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
-	addLevels := func(names string) error {
-		flags.level = strings.TrimPrefix(flags.level+","+names, ",")
-		return nil
-	}
-	f.Func("level", "the isolation `level` that transactions must have; default: the strictest", addLevels)
-	f.Func("consistency-models", "elle-cli's name for --level; both take several `levels`, separated by commas", addLevels)
-	cmd.MarkFlagsMutuallyExclusive("level", "consistency-models")
+	f.Func("level", "the isolation `level` that transactions must have; default: the strictest", flags.addLevels)
 	cli.CompleteFlag(cmd, "model", historyfile.ModelNames)
 	cli.RestrictFlag(cmd, "order", "order", func() []string { return []string{orderRealTime, orderSession} })
 	cli.CompleteFlag(cmd, "level", levelNames)
@@ -150,8 +148,41 @@ func newLinearize(l *lab) *cobra.Command {
 	f.StringSliceVar(&flags.forbid, "forbid", nil, "further `anomalies` that violate the level, such as lost-update")
 	f.StringVar(&flags.picture, "svg", "", "draw the cycle of transactions that violates the level in a `file`")
 	f.StringVar(&flags.excerpt, "counterexample", "", "write the transactions that violate the level to a history `file`")
+	flags.addElleCLIFlags(cmd)
 	l.AddLanguageFlag(cmd)
 	return l.WithJSONFlag(cmd)
+}
+
+// addLevels adds a comma-separated list of isolation levels to those that must hold.
+func (f *linearizeFlags) addLevels(names string) error {
+	if names == "" {
+		return errors.New("expected a level; the weakest is read-uncommitted")
+	}
+	f.level = strings.TrimPrefix(f.level+","+names, ",")
+	return nil
+}
+
+// addElleCLIFlags adds those flags of elle-cli that have a meaning here, under their own names.
+func (f *linearizeFlags) addElleCLIFlags(cmd *cobra.Command) {
+	set := cmd.Flags()
+	set.FuncP("consistency-models", "c", "elle-cli's name for --level; both take several `levels`, separated by commas", f.addLevels)
+	cmd.MarkFlagsMutuallyExclusive("level", "consistency-models")
+	set.StringSliceVarP(&f.forbid, "anomalies", "a", nil, "elle-cli's name for --forbid; both take several `anomalies`")
+	cmd.MarkFlagsMutuallyExclusive("forbid", "anomalies")
+	set.BoolVarP(&f.allowNegativeBalances, "allow-negative-balances", "n", false, "let the accounts of a bank be overdrawn")
+	set.FuncP("total-amount", "o", "the `sum` of a bank's balances; default: that of the first read", func(text string) error {
+		total, err := strconv.ParseInt(text, 10, 64)
+		f.totalAmount = &total
+		return err
+	})
+	set.FuncP("cycle-search-timeout", "s", "elle-cli's name for --timeout, in `milliseconds`", func(text string) error {
+		milliseconds, err := strconv.ParseUint(text, 10, 32)
+		f.timeout = time.Duration(milliseconds) * time.Millisecond
+		return err
+	})
+	cmd.MarkFlagsMutuallyExclusive("timeout", "cycle-search-timeout")
+	set.StringP("plot-format", "p", "svg", "the `format` of the picture that --svg writes; there is only svg")
+	cli.RestrictFlag(cmd, "plot-format", "format", func() []string { return []string{"svg"} })
 }
 
 // modelNames returns the names of the data types, such as a key-value store, against which
@@ -178,7 +209,10 @@ func modelTable() string {
 // checkOptions converts the flags of `linearize` to the options for checking the given history
 // files. It returns a usage error if the flags do not fit together.
 func (f *linearizeFlags) checkOptions(files []string) (historyfile.CheckOptions, error) {
-	options := historyfile.CheckOptions{Initial: f.initial, SessionOrder: f.order == orderSession, Level: f.level, MaxSteps: f.steps}
+	options := historyfile.CheckOptions{
+		Initial: f.initial, SessionOrder: f.order == orderSession, Level: f.level, MaxSteps: f.steps,
+		TotalAmount: f.totalAmount, AllowNegativeBalances: f.allowNegativeBalances,
+	}
 	if err := f.setIsolationOptions(&options, files); err != nil {
 		return options, err
 	}
@@ -206,6 +240,8 @@ func (f *linearizeFlags) validateForModel(model history.Model) error {
 		return cli.UsageError("", "--html shows one key in real time, so it cannot be combined with --model %s or --order session", model.Name)
 	case sessionOrder && !model.ChecksLinearizability() && !model.ChecksIsolation():
 		return cli.UsageError("", "--order session does not apply to --model %s", model.Name)
+	case (f.totalAmount != nil || f.allowNegativeBalances) && model.Name != "bank":
+		return cli.UsageError("", "--total-amount and --allow-negative-balances apply to the model bank, not to --model %s", model.Name)
 	case f.level != "" && !model.ChecksIsolation():
 		return cli.UsageError("", "--level applies to transactions, not to --model %s", model.Name)
 	case (len(f.allow)+len(f.forbid) > 0 || f.picture != "" || f.excerpt != "") && !model.ChecksIsolation():
@@ -296,8 +332,12 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 		checked = count("command.count.operations", file.Operations)
 		claim = i18n.New("history.claim."+string(file.Verdict), "Property", i18n.New("history.property."+result.Property))
 	}
+	keys := count("command.count.keys", file.Keys)
+	if result.Model.Name == "bank" {
+		keys = count("command.count.accounts", file.Keys)
+	}
 	fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.summary", "Claim", claim, "Checked", checked,
-		"Keys", count("command.count.keys", file.Keys), "Format", file.Format, "Seconds", fmt.Sprintf("%.3f", file.Seconds))))
+		"Keys", keys, "Format", file.Format, "Seconds", fmt.Sprintf("%.3f", file.Seconds))))
 	for _, level := range file.Levels {
 		if level.Anomaly != "" {
 			level.Level += " (" + string(level.Anomaly) + ")"
