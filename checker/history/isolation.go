@@ -49,7 +49,7 @@ type Dependency struct {
 	Value string `json:"value,omitempty"`
 }
 
-// finding is a violation, as a LevelResult without a Level.
+// finding is the result of checking one level, as a LevelResult without a Level.
 type finding struct {
 	LevelResult
 	// isCertain is true if the anomaly exists in every order of the writes. It then violates every
@@ -161,7 +161,8 @@ func (f *finding) settles(checked, other Level) bool {
 }
 
 // prefers reports whether the result of a weaker level should replace l's own. The violation of a
-// weaker level is the more severe one, so it is shown unless its cycle is longer.
+// weaker level is the more severe one, so it is shown unless its cycle is longer. It also decides l
+// if l's own search did not finish.
 func (l Level) prefers(weaker, own *LevelResult) bool {
 	isShort := len(weaker.Cycle) == 0 || len(weaker.Counterexample) <= len(own.Counterexample)
 	return weaker.Status == verdict.Violated && (own.Status == verdict.Unknown || l.forbids(weaker.Anomaly) && isShort)
@@ -169,6 +170,25 @@ func (l Level) prefers(weaker, own *LevelResult) bool {
 
 // edgesPerStep is the number of edges of the dependency graph whose visit counts as one search step.
 const edgesPerStep = 64
+
+// edgeSpender returns a function that takes visited edges from the budget, reports the progress now
+// and then, and returns whether the search may go on.
+func (t *isolationChecker) edgeSpender(b *budget) func(edges int) bool {
+	unpaidEdges := 0
+	return func(edges int) bool {
+		steps := (unpaidEdges + edges) / edgesPerStep
+		unpaidEdges = (unpaidEdges + edges) % edgesPerStep
+		if (b.remaining-steps)>>progressShift != b.remaining>>progressShift {
+			t.options.reportProgress("search", b.limit-b.remaining, b.limit)
+		}
+		return b.spend(steps)
+	}
+}
+
+// unknownFinding returns the finding that a level could not be decided, for the given reason.
+func unknownFinding(why i18n.Message) finding {
+	return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: why}}
+}
 
 // checkLevel checks one level within the given budget.
 func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
@@ -180,31 +200,22 @@ func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
 	view := t.view(level.forbids(g1a))
 	switch {
 	case b.exhausted():
-		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: b.explainUnknown()}}
+		return unknownFinding(b.explainUnknown())
 	case view.incompatible != nil && level.forbids(incompatibleOrder):
 		return *view.incompatible
 	case view.lostUpdate != nil && level.forbids(lostUpdate):
 		return *view.lostUpdate
 	}
-	work := 0
-	spend := func(edges int) bool {
-		steps := (work+edges)/edgesPerStep - work/edgesPerStep
-		if work += edges; steps > 0 && (b.remaining-steps)>>progressShift != b.remaining>>progressShift {
-			t.options.reportProgress("search", b.limit-b.remaining, b.limit)
-		}
-		return b.spend(steps)
-	}
-	result, rule := checkCycles(&view.History, level, spend)
+	result, rule := checkCycles(&view.History, level, t.edgeSpender(b))
 	switch {
 	case result.Status == verdict.Violated:
 		return *t.explainCycle(level, rule, result)
 	case result.Status == verdict.Unknown && !b.exhausted():
-		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: i18n.New("history.unknown.allowed-G0")}}
+		return unknownFinding(i18n.New("history.unknown.allowed-G0"))
 	case result.Status == verdict.Unknown && rule.Selects != nil:
-		why := i18n.Sentences(b.explainUnknown(), i18n.New("history.unknown.allowed-cycles"))
-		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: why}}
+		return unknownFinding(i18n.Sentences(b.explainUnknown(), i18n.New("history.unknown.allowed-cycles")))
 	case result.Status == verdict.Unknown:
-		return finding{LevelResult: LevelResult{Status: verdict.Unknown, Explanation: b.explainUnknown()}}
+		return unknownFinding(b.explainUnknown())
 	}
 	return finding{LevelResult: LevelResult{Status: verdict.Holds}}
 }

@@ -226,56 +226,80 @@ func (r *Result) IsSummarized() bool {
 // checked by itself. It holds the counterexample, the writers of what that read, and readers that
 // reveal its writes. Values that other transactions wrote are removed from the reads.
 func (r *Result) Excerpt(history History) History {
-	type element struct{ key, value string }
-	isKept, isRead := r.Counterexample.idSet(), map[element]bool{}
-	isWritten, longest := map[element]bool{}, map[string]int{}
-	for i := range r.Counterexample {
-		for _, step := range r.Counterexample[i].MicroOps {
-			if !step.Read {
-				isWritten[element{step.Key, step.In}], longest[step.Key] = true, 0
-			}
-			for at, value := range step.Out {
-				if len(r.Cycle) == 0 || at == len(step.Out)-1 {
-					isRead[element{step.Key, value}] = true
-				}
-			}
-		}
-	}
-	witnesses := map[element]int{} // the reader of each written value with the longest result
+	isKept, isValueKept := r.Counterexample.idSet(), r.valuesRead()
 	for i := range history {
 		for _, step := range history[i].MicroOps {
-			if !step.Read && isRead[element{step.Key, step.In}] {
+			if !step.Read && isValueKept[keyedValue{step.Key, step.In}] {
 				isKept[history[i].ID] = true
 			}
-			if length, isWanted := longest[step.Key]; isWanted && len(step.Out) >= length {
-				longest[step.Key] = len(step.Out)
-				for _, value := range step.Out {
-					if isWritten[element{step.Key, value}] {
-						witnesses[element{step.Key, value}] = history[i].ID
-					}
-				}
+		}
+	}
+	for _, id := range revealingReaders(history, r.Counterexample) {
+		isKept[id] = true
+	}
+	kept := history.filter(func(txn *Operation) bool { return isKept[txn.ID] })
+	for i := range kept {
+		for _, step := range kept[i].MicroOps {
+			if !step.Read {
+				isValueKept[keyedValue{step.Key, step.In}] = true
 			}
 		}
 	}
+	return withValues(kept, func(key, value string) bool { return isValueKept[keyedValue{key, value}] })
+}
+
+// keyedValue identifies a write, because each value is written to a key only once.
+type keyedValue struct{ key, value string }
+
+// valuesRead returns the values in the counterexample's reads on which the violation depends. For a
+// cycle, that is only the last element of each list.
+func (r *Result) valuesRead() map[keyedValue]bool {
+	isRead := map[keyedValue]bool{}
 	for i := range r.Counterexample {
 		for _, step := range r.Counterexample[i].MicroOps {
-			if id, isSeen := witnesses[element{step.Key, step.In}]; isSeen && !step.Read {
-				isKept[id] = true
-			}
-		}
-	}
-	var kept History
-	for i := range history {
-		if isKept[history[i].ID] {
-			kept = append(kept, history[i])
-			for _, step := range history[i].MicroOps {
-				if !step.Read {
-					isRead[element{step.Key, step.In}] = true
+			for at, value := range step.Out {
+				if len(r.Cycle) == 0 || at == len(step.Out)-1 {
+					isRead[keyedValue{step.Key, value}] = true
 				}
 			}
 		}
 	}
-	return withValues(kept, func(key, value string) bool { return isRead[element{key, value}] })
+	return isRead
+}
+
+// revealingReaders returns the IDs of transactions in the history that read the writes of the given
+// ones. For each write it picks the longest read, which shows the most about the order of the writes.
+func revealingReaders(history, writers History) []int {
+	var written []keyedValue
+	isWritten, longest := map[keyedValue]bool{}, map[string]int{}
+	for i := range writers {
+		for _, step := range writers[i].MicroOps {
+			if write := (keyedValue{step.Key, step.In}); !step.Read {
+				written, isWritten[write], longest[step.Key] = append(written, write), true, 0
+			}
+		}
+	}
+	readerOf := map[keyedValue]int{}
+	for i := range history {
+		for _, step := range history[i].MicroOps {
+			if length, isWanted := longest[step.Key]; !isWanted || len(step.Out) < length {
+				continue
+			}
+			longest[step.Key] = len(step.Out)
+			for _, value := range step.Out {
+				if write := (keyedValue{step.Key, value}); isWritten[write] {
+					readerOf[write] = history[i].ID
+				}
+			}
+		}
+	}
+	var ids []int
+	for _, write := range written {
+		if id, isRead := readerOf[write]; isRead {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // withValues removes the values that are not kept from the reads of the transactions. A read that

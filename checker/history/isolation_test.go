@@ -55,7 +55,7 @@ func TestAnomalies(t *testing.T) {
 	aborted.Outcome, unknown.Outcome, unknown.Return = Fail, Info, Never
 	for _, test := range []struct {
 		name    string
-		weakest string // weakest names the weakest levels that are violated.
+		weakest string // weakest is the weakest level that is violated, or "".
 		anomaly Anomaly
 		ids     []int
 		words   string // of the explanation; "" for any
@@ -154,9 +154,7 @@ func TestAnomalies(t *testing.T) {
 				t.Fatal(err)
 			}
 			for i, level := range result.Levels {
-				violated := slices.ContainsFunc(strings.Fields(test.weakest), func(weakest string) bool {
-					return level.Level == weakest || slices.Contains(Levels()[i].Implies, weakest)
-				})
+				violated := level.Level == test.weakest || slices.Contains(Levels()[i].Implies, test.weakest)
 				if violated != (level.Status == verdict.Violated) {
 					t.Errorf("%s: %s (%s)", level.Level, level.Status, render.English(level.Explanation))
 				}
@@ -250,6 +248,8 @@ func TestAllowAndForbid(t *testing.T) {
 		{"read-committed", "", "write-skew", slices.Concat(single, lost), ""},
 		{"read-committed", "", "write-skew", slices.Concat(single, lost, skew), g2Item},
 		{"causal", "", "lost-update", single, fracturedRead},
+		{"read-committed", "", "OTV", single, ""},
+		{"read-committed", "", "OTV", History{single[0], txn(6, 1, reads("e", "1"), reads("d"))}, observedTxnVanishes},
 		{"read-committed", "", "G-nonadjacent", single, gSingle},
 		{"read-committed", "", "long-fork", single, ""},
 		{"read-committed", "", "G2-realtime", skew, g2Item},

@@ -36,6 +36,8 @@ type Result[S, I, O any] struct {
 	States []S
 
 	model Model[S, I, O]
+	// hasResponse is true if some operation returned.
+	hasResponse bool
 }
 
 // checker holds what the searches of one check have in common.
@@ -59,7 +61,7 @@ func Check[S, I, O any](ctx context.Context, model Model[S, I, O], ops []Operati
 			objects[name] = append(objects[name], op)
 		}
 		if op.Outcome == history.OK {
-			result.Status = verdict.Holds
+			result.Status, result.hasResponse = verdict.Holds, true
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(objects)) {

@@ -129,3 +129,15 @@ func TestUndecidedAndInvalid(t *testing.T) {
 		t.Error("an operation without an outcome was accepted")
 	}
 }
+
+// TestUnknownSaysWhy checks that the message for a failed test tells the two reasons apart.
+func TestUnknownSaysWhy(t *testing.T) {
+	model := Model[int, int, int]{Step: func(sum, amount int) (int, int) { return sum + amount, sum + amount }}
+	for outcome, want := range map[history.Outcome]string{history.Info: "no operation returned", history.OK: "MaxSteps"} {
+		ops := []Operation[int, int]{{Input: 1, Output: 1, Return: 1, Outcome: outcome}, {Input: 1, Output: 2, Invoke: 2, Return: 3, Outcome: outcome}}
+		result, err := Check(t.Context(), model, ops, Options{MaxSteps: 1})
+		if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.String(), want) {
+			t.Errorf("%s: %v, %v; want %q", outcome, result, err, want)
+		}
+	}
+}

@@ -24,6 +24,11 @@ func (r Result[S, I, O]) String() string {
 	if text.WriteString(string(r.Status)); r.Partition != "" {
 		fmt.Fprintf(&text, ": %s", r.Partition)
 	}
+	if r.Status == verdict.Unknown && r.hasResponse {
+		text.WriteString("\nthe search reached Options.MaxSteps, or its context was done")
+	} else if r.Status == verdict.Unknown {
+		text.WriteString("\nno operation returned, so no response could be wrong")
+	}
 	for _, state := range r.States[:min(len(r.States), statesMax)] {
 		fmt.Fprintf(&text, "\npossible state: %s", r.model.DescribeState(state))
 	}
