@@ -164,7 +164,7 @@ func checkProperty(ctx context.Context, history History, model Model, options Op
 				if spansKeys(history) {
 					e.key = offender.Key
 				}
-				result.Explanation = e.explain()
+				result.Explanation = i18n.Sentences(e.explain(), explainOmittedReleases(part, counterexample, &offender))
 				return result, nil
 			case verdict.Unknown:
 				undecided = append(undecided, part)

@@ -273,6 +273,19 @@ func dropEarlyLockOps(ops History, offenderID int, b *budget) History {
 	return ops
 }
 
+// explainOmittedReleases says why the counterexample of an ownerless lock may lack releases that seem
+// to explain the offender's response. It returns the empty message if it lacks none.
+func explainOmittedReleases(ops, counterexample History, offender *Operation) i18n.Message {
+	isShown := counterexample.idSet()
+	isOmitted := func(op *Operation) bool {
+		return op.Kind == Release && op.Outcome == OK && op.Return < offender.Return && !isShown[op.ID]
+	}
+	if !isOwnerlessLock(ops) || !ops.contains(isOmitted) {
+		return i18n.Message{}
+	}
+	return i18n.New("history.lock.omitted-releases")
+}
+
 // keepDequeuesUnknown finishes a minimized counterexample for a queue. Both arguments hold the same
 // operations. In `shrunk`, those that were still in flight have an unknown outcome; in `restored`,
 // they have their real outcomes.

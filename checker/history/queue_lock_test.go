@@ -237,7 +237,8 @@ func TestCounterexampleOfOwnerlessLock(t *testing.T) {
 		history = append(history, Operation{ID: i + 1, Kind: []Kind{Acquire, Release}[i%2], Outcome: OK, Invoke: int64(3 * i), Return: int64(3*i + 4)})
 	}
 	history = append(history, Operation{ID: 402, Kind: Acquire, Outcome: OK, Invoke: 1202, Return: 1210})
-	if result := mustCheck(t, history, mustModel("lock")); !slices.Equal(result.Counterexample.IDs(), []int{401, 402}) {
+	result := mustCheck(t, history, mustModel("lock"))
+	if !slices.Equal(result.Counterexample.IDs(), []int{401, 402}) || !result.Explanation.Has("history.lock.omitted-releases") {
 		t.Errorf("%s: %v", result.Status, result.Counterexample.IDs())
 	}
 }

@@ -83,6 +83,7 @@ history.queue.duplicate: "Duplicate element: {{.Event}}, although it was enqueue
 history.lock.never-acquired: "Invalid release: {{.Event}} without ever having acquired it."
 history.lock.token-decreased: "Decreasing fencing token: {{.Event}}, although {{.Holder}} had got the higher token {{.Token}} {{.At}}."
 history.lock.still-held: "Mutual exclusion violated: {{.Event}}, although {{.Holder}} had acquired it {{.At}} and had not released it."
+history.lock.omitted-releases: "The other releases until then cannot explain it, because as many other acquires needed them."
 
 # Weaker models.
 history.session.read-your-writes: "Own write missed: a client did not see its own write of {{.Key}}."

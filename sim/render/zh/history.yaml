@@ -83,6 +83,7 @@ history.queue.duplicate: "元素重复：{{.Event}}，而它只入队过一次�
 history.lock.never-acquired: "无效的释放：{{.Event}}，但它从未获得过这把锁。"
 history.lock.token-decreased: "防护令牌变小：{{.Event}}，而 {{.Holder}} {{.At}} 就已得到更大的令牌 {{.Token}}。"
 history.lock.still-held: "违反互斥：{{.Event}}，而 {{.Holder}} {{.At}} 已获得这把锁且尚未释放。"
+history.lock.omitted-releases: "此前的其他释放操作无法解释这一点，因为同样多的其他获取操作需要它们。"
 
 # Weaker models.
 history.session.read-your-writes: "未读到自己的写入：客户端没有看到自己对 {{.Key}} 的写入。"
