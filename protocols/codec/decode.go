@@ -379,6 +379,23 @@ func (d *decoder) mapping(s *shape, v reflect.Value, depth int) {
 	}
 }
 
+// skipZero consumes the next item if it is the zero value of a number, a boolean, a string or a
+// slice whose type s describes, and reports whether it did. Most fields of most messages are zero,
+// and leaving them alone is much faster than setting them through reflection.
+func (d *decoder) skipZero(s *shape, depth int) bool {
+	switch s.kind {
+	case boolKind:
+		return d.simple(cborFalse)
+	case uintKind, intKind:
+		return d.simple(majorUnsigned << 5)
+	case stringKind:
+		return d.simple(majorText << 5)
+	case sliceKind:
+		return depth < maxDepth && d.simple(majorArray<<5)
+	}
+	return false
+}
+
 // fields decodes a CBOR array into the fields of the struct v, in order. When decoding data from
 // another version of the program, it skips extra fields and leaves missing ones zero.
 func (d *decoder) fields(s *shape, v reflect.Value, depth int) {
@@ -387,7 +404,11 @@ func (d *decoder) fields(s *shape, v reflect.Value, depth int) {
 		fail("want %d fields for %s, found %d", known, s.typ, n)
 	}
 	for i := range s.fields {
-		f, part := s.fields[i].shape, v.Field(i)
+		f := s.fields[i].shape
+		if uint64(i) < n && d.skipZero(f, depth) {
+			continue
+		}
+		part := v.Field(i)
 		if uint64(i) < n {
 			d.value(f, part, depth)
 			continue
