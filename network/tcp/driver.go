@@ -327,11 +327,17 @@ func (d *Driver) reportWallClock() {
 // following events.
 func (d *Driver) readClock() { d.wallTime, d.now = time.Now(), d.config.Clock() }
 
+// estimateTimeUntil returns how long it takes until the node's clock reads t. It adds Go's monotonic
+// time to the last reading, because reading the node's clock costs a system call.
+func (d *Driver) estimateTimeUntil(t time.Duration) time.Duration {
+	return t - d.now - time.Since(d.wallTime)
+}
+
 // waitForWork blocks the event loop until another goroutine queues work for it, the node's next
 // timer is due, or the driver stops. It resets and reuses alarm for the wait.
 func (d *Driver) waitForWork(alarm *time.Timer) {
 	if _, first := d.timers.earliest(); first != never {
-		alarm.Reset(first - d.now - time.Since(d.wallTime)) // The node's clock would cost a system call.
+		alarm.Reset(d.estimateTimeUntil(first))
 	} else {
 		alarm.Stop()
 	}
@@ -344,7 +350,7 @@ func (d *Driver) waitForWork(alarm *time.Timer) {
 
 // fireTimers gives the node an event for each of its timers that has expired.
 func (d *Driver) fireTimers() {
-	if _, first := d.timers.earliest(); first == never {
+	if _, first := d.timers.earliest(); first == never || d.estimateTimeUntil(first) > 0 {
 		return
 	}
 	d.readClock()
