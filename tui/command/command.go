@@ -15,16 +15,21 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/timerslack"
 )
 
 // Main runs the quorumlab command line with the arguments of the process, and exits with the
 // command's exit code. extraProtocols are offered in addition to the built-in ones.
 func Main(extraProtocols ...protocols.Protocol) {
+	isServer := len(os.Args) > 1 && os.Args[1] == "serve"
+	if isServer {
+		timerslack.Raise()
+	}
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(gcPercent)
 		debug.SetMemoryLimit(softMemoryLimit)
 	}
-	if len(os.Args) > 1 && os.Args[1] != "serve" {
+	if !isServer {
 		runtime.MemProfileRate = 0 // Only a server offers its heap profile, and sampling costs a sweep 2%.
 	}
 	if len(extraProtocols) > 0 {
