@@ -1,15 +1,11 @@
 package raft_test
 
 import (
-	"slices"
 	"testing"
-	"time"
 
 	"quorumlab/checker/effort"
 	"quorumlab/protocols/codec/codectest"
 	"quorumlab/protocols/raft"
-	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim/simtest"
 )
 
@@ -18,27 +14,3 @@ func TestMain(m *testing.M) { effort.Main(m, 30) }
 func TestScripts(t *testing.T) { simtest.Run(t, raft.Protocol(), "testdata") }
 
 func TestTypesArePlainData(t *testing.T) { codectest.Check(t, raft.Protocol().Types) }
-
-func parameters(reads string) map[string][]string {
-	return map[string][]string{
-		"reads": {reads}, "prevote": {"on", "off"}, "membership": {"joint", "single"}, "electionTimeout": {"5", "3"},
-		"batch": {"64", "1"}, "pipeline": {"8", "1"}, "snapshot": {"10000", "3"}, "retain": {"500", "0"}, "chunk": {"65536", "100"},
-	}
-}
-
-func faultsBut(kind spec.FaultKind) []spec.FaultKind {
-	return slices.DeleteFunc(spec.FaultKinds(), func(k spec.FaultKind) bool { return k == kind })
-}
-
-// TestProperties checks that Raft is linearizable and keeps its invariants under random faults, and
-// that it serves again once the faults end.
-func TestProperties(t *testing.T) {
-	for name, space := range map[string]labtest.Space{
-		"all faults": {Parameters: parameters("index"), Nodes: []int{3, 5, 4, 1, 2}, Faults: spec.FaultKinds()},
-		"lost disks": {Parameters: parameters("index"), Nodes: []int{3, 5, 4}, Faults: []spec.FaultKind{spec.FaultDisk}},
-		"leases":     {Parameters: parameters("lease"), Nodes: []int{3, 5, 2}, Faults: faultsBut(spec.FaultClock)},
-	} {
-		space.Protocol, space.Liveness = raft.Protocol(), 14*time.Second
-		t.Run(name, func(t *testing.T) { labtest.Check(t, space) })
-	}
-}

@@ -1,10 +1,11 @@
-package steprule
+package steprule_test
 
 import (
 	"testing"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/steprule"
 )
 
 // A follower may answer a read only with the reply to a request that it sent after the read arrived,
@@ -20,8 +21,8 @@ func TestFollowerReadNeedsALaterRequest(t *testing.T) {
 		{"earlier request", 1, index, "steprule.read.unconfirmed"},
 		{"index not applied", 2, index - 1, "steprule.read.index"},
 	} {
-		var reads Reads
-		step := &Step{Event: protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Get, Key: "k"}}}
+		var reads steprule.Reads
+		step := &steprule.Step{Event: protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Get, Key: "k"}}}
 		reads.OnIndexRequested(1)
 		reads.OnRequested(step, kv.NewKV())
 		reads.OnIndexRequested(2)
@@ -31,8 +32,8 @@ func TestFollowerReadNeedsALaterRequest(t *testing.T) {
 		if len(step.Violations) > 0 {
 			got = step.Violations[0].Detail.ID
 		}
-		if got != test.want || step.Exercised[ReadQuorum] == 0 {
-			t.Errorf("%s: the violation is %q after %d checks, want %q", test.name, got, step.Exercised[ReadQuorum], test.want)
+		if got != test.want || step.Exercised[steprule.ReadQuorum] == 0 {
+			t.Errorf("%s: the violation is %q after %d checks, want %q", test.name, got, step.Exercised[steprule.ReadQuorum], test.want)
 		}
 	}
 }

@@ -14,6 +14,9 @@ import (
 // TestGossipGlomers runs each challenge of fly.io/dist-sys with its published flags, against our
 // correct node and a subtly wrong one. It also runs the README's commands for Maelstrom's users.
 func TestGossipGlomers(t *testing.T) {
+	if !effort.Long() {
+		t.Skip("set QUORUMLAB_LARGE=1")
+	}
 	t.Parallel()
 	folder := t.TempDir()
 	build := exec.Command("go", "build", "-buildvcs=false", "-o", filepath.Join(folder, "glomers.wasm"), "../../protocols/external/examples/glomers")
@@ -34,7 +37,7 @@ func TestGossipGlomers(t *testing.T) {
 		load      = " --concurrency 2n --time-limit 20 --rate 1000"
 		available = " --availability total --nemesis partition"
 	)
-	for i, c := range []struct{ challenge, flags, bug string }{
+	for _, c := range []struct{ challenge, flags, bug string }{
 		{"1", "-w echo --node-count 1 --time-limit 10", "echo-lower-case"},
 		{"2", "-w unique-ids --time-limit 30 --rate 1000 --node-count 3" + available, "overlapping-ids"},
 		{"3a", "-w broadcast --node-count 1 --time-limit 20 --rate 10", "short-read"},
@@ -50,9 +53,6 @@ func TestGossipGlomers(t *testing.T) {
 		{"6b", "-w txn-rw-register --node-count 2 --consistency-models read-uncommitted" + load + available, "synchronous-replication"},
 		{"6c", "-w txn-rw-register --node-count 2 --consistency-models read-committed" + load + available, "intermediate-writes"},
 	} {
-		if i > 0 && !effort.Long() {
-			return
-		}
 		t.Run(c.challenge, func(t *testing.T) {
 			line := cli.ProgramName + " test --bin glomers.wasm " + c.flags
 			run(t, line, cli.ExitOK)

@@ -1,4 +1,4 @@
-package paxos_test
+package simulation
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package zab_test
+package simulation
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package quorumstore_test
+package simulation
 
 import (
 	"testing"

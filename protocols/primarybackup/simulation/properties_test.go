@@ -1,4 +1,4 @@
-package primarybackup_test
+package simulation
 
 import (
 	"testing"

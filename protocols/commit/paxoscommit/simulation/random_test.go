@@ -1,4 +1,4 @@
-package paxoscommit_test
+package simulation
 
 import (
 	"strconv"
