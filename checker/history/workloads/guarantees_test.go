@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -78,5 +79,19 @@ func TestGuaranteesOfKafka(t *testing.T) {
 		{"latest commit wins", "kafka", polled + commit + older + "wait;" + list + `{"1":10}`, verdict.Holds, "maelstrom.kafka.lagging-commits"},
 		{"commits stay at their node", "kafka", polled + commit + "wait; n2 " + list + `{}`, verdict.Holds, "maelstrom.kafka.lagging-commits"},
 		{"stale list", "kafka", polled + commit + "wait;" + list + `{};` + list + `{"1":20}`, verdict.Holds, ""},
+	})
+}
+
+func TestARunThatCouldNotFailIsUndecided(t *testing.T) {
+	const write, refusedRead = `write "key":1,"value":1 →`, `; read "key":1 → !`
+	checkGuarantees(t, []guaranteeCase{
+		{"no broadcast", "broadcast", `wait; read → "messages":[]`, verdict.Unknown, "maelstrom.no-update-requested"},
+		{"no add", "g-counter", `wait; read → "value":0`, verdict.Unknown, "maelstrom.no-update-requested"},
+		{"no send", "kafka", `poll "offsets":{"1":0} → "msgs":{}`, verdict.Unknown, "maelstrom.no-update-requested"},
+		{"no write", "txn-rw-register", `txn "txn":[["r",1,null]] → "txn":[["r",1,null]]`, verdict.Unknown, "maelstrom.no-update-requested"},
+		{"no request", "echo", `wait`, verdict.Unknown, "maelstrom.no-request"},
+		{"one ID", "unique-ids", `generate → "id":1`, verdict.Unknown, "maelstrom.one-id"},
+		{"a few reads fail", "lin-kv", write + strings.Repeat(refusedRead, failedRequestsMin-1), verdict.Holds, ""},
+		{"all reads fail", "lin-kv", write + strings.Repeat(refusedRead, failedRequestsMin), verdict.Unknown, "maelstrom.no-success-of-type"},
 	})
 }

@@ -27,6 +27,9 @@
 // a log that only some nodes return in the end; committed offsets that go back or that only some
 // clients see; and writes of transactions that never reach another node.
 //
+// A run is undecided if it could not have shown a violation: if no update was acknowledged, or if
+// all of many requests of one type failed.
+//
 // The checkers are stricter than Maelstrom's where the description of a workload or challenge is. In
 // lin-kv, the errors "key does not exist" and "precondition failed" must be linearizable. A
 // transaction must read null, not 0, from a key that was never written. The final read of every node
@@ -35,7 +38,6 @@
 package workloads
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -68,6 +70,8 @@ type Workload struct {
 	// Model returns the data type, lists or registers, that the workload's transactions operate on.
 	// It is nil if the workload has no transactions.
 	Model func() history.Model
+	// isStateless is true if no request of the workload changes what another returns.
+	isStateless bool
 	// check examines the recorded requests and replies by the workload's rules, and records any
 	// violation in the checker.
 	check func(*checker)
@@ -117,10 +121,12 @@ func All() []Workload {
 	number := func(t Turn) int { return t.Number }
 	const add = `{"type":"add","delta":%d}`
 	return []Workload{
-		{Name: "echo", check: checkEcho, Generate: func(t Turn) []string {
+		{Name: "echo", isStateless: true, check: checkEcho, Generate: func(t Turn) []string {
 			return []string{fmt.Sprintf(`{"type":"echo","echo":"Please echo %d"}`, t.Number)}
 		}},
-		{Name: "unique-ids", check: checkUniqueIDs, Generate: func(Turn) []string { return []string{`{"type":"generate"}`} }},
+		{Name: "unique-ids", isStateless: true, check: checkUniqueIDs, Generate: func(Turn) []string {
+			return []string{`{"type":"generate"}`}
+		}},
 		{Name: Broadcast, check: setChecker("broadcast", "message", "messages"), Generate: orRead(`{"type":"broadcast","message":%d}`, number), FinalRequests: final},
 		{Name: "g-set", check: setChecker("add", "element", "value"), Generate: orRead(`{"type":"add","element":%d}`, number), FinalRequests: final},
 		{Name: "g-counter", check: checkCounter, Generate: orRead(add, func(t Turn) int { return t.randomBelow(5) }), FinalRequests: final},
@@ -161,36 +167,12 @@ type Recording struct {
 // is Unknown if too few requests succeeded to tell. Check also returns the clients' transactions,
 // whose isolation the caller should check against w.Model.
 func (w Workload) Check(recording Recording) (found history.Result, transactions history.History) {
-	ch := &checker{Recording: recording}
-	var change *history.Operation // the first update that was requested
-	changed := false
-	for i := range recording.History {
-		op := &recording.History[i]
-		if op.Outcome == history.OK {
-			ch.succeeded++
-		}
-		if isUpdate(op) {
-			change = cmp.Or(change, op)
-			changed = changed || op.Outcome == history.OK && (op.Kind != history.CAS || op.Swapped)
-		}
-		if op.Kind == history.Request {
-			ch.calls = append(ch.calls, call{op, parseObject(op.In.Text)})
-		}
-	}
-	w.check(ch)
+	ch := w.runChecker(recording)
 	found = history.Result{Status: verdict.Holds, Exercised: ch.exercised, Explanation: ch.explanation, Elements: ch.elements}
-	switch {
-	case ch.offender != nil:
+	if ch.offender != nil {
 		found.Status, found.OffendingID, found.Exercised = verdict.Violated, ch.offender.ID, max(1, ch.exercised)
-	case ch.succeeded == 0 && len(recording.History) > 0:
-		first := &recording.History[0]
-		found.Status, found.Explanation = verdict.Unknown, i18n.New("maelstrom.no-success",
-			"Request", first.DescribeRequest(), "Response", first.DescribeResponse())
-	case change != nil && !changed:
-		found.Status, found.Explanation = verdict.Unknown, i18n.New("maelstrom.no-update",
-			"Request", change.DescribeRequest(), "Response", change.DescribeResponse())
-	case !ch.whyUnknown.IsZero():
-		found.Status, found.Explanation = verdict.Unknown, ch.whyUnknown
+	} else if why := w.whyUndecided(ch); !why.IsZero() {
+		found.Status, found.Explanation = verdict.Unknown, why
 	}
 	if ch.elements != nil && ch.succeeded > 0 {
 		found.Explanation = i18n.Sentences(found.Explanation, ch.elements.Describe())
@@ -201,12 +183,20 @@ func (w Workload) Check(recording Recording) (found history.Result, transactions
 	return found, ch.transactions
 }
 
-// isUpdate reports whether op requests a change of state. Check needs to know, because a node that
-// refuses all updates and returns nothing from reads would otherwise pass.
-func isUpdate(op *history.Operation) bool {
-	marks := []string{`"type":"broadcast"`, `"type":"add"`, `"type":"send"`, `["append",`, `["w",`}
-	return op.Kind == history.Write || op.Kind == history.CAS ||
-		slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(op.In.Text, mark) })
+// runChecker applies the workload's rules to a recording, and returns the checker with its findings.
+func (w Workload) runChecker(recording Recording) *checker {
+	ch := &checker{Recording: recording}
+	for i := range recording.History {
+		op := &recording.History[i]
+		if op.Outcome == history.OK {
+			ch.succeeded++
+		}
+		if op.Kind == history.Request {
+			ch.calls = append(ch.calls, call{op, parseObject(op.In.Text)})
+		}
+	}
+	w.check(ch)
+	return ch
 }
 
 // checker holds the state of checking one run's requests and replies against the rules of a
@@ -316,7 +306,9 @@ func checkUniqueIDs(ch *checker) {
 			first[id] = c
 		}
 	}
-	ch.exercised = max(0, len(first)-1)
+	if ch.exercised = max(0, len(first)-1); len(first) == 1 {
+		ch.whyUnknown = i18n.New("maelstrom.one-id")
+	}
 	if duplicates > 0 {
 		ch.remark = i18n.New("maelstrom.duplicate-ids", "Number", duplicates, "Total", len(first)+duplicates)
 	}
