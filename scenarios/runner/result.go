@@ -5,10 +5,13 @@ import (
 	"hash/fnv"
 	"io"
 	"slices"
+	"strings"
+	"time"
 
 	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history/historyfile"
+	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/record"
@@ -64,7 +67,16 @@ func (r *Result) Tradeoffs(maxSides int) []i18n.Message {
 // history begins with writes of the keys' initial values. List-append transactions, if there are
 // any, go to transactionsFile instead. The callback createFile must create the named file and pass
 // it to its argument write.
+//
+// Maelstrom's workloads other than lin-kv are written to file in Jepsen's form: as EDN if its name
+// ends in .edn, and otherwise as JSON.
 func (r *Result) WriteHistory(createFile func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
+	if p := r.Run.Program; p != nil && p.Workload != workloads.Registers {
+		recording := workloads.Recording{History: r.History, FaultsEnd: time.Duration(r.FaultsEnd()), SettleTime: p.Settle}
+		return createFile(file, func(w io.Writer) error {
+			return workloads.ByName(p.Workload).WriteHistory(w, recording, r.HistoryFaults(), strings.HasSuffix(file, ".edn"))
+		})
+	}
 	single, transactions := r.History.SplitTransactions()
 	err := createFile(file, func(w io.Writer) error {
 		return historyfile.Encode(w, append(record.InitialWrites(r.Initial), single...), r.HistoryFaults()...)

@@ -26,11 +26,12 @@ type elementTimes struct {
 // the start of the last read that lacks it, and is cut to whole milliseconds. The result is nil for
 // other workloads. h must be in the order of invocations.
 func (w Workload) StableLatencies(h history.History) (latencies []time.Duration) {
-	elementField, readField := "message", "messages"
-	if w.Name == "g-set" {
-		elementField, readField = "element", "value"
-	} else if w.Name != Broadcast {
+	if !w.IsSet() {
 		return nil
+	}
+	elementField, readField := "element", "value"
+	if w.Name == Broadcast {
+		elementField, readField = "message", "messages"
 	}
 	elements := map[string]*elementTimes{}
 	var reads []*history.Operation

@@ -173,8 +173,13 @@ func exitCodeOf(report *runner.Report) int {
 // only one run, its history goes to the named file. Otherwise each run's name is inserted into the
 // file name, before the extension.
 func (l *lab) writeHistories(file string, report *runner.Report) error {
-	if p := report.Runs[0].Run.Program; p != nil && p.Workload != workloads.Registers {
-		l.Hint("a history holds only the operations of lin-kv; the requests of %s are in the trace", p.Workload)
+	if p := report.Runs[0].Run.Program; p != nil {
+		switch w := workloads.ByName(p.Workload); {
+		case w.IsCounter():
+			l.Hint("note: the history has only the adds and the final reads, because %s lets earlier reads be stale", w.Name)
+		case w.Model == nil && !w.IsSet() && w.Name != workloads.Registers:
+			l.Hint("note: the history has the requests and replies of %s, but linearize has no model for them", w.Name)
+		}
 	}
 	for i := range report.Runs {
 		name := file

@@ -1,0 +1,239 @@
+package workloads
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/history"
+	"quorumlab/protocols/external/maelstrom"
+)
+
+// This file writes a recording as a history in Jepsen's form, as Maelstrom keeps it in history.edn.
+
+// keyword is a name that is a keyword in EDN, and a string in JSON.
+type keyword string
+
+// event is one entry of a Jepsen history.
+type event struct {
+	Index int     `json:"index"`
+	Time  int64   `json:"time"`
+	Type  keyword `json:"type"`
+	// Process is a client's number, or the keyword nemesis.
+	Process any     `json:"process"`
+	F       keyword `json:"f"`
+	// Value holds decoded JSON, in which names may have been replaced by keywords.
+	Value any    `json:"value"`
+	Node  string `json:"node,omitempty"`
+	Error string `json:"error,omitempty"`
+}
+
+// WriteHistory writes the requests and faults of a run as a Jepsen history: one event in each line,
+// in EDN if asEDN is true and otherwise in JSON. It leaves out the operations of lin-kv, which package
+// historyfile writes.
+//
+// The models for sets and counters in package history are stricter than the workloads in some ways,
+// and less strict in others. The file is therefore written so that they reach the same verdict. A
+// read of a set has each element once. Of the simultaneous final reads, one that lacks an element
+// comes last. The reads of a counter before the final ones, which may be stale, are left out.
+func (w Workload) WriteHistory(out io.Writer, recording Recording, faults []history.Fault, asEDN bool) error {
+	events := w.clientEvents(w.callsToWrite(w.runChecker(recording)))
+	for _, f := range faults {
+		// Jepsen records each action of its nemesis twice: when it begins, and when it is done.
+		start := event{Time: f.From, Type: "info", Process: keyword("nemesis"), F: keyword("start-" + f.Name), Value: f.Details}
+		stop := event{Time: f.To, Type: "info", Process: keyword("nemesis"), F: keyword("stop-" + f.Name)}
+		events = append(events, start, start, stop, stop)
+	}
+	slices.SortStableFunc(events, func(a, b event) int { return cmp.Compare(a.Time, b.Time) })
+	buffered := bufio.NewWriter(out)
+	for i := range events {
+		e := &events[i]
+		if e.Index = i; i > 0 {
+			e.Time = max(e.Time, events[i-1].Time+1) // The times of a Jepsen history increase strictly.
+		}
+		if asEDN {
+			buffered.WriteString(e.formatEDN() + "\n") // The writer keeps an error for Flush.
+		} else {
+			buffered.WriteString(maelstrom.MustMarshal(e) + "\n")
+		}
+	}
+	return buffered.Flush()
+}
+
+// IsCounter reports whether the workload is g-counter or pn-counter.
+func (w Workload) IsCounter() bool { return w.Name == "g-counter" || w.Name == "pn-counter" }
+
+// IsSet reports whether the workload is broadcast or g-set.
+func (w Workload) IsSet() bool { return w.Name == Broadcast || w.Name == "g-set" }
+
+// callsToWrite returns the calls that belong in a history file, in the order of their invocations.
+func (w Workload) callsToWrite(ch *checker) []call {
+	calls := slices.Clone(ch.calls)
+	switch {
+	case w.IsCounter():
+		isFinal := ch.finalReads()
+		return slices.DeleteFunc(calls, func(c call) bool { return c.hasType("read") && !isFinal[c.ID] })
+	case w.IsSet():
+		for i := 1; i < len(calls); i++ {
+			if before := calls[i-1]; before.Operation == ch.offender && before.Invoke == calls[i].Invoke && before.Session != calls[i].Session {
+				calls[i-1], calls[i] = calls[i], before
+			}
+		}
+	}
+	return calls
+}
+
+// clientEvents returns the invocations and completions of the calls. Of events with equal times, the
+// invocations come first, so that the file claims no order that the run did not have. The exception is
+// a client's own completion, which must precede its next invocation.
+func (w Workload) clientEvents(calls []call) []event {
+	var events []event
+	completions := make([]*event, len(calls)) // An entry is nil if there is none, or it is in events.
+	latest := map[uint64]int{}                // It holds the index of each client's latest call.
+	for i, c := range calls {
+		if j, hasCalled := latest[c.Session]; hasCalled && completions[j] != nil && completions[j].Time == c.Invoke {
+			events, completions[j] = append(events, *completions[j]), nil
+		}
+		e := event{Time: c.Invoke, Type: "invoke", Process: c.Session, F: keyword(requestType(c.Operation)), Value: w.requestValue(c), Node: c.Node}
+		events, latest[c.Session] = append(events, e), i
+		if c.Outcome == history.OK {
+			e.Value = w.replyValue(c)
+		}
+		if c.Return != history.Never {
+			e.Time, e.Type, e.Error = c.Return, keyword(c.Outcome), c.Error
+			completions[i] = &e
+		}
+	}
+	for _, e := range completions {
+		if e != nil {
+			events = append(events, *e)
+		}
+	}
+	return events
+}
+
+// requestValue returns the value of a call's invocation.
+func (w Workload) requestValue(c call) any {
+	switch {
+	case c.hasType("txn"):
+		return transactionValue(c.request["txn"])
+	case c.hasType("read"):
+		return nil
+	case w.IsCounter():
+		return decodeValue(c.request["delta"])
+	case w.Name == Broadcast:
+		return decodeValue(c.request["message"])
+	case w.IsSet():
+		return decodeValue(c.request["element"])
+	}
+	return bodyValue(c.In.Text)
+}
+
+// replyValue returns the value of a call's successful completion.
+func (w Workload) replyValue(c call) any {
+	switch {
+	case c.hasType("txn"):
+		return transactionValue(parseObject(c.Out.Text)["txn"])
+	case !w.IsCounter() && !w.IsSet():
+		return bodyValue(c.Out.Text)
+	case !c.hasType("read"):
+		return w.requestValue(c)
+	case w.IsCounter():
+		return decodeValue(parseObject(c.Out.Text)["value"])
+	case w.Name == Broadcast:
+		return setValue(parseObject(c.Out.Text)["messages"])
+	}
+	return setValue(parseObject(c.Out.Text)["value"])
+}
+
+// decodeValue decodes JSON without rounding its numbers. It returns nil for missing JSON.
+func decodeValue(text []byte) (value any) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	_ = decoder.Decode(&value) // The workload's checker reports a malformed reply.
+	return value
+}
+
+// bodyValue returns the fields of a message's body, without those that every message has.
+func bodyValue(body string) any {
+	fields, _ := decodeValue([]byte(body)).(map[string]any)
+	for _, name := range []string{"type", "msg_id", "in_reply_to"} {
+		delete(fields, name)
+	}
+	return fields
+}
+
+// transactionValue returns a list of micro-operations, whose functions are keywords as in Elle.
+func transactionValue(text json.RawMessage) any {
+	steps, _ := decodeValue(text).([]any)
+	for _, step := range steps {
+		if parts, _ := step.([]any); len(parts) > 0 && (parts[0] == "r" || parts[0] == "w" || parts[0] == "append") {
+			parts[0] = keyword(parts[0].(string))
+		}
+	}
+	return steps
+}
+
+// setValue returns the elements of a JSON list, without repetitions.
+func setValue(text json.RawMessage) []any {
+	var all []element
+	_ = json.Unmarshal(text, &all) // The workload's checker reports a malformed reply.
+	distinct, isListed := []any{}, make(map[element]bool, len(all))
+	for _, e := range all {
+		if !isListed[e] {
+			distinct, isListed[e] = append(distinct, json.RawMessage(e)), true
+		}
+	}
+	return distinct
+}
+
+// formatEDN returns the event as an EDN map.
+func (e *event) formatEDN() string {
+	var fields []string
+	add := func(name string, value any) { fields = append(fields, ":"+name+" "+formatEDN(value)) }
+	add("index", e.Index)
+	add("time", e.Time)
+	add("type", e.Type)
+	add("process", e.Process)
+	add("f", e.F)
+	add("value", e.Value)
+	if e.Node != "" {
+		add("node", e.Node)
+	}
+	if e.Error != "" {
+		add("error", e.Error)
+	}
+	return "{" + strings.Join(fields, ", ") + "}"
+}
+
+// formatEDN returns the EDN of a keyword or of a JSON value.
+func formatEDN(value any) string {
+	var items []string
+	switch v := value.(type) {
+	case nil:
+		return "nil"
+	case keyword:
+		return ":" + string(v)
+	case json.RawMessage:
+		if v[0] >= '0' && v[0] <= '9' {
+			return string(v) // Most elements of sets are numbers, and decoding each would be slow.
+		}
+		return formatEDN(decodeValue(v))
+	case []any:
+		for _, item := range v {
+			items = append(items, formatEDN(item))
+		}
+		return "[" + strings.Join(items, " ") + "]"
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(v)) {
+			items = append(items, formatEDN(name)+" "+formatEDN(v[name]))
+		}
+		return "{" + strings.Join(items, ", ") + "}"
+	}
+	return maelstrom.MustMarshal(value) // Numbers, strings and booleans look the same in EDN.
+}
