@@ -202,6 +202,7 @@ func (d *decoder) decodeRun(name string, document *tree, expectEntries []*entry)
 	d.resolveProtocol()
 	d.decodeStructs(document, &run)
 	d.validateProgramWorkload()
+	d.addFinalReaders()
 	d.validateWorkload()
 	if check := child(document, "check"); check != nil {
 		own := namesOf(d.protocol.Parameters, func(p protocols.Parameter) string { return p.Name })

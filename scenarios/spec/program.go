@@ -6,6 +6,7 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"time"
 
 	"quorumlab/checker/history/workloads"
@@ -264,6 +265,28 @@ func (d *decoder) validateProgramWorkload() {
 	}
 	if at := slices.IndexFunc(d.run.Cluster.Names(), maelstrom.IsReservedName); at >= 0 {
 		d.fail(d.document.at("cluster", "nodes"), "the node name "+quote(d.run.Cluster.Nodes[at].Name), "a name that no client or service has", "")
+	}
+}
+
+// addFinalReaders adds a client at each node that has none, if the workload of the run's program ends
+// with final requests. These clients send only those requests. Without them, a node that never gets
+// an update would go unnoticed. It must be called after the generators have chosen their clients.
+func (d *decoder) addFinalReaders() {
+	run := d.run
+	if run.Program == nil || len(run.Random) == 0 || len(run.Clients) == 0 || workloads.ByName(run.Program.Workload).FinalRequests == nil {
+		return
+	}
+	for i, node := range run.Cluster.Nodes {
+		home := []protocols.NodeID{protocols.NodeID(i + 1)}
+		if slices.ContainsFunc(run.Clients, func(c Client) bool { return slices.Equal(c.Nodes, home) }) {
+			continue
+		}
+		number := len(run.Clients) + 1
+		reader := Client{ID: protocols.ClientID(number), Nodes: home, Side: node.Name, Timeout: run.Clients[0].Timeout}
+		for ; reader.Name == "" || slices.ContainsFunc(run.Clients, func(c Client) bool { return c.Name == reader.Name }); number++ {
+			reader.Name = "c" + strconv.Itoa(number)
+		}
+		run.Clients = append(run.Clients, reader)
 	}
 }
 
