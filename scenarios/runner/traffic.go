@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"quorumlab/protocols"
@@ -24,11 +25,32 @@ const (
 	// cascadeAllowance is how many messages a cascade may have beyond two floods, before the others
 	// count as runaways.
 	cascadeAllowance = 200
+	// loopCopies is how often a relayed message must have crossed one link to count as looping. Gossip
+	// protocols that forward a duplicate at all do so only a few times.
+	loopCopies = 16
 )
 
 // cascade counts the messages that one message has caused, directly or through others. The first
 // message of a cascade is sent for a client's request or a timer.
 type cascade struct{ size int }
+
+// relay follows a message that nodes forward unchanged as soon as they receive it. A node that does
+// not recognize duplicates causes the commonest storm, and a relay shows that long before the limits
+// on all messages are reached. That matters because each delivery costs the program's CPU time.
+type relay struct {
+	// payload is the body of the message, with its msg_id cleared.
+	payload string
+	// copies counts the copies that were sent, by sender and receiver.
+	copies map[[2]string]int
+	// inFlight counts the copies that have not been received.
+	inFlight int
+}
+
+// origin says what caused a message.
+type origin struct {
+	cascade *cascade
+	relay   *relay
+}
 
 // trafficMeter counts the messages between the nodes of a program, and ends the run at a storm.
 type trafficMeter struct {
@@ -39,20 +61,24 @@ type trafficMeter struct {
 	total int
 	// toSelf holds, by node, the latest value of external.MessagesToSelf.
 	toSelf map[protocols.NodeID]int
-	// cascades maps each message in flight to its cascade.
-	cascades map[maelstrom.Message]*cascade
+	// origins maps each message in flight to the origins of its copies, the oldest first.
+	origins map[maelstrom.Message][]origin
 
 	// windowStart is the start of the second that the fields below describe.
-	windowStart        time.Duration
-	requests, runaways int
-	sent               []maelstrom.Message
+	windowStart time.Duration
+	// requests counts the requests of clients.
+	requests int
+	// runaways counts the messages of cascades that have grown beyond their allowance.
+	runaways int
+	// sent holds the messages that nodes and services have sent.
+	sent []maelstrom.Message
 }
 
 // newTrafficMeter returns a meter for a simulation of the given number of programs.
 func newTrafficMeter(simulator *sim.Simulator, nodes int) *trafficMeter {
 	return &trafficMeter{
 		simulator: simulator, floodSize: 2 * nodes * nodes,
-		toSelf: map[protocols.NodeID]int{}, cascades: map[maelstrom.Message]*cascade{},
+		toSelf: map[protocols.NodeID]int{}, origins: map[maelstrom.Message][]origin{},
 	}
 }
 
@@ -64,20 +90,19 @@ func (t *trafficMeter) Observe(w *sim.World, step *sim.Step) {
 	if step.Time-t.windowStart >= time.Second {
 		t.windowStart, t.requests, t.runaways, t.sent = step.Time, 0, 0, t.sent[:0]
 	}
-	var cause *cascade
+	var cause origin
 	switch e := step.Event.(type) {
 	case protocols.Requested:
 		t.requests++
 	case protocols.Received:
 		if m, is := e.Message.(maelstrom.Message); is {
-			cause = t.cascades[m]
-			delete(t.cascades, m)
+			cause = t.countReceived(m)
 		}
 	}
 	for _, effect := range step.Effects {
 		if send, is := effect.(protocols.Send); is {
 			if m, is := send.Message.(maelstrom.Message); is {
-				t.count(m, cause)
+				t.countSent(m, cause)
 			}
 		}
 	}
@@ -86,20 +111,72 @@ func (t *trafficMeter) Observe(w *sim.World, step *sim.Step) {
 	t.toSelf[step.Node] = toSelf
 	if t.runaways > stormRunaways || len(t.sent) > stormMessages+t.floodSize*t.requests {
 		t.reportStorm(step)
+	} else if cause.relay != nil {
+		t.checkRelay(cause.relay, w.Setup().Name(step.Node))
 	}
 }
 
-// count records a sent message. cause is nil if the message begins a cascade.
-func (t *trafficMeter) count(m maelstrom.Message, cause *cascade) {
-	if cause == nil {
-		cause = &cascade{}
+// countReceived records that a message has arrived, and returns its origin. That is zero if the message
+// was sent before the run, or if the network has duplicated it.
+func (t *trafficMeter) countReceived(m maelstrom.Message) origin {
+	origins := t.origins[m]
+	if len(origins) == 0 {
+		return origin{}
 	}
-	if cause.size++; cause.size > 2*t.floodSize+cascadeAllowance {
+	if t.origins[m] = origins[1:]; len(origins) == 1 {
+		delete(t.origins, m)
+	}
+	origins[0].relay.inFlight--
+	return origins[0]
+}
+
+// countSent records a sent message. cause is the origin of the message that its sender has just
+// received, or zero if the sender acts on a request or a timer.
+func (t *trafficMeter) countSent(m maelstrom.Message, cause origin) {
+	if cause.cascade == nil {
+		cause.cascade = &cascade{}
+	}
+	if cause.cascade.size++; cause.cascade.size > 2*t.floodSize+cascadeAllowance {
 		t.runaways++
 	}
-	t.cascades[m], t.sent = cause, append(t.sent, m)
+	switch payload := clearMessageID(m.Body); {
+	case cause.relay == nil || cause.relay.payload != payload:
+		cause.relay = &relay{payload: payload}
+	case cause.relay.copies == nil: // Most messages are never relayed, and need no map.
+		cause.relay.copies = map[[2]string]int{{m.Src, m.Dest}: 1}
+	default:
+		cause.relay.copies[[2]string{m.Src, m.Dest}]++
+	}
+	cause.relay.inFlight++
+	t.origins[m], t.sent = append(t.origins[m], cause), append(t.sent, m)
 	if maelstrom.ClientNumber(m.Src) < 0 && maelstrom.ClientNumber(m.Dest) < 0 {
 		t.total++
+	}
+}
+
+// clearMessageID returns the body of a message with 0 as its msg_id, if it has one.
+func clearMessageID(body string) string {
+	const field = `"msg_id":`
+	before, after, found := strings.Cut(body, field)
+	if !found {
+		return body
+	}
+	return before + field + "0" + strings.TrimLeft(after, " 0123456789")
+}
+
+// checkRelay ends the run if the given node keeps forwarding a message whose copies multiply. A token
+// that circles is no storm, so there must be more copies in flight than twice the links that they use.
+func (t *trafficMeter) checkRelay(r *relay, node string) {
+	if r.inFlight <= 2*len(r.copies) {
+		return
+	}
+	for _, receiver := range t.simulator.World.Setup().Names {
+		if copies := r.copies[[2]string{node, receiver}]; copies >= loopCopies {
+			kind := maelstrom.ParseHeader(r.payload).Type
+			t.simulator.ReportStorm(node, fmt.Sprintf("it has forwarded the same message of type %q to %s %d times, and %d copies are in flight; "+
+				"a node must not forward a message that it has seen before", maelstrom.Abridge(kind, 40), receiver, copies, r.inFlight))
+			return
+		}
 	}
 }
 
