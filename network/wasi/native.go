@@ -25,6 +25,11 @@ type nativeProcess struct {
 	command *exec.Cmd
 	stdin   *os.File
 	started time.Time
+	// replyDeadline is the uptime until which the process is polled quickly, because the simulator has
+	// not waited for its reaction to an input.
+	replyDeadline time.Duration
+	// nextMemoryCheck is the uptime at which the process's memory is next compared with the limit.
+	nextMemoryCheck time.Duration
 	// wrote holds a token if the process has written to standard output since its last input.
 	wrote  chan struct{}
 	exited chan struct{}
@@ -40,6 +45,15 @@ const (
 	// reactionTime is how long the simulator waits for a native process's output after writing a
 	// line of input to it.
 	reactionTime = 2 * time.Millisecond
+	// lagMax is how far the simulation may be behind real time and still wait for a reaction. A
+	// process's timers run in real time. If the lag kept growing, its requests would time out, and its
+	// retries would look like a message storm.
+	lagMax = 50 * time.Millisecond
+	// quickPollInterval is the time between two checks for a reaction that the simulator has not
+	// waited for.
+	quickPollInterval = time.Millisecond
+	// memoryCheckInterval is the time between two readings of a process's memory, which are slow.
+	memoryCheckInterval = 200 * time.Millisecond
 	// pollInterval is the time between two checks for output of a native process while it gets no
 	// input.
 	pollInterval = 10 * time.Millisecond
@@ -120,21 +134,33 @@ func (p *nativeProcess) log(text []byte) {
 // Step writes any input to the process, and returns what the process has written since the last
 // call. It first waits until real time has caught up with the simulated time in.Uptime.
 func (p *nativeProcess) Step(in external.Input) external.Output {
-	time.Sleep(time.Until(p.started.Add(in.Uptime)))
+	lag := time.Since(p.started) - in.Uptime
+	time.Sleep(-lag)
 	switch {
 	case p.command.Process == nil:
 	case in.Stdin != "":
 		p.writeInput(in.Stdin)
-	case p.residentMemory() > maxResidentMemory:
-		p.fail(fmt.Sprintf("grows without bound: it holds more than %d MiB of memory", maxResidentMemory>>20))
+		if lag <= lagMax {
+			p.awaitReaction()
+		} else {
+			p.replyDeadline = in.Uptime + reactionTime
+		}
+	case in.Uptime >= p.nextMemoryCheck:
+		p.nextMemoryCheck = in.Uptime + memoryCheckInterval
+		if p.residentMemory() > maxResidentMemory {
+			p.fail(fmt.Sprintf("grows without bound: it holds more than %d MiB of memory", maxResidentMemory>>20))
+		}
+	}
+	interval := pollInterval
+	if in.Uptime < p.replyDeadline {
+		interval = quickPollInterval
 	}
 	p.lock.Lock()
 	defer p.lock.Unlock()
-	return p.written.takeOutput(in.Uptime.Truncate(pollInterval)+pollInterval, p.failure)
+	return p.written.takeOutput(in.Uptime.Truncate(interval)+interval, p.failure)
 }
 
-// writeInput writes a line to the process's standard input, and waits briefly for the process to
-// write some output.
+// writeInput writes a line to the process's standard input.
 func (p *nativeProcess) writeInput(line string) {
 	select {
 	case <-p.wrote:
@@ -144,6 +170,10 @@ func (p *nativeProcess) writeInput(line string) {
 	if _, err := p.stdin.WriteString(line); errors.Is(err, os.ErrDeadlineExceeded) {
 		p.fail(fmt.Sprintf("has not read its input for %v", stdinTimeout))
 	}
+}
+
+// awaitReaction waits briefly for the process to write some output after its latest input.
+func (p *nativeProcess) awaitReaction() {
 	select {
 	case <-p.wrote:
 	case <-time.After(reactionTime):
