@@ -107,6 +107,9 @@ const (
 	minSleep = time.Millisecond
 	// maxLinesPerSecond limits the messages that a program sends in one second.
 	maxLinesPerSecond = 50_000
+	// maxWorkPerSecond limits Output.Work in one second. A node on Maelstrom's Go library needs about
+	// 16,000 for each message, and a real processor handles thousands of those in a second.
+	maxWorkPerSecond = 4 * MaxWork
 	// maxBytesWritten limits the total standard output of one process.
 	maxBytesWritten = 256 << 20
 )
@@ -331,7 +334,7 @@ func (n *programNode) enforceLimits(output *Output, out *protocols.Effects) {
 	case s.Lines > maxLinesPerSecond:
 		n.halt(out, "floods the network: it writes more than %d lines within a second, the last of type %q",
 			maxLinesPerSecond, lastType(output.Stdout))
-	case s.Work > MaxWork:
+	case s.Work > maxWorkPerSecond:
 		n.halt(out, "floods or is flooded: within a second it handles %d events and sends %d messages, which is more than a processor can compute",
 			s.Inputs, s.Lines)
 	case n.BytesWritten > maxBytesWritten:

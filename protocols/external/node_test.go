@@ -109,7 +109,7 @@ func TestOutputBecomesEffects(t *testing.T) {
 		{outputTo("n0", `{}`), `to "n0", but the nodes are n1, n2`},
 		{outputTo("n2", `7`), "not a JSON message"},
 		{Output{Stdout: strings.Repeat(outputTo("n2", `{}`).Stdout, maxLinesPerSecond)}, "floods the network"},
-		{Output{Work: MaxWork + 1}, "more than a processor can compute"},
+		{Output{Work: maxWorkPerSecond + 1}, "more than a processor can compute"},
 		{Output{Failure: "traps", Stderr: "thread 'main' panicked at a.rs:1:\nno\nnote: …\n"}, "traps; its log says: thread 'main' panicked at a.rs:1: no}"},
 	} {
 		n := bootNode(&fakeProgram{does: func([]string) Output { return c.does }})

@@ -59,8 +59,8 @@ const (
 	MaxOutput = 16 << 20
 	// MaxMemory is the number of bytes of memory that a process may use.
 	MaxMemory = 256 << 20
-	// MaxWork limits how much a process may compute, as counted in Output.Work, both per step and
-	// per second of virtual time. A real processor needs up to a few seconds for that much.
+	// MaxWork limits how much a process may compute, as counted in Output.Work, in one step.
+	// A real processor needs up to a few seconds for that much.
 	MaxWork = 100_000_000
 )
 
