@@ -43,6 +43,7 @@ func TestGuaranteesOfSetsCountersAndTransactions(t *testing.T) {
 		{"null count", "g-counter", `add "delta":0 →; wait; read → "value":null`, verdict.Violated, "maelstrom.type.integer"},
 		{"IDs of two nodes", "unique-ids", `generate → "id":1; n2 generate → "id":1`, verdict.Violated, "maelstrom.duplicate-ids"},
 		{"no replication", "txn-rw-register", write + read + `[["r",1,null]]`, verdict.Holds, "maelstrom.never-replicated"},
+		{"zero for null", "txn-rw-register", write + read + `[["r",1,0]]`, verdict.Holds, "maelstrom.zero-for-null"},
 		{"aborts", "txn-rw-register", `txn "txn":[["w",1,4]] → !; ` + write + read + `[["r",1,5]]`, verdict.Holds, ""},
 	})
 }

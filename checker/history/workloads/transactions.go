@@ -84,10 +84,28 @@ func transactionChecker(onLists bool) func(*checker) {
 			}
 			ch.transactions = append(ch.transactions, t)
 		}
-		if isNeverReplicated(ch.transactions) {
+		if readsZeroForNull(ch.transactions) {
+			ch.remark = i18n.New("maelstrom.zero-for-null")
+		} else if isNeverReplicated(ch.transactions) {
 			ch.remark = i18n.New("maelstrom.never-replicated")
 		}
 	}
+}
+
+// readsZeroForNull reports whether a transaction read 0, although none wrote it. Nodes in Go often do
+// so for a missing key. The check of isolation finds a garbage read, which needs an explanation
+// because such a node passes in Maelstrom.
+func readsZeroForNull(transactions history.History) bool {
+	readsZero := false
+	for i := range transactions {
+		for _, m := range transactions[i].MicroOps {
+			if m.In == "0" {
+				return false
+			}
+			readsZero = readsZero || slices.Equal(m.Out, []string{"0"})
+		}
+	}
+	return readsZero
 }
 
 // isNeverReplicated reports whether no transaction read a value that was written at another node,

@@ -25,6 +25,7 @@ maelstrom.wrong-count: "Wrong count: {{.Call}} returned {{.Value}}, but the adds
 maelstrom.failed-final-read: "One node answered no final read: {{.Call}} → {{.Response}}."
 maelstrom.duplicate-ids: "{{.Number}} of {{.Total}} IDs repeat an earlier one."
 maelstrom.impossible-counts: "Maelstrom checks only the final reads, but {{.Number}} of the earlier reads returned a value that the adds so far cannot reach: {{.Call}} returned {{.Value}}."
+maelstrom.zero-for-null: "A transaction read 0, which nobody wrote. A key that was never written must be read as null, although Maelstrom does not check that."
 maelstrom.never-replicated: "No transaction read a value that was written at another node. Weak isolation allows that, but the writes seem not to be replicated."
 maelstrom.kafka.lost: "Lost message: {{.Call}} returned nothing for key {{.Key}}, although {{.Earlier}} had got offset {{.Offset}} and the nodes had {{.Settle}} to converge. No other poll returned that message."
 maelstrom.kafka.unfinished-polls: "The final polls did not reach the end of every key."

@@ -25,6 +25,7 @@ maelstrom.wrong-count: "计数错误：{{.Call}} 返回了 {{.Value}}，但至�
 maelstrom.failed-final-read: "有一个节点没有回答任何最终读取：{{.Call}} → {{.Response}}。"
 maelstrom.duplicate-ids: "{{.Total}} 个 ID 中有 {{.Number}} 个与更早的重复。"
 maelstrom.impossible-counts: "Maelstrom 只检查最终读取，但有 {{.Number}} 次更早的读取返回了当时的加法不可能得到的值：{{.Call}} 返回了 {{.Value}}。"
+maelstrom.zero-for-null: "有事务读到了 0，但没有人写入过 0。从未写入的键必须读作 null，尽管 Maelstrom 不检查这一点。"
 maelstrom.never-replicated: "没有事务读到过在其他节点写入的值。弱隔离级别允许这样，但写入似乎没有被复制。"
 maelstrom.kafka.lost: "消息丢失：{{.Call}} 对键 {{.Key}} 没有返回任何消息，而 {{.Earlier}} 已得到偏移量 {{.Offset}}，且节点已有 {{.Settle}} 用于收敛。其他拉取也都没有返回这条消息。"
 maelstrom.kafka.unfinished-polls: "最终拉取没有到达每个键的末尾。"
