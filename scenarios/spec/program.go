@@ -141,10 +141,6 @@ func (d *decoder) adaptDefaultKeep(action any) {
 	}
 }
 
-// FinalRequestLead is how long before the end of a run the clients of an external, Maelstrom-style
-// program send their final requests, which check the state that it has converged to.
-const FinalRequestLead = time.Second
-
 // asProtocol is the value of the struct tag `as` for the YAML key that takes either a protocol's
 // name or a mapping that describes an external program.
 const asProtocol = "protocol"
@@ -221,8 +217,13 @@ func (d *decoder) validateServerSettings() {
 // program that needs time to converge before its final state is read.
 func (d *decoder) defaultWorkloadEnd() time.Duration {
 	p := d.run.Program
-	if p != nil && workloads.ByName(p.Workload).FinalRequests != nil && d.run.Until > p.Settle+2*FinalRequestLead {
-		return d.run.Until - p.Settle - 2*FinalRequestLead
+	if p == nil {
+		return d.run.Until
+	}
+	w := workloads.ByName(p.Workload)
+	// The last updates get a second to be acknowledged.
+	if end := d.run.Until - w.FinalRequestLead() - p.Settle - time.Second; w.FinalRequests != nil && end > 0 {
+		return end
 	}
 	return d.run.Until
 }

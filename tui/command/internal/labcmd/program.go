@@ -202,6 +202,8 @@ func (f *programFlags) validateCombination(cmd *cobra.Command) error {
 	switch {
 	case given("key-count") && w.Model == nil && w.Name != workloads.Registers && w.Name != "kafka":
 		return cli.UsageError("leave it out", "--key-count: the workload %s has no keys", w.Name)
+	case given("refine"):
+		return cli.UsageError("leave it out", "--refine compares Zab with its specification, and does not apply to --bin")
 	case given("nodes") && given("node-count"):
 		return cli.UsageError("leave one out", "--nodes cannot be combined with --node-count")
 	case given("topology") && w.Name != workloads.Broadcast:
@@ -214,6 +216,45 @@ func (f *programFlags) validateCombination(cmd *cobra.Command) error {
 		return cli.UsageError("add --disk", "--nemesis disk: the program has no disk")
 	}
 	return nil
+}
+
+// remarks returns a sentence for each flag that has little or no effect on a single node. Maelstrom
+// accepts these flags, so they are not refused.
+func (f *programFlags) remarks(cmd *cobra.Command) (remarks []string) {
+	if f.bin == "" || len(f.nodeNames()) > 1 {
+		return nil
+	}
+	for _, kind := range f.faultKinds() {
+		if cmd.Flags().Changed("nemesis") && (kind == "partition" || kind == "links") {
+			remarks = append(remarks, "--nemesis "+kind+" has no effect on a single node, because it never affects clients or services")
+		}
+	}
+	if f.latency > 0 {
+		remarks = append(remarks, "with a single node, --latency delays only messages to and from services such as lin-kv")
+	}
+	if cmd.Flags().Changed("topology") {
+		remarks = append(remarks, "--topology has no effect on a single node, which has no neighbours")
+	}
+	return remarks
+}
+
+// parseTypographicFlags parses the arguments that are flags with a typographic dash, and returns the
+// other arguments. The published command line of Gossip Glomers' challenge 6c has such a flag.
+func (l *lab) parseTypographicFlags(cmd *cobra.Command, args []string) ([]string, error) {
+	corrected := slices.Clone(args)
+	for i, arg := range args {
+		if name := strings.TrimLeft(arg, "-–—"); name != arg && name != "" {
+			corrected[i] = "--" + name
+			l.Hint("note: %s has a typographic dash, and is read as %s", arg, corrected[i])
+		}
+	}
+	if slices.Equal(corrected, args) {
+		return args, nil
+	}
+	if err := cmd.Flags().Parse(corrected); err != nil {
+		return nil, cmd.FlagErrorFunc()(cmd, err)
+	}
+	return cmd.Flags().Args(), nil
 }
 
 // nodeNames returns the names of the nodes.
@@ -267,7 +308,7 @@ func (f *programFlags) scenarioYAML(cmd *cobra.Command) string {
 	}
 	until := limit + timeout + time.Second // The last request may take its whole timeout.
 	if w.FinalRequests != nil {
-		until = limit + 11*time.Second + spec.FinalRequestLead
+		until = limit + 11*time.Second + w.FinalRequestLead() // The nodes get 10 s to converge, as in Maelstrom.
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "name: %s\ntitle: %q\n", w.Name, filepath.Base(f.bin)+" on "+cli.Plural(len(names), "node"))
@@ -362,7 +403,9 @@ const testHelp = "Test takes the command line of `maelstrom test` (github.com/je
 	"A native program or a script runs in real time, and its runs cannot be repeated.\n" + wasiBuildHelp + "\n\n" +
 	"The verdict comes first, and then the messages per operation and the stable latencies. To require\n" +
 	"them, set msgs-per-op, median-latency, p95-latency, p99-latency or max-latency as in the second\n" +
-	"example. Each node's standard error is kept in runs/WORKLOAD/node-logs, and step shows it.\n\n" +
+	"example. Each node's standard error is kept in runs/WORKLOAD/node-logs, and step shows it.\n" +
+	"--history writes the operations in Jepsen's form, and in EDN if the file's name ends in .edn;\n" +
+	"those of lin-kv are always JSON.\n\n" +
 	"--nemesis has more kinds of fault than Maelstrom's partition. A crash loses all of a program's\n" +
 	"state, unless --disk gives it the folder /data. A power failure then loses, tears or reorders\n" +
 	"what it has not synced. --streams gives it connections like TCP's; in Go, use the package\n" +
@@ -379,9 +422,15 @@ func newTest(l *lab) *cobra.Command {
 		Example: "  quorumlab test -w echo --bin node.wasm --node-count 1 --time-limit 10\n" +
 			"  quorumlab test -w broadcast --bin node.wasm --node-count 25 --time-limit 20 --rate 100 --latency 100 \\\n" +
 			"    --set 'expect.all.stats={msgs-per-op: \"< 30\", median-latency: \"< 400ms\", max-latency: \"< 600ms\"}'",
-		Args: flags.program.validateArgs(func(cmd *cobra.Command, _ []string) error {
-			return cli.UsageError(cli.HelpHint(cmd), "%s needs --bin", cmd.CommandPath())
-		}),
+		Args: func(cmd *cobra.Command, args []string) error {
+			args, err := l.parseTypographicFlags(cmd, args)
+			if err != nil {
+				return err
+			}
+			return flags.program.validateArgs(func(*cobra.Command, []string) error {
+				return cli.UsageError(cli.HelpHint(cmd), "%s needs --bin", cmd.CommandPath())
+			})(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for range testCount {
 				if err := l.run(cmd.Context(), "", flags); err != nil {
@@ -393,6 +442,7 @@ func newTest(l *lab) *cobra.Command {
 		},
 	}
 	flags.registerAll(l, cmd)
+	cmd.Flags().Lookup("refine").Hidden = true // It is refused with --bin.
 	cli.CountFlag(cmd, &testCount, "test-count", 1, 1, math.MaxInt, "how many seeds to test in a row, unless one fails")
 	return l.WithJSONFlag(cmd)
 }

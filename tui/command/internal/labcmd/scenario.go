@@ -103,6 +103,9 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 	if err != nil {
 		return nil, err
 	}
+	for _, remark := range p.program.remarks(l.Command) {
+		l.Hint("note: %s", remark)
+	}
 	l.markRequiredExpectations(scenario, p)
 	if p.program.bin != "" && l.Command.Flag("seed") != nil && scenario.HasSwarm() {
 		scenario = l.SwarmScenario(scenario, p.seed) // This draws the faults of --nemesis. A sweep does so for each seed.
