@@ -22,6 +22,10 @@ const (
 	// startupDelay is the delay of a message during the startup. It is positive so that an endless
 	// exchange of messages ends with the timeout of `init`.
 	startupDelay = time.Millisecond
+	// launchInterval is the least time between the starts of two processes; up to as much again is
+	// added at random. Many programs seed their random numbers with the time, and would all draw the
+	// same ones if they started at the same instant.
+	launchInterval = time.Millisecond
 )
 
 // startup simulates a cluster until all nodes have answered `init` and `topology`, or have halted.
@@ -68,7 +72,12 @@ func (c *Cluster) startUp() {
 	for i := range count {
 		s.nodes = append(s.nodes, c.newNode(protocols.NodeID(i+1)))
 	}
+	random := newRandom(c.Seed)
 	for i := range s.nodes {
+		if i > 0 {
+			s.now += launchInterval + time.Duration(random(int(launchInterval)))
+		}
+		s.nodes[i].Clock = s.now // The process's uptime begins now.
 		s.step(s.nodes[i].Self, (*programNode).sendInit)
 	}
 	s.runWhile(initializing)
@@ -98,7 +107,7 @@ func (s *startup) runWhile(phase string) {
 			continue
 		}
 		e := s.pending[0]
-		s.pending, s.now = s.pending[1:], e.at
+		s.pending, s.now = s.pending[1:], max(s.now, e.at) // An event may have become due while processes were started.
 		switch to := e.send.To; {
 		case to == 0:
 			s.step(e.node, func(n *programNode, out *protocols.Effects) { n.onTimer(e.timer, out) })
@@ -178,7 +187,8 @@ func (s *startup) finish() {
 		if out := &s.effects[e.node-1]; e.send.To != 0 {
 			out.Send(e.send.To, e.send.Message)
 		} else {
-			out.SetTimer(e.timer, e.at-s.now, e.at-s.now)
+			wait := max(0, e.at-s.now)
+			out.SetTimer(e.timer, wait, wait)
 		}
 	}
 	for i := range s.nodes {

@@ -17,6 +17,8 @@ type startupProgram struct {
 	second string
 	// received lists the messages that the nodes have got, as "n1 init".
 	received []string
+	// startTimes holds the reading of the wall clock at each init.
+	startTimes []time.Duration
 }
 
 func (p *startupProgram) Start(Machine) Process { return p }
@@ -31,6 +33,9 @@ func (p *startupProgram) Step(in Input) Output {
 	}
 	kind := maelstrom.ParseHeader(m.Body).Type
 	p.received = append(p.received, m.Dest+" "+kind)
+	if kind == "init" {
+		p.startTimes = append(p.startTimes, in.Clock)
+	}
 	switch {
 	case kind == "topology" && m.Dest == "n1":
 		return Output{Stdout: outputTo("c0", `{"type":"topology_ok","in_reply_to":2}`).Stdout + outputTo("n2", `{"type":"hello"}`).Stdout}
@@ -72,6 +77,9 @@ func TestNodesStartTogether(t *testing.T) {
 		second, _ := boot(2, 0)
 		if got := fmt.Sprint(program.received); got != c.received || second.Phase != c.phase || second.Uptime != c.duration {
 			t.Errorf("n2 %s: the nodes got %s, and n2 is %s after %v", c.second, got, second.Phase, second.Uptime)
+		}
+		if gap := program.startTimes[1] - program.startTimes[0]; gap < time.Millisecond {
+			t.Errorf("n2 %s: the nodes start %v apart, and may seed their random numbers alike", c.second, gap)
 		}
 		if !strings.Contains(fmt.Sprint(effects), "hello") {
 			t.Errorf("n2 %s: n1's greeting is not sent when the run begins: %v", c.second, effects)
