@@ -141,6 +141,17 @@ func (d *decoder) adaptDefaultKeep(action any) {
 	}
 }
 
+// FinalRequestLead returns how long before the end of a run the clients send their final requests.
+// Counters and logs are often read from a service or from peers, so a test with a time limit gives
+// them Maelstrom's whole timeout. Sets do not get it, because nodes that go on gossiping would add to
+// the messages per operation.
+func (p *Program) FinalRequestLead() time.Duration {
+	if p.TimeLimit > 0 && !workloads.ByName(p.Workload).IsSet() {
+		return 5 * time.Second
+	}
+	return time.Second
+}
+
 // asProtocol is the value of the struct tag `as` for the YAML key that takes either a protocol's
 // name or a mapping that describes an external program.
 const asProtocol = "protocol"
@@ -222,7 +233,7 @@ func (d *decoder) defaultWorkloadEnd() time.Duration {
 	}
 	w := workloads.ByName(p.Workload)
 	// The last updates get a second to be acknowledged.
-	if end := d.run.Until - w.FinalRequestLead() - p.Settle - time.Second; w.FinalRequests != nil && end > 0 {
+	if end := d.run.Until - p.FinalRequestLead() - p.Settle - time.Second; w.FinalRequests != nil && end > 0 {
 		return end
 	}
 	return d.run.Until

@@ -86,16 +86,6 @@ const (
 	Broadcast = "broadcast"
 )
 
-// FinalRequestLead returns how long before the end of a run the clients send their final requests.
-// Counters and logs are often read from a service or from peers, so they get Maelstrom's whole
-// timeout. Sets get less, because nodes that go on gossiping would add to the messages per operation.
-func (w Workload) FinalRequestLead() time.Duration {
-	if w.IsSet() {
-		return time.Second
-	}
-	return 5 * time.Second
-}
-
 // Turn holds the inputs for generating one client's next requests in a Maelstrom workload.
 type Turn struct {
 	// Number is the sequence number of this batch of requests among those of all clients. It is

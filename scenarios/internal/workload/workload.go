@@ -213,7 +213,7 @@ func toProgramRequests(run *spec.Run, drawn []spec.Operation, seed uint64) (scri
 		}
 		script = append(script, op)
 	}
-	final := run.Until - w.FinalRequestLead()
+	final := run.Until - run.Program.FinalRequestLead()
 	for i := 0; w.FinalRequests != nil && i < len(run.Clients); i++ {
 		for left := time.Duration(catchUpRounds); w.CatchUpRequests != nil && left > 0; left-- {
 			addRequests(max(0, final-run.Program.Settle*left/catchUpRounds), run.Clients[i].ID, w.CatchUpRequests(turn))

@@ -308,7 +308,8 @@ func (f *programFlags) scenarioYAML(cmd *cobra.Command) string {
 	}
 	until := limit + timeout + time.Second // The last request may take its whole timeout.
 	if w.FinalRequests != nil {
-		until = limit + 11*time.Second + w.FinalRequestLead() // The nodes get 10 s to converge, as in Maelstrom.
+		program := spec.Program{Workload: w.Name, TimeLimit: limit}
+		until = limit + 11*time.Second + program.FinalRequestLead() // The nodes get 10 s to converge, as in Maelstrom.
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "name: %s\ntitle: %q\n", w.Name, filepath.Base(f.bin)+" on "+cli.Plural(len(names), "node"))
