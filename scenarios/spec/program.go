@@ -6,6 +6,7 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"time"
 
 	"quorumlab/checker/history/workloads"
@@ -140,9 +141,16 @@ func (d *decoder) adaptDefaultKeep(action any) {
 	}
 }
 
-// FinalRequestLead is how long before the end of a run the clients of an external, Maelstrom-style
-// program send their final requests, which check the state that it has converged to.
-const FinalRequestLead = time.Second
+// FinalRequestLead returns how long before the end of a run the clients send their final requests.
+// Counters and logs are often read from a service or from peers, so a test with a time limit gives
+// them Maelstrom's whole timeout. Sets do not get it, because nodes that go on gossiping would add to
+// the messages per operation.
+func (p *Program) FinalRequestLead() time.Duration {
+	if p.TimeLimit > 0 && !workloads.ByName(p.Workload).IsSet() {
+		return 5 * time.Second
+	}
+	return time.Second
+}
 
 // asProtocol is the value of the struct tag `as` for the YAML key that takes either a protocol's
 // name or a mapping that describes an external program.
@@ -220,8 +228,13 @@ func (d *decoder) validateServerSettings() {
 // program that needs time to converge before its final state is read.
 func (d *decoder) defaultWorkloadEnd() time.Duration {
 	p := d.run.Program
-	if p != nil && workloads.ByName(p.Workload).FinalRequests != nil && d.run.Until > p.Settle+2*FinalRequestLead {
-		return d.run.Until - p.Settle - 2*FinalRequestLead
+	if p == nil {
+		return d.run.Until
+	}
+	w := workloads.ByName(p.Workload)
+	// The last updates get a second to be acknowledged.
+	if end := d.run.Until - p.FinalRequestLead() - p.Settle - time.Second; w.FinalRequests != nil && end > 0 {
+		return end
 	}
 	return d.run.Until
 }
@@ -264,6 +277,28 @@ func (d *decoder) validateProgramWorkload() {
 	}
 	if at := slices.IndexFunc(d.run.Cluster.Names(), maelstrom.IsReservedName); at >= 0 {
 		d.fail(d.document.at("cluster", "nodes"), "the node name "+quote(d.run.Cluster.Nodes[at].Name), "a name that no client or service has", "")
+	}
+}
+
+// addFinalReaders adds a client at each node that has none, if the workload of the run's program ends
+// with final requests. These clients send only those requests. Without them, a node that never gets
+// an update would go unnoticed. It must be called after the generators have chosen their clients.
+func (d *decoder) addFinalReaders() {
+	run := d.run
+	if run.Program == nil || len(run.Random) == 0 || len(run.Clients) == 0 || workloads.ByName(run.Program.Workload).FinalRequests == nil {
+		return
+	}
+	for i, node := range run.Cluster.Nodes {
+		home := []protocols.NodeID{protocols.NodeID(i + 1)}
+		if slices.ContainsFunc(run.Clients, func(c Client) bool { return slices.Equal(c.Nodes, home) }) {
+			continue
+		}
+		number := len(run.Clients) + 1
+		reader := Client{ID: protocols.ClientID(number), Nodes: home, Side: node.Name, Timeout: run.Clients[0].Timeout}
+		for ; reader.Name == "" || slices.ContainsFunc(run.Clients, func(c Client) bool { return c.Name == reader.Name }); number++ {
+			reader.Name = "c" + strconv.Itoa(number)
+		}
+		run.Clients = append(run.Clients, reader)
 	}
 }
 
