@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"runtime"
 	"slices"
 	"strconv"
 	"testing"
@@ -177,8 +176,7 @@ func TestIsolationStopsInEveryPhase(t *testing.T) {
 	}
 }
 
-// BenchmarkIsolation checks all levels at three sizes. peak-MB is the memory that the process has
-// taken from the system, including the history, so run one case at a time to measure it.
+// BenchmarkIsolation checks all levels at three sizes. peak-MB includes the history.
 func BenchmarkIsolation(b *testing.B) {
 	for _, test := range []struct {
 		name  string
@@ -195,20 +193,18 @@ func BenchmarkIsolation(b *testing.B) {
 		{"register-snapshot", simulatedStore{RWRegister(), "strong-snapshot-isolation", 20, 10, 32}},
 		{"register-committed", simulatedStore{RWRegister(), "read-committed", 20, 10, 32}},
 	} {
-		for _, n := range []int{10_000, 100_000, 1_000_000} {
+		for _, n := range effort.HistorySizes() {
 			b.Run(fmt.Sprint(test.name, "/", n), func(b *testing.B) {
 				history := test.store.generate(n, rand.New(rand.NewPCG(1, 1)))
 				if test.name == "append-stale" || test.name == "register-stale" {
 					history = withStaleTxn(history)
 				}
 				undecided := 0
+				defer effort.MeasurePeakMemory(b)()
 				for b.Loop() {
 					levels := checkWith(b, history, test.store.model, Options{}).Levels
 					undecided = len(slices.DeleteFunc(levels, func(l LevelResult) bool { return l.Status != verdict.Unknown }))
 				}
-				var memory runtime.MemStats
-				runtime.ReadMemStats(&memory)
-				b.ReportMetric(float64(memory.Sys)/1e6, "peak-MB")
 				b.ReportMetric(float64(undecided), "unknown-levels")
 			})
 		}

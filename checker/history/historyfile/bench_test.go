@@ -8,11 +8,11 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime"
 	"runtime/debug"
 	"strings"
 	"testing"
 
+	"quorumlab/checker/effort"
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 )
@@ -97,11 +97,10 @@ func writeListAppends(w io.Writer, transactions int, isJSON bool) error {
 	return out.Flush()
 }
 
-// BenchmarkDecodeListAppend reads files of three sizes. peak-MB is the most heap that the process
-// has ever had, so it is right for the first format and an upper bound for the second.
+// BenchmarkDecodeListAppend reads files of three sizes.
 func BenchmarkDecodeListAppend(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(50)) // The command linearize uses this setting.
-	for _, transactions := range []int{10_000, 100_000, 1_000_000} {
+	for _, transactions := range effort.HistorySizes() {
 		for _, format := range []string{"EDN", "JSON"} {
 			b.Run(fmt.Sprint(format, "/", transactions), func(b *testing.B) {
 				file, err := os.Create(filepath.Join(b.TempDir(), "history"))
@@ -114,15 +113,13 @@ func BenchmarkDecodeListAppend(b *testing.B) {
 				}
 				size, _ := file.Seek(0, io.SeekCurrent)
 				b.SetBytes(size)
+				defer effort.MeasurePeakMemory(b)()
 				for b.Loop() {
 					ops, _, err := Decode(io.NewSectionReader(file, 0, size), DecodeOptions{Model: history.ListAppend(), Size: size})
 					if err != nil || len(ops) != transactions {
 						b.Fatal(len(ops), err)
 					}
 				}
-				var memory runtime.MemStats
-				runtime.ReadMemStats(&memory)
-				b.ReportMetric(float64(memory.HeapSys)/1e6, "peak-MB")
 			})
 		}
 	}
