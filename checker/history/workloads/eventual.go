@@ -44,12 +44,22 @@ func (ch *checker) finalReads() map[int]bool {
 		ch.whyUnknown = i18n.New("maelstrom.no-final-read", "Time", ch.FaultsEnd+ch.SettleTime, "Settle", ch.SettleTime)
 		return nil
 	}
+	ch.requireFinalReplies("read")
+	return isFinal
+}
+
+// requireFinalReplies makes the check inconclusive if a node got requests of the given type when the
+// nodes must have converged, and none of them succeeded. That node's state is then unknown.
+func (ch *checker) requireFinalReplies(kind string) {
+	hasReplied := map[string]bool{}
+	for _, c := range ch.successfulCalls(kind) {
+		hasReplied[c.Node] = hasReplied[c.Node] || ch.isSettled(c)
+	}
 	for _, c := range ch.calls {
-		if _, answered := last[c.Node]; !answered && c.hasType("read") && ch.isSettled(c) {
+		if !hasReplied[c.Node] && c.hasType(kind) && ch.isSettled(c) {
 			ch.whyUnknown = i18n.New("maelstrom.failed-final-read", "Call", c.describe(), "Response", c.DescribeResponse())
 		}
 	}
-	return isFinal
 }
 
 // setChecker returns the checker for a Maelstrom workload with a grow-only set (Jepsen's set-full).
@@ -128,7 +138,7 @@ func checkCounter(ch *checker) {
 	isFinal, impossible := ch.finalReads(), 0
 	for _, read := range ch.successfulCalls("read") {
 		var value int64
-		if !ch.decodeReply(read, "value", &value, "maelstrom.type.integer") {
+		if !ch.decodeReply(read, "value", (*integer)(&value), "maelstrom.type.integer") {
 			continue
 		}
 		invoked, _ := slices.BinarySearchFunc(adds, read.Return+1, func(a counterAdd, t int64) int { return cmp.Compare(a.Invoke, t) })

@@ -44,6 +44,8 @@ func TestGuaranteesOfSetsCountersAndTransactions(t *testing.T) {
 		{"IDs of two nodes", "unique-ids", `generate → "id":1; n2 generate → "id":1`, verdict.Violated, "maelstrom.duplicate-ids"},
 		{"no replication", "txn-rw-register", write + read + `[["r",1,null]]`, verdict.Holds, "maelstrom.never-replicated"},
 		{"zero for null", "txn-rw-register", write + read + `[["r",1,0]]`, verdict.Holds, "maelstrom.zero-for-null"},
+		{"read without a result", "txn-rw-register", write + read + `[["r",1]]`, verdict.Violated, "maelstrom.type.micro-operations"},
+		{"read with two results", "txn-rw-register", write + read + `[["r",1,5,5]]`, verdict.Violated, "maelstrom.type.micro-operations"},
 		{"aborts", "txn-rw-register", `txn "txn":[["w",1,4]] → !; ` + write + read + `[["r",1,5]]`, verdict.Holds, ""},
 	})
 }
@@ -57,6 +59,7 @@ func TestGuaranteesOfKafka(t *testing.T) {
 		polled = sent + first + second
 		commit = `commit_offsets "offsets":{"1":20} →; `
 		older  = `n2 commit_offsets "offsets":{"1":10} →; `
+		third  = `send "key":"1","msg":9 → "offset":30; poll "offsets":{"1":21} → "msgs":{"1":[[30,9]]}; commit_offsets "offsets":{"1":30} →; `
 		list   = `list_committed_offsets "keys":["1"] → "offsets":`
 	)
 	checkGuarantees(t, []guaranteeCase{
@@ -65,12 +68,17 @@ func TestGuaranteesOfKafka(t *testing.T) {
 		{"late tail", "kafka", sent + first + "wait;" + empty + ";" + second + "wait", verdict.Holds, ""},
 		{"tail at one node only", "kafka", polled + "wait; n2 " + empty, verdict.Holds, "elements.example"},
 		{"unfinished polls", "kafka", sent + "wait;" + first + `poll → ?`, verdict.Unknown, "maelstrom.kafka.unfinished-polls"},
+		{"silent node", "kafka", sent + "wait;" + first + second + `n2 poll → ?`, verdict.Unknown, "maelstrom.failed-final-read"},
+		{"one failed final poll", "kafka", sent + "wait; n2 poll → ?;" + first + "n2 " + second + "wait", verdict.Holds, ""},
 		{"reply after a timeout", "kafka", sent + first + `poll → ?; wait; poll "offsets":{"1":21} → "msgs":{}`, verdict.Holds, ""},
 		{"failed send", "kafka", `send "key":"1","msg":6 → !; ` + sent + `poll "offsets":{"1":0} → "msgs":{"1":[[1,6]]}`, verdict.Violated, "maelstrom.kafka.unsent"},
 		{"unknown send", "kafka", `send "key":"1","msg":6 → ?; ` + polled + `wait; poll "offsets":{"1":21} → "msgs":{}`, verdict.Holds, ""},
 		{"wrong key", "kafka", sent + `poll "offsets":{"2":0} → "msgs":{"2":[[10,7]]}`, verdict.Violated, "maelstrom.kafka.unsent"},
 		{"poll before its offset", "kafka", sent + `poll "offsets":{"1":11} → "msgs":{"1":[[10,7],[20,8]]}`, verdict.Violated, "maelstrom.kafka.nonmonotonic-poll"},
 		{"null offset", "kafka", `send "key":"1","msg":7 → "offset":null`, verdict.Violated, "maelstrom.type.integer"},
+		{"null offset in a poll", "kafka", `send "key":"1","msg":7 → "offset":0; poll → "msgs":{"1":[[null,7]]}`, verdict.Violated, "maelstrom.kafka.malformed-offset"},
+		{"triple in a poll", "kafka", sent + `poll → "msgs":{"1":[[10,7,1]]}`, verdict.Violated, "maelstrom.type.messages"},
+		{"null committed offset", "kafka", polled + list + `{"1":null}`, verdict.Violated, "maelstrom.type.offsets"},
 
 		{"kept commit", "kafka", polled + commit + "wait;" + list + `{"1":20}`, verdict.Holds, ""},
 		{"next offset listed", "kafka", polled + commit + "wait;" + list + `{"1":21}`, verdict.Holds, ""},
@@ -78,6 +86,10 @@ func TestGuaranteesOfKafka(t *testing.T) {
 		{"forgotten commit", "kafka", polled + commit + "wait;" + list + `{}`, verdict.Violated, "maelstrom.kafka.forgotten-commit"},
 		{"first commit wins", "kafka", polled + older + "wait;" + commit + "wait;" + list + `{"1":10}`, verdict.Violated, "maelstrom.kafka.forgotten-commit"},
 		{"latest commit wins", "kafka", polled + commit + older + "wait;" + list + `{"1":10}`, verdict.Holds, "maelstrom.kafka.lagging-commits"},
+		{"latest commit wins, and the next offset is listed", "kafka", polled + commit + older + "wait;" + list + `{"1":11}`, verdict.Holds, ""},
+		{"superseded commit wins", "kafka", polled + commit + older + "n2 " + commit + "wait;" + list + `{"1":10}`, verdict.Violated, "maelstrom.kafka.forgotten-commit"},
+		{"recently superseded commit wins", "kafka", polled + commit + older + "wait; n2 " + commit + list + `{"1":10}`, verdict.Holds, ""},
+		{"offset that nobody committed", "kafka", polled + third + older + "wait;" + list + `{"1":21}`, verdict.Violated, "maelstrom.kafka.forgotten-commit"},
 		{"commits stay at their node", "kafka", polled + commit + "wait; n2 " + list + `{}`, verdict.Holds, "maelstrom.kafka.lagging-commits"},
 		{"stale list", "kafka", polled + commit + "wait;" + list + `{};` + list + `{"1":20}`, verdict.Holds, ""},
 	})

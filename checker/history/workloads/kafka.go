@@ -100,6 +100,7 @@ func checkKafka(ch *checker) {
 	for _, key := range slices.Sorted(maps.Keys(kc.partitions)) {
 		kc.checkAcknowledged(key)
 	}
+	ch.requireFinalReplies("poll")
 	if ch.elements.Acknowledged > 0 && !slices.ContainsFunc(polls, func(r pollBatch) bool { return len(r.entries) > 0 }) {
 		ch.whyUnknown = i18n.New("maelstrom.kafka.nothing-polled")
 	}
@@ -199,7 +200,7 @@ func (kc kafkaChecker) checkSends() {
 		key, e := fromJSON(c.request["key"]).Text, entry{message: maelstrom.CanonicalJSON(c.request["msg"]), source: c}
 		key = strings.Trim(key, `"`) // A poll's maps have string keys, so use the same form.
 		kc.partition(key).sent[e.message] = true
-		if c.Outcome != history.OK || !kc.decodeReply(c, "offset", &e.offset, "maelstrom.type.integer") {
+		if c.Outcome != history.OK || !kc.decodeReply(c, "offset", (*integer)(&e.offset), "maelstrom.type.integer") {
 			continue
 		}
 		kc.recordEntry(key, e)
@@ -216,7 +217,7 @@ func (kc kafkaChecker) checkSends() {
 // messages as one batch per poll and key.
 func (kc kafkaChecker) checkPolls() (polls []pollBatch) {
 	for _, c := range kc.successfulCalls("poll") {
-		var polled map[string][][2]json.RawMessage
+		var polled map[string][][]json.RawMessage
 		if !kc.decodeReply(c, "msgs", &polled, "maelstrom.type.messages") {
 			continue
 		}
@@ -231,11 +232,16 @@ func (kc kafkaChecker) checkPolls() (polls []pollBatch) {
 		for _, key := range slices.Sorted(maps.Keys(polled)) {
 			r := pollBatch{key: key, from: requested[key]}
 			for _, pair := range polled[key] {
-				e := entry{message: maelstrom.CanonicalJSON(pair[1]), source: c}
-				if json.Unmarshal(pair[0], &e.offset) != nil {
+				e := entry{source: c}
+				if len(pair) != 2 {
+					kc.reportMalformed(c, "msgs", "maelstrom.type.messages")
+					break
+				}
+				if json.Unmarshal(pair[0], (*integer)(&e.offset)) != nil {
 					kc.reportViolation(c, "maelstrom.kafka.malformed-offset", "Reply", c.DescribeResponse())
 					break
 				}
+				e.message = maelstrom.CanonicalJSON(pair[1])
 				kc.recordEntry(key, e)
 				kc.partition(key).polled[e.message] = true
 				r.entries = append(r.entries, e)

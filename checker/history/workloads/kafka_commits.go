@@ -39,13 +39,13 @@ func (kc kafkaChecker) checkUncommittedOffsets(polls []pollBatch) {
 		}
 	}
 	for _, c := range kc.successfulCalls("list_committed_offsets") {
-		var listed map[string]int64
+		var listed map[string]integer
 		if !kc.decodeReply(c, "offsets", &listed, "maelstrom.type.offsets") {
 			continue
 		}
 		for _, key := range slices.Sorted(maps.Keys(listed)) {
-			if skipped, is := kc.partition(key).firstEntryIn(uncommitted[key], listed[key]); is {
-				kc.reportViolation(c, "maelstrom.kafka.uncommitted-offset", "Offset", listed[key], "Key", key, "Skipped", skipped.offset)
+			if skipped, is := kc.partition(key).firstEntryIn(uncommitted[key], int64(listed[key])); is {
+				kc.reportViolation(c, "maelstrom.kafka.uncommitted-offset", "Offset", int64(listed[key]), "Key", key, "Skipped", skipped.offset)
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func (kc kafkaChecker) checkForgottenCommits() {
 			offset, isListed := listed[key]
 			// A commit without a reply has unknown offsets, and may have overwritten any other.
 			isExcused := isListed && hasUnknownOffsets
-			if own != nil && offset < kc.lowestSurvivor(commits[key], own) && !isExcused {
+			if own != nil && offset < own.offset && !isExcused && !kc.mayHaveOverwritten(commits[key], own, key, entry{offset: offset, source: list}) {
 				kc.reportViolation(list, "maelstrom.kafka.forgotten-commit", "Key", key, "Reply", list.DescribeResponse(),
 					"Earlier", own.source.describe(), "Settle", kc.SettleTime)
 			} else if offset < highest {
@@ -116,17 +116,29 @@ func (kc kafkaChecker) settledCommits(commits []entry, list call) (own *entry, h
 	return own, highest
 }
 
-// lowestSurvivor returns the lowest offset that a key can have after the commit own, if the latest
-// commit wins. Any commit may be the latest, unless it finished before own began. One at another
-// node must have finished the settle time before, because it may be replicated late.
-func (kc kafkaChecker) lowestSurvivor(commits []entry, own *entry) int64 {
-	lowest := own.offset
-	for _, other := range commits {
-		isEarlier := other.source.Outcome == history.OK && other.source.Return <= own.source.Invoke &&
-			(other.source.Node == own.source.Node || kc.mustReflect(other.source.Return, own.source))
-		if !isEarlier {
-			lowest = min(lowest, other.offset)
+// mayHaveOverwritten reports whether the listed offset of a key comes from a commit that may have
+// taken effect after the commit own, and has not been superseded. Only that excuses an offset below own.
+func (kc kafkaChecker) mayHaveOverwritten(commits []entry, own *entry, key string, listed entry) bool {
+	return slices.ContainsFunc(commits, func(other entry) bool {
+		// Some nodes list the offset of the next message in place of the committed one.
+		if _, skips := kc.partition(key).firstEntryIn(other.offset+1, listed.offset); skips || listed.offset < other.offset {
+			return false
 		}
-	}
-	return lowest
+		return !kc.takesEffectBefore(other.source, own.source) && !kc.isSuperseded(other, commits, listed.source)
+	})
+}
+
+// takesEffectBefore reports whether the first commit must take effect before the second. A commit at
+// another node must have finished the settle time before, because it may be replicated late.
+func (kc kafkaChecker) takesEffectBefore(first, second call) bool {
+	return first.Outcome == history.OK && first.Return <= second.Invoke && (first.Node == second.Node || kc.mustReflect(first.Return, second))
+}
+
+// isSuperseded reports whether list must reflect a later commit of a higher offset. That one replaces
+// the given commit whether the highest or the latest commit wins.
+func (kc kafkaChecker) isSuperseded(commit entry, commits []entry, list call) bool {
+	return slices.ContainsFunc(commits, func(later entry) bool {
+		return later.offset > commit.offset && later.source.Outcome == history.OK &&
+			kc.takesEffectBefore(commit.source, later.source) && kc.mustReflect(later.source.Return, list)
+	})
 }

@@ -56,11 +56,11 @@ func (m microOperation) matchesRequest(requested microOperation) bool {
 func transactionChecker(onLists bool) func(*checker) {
 	misshapen := func(m microOperation) bool {
 		value := maelstrom.CanonicalJSON(m[2])
-		return m.isRead() && m[2] != nil && value != "null" && strings.HasPrefix(value, "[") != onLists
+		return m.isRead() && value != "null" && strings.HasPrefix(value, "[") != onLists
 	}
 	return func(ch *checker) {
 		for _, c := range ch.calls {
-			var steps, done []microOperation
+			var steps []microOperation
 			if !c.hasType("txn") || json.Unmarshal(c.request["txn"], &steps) != nil {
 				continue
 			}
@@ -68,8 +68,8 @@ func transactionChecker(onLists bool) func(*checker) {
 			t.Kind, t.In, t.Out = history.Txn, history.Value{}, history.Value{}
 			if c.Outcome == history.OK {
 				ch.exercised++
-				switch {
-				case !ch.decodeReply(c, "txn", &done, "maelstrom.type.micro-operations") || !slices.EqualFunc(done, steps, microOperation.matchesRequest):
+				switch done, isWellFormed := ch.decodeMicroOperations(c); {
+				case !isWellFormed || !slices.EqualFunc(done, steps, microOperation.matchesRequest):
 					ch.reportViolation(c, "maelstrom.different-transaction", "Reply", c.DescribeResponse())
 					t.Outcome = history.Info
 				case slices.ContainsFunc(done, misshapen):
@@ -90,6 +90,23 @@ func transactionChecker(onLists bool) func(*checker) {
 			ch.remark = i18n.New("maelstrom.never-replicated")
 		}
 	}
+}
+
+// decodeMicroOperations returns the reads and writes in the reply to a transaction. It reports a
+// violation and returns false unless each of them has exactly three elements.
+func (ch *checker) decodeMicroOperations(c call) (done []microOperation, ok bool) {
+	var lists [][]json.RawMessage
+	if !ch.decodeReply(c, "txn", &lists, "maelstrom.type.micro-operations") {
+		return nil, false
+	}
+	for _, list := range lists {
+		if len(list) != len(microOperation{}) {
+			ch.reportMalformed(c, "txn", "maelstrom.type.micro-operations")
+			return nil, false
+		}
+		done = append(done, microOperation(list))
+	}
+	return done, true
 }
 
 // readsZeroForNull reports whether a transaction read 0, although none wrote it. Nodes in Go often do

@@ -270,13 +270,28 @@ func (ch *checker) reportViolation(c call, id string, namesAndValues ...any) {
 // If that fails, it reports a violation and returns false. typeMessageID identifies the
 // translatable name of the field's proper type.
 func (ch *checker) decodeReply(c call, field string, target any, typeMessageID string) bool {
-	raw := parseObject(c.Out.Text)[field]
-	// Go encodes an empty list or map as null, which is accepted. A null is not a number, though.
-	if _, isInteger := target.(*int64); json.Unmarshal(raw, target) != nil || isInteger && string(raw) == "null" {
-		ch.reportViolation(c, "maelstrom.malformed-field", "Reply", c.DescribeResponse(), "Field", field, "Expected", i18n.New(typeMessageID))
+	// Go encodes an empty list or map as null, which is accepted.
+	if json.Unmarshal(parseObject(c.Out.Text)[field], target) != nil {
+		ch.reportMalformed(c, field, typeMessageID)
 		return false
 	}
 	return true
+}
+
+// reportMalformed records that a field of the reply to c is missing, or does not have the type that
+// typeMessageID names.
+func (ch *checker) reportMalformed(c call, field, typeMessageID string) {
+	ch.reportViolation(c, "maelstrom.malformed-field", "Reply", c.DescribeResponse(), "Field", field, "Expected", i18n.New(typeMessageID))
+}
+
+// integer is a number in a reply. Unlike an int64, it cannot be decoded from null.
+type integer int64
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (n *integer) UnmarshalJSON(text []byte) error {
+	value, err := strconv.ParseInt(string(text), 10, 64)
+	*n = integer(value)
+	return err
 }
 
 // checkEcho checks that every reply to an echo request repeats the request's payload.
