@@ -258,6 +258,8 @@ func (o *Operation) DescribeResponse() i18n.Message {
 		return i18n.Plain(strings.ToValidUTF8(o.Out.Text[:maxShownReplyBytes], "") + "…")
 	case o.Kind == Request:
 		return i18n.Plain(o.Out.Text)
+	case o.Error == CASOnMissingKey:
+		return i18n.New("history.response.cas-missing-key")
 	case o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire && o.Out.Present:
 		return o.Out.describe()
 	case (o.Kind == CAS || o.Kind == Transfer) && !o.Swapped:
@@ -293,6 +295,8 @@ func describeEvent(op *Operation, key string, when i18n.Message) i18n.Message {
 		event = "cas-absent-refused"
 	case (op.Kind == CAS || op.Kind == Transfer) && op.Outcome == OK && !op.Swapped:
 		event += "-refused"
+	case op.Error == CASOnMissingKey:
+		event = "cas-missing-key"
 	case op.Kind == Read && !op.Out.Present:
 		event = "read-absent"
 	case op.Kind == Write && !op.In.Present:

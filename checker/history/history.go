@@ -135,8 +135,13 @@ type Operation struct {
 	// Outcome says whether the operation took effect.
 	Outcome Outcome
 	// Error names the reason for the outcome Fail or Info, such as "timeout". It may be "".
+	// With the outcome OK it is "" or CASOnMissingKey.
 	Error string
 }
+
+// CASOnMissingKey is the Error of a successful Read that stands for a CAS with the response "key does
+// not exist". That says more than a failed comparison does: the client has read the absent value.
+const CASOnMissingKey = "cas: key does not exist"
 
 // Fault is a period in which a fault, such as a partition, was active. The consistency checks
 // ignore faults; they are only saved with a history and shown in its plots.

@@ -97,6 +97,7 @@ func TestGuaranteesOfKafka(t *testing.T) {
 
 func TestARunThatCouldNotFailIsUndecided(t *testing.T) {
 	const write, refusedRead = `write "key":1,"value":1 →`, `; read "key":1 → !`
+	const missingKey = `; cas "key":2,"from":1,"to":2 → "type":"error","code":20`
 	checkGuarantees(t, []guaranteeCase{
 		{"no broadcast", "broadcast", `wait; read → "messages":[]`, verdict.Unknown, "maelstrom.no-update-requested"},
 		{"no add", "g-counter", `wait; read → "value":0`, verdict.Unknown, "maelstrom.no-update-requested"},
@@ -105,6 +106,7 @@ func TestARunThatCouldNotFailIsUndecided(t *testing.T) {
 		{"no request", "echo", `wait`, verdict.Unknown, "maelstrom.no-request"},
 		{"one ID", "unique-ids", `generate → "id":1`, verdict.Unknown, "maelstrom.one-id"},
 		{"a few reads fail", "lin-kv", write + strings.Repeat(refusedRead, failedRequestsMin-1), verdict.Holds, ""},
+		{"a CAS is no read", "lin-kv", write + strings.Repeat(refusedRead, failedRequestsMin) + missingKey, verdict.Unknown, "maelstrom.no-success-of-type"},
 		{"all reads fail", "lin-kv", write + strings.Repeat(refusedRead, failedRequestsMin), verdict.Unknown, "maelstrom.no-success-of-type"},
 	})
 }

@@ -27,11 +27,12 @@
 // a log that only some nodes return in the end; committed offsets that go back or that only some
 // clients see; and writes of transactions that never reach another node.
 //
-// A run is undecided if it could not have shown a violation: if no update was acknowledged, or if
-// all of many requests of one type failed.
+// A run is undecided if it could not have shown a violation: if no update was acknowledged, if
+// all of many requests of one type failed, or if a node answered no final read or poll.
 //
 // The checkers are stricter than Maelstrom's where the description of a workload or challenge is. In
-// lin-kv, the errors "key does not exist" and "precondition failed" must be linearizable. A
+// lin-kv, the errors "key does not exist" and "precondition failed" must be linearizable: the first
+// says that the key has no value, and the second only that it does not have the expected one. A
 // transaction must read null, not 0, from a key that was never written. The final read of every node
 // counts, and not only the last one. A poll must not skip a message, even if another poll returns
 // it. And committed offsets are checked at all.
@@ -386,16 +387,19 @@ func SetRequest(op *history.Operation, request external.Request) {
 }
 
 // SetResponse sets op's result from the reply of a Maelstrom node. SetRequest must have been called
-// on op.
+// on op. A CAS with the error "key does not exist" becomes a read of the absent value.
 func SetResponse(op *history.Operation, answer external.Answer) {
 	switch op.Kind {
 	case history.Request:
 		op.In, op.Out = history.Some(answer.Request), history.Some(answer.Body)
-	case history.Read, history.CAS:
-		f := parseObject(answer.Body)
-		failed := string(f["type"]) == `"error"`
-		if op.Swapped = op.Kind == history.CAS && !failed; op.Kind == history.Read && !failed {
+	case history.Read:
+		if f := parseObject(answer.Body); string(f["type"]) != `"error"` {
 			op.Out = fromJSON(f["value"])
+		}
+	case history.CAS:
+		reply := maelstrom.ParseHeader(answer.Body)
+		if op.Swapped = reply.Type != "error"; !op.Swapped && reply.Code == maelstrom.KeyDoesNotExist {
+			op.Kind, op.Expected, op.In, op.Error = history.Read, history.Value{}, history.Value{}, history.CASOnMissingKey
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/external"
 )
 
@@ -115,5 +116,20 @@ func TestRegistersKeepNumbersAndTextsApart(t *testing.T) {
 	h := recordedHistory(`read "key":1 → "value":5; read "key":1 → "value":"5"; read "key":1 → "type":"error"; cas "key":1,"from":1,"to":2 → "type":"error"`)
 	if h[0].Out != history.Some("5") || h[1].Out == h[0].Out || h[2].Out.Present || h[3].Swapped || h.Validate() != nil {
 		t.Errorf("%+v", h)
+	}
+}
+
+func TestTheErrorsOfACASMustBeLinearizable(t *testing.T) {
+	const write, refused = `write "key":1,"value":5 →; `, `cas "key":1,"from":4,"to":6 → "type":"error","code":`
+	for text, want := range map[string]verdict.Status{
+		refused + "20":         verdict.Holds,
+		refused + "22":         verdict.Holds,
+		write + refused + "20": verdict.Violated,
+		write + refused + "22": verdict.Holds,
+	} {
+		found, err := history.Check(context.Background(), recordedHistory(text), history.KV(), history.Options{})
+		if err != nil || found.Status != want || want == verdict.Violated && !found.Explanation.Has("history.event.cas-missing-key") {
+			t.Errorf("%s: got %s: %v (%v), want %s", text, found.Status, found.Explanation, err, want)
+		}
 	}
 }
