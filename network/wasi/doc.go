@@ -10,7 +10,8 @@
 // NaN.
 //
 // Any other executable runs as an operating system process, connected by pipes (native.go). Such a
-// process uses real time, so the run slows down to real time and is not deterministic.
+// process uses real time, so the run slows down to real time and is not deterministic. It gets
+// SIGSTOP while its node is paused, and its clock cannot be changed.
 //
 // Only the command line imports this package, which keeps wazero out of the browser build.
 //

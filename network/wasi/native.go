@@ -30,6 +30,8 @@ type nativeProcess struct {
 	replyDeadline time.Duration
 	// nextMemoryCheck is the uptime at which the process's memory is next compared with the limit.
 	nextMemoryCheck time.Duration
+	// isSuspended is true if the process has got SIGSTOP since its last step.
+	isSuspended bool
 	// wrote holds a token if the process has written to standard output since its last input.
 	wrote  chan struct{}
 	exited chan struct{}
@@ -136,6 +138,10 @@ func (p *nativeProcess) log(text []byte) {
 func (p *nativeProcess) Step(in external.Input) external.Output {
 	lag := time.Since(p.started) - in.Uptime
 	time.Sleep(-lag)
+	if p.isSuspended {
+		p.isSuspended = false
+		p.signal(syscall.SIGCONT)
+	}
 	switch {
 	case p.command.Process == nil:
 	case in.Stdin != "":
@@ -193,8 +199,19 @@ func (p *nativeProcess) residentMemory() int {
 // Stop kills the process and its children, and waits until it has exited.
 func (p *nativeProcess) Stop() {
 	p.stdin.Close()
-	if p.command.Process != nil {
-		_ = syscall.Kill(-p.command.Process.Pid, syscall.SIGKILL) // The process may have exited already.
-	}
+	p.signal(syscall.SIGKILL)
 	<-p.exited
+}
+
+// Suspend implements external.Suspender.
+func (p *nativeProcess) Suspend() {
+	p.isSuspended = true
+	p.signal(syscall.SIGSTOP)
+}
+
+// signal sends a signal to the process and its children.
+func (p *nativeProcess) signal(signal syscall.Signal) {
+	if p.command.Process != nil {
+		_ = syscall.Kill(-p.command.Process.Pid, signal) // The process may have exited already.
+	}
 }

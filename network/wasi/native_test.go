@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/procfs"
+
 	"quorumlab/protocols/external"
 )
 
@@ -21,5 +23,31 @@ func TestASimulationThatLagsPollsInsteadOfWaiting(t *testing.T) {
 	}
 	if out := p.Step(external.Input{Uptime: reactionTime}); out.Wake != pollInterval {
 		t.Errorf("a later step gives %+v, want a poll at %v", out, pollInterval)
+	}
+}
+
+func TestASuspendedProcessGoesOnAtItsNextStep(t *testing.T) {
+	echo, err := exec.LookPath("cat")
+	if err != nil {
+		t.Skip(err)
+	}
+	p := nativeProgram(echo).Start(external.Machine{}).(*nativeProcess)
+	defer p.Stop()
+	p.Suspend()
+	deadline := time.Now().Add(time.Minute)
+	for isStopped := false; !isStopped; {
+		process, err := procfs.NewProc(p.command.Process.Pid)
+		if err != nil {
+			t.Skip(err) // The system has no /proc.
+		}
+		stat, _ := process.Stat()
+		if isStopped = stat.State == "T"; time.Now().After(deadline) {
+			t.Fatalf("the process is in the state %q, want it stopped", stat.State)
+		}
+	}
+	for in := (external.Input{Stdin: "{}\n"}); p.Step(in).Stdout == ""; in = (external.Input{Uptime: in.Uptime + pollInterval}) {
+		if time.Now().After(deadline) {
+			t.Fatal("the process does not go on")
+		}
 	}
 }

@@ -25,6 +25,12 @@ type Process interface {
 	Stop()
 }
 
+// Suspender is a Process that goes on running between its steps, as a native executable does.
+type Suspender interface {
+	// Suspend keeps the process from running until its next Step.
+	Suspend()
+}
+
 // Input is what an external program's process receives each time the simulator lets it run: the
 // current time, and at most one line of standard input.
 type Input struct {
@@ -179,6 +185,14 @@ func (c *Cluster) Protocol() protocols.Protocol {
 func (c *Cluster) Stop() {
 	for i := range c.trees {
 		c.trees[i].stop()
+	}
+}
+
+// Suspend keeps a node's process from running until the node handles its next event. Only a
+// [Suspender] needs that when its node is paused or down.
+func (c *Cluster) Suspend(node protocols.NodeID) {
+	if process, is := c.trees[node-1].process.(Suspender); is {
+		process.Suspend()
 	}
 }
 

@@ -93,6 +93,9 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.cost = cost.NewMeter(r.codec)
 		x.Watch(x.cost)
 	}
+	if x.programs != nil {
+		x.Watch(processSuspender{x.programs})
+	}
 	if !options.SkipHash && options.NewBackend == nil {
 		if x.trace, err = trace.NewRecorder(options.Trace, r.codec, traceHeader(scenario, run, options)); err != nil {
 			return nil, err
@@ -184,7 +187,7 @@ func (x *Execution) Playback() nemesis.Playback { return x.nemesis.Playback() }
 // Execute executes the run to its end. If a node panics, the run ends early, but Execute does not
 // return an error: Check reports the failure as a verdict.
 func (x *Execution) Execute(ctx context.Context) error {
-	err := x.nemesis.RunUntil(ctx, x.run.Until)
+	err := x.runToEnd(ctx)
 	if failure, ok := errors.AsType[*sim.Failure](err); ok {
 		x.failure, err = failure, nil
 	}

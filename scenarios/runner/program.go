@@ -1,8 +1,10 @@
 package runner
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"quorumlab/checker/history"
@@ -74,6 +76,43 @@ func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 	}
 	setup.Protocol.New, setup.Names = c.Protocol().New, NodeNames(run)
 	return c, nil
+}
+
+// finalReplyInterval is the time between two checks whether the final requests have been answered.
+const finalReplyInterval = 10 * time.Millisecond
+
+// runToEnd executes the run until its last moment. A program's test with a time limit ends earlier,
+// when its clients have finished their final requests, as in Maelstrom. Later gossip would only add
+// to the messages per operation.
+func (x *Execution) runToEnd(ctx context.Context) error {
+	at := x.run.Until
+	if p := x.run.Program; p != nil && p.TimeLimit > 0 && workloads.ByName(p.Workload).FinalRequests != nil {
+		final := max(0, at-p.FinalRequestLead())
+		if !slices.ContainsFunc(x.run.Timeline, func(e spec.Entry) bool { return e.At >= final }) {
+			at = final
+		}
+	}
+	isBusy := func(c sim.Client) bool { return c.Open || c.Next < len(c.Script) }
+	for {
+		if err := x.nemesis.RunUntil(ctx, at); err != nil || at == x.run.Until || !slices.ContainsFunc(x.World().Clients, isBusy) {
+			return err
+		}
+		at = min(at+finalReplyInterval, x.run.Until)
+	}
+}
+
+// processSuspender suspends the process of a node that is paused or has crashed.
+type processSuspender struct{ programs *external.Cluster }
+
+// Observe implements sim.Observer.
+func (s processSuspender) Observe(_ *sim.World, step *sim.Step) {
+	node := step.Stopped
+	if step.Choice.Kind == sim.Pause && step.Done {
+		node = step.Choice.Node
+	}
+	if node != 0 && int(node) <= len(s.programs.Names) { // The services have no process.
+		s.programs.Suspend(node)
+	}
 }
 
 // NodeNames returns the names of all nodes of a run. If the nodes are an external program, that

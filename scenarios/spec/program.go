@@ -33,7 +33,8 @@ type Program struct {
 	// and update. Default 10s.
 	Settle time.Duration `yaml:"settle"`
 	// TimeLimit is the time after which clients no longer start the operations that were due before
-	// it, so that slow replies do not delay the final requests. Default: no limit.
+	// it, so that slow replies do not delay the final requests. The run then ends as soon as
+	// those have been answered. Default: no limit.
 	TimeLimit time.Duration `yaml:"time-limit,omitempty"`
 	// MaxTxnLength is the largest number of reads and writes in a random transaction. Default 4.
 	MaxTxnLength int `yaml:"max-txn-length,omitempty" above0:"a length"`
@@ -142,11 +143,9 @@ func (d *decoder) adaptDefaultKeep(action any) {
 }
 
 // FinalRequestLead returns how long before the end of a run the clients send their final requests.
-// Counters and logs are often read from a service or from peers, so a test with a time limit gives
-// them Maelstrom's whole timeout. Sets do not get it, because nodes that go on gossiping would add to
-// the messages per operation.
+// A test with a time limit gives them Maelstrom's whole timeout, but ends once they are answered.
 func (p *Program) FinalRequestLead() time.Duration {
-	if p.TimeLimit > 0 && !workloads.ByName(p.Workload).IsSet() {
+	if p.TimeLimit > 0 {
 		return 5 * time.Second
 	}
 	return time.Second

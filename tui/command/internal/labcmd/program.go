@@ -238,6 +238,27 @@ func (f *programFlags) remarks(cmd *cobra.Command) (remarks []string) {
 	return remarks
 }
 
+// remarkOnMissingFaults names the kinds of fault that --nemesis asks for, but that never happened in a
+// run that passed. It leaves out those that have a remark because there is only one node.
+func (l *lab) remarkOnMissingFaults(f *programFlags, report *runner.Report) {
+	if f.bin == "" || len(report.Runs) != 1 || !report.Passed() {
+		return
+	}
+	result := &report.Runs[0]
+	missing := slices.DeleteFunc(f.faultKinds(), func(kind string) bool {
+		for i, entry := range result.Run.Timeline {
+			if string(entry.Action.Kind()) == kind && result.Playback.Firings[i].HasFired {
+				return true
+			}
+		}
+		return len(f.nodeNames()) == 1 && (kind == "partition" || kind == "links")
+	})
+	if len(missing) > 0 {
+		l.Hint("note: this run had no fault of the kind %s, although --nemesis asks for it; each seed draws\n"+
+			"its own faults, so try more seeds or a longer --time-limit", strings.Join(missing, " or "))
+	}
+}
+
 // parseTypographicFlags parses the arguments that are flags with a typographic dash, and returns the
 // other arguments. The published command line of Gossip Glomers' challenge 6c has such a flag.
 func (l *lab) parseTypographicFlags(cmd *cobra.Command, args []string) ([]string, error) {
@@ -308,7 +329,7 @@ func (f *programFlags) scenarioYAML(cmd *cobra.Command) string {
 	}
 	until := limit + timeout + time.Second // The last request may take its whole timeout.
 	if w.FinalRequests != nil {
-		program := spec.Program{Workload: w.Name, TimeLimit: limit}
+		program := spec.Program{TimeLimit: limit}
 		until = limit + 11*time.Second + program.FinalRequestLead() // The nodes get 10 s to converge, as in Maelstrom.
 	}
 	var b strings.Builder
@@ -326,7 +347,9 @@ func (f *programFlags) scenarioYAML(cmd *cobra.Command) string {
 	if kinds := f.faultKinds(); f.hasOnlyPartitions() {
 		fmt.Fprintf(&b, "swarm: {faults: [partition], from: 0s, until: %v, interval: %v, fixed-timing: true}\n", limit, time.Duration(f.nemesisInterval))
 	} else if len(kinds) > 0 {
-		fmt.Fprintf(&b, "swarm: {faults: [%s], from: %v, until: %v, fixed-timing: %t}\n", strings.Join(kinds, ", "), min(time.Second, limit/2), limit, f.latency > 0)
+		down := max(1, (len(names)-1)/2) // One or two nodes have no minority, but must have crashes and pauses too.
+		fmt.Fprintf(&b, "swarm: {faults: [%s], from: %v, until: %v, down: %d, fixed-timing: %t}\n",
+			strings.Join(kinds, ", "), min(time.Second, limit/2), limit, down, f.latency > 0)
 	}
 	if expected := f.expectations(); len(expected) > 0 {
 		fmt.Fprintf(&b, "expect: {all: {%s}}\n", strings.Join(expected, ", "))
@@ -376,6 +399,9 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 		if native && (p.Disk || p.Streams) {
 			return cli.UsageError("build it for WASI", "%s is not WebAssembly, so it cannot have a simulated disk or streams", p.Path)
 		}
+		if native && changesClocks(&scenario.Runs[i]) {
+			return cli.UsageError("build it for WASI, or leave out the clock faults", "%s is not WebAssembly, so it reads the real clock, which cannot be changed", p.Path)
+		}
 		if native && !l.hasNativeProgram {
 			l.hasNativeProgram = true
 			l.Hint("warning: %s is not WebAssembly. It runs as a process, in real time, and is not deterministic:\n"+
@@ -383,6 +409,12 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 		}
 	}
 	return nil
+}
+
+// changesClocks reports whether a node's clock may be wrong in a run.
+func changesClocks(run *spec.Run) bool {
+	return len(run.Cluster.Clocks) > 0 || slices.Contains(run.Swarm.Faults, spec.FaultClock) ||
+		slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() == spec.FaultClock })
 }
 
 // newHost returns the runtime that executes external programs as nodes. It caches compiled

@@ -130,6 +130,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		last, stepArgs = cli.CommandLine("replay", flags.trace), []string{flags.trace}
 	}
 	l.PrintResult(report, func() { l.printRunOrTest(scenario, report, logs) })
+	l.remarkOnMissingFaults(&flags.program, report)
 	l.printFirstStepCommand(report, stepArgs...)
 	if !l.JSON || !report.Passed() {
 		l.PrintRepeatCommand(last)
