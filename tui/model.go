@@ -192,6 +192,7 @@ func (m *Model) followController() (cmd tea.Cmd) {
 	case t != nil && t != m.lastTree:
 		m.inboxNode = 0
 		m.setSimple(slices.ContainsFunc(t.Branch().Run.Timeline, func(e spec.Entry) bool { return e.IsNarration() }))
+		m.hidesRoutine = m.hidesRoutine || t.Branch().Run.Program != nil // Most steps of a native program are polls.
 		m.focusPanel(panelDiagram)
 		cmd = m.verifyTrace()
 	}

@@ -52,7 +52,9 @@ func WriteText(w io.Writer, t *stepper.Tree, firstStep int, lang string, verbose
 		if row.Step < firstStep {
 			continue
 		}
-		if _, isNotable := slices.BinarySearch(notable, row.Step); hidesRoutine && !isNotable && row.Step != firstStep {
+		// A native program is polled with a timer, which mostly finds that it has done nothing.
+		mayHide := hidesRoutine || !verbose && b.Run.Program != nil && row.Kind == stepper.StepTimer
+		if _, isNotable := slices.BinarySearch(notable, row.Step); mayHide && !isNotable && row.Step != firstStep {
 			hidden++
 		} else {
 			printLine(fmt.Sprint(row.Step), b.Time(row.Step), row.Text, string(row.Kind.Glyph()))

@@ -58,7 +58,7 @@ func newStep(l *lab) *cobra.Command {
 	}
 	flags.registerWithSeed(l, cmd)
 	l.AddLanguageFlag(cmd)
-	l.AddVerboseFlag(cmd, "a lesson's ticks, heartbeats and fsyncs when the steps are printed")
+	l.AddVerboseFlag(cmd, "a lesson's ticks, heartbeats and fsyncs, and a program's idle timers, when the steps are printed")
 	flags.program.register(cmd, noFaults)
 	f := cmd.Flags()
 	f.BoolVar(&flags.refine, "refine", true, refineHelp+"; in a built-in scenario, only if the flag is given")
