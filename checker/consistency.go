@@ -153,15 +153,18 @@ func (c *runChecker) checkWorkload(ctx context.Context) {
 		return
 	}
 	workload := workloads.ByName(c.expect.Workload)
-	result, transactions := workload.Check(workloads.Recording{
-		History: c.run.History, FaultsEnd: time.Duration(c.run.FaultsEnd()), SettleTime: c.expect.WorkloadSettleTime,
-	})
+	result, transactions := workload.Check(c.workloadRecording())
 	v := verdictOf(property.Workload, result)
 	v.Step = c.run.ReturnStep(v.Operation)
 	c.add(v)
 	if workload.Model != nil {
 		c.checkIsolation(ctx, transactions, workload.Model())
 	}
+}
+
+// workloadRecording returns the run as the checkers of Maelstrom's workloads take it.
+func (c *runChecker) workloadRecording() workloads.Recording {
+	return workloads.Recording{History: c.run.History, FaultsEnd: time.Duration(c.run.FaultsEnd()), SettleTime: c.expect.WorkloadSettleTime}
 }
 
 // lastToReturn finds out when a consistency violation became visible. Of the client operations in

@@ -71,7 +71,7 @@ func (c *runChecker) measureProgram() *ProgramStats {
 	}
 	s.Servers = perOperation(c.run.ServerMessages)
 	s.All = perOperation(c.run.ServerMessages + c.run.HandshakeMessages + s.Operations + replies)
-	if sorted := workloads.ByName(c.expect.Workload).StableLatencies(c.run.History); len(sorted) > 0 {
+	if sorted := workloads.ByName(c.expect.Workload).StableLatencies(c.workloadRecording()); len(sorted) > 0 {
 		quantile := func(percent int) int64 { return sorted[min(len(sorted)-1, len(sorted)*percent/100)].Milliseconds() }
 		s.StableLatencies = &StableLatencies{quantile(50), quantile(95), quantile(99), quantile(100)}
 	}

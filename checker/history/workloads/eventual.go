@@ -82,6 +82,9 @@ func setChecker(addType, elementField, setField string) func(*checker) {
 		}
 		ch.elements = &elements.Report{}
 		ch.elements.CountSet(set)
+		if ch.elements.Lost.Count > 0 {
+			ch.remark = i18n.New("maelstrom.meaning-of-lost")
+		}
 		for _, e := range ch.elements.Unexpected.Examples {
 			ch.reportViolation(byID[e.Operations[0]], "maelstrom.unexpected-element", "Value", abbreviate(e.Element))
 		}

@@ -22,10 +22,10 @@ type elementTimes struct {
 
 // StableLatencies returns, in ascending order, the stable latency of each stable element of a set
 // workload, as Jepsen's checker set-full defines them. An element is stable if the last read returns
-// it. Its latency lasts from the time when it became known, by its acknowledgement or by a read, to
-// the start of the last read that lacks it, and is cut to whole milliseconds. The result is nil for
-// other workloads. h must be in the order of invocations.
-func (w Workload) StableLatencies(h history.History) (latencies []time.Duration) {
+// it and it is not lost. Its latency lasts from the time when it became known, by its acknowledgement
+// or by a read, to the start of the last read that lacks it, and is cut to whole milliseconds. The
+// result is nil for other workloads.
+func (w Workload) StableLatencies(recording Recording) (latencies []time.Duration) {
 	if !w.IsSet() {
 		return nil
 	}
@@ -34,18 +34,19 @@ func (w Workload) StableLatencies(h history.History) (latencies []time.Duration)
 		elementField, readField = "message", "messages"
 	}
 	elements := map[string]*elementTimes{}
-	var reads []*history.Operation
-	for i := range h {
-		op := &h[i]
-		switch request := parseObject(op.In.Text); {
+	ch := newChecker(recording)
+	var reads []call
+	for _, op := range ch.calls {
+		switch request := op.request; {
 		case request[elementField] != nil && op.Outcome == history.OK:
 			elements[maelstrom.CanonicalJSON(request[elementField])] = &elementTimes{op.Return, -1, -1}
 		case request[elementField] != nil:
 			elements[maelstrom.CanonicalJSON(request[elementField])] = &elementTimes{history.Never, -1, -1}
-		case string(request["type"]) == `"read"` && op.Outcome == history.OK:
+		case op.hasType("read") && op.Outcome == history.OK:
 			reads = append(reads, op)
 		}
 	}
+	isFinal := ch.finalReads()
 	for i, read := range reads {
 		var values []json.RawMessage
 		_ = json.Unmarshal(parseObject(read.Out.Text)[readField], &values) // The workload's checker reports a malformed reply.
@@ -56,6 +57,11 @@ func (w Workload) StableLatencies(h history.History) (latencies []time.Duration)
 				}
 				e.known, e.lastPresent = min(e.known, read.Return), i
 			}
+		}
+		if isFinal[read.ID] {
+			maps.DeleteFunc(elements, func(_ string, e *elementTimes) bool { // These elements are lost.
+				return e.lastPresent < i && ch.mustReflect(e.known, read)
+			})
 		}
 	}
 	for _, element := range slices.Sorted(maps.Keys(elements)) {

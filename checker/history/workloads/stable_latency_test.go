@@ -11,7 +11,7 @@ import (
 func TestStableLatencies(t *testing.T) {
 	op := func(from, to time.Duration, request, reply string) history.Operation {
 		return history.Operation{
-			Kind: history.Request, Outcome: history.OK, In: history.Some(request), Out: history.Some(reply),
+			ID: int(from), Kind: history.Request, Outcome: history.OK, In: history.Some(request), Out: history.Some(reply),
 			Invoke: int64(from * time.Millisecond), Return: int64(to * time.Millisecond),
 		}
 	}
@@ -26,8 +26,18 @@ func TestStableLatencies(t *testing.T) {
 		op(200, 210, read, `{"messages":[1,2,4]}`),
 	}
 	want := []time.Duration{0, 10 * time.Millisecond, 70 * time.Millisecond}
-	if got := ByName(Broadcast).StableLatencies(h); !slices.Equal(got, want) {
+	if got := ByName(Broadcast).StableLatencies(Recording{History: h, SettleTime: time.Second}); !slices.Equal(got, want) {
 		t.Errorf("the stable latencies are %v, want %v", got, want)
+	}
+	// The last read returns 2, but the final read of another node lacks it.
+	h[5].Node, h[6].Node = "n0", "n1"
+	want = []time.Duration{0, 10 * time.Millisecond}
+	recording := Recording{History: h, SettleTime: 50 * time.Millisecond}
+	if got := ByName(Broadcast).StableLatencies(recording); !slices.Equal(got, want) {
+		t.Errorf("with a lost element, the stable latencies are %v, want %v", got, want)
+	}
+	if found, _ := ByName(Broadcast).Check(recording); found.Elements.Lost.Count != 2 || !found.Explanation.Has("maelstrom.meaning-of-lost") {
+		t.Errorf("the check gives %+v, want two lost elements and what that means", found)
 	}
 }
 

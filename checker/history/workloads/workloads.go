@@ -15,7 +15,7 @@
 //
 //	echo             another payload
 //	unique-ids       the same ID twice
-//	broadcast, g-set an element that nobody added; a lost element, which a final read lacks
+//	broadcast, g-set an element that nobody added; a lost element, which some node's final read lacks
 //	counters         a final read that is not the sum of the acknowledged and some unknown adds
 //	kafka            two messages at an offset; a message at two offsets; one that nobody sent; a
 //	                 client's offsets going back; a poll that skips a message; a lost message, which
@@ -185,6 +185,13 @@ func (w Workload) Check(recording Recording) (found history.Result, transactions
 
 // runChecker applies the workload's rules to a recording, and returns the checker with its findings.
 func (w Workload) runChecker(recording Recording) *checker {
+	ch := newChecker(recording)
+	w.check(ch)
+	return ch
+}
+
+// newChecker returns a checker that has parsed the requests of a recording, and checked nothing yet.
+func newChecker(recording Recording) *checker {
 	ch := &checker{Recording: recording}
 	for i := range recording.History {
 		op := &recording.History[i]
@@ -195,7 +202,6 @@ func (w Workload) runChecker(recording Recording) *checker {
 			ch.calls = append(ch.calls, call{op, parseObject(op.In.Text)})
 		}
 	}
-	w.check(ch)
 	return ch
 }
 

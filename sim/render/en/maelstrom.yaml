@@ -40,3 +40,4 @@ maelstrom.kafka.duplicate: "Duplicate message: {{.Call}} has {{.Value}} at offse
 maelstrom.kafka.nonmonotonic-send: "Non-monotonic send: {{.Call}} got offset {{.Offset}}, although {{.Earlier}} had got {{.EarlierOffset}}."
 maelstrom.kafka.malformed-offset: "Malformed reply: {{.Call}} returned {{.Reply}}, in which an offset is not an integer."
 maelstrom.kafka.uncommitted-offset: "Uncommitted offset: {{.Call}} returned {{.Offset}} for key {{.Key}}, but no client committed offset {{.Skipped}}."
+maelstrom.meaning-of-lost: "Lost means missing from the final read of some node."

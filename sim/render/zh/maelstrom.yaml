@@ -40,3 +40,4 @@ maelstrom.kafka.duplicate: "消息重复：{{.Call}} 显示 {{.Value}} 位于键
 maelstrom.kafka.nonmonotonic-send: "发送顺序错误：{{.Call}} 得到偏移量 {{.Offset}}，而更早的 {{.Earlier}} 得到的是 {{.EarlierOffset}}。"
 maelstrom.kafka.malformed-offset: "响应格式错误：{{.Call}} 返回了 {{.Reply}}，其中有偏移量不是整数。"
 maelstrom.kafka.uncommitted-offset: "未提交的偏移量：{{.Call}} 对键 {{.Key}} 返回了 {{.Offset}}，但没有客户端提交过偏移量 {{.Skipped}}。"
+maelstrom.meaning-of-lost: "丢失是指某个节点的最终读取中缺少该元素。"
