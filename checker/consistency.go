@@ -154,6 +154,9 @@ func (c *runChecker) checkWorkload(ctx context.Context) {
 	}
 	workload := workloads.ByName(c.expect.Workload)
 	result, transactions := workload.Check(c.workloadRecording())
+	if ignored := &c.run.IgnoredReplies; ignored.Timeouts > 0 {
+		result.Explanation = i18n.Sentences(result.Explanation, ignored.Describe())
+	}
 	v := verdictOf(property.Workload, result)
 	v.Step = c.run.ReturnStep(v.Operation)
 	c.add(v)

@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/sim"
 )
 
@@ -84,6 +85,9 @@ type Recording struct {
 	ServerMessages int
 	// HandshakeMessages counts the messages `init` and `topology` before the run, and their replies.
 	HandshakeMessages int
+	// IgnoredReplies describes the requests to an external program that timed out although a message
+	// reached their client.
+	IgnoredReplies maelstrom.IgnoredReplies
 	// Explored is true if the model checker chose part of the run's steps, and the simulator then
 	// continued the run to its end.
 	Explored bool

@@ -72,6 +72,9 @@ func (h *Host) open(file string, allowNative bool) (p external.Program, err erro
 // buildHint is appended to errors about files that are not usable WASI modules.
 const buildHint = "\n  hint: build it with `GOOS=wasip1 GOARCH=wasm go build` or `cargo build --target wasm32-wasip1`"
 
+// messageLogHint says how to look at a run of a native program, whose trace cannot be replayed.
+const messageLogHint = "\n  hint: read messages.log and node-logs, which `quorumlab test` keeps in runs/WORKLOAD, or with --save beside the trace"
+
 // load reads a user's node program from file, and compiles it if it is WebAssembly. Any other file
 // must be a native executable, and is accepted only if allowNative is true.
 func (h *Host) load(file string, allowNative bool) (external.Program, error) {
@@ -95,7 +98,7 @@ func (h *Host) load(file string, allowNative bool) (external.Program, error) {
 	case bytes.HasPrefix(code, []byte("\x00asm")):
 		return h.compile(code)
 	case !allowNative:
-		return nil, errors.New("is not WebAssembly, so its runs cannot be repeated" + buildHint)
+		return nil, errors.New("is not WebAssembly, so its runs cannot be repeated" + messageLogHint)
 	case info.Mode()&0o111 == 0:
 		return nil, errors.New("is neither WebAssembly nor executable" + buildHint + "; a script needs chmod +x")
 	}

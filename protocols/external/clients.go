@@ -33,6 +33,9 @@ type Answer struct {
 // Describe returns the JSON text of this reply, which an external program gave to a client.
 func (a Answer) Describe() string { return a.Body }
 
+// ignoredReplyNote is the kind of note whose value is a maelstrom.IgnoredReply.
+const ignoredReplyNote protocols.NoteKind = "ignored-reply"
+
 // pendingRequest is a client request that the external program has not answered yet.
 type pendingRequest struct {
 	// Number is the request's number, which is also its msg_id.
@@ -94,15 +97,20 @@ func (n *programNode) fillInOffsets(client protocols.ClientID, body string) stri
 }
 
 // onClientMessage handles a message that a program addressed to a client. Like Maelstrom's clients,
-// it ignores everything but the reply to the pending request.
-func (n *programNode) onClientMessage(client protocols.ClientID, body string, out *protocols.Effects) {
-	reply := maelstrom.ParseHeader(body)
+// it ignores everything but the reply to the pending request. It reports what a waiting client
+// ignores, because that may explain a timeout.
+func (n *programNode) onClientMessage(client protocols.ClientID, m maelstrom.Message, out *protocols.Effects) {
+	body, reply := m.Body, maelstrom.ParseHeader(m.Body)
 	if client == 0 {
 		n.onHandshakeReply(reply, body, out)
 		return
 	}
 	open, waits := n.Pending[client]
-	if !waits || open.messageID() != reply.InReplyTo {
+	if !waits {
+		return
+	}
+	if open.messageID() != reply.InReplyTo {
+		out.Note(protocols.Note{Kind: ignoredReplyNote, Value: maelstrom.IgnoredReply{Message: m, InReplyTo: reply.InReplyTo, Awaited: open.messageID()}})
 		return
 	}
 	delete(n.Pending, client)

@@ -177,9 +177,20 @@ func excerpt(log string) []string {
 	return lines
 }
 
+// recentLog returns the last lines that the process has written on standard error up to this step.
+// A native process may exit several steps after it has written why.
+func (s *recordedStep) recentLog() (lines []string) {
+	for ; s != nil && len(lines) < maxLogLines; s = s.parent {
+		if len(s.log) > 0 {
+			lines = slices.Concat(s.log, lines)
+		}
+	}
+	return lines
+}
+
 // crashMessage returns the line of an external program's standard error output that best explains
-// why it ended: the message of a Go or Rust panic, or else the last line. There must be at least
-// one line.
+// why it ended: the message of a Go or Rust panic, or else the last line that is not part of a stack
+// trace. There must be at least one line.
 func crashMessage(log []string) string {
 	for i, line := range log {
 		switch {
@@ -189,5 +200,16 @@ func crashMessage(log []string) string {
 			return line
 		}
 	}
+	for _, line := range slices.Backward(log) {
+		if !followsException(line) {
+			return line
+		}
+	}
 	return log[len(log)-1]
+}
+
+// followsException reports whether a line is of a kind that Java, Node.js or Ruby write after the
+// message of an exception.
+func followsException(line string) bool {
+	return slices.ContainsFunc([]string{"at ", "from ", "... ", "Node.js v"}, func(prefix string) bool { return strings.HasPrefix(line, prefix) })
 }

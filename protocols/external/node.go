@@ -138,20 +138,20 @@ func (n *programNode) Step(now time.Duration, event protocols.Event, out *protoc
 		case maelstrom.Message:
 			n.onMessage(m, out)
 		case streams.Segment:
-			n.run(machineEvent{peer: e.From, segment: m}, "", out)
+			n.run(machineEvent{peer: e.From, segment: m}, nil, out)
 		}
 	case protocols.Disconnected:
 		if n.cluster().Streams {
-			n.run(machineEvent{peer: e.Peer}, "", out)
+			n.run(machineEvent{peer: e.Peer}, nil, out)
 		}
 	case protocols.Persisted:
-		n.run(machineEvent{synced: e.Mark}, "", out)
+		n.run(machineEvent{synced: e.Mark}, nil, out)
 	case protocols.SyncFailed:
 		failure := machineEvent{synced: e.Mark, syncResult: errno.IO}
 		if e.Full {
 			failure.syncResult = errno.NoSpace
 		}
-		n.run(failure, "", out)
+		n.run(failure, nil, out)
 	case protocols.TimerFired:
 		n.onTimer(e.Timer, out)
 	}
@@ -170,7 +170,7 @@ func (n *programNode) name() string { return n.cluster().Names[n.Self-1] }
 func (n *programNode) onMessage(m maelstrom.Message, out *protocols.Effects) {
 	switch client := maelstrom.ClientNumber(m.Dest); {
 	case client >= 0:
-		n.onClientMessage(protocols.ClientID(client), m.Body, out)
+		n.onClientMessage(protocols.ClientID(client), m, out)
 	case n.Phase == starting || n.holdsMessage(m):
 		n.Queued = append(n.Queued, m)
 	default:
@@ -203,7 +203,7 @@ func (n *programNode) onTimer(timer protocols.Timer, out *protocols.Effects) {
 		n.halt(out, "does not answer %s within %v; it may have to flush its output", unanswered, initTimeout)
 	case sleepTimer:
 		n.Uptime, n.Wake = max(n.Uptime, n.Wake), 0
-		n.run(machineEvent{}, "", out)
+		n.run(machineEvent{}, nil, out)
 	case loopbackTimer:
 		own := n.Loopback
 		n.Loopback = nil
@@ -231,26 +231,35 @@ func (n *programNode) sendTopology(out *protocols.Effects) {
 // deliver writes a message to the standard input of the external program that implements this node,
 // and lets the program run.
 func (n *programNode) deliver(m maelstrom.Message, out *protocols.Effects) {
-	n.run(machineEvent{}, m.Line(n.Inputs), out)
+	n.run(machineEvent{}, &m, out)
 }
 
-// run lets an event happen to the external program's machine, gives the program a line of input, and
-// lets it run until it waits again. The event and the line may be empty. It turns the program's
+// run lets an event happen to the external program's machine, gives the program a message, and
+// lets it run until it waits again. The event may be zero, and the message nil. It turns the program's
 // output into the node's effects, such as messages and timers.
-func (n *programNode) run(event machineEvent, line string, out *protocols.Effects) {
+func (n *programNode) run(event machineEvent, message *maelstrom.Message, out *protocols.Effects) {
 	if n.Phase == halted {
 		return
 	}
 	p := n.Position.Value().(treePosition)
+	line, previous, known := "", p.at, len(p.at.children)
+	if message != nil {
+		line = message.Line(n.Inputs)
+	}
 	p.at = p.cluster.trees[n.Self-1].step(p.at, event, Input{Clock: n.Clock + p.cluster.wallClockOffset(), Uptime: n.Uptime, Stdin: line})
 	n.Digest = hashAfter(n.Digest, int64(n.Clock), int64(n.Uptime), line, event.key())
 	n.Inputs, n.Position, n.Log, n.Unsynced = n.Inputs+1, codec.HandleOf(p), p.at.log, p.at.requests.unsynced
 	for i := 0; p.cluster.Logs && i < len(n.Log); i++ {
 		out.Note(protocols.Note{Kind: logNote, Text: n.Log[i]})
 	}
+	// A copy of the node that repeats a recorded step must not report its messages again.
+	isReported := p.cluster.OnMessage != nil && len(previous.children) > known
+	if isReported && message != nil {
+		n.reportInput(*message)
+	}
 	output, before := &p.at.output, n.Phase
 	n.enforceLimits(output, out)
-	n.processStdout(output.Stdout, out)
+	n.processStdout(output.Stdout, isReported, out)
 	if n.Phase == halted {
 		return
 	}
@@ -262,10 +271,12 @@ func (n *programNode) run(event machineEvent, line string, out *protocols.Effect
 	}
 	switch {
 	case event.syncResult != errno.Success: // The program may exit, because the node is about to be stopped.
-	case output.Failure != "" && len(n.Log) > 0:
-		n.halt(out, "%s; its log says: %s", output.Failure, crashMessage(n.Log))
 	case output.Failure != "":
-		n.halt(out, "%s", output.Failure)
+		if log := p.at.recentLog(); len(log) > 0 {
+			n.halt(out, "%s; its log says: %s", output.Failure, crashMessage(log))
+		} else {
+			n.halt(out, "%s", output.Failure)
+		}
 	default:
 		n.sleep(output.Wake, out)
 		if n.Phase != before {
@@ -352,8 +363,8 @@ func lastType(stdout string) string {
 }
 
 // processStdout sends each complete line of the program's output as a message, and halts the
-// program if a line is not a message.
-func (n *programNode) processStdout(written string, out *protocols.Effects) {
+// program if a line is not a message. If isReported is true, Cluster.OnMessage gets each message.
+func (n *programNode) processStdout(written string, isReported bool, out *protocols.Effects) {
 	for rest := n.PartialLine + written; n.Phase != halted; {
 		line, after, complete := strings.Cut(rest, "\n")
 		if !complete {
@@ -361,12 +372,38 @@ func (n *programNode) processStdout(written string, out *protocols.Effects) {
 			return
 		}
 		if m, ok := maelstrom.Parse(line); ok {
+			if isReported {
+				n.reportOutput(m)
+			}
 			n.send(m, out)
 		} else {
 			n.halt(out, "writes `%s`, which is not a JSON message with src, dest and body; logs belong on standard error", maelstrom.Abridge(line, 120))
 		}
 		rest = after
 	}
+}
+
+// reportInput tells Cluster.OnMessage that the program receives m. If m comes from a client of this
+// node, it first reports that the client has sent it.
+func (n *programNode) reportInput(m maelstrom.Message) {
+	if n.isOwnClient(m.Src) {
+		n.cluster().OnMessage(maelstrom.Sent, m)
+	}
+	n.cluster().OnMessage(maelstrom.Received, m)
+}
+
+// reportOutput tells Cluster.OnMessage that the program has sent m. If m is for a client of this
+// node, it also reports that the client receives it.
+func (n *programNode) reportOutput(m maelstrom.Message) {
+	n.cluster().OnMessage(maelstrom.Sent, m)
+	if n.isOwnClient(m.Dest) {
+		n.cluster().OnMessage(maelstrom.Received, m)
+	}
+}
+
+// isOwnClient reports whether name is that of a client which sends its requests to this node.
+func (n *programNode) isOwnClient(name string) bool {
+	return maelstrom.ClientNumber(name) >= 0 && n.route(name) == n.Self
 }
 
 // send delivers m, a message that the external program wrote, to its receiver: another node, a
@@ -386,7 +423,7 @@ func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 		}
 		out.Send(to, m)
 	case maelstrom.ClientNumber(m.Dest) >= 0:
-		n.onClientMessage(protocols.ClientID(maelstrom.ClientNumber(m.Dest)), m.Body, out)
+		n.onClientMessage(protocols.ClientID(maelstrom.ClientNumber(m.Dest)), m, out)
 	default:
 		n.SentToSelf++
 		if n.Loopback = append(n.Loopback, m); len(n.Loopback) == 1 {

@@ -99,7 +99,7 @@ func TestOutputBecomesEffects(t *testing.T) {
 		{reply(`"type":"error","code":11,"text":"no leader"`), "Refusal:temporarily-unavailable (no leader)"},
 		{reply(`"type":"error","code":13`), "Refusal:" + protocols.Indefinite},
 		{reply(`"type":"error"`), "Refusal:" + protocols.Indefinite},
-		{outputTo("c1", `{"type":"cas_ok","in_reply_to":6}`), "[]"},
+		{outputTo("c1", `{"type":"cas_ok","in_reply_to":6}`), "Kind:ignored-reply"},
 		{outputTo("c2", `{}`), "To:2"},
 		{outputTo("seq-kv", `{}`), "To:3"},
 		{outputTo("n1", `{}`), loopbackTimer.Name},
@@ -116,6 +116,38 @@ func TestOutputBecomesEffects(t *testing.T) {
 		if got := fmt.Sprintf("%+v", step(n, protocols.Requested{Client: 1, Request: 7, Command: Request(cas)})); !strings.Contains(got, c.want) {
 			t.Errorf("%.100v gives %.300s, want %s", c.does, got, c.want)
 		}
+	}
+}
+
+func TestACrashQuotesWhatEarlierStepsLogged(t *testing.T) {
+	for log, want := range map[string]string{
+		"Traceback (most recent call last):\n  File \"a.py\", line 2\nKeyError: 'mesage'\n": "KeyError: 'mesage'",
+		"TypeError: no\n    at f (a.js:1:2)\n\nNode.js v20.1.0\n":                           "TypeError: no",
+	} {
+		outputs := []Output{{Stderr: log}, {}, {Failure: "exits with code 1"}}
+		n := bootNode(&fakeProgram{does: func(given []string) Output { return outputs[len(given)-1] }})
+		var last protocols.Effects
+		for range outputs {
+			last = step(n, protocols.TimerFired{Timer: sleepTimer})
+		}
+		if got := fmt.Sprint(last); !strings.Contains(got, "exits with code 1; its log says: "+want+"}") {
+			t.Errorf("%q gives %s, want %s", log, got, want)
+		}
+	}
+}
+
+func TestACopyDoesNotReportMessagesAgain(t *testing.T) {
+	c, err := codec.NewCodec(Description().Types)
+	if err != nil {
+		t.Fatal(err)
+	}
+	original, events := bootNode(&fakeProgram{does: func([]string) Output { return outputTo("n2", `{}`) }}), 0
+	original.(*programNode).cluster().OnMessage = func(maelstrom.EventKind, maelstrom.Message) { events++ }
+	for _, n := range []protocols.Node{c.Clone(original).(protocols.Node), original} {
+		step(n, messageFromPeer(`{}`))
+	}
+	if events != 2 {
+		t.Errorf("one input and one output are reported as %d events", events)
 	}
 }
 

@@ -104,6 +104,9 @@ type Cluster struct {
 	BootClocks map[protocols.NodeID]time.Duration
 	// Stderr, if not nil, receives what the programs write on standard error.
 	Stderr func(node, text string)
+	// OnMessage, if not nil, is called for each message that a program writes or reads. For a message
+	// between a program and a client of its node, it is called for the client's end too.
+	OnMessage func(maelstrom.EventKind, maelstrom.Message)
 
 	// startup is nil unless StartTogether is set and a node has been created.
 	startup *startup
@@ -125,6 +128,7 @@ func Description() protocols.Protocol {
 			"external.Message":     maelstrom.Message{},
 			"external.Request":     Request(""),
 			"external.Answer":      Answer{},
+			"external.Ignored":     maelstrom.IgnoredReply{},
 			"external.Value":       noteValue(""),
 			"external.Segment":     streams.Segment{},
 			"external.Fsync":       fsyncRecord{},
@@ -137,7 +141,7 @@ func Description() protocols.Protocol {
 			CanProgress: func(_ map[string]string, members, healthy []protocols.NodeID) bool {
 				return len(healthy) == len(members)
 			},
-			OtherNotes: []protocols.NoteKind{protocols.Role, protocols.Halted, logNote, EmptyDisk, ReplacedDisk},
+			OtherNotes: []protocols.NoteKind{protocols.Role, protocols.Halted, logNote, ignoredReplyNote, EmptyDisk, ReplacedDisk},
 			Invariants: []protocols.Invariant{{
 				Name:       wellBehaved,
 				Statement:  "A program answers init, keeps running, waits between events, stays within its memory, and writes only messages, in moderation.",

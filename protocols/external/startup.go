@@ -161,7 +161,7 @@ func (s *startup) step(id protocols.NodeID, act func(*programNode, *protocols.Ef
 		}
 	}
 	if synced != 0 {
-		s.step(id, func(n *programNode, out *protocols.Effects) { n.run(machineEvent{synced: synced}, "", out) })
+		s.step(id, func(n *programNode, out *protocols.Effects) { n.run(machineEvent{synced: synced}, nil, out) })
 	}
 	owesAnswer := slices.ContainsFunc(s.pending, func(e startupEvent) bool { return e.node == id && e.timer == initTimer })
 	s.isAsking[id-1] = s.isAsking[id-1] && owesAnswer

@@ -42,6 +42,7 @@ type Execution struct {
 	trace        *trace.Recorder
 	cost         *cost.Meter
 	traffic      *trafficMeter
+	replies      *ignoredReplyCounter
 
 	// failure is the panic or nondeterminism of a node that ended the run early, or nil.
 	failure *sim.Failure
@@ -77,6 +78,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	if x.programs, err = r.hostProgram(run, setup, options); err != nil {
 		return nil, err
 	}
+	messages := newMessageReporter(x.programs, options)
 	clients := setup.Clients[:len(run.Clients)]
 	service, _ := r.Catalog.Lookup(run.Protocol) // A run with only applications has no such protocol.
 	if err := x.createBackend(setup, service, options); err != nil {
@@ -86,8 +88,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		return nil, err
 	}
 	if x.programs != nil {
-		x.traffic = newTrafficMeter(x.sim, len(x.programs.Names))
-		x.Watch(x.traffic)
+		x.watchPrograms(messages)
 	}
 	if options.Cost {
 		x.cost = cost.NewMeter(r.codec)
@@ -100,6 +101,18 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.Watch(x.trace)
 	}
 	return x, x.startNemesis(options)
+}
+
+// watchPrograms registers the observers of a run whose nodes are an external program. messages may
+// be nil.
+func (x *Execution) watchPrograms(messages *messageReporter) {
+	x.traffic, x.replies = newTrafficMeter(x.sim, len(x.programs.Names)), newIgnoredReplyCounter()
+	x.Watch(x.traffic)
+	x.Watch(x.replies)
+	if messages != nil {
+		messages.simulator = x.sim
+		x.Watch(messages)
+	}
 }
 
 // addObservers registers the observers that are called after each step of the run. Some record the
@@ -206,6 +219,7 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	if x.programs != nil {
 		recording.HandshakeMessages, recording.ServerMessages = x.programs.StartupMessages()
 		recording.ServerMessages += x.traffic.total
+		recording.IgnoredReplies = x.replies.found
 	}
 	result := &Result{
 		Recording: *recording, Assessment: checker.Check(ctx, recording, x.expect), Run: *x.run,

@@ -20,6 +20,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/external/realserver"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/search"
@@ -105,6 +106,9 @@ type Options struct {
 	MaxSearchSteps int
 	// Stderr, if not nil, receives what the nodes of an external program write on standard error.
 	Stderr func(node, text string)
+	// OnMessage, if not nil, is called whenever a message of an external program, or of its clients
+	// and services, is sent, received or dropped.
+	OnMessage func(*maelstrom.Event)
 	// IgnoreExpectations makes every verdict acceptable, for a run that a user has changed by hand.
 	IgnoreExpectations bool
 }

@@ -41,3 +41,6 @@ maelstrom.kafka.nonmonotonic-send: "Non-monotonic send: {{.Call}} got offset {{.
 maelstrom.kafka.malformed-offset: "Malformed reply: {{.Call}} returned {{.Reply}}, in which an offset is not an integer."
 maelstrom.kafka.uncommitted-offset: "Uncommitted offset: {{.Call}} returned {{.Offset}} for key {{.Key}}, but no client committed offset {{.Skipped}}."
 maelstrom.meaning-of-lost: "Lost means missing from the final read of some node."
+maelstrom.ignored-replies: "Requests that timed out although a message reached their client: {{.Number}}. {{.First}}"
+maelstrom.reply-without-id: "{{.Node}} sent {{.Body}} to {{.Client}}, which is not a reply, because it lacks \"in_reply_to\": {{.Awaited}}, the msg_id of the request."
+maelstrom.reply-with-other-id: "{{.Node}} sent {{.Body}} to {{.Client}}, which is not the reply, because its in_reply_to is {{.InReplyTo}}, and the msg_id of the request is {{.Awaited}}."

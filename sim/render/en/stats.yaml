@@ -5,6 +5,6 @@ stats.latencies: "stable latencies: median {{.Median}} ms, 95% {{.P95}} ms, 99% 
 stats.server-messages: "servers sent {{.Servers}} messages per operation"
 stats.latency: "{{.Name}} is {{.Value}} ms"
 stats.no-operations: "No operation was invoked."
-stats.no-stable-element: "There is no stable latency, because no element of a set was in the last read."
+stats.no-stable-element: "There is no stable latency, because every element of the set was lost or missing from the last read."
 stats.more-events: "… and {{.Count}} more events; --verbose lists them all."
-stats.node-logs: "the nodes' standard error is in {{.Folder}}"
+stats.node-logs: "the nodes' standard error is in {{.Folder}}, and their messages are in {{.Messages}}"

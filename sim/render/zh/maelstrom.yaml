@@ -41,3 +41,6 @@ maelstrom.kafka.nonmonotonic-send: "发送顺序错误：{{.Call}} 得到偏移�
 maelstrom.kafka.malformed-offset: "响应格式错误：{{.Call}} 返回了 {{.Reply}}，其中有偏移量不是整数。"
 maelstrom.kafka.uncommitted-offset: "未提交的偏移量：{{.Call}} 对键 {{.Key}} 返回了 {{.Offset}}，但没有客户端提交过偏移量 {{.Skipped}}。"
 maelstrom.meaning-of-lost: "丢失是指某个节点的最终读取中缺少该元素。"
+maelstrom.ignored-replies: "有 {{.Number}} 个请求超时，尽管其客户端收到过消息。{{.First}}"
+maelstrom.reply-without-id: "{{.Node}} 向 {{.Client}} 发送了 {{.Body}}，但它不算回复，因为缺少 \"in_reply_to\": {{.Awaited}}，即请求的 msg_id。"
+maelstrom.reply-with-other-id: "{{.Node}} 向 {{.Client}} 发送了 {{.Body}}，但它不是该请求的回复，因为其 in_reply_to 是 {{.InReplyTo}}，而请求的 msg_id 是 {{.Awaited}}。"

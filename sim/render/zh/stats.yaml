@@ -4,6 +4,6 @@ stats.latencies: "稳定延迟：中位数 {{.Median}} ms，95% {{.P95}} ms，99
 stats.server-messages: "服务器之间每个操作发送 {{.Servers}} 条消息"
 stats.latency: "{{.Name}} 为 {{.Value}} ms"
 stats.no-operations: "没有发起任何操作。"
-stats.no-stable-element: "最后一次读取不含任何集合元素，因此没有稳定延迟。"
+stats.no-stable-element: "集合的每个元素都已丢失或不在最后一次读取中，因此没有稳定延迟。"
 stats.more-events: "……另有 {{.Count}} 个事件；--verbose 会全部列出。"
-stats.node-logs: "各节点的标准错误输出保存在 {{.Folder}}"
+stats.node-logs: "各节点的标准错误输出保存在 {{.Folder}}，消息保存在 {{.Messages}}"

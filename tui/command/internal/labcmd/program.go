@@ -36,12 +36,11 @@ const programInScenarioHelp = "With --bin the nodes are your own program, which 
 	"--set protocol.log=true shows the program's standard error in step and in traces.\n\n"
 
 // wasiBuildHelp says how to compile a node to WASI.
-const wasiBuildHelp = "To run it in virtual time, compile it to WASI, and give the .wasm file to --bin:\n" +
+const wasiBuildHelp = "A program that is compiled to WASI runs in virtual time, and a seed repeats its run exactly:\n" +
 	"  Go:    GOOS=wasip1 GOARCH=wasm go build -o node.wasm .\n" +
 	"  Rust:  rustup target add wasm32-wasip1 && cargo build --release --target wasm32-wasip1\n" +
 	"         (writes target/wasm32-wasip1/release/NAME.wasm; there are no threads)\n" +
-	"  C:     clang --target=wasm32-wasip1 -O2 -o node.wasm node.c   (with the wasi-sdk)\n" +
-	"A script needs an interpreter for WASI that is packed into one module with it."
+	"  C:     clang --target=wasm32-wasip1 -O2 -o node.wasm node.c   (with the wasi-sdk)"
 
 // programFlags holds the flag --bin, which names an external program to run as the nodes, and the
 // flags for that test's workload, cluster and faults. They have the names, units and defaults of
@@ -64,8 +63,6 @@ var programFlagNames = []string{
 
 // unsupportedFlags lists Maelstrom's other flags, each with the advice that its refusal gives.
 var unsupportedFlags = [][2]string{
-	{"log-net-send", "`quorumlab step` with the same flags shows every message, and --trace saves them"},
-	{"log-net-recv", "`quorumlab step` with the same flags shows every message, and --trace saves them"},
 	{"node", "--bin names the program, and --nodes or --node-count the nodes"},
 	{"nodes-file", "use --nodes or --node-count"},
 	{"logging-json", "--json prints the result as JSON"},
@@ -360,7 +357,7 @@ func (f *programFlags) expectations() (entries []string) {
 	return entries
 }
 
-// openPrograms loads the external programs that a scenario runs as its nodes, and warns if one is a
+// openPrograms loads the external programs that a scenario runs as its nodes, and says so if one is a
 // native executable, whose runs cannot be repeated. Because this permits the programs to run, call
 // it only for a scenario that the user chose, never for one read from a trace.
 func (l *lab) openPrograms(scenario *spec.Scenario) error {
@@ -378,8 +375,7 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 		}
 		if native && !l.hasNativeProgram {
 			l.hasNativeProgram = true
-			l.Hint("warning: %s is not WebAssembly. It runs as a process, in real time, and is not deterministic:\n"+
-				"the same seed gives another run, and its traces cannot be replayed or shrunk.\n%s", p.Path, wasiBuildHelp)
+			l.Hint("note: %s runs in real time, so a seed does not repeat its run; see `quorumlab help test`", p.Path)
 		}
 	}
 	return nil
@@ -401,10 +397,11 @@ const testHelp = "Test takes the command line of `maelstrom test` (github.com/je
 	"echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append,\n" +
 	"txn-rw-register and kafka; the services lin-kv, seq-kv, lww-kv and lin-tso are always there.\n" +
 	"The commands run, step and sweep take the same flags.\n\n" +
-	"A native program or a script runs in real time, and its runs cannot be repeated.\n" + wasiBuildHelp + "\n\n" +
+	"Any program or script runs as it is, in real time. Such a run cannot be replayed or shrunk.\n" + wasiBuildHelp + "\n\n" +
 	"The verdict comes first, and then the messages per operation and the stable latencies. To require\n" +
 	"them, set msgs-per-op, median-latency, p95-latency, p99-latency or max-latency as in the second\n" +
 	"example. Each node's standard error is kept in runs/WORKLOAD/node-logs, and step shows it.\n" +
+	"runs/WORKLOAD/messages.log says when each message was sent, received or dropped.\n" +
 	"--history writes the operations in Jepsen's form, and in EDN if the file's name ends in .edn;\n" +
 	"those of lin-kv are always JSON.\n\n" +
 	"--nemesis has more kinds of fault than Maelstrom's partition. A crash loses all of a program's\n" +
@@ -474,10 +471,9 @@ func (l *lab) printRunOrTest(scenario *spec.Scenario, report *runner.Report, log
 	for _, line := range result.Stats.Describe() {
 		l.printParagraph(line)
 	}
-	l.printParagraph(i18n.New("stats.node-logs", "Folder", logs.folder))
+	l.printParagraph(i18n.New("stats.node-logs", "Folder", logs.folder, "Messages", logs.messageFile()))
 	if l.Verbose {
 		l.printEvents(result.Events, result)
-		l.printMeasurements(result)
 		return
 	}
 	events := mainEvents(result.Events, nil)
@@ -487,25 +483,42 @@ func (l *lab) printRunOrTest(scenario *spec.Scenario, report *runner.Report, log
 	}
 }
 
-// nodeLogs receives the standard error of the nodes of an external program.
+// messageLogBytesMax limits the size of the file messages.log.
+const messageLogBytesMax = 32 << 20
+
+// nodeLogs receives the standard error and the messages of the nodes of an external program.
 type nodeLogs struct {
 	// folder holds the file NODE.log for each node. It is "" if no files are written.
-	folder  string
-	files   []*os.File
+	folder string
+	files  []*os.File
+	// buffers holds the writer of each of the files.
+	buffers []*bufio.Writer
+	// writers holds the writer of each node's file, by the name of the node.
 	writers map[string]*bufio.Writer
-	// echo, if not nil, gets each line too, after the name of its node.
+	// messages is nil if no files are written.
+	messages *maelstrom.Log
+	// echo gets the lines that echoFlags asks for.
 	echo io.Writer
+	echoFlags
+}
+
+// echoFlags holds Maelstrom's flags that print a program's logs while it runs.
+type echoFlags struct {
+	// logStderr asks for the standard error of the nodes.
+	logStderr bool
+	// logNetSend and logNetRecv ask for each message when it is sent and when it is received.
+	logNetSend, logNetRecv bool
 }
 
 // openNodeLogs creates the log files if --bin names a program, and removes those of an earlier test.
 // saveFolder is where --save puts the run's files.
 func (l *lab) openNodeLogs(scenario *spec.Scenario, flags *runFlags, saveFolder string) (*nodeLogs, error) {
-	logs := &nodeLogs{writers: map[string]*bufio.Writer{}}
-	if flags.logStderr {
-		if !slices.ContainsFunc(scenario.Runs, func(r spec.Run) bool { return r.Program != nil }) {
-			return nil, cli.UsageError("", "--log-stderr needs nodes that are a program")
+	logs := &nodeLogs{writers: map[string]*bufio.Writer{}, echo: l.Err, echoFlags: flags.echoFlags}
+	hasProgram := slices.ContainsFunc(scenario.Runs, func(r spec.Run) bool { return r.Program != nil })
+	for _, name := range []string{"log-stderr", "log-net-send", "log-net-recv"} {
+		if !hasProgram && l.Command.Flags().Changed(name) {
+			return nil, cli.UsageError("", "--%s needs nodes that are a program", name)
 		}
-		logs.echo = l.Err
 	}
 	if flags.program.bin == "" {
 		return logs, nil
@@ -521,14 +534,44 @@ func (l *lab) openNodeLogs(scenario *spec.Scenario, flags *runFlags, saveFolder 
 		os.Remove(name) // If this fails for a node of this test, Create reports the error.
 	}
 	for _, node := range scenario.Runs[0].Cluster.Names() {
-		name := filepath.Join(logs.folder, node+".log")
-		file, err := os.Create(name)
+		w, err := logs.create(filepath.Join(logs.folder, node+".log"))
 		if err != nil {
-			return nil, cmp.Or(cli.FileError(name, err), logs.close())
+			return nil, err
 		}
-		logs.files, logs.writers[node] = append(logs.files, file), bufio.NewWriterSize(file, 64<<10)
+		logs.writers[node] = w
 	}
+	w, err := logs.create(logs.messageFile())
+	if err != nil {
+		return nil, err
+	}
+	logs.messages = &maelstrom.Log{Out: w, BytesMax: messageLogBytesMax}
 	return logs, nil
+}
+
+// messageFile returns the name of the log of messages.
+func (logs *nodeLogs) messageFile() string {
+	return filepath.Join(filepath.Dir(logs.folder), "messages.log")
+}
+
+// create creates a log file. If that fails, it closes the others.
+func (logs *nodeLogs) create(name string) (*bufio.Writer, error) {
+	file, err := os.Create(name)
+	if err != nil {
+		return nil, cmp.Or(cli.FileError(name, err), logs.close())
+	}
+	w := bufio.NewWriterSize(file, 64<<10)
+	logs.files, logs.buffers = append(logs.files, file), append(logs.buffers, w)
+	return w, nil
+}
+
+// writeMessage records that a message was sent, received or dropped.
+func (logs *nodeLogs) writeMessage(e *maelstrom.Event) {
+	if logs.messages != nil {
+		logs.messages.Add(e)
+	}
+	if logs.logNetSend && e.Kind == maelstrom.Sent || logs.logNetRecv && e.Kind == maelstrom.Received {
+		fmt.Fprint(logs.echo, e.Line(math.MaxInt))
+	}
 }
 
 // write records text that a node has written on standard error.
@@ -536,7 +579,7 @@ func (logs *nodeLogs) write(node, text string) {
 	if w := logs.writers[node]; w != nil {
 		w.WriteString(text) // The writer keeps an error for close.
 	}
-	if logs.echo != nil {
+	if logs.logStderr {
 		for line := range strings.Lines(text) {
 			fmt.Fprintf(logs.echo, "%s: %s\n", node, strings.TrimSuffix(line, "\n"))
 		}
@@ -545,7 +588,7 @@ func (logs *nodeLogs) write(node, text string) {
 
 // close completes the files, and returns the first error in writing them.
 func (logs *nodeLogs) close() (err error) {
-	for _, w := range logs.writers {
+	for _, w := range logs.buffers {
 		err = cmp.Or(err, w.Flush())
 	}
 	for _, file := range logs.files {

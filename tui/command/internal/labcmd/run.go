@@ -14,6 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -27,8 +29,7 @@ type runFlags struct {
 	trace   string
 	history string
 	save    bool
-	// logStderr makes the standard error of external programs appear on the command's own.
-	logStderr bool
+	echoFlags
 }
 
 // newRun returns the command `run`, which simulates a scenario with one seed and compares the
@@ -68,6 +69,8 @@ func (flags *runFlags) registerAll(l *lab, cmd *cobra.Command) {
 	f.StringVar(&flags.history, "history", "", "write the client history to a `file`, for linearize")
 	f.BoolVar(&flags.save, "save", false, "save trace, histories and report in runs/SCENARIO/TIME-seedN, and link runs/SCENARIO/latest to it")
 	f.BoolVar(&flags.logStderr, "log-stderr", false, "also print what the nodes of a program write on standard error")
+	f.BoolVar(&flags.logNetSend, "log-net-send", false, "print each message of a program on standard error when it is sent")
+	f.BoolVar(&flags.logNetRecv, "log-net-recv", false, "print each message of a program on standard error when it is received")
 }
 
 // run simulates the scenario nameOrPath with one seed, writes any requested trace and history
@@ -95,19 +98,18 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		return err
 	}
 	folder := filepath.Join("runs", scenario.Name, fmt.Sprintf("%s-seed%d", time.Now().UTC().Format("20060102T150405.000Z"), flags.seed))
+	traces, histories := flags.outputFiles(scenario, folder)
 	if flags.save {
 		if err := os.MkdirAll(folder, 0o777); err != nil {
 			return cli.FileError(folder, err)
 		}
-		flags.trace = cmp.Or(flags.trace, filepath.Join(folder, "run"+trace.Extension))
-		flags.history = cmp.Or(flags.history, filepath.Join(folder, historyFileName))
 	}
 	logs, err := l.openNodeLogs(scenario, &flags, folder)
 	if err != nil {
 		return err
 	}
-	options := runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine, Stderr: logs.write}
-	report, err := l.runWithTrace(ctx, scenario, options, flags.trace)
+	options := runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine, Stderr: logs.write, OnMessage: logs.writeMessage}
+	report, err := l.runWithTrace(ctx, scenario, options, traces...)
 	err = cmp.Or(err, logs.close())
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
@@ -115,8 +117,8 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	if _, isGenerated := l.generatedProtocol(nameOrPath); isGenerated && !slices.ContainsFunc(flags.sets, runner.OverridesExpectation) {
 		report.AcceptUnknown()
 	}
-	if flags.history != "" && ctx.Err() == nil {
-		if err := l.writeHistories(flags.history, report); err != nil {
+	if len(histories) > 0 && ctx.Err() == nil {
+		if err := l.writeHistories(histories, report); err != nil {
 			return err
 		}
 	}
@@ -126,8 +128,8 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 		}
 		l.Hint("saved in %s", folder)
 	}
-	if flags.trace != "" && ctx.Err() == nil && !l.hasNativeProgram {
-		last, stepArgs = cli.CommandLine("replay", flags.trace), []string{flags.trace}
+	if len(traces) > 0 && ctx.Err() == nil && !l.hasNativeProgram {
+		last, stepArgs = cli.CommandLine("replay", traces[0]), []string{traces[0]}
 	}
 	l.PrintResult(report, func() { l.printRunOrTest(scenario, report, logs) })
 	l.printFirstStepCommand(report, stepArgs...)
@@ -137,15 +139,36 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	return cmp.Or(ctx.Err(), cli.ExitWith(exitCodeOf(report)))
 }
 
-// runWithTrace executes a scenario and writes its trace to the named file. It writes no trace if
-// file is "".
-func (l *lab) runWithTrace(ctx context.Context, scenario *spec.Scenario, options runner.Options, file string) (report *runner.Report, err error) {
-	if file == "" {
+// outputFiles returns the files that get the trace and the history: those that --trace and --history
+// name, and with --save those in saveFolder.
+func (flags *runFlags) outputFiles(scenario *spec.Scenario, saveFolder string) (traces, histories []string) {
+	if flags.trace != "" {
+		traces = append(traces, flags.trace)
+	}
+	if flags.history != "" {
+		histories = append(histories, flags.history)
+	}
+	if !flags.save {
+		return traces, histories
+	}
+	name := historyFileName
+	if p := scenario.Runs[0].Program; p != nil && p.Workload != workloads.Registers {
+		name = "history.edn" // This is Maelstrom's name. The history of lin-kv is always JSON.
+	}
+	return append(traces, filepath.Join(saveFolder, "run"+trace.Extension)), append(histories, filepath.Join(saveFolder, name))
+}
+
+// runWithTrace executes a scenario and writes its trace to each of the named files.
+func (l *lab) runWithTrace(ctx context.Context, scenario *spec.Scenario, options runner.Options, files ...string) (report *runner.Report, err error) {
+	if len(files) == 0 {
 		return l.Run(ctx, scenario, options)
 	}
-	err = cli.CreateFile(file, func(w io.Writer) (err error) {
+	err = cli.CreateFile(files[0], func(w io.Writer) (err error) {
+		if options.Trace != nil {
+			w = io.MultiWriter(options.Trace, w)
+		}
 		options.Trace = w
-		report, err = l.Run(ctx, scenario, options)
+		report, err = l.runWithTrace(ctx, scenario, options, files[1:]...)
 		return err
 	})
 	return report, err
@@ -170,27 +193,35 @@ func exitCodeOf(report *runner.Report) int {
 }
 
 // writeHistories saves the history of client operations from each run of a scenario. If there is
-// only one run, its history goes to the named file. Otherwise each run's name is inserted into the
-// file name, before the extension.
-func (l *lab) writeHistories(file string, report *runner.Report) error {
+// only one run, its history goes to each of the named files. Otherwise each run's name is inserted
+// into the file names, before the extension.
+func (l *lab) writeHistories(files []string, report *runner.Report) error {
 	if p := report.Runs[0].Run.Program; p != nil {
 		switch w := workloads.ByName(p.Workload); {
 		case w.IsCounter():
 			l.Hint("note: the history has only the adds and the final reads, because %s lets earlier reads be stale", w.Name)
+		case w.IsSet() && slices.ContainsFunc(report.Verdicts, violatesWorkload):
+			l.Hint("note: linearize may count fewer lost elements in the history, because it asks only the last read, not each node's")
 		case w.Model == nil && !w.IsSet() && w.Name != workloads.Registers:
 			l.Hint("note: the history has the requests and replies of %s, but linearize has no model for them", w.Name)
 		}
 	}
 	for i := range report.Runs {
-		name := file
-		if len(report.Runs) > 1 {
-			name = cli.InsertBeforeExtension(file, "."+report.Runs[i].Run.Name)
-		}
-		if err := writeHistory(name, &report.Runs[i]); err != nil {
-			return err
+		for _, name := range files {
+			if len(report.Runs) > 1 {
+				name = cli.InsertBeforeExtension(name, "."+report.Runs[i].Run.Name)
+			}
+			if err := writeHistory(name, &report.Runs[i]); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// violatesWorkload reports whether v says that a program has broken the rules of its workload.
+func violatesWorkload(v verdict.Verdict) bool {
+	return v.Property == property.Workload && v.Status == verdict.Violated
 }
 
 // writeHistory writes the client history of one run to the named file. List-append transactions go

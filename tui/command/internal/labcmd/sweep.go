@@ -250,7 +250,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		return err
 	}
 	if flags.keep != "" && l.hasNativeProgram {
-		return cli.UsageError("", "--keep needs runs that can be repeated: compile the program to WASI")
+		return cli.UsageError("`quorumlab test` keeps the messages of a run in runs/WORKLOAD/messages.log", "--keep needs runs that can be repeated: compile the program to WASI")
 	}
 	if flags.job.Scheduler != "" {
 		if err := l.ValidateSweep(sweep); err != nil {
