@@ -28,8 +28,9 @@ type Result[S, I, O any] struct {
 	// Partition names the object that is violated, or else the first that is undecided.
 	Partition string
 	// Counterexample is a short period of the object's history that ends with an impossible
-	// response. Operations that overlap its start or its end are shown as indeterminate. It is empty
-	// unless Status is Violated.
+	// response. Operations that overlap its start or its end have the outcome Info, because the proof
+	// does not use their outputs. Only those that never returned have the Return history.Never. It is
+	// empty unless Status is Violated.
 	Counterexample []Operation[I, O]
 	// States lists every state that the object can have when the counterexample begins. The
 	// counterexample is not linearizable from any of them, which proves the violation.
@@ -38,6 +39,9 @@ type Result[S, I, O any] struct {
 	model Model[S, I, O]
 	// hasResponse is true if some operation returned.
 	hasResponse bool
+	// isEndImpossible is true if the history is proved to be linearizable until just before the last
+	// response of the counterexample. A search that reached its limit may have missed an earlier one.
+	isEndImpossible bool
 }
 
 // checker holds what the searches of one check have in common.
@@ -48,7 +52,8 @@ type checker[S, I, O any] struct {
 }
 
 // Check checks whether ops is linearizable with respect to model. It returns an error if the model
-// has no step function, or an operation has no valid outcome or returns before it is invoked.
+// has no step function, is seen to change the state that it is given, or if an operation has no valid
+// outcome or returns before it is invoked.
 func Check[S, I, O any](ctx context.Context, model Model[S, I, O], ops []Operation[I, O], options Options) (Result[S, I, O], error) {
 	model, err := model.withDefaults()
 	if err = cmp.Or(err, validate(ops)); err != nil {
@@ -57,6 +62,9 @@ func Check[S, I, O any](ctx context.Context, model Model[S, I, O], ops []Operati
 	c := checker[S, I, O]{ctx, model, cmp.Or(max(options.MaxSteps, 0), history.DefaultMaxSteps)}
 	objects, result := map[string][]Operation[I, O]{}, Result[S, I, O]{Status: verdict.Unknown, model: model}
 	for _, op := range ops {
+		if op.Outcome == history.Info {
+			op.Return = history.Never
+		}
 		if name := model.Partition(op.Input); op.Outcome != history.Fail {
 			objects[name] = append(objects[name], op)
 		}
@@ -67,10 +75,17 @@ func Check[S, I, O any](ctx context.Context, model Model[S, I, O], ops []Operati
 	for _, name := range slices.Sorted(maps.Keys(objects)) {
 		object := objects[name]
 		slices.SortStableFunc(object, func(a, b Operation[I, O]) int { return cmp.Compare(a.Invoke, b.Invoke) })
+		initial := formatState(model.Initial)
+		if err := model.validateSteps(object); err != nil {
+			return Result[S, I, O]{}, err
+		}
 		switch status := c.decide([]S{model.Initial}, object); {
+		case formatState(model.Initial) != initial:
+			return Result[S, I, O]{}, errStateChanged
 		case status == verdict.Violated:
 			result.Status, result.Partition = status, name
-			result.States, result.Counterexample = c.shortestSuffix(c.shortestPrefix(object))
+			object, result.isEndImpossible = c.shortestPrefix(object)
+			result.States, result.Counterexample = c.shortestSuffix(object)
 			return result, nil
 		case status == verdict.Unknown && result.Status == verdict.Holds:
 			result.Status, result.Partition = status, name
@@ -110,8 +125,8 @@ func (c *checker[S, I, O]) decide(starts []S, ops []Operation[I, O]) verdict.Sta
 }
 
 // shortestPrefix returns the shortest beginning of ops that it can prove not to be linearizable.
-// ops must not be linearizable itself.
-func (c *checker[S, I, O]) shortestPrefix(ops []Operation[I, O]) []Operation[I, O] {
+// ops must not be linearizable itself. isMinimal is true if every shorter one is linearizable.
+func (c *checker[S, I, O]) shortestPrefix(ops []Operation[I, O]) (shortest []Operation[I, O], isMinimal bool) {
 	var returns []int64
 	for _, op := range ops {
 		if op.Outcome == history.OK {
@@ -119,16 +134,18 @@ func (c *checker[S, I, O]) shortestPrefix(ops []Operation[I, O]) []Operation[I, 
 		}
 	}
 	slices.Sort(returns)
-	shortest := ops
-	for low, high := 0, len(returns); low < high && c.ctx.Err() == nil; {
+	shortest, isMinimal = ops, true
+	low, high := 0, len(returns)
+	for low < high && c.ctx.Err() == nil {
 		middle := (low + high) / 2
-		if prefix := until(ops, returns[middle]); c.decide([]S{c.model.Initial}, prefix) == verdict.Violated {
+		prefix := until(ops, returns[middle])
+		if status := c.decide([]S{c.model.Initial}, prefix); status == verdict.Violated {
 			shortest, high = prefix, middle
 		} else {
-			low = middle + 1
+			low, isMinimal = middle+1, status == verdict.Holds
 		}
 	}
-	return shortest
+	return shortest, isMinimal && low == high
 }
 
 // shortestSuffix replaces as much as it can of the beginning of ops, which is not linearizable and

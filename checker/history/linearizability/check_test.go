@@ -2,6 +2,8 @@ package linearizability
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -138,6 +140,45 @@ func TestUnknownSaysWhy(t *testing.T) {
 		result, err := Check(t.Context(), model, ops, Options{MaxSteps: 1})
 		if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.String(), want) {
 			t.Errorf("%s: %v, %v; want %q", outcome, result, err, want)
+		}
+	}
+}
+
+// TestStringExplainsTheViolation checks the partition, the mark, and that only a timeout looks like one.
+func TestStringExplainsTheViolation(t *testing.T) {
+	model := register
+	model.Partition = func(int) string { return "a" }
+	ops := []Operation[int, int]{
+		{Client: 0, Input: 1, Invoke: 1, Return: 9, Outcome: history.OK},
+		{Client: 1, Input: 2, Invoke: 2, Return: 3, Outcome: history.Info},
+		{Client: 2, Output: 7, Invoke: 4, Return: 5, Outcome: history.OK},
+	}
+	const want = `violated in the partition "a"
+possible state: 0
+client 0 [1, 9]: 1 -> 0 (the violation does not depend on this output)
+client 1 [2, ?]: 2 -> ?
+client 2 [4, 5]: 0 -> 7 <- impossible`
+	if result, err := Check(t.Context(), model, ops, Options{}); err != nil || result.String() != want {
+		t.Errorf("%v, %v", result, err)
+	}
+}
+
+// TestStepThatChangesItsState checks models that write to a map in place, from the first write on or
+// only later, and one that never does.
+func TestStepThatChangesItsState(t *testing.T) {
+	for copiedBelow, want := range []error{errStateChanged, errStateChanged, nil} {
+		model := Model[map[int]bool, int, int]{Initial: map[int]bool{}, Step: func(set map[int]bool, element int) (map[int]bool, int) {
+			if len(set) < copiedBelow {
+				set = maps.Clone(set)
+			}
+			set[element] = true
+			return set, len(set)
+		}}
+		var recorder Recorder[int, int]
+		recorder.Invoke(0, 1).Return(1)
+		recorder.Invoke(0, 2).Return(2)
+		if _, err := Check(t.Context(), model, recorder.History(), Options{}); !errors.Is(err, want) {
+			t.Errorf("copied below %d elements: %v, want %v", copiedBelow, err, want)
 		}
 	}
 }

@@ -17,12 +17,13 @@ import (
 )
 
 // String returns the status and the counterexample for the message of a failed test. It lists at
-// most 10 states and the last 40 operations, each with its client and its interval.
+// most 10 states and the last 40 operations, each with its client and its interval, and marks
+// the impossible response.
 func (r Result[S, I, O]) String() string {
 	const statesMax, operationsMax = 10, 40
 	var text strings.Builder
 	if text.WriteString(string(r.Status)); r.Partition != "" {
-		fmt.Fprintf(&text, ": %s", r.Partition)
+		fmt.Fprintf(&text, " in the partition %q", r.Partition)
 	}
 	if r.Status == verdict.Unknown && r.hasResponse {
 		text.WriteString("\nthe search reached Options.MaxSteps, or its context was done")
@@ -36,14 +37,37 @@ func (r Result[S, I, O]) String() string {
 	if omitted > 0 || len(r.States) > statesMax {
 		text.WriteString("\n…")
 	}
+	lastReturn, lastCount := r.lastResponses()
 	for _, op := range r.Counterexample[omitted:] {
 		end := "?"
-		if op.Outcome == history.OK {
+		if op.Return != history.Never {
 			end = fmt.Sprint(op.Return)
 		}
-		fmt.Fprintf(&text, "\nclient %d [%d, %s]: %s", op.Client, op.Invoke, end, r.model.DescribeOperation(op.Input, op.knownOutput()))
+		fmt.Fprintf(&text, "\nclient %d [%d, %s]: %s", op.Client, op.Invoke, end, r.model.describe(&op))
+		switch isLast := op.Outcome == history.OK && op.Return == lastReturn; {
+		case !isLast || !r.isEndImpossible:
+		case lastCount == 1:
+			text.WriteString(" <- impossible")
+		default:
+			text.WriteString(" <- impossible, or another response at this time is")
+		}
 	}
 	return text.String()
+}
+
+// lastResponses returns the time of the last response in the counterexample, and the number of
+// responses at that time.
+func (r Result[S, I, O]) lastResponses() (time int64, count int) {
+	for _, op := range r.Counterexample {
+		switch {
+		case op.Outcome != history.OK:
+		case count == 0 || op.Return > time:
+			time, count = op.Return, 1
+		case op.Return == time:
+			count++
+		}
+	}
+	return time, count
 }
 
 // Visualize writes a self-contained HTML page with Porcupine's interactive timeline of the

@@ -14,4 +14,13 @@
 // or never. The model needs no case for that. The search is Porcupine's, limited by a number of
 // steps, so a history gets the same verdict on every machine. For a violation, [Result] has a short
 // counterexample, and [Visualize] draws it on a web page.
+//
+// # Porting from Porcupine
+//
+// Porcupine's Step(state, input, output) judges a given output, so it corresponds to
+// Model.NondeterministicStep: return []S{next} in place of true and next, and nil in place of false.
+// The output is a pointer, which is nil for an operation that timed out. Model.Step is shorter,
+// because it computes the correct output instead. Init becomes the value Model.Initial, and Partition
+// returns the key of one input instead of splitting the history. In an [Operation], ClientId and Call
+// are named Client and Invoke, and Outcome must be set.
 package linearizability

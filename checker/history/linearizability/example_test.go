@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"quorumlab/checker/history/linearizability"
+	"quorumlab/checker/verdict"
 )
 
 // Four goroutines add to a counter, which is checked against a model of one line. Then a client
@@ -34,7 +35,9 @@ func Example() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		fmt.Println(result) // A test fails unless result.Status is verdict.Holds.
+		if result.Status != verdict.Holds {
+			fmt.Println(result) // In a test, call t.Fatal(result).
+		}
 	}
 	check()
 
@@ -44,11 +47,10 @@ func Example() {
 	recorder.Invoke(3, 1).Return(416)
 	check()
 	// Output:
-	// holds
 	// violated
 	// possible state: 400
 	// client 0 [801, 802]: 10 -> 410
 	// client 1 [803, ?]: 5 -> ?
 	// client 2 [804, 805]: 1 -> 416
-	// client 3 [806, 807]: 1 -> 416
+	// client 3 [806, 807]: 1 -> 416 <- impossible
 }

@@ -13,7 +13,8 @@ import (
 
 // Model is the sequential specification of a data type with states of type S, whose operations
 // have inputs of type I and outputs of type O. It needs either Step or NondeterministicStep; the
-// other fields are optional. No function may change the state that it is given.
+// other fields are optional. No function may change the state that it is given, because the search
+// returns to earlier states. So copy a map or a slice before you write or append to it.
 type Model[S, I, O any] struct {
 	// Initial is the state before the first operation.
 	Initial S
@@ -69,6 +70,39 @@ func (m Model[S, I, O]) withDefaults() (Model[S, I, O], error) {
 		m.DescribeState = func(state S) string { return fmt.Sprintf("%+v", state) }
 	}
 	return m, nil
+}
+
+// errStateChanged is the error of [Check] for a step function that changes the state that it is given.
+// Check notices that only in the initial state and in the first operations of each object.
+var errStateChanged = errors.New("the model's step function changed the state that it was given; change a copy, such as maps.Clone returns")
+
+// formatState returns a text that changes if a map, a slice or a pointed-to struct is changed in place.
+func formatState(state any) string { return fmt.Sprintf("%#v", state) }
+
+// validateSteps executes the first operations of an object in the given order, and returns
+// errStateChanged if one of them changes its state in place.
+func (m *Model[S, I, O]) validateSteps(ops []Operation[I, O]) error {
+	const stepsMax = 100
+	state := m.Initial
+	for i := range ops[:min(len(ops), stepsMax)] {
+		before := formatState(state)
+		next := m.NondeterministicStep(state, ops[i].Input, ops[i].knownOutput())
+		if formatState(state) != before {
+			return errStateChanged
+		} else if len(next) > 0 {
+			state = next[0]
+		}
+	}
+	return nil
+}
+
+// describe returns the text for an operation of a counterexample. One that returned has its output,
+// even if the counterexample treats it as indeterminate.
+func (m *Model[S, I, O]) describe(op *Operation[I, O]) string {
+	if op.Outcome == history.Info && op.Return != history.Never {
+		return m.DescribeOperation(op.Input, &op.Output) + " (the violation does not depend on this output)"
+	}
+	return m.DescribeOperation(op.Input, op.knownOutput())
 }
 
 // search is one run of Porcupine with a limit on its steps.
@@ -136,8 +170,7 @@ func (s *search[S, I, O]) porcupineModel(starts []S) porcupine.Model {
 		Equal:         func(a, b any) bool { return s.model.Equal(a.(boxed[S]).state, b.(boxed[S]).state) },
 		DescribeState: func(state any) string { return s.model.DescribeState(state.(boxed[S]).state) },
 		DescribeOperation: func(input, _ any) string {
-			op := input.(*Operation[I, O])
-			return s.model.DescribeOperation(op.Input, op.knownOutput())
+			return s.model.describe(input.(*Operation[I, O]))
 		},
 	}
 	if s.model.Hash != nil {
