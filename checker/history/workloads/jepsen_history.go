@@ -6,32 +6,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"io"
-	"maps"
 	"slices"
-	"strings"
 
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/jepsen"
 	"quorumlab/protocols/external/maelstrom"
 )
 
 // This file writes a recording as a history in Jepsen's form, as Maelstrom keeps it in history.edn.
-
-// keyword is a name that is a keyword in EDN, and a string in JSON.
-type keyword string
-
-// event is one entry of a Jepsen history.
-type event struct {
-	Index int     `json:"index"`
-	Time  int64   `json:"time"`
-	Type  keyword `json:"type"`
-	// Process is a client's number, or the keyword nemesis.
-	Process any     `json:"process"`
-	F       keyword `json:"f"`
-	// Value holds decoded JSON, in which names may have been replaced by keywords.
-	Value any    `json:"value"`
-	Node  string `json:"node,omitempty"`
-	Error string `json:"error,omitempty"`
-}
 
 // WriteHistory writes the requests and faults of a run as a Jepsen history: one event in each line,
 // in EDN if asEDN is true and otherwise in JSON. It leaves out the operations of lin-kv, which package
@@ -45,11 +27,11 @@ func (w Workload) WriteHistory(out io.Writer, recording Recording, faults []hist
 	events := w.clientEvents(w.callsToWrite(w.runChecker(recording)))
 	for _, f := range faults {
 		// Jepsen records each action of its nemesis twice: when it begins, and when it is done.
-		start := event{Time: f.From, Type: "info", Process: keyword("nemesis"), F: keyword("start-" + f.Name), Value: f.Details}
-		stop := event{Time: f.To, Type: "info", Process: keyword("nemesis"), F: keyword("stop-" + f.Name)}
+		start := jepsen.Event{Time: f.From, Type: "info", Process: jepsen.Keyword("nemesis"), F: jepsen.Keyword("start-" + f.Name), Value: f.Details}
+		stop := jepsen.Event{Time: f.To, Type: "info", Process: jepsen.Keyword("nemesis"), F: jepsen.Keyword("stop-" + f.Name)}
 		events = append(events, start, start, stop, stop)
 	}
-	slices.SortStableFunc(events, func(a, b event) int { return cmp.Compare(a.Time, b.Time) })
+	slices.SortStableFunc(events, func(a, b jepsen.Event) int { return cmp.Compare(a.Time, b.Time) })
 	buffered := bufio.NewWriter(out)
 	for i := range events {
 		e := &events[i]
@@ -57,7 +39,7 @@ func (w Workload) WriteHistory(out io.Writer, recording Recording, faults []hist
 			e.Time = max(e.Time, events[i-1].Time+1) // The times of a Jepsen history increase strictly.
 		}
 		if asEDN {
-			buffered.WriteString(e.formatEDN() + "\n") // The writer keeps an error for Flush.
+			buffered.WriteString(e.FormatEDN() + "\n") // The writer keeps an error for Flush.
 		} else {
 			buffered.WriteString(maelstrom.MustMarshal(e) + "\n")
 		}
@@ -91,21 +73,21 @@ func (w Workload) callsToWrite(ch *checker) []call {
 // clientEvents returns the invocations and completions of the calls. Of events with equal times, the
 // invocations come first, so that the file claims no order that the run did not have. The exception is
 // a client's own completion, which must precede its next invocation.
-func (w Workload) clientEvents(calls []call) []event {
-	var events []event
-	completions := make([]*event, len(calls)) // An entry is nil if there is none, or it is in events.
-	latest := map[uint64]int{}                // It holds the index of each client's latest call.
+func (w Workload) clientEvents(calls []call) []jepsen.Event {
+	var events []jepsen.Event
+	completions := make([]*jepsen.Event, len(calls)) // An entry is nil if there is none, or it is in events.
+	latest := map[uint64]int{}                       // It holds the index of each client's latest call.
 	for i, c := range calls {
 		if j, hasCalled := latest[c.Session]; hasCalled && completions[j] != nil && completions[j].Time == c.Invoke {
 			events, completions[j] = append(events, *completions[j]), nil
 		}
-		e := event{Time: c.Invoke, Type: "invoke", Process: c.Session, F: keyword(requestType(c.Operation)), Value: w.requestValue(c), Node: c.Node}
+		e := jepsen.Event{Time: c.Invoke, Type: "invoke", Process: c.Session, F: jepsen.Keyword(requestType(c.Operation)), Value: w.requestValue(c), Node: c.Node}
 		events, latest[c.Session] = append(events, e), i
 		if c.Outcome == history.OK {
 			e.Value = w.replyValue(c)
 		}
 		if c.Return != history.Never {
-			e.Time, e.Type, e.Error = c.Return, keyword(c.Outcome), c.Error
+			e.Time, e.Type, e.Error = c.Return, jepsen.Keyword(c.Outcome), c.Error
 			completions[i] = &e
 		}
 	}
@@ -173,7 +155,7 @@ func transactionValue(text json.RawMessage) any {
 	steps, _ := decodeValue(text).([]any)
 	for _, step := range steps {
 		if parts, _ := step.([]any); len(parts) > 0 && (parts[0] == "r" || parts[0] == "w" || parts[0] == "append") {
-			parts[0] = keyword(parts[0].(string))
+			parts[0] = jepsen.Keyword(parts[0].(string))
 		}
 	}
 	return steps
@@ -190,50 +172,4 @@ func setValue(text json.RawMessage) []any {
 		}
 	}
 	return distinct
-}
-
-// formatEDN returns the event as an EDN map.
-func (e *event) formatEDN() string {
-	var fields []string
-	add := func(name string, value any) { fields = append(fields, ":"+name+" "+formatEDN(value)) }
-	add("index", e.Index)
-	add("time", e.Time)
-	add("type", e.Type)
-	add("process", e.Process)
-	add("f", e.F)
-	add("value", e.Value)
-	if e.Node != "" {
-		add("node", e.Node)
-	}
-	if e.Error != "" {
-		add("error", e.Error)
-	}
-	return "{" + strings.Join(fields, ", ") + "}"
-}
-
-// formatEDN returns the EDN of a keyword or of a JSON value.
-func formatEDN(value any) string {
-	var items []string
-	switch v := value.(type) {
-	case nil:
-		return "nil"
-	case keyword:
-		return ":" + string(v)
-	case json.RawMessage:
-		if v[0] >= '0' && v[0] <= '9' {
-			return string(v) // Most elements of sets are numbers, and decoding each would be slow.
-		}
-		return formatEDN(decodeValue(v))
-	case []any:
-		for _, item := range v {
-			items = append(items, formatEDN(item))
-		}
-		return "[" + strings.Join(items, " ") + "]"
-	case map[string]any:
-		for _, name := range slices.Sorted(maps.Keys(v)) {
-			items = append(items, formatEDN(name)+" "+formatEDN(v[name]))
-		}
-		return "{" + strings.Join(items, ", ") + "}"
-	}
-	return maelstrom.MustMarshal(value) // Numbers, strings and booleans look the same in EDN.
 }
