@@ -37,6 +37,9 @@ type Options struct {
 	MaxSteps int
 	// Clock is the unit of the history's times.
 	Clock Clock
+	// Locate, if not nil, says where the operation with the given ID is in the history's file, as in
+	// "line 9". Explanations of transactions and of the elements of sets and queues include that.
+	Locate func(id int) i18n.Message
 	// SessionOrder leaves out the isolation levels that depend on real time. The strictest level is
 	// then [SessionSerializable], which respects only the order within each client session.
 	SessionOrder bool
@@ -44,7 +47,9 @@ type Options struct {
 	// strictest. The result reports on all levels regardless.
 	Level string
 	// Allow lists anomalies that do not violate that level; see [ParseAnomalies] for their names.
-	// A cycle has one name, so allowing G-single allows neither lost-update nor G-single-realtime.
+	// It allows what the level reports under these names. So allowing G-single allows neither
+	// lost-update nor G-single-realtime, but it does allow a fractured read, for which a level that
+	// forbids G-single has no name of its own; see Level.Forbids.
 	Allow []Anomaly
 	// Forbid lists further anomalies that violate that level.
 	Forbid []Anomaly

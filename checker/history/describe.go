@@ -322,3 +322,27 @@ func inSequence(clauses []i18n.Message) i18n.Message {
 	}
 	return joined
 }
+
+// locate returns the result of o.Locate for op, or the empty message if that is not set.
+func (o *Options) locate(op *Operation) i18n.Message {
+	if o.Locate == nil {
+		return i18n.Message{}
+	}
+	return o.Locate(op.ID)
+}
+
+// describeSource says whose operation op is and where to find it, as in "client 2, line 9". Without a
+// place in a file it gives the operation's ID.
+func (o *Options) describeSource(op *Operation) i18n.Message {
+	return i18n.List(clientName(op), i18n.First(o.locate(op), i18n.New("history.place.id", "ID", op.ID)))
+}
+
+// DescribeTxn names a transaction with its client and its place in a file, as in "T7 (client 2, line 9)".
+// place may be the empty message.
+func (o *Operation) DescribeTxn(place i18n.Message) i18n.Message {
+	source := clientName(o)
+	if !place.IsZero() {
+		source = i18n.List(source, place)
+	}
+	return i18n.New("history.txn", "Name", fmt.Sprint("T", o.ID), "Client", source)
+}

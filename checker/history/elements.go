@@ -29,7 +29,7 @@ func checkSets(ctx context.Context, history History, model Model, options Option
 	report := countSets(history)
 	result := Result{Status: verdict.Holds}
 	if !options.SessionOrder {
-		result = elementViolation(history, report, true)
+		result = elementViolation(history, report, true, &options)
 	}
 	if options.Level != "" || options.SessionOrder {
 		isolation, err := checkProperty(ctx, history, model, options)
@@ -113,7 +113,7 @@ func checkQueues(ctx context.Context, history History, model Model, options Opti
 	if report.Lost.Count > 0 && report.Lost.Count <= unknownDequeues {
 		proven.Lost, excuse = elements.Group{}, i18n.New("elements.unknown-dequeues", "Number", unknownDequeues)
 	}
-	result := elementViolation(history, &proven, isFIFO)
+	result := elementViolation(history, &proven, isFIFO, &options)
 	if isFIFO && (result.Status != verdict.Violated || len(history) <= searchedQueueMax) {
 		searched, err := checkProperty(ctx, history, model, options)
 		if err != nil {
@@ -160,15 +160,14 @@ func countQueues(history History, drained bool) (report *elements.Report, unknow
 
 // elementViolation returns a violation for the first lost, unexpected or, if forbidsDuplicates is
 // true, duplicated element. If there is none, the status is Holds.
-func elementViolation(history History, report *elements.Report, forbidsDuplicates bool) Result {
+func elementViolation(history History, report *elements.Report, forbidsDuplicates bool, options *Options) Result {
 	result := Result{Status: verdict.Holds, Exercised: report.Acknowledged + report.Recovered - report.Unread.Count}
 	var example elements.Example
 	var id string
 	switch {
 	case report.Lost.Count > 0:
-		if example, id = report.Lost.Examples[0], "elements.example.lost"; len(example.Operations) == 1 {
-			id = "elements.example.not-dequeued"
-		}
+		example = report.Lost.Examples[0]
+		id = lossMessageID(history, example)
 	case report.Unexpected.Count > 0:
 		example, id = report.Unexpected.Examples[0], "elements.example.unexpected"
 	case report.Duplicated.Count > 0 && forbidsDuplicates:
@@ -178,7 +177,8 @@ func elementViolation(history History, report *elements.Report, forbidsDuplicate
 	}
 	first, last := example.Operations[0], example.Operations[len(example.Operations)-1]
 	result.Status, result.Key, result.OffendingID, result.Exercised = verdict.Violated, example.Key, last, max(1, result.Exercised)
-	result.Explanation = i18n.New(id, "Element", example.Element, "First", first, "Last", last)
+	result.Explanation = i18n.New(id, "Element", example.Element,
+		"First", options.describeSource(history.withID(first)), "Last", options.describeSource(history.withID(last)))
 	for i := range history {
 		if slices.Contains(example.Operations, history[i].ID) {
 			result.Counterexample = append(result.Counterexample, history[i])
@@ -187,6 +187,25 @@ func elementViolation(history History, report *elements.Report, forbidsDuplicate
 	sortByInvocation(result.Counterexample)
 	return result
 }
+
+// lossMessageID returns the ID of the message for a lost element, which depends on the operations
+// that show the loss.
+func lossMessageID(history History, lost elements.Example) string {
+	switch evidence := history.withID(lost.Operations[0]); {
+	case len(lost.Operations) == 1:
+		return "elements.example.not-dequeued"
+	case evidence.Kind == Enqueue && history.withID(lost.Operations[1]).Out.Present:
+		return "elements.example.overtaken"
+	case evidence.Kind == Enqueue:
+		return "elements.example.queue-empty"
+	case evidence.MicroOps[0].Read:
+		return "elements.example.vanished"
+	}
+	return "elements.example.lost"
+}
+
+// withID returns the operation with the given ID, which must be in h.
+func (h History) withID(id int) *Operation { return &h[slices.Index(h.IDs(), id)] }
 
 // withElements returns the result with the counts of elements, which also end its explanation.
 func (r Result) withElements(report *elements.Report) Result {

@@ -18,6 +18,10 @@ type LevelResult struct {
 	// the changes follow, as in "serializable -G2-item" for an anomaly that is no longer forbidden
 	// and "read-committed +lost-update" for one that is.
 	Level string
+	// Title is the name of the level for people, such as "serializable, allowing G2-item".
+	Title i18n.Message
+	// Requested is true for the level that the options selected, which determines the overall status.
+	Requested bool
 	// Status says whether the isolation level holds or is violated. It is Unknown if the search for
 	// a valid order of the transactions reached its step limit or was cancelled.
 	Status verdict.Status
@@ -30,7 +34,7 @@ type LevelResult struct {
 	// Cycle is the dependency cycle that violates the level. It is empty if the anomaly is not a cycle.
 	Cycle []Dependency
 	// Explanation describes how the isolation level is violated, or says why it could not be
-	// decided.
+	// decided. If the level holds only because of Options.Allow, it says which violations were allowed.
 	Explanation i18n.Message
 }
 
@@ -76,6 +80,9 @@ func checkTransactions(ctx context.Context, history History, model Model, option
 	results := t.checkLevels(levels, requested)
 	r := &results[requested]
 	result := Result{Status: r.Status, Counterexample: r.Counterexample, Cycle: r.Cycle, Explanation: r.Explanation, Levels: results}
+	if r.Requested = true; r.Status == verdict.Holds && levels[requested].isAdjusted {
+		r.Explanation = levels[requested].explainAllowed(results)
+	}
 	if slices.ContainsFunc(results, func(r LevelResult) bool { return r.Level == "read-committed" && r.Status == verdict.Holds }) {
 		result.Exercised = t.view(true).CountDependencies()
 	}
@@ -96,8 +103,11 @@ func selectLevels(options *Options) (levels []Level, requested int, err error) {
 		return nil, 0, err
 	}
 	isRealTime := func(a Anomaly) bool { return strings.HasSuffix(string(a), realtimeSuffix) }
+	if at := slices.IndexFunc(adjusted.forbidden, isRealTime); options.SessionOrder && at >= 0 {
+		return nil, 0, fmt.Errorf("%s depends on real time, which is being ignored", adjusted.forbidden[at])
+	}
 	if options.SessionOrder && slices.ContainsFunc(adjusted.Forbids, isRealTime) {
-		return nil, 0, fmt.Errorf("%s depends on real time, which is being ignored; try %s", adjusted.Name, SessionSerializable)
+		return nil, 0, fmt.Errorf("%s depends on real time, which is being ignored; try %s", level.Name, SessionSerializable)
 	}
 	if adjusted.isAdjusted {
 		return append(levels, adjusted), len(levels), nil
@@ -141,7 +151,7 @@ func (t *isolationChecker) checkLevels(levels []Level, requested int) []LevelRes
 				results[i] = results[j]
 			}
 		}
-		results[i].Level = level.Name
+		results[i].Level, results[i].Title = level.Name, level.title()
 	}
 	return results
 }

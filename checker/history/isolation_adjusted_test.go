@@ -315,7 +315,7 @@ func TestRefusedLevels(t *testing.T) {
 		"also forbid G1c-process":      {Level: "strong-session-read-committed"},
 		"as G-single-realtime":         {Allow: []Anomaly{"G-single-process"}},
 		"as fractured-read":            {Level: "read-atomic", Allow: []Anomaly{"otv"}},
-		"as causality-violation":       {Level: "causal", Allow: []Anomaly{fracturedRead}},
+		"case of causality-violation":  {Level: "causal", Allow: []Anomaly{fracturedRead}},
 		"both allowed and forbidden":   {Allow: []Anomaly{writeSkew}, Forbid: []Anomaly{g2Item}},
 		"only together with G0 and G1": {Level: "read-atomic", Allow: []Anomaly{g1c}},
 	} {

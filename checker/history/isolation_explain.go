@@ -24,7 +24,20 @@ func (t *isolationChecker) txnName(i int32) string { return fmt.Sprintf("T%d", t
 
 // describeTxn names transaction i together with its client, as in "T7 (client 2)".
 func (t *isolationChecker) describeTxn(i int32) i18n.Message {
-	return i18n.New("history.txn", "Name", t.txnName(i), "Client", clientName(t.txns[i]))
+	return t.txns[i].DescribeTxn(t.options.locate(t.txns[i]))
+}
+
+// locateTxns says where the first few of the given transactions are in the history's file. It returns
+// the empty message if there are none, or there is no file.
+func (t *isolationChecker) locateTxns(txns []int32) i18n.Message {
+	if len(txns) == 0 || t.options.Locate == nil {
+		return i18n.Message{}
+	}
+	var names []i18n.Message
+	for _, i := range txns[:min(len(txns), explainedTxnsMax+1)] {
+		names = append(names, t.describeTxn(i))
+	}
+	return i18n.New("history.isolation.places", "Txns", i18n.And(names...))
 }
 
 // describeRead returns a clause such as "transaction T7 (client 2) read x = [1 2]".
@@ -58,12 +71,12 @@ func (t *isolationChecker) explainReorderedAppend(r *txnRead, earlier, later int
 
 // explainLostUpdate reports that the writers of the versions first and second both read the version read.
 func (t *isolationChecker) explainLostUpdate(read, first, second *depgraph.Version) *finding {
-	var value Value
+	one, other, key := t.describeTxn(first.Writer), t.describeTxn(second.Writer), t.model.keyName(t.keys[read.Key].name)
+	detail := i18n.New("history.isolation.lost-first-update", "First", one, "Second", other, "Key", key)
 	if read.Write != noWrite {
-		value = Some(t.valueOf(read.Write))
+		detail = i18n.New("history.isolation.lost-update", "First", one, "Second", other, "Key", key, "Value", Some(t.valueOf(read.Write)).describe())
 	}
-	found := t.newFinding(lostUpdate, i18n.New("history.isolation.lost-update", "First", t.describeTxn(first.Writer), "Second", t.describeTxn(second.Writer),
-		"Key", t.model.keyName(t.keys[read.Key].name), "Value", value.describeState()), first.Writer, second.Writer)
+	found := t.newFinding(lostUpdate, detail, first.Writer, second.Writer)
 	found.Cycle = t.exportCycle([]depgraph.Dependency{
 		{From: first.Writer, To: second.Writer, Kind: depgraph.RW, Version: second},
 		{From: second.Writer, To: first.Writer, Kind: depgraph.RW, Version: first},
@@ -154,6 +167,11 @@ func (t *isolationChecker) explainCycle(level Level, rule depgraph.Rule, result 
 			cycles = append(cycles, i18n.Plain(t.formatCycle(cycle)))
 		}
 		detail = i18n.Sentences(detail, i18n.New("history.isolation.other-orders", "Cycles", i18n.Clauses(cycles...)))
+	}
+	if len(result.Cycle) > explainedTxnsMax {
+		detail = i18n.Sentences(detail, t.locateTxns(txns))
+	} else if len(result.Others) <= explainedCyclesMax {
+		detail = i18n.Sentences(detail, t.locateTxns(txns[min(len(result.Cycle), len(txns)):]))
 	}
 	found := t.newFinding(anomaly, detail, txns...)
 	found.Cycle, found.isCertain = t.exportCycle(result.Cycle), len(result.Others) == 0 && !level.isAdjusted

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"quorumlab/checker/internal/depgraph"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
 )
 
 // Isolation levels are defined as by Adya ("Weak consistency", 1999), and inferred from the
@@ -96,6 +98,8 @@ type Level struct {
 	// isAdjusted is true if anomalies were allowed or forbidden by name. Such a level may allow an
 	// anomaly that is more severe than one that it forbids.
 	isAdjusted bool
+	// allowed and forbidden list the anomalies by which an adjusted level differs from its standard one.
+	allowed, forbidden []Anomaly
 }
 
 // NeedsRealTime reports whether the level depends on the times of different sessions.
@@ -245,6 +249,7 @@ func ParseAnomalies(names []string) ([]Anomaly, error) {
 			}
 		}
 	}
+	spellings = append(spellings, string(longFork), string(writeSkew), "G-cursor", "G1", "G2")
 	var anomalies []Anomaly
 	for _, name := range names {
 		if known[normalize(name)] == nil {
@@ -257,11 +262,16 @@ func ParseAnomalies(names []string) ([]Anomaly, error) {
 
 // normalizeAnomalies applies ParseAnomalies to anomalies that a caller may have spelled in any way.
 func normalizeAnomalies(given []Anomaly) ([]Anomaly, error) {
-	names := make([]string, len(given))
-	for i, anomaly := range given {
+	return ParseAnomalies(anomalyNames(given))
+}
+
+// anomalyNames converts anomalies to strings.
+func anomalyNames(anomalies []Anomaly) []string {
+	names := make([]string, len(anomalies))
+	for i, anomaly := range anomalies {
 		names[i] = string(anomaly)
 	}
-	return ParseAnomalies(names)
+	return names
 }
 
 // reportedName returns the name under which a check reports the anomaly.
@@ -331,7 +341,9 @@ func (l Level) adjust(allow, forbid []Anomaly) (Level, error) {
 		adjusted.forbid(anomaly, allow)
 	}
 	for _, anomaly := range allow {
-		if general := adjusted.generalName(anomaly); general != "" {
+		if general := adjusted.generalName(anomaly); general != "" && l.forbids(anomaly) {
+			return Level{}, fmt.Errorf("%s is a special case of %s, which stays forbidden; allow both", anomaly, general)
+		} else if general != "" {
 			return Level{}, fmt.Errorf("%s reports %s as %s; allow that instead", l.Name, anomaly, general)
 		}
 	}
@@ -348,6 +360,7 @@ func (l Level) adjust(allow, forbid []Anomaly) (Level, error) {
 func (l *Level) allow(anomaly Anomaly) {
 	if at := slices.Index(l.Forbids, anomaly); at >= 0 {
 		l.Name, l.Forbids = l.Name+" -"+string(anomaly), slices.Delete(l.Forbids, at, at+1)
+		l.allowed = append(l.allowed, anomaly)
 	}
 }
 
@@ -360,8 +373,48 @@ func (l *Level) forbid(anomaly Anomaly, allowed []Anomaly) {
 		}
 	}
 	if len(l.Forbids) > before {
-		l.Name += " +" + string(anomaly)
+		l.Name, l.forbidden = l.Name+" +"+string(anomaly), append(l.forbidden, anomaly)
 	}
+}
+
+// standardName returns the name of the level without the changes that adjust made.
+func (l Level) standardName() string {
+	name, _, _ := strings.Cut(l.Name, " ")
+	return name
+}
+
+// title returns the name of the level for people, such as "serializable, allowing G2-item".
+func (l Level) title() i18n.Message {
+	if !l.isAdjusted {
+		return i18n.Plain(l.Name)
+	}
+	return i18n.New("history.level.adjusted", "Level", l.standardName(),
+		"Allowed", i18n.And(anomalyNames(l.allowed)...), "Forbidden", i18n.And(anomalyNames(l.forbidden)...))
+}
+
+// explainAllowed says which violations the adjusted level l tolerates, given that it holds. For each
+// anomaly it names the weakest violated level that l's standard level implies.
+func (l Level) explainAllowed(results []LevelResult) i18n.Message {
+	standard, _ := LevelByName(l.standardName())
+	var sentences []i18n.Message
+	isExplained := map[Anomaly]bool{}
+	for _, r := range results {
+		isImplied := r.Level == standard.Name || slices.Contains(standard.Implies, r.Level)
+		if !isImplied || r.Status != verdict.Violated || isExplained[r.Anomaly] {
+			continue
+		}
+		isExplained[r.Anomaly] = true
+		switch general := standard.generalName(r.Anomaly); {
+		case slices.Contains(l.allowed, r.Anomaly):
+			sentences = append(sentences, i18n.New("history.allowed.by-name", "Level", r.Level, "Anomaly", r.Anomaly))
+		case slices.Contains(l.allowed, general) && !l.forbids(r.Anomaly):
+			sentences = append(sentences, i18n.New("history.allowed.as-special-case",
+				"Level", r.Level, "Anomaly", r.Anomaly, "Requested", standard.Name, "General", general))
+		default:
+			sentences = append(sentences, i18n.New("history.allowed.in-some-order", "Level", r.Level, "Anomaly", r.Anomaly))
+		}
+	}
+	return i18n.Sentences(sentences...)
 }
 
 // generalName returns the forbidden anomaly under whose name the level reports every instance of the

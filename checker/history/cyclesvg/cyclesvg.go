@@ -41,8 +41,9 @@ type picture struct {
 }
 
 // Write draws the cycle of a result, which must have one. The transactions are boxes from top to
-// bottom, and the last dependency leads back to the first. text renders a message.
-func Write(w io.Writer, result *history.Result, model history.Model, text func(i18n.Message) string) error {
+// bottom, and the last dependency leads back to the first. locate is as in history.Options, but
+// must not be nil. text renders a message.
+func Write(w io.Writer, result *history.Result, model history.Model, locate func(id int) i18n.Message, text func(i18n.Message) string) error {
 	p := &picture{bottom: margin}
 	cycle := result.Cycle
 	p.addText(margin, p.bottom+lineHeight/2, `font-weight="bold"`, text(i18n.New("history.picture.title", "Count", len(cycle))))
@@ -52,7 +53,9 @@ func Write(w io.Writer, result *history.Result, model history.Model, text func(i
 		switch {
 		case len(cycle) <= txnsMax || i < txnsMax-2 || i == len(cycle)-1:
 			previous := cycle[(i+len(cycle)-1)%len(cycle)]
-			p.addBox(describeTxn(&result.Counterexample[i], model, previous.Key, d.Key))
+			txn := &result.Counterexample[i]
+			heading := text(txn.DescribeTxn(locate(txn.ID))) + ": " + string(txn.Outcome)
+			p.addBox(describeTxn(heading, txn, model, previous.Key, d.Key))
 		case i == txnsMax-2:
 			p.addBox([]string{text(i18n.New("history.picture.more", "Count", len(cycle)-txnsMax+1))})
 			d = cycle[len(cycle)-2]
@@ -76,8 +79,8 @@ func Write(w io.Writer, result *history.Result, model history.Model, text func(i
 
 // describeTxn returns the lines of a transaction's box, in Elle's notation. Reads and writes of the
 // keys of its two dependencies are never left out.
-func describeTxn(txn *history.Operation, model history.Model, inKey, outKey string) []string {
-	lines := []string{fmt.Sprintf("T%d (process %d, %s)", txn.ID, txn.Session, txn.Outcome)}
+func describeTxn(heading string, txn *history.Operation, model history.Model, inKey, outKey string) []string {
+	lines := []string{heading}
 	for _, step := range txn.MicroOps {
 		out := step.Out
 		if len(out) > elementsMax {

@@ -26,7 +26,8 @@ func TestWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out bytes.Buffer
-		if err := Write(&out, &result, history.RWRegister(), func(i18n.Message) string { return "label" }); err != nil {
+		locate := func(int) i18n.Message { return i18n.Message{} }
+		if err := Write(&out, &result, history.RWRegister(), locate, func(i18n.Message) string { return "label" }); err != nil {
 			t.Fatal(err)
 		}
 		var svg struct {

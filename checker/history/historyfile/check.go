@@ -83,7 +83,7 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 		}
 	}
 	search := history.Options{
-		MaxSteps: options.MaxSteps, Clock: report.Clock, SessionOrder: options.SessionOrder, Progress: options.Progress,
+		MaxSteps: options.MaxSteps, Clock: report.Clock, Locate: report.Places.Describe, SessionOrder: options.SessionOrder, Progress: options.Progress,
 		Level: options.Level, Allow: options.Allow, Forbid: options.Forbid,
 		TotalAmount: options.TotalAmount, AllowNegativeBalances: options.AllowNegativeBalances,
 	}
@@ -118,13 +118,14 @@ func (r *FileResult) CheckedHistory() history.History {
 }
 
 // checkLevels checks ops for each of the comma-separated levels in options.Level. It returns the
-// first violation, or else the first undecided result, or else the first result.
+// first violation, or else the first undecided result. If all hold, the result marks them all as requested.
 func checkLevels(ctx context.Context, ops history.History, model history.Model, options history.Options) (history.Result, error) {
 	var worst history.Result
 	for i, level := range strings.Split(options.Level, ",") {
 		known, _ := history.LevelByName(level) // history.Check reports a wrong name.
 		holds := func(r history.LevelResult) bool { return r.Level == known.Name && r.Status == verdict.Holds }
-		if len(options.Forbid) == 0 && slices.ContainsFunc(worst.Levels, holds) {
+		if at := slices.IndexFunc(worst.Levels, holds); len(options.Forbid) == 0 && at >= 0 {
+			worst.Levels[at].Requested = true
 			continue // An earlier check has settled this level too.
 		}
 		options.Level = level
@@ -134,9 +135,26 @@ func checkLevels(ctx context.Context, ops history.History, model history.Model, 
 		}
 		if i == 0 || worst.Status == verdict.Holds && result.Status != verdict.Holds {
 			worst = result
+		} else {
+			worst.Levels = withRequested(worst.Levels, result.Levels)
 		}
 	}
 	return worst, nil
+}
+
+// withRequested returns levels with the result of the level that was requested in another check.
+func withRequested(levels, others []history.LevelResult) []history.LevelResult {
+	for _, other := range others {
+		if !other.Requested {
+			continue
+		}
+		if at := slices.IndexFunc(levels, func(r history.LevelResult) bool { return r.Level == other.Level }); at >= 0 {
+			levels[at] = other
+		} else {
+			levels = append(levels, other)
+		}
+	}
+	return levels
 }
 
 // readFile decodes a history and settles its model. If ctx is done before the end of the file, the

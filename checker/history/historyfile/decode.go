@@ -24,6 +24,8 @@ type Report struct {
 	Format string
 	// Clock is the unit of the decoded times: nanoseconds, or line numbers if the file has no times.
 	Clock history.Clock
+	// Places says where each operation is in the file.
+	Places Places
 	// GuessedModel is the name of the model that DecodeOptions.GuessModel chose, or "".
 	GuessedModel string
 	// Open counts the operations that were invoked and never completed.

@@ -96,6 +96,10 @@ func TestFiles(t *testing.T) {
 	} {
 		t.Run(c.file, func(t *testing.T) {
 			ops, report := decodeFile(t, filepath.Join("testdata", c.file))
+			if len(report.Places) != len(ops) {
+				t.Errorf("%d places for %d operations", len(report.Places), len(ops))
+			}
+			report.Places = nil
 			if !reflect.DeepEqual(report, c.report) || len(ops) != c.count {
 				t.Errorf("%+v, %d operations, want %+v, %d", report, len(ops), c.report, c.count)
 			}

@@ -40,7 +40,7 @@ func (d *decoder) expandDrain(c *openCall, completed form) error {
 	dequeue.Outcome, dequeue.Error = history.OK, ""
 	for _, element := range readElements(elements) {
 		dequeue.Out = history.Some(element)
-		d.appendOperation(dequeue)
+		d.appendOperation(dequeue, d.report.Places[c.index])
 	}
 	return nil
 }
@@ -57,7 +57,7 @@ func (d *decoder) expandUnfinishedDrains() {
 		}
 		expanded[dequeue.Key] = true
 		for range countRemaining(d.ops, dequeue.Key) - 1 {
-			d.appendOperation(dequeue)
+			d.appendOperation(dequeue, d.report.Places[index])
 		}
 	}
 }

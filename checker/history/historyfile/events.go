@@ -237,7 +237,7 @@ func (d *decoder) addInvocation(event form) error {
 	op := d.appendOperation(history.Operation{
 		Client: event.field("client").text, Node: event.field("node").text, Side: event.field("side").text,
 		Invoke: d.clock, Return: history.Never, Outcome: history.Info,
-	})
+	}, placeOf(event))
 	number, err := strconv.ParseUint(process.text, 10, 63)
 	switch {
 	case err == nil || process.kind == noForm:
@@ -267,8 +267,9 @@ func (d *decoder) addInvocation(event form) error {
 	return nil
 }
 
-// appendOperation adds op to the history with the next ID, and returns its place there.
-func (d *decoder) appendOperation(op history.Operation) *history.Operation {
+// appendOperation adds op to the history with the next ID, and returns a pointer to it. place says
+// where it is in the file.
+func (d *decoder) appendOperation(op history.Operation, place Place) *history.Operation {
 	// Operations are large, so copying them at every step of append's growth would double the
 	// memory that is needed. The size of the file tells how many will come.
 	const sampleMin, growthMax = 10_000, 200
@@ -277,7 +278,7 @@ func (d *decoder) appendOperation(op history.Operation) *history.Operation {
 		d.ops = append(make(history.History, 0, int(float64(count)*max(growth, 1.1))), d.ops...)
 	}
 	op.ID = len(d.ops) + 1
-	d.ops = append(d.ops, op)
+	d.ops, d.report.Places = append(d.ops, op), append(d.report.Places, place)
 	return &d.ops[len(d.ops)-1]
 }
 
@@ -295,7 +296,7 @@ func (d *decoder) addCompletion(event form, outcome history.Outcome) error {
 	delete(d.open, process.text)
 	d.spare = append(d.spare, c)
 	op := &d.ops[c.index]
-	op.Outcome, op.Return = outcome, d.clock
+	op.Outcome, op.Return, d.report.Places[c.index] = outcome, d.clock, placeOf(event)
 	if reason := event.field("error"); reason.isPresent() {
 		op.Error = reason.name()
 	}

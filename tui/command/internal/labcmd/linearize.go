@@ -9,6 +9,8 @@ import (
 	"io"
 	"math"
 	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -54,6 +56,10 @@ const (
 	orderSession  = "session"
 )
 
+// linearizable is a value of --level. For a set it is what Jepsen's option :linearizable? demands. For
+// sets and transactions it means strict-serializable, and for other models it is the default.
+const linearizable = "linearizable"
+
 // fileSummary is the result for one history file, as "linearize --json" lists it.
 type fileSummary struct {
 	File   string `json:"file"`
@@ -95,6 +101,7 @@ type fileSummary struct {
 // Transactions are given by their IDs.
 type levelSummary struct {
 	Level          string               `json:"level"`
+	Requested      bool                 `json:"requested,omitempty"`
 	Verdict        verdict.Status       `json:"verdict"`
 	Anomaly        history.Anomaly      `json:"anomaly,omitempty"`
 	Counterexample []int                `json:"counterexample,omitempty"`
@@ -122,7 +129,7 @@ func newLinearize(l *lab) *cobra.Command {
 			"set-full, cas-register (cas, for any number of keys) and mutex (a lock that anyone may release).\n" +
 			"\nSets and queues get counts of their lost, stale, duplicated and unexpected elements. As in Jepsen, an\n" +
 			"element of a set is lost if the last read lacks it. Stale reads alone are valid, unless you give a\n" +
-			"--level that forbids them, such as strict-serializable.\n" +
+			"--level that forbids them, such as linearizable, which is another name for strict-serializable.\n" +
 			isolationHelp +
 			"If the recording clocks were skewed, use --order session to ignore real time. Registers are then\n" +
 			"checked for sequential consistency, and the strictest level is strong-session-serializable.\n\n" + cli.ExitCodesHelp,
@@ -146,8 +153,8 @@ func newLinearize(l *lab) *cobra.Command {
 	cli.CompleteFlag(cmd, "level", levelNames)
 	f.StringSliceVar(&flags.allow, "allow", nil, "`anomalies` that do not violate the level, such as G2-item")
 	f.StringSliceVar(&flags.forbid, "forbid", nil, "further `anomalies` that violate the level, such as lost-update")
-	f.StringVar(&flags.picture, "svg", "", "draw the cycle of transactions that violates the level in a `file`")
-	f.StringVar(&flags.excerpt, "counterexample", "", "write the transactions that violate the level to a history `file`")
+	f.StringVar(&flags.picture, "svg", "", "draw the cycle of transactions that violates the level in an .svg `file`")
+	f.StringVar(&flags.excerpt, "counterexample", "", "write the transactions that violate the level to a `file`: .edn for Elle, or .jsonl")
 	flags.addElleCLIFlags(cmd)
 	l.AddLanguageFlag(cmd)
 	return l.WithJSONFlag(cmd)
@@ -210,10 +217,10 @@ func modelTable() string {
 // files. It returns a usage error if the flags do not fit together.
 func (f *linearizeFlags) checkOptions(files []string) (historyfile.CheckOptions, error) {
 	options := historyfile.CheckOptions{
-		Initial: f.initial, SessionOrder: f.order == orderSession, Level: f.level, MaxSteps: f.steps,
+		Initial: f.initial, SessionOrder: f.order == orderSession, MaxSteps: f.steps,
 		TotalAmount: f.totalAmount, AllowNegativeBalances: f.allowNegativeBalances,
 	}
-	if err := f.setIsolationOptions(&options, files); err != nil {
+	if err := cmp.Or(f.setIsolationOptions(&options, files), f.validateExtensions()); err != nil {
 		return options, err
 	}
 	switch {
@@ -232,20 +239,40 @@ func (f *linearizeFlags) checkOptions(files []string) (historyfile.CheckOptions,
 	return options, f.validateForModel(options.Model)
 }
 
+// validateExtensions returns a usage error if the name of an output file promises another format than
+// it would get. A name without an extension, such as /dev/stdout, promises nothing.
+func (f *linearizeFlags) validateExtensions() error {
+	validate := func(flag, name string, extensions ...string) error {
+		if extension := lowerExtension(name); extension != "" && !slices.Contains(extensions, extension) {
+			return cli.UsageError("end the name with "+strings.Join(extensions, " or "), "%s cannot write a %s file", flag, extension)
+		}
+		return nil
+	}
+	return cmp.Or(validate("--svg", f.picture, ".svg"), validate("--html", f.html, ".html", ".htm"),
+		validate("--counterexample", f.excerpt, ".edn", ".jsonl"))
+}
+
+// lowerExtension returns the extension of a file name in lower case, with its dot.
+func lowerExtension(name string) string { return strings.ToLower(filepath.Ext(name)) }
+
 // validateForModel returns a usage error if a flag does not apply to the given or guessed model.
 func (f *linearizeFlags) validateForModel(model history.Model) error {
 	sessionOrder := f.order == orderSession
 	switch {
-	case f.html != "" && (!model.ChecksLinearizability() || sessionOrder):
-		return cli.UsageError("", "--html shows one key in real time, so it cannot be combined with --model %s or --order session", model.Name)
+	case f.html != "" && model.ChecksIsolation():
+		return cli.UsageError("--svg draws the cycle that violates an isolation level", "--html does not apply to the model %s", model.Name)
+	case f.html != "" && !model.ChecksLinearizability():
+		return cli.UsageError("it is for registers, locks and FIFO queues", "--html does not apply to the model %s", model.Name)
+	case f.html != "" && sessionOrder:
+		return cli.UsageError("", "--html shows one key in real time, which --order session ignores")
 	case sessionOrder && !model.ChecksLinearizability() && !model.ChecksIsolation():
-		return cli.UsageError("", "--order session does not apply to --model %s", model.Name)
+		return cli.UsageError("", "--order session does not apply to the model %s", model.Name)
 	case (f.totalAmount != nil || f.allowNegativeBalances) && model.Name != "bank":
-		return cli.UsageError("", "--total-amount and --allow-negative-balances apply to the model bank, not to --model %s", model.Name)
-	case f.level != "" && !model.ChecksIsolation():
-		return cli.UsageError("", "--level applies to transactions, not to --model %s", model.Name)
+		return cli.UsageError("", "--total-amount and --allow-negative-balances apply to the model bank, not to the model %s", model.Name)
+	case f.level != "" && !model.ChecksIsolation() && (f.level != linearizable || !model.ChecksLinearizability()):
+		return cli.UsageError("", "--level applies to transactions, not to the model %s", model.Name)
 	case (len(f.allow)+len(f.forbid) > 0 || f.picture != "" || f.excerpt != "") && !model.ChecksIsolation():
-		return cli.UsageError("", "--allow, --forbid, --svg and --counterexample apply to transactions, not to --model %s", model.Name)
+		return cli.UsageError("", "--allow, --forbid, --svg and --counterexample apply to transactions, not to the model %s", model.Name)
 	}
 	return nil
 }
@@ -299,7 +326,9 @@ func summarizeFile(name, order string, result *historyfile.FileResult, elapsed t
 		Verdict: result.Status, Key: result.Key, Offender: result.OffendingID, Counterexample: result.Counterexample.IDs(),
 		Undecided: append([]string{}, result.Undecided...), Explanation: render.English(result.Explanation),
 		Levels: cli.Map(result.Levels, func(level history.LevelResult) levelSummary {
-			return levelSummary{level.Level, level.Status, level.Anomaly, level.Counterexample.IDs(), level.Cycle, render.English(level.Explanation)}
+			return levelSummary{
+				level.Level, level.Requested, level.Status, level.Anomaly, level.Counterexample.IDs(), level.Cycle, render.English(level.Explanation),
+			}
 		}),
 		Elements: result.Elements, Seconds: elapsed.Seconds(),
 	}
@@ -319,7 +348,7 @@ func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileRes
 // printFileSummary prints whether one history file has the checked property, such as
 // linearizability, with an explanation and with hints about irregularities in the file.
 func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult) {
-	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, l.Text(file.Verdict.Describe())), file.File)
+	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, l.Text(file.Verdict.Describe())), l.Text(describeSubject(file.File, result)))
 	if file.Format == "" { // The file was not read to its end.
 		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(result.Explanation))
 		return
@@ -331,6 +360,9 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 	if len(file.Levels) == 0 && (!result.Model.ChecksIsolation() || result.Elements != nil) {
 		checked = count("command.count.operations", file.Operations)
 		claim = i18n.New("history.claim."+string(file.Verdict), "Property", i18n.New("history.property."+result.Property))
+		if result.Property == "complete" {
+			claim = i18n.New("history.claim.elements." + string(file.Verdict))
+		}
 	}
 	keys := count("command.count.keys", file.Keys)
 	if result.Model.Name == "bank" {
@@ -338,14 +370,12 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 	}
 	fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.summary", "Claim", claim, "Checked", checked,
 		"Keys", keys, "Format", file.Format, "Seconds", fmt.Sprintf("%.3f", file.Seconds))))
-	for _, level := range file.Levels {
-		if level.Anomaly != "" {
-			level.Level += " (" + string(level.Anomaly) + ")"
-		}
-		fmt.Fprintf(l.Out, "    %s: %s\n", l.Paint.ForStatus(level.Verdict, l.Text(level.Verdict.Describe())), level.Level)
-	}
+	l.printLevels(result)
 	if file.Explanation != "" {
 		cli.PrintParagraph(l.Out, "    ", "    ", l.abbreviateExplanation(result.Explanation))
+	}
+	if lines := locateCounterexample(result); !lines.IsZero() {
+		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(lines))
 	}
 	if file.Open > 0 {
 		l.Hint("%s: %s never completed", file.File, cli.Plural(file.Open, "operation"))
@@ -354,6 +384,71 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 		l.Hint("%s: the time did not increase at %s; the order in the file was used", file.File, cli.Plural(file.Shifted, "event"))
 	}
 	l.hintUnusedFields(file)
+}
+
+// isDecisive reports whether an isolation level was requested and gave the file its verdict. A set can
+// lose an element although the requested level holds.
+func isDecisive(level *history.LevelResult, result *historyfile.FileResult) bool {
+	return level.Requested && level.Status == result.Status
+}
+
+// describeSubject says what a verdict is about: the named file, and the levels that decided, if any.
+func describeSubject(name string, result *historyfile.FileResult) i18n.Message {
+	var titles []i18n.Message
+	for _, level := range result.Levels {
+		if isDecisive(&level, result) {
+			titles = append(titles, level.Title)
+		}
+	}
+	if len(titles) == 0 {
+		return i18n.Plain(name)
+	}
+	return i18n.New("command.linearize.at-level", "File", name, "Level", i18n.Clauses(titles...))
+}
+
+// printLevels prints the verdict of each isolation level, and then the violations that --allow covered.
+func (l *lab) printLevels(result *historyfile.FileResult) {
+	var allowed []i18n.Message
+	for _, level := range result.Levels {
+		title := l.Text(level.Title)
+		if level.Anomaly != "" {
+			title += " (" + string(level.Anomaly) + ")"
+		}
+		if isDecisive(&level, result) {
+			title = l.Text(i18n.New("command.linearize.requested", "Level", title))
+		}
+		fmt.Fprintf(l.Out, "    %s: %s\n", l.Paint.ForStatus(level.Status, l.Text(level.Status.Describe())), title)
+		if level.Status == verdict.Holds && !level.Explanation.IsZero() {
+			allowed = append(allowed, level.Explanation)
+		}
+	}
+	for _, explanation := range allowed {
+		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(explanation))
+	}
+}
+
+// locateCounterexample lists the last lines of a counterexample whose explanation gives only times. It
+// returns the empty message for any other result.
+func locateCounterexample(result *historyfile.FileResult) i18n.Message {
+	const linesMax = 20
+	hasPlaces := result.Explanation.Has("history.place.line") || result.Explanation.Has("history.place.index")
+	if hasPlaces || result.Report.Clock == history.LineNumbers {
+		return i18n.Message{}
+	}
+	var lines []int
+	for _, id := range result.Counterexample.IDs() {
+		if place, isKnown := result.Report.Places.Of(id); isKnown {
+			lines = append(lines, int(place.Line))
+		}
+	}
+	if lines = slices.Compact(slices.Sorted(slices.Values(lines))); len(lines) == 0 {
+		return i18n.Message{}
+	}
+	texts := cli.Map(lines[max(len(lines)-linesMax, 0):], strconv.Itoa)
+	if len(lines) > linesMax {
+		texts[0] = "…"
+	}
+	return i18n.New("command.linearize.lines", "Lines", i18n.And(texts...), "Count", len(lines))
 }
 
 // The rest of this file keeps `linearize` within its limits on time, memory and the length of its output.
@@ -512,22 +607,38 @@ Transactions are checked at these of Elle's isolation levels, and --level select
   strong-session-snapshot-isolation, strong-session-serializable   also keep each session's order
   strong-snapshot-isolation, strict-serializable                   also keep the order in real time
 A cycle that needs one of these orders has a name such as G-single-process or G-single-realtime.
---allow and --forbid change the level by single anomalies. To forbid G2-item also forbids its special
-cases: G-nonadjacent, G-single and lost-update; write-skew names G2-item without them. To allow an
-anomaly allows only that name. A counterexample that is too large to print is written to a temporary
-file, unless --counterexample names one.
+
+--allow and --forbid change the level by single anomalies. --allow NAME allows exactly what the selected
+level reports as NAME. A level has no separate names for these special cases of what it forbids:
+  read-atomic and causal-cerone      report OTV as fractured-read
+  consistent-view and all after it   report OTV, fractured-read and causality-violation as G-single
+  the two levels with real time      report G-single-process as G-single-realtime, and so on
+All other anomalies keep their names, so --allow G-single allows a fractured read but no lost-update.
+The output says which violations of weaker levels were allowed; --forbid OTV would keep OTV forbidden.
+At causal-cerone, fractured-read can be allowed only together with causality-violation.
+--forbid NAME includes the special cases: G2-item includes G-nonadjacent, which includes G-single, which
+includes lost-update. write-skew names G2-item without them, and long-fork names G-nonadjacent without them.
+
+In a counterexample, client N is :process N, and T1 is the transaction that was invoked first. A line or
+:index is that of the completion, if there is one. A counterexample that is too large to print is written
+to a temporary file, unless --counterexample names one.
 
 `
 
 // setIsolationOptions validates the flags that concern isolation levels, and copies them to options.
 func (f *linearizeFlags) setIsolationOptions(options *historyfile.CheckOptions, files []string) error {
-	for name := range strings.SplitSeq(f.level, ",") {
-		if level, err := history.LevelByName(name); f.level != "" && err != nil {
+	names := strings.Split(f.level, ",")
+	for i, name := range names {
+		if name == linearizable {
+			names[i] = "strict-serializable"
+		}
+		if level, err := history.LevelByName(names[i]); f.level != "" && err != nil {
 			return cli.UsageError("", "%v", err)
 		} else if options.SessionOrder && level.NeedsRealTime() {
 			return cli.UsageError("try --level "+history.SessionSerializable, "%s depends on real time, which --order session ignores", name)
 		}
 	}
+	options.Level = strings.Join(names, ",")
 	var err error
 	if options.Allow, err = history.ParseAnomalies(f.allow); err != nil {
 		return cli.UsageError("", "--allow: %v", err)
@@ -551,7 +662,9 @@ func (l *lab) drawCycle(source string, result *historyfile.FileResult, name stri
 		l.Hint("%s: no picture is written, because no cycle violates the level", source)
 		return nil
 	}
-	return cli.CreateFile(name, func(w io.Writer) error { return cyclesvg.Write(w, &result.Result, result.Model, l.Text) })
+	return cli.CreateFile(name, func(w io.Writer) error {
+		return cyclesvg.Write(w, &result.Result, result.Model, result.Report.Places.Describe, l.Text)
+	})
 }
 
 // writeExcerpt writes the transactions that violate the isolation level to the history file name. If
@@ -575,8 +688,11 @@ func (l *lab) writeExcerpt(source string, result *historyfile.FileResult, name s
 			return cli.FileError(name, err)
 		}
 	}
-	excerpt := result.Excerpt(result.History)
-	err := cli.CreateFile(name, func(w io.Writer) error { return historyfile.EncodeTransactions(w, excerpt, result.Model) })
+	excerpt, encode := result.Excerpt(result.History), historyfile.EncodeTransactions
+	if lowerExtension(name) == ".edn" {
+		encode = historyfile.EncodeTransactionsEDN
+	}
+	err := cli.CreateFile(name, func(w io.Writer) error { return encode(w, excerpt, result.Model) })
 	if err == nil {
 		l.Hint("%s: the counterexample is in %s (%s), which linearize can check with the same flags", source, name, cli.Plural(len(excerpt), "transaction"))
 	}
