@@ -258,7 +258,7 @@ func (o *Operation) DescribeResponse() i18n.Message {
 		return i18n.Plain(strings.ToValidUTF8(o.Out.Text[:maxShownReplyBytes], "") + "…")
 	case o.Kind == Request:
 		return i18n.Plain(o.Out.Text)
-	case o.Error == CASOnMissingKey:
+	case o.IsCASOnMissingKey():
 		return i18n.New("history.response.cas-missing-key")
 	case o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire && o.Out.Present:
 		return o.Out.describe()
@@ -295,7 +295,7 @@ func describeEvent(op *Operation, key string, when i18n.Message) i18n.Message {
 		event = "cas-absent-refused"
 	case (op.Kind == CAS || op.Kind == Transfer) && op.Outcome == OK && !op.Swapped:
 		event += "-refused"
-	case op.Error == CASOnMissingKey:
+	case op.IsCASOnMissingKey():
 		event = "cas-missing-key"
 	case op.Kind == Read && !op.Out.Present:
 		event = "read-absent"

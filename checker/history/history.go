@@ -135,13 +135,21 @@ type Operation struct {
 	// Outcome says whether the operation took effect.
 	Outcome Outcome
 	// Error names the reason for the outcome Fail or Info, such as "timeout". It may be "".
-	// With the outcome OK it is "" or CASOnMissingKey.
+	// With the outcome OK, only [Operation.RecordMissingKey] sets it.
 	Error string
 }
 
-// CASOnMissingKey is the Error of a successful Read that stands for a CAS with the response "key does
-// not exist". That says more than a failed comparison does: the client has read the absent value.
-const CASOnMissingKey = "cas: key does not exist"
+// casOnMissingKey is the Error that marks a Read which was requested as a CAS.
+const casOnMissingKey = "cas: key does not exist"
+
+// RecordMissingKey records that a CAS got the response "key does not exist". That says more than a
+// failed comparison does, so the operation becomes a Read of the absent value.
+func (o *Operation) RecordMissingKey() {
+	o.Kind, o.Expected, o.In, o.Error = Read, Value{}, Value{}, casOnMissingKey
+}
+
+// IsCASOnMissingKey reports whether the operation is a Read that [Operation.RecordMissingKey] made.
+func (o *Operation) IsCASOnMissingKey() bool { return o.Kind == Read && o.Error == casOnMissingKey }
 
 // Fault is a period in which a fault, such as a partition, was active. The consistency checks
 // ignore faults; they are only saved with a history and shown in its plots.

@@ -203,7 +203,7 @@ func (p *nativeProcess) Stop() {
 	<-p.exited
 }
 
-// Suspend implements external.Suspender.
+// Suspend keeps the process from running until its next Step; see [external.Cluster.Suspend].
 func (p *nativeProcess) Suspend() {
 	p.isSuspended = true
 	p.signal(syscall.SIGSTOP)

@@ -25,8 +25,8 @@ type Process interface {
 	Stop()
 }
 
-// Suspender is a Process that goes on running between its steps, as a native executable does.
-type Suspender interface {
+// suspender is a Process that goes on running between its steps, as a native executable does.
+type suspender interface {
 	// Suspend keeps the process from running until its next Step.
 	Suspend()
 }
@@ -192,10 +192,10 @@ func (c *Cluster) Stop() {
 	}
 }
 
-// Suspend keeps a node's process from running until the node handles its next event. Only a
-// [Suspender] needs that when its node is paused or down.
+// Suspend keeps a node's process from running until the node handles its next event. It calls the
+// method Suspend() of a [Process] that has one, because it would go on running between its steps.
 func (c *Cluster) Suspend(node protocols.NodeID) {
-	if process, is := c.trees[node-1].process.(Suspender); is {
+	if process, is := c.trees[node-1].process.(suspender); is {
 		process.Suspend()
 	}
 }

@@ -94,9 +94,6 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.cost = cost.NewMeter(r.codec)
 		x.Watch(x.cost)
 	}
-	if x.programs != nil {
-		x.Watch(processSuspender{x.programs})
-	}
 	if !options.SkipHash && options.NewBackend == nil {
 		if x.trace, err = trace.NewRecorder(options.Trace, r.codec, traceHeader(scenario, run, options)); err != nil {
 			return nil, err
@@ -112,6 +109,7 @@ func (x *Execution) watchPrograms(messages *messageReporter) {
 	x.traffic, x.replies = newTrafficMeter(x.sim, len(x.programs.Names)), newIgnoredReplyCounter()
 	x.Watch(x.traffic)
 	x.Watch(x.replies)
+	x.Watch(processSuspender{x.programs})
 	if messages != nil {
 		messages.simulator = x.sim
 		x.Watch(messages)

@@ -50,7 +50,7 @@ func (w Workload) whyUndecided(ch *checker) i18n.Message {
 
 // requestType returns the type of an operation's Maelstrom request, such as "read".
 func requestType(op *history.Operation) string {
-	if op.Error == history.CASOnMissingKey {
+	if op.IsCASOnMissingKey() {
 		return string(history.CAS)
 	}
 	if op.Kind != history.Request {

@@ -405,7 +405,7 @@ func SetResponse(op *history.Operation, answer external.Answer) {
 	case history.CAS:
 		reply := maelstrom.ParseHeader(answer.Body)
 		if op.Swapped = reply.Type != "error"; !op.Swapped && reply.Code == maelstrom.KeyDoesNotExist {
-			op.Kind, op.Expected, op.In, op.Error = history.Read, history.Value{}, history.Value{}, history.CASOnMissingKey
+			op.RecordMissingKey()
 		}
 	}
 }
