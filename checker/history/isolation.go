@@ -215,6 +215,9 @@ func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
 		return *view.incompatible
 	case view.lostUpdate != nil && level.forbids(lostUpdate):
 		return *view.lostUpdate
+	case t.model.Name == "set" && level.strongerRule().Order == 0 && level.strongerRule().Class <= depgraph.SingleCycles:
+		// An operation on a set either reads or writes, so a cycle needs two RW or the order in time.
+		return finding{LevelResult: LevelResult{Status: verdict.Holds}}
 	}
 	result, rule := checkCycles(&view.History, level, t.edgeSpender(b))
 	switch {

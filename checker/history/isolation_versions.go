@@ -450,6 +450,9 @@ func (t *isolationChecker) addElementVersions(view *versionView, added []int32, 
 			present := &depgraph.Version{Writer: w.txn, Key: w.key, Write: write, Readers: with}
 			view.Orders = append(view.Orders, depgraph.Order{Versions: []*depgraph.Version{absent, present}, Known: 2})
 		}
+		if len(writes) > 0 {
+			view.Orders[len(view.Orders)-len(writes)].NumAlike = len(writes) - 1
+		}
 	}
 	var previous txnRead
 	var before []int32 // the transactions that read the same as previous

@@ -52,7 +52,7 @@ type Txn struct {
 
 // Version is one state of a key. Transactions are given by their indices in History.Txns.
 type Version struct {
-	// Readers lists the transactions, other than the writer, that read the version.
+	// Readers lists the transactions, other than the writer, that read the version, in ascending order.
 	Readers []int32
 	// Writer is the transaction that wrote the version, or NoWriter.
 	Writer int32
@@ -75,6 +75,10 @@ type Order struct {
 	Versions []*Version
 	// Known is the number of versions whose position is known. It is at least 1.
 	Known int
+	// NumAlike is the number of orders after this one that have the same readers, as the elements of a
+	// set do that appear between the same two reads. All these orders must have two known versions and
+	// no others, none of their readers may be one of their writers, and only the first sets NumAlike.
+	NumAlike int
 }
 
 // History is the input of a check.
@@ -184,6 +188,12 @@ func (h *History) Check(rule Rule, spend func(work int) bool) Result {
 	if rule.Class <= FlowCycles && !rule.ForbidsLostUpdates && rule.Selects == nil && g.charge(0) {
 		return Result{Status: verdict.Holds} // The open versions can follow the topological order.
 	}
+	if kinds&RW != 0 && !h.hasChoices() && g.charge(0) {
+		return Result{Status: verdict.Holds} // The graph has every dependency.
+	}
+	if !g.charge(rebuildCost * h.countRepeatedReads()) {
+		return Result{Status: verdict.Unknown}
+	}
 	needsGuess := rule.Class >= SingleCycles || rule.ForbidsLostUpdates || rule.Selects != nil
 	if needsGuess && rule.Order&Realtime == 0 && !h.IsLists && g.guessFromRealTime(rule.Class) {
 		g.sortTopologically()
@@ -205,6 +215,11 @@ func (h *History) Check(rule Rule, spend func(work int) bool) Result {
 	return g.violation(rule, s.refutation.cycles())
 }
 
+// hasChoices reports whether the open versions have more than one order.
+func (h *History) hasChoices() bool {
+	return slices.ContainsFunc(h.Orders, func(o Order) bool { return len(o.Versions) > o.Known+1 })
+}
+
 // guessRoundsMax limits the searches of guessFromRealTime.
 const guessRoundsMax = 5
 
@@ -212,7 +227,7 @@ const guessRoundsMax = 5
 // it did. The search is much faster with real-time order, which leaves few choices and which most
 // databases nearly respect. After a violation it tries again without the times that are involved.
 func (g *graph) guessFromRealTime(class Class) bool {
-	if !slices.ContainsFunc(g.Orders, func(o Order) bool { return len(o.Versions) > o.Known+1 }) {
+	if !g.hasChoices() {
 		return false
 	}
 	isUntimed := make([]bool, len(g.Txns))
@@ -312,11 +327,13 @@ func (g *graph) label(cycles [][]Dependency) {
 		}
 	}
 	between := map[[2]int32][]Dependency{}
-	g.eachDependency(false, func(d Dependency) {
+	record := func(d Dependency) {
 		if isOnCycle[d.From] && isOnCycle[d.To] && d.Kind&g.kinds != 0 {
 			between[[2]int32{d.From, d.To}] = append(between[[2]int32{d.From, d.To}], d)
 		}
-	})
+	}
+	g.eachDependency(false, record)
+	g.eachBundledDependency(cycles, record)
 	for _, cycle := range cycles {
 		for i, d := range cycle {
 			for _, other := range between[[2]int32{d.From, d.To}] {
@@ -351,14 +368,20 @@ func preferOneKey(cycle []Dependency, between map[[2]int32][]Dependency) {
 }
 
 // eachDependency calls visit for the WW, WR and RW dependencies that exist in every order of the
-// open versions or, if inCurrentOrder is true, for those of their current order.
+// open versions or, if inCurrentOrder is true, for those of their current order. It leaves out
+// the dependencies in bundles.
 func (h *History) eachDependency(inCurrentOrder bool, visit func(Dependency)) {
 	add := func(from, to int32, kind Kind, v *Version) {
 		if from != NoWriter && from != to {
 			visit(Dependency{from, to, kind, v})
 		}
 	}
-	for _, order := range h.Orders {
+	for o := 0; o < len(h.Orders); o++ {
+		order := &h.Orders[o]
+		if order.NumAlike > 0 {
+			o += order.NumAlike
+			continue
+		}
 		for i, v := range order.Versions {
 			for _, reader := range v.Readers {
 				add(v.Writer, reader, WR, v)
@@ -371,6 +394,9 @@ func (h *History) eachDependency(inCurrentOrder bool, visit func(Dependency)) {
 				previous = order.Versions[min(i, order.Known)-1]
 			}
 			add(previous.Writer, v.Writer, WW, v)
+			if i >= order.Known && !inCurrentOrder && order.bundlesOpenVersions() {
+				continue
+			}
 			for _, reader := range previous.Readers {
 				add(reader, v.Writer, RW, v)
 			}
@@ -436,5 +462,8 @@ func (t *table[T]) of(i int32) []T { return t.items[t.starts[i]:t.starts[i+1]] }
 func (h *History) CountDependencies() int {
 	count := 0
 	h.eachDependency(false, func(Dependency) { count++ })
+	for _, b := range h.bundles(false) {
+		count += len(b.readers)*len(b.versions) - len(b.updaters())
+	}
 	return count
 }

@@ -38,7 +38,8 @@ type step struct {
 }
 
 // graph is a dependency graph with a topological order. The first vertices are the transactions.
-// The others are points in time, which express the order of n transactions with O(n) edges.
+// Then come points in time, which express the order of n transactions with O(n) edges, and then one
+// vertex for each bundle.
 type graph struct {
 	*History
 	// kinds holds the kinds of the dependencies that are edges.
@@ -85,7 +86,8 @@ func (g *graph) build(inCurrentOrder bool) {
 		return
 	}
 	ends := g.endsInOrder()
-	n := len(g.Txns)<<g.shift + len(ends)
+	bundles := slices.DeleteFunc(g.bundles(inCurrentOrder), func(b bundle) bool { return b.kind&g.kinds == 0 })
+	n := len(g.Txns)<<g.shift + len(ends) + len(bundles)
 	latest := g.latestEnds(ends)
 	g.out = newTable(n, func(add func(int32, arc)) {
 		if !g.charge(0) {
@@ -97,6 +99,9 @@ func (g *graph) build(inCurrentOrder bool) {
 				add(from, newArc(to, d.Kind))
 			}
 		})
+		for i := range bundles {
+			g.addBundleEdges(&bundles[i], int32(n-len(bundles)+i), add)
+		}
 		for txn := range int32(len(g.Txns)) * g.shift {
 			add(g.start(txn), newArc(g.commit(txn), 0))
 		}

@@ -9,7 +9,7 @@ import "slices"
 
 // link is a way in which a transaction depends on an earlier one.
 type link struct {
-	// Dependency leads from the earlier transaction, or from a point in time, to the later one.
+	// Dependency leads from the earlier transaction, or from another kind of vertex, to the later one.
 	Dependency
 	// assumed is the order of open versions that the dependency needs. It is zero if it needs none.
 	assumed pair

@@ -67,7 +67,7 @@ func newCycleSearch(s *solver, rule Rule, component []int) *cycleSearch {
 	c := &cycleSearch{
 		solver: s, rule: rule, out: make([][]Dependency, len(s.Txns)), between: map[[2]int32][]Dependency{}, isOnPath: make([]bool, len(s.Txns)),
 	}
-	s.eachDependency(true, func(d Dependency) {
+	record := func(d Dependency) {
 		if component[d.From] != component[d.To] {
 			return
 		}
@@ -77,7 +77,15 @@ func newCycleSearch(s *solver, rule Rule, component []int) *cycleSearch {
 		} else if at := slices.IndexFunc(out, func(o Dependency) bool { return o.To == d.To }); d.Kind < out[at].Kind {
 			out[at] = d
 		}
-	})
+	}
+	s.eachDependency(true, record)
+	for _, b := range s.bundles(true) {
+		for i := 0; i < len(b.versions) && s.charge(len(b.readers)); i++ {
+			for _, reader := range b.readers {
+				record(b.dependency(reader, b.versions[i]))
+			}
+		}
+	}
 	return c
 }
 
