@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -81,6 +82,7 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 		if initial, err = ParseInitial(options.Initial, model, ops); err != nil {
 			return result, err
 		}
+		maps.DeleteFunc(initial, func(_ string, value history.Value) bool { return !value.Present })
 	}
 	search := history.Options{
 		MaxSteps: options.MaxSteps, Clock: report.Clock, Locate: report.Places.Describe, SessionOrder: options.SessionOrder, Progress: options.Progress,
@@ -215,7 +217,7 @@ func ParseInitial(text string, model history.Model, ops history.History) (map[st
 	values, keys := map[string]history.Value{}, ops.Keys()
 	if !model.MultiKey || !strings.Contains(text, "=") {
 		for _, key := range keys {
-			values[key] = history.Some(text)
+			values[key] = initialValue(text)
 		}
 		return values, nil
 	}
@@ -227,9 +229,18 @@ func ParseInitial(text string, model history.Model, ops history.History) (map[st
 		if !slices.Contains(keys, key) {
 			return nil, fmt.Errorf("initial value of %s, which the history does not have; its keys are %s", quote(key), listKeys(keys))
 		}
-		values[key] = history.Some(value)
+		values[key] = initialValue(value)
 	}
 	return values, nil
+}
+
+// initialValue returns the value that a user means by text. As in a file, nil and null mean that the
+// key is absent.
+func initialValue(text string) history.Value {
+	if text == "nil" || text == "null" {
+		return history.Value{}
+	}
+	return history.Some(text)
 }
 
 // listKeys lists the first few keys for an error message.

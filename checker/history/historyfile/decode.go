@@ -97,7 +97,7 @@ func Decode(r io.Reader, options DecodeOptions) (history.History, Report, error)
 		return nil, Report{}, err
 	}
 	d := &decoder{
-		options: options, input: &countingReader{reader: r}, open: map[string]*openCall{}, longestList: map[string][]string{},
+		options: options, input: &countingReader{reader: r}, open: map[string]*openCall{}, keyKinds: map[string]formKind{}, longestList: map[string][]string{},
 		sessionByName: map[string]uint64{}, unused: map[string]int{}, declaredCount: -1,
 	}
 	if len(candidates) == 1 {

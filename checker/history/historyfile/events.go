@@ -56,6 +56,8 @@ type decoder struct {
 	// Values of that type are stored as plain text, and those of the other type get the type's name
 	// appended. That keeps the string "1" distinct from the number 1.
 	bareScalarKind formKind
+	// keyKinds says, for the name of each key, whether it first occurred as a keyword or as a string.
+	keyKinds map[string]formKind
 	// unused counts the occurrences of each unknown field.
 	unused map[string]int
 	faults faultTracker

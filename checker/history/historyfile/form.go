@@ -93,8 +93,16 @@ func (f form) value() history.Value {
 	return history.Some(f.text)
 }
 
-// name converts a parsed EDN or JSON value to the name of a key. The keyword :x and the string "x"
-// give the same name.
+// element returns the text of a parsed value as an element of a list, set or queue.
+func (f form) element() string {
+	if !f.isPresent() {
+		return "nil"
+	}
+	return f.value().Text
+}
+
+// name converts a parsed EDN or JSON value to a name. The keyword :x and the string "x" give the
+// same name.
 func (f form) name() string {
 	if f.kind == keywordForm {
 		return f.text

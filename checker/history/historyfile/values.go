@@ -136,7 +136,7 @@ func (d *decoder) interpret(op *history.Operation, invoked, completed form) erro
 	if op.Outcome == history.OK && in.isPresent() && out.isPresent() && !in.equals(&out) {
 		return out.syntaxError("another value, "+quote(out.String()), fmt.Sprintf("that invoked in line %d, %s", invoked.line, quote(in.String())))
 	}
-	return readUpdate(op, f, argument, completed.field("refused").text == "true")
+	return d.readUpdate(op, f, argument, completed.field("refused").text == "true")
 }
 
 // isFencingToken reports whether text is a 64-bit decimal integer without a plus sign.
@@ -174,6 +174,20 @@ func (d *decoder) disambiguate(f *form) {
 	}
 }
 
+// keyName returns the name of a key. If a file has both the keyword :x and the string "x", they are
+// two keys: the first to occur is named x, and the other keeps its colon or its quotes.
+func (d *decoder) keyName(key *form) string {
+	if key.kind != keywordForm && key.kind != stringForm {
+		return key.name()
+	}
+	if first, isKnown := d.keyKinds[key.text]; !isKnown {
+		d.keyKinds[key.text] = key.kind
+	} else if first != key.kind {
+		return key.String()
+	}
+	return key.text
+}
+
 // extractKey sets op.Key while a history file is decoded. The parameter invoked is the file's entry
 // for the operation's invocation. The parameters in and out are the "value" fields of the
 // invocation and of the completion.
@@ -183,7 +197,7 @@ func (d *decoder) disambiguate(f *form) {
 // that form.
 func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form, form, error) {
 	if key := invoked.field("key"); key.kind != noForm {
-		op.Key = key.name()
+		op.Key = d.keyName(&key)
 		return in, out, nil
 	}
 	if op.Kind == history.Transfer { // A transfer names its keys in its value.
@@ -201,7 +215,7 @@ func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form
 	if !pair(in) || !in.items[0].isPresent() {
 		return in, out, in.syntaxError("a value without a key, "+in.describe(), fmt.Sprintf("[KEY VALUE], as in line %d", d.firstValueLine))
 	}
-	op.Key = in.items[0].name()
+	op.Key = d.keyName(&in.items[0])
 	if pair(out) && out.items[0].String() == in.items[0].String() {
 		out = out.items[1]
 	}
@@ -212,7 +226,7 @@ func (d *decoder) extractKey(op *history.Operation, invoked, in, out form) (form
 // f and value are the function name and the arguments from o's entry in a history file. refused is
 // true if a CAS or transfer was executed but its condition was false. If the file lists such an
 // operation as failed, o instead gets the outcome OK, with o.Swapped false.
-func readUpdate(o *history.Operation, f, value form, refused bool) error {
+func (d *decoder) readUpdate(o *history.Operation, f, value form, refused bool) error {
 	switch o.Kind {
 	case history.CAS:
 		if value.kind != vectorForm || len(value.items) != 2 {
@@ -224,7 +238,8 @@ func readUpdate(o *history.Operation, f, value form, refused bool) error {
 		if value.kind != mapForm || err != nil || !value.field("from").isPresent() || !value.field("to").isPresent() {
 			return value.syntaxError("a transfer of "+value.describe(), "a map, {:from KEY, :to KEY, :amount NUMBER}")
 		}
-		o.Key, o.To, o.Amount = value.field("from").name(), value.field("to").name(), amount
+		from, to := value.field("from"), value.field("to")
+		o.Key, o.To, o.Amount = d.keyName(&from), d.keyName(&to), amount
 		if o.ReadKey = value.field("look").text; o.ReadKey != "" && o.Outcome == history.OK && !refused {
 			o.Out = value.field("found").value()
 		}
@@ -269,7 +284,7 @@ func (d *decoder) readMicroOps(op *history.Operation, argument, result form) err
 		if item.kind != vectorForm || len(item.items) != 3 {
 			return item.syntaxError(item.describe(), "[:"+writes[0]+" KEY VALUE] or [:r KEY ANSWER]")
 		}
-		what, step := item.items[0], history.MicroOp{Key: item.items[1].name()}
+		what, step := item.items[0], history.MicroOp{Key: d.keyName(&item.items[1])}
 		switch value := item.items[2]; {
 		case slices.Contains(writes, what.text) && !value.isPresent():
 			return value.syntaxError("a write of nil", "a value; nil is what a key has before it is written")
@@ -280,7 +295,9 @@ func (d *decoder) readMicroOps(op *history.Operation, argument, result form) err
 			return what.syntaxError(what.describe(), ":"+strings.Join(writes, ", :")+" or :r"+d.suggestModel())
 		default:
 			step.Read = true
-			if known {
+			if known && d.options.Model.Name == "rw-register" {
+				step.Out = readValue(value)
+			} else if known {
 				step.Out = d.readList(step.Key, value)
 			}
 		}
@@ -336,6 +353,8 @@ func (d *decoder) validateSingleRead(op *history.Operation, result form) error {
 // returned result if it succeeded. A read of a bank becomes one read for each account that it returned.
 func (d *decoder) singleMicroOps(op *history.Operation, isAdd bool, argument, result form) []history.MicroOp {
 	switch {
+	case isAdd && d.options.Model.Name == "set":
+		return []history.MicroOp{{Key: op.Key, In: argument.element()}}
 	case isAdd:
 		return []history.MicroOp{{Key: op.Key, In: argument.value().Text}}
 	case d.options.Model.Name == "bank" && (op.Outcome != history.OK || result.kind != mapForm):
@@ -347,25 +366,31 @@ func (d *decoder) singleMicroOps(op *history.Operation, isAdd bool, argument, re
 	}
 	var steps []history.MicroOp
 	for i := 0; i < len(result.items); i += 2 {
-		steps = append(steps, history.MicroOp{Key: result.items[i].name(), Read: true, Out: readElements(result.items[i+1])})
+		steps = append(steps, history.MicroOp{Key: d.keyName(&result.items[i]), Read: true, Out: readValue(result.items[i+1])})
 	}
 	return steps
 }
 
 // readElements returns the texts in the result of a read: the elements of a collection, or a single
-// value. It omits nil.
+// value. A result of nil has no elements, but a nil within a collection is an element.
 func readElements(value form) []string {
 	if value.kind != vectorForm && value.kind != setForm {
-		value = form{items: []form{value}}
+		return readValue(value)
 	}
-	var texts []string
+	texts := slices.Grow([]string(nil), len(value.items))
 	for i := range value.items {
-		if item := &value.items[i]; item.isPresent() {
-			texts = slices.Grow(texts, len(value.items)-i)
-			texts = append(texts, item.value().Text)
-		}
+		texts = append(texts, value.items[i].element())
 	}
 	return texts
+}
+
+// readValue returns the text of the one value that a read returned, even if that is a collection. It
+// returns no text for nil.
+func readValue(value form) []string {
+	if !value.isPresent() {
+		return nil
+	}
+	return []string{value.value().Text}
 }
 
 // sameMicroOps reports whether the completion of a transaction has the same micro-operations as its

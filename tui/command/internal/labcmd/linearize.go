@@ -130,6 +130,8 @@ func newLinearize(l *lab) *cobra.Command {
 			"\nSets and queues get counts of their lost, stale, duplicated and unexpected elements. As in Jepsen, an\n" +
 			"element of a set is lost if the last read lacks it. Stale reads alone are valid, unless you give a\n" +
 			"--level that forbids them, such as linearizable, which is another name for strict-serializable.\n" +
+			"A drain of a queue counts as concurrent dequeues, so the order of the elements within one drain is\n" +
+			"not checked, even by the model queue.\n" +
 			isolationHelp +
 			"If the recording clocks were skewed, use --order session to ignore real time. Registers are then\n" +
 			"checked for sequential consistency, and the strictest level is strong-session-serializable.\n\n" + cli.ExitCodesHelp,
