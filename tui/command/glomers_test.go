@@ -66,7 +66,8 @@ func TestGossipGlomers(t *testing.T) {
 			t.Fatalf("the README has no section for Maelstrom's users: %v", err)
 		}
 		for line := range strings.Lines(section) {
-			if strings.HasPrefix(line, cli.ProgramName+" ") {
+			// The first example names a script that only the reader has.
+			if strings.HasPrefix(line, cli.ProgramName+" ") && !strings.Contains(line, "--bin node.py") {
 				run(t, line, cli.ExitOK)
 			}
 		}
