@@ -168,9 +168,9 @@ func (g *serializationGraph) nameCycle(txns []int, kinds []string) Anomaly {
 }
 
 // avoids reports whether some order of the versions has none of the anomalies. As in Elle, a
-// transaction with an unknown outcome counts only if a read returned one of its writes. isJudged is
+// transaction with an unknown outcome counts only if a read returned one of its writes. isDecided is
 // false if a read is wrong by itself, or if there are too many orders.
-func (o *isolationOracle) avoids(anomalies []Anomaly) (isValid, isJudged bool) {
+func (o *isolationOracle) avoids(anomalies []Anomaly) (isValid, isDecided bool) {
 	o.committed = make([]bool, len(o.txns))
 	for i := range o.txns {
 		o.committed[i] = o.committed[i] || o.txns[i].Outcome == OK
@@ -225,8 +225,8 @@ func TestAdjustedLevelsAgainstAllCycles(t *testing.T) {
 			oracle.txns = drawReplicated(random, oracle.lists)
 		}
 		options, level := drawAdjustment(random)
-		isValid, isJudged := oracle.avoids(level.Forbids)
-		if !isJudged {
+		isValid, isDecided := oracle.avoids(level.Forbids)
+		if !isDecided {
 			continue
 		}
 		result := checkWith(t, oracle.txns, model, options)

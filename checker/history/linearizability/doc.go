@@ -17,7 +17,7 @@
 //
 // # Porting from Porcupine
 //
-// Porcupine's Step(state, input, output) judges a given output, so it corresponds to
+// Porcupine's Step(state, input, output) checks a given output, so it corresponds to
 // Model.NondeterministicStep: return []S{next} in place of true and next, and nil in place of false.
 // The output is a pointer, which is nil for an operation that timed out. Model.Step is shorter,
 // because it computes the correct output instead. Init becomes the value Model.Initial, and Partition
