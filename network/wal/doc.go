@@ -21,15 +21,17 @@
 //	LOCK            is locked by the process that has the store open.
 //	log-NUMBER      is a segment of the log. NUMBER is the sequence number of its first frame,
 //	                in 16 hexadecimal digits.
+//	log-*.spare     are the files of obsolete segments, up to 128 MiB, which new segments reuse.
 //	snapshot-NUMBER holds the canonical CBOR of a snapshot, to which a frame points.
 //	sync-marker     says up to which frame the log was synced.
 //	label           identifies the node and its cluster. label-copy has the same content.
 //	location-of-log names the folder of the segments, if that is a different one.
 //	*.damaged       are files that could not be interpreted. They are kept for inspection.
 //
-// A segment is a sequence of frames followed by zeros. A frame holds one write: a record, the
-// metadata, a pointer to a snapshot, or new bounds of the log. Frames are never overwritten. A full
-// segment is followed by a new one, and is removed once all its records have been compacted away.
+// A segment is a sequence of frames. Zeros follow them in a new file, and an end frame in a reused one
+// (spare.go). A frame holds one write: a record, the metadata, a pointer to a snapshot, or new bounds of
+// the log. A full segment is followed by a new one, and is obsolete once all its records have been
+// compacted away. Until then its frames are never overwritten.
 //
 // The folder states its [FormatVersion], and a program with another version refuses it. No part of
 // the format depends on a Go identifier: frames have a fixed binary layout, and records carry the
@@ -46,4 +48,7 @@
 // looks like a write that the crash tore, and is not reported. After a mere kill of the process it
 // is reported. A log that has lost complete frames at its end, together with its sync marker, looks
 // like an older copy of the disk, which is left to package bootstrap.
+//
+// After a torn write or other damage, recovery searches the rest of the segment for frames. Checksums
+// protect against accidents, not against a client that has stored an imitation of a frame as its data.
 package wal

@@ -1,6 +1,10 @@
 package wal
 
-import "runtime"
+import (
+	"fmt"
+	"path/filepath"
+	"runtime"
+)
 
 // AwaitClosing returns once another goroutine has called Close.
 func (s *Store) AwaitClosing() {
@@ -9,4 +13,15 @@ func (s *Store) AwaitClosing() {
 		closing = s.closing
 		s.mu.Unlock()
 	}
+}
+
+// FrameFarAhead returns a valid frame for the segment at the given path. It claims that many more frames
+// were synced than a test writes.
+func FrameFarAhead(path string) []byte {
+	var first uint64
+	fmt.Sscanf(filepath.Base(path), segmentName, &first)
+	f := frame{kind: kindTruncate, sequence: first + 1000, syncedSequence: first + 999}
+	header := make([]byte, headerBytes)
+	f.putHeader(header, first)
+	return header
 }

@@ -284,14 +284,14 @@ func TestAllObsoleteFilesAreRemoved(t *testing.T) {
 			interlude(f)
 			var calls []string
 			f.files.hook = func(call fileCall) error {
-				if call.is("Remove", "log-") || call.is("SyncFolder", "log") {
+				if call.is("Remove", "log-") || call.is("Rename", "log-") || call.is("SyncFolder", "log") {
 					calls = append(calls, call.method)
 				}
 				return nil
 			}
 			f.persist(compactBefore(5))
 			f.must(f.listener.await(f.mark))
-			if len(paths(f.memory, "log-")) != 1 || len(paths(f.memory, "snapshot-")) != 1 {
+			if len(f.segmentPaths()) != 1 || len(paths(f.memory, "snapshot-")) != 1 {
 				f.t.Errorf("%s: the files are %q, want one segment and one snapshot", name, paths(f.memory, ""))
 			}
 			f.files.hook = func(call fileCall) error {

@@ -42,6 +42,9 @@ const (
 	// can restore those promises, so one damaged frame must not lose them (Alagappan et al.,
 	// Protocol-Aware Recovery, FAST 2018).
 	kindMetaCopy frameKind = 9
+	// kindEnd marks the end of the frames in a reused file. It repeats the sequence number of the frame
+	// before it, so a version that does not know this kind skips it.
+	kindEnd frameKind = 10
 )
 
 // frame is one checksummed entry in a file of the write-ahead log, such as a log record or the
@@ -74,6 +77,9 @@ type bounds struct{ first, next uint64 }
 // bytes each: `sequence`, `syncedSequence`, `first`, `next` and `writes`.
 const headerBytes = 4 + 1 + 4 + 4 + 5*8
 
+// maxSegmentFrames is more frames than a segment ever holds: their headers alone would take 200 GB.
+const maxSegmentFrames = 1 << 32
+
 // castagnoli is the table for the CRC-32C checksums of the write-ahead log.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -100,7 +106,12 @@ func headerChecksum(header []byte, segment uint64) uint32 {
 // parseFrame returns the frame at the beginning of b and its size in bytes. The size is 0 if b does
 // not begin with a complete frame of the given segment.
 func parseFrame(b []byte, segment uint64) (f frame, size int) {
-	if len(b) < headerBytes || binary.BigEndian.Uint32(b) != headerChecksum(b, segment) {
+	if len(b) < headerBytes {
+		return f, 0
+	}
+	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[13+8*i:]) }
+	// Recovery may try millions of offsets, at one of which the checksum alone could match by chance.
+	if number(0) < segment || number(0)-segment >= maxSegmentFrames || binary.BigEndian.Uint32(b) != headerChecksum(b, segment) {
 		return f, 0
 	}
 	length := uint64(binary.BigEndian.Uint32(b[5:]))
@@ -108,7 +119,6 @@ func parseFrame(b []byte, segment uint64) (f frame, size int) {
 		return f, 0
 	}
 	size = headerBytes + int(length)
-	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[13+8*i:]) }
 	f = frame{
 		kind: frameKind(b[4]), sequence: number(0), syncedSequence: number(1), bounds: bounds{number(2), number(3)}, writes: number(4),
 		payload: b[headerBytes:size:size],

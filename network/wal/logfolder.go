@@ -28,7 +28,7 @@ var ErrLogMisplaced = errors.New("the log is not where the configuration says")
 func (s *Store) logDir() string { return cmp.Or(s.options.LogDir, s.dir) }
 
 // isSegmentName reports whether a file name is that of a segment of the write-ahead log, including
-// one that was renamed to *.damaged.
+// one that was renamed to *.damaged or *.spare.
 func isSegmentName(name string) bool { return strings.HasPrefix(name, "log-") }
 
 // hasSegments reports whether a folder, which need not exist, holds a part of a log.

@@ -49,8 +49,7 @@ type replayState struct {
 	damagedSegments []uint64
 }
 
-// load recovers the node's data from the folder and prepares the store for writing. It starts a new
-// segment unless the last one ends cleanly.
+// load recovers the node's data from the folder and prepares the store for writing.
 func (s *Store) load() (protocols.Disk, error) {
 	label, err := s.loadLabel()
 	if err != nil {
@@ -75,7 +74,7 @@ func (s *Store) load() (protocols.Disk, error) {
 	// A damaged segment stays until the log is compacted. Once the segment is closed and the node
 	// has repaired its data, the damage is not worth a warning at every start.
 	for _, first := range state.damagedSegments {
-		if disk.DescribeDamage() != "" || len(s.segments) == 0 || first >= s.segments[len(s.segments)-1].first {
+		if disk.DescribeDamage() != "" || len(s.segments) == 0 || first >= s.openSegment().first {
 			s.reportDamage(fmt.Sprintf(segmentName, first), "is damaged")
 		}
 	}
@@ -90,21 +89,36 @@ func (s *Store) load() (protocols.Disk, error) {
 	s.sequence, s.syncedSequence, s.bounds = state.sequence, state.sequence, state.bounds
 	s.writes = state.writes
 	s.meta, s.snapshot, s.metaDamaged, s.snapshotDamaged = state.meta, state.snapshot, disk.MetaDamaged, disk.SnapshotDamaged
-	if state.torn || state.hasNewDamage || state.lastKind == kindMeta || len(s.segments) == 0 {
-		err = s.startSegment(disk.Damaged...)
-	} else {
-		s.segmentFile, err = s.fs.Open(s.path(fmt.Sprintf(segmentName, s.segments[len(s.segments)-1].first)))
-	}
-	if err == nil {
-		err = s.sync()
-	}
+	err = s.resumeWriting(state, markerValid, disk.Damaged)
 	s.removeMu.Lock() // Wait for the removal: a leftover snapshot file may have the name of the next one.
 	defer s.removeMu.Unlock()
 	return disk, errors.Join(err, s.currentFailure())
 }
 
+// resumeWriting opens the segment for the next frames, and syncs the log. It starts a new segment unless
+// the last one ends cleanly. damagedIndices lists the damaged records.
+func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndices []uint64) (err error) {
+	if !markerValid && len(s.segments) > 0 {
+		// Without a marker, a crash that tears the next write would make the whole log count as damaged.
+		if err := errors.Join(s.writeSyncMarker(), s.markerFile.Sync()); err != nil {
+			return err
+		}
+	}
+	// Behind the end of a reused segment there may be frames of a write that a crash interrupted. If the
+	// segment were continued, they could later be mistaken for new frames with the same numbers.
+	if state.torn || state.hasNewDamage || state.lastKind == kindMeta || len(s.segments) == 0 || s.openSegment().isReused {
+		err = s.startSegment(damagedIndices...)
+	} else {
+		s.segmentFile, err = s.fs.Open(s.segmentPath(s.openSegment().first))
+	}
+	if err != nil {
+		return err
+	}
+	return s.sync()
+}
+
 // listFiles scans the store's folders, and records the segment files of the log and the snapshot
-// files that it finds.
+// files that it finds. It removes spare files.
 func (s *Store) listFiles() error {
 	names, err := s.fs.List(s.dir)
 	if err == nil && s.options.LogDir != "" {
@@ -125,7 +139,7 @@ func (s *Store) listFiles() error {
 		}
 	}
 	slices.SortFunc(s.segments, func(a, b segment) int { return cmp.Compare(a.first, b.first) })
-	return nil
+	return s.removeSpares(names)
 }
 
 // openSyncMarker opens or creates the file that records how far the log was synced, and returns its
@@ -163,12 +177,14 @@ func (s *Store) reportDamage(name, problem string) {
 	}
 }
 
-// readFrames returns all frames (checksummed entries) in the log file numbered segment, skipping
-// any other bytes between them. torn is true if the file has no frame, or has such other bytes
-// before the zero padding at its end. readFrames also syncs the file, and records its sizes in
-// s.frameBytes and s.fileBytes.
-func (s *Store) readFrames(segment uint64) (all []frame, torn bool, err error) {
-	file, err := s.fs.Open(s.path(fmt.Sprintf(segmentName, segment)))
+// readFrames returns all frames (checksummed entries) in a segment, skipping any other bytes between
+// them. torn is true if the file has no frame, or has such other bytes before the zero padding or the
+// frame of kindEnd. readFrames also syncs the file, completes *segment, and sets s.frameBytes.
+//
+// The segment is known to have reached the frame with the number minSequence. An earlier end is what
+// remains of a page whose later version the disk has lost, so the search continues behind it.
+func (s *Store) readFrames(segment *segment, minSequence uint64) (all []frame, torn bool, err error) {
+	file, err := s.fs.Open(s.segmentPath(segment.first))
 	if err != nil {
 		return nil, false, err
 	}
@@ -178,15 +194,19 @@ func (s *Store) readFrames(segment uint64) (all []frame, torn bool, err error) {
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return nil, false, err
 	}
-	s.frameBytes, s.fileBytes = 0, len(b)
+	s.frameBytes, segment.fileBytes = 0, len(b)
 	for written := len(bytes.TrimRight(b, "\x00")); s.frameBytes < written; {
-		f, size := parseFrame(b[s.frameBytes:], segment)
+		f, size := parseFrame(b[s.frameBytes:], segment.first)
 		if size == 0 {
 			torn = true
 			s.frameBytes++
 			continue
 		}
-		all = append(all, f)
+		if f.kind != kindEnd {
+			all = append(all, f)
+		} else if segment.isReused = true; f.sequence >= minSequence {
+			break
+		}
 		s.frameBytes += size
 	}
 	return all, torn || len(all) == 0, nil
@@ -201,10 +221,14 @@ func (s *Store) readFrames(segment uint64) (all []frame, torn bool, err error) {
 func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayState, error) {
 	state, syncedSequence, last := &replayState{}, marker.sequence, uint64(0)
 	all := make([][]frame, len(s.segments))
-	for i, segment := range s.segments {
+	for i := range s.segments {
+		minSequence := marker.sequence
+		if i+1 < len(s.segments) {
+			minSequence = s.segments[i+1].first - 1
+		}
 		var torn bool
 		var err error
-		if all[i], torn, err = s.readFrames(segment.first); err != nil {
+		if all[i], torn, err = s.readFrames(&s.segments[i], minSequence); err != nil {
 			return nil, err
 		}
 		state.torn = torn // Only the last segment matters, because only it is appended to.
@@ -241,9 +265,8 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 // the last recovered frame. A crash leaves such a file behind if it happens right after the file
 // was created.
 func (s *Store) removeEmptySegments(lastSequence uint64) error {
-	for len(s.segments) > 0 && s.segments[len(s.segments)-1].first > lastSequence {
-		last := s.segments[len(s.segments)-1].first
-		if err := s.fs.Remove(s.path(fmt.Sprintf(segmentName, last))); err != nil {
+	for len(s.segments) > 0 && s.openSegment().first > lastSequence {
+		if err := s.fs.Remove(s.segmentPath(s.openSegment().first)); err != nil {
 			return err
 		}
 		s.segments = s.segments[:len(s.segments)-1]

@@ -72,10 +72,8 @@ type Store struct {
 	// markerFile is the open file that records how far the log was synced.
 	markerFile File
 	// frameBytes is how many bytes of the open segment file hold data (frames) rather than
-	// preallocated zeros.
+	// preallocated zeros or earlier content.
 	frameBytes int
-	// fileBytes is the size of segmentFile, including the zeros after the frames.
-	fileBytes int
 	// buffer holds the frames that have not been written to segmentFile yet.
 	buffer []byte
 	// sequence is the sequence number of the last frame that was appended, whether it is durable or
@@ -112,6 +110,8 @@ type Store struct {
 	// queuedBounds is the range of record indices that the log will have when all queued writes are
 	// done.
 	queuedBounds bounds
+	// spares lists the obsolete segments whose files are kept for reuse.
+	spares []segment
 	// snapshotDone is true when the background writing of a snapshot has ended, with or without an
 	// error.
 	snapshotDone bool
@@ -134,6 +134,7 @@ func New(dir string, options Options) *Store {
 	if options.LogDir != "" && absolutePath(options.LogDir) == absolutePath(dir) {
 		options.LogDir = ""
 	}
+	options.SegmentBytes = cmp.Or(options.SegmentBytes, defaultSegmentBytes)
 	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{})}
 	s.wake.L = &s.mu
 	if options.Monitor != nil {

@@ -162,8 +162,11 @@ func (c *syncChecker) onEntry(call systemCall) exitHandler {
 	case call.number == syscall.SYS_FSYNC || call.number == syscall.SYS_FDATASYNC:
 		return c.onSync(call)
 	case call.isRename():
-		c.renames++
-		c.checkContent("a rename", call.text(call.arguments[1], 4096))
+		// With -cover, the child also renames files of its own.
+		if path := call.text(call.arguments[1], 4096); strings.HasPrefix(path, c.root) {
+			c.renames++
+			c.checkContent("a rename", path)
+		}
 	case call.number == syscall.SYS_WRITE && call.arguments[0] == announceDescriptor:
 		c.onAnnouncement(call.text(call.arguments[1], int(call.arguments[2])))
 	}

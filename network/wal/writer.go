@@ -2,7 +2,6 @@ package wal
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -38,7 +37,14 @@ type segment struct {
 	first uint64
 	// end is the index after the last log record that is stored in this segment and still valid.
 	end uint64
+	// fileBytes is the size of the file, including whatever follows the frames.
+	fileBytes int
+	// isReused is true if the file has held an earlier segment, whose rest follows the frames.
+	isReused bool
 }
+
+// openSegment returns the last segment, to which frames are appended.
+func (s *Store) openSegment() *segment { return &s.segments[len(s.segments)-1] }
 
 // runWriter writes the queued requests to disk, with one fsync for each batch, until the store is
 // closed or has failed.
@@ -98,7 +104,7 @@ func (s *Store) writeBatch(batch []protocols.Persist, snapshotDone bool) error {
 		}
 	}
 	started := time.Now()
-	if s.frameBytes >= cmp.Or(s.options.SegmentBytes, defaultSegmentBytes) {
+	if s.frameBytes >= s.options.SegmentBytes {
 		if err := s.startSegment(); err != nil {
 			return err
 		}
@@ -137,7 +143,7 @@ func (s *Store) applyWrite(write protocols.Write) (err error) {
 	s.bounds.apply(write)
 	switch w := write.(type) {
 	case protocols.Append:
-		s.segments[len(s.segments)-1].end = s.bounds.next
+		s.openSegment().end = s.bounds.next
 		start := s.beginFrame()
 		if s.buffer, err = s.options.Codec.AppendCanonical(s.buffer, w.Record); err != nil {
 			return err
@@ -188,7 +194,7 @@ func (s *Store) beginFrame() (start int) {
 func (s *Store) endFrame(k frameKind, start int) error {
 	s.sequence++
 	f := frame{kind: k, sequence: s.sequence, syncedSequence: s.syncedSequence, writes: s.writes, bounds: s.bounds, payload: s.buffer[start+headerBytes:]}
-	f.putHeader(s.buffer[start:], s.segments[len(s.segments)-1].first)
+	f.putHeader(s.buffer[start:], s.openSegment().first)
 	if len(s.buffer) < maxBufferBytes {
 		return nil
 	}
@@ -197,13 +203,15 @@ func (s *Store) endFrame(k frameKind, start int) error {
 
 // flush writes the buffered frames to the open segment, without syncing it.
 func (s *Store) flush() error {
-	at := s.frameBytes
-	if s.frameBytes += len(s.buffer); s.frameBytes > s.fileBytes {
-		if len(s.buffer) <= maxSmallWriteBytes {
-			s.buffer = append(s.buffer, make([]byte, min(at, maxPreallocateBytes))...)
-		}
-		s.fileBytes = at + len(s.buffer)
+	at, open := s.frameBytes, s.openSegment()
+	s.frameBytes += len(s.buffer)
+	switch {
+	case open.isReused:
+		s.appendEndFrame(at)
+	case s.frameBytes > open.fileBytes && len(s.buffer) <= maxSmallWriteBytes:
+		s.buffer = append(s.buffer, make([]byte, min(at, maxPreallocateBytes))...)
 	}
+	open.fileBytes = max(open.fileBytes, at+len(s.buffer))
 	_, err := s.segmentFile.WriteAt(s.buffer, int64(at))
 	s.buffer = s.buffer[:0]
 	return err
@@ -218,15 +226,14 @@ func (s *Store) startSegment(damagedIndices ...uint64) error {
 			return err
 		}
 	}
-	next := segment{first: s.sequence + 1}
-	var err error
-	if s.segmentFile, err = s.fs.Create(s.path(fmt.Sprintf(segmentName, next.first))); err != nil {
+	next, file, err := s.openNewSegment()
+	if s.segmentFile = file; err != nil {
 		return err
 	}
 	if err := s.fs.SyncFolder(s.logDir()); err != nil {
 		return err
 	}
-	s.segments, s.frameBytes, s.fileBytes = append(s.segments, next), 0, 0
+	s.segments, s.frameBytes = append(s.segments, next), 0
 	err = s.appendFrame(kindSegmentStart, encodeIdentity(s.options.Identity))
 	switch {
 	case s.metaDamaged:
@@ -241,7 +248,7 @@ func (s *Store) startSegment(damagedIndices ...uint64) error {
 		err = errors.Join(err, s.appendFrame(kindSnapshot, s.snapshot))
 	}
 	if len(damagedIndices) > 0 {
-		s.segments[len(s.segments)-1].end = s.bounds.next
+		s.openSegment().end = s.bounds.next
 		err = errors.Join(err, s.appendFrame(kindRecordsDamaged, encodeUint64s(damagedIndices...)))
 	}
 	return err
@@ -254,14 +261,20 @@ func (s *Store) sync() error {
 		return err
 	}
 	s.syncedSequence = s.sequence
-	if _, err := s.markerFile.WriteAt(syncMarker{s.syncedSequence, s.writes, s.bounds}.encode(), 0); err != nil {
+	if err := s.writeSyncMarker(); err != nil {
 		return err
 	}
 	s.removeObsoleteFiles()
 	return nil
 }
 
-// removeObsoleteFiles starts a goroutine that deletes the log files (segments) whose records are no
+// writeSyncMarker records that the log is durable up to its last frame. It does not sync that record.
+func (s *Store) writeSyncMarker() error {
+	_, err := s.markerFile.WriteAt(syncMarker{s.syncedSequence, s.writes, s.bounds}.encode(), 0)
+	return err
+}
+
+// removeObsoleteFiles starts a goroutine that removes the log files (segments) whose records are no
 // longer needed, and all snapshot files except the current one.
 func (s *Store) removeObsoleteFiles() {
 	if !s.removeMu.TryLock() {
@@ -294,12 +307,10 @@ func (s *Store) removeObsoleteFiles() {
 	}()
 }
 
-// removeFiles removes the given log segments and snapshots. It syncs the folder after each segment,
-// so that a crash cannot leave a gap between the remaining segments. Recovery would mistake such a
-// gap for damage.
+// removeFiles removes the given segments from the log, the oldest first, and deletes the given snapshots.
 func (s *Store) removeFiles(segments []segment, snapshots []uint64) error {
 	for _, segment := range segments {
-		if err := errors.Join(s.fs.Remove(s.path(fmt.Sprintf(segmentName, segment.first))), s.fs.SyncFolder(s.logDir())); err != nil {
+		if err := s.retireSegment(segment); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,135 @@
+package wal_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+)
+
+// reusedSegmentBytes is the size of the segments in this file's tests.
+const reusedSegmentBytes = 32 << 10
+
+// recordOf returns the write of a record with about the given size.
+func recordOf(bytes int) protocols.Write {
+	return protocols.Append{Record: Entry{Text: strings.Repeat("x", bytes)}}
+}
+
+// segmentPaths returns the sorted paths of the log's segments, without the spare files.
+func (f *fixture) segmentPaths() []string {
+	return slices.DeleteFunc(paths(f.memory, "log-"), func(path string) bool { return strings.HasSuffix(path, ".spare") })
+}
+
+// openOnReusedFile opens a new store and writes until its only segment is a reused file, whose path it
+// returns. The log is then empty, and its next index is 3.
+func (f *fixture) openOnReusedFile() string {
+	f.t.Helper()
+	f.options.SegmentBytes = reusedSegmentBytes
+	f.open()
+	f.persist(recordOf(reusedSegmentBytes))
+	f.persist(compactBefore(2), recordOf(reusedSegmentBytes))
+	f.files.hook = func(call fileCall) error {
+		if call.is("Create", "log-") {
+			f.t.Errorf("%s is created although there is a spare file", call.path)
+		}
+		return nil
+	}
+	f.persist(compactBefore(3))
+	f.files.hook = nil
+	return f.segmentPaths()[0]
+}
+
+func (f *fixture) readFile(path string) []byte {
+	file, err := f.files.Open(path)
+	f.must(err)
+	content, err := io.ReadAll(io.NewSectionReader(file, 0, 1<<30))
+	f.must(errors.Join(err, file.Close()))
+	return content
+}
+
+func (f *fixture) overwrite(path string, offset int, content []byte) {
+	file, err := f.files.Open(path)
+	f.must(err)
+	_, err = file.WriteAt(content, int64(offset))
+	f.must(errors.Join(err, file.Sync(), file.Close()))
+}
+
+// The rest of a reused file is clients' data, which may imitate a frame of the new segment. That rest is
+// no torn write either, so the loss of the sync marker does not make the log count as damaged.
+func TestRecoveryIgnoresTheRestOfAReusedFile(t *testing.T) {
+	for _, losesMarker := range []bool{false, true} {
+		withFixture(t, func(f *fixture) {
+			path := f.openOnReusedFile()
+			f.persist(appendRecord(3))
+			f.close()
+			f.overwrite(path, reusedSegmentBytes/2, wal.FrameFarAhead(path))
+			if losesMarker {
+				f.must(f.files.Remove("/node/sync-marker"))
+			}
+			if disk := f.open(); disk.DescribeDamage() != "" || disk.First != 3 || len(disk.Log) != 1 {
+				f.t.Errorf("with losesMarker=%v, the disk holds %+v, want one intact record", losesMarker, disk)
+			}
+		})
+	}
+}
+
+// A disk that loses an acknowledged write of a page brings back an earlier end of the log. The records
+// behind it must be found, and the lost one must be reported.
+func TestLostPageOfAReusedFileIsDamage(t *testing.T) {
+	for name, laterBytes := range map[string]int{"open segment": 10_000, "closed segment": reusedSegmentBytes} {
+		withFixture(t, func(f *fixture) {
+			path := f.openOnReusedFile()
+			earlierPage := f.readFile(path)[:4096]
+			f.persist(recordOf(laterBytes), appendRecord(4))
+			f.persist(appendRecord(5))
+			f.close()
+			f.overwrite(path, 0, earlierPage)
+			if disk := f.open(); !slices.Equal(disk.Damaged, []uint64{3}) || len(disk.Log) != 3 {
+				f.t.Errorf("%s: the log has %d records, of which %v are damaged; want 3, with damage at index 3", name, len(disk.Log), disk.Damaged)
+			}
+		})
+	}
+}
+
+// A power failure may keep only the later pages of a write. Their frames are behind the end of the log,
+// and must not come back if the next write is torn as well.
+func TestInterruptedWriteDoesNotReturn(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		path := f.openOnReusedFile()
+		earlierPage, earlierMarker := f.readFile(path)[:4096], f.readFile("/node/sync-marker")
+		f.persist(recordOf(10_000), appendRecord(4))
+		f.close()
+		f.overwrite(path, 0, earlierPage)
+		f.overwrite("/node/sync-marker", 0, earlierMarker)
+		if disk := f.open(); len(disk.Log) != 0 || disk.DescribeDamage() != "" {
+			f.t.Fatalf("the disk holds %+v, want an intact, empty log", disk)
+		}
+		f.persist(protocols.Append{Record: Entry{Text: "new record"}})
+		f.close()
+		last := slices.Max(f.segmentPaths())
+		// Without the bytes behind the new record, nothing says that the log ends there.
+		f.overwrite(last, bytes.Index(f.readFile(last), []byte("new record"))+len("new record"), make([]byte, 100))
+		if disk := f.open(); len(disk.Log) != 1 {
+			f.t.Errorf("the log is %v, want only the new record", disk.Log)
+		}
+	})
+}
+
+func TestRestartRemovesSpareFiles(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.openOnReusedFile()
+		f.close()
+		if len(paths(f.memory, "log-")) != 2 {
+			f.t.Fatalf("the files are %q, want a segment and a spare", paths(f.memory, "log-"))
+		}
+		spare := slices.Min(paths(f.memory, "log-"))
+		if f.open(); slices.Contains(paths(f.memory, "log-"), spare) {
+			f.t.Errorf("%s is still there", spare)
+		}
+	})
+}
