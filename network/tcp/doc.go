@@ -13,10 +13,10 @@
 //	client links ───────→ scheduler ─┘                   └─→ callers that wait for a reply
 //
 // Only one goroutine calls Step (driver.go), so the node needs no lock. That goroutine carries out
-// the effects of each step before the next one, but wakes the writers only after a batch of steps,
-// so the messages of a batch to one peer share a frame. A batch is limited by time. In each round
-// the timers come first, then the mailbox, and then the client links, which take turns by priority
-// (scheduler.go).
+// the effects of each step before the next one, but flushes the queues only after a batch of steps,
+// so the messages of a batch to one peer share a frame. It writes a small frame itself if the socket
+// takes it at once. A batch is limited by time. In each round the timers come first, then the
+// mailbox, and then the client links, which take turns by priority (scheduler.go).
 //
 // # Peer connections
 //

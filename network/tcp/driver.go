@@ -96,8 +96,8 @@ type Driver struct {
 	// waiters maps each client request in flight to the channels on which callers wait for its
 	// response.
 	waiters map[requestID][]chan Response
-	// unflushed holds the peers and clients with newly queued messages whose writing goroutines
-	// have not been woken yet.
+	// unflushed holds the peers and clients with newly queued messages whose Flush has not
+	// been called yet.
 	unflushed []Client
 	// batch holds the work items that the event loop has taken from its queue and is handling.
 	batch []mailboxEntry
@@ -236,7 +236,7 @@ func (d *Driver) run(content protocols.Disk) {
 	close(d.idIsUnique)
 	d.readClock()
 	d.step(protocols.Recovered{Disk: content})
-	d.wakeWriters()
+	d.flushQueues()
 	d.loop()
 	d.saveLabelBeforeStop()
 }
@@ -476,9 +476,9 @@ func (d *Driver) logUnknownMessage(from protocols.NodeID, tag uint64) {
 	}
 }
 
-// wakeWriters wakes the goroutines that write to the sockets of all peers and clients for which
-// messages were queued since the last call.
-func (d *Driver) wakeWriters() {
+// flushQueues starts the writing to all peers and clients for which messages were queued since the
+// last call. It never waits for a socket.
+func (d *Driver) flushQueues() {
 	for _, p := range d.unflushed {
 		p.Flush()
 	}

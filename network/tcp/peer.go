@@ -213,11 +213,11 @@ func (p *peer) onUnqueuedMessage(message protocols.Message, reason error) {
 	}
 }
 
-// Flush wakes the goroutine that writes the queued messages to the peer.
+// Flush writes the queued messages to the peer, or wakes the goroutine that does.
 func (p *peer) Flush() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.stream != nil {
+	if p.stream != nil && !p.stream.tryWrite() {
 		notify(p.stream.wake)
 	}
 }

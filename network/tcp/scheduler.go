@@ -159,7 +159,7 @@ func (d *Driver) serveClients(lowest Priority) {
 			continue
 		}
 		if priority == Bulk { // Earlier answers must not wait for an expensive request.
-			d.wakeWriters()
+			d.flushQueues()
 		}
 		s.charged = 0
 		d.readClock()
@@ -171,7 +171,7 @@ func (d *Driver) serveClients(lowest Priority) {
 			}
 		}
 	}
-	d.wakeWriters()
+	d.flushQueues()
 }
 
 // serveLink gives one client connection its turn in the event loop. It passes the connection's

@@ -14,12 +14,13 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/network/internal/bufferpool"
+	"quorumlab/network/internal/socketio"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 )
 
-// stream is an established connection with a peer. One goroutine reads from it and another writes
-// to it.
+// stream is an established connection with a peer. One goroutine reads from it. The event loop writes
+// small frames itself, if that needs no waiting, and another goroutine writes everything else.
 type stream struct {
 	peer *peer
 	conn net.Conn
@@ -33,6 +34,15 @@ type stream struct {
 	// dialed is true if this node opened the connection, and so must end the handshake by sending
 	// an empty frame.
 	dialed bool
+
+	// The peer's mutex guards the next three fields.
+
+	// isWriting is true while the writing goroutine uses the socket.
+	isWriting bool
+	// unwritten is the rest of a frame of which the event loop could write only a part.
+	unwritten []byte
+	// hasWritten is true if a frame was written in the current keep-alive interval.
+	hasWritten bool
 
 	// wake holds a token when there may be queued frames to write to the peer.
 	wake chan struct{}
@@ -48,7 +58,10 @@ type stream struct {
 // current process. dialed is true if this node opened the connection. Nothing is read or written
 // until stream.run is called.
 func newStream(p *peer, conn net.Conn, peerProcessID uint64, dialed bool) *stream {
-	s := &stream{peer: p, conn: conn, peerProcessID: peerProcessID, startTime: time.Now(), dialed: dialed, wake: make(chan struct{}, 1), done: make(chan struct{})}
+	s := &stream{
+		peer: p, conn: conn, peerProcessID: peerProcessID, startTime: time.Now(), dialed: dialed,
+		isWriting: true, hasWritten: true, wake: make(chan struct{}, 1), done: make(chan struct{}),
+	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	return s
 }
@@ -76,6 +89,34 @@ func (s *stream) run() {
 	s.peer.onStreamEnded(s, context.Cause(s.ctx))
 }
 
+// tryWrite writes the queued messages itself if they form one small frame and the socket takes it at once,
+// which saves waking the writing goroutine. It reports whether nothing is left for that goroutine. The
+// caller holds the peer's mutex.
+func (s *stream) tryWrite() bool {
+	out := &s.peer.out
+	if len(out.frames) == 0 {
+		return true
+	}
+	conn, ok := s.conn.(socketio.TryWriter)
+	if !ok || s.isWriting || len(s.unwritten) > 0 || len(out.frames) > 1 || len(out.frames[0]) > fullFrameBytes {
+		return false
+	}
+	frames := out.take(out.frames)
+	network.SealFrame(frames[0])
+	s.unwritten = append(s.unwritten, frames[0][conn.TryWrite(frames[0]):]...)
+	s.recordWritten(frames)
+	return len(s.unwritten) == 0
+}
+
+// recordWritten counts the given frames as sent, and reuses their memory. The caller holds the peer's mutex.
+func (s *stream) recordWritten(frames [][]byte) {
+	for _, frame := range frames {
+		s.peer.stats.BytesOut += uint64(len(frame))
+		s.hasWritten = true
+	}
+	s.peer.out.recycle(frames)
+}
+
 // writeLoop writes the queued frames until the stream ends. While nothing is queued it writes an
 // empty frame as a keep-alive.
 func (s *stream) writeLoop() error {
@@ -83,44 +124,58 @@ func (s *stream) writeLoop() error {
 	idle := time.NewTicker(limits.KeepAlive)
 	defer idle.Stop()
 	conn := progressConn{conn: s.conn, timeout: limits.SilenceTimeout}
-	var frames [][]byte
 	if s.dialed {
 		if err := writeHandshake(conn, nil); err != nil { // This confirms the handshake.
 			return err
 		}
 	}
-	for wrote := true; ; {
-		for i := range frames {
-			network.SealFrame(frames[i])
-			if _, err := conn.Write(frames[i]); err != nil {
-				return err
-			}
-			wrote = true
-		}
+	var unwritten []byte
+	var frames [][]byte
+	for {
+		s.endWriting(frames)
 		select {
 		case <-s.ctx.Done():
 			return nil
 		case <-s.wake:
-			frames = s.takeFrames(frames)
+			unwritten, frames = s.beginWriting(frames, false)
 		case <-idle.C:
-			if frames = s.takeFrames(frames); len(frames) == 0 && !wrote {
-				frames = append(frames, make([]byte, network.FrameHeader))
+			unwritten, frames = s.beginWriting(frames, true)
+		}
+		if _, err := conn.Write(unwritten); err != nil {
+			return err
+		}
+		for _, frame := range frames {
+			network.SealFrame(frame)
+			if _, err := conn.Write(frame); err != nil {
+				return err
 			}
-			wrote = false
 		}
 	}
 }
 
-// takeFrames removes and returns the frames that are queued for the peer. written is the result of
-// the previous call; takeFrames counts those frames as sent, and reuses their memory.
-func (s *stream) takeFrames(written [][]byte) [][]byte {
+// beginWriting reserves the socket for the writing goroutine. It removes and returns the rest of a frame
+// that the event loop could not finish, and the queued frames, for which it reuses the slice previous. If
+// a keep-alive interval has ended without any frame, it returns an empty one.
+func (s *stream) beginWriting(previous [][]byte, intervalEnded bool) (unwritten []byte, frames [][]byte) {
 	s.peer.mu.Lock()
 	defer s.peer.mu.Unlock()
-	for _, frame := range written {
-		s.peer.stats.BytesOut += uint64(len(frame))
+	unwritten, frames = s.unwritten, s.peer.out.take(previous)
+	s.unwritten, s.isWriting = nil, true
+	if intervalEnded {
+		if len(frames) == 0 && !s.hasWritten {
+			frames = append(frames, make([]byte, network.FrameHeader))
+		}
+		s.hasWritten = false
 	}
-	s.peer.out.recycle(written)
-	return s.peer.out.take(written)
+	return unwritten, frames
+}
+
+// endWriting records that the writing goroutine has written the given frames, and releases the socket.
+func (s *stream) endWriting(frames [][]byte) {
+	s.peer.mu.Lock()
+	defer s.peer.mu.Unlock()
+	s.recordWritten(frames)
+	s.isWriting = false
 }
 
 // readLoop queues the peer's messages for the event loop until the connection ends, and returns the

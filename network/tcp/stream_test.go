@@ -3,8 +3,12 @@ package tcp
 import (
 	"bufio"
 	"bytes"
+	"context"
+	"io"
 	"math"
+	"net"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -69,5 +73,44 @@ func BenchmarkLargeMessage(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		transfer()
+	}
+}
+
+// limitedSocket is a connection that takes only a given number of bytes at once.
+type limitedSocket struct {
+	net.Conn
+	room int
+	// taken holds those bytes, which precede what is then written to the pipe.
+	taken bytes.Buffer
+}
+
+// TryWrite implements socketio.TryWriter.
+func (s *limitedSocket) TryWrite(b []byte) int {
+	n, _ := s.taken.Write(b[:min(len(b), s.room)])
+	return n
+}
+
+// The event loop writes as much of a frame as the socket takes. The writing goroutine sends the rest,
+// and no later frame overtakes that.
+func TestEventLoopWritesWhatTheSocketTakes(t *testing.T) {
+	for _, room := range []int{0, 5, network.FrameHeader + 2, 1000} {
+		withFixture(t, func(f *fixture) {
+			socket := &limitedSocket{room: room}
+			f.config.Dial = func(ctx context.Context, address string) (_ net.Conn, err error) {
+				socket.Conn, err = f.dial(ctx, address)
+				return socket, err
+			}
+			f.start()
+			f.send(1, "first")
+			p := f.nextDial().accept()
+			p.expectFrame("first")
+			f.send(1, "a")
+			f.send(1, "b")
+			want := slices.Concat(network.AppendFrame(nil, f.encode("a")), network.AppendFrame(nil, f.encode("b")))
+			expect(f, "the bytes that the event loop has written", socket.taken.Len(), min(room, len(want)))
+			rest := make([]byte, len(want)-socket.taken.Len())
+			io.ReadFull(p, rest)
+			expect(f, "the stream", socket.taken.String()+string(rest), string(want))
+		})
 	}
 }

@@ -25,9 +25,10 @@ func Wrap(conn net.Conn) net.Conn {
 	if err != nil {
 		return conn
 	}
-	c := &tcpConn{Conn: conn}
+	c := &tcpConn{Conn: conn, control: raw.Control}
 	c.reads.init("read", syscall.SYS_READ, raw.Read)
 	c.writes.init("write", syscall.SYS_WRITE, raw.Write)
+	c.writeOnce = func(socket uintptr) { c.writes.tryCall(socket) }
 	return c
 }
 
@@ -35,6 +36,10 @@ func Wrap(conn net.Conn) net.Conn {
 type tcpConn struct {
 	net.Conn
 	reads, writes direction
+	// control calls its argument with the socket, unless that is closed. It neither waits nor has a deadline.
+	control func(func(socket uintptr)) error
+	// writeOnce makes the current call of writes, whether the socket is ready or not.
+	writeOnce func(socket uintptr)
 }
 
 // Read implements net.Conn.
@@ -61,6 +66,21 @@ func (c *tcpConn) Write(b []byte) (written int, err error) {
 		written += n
 	}
 	return written, err
+}
+
+// TryWrite implements TryWriter.
+func (c *tcpConn) TryWrite(b []byte) int {
+	if len(b) == 0 || !c.writes.mu.TryLock() {
+		return 0
+	}
+	defer c.writes.mu.Unlock()
+	c.writes.buffer = b[:min(len(b), maxCallBytes)]
+	err := c.control(c.writeOnce)
+	c.writes.buffer = nil
+	if err != nil || c.writes.errno != 0 {
+		return 0
+	}
+	return c.writes.transferred
 }
 
 // direction makes either the reads or the writes of a socket. It holds the arguments and results of

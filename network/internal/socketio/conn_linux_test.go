@@ -143,3 +143,20 @@ func BenchmarkEcho(b *testing.B) {
 		})
 	}
 }
+
+// TryWrite fills the kernel's buffers without waiting or losing a byte, and ignores an old deadline.
+func TestTryWriteNeverWaits(t *testing.T) {
+	near, far := connectedPair(t)
+	near.SetWriteDeadline(time.Unix(1, 0))
+	conn, chunk, total := Wrap(near).(TryWriter), make([]byte, 100_000), 0
+	for written := len(chunk); written > 0; total += written {
+		written = conn.TryWrite(chunk)
+	}
+	near.Close()
+	if received, _ := io.Copy(io.Discard, far); total == 0 || received != int64(total) {
+		t.Errorf("%d bytes were written, and %d arrived", total, received)
+	}
+	if written := conn.TryWrite(chunk); written != 0 {
+		t.Errorf("%d bytes were written to a closed connection", written)
+	}
+}

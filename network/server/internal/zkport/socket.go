@@ -6,6 +6,8 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"quorumlab/network/internal/socketio"
 )
 
 // socket wraps a client's TCP connection so that a write times out only if it makes no progress at
@@ -25,6 +27,11 @@ type socket struct {
 // Write writes to the client. It times out only if the client accepts no bytes at all for the
 // socket's timeout.
 func (s *socket) Write(bytes []byte) (written int, err error) {
+	if conn, ok := s.Conn.(socketio.TryWriter); ok { // Most writes do not wait, and so need no deadline.
+		if written = conn.TryWrite(bytes); written == len(bytes) {
+			return written, nil
+		}
+	}
 	var progress time.Time
 	for now := time.Now(); ; {
 		s.SetWriteDeadline(now.Add(s.retryInterval))
