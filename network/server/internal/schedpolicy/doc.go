@@ -1,0 +1,6 @@
+// Package schedpolicy switches the process between two of Linux's scheduling policies (see sched(7)).
+//
+// Under SCHED_OTHER, the default, a thread that wakes up often preempts the running one. Under
+// SCHED_BATCH it waits for the end of that thread's time slice, unless a core is idle. Both policies
+// give the process the same share of processor time, and neither needs a privilege.
+package schedpolicy
