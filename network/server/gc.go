@@ -15,14 +15,17 @@ const (
 	// minGCHeadroomBytes is how much a node normally allocates between two garbage collections.
 	minGCHeadroomBytes = 8 << 20
 	// maxGCHeadroomBytes is how much a node allocates between two garbage collections while it gets
-	// many large values.
+	// many large values, or has thousands of clients.
 	maxGCHeadroomBytes = 64 << 20
 	// gcInterval is the time between two garbage collections at which the headroom is aimed. Even the
 	// collection of an empty tree takes milliseconds, and large values use up 8 MiB just as quickly.
 	gcInterval = 250 * time.Millisecond
-	// largeObjectBytes is the mean size of allocations from which the headroom may grow. With small
-	// values it stays at its minimum, which keeps the resident memory close to the size of the data.
+	// largeObjectBytes is the mean size of allocations from which the headroom may grow freely. With
+	// small values it stays low, which keeps the resident memory close to the size of the data.
 	largeObjectBytes = 512
+	// goroutineHeadroomBytes is how much headroom there may be for each goroutine, whatever the size of the
+	// values. Every collection scans all stacks, and each client's connection has two.
+	goroutineHeadroomBytes = 24 << 10
 	// minGCPercent is the least that the heap may grow between two garbage collections, as a
 	// percentage of the live heap.
 	minGCPercent = 12
@@ -42,7 +45,7 @@ func tuneGC() {
 	afterEachGC(func() {
 		bytes, objects := countAllocations()
 		meanBytes := (bytes - bytesBefore) / max(1, objects-objectsBefore)
-		headroom = nextGCHeadroom(headroom, time.Since(last), meanBytes)
+		headroom = nextGCHeadroom(headroom, time.Since(last), gcHeadroomLimit(meanBytes, runtime.NumGoroutine()))
 		last, bytesBefore, objectsBefore = time.Now(), bytes, objects
 		if target := targetGCPercent(headroom); target != percent {
 			percent = target
@@ -58,15 +61,21 @@ func countAllocations() (bytes, objects uint64) {
 	return samples[0].Value.Uint64(), samples[1].Value.Uint64()
 }
 
-// nextGCHeadroom returns the headroom that will last for gcInterval, given how long the previous
-// one has lasted and the mean size of the objects that filled it. It at most doubles, so that a short
-// burst does not grow the heap much.
-func nextGCHeadroom(previous uint64, lasted time.Duration, meanObjectBytes uint64) uint64 {
-	if meanObjectBytes < largeObjectBytes {
-		return minGCHeadroomBytes
+// gcHeadroomLimit returns how large the headroom may become, given the mean size of the objects that
+// filled the previous one, and the number of goroutines.
+func gcHeadroomLimit(meanObjectBytes uint64, goroutines int) uint64 {
+	if meanObjectBytes >= largeObjectBytes {
+		return maxGCHeadroomBytes
 	}
+	return min(max(uint64(goroutines)*goroutineHeadroomBytes, minGCHeadroomBytes), maxGCHeadroomBytes)
+}
+
+// nextGCHeadroom returns the headroom that will last for gcInterval, given how long the previous
+// one has lasted, but no more than limit. It at most doubles, so that a short burst does not grow the
+// heap much.
+func nextGCHeadroom(previous uint64, lasted time.Duration, limit uint64) uint64 {
 	wanted := previous * uint64(gcInterval) / uint64(max(lasted, gcInterval/2))
-	return min(max(wanted, minGCHeadroomBytes), maxGCHeadroomBytes)
+	return min(max(wanted, minGCHeadroomBytes), limit)
 }
 
 // targetGCPercent returns headroom as a percentage of the current live heap, but at least

@@ -49,11 +49,25 @@ func TestGCHeadroomFollowsAllocationRate(t *testing.T) {
 		{previousMiB: 64, lasted: time.Second, wantMiB: 16},
 		{previousMiB: 64, lasted: time.Since(time.Time{}), wantMiB: 8},
 	} {
-		if got := nextGCHeadroom(c.previousMiB<<20, c.lasted, largeObjectBytes); got != c.wantMiB<<20 {
+		if got := nextGCHeadroom(c.previousMiB<<20, c.lasted, maxGCHeadroomBytes); got != c.wantMiB<<20 {
 			t.Errorf("%d MiB lasted %v, and are followed by %d bytes, want %d MiB", c.previousMiB, c.lasted, got, c.wantMiB)
 		}
 	}
-	if got := nextGCHeadroom(maxGCHeadroomBytes, time.Millisecond, 100); got != minGCHeadroomBytes {
-		t.Errorf("small objects are followed by a headroom of %d bytes", got)
+}
+
+// However frequent the collections are, only large objects or many goroutines raise the headroom.
+func TestGCHeadroomIsLimited(t *testing.T) {
+	for _, c := range []struct {
+		meanObjectBytes, wantMiB uint64
+		goroutines               int
+	}{
+		{meanObjectBytes: 100, goroutines: 50, wantMiB: 8},
+		{meanObjectBytes: 100, goroutines: 1024, wantMiB: 24},
+		{meanObjectBytes: 100, goroutines: 100_000, wantMiB: 64},
+		{meanObjectBytes: largeObjectBytes, goroutines: 50, wantMiB: 64},
+	} {
+		if got := nextGCHeadroom(maxGCHeadroomBytes, time.Millisecond, gcHeadroomLimit(c.meanObjectBytes, c.goroutines)); got>>20 != c.wantMiB {
+			t.Errorf("%+v: the headroom is %d MiB", c, got>>20)
+		}
 	}
 }
