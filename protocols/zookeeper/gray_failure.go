@@ -9,12 +9,12 @@ import (
 // replicator cannot notice that large batches never arrive. The server reports this gray failure to
 // it.
 
-// watchSubmittedBatch tells the consensus node how many bytes of the writes that this follower has
-// forwarded to the leader are still uncommitted. A follower calls it at every tick. The consensus
+// watchSubmittedBatch tells the consensus node the size of the oldest batch that this follower has
+// forwarded to the leader and that is still uncommitted. A follower calls it at every tick. The consensus
 // node can then detect that large writes get lost although the leader's heartbeats arrive.
 func (s *Server) watchSubmittedBatch() {
-	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok {
-		reporter.ForwardedWrites().OnTick(s.Leader, sizeOfEntries(s.Queue[:s.InFlight]))
+	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok && len(s.InFlight) > 0 {
+		reporter.ForwardedWrites().OnTick(s.Leader, sizeOfEntries(s.Queue[:s.InFlight[0]]))
 	}
 }
 

@@ -46,7 +46,7 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 		if s.isServer(e.Peer) {
 			delete(s.StaticConfigs, e.Peer)
 			if e.Peer == s.Leader {
-				s.ResubmitAt = min(s.ResubmitAt, now) // The batch in flight may have been lost.
+				s.ResubmitAt = min(s.ResubmitAt, now) // The batches in flight may have been lost.
 			}
 			s.stepReplicator(now, event, out)
 		} else {
@@ -165,7 +165,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 	if restored := s.replica().Restores; restored != s.Restores {
 		// A snapshot skipped some operations, so the server knows neither which watches to trigger
 		// nor which queued entries took effect. Clients find out when they reconnect.
-		s.Restores, s.Queue, s.InFlight = restored, nil, 0
+		s.Restores, s.Queue, s.InFlight = restored, nil, nil
 		s.Deadlines = nil // The clients of sessions that are being taken over could not reconnect so far.
 		s.closeConnections(func(Connection) bool { return true }, ReasonStateReplaced, out)
 		if s.Leader == s.Self && s.tree().LoadStatus.Done { // A backup has no list of servers.
@@ -176,7 +176,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 	s.processOutcomes(now, out)
 	if leader := s.Replicator.CurrentLeader(); leader != s.Leader {
 		s.Leader = leader
-		s.InFlight = 0 // The batch in flight may be lost. Submitting it again is safe.
+		s.InFlight = nil // The batches in flight may be lost. Submitting them again is safe.
 		s.Deadlines, s.DeletionCandidates = nil, nil
 		s.Deletions, s.DeletionRequest = nil, 0
 		s.Reconfig, s.ConfigWrittenAt, s.ConfigRequest, s.AgreedTicks = PendingReconfig{}, 0, 0, 0
@@ -215,8 +215,10 @@ func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 		}
 		s.processOutcome(now, &outcomes[i], out)
 	}
-	s.recordApplied(s.Queue[:applied])
-	s.Queue, s.InFlight = slices.Delete(s.Queue, 0, applied), max(0, s.InFlight-applied)
+	for applied < len(s.Queue) && s.wasExecuted(&s.Queue[applied]) {
+		applied++
+	}
+	s.dequeue(now, applied)
 	for i := range outcomes {
 		if id, here := s.ConnectionBySession[cmp.Or(outcomes[i].Session, outcomes[i].Result.Session)]; here {
 			s.processPending(now, id, out)
@@ -248,18 +250,74 @@ func (s *Server) resubmitTimeout() time.Duration {
 	return max(retryTicks*s.Options.Tick, time.Duration(s.Options.MinSessionTimeout)*time.Millisecond/2)
 }
 
-// submitQueue sends the next batch of queued client operations to the leader for replication. It
-// does nothing while the previous batch is in flight or there is no leader.
+// submitQueue sends the next batch of queued client operations to the leader for replication. It does
+// nothing while there is no leader, or while the operations should wait for the batches in flight.
 func (s *Server) submitQueue(now time.Duration, out *protocols.Effects) {
-	if s.InFlight > 0 || len(s.Queue) == 0 || s.Leader == 0 {
+	submitted := 0
+	for _, length := range s.InFlight {
+		submitted += length
+	}
+	waiting := s.Queue[submitted:]
+	if len(waiting) == 0 || s.Leader == 0 || submitted > 0 && !s.shouldPipeline(submitted) {
 		return
 	}
-	s.InFlight, s.ResubmitAt = s.batchLength(s.Queue), now+s.resubmitTimeout()
-	if entries := slices.Clone(s.Queue[:s.InFlight]); s.Leader == s.Self {
+	if submitted == 0 {
+		s.ResubmitAt = now + s.resubmitTimeout()
+	}
+	entries := slices.Clone(waiting[:s.batchLength(waiting)])
+	s.InFlight = append(s.InFlight, len(entries))
+	if s.Leader == s.Self {
 		s.proposeBatch(now, entries, out)
 	} else {
 		out.Send(s.Leader, ForwardEntries{Entries: entries})
 	}
+}
+
+// A queue is short if it has at most maxPipelinedOperations operations of at most maxPipelinedBytes in total.
+const (
+	maxPipelinedOperations = 50
+	maxPipelinedBytes      = 64 << 10
+)
+
+// shouldPipeline reports whether to submit the rest of s.Queue although its first operations, of which
+// there are the given number, are in flight. While the queue is short, that saves the wait for their
+// commit. A long queue gains more from large batches. Each further batch must be half as long as the
+// earlier ones together, so that a burst of requests is not split into many.
+func (s *Server) shouldPipeline(submitted int) bool {
+	if 2*(len(s.Queue)-submitted) < submitted || len(s.Queue) > min(maxPipelinedOperations, s.Options.MaxBatchLength) {
+		return false
+	}
+	bytes := 0
+	for i := 0; i < len(s.Queue) && bytes <= maxPipelinedBytes; i++ {
+		bytes += s.Queue[i].Operation.Size()
+	}
+	return bytes <= maxPipelinedBytes
+}
+
+// dequeue removes the given number of operations, which have been applied, from the front of s.Queue and
+// from the batches in flight. A batch that thereby becomes the oldest gets a full timeout, unless it is
+// already presumed lost.
+func (s *Server) dequeue(now time.Duration, count int) {
+	s.recordApplied(s.Queue[:count])
+	s.Queue = slices.Delete(s.Queue, 0, count)
+	for len(s.InFlight) > 0 && count >= s.InFlight[0] {
+		count -= s.InFlight[0]
+		s.InFlight = slices.Delete(s.InFlight, 0, 1)
+		if len(s.InFlight) > 0 && now < s.ResubmitAt {
+			s.ResubmitAt = now + s.resubmitTimeout()
+		}
+	}
+	if len(s.InFlight) > 0 {
+		s.InFlight[0] -= count
+	}
+}
+
+// wasExecuted reports whether the tree shows that a queued operation of a session has been executed. That
+// can happen before the operation reaches the front of the queue, if its batch overtakes one that is
+// delayed or lost. Submitted again, it would be skipped without an outcome, and would never leave the queue.
+func (s *Server) wasExecuted(e *tree.Entry) bool {
+	session, open := s.tree().Sessions[e.Session]
+	return open && session.Attachment == e.Attachment && e.Number <= session.Number
 }
 
 // ForwardEntries is the message in which a follower passes its clients' operations to the leader,

@@ -254,7 +254,7 @@ func TestBatchPresumedLostTakesEffect(t *testing.T) {
 	b := newFixture(t)
 	b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
-	b.server.InFlight = 0 // the leader was lost: what is open will be asked for once more
+	b.server.InFlight = nil // the leader was lost: what is open will be asked for once more
 	b.commit()
 	b.next(5)
 	for _, path := range []string{"/y", "/z"} {

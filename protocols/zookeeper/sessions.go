@@ -66,8 +66,8 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	if s.Leader != s.Self {
 		s.watchSubmittedBatch()
 	}
-	if s.InFlight > 0 && now > s.ResubmitAt {
-		s.InFlight = 0
+	if now > s.ResubmitAt {
+		s.InFlight = nil
 	}
 	if s.Leader == s.Self {
 		s.touchSessions(now, heard)

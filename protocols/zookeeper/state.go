@@ -50,10 +50,10 @@ type Server struct {
 	// Queue holds the operations of this server's clients that wait to be replicated and applied,
 	// in order.
 	Queue []tree.Entry
-	// InFlight is the number of leading entries of Queue that have been submitted to the leader as
-	// one batch, and are not applied yet.
-	InFlight int
-	// ResubmitAt is when the batch in flight is presumed lost and submitted again.
+	// InFlight holds the lengths of the batches that have been submitted to the leader and are not
+	// applied yet, the oldest first. Together they are the leading entries of Queue.
+	InFlight []int
+	// ResubmitAt is when the batches in flight are presumed lost and submitted again.
 	ResubmitAt time.Duration
 	// RequestCount counts the request IDs and read-only session IDs that the server has assigned.
 	RequestCount uint64
