@@ -28,7 +28,7 @@
 //	location-of-log names the folder of the segments, if that is a different one.
 //	*.damaged       are files that could not be interpreted. They are kept for inspection.
 //
-// A segment is a sequence of frames. Zeros follow them in a new file, and an end frame in a reused one
+// A segment is a sequence of frames. Zeros follow them in a new file, and an end mark in a reused one
 // (spare.go). A frame holds one write: a record, the metadata, a pointer to a snapshot, or new bounds of
 // the log. A full segment is followed by a new one, and is obsolete once all its records have been
 // compacted away. Until then its frames are never overwritten.
@@ -49,6 +49,7 @@
 // is reported. A log that has lost complete frames at its end, together with its sync marker, looks
 // like an older copy of the disk, which is left to package bootstrap.
 //
-// After a torn write or other damage, recovery searches the rest of the segment for frames. Checksums
-// protect against accidents, not against a client that has stored an imitation of a frame as its data.
+// After a crash that has torn a write or the start of a segment, or after damage, recovery searches the
+// rest of that file for frames. Checksums protect against accidents, not against a client that has
+// stored an imitation of a frame as its data.
 package wal

@@ -42,9 +42,6 @@ const (
 	// can restore those promises, so one damaged frame must not lose them (Alagappan et al.,
 	// Protocol-Aware Recovery, FAST 2018).
 	kindMetaCopy frameKind = 9
-	// kindEnd marks the end of the frames in a reused file. It repeats the sequence number of the frame
-	// before it, so a version that does not know this kind skips it.
-	kindEnd frameKind = 10
 )
 
 // frame is one checksummed entry in a file of the write-ahead log, such as a log record or the
@@ -77,9 +74,6 @@ type bounds struct{ first, next uint64 }
 // bytes each: `sequence`, `syncedSequence`, `first`, `next` and `writes`.
 const headerBytes = 4 + 1 + 4 + 4 + 5*8
 
-// maxSegmentFrames is more frames than a segment ever holds: their headers alone would take 200 GB.
-const maxSegmentFrames = 1 << 32
-
 // castagnoli is the table for the CRC-32C checksums of the write-ahead log.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -103,6 +97,13 @@ func headerChecksum(header []byte, segment uint64) uint32 {
 	return crc32.Update(crc32.Checksum(seed, castagnoli), castagnoli, header[4:headerBytes])
 }
 
+// mayBeInSegment reports whether a segment could hold the frame with the given sequence number. Recovery
+// may try millions of offsets, at one of which a checksum alone could match by chance.
+func mayBeInSegment(sequence, segment uint64) bool {
+	const maxFrames = 1 << 32 // Their headers alone would take 200 GB.
+	return sequence >= segment && sequence-segment < maxFrames
+}
+
 // parseFrame returns the frame at the beginning of b and its size in bytes. The size is 0 if b does
 // not begin with a complete frame of the given segment.
 func parseFrame(b []byte, segment uint64) (f frame, size int) {
@@ -110,8 +111,7 @@ func parseFrame(b []byte, segment uint64) (f frame, size int) {
 		return f, 0
 	}
 	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[13+8*i:]) }
-	// Recovery may try millions of offsets, at one of which the checksum alone could match by chance.
-	if number(0) < segment || number(0)-segment >= maxSegmentFrames || binary.BigEndian.Uint32(b) != headerChecksum(b, segment) {
+	if !mayBeInSegment(number(0), segment) || binary.BigEndian.Uint32(b) != headerChecksum(b, segment) {
 		return f, 0
 	}
 	length := uint64(binary.BigEndian.Uint32(b[5:]))

@@ -2,6 +2,7 @@ package wal
 
 import (
 	"bytes"
+	"encoding/binary"
 	"testing"
 )
 
@@ -30,4 +31,20 @@ func encodeFrame(f frame, segment uint64) []byte {
 	header := make([]byte, headerBytes)
 	f.putHeader(header, segment)
 	return append(header, f.payload...)
+}
+
+// A version that knows no end marks would apply one that it took for a frame.
+func TestEndMarkIsNoFrame(t *testing.T) {
+	const segment = 4
+	mark := endMark{secret: 99, sequence: 7, syncedSequence: 6}
+	b := append(mark.encode(segment), make([]byte, pageBytes)...)
+	if got, ok := parseEndMark(b, segment); !ok || got != mark {
+		t.Errorf("%+v is read as %+v", mark, got)
+	}
+	if _, ok := parseEndMark(b, segment+1); ok {
+		t.Error("the mark is valid in another segment")
+	}
+	if binary.BigEndian.Uint32(b) == headerChecksum(b, segment) {
+		t.Error("the mark has the checksum of a frame")
+	}
 }

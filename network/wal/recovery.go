@@ -179,10 +179,10 @@ func (s *Store) reportDamage(name, problem string) {
 
 // readFrames returns all frames (checksummed entries) in a segment, skipping any other bytes between
 // them. torn is true if the file has no frame, or has such other bytes before the zero padding or the
-// frame of kindEnd. readFrames also syncs the file, completes *segment, and sets s.frameBytes.
+// end mark. readFrames also syncs the file, and sets segment.fileBytes, segment.isReused and s.frameBytes.
 //
-// The segment is known to have reached the frame with the number minSequence. An earlier end is what
-// remains of a page whose later version the disk has lost, so the search continues behind it.
+// The segment is known to have reached the frame with the number minSequence. An end mark with a lower
+// number remains of a page whose later version the disk has lost, so the search continues behind it.
 func (s *Store) readFrames(segment *segment, minSequence uint64) (all []frame, torn bool, err error) {
 	file, err := s.fs.Open(s.segmentPath(segment.first))
 	if err != nil {
@@ -196,18 +196,20 @@ func (s *Store) readFrames(segment *segment, minSequence uint64) (all []frame, t
 	}
 	s.frameBytes, segment.fileBytes = 0, len(b)
 	for written := len(bytes.TrimRight(b, "\x00")); s.frameBytes < written; {
-		f, size := parseFrame(b[s.frameBytes:], segment.first)
-		if size == 0 {
-			torn = true
-			s.frameBytes++
+		rest := b[s.frameBytes:]
+		if f, size := parseFrame(rest, segment.first); size > 0 {
+			all = append(all, f)
+			s.frameBytes += size
 			continue
 		}
-		if f.kind != kindEnd {
-			all = append(all, f)
-		} else if segment.isReused = true; f.sequence >= minSequence {
-			break
+		if end, ok := parseEndMark(rest, segment.first); ok {
+			segment.isReused = true
+			if end.sequence >= minSequence && !end.isOutdated(rest[endMarkBytes:], segment.first) {
+				break
+			}
 		}
-		s.frameBytes += size
+		torn = true
+		s.frameBytes++
 	}
 	return all, torn || len(all) == 0, nil
 }

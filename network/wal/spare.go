@@ -3,6 +3,7 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 )
 
@@ -11,7 +12,7 @@ import (
 // allocates blocks, and an fsync has no metadata to write. That doubles the rate of large writes.
 //
 // A reused file still holds the rest of its earlier content, which includes clients' data. Each write to
-// it therefore ends with a frame of kindEnd, at which recovery stops reading.
+// it therefore ends with an end mark (end_mark.go).
 
 const (
 	// spareSuffix ends the name of a spare file, which begins with the name that it had as a segment.
@@ -19,8 +20,6 @@ const (
 	// maxSpareBytes limits the total size of the spare files. It is more than a server's log grows between
 	// two compactions, so that all the segments which one compaction frees can be used again.
 	maxSpareBytes = 128 << 20
-	// pageBytes is the size of a page of the operating system's cache on most machines.
-	pageBytes = 4 << 10
 )
 
 // segmentPath returns the path of the segment whose first frame has the given sequence number.
@@ -80,21 +79,9 @@ func (s *Store) openNewSegment() (next segment, file File, err error) {
 	if err := s.fs.Rename(s.segmentPath(spare.first)+spareSuffix, path); err != nil {
 		return next, nil, err
 	}
-	next.fileBytes, next.isReused = spare.fileBytes, true
+	next.fileBytes, next.isReused, next.secret = spare.fileBytes, true, rand.Uint64()
 	file, err = s.fs.Open(path)
 	return next, file, err
-}
-
-// appendEndFrame adds a frame of kindEnd to the buffer, which is about to be written at the given offset
-// of a reused file. The next write replaces that frame. Zeros fill the rest of the page, because the
-// operating system would first read a page that is written only in part.
-func (s *Store) appendEndFrame(offset int) {
-	start := s.beginFrame()
-	end := frame{kind: kindEnd, sequence: s.sequence}
-	end.putHeader(s.buffer[start:], s.openSegment().first)
-	if used := (offset + len(s.buffer)) % pageBytes; used > 0 {
-		s.buffer = append(s.buffer, make([]byte, pageBytes-used)...)
-	}
 }
 
 // removeSpares removes the spare files among the given names, which an earlier process has left. They

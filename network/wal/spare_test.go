@@ -79,18 +79,29 @@ func TestRecoveryIgnoresTheRestOfAReusedFile(t *testing.T) {
 }
 
 // A disk that loses an acknowledged write of a page brings back an earlier end of the log. The records
-// behind it must be found, and the lost one must be reported.
+// behind it must be found, and the lost one must be reported, even if the sync marker is as old.
 func TestLostPageOfAReusedFileIsDamage(t *testing.T) {
-	for name, laterBytes := range map[string]int{"open segment": 10_000, "closed segment": reusedSegmentBytes} {
+	for name, c := range map[string]struct {
+		recordBytes, laterBatches int
+		losesMarker               bool
+	}{
+		"the last batch":                    {recordBytes: 10_000},
+		"an earlier batch and the marker":   {recordBytes: 10_000, laterBatches: 1, losesMarker: true},
+		"a closed segment, with the marker": {recordBytes: reusedSegmentBytes, laterBatches: 1, losesMarker: true},
+	} {
 		withFixture(t, func(f *fixture) {
 			path := f.openOnReusedFile()
-			earlierPage := f.readFile(path)[:4096]
-			f.persist(recordOf(laterBytes), appendRecord(4))
-			f.persist(appendRecord(5))
+			earlierPage, earlierMarker := f.readFile(path)[:4096], f.readFile("/node/sync-marker")
+			f.persist(recordOf(c.recordBytes), appendRecord(4))
+			for range c.laterBatches {
+				f.persist(appendRecord(5))
+			}
 			f.close()
-			f.overwrite(path, 0, earlierPage)
-			if disk := f.open(); !slices.Equal(disk.Damaged, []uint64{3}) || len(disk.Log) != 3 {
-				f.t.Errorf("%s: the log has %d records, of which %v are damaged; want 3, with damage at index 3", name, len(disk.Log), disk.Damaged)
+			if f.overwrite(path, 0, earlierPage); c.losesMarker {
+				f.overwrite("/node/sync-marker", 0, earlierMarker)
+			}
+			if disk := f.open(); !slices.Equal(disk.Damaged, []uint64{3}) || len(disk.Log) != 2+c.laterBatches {
+				f.t.Errorf("%s: the log has %d records, of which %v are damaged; want damage only at index 3", name, len(disk.Log), disk.Damaged)
 			}
 		})
 	}

@@ -41,6 +41,8 @@ type segment struct {
 	fileBytes int
 	// isReused is true if the file has held an earlier segment, whose rest follows the frames.
 	isReused bool
+	// secret is the random number in the end marks of a reused file.
+	secret uint64
 }
 
 // openSegment returns the last segment, to which frames are appended.
@@ -207,7 +209,7 @@ func (s *Store) flush() error {
 	s.frameBytes += len(s.buffer)
 	switch {
 	case open.isReused:
-		s.appendEndFrame(at)
+		s.appendEndMark(at)
 	case s.frameBytes > open.fileBytes && len(s.buffer) <= maxSmallWriteBytes:
 		s.buffer = append(s.buffer, make([]byte, min(at, maxPreallocateBytes))...)
 	}
