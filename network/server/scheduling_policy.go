@@ -12,11 +12,11 @@ import (
 
 // If no core is idle, Linux lets a server that wakes up preempt another process. A single request is
 // answered sooner that way. But under a stream of requests, the server then wakes up for every few of
-// them, and spends half of its time on the system calls for such small batches. So it stops preempting
-// while many requests arrive together, and starts again when they no longer do.
+// them, and spends half of its time on the system calls for such small batches. So it runs under
+// SCHED_BATCH, which does not preempt, as long as many requests arrive together.
 
 // minConcurrentRequests is how many requests must arrive together with another one in a loadInterval
-// for the node to stop preempting.
+// for the process to run under SCHED_BATCH.
 const minConcurrentRequests = 100
 
 // concurrencyMeter counts the clients' requests that reach the node together with an earlier one.
@@ -37,25 +37,28 @@ func (m *concurrencyMeter) observe(step tcp.Step) {
 	}
 }
 
-// tunePreemption sets the scheduling policy according to the meter, until ctx ends. It does nothing if the
-// operator has chosen a policy, and gives up if the system refuses a change.
-func tunePreemption(ctx context.Context, meter *concurrencyMeter) {
-	if !schedpolicy.IsDefault() {
-		return
-	}
-	defer schedpolicy.SetBatch(false)
+// tuneSchedulingPolicy sets the policy according to the meter, until ctx ends. It leaves alone a policy
+// that it has not set, because an operator has chosen that.
+func tuneSchedulingPolicy(ctx context.Context, meter *concurrencyMeter) {
 	ticker := time.NewTicker(loadInterval)
 	defer ticker.Stop()
-	for isBatch := false; ; {
+	policy := schedpolicy.Other
+	switchTo := func(wanted schedpolicy.Policy) {
+		if wanted != policy && schedpolicy.Current() == policy && schedpolicy.Set(wanted) == nil {
+			policy = wanted
+		}
+	}
+	defer switchTo(schedpolicy.Other)
+	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
 		}
-		if isBusy := meter.count.Swap(0) >= minConcurrentRequests; isBusy != isBatch {
-			if isBatch = isBusy; schedpolicy.SetBatch(isBatch) != nil {
-				return
-			}
+		if meter.count.Swap(0) >= minConcurrentRequests {
+			switchTo(schedpolicy.Batch)
+		} else {
+			switchTo(schedpolicy.Other)
 		}
 	}
 }

@@ -12,17 +12,17 @@ import (
 	"quorumlab/protocols"
 )
 
-// Only many requests that arrive together stop the preemption. A single client that waits for each answer
+// Only many requests that arrive together lead to SCHED_BATCH. A single client that waits for each answer
 // does not, however fast it is, because it would wait longer on a busy machine.
-func TestPreemptionFollowsConcurrency(t *testing.T) {
-	if !schedpolicy.IsDefault() || schedpolicy.SetBatch(false) != nil {
+func TestSchedulingPolicyFollowsConcurrency(t *testing.T) {
+	if schedpolicy.Current() != schedpolicy.Other || schedpolicy.Set(schedpolicy.Other) != nil {
 		t.Skip("the scheduling policy cannot be changed here")
 	}
 	const peer, client = 2, protocols.MaxNodeID + 1
 	synctest.Test(t, func(t *testing.T) {
 		var meter concurrencyMeter
 		ctx, cancel := context.WithCancel(t.Context())
-		go tunePreemption(ctx, &meter)
+		go tuneSchedulingPolicy(ctx, &meter)
 		virtualtime.Sleep(loadInterval / 2)
 		for _, load := range []struct {
 			name             string
@@ -39,12 +39,12 @@ func TestPreemptionFollowsConcurrency(t *testing.T) {
 			for i := range load.rounds * load.perRound {
 				meter.observe(tcp.Step{Now: time.Duration(1 + i/load.perRound), Event: protocols.Received{From: load.from}})
 			}
-			if virtualtime.Sleep(loadInterval); schedpolicy.IsDefault() == load.wantsBatch {
-				t.Errorf("after %s, the default policy is in force: %v", load.name, schedpolicy.IsDefault())
+			if virtualtime.Sleep(loadInterval); (schedpolicy.Current() == schedpolicy.Batch) != load.wantsBatch {
+				t.Errorf("after %s, the policy is %d", load.name, schedpolicy.Current())
 			}
 		}
 		cancel()
-		if synctest.Wait(); !schedpolicy.IsDefault() {
+		if synctest.Wait(); schedpolicy.Current() != schedpolicy.Other {
 			t.Error("the policy is not restored at the end")
 		}
 	})

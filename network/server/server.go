@@ -42,7 +42,7 @@ func Run(ctx context.Context, protocol protocols.Protocol, config *nodeconfig.Co
 	tuning, stopTuning := context.WithCancel(ctx)
 	defer stopTuning()
 	go tuneProcessors(tuning)
-	go tunePreemption(tuning, &s.concurrency)
+	go tuneSchedulingPolicy(tuning, &s.concurrency)
 	return s.runUnlessDiskHangs(ctx)
 }
 

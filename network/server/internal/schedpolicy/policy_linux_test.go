@@ -6,13 +6,13 @@ import (
 )
 
 func TestPolicyAppliesToAllThreads(t *testing.T) {
-	if !IsDefault() {
-		t.Skip("the test does not run under SCHED_OTHER")
+	if Current() != Other {
+		t.Skip("the test does not run under SCHED_OTHER, or has a seccomp filter")
 	}
-	defer SetBatch(false)
+	defer Set(Other)
 	runtime.GC() // This starts further threads.
-	for _, want := range []int{policyBatch, policyOther} {
-		if err := SetBatch(want == policyBatch); err != nil {
+	for _, want := range []Policy{Batch, Other} {
+		if err := Set(want); err != nil {
 			t.Skip("the system refuses to change the policy:", err)
 		}
 		threads, err := listThreads()
@@ -24,8 +24,20 @@ func TestPolicyAppliesToAllThreads(t *testing.T) {
 				t.Errorf("thread %d has the policy %d, want %d", thread, got, want)
 			}
 		}
-		if IsDefault() != (want == policyOther) {
-			t.Errorf("IsDefault reports %v under the policy %d", IsDefault(), want)
+		if Current() != want {
+			t.Errorf("the current policy is %d, want %d", Current(), want)
+		}
+	}
+}
+
+func TestSeccompFilterIsNoticed(t *testing.T) {
+	for status, want := range map[string]bool{
+		"Name:\tx\nSeccomp:\t2\nSeccomp_filters:\t1\n": true,
+		"Name:\tx\nSeccomp:\t0\nSeccomp_filters:\t0\n": false,
+		"Name:\tx\n": false,
+	} {
+		if hasSeccompFilter(status) != want {
+			t.Errorf("for %q, want %v", status, want)
 		}
 	}
 }

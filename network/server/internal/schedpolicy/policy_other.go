@@ -2,8 +2,8 @@
 
 package schedpolicy
 
-// IsDefault reports false, because this system has no such policies.
-func IsDefault() bool { return false }
+// Current returns Unavailable, because this system has no such policies.
+func Current() Policy { return Unavailable }
 
-// SetBatch does nothing on this system.
-func SetBatch(bool) error { return nil }
+// Set does nothing on this system.
+func Set(Policy) error { return nil }
