@@ -2,6 +2,7 @@ package zookeeper
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -35,53 +36,67 @@ func (b *fixture) awaitResubmission() {
 	}
 }
 
-// A write does not wait for the commit of an earlier one, unless the queue is long or large.
+// setRoot returns a write with the given number of bytes.
+func setRoot(bytes int) tree.Operation {
+	return tree.Operation{Op: tree.SetData, Path: "/", Data: strings.Repeat("x", bytes), Version: -1}
+}
+
+// A write does not wait for the commit of another client's, unless the queue is long or large.
 func TestShortQueueIsPipelined(t *testing.T) {
 	for name, c := range map[string]struct {
-		writes, bytes, maxBatchLength int
-		want                          []int
+		clients, writes, bytes, maxBatchLength int
+		want                                   []int
 	}{
-		"two writes":              {writes: 2, maxBatchLength: 1000, want: []int{1, 1}},
-		"a burst":                 {writes: 200, maxBatchLength: 1000, want: []int{1, 1, 1, 2, 3, 4, 6, 9, 14}},
-		"large writes":            {writes: 4, bytes: 30_000, maxBatchLength: 1000, want: []int{1, 1}},
-		"one operation per entry": {writes: 2, maxBatchLength: 1, want: []int{1}},
+		"two clients":             {clients: 2, writes: 2, maxBatchLength: 1000, want: []int{1, 1}},
+		"one client":              {clients: 1, writes: 2, maxBatchLength: 1000, want: []int{1}},
+		"a burst":                 {clients: 200, writes: 200, maxBatchLength: 1000, want: []int{1, 1, 1, 2, 3, 4, 6, 9, 14}},
+		"large writes":            {clients: 4, writes: 4, bytes: 30_000, maxBatchLength: 1000, want: []int{1, 1}},
+		"one operation per entry": {clients: 2, writes: 2, maxBatchLength: 1, want: []int{1}},
 	} {
 		b := newFixture(t)
-		b.connect(5, "a")
+		for i := range c.clients {
+			b.connect(protocols.NodeID(5+i), strconv.Itoa(i))
+		}
 		b.server.Options.MaxBatchLength = c.maxBatchLength
-		for range c.writes {
-			b.call(5, tree.Operation{Op: tree.SetData, Path: "/", Data: strings.Repeat("x", c.bytes), Version: -1}, false)
+		for i := range c.writes {
+			b.call(protocols.NodeID(5+i%c.clients), setRoot(c.bytes), false)
 		}
 		if got := b.proposedLengths(); !slices.Equal(got, c.want) {
 			t.Errorf("%s: the batches in flight have the lengths %v, want %v", name, got, c.want)
 		}
-		if b.commit(); len(b.got[5]) != c.writes || len(b.server.Queue)+len(b.server.InFlight) > 0 {
-			t.Errorf("%s: %d answers, and %d operations are still queued", name, len(b.got[5]), len(b.server.Queue))
+		b.commit()
+		if root, _ := b.server.tree().Stat("/"); int(root.Version) != c.writes || len(b.server.Queue)+len(b.server.InFlight) > 0 {
+			t.Errorf("%s: %d writes were executed, and %d are still queued", name, root.Version, len(b.server.Queue))
 		}
 	}
 }
 
-// A batch may overtake an earlier one, which is delayed or lost. Every write is still executed once and
-// in its client's order, and none stays in the queue.
+// A batch may overtake an earlier one, which is delayed or lost. Its operation leaves the queue at once, so
+// it neither holds up later ones nor is executed again.
 func TestBatchOvertakesAnother(t *testing.T) {
-	for _, secondClient := range []protocols.NodeID{5, 6} {
+	for name, submit := range map[string]func(*fixture){
+		"a write":              func(b *fixture) { b.call(6, tree.Operation{Op: tree.Create, Path: "/x"}, false) },
+		"the end of a session": func(b *fixture) { b.call(6, tree.Operation{Op: tree.CloseSession}, false) },
+		"a new session": func(b *fixture) {
+			b.step(protocols.Received{From: 7, Message: ConnectRequest{Timeout: 2000, Secret: "c"}})
+		},
+	} {
 		for _, isLost := range []bool{false, true} {
 			b := newFixture(t)
 			b.connect(5, "a")
 			b.connect(6, "b")
-			b.call(5, tree.Operation{Op: tree.SetData, Path: "/", Version: -1}, false)
-			b.call(secondClient, tree.Operation{Op: tree.SetData, Path: "/", Version: -1}, false)
-			if b.commitOnly(1); isLost {
+			b.call(5, setRoot(0), false)
+			submit(b)
+			if b.commitOnly(1); len(b.server.Queue) != 1 || !slices.Equal(b.server.InFlight, []int{1}) {
+				t.Errorf("after %s, the queue is %+v, with the batches %v", name, b.server.Queue, b.server.InFlight)
+			}
+			if isLost {
 				b.log.Held = nil
+				b.awaitResubmission()
 			}
 			b.commit()
-			b.awaitResubmission()
-			b.commit()
-			first, second := b.next(5).(Response), b.next(secondClient).(Response)
-			root, _ := b.server.tree().Stat("/")
-			if first.Xid != 1 || second.Xid != 2 || root.Version != 2 || len(b.server.Queue) > 0 {
-				t.Errorf("second client %d, lost %v: the xids are %d and %d, the version is %d, and the queue is %+v",
-					secondClient, isLost, first.Xid, second.Xid, root.Version, b.server.Queue)
+			if answer := b.next(5).(Response); answer.Result.Stat.Version != 1 || len(b.server.Queue) > 0 {
+				t.Errorf("after %s, with isLost=%v: the answer is %+v, and the queue %+v", name, isLost, answer, b.server.Queue)
 			}
 		}
 	}
@@ -91,11 +106,11 @@ func TestBatchOvertakesAnother(t *testing.T) {
 func TestOldestBatchTimesOut(t *testing.T) {
 	b := newFixture(t)
 	b.connect(5, "a")
-	write := tree.Operation{Op: tree.SetData, Path: "/", Version: -1}
-	b.call(5, write, false)
+	b.connect(6, "b")
+	b.call(5, setRoot(0), false)
 	deadline := b.server.ResubmitAt
 	b.now += b.server.Options.Tick
-	if b.call(5, write, false); b.server.ResubmitAt != deadline {
+	if b.call(6, setRoot(0), false); b.server.ResubmitAt != deadline {
 		t.Errorf("a second batch has moved the deadline from %v to %v", deadline, b.server.ResubmitAt)
 	}
 	if b.commitOnly(0); b.server.ResubmitAt != b.now+b.server.resubmitTimeout() {

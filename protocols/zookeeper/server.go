@@ -212,11 +212,10 @@ func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	for i := range outcomes {
 		if applied < len(s.Queue) && isOutcomeOf(&s.Queue[applied], &outcomes[i]) { // The outcome may come from a batch that was presumed lost.
 			applied++
+		} else {
+			s.dequeueOvertaking(&outcomes[i], applied)
 		}
 		s.processOutcome(now, &outcomes[i], out)
-	}
-	for applied < len(s.Queue) && s.wasExecuted(&s.Queue[applied]) {
-		applied++
 	}
 	s.dequeue(now, applied)
 	for i := range outcomes {
@@ -279,19 +278,25 @@ const (
 	maxPipelinedBytes      = 64 << 10
 )
 
-// shouldPipeline reports whether to submit the rest of s.Queue although its first operations, of which
-// there are the given number, are in flight. While the queue is short, that saves the wait for their
-// commit. A long queue gains more from large batches. Each further batch must be half as long as the
-// earlier ones together, so that a burst of requests is not split into many.
+// shouldPipeline reports whether to submit the rest of s.Queue while s.Queue[:submitted] is in flight. For a
+// short queue, that saves the wait for a commit; a long one gains more from large batches. The new batch
+// must be at least half as long as the earlier ones together, so that a burst is not split into many.
+//
+// The new batch may overtake the earlier ones. So each of its operations must be the next of its session,
+// because the tree would skip any other.
 func (s *Server) shouldPipeline(submitted int) bool {
 	if 2*(len(s.Queue)-submitted) < submitted || len(s.Queue) > min(maxPipelinedOperations, s.Options.MaxBatchLength) {
 		return false
 	}
-	bytes := 0
-	for i := 0; i < len(s.Queue) && bytes <= maxPipelinedBytes; i++ {
-		bytes += s.Queue[i].Operation.Size()
+	bytes, sessions := 0, s.tree().Sessions
+	for i := range s.Queue {
+		e := &s.Queue[i]
+		bytes += e.Operation.Size()
+		if bytes > maxPipelinedBytes || i >= submitted && e.Session != 0 && e.Number != sessions[e.Session].Number+1 {
+			return false
+		}
 	}
-	return bytes <= maxPipelinedBytes
+	return true
 }
 
 // dequeue removes the given number of operations, which have been applied, from the front of s.Queue and
@@ -312,12 +317,23 @@ func (s *Server) dequeue(now time.Duration, count int) {
 	}
 }
 
-// wasExecuted reports whether the tree shows that a queued operation of a session has been executed. That
-// can happen before the operation reaches the front of the queue, if its batch overtakes one that is
-// delayed or lost. Submitted again, it would be skipped without an outcome, and would never leave the queue.
-func (s *Server) wasExecuted(e *tree.Entry) bool {
-	session, open := s.tree().Sessions[e.Session]
-	return open && session.Attachment == e.Attachment && e.Number <= session.Number
+// dequeueOvertaking removes the operation with the given outcome from s.Queue[from:], if it is there. Its batch
+// has then overtaken one that is delayed or lost, which only the batches of a short queue can do.
+func (s *Server) dequeueOvertaking(outcome *tree.Outcome, from int) {
+	for at := from; at < min(len(s.Queue), maxPipelinedOperations); at++ {
+		if !isOutcomeOf(&s.Queue[at], outcome) {
+			continue
+		}
+		s.Queue = slices.Delete(s.Queue, at, at+1)
+		for batch, end := 0, 0; batch < len(s.InFlight); batch++ {
+			if end += s.InFlight[batch]; at < end {
+				s.InFlight[batch]--
+				break
+			}
+		}
+		s.InFlight = slices.DeleteFunc(s.InFlight, func(length int) bool { return length == 0 })
+		return
+	}
 }
 
 // ForwardEntries is the message in which a follower passes its clients' operations to the leader,
