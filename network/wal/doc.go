@@ -21,11 +21,12 @@
 //	LOCK            is locked by the process that has the store open.
 //	log-NUMBER      is a segment of the log. NUMBER is the sequence number of its first frame,
 //	                in 16 hexadecimal digits.
-//	log-*.spare     are the files of obsolete segments, up to 128 MiB, which new segments reuse.
 //	snapshot-NUMBER holds the canonical CBOR of a snapshot, to which a frame points.
 //	sync-marker     says up to which frame the log was synced.
 //	label           identifies the node and its cluster. label-copy has the same content.
 //	location-of-log names the folder of the segments, if that is a different one.
+//	*.spare         are obsolete files that new ones will overwrite: up to 128 MiB of segments,
+//	                and one snapshot of up to that size. They may be deleted.
 //	*.damaged       are files that could not be interpreted. They are kept for inspection.
 //
 // A segment is a sequence of frames. Zeros follow them in a new file, and an end mark in a reused one

@@ -23,6 +23,8 @@ type FS interface {
 	// RemoveGradually deletes a large file in small steps, so that fsyncs of other files are not
 	// delayed.
 	RemoveGradually(name string) error
+	// Truncate shortens a file to size bytes, and returns when that is durable.
+	Truncate(name string, size int64) error
 	// List returns the names of the entries of a folder.
 	List(folder string) ([]string, error)
 	// MakeFolder creates a folder whose parent exists. An existing folder is not an error.
@@ -90,6 +92,15 @@ func (OS) RemoveGradually(name string) error {
 		time.Sleep(removeStepPause)
 	}
 	return errors.Join(err, os.Remove(name))
+}
+
+// Truncate shortens a file to size bytes, and returns when that is durable.
+func (OS) Truncate(name string, size int64) error {
+	file, err := os.OpenFile(name, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Truncate(size), file.Sync(), file.Close())
 }
 
 // List returns the names of the entries of a folder.

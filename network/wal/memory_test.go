@@ -2,6 +2,7 @@ package wal_test
 
 import (
 	"errors"
+	"io"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -25,6 +26,23 @@ func (m inMemory) Open(name string) (wal.File, error) {
 func (m inMemory) MakeFolder(name string) error { return m.FS.MkdirAll(name, 0o700) }
 
 func (m inMemory) RemoveGradually(name string) error { return m.Remove(name) }
+
+// Truncate replaces the file with a shorter copy, because Pebble's files cannot be truncated.
+func (m inMemory) Truncate(name string, size int64) error {
+	file, err := m.Open(name)
+	if err != nil {
+		return err
+	}
+	content, err := io.ReadAll(io.NewSectionReader(file, 0, size))
+	if err := errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	if file, err = m.Create(name); err != nil {
+		return err
+	}
+	_, err = file.WriteAt(content, 0)
+	return errors.Join(err, file.Sync(), file.Close())
+}
 
 func (m inMemory) SyncFolder(name string) error {
 	folder, err := m.FS.OpenDir(name)

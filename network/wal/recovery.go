@@ -79,8 +79,8 @@ func (s *Store) load() (protocols.Disk, error) {
 		}
 	}
 	if disk.SnapshotDamaged {
-		for _, number := range s.snapshots {
-			if err := s.markFileDamaged(fmt.Sprintf(snapshotName, number)); err != nil {
+		for _, snapshot := range s.snapshots {
+			if err := s.markFileDamaged(fmt.Sprintf(snapshotName, snapshot.file)); err != nil {
 				return disk, err
 			}
 		}
@@ -135,7 +135,7 @@ func (s *Store) listFiles() error {
 			s.segments = append(s.segments, segment{first: number})
 		}
 		if n, _ := fmt.Sscanf(name, snapshotName, &number); n == 1 && name == fmt.Sprintf(snapshotName, number) {
-			s.snapshots = append(s.snapshots, number)
+			s.snapshots = append(s.snapshots, snapshotPointer{file: number})
 		}
 	}
 	slices.SortFunc(s.segments, func(a, b segment) int { return cmp.Compare(a.first, b.first) })
@@ -463,7 +463,7 @@ var errSnapshotDamaged = errors.New("the snapshot does not match its checksum")
 // readSnapshot reads and decodes a snapshot file. The file may be large, so it is read twice, piece
 // by piece: first to verify its checksum, and then to decode it.
 func (s *Store) readSnapshot(p snapshotPointer) (protocols.Record, error) {
-	file, err := s.fs.Open(s.path(fmt.Sprintf(snapshotName, p.file)))
+	file, err := s.fs.Open(s.snapshotPath(p.file))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, errSnapshotDamaged
 	} else if err != nil {

@@ -2,7 +2,6 @@ package wal
 
 import (
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"time"
 
@@ -90,7 +89,7 @@ func (s *Store) installSnapshot() error {
 		s.countWrite()
 	}
 	s.bounds.apply(v.SaveSnapshot)
-	s.snapshots = append(s.snapshots, v.pointer.file)
+	s.snapshots = append(s.snapshots, v.pointer)
 	s.snapshot, s.snapshotDamaged = v.pointer.encode(), false
 	return s.appendFrame(kindSnapshot, s.snapshot)
 }
@@ -98,7 +97,7 @@ func (s *Store) installSnapshot() error {
 // writeSnapshot encodes a snapshot into its file and makes the file durable.
 func (s *Store) writeSnapshot(job *snapshotJob) error {
 	p := &job.pointer
-	file, err := s.fs.Create(s.path(fmt.Sprintf(snapshotName, p.file)))
+	file, earlierBytes, err := s.openNewSnapshot(p.file)
 	if err != nil {
 		return err
 	}
@@ -114,7 +113,10 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 		start = time.Now()
 		return err
 	})
-	return errors.Join(err, file.Sync(), file.Close(), s.fs.SyncFolder(s.dir))
+	if err = errors.Join(err, file.Sync(), file.Close()); err == nil && p.bytes < earlierBytes {
+		err = s.fs.Truncate(s.snapshotPath(p.file), int64(p.bytes))
+	}
+	return errors.Join(err, s.fs.SyncFolder(s.dir))
 }
 
 // throttleSnapshot sleeps for pause between two pieces of a snapshot that is being written in the

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -127,6 +130,57 @@ func TestInterruptedWriteDoesNotReturn(t *testing.T) {
 		f.overwrite(last, bytes.Index(f.readFile(last), []byte("new record"))+len("new record"), make([]byte, 100))
 		if disk := f.open(); len(disk.Log) != 1 {
 			f.t.Errorf("the log is %v, want only the new record", disk.Log)
+		}
+	})
+}
+
+// On the real file system, snapshots that grow and shrink overwrite each other's files.
+func TestSnapshotsReuseTheirFiles(t *testing.T) {
+	for _, lastBytes := range []int{10, 3 << 20} {
+		synctest.Test(t, func(t *testing.T) {
+			dir, created := t.TempDir(), 0
+			files := &hookedFS{FS: wal.OS{}, hook: func(call fileCall) error {
+				if call.is("Create", "snapshot-") {
+					created++
+				}
+				return nil
+			}}
+			options := wal.Options{Codec: recordCodec(t), FS: files}
+			store, l, _ := recoverStore(t, dir, options)
+			var last Entry
+			for i, bytes := range []int{2 << 20, 2 << 20, lastBytes} {
+				last = Entry{Text: strings.Repeat(strconv.Itoa(i), bytes)}
+				store.Persist(protocols.Persist{Mark: uint64(i + 1), Writes: []protocols.Write{protocols.SaveSnapshot{Snapshot: last}}})
+				if err := l.await(uint64(i + 1)); err != nil {
+					t.Fatal(err)
+				}
+				synctest.Wait()
+			}
+			store.Close()
+			store, _, disk := recoverStore(t, dir, options)
+			defer store.Close()
+			if left, _ := filepath.Glob(filepath.Join(dir, "snapshot-*")); disk.Snapshot != last || created != 2 || len(left) != 1 {
+				t.Errorf("a snapshot of %d bytes: damage %q, %d files created, and %q left", lastBytes, disk.DescribeDamage(), created, left)
+			}
+		})
+	}
+}
+
+// An operator who needs room on the disk may delete the spare files of a running server.
+func TestSpareFilesMayBeDeleted(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		for next := uint64(2); next <= 4; next++ {
+			f.persist(appendRecord(next), protocols.SaveSnapshot{Snapshot: Entry{Text: strings.Repeat("x", 1<<20)}, Before: next})
+			for _, path := range paths(f.memory, "") {
+				if strings.HasSuffix(path, ".spare") {
+					f.must(f.memory.Remove(path))
+				}
+			}
+		}
+		f.must(f.listener.await(f.mark))
+		if disk := f.afterPowerFailure(); disk.First != 4 || disk.DescribeDamage() != "" {
+			f.t.Errorf("the log begins at %d, with the damage %q", disk.First, disk.DescribeDamage())
 		}
 	})
 }

@@ -66,8 +66,8 @@ type Store struct {
 	// segments lists the files (segments) of the write-ahead log in order. Each is a sequence of
 	// checksummed entries called frames. The last one is open as segmentFile.
 	segments []segment
-	// snapshots lists the numbers of the existing snapshot files.
-	snapshots   []uint64
+	// snapshots lists the existing snapshot files. The size is 0 for those that recovery has found.
+	snapshots   []snapshotPointer
 	segmentFile File
 	// markerFile is the open file that records how far the log was synced.
 	markerFile File
@@ -112,6 +112,8 @@ type Store struct {
 	queuedBounds bounds
 	// spares lists the obsolete segments whose files are kept for reuse.
 	spares []segment
+	// spareSnapshot describes the obsolete snapshot whose file is kept for reuse. It is zero if there is none.
+	spareSnapshot snapshotPointer
 	// snapshotDone is true when the background writing of a snapshot has ended, with or without an
 	// error.
 	snapshotDone bool

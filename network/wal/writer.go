@@ -3,7 +3,6 @@ package wal
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"runtime"
 	"time"
@@ -288,12 +287,12 @@ func (s *Store) removeObsoleteFiles() {
 	}
 	segments := s.segments[:needed:needed]
 	s.segments = s.segments[needed:]
-	var snapshots, kept []uint64
-	for _, number := range s.snapshots {
-		if bytes.HasPrefix(s.snapshot, encodeUint64s(number)) {
-			kept = append(kept, number)
+	var snapshots, kept []snapshotPointer
+	for _, snapshot := range s.snapshots {
+		if bytes.HasPrefix(s.snapshot, encodeUint64s(snapshot.file)) {
+			kept = append(kept, snapshot)
 		} else {
-			snapshots = append(snapshots, number)
+			snapshots = append(snapshots, snapshot)
 		}
 	}
 	s.snapshots = kept
@@ -309,15 +308,15 @@ func (s *Store) removeObsoleteFiles() {
 	}()
 }
 
-// removeFiles removes the given segments from the log, the oldest first, and deletes the given snapshots.
-func (s *Store) removeFiles(segments []segment, snapshots []uint64) error {
+// removeFiles removes or keeps as spares the given obsolete segments, the oldest first, and snapshots.
+func (s *Store) removeFiles(segments []segment, snapshots []snapshotPointer) error {
 	for _, segment := range segments {
 		if err := s.retireSegment(segment); err != nil {
 			return err
 		}
 	}
-	for _, number := range snapshots {
-		if err := s.fs.RemoveGradually(s.path(fmt.Sprintf(snapshotName, number))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for _, snapshot := range snapshots {
+		if err := s.retireSnapshot(snapshot); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
