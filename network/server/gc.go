@@ -19,7 +19,7 @@ const (
 	maxGCHeadroomBytes = 64 << 20
 	// gcInterval is the time between two garbage collections at which the headroom is aimed. Even the
 	// collection of an empty tree takes milliseconds, and large values use up 8 MiB just as quickly.
-	gcInterval = 250 * time.Millisecond
+	gcInterval = 500 * time.Millisecond
 	// largeObjectBytes is the mean size of allocations from which the headroom may grow freely. With
 	// small values it stays low, which keeps the resident memory close to the size of the data.
 	largeObjectBytes = 512

@@ -44,9 +44,9 @@ func TestGCHeadroomFollowsAllocationRate(t *testing.T) {
 		lasted               time.Duration
 	}{
 		{previousMiB: 8, lasted: 0, wantMiB: 16},
-		{previousMiB: 16, lasted: 200 * time.Millisecond, wantMiB: 20},
+		{previousMiB: 16, lasted: 400 * time.Millisecond, wantMiB: 20},
 		{previousMiB: 64, lasted: time.Millisecond, wantMiB: 64},
-		{previousMiB: 64, lasted: time.Second, wantMiB: 16},
+		{previousMiB: 64, lasted: 2 * time.Second, wantMiB: 16},
 		{previousMiB: 64, lasted: time.Since(time.Time{}), wantMiB: 8},
 	} {
 		if got := nextGCHeadroom(c.previousMiB<<20, c.lasted, maxGCHeadroomBytes); got != c.wantMiB<<20 {
