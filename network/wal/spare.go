@@ -10,7 +10,7 @@ import (
 
 // The file of an obsolete segment is kept as a spare, and a later segment overwrites it, as in
 // PostgreSQL (wal_recycle) and RocksDB (recycle_log_file_num). The file system then neither frees nor
-// allocates blocks, and an fsync has no metadata to write. That doubles the rate of large writes.
+// allocates blocks, and an fsync has no metadata to write. Large writes gain the most.
 //
 // A reused file still holds the rest of its earlier content, which includes clients' data. Each write to
 // it therefore ends with an end mark (end_mark.go).
@@ -18,7 +18,7 @@ import (
 // Likewise, the file of the last obsolete snapshot is kept for the next one, which truncates it.
 
 const (
-	// spareSuffix ends the name of a spare file, which begins with the name that it had as a segment.
+	// spareSuffix ends the name of a spare file, which begins with the name that the file had before.
 	spareSuffix = ".spare"
 	// maxSpareBytes limits the total size of the spare segments. It is more than a server's log grows between
 	// two compactions, so that all the segments which one compaction frees can be used again. It also
