@@ -148,7 +148,11 @@ func BenchmarkEcho(b *testing.B) {
 func TestTryWriteNeverWaits(t *testing.T) {
 	near, far := connectedPair(t)
 	near.SetWriteDeadline(time.Unix(1, 0))
-	conn, chunk, total := Wrap(near).(TryWriter), make([]byte, 100_000), 0
+	conn, ok := Wrap(near).(TryWriter)
+	if !ok {
+		t.Skip("Wrap replaces nothing under the race detector")
+	}
+	chunk, total := make([]byte, 100_000), 0
 	for written := len(chunk); written > 0; total += written {
 		written = conn.TryWrite(chunk)
 	}
