@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,18 +36,31 @@ type zooServer struct {
 
 func newZooServer(t *testing.T, id int) *zooServer {
 	t.Helper()
-	s := &zooServer{t: t, dir: t.TempDir()}
-	for _, address := range []*string{&s.clients, &s.peers, &s.admin} {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer listener.Close()
-		*address = listener.Addr().String()
-	}
+	s := &zooServer{t: t, dir: t.TempDir(), clients: unusedAddress(t), peers: unusedAddress(t), admin: unusedAddress(t)}
 	s.write("myid", fmt.Sprint(id))
 	t.Cleanup(s.kill)
 	return s
+}
+
+// portsTried counts the ports that unusedAddress has tried, so that it returns none twice.
+var portsTried atomic.Int64
+
+// unusedAddress returns an address at which nothing listens. Its port is below those that the system assigns
+// itself, because another connection could get one of those while the server is down.
+func unusedAddress(t *testing.T) string {
+	t.Helper()
+	const firstPort, ports = 12_000, 8_000
+	var err error
+	for range ports {
+		var listener net.Listener
+		port := firstPort + (100*int64(os.Getpid())+portsTried.Add(1))%ports
+		if listener, err = net.Listen("tcp", fmt.Sprint("127.0.0.1:", port)); err == nil {
+			defer listener.Close()
+			return listener.Addr().String()
+		}
+	}
+	t.Fatal("no port is free:", err)
+	return ""
 }
 
 func (s *zooServer) write(name, text string) {
