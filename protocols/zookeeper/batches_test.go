@@ -102,7 +102,7 @@ func TestBatchOvertakesAnother(t *testing.T) {
 	}
 }
 
-// The timeout belongs to the oldest batch. Later batches do not postpone it, and a commit starts it again.
+// The timeout belongs to the oldest batch. Later batches do not postpone it, and each has its own.
 func TestOldestBatchTimesOut(t *testing.T) {
 	b := newFixture(t)
 	b.connect(5, "a")
@@ -113,7 +113,9 @@ func TestOldestBatchTimesOut(t *testing.T) {
 	if b.call(6, setRoot(0), false); b.server.ResubmitAt != deadline {
 		t.Errorf("a second batch has moved the deadline from %v to %v", deadline, b.server.ResubmitAt)
 	}
-	if b.commitOnly(0); b.server.ResubmitAt != b.now+b.server.resubmitTimeout() {
-		t.Errorf("after a commit at %v, the deadline is %v", b.now, b.server.ResubmitAt)
+	deadline += b.server.Options.Tick
+	b.now += b.server.Options.Tick
+	if b.commitOnly(0); b.server.ResubmitAt != deadline {
+		t.Errorf("after the commit of the first batch, the deadline is %v, want %v", b.server.ResubmitAt, deadline)
 	}
 }

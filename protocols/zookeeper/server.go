@@ -260,8 +260,8 @@ func (s *Server) submitQueue(now time.Duration, out *protocols.Effects) {
 	if len(waiting) == 0 || s.Leader == 0 || submitted > 0 && !s.shouldPipeline(submitted) {
 		return
 	}
-	if submitted == 0 {
-		s.ResubmitAt = now + s.resubmitTimeout()
+	if s.NextResubmitAt = now + s.resubmitTimeout(); submitted == 0 {
+		s.ResubmitAt = s.NextResubmitAt
 	}
 	entries := slices.Clone(waiting[:s.batchLength(waiting)])
 	s.InFlight = append(s.InFlight, len(entries))
@@ -300,8 +300,8 @@ func (s *Server) shouldPipeline(submitted int) bool {
 }
 
 // dequeue removes the given number of operations, which have been applied, from the front of s.Queue and
-// from the batches in flight. A batch that thereby becomes the oldest gets a full timeout, unless it is
-// already presumed lost.
+// from the batches in flight. A batch that thereby becomes the oldest gets the deadline of the latest
+// one, unless it is already presumed lost.
 func (s *Server) dequeue(now time.Duration, count int) {
 	s.recordApplied(s.Queue[:count])
 	s.Queue = slices.Delete(s.Queue, 0, count)
@@ -309,7 +309,7 @@ func (s *Server) dequeue(now time.Duration, count int) {
 		count -= s.InFlight[0]
 		s.InFlight = slices.Delete(s.InFlight, 0, 1)
 		if len(s.InFlight) > 0 && now < s.ResubmitAt {
-			s.ResubmitAt = now + s.resubmitTimeout()
+			s.ResubmitAt = s.NextResubmitAt
 		}
 	}
 	if len(s.InFlight) > 0 {

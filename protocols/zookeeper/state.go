@@ -55,6 +55,8 @@ type Server struct {
 	InFlight []int
 	// ResubmitAt is when the batches in flight are presumed lost and submitted again.
 	ResubmitAt time.Duration
+	// NextResubmitAt is the deadline of the latest batch. It replaces ResubmitAt when the oldest is applied.
+	NextResubmitAt time.Duration
 	// RequestCount counts the request IDs and read-only session IDs that the server has assigned.
 	RequestCount uint64
 	// Watches holds the watches of all connections.
