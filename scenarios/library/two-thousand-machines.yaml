@@ -37,7 +37,8 @@ runs:
         say: "admin has changed the setting. The first machine has been notified and has read it, within a fraction of a second."
       - at: 12s
         say: "Two seconds later, the machines of the crashed server have reconnected and read the change, too. Pushing is fast, but needs an open connection to every machine."
-        shows: [{note: connected, count: 10}, {note: learned, slot: 1, count: 90}]
+        # How many reconnect depends on the seed: n1 gets few machines if it is the last server to be ready.
+        shows: [{note: connected}, {note: learned, slot: 1, count: 90}]
       - {at: 15s, restart: all}
     until: 24s
   asks:
