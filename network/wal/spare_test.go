@@ -170,11 +170,16 @@ func TestSnapshotsReuseTheirFiles(t *testing.T) {
 func TestSpareFilesMayBeDeleted(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		f.open()
+		deletedFolders := map[string]bool{}
 		for next := uint64(2); next <= 4; next++ {
+			if next == 4 && (!deletedFolders["/log"] || !deletedFolders["/node"]) {
+				f.t.Fatalf("before the last write, spare files were deleted only in %v", deletedFolders)
+			}
 			f.persist(appendRecord(next), protocols.SaveSnapshot{Snapshot: Entry{Text: strings.Repeat("x", 1<<20)}, Before: next})
 			for _, path := range paths(f.memory, "") {
 				if strings.HasSuffix(path, ".spare") {
 					f.must(f.memory.Remove(path))
+					deletedFolders[filepath.Dir(path)] = true
 				}
 			}
 		}

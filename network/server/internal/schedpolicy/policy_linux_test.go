@@ -1,7 +1,9 @@
 package schedpolicy
 
 import (
+	"errors"
 	"runtime"
+	"syscall"
 	"testing"
 )
 
@@ -12,8 +14,10 @@ func TestPolicyAppliesToAllThreads(t *testing.T) {
 	defer Set(Other)
 	runtime.GC() // This starts further threads.
 	for _, want := range []Policy{Batch, Other} {
-		if err := Set(want); err != nil {
+		if err := Set(want); errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSYS) {
 			t.Skip("the system refuses to change the policy:", err)
+		} else if err != nil {
+			t.Fatal(err)
 		}
 		threads, err := listThreads()
 		if err != nil || len(threads) < 2 {
