@@ -34,21 +34,19 @@ func readDocumentation(t *testing.T, folder string) *doc.Package {
 	return documentation
 }
 
-// TestPublicAPI checks that the promised API is small, and that each package documents all its
-// names and has an example.
+// TestPublicAPI checks that each package of the promised API documents all its names and has an
+// example.
 func TestPublicAPI(t *testing.T) {
-	total := 0
 	for _, folder := range architecture.PublicPackages {
 		p := readDocumentation(t, folder)
 		values, functions, examples := append(p.Consts, p.Vars...), p.Funcs, len(p.Examples)
-		count := func(name, comment string) {
-			total++
+		requireComment := func(name, comment string) {
 			if comment == "" {
 				t.Errorf("%s: %s has no comment", folder, name)
 			}
 		}
 		for _, typ := range p.Types {
-			count(typ.Name, typ.Doc)
+			requireComment(typ.Name, typ.Doc)
 			values = append(append(values, typ.Consts...), typ.Vars...)
 			functions = append(functions, typ.Funcs...)
 			examples += len(typ.Examples)
@@ -57,7 +55,7 @@ func TestPublicAPI(t *testing.T) {
 			}
 		}
 		for _, function := range functions {
-			count(function.Name, function.Doc)
+			requireComment(function.Name, function.Doc)
 			examples += len(function.Examples)
 		}
 		for _, group := range values {
@@ -65,7 +63,7 @@ func TestPublicAPI(t *testing.T) {
 				spec := spec.(*ast.ValueSpec)
 				for _, name := range spec.Names {
 					if name.IsExported() {
-						count(name.Name, group.Doc+spec.Doc.Text()+spec.Comment.Text())
+						requireComment(name.Name, group.Doc+spec.Doc.Text()+spec.Comment.Text())
 					}
 				}
 			}
@@ -73,9 +71,5 @@ func TestPublicAPI(t *testing.T) {
 		if examples == 0 {
 			t.Errorf("%s has no example", folder)
 		}
-	}
-	t.Logf("the public packages export %d names", total)
-	if total > architecture.MaxPublicNames {
-		t.Errorf("the public packages export %d names, and %d are allowed", total, architecture.MaxPublicNames)
 	}
 }

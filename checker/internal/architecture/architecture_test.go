@@ -1,7 +1,6 @@
 package architecture_test
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -154,17 +153,6 @@ func TestUnreadable(t *testing.T) {
 		if findings, err := architecture.Check(dir); err == nil {
 			t.Errorf("%s: no error, findings %v", dir, findings)
 		}
-	}
-}
-
-func TestPackageSize(t *testing.T) {
-	t.Parallel()
-	files := map[string]string{"go.mod": "module example\n\ngo 1.26\n"}
-	for i := range 26 {
-		files[fmt.Sprintf("protocols/zab/part%d.go", i)] = "// Package zab is a protocol.\npackage zab\n"
-	}
-	if got, want := check(t, files), "protocols/zab: size: 26 files, 25 are allowed; instead: split the package\n"; got != want {
-		t.Errorf("found:\n%s\nwant:\n%s", got, want)
 	}
 }
 

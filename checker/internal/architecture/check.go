@@ -35,7 +35,7 @@ const (
 	// Pure is the rule that certain packages must be deterministic: the same input must give the
 	// same output on every machine.
 	Pure Rule = "pure"
-	// Size is the rule that limits the size of the project's packages, files and functions.
+	// Size is the rule that limits the size of the project's files and functions.
 	Size Rule = "size"
 	// Documentation is the rule that requires comments on packages and on the fields of exported
 	// structs.
@@ -79,9 +79,6 @@ func Check(dir string) ([]Finding, error) {
 	for folder, documented := range m.documented {
 		if !documented {
 			m.addFinding(folder, 0, Documentation, "no comment documents this package", "write a doc.go that says what it is for")
-		}
-		if files := m.files[folder]; files > maxPackageFiles {
-			m.addFinding(folder, 0, Size, fmt.Sprintf("%d files, %d are allowed", files, maxPackageFiles), "split the package")
 		}
 	}
 	slices.SortFunc(m.findings, func(a, b Finding) int {

@@ -78,7 +78,6 @@ func (m *module) checkFile(fullPath string) error {
 	}
 	if !test {
 		m.documented[folder] = m.documented[folder] || syntax.Doc != nil
-		m.files[folder]++
 		m.checkFieldComments(name, syntax)
 	}
 	m.checkLength(name, string(text))

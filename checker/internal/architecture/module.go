@@ -20,10 +20,8 @@ type module struct {
 	// documented says, for each folder with non-test Go files, whether one of them has a package
 	// comment.
 	documented map[string]bool
-	// files counts the non-test Go files of each folder.
-	files    map[string]int
-	rows     []Row
-	findings []Finding
+	rows       []Row
+	findings   []Finding
 }
 
 // addFinding records that a line of a file violates one of the project's source-code rules. problem
@@ -40,7 +38,7 @@ func readModule(root string) (*module, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &module{root: root, rows: Rows(), fset: token.NewFileSet(), documented: map[string]bool{}, files: map[string]int{}}
+	m := &module{root: root, rows: Rows(), fset: token.NewFileSet(), documented: map[string]bool{}}
 	for line := range strings.Lines(string(text)) {
 		if fields := strings.Fields(line); len(fields) == 2 && fields[0] == "module" {
 			m.path = fields[1]

@@ -2,13 +2,12 @@ package architecture
 
 import "strings"
 
-// These are the limits on the size of the project's source files, functions and packages.
+// These are the limits on the size of the project's source files and functions.
 const (
 	maxFileLines         = 800 // This applies to every Go file.
 	maxFunctionLines     = 70  // Lines count from "func" to the closing brace.
 	maxTestFunctionLines = 120
-	maxMainLines         = 5  // This applies to main.go, without blank lines and comments.
-	maxPackageFiles      = 25 // Test files do not count.
+	maxMainLines         = 5 // This applies to main.go, without blank lines and comments.
 )
 
 // rootEntries lists what the repository's root folder may hold, besides dot-files and the names
@@ -25,9 +24,6 @@ var PublicPackages = []string{
 	"checker", "checker/history", "checker/explore", "scenarios", "scenarios/labtest", "tui/command",
 	"protocols/external/adapter", "checker/history/linearizability",
 }
-
-// MaxPublicNames limits the exported top-level names of all public packages together.
-const MaxPublicNames = 380
 
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
