@@ -55,7 +55,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	driver.OnWaiting = s.reportMissingMembers
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
 	if nodeconfig.IsZooKeeper(c.Protocol) {
-		driver.Observers = append(driver.Observers, s.port.Observe, s.concurrency.observe)
+		driver.Observers = append(driver.Observers, s.port.Observe)
 		disk.OnSnapshot = s.port.ObserveSnapshot
 		driver.WallClockCommand = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}

@@ -32,17 +32,10 @@ import (
 // configuration file the mistake is.
 //
 // Run is meant to be the main work of its process. It reloads the list of peers from the configuration
-// file on SIGHUP, it tunes the garbage collector unless GOGC is set, it adapts the number of
-// processors to the load unless GOMAXPROCS is set, and it switches to Linux's SCHED_BATCH while many
-// requests arrive together, unless it has another policy than the default.
+// file on SIGHUP. It changes no setting of the Go runtime or of the kernel.
 func Run(ctx context.Context, protocol protocols.Protocol, config *nodeconfig.Config, options ...Option) error {
 	s := newServer(protocol, config, options)
 	s.diskMonitor = wal.NewMonitor(config.Log.FsyncWarning, s.log)
-	tuneGC()
-	tuning, stopTuning := context.WithCancel(ctx)
-	defer stopTuning()
-	go tuneProcessors(tuning)
-	go tuneSchedulingPolicy(tuning, &s.concurrency)
 	return s.runUnlessDiskHangs(ctx)
 }
 
@@ -122,9 +115,6 @@ type server struct {
 	// reloadRequests receives an operator's requests to read the configuration file again (POST
 	// /reload). Each request is the channel on which its result is expected.
 	reloadRequests chan chan<- error
-
-	// concurrency counts the requests that arrive together.
-	concurrency concurrencyMeter
 
 	// driver is the event loop that runs the consensus node. It is replaced at each restart of the
 	// node.

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	"time"
 )
 
 // This file and system_wasip1.go hold all that differs between a real and a simulated machine.
@@ -29,11 +28,4 @@ func notifyHangups(hangups chan<- os.Signal) (stop func()) {
 func checkWriteAccess(path string) error {
 	const writable = 2 // This is W_OK of access(2).
 	return syscall.Access(path, writable)
-}
-
-// processorTime returns the processor time that all threads of this process have used.
-func processorTime() time.Duration {
-	var usage syscall.Rusage
-	syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // This fails only for invalid arguments.
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

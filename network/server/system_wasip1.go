@@ -3,7 +3,6 @@ package server
 import (
 	"net"
 	"os"
-	"time"
 
 	"quorumlab/network/wasi/wasinet"
 )
@@ -22,6 +21,3 @@ func checkWriteAccess(path string) error {
 	_, err := os.Stat(path)
 	return err
 }
-
-// processorTime returns 0. WASI has one processor, so there is nothing to decide from it.
-func processorTime() time.Duration { return 0 }

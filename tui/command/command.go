@@ -12,25 +12,18 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
 	"quorumlab/tui/command/internal/cli"
-	"quorumlab/tui/command/internal/timerslack"
 )
 
 // Main runs the quorumlab command line with the arguments of the process, and exits with the
 // command's exit code. extraProtocols are offered in addition to the built-in ones.
 func Main(extraProtocols ...protocols.Protocol) {
-	isServer := len(os.Args) > 1 && os.Args[1] == "serve"
-	if isServer {
-		timerslack.Raise()
-	}
-	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetGCPercent(gcPercent)
-		debug.SetMemoryLimit(softMemoryLimit)
-	}
-	if !isServer {
-		runtime.MemProfileRate = 0 // Only a server offers its heap profile, and sampling costs a sweep 2%.
+	if !isServe(os.Args[1:]) {
+		tuneForSimulation()
 	}
 	if len(extraProtocols) > 0 {
 		cli.CalledAs = cli.QuoteArgument(os.Args[0])
@@ -39,6 +32,24 @@ func Main(extraProtocols ...protocols.Protocol) {
 		}
 	}
 	os.Exit(execute(context.Background(), os.Args[1:], cli.ProcessStreams(), extraProtocols...))
+}
+
+// isServe reports whether a command line runs the command serve, whose flags may also precede it.
+func isServe(args []string) bool {
+	root, serve := &cobra.Command{}, &cobra.Command{Use: "serve"}
+	root.AddCommand(serve)
+	found, _, _ := root.Find(args)
+	return found == serve
+}
+
+// tuneForSimulation adapts the Go runtime to work that makes much garbage and keeps little. A server is
+// the opposite, and gets the runtime as its environment sets it.
+func tuneForSimulation() {
+	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetGCPercent(gcPercent)
+		debug.SetMemoryLimit(softMemoryLimit)
+	}
+	runtime.MemProfileRate = 0 // Only a server offers its heap profile, and sampling costs a sweep 2%.
 }
 
 // gcPercent is the program's GOGC setting. It lets the heap grow to 17 times the live data, because
@@ -56,7 +67,7 @@ const softMemoryLimit = 2 << 30
 func execute(ctx context.Context, args []string, s cli.Streams, extraProtocols ...protocols.Protocol) int {
 	s.Progress = cli.NewProgress(s.Err, s.ErrIsTerminal)
 	signalStreams := s
-	if len(args) > 0 && args[0] == "serve" {
+	if isServe(args) {
 		signalStreams.Err = io.Discard // A server reports the shutdown in its own log.
 	}
 	ctx, stop := cancelOnInterrupt(ctx, signalStreams)

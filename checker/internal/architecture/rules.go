@@ -99,7 +99,6 @@ network/tcp: protocols/codec protocols/bootstrap network network/keystore networ
 network/wal: protocols/codec protocols/bootstrap network/wasi/wasidisk unsafe
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
 network/wasi/...:
-network/server/internal/schedpolicy: unsafe
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
 	network/internal/bufferpool network/internal/socketio
