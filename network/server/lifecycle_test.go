@@ -150,7 +150,7 @@ func TestAddressInUseIsRetriedBriefly(t *testing.T) {
 			withCluster(t, func(c *testCluster) {
 				s := c.add(1, protocol, "")
 				other, _ := c.listen(s.address(port))
-				c.wantText(s.start().wait(), "in use")
+				s.start().wantFailure("in use")
 				time.AfterFunc(200*time.Millisecond, func() { other.Close() })
 				s.start().want("GET /readyz", "200 OK")
 			})

@@ -27,9 +27,10 @@ import (
 // Run runs one node of a cluster until ctx is canceled, and then shuts the node down cleanly: a leader
 // transfers its leadership first, and requests in flight get a few seconds to finish.
 //
-// Run returns nil after a clean shutdown, and a *FailureError if the node could not continue. Any
-// other error means that the configuration was rejected. A *nodeconfig.Problem says where in the
-// configuration file the mistake is.
+// Run returns nil after a clean shutdown, and a *FailureError if the node could not start or continue
+// for a reason that may pass, such as a name that does not resolve or a port that is in use. Any other
+// error means that the configuration is wrong, and Check returns it too. A *nodeconfig.Problem says
+// which line of the configuration file is concerned.
 //
 // Run is meant to be the main work of its process. It reloads the list of peers from the configuration
 // file on SIGHUP. It changes no setting of the Go runtime or of the kernel.
@@ -173,11 +174,15 @@ func (s *server) run(ctx context.Context) error {
 	defer cancel()
 	hangups := make(chan os.Signal, 1)
 	defer notifyHangups(hangups)()
-	if err := s.start(ctx); ctx.Err() != nil {
+	plan, err := s.preflight()
+	if err != nil {
+		return err
+	}
+	if err := s.start(ctx, plan); ctx.Err() != nil {
 		log.Info("stopped before the cluster was ready")
 		return nil
 	} else if err != nil {
-		return err
+		return failure(err)
 	}
 	log.Info("serving", "protocol", config.Protocol, "clients", s.clientListener.Addr().String(), "peers", config.Listen.Peers, "data", config.Data)
 	go s.admin.CompareReplicas(ctx, time.Minute)
@@ -214,7 +219,7 @@ func (s *server) run(ctx context.Context) error {
 				if err := s.startIncarnation(ctx); ctx.Err() != nil {
 					return nil // The node was stopped while it waited for a process with the same ID to end.
 				} else if err != nil {
-					return err
+					return failure(err)
 				}
 				continue
 			}
@@ -227,13 +232,9 @@ func (s *server) run(ctx context.Context) error {
 	}
 }
 
-// start validates the configuration, opens the client and admin listeners, and starts the node.
-func (s *server) start(ctx context.Context) error {
+// start opens the client and admin listeners, and starts the node.
+func (s *server) start(ctx context.Context, plan startPlan) (err error) {
 	c := s.config
-	plan, err := s.preflight()
-	if err != nil {
-		return err
-	}
 	s.logIgnoredSettings()
 	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.MaxOpenFiles(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
 	if err := s.awaitData(plan); err != nil {

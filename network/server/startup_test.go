@@ -57,7 +57,7 @@ func TestFailureToListenForPeersNamesTheRemedy(t *testing.T) {
 			c.failPeerPort(err)
 			s := c.addZooCfg(secondServer + "electionPortBindRetry=8").start()
 			c.wantText(s.word("ruok"), "imok")
-			c.wantText(s.wait(), "server.1", hint)
+			s.wantFailure("server.1", hint)
 		})
 	}
 }

@@ -58,9 +58,9 @@ func (s *Store) readLogLocation() (folder string, separate bool, err error) {
 	return strings.TrimSpace(string(text)), true, errors.Join(err, file.Close())
 }
 
-// checkLogLocation returns an error that wraps ErrLogMisplaced if the write-ahead log is not in the
-// configured folder. That is so if a log exists or has existed in another folder, or has vanished
-// from the configured one.
+// checkLogLocation returns an error if the write-ahead log is not in the configured folder. The error
+// wraps ErrLogMisplaced if a log exists or has existed in another folder. It does not if the log has
+// vanished from the configured one, whose disk may only be mounted late.
 func (s *Store) checkLogLocation() error {
 	last, separate, err := s.readLogLocation()
 	if err != nil || !separate && s.options.LogDir == "" {
@@ -80,7 +80,7 @@ func (s *Store) checkLogLocation() error {
 	case !separate || inPlace:
 		return nil
 	case last == absolutePath(s.logDir()):
-		return fmt.Errorf("%w: %s is empty or missing\n  hint: mount the disk of dataLogDir (dataLog in YAML). If that is lost for good: %s", ErrLogMisplaced, last, Advice)
+		return fmt.Errorf("the log's folder %s is empty or missing\n  hint: mount the disk of dataLogDir (dataLog in YAML). If that is lost for good: %s", last, Advice)
 	}
 	return fmt.Errorf("%w: it was in %s, and is not in %s\n  hint: undo the change of dataLogDir (dataLog in YAML), or move the log while the node is stopped: %s",
 		ErrLogMisplaced, last, s.logDir(), move(last))

@@ -8,6 +8,7 @@ import (
 	"os/signal"
 	"runtime"
 	"runtime/debug"
+	"runtime/pprof"
 	"strings"
 	"syscall"
 	"time"
@@ -22,7 +23,9 @@ import (
 // Main runs the quorumlab command line with the arguments of the process, and exits with the
 // command's exit code. extraProtocols are offered in addition to the built-in ones.
 func Main(extraProtocols ...protocols.Protocol) {
-	if !isServe(os.Args[1:]) {
+	if isServe(os.Args[1:]) {
+		reserveUsageExitCode()
+	} else {
 		tuneForSimulation()
 	}
 	if len(extraProtocols) > 0 {
@@ -40,6 +43,22 @@ func isServe(args []string) bool {
 	root.AddCommand(serve)
 	found, _, _ := root.Find(args)
 	return found == serve
+}
+
+// reserveUsageExitCode keeps the Go runtime from exiting with code 2, which it does after a panic, for
+// lack of memory and at SIGQUIT. That code tells a service manager that the configuration is wrong, and
+// that a restart is useless. A fatal error raises SIGABRT instead. SIGQUIT prints the stacks of all
+// goroutines and ends nothing, as operators expect from Java.
+func reserveUsageExitCode() {
+	debug.SetTraceback("crash")
+	quits := make(chan os.Signal, 1)
+	signal.Notify(quits, syscall.SIGQUIT)
+	go func() {
+		const withStacksAsInAPanic = 2
+		for range quits {
+			pprof.Lookup("goroutine").WriteTo(os.Stderr, withStacksAsInAPanic)
+		}
+	}()
 }
 
 // tuneForSimulation adapts the Go runtime to work that makes much garbage and keeps little. A server is

@@ -37,8 +37,9 @@ func newServe(a *app) *cobra.Command {
 		Use:   "serve --config FILE",
 		Short: "Run one node of a real cluster, on TCP and with a disk",
 		Long: "Serve runs one node until SIGTERM or SIGINT, and then shuts it down cleanly; it reloads its\n" +
-			"configuration on SIGHUP. If its disk fails, or the node halts because of what it finds there, it\n" +
-			"exits and says why. With protocol zookeeper it serves ZooKeeper's clients, and accepts ZooKeeper's\n" +
+			"configuration on SIGHUP, and prints its stacks on SIGQUIT. It exits with code 2 only if the\n" +
+			"configuration is wrong. If its disk fails, or the node halts because of what it finds there, it\n" +
+			"exits with code 1 and says why. With protocol zookeeper it serves ZooKeeper's clients, and accepts ZooKeeper's\n" +
 			"own configuration file. The others accept commands as JSON (`go doc ./network/server/adminapi`). At\n" +
 			"the admin address are /healthz, /readyz, /metrics for Prometheus and /debug/pprof.\n\n" +
 			serveZooCfgHelp + "\n\n" + serveAdminHelp + "\n\n" + serveEventsHelp + "\n\n" +

@@ -1,0 +1,73 @@
+package clustercmd
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// startLoggingNode starts a one-node cluster. It returns the process, the URL of its admin address, and
+// a function that reads its standard error up to the next line with a text.
+func startLoggingNode(t *testing.T) (node *exec.Cmd, admin string, awaitLine func(text string)) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	t.Cleanup(cancel)
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { reader.Close() })
+	node, admin, _ = startSupervisedNode(ctx, t, writer)
+	writer.Close()
+	lines := bufio.NewScanner(reader)
+	awaitLine = func(text string) {
+		t.Helper()
+		for lines.Scan() {
+			if strings.Contains(lines.Text(), text) {
+				return
+			}
+		}
+		t.Fatalf("the node has ended without a line with %q", text)
+	}
+	awaitLine("msg=serving")
+	return node, admin, awaitLine
+}
+
+// systemd does not restart a server that exits with code 2, which is also Go's own code for a crash.
+func TestOnlyAWrongConfigurationExitsWithCode2(t *testing.T) {
+	t.Parallel()
+	node, _, awaitLine := startLoggingNode(t)
+	node.Process.Signal(syscall.SIGQUIT)
+	awaitLine("tcp.(*Driver).loop")
+	node.Process.Signal(syscall.SIGHUP)
+	awaitLine("reloading the configuration")
+
+	node.Process.Signal(syscall.SIGSEGV) // The runtime ends as after a panic or for lack of memory.
+	awaitLine("SIGSEGV")
+	node.Wait()
+	if status := node.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGABRT {
+		t.Errorf("after a fatal error, the node has ended with %v", node.ProcessState)
+	}
+}
+
+func TestServerDoesNotInheritTheSimulatorsMemoryLimit(t *testing.T) {
+	t.Setenv("GOGC", "")
+	t.Setenv("GOMEMLIMIT", "")
+	_, admin, _ := startLoggingNode(t)
+	response, err := http.Get(admin + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	metrics, _ := io.ReadAll(response.Body)
+	if want := "go_memlimit_bytes 9223372036854775807\n"; !strings.Contains(string(metrics), want) {
+		t.Errorf("the metrics lack %q", want)
+	}
+}
