@@ -17,6 +17,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Files names the stores of one end of a TLS connection, and the algorithms that it may use. One file
@@ -47,9 +48,10 @@ type Files struct {
 type Credentials struct {
 	// Certificate is the private key with its certificate chain. It is empty if there is no key store.
 	Certificate tls.Certificate
-	// Issuers holds the certificates of the authorities above Certificate, as far as either store
-	// has them. The direct issuer comes first.
-	Issuers []*x509.Certificate
+	// Expiry is when the first certificate of the chain expires: of all that this end shows, and of the
+	// authorities above them in the trust store. Other trusted certificates do not count, because a trust
+	// store may keep authorities that have long expired. It is zero if there is no key store.
+	Expiry time.Time
 	// Trusted holds the trusted certificates. It is never nil, because crypto/tls would take that
 	// for the authorities of the operating system.
 	Trusted *x509.CertPool
@@ -145,7 +147,7 @@ func readFile(name string) ([]byte, error) {
 // decode decrypts and parses the content of the files.
 func (f Files) decode(c contents) (*Credentials, error) {
 	credentials := &Credentials{Trusted: x509.NewCertPool()}
-	var known []*x509.Certificate
+	var trusted []*x509.Certificate
 	var err error
 	if credentials.algorithms, err = f.parseAlgorithms(); err != nil {
 		return nil, err
@@ -158,11 +160,9 @@ func (f Files) decode(c contents) (*Credentials, error) {
 			}
 			return nil, &Error{field, fmt.Errorf("the key store %s: %w", f.Certificate, err)}
 		}
-		known = parseCertificates(credentials.Certificate.Certificate)
 	}
 	if f.Authority != "" {
-		trusted, err := decodeTrustStore([]byte(c.authority), c.authorityPassword)
-		if err != nil {
+		if trusted, err = decodeTrustStore([]byte(c.authority), c.authorityPassword); err != nil {
 			field := FieldAuthority
 			if errors.Is(err, ErrPassword) {
 				field = cmp.Or(ifSet(f.AuthorityPasswordPath, FieldAuthorityPasswordPath), ifSet(f.AuthorityPassword, FieldAuthorityPassword), field)
@@ -172,12 +172,21 @@ func (f Files) decode(c contents) (*Credentials, error) {
 		for _, certificate := range trusted {
 			credentials.Trusted.AddCert(certificate)
 		}
-		known = append(known, trusted...)
 	}
-	if leaf := credentials.Certificate.Leaf; leaf != nil {
-		credentials.Issuers = buildChain(leaf, known)[1:]
+	if shown := parseCertificates(credentials.Certificate.Certificate); len(shown) > 0 {
+		credentials.Expiry = chainExpiry(shown, trusted)
 	}
 	return credentials, nil
+}
+
+// chainExpiry returns Credentials.Expiry. shown is the chain of the key store, with the leaf first. If the
+// trust store has several certificates of one authority, the latest counts, because one valid path is enough.
+func chainExpiry(shown, trusted []*x509.Certificate) time.Time {
+	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+	latestFirst := slices.SortedFunc(slices.Values(trusted), byExpiry)
+	slices.Reverse(latestFirst)
+	chain := buildChain(shown[0], slices.Concat(shown, latestFirst))
+	return slices.MinFunc(slices.Concat(shown, chain), byExpiry).NotAfter
 }
 
 // ifSet returns field if its value is not empty, and otherwise "".

@@ -9,8 +9,10 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
@@ -97,7 +99,7 @@ func TestEveryFormatIsRead(t *testing.T) {
 		})
 		if err != nil {
 			t.Errorf("%s and %s: %v", test.keyStore, test.trustStore, err)
-		} else if !bytes.Equal(got.Certificate.Certificate[0], leaf.Raw) || len(got.Issuers) != 1 || !got.Issuers[0].Equal(root) || !got.Trusted.Equal(test.trusted) {
+		} else if !bytes.Equal(got.Certificate.Certificate[0], leaf.Raw) || !got.Expiry.Equal(slices.MinFunc([]time.Time{leaf.NotAfter, root.NotAfter}, time.Time.Compare)) || !got.Trusted.Equal(test.trusted) {
 			t.Errorf("%s and %s give the wrong certificates", test.keyStore, test.trustStore)
 		}
 	}

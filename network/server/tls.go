@@ -2,7 +2,6 @@ package server
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"maps"
 	"net"
@@ -104,21 +103,11 @@ func (s *server) withAdminTLS(listener net.Listener) net.Listener {
 	return tls.NewListener(listener, newTLSConfig(s.stores[portAdmin], clientAuth))
 }
 
-// reportCertificateExpiry reports when the certificate of each port expires, and when the first of
-// its issuers does. Other trusted certificates are left out, because a trust store may keep
-// authorities that have long expired.
+// reportCertificateExpiry reports for each port when the first certificate of its chain expires.
 func (s *server) reportCertificateExpiry(report func(name, help string, value float64, label ...string)) {
-	ports := slices.Sorted(maps.Keys(s.stores))
-	for _, port := range ports {
-		report("quorumlab_certificate_expiry_timestamp_seconds", "When the certificate that the node shows at a port expires, in Unix time.",
-			float64(s.stores[port].Current().Certificate.Leaf.NotAfter.Unix()), "port", port)
-	}
-	for _, port := range ports {
-		if issuers := s.stores[port].Current().Issuers; len(issuers) > 0 {
-			first := slices.MinFunc(issuers, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-			report("quorumlab_certificate_issuer_expiry_timestamp_seconds", "When the first of the authorities above that certificate expires, in Unix time.",
-				float64(first.NotAfter.Unix()), "port", port)
-		}
+	for _, port := range slices.Sorted(maps.Keys(s.stores)) {
+		report("quorumlab_certificate_expiry_timestamp_seconds", "When the first certificate in the chain of a port expires, in Unix time.",
+			float64(s.stores[port].Current().Expiry.Unix()), "port", port)
 	}
 }
 

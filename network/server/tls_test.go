@@ -141,13 +141,13 @@ func TestRenewedCertificatesAreUsedAndReported(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		former := c.issue("key", c.issue("ca", nil, "127.0.0.9", 9), "127.0.0.1", 1)
 		s := c.add(1, "zab", "admin: {tls: {certificate: DIR/key, authority: DIR/ca}, needClientAuth: true}").start()
-		gauge := func(name string, certificate *tls.Certificate) string {
-			return fmt.Sprintf(`%s_expiry_timestamp_seconds{node="1",port="admin"} %v`, name, float64(certificate.Leaf.NotAfter.Unix()))
+		gauge := func(certificate *tls.Certificate) string {
+			return fmt.Sprintf(`certificate_expiry_timestamp_seconds{node="1",port="admin"} %v`, float64(certificate.Leaf.NotAfter.Unix()))
 		}
-		c.wantText(s.getMetrics(former), gauge("certificate", former))
-		authority := c.issue("ca", nil, "127.0.0.9", 20)
-		renewed := c.issue("key", authority, "127.0.0.1", 2)
-		c.wantText(s.getMetrics(renewed), gauge("certificate", renewed), gauge("issuer", authority))
+		c.wantText(s.getMetrics(former), gauge(former))
+		authority := c.issue("ca", nil, "127.0.0.9", 2)
+		renewed := c.issue("key", authority, "127.0.0.1", 20)
+		c.wantText(s.getMetrics(renewed), gauge(authority))
 		if s.getMetrics(former) != "" {
 			c.Error("the former authority is still trusted")
 		}

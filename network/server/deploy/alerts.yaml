@@ -81,5 +81,5 @@ groups:
         expr: quorumlab_certificate_expiry_timestamp_seconds{job="zookeeper"} - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} for its {{ $labels.port }} port expires within 14 days."
-          description: Replace its file. The server notices that without a restart.
+          summary: "A certificate in the chain of {{ $labels.instance }} for its {{ $labels.port }} port expires within 14 days."
+          description: It may be the server's own, or that of an authority above it. Replace its file. The server notices that without a restart.
