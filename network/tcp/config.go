@@ -97,6 +97,9 @@ type Limits struct {
 	// MaxMailboxBytes is how many bytes of the peers' messages may wait for the event loop. The
 	// default is 16 MiB.
 	MaxMailboxBytes int
+	// MaxBacklogBytes is how many bytes of messages and requests the node takes in during one fsync.
+	// Beyond that, the peers' messages wait until the fsync returns. The default is 32 MiB.
+	MaxBacklogBytes int
 	// MaxRequests is how many client requests may be in flight. The default is 4096.
 	MaxRequests int
 	// MaxRequestBytes limits the total size of the client commands in flight. That includes
@@ -126,7 +129,7 @@ type Limits struct {
 func (l Limits) withDefaults() Limits {
 	return Limits{
 		MaxFrameBytes: cmp.Or(l.MaxFrameBytes, DefaultMaxFrameBytes), MaxQueueBytes: cmp.Or(l.MaxQueueBytes, 64<<20), MaxMailboxBytes: cmp.Or(l.MaxMailboxBytes, 16<<20),
-		MaxRequests: cmp.Or(l.MaxRequests, 4096), MaxRequestBytes: cmp.Or(l.MaxRequestBytes, DefaultMaxRequestBytes),
+		MaxBacklogBytes: cmp.Or(l.MaxBacklogBytes, 32<<20), MaxRequests: cmp.Or(l.MaxRequests, 4096), MaxRequestBytes: cmp.Or(l.MaxRequestBytes, DefaultMaxRequestBytes),
 		MaxUnauthenticated: cmp.Or(l.MaxUnauthenticated, 64), HandshakeTimeout: cmp.Or(l.HandshakeTimeout, 2*time.Second),
 		KeepAlive: cmp.Or(l.KeepAlive, time.Second), SilenceTimeout: cmp.Or(l.SilenceTimeout, 5*time.Second),
 		MinBackoff: cmp.Or(l.MinBackoff, 10*time.Millisecond), MaxBackoff: cmp.Or(l.MaxBackoff, time.Second),

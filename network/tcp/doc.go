@@ -51,7 +51,8 @@
 //
 // All input from outside is bounded by [Limits]. If an event loop falls behind, its peers'
 // connections stall and their queues fill. A full queue breaks the connection, so a node never waits
-// for another and two nodes cannot deadlock. The listeners cannot use up the file descriptors that
+// for another and two nodes cannot deadlock. The same happens if its disk falls behind (backlog.go).
+// The listeners cannot use up the file descriptors that
 // the disk and the peers need (descriptors.go).
 //
 // # Security

@@ -58,6 +58,8 @@ type Driver struct {
 	requestLimiter requestLimiter
 	// steps counts the events that the consensus node has handled.
 	steps atomic.Uint64
+	// backlogPauses counts how often the driver has stopped reading from its peers to wait for the disk.
+	backlogPauses atomic.Uint64
 
 	// unknownTypesMu guards unknownTypes.
 	unknownTypesMu sync.Mutex
@@ -89,6 +91,7 @@ type Driver struct {
 	// wallOffset is the wall-clock time minus the monotonic time, as last reported to the node.
 	wallOffset time.Duration
 	timers     timerSet
+	backlog    diskBacklog
 	// effects and nodeEffects are reused buffers for the actions (sends, writes, timers) that are
 	// requested in response to one event. nodeEffects is filled by the consensus node, and effects
 	// by the wrapper around it (root).
@@ -303,6 +306,7 @@ func (d *Driver) drainMailbox() {
 		if l := &entries[i]; l.do != nil {
 			l.do()
 		} else {
+			d.addToBacklog(l.frameBytes)
 			d.step(l.event)
 		}
 	}
@@ -401,6 +405,7 @@ func (o observedNode) Step(now time.Duration, event protocols.Event, out *protoc
 // So if the node finds its lease valid, the lease was also valid when the client sent its request.
 func (d *Driver) step(event protocols.Event) {
 	isFirst := d.steps.Load() == 0
+	d.updateBacklog(event)
 	d.effects = d.effects[:0]
 	d.root.Step(d.now, event, &d.effects)
 	for _, effect := range d.effects {
@@ -412,7 +417,7 @@ func (d *Driver) step(event protocols.Event) {
 		case protocols.CancelTimer:
 			d.timers.cancel(e.Timer)
 		case protocols.Persist:
-			d.config.Disk.Persist(e)
+			d.persist(e)
 		case protocols.Reply:
 			d.reply(e)
 		case protocols.Note:

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"quorumlab/network/internal/virtualtime"
@@ -249,5 +251,62 @@ func TestObserversSeeEachEffectOnceBeforeItIsCarriedOut(t *testing.T) {
 		f.send(1, "b")
 		f.expectEvents("2 effects, 0 sent", "2 effects, 1 sent")
 		expect(f, "the length of the buffer of effects", len(f.driver.effects), 2)
+	})
+}
+
+// While an fsync hangs, the node must not collect all that a quorum of others goes on committing.
+func TestPeersWaitWhileTheDiskIsFarBehind(t *testing.T) {
+	for name, fillBacklog := range map[string]func(*fixture, *peerEnd){
+		"peer": func(f *fixture, peer *peerEnd) {
+			peer.send(strings.Repeat("x", 100))
+			<-f.events
+		},
+		"client": func(f *fixture, _ *peerEnd) {
+			f.connectClient(Normal, sizedValue(101))
+			<-f.events
+		},
+		"request": func(f *fixture, _ *peerEnd) {
+			inBackground(func() Response { return f.driver.Request(f.t.Context(), 1, 2, sizedValue(101)) })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFixture(t, func(f *fixture) {
+				f.config.Limits.MaxBacklogBytes = 100
+				f.disk.delay = time.Second
+				f.start()
+				peer := f.connect(1)
+				fillBacklog(f, peer) // This does not count, because the disk is idle.
+				synctest.Wait()
+				<-f.emit(protocols.Persist{Mark: 1}, setTimer("timer", time.Second/2))
+				peer.send("a")
+				f.expectEvents("1:a")
+
+				fillBacklog(f, peer)
+				synctest.Wait()
+				peer.send("b")
+				advance(time.Second / 2)
+				f.expectEvents("timer")
+				advance(time.Second / 2)
+				f.expectEvents("mark 1", "1:b")
+				expect(f, "the number of pauses", f.driver.Stats().BacklogPauses, 1)
+			})
+		})
+	}
+}
+
+func TestBrokenConnectionIsReportedWhileTheDiskIsFarBehind(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.config.Limits.MaxBacklogBytes = 1
+		f.disk.delay = time.Minute
+		f.start()
+		peer := f.connect(1)
+		<-f.emit(protocols.Persist{Mark: 1})
+		peer.send("a")
+		f.expectEvents("1:a")
+		peer.send("b").disconnect()
+		advance(time.Minute / 2)
+		f.expectEvents("1:-")
+		advance(time.Minute / 2)
+		f.expectEvents("mark 1")
 	})
 }

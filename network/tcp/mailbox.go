@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"context"
 	"sync"
 
 	"quorumlab/protocols"
@@ -13,6 +14,8 @@ type mailboxEntry struct {
 	// do, if not nil, is a function that the event loop calls instead of passing an event to the
 	// node.
 	do func()
+	// frameBytes is the size of a peer's frame in the entry of its last message, and otherwise 0.
+	frameBytes int
 }
 
 // mailbox is the queue through which all goroutines of a driver pass work to the event loop. A
@@ -21,12 +24,14 @@ type mailboxEntry struct {
 // completed fsyncs and disconnections, are few and never wait.
 type mailbox struct {
 	mu sync.Mutex
-	// hasRoom is signaled when the mailbox has been emptied or closed.
+	// hasRoom is signaled when the mailbox has been emptied, resumed or closed, and when a waiting stream ends.
 	hasRoom sync.Cond
 	entries []mailboxEntry
 	// bytes is the encoded size of the queued messages of peers, and maxBytes is its limit.
 	bytes, maxBytes int
-	closed          bool
+	// isPaused is true while the mailbox takes no messages of peers.
+	isPaused bool
+	closed   bool
 	// wake holds a token when the event loop may have work.
 	wake chan struct{}
 }
@@ -39,14 +44,18 @@ func newMailbox(maxBytes int) *mailbox {
 	return m
 }
 
-// deliver queues messages from a peer (sender) for the event loop, and waits first if the queue is
-// full. encodedBytes is their total size. deliver reports false if the queue is closed.
-func (m *mailbox) deliver(sender protocols.NodeID, messages []protocols.Message, encodedBytes int) bool {
+// deliver queues one or more messages from a peer (sender) for the event loop, and waits first while the
+// queue is full or paused. encodedBytes is their total size. deliver reports false if the queue is closed,
+// or if ctx has ended while it is paused, which may last.
+func (m *mailbox) deliver(ctx context.Context, sender protocols.NodeID, messages []protocols.Message, encodedBytes int) bool {
 	m.mu.Lock()
-	for !m.closed && m.bytes > 0 && m.bytes+encodedBytes > m.maxBytes {
+	if m.isFull(encodedBytes) {
+		defer context.AfterFunc(ctx, m.wakeSenders)()
+	}
+	for m.isFull(encodedBytes) && !m.closed && (!m.isPaused || ctx.Err() == nil) {
 		m.hasRoom.Wait()
 	}
-	if m.closed {
+	if m.closed || m.isFull(encodedBytes) {
 		m.mu.Unlock()
 		return false
 	}
@@ -54,9 +63,30 @@ func (m *mailbox) deliver(sender protocols.NodeID, messages []protocols.Message,
 	for _, message := range messages {
 		m.entries = append(m.entries, mailboxEntry{event: protocols.Received{From: sender, Message: message}})
 	}
+	m.entries[len(m.entries)-1].frameBytes = encodedBytes
 	m.mu.Unlock()
 	notify(m.wake)
 	return true
+}
+
+// isFull reports whether messages of the given size must wait. The caller holds m.mu.
+func (m *mailbox) isFull(encodedBytes int) bool {
+	return m.isPaused || m.bytes > 0 && m.bytes+encodedBytes > m.maxBytes
+}
+
+// wakeSenders makes all goroutines that wait in deliver look again.
+func (m *mailbox) wakeSenders() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.hasRoom.Broadcast()
+}
+
+// setPaused stops or resumes the delivery of peers' messages.
+func (m *mailbox) setPaused(isPaused bool) {
+	m.mu.Lock()
+	m.isPaused = isPaused
+	m.mu.Unlock()
+	m.hasRoom.Broadcast()
 }
 
 // post queues one piece of work for the event loop, without waiting for room. It reports false if

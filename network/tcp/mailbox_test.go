@@ -14,9 +14,9 @@ func TestFullMailboxReleasesAllReaders(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			const readers, maxBytes = 3, 100
 			m, results := newMailbox(maxBytes), make(chan bool, readers)
-			m.deliver(1, []protocols.Message{"large"}, maxBytes)
+			m.deliver(t.Context(), 1, []protocols.Message{"large"}, maxBytes)
 			for range readers {
-				go func() { results <- m.deliver(2, []protocols.Message{"small"}, 1) }()
+				go func() { results <- m.deliver(t.Context(), 2, []protocols.Message{"small"}, 1) }()
 			}
 			if synctest.Wait(); len(results) > 0 {
 				t.Error("a reader did not wait for room")

@@ -17,6 +17,8 @@ type Stats struct {
 	Rejected uint64
 	// Mailbox is the number of events that wait for the event loop.
 	Mailbox int
+	// BacklogPauses counts how often the peers' messages had to wait for an fsync (Limits.MaxBacklogBytes).
+	BacklogPauses uint64
 	// Requests is the number of client requests in flight.
 	Requests int
 	// RequestBytes is the total size of the client commands in flight, as counted against
@@ -54,6 +56,7 @@ type PeerStats struct {
 // number of requests in flight. Any goroutine may call it.
 func (d *Driver) Stats() Stats {
 	s := Stats{Steps: d.steps.Load(), Accepted: d.acceptor.accepted.Load(), Rejected: d.acceptor.rejected.Load(), Mailbox: d.mailbox.size()}
+	s.BacklogPauses = d.backlogPauses.Load()
 	d.requestLimiter.mu.Lock()
 	s.Requests, s.RequestBytes = d.requestLimiter.requests, d.requestLimiter.bytes
 	d.requestLimiter.mu.Unlock()

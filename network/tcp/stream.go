@@ -197,7 +197,7 @@ func (s *stream) readLoop() error {
 		if messages, err = s.decodeFrame(frame, messages[:0]); err != nil {
 			return err
 		}
-		if len(messages) > 0 && !s.peer.driver.mailbox.deliver(s.peer.id, messages, len(frame)) {
+		if len(messages) > 0 && !s.peer.driver.mailbox.deliver(s.ctx, s.peer.id, messages, len(frame)) {
 			return errStopping
 		}
 		s.peer.onFrameReceived(len(messages), network.FrameHeader+len(frame))

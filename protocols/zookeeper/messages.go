@@ -56,6 +56,9 @@ type Request struct {
 	Reconfig ReconfigRequest
 }
 
+// Size returns the approximate number of bytes that the request adds to the log if it is replicated.
+func (r Request) Size() int { return r.Operation.Size() }
+
 // These are ZooKeeper's opcodes for pings and for managing watches. A server handles them itself,
 // without passing them to the replicated tree of znodes.
 const (

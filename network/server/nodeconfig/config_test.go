@@ -48,11 +48,11 @@ func TestConfigIsReadAndWritten(t *testing.T) {
 }
 
 func TestLimitsAreRead(t *testing.T) {
-	c, err := nodeconfig.Parse("node.yaml", []byte(good+"limits: {frame: 12MiB, queue: 33554432, mailbox: 2048KiB, requests: 7, requestBytes: 1GiB, unauthenticated: 3}\n"))
+	c, err := nodeconfig.Parse("node.yaml", []byte(good+"limits: {frame: 12MiB, queue: 33554432, mailbox: 2048KiB, backlog: 3MiB, requests: 7, requestBytes: 1GiB, unauthenticated: 3}\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := tcp.Limits{MaxFrameBytes: 12 << 20, MaxQueueBytes: 32 << 20, MaxMailboxBytes: 2 << 20, MaxRequests: 7, MaxRequestBytes: 1 << 30, MaxUnauthenticated: 3}
+	want := tcp.Limits{MaxFrameBytes: 12 << 20, MaxQueueBytes: 32 << 20, MaxMailboxBytes: 2 << 20, MaxBacklogBytes: 3 << 20, MaxRequests: 7, MaxRequestBytes: 1 << 30, MaxUnauthenticated: 3}
 	if got := c.DriverLimits(); got != want {
 		t.Errorf("%+v", got)
 	}

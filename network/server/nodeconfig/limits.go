@@ -19,6 +19,8 @@ type Limits struct {
 	// Mailbox limits the total size of the messages from peers that have arrived but that the node
 	// has not handled yet.
 	Mailbox string `yaml:"mailbox,omitempty"`
+	// Backlog limits the total size of the messages and requests that the node takes in during one fsync.
+	Backlog string `yaml:"backlog,omitempty"`
 	// Requests is the number of HTTP requests that may be in flight.
 	Requests string `yaml:"requests,omitempty"`
 	// RequestBytes is the total size of the client requests that may be in flight.
@@ -60,6 +62,7 @@ func (c *Config) parseLimits() (tcp.Limits, error) {
 		{"frame", c.Limits.Frame, &l.MaxFrameBytes, minFrameBytes},
 		{"queue", c.Limits.Queue, &l.MaxQueueBytes, minLimitBytes},
 		{"mailbox", c.Limits.Mailbox, &l.MaxMailboxBytes, minLimitBytes},
+		{"backlog", c.Limits.Backlog, &l.MaxBacklogBytes, minLimitBytes},
 		{"requests", c.Limits.Requests, &l.MaxRequests, 0},
 		{"requestBytes", c.Limits.RequestBytes, &l.MaxRequestBytes, minLimitBytes},
 		{"unauthenticated", c.Limits.Unauthenticated, &l.MaxUnauthenticated, 0},

@@ -37,7 +37,7 @@ func (m *machine) configFile(usesNames bool) []byte {
 		text = append(text, "dataLog: /data/log\n"...)
 	}
 	if m.TightLimits {
-		text = append(text, "limits: {queue: 1MiB, mailbox: 1MiB, requestBytes: 1MiB}\n"...)
+		text = append(text, "limits: {queue: 1MiB, mailbox: 1MiB, backlog: 1MiB, requestBytes: 1MiB}\n"...)
 	}
 	if m.TightLimits && m.HasZooKeeperPort() {
 		text = append(text, "zookeeper: {requests: 4}\n"...)

@@ -197,6 +197,7 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	write(counter, prefix+"connections_accepted_total", float64(stats.Accepted), "Connections that came in at the peers' port.")
 	write(counter, prefix+"connections_rejected_total", float64(stats.Rejected), "Connections at the peers' port that were rejected.")
 	write(gauge, prefix+"mailbox_events", float64(stats.Mailbox), "Events that wait for the node.")
+	write(counter, prefix+"backlog_pauses_total", float64(stats.BacklogPauses), "Times that the node stopped reading from its peers to wait for an fsync.")
 	write(gauge, prefix+"requests_in_flight", float64(stats.Requests), "Clients' requests that wait for an answer.")
 	write(gauge, prefix+"request_bytes", float64(stats.RequestBytes), "Bytes of the commands of the requests in flight.")
 	for i, metric := range []struct{ kind, name, help string }{

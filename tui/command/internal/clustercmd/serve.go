@@ -238,7 +238,7 @@ const serveExample = `  id: 1
                                # also: rootACL, disableMembers, disableBackup, disableRestore
   log: {level: info, format: json, fsyncWarning: 1s}   # an fsync that takes so long is logged;
                                # after syncLimit (or electionTimeout) the node is not ready
-  limits: {frame: 16MiB, queue: 64MiB, mailbox: 16MiB,   # of bytes between nodes: in a
-                               # message, waiting for a peer, waiting for the node
+  limits: {frame: 16MiB, queue: 64MiB, mailbox: 16MiB, backlog: 32MiB,   # of bytes between nodes: in
+                               # a message, waiting for a peer, for the node, and for one fsync
            requests: 4096, requestBytes: 64MiB, unauthenticated: 64}   # client requests in flight,
                                # their bytes; connections at the peer port before their handshake`
