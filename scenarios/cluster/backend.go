@@ -19,6 +19,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/cluster/hostile"
 	"quorumlab/scenarios/cluster/proxy"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/runner"
@@ -37,6 +38,8 @@ type Options struct {
 	// Namespaces puts each node in its own Linux network namespace, so that the kernel cuts the
 	// links between nodes. Otherwise a TCP proxy does.
 	Namespaces bool
+	// Hostile adds a client that means harm (package hostile). The servers must speak ZooKeeper's protocol.
+	Hostile bool
 	// CheckTraces replays the event traces that the nodes recorded in the cluster folder dir, and
 	// checks the protocol's invariants on them. It calls watcher with every replayed event.
 	CheckTraces func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
@@ -76,6 +79,8 @@ type backend struct {
 	// startTime is the wall-clock time that corresponds to time 0 of the scenario.
 	startTime time.Time
 	clients   clients
+	// attacker is the hostile client, or nil.
+	attacker *hostile.Client
 	// applications holds the scenario's client programs that run as separate processes.
 	applications applications
 	// cutsPending is true if the scenario has cut or healed links, and that has not been applied to
@@ -137,6 +142,11 @@ func (b *backend) start() error {
 	}
 	if err := b.initialize(ctx, layout.ClientAddresses()); err != nil {
 		return err
+	}
+	if b.options.Hostile {
+		if b.attacker, err = hostile.New(ctx, layout.ClientAddresses(), b.plan.selection.Seed); err != nil {
+			return fmt.Errorf("the hostile client cannot begin: %w", err)
+		}
 	}
 	b.startTime = time.Now()
 	return b.clients.start(b)
@@ -422,6 +432,9 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 		ownVerdicts = append(ownVerdicts, *v)
 	}
 	clientSteps, err := b.clients.stop()
+	if b.attacker != nil {
+		ownVerdicts = append(ownVerdicts, b.attacker.Verdict())
+	}
 	c.SkippedOperations = int(b.clients.skipped.Load())
 	if compared := b.compareReplicas(ctx); compared.Status == verdict.Vacuous {
 		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: b.config.Run.Name, Expectation: copiesEqual, Reason: compared.Detail})

@@ -61,6 +61,9 @@ func (c *clients) start(b *backend) error {
 		client := b.connect(ctx, b.addressesFor(config), adminapi.RetryOptions{AttemptTimeout: config.Timeout, SingleRound: true})
 		c.goroutines.Go(func() { b.runClient(ctx, config, client) })
 	}
+	if b.attacker != nil {
+		c.goroutines.Go(func() { b.attacker.Run(ctx) })
+	}
 	return b.watchApplications()
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/sweep"
@@ -155,6 +156,12 @@ func (p *Plan) addRun(run spec.Run) {
 // expected results as unchecked. If Play returns an error, the report holds the runs completed so
 // far.
 func (p *Plan) Play(ctx context.Context, options Options) (*runner.Report, error) {
+	for _, run := range p.Scenario.Runs {
+		if options.Hostile && !nodeconfig.IsZooKeeper(run.Protocol) {
+			return &runner.Report{}, fmt.Errorf("the hostile client speaks ZooKeeper's protocol, and the run %s uses %s\n"+
+				"  hint: play the scenario zookeeper-torture", run.Name, run.Protocol)
+		}
+	}
 	report, err := p.runner.Run(ctx, p.Scenario, runner.Options{Seed: p.selection.Seed, NewBackend: p.backendFactory(ctx, options)})
 	report.Mutant = p.selection.Mutant
 	report.Unchecked = append(report.Unchecked, p.unchecked()...)

@@ -20,3 +20,5 @@ cluster.maintenance: "empty disks {{.EmptyDisks}}, rolled-back disks {{.Rollback
 cluster.unchecked.other-protocol: "the run was not played, because the mutant belongs to another protocol"
 cluster.unchecked.lab-only: "the run was not played, because its protocol cannot run on real processes"
 cluster.unchecked.no-swarm: "the run was not played, because it has no `swarm`"
+cluster.hostile.granted: "A client without permission has executed the operation with opcode {{.Operation}} on {{.Znode}}."
+cluster.hostile.session: "A client has taken over a session without its password."

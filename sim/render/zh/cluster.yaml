@@ -20,3 +20,5 @@ cluster.maintenance: "空磁盘 {{.EmptyDisks}} 次，磁盘回滚 {{.Rollbacks}
 cluster.unchecked.other-protocol: "该运行未执行，因为变异体属于另一个协议"
 cluster.unchecked.lab-only: "该运行未执行，因为其协议不能在真实进程上运行"
 cluster.unchecked.no-swarm: "该运行未执行，因为它没有 `swarm`"
+cluster.hostile.granted: "一个没有权限的客户端对 {{.Znode}} 执行了操作码为 {{.Operation}} 的操作。"
+cluster.hostile.session: "一个客户端在没有密码的情况下接管了一个会话。"

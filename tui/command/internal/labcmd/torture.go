@@ -31,6 +31,7 @@ type tortureFlags struct {
 	dir, mode string
 	duration  time.Duration
 	netns     bool
+	hostile   bool
 }
 
 // newTorture returns the command `torture`, which plays a scenario on real processes and checks it
@@ -60,10 +61,12 @@ func newTorture(l *lab) *cobra.Command {
 			"fault replaced its disk. At the end the nodes that the leader reaches must hold equal data\n" +
 			"(copies-equal), as `cluster compare` checks. Each run's summary counts the maintenance jobs that\n" +
 			"were really played.\n\n" +
+			"With --hostile, one more client sends garbage, false logins, imitations of the log and expensive\n" +
+			"requests. It must never get at a protected znode or at another's session (access-control).\n\n" +
 			"Each run has a folder below DIR, with everything that each node did (for `quorumlab\n" +
 			"replay`) and what clients saw (for `quorumlab linearize`).\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab torture --dir /tmp/t --duration 1m\n" +
-			"  quorumlab torture zookeeper-torture --dir /tmp/z --duration 10m\n" +
+			"  quorumlab torture zookeeper-torture --dir /tmp/z --duration 10m --hostile\n" +
 			"  quorumlab torture zab-partition --dir /tmp/p --run three-nodes\n" +
 			"  quorumlab torture --dir /tmp/m --mutant zab-ack-before-durable --seed 3",
 		Args: cobra.MaximumNArgs(1),
@@ -76,6 +79,7 @@ func newTorture(l *lab) *cobra.Command {
 	f.StringVar(&flags.mode, "mode", "", "scripted or swarm (default: swarm, if the scenario has one and its timeline has no faults)")
 	f.DurationVar(&flags.duration, "duration", 0, "play for this long instead of the scenario's own time")
 	f.BoolVar(&flags.netns, "netns", false, "use network namespaces instead of the proxy; needs root and ip")
+	f.BoolVar(&flags.hostile, "hostile", false, "add a ZooKeeper client that means harm")
 	cli.RestrictFlag(cmd, "mode", "mode", func() []string { return []string{string(scenarios.Scripted), string(scenarios.Swarm)} })
 	flags.registerWithSeed(l, cmd)
 	l.addRunOutputFlags(cmd)
@@ -115,7 +119,7 @@ func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags
 		l.Hint("--netns is ignored: %v; a proxy is used", err)
 	}
 	report, runErr := plan.Play(ctx, cluster.Options{
-		Dir: flags.dir, Program: program, Namespaces: flags.netns,
+		Dir: flags.dir, Program: program, Namespaces: flags.netns, Hostile: flags.hostile,
 		CheckTraces: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 			return l.checkNodeTraces(ctx, clusterTraces(dir), watcher)
 		},
