@@ -2,6 +2,7 @@ package wal_test
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -60,3 +61,22 @@ type discardingFile struct{ wal.File }
 func (discardingFile) WriteAt(b []byte, _ int64) (int, error) { return len(b), nil }
 
 func (discardingFile) Sync() error { return nil }
+
+// BenchmarkCompactedLog measures batches of 32 records of 32 kB on the machine's own disk, in a log that
+// is compacted after every 64 batches.
+func BenchmarkCompactedLog(b *testing.B) {
+	const batch = 32
+	store, l, _ := recoverStore(b, b.TempDir(), wal.Options{Codec: recordCodec(b)})
+	defer store.Close()
+	records := slices.Repeat([]protocols.Write{recordOf(32 << 10)}, batch)
+	for mark := uint64(1); b.Loop(); mark++ {
+		writes := records
+		if mark%64 == 0 {
+			writes = append(slices.Clip(records), compactBefore(mark*batch))
+		}
+		store.Persist(protocols.Persist{Mark: mark, Writes: writes})
+		if err := l.await(mark); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

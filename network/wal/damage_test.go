@@ -182,8 +182,11 @@ func TestDamageInTwoFiles(t *testing.T) {
 		"last record, rotten sync marker": {lastRecord, func(b []byte) []byte { return rot(b, 3) }, true},
 		"first record, no sync marker":    {func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("first"))) }, gone, true},
 		"cut short, no sync marker":       {func(b []byte) []byte { return b[:bytes.Index(b, []byte("last"))] }, gone, true},
-		"header of the first frame":       {func(b []byte) []byte { return rot(b, 4) }, intact, false},
-		"identity in the first frame":     {func(b []byte) []byte { return rot(b, 58) }, intact, false},
+		"header of the first frame":       {func(b []byte) []byte { return rot(b, wal.PreambleBytes+4) }, intact, false},
+		"identity in the first frame":     {func(b []byte) []byte { return rot(b, wal.PreambleBytes+wal.HeaderBytes+5) }, intact, false},
+		"the key":                         {func(b []byte) []byte { return rot(b, 10) }, intact, false},
+		"the copy of the key":             {func(b []byte) []byte { return rot(b, wal.PageBytes+10) }, intact, false},
+		"the first page, no sync marker":  {func(b []byte) []byte { clear(b[:wal.PageBytes]); return b }, gone, false},
 	} {
 		dir, options := t.TempDir(), wal.Options{Codec: recordCodec(t), Identity: "1"}
 		store, l, _ := recoverStore(t, dir, options)

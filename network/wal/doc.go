@@ -11,6 +11,7 @@
 //     obsolete files.
 //   - Unreadable data is reported as damaged at every start until the node replaces or truncates it.
 //     The protocol decides whether to halt or to repair it (see protocols.Disk.Damaged).
+//   - Intact frames are kept whatever follows them, and no value of a client can pass for a frame.
 //   - After a disk error, such as EIO or a full disk, the store reports the error once and writes
 //     nothing more. A failed fsync is never retried, because its effect on the disk is unknown.
 //   - A lock file keeps a second process out of the folder.
@@ -25,16 +26,33 @@
 //	sync-marker     says up to which frame the log was synced.
 //	label           identifies the node and its cluster. label-copy has the same content.
 //	location-of-log names the folder of the segments, if that is a different one.
-//	*.spare         are obsolete files that new ones will overwrite: up to 128 MiB of segments,
-//	                and one snapshot of up to that size. They may be deleted.
-//	*.damaged       are files that could not be interpreted. They are kept for inspection.
+//	*.spare         are up to 128 MiB of obsolete segments that new ones will overwrite. They may
+//	                be deleted. A running store removes them, and the stale rest of reused files,
+//	                within two minutes.
+//	*.damaged       are files that could not be interpreted. [Store.Salvage] reads them.
 //
-// A segment is a sequence of frames. Zeros follow them in a new file, and an end mark in a reused one
-// (spare.go). A frame holds one write: a record, the metadata, a pointer to a snapshot, or new bounds of
+// A segment holds two copies of its key, a page apart, and then a sequence of frames, which zeros
+// follow. A frame holds one write: a record, the metadata, a pointer to a snapshot, or new bounds of
 // the log. A full segment is followed by a new one, and is obsolete once all its records have been
 // compacted away. Until then its frames are never overwritten.
 //
-// The folder states its [FormatVersion], and a program with another version refuses it. No part of
+// # Clients' data is never structure
+//
+// Recovery searches a segment for frames, also within a torn write and in the rest of a reused file.
+// Both hold bytes that clients have chosen. Every segment therefore has a key of 128 random bits, which
+// is drawn anew when a file is reused and never leaves that file. The header and the payload of a
+// frame each have a tag of 128 bits under that key (key.go). Without the key, nobody can make a frame,
+// or a value whose torn form passes for the whole. The key is read only from fixed offsets, at which
+// no client's data can be.
+//
+// A snapshot needs no key. It is never searched, and it is complete and synced before a frame gives
+// its size and checksum.
+//
+// # Versions
+//
+// The folder states its [FormatVersion], and a program that cannot read it refuses it. A folder of
+// format 6 is converted when it is opened: the label changes, and the log continues in a new segment
+// (format6.go). No part of
 // the format depends on a Go identifier: frames have a fixed binary layout, and records carry the
 // stable names from protocols.Types. Within one version, a record may have more or fewer fields than
 // the program knows (see package codec). A record of an unknown type is never skipped; the store
@@ -50,7 +68,11 @@
 // is reported. A log that has lost complete frames at its end, together with its sync marker, looks
 // like an older copy of the disk, which is left to package bootstrap.
 //
-// After a crash that has torn a write or the start of a segment, or after damage, recovery searches the
-// rest of that file for frames. Checksums protect against accidents, not against a client that has
-// stored an imitation of a frame as its data.
+// If the sync marker is lost and the log ends with unreadable bytes, those may have been a promise. The
+// records are kept, and the metadata is reported as damaged.
+//
+// Segments of format 6 have no key, so they are never searched: what follows a damaged header there is
+// reported as damaged. Frames that continue the unbroken chain beyond the sync marker are believed,
+// because after a power failure they may have been acknowledged. If the earlier program crashed within
+// its last write, nothing can prove that they are not a client's. After a clean stop there are none.
 package wal

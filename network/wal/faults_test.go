@@ -60,6 +60,7 @@ var folderStates = map[string]func(*fixture){
 	"no sync marker": usedFolder(func(f *fixture) {
 		f.must(errors.Join(f.files.Remove("/node/sync-marker"), f.files.SyncFolder("/node")))
 	}),
+	"format 6": func(f *fixture) { f.writeFiles(format6Folder(f)) },
 	"a moved log": usedFolder(func(f *fixture) {
 		for _, path := range paths(f.memory, "log-") {
 			f.must(f.files.Rename(path, "/node/"+filepath.Base(path)))

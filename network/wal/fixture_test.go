@@ -87,6 +87,10 @@ func (h *hookedFS) RemoveGradually(path string) error {
 	return h.call("RemoveGradually", path, h.FS.Remove)
 }
 
+func (h *hookedFS) Truncate(path string, size int64) error {
+	return h.call("Truncate", path, func(string) error { return h.FS.Truncate(path, size) })
+}
+
 func (h *hookedFS) MakeFolder(path string) error { return h.call("MakeFolder", path, h.FS.MakeFolder) }
 
 func (h *hookedFS) SyncFolder(path string) error { return h.call("SyncFolder", path, h.FS.SyncFolder) }

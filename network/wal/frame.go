@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -9,7 +10,7 @@ import (
 
 // FormatVersion is the version of all files that this package writes, including the records in
 // them.
-const FormatVersion = 6
+const FormatVersion = 7
 
 // frameKind says what the payload of a frame is. A frame is one checksummed entry in a file of the
 // write-ahead log. The values are part of the format on disk.
@@ -45,7 +46,7 @@ const (
 )
 
 // frame is one checksummed entry in a file of the write-ahead log, such as a log record or the
-// node's term and vote. Its header has its own checksum, so that a frame with a damaged payload can
+// node's term and vote. Its header has its own tag, so that a frame with a damaged payload can
 // still be identified.
 type frame struct {
 	kind frameKind
@@ -60,7 +61,7 @@ type frame struct {
 	// bounds is the range of record indices that the log has after this frame.
 	bounds
 	payload []byte
-	// damaged is true if the payload fails its checksum. The payload is then nil.
+	// damaged is true if the payload does not match its tag. The payload is then nil.
 	damaged bool
 }
 
@@ -68,62 +69,64 @@ type frame struct {
 // that the next appended record will get.
 type bounds struct{ first, next uint64 }
 
-// headerBytes is the size of the header of a frame, one entry in a file of the write-ahead log. The
-// header is big-endian. It holds its own checksum (4 bytes), the frame's kind (1), the payload's
-// length (4) and the payload's checksum (4). Then come five fields of the struct frame, with 8
-// bytes each: `sequence`, `syncedSequence`, `first`, `next` and `writes`.
-const headerBytes = 4 + 1 + 4 + 4 + 5*8
+// The header of a frame is big-endian. It holds its own tag, the frame's kind (1 byte), the payload's
+// length (4), the numbers `sequence`, `syncedSequence`, `first`, `next` and `writes` (8 each), and the
+// payload's tag.
+const (
+	kindOffset       = tagBytes
+	lengthOffset     = kindOffset + 1
+	numbersOffset    = lengthOffset + 4
+	payloadTagOffset = numbersOffset + 5*8
+	headerBytes      = payloadTagOffset + tagBytes
+)
 
 // castagnoli is the table for the CRC-32C checksums of the write-ahead log.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// putHeader encodes the frame's header into the first headerBytes of header. segment is the number
-// of the log file that will hold the frame. The header's checksum covers that number, so leftovers
-// of another file are not taken for frames of this one.
-func (f *frame) putHeader(header []byte, segment uint64) {
-	dst := append(header[:0], 0, 0, 0, 0, byte(f.kind))
-	dst = binary.BigEndian.AppendUint32(dst, uint32(len(f.payload)))
-	dst = binary.BigEndian.AppendUint32(dst, crc32.Checksum(f.payload, castagnoli))
-	for _, number := range []uint64{f.sequence, f.syncedSequence, f.first, f.next, f.writes} {
-		dst = binary.BigEndian.AppendUint64(dst, number)
+// putHeader encodes the frame's header into the first headerBytes of header. key is that of the segment
+// that will hold the frame.
+func (f *frame) putHeader(header []byte, key *segmentKey) {
+	header[kindOffset] = byte(f.kind)
+	binary.BigEndian.PutUint32(header[lengthOffset:], uint32(len(f.payload)))
+	for i, number := range []uint64{f.sequence, f.syncedSequence, f.first, f.next, f.writes} {
+		binary.BigEndian.PutUint64(header[numbersOffset+8*i:], number)
 	}
-	binary.BigEndian.PutUint32(dst, headerChecksum(dst, segment))
+	copy(header[payloadTagOffset:], key.tag(partPayload, f.sequence, f.payload))
+	copy(header, key.tag(partHeader, f.sequence, header[tagBytes:headerBytes]))
 }
 
-// headerChecksum returns the CRC-32C of a segment's number and of a frame header without its
-// checksum field.
-func headerChecksum(header []byte, segment uint64) uint32 {
-	seed := binary.BigEndian.AppendUint64(nil, segment)
-	return crc32.Update(crc32.Checksum(seed, castagnoli), castagnoli, header[4:headerBytes])
+// decodeNumbers returns a frame that has only the five numbers at the beginning of b.
+func decodeNumbers(b []byte) frame {
+	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
+	return frame{sequence: number(0), syncedSequence: number(1), bounds: bounds{number(2), number(3)}, writes: number(4)}
 }
 
 // mayBeInSegment reports whether a segment could hold the frame with the given sequence number. Recovery
-// may try millions of offsets, at one of which a checksum alone could match by chance.
+// may try millions of offsets, and this test is much cheaper than a tag.
 func mayBeInSegment(sequence, segment uint64) bool {
-	const maxFrames = 1 << 32 // Their headers alone would take 200 GB.
+	const maxFrames = 1 << 32 // Their headers alone would take 300 GB.
 	return sequence >= segment && sequence-segment < maxFrames
 }
 
 // parseFrame returns the frame at the beginning of b and its size in bytes. The size is 0 if b does
 // not begin with a complete frame of the given segment.
-func parseFrame(b []byte, segment uint64) (f frame, size int) {
+func parseFrame(b []byte, segment uint64, key *segmentKey) (f frame, size int) {
 	if len(b) < headerBytes {
-		return f, 0
+		return frame{}, 0
 	}
-	number := func(i int) uint64 { return binary.BigEndian.Uint64(b[13+8*i:]) }
-	if !mayBeInSegment(number(0), segment) || binary.BigEndian.Uint32(b) != headerChecksum(b, segment) {
-		return f, 0
+	sequence := binary.BigEndian.Uint64(b[numbersOffset:])
+	if !mayBeInSegment(sequence, segment) || !bytes.HasPrefix(b, key.tag(partHeader, sequence, b[tagBytes:headerBytes])) {
+		return frame{}, 0
 	}
-	length := uint64(binary.BigEndian.Uint32(b[5:]))
+	length := uint64(binary.BigEndian.Uint32(b[lengthOffset:]))
 	if length > uint64(len(b)-headerBytes) {
-		return f, 0
+		return frame{}, 0
 	}
 	size = headerBytes + int(length)
-	f = frame{
-		kind: frameKind(b[4]), sequence: number(0), syncedSequence: number(1), bounds: bounds{number(2), number(3)}, writes: number(4),
-		payload: b[headerBytes:size:size],
-	}
-	if crc32.Checksum(f.payload, castagnoli) != binary.BigEndian.Uint32(b[9:]) {
+	f = decodeNumbers(b[numbersOffset:])
+	f.kind = frameKind(b[kindOffset])
+	f.payload = b[headerBytes:size:size]
+	if !bytes.HasPrefix(b[payloadTagOffset:], key.tag(partPayload, sequence, f.payload)) {
 		f.payload, f.damaged = nil, true
 	}
 	return f, size
@@ -168,17 +171,21 @@ func encodeUint64s(all ...uint64) (b []byte) {
 // log.
 func encodeIdentity(identity string) []byte { return append(encodeUint64s(FormatVersion), identity...) }
 
-// checkIdentity checks the payload of the first frame of a log file. It returns an error unless the
-// payload holds this program's format version and wantIdentity, the text that names the log's
-// cluster and node.
-func checkIdentity(payload []byte, wantIdentity string) error {
+// checkSegmentStart calls checkIdentity for the payload of a segment's first frame.
+func checkSegmentStart(payload []byte, wantIdentity string) error {
 	if len(payload) < 8 {
 		return errors.New("the folder was written by another program")
 	}
-	if version := binary.BigEndian.Uint64(payload); version != FormatVersion {
+	return checkIdentity(binary.BigEndian.Uint64(payload), string(payload[8:]), wantIdentity)
+}
+
+// checkIdentity returns an error unless this program reads the given version of the format, and identity,
+// the text that names a file's cluster and node, is wantIdentity.
+func checkIdentity(version uint64, identity, wantIdentity string) error {
+	if version != FormatVersion && version != keylessFormat {
 		return fmt.Errorf("the folder has format %d, but this program reads format %d\n  hint: run the version of quorumlab that wrote it; to change to this version, take a backup with that one and restore it into a new cluster", version, FormatVersion)
 	}
-	if identity := string(payload[8:]); identity != wantIdentity {
+	if identity != wantIdentity {
 		return fmt.Errorf("the folder belongs to %q, and not to %q\n  hint: move each folder to the node that it belongs to, or correct the cluster, id, protocol or data in the configuration."+
 			"\n        The settings named here are fixed when a cluster first starts; to change one, restore a backup into a new cluster", identity, wantIdentity)
 	}

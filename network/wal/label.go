@@ -2,55 +2,48 @@ package wal
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"io/fs"
-	"math"
 
 	"quorumlab/protocols"
 )
 
-// A label file has three parts: a line with the format version and Options.Identity, the canonical
-// bytes of protocols.Disk.Label, and a line with the checksum of those bytes. A new store writes a
+// A label file has four parts: a line with the format version and Options.Identity, the 8 bytes of
+// Store.firstKeyedSegment, the canonical bytes of protocols.Disk.Label, and a line with the checksum of
+// all that. Format 6 lacks the second part, and its checksum covers only the third. A new store writes a
 // label file with an empty label before its first segment, so a log without a label file is always
 // a sign of damage or of a wrong folder.
 
-// loadLabel returns the label, the record that identifies this disk and its cluster, or nil if the
-// node has not written one. For a new store it creates the label's files.
-func (s *Store) loadLabel() (protocols.Record, error) {
-	payload, exists, err := s.findLabel()
-	switch {
-	case err != nil:
-		return nil, err
-	case !exists:
-		return nil, s.writeLabelFiles(nil)
-	case len(payload) == 0:
-		return nil, nil
+// loadLabel returns the label, the record that identifies this disk and its cluster, and its encoding.
+// Both are empty if the node has not written one.
+func (s *Store) loadLabel() (label protocols.Record, payload []byte, err error) {
+	if payload, err = s.findLabel(); err != nil || len(payload) == 0 {
+		return nil, nil, err
 	}
-	label, err := s.options.Codec.DecodeCompatible(payload)
-	if err != nil {
-		return nil, newDecodeError("the label", err)
+	if label, err = s.options.Codec.DecodeCompatible(payload); err != nil {
+		return nil, nil, newDecodeError("the label", err)
 	}
 	s.hasLabel = true
-	return label, nil
+	return label, payload, nil
 }
 
 // findLabel returns the encoded label, the record that identifies this disk and its cluster. It
-// reads the label's file or, if that is unusable, the file's copy. exists is false if the store is
+// reads the label's file or, if that is unusable, the file's copy. It returns nil if the store is
 // new. A log without a label file is an error.
-func (s *Store) findLabel() (payload []byte, exists bool, err error) {
+func (s *Store) findLabel() (payload []byte, err error) {
 	payload, err = s.readLabelFile(labelName)
 	if err == nil {
-		return payload, true, nil
+		return payload, nil
 	}
 	if payload, copyErr := s.readLabelFile(labelCopyName); copyErr == nil {
 		s.reportDamage(labelName, "is damaged or missing, so its copy is used")
-		return payload, true, nil
+		return payload, nil
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		return nil, false, err
+		return nil, err
 	}
 	hasLog, err := s.hasSegments(s.logDir())
 	if hasLog && s.options.LogDir != "" {
@@ -59,36 +52,47 @@ func (s *Store) findLabel() (payload []byte, exists bool, err error) {
 	} else if hasLog {
 		err = fmt.Errorf("the folder holds a log, but the file %q that identifies its cluster is missing\n  hint: %s", labelName, Advice)
 	}
-	return nil, false, err
+	return nil, err
 }
 
 // readLabelFile reads one copy of the label, the record that identifies this disk and its cluster,
 // and returns it undecoded. It fails if the file is damaged, has another format version, or belongs
-// to another node.
+// to another node. It sets s.firstKeyedSegment.
 func (s *Store) readLabelFile(name string) ([]byte, error) {
-	file, err := s.fs.Open(s.path(name))
+	content, err := s.readFile(name)
 	if err != nil {
-		return nil, err
-	}
-	content, err := io.ReadAll(io.NewSectionReader(file, 0, math.MaxInt64))
-	if err = errors.Join(err, file.Close()); err != nil {
 		return nil, err
 	}
 	header, rest, _ := bytes.Cut(content, []byte("\n"))
 	var version uint64
 	scanned, _ := fmt.Sscanf(string(header), "%d", &version)
-	payload := rest[:max(0, len(rest)-len(labelTrailer(nil)))]
-	if scanned == 0 || version == FormatVersion && string(rest[len(payload):]) != labelTrailer(payload) {
+	trailerBytes := min(len(rest), len(labelTrailer(nil)))
+	payload := rest[:len(rest)-trailerBytes]
+	trailer := string(rest[len(payload):])
+	isIntact := scanned == 1
+	switch version {
+	case keylessFormat:
+		isIntact = trailer == labelTrailer(payload)
+	case FormatVersion:
+		isIntact = len(payload) >= 8 && trailer == labelTrailer(content[:len(content)-trailerBytes])
+	}
+	if !isIntact {
 		return nil, fmt.Errorf("the file %q that identifies the cluster is damaged\n  hint: %s", name, Advice)
 	}
 	_, identity, _ := bytes.Cut(header, []byte(" "))
-	return payload, checkIdentity(append(encodeUint64s(version), identity...), s.options.Identity)
+	if err := checkIdentity(version, string(identity), s.options.Identity); err != nil {
+		return nil, err
+	}
+	if version == keylessFormat {
+		return payload, nil
+	}
+	s.firstKeyedSegment = binary.BigEndian.Uint64(payload)
+	return payload[8:], nil
 }
 
-// labelTrailer returns the last line of a label file, the file that identifies a disk and its
-// cluster. The line holds the checksum of payload, the encoded record in that file.
-func labelTrailer(payload []byte) string {
-	return fmt.Sprintf("\n%08x\n", crc32.Checksum(payload, castagnoli))
+// labelTrailer returns the last line of a label file, which holds the checksum of content.
+func labelTrailer(content []byte) string {
+	return fmt.Sprintf("\n%08x\n", crc32.Checksum(content, castagnoli))
 }
 
 // setLabel durably replaces the label, the record that identifies this disk and its cluster. It
@@ -112,7 +116,10 @@ func (s *Store) setLabel(label protocols.Record) error {
 // cluster, and returns when they are durable. There are two because even an intact log is useless
 // without that record.
 func (s *Store) writeLabelFiles(payload []byte) error {
-	content := fmt.Appendf(nil, "%d %s\n%s%s", FormatVersion, s.options.Identity, payload, labelTrailer(payload))
+	content := fmt.Appendf(nil, "%d %s\n", FormatVersion, s.options.Identity)
+	content = binary.BigEndian.AppendUint64(content, s.firstKeyedSegment)
+	content = append(content, payload...)
+	content = append(content, labelTrailer(content)...)
 	for _, name := range []string{labelName, labelCopyName} {
 		if err := s.replaceFile(name, content); err != nil {
 			return err

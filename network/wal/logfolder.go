@@ -126,6 +126,6 @@ func (s *Store) Check() (hasLog bool, err error) {
 	if err := s.checkLogLocation(); err != nil {
 		return hasLog, s.wrapError(err)
 	}
-	_, _, err = s.findLabel()
+	_, err = s.findLabel()
 	return hasLog, s.wrapError(err)
 }

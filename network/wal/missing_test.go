@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -64,6 +65,9 @@ func loseData(t *testing.T, fs *vfs.MemFS, r *rand.Rand) string {
 		t.Fatal(err)
 	}
 	at, problem := r.IntN(1+len(content)), ""
+	if strings.HasPrefix(name, "/node/log-") && at < wal.PageBytes && r.IntN(8) > 0 { // The first page is almost empty.
+		at = wal.PageBytes + r.IntN(1+len(content)-wal.PageBytes)
+	}
 	switch r.IntN(4) {
 	case 0:
 		return name + " is removed"

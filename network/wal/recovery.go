@@ -1,8 +1,6 @@
 package wal
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -39,8 +37,10 @@ type replayState struct {
 	ownerKnown bool
 	// lastKind is the kind of the last replayed frame.
 	lastKind frameKind
-	// torn is true if the last segment is empty or holds bytes that are not complete frames.
+	// torn is true if the last segment is empty, or ends with bytes that are not a complete frame.
 	torn bool
+	// endUnknown is true if those bytes may have been synced frames, because the sync marker is lost.
+	endUnknown bool
 	// hasNewDamage is true if recovery has found unreadable data that the log does not yet record
 	// as damaged. The store then continues in a new segment, as it does after a torn write.
 	hasNewDamage bool
@@ -51,7 +51,7 @@ type replayState struct {
 
 // load recovers the node's data from the folder and prepares the store for writing.
 func (s *Store) load() (protocols.Disk, error) {
-	label, err := s.loadLabel()
+	label, encodedLabel, err := s.loadLabel()
 	if err != nil {
 		return protocols.Disk{}, err
 	}
@@ -66,7 +66,7 @@ func (s *Store) load() (protocols.Disk, error) {
 	if err != nil {
 		return protocols.Disk{}, err
 	}
-	disk, err := s.decodeDisk(state)
+	disk, err := s.decodeDisk(state, "")
 	if err != nil {
 		return disk, err
 	}
@@ -80,7 +80,7 @@ func (s *Store) load() (protocols.Disk, error) {
 	}
 	if disk.SnapshotDamaged {
 		for _, snapshot := range s.snapshots {
-			if err := s.markFileDamaged(fmt.Sprintf(snapshotName, snapshot.file)); err != nil {
+			if err := s.markFileDamaged(fmt.Sprintf(snapshotName, snapshot)); err != nil {
 				return disk, err
 			}
 		}
@@ -89,6 +89,9 @@ func (s *Store) load() (protocols.Disk, error) {
 	s.sequence, s.syncedSequence, s.bounds = state.sequence, state.sequence, state.bounds
 	s.writes = state.writes
 	s.meta, s.snapshot, s.metaDamaged, s.snapshotDamaged = state.meta, state.snapshot, disk.MetaDamaged, disk.SnapshotDamaged
+	if err := s.convertFolder(encodedLabel); err != nil {
+		return disk, err
+	}
 	err = s.resumeWriting(state, markerValid, disk.Damaged)
 	s.removeMu.Lock() // Wait for the removal: a leftover snapshot file may have the name of the next one.
 	defer s.removeMu.Unlock()
@@ -98,15 +101,15 @@ func (s *Store) load() (protocols.Disk, error) {
 // resumeWriting opens the segment for the next frames, and syncs the log. It starts a new segment unless
 // the last one ends cleanly. damagedIndices lists the damaged records.
 func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndices []uint64) (err error) {
-	if !markerValid && len(s.segments) > 0 {
-		// Without a marker, a crash that tears the next write would make the whole log count as damaged.
+	if !markerValid && len(s.segments) > 0 && !state.endUnknown {
+		// Without a marker, a crash that tears the next write would count as damage.
 		if err := errors.Join(s.writeSyncMarker(), s.markerFile.Sync()); err != nil {
 			return err
 		}
 	}
 	// Behind the end of a reused segment there may be frames of a write that a crash interrupted. If the
 	// segment were continued, they could later be mistaken for new frames with the same numbers.
-	if state.torn || state.hasNewDamage || state.lastKind == kindMeta || len(s.segments) == 0 || s.openSegment().isReused {
+	if state.torn || state.hasNewDamage || state.lastKind == kindMeta || len(s.segments) == 0 || s.openSegment().isReused || s.openSegment().key == nil {
 		err = s.startSegment(damagedIndices...)
 	} else {
 		s.segmentFile, err = s.fs.Open(s.segmentPath(s.openSegment().first))
@@ -120,26 +123,43 @@ func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndic
 // listFiles scans the store's folders, and records the segment files of the log and the snapshot
 // files that it finds. It removes spare files.
 func (s *Store) listFiles() error {
-	names, err := s.fs.List(s.dir)
-	if err == nil && s.options.LogDir != "" {
-		var segments []string
-		segments, err = s.fs.List(s.options.LogDir)
-		names = append(names, slices.DeleteFunc(segments, func(name string) bool { return !isSegmentName(name) })...)
-	}
+	names, err := s.listFolders()
 	if err != nil {
 		return err
 	}
+	s.segments = segmentsAmong(names, "")
+	s.snapshots = numbersAmong(names, snapshotName)
+	return s.removeSpares(names)
+}
+
+// listFolders returns the names of the store's files, including those in the folder of the log.
+func (s *Store) listFolders() ([]string, error) {
+	names, err := s.fs.List(s.dir)
+	if err != nil || s.options.LogDir == "" {
+		return names, err
+	}
+	segments, err := s.fs.List(s.options.LogDir)
+	return append(names, slices.DeleteFunc(segments, func(name string) bool { return !isSegmentName(name) })...), err
+}
+
+// segmentsAmong returns, in order, the segments whose files are among names and have the given suffix.
+func segmentsAmong(names []string, suffix string) (segments []segment) {
+	for _, first := range numbersAmong(names, segmentName+suffix) {
+		segments = append(segments, segment{first: first})
+	}
+	return segments
+}
+
+// numbersAmong returns, in increasing order, the numbers for which format yields one of the names.
+func numbersAmong(names []string, format string) (numbers []uint64) {
 	for _, name := range names {
 		var number uint64
-		if n, _ := fmt.Sscanf(name, segmentName, &number); n == 1 && name == fmt.Sprintf(segmentName, number) {
-			s.segments = append(s.segments, segment{first: number})
-		}
-		if n, _ := fmt.Sscanf(name, snapshotName, &number); n == 1 && name == fmt.Sprintf(snapshotName, number) {
-			s.snapshots = append(s.snapshots, snapshotPointer{file: number})
+		if n, _ := fmt.Sscanf(name, format, &number); n == 1 && name == fmt.Sprintf(format, number) {
+			numbers = append(numbers, number)
 		}
 	}
-	slices.SortFunc(s.segments, func(a, b segment) int { return cmp.Compare(a.first, b.first) })
-	return s.removeSpares(names)
+	slices.Sort(numbers)
+	return numbers
 }
 
 // openSyncMarker opens or creates the file that records how far the log was synced, and returns its
@@ -177,82 +197,38 @@ func (s *Store) reportDamage(name, problem string) {
 	}
 }
 
-// readFrames returns all frames (checksummed entries) in a segment, skipping any other bytes between
-// them. torn is true if the file has no frame, or has such other bytes before the zero padding or the
-// end mark. readFrames also syncs the file, and sets segment.fileBytes, segment.isReused and s.frameBytes.
-//
-// The segment is known to have reached the frame with the number minSequence. An end mark with a lower
-// number remains of a page whose later version the disk has lost, so the search continues behind it.
-func (s *Store) readFrames(segment *segment, minSequence uint64) (all []frame, torn bool, err error) {
-	file, err := s.fs.Open(s.segmentPath(segment.first))
-	if err != nil {
-		return nil, false, err
-	}
-	b, err := io.ReadAll(io.NewSectionReader(file, 0, math.MaxInt64))
-	// The writes of a killed process may be only in the page cache. They must be durable before the
-	// node is told that it has them.
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return nil, false, err
-	}
-	s.frameBytes, segment.fileBytes = 0, len(b)
-	for written := len(bytes.TrimRight(b, "\x00")); s.frameBytes < written; {
-		rest := b[s.frameBytes:]
-		if f, size := parseFrame(rest, segment.first); size > 0 {
-			all = append(all, f)
-			s.frameBytes += size
-			continue
-		}
-		if end, ok := parseEndMark(rest, segment.first); ok {
-			segment.isReused = true
-			if end.sequence >= minSequence && !end.isOutdated(rest[endMarkBytes:], segment.first) {
-				break
-			}
-		}
-		torn = true
-		s.frameBytes++
-	}
-	return all, torn || len(all) == 0, nil
-}
-
 // replaySegments replays all files of the write-ahead log and returns the node's data.
 //
 // marker says up to which entry the log had been synced. An unreadable entry up to that point
 // counts as damage. A later one is only a write that a crash interrupted, and ends the log. If
-// markerValid is false, the two cases cannot be told apart, so an unreadable end makes the whole
-// disk count as damaged.
+// markerValid is false, the two cases cannot be told apart, so everything unreadable counts as damage.
+// The intact frames before it are kept in either case.
 func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayState, error) {
-	state, syncedSequence, last := &replayState{}, marker.sequence, uint64(0)
-	all := make([][]frame, len(s.segments))
-	for i := range s.segments {
-		minSequence := marker.sequence
-		if i+1 < len(s.segments) {
-			minSequence = s.segments[i+1].first - 1
-		}
-		var torn bool
-		var err error
-		if all[i], torn, err = s.readFrames(&s.segments[i], minSequence); err != nil {
-			return nil, err
-		}
-		state.torn = torn // Only the last segment matters, because only it is appended to.
-		for _, f := range all[i] {
-			syncedSequence, last = max(syncedSequence, f.syncedSequence), f.sequence
-		}
+	all, err := s.readSegments(s.segments, "", marker.sequence)
+	if err != nil {
+		return nil, err
 	}
-	for i, frames := range all {
-		if err := s.replaySegment(state, i, frames, syncedSequence); err != nil {
+	state := &replayState{}
+	syncedSequence := lastSyncedSequence(all, marker, markerValid)
+	for i, content := range all {
+		if err := s.replaySegment(state, i, content.frames, syncedSequence); err != nil {
 			return nil, err
 		}
+		state.torn = content.torn // Only the last segment matters, because only it is appended to.
 	}
 	// The label file names the owner too, so a damaged first frame does not cost the whole log.
 	state.ownerKnown = state.ownerKnown || state.first != 0
+	state.endUnknown = state.torn && !markerValid
 	switch {
-	case !markerValid && (state.torn || state.sequence < last):
-		return s.discardLog(max(syncedSequence, state.sequence))
-	case state.sequence < syncedSequence && state.ownerKnown && marker.sequence == syncedSequence:
+	case !state.ownerKnown && (syncedSequence > 0 || state.endUnknown):
+		return s.discardLog(syncedSequence)
+	case state.endUnknown:
+		// The unreadable end may have held a promise.
+		state.meta, state.metaDamaged = nil, true
+		state.damagedSegments = append(state.damagedSegments, s.openSegment().first)
+	case state.sequence < syncedSequence: // Only the marker knows of the last frames.
 		state.skipMissingFrames(&frame{sequence: syncedSequence + 1, bounds: marker.bounds})
 		state.sequence, state.writes = syncedSequence, marker.writes
-	case state.sequence < syncedSequence || !state.ownerKnown && syncedSequence > 0:
-		return s.discardLog(syncedSequence)
 	case !state.ownerKnown: // The log is new.
 		state = &replayState{bounds: bounds{1, 1}}
 		if !s.hasLabel {
@@ -260,15 +236,37 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 			state.writes = 1
 		}
 	}
-	return state, s.removeEmptySegments(state.sequence)
+	return state, s.removeEmptySegments(state)
 }
 
-// removeEmptySegments removes the log files that begin after lastSequence, the sequence number of
-// the last recovered frame. A crash leaves such a file behind if it happens right after the file
-// was created.
-func (s *Store) removeEmptySegments(lastSequence uint64) error {
-	for len(s.segments) > 0 && s.openSegment().first > lastSequence {
-		if err := s.fs.Remove(s.segmentPath(s.openSegment().first)); err != nil {
+// lastSyncedSequence returns the number of the last frame whose loss counts as damage. That is the
+// marker's number, or at most that of the last frame in the segments.
+func lastSyncedSequence(segments []segmentContent, marker syncMarker, markerValid bool) uint64 {
+	synced, previous := marker.sequence, uint64(0)
+	for _, content := range segments {
+		for _, f := range content.frames {
+			synced = max(synced, f.syncedSequence)
+			// If synced frames are missing of which the marker knows nothing, only f can tell what they held.
+			if !markerValid || f.syncedSequence > max(previous, marker.sequence) {
+				synced = max(synced, f.sequence)
+			}
+			previous = f.sequence
+		}
+	}
+	return synced
+}
+
+// removeEmptySegments removes the log files that begin after the last recovered frame. A crash leaves
+// such a file behind if it happens right after the file was created. If the file may be damaged instead,
+// it is kept under another name.
+func (s *Store) removeEmptySegments(state *replayState) (err error) {
+	for len(s.segments) > 0 && s.openSegment().first > state.sequence {
+		if state.endUnknown {
+			err = s.markFileDamaged(fmt.Sprintf(segmentName, s.openSegment().first))
+		} else {
+			err = s.fs.Remove(s.segmentPath(s.openSegment().first))
+		}
+		if err != nil {
 			return err
 		}
 		s.segments = s.segments[:len(s.segments)-1]
@@ -280,15 +278,12 @@ func (s *Store) removeEmptySegments(lastSequence uint64) error {
 // recovery is rebuilding. syncedSequence is the sequence number of the last frame that is known to
 // have been durable.
 func (s *Store) replaySegment(state *replayState, index int, frames []frame, syncedSequence uint64) error {
-	current, end, intact := &s.segments[index], uint64(math.MaxUint64), true
+	current, intact := &s.segments[index], true
 	defer func() {
 		if !intact {
 			state.damagedSegments = append(state.damagedSegments, current.first)
 		}
 	}()
-	if index+1 < len(s.segments) {
-		end = s.segments[index+1].first // Frames from this number on are leftovers of a crash.
-	}
 	if index == 0 {
 		state.sequence = current.first - 1
 	}
@@ -297,7 +292,7 @@ func (s *Store) replaySegment(state *replayState, index int, frames []frame, syn
 	}
 	for i := range frames {
 		f := &frames[i]
-		if f.sequence <= state.sequence || f.sequence >= end {
+		if f.sequence <= state.sequence {
 			continue
 		}
 		missing := f.sequence != state.sequence+1
@@ -312,7 +307,7 @@ func (s *Store) replaySegment(state *replayState, index int, frames []frame, syn
 			state.skipMissingFrames(f)
 		}
 		if f.kind == kindSegmentStart && !f.damaged {
-			if err := checkIdentity(f.payload, s.options.Identity); err != nil {
+			if err := checkSegmentStart(f.payload, s.options.Identity); err != nil {
 				return err
 			}
 			state.ownerKnown = true
@@ -393,7 +388,7 @@ func (r *replayState) skipMissingFrames(f *frame) {
 	r.resizeLog(bounds{r.first, max(r.first, next)})
 }
 
-// discardLog gives up on a log that is so damaged that any part of it could be missing. It renames
+// discardLog gives up on a log of which no frame could be replayed. It renames
 // all segment files to *.damaged, and returns a recovered state with an empty log, in which the
 // metadata and the snapshot are marked as damaged. syncedSequence is the number of the last log
 // frame that is known to have been durable.
@@ -406,6 +401,7 @@ func (s *Store) discardLog(syncedSequence uint64) (*replayState, error) {
 		if err := s.markFileDamaged(fmt.Sprintf(segmentName, segment.first)); err != nil {
 			return nil, err
 		}
+		syncedSequence = max(syncedSequence, segment.first) // No later segment may get the same name.
 	}
 	s.segments = nil
 	return &replayState{sequence: syncedSequence, bounds: bounds{1, 1}, metaDamaged: true, snapshotDamaged: true}, nil
@@ -414,7 +410,7 @@ func (s *Store) discardLog(syncedSequence uint64) (*replayState, error) {
 // markFileDamaged renames a file that cannot be interpreted to NAME.damaged, which keeps it for
 // inspection.
 func (s *Store) markFileDamaged(name string) error {
-	return s.fs.Rename(s.path(name), s.path(name+".damaged"))
+	return s.fs.Rename(s.path(name), s.path(name+damagedSuffix))
 }
 
 // newDecodeError returns the error for stored data that has a valid checksum but cannot be decoded.
@@ -424,8 +420,9 @@ func newDecodeError(what string, err error) error {
 }
 
 // decodeDisk turns the result of replaying the write-ahead log into the disk content that the node
-// starts with. It decodes the records and reads the current snapshot file.
-func (s *Store) decodeDisk(state *replayState) (disk protocols.Disk, err error) {
+// starts with. It decodes the records and reads the current snapshot file, whose name ends with
+// snapshotSuffix.
+func (s *Store) decodeDisk(state *replayState, snapshotSuffix string) (disk protocols.Disk, err error) {
 	disk = protocols.Disk{First: state.first, MetaDamaged: state.metaDamaged, SnapshotDamaged: state.snapshotDamaged}
 	if state.meta != nil {
 		if disk.Meta, err = s.options.Codec.DecodeCompatible(state.meta); err != nil {
@@ -448,7 +445,7 @@ func (s *Store) decodeDisk(state *replayState) (disk protocols.Disk, err error) 
 	if err != nil {
 		return disk, newDecodeError("the pointer to the snapshot", err)
 	}
-	disk.Snapshot, err = s.readSnapshot(p)
+	disk.Snapshot, err = s.readSnapshot(s.snapshotPath(p.file)+snapshotSuffix, p)
 	if errors.Is(err, errSnapshotDamaged) {
 		s.reportDamage(fmt.Sprintf(snapshotName, p.file), "is damaged or missing")
 		state.snapshot, state.hasNewDamage, disk.SnapshotDamaged, err = nil, true, true, nil
@@ -462,8 +459,8 @@ var errSnapshotDamaged = errors.New("the snapshot does not match its checksum")
 
 // readSnapshot reads and decodes a snapshot file. The file may be large, so it is read twice, piece
 // by piece: first to verify its checksum, and then to decode it.
-func (s *Store) readSnapshot(p snapshotPointer) (protocols.Record, error) {
-	file, err := s.fs.Open(s.snapshotPath(p.file))
+func (s *Store) readSnapshot(path string, p snapshotPointer) (protocols.Record, error) {
+	file, err := s.fs.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, errSnapshotDamaged
 	} else if err != nil {

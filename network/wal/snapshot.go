@@ -2,6 +2,7 @@ package wal
 
 import (
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"time"
 
@@ -35,6 +36,9 @@ type snapshotJob struct {
 
 // errStopping aborts a snapshot because the store was closed or has failed.
 var errStopping = errors.New("the store is closed")
+
+// snapshotPath returns the path of the snapshot file with the given number.
+func (s *Store) snapshotPath(number uint64) string { return s.path(fmt.Sprintf(snapshotName, number)) }
 
 // saveSnapshot starts to write a snapshot in the background. If the snapshot only serves to compact
 // the log, saveSnapshot returns at once. Otherwise it waits for the file and makes it the current
@@ -89,7 +93,7 @@ func (s *Store) installSnapshot() error {
 		s.countWrite()
 	}
 	s.bounds.apply(v.SaveSnapshot)
-	s.snapshots = append(s.snapshots, v.pointer)
+	s.snapshots = append(s.snapshots, v.pointer.file)
 	s.snapshot, s.snapshotDamaged = v.pointer.encode(), false
 	return s.appendFrame(kindSnapshot, s.snapshot)
 }
@@ -97,7 +101,7 @@ func (s *Store) installSnapshot() error {
 // writeSnapshot encodes a snapshot into its file and makes the file durable.
 func (s *Store) writeSnapshot(job *snapshotJob) error {
 	p := &job.pointer
-	file, earlierBytes, err := s.openNewSnapshot(p.file)
+	file, err := s.fs.Create(s.snapshotPath(p.file))
 	if err != nil {
 		return err
 	}
@@ -113,10 +117,7 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 		start = time.Now()
 		return err
 	})
-	if err = errors.Join(err, file.Sync(), file.Close()); err == nil && p.bytes < earlierBytes {
-		err = s.fs.Truncate(s.snapshotPath(p.file), int64(p.bytes))
-	}
-	return errors.Join(err, s.fs.SyncFolder(s.dir))
+	return errors.Join(err, file.Sync(), file.Close(), s.fs.SyncFolder(s.dir))
 }
 
 // throttleSnapshot sleeps for pause between two pieces of a snapshot that is being written in the

@@ -2,44 +2,40 @@ package wal
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
-	"math/rand/v2"
 	"strings"
+	"time"
 )
 
 // The file of an obsolete segment is kept as a spare, and a later segment overwrites it, as in
 // PostgreSQL (wal_recycle) and RocksDB (recycle_log_file_num). The file system then neither frees nor
 // allocates blocks, and an fsync has no metadata to write. Large writes gain the most.
 //
-// A reused file still holds the rest of its earlier content, which includes clients' data. Each write to
-// it therefore ends with an end mark (end_mark.go).
-//
-// Likewise, the file of the last obsolete snapshot is kept for the next one, which truncates it.
+// A reused file still holds the rest of its earlier content. That cannot pass for frames, because the new
+// segment has a new key. But it includes data that clients have deleted, so it is purged regularly.
 
 const (
 	// spareSuffix ends the name of a spare file, which begins with the name that the file had before.
 	spareSuffix = ".spare"
 	// maxSpareBytes limits the total size of the spare segments. It is more than a server's log grows between
-	// two compactions, so that all the segments which one compaction frees can be used again. It also
-	// limits the size of the spare snapshot.
+	// two compactions, so that all the segments which one compaction frees can be used again.
 	maxSpareBytes = 128 << 20
-	// minSpareSnapshotBytes is the size below which a new file costs too little to matter.
-	minSpareSnapshotBytes = 1 << 20
+	// endMarkBytes is how many zeros at least follow the frames in a reused file. They tell its stale rest
+	// from a damaged frame.
+	endMarkBytes = headerBytes
+	// purgeInterval is the time between two purges. purgeRetryInterval replaces it if a purge finds that
+	// files are being removed.
+	purgeInterval      = time.Minute
+	purgeRetryInterval = 100 * time.Millisecond
 )
-
-// segmentPath returns the path of the segment whose first frame has the given sequence number.
-func (s *Store) segmentPath(first uint64) string { return s.path(fmt.Sprintf(segmentName, first)) }
-
-// snapshotPath returns the path of the snapshot file with the given number.
-func (s *Store) snapshotPath(number uint64) string { return s.path(fmt.Sprintf(snapshotName, number)) }
 
 // retireSegment turns the file of an obsolete segment into a spare, or removes it if there are enough
 // spares. It syncs the folder, so that a crash cannot leave a gap between the remaining segments.
 // Recovery would mistake such a gap for damage.
 func (s *Store) retireSegment(obsolete segment) error {
 	path := s.segmentPath(obsolete.first)
-	if !s.wantsSpare(obsolete.fileBytes) {
+	// A file of format 6 may hold a client's data where recovery looks for the copy of the key.
+	if obsolete.key == nil || !s.wantsSpare(obsolete.fileBytes) {
 		return errors.Join(s.fs.Remove(path), s.fs.SyncFolder(s.logDir()))
 	}
 	if err := errors.Join(s.fs.Rename(path, path+spareSuffix), s.fs.SyncFolder(s.logDir())); err != nil {
@@ -81,7 +77,7 @@ func (s *Store) openNewSegment() (next segment, file File, err error) {
 	next.first = s.sequence + 1
 	if spare, ok := s.takeSpare(); ok {
 		if file, err = s.openSpare(s.segmentPath(spare.first), s.segmentPath(next.first)); !errors.Is(err, fs.ErrNotExist) {
-			next.fileBytes, next.isReused, next.secret = spare.fileBytes, true, rand.Uint64()
+			next.fileBytes, next.isReused = spare.fileBytes, true
 			return next, file, err
 		}
 	}
@@ -98,43 +94,104 @@ func (s *Store) openSpare(formerPath, newPath string) (File, error) {
 	return s.fs.Open(newPath)
 }
 
-// retireSnapshot turns the file of an obsolete snapshot into the spare, or removes it if there is one already
-// or its size is unsuitable.
-func (s *Store) retireSnapshot(obsolete snapshotPointer) error {
-	path := s.snapshotPath(obsolete.file)
-	s.mu.Lock()
-	hasSpare := s.spareSnapshot.bytes > 0
-	s.mu.Unlock()
-	if hasSpare || obsolete.bytes < minSpareSnapshotBytes || obsolete.bytes > maxSpareBytes {
-		return s.fs.RemoveGradually(path)
-	}
-	if err := s.fs.Rename(path, path+spareSuffix); err != nil {
-		return err
-	}
+// appendEndMark adds zeros to the buffer, which is about to be written at the given offset of a reused
+// file. They fill the last page, because the operating system would first read a page that is written
+// only in part.
+func (s *Store) appendEndMark(offset int) {
+	end := offset + len(s.buffer) + endMarkBytes
+	padding := (pageBytes - end%pageBytes) % pageBytes
+	s.buffer = append(s.buffer, make([]byte, endMarkBytes+padding)...)
+}
+
+// requestPurge makes the writer goroutine call purgeIfDue.
+func (s *Store) requestPurge() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.spareSnapshot = obsolete
+	s.purgeDue = true
+	s.wake.Signal()
+}
+
+// purgeIfDue starts a purge if one was requested, and then sets the timer for the next.
+func (s *Store) purgeIfDue(timer *time.Timer) error {
+	s.mu.Lock()
+	isDue := s.purgeDue
+	s.purgeDue = false
+	s.mu.Unlock()
+	if !isDue {
+		return nil
+	}
+	if !s.removeMu.TryLock() {
+		timer.Reset(purgeRetryInterval)
+		return nil
+	}
+	timer.Reset(purgeInterval)
+	stale, err := s.collectStaleFiles()
+	if err != nil {
+		s.removeMu.Unlock()
+		return err
+	}
+	go func() {
+		defer s.removeMu.Unlock()
+		if err := s.purge(stale); err != nil {
+			s.fail(err)
+		}
+	}()
 	return nil
 }
 
-// openNewSnapshot opens the file for the snapshot with the given number, and returns its present size. It
-// is the spare if there is one, and otherwise a new file. The caller syncs the folder.
-func (s *Store) openNewSnapshot(number uint64) (file File, bytes uint64, err error) {
+// staleFiles lists the files that hold data from before a compaction.
+type staleFiles struct {
+	// unneeded holds the obsolete files that the last sync could not remove.
+	unneeded obsoleteFiles
+	spares   []segment
+	// reused holds closed segments that end with the rest of an earlier one.
+	reused []segment
+}
+
+// collectStaleFiles returns all files with stale data, which the writer then no longer uses. If the open
+// segment is among them, the log continues in a new file.
+func (s *Store) collectStaleFiles() (stale staleFiles, err error) {
 	s.mu.Lock()
-	spare := s.spareSnapshot
-	s.spareSnapshot = snapshotPointer{}
+	stale.spares = s.spares
+	s.spares = nil
 	s.mu.Unlock()
-	if spare.bytes > 0 {
-		if file, err = s.openSpare(s.snapshotPath(spare.file), s.snapshotPath(number)); !errors.Is(err, fs.ErrNotExist) {
-			return file, spare.bytes, err
+	if s.openSegment().isReused {
+		if err := s.startSegment(); err != nil {
+			return stale, err
+		}
+		if err := s.sync(); err != nil {
+			return stale, err
 		}
 	}
-	file, err = s.fs.Create(s.snapshotPath(number))
-	return file, 0, err
+	stale.unneeded = s.collectObsoleteFiles()
+	for i := range s.segments {
+		if segment := &s.segments[i]; segment.isReused {
+			segment.isReused = false
+			segment.fileBytes = segment.usedBytes
+			stale.reused = append(stale.reused, *segment)
+		}
+	}
+	return stale, nil
+}
+
+// purge removes the spare and the obsolete files, and cuts off the rest of the reused ones.
+func (s *Store) purge(stale staleFiles) error {
+	for _, spare := range stale.spares {
+		if err := s.fs.RemoveGradually(s.segmentPath(spare.first) + spareSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	for _, segment := range stale.reused {
+		if err := s.fs.Truncate(s.segmentPath(segment.first), int64(segment.usedBytes)); err != nil {
+			return err
+		}
+	}
+	return s.removeFiles(stale.unneeded)
 }
 
 // removeSpares removes the spare files among the given names, which an earlier process has left. They
 // are not reused, because they might come from another copy of the log, with the same segment numbers.
+// Format 6 also kept a spare snapshot.
 func (s *Store) removeSpares(names []string) error {
 	for _, name := range names {
 		if (isSegmentName(name) || strings.HasPrefix(name, "snapshot-")) && strings.HasSuffix(name, spareSuffix) {

@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -62,23 +63,18 @@ func (f *fixture) overwrite(path string, offset int, content []byte) {
 	f.must(errors.Join(err, file.Sync(), file.Close()))
 }
 
-// The rest of a reused file is clients' data, which may imitate a frame of the new segment. That rest is
-// no torn write either, so the loss of the sync marker does not make the log count as damaged.
+// The rest of a reused file is no torn write, so the loss of the sync marker does not make the log count as
+// damaged.
 func TestRecoveryIgnoresTheRestOfAReusedFile(t *testing.T) {
-	for _, losesMarker := range []bool{false, true} {
-		withFixture(t, func(f *fixture) {
-			path := f.openOnReusedFile()
-			f.persist(appendRecord(3))
-			f.close()
-			f.overwrite(path, reusedSegmentBytes/2, wal.FrameFarAhead(path))
-			if losesMarker {
-				f.must(f.files.Remove("/node/sync-marker"))
-			}
-			if disk := f.open(); disk.DescribeDamage() != "" || disk.First != 3 || len(disk.Log) != 1 {
-				f.t.Errorf("with losesMarker=%v, the disk holds %+v, want one intact record", losesMarker, disk)
-			}
-		})
-	}
+	withFixture(t, func(f *fixture) {
+		f.openOnReusedFile()
+		f.persist(appendRecord(3))
+		f.close()
+		f.must(f.files.Remove("/node/sync-marker"))
+		if disk := f.open(); disk.DescribeDamage() != "" || disk.First != 3 || len(disk.Log) != 1 {
+			f.t.Errorf("the disk holds %+v, want one intact record", disk)
+		}
+	})
 }
 
 // A disk that loses an acknowledged write of a page brings back an earlier end of the log. The records
@@ -94,7 +90,7 @@ func TestLostPageOfAReusedFileIsDamage(t *testing.T) {
 	} {
 		withFixture(t, func(f *fixture) {
 			path := f.openOnReusedFile()
-			earlierPage, earlierMarker := f.readFile(path)[:4096], f.readFile("/node/sync-marker")
+			earlierPage, earlierMarker := f.readFile(path)[:2*wal.PageBytes], f.readFile("/node/sync-marker")
 			f.persist(recordOf(c.recordBytes), appendRecord(4))
 			for range c.laterBatches {
 				f.persist(appendRecord(5))
@@ -115,7 +111,7 @@ func TestLostPageOfAReusedFileIsDamage(t *testing.T) {
 func TestInterruptedWriteDoesNotReturn(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		path := f.openOnReusedFile()
-		earlierPage, earlierMarker := f.readFile(path)[:4096], f.readFile("/node/sync-marker")
+		earlierPage, earlierMarker := f.readFile(path)[:2*wal.PageBytes], f.readFile("/node/sync-marker")
 		f.persist(recordOf(10_000), appendRecord(4))
 		f.close()
 		f.overwrite(path, 0, earlierPage)
@@ -134,52 +130,64 @@ func TestInterruptedWriteDoesNotReturn(t *testing.T) {
 	})
 }
 
-// On the real file system, snapshots that grow and shrink overwrite each other's files.
-func TestSnapshotsReuseTheirFiles(t *testing.T) {
-	for _, lastBytes := range []int{10, 3 << 20} {
-		synctest.Test(t, func(t *testing.T) {
-			dir, created := t.TempDir(), 0
-			files := &hookedFS{FS: wal.OS{}, hook: func(call fileCall) error {
-				if call.is("Create", "snapshot-") {
-					created++
-				}
-				return nil
-			}}
-			options := wal.Options{Codec: recordCodec(t), FS: files}
-			store, l, _ := recoverStore(t, dir, options)
-			var last Entry
-			for i, bytes := range []int{2 << 20, 2 << 20, lastBytes} {
-				last = Entry{Text: strings.Repeat(strconv.Itoa(i), bytes)}
-				store.Persist(protocols.Persist{Mark: uint64(i + 1), Writes: []protocols.Write{protocols.SaveSnapshot{Snapshot: last}}})
-				if err := l.await(uint64(i + 1)); err != nil {
-					t.Fatal(err)
-				}
-				synctest.Wait()
+// Data that a compaction has removed leaves the spare and the reused files, even if nothing more is written.
+func TestStaleDataIsPurged(t *testing.T) {
+	for name, interlude := range map[string]func(*fixture){
+		"nothing":   func(*fixture) {},
+		"a restart": func(f *fixture) { f.close(); f.open() },
+	} {
+		withFixture(t, func(f *fixture) {
+			hasStaleData := func(path string) bool { return bytes.Contains(f.readFile(path), []byte("xxxxxxxx")) }
+			f.openOnReusedFile()
+			f.persist(appendRecord(3))
+			if interlude(f); !slices.ContainsFunc(f.segmentPaths(), hasStaleData) {
+				f.t.Fatalf("%s: there is nothing to purge", name)
 			}
-			store.Close()
-			store, _, disk := recoverStore(t, dir, options)
-			defer store.Close()
-			if left, _ := filepath.Glob(filepath.Join(dir, "snapshot-*")); disk.Snapshot != last || created != 2 || len(left) != 1 {
-				t.Errorf("a snapshot of %d bytes: damage %q, %d files created, and %q left", lastBytes, disk.DescribeDamage(), created, left)
+			virtualtime.Sleep(wal.PurgeInterval + time.Second)
+			synctest.Wait()
+			if files := paths(f.memory, "log-"); slices.ContainsFunc(files, hasStaleData) {
+				f.t.Errorf("%s: one of %q still has stale data", name, files)
+			}
+			f.persist(appendRecord(4))
+			if disk := f.afterPowerFailure(); len(disk.Log) != 2 || disk.DescribeDamage() != "" {
+				f.t.Errorf("%s: the disk holds %+v, want two intact records", name, disk)
 			}
 		})
 	}
+}
+
+func TestPurgeCanFailAtEveryCall(t *testing.T) {
+	forEachCall(t, func(f *fixture, n int64) bool {
+		f.openOnReusedFile()
+		f.persist(appendRecord(3))
+		call := f.injectAt(n, failWithEIO)
+		virtualtime.Sleep(wal.PurgeInterval)
+		synctest.Wait()
+		f.files.hook = nil
+		if err := f.listener.await(0); call.method != "" && !errors.Is(err, syscall.EIO) {
+			f.t.Errorf("%v failed, but the store reported %v", call, err)
+		}
+		if disk := f.afterPowerFailure(); len(disk.Log) != 1 || disk.DescribeDamage() != "" {
+			f.t.Errorf("after %v failed the disk holds %+v, want one intact record", call, disk)
+		}
+		return call.method != ""
+	})
 }
 
 // An operator who needs room on the disk may delete the spare files of a running server.
 func TestSpareFilesMayBeDeleted(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		f.open()
-		deletedFolders := map[string]bool{}
+		hasDeleted := false
 		for next := uint64(2); next <= 4; next++ {
-			if next == 4 && (!deletedFolders["/log"] || !deletedFolders["/node"]) {
-				f.t.Fatalf("before the last write, spare files were deleted only in %v", deletedFolders)
+			if next == 4 && !hasDeleted {
+				f.t.Fatal("no spare file was deleted before the last write")
 			}
-			f.persist(appendRecord(next), protocols.SaveSnapshot{Snapshot: Entry{Text: strings.Repeat("x", 1<<20)}, Before: next})
+			f.persist(appendRecord(next), compactBefore(next))
 			for _, path := range paths(f.memory, "") {
 				if strings.HasSuffix(path, ".spare") {
 					f.must(f.memory.Remove(path))
-					deletedFolders[filepath.Dir(path)] = true
+					hasDeleted = true
 				}
 			}
 		}
@@ -198,8 +206,10 @@ func TestRestartRemovesSpareFiles(t *testing.T) {
 			f.t.Fatalf("the files are %q, want a segment and a spare", paths(f.memory, "log-"))
 		}
 		spare := slices.Min(paths(f.memory, "log-"))
-		if f.open(); slices.Contains(paths(f.memory, "log-"), spare) {
-			f.t.Errorf("%s is still there", spare)
+		f.createEmpty("/node/snapshot-0000000000000001.spare") // Format 6 kept such a file.
+		f.open()
+		if files := paths(f.memory, ""); slices.Contains(files, spare) || len(paths(f.memory, "snapshot-")) != 1 {
+			f.t.Errorf("there is still a spare among %q", files)
 		}
 	})
 }

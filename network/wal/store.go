@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"path/filepath"
 	"sync"
 	"syscall"
@@ -66,14 +67,13 @@ type Store struct {
 	// segments lists the files (segments) of the write-ahead log in order. Each is a sequence of
 	// checksummed entries called frames. The last one is open as segmentFile.
 	segments []segment
-	// snapshots lists the existing snapshot files. The size is 0 for those that recovery has found.
-	snapshots   []snapshotPointer
+	// firstKeyedSegment is a number from which on no segment has format 6.
+	firstKeyedSegment uint64
+	// snapshots lists the numbers of the existing snapshot files.
+	snapshots   []uint64
 	segmentFile File
 	// markerFile is the open file that records how far the log was synced.
 	markerFile File
-	// frameBytes is how many bytes of the open segment file hold data (frames) rather than
-	// preallocated zeros or earlier content.
-	frameBytes int
 	// buffer holds the frames that have not been written to segmentFile yet.
 	buffer []byte
 	// sequence is the sequence number of the last frame that was appended, whether it is durable or
@@ -112,8 +112,8 @@ type Store struct {
 	queuedBounds bounds
 	// spares lists the obsolete segments whose files are kept for reuse.
 	spares []segment
-	// spareSnapshot describes the obsolete snapshot whose file is kept for reuse. It is zero if there is none.
-	spareSnapshot snapshotPointer
+	// purgeDue is true when it is time to remove the stale data in spare and reused files.
+	purgeDue bool
 	// snapshotDone is true when the background writing of a snapshot has ended, with or without an
 	// error.
 	snapshotDone bool
@@ -137,7 +137,7 @@ func New(dir string, options Options) *Store {
 		options.LogDir = ""
 	}
 	options.SegmentBytes = cmp.Or(options.SegmentBytes, defaultSegmentBytes)
-	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{})}
+	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{}), firstKeyedSegment: math.MaxUint64}
 	s.wake.L = &s.mu
 	if options.Monitor != nil {
 		s.fs = monitoredFS{FS: s.fs, monitor: options.Monitor}
@@ -174,7 +174,17 @@ func (s *Store) Recover(report func(mark uint64, err error)) (protocols.Disk, er
 
 // Advice is the hint that is shown to an operator, after the error message, when a node cannot use
 // its data folder.
-const Advice = "if most of the other nodes are serving, move the folder away, and this node gets all data from them; otherwise keep the folders of all nodes, which may hold the only copy of some data, and see quorumlab cluster backup --help"
+const Advice = "if most of the other nodes are serving, move the folder away, and this node gets all data from them; otherwise keep the folders of all nodes, which may hold the only copy of some data, and see quorumlab cluster backup --help and quorumlab cluster salvage --help"
+
+// readFile returns the content of the store's file with the given name.
+func (s *Store) readFile(name string) ([]byte, error) {
+	file, err := s.fs.Open(s.path(name))
+	if err != nil {
+		return nil, err
+	}
+	content, err := io.ReadAll(io.NewSectionReader(file, 0, math.MaxInt64))
+	return content, errors.Join(err, file.Close())
+}
 
 // replaceFile replaces a small file atomically. The caller syncs the folder.
 func (s *Store) replaceFile(name string, text []byte) error {
@@ -236,6 +246,7 @@ const (
 	labelCopyName  = "label-copy"
 	segmentName    = "log-%016x"
 	snapshotName   = "snapshot-%016x"
+	damagedSuffix  = ".damaged"
 )
 
 // path returns the path of the store's file with the given name.

@@ -29,21 +29,6 @@ const (
 	maxSmallWriteBytes = maxPreallocateBytes / 4
 )
 
-// segment describes one file of the log.
-type segment struct {
-	// first is the sequence number of the segment's first frame, which is also part of the file's
-	// name.
-	first uint64
-	// end is the index after the last log record that is stored in this segment and still valid.
-	end uint64
-	// fileBytes is the size of the file, including whatever follows the frames.
-	fileBytes int
-	// isReused is true if the file has held an earlier segment, whose rest follows the frames.
-	isReused bool
-	// secret is the random number in the end marks of a reused file.
-	secret uint64
-}
-
 // openSegment returns the last segment, to which frames are appended.
 func (s *Store) openSegment() *segment { return &s.segments[len(s.segments)-1] }
 
@@ -51,7 +36,16 @@ func (s *Store) openSegment() *segment { return &s.segments[len(s.segments)-1] }
 // closed or has failed.
 func (s *Store) runWriter() {
 	defer close(s.stopped)
-	for batch, snapshotDone := s.nextBatch(); batch != nil || snapshotDone; batch, snapshotDone = s.nextBatch() {
+	purgeTimer := time.AfterFunc(purgeInterval, s.requestPurge)
+	defer purgeTimer.Stop()
+	for s.awaitWork() {
+		if err := s.purgeIfDue(purgeTimer); err != nil {
+			s.fail(err)
+		}
+		batch, snapshotDone := s.nextBatch()
+		if batch == nil && !snapshotDone {
+			continue
+		}
 		runtime.Gosched() // The proposals go out first, so that the followers sync while the leader does.
 		if err := s.writeBatch(batch, snapshotDone); err != nil {
 			s.fail(err)
@@ -65,15 +59,22 @@ func (s *Store) runWriter() {
 	s.removeMu.Lock() // This waits for a removal in flight, and prevents further ones.
 }
 
-// nextBatch waits for work. It returns all queued write requests, and whether the snapshot that was
+// awaitWork waits until the writer has something to do. It returns false when the store is closed or has failed.
+func (s *Store) awaitWork() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for len(s.queue) == 0 && !s.snapshotDone && !s.purgeDue && !s.isStopping() {
+		s.wake.Wait()
+	}
+	return !s.isStopping()
+}
+
+// nextBatch returns all queued write requests, and whether the snapshot that was
 // being written in the background has ended. It returns nil and false when the store is closed or
 // has failed.
 func (s *Store) nextBatch() (batch []protocols.Persist, snapshotDone bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.queue) == 0 && !s.snapshotDone && !s.isStopping() {
-		s.wake.Wait()
-	}
 	if s.isStopping() {
 		return nil, false
 	}
@@ -105,7 +106,7 @@ func (s *Store) writeBatch(batch []protocols.Persist, snapshotDone bool) error {
 		}
 	}
 	started := time.Now()
-	if s.frameBytes >= s.options.SegmentBytes {
+	if s.openSegment().usedBytes-preambleBytes >= s.options.SegmentBytes {
 		if err := s.startSegment(); err != nil {
 			return err
 		}
@@ -195,7 +196,7 @@ func (s *Store) beginFrame() (start int) {
 func (s *Store) endFrame(k frameKind, start int) error {
 	s.sequence++
 	f := frame{kind: k, sequence: s.sequence, syncedSequence: s.syncedSequence, writes: s.writes, bounds: s.bounds, payload: s.buffer[start+headerBytes:]}
-	f.putHeader(s.buffer[start:], s.openSegment().first)
+	f.putHeader(s.buffer[start:], s.openSegment().key)
 	if len(s.buffer) < maxBufferBytes {
 		return nil
 	}
@@ -204,12 +205,13 @@ func (s *Store) endFrame(k frameKind, start int) error {
 
 // flush writes the buffered frames to the open segment, without syncing it.
 func (s *Store) flush() error {
-	at, open := s.frameBytes, s.openSegment()
-	s.frameBytes += len(s.buffer)
+	open := s.openSegment()
+	at := open.usedBytes
+	open.usedBytes += len(s.buffer)
 	switch {
 	case open.isReused:
 		s.appendEndMark(at)
-	case s.frameBytes > open.fileBytes && len(s.buffer) <= maxSmallWriteBytes:
+	case open.usedBytes > open.fileBytes && len(s.buffer) <= maxSmallWriteBytes:
 		s.buffer = append(s.buffer, make([]byte, min(at, maxPreallocateBytes))...)
 	}
 	open.fileBytes = max(open.fileBytes, at+len(s.buffer))
@@ -234,7 +236,11 @@ func (s *Store) startSegment(damagedIndices ...uint64) error {
 	if err := s.fs.SyncFolder(s.logDir()); err != nil {
 		return err
 	}
-	s.segments, s.frameBytes = append(s.segments, next), 0
+	if next.key, err = drawKey(); err != nil {
+		return err
+	}
+	s.segments = append(s.segments, next)
+	s.buffer = keyRecord{next.first, next.key.secret, next.isReused}.appendPreamble(s.buffer)
 	err = s.appendFrame(kindSegmentStart, encodeIdentity(s.options.Identity))
 	switch {
 	case s.metaDamaged:
@@ -281,42 +287,55 @@ func (s *Store) removeObsoleteFiles() {
 	if !s.removeMu.TryLock() {
 		return // A removal is in flight. The next sync removes the rest.
 	}
-	needed := 0
-	for needed < len(s.segments)-1 && s.segments[needed].end <= s.bounds.first {
-		needed++
-	}
-	segments := s.segments[:needed:needed]
-	s.segments = s.segments[needed:]
-	var snapshots, kept []snapshotPointer
-	for _, snapshot := range s.snapshots {
-		if bytes.HasPrefix(s.snapshot, encodeUint64s(snapshot.file)) {
-			kept = append(kept, snapshot)
-		} else {
-			snapshots = append(snapshots, snapshot)
-		}
-	}
-	s.snapshots = kept
-	if len(segments)+len(snapshots) == 0 {
+	obsolete := s.collectObsoleteFiles()
+	if len(obsolete.segments)+len(obsolete.snapshots) == 0 {
 		s.removeMu.Unlock()
 		return
 	}
 	go func() {
 		defer s.removeMu.Unlock()
-		if err := s.removeFiles(segments, snapshots); err != nil {
+		if err := s.removeFiles(obsolete); err != nil {
 			s.fail(err)
 		}
 	}()
 }
 
-// removeFiles removes or keeps as spares the given obsolete segments, the oldest first, and snapshots.
-func (s *Store) removeFiles(segments []segment, snapshots []snapshotPointer) error {
-	for _, segment := range segments {
+// obsoleteFiles lists segments, the oldest first, and the numbers of snapshots.
+type obsoleteFiles struct {
+	segments  []segment
+	snapshots []uint64
+}
+
+// collectObsoleteFiles takes the files that are no longer needed off the store's lists, and returns them.
+// All frames must be durable.
+func (s *Store) collectObsoleteFiles() (obsolete obsoleteFiles) {
+	needed := 0
+	for needed < len(s.segments)-1 && s.segments[needed].end <= s.bounds.first {
+		needed++
+	}
+	obsolete.segments = s.segments[:needed:needed]
+	s.segments = s.segments[needed:]
+	var kept []uint64
+	for _, snapshot := range s.snapshots {
+		if bytes.HasPrefix(s.snapshot, encodeUint64s(snapshot)) {
+			kept = append(kept, snapshot)
+		} else {
+			obsolete.snapshots = append(obsolete.snapshots, snapshot)
+		}
+	}
+	s.snapshots = kept
+	return obsolete
+}
+
+// removeFiles retires the obsolete segments, and removes the obsolete snapshots.
+func (s *Store) removeFiles(obsolete obsoleteFiles) error {
+	for _, segment := range obsolete.segments {
 		if err := s.retireSegment(segment); err != nil {
 			return err
 		}
 	}
-	for _, snapshot := range snapshots {
-		if err := s.retireSnapshot(snapshot); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for _, snapshot := range obsolete.snapshots {
+		if err := s.fs.RemoveGradually(s.snapshotPath(snapshot)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

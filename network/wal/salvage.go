@@ -1,0 +1,118 @@
+package wal
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"quorumlab/protocols"
+)
+
+// Salvage returns all that is still readable in the folder, including the files named *.damaged. It is
+// called in place of Recover, fails if another process has the folder open, and changes no data.
+//
+// Unlike Recover, it returns the last readable metadata and snapshot even if later ones are lost, and
+// cannot always tell whether the log went on. No node may therefore vote with the result.
+// Options.OnDamage is called for each segment that has unreadable parts.
+func (s *Store) Salvage() (protocols.Disk, error) {
+	if hasLog, err := s.Check(); err != nil {
+		return protocols.Disk{}, err
+	} else if !hasLog {
+		return protocols.Disk{}, s.wrapError(errors.New("there is no log"))
+	}
+	if err := s.lockFolders(); err != nil {
+		return protocols.Disk{}, s.wrapError(err)
+	}
+	disk, err := s.salvageDisk()
+	return disk, s.wrapError(errors.Join(err, s.closeFiles()))
+}
+
+func (s *Store) salvageDisk() (protocols.Disk, error) {
+	label, _, err := s.loadLabel()
+	if err != nil {
+		return protocols.Disk{}, err
+	}
+	names, err := s.listFolders()
+	if err != nil {
+		return protocols.Disk{}, err
+	}
+	state := &replayState{}
+	// The marker describes the segments that were written after the others had been set aside.
+	if err := s.salvageSegments(state, names, damagedSuffix, 0); err != nil {
+		return protocols.Disk{}, err
+	}
+	content, _ := s.readFile(syncMarkerName) // Without a marker, less of format 6 is read.
+	marker, _ := decodeSyncMarker(content)
+	if err := s.salvageSegments(state, names, "", marker.sequence); err != nil {
+		return protocols.Disk{}, err
+	}
+	if marker.sequence > state.sequence && marker.next > state.next && state.first > 0 {
+		state.resizeLog(bounds{state.first, marker.next}) // The last records are lost.
+	}
+	if len(state.log) == 0 && state.snapshot == nil {
+		return protocols.Disk{}, errors.New("the log holds no readable data")
+	}
+	snapshotSuffix := ""
+	if p, err := decodePointer(state.snapshot); err == nil && !slices.Contains(names, fmt.Sprintf(snapshotName, p.file)) {
+		snapshotSuffix = damagedSuffix
+	}
+	disk, err := s.decodeDisk(state, snapshotSuffix)
+	disk.Label = label
+	if err == nil && (disk.SnapshotDamaged || disk.Snapshot == nil && disk.First > 1) {
+		err = errors.New("the snapshot is damaged or missing, and the log holds only the writes since\n  hint: salvage the folder of another node, or restore a backup")
+	}
+	return disk, err
+}
+
+// salvageSegments applies the readable frames of those segments among names that have the given suffix.
+// The last of them is known to have been synced up to the frame syncedSequence.
+func (s *Store) salvageSegments(state *replayState, names []string, suffix string, syncedSequence uint64) error {
+	segments := segmentsAmong(names, suffix)
+	all, err := s.readSegments(segments, suffix, syncedSequence)
+	if err != nil {
+		return err
+	}
+	for i, content := range all {
+		if !isWhole(content, segments[i].first) {
+			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, "has unreadable parts, or ends with an interrupted write")
+		}
+		// The empty log that follows one that was set aside must not replace it.
+		if !slices.ContainsFunc(content.frames, hasData) {
+			continue
+		}
+		for _, f := range content.frames {
+			if err := s.salvageFrame(state, f); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// salvageFrame applies f to state, unless that would only replace something readable by a report of damage.
+func (s *Store) salvageFrame(state *replayState, f frame) error {
+	switch {
+	case f.damaged && f.kind != kindRecord, f.kind == kindMetaDamaged, f.kind == kindSnapshotDamaged:
+		return nil
+	case f.kind == kindSegmentStart:
+		if f.next == 1 { // Nothing of an earlier log belongs to one that begins here.
+			*state = replayState{}
+		}
+		return checkSegmentStart(f.payload, s.options.Identity)
+	}
+	state.applyFrame(&f)
+	return nil
+}
+
+// hasData reports whether the log had a record or a snapshot when f was written.
+func hasData(f frame) bool { return f.next > 1 || f.kind == kindSnapshot }
+
+// isWhole reports whether nothing is unreadable in the segment that begins with the frame first.
+func isWhole(content segmentContent, first uint64) bool {
+	for i, f := range content.frames {
+		if f.damaged || f.sequence != first+uint64(i) {
+			return false
+		}
+	}
+	return !content.torn
+}

@@ -1,0 +1,85 @@
+package wal_test
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"testing"
+
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+)
+
+// setAside renames the segments and snapshots to *.damaged, and lets a store begin an empty log beside them.
+func (f *fixture) setAside() {
+	for _, path := range slices.Concat(f.segmentPaths(), paths(f.memory, "snapshot-")) {
+		f.must(f.files.Rename(path, path+".damaged"))
+	}
+	f.overwrite("/node/sync-marker", 0, wal.SyncMarker(1e9, 1))
+	if disk := f.open(); !disk.MetaDamaged || len(disk.Log) > 0 {
+		f.t.Fatalf("the new log holds %+v", disk)
+	}
+	f.close()
+}
+
+// salvage returns the result of Store.Salvage, and checks that it changes no file.
+func (f *fixture) salvage() (protocols.Disk, error) {
+	before := f.readFiles()
+	disk, err := wal.New("/node", f.options).Salvage()
+	if !maps.EqualFunc(before, f.readFiles(), bytes.Equal) {
+		f.t.Error("Salvage has changed the folder")
+	}
+	return disk, err
+}
+
+func TestSalvageReadsALogThatWasSetAside(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		f.persistAllKinds()
+		_, err := f.salvage()
+		checkError(f.t, err, "the folder is in use")
+		f.close()
+		want := f.afterPowerFailure()
+		for _, change := range []func(){func() {}, f.setAside} {
+			change()
+			got, err := f.salvage()
+			if f.must(err); !equalDisks(want, got) {
+				f.t.Error(difference(want, got))
+			}
+		}
+		f.createEmpty(paths(f.memory, "snapshot-")...)
+		_, err = f.salvage()
+		checkError(f.t, err, "the snapshot is damaged")
+	})
+}
+
+func TestSalvageBelievesNoImitation(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		files, _ := tornFormat6Folder(f)
+		log := files[format6Last]
+		f.writeFiles(files.with(format6Last, log[:len(log)-1]))
+		f.setAside()
+		var reported []string
+		f.options.OnDamage = func(file, _ string) { reported = append(reported, file) }
+		disk, err := f.salvage()
+		if f.must(err); !slices.Equal(disk.Log, format6Records) || !slices.Equal(reported, []string{format6Last + ".damaged"}) {
+			f.t.Errorf("the log is %v, and reported are %q", disk.Log, reported)
+		}
+	})
+}
+
+func TestSalvageContinuesBehindDamage(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		f.persist(appendRecord(1), protocols.Append{Record: Entry{Text: "lost"}}, appendRecord(3), protocols.Append{Record: Entry{Text: "last"}})
+		f.close()
+		path := slices.Max(f.segmentPaths())
+		for _, text := range []string{"lost", "last"} {
+			f.overwrite(path, bytes.Index(f.readFile(path), []byte(text))-wal.HeaderBytes, make([]byte, 20))
+		}
+		disk, err := f.salvage()
+		if f.must(err); !slices.Equal(disk.Log, []protocols.Record{Entry{Number: 1}, nil, Entry{Number: 3}, nil}) {
+			f.t.Errorf("the log is %v", disk.Log)
+		}
+	})
+}

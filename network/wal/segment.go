@@ -1,0 +1,110 @@
+package wal
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+)
+
+// segment describes one file of the log.
+type segment struct {
+	// first is the sequence number of the segment's first frame, which is also part of the file's
+	// name.
+	first uint64
+	// end is the index after the last log record that is stored in this segment and still valid.
+	end uint64
+	// usedBytes is the offset behind the last frame.
+	usedBytes int
+	// fileBytes is the size of the file, including whatever follows the frames.
+	fileBytes int
+	// isReused is true if the file has held an earlier segment, whose rest follows the frames.
+	isReused bool
+	// key is nil if the segment has format 6, or if its key is unreadable.
+	key *segmentKey
+}
+
+// segmentContent is what recovery finds in the file of a segment.
+type segmentContent struct {
+	frames []frame
+	// torn is true if the file has no frame, or if unreadable bytes follow the last one.
+	torn bool
+}
+
+// segmentPath returns the path of the segment whose first frame has the given sequence number.
+func (s *Store) segmentPath(first uint64) string { return s.path(fmt.Sprintf(segmentName, first)) }
+
+// readSegments reads a series of segments, and completes their descriptions. suffix follows the name of
+// each file. The last segment is known to have been synced up to the frame syncedSequence.
+func (s *Store) readSegments(segments []segment, suffix string, syncedSequence uint64) ([]segmentContent, error) {
+	all := make([]segmentContent, len(segments))
+	for i := range segments {
+		synced, last := syncedSequence, uint64(math.MaxUint64)
+		if i+1 < len(segments) {
+			last = segments[i+1].first - 1
+			synced = last
+		}
+		file, err := s.fs.Open(s.segmentPath(segments[i].first) + suffix)
+		if err != nil {
+			return nil, err
+		}
+		b, err := io.ReadAll(io.NewSectionReader(file, 0, math.MaxInt64))
+		// The writes of a killed process may be only in the page cache. They must be durable before the
+		// node is told that it has them.
+		if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+			return nil, err
+		}
+		if all[i], err = s.parseSegment(&segments[i], b, synced); err != nil {
+			return nil, err
+		}
+		// Frames whose numbers the next segment has used again are leftovers of a crash.
+		all[i].frames = slices.DeleteFunc(all[i].frames, func(f frame) bool { return f.sequence > last })
+	}
+	return all, nil
+}
+
+// parseSegment returns the content of a segment of either format, whose file holds b.
+//
+// No client's data is ever at the start of a file, so the start decides the format. In format 6 such data
+// may be where the copy of the key is now. The copy is therefore used only if the label rules that out.
+func (s *Store) parseSegment(segment *segment, b []byte, syncedSequence uint64) (content segmentContent, err error) {
+	segment.fileBytes = len(b)
+	record, hasKey := parseKeyRecord(b, 0, segment.first)
+	if !hasKey && segment.first >= s.firstKeyedSegment {
+		record, hasKey = parseKeyRecord(b, pageBytes, segment.first)
+	}
+	if !hasKey {
+		return s.followFormat6Frames(segment, b, syncedSequence), nil
+	}
+	segment.isReused = record.isReused
+	if segment.key, err = newKey(record.secret); err != nil {
+		return content, err
+	}
+	return searchFrames(segment, b), nil
+}
+
+// searchFrames returns all frames of a segment that has a key, wherever they are in its file b.
+func searchFrames(segment *segment, b []byte) (content segmentContent) {
+	segment.usedBytes = min(preambleBytes, len(b))
+	written := len(bytes.TrimRight(b, "\x00"))
+	for offset := preambleBytes; offset < written; {
+		f, size := parseFrame(b[offset:], segment.first, segment.key)
+		if size == 0 {
+			offset++
+			continue
+		}
+		content.frames = append(content.frames, f)
+		offset += size
+		segment.usedBytes = offset
+	}
+	rest := b[segment.usedBytes:]
+	if segment.isReused {
+		rest = rest[:min(len(rest), endMarkBytes)]
+	}
+	content.torn = len(content.frames) == 0 || !isZero(rest)
+	return content
+}
+
+func isZero(b []byte) bool { return len(bytes.TrimRight(b, "\x00")) == 0 }
