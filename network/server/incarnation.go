@@ -34,9 +34,9 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	if t := s.takeover.Load(); t != nil {
 		parameters["copyZxid"] = strconv.FormatInt(t.zxid, 10)
 	}
-	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), s.protocol.Types))
+	typeCodec, err := s.newCodec()
 	if err != nil {
-		return fmt.Errorf("the types of the protocol %s: %w", s.protocol.Name, err)
+		return err
 	}
 	disk := wal.Options{
 		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: c.DataLog, SegmentBytes: s.segmentBytes,
@@ -75,6 +75,15 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	}
 	s.addPeerLogins(&driver)
 	return s.startDriver(ctx, driver, s.describeIncarnation(parameters))
+}
+
+// newCodec returns the codec for all that the node sends and stores.
+func (s *server) newCodec() (*codec.Codec, error) {
+	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), s.protocol.Types))
+	if err != nil {
+		return nil, fmt.Errorf("the types of the protocol %s: %w", s.protocol.Name, err)
+	}
+	return typeCodec, nil
 }
 
 // protocolIdentity returns the name of the protocol followed by the settings on which its safety

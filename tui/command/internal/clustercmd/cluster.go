@@ -32,7 +32,7 @@ func newCluster(a *app) *cobra.Command {
 		useOthers  = "status, members, lead, backup, restore and compare work with --servers"
 	)
 	local := []*cobra.Command{
-		newClusterUp(a), newClusterDown(a), newClusterImport(a),
+		newClusterUp(a), newClusterDown(a), newClusterImport(a), newClusterSalvage(a),
 		a.newFaultCommand(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
 		a.newNodeCommand("stop", "Shut a node down cleanly", "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 			return c.Send(ctx, supervisor.Request{Stop: id})

@@ -44,7 +44,7 @@ func newClusterBackup(a *app) *cobra.Command {
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
-		if old, err := os.Stat(args[0]); err == nil && old.Mode().IsRegular() && old.Size() > 0 && !force {
+		if holdsData(args[0]) && !force {
 			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
 		}
 		admins := c.AdminAddresses()
@@ -72,6 +72,12 @@ func newClusterBackup(a *app) *cobra.Command {
 	})
 }
 
+// holdsData reports whether the named file exists, and would lose something if it were replaced.
+func holdsData(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular() && info.Size() > 0
+}
+
 // saveBackup verifies a backup while it copies it to the named file, and prints a summary. The
 // error has the exit code 3 if the backup was saved but may be incomplete.
 func (a *app) saveBackup(from io.Reader, name string) error {
@@ -87,6 +93,9 @@ func (a *app) saveBackup(from io.Reader, name string) error {
 		a.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, header.Revision, header.Node)
 	} else {
 		a.Hint("%s: %d keys at revision %d, from node %d", name, count, header.Revision, header.Node)
+	}
+	if header.Local {
+		a.Hint("%s: epoch %s, revision %d", name, display.Term(header.Epoch), header.Revision)
 	}
 	if warning := incompleteWarning(header); warning != "" {
 		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(warning + "\n  hint: take it from a node with an intact disk, if there is one")}

@@ -91,13 +91,7 @@ func newServe(a *app) *cobra.Command {
 // serve reads a node's configuration file and runs that node. If the flags ask for it, it only
 // checks the configuration.
 func (a *app) serve(ctx context.Context, flags serveFlags) error {
-	config, err := nodeconfig.Read(flags.configFile)
-	if _, hasPosition := errors.AsType[*nodeconfig.Problem](err); hasPosition {
-		return err
-	} else if err != nil {
-		return cli.FileError(flags.configFile, err)
-	}
-	protocol, err := a.configuredProtocol(config)
+	config, protocol, err := a.readConfig(flags.configFile)
 	if err != nil {
 		return err
 	}
@@ -124,6 +118,18 @@ func (a *app) serve(ctx context.Context, flags serveFlags) error {
 		options = append(options, server.WithFaultInjector(injector))
 	}
 	return server.Run(ctx, protocol, config, options...)
+}
+
+// readConfig returns a node's configuration, and the protocol that it names.
+func (a *app) readConfig(name string) (*nodeconfig.Config, protocols.Protocol, error) {
+	config, err := nodeconfig.Read(name)
+	if _, hasPosition := errors.AsType[*nodeconfig.Problem](err); hasPosition {
+		return nil, protocols.Protocol{}, err
+	} else if err != nil {
+		return nil, protocols.Protocol{}, cli.FileError(name, err)
+	}
+	protocol, err := a.configuredProtocol(config)
+	return config, protocol, err
 }
 
 // configuredProtocol returns the protocol that a configuration names.

@@ -1,0 +1,76 @@
+package server
+
+import (
+	"fmt"
+	"io"
+
+	"quorumlab/network/server/internal/admin"
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
+)
+
+// Salvage writes to w a backup of all that is readable in the folders of a stopped node, including a log
+// that recovery has set aside as *.damaged. The backup is like a local one: it has the end of the log,
+// whether that was committed or not. Salvage changes no data. It calls onDamage for each file that has
+// unreadable parts (see wal.Options.OnDamage).
+//
+// The result is a backup and not a repaired folder, because nothing shows which promises the folder has
+// lost, and a node must not vote without them.
+func Salvage(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config, onDamage func(file, problem string)) error {
+	s := newServer(protocol, config, []Option{WithLogOutput(io.Discard)})
+	parameters, err := Parameters(protocol, config)
+	if err != nil {
+		return err
+	}
+	if s.machine, err = s.chooseMachine(parameters); err != nil {
+		return err
+	}
+	if s.machine != machineJournal {
+		return fmt.Errorf("the protocol %s has no backups, so its log cannot be salvaged", protocol.Name)
+	}
+	if _, err := s.checkDisk(parameters); err != nil {
+		return failure(err)
+	}
+	typeCodec, err := s.newCodec()
+	if err != nil {
+		return err
+	}
+	options := wal.Options{Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: config.DataLog, OnDamage: onDamage}
+	disk, err := wal.New(config.Data, options).Salvage()
+	if err != nil {
+		return failure(err)
+	}
+	node, err := s.loadNode(parameters, disk)
+	if err != nil {
+		return err
+	}
+	adminConfig := admin.Config{Cluster: config.Cluster, Protocol: config.Protocol, ID: config.ID, Store: admin.JournalStore}
+	if nodeconfig.IsZooKeeper(config.Protocol) {
+		adminConfig.Store = admin.TreeStore
+	}
+	return admin.New(adminConfig).CaptureLocalBackup(node)(w)
+}
+
+// loadNode returns a node that has recovered the given disk. None of its effects is performed.
+func (s *server) loadNode(parameters map[string]string, disk protocols.Disk) (protocols.Node, error) {
+	incarnation := s.describeIncarnation(parameters)
+	if label, _ := disk.Label.(bootstrap.Label); label.Complete {
+		incarnation.Members = label.Members()
+		incarnation.Nodes = label.Nodes
+	}
+	node, err := s.newNode(incarnation)
+	if err != nil {
+		return nil, err
+	}
+	disk.Label = nil
+	var effects protocols.Effects
+	node.Step(0, protocols.Recovered{Disk: disk}, &effects)
+	for _, effect := range effects {
+		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Halted {
+			return nil, failure(fmt.Errorf("what is readable in %s cannot be loaded: %s", s.config.Data, note.Text))
+		}
+	}
+	return node, nil
+}
