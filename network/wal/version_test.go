@@ -78,3 +78,17 @@ func TestOtherVersions(t *testing.T) {
 		}
 	}
 }
+
+// The first build with format 7 wrote this folder. It is never regenerated.
+func TestKeptFolderIsRead(t *testing.T) {
+	d := &storeDisk{t: t, dir: t.TempDir()}
+	if err := os.CopyFS(d.dir, os.DirFS("testdata/format-7")); err != nil {
+		t.Fatal(err)
+	}
+	got := d.restart()
+	defer d.store.Close()
+	want := protocols.Disk{First: 2, Log: []protocols.Record{Entry{Number: 2}}, Meta: Entry{Text: "meta"}, Snapshot: Entry{Number: 2}, Label: "label"}
+	if !equalDisks(want, got) || got.Label != want.Label {
+		t.Error(difference(want, got))
+	}
+}
