@@ -43,6 +43,19 @@ type Replicator interface {
 	CurrentLeader() NodeID
 }
 
+// Sealable is a Replicator that can recover its state machine after a restart without the other nodes, if
+// its log has not grown since it was sealed.
+type Sealable interface {
+	Replicator
+	// SealLog records on disk that the whole log is committed. It does nothing if that is recorded already,
+	// or if an entry is not applied or not durable yet. The caller must know that the state machine is no
+	// older than it has been at any time, also before a restart.
+	SealLog(out *Effects)
+	// IsSealed, called right after Recovered, reports whether the node has found its log sealed. Its state
+	// machine then has all that it had ever applied, and nothing uncommitted.
+	IsSealed() bool
+}
+
 // ShardReplica is a Replica that stores only some of the keys.
 type ShardReplica interface {
 	Replica

@@ -30,6 +30,8 @@ type Checker struct {
 	copiedZxid int64
 	committedLog
 	calmPeriod
+	// servedZxids holds the highest zxid at which each server has served a client, across its restarts.
+	servedZxids map[protocols.NodeID]int64
 }
 
 // server is what the checker knows about the current incarnation of a server.
@@ -70,6 +72,7 @@ func NewChecker(setup *sim.Setup) *Checker {
 		setup: setup, result: verdict.Verdict{Property: property.ZooKeeperModel, Status: verdict.Holds},
 		servers: make([]server, setup.Servers()), clients: make([]libraryClient, setup.Protocol.Lab.Applications),
 		committedLog: newCommittedLog(initial),
+		servedZxids:  map[protocols.NodeID]int64{},
 		calmPeriod:   calmPeriod{heard: map[int64]time.Duration{}, dueSince: map[*znode]time.Duration{}, overdue: map[attachment]bool{}},
 	}
 	c.voters = make([][]protocols.NodeID, 1)
@@ -191,6 +194,9 @@ func (c *Checker) onMessageToClient(s *server, client protocols.NodeID, message 
 	if conn == nil {
 		c.violate(i18n.New("zkmodel.no-connection", "Server", c.name(s.id), "Client", c.name(client), "Message", describe(message)))
 		return
+	}
+	if _, isClose := message.(zookeeper.CloseConnection); !isClose {
+		c.servedZxids[s.id] = max(c.servedZxids[s.id], s.zxid)
 	}
 	switch m := message.(type) {
 	case zookeeper.ConnectResponse:

@@ -42,6 +42,9 @@ func (c *Checker) checkConnectResponse(s *server, conn *connection, got zookeepe
 	case conn.session != 0 || conn.closeReason != "" || h == nil && !c.mayServeReadOnly(s, conn):
 		c.violate(i18n.New("zkmodel.not-committed", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", hello.Describe()))
 		return
+	case h == nil && s.zxid < c.servedZxids[s.id]:
+		c.violate(i18n.New("zkmodel.read-only-older", "Server", c.name(s.id), "Client", c.name(conn.client), "Zxid", s.zxid, "Last", c.servedZxids[s.id]))
+		return
 	case h == nil:
 		want = c.acceptReadOnly(s, conn, got.Session)
 	case h.code != tree.OK:

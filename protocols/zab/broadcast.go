@@ -123,6 +123,9 @@ func (n *Node) commit(out *protocols.Effects) {
 func (n *Node) lastCommittable() Zxid {
 	leading := &n.Leading
 	zxid := leading.Committed
+	if n.IsSealed() { // The leader must be able to deliver what it commits.
+		return zxid
+	}
 	for i := range leading.Learners {
 		if acked := leading.Learners[i].Acked; acked > zxid && n.hasAckQuorum(acked) {
 			zxid = acked
@@ -210,6 +213,9 @@ func (m Commit) handleAtLearner(n *Node, out *protocols.Effects) {
 // that wait for them at this node.
 func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
 	h := &n.History
+	if n.IsSealed() {
+		zxid = min(zxid, n.Seal.Zxid)
+	}
 	for h.Applied+1 < h.nextIndex() {
 		entry := &h.Entries[h.Applied+1-h.First]
 		if entry.Zxid > zxid {

@@ -41,6 +41,9 @@
 //     nodes that lag behind, or more if the state is large. A large state is also written
 //     less often, so that snapshots do not outweigh the log.
 //
+//   - Seals (seal.go): on request, an idle node records that its whole log is committed, and then
+//     delivers that log after a restart without waiting for a leader.
+//
 //   - Sessions (client.go) are part of the replicated state. Only the leader ends those
 //     of silent clients, by a transaction.
 //

@@ -50,6 +50,8 @@ type Meta struct {
 	LastZxidBeforeDamage Zxid
 	// ConfigVersion is the zxid of the last membership change that is known to be committed, or 0.
 	ConfigVersion Zxid
+	// Seal is the latest seal of the log (seal.go).
+	Seal Seal
 }
 
 // History is the part of the transaction log that is in memory. It holds the undelivered
@@ -190,7 +192,7 @@ func (n *Node) truncateDisk(start uint64) {
 func (n *Node) writeMeta() {
 	n.Storage.MetaWrite = n.Storage.Queue(protocols.SetMeta{Meta: Meta{
 		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: n.CurrentEpoch, Incarnation: n.Incarnation, LastZxidBeforeDamage: n.LastZxidBeforeDamage,
-		ConfigVersion: n.ActiveConfig.Configuration.Version,
+		ConfigVersion: n.ActiveConfig.Configuration.Version, Seal: n.Seal,
 	}})
 }
 
@@ -214,6 +216,7 @@ func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 	}
 	switch n.Role {
 	case FollowingLeader, ObservingLeader:
+		n.resumeAfterSeal(out)
 		n.followerOnDurable(out)
 	case LeadingFollowers:
 		n.leaderOnDurable(out)

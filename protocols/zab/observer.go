@@ -298,7 +298,8 @@ func (o *observer) checkCommit(s *steprule.Step, n *Node, after *observedState) 
 	if s.HandlesTimer(protocols.Timer{Name: timerTick}) && after.isLeading {
 		// This relies on the node's own count of the ACKs. The refinement check counts them independently.
 		next := max(after.committed, makeZxid(o.epoch, 0)) + 1
-		steprule.Require(s, steprule.CommitProgress, !n.hasAckQuorum(next), "steprule.progress.commit", after.committed, next)
+		awaitsOwnDisk := n.IsSealed() && !s.Synced
+		steprule.Require(s, steprule.CommitProgress, !n.hasAckQuorum(next) || awaitsOwnDisk, "steprule.progress.commit", after.committed, next)
 		if own := n.Leading.Learners[n.Position].Acked; s.Synced && after.last >= next {
 			steprule.Require(s, steprule.CommitProgress, own == after.last, "steprule.progress.ack", own, after.last)
 		}

@@ -172,6 +172,10 @@ func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 // answers the waiting reads whose sequence number is at most m.Number. The node's state is recent
 // enough, because the leader sent all commits up to m.Zxid ahead of m on the same connection.
 func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
+	if f := &n.Following; n.IsSealed() && n.History.Committed() < m.Zxid {
+		f.ConfirmedRead = m.Number
+		return
+	}
 	n.answerReads(m.Number, out)
 }
 

@@ -8,8 +8,8 @@ import (
 )
 
 // Recovery must restore the promises and the history that the disk kept, and nothing else:
-// anything not on disk was never promised. It delivers nothing beyond the snapshot. The end
-// of the log may be uncommitted, and only an established leader can tell.
+// anything not on disk was never promised. It delivers nothing beyond the snapshot, unless
+// the log is sealed. The end of the log may be uncommitted, and only an established leader can tell.
 
 // onRecovered initializes the node at startup. It loads the node's state from disk and begins an
 // election, or halts if the disk is unusable.
@@ -18,6 +18,7 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 		n.halt(why, out)
 		return
 	}
+	n.deliver(n.Seal.Zxid, out)
 	n.startLooking("", out)
 }
 
@@ -47,6 +48,7 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	if n.PendingConfig.Quorum > 0 && n.PendingConfig.Configuration.Version == meta.ConfigVersion {
 		n.activateConfiguration(n.PendingConfig.Configuration, out)
 	}
+	n.recoverSeal(meta.Seal)
 	n.Incarnation++
 	n.assumeVotingDisks()
 	if n.isMember(n.Position) && !n.isEligible() && n.DamagedTail.Records == nil {

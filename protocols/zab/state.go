@@ -113,6 +113,8 @@ type Node struct {
 	BackingOff bool
 	// Starvation detects forwarded writes that never reach the leader.
 	Starvation grayfailure.Starvation
+	// Seal is the latest seal of the log (seal.go). It may not be on disk yet.
+	Seal Seal
 }
 
 // UncommittedEntries returns the logged transactions that the node has not yet applied, and its
@@ -254,6 +256,8 @@ type FollowerState struct {
 	Acked Zxid
 	// SilentTicks counts the ticks since the last message from the leader.
 	SilentTicks uint64
+	// ConfirmedRead is the number of the last read whose read index was beyond a seal (seal.go).
+	ConfirmedRead uint64
 }
 
 // FollowerStage is a step in the attempt of a follower or observer to join a leader. Later steps

@@ -113,6 +113,17 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Rule: resumeWithoutLog,
 	},
 	{
+		Name: "zookeeper-read-only-snapshot", Property: "zookeeper-model",
+		Bug:      "a restarted server serves read-only clients from its last snapshot, which is older than what it has served",
+		Source:   "Apache ZooKeeper: ZOOKEEPER-3713; this project",
+		Scenario: "zookeeper-read-only", Seeds: 100, Seed: 3,
+		Check: protocols.MutantCheck{SkipReason: "read-only mode begins after a real time, which the model checker does not model"},
+		Rule: mutant.Around(func(s *Server, step mutant.Step) {
+			s.HasCaughtUp = s.Options.ReadOnly
+			step.Run()
+		}),
+	},
+	{
 		Name: "zookeeper-others-unheard", Property: "lock",
 		Bug:      "the leader expires the sessions of clients that are connected to other servers",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4: a session expires only if no server hears from its client",

@@ -15,6 +15,10 @@ import (
 //
 // A session that owns ephemeral znodes is refused. The other servers may expire it, and a client
 // that stayed connected here would never learn that it has lost its locks.
+//
+// Stale is not the same as older than before. A restarted server begins with its last snapshot, or with an
+// empty or older disk, so it serves nothing until it has caught up with a leader. The exception is a log that
+// was sealed (protocols.Sealable), which a server does whenever a tick passes without a write.
 
 // readOnlyAfter is how long a server must be without a leader before it enters read-only mode. A
 // normal election ends sooner, so clients are spared reconnecting twice: once to a read-only server
@@ -24,7 +28,28 @@ const readOnlyAfter = 2 * time.Second
 // isReadOnly reports whether the server is in read-only mode, which it enters after being without a
 // leader for readOnlyAfter.
 func (s *Server) isReadOnly(now time.Duration) bool {
-	return s.Options.ReadOnly && s.Leader == 0 && now-s.LeaderLostAt >= max(readOnlyAfter, s.Options.Tick)
+	mayServe := s.HasCaughtUp && !s.tree().LoadStatus.InProgress()
+	return mayServe && s.Leader == 0 && now-s.LeaderLostAt >= max(readOnlyAfter, s.Options.Tick)
+}
+
+// sealIdleLog seals the log if the tree has not changed since the last tick.
+func (s *Server) sealIdleLog(out *protocols.Effects) {
+	log, isSealable := s.Replicator.(protocols.Sealable)
+	if !isSealable || !s.HasCaughtUp {
+		return
+	}
+	if s.TickZxid == s.tree().Zxid {
+		log.SealLog(out)
+	}
+	s.TickZxid = s.tree().Zxid
+}
+
+// recoverSealedLog lets a server that has just started serve its tree, if that comes from a sealed log.
+func (s *Server) recoverSealedLog() {
+	if log, isSealable := s.Replicator.(protocols.Sealable); isSealable && log.IsSealed() {
+		s.HasCaughtUp = s.Options.ReadOnly
+		s.Restores = s.replica().Restores // This tree is on disk.
+	}
 }
 
 // connectReadOnly handles a client's request for a session while the server has no leader and

@@ -18,6 +18,7 @@ func TestReadOnly(t *testing.T) {
 	holder := b.connect(8, "h")
 	b.call(8, tree.Operation{Op: tree.Create, Path: "/lock", Flags: tree.Ephemeral}, false)
 	b.commit()
+	b.tick()
 	b.server.Replicator = &fakeFollower{fakeLog: b.log}
 	connect := func(client protocols.NodeID, h ConnectRequest) protocols.Message {
 		b.got[client] = nil
@@ -64,5 +65,59 @@ func TestReadOnly(t *testing.T) {
 	}
 	if full := connect(6, ConnectRequest{Secret: "g", ReadOnly: true, Session: own.Session, Password: own.Password}).(ConnectResponse); full.ReadOnly || full.Session <= 0 {
 		t.Errorf("then the session is %+v", full)
+	}
+}
+
+// A replicator without seals, such as Paxos, may know a leader long before it has caught up with it.
+func TestRestartedServerServesNothingUntilItHasCaughtUp(t *testing.T) {
+	b := newFixture(t)
+	b.server.Options.ReadOnly = true
+	isReadOnlyAlone := func() bool {
+		b.log.Led = 0
+		b.step(protocols.Persisted{})
+		b.now += 3 * time.Second
+		b.tick()
+		return b.server.Status().Role == "read-only"
+	}
+	if isReadOnlyAlone() {
+		t.Error("it serves the tree with which it has started")
+	}
+	b.log.Led = 1
+	b.step(protocols.Persisted{})
+	b.tick()
+	if !isReadOnlyAlone() {
+		t.Error("it serves nothing although a probe was answered")
+	}
+	b.log.Replica.Restore(tree.New().Snapshot())
+	if isReadOnlyAlone() {
+		t.Error("it serves a snapshot that may not be on its disk")
+	}
+}
+
+// sealableLog is a replicator without a leader whose log is sealed at its start.
+type sealableLog struct {
+	*fakeLog
+	Seals int
+}
+
+func (l *sealableLog) IsSealed() bool             { return true }
+func (l *sealableLog) SealLog(*protocols.Effects) { l.Seals++ }
+
+func TestSealedLogIsServedAndSealedAgainWhenIdle(t *testing.T) {
+	b := newFixture(t)
+	log := &sealableLog{fakeLog: b.log}
+	b.log.Led, b.server.Replicator, b.server.Options.ReadOnly = 0, log, true
+	b.log.Replica.Restore(tree.New().Snapshot())
+	b.step(protocols.Recovered{})
+	b.now += 3 * time.Second
+	for range 3 {
+		b.log.Replica.Zxid++
+		b.tick()
+	}
+	if role := b.server.Status().Role; role != "read-only" || log.Seals > 0 {
+		t.Errorf("the role is %q, and a changing log was sealed %d times", role, log.Seals)
+	}
+	if b.tick(); log.Seals != 1 {
+		t.Errorf("an idle log was sealed %d times", log.Seals)
 	}
 }

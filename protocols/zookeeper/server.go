@@ -25,6 +25,7 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 		out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
 		s.offerData(out) // The offer precedes the election, so that a server without data accepts no client.
 		s.stepReplicator(now, event, out)
+		s.recoverSealedLog()
 	case protocols.TimerFired:
 		if e.Timer.Name == timerTick {
 			s.tick(now, out)
@@ -166,7 +167,8 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		// A snapshot skipped some operations, so the server knows neither which watches to trigger
 		// nor which queued entries took effect. Clients find out when they reconnect.
 		s.Restores, s.Queue, s.InFlight = restored, nil, nil
-		s.Deadlines = nil // The clients of sessions that are being taken over could not reconnect so far.
+		s.HasCaughtUp = false // The new tree may not be on disk yet.
+		s.Deadlines = nil     // The clients of sessions that are being taken over could not reconnect so far.
 		s.closeConnections(func(Connection) bool { return true }, ReasonStateReplaced, out)
 		if s.Leader == s.Self && s.tree().LoadStatus.Done { // A backup has no list of servers.
 			s.ConfigWrittenAt = 0

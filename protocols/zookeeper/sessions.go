@@ -60,6 +60,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 			s.respondToHeartbeats(id, &c, out)
 		}
 	}
+	s.sealIdleLog(out)
 	if s.ReadOnly = s.isReadOnly(now); s.Leader == 0 {
 		return
 	}
@@ -116,6 +117,7 @@ func (s *Server) onProbeReply(reply protocols.Reply) {
 		s.Probes = slices.Delete(s.Probes, at, at+1)
 	default:
 		s.LeaderConfirmedAt = s.Probes[at].SentAt
+		s.HasCaughtUp = s.Options.ReadOnly // A probe is a linearizable read of this server's tree.
 		s.Probes = slices.Delete(s.Probes, 0, at+1)
 	}
 }

@@ -95,11 +95,16 @@ type Server struct {
 	DifferingTicks int
 	// Offers holds what each server has said about its copy of Apache ZooKeeper's data.
 	Offers map[protocols.NodeID]TakeoverOffer
-	// CopyDecision is the last of TakeoverChosen and TakeoverMissed that the server has reported, or "".
+	// CopyDecision is the last of TakeoverChosen, TakeoverRefused and TakeoverMissed that the server has reported, or "".
 	CopyDecision protocols.NoteKind
 	// MembersContext is the result of changeContext that the consensus protocol has stored with the
 	// members, or "".
 	MembersContext string
+	// HasCaughtUp is true if the tree is known to be no older than any that this server has served, also
+	// before a restart. It is recorded only if Options.ReadOnly is set.
+	HasCaughtUp bool
+	// TickZxid is the tree's zxid at the last tick. It is recorded only if HasCaughtUp is true.
+	TickZxid int64
 }
 
 // Options holds the parameters of a Server.

@@ -35,7 +35,7 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort", "With the class "+prometheusProvider+
 		", /metrics is served at this address. The defaults are 0.0.0.0 and 7000. Classes that are not part of ZooKeeper are refused."),
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
-	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads."),
+	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads. After a restart it does so only if it was idle when it stopped, or has had a leader since."),
 	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered."),
 	honoured(security, "enforce.auth.enabled enforce.auth.schemes", "The schemes are digest, sasl, x509 and ip. A request before such a login gets error -124, and the connection is closed. "+
 		"As in ZooKeeper, every password is a digest login and every client has an ip, so only sasl, x509 or ACLs keep others out. "+

@@ -24,4 +24,5 @@ zkmodel.wrongly-touched: "{{.Server}} told the leader that {{.Client}} is alive,
 zkmodel.not-deleted: "The empty container or expired TTL znode {{.Path}} still exists after {{.Duration}}, although the ensemble was healthy."
 zkmodel.wrong-client: "{{.Client}}'s client library has {{.Field}} = {{.Got}}, but the model expects {{.Want}}."
 zkmodel.not-resubmitted: "{{.Server}} has operations that are not committed, but has not sent them to its leader for {{.Duration}}."
+zkmodel.read-only-older: "{{.Server}} accepted {{.Client}} in read-only mode at zxid {{.Zxid}}, although it had already served clients at zxid {{.Last}}."
 zkmodel.not-read-only: "{{.Server}} accepted {{.Client}}'s request \"{{.Request}}\" in read-only mode, which needs a willing client, 2 s without a leader, and a session without ephemeral znodes."

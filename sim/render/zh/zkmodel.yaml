@@ -23,4 +23,5 @@ zkmodel.wrongly-touched: "{{.Server}} 已有 {{.Silence}} 没有收到 {{.Client
 zkmodel.not-deleted: "集群正常，但空的容器节点或已过期的 TTL 节点 {{.Path}} 在 {{.Duration}} 后仍然存在。"
 zkmodel.wrong-client: "{{.Client}} 的客户端库中 {{.Field}} = {{.Got}}，但模型预期 {{.Want}}。"
 zkmodel.not-resubmitted: "{{.Server}} 有尚未提交的操作，却已有 {{.Duration}} 没有把它们发给领导者。"
+zkmodel.read-only-older: "{{.Server}} 在 zxid {{.Zxid}} 处以只读模式接受了 {{.Client}}，但它此前已在 zxid {{.Last}} 处服务过客户端。"
 zkmodel.not-read-only: "{{.Server}} 以只读模式接受了 {{.Client}} 的请求“{{.Request}}”，但这要求客户端同意、已有 2 秒没有领导者，且会话没有临时节点。"
