@@ -57,13 +57,18 @@ func (s *server) describeNode(plan startPlan) [][2]string {
 		data = c.Data + ", which has this node's data"
 	}
 	if t := plan.takeover; t != nil {
-		data += fmt.Sprintf("; ZooKeeper's data is taken over, and this server's copy ends at zxid %#x", t.zxid)
+		data += fmt.Sprintf("; ZooKeeper's data is taken over, and this server's copy ends at zxid %#x", t.offer.Zxid)
+		for _, flaw := range t.flaws {
+			data += "; " + flaw.err.Error()
+		}
+	} else if plan.zooKeeperRuns != nil {
+		data += "; ZooKeeper's data is taken over, but was not checked: " + plan.zooKeeperRuns.Error()
 	} else if plan.awaitsRestore {
 		data += "; no client is accepted until a backup has been restored"
 	}
 	var parameters []string
 	for _, name := range slices.Sorted(maps.Keys(plan.parameters)) {
-		if name != "servers" && name != "copyZxid" {
+		if name != "servers" && name != "copyZxid" && name != "copyStates" {
 			parameters = append(parameters, name+"="+plan.parameters[name])
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -32,7 +31,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		return err
 	}
 	if t := s.takeover.Load(); t != nil {
-		parameters["copyZxid"] = strconv.FormatInt(t.zxid, 10)
+		maps.Copy(parameters, t.offer.Parameters())
 	}
 	typeCodec, err := codec.NewCodec(kv.Types().With(bootstrap.Types(), s.protocol.Types))
 	if err != nil {

@@ -29,6 +29,8 @@ type startPlan struct {
 	awaitsRestore bool
 	// takeover is the node's copy of ZooKeeper's data, or nil if there is none to take over.
 	takeover *takeover
+	// zooKeeperRuns, if not nil, says why that copy could not be read yet.
+	zooKeeperRuns error
 	// foundFiles describes ZooKeeper's files if the node is new and has found some. Otherwise it is nil.
 	foundFiles *foundFiles
 }

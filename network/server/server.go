@@ -278,7 +278,7 @@ func (s *server) start(ctx context.Context) error {
 	if err := s.listenForAdmins(); err != nil {
 		return err
 	}
-	return s.startIncarnation(ctx)
+	return s.startGuarded(ctx)
 }
 
 // drainTimeout is how long requests in flight may delay a shutdown.

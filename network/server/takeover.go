@@ -11,8 +11,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/server/zkfolder"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -20,11 +24,35 @@ import (
 // A takeover is this server's copy of the data of Apache ZooKeeper, which a new ensemble has yet to load.
 // The nodes decide whose copy that is (protocols/zookeeper/takeover.go). ZooKeeper's files are only read.
 type takeover struct {
-	// zxid is the zxid of the copy's last transaction.
-	zxid int64
+	// offer describes the copy to the other nodes.
+	offer zookeeper.TakeoverOffer
 	// sessions is the number of open sessions.
 	sessions int
 	parts    []tree.Load
+	flaws    []flaw
+	// guard notices if ZooKeeper uses the files again.
+	guard *zkfolder.Guard
+}
+
+// A flaw is damage in ZooKeeper's files that does not prevent a takeover.
+type flaw struct {
+	// consequence is the message for the log.
+	consequence string
+	err         error
+}
+
+// listFlaws returns the flaws that were found while the data was read.
+func listFlaws(data *datadir.Data) (flaws []flaw) {
+	for _, err := range data.SkippedSnapshots {
+		flaws = append(flaws, flaw{"a damaged snapshot of ZooKeeper is skipped, and an older one is used with the logs", err})
+	}
+	for _, err := range data.TornWrites {
+		flaws = append(flaws, flaw{"a torn write at the end of a log of ZooKeeper is left out", err})
+	}
+	if data.DigestMismatch != nil {
+		flaws = append(flaws, flaw{"this copy of ZooKeeper's data may differ from what its leader had", data.DigestMismatch})
+	}
+	return flaws
 }
 
 // foundFiles describes the files of ZooKeeper that a new node has found in its folders.
@@ -60,7 +88,7 @@ func (s *server) zooKeeperFolders() (snapshots, logs string, err error) {
 }
 
 // planTakeover looks for ZooKeeper's data. If the node is new, or was interrupted while it waited for a
-// takeover, it sets plan.foundFiles and plan.takeover. It returns an error if ZooKeeper has written to
+// takeover, it sets plan.foundFiles, and plan.takeover or plan.zooKeeperRuns. It returns an error if ZooKeeper has written to
 // these folders since the node's first start, because one of the two histories would be lost.
 func (s *server) planTakeover(plan *startPlan) error {
 	c := s.config
@@ -90,10 +118,23 @@ func (s *server) planTakeover(plan *startPlan) error {
 	if !nodeconfig.IsZooKeeper(c.Protocol) {
 		return c.ErrorAt("$.data", "choose another folder, or the protocol zookeeper", "%s holds ZooKeeper's data, which the protocol %s cannot take over", snapshots, c.Protocol)
 	}
+	return s.readCopy(plan, snapshots, logs)
+}
+
+// readCopy reads ZooKeeper's data from the given folders into plan.takeover, unless ZooKeeper may change it.
+func (s *server) readCopy(plan *startPlan, snapshots, logs string) error {
+	c := s.config
+	guard, err := zkfolder.NewGuard(snapshots, logs)
+	if plan.zooKeeperRuns = err; err != nil {
+		return nil
+	}
 	data, err := datadir.Read(os.DirFS(snapshots), os.DirFS(logs))
 	// ZooKeeper has created the separate folder, so the logs are not missing because of a forgotten dataLogDir.
 	if errors.Is(err, datadir.ErrNoLog) && logs != snapshots {
 		data, err = datadir.ReadWithoutLog(os.DirFS(snapshots))
+	}
+	if plan.zooKeeperRuns = guard.Check(); plan.zooKeeperRuns != nil {
+		return nil
 	}
 	var parts []tree.Load
 	if err == nil {
@@ -101,19 +142,25 @@ func (s *server) planTakeover(plan *startPlan) error {
 	}
 	if err != nil {
 		return c.ErrorAt("$.data", "check that "+c.SettingSyntax("dataLog", "FOLDER")+" is as it was for ZooKeeper. "+
-			"If this server has never logged a transaction, or another has all the data, move its folder version-2 away",
+			"If this server has never logged a transaction, or its copy differs from complete ones on other servers, move its folder version-2 away",
 			"ZooKeeper's data in %s cannot be taken over: %v", snapshots, err)
 	}
-	plan.takeover = &takeover{zxid: data.Zxid, sessions: len(data.Sessions), parts: parts}
+	plan.takeover = &takeover{offer: data.Offer(), sessions: len(data.Sessions), parts: parts, flaws: listFlaws(data), guard: guard}
 	return nil
 }
 
 // awaitData makes the node reject clients if it is to take over ZooKeeper's data, or to get a backup. It
 // records ZooKeeper's files before the node has a log.
 func (s *server) awaitData(plan startPlan) (err error) {
+	if plan.zooKeeperRuns != nil {
+		return zooKeeperRunsError(plan.zooKeeperRuns)
+	}
 	if t := plan.takeover; t != nil {
 		s.log.Info("the node takes over ZooKeeper's data, and accepts clients once the most advanced copy is loaded",
-			"zxid", fmt.Sprintf("%#x", t.zxid), "sessions", t.sessions)
+			"zxid", fmt.Sprintf("%#x", t.offer.Zxid), "sessions", t.sessions)
+		for _, flaw := range t.flaws {
+			s.log.Warn(flaw.consequence, "damage", flaw.err)
+		}
 		s.takeover.Store(t)
 		err = s.rejectClientsUntilRestored()
 	} else if plan.awaitsRestore {
@@ -125,14 +172,63 @@ func (s *server) awaitData(plan startPlan) (err error) {
 	return failure(writeFileAtomically(s.files, s.foundFilesPath(), func(w io.Writer) error { return json.NewEncoder(w).Encode(plan.foundFiles) }))
 }
 
+// zooKeeperRunsError returns the error with which the node stops if ZooKeeper may change its data.
+func zooKeeperRunsError(cause error) error {
+	return failure(fmt.Errorf("%w\n  hint: stop all ZooKeeper servers, and then start this server again", cause))
+}
+
+// stopForZooKeeper stops the server, because ZooKeeper may have changed the data that it offers.
+func (s *server) stopForZooKeeper(ctx context.Context, cause error) {
+	select {
+	case s.fatalErrors <- zooKeeperRunsError(cause):
+	case <-ctx.Done():
+	}
+}
+
+// guardInterval is the time between two checks that the copy which a node offers is not outdated.
+const guardInterval = 250 * time.Millisecond
+
+// startGuarded starts the node. Until a copy of ZooKeeper's data has been loaded, the server stops if ZooKeeper
+// is started on its folders, also while the node still waits for the other members.
+func (s *server) startGuarded(ctx context.Context) error {
+	if s.takeover.Load() == nil {
+		return s.startIncarnation(ctx)
+	}
+	starting, abort := context.WithCancelCause(ctx)
+	go func() {
+		for tcp.Sleep(ctx, guardInterval) {
+			t := s.takeover.Load() // Holding on to it would keep the whole copy in memory.
+			if t == nil {
+				return
+			}
+			if err := t.guard.Check(); err != nil {
+				abort(zooKeeperRunsError(err))
+				s.stopForZooKeeper(ctx, err)
+				return
+			}
+		}
+	}()
+	err := s.startIncarnation(starting)
+	return cmp.Or(context.Cause(starting), err)
+}
+
 // loadTakeover loads this server's copy of ZooKeeper's data into the cluster.
 func (s *server) loadTakeover(ctx context.Context) {
 	t := s.takeover.Load()
 	if t == nil {
 		return
 	}
-	s.log.Info("this server has the most advanced copy of ZooKeeper's data, and loads it", "zxid", fmt.Sprintf("%#x", t.zxid))
-	if err := s.admin.LoadTree(ctx, t.parts); err != nil && ctx.Err() == nil {
+	s.log.Info("this server has the most advanced copy of ZooKeeper's data, and loads it", "zxid", fmt.Sprintf("%#x", t.offer.Zxid))
+	last := len(t.parts) - 1
+	err := s.admin.LoadTree(ctx, t.parts[:last])
+	if cause := t.guard.Check(); cause != nil { // Only the last part makes the takeover final.
+		s.stopForZooKeeper(ctx, cause)
+		return
+	}
+	if err == nil {
+		err = s.admin.LoadTree(ctx, t.parts[last:])
+	}
+	if err != nil && ctx.Err() == nil {
 		s.log.Error("ZooKeeper's data cannot be loaded", "error", err)
 	}
 }

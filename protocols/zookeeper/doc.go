@@ -14,7 +14,8 @@
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
 //   - reconfig.go and configuration.go implement dynamic reconfiguration;
 //   - resize.go changes the voters when the servers' configuration files agree on others;
-//   - takeover.go chooses the copy of Apache ZooKeeper's data with which a new ensemble begins;
+//   - takeover.go chooses the copy of Apache ZooKeeper's data with which a new ensemble begins, and
+//     copies.go compares the copies;
 //   - readonly.go serves read-only clients while there is no leader;
 //   - session.go is the client library for nodes that use the service, and client.go is an
 //     application that stores keys. Package recipes has other applications, such as locks.
@@ -74,6 +75,8 @@
 //     and can move to another server. It gives a client all that a local one does.
 //   - A read-only server takes every session without ephemeral nodes, because it could have been
 //     a local one. ZooKeeper's takes only local sessions, and none if they are not enabled.
+//   - A restarted server serves read-only clients only if its log was sealed (readonly.go), or once it
+//     has had a leader. ZooKeeper's serves its whole log, whose end may never have been committed.
 //   - Empty containers and expired nodes are looked for at ticks (100 ms), so they may remain for
 //     two ticks even if znode.container.checkIntervalMs is less.
 //   - A connection has 10 s to send its first packet, whatever nio.sessionlessCnxnTimeout says:

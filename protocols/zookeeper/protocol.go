@@ -38,7 +38,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		return t
 	}
 	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), invariants()...)
-	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverMissed)
+	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverRefused, TakeoverMissed)
 	p.Lab.SweepValues, p.Lab.SweepApplications, p.Lab.Guarantees = sweepValues(replicator), sweepApplications(), guarantees(replicator)
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
@@ -165,6 +165,7 @@ func parameters() []protocols.Parameter {
 		{Name: "minVoters", Default: "2", Choices: []string{"1", "2"}, Help: "the lowest number of voters that a client may leave"},
 		{Name: "resize", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the members change when enough servers list other participants in the parameter servers"},
 		{Name: "copyZxid", Help: "the last zxid in this server's copy of Apache ZooKeeper's data, or empty if it has none; a real server sets it by itself"},
+		{Name: "copyStates", Help: "the latest states of that copy, as ZXID:DIGEST in hexadecimal with spaces between them; a real server sets it by itself"},
 	}
 }
 
@@ -188,6 +189,9 @@ func parseOptions(config protocols.Config) (Options, error) {
 	var offer TakeoverOffer
 	if offer.HasData = config.Parameters["copyZxid"] != ""; offer.HasData {
 		offer.Zxid = int64(r.Between("copyZxid", 0, math.MaxInt64))
+	}
+	if offer.States, ok = parseCopyStates(config.Parameters["copyStates"]); !ok {
+		r.Fail("copyStates", "a list such as 100000001:9f3c 100000002:51aa")
 	}
 	resizes := config.Parameters["resize"] == "yes"
 	if resizes && config.Parameters["reconfigure"] == "yes" {

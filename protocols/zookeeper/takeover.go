@@ -3,38 +3,37 @@ package zookeeper
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
 // A new ensemble that is started on the folders of Apache ZooKeeper takes their data over. The copies may
-// differ in their last transactions, and only the one with the highest zxid is sure to have all that were
-// acknowledged. Each server with a copy therefore offers its zxid to the others, and a server without one
-// answers that it has none. Once a server has heard from all voters and its copy is the best, its host
-// loads that copy through the log, as it would restore a backup. The offers do not change, so the same
-// server is chosen again after any crash. No server that has seen an offer accepts clients until then.
+// differ in their last transactions, and only one with the highest zxid is sure to have all that were
+// acknowledged; but a bug or an operator may have left a hole in it. Each server with a copy therefore offers
+// a description of it to the others (copies.go), and a server without one answers that it has none. Once a
+// server has heard from all voters, and its copy is a newest one that most copies confirm, its host loads
+// that copy through the log, as it would restore a backup. If there is no such copy, nothing is loaded. The
+// offers do not change, so the same server is chosen again after any crash. No server that has seen an offer
+// accepts clients until then.
 //
 // Nobody waits for an observer, whose copy matters only if the voters have lost theirs. If it is chosen
 // beside a voter's, the tree ends up with one of the two, whole.
 
 // TakeoverChosen is the note of the server whose copy of ZooKeeper's data is to be loaded. Its host must
-// then submit that copy as tree.Load commands.
+// then submit that copy as tree.Load commands. Text describes the copies unless all others confirm this one.
 const TakeoverChosen protocols.NoteKind = "takeover-chosen"
+
+// TakeoverRefused is the note of a server that has heard from all voters, and finds that no copy can be
+// trusted. Text describes the copies.
+const TakeoverRefused protocols.NoteKind = "takeover-refused"
 
 // TakeoverMissed is the note of a server whose copy cannot be loaded any more, because the ensemble is in
 // use with other data, or with an earlier state of the same.
 const TakeoverMissed protocols.NoteKind = "takeover-missed"
 
-// TakeoverOffer is the message in which a server says what it has of ZooKeeper's data.
-type TakeoverOffer struct {
-	// HasData is true if the server has a copy.
-	HasData bool
-	// Zxid is the zxid of the last transaction in that copy.
-	Zxid int64
-}
-
-// offerData sends the zxid of this server's copy to all others, if it has one that may still be needed.
+// offerData sends the description of this server's copy to all others, if it has one that may still be needed.
 func (s *Server) offerData(out *protocols.Effects) {
 	if !s.Options.Offer.HasData || !s.tree().CanLoad() {
 		return
@@ -63,7 +62,8 @@ func (s *Server) awaitsTakeover() bool {
 	return s.tree().CanLoad() && slices.ContainsFunc(s.Servers, func(id protocols.NodeID) bool { return s.Offers[id].HasData })
 }
 
-// decideOnCopy reports, once each, that this server's copy is to be loaded, or that it has come too late.
+// decideOnCopy reports, once each, that this server's copy is to be loaded, that none can be, or that it has
+// come too late.
 func (s *Server) decideOnCopy(out *protocols.Effects) {
 	decision := s.CopyDecision
 	switch t := s.tree(); {
@@ -73,21 +73,98 @@ func (s *Server) decideOnCopy(out *protocols.Effects) {
 		if _, err := fmt.Sscanf(t.LoadStatus.Backup, tree.TakeoverBackup, &loaded); err != nil || loaded < s.Options.Offer.Zxid {
 			decision = TakeoverMissed
 		}
-	case s.hasBestCopy():
-		decision = TakeoverChosen
+	case s.hasAllOffers():
+		switch s.chooseCopy() {
+		case s.Self:
+			decision = TakeoverChosen
+		case 0:
+			decision = TakeoverRefused
+		}
 	}
 	if decision != s.CopyDecision {
 		s.CopyDecision = decision
-		out.Note(protocols.Note{Kind: decision})
+		out.Note(protocols.Note{Kind: decision, Text: s.describeDifferences()})
 	}
 }
 
-// hasBestCopy reports whether all voters have made their offers, and no known copy is more advanced than
-// this server's. Among equal copies, that of the lowest ID is the best.
-func (s *Server) hasBestCopy() bool {
-	own := s.Options.Offer
-	return !slices.ContainsFunc(s.Servers, func(id protocols.NodeID) bool {
-		other, isKnown := s.Offers[id]
-		return !isKnown && slices.Contains(s.Members, id) || other.HasData && (other.Zxid > own.Zxid || other.Zxid == own.Zxid && id < s.Self)
+// hasAllOffers reports whether all voters have said what they have.
+func (s *Server) hasAllOffers() bool {
+	return !slices.ContainsFunc(s.Members, func(id protocols.NodeID) bool {
+		_, isKnown := s.Offers[id]
+		return !isKnown
 	})
+}
+
+// withCopies returns those of the given servers that are known to have a copy.
+func (s *Server) withCopies(servers []protocols.NodeID) []protocols.NodeID {
+	return slices.DeleteFunc(slices.Clone(servers), func(id protocols.NodeID) bool { return !s.Offers[id].HasData })
+}
+
+// chooseCopy returns the lowest ID of a server whose copy has the highest zxid and is confirmed, or 0 if there
+// is none. An older copy is never chosen instead: only an operator may give up transactions.
+func (s *Server) chooseCopy() protocols.NodeID {
+	owners := s.withCopies(s.Servers)
+	newest := int64(0)
+	for _, id := range owners {
+		newest = max(newest, s.Offers[id].Zxid)
+	}
+	for _, id := range owners {
+		if s.Offers[id].Zxid == newest && s.isConfirmed(id, owners) {
+			return id
+		}
+	}
+	return 0
+}
+
+// isConfirmed reports whether most of the voters' copies agree with the candidate's, and no copy shows a hole
+// in it. owners are all servers with a copy, which count instead if no voter has one.
+func (s *Server) isConfirmed(candidate protocols.NodeID, owners []protocols.NodeID) bool {
+	offer := s.Offers[candidate]
+	var rivals []TakeoverOffer
+	for _, id := range owners {
+		if offer.lacksCommittedChangesOf(s.Offers[id]) {
+			return false
+		}
+		if compareCopies(offer, s.Offers[id]) == copiesDiffer {
+			rivals = append(rivals, s.Offers[id])
+		}
+	}
+	witnesses := s.withCopies(s.Members)
+	if len(witnesses) == 0 {
+		witnesses = owners
+	}
+	confirmations := 0
+	for _, id := range witnesses {
+		agrees := func(other TakeoverOffer) bool { return compareCopies(s.Offers[id], other) == copiesAgree }
+		// A copy that ends before two others part says nothing about which of them is right.
+		if id == candidate || agrees(offer) && !slices.ContainsFunc(rivals, agrees) {
+			confirmations++
+		}
+	}
+	return 2*confirmations > len(witnesses)
+}
+
+// describeDifferences tells an operator where each copy ends, and which pairs do not agree. It returns "" if
+// all do.
+func (s *Server) describeDifferences() string {
+	var ends, pairs []string
+	owners := s.withCopies(s.Servers)
+	for i, a := range owners {
+		ends = append(ends, fmt.Sprintf("node %d ends at zxid %#x", a, s.Offers[a].Zxid))
+		for _, b := range owners[i+1:] {
+			relation := compareCopies(s.Offers[a], s.Offers[b])
+			switch {
+			case s.Offers[a].lacksCommittedChangesOf(s.Offers[b]):
+				pairs = append(pairs, fmt.Sprintf("node %d lacks committed transactions of node %d", a, b))
+			case s.Offers[b].lacksCommittedChangesOf(s.Offers[a]):
+				pairs = append(pairs, fmt.Sprintf("node %d lacks committed transactions of node %d", b, a))
+			case relation != copiesAgree:
+				pairs = append(pairs, fmt.Sprintf("node %d %s node %d", a, relation, b))
+			}
+		}
+	}
+	if len(pairs) == 0 {
+		return ""
+	}
+	return strings.Join(append(pairs, ends...), "; ")
 }

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
@@ -8,7 +9,29 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-func copyAt(zxid int64) TakeoverOffer { return TakeoverOffer{HasData: true, Zxid: zxid} }
+func copyAt(zxid int64) TakeoverOffer { return copyOf(zxid) }
+
+// copyOf returns the offer of a copy that has the given number of transactions from each epoch, from 0 on.
+func copyOf(lengths ...int64) TakeoverOffer {
+	offer := TakeoverOffer{HasData: true}
+	digest := uint64(1)
+	for epoch, length := range lengths {
+		for counter := range length + 1 {
+			offer.Zxid = int64(epoch)<<32 | counter
+			if counter > 0 {
+				digest = 31*digest + uint64(offer.Zxid)
+			}
+			offer.States = append(offer.States, CopyState{Zxid: offer.Zxid, Digest: digest})
+		}
+	}
+	return offer
+}
+
+// since returns the offer of the same copy if its logs begin at zxid.
+func (o TakeoverOffer) since(zxid int64) TakeoverOffer {
+	o.States = slices.DeleteFunc(slices.Clone(o.States), func(s CopyState) bool { return s.Zxid < zxid })
+	return o
+}
 
 // newTakeoverFixture returns a fixture whose server is the voter 2 of three, beside the observer 4.
 func newTakeoverFixture(t *testing.T, own TakeoverOffer) *fixture {
@@ -38,16 +61,63 @@ func TestMostAdvancedCopyIsChosen(t *testing.T) {
 		b.tick()
 		b.tick()
 		notes := slices.DeleteFunc(b.notes, func(n protocols.Note) bool { return n.Kind != TakeoverChosen })
-		if len(notes) > 1 || (len(notes) == 1) != test.isChosen || b.next(1) != copyAt(7) {
+		if len(notes) > 1 || (len(notes) == 1) != test.isChosen || !reflect.DeepEqual(b.next(1), copyAt(7)) {
 			t.Errorf("%s: the notes are %v", name, notes)
 		}
+	}
+}
+
+func TestCopiesAreCompared(t *testing.T) {
+	const second, refused = 1 << 32, 0
+	sound, holed := copyOf(10, 3), copyOf(5, 3)
+	for name, test := range map[string]struct {
+		copies []TakeoverOffer
+		want   protocols.NodeID
+	}{
+		"a hole":                             {[]TakeoverOffer{holed, sound, sound}, 2},
+		"a hole in a snapshot":               {[]TakeoverOffer{holed.since(second), sound, sound}, 2},
+		"a lost epoch":                       {[]TakeoverOffer{copyOf(0, 3), sound, copyOf(10, 1)}, 2},
+		"the same hole twice":                {[]TakeoverOffer{holed, holed, sound}, refused},
+		"the newest has a hole":              {[]TakeoverOffer{copyOf(5, 4).since(second), sound, sound}, refused},
+		"the newest skips what most have":    {[]TakeoverOffer{holed, copyOf(10), copyOf(10)}, refused},
+		"one against one":                    {[]TakeoverOffer{holed.since(second), sound, {}}, refused},
+		"the third ends before the hole":     {[]TakeoverOffer{holed, sound, copyOf(3)}, refused},
+		"nothing confirms the newest":        {[]TakeoverOffer{sound.since(second + 2), copyOf(10, 1), copyOf(9)}, refused},
+		"a follower was down for long":       {[]TakeoverOffer{copyOf(2), sound.since(second), sound.since(second)}, 2},
+		"a deposed leader has more":          {[]TakeoverOffer{copyOf(15), copyOf(10), sound}, 3},
+		"a snapshot is named after an epoch": {[]TakeoverOffer{copyOf(10), copyOf(10), copyOf(10, 0).since(second)}, 3},
+	} {
+		for self := protocols.NodeID(1); self <= 3; self++ {
+			b := newTakeoverFixture(t, test.copies[self-1])
+			b.server.Self, b.log.Led = self, self
+			for i, offer := range test.copies {
+				b.step(protocols.Received{From: protocols.NodeID(i + 1), Message: offer})
+			}
+			b.tick()
+			var want protocols.NoteKind
+			if test.want == self {
+				want = TakeoverChosen
+			} else if test.want == refused && test.copies[self-1].HasData {
+				want = TakeoverRefused
+			}
+			if got := b.server.CopyDecision; got != want || !b.server.awaitsTakeover() {
+				t.Errorf("%s: server %d decides %q, want %q; %s", name, self, got, want, b.server.describeDifferences())
+			}
+		}
+	}
+}
+
+func TestOfferSurvivesAsParameters(t *testing.T) {
+	want := copyOf(20, 3)
+	if got, ok := parseCopyStates(want.Parameters()["copyStates"]); !ok || !slices.Equal(got, want.States) {
+		t.Errorf("%v, want %v", got, want.States)
 	}
 }
 
 func TestServerWithoutDataWaitsForTheTakeover(t *testing.T) {
 	b := newTakeoverFixture(t, TakeoverOffer{})
 	b.step(protocols.Received{From: 1, Message: copyAt(7)})
-	if answer := b.next(1); answer != (TakeoverOffer{}) {
+	if answer := b.next(1); !reflect.DeepEqual(answer, TakeoverOffer{}) {
 		t.Errorf("the answer is %+v", answer)
 	}
 	b.step(protocols.Received{From: 9, Message: ConnectRequest{Secret: "early"}})

@@ -85,7 +85,7 @@ protocols/external/realserver pure: protocols/external protocols/paxos protocols
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog
 protocols/external/... pure: protocols/codec protocols/external/...
-protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip hash/adler32 io/fs github.com/golang/snappy
+protocols/zookeeper/datadir pure: protocols/zookeeper/... compress/gzip crypto/sha256 hash/adler32 hash/crc32 io/fs github.com/golang/snappy
 protocols/zookeeper/... pure: protocols/kv protocols/mutant protocols/grayfailure protocols/internal/pages
 	protocols/zookeeper/... net/netip
 protocols/recipes pure: protocols/commit protocols/kv protocols/mutant protocols/zookeeper protocols/zookeeper/tree
@@ -104,6 +104,7 @@ network/wal: protocols/codec protocols/bootstrap network/wasi/wasidisk unsafe
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
 network/wasi/...:
 network/server/internal/schedpolicy: unsafe
+network/server/zkfolder: golang.org/x/sys/unix
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
 	network/internal/bufferpool network/internal/socketio

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -23,21 +24,64 @@ type Data struct {
 	SkippedSnapshots []error
 	// TornWrites lists the incomplete transactions at the ends of logs, which a crash has left.
 	TornWrites []*CorruptionError
+	// DigestMismatch, if not nil, is the place from which on the data does not have the digests that
+	// ZooKeeper's leader wrote. ZooKeeper itself only logs that, since its bugs can cause it.
+	DigestMismatch *CorruptionError
 
 	// nodes holds the znodes by path. The root's path is "".
 	nodes map[string]*znode
 	// ephemerals holds the paths at which each session has, or once had, an ephemeral znode.
 	ephemerals map[int64][]string
+	digests    digests
+	leader     leaderComparison
+	// lastChange is the zxid of the latest transaction that is known to have begun before the snapshot was
+	// complete. exactFrom is the lowest zxid at which the data has nothing from a later transaction.
+	lastChange, exactFrom int64
+	// states holds our digest at each zxid from exactFrom on.
+	states []zookeeper.CopyState
+	// jumps lists the changes of epoch in the replay.
+	jumps []jump
 }
+
+// A jump leads from the last zxid of one epoch to the first transaction of a later one.
+type jump struct{ from, to int64 }
 
 // znode is a tree.Znode with the additional state that replaying the logs needs.
 type znode struct {
 	tree.Znode
 	// session is the ID of the session that owns an ephemeral znode, and 0 for other znodes.
 	session int64
-	// aclUnknown is true if the snapshot refers to an ACL that it lacks. That ACL was created while
-	// the snapshot was being written, and a later transaction supplies it.
-	aclUnknown bool
+	acl     accessList
+	// dataHash and dataChecksum are the hashes of the path and the data for our digest and for ZooKeeper's.
+	dataHash     uint64
+	dataChecksum uint32
+	// terms is what the znode has added to Data.digests.
+	terms digests
+}
+
+// accessList is an ACL with its hash and size. Its zero value is an ACL that the snapshot refers to but
+// lacks. That ACL was created while the snapshot was being written, and a later transaction supplies it.
+type accessList struct {
+	// entries is nil for the list that gives everybody all permissions, as package tree expects.
+	entries []tree.ACL
+	hash    uint64
+	// bytes is the approximate size of entries.
+	bytes   int
+	isKnown bool
+}
+
+// newAccessList returns the accessList with the given entries.
+func newAccessList(entries []tree.ACL) accessList {
+	if slices.Equal(entries, tree.OpenACL()) {
+		entries = nil
+	}
+	var b []byte
+	for _, entry := range entries {
+		b = appendNumbers(b, int64(entry.Permissions))
+		b = appendText(b, entry.Identity.Scheme)
+		b = appendText(b, entry.Identity.ID)
+	}
+	return accessList{entries: entries, hash: hashBytes(b), bytes: len(b), isKnown: true}
 }
 
 // These are the values by which ZooKeeper marks containers and TTL znodes in a znode's
@@ -62,30 +106,64 @@ func (z *znode) setOwner(owner int64) {
 	}
 }
 
+// owner returns ZooKeeper's ephemeralOwner field.
+func (z *znode) owner() int64 {
+	switch {
+	case z.Container:
+		return containerOwner
+	case z.TTL != 0:
+		return ttlOwner | z.TTL
+	}
+	return z.session
+}
+
+// openSession records that a session is open.
+func (d *Data) openSession(id int64, timeout int32) {
+	if _, isOpen := d.Sessions[id]; !isOpen {
+		d.digests.own += hashSession(id)
+	}
+	d.Sessions[id] = timeout
+}
+
 // add stores the znode z at path. If z is ephemeral, add also lists the path under the session that
 // owns z.
 func (d *Data) add(path string, z *znode) {
 	d.nodes[path] = z
+	d.onDataChanged(path, z)
 	if z.session != 0 {
 		d.ephemerals[z.session] = append(d.ephemerals[z.session], path)
 	}
 }
 
-// lookup returns the znode at path, or nil if it does not exist.
-func (d *Data) lookup(path string) *znode {
+// keyOf returns the key in Data.nodes of the znode at path.
+func keyOf(path string) string {
 	if path == "/" {
-		path = ""
+		return ""
 	}
-	return d.nodes[path]
+	return path
 }
 
-// parent returns the parent of the znode at path, or nil if the parent does not exist.
-func (d *Data) parent(path string) *znode {
+// parent returns the path of the parent of the znode at path, and the parent, or nil if it does not exist.
+func (d *Data) parent(path string) (string, *znode) {
 	slash := strings.LastIndexByte(path, '/')
 	if slash < 0 {
-		return nil
+		return "", nil
 	}
-	return d.nodes[path[:slash]]
+	return path[:slash], d.nodes[path[:slash]]
+}
+
+// checkShape returns an error if the znode z at path could not exist in ZooKeeper, in a way that
+// tree.Load does not check.
+func (d *Data) checkShape(path string, z *znode) error {
+	isBuiltin := path == "" || path == "/zookeeper" || path == "/zookeeper/quota" || path == configPath
+	_, parent := d.parent(path)
+	switch {
+	case isBuiltin && z.owner() != 0:
+		return fmt.Errorf("the built-in znode %q is not persistent", path)
+	case parent != nil && parent.session != 0:
+		return fmt.Errorf("the znode %q is the child of an ephemeral znode", path)
+	}
+	return nil
 }
 
 // Configuration returns the list of the ensemble's servers as ZooKeeper stores it in the znode
@@ -99,7 +177,7 @@ func (d *Data) Configuration() string {
 
 // Load returns the replicated command that imports this ZooKeeper data into an empty cluster.
 // Ephemeral znodes are left out, as if all sessions had ended; the result ephemerals says how many
-// there were. Load returns an error if the ACL of a znode is missing from the data.
+// there were. Load returns an error if the ACL of a znode is missing, or a znode is misplaced.
 func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 	return d.load(func(int64) bool { return false })
 }
@@ -114,19 +192,24 @@ func (d *Data) load(isKept func(session int64) bool) (load tree.Load, ephemerals
 		}
 		ephemerals++
 		load.Zxid = d.Zxid + 1
-		if parent := d.parent(path); parent != nil {
+		if _, parent := d.parent(path); parent != nil {
 			parent.Pzxid = load.Zxid
 		}
 	}
 	for _, path := range paths {
 		z := d.nodes[path]
+		if err := d.checkShape(path, z); err != nil {
+			return load, 0, err
+		}
 		switch {
 		case z.session != 0 && !isKept(z.session):
 			continue
-		case z.aclUnknown:
+		case !z.acl.isKnown:
 			return load, 0, fmt.Errorf("neither the snapshot nor the logs contain the ACL of %s", path)
 		}
-		z.Path, z.Session = cmp.Or(path, "/"), z.session
+		z.Path = cmp.Or(path, "/")
+		z.Session = z.session
+		z.ACL = z.acl.entries
 		load.Nodes = append(load.Nodes, z.Znode)
 	}
 	return load, ephemerals, nil

@@ -12,13 +12,17 @@
 // # Invariants
 //
 //   - a corrupt file gives an error with file name and offset, never a panic or an incomplete tree;
-//   - a length field that exceeds the file never causes an allocation.
+//   - a length field that exceeds the file never causes an allocation, and a snapshot expands only
+//     within a bound;
+//   - a gap in the transactions gives an error if the folders show it: by zxids, by the names of files,
+//     by what a snapshot includes, or by ZooKeeper's digests. Otherwise, as at the very end of the logs,
+//     only a comparison with other copies can ([Data.Offer]).
 //
 // # Formats
 //
 // Records are encoded as in package jute. A snapshot holds a header, the sessions, the numbered
 // ACLs, and the znodes, starting with the root, whose path is "", and ending with the marker "/".
-// An Adler-32 checksum follows, and then digests that this package ignores. The file name's suffix
+// An Adler-32 checksum follows, and since 3.6 a digest of the tree. The file name's suffix
 // says whether the snapshot is compressed.
 //
 // A log holds a header and then, for each transaction, its Adler-32 checksum, its length, its bytes

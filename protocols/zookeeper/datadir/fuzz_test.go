@@ -1,65 +1,152 @@
 package datadir
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/binary"
-	"hash/adler32"
+	"runtime"
 	"slices"
+	"strings"
 	"testing"
+
+	"github.com/golang/snappy"
 
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// FuzzSnapshot checks that any snapshot with a correct checksum gives an error or a tree, never a
-// panic.
-func FuzzSnapshot(f *testing.F) {
+// FuzzFolder reads a folder with a snapshot and a log whose checksums and zxids are right, so that any
+// content gets past them. transactions holds each transaction after its length.
+func FuzzFolder(f *testing.F) {
 	for _, all := range folders(f) {
-		for _, name := range listFiles(all.folder(), "snapshot") {
-			f.Add(all[name], uint8(0))
-			f.Add(all[name], uint8(1))
-			f.Add(all[name], uint8(2))
+		for i, name := range listFiles(all.folder(), "snapshot") {
+			content, _ := decompress(name, all[name])
+			var transactions []byte
+			for _, packed := range transactionsOf(all) {
+				if int64(binary.BigEndian.Uint64(packed[12:])) > zxidOf(name) {
+					transactions = appendBuffer(transactions, packed)
+				}
+			}
+			f.Add(content[:bytes.Index(content, endMarker)], transactions, uint8(i), uint8(zxidOf(name)))
 		}
 	}
-	f.Fuzz(func(_ *testing.T, content []byte, compressed uint8) {
-		name := [...]string{"snapshot.0", "snapshot.0.gz", "snapshot.0.snappy"}[compressed%3]
-		if compressed%3 == 0 {
-			content = append(slices.Clone(content), 0, 0, 0, 1, '/')
-			content = binary.BigEndian.AppendUint64(content, uint64(adler32.Checksum(content)))
-			content = append(content, 0, 0, 0, 1, '/')
+	f.Fuzz(func(t *testing.T, body, transactions []byte, compression, snapshotZxid uint8) {
+		zxid := int64(snapshotZxid)
+		name, snapshot := compress(fileName("snapshot", zxid), sealSnapshot(body), compression)
+		var log [][]byte
+		for in := (&input{rest: transactions}); len(in.rest) > 0 && in.err == nil; {
+			if packed := slices.Clone(in.bytes()); len(packed) >= 20 {
+				zxid++
+				binary.BigEndian.PutUint64(packed[12:], uint64(zxid))
+				log = append(log, packed)
+			}
 		}
-		if d, err := readSnapshot(name, content); err == nil {
-			loadIntoTree(d)
-		}
+		checkFolder(t, directoryFiles{name: snapshot, "log.1": logOf(log...)})
 	})
 }
 
-// FuzzTransaction checks that any transaction after a snapshot gives an error or a tree, never a
-// panic.
-func FuzzTransaction(f *testing.F) {
-	all := folders(f)["3.8.6"]
-	for _, name := range listFiles(all.folder(), "log") {
-		for in := (&input{rest: all[name][16:]}); in.err == nil; in.bool() {
-			in.long()
-			f.Add(in.bytes())
-		}
+// FuzzFiles reads a folder in which one file has any content.
+func FuzzFiles(f *testing.F) {
+	sound := folders(f)["3.8.6"]
+	names := []string{"snapshot.14", "snapshot.14.gz", "snapshot.14.snappy", "log.15"}
+	for i, name := range names[:3] {
+		_, content := compress(name, sound["snapshot.14"], uint8(i))
+		f.Add(content, uint8(i))
 	}
-	f.Fuzz(func(t *testing.T, packed []byte) {
-		d, err := readSnapshot("snapshot.14", all["snapshot.14"])
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(packed) >= 20 {
-			packed = slices.Clone(packed)
-			binary.BigEndian.PutUint64(packed[12:], uint64(d.Zxid+1))
-		}
-		if d.execute(&input{file: "log.15", rest: packed}) == nil {
-			loadIntoTree(d)
-		}
+	f.Add(bytes.TrimRight(sound["log.15"], "\x00"), uint8(3))
+	f.Fuzz(func(t *testing.T, content []byte, which uint8) {
+		files := directoryFiles{"snapshot.14": sound["snapshot.14"], "log.15": sound["log.15"]}
+		files[names[int(which)%len(names)]] = content
+		checkFolder(t, files)
 	})
 }
 
-// loadIntoTree loads the data into a new tree, and ignores errors.
-func loadIntoTree(d *Data) {
-	if load, _, err := d.Load(); err == nil {
-		tree.New().Apply(load)
+// compress returns the name and the content of a snapshot that is plain, in gzip or in Snappy.
+func compress(name string, content []byte, compression uint8) (string, []byte) {
+	switch compression % 3 {
+	case 1:
+		var packed bytes.Buffer
+		stream, _ := gzip.NewWriterLevel(&packed, gzip.BestSpeed)
+		stream.Write(content)
+		stream.Close()
+		return name + ".gz", packed.Bytes()
+	case 2:
+		return name + ".snappy", appendBuffer([]byte("\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01"), snappy.Encode(nil, content))
+	}
+	return name, content
+}
+
+// checkFolder checks that a folder gives an error or a well-formed tree, at a cost in memory that is in
+// proportion to its size. It returns that error.
+func checkFolder(t *testing.T, files directoryFiles) error {
+	limit := uint64(4 << 20)
+	for _, content := range files {
+		limit += 5000 * uint64(min(len(content), 8<<10)) // gzip multiplies small files by up to 1,000.
+		limit += 20 * uint64(len(content))
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	d, err := Read(files.folder(), files.folder())
+	var parts []tree.Load
+	if err == nil {
+		parts, err = d.Takeover()
+	}
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > limit {
+		t.Fatalf("%d bytes were allocated, more than %d", allocated, limit)
+	}
+	if err != nil {
+		return err
+	}
+	if states := d.Offer().States; states[len(states)-1].Zxid != d.Zxid {
+		t.Fatalf("the data ends at %#x, and its states are %v", d.Zxid, states)
+	}
+	loaded := tree.New()
+	for _, part := range parts {
+		if status := loaded.Apply(part).(tree.LoadStatus); status.Error != "" {
+			t.Fatal(status.Error)
+		}
+	}
+	checkTree(t, loaded)
+	loaded.EndSessions()
+	checkTree(t, loaded)
+	return nil
+}
+
+// checkTree checks that the built-in znodes exist, and that each znode has a parent which counts it.
+func checkTree(t *testing.T, loaded *tree.Tree) {
+	children := map[string]int32{}
+	for z := range loaded.Znodes() {
+		if z.Path != "/" {
+			children[z.Path[:max(1, strings.LastIndexByte(z.Path, '/'))]]++
+		}
+	}
+	children["/zookeeper/quota"] += 0
+	children[configPath] += 0
+	for path, count := range children {
+		if stat, exists := loaded.Stat(path); !exists || stat.NumChildren != count || stat.EphemeralOwner != 0 {
+			t.Fatalf("%q has %d children and the stat %+v; it exists: %t", path, count, stat, exists)
+		}
+	}
+}
+
+func TestHostileFolders(t *testing.T) {
+	bombName, bomb := compress("snapshot.0", make([]byte, 100<<20), 1)
+	sharedACL := appendBuffer(appendBuffer(appendInts(appendNumbers(appendInts(nil, 1), 1), 1, 31), []byte("digest")), make([]byte, 1<<20))
+	var sharing []byte
+	for i := range 300 {
+		sharing = append(sharing, snapshotNode(fileName("/a", int64(i)), 1, 0)...)
+	}
+	imitations := bytes.Repeat(appendInts([]byte{'B'}, 0, 1, 1<<19), 80_000)
+	for want, files := range map[string]directoryFiles{
+		"expands to more than":   {bombName: bomb, "log.1": nil},
+		"share ACLs":             {"snapshot.0": snapshotOf(sharedACL, sharing), "log.1": nil},
+		"followed by valid ones": {"snapshot.0": snapshotOf(nil), "log.1": append(logOf(), imitations...)},
+		"is there twice":         {"snapshot.0": snapshotOf(nil, snapshotNode("", -1, 0)), "log.1": nil},
+		"is not persistent":      {"snapshot.0": snapshotOf(nil, snapshotNode("/zookeeper", -1, 5)), "log.1": nil},
+		"child of an ephemeral":  {"snapshot.0": snapshotOf(nil, snapshotNode("/e", -1, 5), snapshotNode("/e/c", -1, 0)), "log.1": nil},
+	} {
+		if err := checkFolder(t, files); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
 	}
 }

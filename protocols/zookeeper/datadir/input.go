@@ -2,7 +2,6 @@ package datadir
 
 import (
 	"fmt"
-	"slices"
 
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
@@ -91,17 +90,17 @@ func (in *input) items(yield func() bool) {
 	}
 }
 
-// acl reads an access control list. It returns nil for the list that gives everybody all
-// permissions, as package tree expects.
-func (in *input) acl() (acl []tree.ACL) {
+// acl reads an access control list.
+func (in *input) acl() accessList {
+	var entries []tree.ACL
 	for range in.items {
-		acl = append(acl, tree.ACL{Permissions: tree.Permissions(in.int()), Identity: tree.Identity{Scheme: in.text(), ID: in.text()}})
+		entries = append(entries, tree.ACL{Permissions: tree.Permissions(in.int()), Identity: tree.Identity{Scheme: in.text(), ID: in.text()}})
 	}
-	if slices.Equal(acl, tree.OpenACL()) {
-		return nil
-	}
-	return acl
+	return newAccessList(entries)
 }
+
+// path reads the path of a znode, and returns its key in Data.nodes.
+func (in *input) path() string { return keyOf(in.text()) }
 
 // header reads a file header, and records an error unless it has the given magic string and format
 // version 2.

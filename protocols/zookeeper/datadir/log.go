@@ -3,14 +3,15 @@ package datadir
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"hash/adler32"
 
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// readLog replays the transactions in a log file that are newer than d.Zxid. Logs must be read in
-// zxid order.
-func (d *Data) readLog(name string, content []byte) error {
+// readLog replays the transactions in a log file that are newer than d.Zxid, up to the zxid last.
+// Logs must be read in zxid order.
+func (d *Data) readLog(name string, content []byte, last int64) error {
 	if len(content) == 0 {
 		return nil // The server was killed right after creating the file.
 	}
@@ -25,7 +26,7 @@ func (d *Data) readLog(name string, content []byte) error {
 		if int64(adler32.Checksum(packed)) != sum {
 			return &CorruptionError{File: name, Offset: at, Reason: "a transaction has a wrong checksum"}
 		}
-		in.err = d.execute(&input{file: name, rest: packed, offset: at + 12})
+		in.err = d.execute(&input{file: name, rest: packed, offset: at + 12}, last)
 	}
 	return in.err
 }
@@ -36,8 +37,14 @@ func (d *Data) readLog(name string, content []byte) error {
 // CorruptionError. Otherwise any nonzero bytes in rest are recorded as a write that a crash left
 // incomplete.
 func (d *Data) checkLogEnd(name string, offset int64, rest []byte) error {
+	budget := maxSearchRatio * len(rest)
 	for i, b := range rest {
-		if b == 'B' && startsWithTransaction(rest[i+1:]) {
+		if b != 'B' {
+			continue
+		}
+		sum, packed := frameAt(rest[i+1:])
+		budget -= len(packed)
+		if budget < 0 || len(packed) > 0 && int64(adler32.Checksum(packed)) == sum {
 			return &CorruptionError{File: name, Offset: offset, Reason: "an invalid transaction is followed by valid ones"}
 		}
 	}
@@ -47,12 +54,20 @@ func (d *Data) checkLogEnd(name string, offset int64, rest []byte) error {
 	return nil
 }
 
-// startsWithTransaction reports whether b begins with a complete transaction that has a correct
-// checksum.
-func startsWithTransaction(b []byte) bool {
-	in := input{rest: b}
-	sum, packed := in.long(), in.bytes()
-	return len(packed) > 0 && sum>>32 == 0 && int64(adler32.Checksum(packed)) == sum
+// maxSearchRatio is how often the search for valid transactions may read the rest of a log. A rest that takes
+// more is full of what looks like transactions, and counts as having some.
+const maxSearchRatio = 16
+
+// frameAt returns the stored checksum and the bytes of the transaction with which b seems to begin, or nil.
+func frameAt(b []byte) (sum int64, packed []byte) {
+	if len(b) < 12 || binary.BigEndian.Uint32(b) != 0 { // A checksum has only 32 bits.
+		return 0, nil
+	}
+	length := int64(binary.BigEndian.Uint32(b[8:]))
+	if length > int64(len(b)-12) {
+		return 0, nil
+	}
+	return int64(binary.BigEndian.Uint64(b)), b[12 : 12+length]
 }
 
 // opError is the type of the transaction that ZooKeeper logs for a failed request.
@@ -67,44 +82,68 @@ type transaction struct {
 	zxid, time int64
 }
 
-// execute reads one transaction and applies it, unless its zxid is not above d.Zxid. It returns an
+// execute reads one transaction, and applies it if its zxid is above d.Zxid and at most last. It returns an
 // error if the transaction is corrupt or earlier ones are missing.
-func (d *Data) execute(in *input) error {
+func (d *Data) execute(in *input, last int64) error {
 	offset := in.offset
 	t := transaction{input: in, session: in.long()}
 	t.int() // Skip the client's xid.
 	t.zxid, t.time, t.op = t.long(), t.long(), tree.Op(t.int())
-	if t.err != nil || t.zxid <= d.Zxid {
+	if t.err != nil || t.zxid <= d.Zxid || t.zxid > last {
 		return t.err
 	}
-	if first := t.zxid>>32 > d.Zxid>>32 && int32(t.zxid) == 1; !first && t.zxid != d.Zxid+1 {
-		t.fail(offset, "transaction 0x%x follows 0x%x, and those between them are missing", t.zxid, d.Zxid)
-		return t.err
+	if !d.isNext(t.zxid) {
+		return d.gapBefore(t.zxid, t.file, offset)
+	}
+	if start := t.zxid - 1; start > d.Zxid { // An epoch begins, and nothing says where the previous one ended.
+		d.recordState(start)
+		d.jumps = append(d.jumps, jump{from: d.Zxid, to: t.zxid})
+		if d.leader.isEqual {
+			d.leader.gap = d.gapBefore(t.zxid, t.file, offset)
+		}
 	}
 	d.Zxid, d.Time = t.zxid, t.time
-	if t.op != tree.Multi {
-		d.apply(t)
-		return t.err
+	parts := []transaction{t}
+	if t.op == tree.Multi {
+		parts = t.parts()
 	}
-	for _, part := range t.parts() {
+	for _, part := range parts {
 		if d.apply(part); part.err != nil {
 			return part.err
 		}
 	}
+	d.recordState(t.zxid)
+	if digest, isDigest := trailingDigest(t.rest); isDigest {
+		d.compareWithLeader(digest, t.file, offset)
+	}
 	return t.err
+}
+
+// isNext reports whether a transaction with the given zxid may follow the last one.
+func (d *Data) isNext(zxid int64) bool {
+	return zxid == d.Zxid+1 || zxid>>32 > d.Zxid>>32 && int32(zxid) == 1
+}
+
+// gapBefore returns the error for a transaction at the given place whose predecessors are missing.
+func (d *Data) gapBefore(zxid int64, file string, offset int64) *CorruptionError {
+	reason := fmt.Sprintf("transaction 0x%x follows 0x%x, and those between them are missing", zxid, d.Zxid)
+	return &CorruptionError{File: file, Offset: offset, Reason: reason}
 }
 
 // parts decodes the individual operations of a ZooKeeper Multi, an atomic batch. It returns nil if
 // one of them failed, because the whole Multi then had no effect.
 func (t transaction) parts() (parts []transaction) {
+	hasFailed := false
 	for range t.items {
 		part := t
 		part.op = tree.Op(t.int())
 		part.input = &input{file: t.file, offset: t.offset + 4}
-		if part.rest = t.bytes(); t.err != nil || part.op == opError {
-			return nil
-		}
+		part.rest = t.bytes()
+		hasFailed = hasFailed || part.op == opError
 		parts = append(parts, part)
+	}
+	if hasFailed || t.err != nil {
+		return nil
 	}
 	return parts
 }
@@ -118,22 +157,26 @@ func (d *Data) apply(t transaction) {
 	case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL:
 		d.create(t)
 	case tree.Delete, tree.DeleteContainer:
-		d.delete(t.text(), t.zxid)
+		d.delete(t.path(), t.zxid)
 	case tree.SetData, tree.Reconfigure:
-		path, data, version := t.text(), t.bytes(), t.int()
-		if z := d.lookup(path); z != nil {
+		path, data, version := t.path(), t.bytes(), t.int()
+		if z := d.nodes[path]; z != nil {
 			z.Data, z.NoData, z.Version, z.Mzxid, z.Mtime = string(data), data == nil, version, t.zxid, t.time
+			d.onDataChanged(path, z)
 		}
 	case tree.SetACL:
-		path, acl, version := t.text(), t.acl(), t.int()
-		if z := d.lookup(path); z != nil {
-			z.ACL, z.aclUnknown, z.Aversion = acl, false, version
+		path, acl, version := t.path(), t.acl(), t.int()
+		if z := d.nodes[path]; z != nil {
+			z.acl, z.Aversion = acl, version
+			d.onStatChanged(path, z)
 		}
 	case tree.CreateSession:
-		d.Sessions[t.session] = t.int()
+		d.openSession(t.session, t.int())
 	case tree.CloseSession:
 		d.closeSession(t)
-	case opError, tree.Check:
+	case opError:
+		t.int() // Skip the error code.
+	case tree.Check:
 	default:
 		t.fail(t.offset-4, "a transaction of type %d is not known", t.op)
 	}
@@ -143,9 +186,9 @@ func (d *Data) apply(t transaction) {
 // transactions continue, so the snapshot may already have the znode. In that case, create only sets
 // the znode's ACL.
 func (d *Data) create(t transaction) {
-	path, data, acl := t.text(), t.bytes(), t.acl()
-	z := &znode{Znode: tree.Znode{
-		Data: string(data), NoData: data == nil, ACL: acl,
+	path, data, acl := t.path(), t.bytes(), t.acl()
+	z := &znode{acl: acl, Znode: tree.Znode{
+		Data: string(data), NoData: data == nil,
 		Czxid: t.zxid, Mzxid: t.zxid, Pzxid: t.zxid, Ctime: t.time, Mtime: t.time, Container: t.op == tree.CreateContainer,
 	}}
 	if (t.op == tree.Create || t.op == tree.CreateStat) && t.bool() {
@@ -155,39 +198,41 @@ func (d *Data) create(t transaction) {
 	if t.op == tree.CreateTTL {
 		z.TTL = t.long()
 	}
-	parent := d.parent(path)
+	parentPath, parent := d.parent(path)
 	if t.err != nil || parent == nil {
 		return
 	}
 	if before := d.nodes[path]; before != nil {
-		before.ACL, before.aclUnknown = acl, false
+		before.acl = acl
+		d.onStatChanged(path, before)
 	} else {
 		d.add(path, z)
 	}
 	if creates > parent.Creates { // Otherwise the snapshot already counts this child.
 		parent.Creates, parent.Pzxid = creates, t.zxid
+		d.onStatChanged(parentPath, parent)
 	}
 }
 
 // delete removes the znode at path, if it exists. It also advances the parent's Pzxid, the zxid of
 // the last change to the parent's list of children, to zxid.
 func (d *Data) delete(path string, zxid int64) {
-	if parent := d.parent(path); parent != nil {
+	if parentPath, parent := d.parent(path); parent != nil {
 		parent.Pzxid = max(parent.Pzxid, zxid)
+		d.onStatChanged(parentPath, parent)
 	}
-	delete(d.nodes, path)
+	if z := d.nodes[path]; z != nil {
+		d.subtract(z)
+		delete(d.nodes, path)
+	}
 }
-
-// digestVersion is the version number that begins the 12-byte digest of all znodes, which ZooKeeper
-// may write after a transaction in its log.
-const digestVersion = 2
 
 // closeSession applies a transaction that ends a session, and deletes the session's ephemeral
 // znodes. Since ZooKeeper 3.6 the transaction lists them.
 func (d *Data) closeSession(t transaction) {
-	if digest := len(t.rest) == 12 && binary.BigEndian.Uint32(t.rest) == digestVersion; len(t.rest) > 0 && !digest {
+	if _, isDigest := trailingDigest(t.rest); len(t.rest) > 0 && !isDigest {
 		for range t.items {
-			d.delete(t.text(), t.zxid)
+			d.delete(t.path(), t.zxid)
 		}
 	}
 	for _, path := range d.ephemerals[t.session] {
@@ -196,5 +241,8 @@ func (d *Data) closeSession(t transaction) {
 		}
 	}
 	delete(d.ephemerals, t.session)
-	delete(d.Sessions, t.session)
+	if _, isOpen := d.Sessions[t.session]; isOpen {
+		d.digests.own -= hashSession(t.session)
+		delete(d.Sessions, t.session)
+	}
 }

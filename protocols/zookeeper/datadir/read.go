@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
+
+	"quorumlab/protocols/zookeeper"
 )
 
 // These errors report that a ZooKeeper data directory lacks its snapshots or its transaction logs.
@@ -35,7 +38,7 @@ func ReadWithoutLog(snapshots fs.FS) (*Data, error) { return read(snapshots, sna
 func read(snapshots, logs fs.FS) (*Data, error) {
 	names, logNames := listFiles(snapshots, "snapshot"), listFiles(logs, "log")
 	var skipped []error
-	for _, name := range slices.Backward(names) {
+	for i, name := range slices.Backward(names) {
 		content, err := fs.ReadFile(snapshots, name)
 		if err != nil {
 			return nil, err
@@ -45,27 +48,98 @@ func read(snapshots, logs fs.FS) (*Data, error) {
 			skipped = append(skipped, err)
 			continue
 		}
-		if err = d.readLogs(logs, logNames); err == nil && d.Zxid < zxidOf(names[len(names)-1]) {
-			err = fmt.Errorf("the logs end at transaction 0x%x, before the newest snapshot", d.Zxid)
+		if err = d.readLogs(logs, logNames, math.MaxInt64); err == nil {
+			err = d.checkComplete(names[i:], logNames)
 		}
 		if err != nil {
 			return nil, errors.Join(append(skipped, err)...)
 		}
 		d.SkippedSnapshots = skipped
+		d.DigestMismatch = d.leader.mismatch
+		if len(d.states) == 0 { // Nothing has followed the snapshot, so it is not fuzzy.
+			d.states = []zookeeper.CopyState{{Zxid: d.Zxid, Digest: d.digests.own}}
+		}
+		d.addEarlierStates(snapshots, logs, names[:i], logNames)
 		return d, nil
 	}
 	return nil, errors.Join(append(skipped, ErrNoSnapshot)...)
 }
 
-// readLogs replays, in order, the log files that may hold transactions after the snapshot.
-func (d *Data) readLogs(logs fs.FS, names []string) error {
+// checkComplete returns an error if anything in the folders shows that the replay has missed transactions.
+// snapshots holds the names of the snapshot that was read and of the newer ones, and logs those of all logs.
+func (d *Data) checkComplete(snapshots, logs []string) error {
+	if d.Zxid < zxidOf(snapshots[len(snapshots)-1]) {
+		return fmt.Errorf("the logs end at transaction 0x%x, before the newest snapshot", d.Zxid)
+	}
+	if d.Zxid < d.lastChange {
+		return fmt.Errorf("the logs end at transaction 0x%x, but %s has changes up to 0x%x", d.Zxid, snapshots[0], d.lastChange)
+	}
+	known := []int64{d.lastChange}
+	for _, name := range snapshots[1:] {
+		known = append(known, zxidOf(name))
+	}
+	for _, zxid := range known {
+		if d.hasSkipped(zxid) {
+			return fmt.Errorf("the logs lack transaction 0x%x, which a snapshot includes", zxid)
+		}
+	}
+	for _, name := range logs { // A log is named after its first transaction, even if it has lost that.
+		if first := zxidOf(name); first > d.Zxid && !d.isNext(first) {
+			return d.gapBefore(first, name, 0)
+		}
+	}
+	if d.leader.gap != nil && d.leader.mismatch != nil {
+		return d.leader.gap
+	}
+	return nil
+}
+
+// hasSkipped reports whether the replay has gone from one epoch to a later one past the given transaction.
+func (d *Data) hasSkipped(zxid int64) bool {
+	return int32(zxid) != 0 && slices.ContainsFunc(d.jumps, func(j jump) bool { return j.from < zxid && zxid < j.to })
+}
+
+// maxComparableLag is the number of transactions by which another copy may lag, and still be compared with
+// this one if this one's snapshot is very recent. It is well above what a leader has in flight.
+const maxComparableLag = 10_000
+
+// addEarlierStates extends d.states backwards, if it is short, by a replay from one of the older snapshots.
+// These need not be intact or connect with the logs, so a replay counts only if it arrives at the same state.
+func (d *Data) addEarlierStates(snapshots, logs fs.FS, names, logNames []string) {
+	if len(d.states) >= maxComparableLag {
+		return
+	}
+	first := d.states[0]
+	for len(names) > 1 && zxidOf(names[1]) <= first.Zxid-maxComparableLag {
+		names = names[1:]
+	}
+	for _, name := range names {
+		content, err := fs.ReadFile(snapshots, name)
+		if err != nil {
+			continue
+		}
+		earlier, err := readSnapshot(name, content)
+		if err != nil || earlier.readLogs(logs, logNames, first.Zxid) != nil || earlier.digests.own != first.Digest {
+			continue
+		}
+		states := slices.DeleteFunc(earlier.states, func(s zookeeper.CopyState) bool { return s.Zxid >= first.Zxid })
+		d.states = append(states, d.states...)
+		return
+	}
+}
+
+// readLogs replays, in order, the log files that may hold transactions after the snapshot, up to the zxid last.
+func (d *Data) readLogs(logs fs.FS, names []string, last int64) error {
 	for len(names) > 1 && zxidOf(names[1]) <= d.Zxid+1 {
 		names = names[1:]
 	}
 	for _, name := range names {
+		if zxidOf(name) > last {
+			break
+		}
 		content, err := fs.ReadFile(logs, name)
 		if err == nil {
-			err = d.readLog(name, content)
+			err = d.readLog(name, content, last)
 		}
 		if err != nil {
 			return err

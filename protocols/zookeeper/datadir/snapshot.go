@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"errors"
+	"fmt"
 	"hash/adler32"
 	"io"
 	"strings"
@@ -25,14 +26,14 @@ func readSnapshot(name string, content []byte) (*Data, error) {
 	in.header("ZKSN")
 	for range in.items {
 		id := in.long()
-		d.Sessions[id] = in.int()
+		d.openSession(id, in.int())
 	}
-	acls := map[int64][]tree.ACL{-1: nil}
+	acls := map[int64]accessList{-1: newAccessList(nil)}
 	for range in.items {
 		id := in.long()
 		acls[id] = in.acl()
 	}
-	d.readNodes(in, acls)
+	d.readNodes(in, acls, maxExpansion(len(content)))
 	at := in.offset
 	if stored, sum := in.long(), int64(adler32.Checksum(content[:at])); stored != sum {
 		in.fail(at, "the computed checksum is %x, but the stored one is %x", sum, stored)
@@ -40,8 +41,32 @@ func readSnapshot(name string, content []byte) (*Data, error) {
 	if end := in.text(); end != "/" {
 		in.fail(at, "unexpected %q after the checksum", end)
 	}
-	return d, in.err
+	if in.err != nil {
+		return nil, in.err
+	}
+	d.exactFrom = max(d.Zxid, d.lastChange)
+	d.leader.isEqual = d.Zxid == 0
+	d.readDigest(in, content)
+	d.recordState(d.Zxid)
+	return d, nil
 }
+
+// readDigest reads what ZooKeeper 3.6 and later write after the znodes, if it is there and intact: the last
+// transaction that had been applied by then, and the digest after it. content is the whole snapshot.
+func (d *Data) readDigest(in *input, content []byte) {
+	zxid, version, digest := in.long(), in.int(), in.long()
+	at := in.offset
+	if sum := in.long(); in.err != nil || sum != int64(adler32.Checksum(content[:at])) || version != digestVersion || zxid <= 0 {
+		return
+	}
+	d.lastChange = max(d.lastChange, zxid)
+	d.exactFrom = max(d.exactFrom, zxid+1) // The next transaction may have been half applied.
+	d.leader.isEqual = zxid <= d.Zxid && uint64(digest) == d.digests.zooKeeper
+}
+
+// maxExpansion returns the size in bytes to which a snapshot of the given size may grow when it is
+// decompressed, and again when each znode gets its own copy of its ACL.
+func maxExpansion(bytes int) int64 { return 64<<20 + 100*int64(bytes) }
 
 // maxSnappyRatio is a compression ratio that Snappy cannot reach. A block that claims a higher one
 // is corrupt.
@@ -52,11 +77,7 @@ const maxSnappyRatio = 32
 func decompress(name string, packed []byte) (content []byte, err error) {
 	switch {
 	case strings.HasSuffix(name, ".gz"):
-		stream, err := gzip.NewReader(bytes.NewReader(packed))
-		if err != nil {
-			return nil, err
-		}
-		return io.ReadAll(stream)
+		return gunzip(packed)
 	case !strings.HasSuffix(name, ".snappy"):
 		return packed, nil
 	}
@@ -78,25 +99,49 @@ func decompress(name string, packed []byte) (content []byte, err error) {
 	return content, nil
 }
 
+// gunzip decompresses a file. It measures the content first, so that too large a one costs no memory.
+func gunzip(packed []byte) ([]byte, error) {
+	stream, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return nil, err
+	}
+	limit := maxExpansion(len(packed))
+	size, _ := io.Copy(io.Discard, io.LimitReader(stream, limit+1)) // The second pass meets the same error.
+	if size > limit {
+		return nil, fmt.Errorf("the file expands to more than %d MiB; if that is right, decompress it with gunzip", limit>>20)
+	}
+	if err := stream.Reset(bytes.NewReader(packed)); err != nil {
+		return nil, err
+	}
+	content := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
+	_, err = content.ReadFrom(stream)
+	return content.Bytes(), err
+}
+
 // readNodes reads the znodes of a snapshot up to the end marker "/". The map acls holds the
-// snapshot's ACLs by number.
-func (d *Data) readNodes(in *input, acls map[int64][]tree.ACL) {
+// snapshot's ACLs by number. The ACLs of all znodes together may have aclBudget bytes.
+func (d *Data) readNodes(in *input, acls map[int64]accessList, aclBudget int64) {
 	for {
 		at := in.offset
 		path := in.text()
 		if in.err != nil || path == "/" {
 			break
 		}
-		if path != "" && d.parent(path) == nil {
-			in.fail(at, "%q has no parent", path)
+		if _, parent := d.parent(path); path != "" && parent == nil || d.nodes[path] != nil {
+			in.fail(at, "%q has no parent, or is there twice", path)
 		}
 		data := in.bytes()
-		acl, known := acls[in.long()]
-		z := &znode{Znode: tree.Znode{Data: string(data), NoData: data == nil, ACL: acl}, aclUnknown: !known}
+		z := &znode{Znode: tree.Znode{Data: string(data), NoData: data == nil}, acl: acls[in.long()]}
+		if aclBudget -= int64(z.acl.bytes); aclBudget < 0 {
+			in.fail(at, "the znodes share ACLs that are too large to be stored with each of them")
+		}
 		z.Czxid, z.Mzxid, z.Ctime, z.Mtime = in.long(), in.long(), in.long(), in.long()
 		z.Version, z.Creates, z.Aversion = in.int(), in.int(), in.int()
 		z.setOwner(in.long())
 		z.Pzxid = in.long()
+		if path != configPath { // Each server gives it the version of its configuration as a zxid.
+			d.lastChange = max(d.lastChange, z.Czxid, z.Mzxid, z.Pzxid)
+		}
 		d.add(path, z)
 	}
 	if d.nodes[""] == nil {

@@ -39,12 +39,14 @@ func (d *Data) Takeover() ([]tree.Load, error) {
 	}
 	t.CountQuotas()
 
+	// The tree must not mix the parts of different copies that end at the same zxid.
+	name := fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.Zxid, d.digests.own>>44)
 	var parts []tree.Load
 	bytes := partBytes
 	partFor := func(size int) *tree.Load {
 		if bytes += size; bytes > partBytes {
 			bytes = size
-			parts = append(parts, tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup, d.Zxid), Part: len(parts) + 1, Zxid: all.Zxid, Time: all.Time})
+			parts = append(parts, tree.Load{Backup: name, Part: len(parts) + 1, Zxid: all.Zxid, Time: all.Time})
 		}
 		return &parts[len(parts)-1]
 	}
@@ -57,7 +59,7 @@ func (d *Data) Takeover() ([]tree.Load, error) {
 		for _, acl := range z.ACL {
 			size += len(acl.Identity.Scheme) + len(acl.Identity.ID)
 		}
-		if original := d.lookup(z.Path); original != nil {
+		if original := d.nodes[z.Path]; original != nil {
 			z.Session = original.session
 		}
 		part := partFor(size)

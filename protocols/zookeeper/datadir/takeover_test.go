@@ -15,7 +15,7 @@ func TestTakeoverKeepsSessionsAndEphemerals(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 3 { // The ephemeral znodes then come in another part than their sessions.
-			d.add(fmt.Sprint("/a", i), &znode{Znode: tree.Znode{Data: strings.Repeat("x", partBytes/2)}})
+			d.add(fmt.Sprint("/a", i), &znode{acl: newAccessList(nil), Znode: tree.Znode{Data: strings.Repeat("x", partBytes/2)}})
 		}
 		parts, err := d.Takeover()
 		if err != nil || len(parts) < 3 {

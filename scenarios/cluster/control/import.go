@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/zkfolder"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -30,8 +31,12 @@ type Import struct {
 // otherServerHint is the hint for a ZooKeeper data folder that is damaged.
 const otherServerHint = "take the folder of another server of the ensemble"
 
+// runningHint is the hint for a folder that ZooKeeper may still change.
+const runningHint = "stop all servers of the ensemble first"
+
 // ReadZooKeeper reads the state of a stopped Apache ZooKeeper server from its dataDir and its
-// dataLogDir, which may be the same folder. It changes neither.
+// dataLogDir, which may be the same folder. It changes neither, and returns an error if
+// ZooKeeper is running on them.
 func ReadZooKeeper(dataDir, logDir string) (*Import, error) {
 	data, err := readDataFolders(dataDir, logDir)
 	if err != nil {
@@ -69,7 +74,14 @@ func readDataFolders(dataDir, logDir string) (*datadir.Data, error) {
 	if err != nil {
 		return nil, err
 	}
-	data, err := datadir.Read(snapshots, logs)
+	guard, err := zkfolder.NewGuard(snapshots, logs)
+	if err != nil {
+		return nil, fmt.Errorf("%w\n  hint: %s", err, runningHint)
+	}
+	data, err := datadir.Read(os.DirFS(snapshots), os.DirFS(logs))
+	if err := guard.Check(); err != nil {
+		return nil, fmt.Errorf("%w\n  hint: %s", err, runningHint)
+	}
 	_, damaged := errors.AsType[*datadir.CorruptionError](err)
 	switch {
 	case err == nil:
@@ -84,14 +96,14 @@ func readDataFolders(dataDir, logDir string) (*datadir.Data, error) {
 
 // openDataFolder returns the folder that holds a ZooKeeper server's files: dir/version-2 if that
 // exists, and otherwise dir itself.
-func openDataFolder(dir string) (fs.FS, error) {
+func openDataFolder(dir string) (string, error) {
 	where := filepath.Join(dir, "version-2")
 	if _, err := os.Stat(where); errors.Is(err, os.ErrNotExist) {
 		where = dir
 	}
 	_, err := os.ReadDir(where)
 	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
-		return nil, fmt.Errorf("%s: %w", where, pathError.Err)
+		return "", fmt.Errorf("%s: %w", where, pathError.Err)
 	}
-	return os.DirFS(where), err
+	return where, err
 }

@@ -27,7 +27,8 @@ func newClusterImport(a *app) *cobra.Command {
 			"ephemeral nodes and the configuration of the ensemble are not imported.\n\n" +
 			"Stop the servers first, and take the folder of the one that was the leader, or of any other whose\n" +
 			"log goes as far: the zxid is printed. The folder is only read. A damaged snapshot is skipped if the\n" +
-			"logs still have everything since the previous one.\n\n" +
+			"logs still have everything since the previous one. A folder on which ZooKeeper is running is refused.\n" +
+			"One folder cannot show what the other servers have committed without it.\n\n" +
 			"To replace ZooKeeper in place, you need no import: servers that are started on its folders take the\n" +
 			"data over by themselves, with the sessions.",
 		Example: "  quorumlab cluster import /var/lib/zookeeper old.jsonl\n" +
@@ -57,6 +58,9 @@ func (a *app) saveImport(data *control.Import, name string) error {
 	}
 	for _, torn := range data.TornWrites {
 		a.Hint("%s, byte %d: %s, and is left out", torn.File, torn.Offset, torn.Reason)
+	}
+	if data.DigestMismatch != nil {
+		a.Hint("%v; import the other servers' folders too, and compare the files", data.DigestMismatch)
 	}
 	if len(data.Sessions) > 0 || data.Ephemerals > 0 {
 		a.Hint("not imported: %s with %s", cli.Plural(len(data.Sessions), "session"), cli.Plural(data.Ephemerals, "ephemeral node"))
