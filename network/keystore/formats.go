@@ -98,6 +98,9 @@ func newKeyPair(key crypto.PrivateKey, certificates []*x509.Certificate) (tls.Ce
 
 // decodePKCS12 returns the only private key of a PKCS12 file, and all its certificates in their order.
 func decodePKCS12(data []byte, password string) (crypto.PrivateKey, []*x509.Certificate, error) {
+	if err := checkIterations(data); err != nil {
+		return nil, nil, err
+	}
 	key, first, others, err := pkcs12.DecodeChain(data, password)
 	if errors.Is(err, pkcs12.ErrIncorrectPassword) || errors.Is(err, pkcs12.ErrDecryption) {
 		return nil, nil, ErrPassword
@@ -117,6 +120,9 @@ const trustedEntryOID = "2.16.840.1.113894.746875.1.1"
 // a public authority. So the marks are inferred from the order in which keytool writes: a key's
 // chain is contiguous, and an issuer that is also a trusted entry appears a second time.
 func decodePKCS12Trust(data []byte, password string) ([]*x509.Certificate, error) {
+	if err := checkIterations(data); err != nil {
+		return nil, err
+	}
 	trusted, trustErr := pkcs12.DecodeTrustStore(data, password)
 	if trustErr == nil {
 		return trusted, nil

@@ -27,7 +27,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func write(t *testing.T, name string, content []byte) {
+func write(t testing.TB, name string, content []byte) {
 	t.Helper()
 	if err := os.WriteFile(name, content, 0o600); err != nil {
 		t.Fatal(err)
@@ -36,7 +36,7 @@ func write(t *testing.T, name string, content []byte) {
 
 // writeStores writes a new key and its authority into the current folder, in every format. The
 // password is "sécret".
-func writeStores(t *testing.T) (leaf, root *x509.Certificate) {
+func writeStores(t testing.TB) (leaf, root *x509.Certificate) {
 	t.Helper()
 	authority := must(tcp.NewAuthority("test"))
 	certificate, key, err := authority.Issue(1)

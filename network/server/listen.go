@@ -59,7 +59,7 @@ const maxHTTPClients = 4096
 func (s *server) serveHTTP(listener net.Listener, handler http.Handler) {
 	httpServer := &http.Server{
 		Handler: handler, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout, IdleTimeout: idleTimeout,
-		MaxHeaderBytes: 16 << 10, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
+		MaxHeaderBytes: 16 << 10, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug), ConnContext: admin.WithConnection,
 	}
 	s.httpServers = append(s.httpServers, httpServer)
 	go func() {
@@ -137,10 +137,13 @@ func (s *server) listenForAdmins() error {
 }
 
 // adminNeedsLogin reports whether callers of the admin HTTP API must log in. onLoopback says
-// whether that API listens only on loopback. Even on loopback a login is needed if ordinary clients
-// need one, because any local user could otherwise download a backup.
+// whether that API listens only on loopback. Even there a login is needed if the configuration has logins of
+// any kind, because any local user could otherwise download a backup or change the members.
 func (s *server) adminNeedsLogin(onLoopback bool) bool {
-	return !onLoopback || s.config.HTTP.Login != "" || len(s.config.ZooKeeper.RequireAuth) > 0
+	c, z := s.config, &s.config.ZooKeeper
+	clientsLogIn := len(z.RequireAuth) > 0 || z.SASL.JAAS != "" || z.SuperSubject != "" || z.TLS != nil && z.ClientAuth != "none"
+	peersLogIn := c.TLS != nil || z.SASL.Peers != nil
+	return !onLoopback || s.hasAdminLogin() || clientsLogIn || peersLogIn || c.Admin.NeedClientAuth && c.Admin.Unified
 }
 
 // hasAdminLogin reports whether the configuration provides any way to log in to the operators' HTTP

@@ -17,6 +17,7 @@ import (
 
 	"quorumlab/network/keystore"
 	"quorumlab/network/server/internal/admin"
+	"quorumlab/network/server/internal/auditfile"
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
@@ -94,6 +95,8 @@ type server struct {
 	admin *admin.Service
 	// port serves ZooKeeper's clients. It is nil for other protocols.
 	port *zkport.Port
+	// audit is the audit log, or nil.
+	audit *auditfile.File
 	// clientListener listens at the node's main address for clients.
 	clientListener net.Listener
 	// connectionLimits divides the process's file descriptors among the listeners.
@@ -195,6 +198,7 @@ func (s *server) run(ctx context.Context) error {
 		select {
 		case <-hangups:
 			log.Info("SIGHUP: reloading the configuration")
+			s.reopenAuditLog()
 			if err := s.reload(ctx); err != nil {
 				log.Error("the reload failed, and the node keeps its running configuration", "error", err)
 			}

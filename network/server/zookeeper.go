@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 
+	"quorumlab/network/server/internal/auditfile"
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols/zookeeper"
@@ -34,12 +33,12 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	}
 	config.Settings = describeSettings(c, parameters)
 	if z.Audit != "" {
-		file, err := openForAppend(z.Audit)
+		file, err := auditfile.Open(auditfile.Config{Name: z.Audit, Files: z.AuditFiles, FileBytes: int64(z.AuditFileBytes), Log: s.log})
 		if err != nil {
 			return nil, c.ErrorAt("$.zookeeper.audit", "a file that can be written", "%v", err)
 		}
 		s.closers = append(s.closers, file)
-		config.Audit = file
+		s.audit, config.Audit = file, file
 	}
 	tlsSettings := "zookeeper.tls"
 	if c.ZooCfg != nil {
@@ -123,12 +122,14 @@ func (s *server) listenForZooKeeperClients() (err error) {
 	return err
 }
 
-// openForAppend opens a file for appending, and creates it and its folder if necessary.
-func openForAppend(name string) (*os.File, error) {
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-		return nil, err
+// reopenAuditLog lets the audit log, if there is one, continue in a new file after logrotate has renamed it.
+func (s *server) reopenAuditLog() {
+	if s.audit == nil {
+		return
 	}
-	return os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
+	if err := s.audit.Reopen(); err != nil {
+		s.log.Error("the audit log cannot be opened again, and continues in the old file", "error", err)
+	}
 }
 
 // maxSessionConnections returns how many ZooKeeper clients may be connected at once: the configured

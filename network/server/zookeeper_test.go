@@ -97,11 +97,12 @@ func TestClientPortFollowsTheConfiguration(t *testing.T) {
 		for _, limit := range []string{"connections", "perAddress"} {
 			s := c.add(1, "zookeeper", "zookeeper: {requireAuth: [digest], "+limit+": 1}").start()
 			conn := s.wantSession(true)
-			s.wantSession(false)
 			const authenticationRequired = -124
 			if reply := setData(conn); len(reply) < 16 || int32(binary.BigEndian.Uint32(reply[12:])) != authenticationRequired {
 				c.Errorf("a client without a login got %x", reply)
 			}
+			c.ask(s.wantSession(true), digestLogin)
+			s.wantSession(false)
 			c.must(s.stop())
 		}
 	})

@@ -6,10 +6,13 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
+	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"quorumlab/network/internal/socketio"
@@ -25,6 +28,8 @@ type acceptor struct {
 	unauthenticated connectionList
 	// accepted counts all incoming connections, and rejected those whose handshake failed.
 	accepted, rejected atomic.Uint64
+	// failedLogins logs the connections that have failed to prove who they are, by TLS or SASL.
+	failedLogins *LimitedLog
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
@@ -36,14 +41,16 @@ type acceptor struct {
 
 // run accepts connections until ctx ends or the listener is closed, and returns when all its
 // handshakes have ended. A new connection has a short time to complete its handshake. If too many
-// are doing so, the oldest is closed. So neither a flood of connections nor a silent one locks out
-// a peer whose handshake is quick.
+// are doing so, the oldest of the host with the most is closed. So neither a flood of connections nor a
+// silent one locks out a peer.
 func (a *acceptor) run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	config := &a.driver.config
 	acceptErrors := NewLimitedLog(config.Log, slog.LevelWarn, "no connection can be accepted", 1)
 	defer acceptErrors.Flush()
+	a.failedLogins = NewLimitedLog(a.driver.log, slog.LevelWarn, "a peer's login failed", 5)
+	defer a.failedLogins.Flush()
 	for pause := time.Duration(0); config.Listener != nil && Sleep(ctx, pause); {
 		switch conn, err := config.Listener.Accept(); {
 		case err == nil:
@@ -86,12 +93,26 @@ func (a *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 		if refused.Code != refuseDialing && a.shouldWarn(refused.Text) {
 			level = slog.LevelWarn
 		}
-	} else if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && a.shouldWarn(err.Error()) {
-		level = slog.LevelWarn
+	} else if isFailedLogin(secured, err) {
+		a.failedLogins.Log("address", conn.RemoteAddr().String(), "error", err)
 	}
 	conn.Close()
 	a.rejected.Add(1)
 	d.log.Log(context.Background(), level, "a connection was rejected", "address", conn.RemoteAddr().String(), "error", err)
+}
+
+// ErrLogin is wrapped by the error of a connection from Config.Listener whose peer has failed to log in.
+var ErrLogin = errors.New("the peer has not logged in")
+
+// isFailedLogin reports whether err, which has ended the handshake on conn, means that the dialer has not
+// proved who it is. One that only connects and goes away, as a health check does, has not tried.
+func isFailedLogin(conn net.Conn, err error) bool {
+	secured, _ := conn.(*tls.Conn)
+	if unified, ok := conn.(*unifiedConn); ok {
+		secured = unified.secured.Load()
+	}
+	isGone := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, net.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded)
+	return errors.Is(err, ErrLogin) || secured != nil && !isGone && !secured.ConnectionState().HandshakeComplete
 }
 
 // shouldWarn reports whether to log a warning about a connection that was refused for reason. It

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,17 +18,60 @@ type connectionList struct {
 	mu sync.Mutex
 	// conns holds values of type net.Conn.
 	conns list.List
+	// protected holds the connections that count too, but are never evicted.
+	protected map[*list.Element]bool
 }
 
 // add appends conn to the list and returns its element. It first closes and removes connections
-// from the front until fewer than maxConnections remain.
+// until fewer than maxConnections remain.
 func (c *connectionList) add(conn net.Conn, maxConnections int) *list.Element {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for c.conns.Len() >= maxConnections {
-		c.conns.Remove(c.conns.Front()).(net.Conn).Close() // The goroutine that serves the connection gets an error.
+	for c.conns.Len()+len(c.protected) >= maxConnections {
+		c.conns.Remove(FirstOfBusiestHost(&c.conns, remoteHost)).(net.Conn).Close() // The goroutine that serves the connection gets an error.
 	}
 	return c.conns.PushBack(conn)
+}
+
+// protect exempts a connection from eviction, unless it is closed or maxProtected others are exempt.
+func (c *connectionList) protect(element *list.Element, maxProtected int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	before := c.conns.Len()
+	if len(c.protected) < maxProtected {
+		c.conns.Remove(element)
+	}
+	if c.conns.Len() < before {
+		c.protected[element] = true
+	}
+}
+
+// FirstOfBusiestHost returns the connection to close when there are too many: the first of the host that
+// has the most at the front of the list. A flood thus displaces its own connections. The list holds values of
+// type C, and must not be empty. host returns an IP address; those of one IPv6 network count as one host.
+func FirstOfBusiestHost[C any](connections *list.List, host func(C) string) *list.Element {
+	const sample = 256 // This bounds the time that a flood costs.
+	last := connections.Front()
+	for range min(sample, connections.Len()) - 1 {
+		last = last.Next()
+	}
+	counts, most := map[netip.Prefix]int{}, 0
+	var victim *list.Element
+	for e := last; e != nil; e = e.Prev() {
+		address, _ := netip.ParseAddr(host(e.Value.(C))) // All that have no IP address count as one host.
+		network, _ := address.Prefix(min(address.BitLen(), 64))
+		counts[network]++
+		if counts[network] >= most {
+			most, victim = counts[network], e
+		}
+	}
+	return victim
+}
+
+// remoteHost returns the IP address of a connection's other end.
+func remoteHost(conn net.Conn) string {
+	host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
+	return host
 }
 
 // remove takes a connection out of the list. It does nothing if the connection was already evicted.
@@ -35,13 +79,14 @@ func (c *connectionList) remove(element *list.Element) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.conns.Remove(element)
+	delete(c.protected, element)
 }
 
 // LimitListener returns a listener that keeps at most maxConnections connections open. A further
-// connection closes the one that has been silent longest, so neither a flood nor idle connections
-// lock out a client that sends its request right away.
+// connection closes the one that has been silent longest among those of the host with the most. So neither
+// a flood nor idle connections lock out a client that sends its request right away.
 func LimitListener(listener net.Listener, maxConnections int) net.Listener {
-	return &limitedListener{Listener: listener, maxConnections: maxConnections}
+	return &limitedListener{Listener: listener, maxConnections: maxConnections, open: connectionList{protected: map[*list.Element]bool{}}}
 }
 
 // limitedListener is a listener that keeps a bounded number of connections open. To make room for a
@@ -58,7 +103,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		conn, err := l.Listener.Accept()
 		if err == nil {
-			return &limitedConn{conn, &l.open, l.open.add(conn, l.maxConnections)}, nil
+			return &limitedConn{Conn: conn, open: &l.open, element: l.open.add(conn, l.maxConnections), maxProtected: l.maxConnections / 2}, nil
 		} else if errors.Is(err, net.ErrClosed) {
 			return nil, err
 		}
@@ -73,6 +118,21 @@ type limitedConn struct {
 	net.Conn
 	open    *connectionList
 	element *list.Element
+	// maxProtected is how many of the listener's connections Protect may exempt from eviction.
+	maxProtected int
+}
+
+// Protect keeps a LimitListener from closing conn to make room, unless half of its connections are
+// protected already. It is for a client that has logged in. conn may use TLS on top of that listener.
+func Protect(conn net.Conn) {
+	switch c := conn.(type) {
+	case *tls.Conn:
+		Protect(c.NetConn())
+	case *unifiedConn:
+		Protect(c.Conn)
+	case *limitedConn:
+		c.open.protect(c.element, c.maxProtected)
+	}
 }
 
 // Read implements net.Conn. It also marks the connection as recently active when data arrives. A

@@ -63,3 +63,47 @@ func isTimeout(err error) bool {
 	timeout, ok := errors.AsType[net.Error](err)
 	return ok && timeout.Timeout()
 }
+
+// remoteConn is a connection from a given host, which records that it is closed.
+type remoteConn struct {
+	net.Conn
+	host     string
+	isClosed bool
+}
+
+func (c *remoteConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.host)} }
+
+func (c *remoteConn) Close() error {
+	c.isClosed = true
+	return nil
+}
+
+// nextListener accepts the connection in next.
+type nextListener struct {
+	net.Listener
+	next net.Conn
+}
+
+func (l *nextListener) Accept() (net.Conn, error) { return l.next, nil }
+
+func TestFloodDisplacesOnlyItself(t *testing.T) {
+	inner := &nextListener{}
+	listener := tcp.LimitListener(inner, 4)
+	accept := func(host string) (*remoteConn, net.Conn) {
+		raw := &remoteConn{host: host}
+		inner.next = raw
+		conn, _ := listener.Accept()
+		return raw, conn
+	}
+	elsewhere, _ := accept("10.0.0.1")
+	loggedIn, conn := accept("2001:db8::")
+	tcp.Protect(conn)
+	var flood []*remoteConn
+	for _, digit := range "123456" {
+		raw, _ := accept("2001:db8::" + string(digit))
+		flood = append(flood, raw)
+	}
+	if elsewhere.isClosed || loggedIn.isClosed || !flood[3].isClosed || flood[4].isClosed {
+		t.Errorf("closed: %v from elsewhere, %v with a login, %v and %v of the flood", elsewhere.isClosed, loggedIn.isClosed, flood[3].isClosed, flood[4].isClosed)
+	}
+}

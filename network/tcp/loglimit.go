@@ -3,6 +3,7 @@ package tcp
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 )
@@ -45,8 +46,27 @@ func (l *LimitedLog) Log(attributes ...any) {
 		time.AfterFunc(logWindow, l.Flush)
 	}
 	if count <= l.burst {
-		l.log.Log(context.Background(), l.level, l.message, attributes...)
+		l.log.Log(context.Background(), l.level, l.message, shorten(attributes)...)
 	}
+}
+
+// maxAttributeBytes is the length at which a LimitedLog cuts a text. An error of TLS, for example, may
+// quote tens of kilobytes that a stranger has sent.
+const maxAttributeBytes = 512
+
+// shorten returns a copy of the attributes of a log line in which long strings and errors are cut.
+func shorten(attributes []any) []any {
+	attributes = slices.Clone(attributes)
+	for i, attribute := range attributes {
+		text, _ := attribute.(string)
+		if err, ok := attribute.(error); ok {
+			text = err.Error()
+		}
+		if len(text) > maxAttributeBytes {
+			attributes[i] = text[:maxAttributeBytes] + "..."
+		}
+	}
+	return attributes
 }
 
 // Flush ends the current period of rate limiting early, and logs how many events of that period

@@ -69,6 +69,10 @@ func (s *Server) onConnectRequest(now time.Duration, client protocols.NodeID, co
 	put(&s.ConnectionBySecret, connect.Secret, client)
 	timeout := time.Duration(connect.Timeout) * time.Millisecond
 	put(&s.Connections, client, Connection{Secret: connect.Secret, ConnectRequest: connect, Timeout: timeout, ConnectedAt: now, LastHeard: now})
+	if connect.IsStranger {
+		s.admitStranger(now, client, out)
+		return
+	}
 	s.enqueueConnect(connect, s.tree().Sessions[connect.Session].Attachment)
 }
 
@@ -93,6 +97,10 @@ func (s *Server) enqueueConnect(connect ConnectRequest, lastConnection uint64) {
 func (s *Server) finishConnect(client protocols.NodeID, outcome *tree.Outcome, out *protocols.Effects) {
 	c := s.Connections[client]
 	r := &outcome.Result
+	if c.Stage == KeepingPromise {
+		s.finishPromised(client, r, out)
+		return
+	}
 	if r.Code == tree.SessionMoved { // Another connection came first, or this server's tree was behind.
 		s.enqueueConnect(c.ConnectRequest, r.Attachment)
 		return
@@ -107,6 +115,12 @@ func (s *Server) finishConnect(client protocols.NodeID, outcome *tree.Outcome, o
 		s.closeConnection(before, ReasonSessionMoved, out)
 	}
 	out.Send(client, ConnectResponse{Secret: outcome.Secret, Timeout: r.Timeout, Session: r.Session, Password: r.Password})
+	s.attach(client, r)
+}
+
+// attach gives a connection the session that an operation with the result r has opened or reopened.
+func (s *Server) attach(client protocols.NodeID, r *tree.Result) {
+	c := s.Connections[client]
 	s.Connections[client] = Connection{
 		Session: r.Session, Attachment: r.Attachment, Timeout: c.Timeout, ConnectedAt: c.ConnectedAt, LastHeard: c.LastHeard, Pending: c.Pending,
 		Identities: c.ConnectRequest.Identities,
@@ -122,6 +136,9 @@ func (s *Server) processRequest(now time.Duration, client protocols.NodeID, c *C
 	switch {
 	case c.ReadOnly:
 		s.processReadOnlyRequest(client, c, &request, out)
+		return
+	case c.Stage == AwaitingLogin:
+		s.processStrangerRequest(client, c, request, out)
 		return
 	case c.Session == 0, slices.ContainsFunc(c.Pending, func(w PendingRequest) bool { return isServerOp(w.Op) || w.Op.IsListing() }):
 		c.Pending = append(c.Pending, w)

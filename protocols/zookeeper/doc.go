@@ -12,6 +12,7 @@
 //   - connection.go is the request processor, which keeps each client's requests in order;
 //   - watches.go sends watch events, before any response that shows the change;
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
+//   - strangers.go replicates nothing for a client that has yet to log in, once upgrade.go allows that;
 //   - reconfig.go and configuration.go implement dynamic reconfiguration;
 //   - resize.go changes the voters when the servers' configuration files agree on others;
 //   - takeover.go chooses the copy of Apache ZooKeeper's data with which a new ensemble begins;
@@ -78,6 +79,8 @@
 //     two ticks even if znode.container.checkIntervalMs is less.
 //   - A connection has 10 s to send its first packet, whatever nio.sessionlessCnxnTimeout says:
 //     that setting belongs to one of ZooKeeper's two socket layers.
+//   - A required login must follow within the same 10 s. A new session exists only from then on, so a
+//     client that loses its connection earlier is told that the session has expired.
 //   - The times in a Stat do not go back when a new leader's clock is up to a minute behind.
 //   - If all watches at a server take more than 512 MiB, the clients that have the most are
 //     disconnected.

@@ -109,6 +109,10 @@ func serviceTypes() protocols.Types {
 		"zookeeper.ReconfigRejected": ReconfigRejected{},
 		"zookeeper.StaticConfig":     StaticConfig{},
 		"zookeeper.TakeoverOffer":    TakeoverOffer{},
+		"zookeeper.UpgradeQuery":     UpgradeQuery{},
+		"zookeeper.UpgradeComplete":  UpgradeComplete{},
+		"zookeeper.RenewSession":     RenewSession{},
+		"zookeeper.SessionRenewed":   SessionRenewed{},
 		"tree.ChangeKind":            tree.ChangeKind(0),
 	}
 }

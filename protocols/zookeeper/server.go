@@ -45,6 +45,7 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 	case protocols.Disconnected:
 		if s.isServer(e.Peer) {
 			delete(s.StaticConfigs, e.Peer)
+			s.forgetServer(e.Peer)
 			if e.Peer == s.Leader {
 				s.ResubmitAt = min(s.ResubmitAt, now) // The batches in flight may have been lost.
 			}
@@ -63,7 +64,16 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 // onServerMessage handles a message from another server of the ensemble. It returns false, and
 // does nothing, if the message is for the consensus node.
 func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *protocols.Effects) bool {
+	s.Upgrade.recordHeard(e.From)
 	switch m := e.Message.(type) {
+	case RenewSession:
+		s.onRenewSession(now, e.From, m, out)
+	case SessionRenewed:
+		s.onSessionRenewed(now, m.Secret)
+	case UpgradeQuery:
+		s.onUpgradeQuery(e.From, out)
+	case UpgradeComplete:
+		s.Upgrade = Upgrade{IsComplete: true}
 	case TouchSessions:
 		s.touchSessions(now, m.Sessions)
 	case ForwardEntries:
@@ -178,6 +188,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		s.Leader = leader
 		s.InFlight = nil // The batches in flight may be lost. Submitting them again is safe.
 		s.Deadlines, s.DeletionCandidates = nil, nil
+		s.Expiring = nil
 		s.Deletions, s.DeletionRequest = nil, 0
 		s.Reconfig, s.ConfigWrittenAt, s.ConfigRequest, s.AgreedTicks = PendingReconfig{}, 0, 0, 0
 		// The outcome of a pending reconfiguration is unknown. Read-only clients reconnect to get
@@ -353,9 +364,9 @@ func (s *Server) proposeBatch(now time.Duration, entries []tree.Entry, out *prot
 // batchRequest returns the request that asks the consensus protocol to replicate the given
 // operations as one log entry, stamped with the current time.
 func (s *Server) batchRequest(now time.Duration, entries []tree.Entry) protocols.Requested {
-	return protocols.Requested{Request: s.nextRequestID(), Command: tree.Batch{
+	return protocols.Requested{Request: s.nextRequestID(), Command: withPromises(tree.Batch{
 		Time: s.wallMillis(now), Entries: entries, EnforceQuotas: s.Options.EnforceQuota,
-	}}
+	})}
 }
 
 // nextRequestID returns a new ID for a request to the consensus protocol. The ID contains the
@@ -387,6 +398,7 @@ func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protoco
 	}
 	if o.ReopenedSession != 0 { // Reconnecting to any server renews a session.
 		s.touchSessions(now, []int64{o.ReopenedSession})
+		delete(s.Expiring, o.ReopenedSession)
 	}
 	if id, here := s.ConnectionBySession[o.ReopenedSession]; here && s.Connections[id].Attachment != o.Result.Attachment {
 		s.closeConnection(id, ReasonSessionMoved, out)
@@ -394,6 +406,7 @@ func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protoco
 	s.noteExpiry(o, out)
 	for _, session := range o.ClosedSessions {
 		delete(s.Deadlines, session)
+		delete(s.Expiring, session)
 		if id, here := s.ConnectionBySession[session]; here {
 			s.closeConnection(id, ReasonSessionExpired, out)
 		}

@@ -55,6 +55,10 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 			s.closeConnection(id, ReasonNoLeader, out)
 		case c.awaitsReconfig() && now-c.ReconfigSentAt > c.Timeout: // The request or its outcome may have been lost.
 			s.closeConnection(id, ReasonNoLeader, out)
+		case c.Stage == AwaitingVerdict:
+			s.admitStranger(now, id, out)
+		case c.IsRenewed && now-c.LastHeard <= c.Timeout/3: // The client is logging in.
+			heard = append(heard, c.ConnectRequest.Session)
 		case c.Session != 0 && now-c.LastHeard <= c.Timeout/3:
 			heard = append(heard, c.Session)
 			s.respondToHeartbeats(id, &c, out)
@@ -80,6 +84,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	s.decideOnCopy(out)
 	s.resize(now, out)
 	s.compareOwnAddress(out)
+	s.askAboutUpgrade(out)
 	s.probeLeader(now, out)
 }
 
@@ -146,6 +151,7 @@ func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 		}
 		put(&s.Deadlines, session, now+time.Duration(known.Timeout)*time.Millisecond)
 		if expected {
+			put(&s.Expiring, session, true)
 			entries = append(entries, tree.Entry{Operation: tree.Operation{
 				Op: tree.ExpireSession, Session: session, Attachment: known.Attachment,
 			}})

@@ -100,6 +100,10 @@ type Server struct {
 	// MembersContext is the result of changeContext that the consensus protocol has stored with the
 	// members, or "".
 	MembersContext string
+	// Upgrade says whether the other servers can open sessions that were promised to strangers.
+	Upgrade Upgrade
+	// Expiring holds the sessions whose expiry the leader has proposed, until they end or are reopened.
+	Expiring map[int64]bool
 }
 
 // Options holds the parameters of a Server.
@@ -165,6 +169,12 @@ type Connection struct {
 	Identities []tree.Identity
 	// ReconfigSentAt is when the client's latest reconfig request was passed to the leader.
 	ReconfigSentAt time.Duration
+	// Stage says what the connection waits for, if it is a stranger's.
+	Stage Stage
+	// IsRenewed is true once the leader has renewed the session that a stranger wants to resume.
+	IsRenewed bool
+	// RenewedAt is when the server learned that.
+	RenewedAt time.Duration
 }
 
 // PendingRequest is a client's request that the server has not responded to yet.
@@ -208,6 +218,9 @@ type Replica struct {
 // Apply executes a committed command on the tree. For a batch of operations it returns nil, and
 // appends their outcomes to r.Outcomes for the server to deliver.
 func (r *Replica) Apply(command protocols.Command) protocols.Result {
+	if batch, ok := command.(tree.BatchWithPromises); ok {
+		command = batch.Resolve()
+	}
 	if batch, ok := command.(tree.Batch); ok {
 		r.Outcomes = r.Execute(batch, r.Outcomes)
 		return nil

@@ -74,9 +74,9 @@
 // a login: http: {login: "NAME:PASSWORD"}.
 //
 // At the admin address, health and metrics are served under any host name and without a login.
-// Everything else needs a login unless the address is on loopback; /v1/status needs one only if
-// http.login is set. Each such request is logged and audited with the caller's address, even if it is
-// rejected.
+// Everything else needs a login, unless the address is on loopback and the node has no logins of any kind,
+// not even certificates of clients or peers. /v1/status needs one only if http.login is set. Each such
+// request is logged and audited with the caller's address; those that are rejected, at a limited rate.
 //
 // A login is sent as HTTP Basic, or as "Authorization: digest NAME:PASSWORD". It is in clear text, so
 // admin.tls is needed outside a trusted network. Requests from other sites' web pages are rejected.

@@ -479,6 +479,10 @@ func (c *Config) validateOptional() error {
 	case !IsZooKeeper(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.TLS != nil || z.Audit != "" || z.SuperDigest != "" || z.SuperSubject != ""):
 		return c.ErrorAt("$.protocol", "remove these settings; http.login protects the clients' address of other protocols",
 			"awaitRestore, http.rootACL, and zookeeper's requireAuth, tls, audit, superDigest and superSubject need the protocol zookeeper")
+	case z.AuditFiles < 0 || z.AuditFiles > 1000:
+		return c.ErrorAt("$.zookeeper.auditFiles", "the default is 10", "auditFiles is %d, and must be from 1 to 1000", z.AuditFiles)
+	case z.AuditFileBytes < 0:
+		return c.ErrorAt("$.zookeeper.auditFileBytes", "the default is 10485760", "auditFileBytes is %d, and must be positive", z.AuditFileBytes)
 	case c.Log.Level != "" && !slices.Contains(levels, c.Log.Level):
 		return c.ErrorAt("$.log.level", hint.For(c.Log.Level, levels), "no log level %q", c.Log.Level)
 	case c.Log.Format != "" && !slices.Contains(formats, c.Log.Format):

@@ -296,6 +296,8 @@ func (p *zooCfgParser) readAuthentication() {
 	if p.text("audit.enable", "zookeeper.audit"); p.boolean("audit.enable", false) {
 		z.Audit = filepath.Join(p.config.ZooCfg.DataDir, "zookeeper_audit.log")
 	}
+	z.AuditFiles = p.number("quorumlab.zookeeper.auditFiles", 0, 1)
+	z.AuditFileBytes = p.number("quorumlab.zookeeper.auditFileBytes", 0, 1)
 	z.SuperDigest = p.text("DigestAuthenticationProvider.superDigest")
 	z.SuperSubject = p.text("X509AuthenticationProvider.superUser")
 	if !p.boolean("enforce.auth.enabled", false) {

@@ -45,6 +45,10 @@ type ZooKeeper struct {
 	// Audit is the file of the audit log, which records who changed what. If it is "", there is no
 	// audit log.
 	Audit string `yaml:"audit,omitempty"`
+	// AuditFiles is the number of files that the audit log keeps, including the current one. 0 stands for 10.
+	AuditFiles int `yaml:"auditFiles,omitempty"`
+	// AuditFileBytes is the size at which the audit log begins a new file. 0 stands for 10 MiB.
+	AuditFileBytes int `yaml:"auditFileBytes,omitempty"`
 	// TLS, if not nil, holds the certificate files for clients' connections. All clients must then
 	// use TLS, unless the field Unified or Secure provides for plain connections too.
 	TLS *TLS `yaml:"tls,omitempty"`

@@ -12,8 +12,8 @@ import (
 // number of the request that it answers.
 const eventXid = -1
 
-// passwordBytes is the length of ZooKeeper's session passwords.
-const passwordBytes = 16
+// PasswordBytes is the length of ZooKeeper's session passwords.
+const PasswordBytes = 16
 
 // AppendConnectRequest appends the packet for a client's ConnectRequest and returns the extended
 // slice.
@@ -49,7 +49,7 @@ func (c *coder) connectRequest(request *zookeeper.ConnectRequest) {
 // leaves out the read-only flag if omitsReadOnly is true.
 func AppendConnectResponse(dst []byte, response zookeeper.ConnectResponse, omitsReadOnly bool) []byte {
 	if response.Session == 0 { // Client libraries detect expiry by different fields.
-		response.Timeout, response.Password = 0, string(make([]byte, passwordBytes))
+		response.Timeout, response.Password = 0, string(make([]byte, PasswordBytes))
 	}
 	c := newEncoder(dst)
 	c.connectResponse(&response)

@@ -16,7 +16,8 @@
 //
 // A ReopenSession names the attachment that it replaces, so a delayed one cannot replace a newer
 // connection. It fails with SessionMoved, and its Result holds the current attachment. A
-// CreateSession that is executed twice opens a second, unused session, which expires.
+// CreateSession that is executed twice opens a second, unused session, which expires; see
+// [BatchWithPromises] for the exception.
 //
 // The operation that ends a session also deletes its ephemeral znodes. The leader proposes an
 // ExpireSession when it has not heard from the client for the session timeout. That operation

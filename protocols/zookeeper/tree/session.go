@@ -11,8 +11,8 @@ type Session struct {
 	Password string
 	// Timeout is the session timeout in milliseconds.
 	Timeout int32
-	// Attachment is the number of the session's current connection. It starts at 1, and each
-	// ReopenSession increments it.
+	// Attachment is the number of the session's current connection. It starts at 1 unless the
+	// session was promised, and each ReopenSession increments it.
 	Attachment uint64
 	// Number is the sequence number of the last operation executed for the current connection.
 	Number uint64
@@ -47,16 +47,19 @@ func sessionResult(id int64, s Session) Result {
 
 // createSession opens a ZooKeeper client session. The session's ID is the zxid of the operation o,
 // and is therefore unique.
-func (c *txn) createSession(o Operation) Result {
+func (c *txn) createSession(o Operation) Result { return c.openSession(c.Zxid, 1, o) }
+
+// openSession opens a session with the given ID and the given number of its first connection.
+func (c *txn) openSession(id int64, attachment uint64, o Operation) Result {
 	if len(c.Sessions) >= maxSessions || !identitiesFit(o.Identities) {
 		return Result{Code: Throttled}
 	}
 	if c.Sessions == nil { // A zero Tree has no map yet.
 		c.Sessions = map[int64]Session{}
 	}
-	s := Session{Password: o.Secret, Timeout: o.Timeout, Attachment: 1, Identities: slices.Clone(o.Identities)}
-	c.Sessions[c.Zxid] = s
-	return sessionResult(c.Zxid, s)
+	s := Session{Password: o.Secret, Timeout: o.Timeout, Attachment: attachment, Identities: slices.Clone(o.Identities)}
+	c.Sessions[id] = s
+	return sessionResult(id, s)
 }
 
 // reopenSession moves a ZooKeeper session to the new connection of a client that has reconnected.

@@ -65,6 +65,8 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Batch:
 		return t.Execute(c, nil)
+	case BatchWithPromises:
+		return t.Execute(c.Resolve(), nil)
 	case Load:
 		return t.load(c)
 	case Mark:
@@ -205,6 +207,8 @@ func (c *txn) executeServerOp(o Operation) Result {
 	switch o.Op {
 	case CreateSession:
 		return c.createSession(o)
+	case createPromisedSession:
+		return c.createPromisedSession(o)
 	case ReopenSession:
 		return c.reopenSession(o)
 	case ExpireSession:
@@ -298,5 +302,7 @@ func Types() protocols.Types {
 		"tree.Mark":         Mark{},
 		"tree.Snapshot":     Snapshot{},
 		"tree.SnapshotPart": SnapshotPart{},
+
+		"tree.BatchWithPromises": BatchWithPromises{},
 	}
 }

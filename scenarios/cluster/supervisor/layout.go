@@ -39,8 +39,8 @@ type Layout struct {
 }
 
 // NodeLayout holds the addresses of one node of a local cluster, each as host:port. A node in its
-// own network namespace does not listen on loopback and therefore requires a login. Its HTTP
-// addresses then begin with NAME:PASSWORD@.
+// own network namespace does not listen on loopback and therefore requires a login. So does a node
+// with TLS. Its HTTP addresses then begin with NAME:PASSWORD@.
 type NodeLayout struct {
 	// ID is the node's ID.
 	ID protocols.NodeID `json:"id"`
@@ -250,7 +250,7 @@ func (s *Supervisor) allocateAddresses(firstID protocols.NodeID, count int) ([]N
 			}
 			at := func(offset int) string { return net.JoinHostPort(host, strconv.Itoa(port+offset)) }
 			nodes[i] = NodeLayout{ID: id, Clients: at(0), Peers: at(100), Admin: at(200)}
-			if s.namespaces != nil {
+			if s.namespaces != nil || s.options.TLS {
 				nodes[i].requireLogin("supervisor:"+cryptorand.Text(), !nodeconfig.IsZooKeeper(s.options.Protocol))
 			}
 		}

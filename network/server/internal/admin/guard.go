@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
 )
 
 // A listener that needs no login trusts anyone who reaches it. That must not include a web page open
@@ -34,7 +35,7 @@ func (s *Service) GuardClients(next http.Handler) http.Handler {
 type Access struct {
 	// NeedsLogin is true if every admin request except for health and metrics needs a login, even
 	// if the node's own login (Config.Login) is not set. It must be true unless the admin API
-	// listens only on loopback.
+	// listens only on loopback and the node has no logins of any kind.
 	NeedsLogin bool
 	// IsAdministrator, if not nil, reports whether a login (NAME:PASSWORD) gives access to the
 	// admin API. It allows for logins besides the one in the node's configuration.
@@ -49,8 +50,8 @@ type Access struct {
 	LoginHint string
 	// HostHint tells an operator how to allow another name in the Host header of admin requests.
 	HostHint string
-	// Audit, if not nil, records an admin request in the audit log. result is "invoked", "success"
-	// or "failure".
+	// Audit, if not nil, records an admin request in the audit log. result is "invoked", "success",
+	// "failure", or "refused" if the caller has no access.
 	Audit func(user, address, operation, result string)
 }
 
@@ -69,6 +70,9 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 		login, path := loginOf(r), r.URL.Path
 		loggedIn := s.isOwnLogin(login) || login != "" && access.IsAdministrator != nil && access.IsAdministrator(login)
 		rejection := s.checkAccess(r, access.NeedsLogin || s.config.Login != "", loggedIn)
+		if conn, ok := r.Context().Value(connectionKey{}).(net.Conn); ok && loggedIn {
+			tcp.Protect(conn) // Strangers must not displace the download of a backup.
+		}
 		if rejection == nil {
 			r = r.WithContext(context.WithValue(r.Context(), authorizedKey{}, true))
 		}
@@ -96,6 +100,14 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 	})
 }
 
+// connectionKey is the key of a request's net.Conn in its context.
+type connectionKey struct{}
+
+// WithConnection is the http.Server.ConnContext for the handler that GuardAdmin returns.
+func WithConnection(ctx context.Context, conn net.Conn) context.Context {
+	return context.WithValue(ctx, connectionKey{}, conn)
+}
+
 // authorizedKey marks the context of a request that has passed the access check.
 type authorizedKey struct{}
 
@@ -115,17 +127,20 @@ func (s *Service) serveAudited(w http.ResponseWriter, r *http.Request, next http
 			access.Audit(user, host, operation, result)
 		}
 	}
-	log := s.config.Log.With("operation", operation, "address", r.RemoteAddr, "user", user)
 	if rejection != nil {
-		log.Warn("an admin request was refused", "reason", rejection.Message)
-		audit("failure")
+		s.refusals.Log("operation", operation, "address", r.RemoteAddr, "user", user, "reason", rejection.Message)
+		if IsAuthorized(r) { // The operation is disabled.
+			audit("failure")
+		} else {
+			audit("refused")
+		}
 		s.writeError(w, rejection)
 		return
 	}
 	audit("invoked") // The request may take effect even if this process dies before it is answered.
 	recorder := &statusRecorder{ResponseWriter: w, status: http.StatusOK}
 	next.ServeHTTP(recorder, r)
-	log.Info("an admin request was answered", "status", recorder.status)
+	s.config.Log.Info("an admin request was answered", "operation", operation, "address", r.RemoteAddr, "user", user, "status", recorder.status)
 	if recorder.status < http.StatusBadRequest {
 		audit("success")
 	} else {
@@ -169,8 +184,10 @@ func (s *statusRecorder) Unwrap() http.ResponseWriter { return s.ResponseWriter 
 // login is accepted whatever its Host header says, because a web page that attacks by DNS rebinding
 // does not know the login.
 func (s *Service) checkAccess(r *http.Request, needsLogin, loggedIn bool) *adminapi.Error {
+	// A browser sends no Origin for an image or a link, but it does add a login that it remembers.
+	site := r.Header.Get("Sec-Fetch-Site")
 	switch origin := r.Header.Get("Origin"); {
-	case origin != "" && !sameHost(origin, r.Host):
+	case origin != "" && !sameHost(origin, r.Host), site == "cross-site", site == "same-site":
 		return adminapi.NewError(adminapi.Forbidden, "requests from web pages of other sites are rejected", "")
 	case loggedIn:
 	case needsLogin:

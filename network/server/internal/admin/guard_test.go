@@ -13,23 +13,26 @@ import (
 func TestAdminRequestsAreGuardedAndAudited(t *testing.T) {
 	for _, test := range []struct {
 		ownLogin, line, host, login string
-		needsLogin                  bool
-		status                      int
+		// site is the header Sec-Fetch-Site.
+		site       string
+		needsLogin bool
+		status     int
 		// events lists the audit records and the call of the handler, in order.
 		events string
 	}{
 		{line: "GET /backup", login: "forged:x", status: 200, events: "/backup/invoked authorized /backup/success"},
 		{line: "GET /backup", host: "NODE1:80", status: 200, events: "/backup/invoked authorized /backup/success"},
-		{line: "GET /backup", host: "evil", status: 403, events: "/backup/failure"},
+		{line: "GET /backup", host: "evil", status: 403, events: "/backup/refused"},
+		{line: "GET /backup", site: "cross-site", login: "root:x", status: 403, events: "root/backup/refused"},
 		{line: "PUT /members", status: 400, events: "/reconfig/invoked authorized /reconfig/failure"},
 		{line: "PUT /backup", login: "root:x", status: 403, events: "root/restore/failure"},
-		{needsLogin: true, line: "PUT /backup", status: 401, events: "/restore/failure"},
-		{needsLogin: true, line: "HEAD /backup", login: "password", status: 401, events: "/backup/failure"},
-		{needsLogin: true, line: "GET /debug/pprof/", login: "root:y", status: 401, events: "root/GET /debug/pprof//failure"},
+		{needsLogin: true, line: "PUT /backup", status: 401, events: "/restore/refused"},
+		{needsLogin: true, line: "HEAD /backup", login: "password", status: 401, events: "/backup/refused"},
+		{needsLogin: true, line: "GET /debug/pprof/", login: "root:y", status: 401, events: "root/GET /debug/pprof//refused"},
 		{needsLogin: true, line: "GET /backup", host: "other", login: "root:x", status: 200, events: "root/backup/invoked authorized root/backup/success"},
-		{needsLogin: true, line: "GET /backup", login: strings.Repeat("u", 200) + ":", status: 401, events: strings.Repeat("u", 128) + "/backup/failure"},
+		{needsLogin: true, line: "GET /backup", login: strings.Repeat("u", 200) + ":", status: 401, events: strings.Repeat("u", 128) + "/backup/refused"},
 		{needsLogin: true, line: "GET /v1/status", status: 200, events: "anonymous"},
-		{ownLogin: "ops:x", line: "GET /v1/status", status: 401, events: "/GET /v1/status/failure"},
+		{ownLogin: "ops:x", line: "GET /v1/status", status: 401, events: "/GET /v1/status/refused"},
 		{ownLogin: "ops:x", line: "GET /v1/status", login: "ops:x", status: 200, events: "authorized"},
 		{ownLogin: "ops:x", line: "GET /healthz", host: "other", status: 200, events: "anonymous"},
 		{ownLogin: "ops:x", line: "GET /readyz", status: 200, events: "anonymous"},
@@ -50,6 +53,7 @@ func TestAdminRequestsAreGuardedAndAudited(t *testing.T) {
 		method, path, _ := strings.Cut(test.line, " ")
 		w, r := httptest.NewRecorder(), httptest.NewRequest(method, "http://"+cmp.Or(test.host, "localhost")+path, nil)
 		r.Header.Set("Authorization", "Digest "+test.login)
+		r.Header.Set("Sec-Fetch-Site", test.site)
 		admin.New(admin.Config{Login: test.ownLogin, Hosts: []string{"node1"}}).GuardAdmin(handler, admin.Access{
 			NeedsLogin: test.needsLogin, Disabled: map[string]string{admin.OperationRestore: ""},
 			IsAdministrator: func(login string) bool { return login == "root:x" },

@@ -26,8 +26,8 @@ const (
 	serviceURI = "zookeeper/" + realm
 	// firstUse is the nonce count of a first authentication. No nonce is used twice here.
 	firstUse = "00000001"
-	// tokenBytesMax is the RFC's limit on the size of a response.
-	tokenBytesMax = 4096
+	// MaxTokenBytes is the RFC's limit on the size of a response.
+	MaxTokenBytes = 4096
 )
 
 // Challenge returns the server's first token. nonce must be unpredictable, and new for each login.
@@ -140,8 +140,8 @@ var (
 
 // parseDirectives parses a token. No directive may be repeated.
 func parseDirectives(token string) (directives, error) {
-	if len(token) > tokenBytesMax {
-		return nil, fmt.Errorf("the token has more than %d bytes", tokenBytesMax)
+	if len(token) > MaxTokenBytes {
+		return nil, fmt.Errorf("the token has more than %d bytes", MaxTokenBytes)
 	}
 	d := directives{}
 	for {

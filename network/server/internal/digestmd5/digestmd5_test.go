@@ -63,7 +63,7 @@ func TestVerifyRejects(t *testing.T) {
 		right + `,authzid="bob"`:                               "password of ann",
 		right + `,USERNAME="bob"`:                              "repeats",
 		right + `,a="hunter2`:                                  "syntax",
-		right + strings.Repeat(" ", tokenBytesMax):             "bytes",
+		right + strings.Repeat(" ", MaxTokenBytes):             "bytes",
 		"": "challenge",
 	} {
 		user, rspauth, err := Verify(response, "nonce", passwords)

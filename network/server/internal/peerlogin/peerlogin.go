@@ -17,13 +17,13 @@ import (
 	"crypto/rand"
 	"crypto/subtle"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"sync"
 
 	"quorumlab/network/server/internal/digestmd5"
+	"quorumlab/network/tcp"
 )
 
 // magic begins a login. Neither TLS nor the driver's handshake can begin with it.
@@ -70,7 +70,7 @@ func (l *listener) Accept() (net.Conn, error) {
 		case string(start) == magic:
 			return raw, verifyLogin(raw, l.passwords)
 		case l.isRequired:
-			return nil, errors.New("the peer does not log in by SASL; set quorum.auth.learnerRequireSasl=true there")
+			return nil, fmt.Errorf("%w: it does not use SASL; set quorum.auth.learnerRequireSasl=true there", tcp.ErrLogin)
 		}
 		return io.MultiReader(bytes.NewReader(start), raw), nil
 	}), nil
@@ -130,7 +130,7 @@ func verifyLogin(raw net.Conn, passwords map[string]string) error {
 	}
 	_, rspauth, rejection := digestmd5.Verify(response, nonce, passwords)
 	if _, err = raw.Write(encodeToken(rspauth)); rejection != nil {
-		return fmt.Errorf("the peer's login by SASL has failed: %w", rejection)
+		return fmt.Errorf("%w by SASL: %w", tcp.ErrLogin, rejection)
 	}
 	return err
 }
@@ -148,6 +148,9 @@ func exchange(raw net.Conn, message []byte) (string, error) {
 	var length uint16
 	if err := binary.Read(raw, binary.BigEndian, &length); err != nil {
 		return "", err
+	}
+	if length > digestmd5.MaxTokenBytes {
+		return "", fmt.Errorf("%w by SASL: its token has %d bytes", tcp.ErrLogin, length)
 	}
 	token := make([]byte, length)
 	_, err := io.ReadFull(raw, token)

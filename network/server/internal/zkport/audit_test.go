@@ -45,7 +45,7 @@ func TestAudit(t *testing.T) {
 		wants []string
 	}{
 		{tree.Operation{Op: tree.Create, Path: "/s", ACL: tree.OpenACL(), Flags: tree.EphemeralSequential}, []string{"INFO operation=create\tznode=/s0000000000\tznode_type=ephemeral_sequential\tresult=success"}},
-		{tree.Operation{Op: tree.SetData, Path: "/no\nINFO result=success"}, []string{"ERROR operation=setData\tznode=/no?INFO result=success\tresult=failure"}},
+		{tree.Operation{Op: tree.SetData, Path: "/no\nINFO result=success"}, []string{"ERROR operation=setData\tznode=/no%0AINFO result%3Dsuccess\tresult=failure"}},
 		{tree.Operation{Op: tree.SetACL, Path: "/", Version: -1, ACL: tree.OpenACL()}, []string{"INFO operation=setAcl\tznode=/\tacl=world:anyone:cdrwa\tresult=success"}},
 		{tree.Operation{Op: tree.GetData, Path: "/"}, nil},
 		{

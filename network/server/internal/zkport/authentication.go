@@ -60,41 +60,29 @@ func hideSkipACL(response zookeeper.Response) zookeeper.Response {
 // been restored.
 var errAwaitsRestore = newDropError(reasonAwaitsRestore, "the server accepts no clients until a backup has been restored")
 
-// recordLogin marks the client as logged in if one of the identities that it has proved belongs to
-// a required authentication scheme. Only the connection's reading goroutine calls it.
-func (c *connection) recordLogin(identities []tree.Identity) {
-	c.loggedIn = c.loggedIn || slices.ContainsFunc(identities, func(who tree.Identity) bool { return slices.Contains(c.port.config.RequireAuth, who.Scheme) })
-}
-
-// lacksLogin reports whether a request must be refused because the server requires a login and the
-// client has not logged in. As in ZooKeeper, that includes pings, and a login ends with its
-// connection.
-func (c *connection) lacksLogin(op tree.Op) bool {
-	return len(c.port.config.RequireAuth) > 0 && !c.loggedIn && op != tree.Authenticate
-}
-
-// refuseWithoutLogin rejects a request, the argument `refused`, because the client has not logged
-// in. It then waits until the connection has been closed. As in ZooKeeper, the session stays alive,
-// so that the client can reconnect and log in.
-//
-// Responses must stay in order, so the requests that were read just before the rejected one are
-// still passed to the node. earlierCalls holds their messages, `earlier` holds their entries for
-// the list of unanswered requests, and earlierBytes is their total size. A ping is sent after them
-// as a placeholder, and the node's answer to the ping is replaced by the error.
-func (c *connection) refuseWithoutLogin(earlierCalls []protocols.Message, earlier []pendingRequest, earlierBytes int, refused pendingRequest) error {
-	refused.code = tree.AuthRequired
-	ping := zookeeper.Request{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}
-	c.deliver(append(earlierCalls, ping), append(earlier, refused), earlierBytes+refused.bytes)
-	<-c.closed
-	return nil
-}
-
-// AuditAdmin records a request at the admin address in the audit log, if there is one.
-func (p *Port) AuditAdmin(user, address, operation, result string) {
-	if p.config.Audit == nil {
-		return
+// addAuth handles an Authenticate request. It returns the request that the node gets instead, and the
+// result for the client if the node's does not count.
+func (c *connection) addAuth(call zookeeper.Request) (zookeeper.Request, *tree.Result) {
+	wasStranger := c.stranger != nil
+	operation, code := c.logIn(c.authenticate(call.Operation.Identities[0]))
+	if wasStranger {
+		return zookeeper.Request{Operation: operation}, &tree.Result{Op: tree.Authenticate, Code: code}
 	}
-	a := &auditBuffer{who: []auditField{{"user", user}, {"ip", address}}}
-	a.addLine(result, auditField{"operation", operation})
-	p.writeAudit(a)
+	call.Operation.Identities = operation.Identities // If there are none, the node refuses the request.
+	return call, nil
+}
+
+// endsConnection reports whether the port closes the connection after its response to the request.
+func (r *pendingRequest) endsConnection() bool {
+	return r.code == tree.AuthRequired || r.loginResult != nil && r.loginResult.Code != tree.OK
+}
+
+// loginResponse returns the response to a step of a login, given the code with which the node has
+// answered the request that it got instead.
+func (r *pendingRequest) loginResponse(code tree.Code) zookeeper.Response {
+	result := *r.loginResult
+	if result.Code == tree.OK && code != tree.OK { // The session has expired or moved, for example.
+		result = tree.Result{Op: result.Op, Code: code, NoData: true}
+	}
+	return zookeeper.Response{Xid: r.xid, Result: result}
 }

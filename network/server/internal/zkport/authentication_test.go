@@ -72,7 +72,7 @@ func TestOwnsRoot(t *testing.T) {
 func TestRefusalFollowsEarlierAnswers(t *testing.T) {
 	runInVirtualTime(t, zkport.Config{RequireAuth: []string{"digest"}}, func(t *testing.T, s *fixture) {
 		c := s.unbuffered(time.Hour)
-		c.send(call(1, tree.Authenticate), call(2, tree.Delete))
+		c.send(encode(authentication("ip", "")), call(2, tree.Delete))
 		wantEqual(t, "first xid", c.answer(tree.Authenticate).Xid, 1)
 		wantEqual(t, "second code", c.answer(0).Result.Code, tree.AuthRequired)
 		c.ends()

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"os"
 	"slices"
@@ -35,8 +36,8 @@ type connection struct {
 	// identities holds the identities that the connection itself proves: the client's IP address,
 	// and the subject of its certificate.
 	identities []tree.Identity
-	// loggedIn is true once the client has proved an identity of a scheme in Config.RequireAuth.
-	loggedIn bool
+	// stranger is nil unless the client has yet to prove an identity of a scheme in Config.RequireAuth.
+	stranger *stranger
 	// sasl is the state of the client's login by SASL.
 	sasl saslLogin
 	// address is the client's IP address.
@@ -65,7 +66,7 @@ type connection struct {
 	wake chan struct{}
 
 	// sessionless is the connection's entry in the list of connections that have not requested a
-	// session, or nil. Port.mu guards it.
+	// session or lack a required login, or nil. Port.mu guards it.
 	sessionless *list.Element
 	// awaitsReadSlot is true while the connection waits for a permit to read a large request.
 	awaitsReadSlot atomic.Bool
@@ -106,7 +107,7 @@ type connection struct {
 	// session is the ID of the client's ZooKeeper session, or 0 before the handshake is answered.
 	session int64
 	// users holds the names by which the audit log identifies the client.
-	users []string
+	users auditUsers
 	// timeout is the session's timeout in milliseconds.
 	timeout int32
 	// lastZxid is the highest zxid in a response or a watch event for the client.
@@ -134,8 +135,9 @@ type pendingRequest struct {
 	isAnswered bool
 	// audited is a copy of the operation for the audit log, or nil if the request is not audited.
 	audited *tree.Operation
-	// saslResult is the result of a step of a SASL login, and nil for any other request.
-	saslResult *tree.Result
+	// loginResult is the result of a step of a SASL login or of a stranger's Authenticate, and nil for
+	// any other request.
+	loginResult *tree.Result
 }
 
 // outgoingMessage is a message that is queued for a client, with the request that it answers.
@@ -182,8 +184,8 @@ func (c *connection) isClosed() bool {
 	}
 }
 
-// handshakeTimeout is how long a new client may take to request a session or to send a four-letter
-// word.
+// handshakeTimeout is how long a new client may take to send a four-letter word, or to request a session
+// and, if that is required, to log in.
 const handshakeTimeout = 10 * time.Second
 
 // setReadDeadline sets the socket's read deadline, unless the port is closing. Port.Close ends the
@@ -203,10 +205,12 @@ func (c *connection) run(transport Transport) {
 	c.setReadDeadline(time.Now().Add(handshakeTimeout))
 	first, err := c.reader.Peek(4)
 	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {
-		tlsConn := tls.Server(bufferedConn{c.socket, c.reader}, c.port.config.TLS)
+		limited := &io.LimitedReader{R: c.reader, N: maxTLSHandshakeBytes}
+		tlsConn := tls.Server(bufferedConn{c.socket, limited}, c.port.config.TLS)
 		c.conn, c.reader = tlsConn, bufio.NewReaderSize(tlsConn, c.reader.Size())
 		c.port.stats.tlsHandshakes.Add(1)
 		err = tlsConn.Handshake()
+		limited.N = math.MaxInt64
 		c.port.stats.tlsHandshakes.Add(-1)
 		if err == nil {
 			first, err = c.reader.Peek(4)
@@ -228,6 +232,9 @@ func (c *connection) run(transport Transport) {
 	var writer sync.WaitGroup
 	writer.Go(func() { c.close(c.writeLoop()) })
 	err = c.readLoop()
+	if c.stranger != nil {
+		c.stranger.deadline.Stop()
+	}
 	if errors.Is(err, os.ErrDeadlineExceeded) { // Port.Close has moved the deadline.
 		c.await(func() bool { return len(c.pending) == 0 && c.unsentBytes == 0 })
 		err = errStopped
@@ -275,7 +282,7 @@ const tlsHandshake = 0x16
 // first bytes.
 type bufferedConn struct {
 	net.Conn
-	reader *bufio.Reader
+	reader io.Reader
 }
 
 // Read implements net.Conn.
@@ -286,7 +293,7 @@ func (b bufferedConn) Read(into []byte) (int, error) { return b.reader.Read(into
 // certificate.
 func (c *connection) handshake() error {
 	// A Hello has about 50 bytes. The low limit keeps connections without a session from taking memory.
-	if length, _ := jute.PeekLength(c.reader); length < 0 || length > min(maxSmallRequestBytes, c.port.config.Limits.Packet) {
+	if length, _ := jute.PeekLength(c.reader); length < 0 || length > min(maxStrangerPacketBytes, c.port.config.Limits.Packet) {
 		return newDropError(reasonMalformed, "its first bytes are not ZooKeeper's protocol; HTTP is served at the admin address")
 	}
 	packet, err := jute.ReadPacket(c.reader, c.port.config.Limits.Packet)
@@ -297,11 +304,7 @@ func (c *connection) handshake() error {
 	if err != nil {
 		return newDropError(reasonMalformed, err.Error())
 	}
-	if err := c.port.promote(c); err != nil {
-		return err
-	}
-	c.port.stats.sessionRequests.Add(1)
-	secret := make([]byte, 16)
+	secret := make([]byte, jute.PasswordBytes)
 	rand.Read(secret) // This function never fails.
 	hello.Secret = string(secret)
 	hello.Identities = []tree.Identity{{Scheme: "ip", ID: c.address}}
@@ -315,7 +318,18 @@ func (c *connection) handshake() error {
 		}
 	}
 	c.identities = hello.Identities
-	c.recordLogin(c.identities)
+	lacksLogin := len(c.port.config.RequireAuth) > 0 && !c.port.isRequiredLogin(c.identities)
+	// A password of another length is wrong, and its bytes have no place in the log.
+	hello.IsStranger = lacksLogin || hello.Session > 0 && len(hello.Password) != jute.PasswordBytes
+	if lacksLogin {
+		err = c.port.checkSessionLimit()
+	} else {
+		err = c.port.promote(c)
+	}
+	if err != nil {
+		return err
+	}
+	c.port.stats.sessionRequests.Add(1)
 	if accepts := c.port.config.AcceptsClients; accepts != nil && !accepts() {
 		return errAwaitsRestore
 	}
@@ -330,6 +344,9 @@ func (c *connection) handshake() error {
 	if c.port.config.SkipACL {
 		hello.Identities = append(slices.Clip(hello.Identities), skipACLIdentity)
 	}
+	if lacksLogin {
+		c.awaitLogin()
+	}
 	c.setReadDeadline(time.Time{})
 	c.deliver([]protocols.Message{hello}, []pendingRequest{{op: tree.CreateSession, bytes: len(packet), receivedAt: time.Now()}}, len(packet))
 	return nil
@@ -340,7 +357,11 @@ func (c *connection) handshake() error {
 // reader's buffer is read into one from the port's pool, which the caller finds in *pooled.
 func (c *connection) readPacket(pooled *[]byte) ([]byte, error) {
 	limit := c.port.config.Limits.Packet
-	switch length, err := jute.PeekLength(c.reader); {
+	length, err := jute.PeekLength(c.reader)
+	if err == nil && c.stranger != nil {
+		err = c.stranger.admitPacket(length)
+	}
+	switch {
 	case err != nil:
 		return nil, err
 	case length < 0 || length > limit:
@@ -378,13 +399,11 @@ func (c *connection) readLoop() error {
 			case err == jute.ErrHeader, err != nil && (a.op == tree.Authenticate || a.op == jute.SASL):
 				return newDropError(reasonMalformed, err.Error())
 			case a.op == jute.SASL:
-				if call, a.saslResult = c.stepSASL(call.Operation.Data); a.saslResult.Code != tree.OK {
-					c.deliver(append(calls, call), append(requests, a), bytes+a.bytes)
-					<-c.closed // Nothing that follows a failed login may be executed.
-					return nil
-				}
-			case c.lacksLogin(a.op):
-				return c.refuseWithoutLogin(calls, requests, bytes, a)
+				call, a.loginResult = c.stepSASL(call.Operation.Data)
+			case a.op == tree.Authenticate:
+				call, a.loginResult = c.addAuth(call)
+			case c.stranger != nil: // As in ZooKeeper, even a ping needs the login.
+				a.code = tree.AuthRequired
 			case err != nil:
 				a.code = tree.MarshallingError
 			case a.op == tree.Reconfigure && !c.port.allVotersKnown(c.driver, call.Reconfig):
@@ -393,14 +412,12 @@ func (c *connection) readLoop() error {
 			if a.code != tree.OK {
 				call = zookeeper.Request{Xid: call.Xid, Operation: tree.Operation{Op: zookeeper.Ping}}
 			}
-			if a.op == tree.Authenticate {
-				call.Operation.Identities = c.authenticate(call.Operation.Identities[0])
-				c.recordLogin(call.Operation.Identities)
-				c.mu.Lock()
-				c.addAuditUsers(call.Operation.Identities)
-				c.mu.Unlock()
-			}
 			calls, requests, bytes = append(calls, call), append(requests, a), bytes+a.bytes
+			if a.endsConnection() {
+				c.deliver(calls, requests, bytes)
+				<-c.closed // Nothing that follows may be executed.
+				return nil
+			}
 		}
 		c.deliver(calls, requests, bytes)
 		clear(calls)

@@ -15,7 +15,8 @@
 // its place, and the answer carries the error.
 //
 // If a login is required (Config.RequireAuth), any other request before it is answered
-// with the error -124, and the connection is closed. The port verifies logins itself, also those
+// with the error -124, and the connection is closed. Until the login nothing is replicated, and the client
+// has little time and small packets (strangers.go). The port verifies logins itself, also those
 // by SASL (sasl.go), and gives the node only the identities that they prove.
 //
 // # Bounds
@@ -35,7 +36,8 @@
 //   - Clients that stop reading. One that accepts no bytes for its session timeout is dropped. That
 //     happens after Limits.StallTimeout if other clients wait for the memory of answers. A client that reads
 //     is dropped only if watch events, which cannot wait, take four times Limits.Queue.
-//   - Connections. Those that have sent nothing count too, and are the first to make room.
+//   - Connections. Those that have sent nothing or lack a required login count too, and are the first to
+//     make room, beginning with the address that has the most.
 //
 // Every client that the server drops or refuses is counted by reason, and logged at a bounded rate
 // (drops.go, quorumlab_clients_dropped_total). So is every session that expires, at the leader

@@ -177,6 +177,8 @@ func (p *Port) flushLogs() {
 	p.expiries.log.Flush()
 	p.acceptErrors.Flush()
 	p.saslFailures.Flush()
+	p.auditErrors.Flush()
+	p.reconfigRefusals.Flush()
 	for _, counter := range p.drops.all() {
 		counter.log.Flush()
 	}

@@ -45,6 +45,7 @@ func (p *Port) runHousekeeping() {
 				c.answerQueuedHeartbeats(now)
 			}
 		}
+		p.auditOmissions(summaryInterval)
 		if p.output.isExhausted() {
 			p.reclaimOutput(connections, now)
 		}

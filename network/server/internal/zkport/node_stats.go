@@ -141,6 +141,9 @@ func proposalSize(operation *tree.Operation) int {
 func entriesOf(record any) []tree.Entry {
 	if carrier, ok := record.(protocols.CommandCarrier); ok {
 		batch, _ := carrier.ClientCommand().(tree.Batch)
+		if promising, ok := carrier.ClientCommand().(tree.BatchWithPromises); ok {
+			batch = promising.Batch
+		}
 		return batch.Entries
 	}
 	return nil

@@ -124,9 +124,14 @@ type Port struct {
 	// drops counts the connections that the server has closed or refused, by reason.
 	drops *dropCounters
 	// expiries counts and logs the sessions that expire.
-	expiries     eventCounter
-	acceptErrors *tcp.LimitedLog
-	saslFailures *tcp.LimitedLog
+	expiries         eventCounter
+	acceptErrors     *tcp.LimitedLog
+	saslFailures     *tcp.LimitedLog
+	auditErrors      *tcp.LimitedLog
+	reconfigRefusals *tcp.LimitedLog
+	// strangerLines limits the audit lines for requests that lack a required login, and anonymousLines
+	// those for other failures of clients without any login.
+	strangerLines, anonymousLines lineLimit
 
 	// inFlight is the number of requests that were passed to the node and are not yet answered.
 	inFlight atomic.Int64
@@ -160,7 +165,8 @@ type Port struct {
 	conns map[*connection]struct{}
 	// connsByAddress counts the connections from each IP address.
 	connsByAddress map[string]int
-	// sessionless holds the connections that have not requested a session, the oldest first.
+	// sessionless holds the connections that have not requested a session or lack a required login,
+	// the oldest first.
 	sessionless list.List
 	// closed is true once Close was called, after which no connection is accepted.
 	closed bool
@@ -176,15 +182,19 @@ func New(config Config) *Port {
 	limits := &config.Limits
 	p := &Port{
 		config: config, log: config.Log, stopped: make(chan struct{}), conns: map[*connection]struct{}{}, connsByAddress: map[string]int{},
-		drops:          newDropCounters(config.Log),
-		expiries:       eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", maxExpiryLines)},
-		acceptErrors:   tcp.NewLimitedLog(config.Log, slog.LevelWarn, "no client's connection can be accepted", 1),
-		saslFailures:   tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's SASL login failed", maxDropLines),
-		largeInFlight:  budget{limit: int64(min(limits.RequestBytes, maxLargeInFlightBytes))},
-		readSlots:      make(chan struct{}, max(minReadSlots, limits.RequestBytes/int(limits.Packet))),
-		output:         budget{limit: int64(limits.Queue)},
-		encodingBuffer: make(chan []byte, 1),
-		wordAnswers:    map[string]*coalescer[[]byte]{},
+		drops:            newDropCounters(config.Log),
+		expiries:         eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", maxExpiryLines)},
+		acceptErrors:     tcp.NewLimitedLog(config.Log, slog.LevelWarn, "no client's connection can be accepted", 1),
+		saslFailures:     tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's SASL login failed", maxDropLines),
+		auditErrors:      tcp.NewLimitedLog(config.Log, slog.LevelError, "the audit log cannot be written", 2),
+		reconfigRefusals: tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client cannot change the members", maxDropLines),
+		strangerLines:    lineLimit{burst: 30, interval: time.Minute},
+		anonymousLines:   lineLimit{burst: 1000, interval: time.Second},
+		largeInFlight:    budget{limit: int64(min(limits.RequestBytes, maxLargeInFlightBytes))},
+		readSlots:        make(chan struct{}, max(minReadSlots, limits.RequestBytes/int(limits.Packet))),
+		output:           budget{limit: int64(limits.Queue)},
+		encodingBuffer:   make(chan []byte, 1),
+		wordAnswers:      map[string]*coalescer[[]byte]{},
 	}
 	p.bodies = sharedBodies{budget: &p.output, seed: maphash.MakeSeed(), byHash: map[uint64]*sharedBody{}}
 	p.encodingBuffer <- nil
@@ -262,19 +272,18 @@ var (
 )
 
 // register counts the new client connection c against the limits on open connections. If the server
-// is full, register evicts the oldest connection that has not requested a session, so that idle
-// connections cannot lock out clients. It returns the evicted connection for the caller to close.
+// is full, register evicts a connection without a session, so that idle connections and strangers cannot
+// lock out clients. It returns the evicted connection for the caller to close.
 func (p *Port) register(c *connection) (displaced *connection, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	limits := &p.config.Limits
-	switch {
-	case p.closed:
+	if p.closed {
 		return nil, errStopped
-	case limits.PerAddress > 0 && p.connsByAddress[c.address] >= limits.PerAddress:
-		return nil, errAddressLimit
-	case len(p.conns) >= limits.Connections+SpareConnections:
-		displaced = p.sessionless.Front().Value.(*connection)
+	}
+	if displaced, err = p.chooseVictim(c.address); err != nil {
+		return nil, err
+	}
+	if displaced != nil {
 		p.unregister(displaced)
 	}
 	p.conns[c] = struct{}{}
@@ -283,12 +292,29 @@ func (p *Port) register(c *connection) (displaced *connection, err error) {
 	return displaced, nil
 }
 
-// promote is called when a client requests a session. From then on its connection counts against
-// the limit on connections with a session. promote returns an error if that limit has been reached.
+// hasRoomForSession reports whether the limit on connections with a session allows one more. The caller
+// holds p.mu.
+func (p *Port) hasRoomForSession() bool {
+	return len(p.conns)-p.sessionless.Len() < p.config.Limits.Connections
+}
+
+// checkSessionLimit returns the error that promote would return now.
+func (p *Port) checkSessionLimit() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.hasRoomForSession() {
+		return errConnectionLimit
+	}
+	return nil
+}
+
+// promote is called when a client has requested a session and has any login that is required. From then on
+// its connection counts against the limit on connections with a session. promote returns an error if that
+// limit has been reached.
 func (p *Port) promote(c *connection) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if c.sessionless == nil || len(p.conns)-p.sessionless.Len() >= p.config.Limits.Connections {
+	if c.sessionless == nil || !p.hasRoomForSession() {
 		return errConnectionLimit
 	}
 	p.sessionless.Remove(c.sessionless)
@@ -342,6 +368,7 @@ func (p *Port) forEachConnection(visit func(*connection)) {
 // listener first.
 func (p *Port) Close(ctx context.Context) {
 	defer p.auditServer("serverStop", "invoked")
+	defer p.auditOmissions(0)
 	defer p.flushLogs()
 	p.mu.Lock()
 	if !p.closed {
@@ -382,7 +409,7 @@ func (p *Port) allVotersKnown(driver *tcp.Driver, change zookeeper.ReconfigReque
 	defer cancel()
 	node, unknownPeer := driver.FindMissingAddress(ctx, voters)
 	if node != 0 {
-		p.log.Warn("a client cannot change the members", "reason", fmt.Sprintf("node %d does not know the address of node %d", node, unknownPeer),
+		p.reconfigRefusals.Log("reason", fmt.Sprintf("node %d does not know the address of node %d", node, unknownPeer),
 			"hint", "add it to that node's peers (server.N in a zoo.cfg), and then send that node SIGHUP")
 	}
 	return node == 0

@@ -43,9 +43,9 @@ func (c *connection) Send(message protocols.Message) bool {
 		if r.request.code != tree.OK {
 			r.message = zookeeper.Response{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.request.code}}
 		}
-		if r.request.saslResult != nil {
-			r.message = r.request.saslResponse(m.Result.Code)
-			if r.request.saslResult.Code != tree.OK { // The writer may close the connection before the node does.
+		if r.request.loginResult != nil {
+			r.message = r.request.loginResponse(m.Result.Code)
+			if r.request.endsConnection() {
 				c.closeReason = zookeeper.ReasonAuthFailed
 			}
 		}
@@ -218,7 +218,7 @@ func (w *writer) writeBatch(out []outgoingMessage) (last bool, err error) {
 			w.packets = jute.AppendConnectResponse(w.packets, m, w.omitsReadOnly)
 		case zookeeper.Response:
 			out[i].message = nil // A long list must not stay in memory beside its encoding.
-			if err = w.writeResponse(&m); m.Result.Code == tree.AuthRequired {
+			if err = w.writeResponse(&m); out[i].request.endsConnection() {
 				return true, w.flush()
 			}
 		case zookeeper.WatchEvent:

@@ -13,7 +13,7 @@ import (
 
 // The port verifies SASL logins itself, so neither a password nor a token reaches the node. To keep the
 // responses in order, the node gets another request in the place of each step: an Authenticate with the
-// proved identities, or with none to end the connection, and otherwise a ping.
+// proved identities, and otherwise a ping.
 
 // SASL configures logins by SASL with the mechanism DIGEST-MD5.
 type SASL struct {
@@ -55,7 +55,7 @@ func (l *saslLogin) step(token string, passwords map[string]string) (reply, user
 }
 
 // stepSASL handles a client's token. It returns the request that the node gets instead, and the result
-// that the client is to get. If that result is an error, the node closes the connection.
+// that the client is to get. If that result is an error, the port closes the connection.
 func (c *connection) stepSASL(token string) (zookeeper.Request, *tree.Result) {
 	config := &c.port.config
 	reply, user, err := c.sasl.step(token, config.SASL.Passwords)
@@ -71,25 +71,11 @@ func (c *connection) stepSASL(token string) (zookeeper.Request, *tree.Result) {
 		if slices.Contains(config.SASL.SuperUsers, user) {
 			who = append(who, tree.Identity{Scheme: "super"})
 		}
-		call.Operation = tree.Operation{Op: tree.Authenticate, Identities: who}
-		c.recordLogin(who)
-		c.mu.Lock()
-		c.addAuditUsers(who)
-		c.mu.Unlock()
+		call.Operation, result.Code = c.logIn(who)
 	case err != nil && slices.Contains(config.RequireAuth, "sasl"):
-		call.Operation.Op, result.Code = tree.Authenticate, tree.AuthRequired
+		result.Code = tree.AuthRequired
 	case err != nil && !config.SASL.AllowFailedClients:
-		call.Operation.Op, result.Code = tree.Authenticate, tree.AuthFailed
+		result.Code = tree.AuthFailed
 	}
 	return call, result
-}
-
-// saslResponse returns the response to a step of a SASL login, given the code with which the node has
-// answered the request that it got instead.
-func (r *pendingRequest) saslResponse(code tree.Code) zookeeper.Response {
-	result := *r.saslResult
-	if result.Code == tree.OK && code != tree.OK { // The session has expired or moved, for example.
-		result = tree.Result{Op: jute.SASL, Code: code, NoData: true}
-	}
-	return zookeeper.Response{Xid: r.xid, Result: result}
 }

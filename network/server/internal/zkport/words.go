@@ -227,14 +227,18 @@ var operationNames = map[tree.Op]string{
 	zookeeper.SetWatches: "SETW", zookeeper.SetWatches2: "SETW",
 }
 
+// escapeLine escapes a path so that it cannot pass for anything else in a listing. Watches may be set on
+// invalid paths, too.
+func escapeLine(text string) string { return escape(text, "") }
+
 // groupLines formats groups in the order of its keys. Each key is printed with the format string
 // keyFormat, followed by one indented line for each of its values.
 func groupLines[G cmp.Ordered, M any](groups map[G][]M, keyFormat string) string {
 	var to strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		fmt.Fprintf(&to, keyFormat, name)
+		fmt.Fprintf(&to, keyFormat, escapeLine(fmt.Sprint(name)))
 		for _, one := range groups[name] {
-			fmt.Fprintf(&to, "\t%v\n", one)
+			fmt.Fprintf(&to, "\t%s\n", escapeLine(fmt.Sprint(one)))
 		}
 	}
 	return to.String()

@@ -1,0 +1,208 @@
+// Package auditfile keeps the audit log in a bounded number of files of bounded size, as ZooKeeper's
+// configuration of Logback does. When the file NAME is full, it becomes NAME.1, that one becomes NAME.2, and
+// so on. The oldest is deleted.
+//
+// The files often share a disk with the data, and a server stops if that is full. So they are kept
+// smaller if they would otherwise take more than a quarter of the space that is free without them.
+package auditfile
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"quorumlab/network/server/internal/metric"
+)
+
+const (
+	defaultFiles     = 10
+	defaultFileBytes = 10 << 20
+	// spaceDivisor is the ratio of the free space to the most that the files take.
+	spaceDivisor = 4
+	// measureBytes is how much is written between two measurements of the free space.
+	measureBytes = 64 << 10
+)
+
+// Config configures a File.
+type Config struct {
+	// Name is the file that is written. A device or a pipe is never rolled over.
+	Name string
+	// Files is the number of files, including the one that is written. 0 stands for 10.
+	Files int
+	// FileBytes is the largest size of a file, unless its only line is longer. 0 stands for 10 MiB.
+	FileBytes int64
+	// Log receives a warning if the disk is too small for these limits.
+	Log *slog.Logger
+}
+
+// A File is an audit log that only its owner can read. Any goroutine may use it.
+type File struct {
+	config Config
+	// diskSpace is metric.DiskSpace, except in tests.
+	diskSpace func(folder string) (size, available float64, err error)
+
+	mu sync.Mutex
+	// file is nil after a failure to open it, and the next write tries again.
+	file *os.File
+	// target is config.Name without symbolic links, or "" if it cannot be rolled over.
+	target string
+	// size is the size of file, and limit the most that the free space allows.
+	size, limit int64
+	// unmeasured counts the bytes that were written since size and limit were measured.
+	unmeasured int64
+	hasWarned  bool
+	isClosed   bool
+}
+
+// Open opens the audit log for appending, and creates it and its folder if necessary.
+func Open(config Config) (*File, error) {
+	config.Files = cmp.Or(config.Files, defaultFiles)
+	config.FileBytes = cmp.Or(config.FileBytes, defaultFileBytes)
+	f := &File{config: config, diskSpace: metric.DiskSpace}
+	if err := f.open(); err != nil {
+		return nil, err
+	}
+	if f.target != "" {
+		f.file.Chmod(0o600) // Earlier builds let the group read. This fails if another user owns the file.
+	}
+	return f, nil
+}
+
+// open opens the file under its configured name.
+func (f *File) open() error {
+	name := f.config.Name
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return err
+	}
+	file, err := os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	f.file, f.target = file, ""
+	// /dev/stdout may lead to a regular file, which belongs to whoever started the server.
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && !strings.HasPrefix(name, "/dev/std") {
+		resolved, _ := filepath.EvalSymlinks(name)
+		f.target = cmp.Or(resolved, name)
+		f.measure()
+	}
+	return nil
+}
+
+// nameOf returns the name of the file that has been rolled over the given number of times.
+func (f *File) nameOf(age int) string {
+	if age == 0 {
+		return f.target
+	}
+	return fmt.Sprintf("%s.%d", f.target, age)
+}
+
+// measure updates size, which logrotate may have reset, and limit.
+func (f *File) measure() {
+	f.unmeasured, f.limit = 0, f.config.FileBytes
+	if info, err := f.file.Stat(); err == nil {
+		f.size = info.Size()
+	}
+	diskBytes, available, err := f.diskSpace(filepath.Dir(f.target))
+	if err != nil || diskBytes == 0 { // Some file systems report no size.
+		return
+	}
+	for age := range f.config.Files {
+		if info, err := os.Stat(f.nameOf(age)); err == nil {
+			available += float64(info.Size())
+		}
+	}
+	f.limit = min(f.limit, int64(available)/spaceDivisor/int64(f.config.Files))
+	if f.limit < f.config.FileBytes && !f.hasWarned {
+		f.hasWarned = true
+		f.config.Log.Warn("the audit log keeps smaller files than are configured, so that it cannot fill the disk", "file", f.target, "bytes", f.limit,
+			"hint", "free some space, or move the audit log to another disk")
+	}
+}
+
+// Write appends whole lines. It never divides one between two files.
+func (f *File) Write(lines []byte) (written int, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.isClosed {
+		return 0, fs.ErrClosed
+	}
+	if f.file == nil {
+		err = f.open()
+	}
+	for err == nil && written < len(lines) {
+		part := f.fittingLines(lines[written:])
+		if len(part) == 0 {
+			err = f.rollOver()
+			continue
+		}
+		var n int
+		n, err = f.file.Write(part)
+		written += n
+		f.size += int64(n)
+		f.unmeasured += int64(len(part))
+	}
+	return written, err
+}
+
+// fittingLines returns as many of the lines as fit into the file, and at least one if that is empty.
+func (f *File) fittingLines(lines []byte) []byte {
+	if f.target == "" {
+		return lines
+	}
+	if f.unmeasured >= measureBytes {
+		f.measure()
+	}
+	room := max(f.limit-f.size, 0)
+	if int64(len(lines)) <= room {
+		return lines
+	}
+	end := bytes.LastIndexByte(lines[:room], '\n') + 1
+	if end == 0 && f.size == 0 {
+		end = cmp.Or(bytes.IndexByte(lines, '\n')+1, len(lines))
+	}
+	return lines[:end]
+}
+
+// rollOver deletes the oldest file, renames the others, and begins a new one.
+func (f *File) rollOver() error {
+	oldest := f.config.Files - 1
+	if err := os.Remove(f.nameOf(oldest)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for age := oldest; age > 0; age-- {
+		if err := os.Rename(f.nameOf(age-1), f.nameOf(age)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	f.file.Close()
+	f.file = nil
+	return f.open()
+}
+
+// Reopen opens the file under its name again, after another program has renamed it. If that fails, the
+// old file stays in use.
+func (f *File) Reopen() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	old := f.file
+	if err := f.open(); err != nil {
+		return err
+	}
+	old.Close() // It may be nil.
+	return nil
+}
+
+// Close closes the file.
+func (f *File) Close() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.isClosed = true
+	return f.file.Close()
+}

@@ -1,0 +1,78 @@
+package auditfile
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+
+	"quorumlab/network/server/internal/metric"
+)
+
+// openInFolder opens the file "audit" in a new current folder.
+func openInFolder(t *testing.T, config Config) *File {
+	t.Chdir(t.TempDir())
+	config.Name, config.Log = "audit", slog.New(slog.DiscardHandler)
+	f, err := Open(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { f.Close() })
+	return f
+}
+
+func write(t *testing.T, f *File, lines string) {
+	t.Helper()
+	if _, err := f.Write([]byte(lines)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantFiles(t *testing.T, want string) {
+	t.Helper()
+	got := map[string]string{}
+	entries, _ := os.ReadDir(".")
+	for _, entry := range entries {
+		text, _ := os.ReadFile(entry.Name())
+		got[entry.Name()] = string(text)
+		if info, _ := entry.Info(); info.Mode().Perm() != 0o600 {
+			t.Errorf("%s has the mode %v", entry.Name(), info.Mode())
+		}
+	}
+	if fmt.Sprint(got) != want {
+		t.Errorf("got %q, want %q", fmt.Sprint(got), want)
+	}
+}
+
+func TestFilesRollOverBetweenLines(t *testing.T) {
+	f := openInFolder(t, Config{Files: 3, FileBytes: 5})
+	write(t, f, "1\n2\n3\n")
+	write(t, f, "4\na long line\n5\n")
+	wantFiles(t, "map[audit:5\n audit.1:a long line\n audit.2:3\n4\n]")
+}
+
+func TestReopen(t *testing.T) {
+	f := openInFolder(t, Config{})
+	write(t, f, "1\n")
+	os.Rename("audit", "old")
+	if err := f.Reopen(); err != nil {
+		t.Fatal(err)
+	}
+	write(t, f, "2\n")
+	wantFiles(t, "map[audit:2\n old:1\n]")
+}
+
+func TestSmallDiskIsNotFilled(t *testing.T) {
+	const diskBytes = 1 << 20
+	f := openInFolder(t, Config{})
+	f.diskSpace = func(folder string) (float64, float64, error) {
+		return diskBytes, float64(diskBytes - metric.FolderSize(folder)), nil
+	}
+	for range 200 {
+		write(t, f, strings.Repeat(strings.Repeat("x", 99)+"\n", 100))
+	}
+	if got := metric.FolderSize("."); got > diskBytes/4 || got < diskBytes/5 {
+		t.Errorf("the files take %d bytes of %d", got, diskBytes)
+	}
+}

@@ -1,0 +1,127 @@
+package zookeeper
+
+import (
+	"testing"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+var annsLogin = tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "sasl", ID: "ann"}}}
+
+// connectStranger sends a stranger's ConnectRequest.
+func (b *fixture) connectStranger(client protocols.NodeID, secret string, session int64, password string) {
+	b.step(protocols.Received{From: client, Message: ConnectRequest{Timeout: 2000, Secret: secret, Session: session, Password: password, IsStranger: true}})
+}
+
+// passTicks lets ticks pass. In each, the server first gets the given events.
+func (b *fixture) passTicks(count int, events ...protocols.Event) {
+	for range count {
+		for _, event := range events {
+			b.step(event)
+		}
+		b.now += b.server.Options.Tick
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+	}
+}
+
+func TestPromisedSessionIsOpenedOnce(t *testing.T) {
+	b := newFixture(t)
+	b.connectStranger(5, "a", 0, "")
+	promised := b.next(5).(ConnectResponse)
+	if len(b.log.Held) > 0 {
+		t.Fatalf("before the login, the log gets %+v", b.log.Held)
+	}
+	b.call(5, annsLogin, false)
+	opening := b.log.Held[0]
+	b.commit()
+	b.log.Replica.Apply(opening)
+	sessions := b.log.Replica.Sessions
+	if got := b.next(5).(Response); got.Result.Code != tree.OK || len(sessions) != 1 || len(sessions[promised.Session].Identities) != 1 {
+		t.Fatalf("the login gets %+v, and the sessions are %+v", got, sessions)
+	}
+	b.step(protocols.Disconnected{Peer: 5})
+	b.passTicks(25)
+	b.commit()
+	b.log.Replica.Apply(opening)
+	if len(sessions) != 0 {
+		t.Errorf("a late copy revives the expired session: %+v", sessions)
+	}
+}
+
+// An old leader puts a forwarded operation into a plain batch, where every build must ignore the promise.
+func TestOldLeaderBreaksThePromise(t *testing.T) {
+	b := newFixture(t)
+	b.connectStranger(5, "a", 0, "")
+	b.next(5)
+	b.call(5, annsLogin, false)
+	b.log.Held[0] = b.log.Held[0].(tree.BatchWithPromises).Batch
+	b.commit()
+	_, isClosed := b.next(5).(CloseConnection)
+	if _, hasZxidAsID := b.log.Replica.Sessions[1]; !isClosed || !hasZxidAsID {
+		t.Errorf("closed: %v, sessions: %+v", isClosed, b.log.Replica.Sessions)
+	}
+}
+
+func TestLaggingServerDoesNotReportExpiry(t *testing.T) {
+	b := newFixture(t)
+	b.connectStranger(5, "b", 1, "a")
+	b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.CreateSession, Secret: "a", Timeout: 2000}}}})
+	b.passTicks(4)
+	if got := b.next(5).(ConnectResponse); got.Session != 1 || len(b.log.Held) > 0 {
+		t.Errorf("got %+v, and the log %+v", got, b.log.Held)
+	}
+}
+
+// The client would believe that it still holds its locks.
+func TestExpiringSessionIsNotPromised(t *testing.T) {
+	b := newFixture(t)
+	session := b.connect(5, "a")
+	b.step(protocols.Disconnected{Peer: 5})
+	for len(b.log.Held) == 0 {
+		b.passTicks(1)
+	}
+	b.connectStranger(6, "b", session.Session, session.Password)
+	b.passTicks(4)
+	b.commit()
+	b.passTicks(1)
+	if got := b.next(6).(ConnectResponse); got.Session != 0 {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestSessionLivesDuringASlowLogin(t *testing.T) {
+	b := newFixture(t)
+	session := b.connect(5, "a")
+	b.step(protocols.Disconnected{Peer: 5})
+	b.connectStranger(6, "b", session.Session, session.Password)
+	b.passTicks(4)
+	b.passTicks(40, protocols.Received{From: 6, Message: Request{Operation: tree.Operation{Op: Ping}}})
+	if len(b.log.Held) > 0 {
+		t.Errorf("the log gets %+v", b.log.Held)
+	}
+}
+
+func TestNothingIsPromisedBesideAnOldServer(t *testing.T) {
+	for name, test := range map[string]struct {
+		messages   []protocols.Message
+		isPromised bool
+	}{
+		"old":    {[]protocols.Message{TouchSessions{}}, false},
+		"new":    {[]protocols.Message{TouchSessions{}, UpgradeQuery{}}, true},
+		"absent": {nil, true},
+	} {
+		b := newFixture(t)
+		b.server.Servers = []protocols.NodeID{1, 2}
+		var events []protocols.Event
+		for _, message := range test.messages {
+			events = append(events, protocols.Received{From: 2, Message: message})
+		}
+		b.connectStranger(5, "a", 0, "")
+		b.passTicks(undecidedTicks+1, events...)
+		b.commit()
+		if got := b.next(5).(ConnectResponse); got.Session == 0 || (got.Session == promisedID("a")) != test.isPromised {
+			t.Errorf("if the other server is %s, a stranger gets %+v", name, got)
+		}
+	}
+}
