@@ -138,6 +138,7 @@ func (r *portReservations) reserve(nodes []NodeLayout) bool {
 	var reserved portReservations
 	for _, node := range nodes {
 		for _, address := range []string{node.reservationAddress(), node.Clients, node.Peers, node.Admin} {
+			_, address = splitLogin(address)
 			listener, err := net.Listen("tcp", address)
 			if err != nil {
 				reserved.close()
@@ -184,6 +185,15 @@ func (n *NodeLayout) requireLogin(login string, clientsSpeakHTTP bool) {
 	}
 }
 
+// addLogins gives a login to each of the nodes that needs one and has none.
+func (s *Supervisor) addLogins(nodes []NodeLayout) {
+	for i := range nodes {
+		if login, _ := splitLogin(nodes[i].Admin); login == "" && (s.namespaces != nil || s.options.TLS) {
+			nodes[i].requireLogin("supervisor:"+cryptorand.Text(), !nodeconfig.IsZooKeeper(s.options.Protocol))
+		}
+	}
+}
+
 // splitLogin splits [NAME:PASSWORD@]host:port.
 func splitLogin(address string) (login, hostAndPort string) {
 	if login, hostAndPort, ok := strings.Cut(address, "@"); ok {
@@ -205,8 +215,8 @@ func (s *Supervisor) loadOrCreateLayout() error {
 	case len(before.Nodes) != o.Nodes || before.Protocol != o.Protocol:
 		return fmt.Errorf("%s holds a cluster of %d nodes with %s, not of %d with %s; use another folder, or take its data away", o.Dir, len(before.Nodes), before.Protocol, o.Nodes, o.Protocol)
 	case o.Namespaces || s.reservations.reserve(before.Nodes):
-		s.layout = before
-		return nil
+		s.addLogins(before.Nodes) // The cluster may have run without TLS so far.
+		return s.updateLayout(func(l *Layout) { *l = before })
 	default:
 		o.Log.Info("the cluster's previous addresses are in use, so it gets new ones")
 	}
@@ -250,10 +260,8 @@ func (s *Supervisor) allocateAddresses(firstID protocols.NodeID, count int) ([]N
 			}
 			at := func(offset int) string { return net.JoinHostPort(host, strconv.Itoa(port+offset)) }
 			nodes[i] = NodeLayout{ID: id, Clients: at(0), Peers: at(100), Admin: at(200)}
-			if s.namespaces != nil || s.options.TLS {
-				nodes[i].requireLogin("supervisor:"+cryptorand.Text(), !nodeconfig.IsZooKeeper(s.options.Protocol))
-			}
 		}
+		s.addLogins(nodes)
 		if s.namespaces != nil || s.reservations.reserve(nodes) {
 			return nodes, nil
 		}
