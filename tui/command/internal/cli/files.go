@@ -37,7 +37,12 @@ func FileError(name string, err error) error {
 // CreateFile creates the named file, and calls write to fill it. If writing fails, it removes the
 // file unless the file is a device or a pipe.
 func CreateFile(name string, write func(io.Writer) error) error {
-	file, err := os.Create(name)
+	return createFile(name, 0o666, write)
+}
+
+// createFile is CreateFile with the permissions of a new file, before the umask.
+func createFile(name string, mode fs.FileMode, write func(io.Writer) error) error {
+	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return FileError(name, err)
 	}
@@ -50,6 +55,16 @@ func CreateFile(name string, write func(io.Writer) error) error {
 // ReplaceFile writes a file atomically: the old contents stay until the new ones are complete and
 // synced. It keeps the permissions and follows a symbolic link. A device is written to directly.
 func ReplaceFile(name string, write func(io.Writer) error) error {
+	return replaceFile(name, 0o666, write)
+}
+
+// ReplacePrivateFile is like ReplaceFile, but only its owner can read a file that is new. It is for backups.
+func ReplacePrivateFile(name string, write func(io.Writer) error) error {
+	return replaceFile(name, 0o600, write)
+}
+
+// replaceFile is ReplaceFile with the permissions of a new file, before the umask.
+func replaceFile(name string, mode fs.FileMode, write func(io.Writer) error) error {
 	if !IsRegularFile(name) {
 		return CreateFile(name, write)
 	}
@@ -60,7 +75,7 @@ func ReplaceFile(name string, write func(io.Writer) error) error {
 		name = target
 	}
 	before, missing := os.Stat(name)
-	err := CreateFile(name+".new", func(w io.Writer) error {
+	err := createFile(name+".new", mode, func(w io.Writer) error {
 		file := w.(*os.File)
 		if missing == nil {
 			if err := file.Chmod(before.Mode().Perm()); err != nil {

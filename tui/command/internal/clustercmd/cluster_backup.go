@@ -77,7 +77,7 @@ func newClusterBackup(a *app) *cobra.Command {
 func (a *app) saveBackup(from io.Reader, name string) error {
 	var header adminapi.BackupHeader
 	var count int
-	if err := cli.ReplaceFile(name, func(w io.Writer) (err error) {
+	if err := cli.ReplacePrivateFile(name, func(w io.Writer) (err error) {
 		header, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
 		return err
 	}); err != nil {

@@ -48,7 +48,7 @@ func newClusterImport(a *app) *cobra.Command {
 // saveImport writes a ZooKeeper server's state to the named file as a backup, and reports what the
 // backup omits.
 func (a *app) saveImport(data *control.Import, name string) error {
-	if err := cli.ReplaceFile(name, data.WriteBackup); err != nil {
+	if err := cli.ReplacePrivateFile(name, data.WriteBackup); err != nil {
 		return err
 	}
 	a.Hint("%s: %s, as of transaction 0x%x", name, cli.Plural(data.Znodes.Nodes.Count, "znode"), data.Zxid)
