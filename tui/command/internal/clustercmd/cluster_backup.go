@@ -83,7 +83,7 @@ func holdsData(name string) bool {
 func (a *app) saveBackup(from io.Reader, name string) error {
 	var header adminapi.BackupHeader
 	var count int
-	if err := cli.ReplaceFile(name, func(w io.Writer) (err error) {
+	if err := cli.ReplacePrivateFile(name, func(w io.Writer) (err error) {
 		header, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
 		return err
 	}); err != nil {
