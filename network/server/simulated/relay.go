@@ -107,6 +107,7 @@ func isSameRequest(sent, got *zookeeper.Request) bool {
 		sum := sha1.Sum([]byte(claim.ID))
 		proved = []tree.Identity{{Scheme: "digest", ID: user + ":" + base64.StdEncoding.EncodeToString(sum[:])}}
 	}
+	proved, _ = tree.AddIdentities(nil, proved) // One that no session can hold must not reach the log.
 	return sent.Xid == got.Xid && slices.Equal(got.Operation.Identities, proved)
 }
 
