@@ -170,7 +170,7 @@ func backupDifference(original *tree.Tree, before *state) (d *difference) {
 		}
 	}
 	if len(parts) > 1 { // The tree has more than the built-in znodes, which another backup must not replace.
-		d = cmp.Or(d, differ("LoadStatus.Error", loaded.Apply(tree.Load{Backup: "other", Part: 1}).(tree.LoadStatus).Error, tree.NotEmptyError))
+		d = cmp.Or(d, differ("LoadStatus.Refusal", loaded.Apply(tree.Load{Backup: "other", Part: 1}).(tree.LoadStatus).Refusal, tree.OtherData))
 	}
 	d = cmp.Or(d, treeDifference(loaded, &t.state), differ("Zxid is higher", loaded.Zxid > original.Zxid, true), differ("Time", loaded.Time, original.Time))
 	loaded.CountQuotas() // An import from ZooKeeper ends with this.

@@ -92,7 +92,7 @@ func (s *Server) onDriverRequest(now time.Duration, e protocols.Requested, out *
 	case WallClock:
 		s.WallClockOffset = c
 		return
-	case protocols.Reconfigure, protocols.TransferLeadership, tree.Load, tree.Mark:
+	case protocols.Reconfigure, protocols.TransferLeadership, tree.Load, tree.Restore, tree.Mark:
 	default:
 		if e.Client != 0 {
 			out.Refuse(e.Client, e.Request, protocols.Unsupported)

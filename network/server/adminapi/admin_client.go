@@ -122,9 +122,14 @@ func GetLocalBackupHeaders(ctx context.Context, addresses []string) ([]BackupHea
 	return getFromEach[BackupHeader](ctx, addresses, "/backup?local=yes")
 }
 
-// Restore writes a backup into a cluster through any of its nodes.
-func Restore(ctx context.Context, addresses []string, backup io.ReaderAt) (result RestoreResult, err error) {
-	err = request{method: http.MethodPut, path: "/backup?timeout=1m", body: backup, response: &result}.sendToAny(ctx, addresses)
+// Restore writes a backup into a cluster through any of its nodes. If aboveZxid is not 0, a tree of znodes
+// assigns only higher zxids afterwards, whatever the clock says.
+func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZxid int64) (result RestoreResult, err error) {
+	path := "/backup?timeout=1m"
+	if aboveZxid != 0 {
+		path += fmt.Sprint("&above=", aboveZxid)
+	}
+	err = request{method: http.MethodPut, path: path, body: backup, response: &result}.sendToAny(ctx, addresses)
 	return result, err
 }
 

@@ -16,6 +16,7 @@
 //	GET  /backup                              a consistent backup with all acknowledged writes
 //	GET  /backup?local=yes                    a backup of this node's data, even without a quorum
 //	PUT  /backup     (a backup)               → {"count": 60, "written": 60}
+//	PUT  /backup?above=ZXID                   the same; zxids continue above ZXID as well as above the clock
 //	POST /mark                                → {"mark": "x1", "members": [1, 2, 3]}
 //	GET  /digest?mark=x1                      → {"mark": "x1", "revision": 7, "sha256": "…"}
 //

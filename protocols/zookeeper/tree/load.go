@@ -79,6 +79,29 @@ type Load struct {
 	Sessions []LoadedSession
 }
 
+// Restore is the command that loads the last part of a backup, and says where the zxids continue. It is
+// no field of Load, because a server of an older version would ignore that and assign other zxids.
+type Restore struct {
+	Load
+	// Floor is a zxid, at most MaxLoadedZxid, above which all later zxids and session IDs will be.
+	Floor int64
+}
+
+// MaxLoadedZxid is the highest zxid with which a tree can be loaded.
+const MaxLoadedZxid = math.MaxInt64 / 2
+
+// RestoreFloor returns a zxid above all that clients can have seen of the data in a backup, whether in
+// the cluster that it was taken from or in one that it was restored into before. The backup had the given
+// zxid when it was taken. Both times are in Unix nanoseconds, and not negative.
+//
+// Nothing but the clock links a cluster with those that it has never met. Every operation takes one zxid
+// and more than a nanosecond, so a cluster that starts at the clock's reading never catches up with
+// the clock. A backup whose zxid is ahead of the clock keeps that lead.
+func RestoreFloor(zxid, taken, now int64) int64 {
+	lead := max(zxid-taken, 0)
+	return min(max(now, taken), math.MaxInt64-lead) + lead
+}
+
 // TakeoverBackup is the format of Load.Backup for the data of Apache ZooKeeper. Its argument is the last
 // zxid of that data.
 const TakeoverBackup = "zookeeper-%x"
@@ -105,19 +128,29 @@ type LoadStatus struct {
 	Parts int
 	// Done is true once the last part has been loaded.
 	Done bool
-	// Error says why a Load failed, and is "" if it succeeded.
+	// Error tells an operator why a Load failed, and is "" if it succeeded.
 	Error string
+	// Refusal says why a Load failed, and is 0 if it succeeded.
+	Refusal LoadRefusal
 }
+
+// LoadRefusal is the reason why a part of a backup was not loaded.
+type LoadRefusal uint8
+
+const (
+	// InvalidPart means that the part can be loaded into no tree.
+	InvalidPart LoadRefusal = iota + 1
+	// OtherData means that the tree has znodes that are not from this backup.
+	OtherData
+	// PartMissing means that the tree lacks an earlier part of this backup.
+	PartMissing
+)
 
 // InProgress reports whether some but not all parts of a backup have been loaded. The tree refuses
 // all operations during that time.
 func (l *LoadStatus) InProgress() bool { return l.Parts > 0 && !l.Done }
 
-// NotEmptyError is the error text for an attempt to restore a backup into a cluster that already
-// has other znodes.
-const NotEmptyError = "the cluster has znodes that are not from this backup"
-
-// zxidsPerCluster is the gap that is left in the zxids when a cluster is restored from a backup:
+// zxidsPerCluster is the gap that is left in the zxids when a Load completes a tree:
 // the restored cluster continues at the next multiple of this value, which equals 256 ZooKeeper
 // epochs. The gap is needed because clients may have seen zxids from after the backup, and refuse a
 // server whose zxid is lower.
@@ -132,36 +165,42 @@ func (t *Tree) CanLoad() bool {
 }
 
 // load adds one part of a backup to the tree, and returns how much of the backup has been loaded.
-// Repeating a part changes nothing.
-func (t *Tree) load(l Load) LoadStatus {
-	refused := func(why string) LoadStatus {
+// Repeating a part changes nothing. floor is Restore.Floor, or 0 for a Load.
+func (t *Tree) load(l Load, floor int64) LoadStatus {
+	refused := func(refusal LoadRefusal, why string) LoadStatus {
 		done := t.LoadStatus
-		done.Error = why
+		done.Refusal, done.Error = refusal, why
 		return done
 	}
 	switch same := l.Backup == t.LoadStatus.Backup && t.LoadStatus.Parts > 0; {
-	case len(l.Backup) > maxBackupNameBytes || l.Part < 1 || l.Zxid < 0 || l.Zxid > math.MaxInt64/2:
-		return refused("the backup has an invalid name, part number or zxid")
+	case len(l.Backup) > maxBackupNameBytes || l.Part < 1 || l.Zxid < 0 || max(l.Zxid, floor) > MaxLoadedZxid:
+		return refused(InvalidPart, "the backup has an invalid name, part number or zxid")
 	case same && l.Part <= t.LoadStatus.Parts:
 		return t.LoadStatus
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
 	case l.Part == 1 && (t.LoadStatus.InProgress() || t.Nodes.Count == builtinCount):
 		t.clear()
+	case t.CanLoad():
+		return refused(PartMissing, "the cluster lacks an earlier part of this backup")
 	default:
-		return refused(NotEmptyError)
+		return refused(OtherData, "the cluster has znodes that are not from this backup")
 	}
 	for _, s := range l.Sessions {
 		t.Sessions[s.ID] = Session{Password: s.Password, Timeout: s.Timeout, Attachment: 1}
 	}
 	if err := t.addZnodes(l.Nodes, l.Zxid); err != nil {
 		t.clear()
-		return refused(err.Error())
+		return refused(InvalidPart, err.Error())
 	}
 	t.LoadStatus = LoadStatus{Backup: l.Backup, Parts: l.Part, Done: l.Last}
-	if l.Last {
-		t.Zxid = (max(t.Zxid, l.Zxid)/zxidsPerCluster + 1) * zxidsPerCluster
-		t.Time = max(t.Time, min(l.Time, math.MaxInt64/2))
+	if !l.Last {
+		return t.LoadStatus
 	}
+	t.Zxid = max(t.Zxid, l.Zxid, floor)
+	if floor == 0 { // Rounding up would give two restores with different floors the same zxids.
+		t.Zxid = (t.Zxid/zxidsPerCluster + 1) * zxidsPerCluster
+	}
+	t.Time = max(t.Time, min(l.Time, math.MaxInt64/2))
 	return t.LoadStatus
 }
 
@@ -308,7 +347,8 @@ const maxMarkAge = 1024
 // if and only if their trees are equal, regardless of how the trees are laid out in memory.
 func (s *Snapshot) Entries() iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
-		if !yield("numbers", fmt.Sprint(s.Zxid, s.Time, s.LoadStatus)) {
+		// Servers of different versions compare hashes of this text.
+		if !yield("numbers", fmt.Sprintf("%d %d {%s %d %t }", s.Zxid, s.Time, s.LoadStatus.Backup, s.LoadStatus.Parts, s.LoadStatus.Done)) {
 			return
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.Sessions)) {

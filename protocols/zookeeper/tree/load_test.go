@@ -64,25 +64,26 @@ func TestLoadRefuses(t *testing.T) {
 	part := func(number int, backup string, nodes ...Znode) Load {
 		return Load{Backup: backup, Part: number, Zxid: 9, Nodes: nodes}
 	}
+	const missing, notEmpty = "the cluster lacks an earlier part of this backup", "the cluster has znodes that are not from this backup"
 	a, b := Znode{Path: "/a", Czxid: 9}, Znode{Path: "/a/b"}
 	for i, test := range []struct {
 		load  Load
 		want  string
 		nodes int
 	}{
-		{part(2, "x", a), NotEmptyError, 4},
+		{part(2, "x", a), missing, 4},
 		{part(1, "x", b), `the znode "/a/b" has no parent`, 4},
 		{part(1, "x", a, a), `the znode "/a" is there twice`, 4},
 		{part(1, "x", Znode{Path: "a"}), `the znode "a" has an invalid path, TTL or zxid`, 4},
 		{part(1, "x", Znode{Path: "/a", Mzxid: 10}), `the znode "/a" has an invalid path, TTL or zxid`, 4},
 		{part(0, "x"), "the backup has an invalid name, part number or zxid", 4},
 		{part(1, "x", a), "", 5},
-		{part(3, "x", b), NotEmptyError, 5},
+		{part(3, "x", b), missing, 5},
 		{part(1, "y", a, b), "", 6}, // nobody has seen what there was of x
-		{part(2, "x"), NotEmptyError, 6},
+		{part(2, "x"), missing, 6},
 		{Load{Backup: "y", Part: 2, Last: true}, "", 6},
-		{part(3, "y"), NotEmptyError, 6},
-		{part(1, "z"), NotEmptyError, 6},
+		{part(3, "y"), notEmpty, 6},
+		{part(1, "z"), notEmpty, 6},
 		{part(2, "y"), "", 6},
 	} {
 		if done := tree.Apply(test.load).(LoadStatus); done.Error != test.want || tree.Nodes.Count != test.nodes {

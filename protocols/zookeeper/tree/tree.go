@@ -13,7 +13,7 @@ import (
 // fields, but must change them only through its methods.
 type Tree struct {
 	// Zxid is the zxid of the last operation. Every operation gets the next zxid, even if it fails.
-	// Loading a backup makes it jump (see zxidsPerCluster).
+	// Loading a backup makes it jump (see RestoreFloor and zxidsPerCluster).
 	Zxid int64
 	// Time is the timestamp, in Unix milliseconds, of the latest batch of operations. It does not
 	// decrease when a new leader's clock is slightly behind the previous leader's.
@@ -66,7 +66,9 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	case Batch:
 		return t.Execute(c, nil)
 	case Load:
-		return t.load(c)
+		return t.load(c, 0)
+	case Restore:
+		return t.load(c.Load, c.Floor)
 	case Mark:
 		t.Marked = MarkedSnapshot{Name: c.Name, Snapshot: t.Snapshot().(Snapshot)}
 	}
@@ -295,6 +297,7 @@ func Types() protocols.Types {
 		"tree.Probe":        Probe{},
 		"tree.Load":         Load{},
 		"tree.LoadStatus":   LoadStatus{},
+		"tree.Restore":      Restore{},
 		"tree.Mark":         Mark{},
 		"tree.Snapshot":     Snapshot{},
 		"tree.SnapshotPart": SnapshotPart{},

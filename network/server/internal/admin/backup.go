@@ -1,12 +1,15 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"iter"
 	"math"
 	"net/http"
+	"strconv"
 	"time"
 
 	"quorumlab/network/server/adminapi"
@@ -134,6 +137,9 @@ func (s *Service) serveRestore(r *request) (any, error) {
 	var result adminapi.RestoreResult
 	switch m := machine.(type) {
 	case *kv.Journal:
+		if r.URL.Query().Has("above") {
+			return nil, adminapi.NewError(adminapi.BadRequest, "this cluster keeps keys, which have no zxids", "restore the backup without a zxid")
+		}
 		result, err = s.restoreKeys(r, m)
 	case *tree.Tree:
 		result, err = s.restoreTree(r, m.LoadStatus)
@@ -198,20 +204,67 @@ func (s *Service) restoreTree(r *request, progress tree.LoadStatus) (result admi
 			load.Backup, load.Time = part.SHA256[:32], header.Time.UnixMilli()
 			load.Zxid = int64(min(header.Revision, math.MaxInt64))
 		}
+		floor, err := restoreFloor(r, header)
+		if err != nil {
+			return err
+		}
 		if load.Backup == progress.Backup && load.Part <= progress.Parts {
 			return nil
 		}
 		load.Nodes, load.Last = part.Znodes, part.IsLast
 		result.Written += len(part.Znodes)
-		outcome, err := s.execute(r, "load", s.submitIdempotent, load)
-		if loaded, _ := outcome.(tree.LoadStatus); loaded.Error == tree.NotEmptyError {
-			return notEmptyError(loaded.Error)
-		} else if loaded.Error != "" {
-			return errors.New(loaded.Error)
+		var command protocols.Command = load
+		if load.Last {
+			command = tree.Restore{Load: load, Floor: floor}
 		}
-		return err
+		outcome, err := s.execute(r, "load", s.submitIdempotent, command)
+		loaded, _ := outcome.(tree.LoadStatus)
+		return cmp.Or(loadError(loaded), err)
 	})
 	return result, err
+}
+
+// loadError returns the error for a part of a backup that the tree has refused, and otherwise nil.
+func loadError(status tree.LoadStatus) error {
+	switch {
+	case status.Refusal == tree.OtherData:
+		return notEmptyError(status.Error)
+	case status.Refusal == tree.PartMissing:
+		return adminapi.NewError(protocols.Conflict, status.Error, "another restore has interfered; send the backup again")
+	case status.Error != "":
+		return errors.New(status.Error)
+	}
+	return nil
+}
+
+// maxBackupAhead is how far the time of a backup may be in the future before the clock counts as wrong.
+const maxBackupAhead = time.Minute
+
+// restoreFloor returns the zxid above which a cluster continues if r completes the restore of the backup
+// with the given header now. The URL parameter "above" is a zxid that the operator knows to be high enough.
+func restoreFloor(r *request, header adminapi.BackupHeader) (int64, error) {
+	now, taken := time.Now(), header.Time
+	var above int64
+	if text := r.URL.Query().Get("above"); text != "" {
+		var err error
+		if above, err = strconv.ParseInt(text, 0, 64); err != nil || above < 1 {
+			return 0, adminapi.NewError(adminapi.BadRequest, fmt.Sprintf("above=%s is not a zxid", text), "write a positive number, such as 0x500000000")
+		}
+	} else if taken.Sub(now) > maxBackupAhead {
+		return 0, adminapi.NewError(protocols.Conflict, "the backup was taken at "+taken.Format(time.RFC3339)+", which is later than this server's clock, so zxids could repeat",
+			"set the clock, or give a zxid that no client can have seen with --above-zxid (PUT /backup?above=ZXID)")
+	}
+	epoch := time.Unix(0, 0)
+	if !taken.After(epoch) || taken.Sub(now) > maxBackupAhead {
+		taken = now
+	}
+	zxid := int64(min(header.Revision, math.MaxInt64))
+	floor := max(above, tree.RestoreFloor(zxid, max(int64(taken.Sub(epoch)), 0), max(int64(now.Sub(epoch)), 1)))
+	if floor > tree.MaxLoadedZxid {
+		return 0, adminapi.NewError(adminapi.BadRequest, fmt.Sprintf("the zxids would continue at %#x, and the limit is %#x", floor, int64(tree.MaxLoadedZxid)),
+			"check this server's clock, and the zxid that you have given")
+	}
+	return floor, nil
 }
 
 // LoadTree writes the parts of a tree of znodes to an empty cluster, and repeats each until it has an

@@ -195,7 +195,7 @@ func TestDigest(t *testing.T) {
 	}
 	backup, _ := treeBackup(t)
 	for i, h := range trees {
-		h.adminRequest("PUT", "/backup", backup)
+		h.adminRequest("PUT", "/backup?above=0x3000000000000000", backup) // Otherwise the zxids differ by the clock.
 		if differ := digest(trees[0]) != digest(trees[1]); differ != (i == 0) {
 			t.Errorf("after %d of them has znodes: do they differ? %v", i+1, differ)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/protocols"
@@ -74,6 +75,47 @@ func TestRestoreSurvivesAnElectionAndIsCountedOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Each life serves as many operations as its time allows, and then the same backup is restored again.
+func TestEveryRestoreStartsAboveTheEarlierLives(t *testing.T) {
+	for _, revision := range []uint64{5, 5 << 40, 3 << 60} { // The last is ahead of the clock.
+		var seen int64
+		for life := range 3 {
+			withFixture(t, admin.TreeStore, func(f *fixture) {
+				backup := emptyTreeBackup(f.t, revision, time.Now())
+				virtualtime.Sleep(time.Duration(life) * time.Second)
+				f.send("PUT /backup", backup).want(200)
+				zxid := f.node.StateMachine().(*tree.Tree).Zxid
+				if zxid <= seen || zxid < int64(revision) {
+					f.t.Errorf("life %d of the backup at %#x starts at %#x, and clients have seen %#x", life, revision, zxid, seen)
+				}
+				seen = zxid + 100_000_000
+			})
+		}
+	}
+}
+
+func TestRestoreWithAWrongClockNeedsAZxid(t *testing.T) {
+	withFixture(t, admin.TreeStore, func(f *fixture) {
+		backup := emptyTreeBackup(f.t, 5, time.Now().Add(time.Hour))
+		f.send("PUT /backup", backup).want(409, "--above-zxid")
+		f.send("PUT /backup?above=-1", backup).want(400)
+		f.send("PUT /backup?above=0x7000000000000000", backup).want(400)
+		f.send("PUT /backup?above=0x3000000000000000", backup).want(200)
+		if zxid := f.node.StateMachine().(*tree.Tree).Zxid; zxid != 3<<60 {
+			f.t.Errorf("the zxid is %#x", zxid)
+		}
+	})
+}
+
+// emptyTreeBackup returns a backup of the built-in znodes with the given zxid and time.
+func emptyTreeBackup(t *testing.T, zxid uint64, taken time.Time) string {
+	var backup strings.Builder
+	if err := adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1, Revision: zxid, Time: taken}, tree.New()); err != nil {
+		t.Fatal(err)
+	}
+	return backup.String()
 }
 
 func TestRestoreNoticesOtherWriters(t *testing.T) {

@@ -133,19 +133,24 @@ func (a *app) printReplicaPositions(ctx context.Context, adminAddresses []string
 // newClusterRestore returns the command `cluster restore`, which writes a backup into a new
 // cluster.
 func newClusterRestore(a *app) *cobra.Command {
-	return a.onRunningCluster(&cobra.Command{
+	var aboveZxid int64
+	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster", Args: cli.OneArg("a file"),
 		Long: "Restore writes a backup into a running cluster that has no keys, through its log, some keys at a\n" +
 			"time. If it is interrupted, run it again with the same file: it continues after the keys that are\n" +
 			"already there. Let clients in only when it is done. Revisions start again from 0.\n\n" +
 			"Znodes are restored into a cluster with --protocol zookeeper that has none. It accepts no clients\n" +
 			"until all are there. Then the clients of the old cluster can continue with it: they are told that\n" +
-			"their sessions have expired, and see the znodes with the same versions and zxids. New zxids start\n" +
-			"above all that the old cluster assigned.\n\n" +
+			"their sessions have expired, and see the znodes with the same versions and zxids. New zxids and\n" +
+			"session IDs start at the server's clock, in nanoseconds since 1970. They are therefore above all that\n" +
+			"the old cluster assigned, or one into which the backup was restored before. If a clock is or was\n" +
+			"wrong, or an earlier restore used --above-zxid, use that flag with a zxid that no client has seen.\n\n" +
 			"The admin address does the same for PUT /backup.",
 		Example: "  quorumlab cluster up --dir /tmp/new\n  quorumlab cluster restore monday.jsonl --dir /tmp/new\n" +
 			"  curl -f --user ops:secret -T monday.jsonl http://10.0.1.1:4301/backup",
-	}, func(ctx context.Context, c control.Cluster, args []string) error {
+	}
+	cmd.Flags().Int64Var(&aboveZxid, "above-zxid", 0, "assign only zxids above this `zxid`, whatever the clock says")
+	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		file, err := os.Open(args[0])
 		if err != nil {
 			return cli.FileError(args[0], err)
@@ -161,7 +166,7 @@ func newClusterRestore(a *app) *cobra.Command {
 		if warning := incompleteWarning(header); warning != "" {
 			a.Hint("%s", warning)
 		}
-		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file)
+		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file, aboveZxid)
 		if apiError, ok := errors.AsType[*adminapi.Error](err); ok && slices.Contains([]string{protocols.NoQuorum, protocols.NotLeader, adminapi.Timeout}, apiError.Kind) {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
 		} else if err != nil {
