@@ -161,6 +161,9 @@ func (c *runChecker) areHealthy(names []string, healthy []protocols.NodeID) bool
 // {B, C} may proceed, so only C is required. requiredNodes tries to build one quorum around each
 // node. This finds all of them if the network is split into disjoint groups.
 func (c *runChecker) requiredNodes(startTime time.Duration) (required []protocols.NodeID) {
+	if c.run.World.Setup().Protocol.Lab.NeedsLearners && !c.areAllNodesConnected() {
+		return nil
+	}
 	members := &c.run.Membership
 	foundQuorum := false
 	for first := range c.run.World.Nodes {
@@ -178,6 +181,19 @@ func (c *runChecker) requiredNodes(startTime time.Duration) (required []protocol
 		required = slices.DeleteFunc(required, func(id protocols.NodeID) bool { return !slices.Contains(intact, id) })
 	}
 	return required
+}
+
+// areAllNodesConnected reports whether all nodes are up, run at normal speed and reach each other.
+func (c *runChecker) areAllNodesConnected() bool {
+	var group []protocols.NodeID
+	for i := range c.run.World.Nodes {
+		cell := &c.run.World.Nodes[i]
+		if !cell.Up || c.run.IsImpaired(cell.ID) || !c.isConnectedToAll(cell.ID, group) {
+			return false
+		}
+		group = append(group, cell.ID)
+	}
+	return true
 }
 
 // canProgress reports whether the protocol guarantees progress if only the given nodes take part.

@@ -89,6 +89,9 @@ type Lab struct {
 	// and connected. Those are always a majority of members. If CanProgress is nil, every majority
 	// suffices.
 	CanProgress func(parameters map[string]string, members, healthy []NodeID) bool
+	// NeedsLearners is true if progress is guaranteed only while the nodes without a vote are up and
+	// connected as well.
+	NeedsLearners bool
 	// CanRepair reports whether the nodes can recover the data that their disks lost. running lists
 	// the members that are up and connected, and intact those that have lost nothing. If CanRepair
 	// is nil, recovery is possible whenever the intact members could serve clients by themselves.

@@ -85,13 +85,13 @@ func (s *server) bindHint(yamlPath, address string, err error) string {
 	return "this is not an address of this machine; behind a service address or NAT, set " + allAddresses
 }
 
-// reportMissingMembers tells readiness probes and systemd for which members a new cluster waits.
+// reportMissingMembers tells readiness probes and systemd for which peers a node without data waits.
 func (s *server) reportMissingMembers(missing []protocols.NodeID) {
 	var names []string
 	for _, id := range missing {
 		names = append(names, fmt.Sprintf("node %d at %s", id, s.config.Peers[id]))
 	}
-	reason := "a new cluster starts when all its members are up; waiting for " + strings.Join(names, ", ")
+	reason := "a new cluster starts when all its members are up, and its observers; an existing one is joined when enough peers answer; waiting for " + strings.Join(names, ", ")
 	s.admin.SetStartDelay(reason)
 	// An operator who starts the members in turn must not be kept waiting at the first.
 	s.notifySystemd("READY=1\nSTATUS=" + reason)

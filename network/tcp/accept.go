@@ -82,6 +82,7 @@ func (a *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 	}
 	level := slog.LevelDebug
 	if refused, ok := errors.AsType[*refusal](err); ok {
+		refused.Identity = d.Identity()
 		writeHandshake(secured, refused.encode()) // If this fails, the dialer sees the connection close.
 		if refused.Code != refuseDialing && a.shouldWarn(refused.Text) {
 			level = slog.LevelWarn
@@ -150,19 +151,22 @@ func (d *Driver) readHello(conn net.Conn, addresses map[protocols.NodeID]string)
 // to send if the dialer does not belong to this cluster, and otherwise nil. address is that of the
 // node that the dialer claims to be, or "".
 func (d *Driver) checkHello(h hello, conn net.Conn, address string) *refusal {
-	c := &d.config
+	c, identity := &d.config, d.Identity()
 	mayJoin := c.AdmitsUnknown && h.From != 0 && h.From != c.Self && h.From <= protocols.MaxNodeID
 	switch {
 	case h.VersionLow > ProtocolVersion || h.VersionHigh < ProtocolVersion:
-		return &refusal{refuseVersion, fmt.Sprintf("node %d speaks version %d, not %d to %d as node %d does", c.Self, ProtocolVersion, h.VersionLow, h.VersionHigh, h.From)}
+		return &refusal{Code: refuseVersion, Text: fmt.Sprintf("node %d speaks version %d, not %d to %d as node %d does", c.Self, ProtocolVersion, h.VersionLow, h.VersionHigh, h.From)}
 	case h.Cluster != c.Cluster:
-		return &refusal{refuseCluster, fmt.Sprintf("this is cluster %q, not %q", c.Cluster, h.Cluster)}
+		return &refusal{Code: refuseCluster, Text: fmt.Sprintf("this is cluster %q, not %q", c.Cluster, h.Cluster)}
 	case h.Format != c.Format:
-		return &refusal{refuseCluster, fmt.Sprintf("this cluster speaks %q, not %q", c.Format, h.Format)}
+		return &refusal{Code: refuseCluster, Text: fmt.Sprintf("this cluster speaks %q, not %q", c.Format, h.Format)}
+	case identity.IsForeign(h.Identity):
+		return &refusal{Code: refuseCluster, Text: fmt.Sprintf("node %d belongs to the cluster with the identity %v, and node %d to another cluster, %v: %s",
+			c.Self, identity, h.From, h.Identity, otherClusterHint)}
 	case h.To != c.Self:
-		return &refusal{refuseNode, fmt.Sprintf("this is node %d, not %d", c.Self, h.To)}
+		return &refusal{Code: refuseNode, Text: fmt.Sprintf("this is node %d, not %d", c.Self, h.To)}
 	case d.currentPeers()[h.From] == nil && !mayJoin:
-		return &refusal{refuseNode, fmt.Sprintf("node %d is not of this cluster", h.From)}
+		return &refusal{Code: refuseNode, Text: fmt.Sprintf("node %d is not of this cluster", h.From)}
 	}
 	if c.TLS != nil {
 		note := ""
@@ -170,8 +174,12 @@ func (d *Driver) checkHello(h hello, conn net.Conn, address string) *refusal {
 			address, note = conn.RemoteAddr().String(), " (a node that is no member is taken to be at the address from which it connects)"
 		}
 		if err := c.TLS.verifyPeer(conn, h.From, c.Cluster, address); err != nil {
-			return &refusal{refuseNode, err.Error() + note}
+			return &refusal{Code: refuseNode, Text: err.Error() + note}
 		}
+	}
+	if !identity.Admits(h.Identity) {
+		d.reportCall(h.From)
+		return &refusal{Code: refuseCluster, Text: fmt.Sprintf("node %d has no data, and joins only a cluster that it finds at the addresses in its own configuration", c.Self)}
 	}
 	return nil
 }

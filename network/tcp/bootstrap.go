@@ -31,7 +31,7 @@ type NodeFactory func(members, nodes []protocols.NodeID) (protocols.Node, error)
 // Bootstrap starts the event loop of a real server, and returns once the consensus node runs.
 // Before that, the server agrees with its peers on the cluster's membership, and checks whether its
 // own disk was wiped or rolled back (see package bootstrap). A new cluster starts only when all its
-// initial members are up.
+// initial members and its observers are up.
 //
 // The argument `members` lists the initial voters, and is ignored if the cluster already exists.
 // The consensus node is created by newNode, so config.Node is ignored. The types in bootstrap.Types
@@ -44,7 +44,10 @@ func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, n
 	}
 	nodes := slices.Sorted(slices.Values(append(slices.Collect(maps.Keys(config.Peers)), config.Self)))
 	d.bootstrap = bootstrap.New(protocols.Config{Self: config.Self, Nodes: nodes, Members: members}, d.root)
+	d.bootstrap.MayHaveGrown = config.AdmitsUnknown
 	d.root, d.node, d.newNode = d.bootstrap, nil, newNode
+	label, _ := content.Label.(bootstrap.Label)
+	d.identity.Store(uint64(label.Identity()))
 	content.Serial = randomID() // This is the bootstrap node's only source of randomness.
 	go d.run(content)
 	select {
@@ -66,31 +69,47 @@ func randomID() uint64 { return 1 + rand.Uint64N(math.MaxInt64) }
 // make the node send to them.
 func (d *Driver) createNode() (err error) {
 	label := &d.bootstrap.Label
+	d.log.Info("the node belongs to a cluster", "identity", label.Identity(), "firstMembers", label.Members())
 	for _, id := range label.Nodes {
 		if id != d.config.Self {
 			d.peerWithID(id)
 		}
 	}
+	if d.bootstrap.MayHaveGrown {
+		d.goroutines.Go(d.callAbsentPeers)
+	}
 	d.node, err = d.newNode(label.Members(), label.Nodes)
 	return err
 }
 
-// logBootstrapNote logs a report that the node makes while it forms or joins its cluster, if an
-// operator needs to see it. Such reports concern missing members, a peer that disagrees about the
+// onBootstrapNote acts on a report that the node makes while it forms or joins its cluster, and logs it
+// if an operator needs to see it. Such reports concern missing peers, a peer that disagrees about the
 // cluster, or a rolled-back disk.
-func (d *Driver) logBootstrapNote(note protocols.Note) {
+func (d *Driver) onBootstrapNote(note protocols.Note) {
 	switch note.Kind {
+	case bootstrap.Bootstrapped:
+		d.identity.Store(uint64(d.bootstrap.Label.Identity()))
 	case bootstrap.Waiting:
-		d.log.Info("a new cluster starts when all its members are up", "missing", note.Value,
-			"hint", "start them; a StatefulSet needs podManagementPolicy: Parallel, and its Service publishNotReadyAddresses: true")
+		d.log.Info("a new cluster starts when all its members are up, and its observers; an existing one is joined when enough peers answer", "missing", note.Value,
+			"hint", "start them, or remove them from the configuration if they are gone for good; "+
+				"a StatefulSet needs podManagementPolicy: Parallel, and its Service publishNotReadyAddresses: true")
 		if d.config.OnWaiting != nil {
 			d.config.OnWaiting(note.Value.([]protocols.NodeID))
 		}
 	case bootstrap.OtherMembers:
 		d.log.Warn("the cluster cannot start, because a peer is configured with other members", "peer", note.Value, "members", d.bootstrap.Members)
 	case bootstrap.OtherCluster:
-		d.log.Warn("a peer belongs to another cluster with the same name, and is ignored", "peer", note.Value,
-			"hint", "one of the two nodes has a data folder from elsewhere")
+		d.peerWithID(note.Value.([]protocols.NodeID)[0]).dropIfForeign()
+	case bootstrap.Called:
+		d.log.Error("this node has no data and no peers, but an existing cluster takes it for one of its nodes, so it forms no second cluster", "caller", note.Value,
+			"hint", "add that cluster's nodes to the peers (server.N in a zoo.cfg) and restart this node; if the caller is a stranger, correct its addresses first")
+	case bootstrap.Disputed:
+		var peers []string
+		for _, claim := range note.Value.([]bootstrap.Claim) {
+			peers = append(peers, d.describePeer(claim.Peer, claim.Cluster))
+		}
+		d.log.Warn("the peers belong to different clusters, and this node joins one only if most of them belong to it", "peers", peers,
+			"hint", "correct the address of the peer that belongs to another cluster, or stop that peer")
 	case bootstrap.RolledBack:
 		if d.bootstrap.Phase == bootstrap.Starting {
 			d.log.Warn(ErrRolledBack.Error())

@@ -60,7 +60,7 @@ type Config struct {
 	// individual effects, but not the slice that holds the effects.
 	Observers []func(Step)
 	// OnWaiting, if not nil, is called by the event loop whenever a new cluster begins to wait for
-	// another set of its initial members.
+	// another set of its initial members and observers.
 	OnWaiting func(missing []protocols.NodeID)
 	// Limits bounds the memory and the time that peers and clients can use.
 	Limits Limits

@@ -28,6 +28,9 @@
 // A peer may have several addresses, which are dialed in turn. They can change while the node runs
 // ([Config.PeersAfter]), and a node without an address may be allowed to connect ([Config.AdmitsUnknown]).
 //
+// The handshake states the identity of each end's cluster (identity.go). A node of another cluster is
+// refused before it can affect a connection, and both ends log the other's address.
+//
 // Frames and their checksums are those of package network. A frame holds all messages that were
 // queued (outbox.go), each in the canonical encoding of package codec, where a type is identified by
 // its stable name from protocols.Types. An oversized frame, a wrong checksum, undecodable bytes or a

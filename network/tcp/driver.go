@@ -48,6 +48,12 @@ type Driver struct {
 	// processID is a random, nonzero number by which peers tell this driver from another process that
 	// uses the same node ID.
 	processID uint64
+	// identity holds the result of the method Identity.
+	identity atomic.Uint64
+	// hasReportedCall is true once the bootstrap node has been passed a bootstrap.Call.
+	hasReportedCall atomic.Bool
+	// foreignLog reports connections with nodes of other clusters.
+	foreignLog *LimitedLog
 	// peers holds the connection state of every other node, by ID. The map is never modified; it is
 	// replaced when a node is added, with peersMu held.
 	peers          atomic.Pointer[map[protocols.NodeID]*peer]
@@ -150,6 +156,7 @@ func newDriver(config Config) (*Driver, protocols.Disk, error) {
 	d.clients.all = map[protocols.NodeID]Client{}
 	d.scheduler.wakeLoop = d.mailbox.wake
 	d.acceptor.driver = d
+	d.foreignLog = NewLimitedLog(d.log, slog.LevelWarn, "a peer belongs to another cluster, and is ignored", 1)
 	content, err := config.Disk.Recover(d.onSynced)
 	if err != nil {
 		return nil, content, fmt.Errorf("the disk cannot be used: %w", err)
@@ -226,10 +233,7 @@ func (d *Driver) run(content protocols.Disk) {
 	defer d.shutDown()
 	d.goroutines.Go(func() { d.acceptor.run(d.ctx) })
 	if d.bootstrap != nil {
-		if label, _ := content.Label.(bootstrap.Label); !label.Complete {
-			d.joinIfObserverIsInUse()
-		}
-		if d.awaitUniqueID(); d.ctx.Err() != nil {
+		if d.probeUntilIDIsFree(); d.ctx.Err() != nil {
 			return
 		}
 	}
@@ -438,7 +442,7 @@ func (d *Driver) onNote(note protocols.Note) {
 	case note.Kind == protocols.MembershipChanged && d.config.PeersAfter != nil:
 		d.setAddresses(d.config.PeersAfter(note.Value.(protocols.Reconfigure)))
 	case d.bootstrap != nil:
-		d.logBootstrapNote(note)
+		d.onBootstrapNote(note)
 	}
 }
 

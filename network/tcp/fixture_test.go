@@ -280,9 +280,14 @@ func (f *fixture) open() *peerEnd {
 
 // greet opens a connection to the driver and sends a hello, or a probe if processID is 0.
 func (f *fixture) greet(from protocols.NodeID, processID uint64) *peerEnd {
+	return f.greetFrom(bootstrap.Unstated, from, processID)
+}
+
+// greetFrom is like greet for a peer that states its cluster.
+func (f *fixture) greetFrom(cluster bootstrap.Identity, from protocols.NodeID, processID uint64) *peerEnd {
 	return f.open().write(hello{
 		VersionLow: ProtocolVersion, VersionHigh: ProtocolVersion, From: from, To: 2, Cluster: "test",
-		ProcessID: processID, IsProbe: processID == 0,
+		ProcessID: processID, IsProbe: processID == 0, Identity: cluster,
 	}.encode())
 }
 

@@ -14,11 +14,11 @@ import (
 // FuzzHandshake checks that any bytes are either rejected or parsed into a frame that encodes to
 // the same bytes, and that no more than one handshake frame is read.
 func FuzzHandshake(f *testing.F) {
-	f.Add(network.AppendFrame(nil, hello{1, 1, 1, 2, "test", "zab", 7, false}.encode()))
+	f.Add(network.AppendFrame(nil, hello{1, 1, 1, 2, "test", "zab", 7, false, 9}.encode()))
 	f.Add(network.AppendFrame(nil, welcome{1, 7}.encode()))
-	f.Add(network.AppendFrame(nil, (&refusal{refuseCluster, "another one"}).encode()))
-	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, true}.encode(), "more"...)))
-	f.Add(network.AppendFrame(nil, probeReply{true, []protocols.NodeID{1, 3}}.encode()))
+	f.Add(network.AppendFrame(nil, (&refusal{refuseCluster, "another one", 9}).encode()))
+	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, true, 0}.encode(), "more"...)))
+	f.Add(network.AppendFrame(nil, probeReply{true, []protocols.NodeID{1, 3}, 9}.encode()))
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, said []byte) {
 		reader := bytes.NewReader(said)

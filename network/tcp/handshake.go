@@ -16,6 +16,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/network/internal/socketio"
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 )
 
 // The dialer of a connection sends a hello, which says who it is and whom it wants to reach. The
@@ -28,13 +29,14 @@ import (
 // preceded by its length in one byte.
 //
 //	hello        "QLAB" 1  lowest version (16)  highest version (16)  from (16)  to (16)
-//	                       cluster  format  process ID (64)
+//	                       cluster  format  process ID (64)  identity (64)
 //	welcome      "QLAB" 2  version (16)  process ID (64)
-//	refusal      "QLAB" 3  code (8)  text
+//	refusal      "QLAB" 3  code (8)  text  identity (64)
 //	probe        "QLAB" 4  the fields of a hello
-//	probe reply  "QLAB" 5  duplicate ID (8)  number of nodes (16)  each node (16)
+//	probe reply  "QLAB" 5  duplicate ID (8)  number of nodes (16)  each node (16)  identity (64)
 //
-// A later version may append fields to a frame, but must not change the existing ones.
+// A later version may append fields to a frame, but must not change the existing ones. The identity
+// of the sender's cluster was appended in that way, and is bootstrap.Unstated if it is missing.
 const (
 	magic = "QLAB"
 	// maxHandshakeBytes is the largest handshake frame that is accepted.
@@ -65,6 +67,8 @@ type hello struct {
 	// IsProbe is true if the dialer wants no lasting connection, and only asks which nodes the
 	// receiver knows and whether another process uses the dialer's ID.
 	IsProbe bool
+	// Identity is that of the dialer's cluster.
+	Identity bootstrap.Identity
 }
 
 // welcome is the answer of a node that accepts a connection.
@@ -83,6 +87,8 @@ type probeReply struct {
 	DuplicateID bool
 	// Nodes lists the nodes in the configuration of the answering node, including itself.
 	Nodes []protocols.NodeID
+	// Identity is that of the answering node's cluster.
+	Identity bootstrap.Identity
 }
 
 // refusal is the handshake frame with which a node rejects an incoming connection. It also serves
@@ -93,6 +99,8 @@ type refusal struct {
 	Code byte
 	// Text explains the refusal to an operator.
 	Text string
+	// Identity is that of the refusing node's cluster.
+	Identity bootstrap.Identity
 }
 
 // These codes say why a node refuses a peer's connection during the handshake. The values are part
@@ -100,8 +108,8 @@ type refusal struct {
 const (
 	// refuseVersion means that the two nodes have no protocol version in common.
 	refuseVersion byte = 1
-	// refuseCluster means that the nodes differ in their cluster's name, their protocol, or a
-	// setting on which they must agree.
+	// refuseCluster means that the nodes differ in their cluster's name or identity, their protocol,
+	// or a setting on which they must agree.
 	refuseCluster byte = 2
 	// refuseNode means that the dialer is not a known peer, or has reached another node than it wanted.
 	refuseNode byte = 3
@@ -123,7 +131,7 @@ var errNoAddress = errors.New("the configuration does not list it among the peer
 // fields returns pointers to the fields of a dialer's first handshake frame, in their order on the
 // wire.
 func (h *hello) fields() []any {
-	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.ProcessID}
+	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.ProcessID, &h.Identity}
 }
 
 // fields returns pointers to the fields of the handshake frame that accepts a connection, in their
@@ -132,11 +140,11 @@ func (w *welcome) fields() []any { return []any{&w.Version, &w.ProcessID} }
 
 // fields returns pointers to the fields of the handshake frame that refuses a connection, in their
 // order on the wire.
-func (r *refusal) fields() []any { return []any{&r.Code, &r.Text} }
+func (r *refusal) fields() []any { return []any{&r.Code, &r.Text, &r.Identity} }
 
 // fields returns pointers to the fields of r, in their order on the wire. r is a peer's reply to a
 // probe, a one-off query for the peer's configuration.
-func (r *probeReply) fields() []any { return []any{&r.DuplicateID, &r.Nodes} }
+func (r *probeReply) fields() []any { return []any{&r.DuplicateID, &r.Nodes, &r.Identity} }
 
 // encode returns the wire form of a dialer's first handshake frame. That frame either opens a
 // lasting connection or makes a one-off query (a probe).
@@ -206,6 +214,10 @@ func decodeFields(b []byte, fields []any) bool {
 			get(&count)
 			*f = make([]protocols.NodeID, count)
 			get(*f)
+		case *bootstrap.Identity:
+			if r.Len() > 0 {
+				get(f)
+			}
 		default:
 			get(f)
 		}
@@ -283,7 +295,7 @@ func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
 	d := p.driver
 	ctx, cancel := context.WithTimeout(ctx, d.config.Limits.HandshakeTimeout)
 	defer cancel()
-	conn, answer, err := d.config.dialAndGreet(ctx, p.id, p.currentAddress(), hello{ProcessID: d.processID})
+	conn, answer, err := d.config.dialAndGreet(ctx, p.id, p.currentAddress(), hello{ProcessID: d.processID, Identity: d.Identity()})
 	if err != nil {
 		return nil, 0, err
 	}

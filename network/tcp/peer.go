@@ -4,15 +4,16 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 )
 
 // Two nodes have at most one connection at a time, like the simulated stream link of package
@@ -55,6 +56,8 @@ type peer struct {
 	id     protocols.NodeID
 	// acceptMu is held while a handshake of the peer is answered.
 	acceptMu sync.Mutex
+	// statedIdentity is the bootstrap.Identity in the peer's last hello or reply to a probe.
+	statedIdentity atomic.Uint64
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
@@ -285,7 +288,7 @@ func (p *peer) dial() {
 		conn, processID, err := p.connect(ctx)
 		refused, _ := errors.AsType[*refusal](err)
 		if refused != nil && refused.Code == refuseDuplicateID && p.driver.hasStarted() {
-			p.driver.fail(fmt.Errorf("%w, as node %d reports", ErrDuplicateID, p.id))
+			err = p.onDuplicateID(refused)
 		} else if refused != nil && refused.Code == refuseDialing {
 			p.unlessCanceled(ctx, func() { p.state = stateAwaitingDial })
 			Sleep(ctx, p.driver.config.Limits.HandshakeTimeout) // The peer's dial cancels ctx.
@@ -293,7 +296,7 @@ func (p *peer) dial() {
 		}
 		if err != nil {
 			p.unlessCanceled(ctx, func() { p.onDialFailed(err) })
-		} else if !p.unlessCanceled(ctx, func() { p.startStream(conn, processID, true) }) {
+		} else if !p.unlessCanceled(ctx, func() { p.startStream(conn, processID, bootstrap.Unstated, true) }) {
 			conn.Close()
 		}
 	})
@@ -340,13 +343,15 @@ func dialErrorLevel(reason error) slog.Level {
 }
 
 // startStream makes conn, whose handshake has succeeded, the connection with the peer, and starts
-// to read and write. processID is the random number that identifies the peer's process. dialed is
-// true if this node opened the connection. The caller holds p.mu.
-func (p *peer) startStream(conn net.Conn, processID uint64, dialed bool) {
+// to read and write. processID is the random number that identifies the peer's process, and identity
+// is what it has said of its cluster. dialed is true if this node opened the connection. The caller
+// holds p.mu.
+func (p *peer) startStream(conn net.Conn, processID uint64, identity bootstrap.Identity, dialed bool) {
 	p.state = stateConnected
 	p.stats.Connects++
 	p.driver.log.Info("a peer has connected", "peer", p.id, "address", conn.RemoteAddr().String())
 	p.stream = newStream(p, conn, processID, dialed)
+	p.stream.peerIdentity.Store(uint64(identity))
 	p.driver.goroutines.Go(p.stream.run)
 	notify(p.stream.wake)
 }
@@ -359,6 +364,9 @@ func (p *peer) onStreamEnded(s *stream, reason error) {
 	defer p.mu.Unlock()
 	p.stream, p.state = nil, stateIdle
 	p.stats.Breaks++
+	if reason == errOtherCluster { // The next dial is likely to reach the same stranger.
+		p.backoff = p.driver.config.Limits.MaxBackoff
+	}
 	p.driver.log.Info("the connection broke", "peer", p.id, "error", reason)
 	p.dropQueueAndDisconnect()
 	close(s.done)
@@ -379,10 +387,11 @@ func (p *peer) close() {
 // connection with the peer once the peer has confirmed it. If the error is a *refusal, the caller
 // must send it. verified is the address of the peer at the time when its certificate was checked.
 func (p *peer) accept(conn net.Conn, h hello, verified string) error {
+	p.statedIdentity.Store(uint64(h.Identity))
 	p.replaceUnconfirmed(conn)
 	p.acceptMu.Lock()
 	defer p.acceptMu.Unlock()
-	if p.isConnectedToOtherProcess(h.ProcessID) {
+	if p.isHeldByOtherProcess(h) {
 		return &refusal{Code: refuseDuplicateID, Text: duplicateIDText(p.id)}
 	}
 	if err := p.beginAccepting(conn); err != nil {
@@ -416,22 +425,22 @@ func (p *peer) accept(conn net.Conn, h hello, verified string) error {
 	}
 	p.abortConnecting()
 	p.backoff = 0
-	p.startStream(conn, h.ProcessID, false)
+	p.startStream(conn, h.ProcessID, h.Identity, false)
 	if p.address != verified {
 		p.verifyStream()
 	}
 	return nil
 }
 
-// isConnectedToOtherProcess detects two processes that use the same node ID. processID is the
-// random number with which a process has just introduced itself as this peer. The result is true if
-// the existing connection with the peer belongs to a different process that is still alive. The
-// method waits briefly, so that a process that has just ended is not taken to be alive.
-func (p *peer) isConnectedToOtherProcess(processID uint64) bool {
+// isHeldByOtherProcess detects two processes that use the same node ID. One has just introduced itself
+// as this peer with h. The result is true if the existing connection with the peer belongs to a
+// different process that is still alive, and is to be kept. The method waits briefly, so that a
+// process that has just ended is not taken to be alive.
+func (p *peer) isHeldByOtherProcess(h hello) bool {
 	p.mu.Lock()
 	s := p.stream
 	p.mu.Unlock()
-	if s == nil || s.peerProcessID == 0 || s.peerProcessID == processID {
+	if s == nil || s.peerProcessID == 0 || s.peerProcessID == h.ProcessID || !p.driver.Identity().Keeps(s.identity(), h.Identity) {
 		return false
 	}
 	select {

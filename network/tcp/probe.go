@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 )
 
 // A probe is a handshake that asks a peer about its connections and its configuration, and then
@@ -29,24 +30,25 @@ const (
 	probeRetryInterval = 50 * time.Millisecond
 )
 
-// awaitUniqueID waits until no peer is connected to another process with this node's ID, or until
-// the driver stops. Peers could not tell two such processes apart, and would count the votes of
-// both. The node waits rather than fails, because the other process may be its own predecessor on a
-// machine that has just crashed.
-func (d *Driver) awaitUniqueID() {
+// probeUntilIDIsFree waits until package bootstrap believes no peer that is connected to another process
+// with this node's ID, or until the driver stops. The node waits rather than fails, because the other
+// process may be its own predecessor on a machine that has just crashed.
+func (d *Driver) probeUntilIDIsFree() {
 	for warned := false; ; warned = true {
-		replies := d.config.probePeers(d.ctx, d.config.Peers, probeTimeout)
-		var reporters []protocols.NodeID
+		replies := d.probePeers(d.ctx, d.config.Peers)
+		var known []bootstrap.Identity
+		for _, reply := range replies {
+			known = append(known, reply.Identity)
+		}
+		var reporters []string
 		for _, id := range slices.Sorted(maps.Keys(replies)) {
-			if replies[id].DuplicateID {
-				reporters = append(reporters, id)
+			report := bootstrap.IDReport{Cluster: replies[id].Identity, IsTaken: replies[id].DuplicateID}
+			if d.Identity().Believes(report, known) {
+				reporters = append(reporters, d.describePeer(id, report.Cluster))
 			}
 		}
 		if len(reporters) == 0 {
-			if nodes := d.config.unconfiguredNodes(replies); len(nodes) > 0 && !d.config.AdmitsUnknown {
-				d.log.Warn("the peers have addresses for nodes that this node's configuration lacks, so it may not reach the leader", "nodes", nodes,
-					"hint", "add them to the peers of this node (server.N in a zoo.cfg), or remove them from the other configurations")
-			}
+			d.logUnconfiguredNodes(replies)
 			return
 		}
 		if !warned {
@@ -58,26 +60,12 @@ func (d *Driver) awaitUniqueID() {
 	}
 }
 
-// joinIfObserverIsInUse keeps a member of a new cluster from starting that cluster if a running observer
-// refuses it as unknown. That observer belongs to an existing cluster, whose configuration is still to be
-// edited. The members do not wait for observers, and would start a second, empty cluster beside it.
-func (d *Driver) joinIfObserverIsInUse() {
-	for _, id := range slices.Sorted(maps.Keys(d.config.Peers)) {
-		if members := d.bootstrap.Members; slices.Contains(members, d.config.Self) && !slices.Contains(members, id) && d.isUnknownTo(id) {
-			d.log.Warn("an observer is running and does not know this node, so the node waits to join that one's cluster", "peer", id,
-				"hint", "add this node to the observer's peers (server.N in a zoo.cfg), and restart the observer; if the cluster is new, restart this node after that")
-			d.bootstrap.Members = nil // A node that is no member only learns the outcome of the bootstrap.
-		}
+// logUnconfiguredNodes warns if the peers' replies name nodes that this node cannot reach.
+func (d *Driver) logUnconfiguredNodes(replies map[protocols.NodeID]probeReply) {
+	if nodes := d.config.unconfiguredNodes(replies); len(nodes) > 0 && !d.config.AdmitsUnknown {
+		d.log.Warn("the peers have addresses for nodes that this node's configuration lacks, so it may not reach the leader", "nodes", nodes,
+			"hint", "add them to the peers of this node (server.N in a zoo.cfg), or remove them from the other configurations")
 	}
-}
-
-// isUnknownTo reports whether a peer answers a probe by saying that this node is not of its cluster.
-func (d *Driver) isUnknownTo(id protocols.NodeID) bool {
-	ctx, cancel := context.WithTimeout(d.ctx, min(probeTimeout, d.config.Limits.HandshakeTimeout))
-	defer cancel()
-	_, err := d.config.probe(ctx, id, d.config.Peers[id])
-	refused, ok := errors.AsType[*refusal](err)
-	return ok && refused.Code == refuseNode
 }
 
 // duplicateIDText returns the log message for two processes that use the same node ID.
@@ -114,7 +102,7 @@ func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeI
 	if len(nodes) == 0 {
 		return 0, 0
 	}
-	replies := d.config.probePeers(ctx, d.addresses(), probeTimeout)
+	replies := d.probePeers(ctx, d.addresses())
 	replies[d.config.Self] = probeReply{Nodes: d.reachableNodes()}
 	for _, id := range nodes {
 		for _, other := range nodes {
@@ -127,11 +115,11 @@ func (d *Driver) FindMissingAddress(ctx context.Context, nodes []protocols.NodeI
 }
 
 // probePeers asks the given peers in parallel which nodes they know, and whether another
-// process uses this node's ID. It returns the replies that arrive within the timeout. After the
+// process uses this node's ID. It returns the replies that arrive within probeTimeout. After the
 // first reply it waits only briefly for the rest, so that an unreachable peer does not delay a
 // start.
-func (c *Config) probePeers(ctx context.Context, peers map[protocols.NodeID]string, timeout time.Duration) map[protocols.NodeID]probeReply {
-	ctx, cancel := context.WithTimeout(ctx, min(timeout, c.Limits.HandshakeTimeout))
+func (d *Driver) probePeers(ctx context.Context, peers map[protocols.NodeID]string) map[protocols.NodeID]probeReply {
+	ctx, cancel := context.WithTimeout(ctx, min(probeTimeout, d.config.Limits.HandshakeTimeout))
 	defer cancel()
 	var (
 		all, firstAttempts sync.WaitGroup
@@ -147,11 +135,11 @@ func (c *Config) probePeers(ctx context.Context, peers map[protocols.NodeID]stri
 	})
 	for id, address := range peers {
 		all.Go(func() {
-			reply, err := c.probe(ctx, id, address)
+			reply, err := d.probe(ctx, id, address)
 			firstAttempts.Done()
 			// While a silent peer holds up the round, a peer that was down may come up and end the wait.
 			for err != nil && !errors.As(err, new(*refusal)) && Sleep(retryCtx, probeRetryInterval) {
-				reply, err = c.probe(retryCtx, id, address)
+				reply, err = d.probe(retryCtx, id, address)
 			}
 			if err != nil {
 				return
@@ -168,8 +156,8 @@ func (c *Config) probePeers(ctx context.Context, peers map[protocols.NodeID]stri
 
 // probe asks one peer which nodes it knows, and whether another process is connected to it under
 // this node's ID.
-func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string) (probeReply, error) {
-	conn, answer, err := c.dialAndGreet(ctx, id, address, hello{IsProbe: true})
+func (d *Driver) probe(ctx context.Context, id protocols.NodeID, address string) (probeReply, error) {
+	conn, answer, err := d.config.dialAndGreet(ctx, id, address, hello{IsProbe: true, Identity: d.Identity()})
 	if err != nil {
 		return probeReply{}, err
 	}
@@ -178,6 +166,7 @@ func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string)
 	if !ok {
 		return probeReply{}, errNoHandshake
 	}
+	d.peerWithID(id).statedIdentity.Store(uint64(reply.Identity))
 	return reply, nil
 }
 
@@ -185,8 +174,11 @@ func (c *Config) probe(ctx context.Context, id protocols.NodeID, address string)
 // the nodes in this node's configuration, and says whether another process is already connected
 // under the asking peer's ID.
 func (d *Driver) answerProbe(h hello) probeReply {
+	p := d.peerWithID(h.From)
+	p.statedIdentity.Store(uint64(h.Identity))
 	return probeReply{
-		DuplicateID: d.peerWithID(h.From).isConnectedToOtherProcess(h.ProcessID),
+		DuplicateID: p.isHeldByOtherProcess(h),
 		Nodes:       d.reachableNodes(),
+		Identity:    d.Identity(),
 	}
 }

@@ -28,12 +28,12 @@ func TestStartWaitsUntilTheIDIsUnique(t *testing.T) {
 			ctx, cancel := context.WithCancel(f.t.Context())
 			defer cancel()
 			result := f.bootstrap(ctx)
-			p := f.greet(3, firstProcess)
+			p := f.greetFrom(bootstrap.Unformed, 3, firstProcess)
 			welcomed := inBackground(func() error {
 				_, err := readHandshake(p)
 				return err
 			})
-			expect(f, "the nodes in a probe's reply", len(readAs[probeReply](f.greet(3, 0)).Nodes), 2)
+			expect(f, "the nodes in a probe's reply", len(readAs[probeReply](f.greetFrom(bootstrap.Unformed, 3, 0)).Nodes), 2)
 			for range 3 {
 				probe := <-f.dials
 				expect(f, "IsProbe", readAs[hello](probe).IsProbe, true)
@@ -113,7 +113,7 @@ func TestStopWaitsBrieflyForTheLabel(t *testing.T) {
 
 func TestProbeWaitsBrieflyForSilentPeers(t *testing.T) {
 	withDriver(t, func(f *fixture) {
-		probe := func() int { return len(f.config.probePeers(f.t.Context(), f.config.Peers, probeTimeout)) }
+		probe := func() int { return len(f.driver.probePeers(f.t.Context(), f.config.Peers)) }
 		for roundTrip, want := range map[time.Duration]time.Duration{0: minStragglerWait, 400 * time.Millisecond: 800 * time.Millisecond} {
 			replies := inBackground(probe)
 			advance(roundTrip)

@@ -16,6 +16,7 @@ import (
 	"quorumlab/network/internal/bufferpool"
 	"quorumlab/network/internal/socketio"
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/codec"
 )
 
@@ -27,6 +28,8 @@ type stream struct {
 	// peerProcessID is the random number that identifies the peer's process, as sent in its
 	// handshake.
 	peerProcessID uint64
+	// peerIdentity holds the result of the method identity.
+	peerIdentity atomic.Uint64
 	// startTime is when the handshake was completed.
 	startTime time.Time
 	// lastFrameAge is the time from startTime to the arrival of the last frame, in nanoseconds.
@@ -229,6 +232,9 @@ func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]prot
 		}
 		message, err := s.peer.driver.config.Codec.DecodeCompatible(frame[:length])
 		frame = frame[length:]
+		if hello, ok := message.(bootstrap.Hello); ok {
+			s.peerIdentity.Store(uint64(hello.Identity()))
+		}
 		if err == nil {
 			messages = append(messages, message)
 		} else if err = s.onDecodeError(err); err != nil {

@@ -109,7 +109,9 @@ func TestProbeNoticesAPeerThatComesUp(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	config := Config{Cluster: "test", Self: 1, Peers: peers, Limits: Limits{HandshakeTimeout: time.Hour}, Dial: dialTCP}
-	if replies := config.probePeers(ctx, config.Peers, time.Hour); len(replies) != 1 || ctx.Err() != nil {
+	d := &Driver{config: config, ctx: ctx}
+	d.peers.Store(&map[protocols.NodeID]*peer{})
+	if replies := d.probePeers(ctx, config.Peers); len(replies) != 1 || ctx.Err() != nil {
 		t.Errorf("%d peers answered, %v", len(replies), ctx.Err())
 	}
 }

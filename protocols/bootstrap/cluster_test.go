@@ -39,6 +39,8 @@ type direction struct{ from, to protocols.NodeID }
 type testCluster struct {
 	t   testing.TB
 	ids []protocols.NodeID
+	// files holds the nodes and members in a node's configuration. Without an entry, all nodes are members.
+	files map[protocols.NodeID]protocols.Config
 	// nodes holds the nodes that are up.
 	nodes    map[protocols.NodeID]*Node
 	disks    map[protocols.NodeID]*protocols.Disk
@@ -110,7 +112,11 @@ func (c *testCluster) step(id protocols.NodeID, event protocols.Event) {
 // boot starts the given nodes from their disks.
 func (c *testCluster) boot(ids ...protocols.NodeID) {
 	for _, id := range ids {
-		c.nodes[id], c.timers[id] = New(protocols.Config{Self: id, Nodes: c.ids}, &recorder{}), map[protocols.Timer]time.Duration{}
+		file, ok := c.files[id]
+		if file.Self = id; !ok {
+			file.Nodes = c.ids
+		}
+		c.nodes[id], c.timers[id] = New(file, &recorder{}), map[protocols.Timer]time.Duration{}
 		c.step(id, protocols.Recovered{Disk: c.copyDisk(id)})
 	}
 }

@@ -12,18 +12,36 @@
 // # Bootstrap
 //
 // Every disk gets a random serial, which is stored in its [Label]. The initial disks of a cluster
-// are the disks, named by their serials, that its initial members had at the start. A node that does not know the initial disks
-// exchanges a [Hello] with every peer, and applies the first of these rules that fits:
+// are the disks, named by their serials, that its initial members had at the start. A node
+// that does not know the initial disks exchanges a [Hello] with every peer, and applies the first of
+// these rules that fits:
 //
-//  1. If a peer has completed the bootstrap, the node adopts that peer's initial disks.
-//  2. If all members have answered, the node proposes their current disks as the initial disks.
+//  1. If a peer has completed the bootstrap, the node joins a cluster (see below), or waits.
+//  2. If all members and observers have answered, the node proposes the members' current disks as the
+//     initial disks. A silent observer may hold the data of a cluster that is moving to these members.
 //  3. If all members have answered its latest proposal with the same proposal, the bootstrap is
 //     complete.
 //
 // Proposals and decisions are on disk before a peer hears of them. Two members cannot decide
 // differently: each would have seen the other hold its own final proposal after making that
 // proposal, which is impossible in both directions at once. A new cluster therefore starts only
-// when all its initial members are up. The invariant "bootstrap-once" states the guarantee.
+// when all its initial members and its observers are up. The invariant "bootstrap-once" states the
+// guarantee. A node without peers has nobody to ask. If clients can have added others, it first waits
+// four seconds for a [Call] from them.
+//
+// # Other clusters
+//
+// A cluster's [Identity] is a hash of its initial disks. Names, IDs and addresses do not identify it:
+// most clusters have the same name and IDs, and addresses are reused. A node records nothing that a
+// node of another cluster, or of none, tells it, and passes none of its messages on.
+//
+// A node without data joins a cluster that it finds at the addresses in its own configuration, and only
+// if most of the peers that have a cluster belong to that one. The invariant "joins-majority" states
+// the guarantee.
+//
+// The contract of a node cannot express two processes with one ID, or who has dialed whom. The decisions
+// that depend on that are pure functions, which the transport calls: [Identity.Admits], [Identity.Keeps]
+// and [Identity.Believes]. Unit tests reach them and the wait for a Call, but sweeps and searches do not.
 //
 // # Rollback detection
 //
@@ -53,6 +71,9 @@
 //   - If all disks are rolled back to the same instant, no evidence is left. If all members' disks
 //     that knew of the bootstrap are lost, the members bootstrap a new, empty cluster. Nodes with
 //     different initial disks never exchange messages of the wrapped protocol.
+//   - A node without data cannot know of a cluster that its configuration does not name and that does
+//     not call it. It joins a stranger if it reaches no node of its own cluster, and the stranger has
+//     never seen a node with its ID, or a second stranger agrees.
 //
 // # Requirements
 //

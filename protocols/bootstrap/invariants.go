@@ -7,11 +7,13 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/internal/ordered"
 )
 
-// invariants returns the two properties that this package guarantees. First, all nodes agree on
+// invariants returns the properties that this package guarantees. First, all nodes agree on
 // which disks the members had when the cluster first started. Second, if a disk is restored from a
-// backup, the loss of its later writes is detected, provided that some peer knew of them.
+// backup, the loss of its later writes is detected, provided that some peer knew of them. Third,
+// a node without data is not captured by another cluster if it can know better.
 func invariants() []protocols.Invariant {
 	return []protocols.Invariant{
 		{
@@ -31,6 +33,14 @@ func invariants() []protocols.Invariant {
 			Source:     "Apache Kafka, KIP-853; Matetic et al.: ROTE: Rollback Protection for Trusted Execution (USENIX Security 2017)",
 			Notes:      []protocols.NoteKind{Booted, Observed, Linked, RolledBack},
 			NewWatcher: func() protocols.Watcher { return &RollbackWatcher{Nodes: map[protocols.NodeID]NodeHistory{}} },
+		},
+		{
+			Name: "joins-majority",
+			Statement: "A node without data joins a cluster only if more of its peers have belonged to it than belong to other clusters, " +
+				"not counting peers that it has failed to reach or that have changed since its start.",
+			Source:     "etcd, issue 16002; etcd's cluster ID",
+			Notes:      []protocols.NoteKind{Booted, Bootstrapped, Unreachable},
+			NewWatcher: func() protocols.Watcher { return &JoinWatcher{Nodes: map[protocols.NodeID]JoinHistory{}} },
 		},
 	}
 }
@@ -86,6 +96,80 @@ func (w *InitialDisksWatcher) Observe(event protocols.NoteEvent) (exercised bool
 		}
 	}
 	return exercised, violation
+}
+
+// JoinWatcher checks the invariant "joins-majority". It knows the cluster of every node, whether or not
+// the joining node has asked.
+type JoinWatcher struct {
+	// Nodes holds the history of each node that has booted.
+	Nodes map[protocols.NodeID]JoinHistory
+}
+
+// JoinHistory is what a JoinWatcher knows about one node.
+type JoinHistory struct {
+	// Clusters lists the clusters to which the node has belonged.
+	Clusters []Identity
+	// Current is the node's cluster. It is Unstated if there is none, or if the node has restarted from a
+	// disk that may be of any of several.
+	Current Identity
+	// Witnesses lists the peers that the node could ask: they have had their cluster and have been
+	// reachable ever since its start. It is nil unless the node has a new disk and no cluster.
+	Witnesses []protocols.NodeID
+}
+
+// Observe returns a violation if a node joins a cluster against the majority of its peers. exercised is
+// true if the node had a peer to ask.
+func (w *JoinWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	history := w.Nodes[event.Node]
+	switch value := event.Value.(type) {
+	case Boot:
+		history.Witnesses = nil
+		if !value.Complete || len(history.Clusters) > 1 {
+			history.Current = Unstated
+		}
+		for _, id := range value.Peers {
+			if value.Previous == 0 && w.Nodes[id].Current != Unstated {
+				history.Witnesses = append(history.Witnesses, id)
+			}
+		}
+		for _, id := range ordered.Keys(w.Nodes) {
+			w.Nodes[id] = w.Nodes[id].withoutWitness(event.Node)
+		}
+	case []protocols.NodeID:
+		history = history.withoutWitness(value[0])
+	case []InitialDisk:
+		history.Current = identityOf(value, true)
+		exercised = len(history.Witnesses) > 0
+		if w.isOutvoted(event.Node, history) {
+			violation = i18n.New("bootstrap.captured", "Node", event.Name)
+		}
+		history.Witnesses = nil
+		if !slices.Contains(history.Clusters, history.Current) {
+			history.Clusters = append(history.Clusters, history.Current)
+		}
+	}
+	w.Nodes[event.Node] = history
+	return exercised, violation
+}
+
+// isOutvoted reports whether the witnesses of a node that are of other clusters than the one that it has
+// chosen are at least as many as the other nodes that have ever been of that one.
+func (w *JoinWatcher) isOutvoted(node protocols.NodeID, h JoinHistory) bool {
+	var supporters, rivals int
+	for _, id := range ordered.Keys(w.Nodes) {
+		if other := w.Nodes[id]; slices.Contains(h.Witnesses, id) && other.Current != h.Current {
+			rivals++
+		} else if id != node && slices.Contains(other.Clusters, h.Current) {
+			supporters++
+		}
+	}
+	return rivals > 0 && rivals >= supporters
+}
+
+// withoutWitness returns the history without the given peer among its witnesses.
+func (h JoinHistory) withoutWitness(peer protocols.NodeID) JoinHistory {
+	h.Witnesses = slices.DeleteFunc(h.Witnesses, func(id protocols.NodeID) bool { return id == peer })
+	return h
 }
 
 // RollbackWatcher checks the invariant "rollback-detected". A disk is rolled back if it has lost

@@ -33,6 +33,9 @@ type Hello struct {
 	Observations []Observation
 	// Nodes lists every node that the sender or one of its peers has ever had in its configuration.
 	Nodes []protocols.NodeID
+	// Members lists the initial voters in the sender's configuration. It is nil if Complete is true, or
+	// if the sender runs an older version.
+	Members []protocols.NodeID
 }
 
 // Progress is a message that tells a peer how many durable writes the sender's disk now holds. With
@@ -43,14 +46,18 @@ type Progress struct {
 	Writes uint64
 }
 
+// Call tells a node without a cluster that a node of an existing cluster has tried to reach it. It
+// is never sent: the transport refuses the caller (see Identity.Admits), and reports that as this message.
+type Call struct{}
+
 // These are the kinds of note that this package emits. A note is a node's report about itself, for
 // logs and invariant checks.
 const (
 	// Booted is the kind of note (a node's report about itself) that a node emits when it starts.
 	// The note's value is a Boot, which describes the node's disk.
 	Booted protocols.NoteKind = "booted"
-	// Waiting is the kind of note (a node's report about itself) which says that a new cluster
-	// cannot start yet. The note's value lists the initial members that have not answered.
+	// Waiting is the kind of note (a node's report about itself) which says that the node cannot
+	// form or join a cluster yet. The note's value lists the peers that have not answered.
 	Waiting protocols.NoteKind = "awaiting-members"
 	// Bootstrapped is the kind of note (a node's report about itself) which says that the node now
 	// knows which disks the members had when the cluster first started. The note's value lists
@@ -76,6 +83,15 @@ const (
 	// belongs to another cluster, one that first started with different disks. The note's value is
 	// a list that holds just that peer.
 	OtherCluster protocols.NoteKind = "other-cluster"
+	// Disputed is the kind of note which says that the peers of a node without a cluster belong to
+	// different ones. The note's value is a []Claim with all peers that belong to one.
+	Disputed protocols.NoteKind = "disputed-cluster"
+	// Unreachable is the kind of note which says that a node without a cluster has failed to reach a peer.
+	// The note's value is a list that holds just that peer.
+	Unreachable protocols.NoteKind = "peer-unreachable"
+	// Called is the kind of note which says that a node forms no cluster by itself, because it has got a
+	// Call. The note's value is a list that holds just the caller.
+	Called protocols.NoteKind = "called"
 )
 
 // These texts say when a node found out that its disk has been rolled back to an earlier state, as
@@ -105,6 +121,8 @@ type Boot struct {
 	// Complete is true if the disk records that the cluster has been formed: its initial members
 	// have agreed on which disk each of them started with.
 	Complete bool
+	// Peers lists the other nodes in the configuration.
+	Peers []protocols.NodeID
 }
 
 // Link describes a connection over which a node has just begun to allow consensus messages. The
@@ -114,6 +132,14 @@ type Link struct {
 	Peer protocols.NodeID
 	// Serial is the random number that identifies the reporting node's own disk.
 	Serial uint64
+}
+
+// Claim is a peer's statement of the cluster to which it belongs.
+type Claim struct {
+	// Peer is the node that makes the statement.
+	Peer protocols.NodeID
+	// Cluster is the identity of its cluster.
+	Cluster Identity
 }
 
 // Types returns the types of this package's messages and disk records, keyed by the stable names
@@ -126,6 +152,7 @@ func Types() protocols.Types {
 		"bootstrap.Progress":     Progress{},
 		"bootstrap.Boot":         Boot{},
 		"bootstrap.Link":         Link{},
+		"bootstrap.Claims":       []Claim(nil),
 		"bootstrap.InitialDisks": []InitialDisk(nil),
 		"bootstrap.Observations": []Observation(nil),
 	}

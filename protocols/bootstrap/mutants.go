@@ -22,7 +22,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a node with an empty disk takes its cluster for a new one, although a peer says that it was bootstrapped",
 		Source:   "ZOOKEEPER-261; etcd with --initial-cluster-state=new after the loss of a data directory",
 		Scenario: "bootstrap-first-start", Seeds: 20, Seed: 1,
-		Check: protocols.MutantCheck{Violates: "bootstrap-once", Steps: 18, Bounds: protocols.ParseSettings("clients=0 timers=0")},
+		Check: protocols.MutantCheck{Violates: "bootstrap-once", Steps: 16, Bounds: protocols.ParseSettings("clients=0 timers=0")},
 		Rule:  mutant.Before(ignoreCompletedBootstrap),
 	},
 	{
@@ -38,6 +38,41 @@ var mutants = []protocols.Mutant{
 			}
 		}),
 	},
+	{
+		Name: "bootstrap-ignores-silent-observers", Property: "bootstrap-once",
+		Bug:      "new members form a cluster although they cannot reach their observers, which are the members of the old one",
+		Source:   "Elasticsearch: cluster.initial_master_nodes on nodes that are added to an existing cluster",
+		Scenario: "bootstrap-second-cluster", Seeds: 20, Seed: 1,
+		Check: protocols.MutantCheck{Violates: "bootstrap-once", Steps: 7, Bounds: protocols.ParseSettings(newServersBounds)},
+		Rule:  mutant.AlterState(presumeObserversEmpty),
+	},
+	{
+		Name: "bootstrap-joins-first-answer", Property: "joins-majority",
+		Bug:      "a node without data joins the cluster of the first peer that answers",
+		Source:   "etcd, issue 16002: an outdated address leads to a member of another cluster",
+		Scenario: "bootstrap-second-cluster", Seeds: 20, Seed: 1,
+		Check: protocols.MutantCheck{Violates: "joins-majority", Steps: 6, Bounds: protocols.ParseSettings(secondClusterBounds)},
+		Rule:  mutant.Before(believeFirstAnswer),
+	},
+}
+
+// presumeObserversEmpty injects a bug: an observer that has not answered counts as one without data.
+func presumeObserversEmpty(n *Node) {
+	for i := range n.configuredPeers() {
+		if p := &n.Peers[i]; !n.Label.Complete && p.Hello.Round == 0 && !slices.Contains(n.Members, p.ID) {
+			p.Hello.Round = 1
+		}
+	}
+}
+
+// believeFirstAnswer injects a bug: a node without a cluster takes the cluster of one peer for that of all.
+func believeFirstAnswer(n *Node, event protocols.Event) protocols.Event {
+	if m, ok := mutant.ReceivedMessage[Hello](event); ok && m.Complete && !n.Label.Complete {
+		for i := range n.Peers {
+			n.Peers[i].Hello = Hello{Round: 1, Complete: true, InitialDisks: m.InitialDisks}
+		}
+	}
+	return event
 }
 
 // ignoreCompletedBootstrap injects a bug, to test the checkers: when a node with an empty disk

@@ -70,6 +70,13 @@ type Node struct {
 	Label Label
 	// Peers holds the state of the connection with each other node.
 	Peers []Peer
+	// ConfiguredPeers is the number of Peers that the configuration lists. They come first.
+	ConfiguredPeers int
+	// MayHaveGrown is true if clients can add nodes that the configuration does not list. The caller of
+	// New sets it. Such nodes must then make a Call at least every CallInterval while they are not connected.
+	MayHaveGrown bool
+	// WasCalled is true if a node of an existing cluster has called this one before it had a cluster.
+	WasCalled bool
 	// Round is the version number of this node's Hello, the message in which it describes its disk
 	// to peers. It grows whenever the disk's serial number changes, or the node's proposal for
 	// which disks the cluster starts with.
@@ -86,7 +93,7 @@ type Node struct {
 	// StartDelayOver is true once the booting node has stopped waiting for its peers. It waits
 	// because a peer might reveal that this node's disk was restored from a backup.
 	StartDelayOver bool
-	// MissingMembers lists the initial members that had not answered at the last attempt to form
+	// MissingMembers lists the peers that had not answered at the last attempt to form or join
 	// the cluster.
 	MissingMembers []protocols.NodeID
 
@@ -131,6 +138,7 @@ func New(config protocols.Config, inner protocols.Node) *Node {
 			n.Peers = append(n.Peers, Peer{ID: id})
 		}
 	}
+	n.ConfiguredPeers = len(n.Peers)
 	return n
 }
 
@@ -197,18 +205,19 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	disk.Label, disk.Serial, disk.Writes = nil, 0, 0
 	n.Recovered = disk
 
+	var peers []protocols.NodeID
+	for i := range n.Peers {
+		peers = append(peers, n.Peers[i].ID)
+		n.Peers[i].NeedsContact = true
+	}
 	current := Incarnation{ID: n.drawID(), Writes: n.Writes}
 	out.Note(protocols.Note{Kind: Booted, Value: Boot{
 		Entropy: n.Entropy, Incarnation: current.ID, Previous: label.currentIncarnation().ID, Writes: n.Writes, Complete: label.Complete,
+		Peers: peers,
 	}})
 	earlier := n.Label.Incarnations
 	n.Label.Incarnations = append(earlier[max(0, len(earlier)-maxIncarnations+1):], current)
-	nodes := []protocols.NodeID{n.Self}
-	for i := range n.Peers {
-		nodes = append(nodes, n.Peers[i].ID)
-		n.Peers[i].NeedsContact = true
-	}
-	n.Label.addNodes(nodes)
+	n.Label.addNodes(slices.Concat(peers, []protocols.NodeID{n.Self}))
 
 	switch {
 	case n.Writes < label.Writes: // The log is older than the label beside it.
@@ -217,6 +226,10 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	case label.Serial == 0 || disk.MetaDamaged: // Without its metadata a node does not know its promises.
 		n.changeSerial()
 	default:
+		out.SetTimer(startTimer, maxStartDelay, maxStartDelay)
+	}
+	if n.dependsOnCalls() {
+		n.StartDelayOver = false
 		out.SetTimer(startTimer, maxStartDelay, maxStartDelay)
 	}
 	n.saveLabelAndWait(out)

@@ -239,7 +239,7 @@ func TestFormerNodesAreLearnedFromPeers(t *testing.T) {
 
 // TestRandomSchedules checks the invariants under random orders of events, with crashes, broken
 // connections, and disks that are wiped or replaced by any earlier copy. Once the faults end, every
-// node must start.
+// node must start, unless its peers have formed different clusters.
 func TestRandomSchedules(t *testing.T) {
 	for seed := range uint64(3000) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -254,15 +254,19 @@ func TestRandomSchedules(t *testing.T) {
 					c.boot(id)
 				}
 			}
-			for range 3 {
+			for range 5 {
 				c.settle()
 				for _, id := range c.ids {
+					if c.nodes[id].Phase == Halted { // A real server restarts by itself.
+						c.crash(id)
+						c.boot(id)
+					}
 					c.fire(id, retryTimer)
 					c.fire(id, startTimer)
 				}
 			}
 			for _, id := range c.ids {
-				if c.nodes[id].Phase == Starting {
+				if c.nodes[id].Phase == Starting && !slices.Contains(c.notes[id], Disputed) {
 					t.Errorf("node %d never starts: %+v", id, c.nodes[id])
 				}
 			}

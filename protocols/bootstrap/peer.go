@@ -73,6 +73,8 @@ func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protoco
 	case Hello:
 		n.onHello(now, p, m, out)
 		n.advance(now, out)
+	case Call:
+		n.onCall(p.ID, out)
 	case Progress:
 		if p.IsOpen {
 			n.observeWrites(p.ID, m.Writes, out)
@@ -88,7 +90,12 @@ func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protoco
 // last knew of this node's disk. From the latter, this node detects whether its disk has been
 // rolled back to an earlier state. It also records the state of the peer's disk.
 func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effects) {
+	namesCluster := m.Complete && !p.Hello.Complete
 	p.Hello, p.NeedsContact = m, true
+	if namesCluster && !n.Label.Complete {
+		n.askSilentPeersAgain()
+		n.reportDispute(out)
+	}
 	if !n.StartDelayOver && !slices.ContainsFunc(n.Peers, func(p Peer) bool { return p.HasAnswered }) {
 		delay := min(max(minStragglerDelay, 2*(now-n.BootTime)), maxStartDelay)
 		out.SetTimer(startTimer, delay, delay)
@@ -98,22 +105,34 @@ func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effec
 		out.Note(protocols.Note{Kind: OtherCluster, Value: []protocols.NodeID{p.ID}})
 		return
 	}
-	if !n.Label.Complete && !m.Complete && len(m.InitialDisks) > 0 && !slices.Equal(nodesOf(m.InitialDisks), n.Members) {
+	proposesOthers := len(m.InitialDisks) > 0 && !slices.Equal(nodesOf(m.InitialDisks), n.Members)
+	if !n.Label.Complete && !m.Complete && (proposesOthers || n.sharesNoMember(m)) {
 		out.Note(protocols.Note{Kind: OtherMembers, Value: []protocols.NodeID{p.ID}})
 	}
 	if slices.ContainsFunc(m.Observations, func(o Observation) bool { return n.Label.isBehind(o, n.Writes) }) {
 		n.onRollback(out)
 	}
-	mustSave := n.Label.addNodes(m.Nodes)
+	if n.Label.Complete && n.recordHello(p, out) {
+		n.saveLabel(out)
+	}
+}
+
+// recordHello copies to the label what the last Hello of p says about its disk and the cluster's nodes.
+// p must not be of another cluster. If it is of none yet, it may be a stranger, and nothing is copied.
+// The result is true if the caller must save the label.
+func (n *Node) recordHello(p *Peer, out *protocols.Effects) (mustSave bool) {
+	m := &p.Hello
+	if !m.Complete {
+		return false
+	}
+	mustSave = n.Label.addNodes(m.Nodes)
 	// The peer's new incarnation replaces the previous one only after the peer has checked its disk
 	// against that one. Otherwise a lost Hello would destroy the evidence of a rollback.
 	if m.Echo != 0 {
 		mustSave = n.Label.observeIncarnation(Observation{p.ID, m.Serial, m.Incarnation, m.Writes}) || mustSave
 		n.observeWrites(p.ID, m.Writes, out)
 	}
-	if mustSave {
-		n.saveLabel(out)
-	}
+	return mustSave
 }
 
 // isOtherCluster reports whether this node and the sender of m belong to different clusters. A
@@ -164,6 +183,7 @@ func (n *Node) onDisconnected(now time.Duration, e protocols.Disconnected, out *
 		n.saveLabel(out)
 	}
 	if !n.Label.Complete {
+		out.Note(protocols.Note{Kind: Unreachable, Value: []protocols.NodeID{e.Peer}})
 		out.SetTimer(retryTimer, retryInterval, 2*retryInterval)
 	}
 	n.advance(now, out)
@@ -184,12 +204,16 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 	if needsEcho || p.SentRound != n.Round || p.SentRunning != running {
 		p.SentRound, p.SentEcho, p.SentRunning, p.ReportedWrites = n.Round, p.Hello.Round, running, n.Writes
 		start, end := n.Label.observationsOf(p.ID)
-		out.Send(p.ID, Hello{
+		hello := Hello{
 			Round: n.Round, Echo: p.Hello.Round,
 			Serial: n.Label.Serial, Incarnation: n.Label.currentIncarnation().ID, Writes: n.Writes,
 			InitialDisks: n.Label.InitialDisks, Complete: n.Label.Complete, Running: running,
 			Observations: slices.Clone(n.Label.Observations[start:end]), Nodes: n.Label.Nodes,
-		})
+		}
+		if !n.Label.Complete {
+			hello.Members = n.Members
+		}
+		out.Send(p.ID, hello)
 	}
 	if p.IsOpen || !running || !p.Hello.Running || p.Hello.Echo == 0 || n.isOtherCluster(p.Hello) {
 		return

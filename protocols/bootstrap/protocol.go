@@ -24,8 +24,12 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 		if err != nil {
 			return nil, err
 		}
-		return New(config, node), nil
+		return New(configFile(config), node), nil
 	}
+	p.Parameters = append(slices.Clone(inner.Parameters), protocols.Parameter{
+		Name: "files", Default: "same", Choices: []string{"same", "moving"}, SwarmValues: []string{"moving"}, Fixed: true,
+		Help: "the nodes' configuration files; moving: the members list only themselves, and the others list themselves as the members",
+	})
 	p.Lab.Invariants = slices.Concat(invariants(), inner.Lab.Invariants)
 	p.Lab.Milestones = slices.Concat(
 		protocols.Milestones(Booted, Waiting, Bootstrapped, Linked, Observed, protocols.Leading, protocols.Delivered),
@@ -34,9 +38,10 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 	if inner.Lab.Messages != nil {
 		p.Lab.Messages = append(slices.Clone(inner.Lab.Messages), Hello{}, Progress{})
 	}
-	p.Lab.OtherNotes = append(inner.Notes(), OtherMembers, OtherCluster)
+	p.Lab.OtherNotes = append(inner.Notes(), OtherMembers, OtherCluster, Disputed, Unreachable)
 	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios = mutant.Of[mutantList](), nil, nil
-	// A member that stays down from the beginning prevents the bootstrap, so a majority is not enough.
+	// A node that stays down from the beginning prevents the bootstrap, so a majority is not enough.
+	p.Lab.NeedsLearners = true
 	p.Lab.CanProgress = func(_ map[string]string, members, healthy []protocols.NodeID) bool {
 		return len(healthy) == len(members)
 	}
@@ -53,11 +58,43 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 		}
 		return g
 	}
-	p.Lab.CanRepair = inner.GuaranteesRepair
+	p.Lab.CanRepair = func(parameters map[string]string, members, running, intact []protocols.NodeID) bool {
+		// With an outdated file, members that have lost their disks cannot find the nodes that have the data.
+		return parameters["files"] != "moving" && inner.GuaranteesRepair(parameters, members, running, intact)
+	}
 	// Two nodes start for the first time, elect a leader and replicate one write. At any moment one of
 	// them crashes, and may come back with an empty disk or an older copy.
 	// It may then start before its peer has answered.
 	p.Lab.CheckBounds = protocols.ParseSettings("nodes=2 start=boot clients=1 operations=1 timers=2 fires=election,bootstrap-start prevote=off crashes=1 losses=1")
-	p.Lab.CheckModels = []protocols.CheckModel{{Name: "lost-disks"}, {Name: "three-nodes", Bounds: "nodes=3 clients=0 timers=0 losses=0"}}
+	p.Lab.CheckModels = []protocols.CheckModel{
+		{Name: "lost-disks"},
+		{Name: "three-nodes", Bounds: "nodes=3 clients=0 timers=0 losses=0"},
+		{Name: "new-servers", Bounds: newServersBounds},
+		{Name: "second-cluster", Bounds: secondClusterBounds},
+	}
 	return p
+}
+
+// These are the bounds of two models in which a cluster of one is moving to two new nodes. In the first,
+// all nodes start for the first time. In the second, two disks are lost: the first node then forms a
+// second cluster, because its file names nobody else, and another node has to choose.
+const (
+	newServersBounds    = "nodes=3 members=1 files=moving clients=0 timers=0 losses=0"
+	secondClusterBounds = "nodes=3 members=1 files=moving clients=0 timers=0 start=leader crashes=2 losses=2"
+)
+
+// configFile returns the nodes and members that a node's own configuration file lists. With the parameter
+// files=moving, an operator is replacing the members by all other nodes, and has not restarted the old ones yet.
+func configFile(config protocols.Config) protocols.Config {
+	if config.Parameters["files"] != "moving" {
+		return config
+	}
+	old := config.Voters()
+	isOld := func(id protocols.NodeID) bool { return slices.Contains(old, id) }
+	if isOld(config.Self) {
+		config.Nodes = old
+	} else {
+		config.Members = slices.DeleteFunc(slices.Clone(config.Nodes), isOld)
+	}
+	return config
 }

@@ -231,6 +231,8 @@ type Status struct {
 	ID protocols.NodeID `json:"id"`
 	// Cluster is the name of the node's cluster.
 	Cluster string `json:"cluster"`
+	// Identity is the random identity that the cluster got when it was formed, in 16 hexadecimal digits.
+	Identity string `json:"identity,omitempty"`
 	// Protocol is the name of the protocol that the node runs.
 	Protocol string `json:"protocol"`
 	// Role is the protocol's name for the node's role, such as "following".

@@ -42,6 +42,7 @@ statement.watch-all: "监视全部变更的客户端在读到变更之前，会�
 statement.sequence: "同一父节点下的两个顺序节点，后创建的编号更大。"
 statement.ephemeral: "会话已结束的客户端不会再发现该会话的临时节点。"
 statement.bootstrap-once: "所有节点对集群初次启动时所用的磁盘看法一致，除非知道这些磁盘的每个成员的磁盘都被清空或回滚过。"
+statement.joins-majority: "没有数据的节点只有在曾属于某集群的对端多于属于其他集群的对端时，才加入该集群；无法连接的对端和在它启动之后发生变化的对端不计在内。"
 statement.rollback-detected: "若磁盘丢失了对方已记录的某次启动或写入，节点绝不以该磁盘的身份与对方通信；只有磁盘确被替换时，节点才报告回滚。"
 statement.versions-latest: "所有故障修复之后，每个订阅者都会得知配置的最新版本。"
 statement.booked-once: "无论请求多少次、多晚到达，一笔转账要么使账户变动它的金额，要么完全不变；被取消之后不再变动。"

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -32,6 +33,9 @@ func (s *Service) serveStatus(r *request) (any, error) {
 	}
 	role := s.roles.get()
 	status.Role, status.Leading, status.Epoch, status.Members = role.name, role.isLeader, role.epoch, role.members
+	if identity := r.driver.Identity(); identity != bootstrap.Unstated {
+		status.Identity = identity.String()
+	}
 	status.DiskStall = s.DiskStall()
 	for _, peer := range r.driver.Stats().Peers {
 		if peer.Connected {

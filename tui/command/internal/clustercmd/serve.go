@@ -42,7 +42,7 @@ func newServe(a *app) *cobra.Command {
 			"own configuration file. The others accept commands as JSON (`go doc ./network/server/adminapi`). At\n" +
 			"the admin address are /healthz, /readyz, /metrics for Prometheus and /debug/pprof.\n\n" +
 			serveZooCfgHelp + "\n\n" + serveAdminHelp + "\n\n" + serveEventsHelp + "\n\n" +
-			"A new cluster begins to serve only when all its members have been up at the same time. From then\n" +
+			"A new cluster begins to serve only when all its servers have been up at the same time. From then\n" +
 			"on a majority is enough.\n\n" +
 			"To upgrade a running cluster, stop one node, start it with the new program, and continue with the\n" +
 			"next when its /readyz says that it serves.\n\n" +

@@ -144,14 +144,17 @@ func TestResizeByRollingRestarts(t *testing.T) {
 func TestNewParticipantStartsNoSecondEnsemble(t *testing.T) {
 	t.Parallel()
 	old, observer, successor := newZooServer(t, 1), newZooServer(t, 2), newZooServer(t, 3)
-	old.start(fmt.Sprintf("server.1=%s:0\nserver.2=%s:0:observer\n", old.peers, observer.peers))
+	original := fmt.Sprintf("server.1=%s:0\nserver.2=%s:0:observer\n", old.peers, observer.peers)
+	old.start(original)
+	observer.start(original)
 	old.await("GET /readyz", "ok\n")
+	observer.kill()
 	if code, output := old.runShell("quorumlab kv put a kept --servers " + old.clients); code != 0 {
 		t.Fatal(output)
 	}
 	edited := fmt.Sprintf("server.1=%s:0:observer\nserver.3=%s:0\n", old.peers, successor.peers)
 	successor.start(edited)
-	successor.awaitLog("does not know this node")
+	successor.await("GET /readyz", "waiting for node 1")
 	old.kill()
 	old.start(edited)
 	if _, output := old.runShell("quorumlab kv get a --timeout 15s --servers " + successor.clients); !strings.Contains(output, "kept") {
