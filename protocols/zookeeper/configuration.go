@@ -58,7 +58,8 @@ func (s ServerSpec) String() string {
 	return fmt.Sprintf("server.%d=%s%s%s", ServerNumber(s.ID), s.Address, role, client)
 }
 
-// ports returns the host:port pairs that the server listens on, leaving out those with port 0.
+// ports returns the host:port pairs of the server that no other server can have. Port 0 and a
+// wildcard address name no particular socket.
 func (s *ServerSpec) ports() []string {
 	all := []string{s.Client}
 	for address := range strings.SplitSeq(s.Address, "|") {
@@ -66,7 +67,10 @@ func (s *ServerSpec) ports() []string {
 		quorum := strings.LastIndexByte(address[:election], ':')
 		all = append(all, address[:election], address[:quorum]+address[election:])
 	}
-	return slices.DeleteFunc(all, func(port string) bool { return port == "" || strings.HasSuffix(port, ":0") })
+	return slices.DeleteFunc(all, func(port string) bool {
+		isWildcard := strings.HasPrefix(port, "0.0.0.0:") || strings.HasPrefix(port, "[::]:")
+		return port == "" || isWildcard || strings.HasSuffix(port, ":0")
+	})
 }
 
 // QuorumAddresses returns host:quorumPort for each of the server's addresses.

@@ -70,6 +70,7 @@ func TestClientsChangeMembers(t *testing.T) {
 		{name: "nonsense", change: ReconfigRequest{Joining: "some thing", FromVersion: -1}, code: tree.BadArguments},
 		{name: "no port for clients", change: ReconfigRequest{Joining: "server.4=d:1:2", FromVersion: -1}, code: tree.BadArguments},
 		{name: "a port that is taken", change: ReconfigRequest{Joining: "server.4=c:2:3;9", FromVersion: -1}, code: tree.BadArguments},
+		{name: "one client port on all addresses of two hosts", change: ReconfigRequest{Joining: "server.4=d:1:2;9,server.5=e:1:2:observer;9", FromVersion: -1}, voters: []protocols.NodeID{1, 2, 3, 4}},
 		{name: "one is left", change: ReconfigRequest{Leaving: "2,3", FromVersion: -1}, code: tree.BadArguments},
 		{name: "no quorum", change: ReconfigRequest{Joining: four, FromVersion: -1}, refuses: protocols.NoQuorum, code: tree.NewConfigNoQuorum},
 		{name: "another", change: ReconfigRequest{Joining: four, FromVersion: -1}, refuses: protocols.Conflict, code: tree.ReconfigInProgress},
