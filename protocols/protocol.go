@@ -39,9 +39,9 @@ type Protocol struct {
 	Sharded bool
 	// Timeouts names the parameters that set how long nodes wait for each other.
 	Timeouts Timeouts
-	// ServerDefaults overrides, by parameter name, the defaults of timeouts on a real cluster,
-	// where an fsync can take half a second. All other parameters have the same defaults in the
-	// simulator and on a server.
+	// ServerDefaults overrides, by parameter name, the defaults of timeouts and limits on a real
+	// cluster, where an fsync can take half a second and a client may be hostile. All other
+	// parameters have the same defaults in the simulator and on a server.
 	ServerDefaults map[string]string
 	// LabOnly explains why the protocol can only be simulated and model-checked, and cannot run on
 	// a real cluster. It is "" if it can.

@@ -28,6 +28,7 @@ type Checker struct {
 	clients []libraryClient
 	// copiedZxid is the zxid at which a snapshot and a backup were last checked.
 	copiedZxid int64
+	meter      costMeter
 	committedLog
 	calmPeriod
 	// servedZxids holds the highest zxid at which each server has served a client, across its restarts.
@@ -73,6 +74,7 @@ func NewChecker(setup *sim.Setup) *Checker {
 		servers: make([]server, setup.Servers()), clients: make([]libraryClient, setup.Protocol.Lab.Applications),
 		committedLog: newCommittedLog(initial),
 		servedZxids:  map[protocols.NodeID]int64{},
+		meter:        newCostMeter(initial, setup.Parameters),
 		calmPeriod:   calmPeriod{heard: map[int64]time.Duration{}, dueSince: map[*znode]time.Duration{}, overdue: map[attachment]bool{}},
 	}
 	c.voters = make([][]protocols.NodeID, 1)

@@ -1,7 +1,8 @@
 // Package zkmodel checks the servers of the coordination service, in a simulated run, against a
 // sequential model of ZooKeeper. The model follows ZooKeeper's Programmer's Guide, the
 // request processors and the DataTree of ZooKeeper 3.9.5, and the differences that packages
-// zookeeper and tree document. It uses those packages' types, and none of their logic.
+// zookeeper and tree document. It uses those packages' types, and none of their logic except the
+// count of work.
 //
 // The model executes the log in the order in which it is committed, and keeps the state after each
 // zxid. No search is needed, and no outcome is unknown: a request whose client has gone either
@@ -13,6 +14,8 @@
 //   - connection.go checks that responses come in order, show no older state than the client has
 //     seen, and equal the model's result at their zxid. A write, and so a sync, must be answered
 //     from the log, which makes a read after it fresh.
+//     The model applies the ACLs to each connection's own logins, so this is also the oracle for access.
+//   - cost.go checks that no request or log entry exceeds the budget, and that no other is refused.
 //   - session.go checks that connections begin and end exactly when they must.
 //   - watches.go checks that each watch fires exactly when it must, before any later response.
 //   - reconfig.go checks changes of the members.

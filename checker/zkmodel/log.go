@@ -108,9 +108,9 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 		count, known := c.countBySlot[note.Slot]
 		s.delivered, s.zxid, s.hasRestored, c.stopped = count, 0, true, !known
 	case protocols.Delivered:
-		var batch tree.Batch
+		var batch tree.BudgetedBatch
 		if carrier, ok := note.Value.(protocols.CommandCarrier); ok {
-			batch, _ = carrier.ClientCommand().(tree.Batch)
+			batch, _ = tree.BatchOf(carrier.ClientCommand())
 		}
 		if s.delivered == len(c.entries) {
 			c.executeBatch(&batch)
@@ -131,7 +131,7 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 
 // executeBatch executes the operations of a newly committed log entry. Each gets the next zxid,
 // even if it fails, except for a duplicate and an operation whose predecessor is missing.
-func (c *Checker) executeBatch(batch *tree.Batch) {
+func (c *Checker) executeBatch(batch *tree.BudgetedBatch) {
 	if len(batch.Entries) == 0 {
 		return
 	}
@@ -139,9 +139,11 @@ func (c *Checker) executeBatch(batch *tree.Batch) {
 		c.time = stamp
 	}
 	c.onCommit(batch.Time)
-	for i := range batch.Entries {
+	bill := c.meter.execute(batch)
+	for i := range bill.begun {
 		entry := &batch.Entries[i]
 		t := transaction{state: *c.stateAt(c.lastZxid()), zxid: c.lastZxid() + 1, time: c.time, enforcesQuotas: batch.EnforceQuotas}
+		t.refusedAt = bill.refusedPart(t.zxid)
 		from := attachment{entry.Session, entry.Attachment}
 		var opened int64
 		switch t.client = t.session(entry.Session); {
@@ -154,6 +156,7 @@ func (c *Checker) executeBatch(batch *tree.Batch) {
 			c.executed[from]++
 			c.executeRequest(&t, c.attached[from], &entry.Operation)
 		}
+		c.checkCost(&bill, &t, &entry.Operation)
 		c.history = append(c.history, outcome{state: t.state, changes: t.changes, opened: opened})
 	}
 }
@@ -176,7 +179,7 @@ func (c *Checker) executeRequest(t *transaction, conn *connection, o *tree.Opera
 			if t.enforcesQuotas != (c.setup.Parameters["enforceQuota"] == "yes") {
 				c.violate(i18n.New("zkmodel.wrong-quota-setting", "Zxid", t.zxid))
 			}
-			r.zxid, r.result = t.zxid, t.execute(o)
+			r.zxid, r.result = t.zxid, t.executeWithinBudget(o)
 			return
 		case needsLog(asked.Op):
 			c.violate(i18n.New("zkmodel.executed-out-of-order",

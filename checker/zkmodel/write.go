@@ -22,6 +22,8 @@ type transaction struct {
 	enforcesQuotas bool
 	// changes lists what the operation has changed, in the order in which watches fire.
 	changes []tree.Change
+	// refusedAt is the number, from 1, of the request's part at which its budget is exceeded, or 0.
+	refusedAt int
 }
 
 // execute executes a client's operation and returns its result.
@@ -275,6 +277,9 @@ func (t *transaction) multi(o *tree.Operation) tree.Result {
 			results[i] = tree.Result{Op: part.Op, Code: attempt.check(&part)}
 		default:
 			results[i] = attempt.execute(&part)
+		}
+		if results[i].Code == tree.OK && i+1 == t.refusedAt {
+			results[i] = tree.Result{Op: results[i].Op, Code: tree.Throttled}
 		}
 		if results[i].Code != tree.OK {
 			failed = i

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
@@ -160,6 +161,9 @@ func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[str
 		if _, err := catalog.Parameters(protocol, values); err != nil {
 			return nil, config.ErrorAt("$.parameters."+name, "", "%v", err)
 		}
+	}
+	if budget, err := strconv.Atoi(values["requestBudget"]); err == nil && budget == 0 {
+		return nil, config.ErrorAt("$.parameters.requestBudget", "requestBudget: 1000000", "only a simulation can do without a budget; a server needs a positive one")
 	}
 	return catalog.Parameters(protocol, values)
 }

@@ -98,6 +98,15 @@ func TestConfiguredParametersOverrideServerDefaults(t *testing.T) {
 	})
 }
 
+func TestServerNeedsABudget(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "parameters: {requestBudget: 0}")
+		if _, err := Parameters(s.protocol, s.config()); err == nil || !strings.Contains(err.Error(), "budget") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
 func TestHTTPAccessFollowsTheConfiguration(t *testing.T) {
 	const superuser = `superDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU="` // The password is "test".
 	for _, test := range []struct{ protocol, host, settings, login, line, want string }{

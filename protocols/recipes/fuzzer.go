@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,7 +31,8 @@ func newFuzzer(env *Environment) protocols.Node {
 	env.Require(env.IsZooKeeper, "the application fuzzer needs the protocol zookeeper, zookeeper-paxos or zookeeper-primarybackup")
 	c := &fuzzer.Client{
 		Self: env.Self, Servers: env.Servers, Tick: env.Tick,
-		Interval: env.Tick / time.Duration(max(1, env.Between("fuzzRate", 1, 1000))),
+		Interval:  env.Tick / time.Duration(max(1, env.Between("fuzzRate", 1, 1000))),
+		IsHostile: cmp.Or(env.Parameters["requestBudget"], "0") != "0", // Without a budget, no attack is refused.
 	}
 	switch names := env.Parameters[fuzzer.FeaturesParameter]; names {
 	case "random":

@@ -202,14 +202,24 @@ func (m *ReconfigRequest) apply(servers []ServerSpec, minVoters int) ([]ServerSp
 	if !ok {
 		return nil, tree.BadArguments
 	}
-	for _, s := range joining {
-		servers = slices.DeleteFunc(servers, func(other ServerSpec) bool { return other.ID == s.ID })
-		taken := func(other ServerSpec) bool {
-			return slices.ContainsFunc(other.ports(), func(port string) bool { return slices.Contains(s.ports(), port) })
+	users := map[string]int{} // This counts the uses of each port. A request may name a thousand servers.
+	count := func(s ServerSpec, sign int) {
+		for _, port := range s.ports() {
+			users[port] += sign
 		}
-		if s.Client == "" || slices.ContainsFunc(servers, taken) {
+	}
+	for _, s := range servers {
+		count(s, 1)
+	}
+	for _, s := range joining {
+		if at := slices.IndexFunc(servers, func(other ServerSpec) bool { return other.ID == s.ID }); at >= 0 {
+			count(servers[at], -1)
+			servers = slices.Delete(servers, at, at+1)
+		}
+		if s.Client == "" || slices.ContainsFunc(s.ports(), func(port string) bool { return users[port] > 0 }) {
 			return nil, tree.BadArguments
 		}
+		count(s, 1)
 		at, _ := slices.BinarySearchFunc(servers, s.ID, func(s ServerSpec, id protocols.NodeID) int { return cmp.Compare(s.ID, id) })
 		servers = slices.Insert(servers, at, s)
 	}

@@ -12,7 +12,8 @@
 //   - connection.go is the request processor, which keeps each client's requests in order;
 //   - watches.go sends watch events, before any response that shows the change;
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
-//   - strangers.go replicates nothing for a client that has yet to log in, once upgrade.go allows that;
+//   - strangers.go replicates nothing for a client that has yet to log in;
+//   - budget.go puts the budget of requests in force, and bounds the requests that wait;
 //   - reconfig.go and configuration.go implement dynamic reconfiguration;
 //   - resize.go changes the voters when the servers' configuration files agree on others;
 //   - takeover.go chooses the copy of Apache ZooKeeper's data with which a new ensemble begins, and
@@ -86,7 +87,9 @@
 //     client that loses its connection earlier is told that the session has expired.
 //   - The times in a Stat do not go back when a new leader's clock is up to a minute behind.
 //   - If all watches at a server take more than 512 MiB, the clients that have the most are
-//     disconnected.
+//     disconnected. So are those that have the most if waiting requests take more than 128 MiB.
+//   - If one write causes more than about 250,000 watch events at a server, or those that are applied
+//     together eight times as many, the clients that would get the rest are disconnected.
 //   - Classes in Java cannot be plugged in, such as authentication providers (also
 //     ZooKeeper's own for the scheme ensemble), and the digest scheme cannot be switched off.
 //   - Nodes with a time to live can always be created. ZooKeeper requires

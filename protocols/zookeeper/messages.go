@@ -59,8 +59,17 @@ type Request struct {
 	Reconfig ReconfigRequest
 }
 
-// Size returns the approximate number of bytes that the request adds to the log if it is replicated.
-func (r Request) Size() int { return r.Operation.Size() }
+// Size returns the approximate memory that the request uses, in bytes.
+func (r Request) Size() int {
+	w := &r.WatchRequest
+	bytes := r.Operation.Size() + len(w.Path) + len(r.Reconfig.Joining) + len(r.Reconfig.Leaving) + len(r.Reconfig.Members)
+	for _, paths := range [...][]string{w.Data, w.Exist, w.Children, w.Persistent, w.Recursive} {
+		for _, path := range paths {
+			bytes += 16 + len(path)
+		}
+	}
+	return bytes
+}
 
 // These are ZooKeeper's opcodes for pings and for managing watches. A server handles them itself,
 // without passing them to the replicated tree of znodes.

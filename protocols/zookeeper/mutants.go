@@ -18,7 +18,7 @@ type mutantSet struct{}
 func (mutantSet) Mutants() []protocols.Mutant { return mutants }
 
 // mutants lists the known bugs that mutation testing plants in the servers.
-var mutants = slices.Concat(writeMutants, sessionMutants, watchMutants)
+var mutants = slices.Concat(writeMutants, sessionMutants, watchMutants, hostileMutants)
 
 // writeMutants lists the deliberate bugs, for mutation testing, in how servers execute writes and
 // reads.
@@ -220,6 +220,45 @@ check: {from: 6s, clients: 1, operations: 2, timers: 0, crashes: 0}
 	},
 }
 
+// hostileMutants lists the deliberate bugs that let a client exhaust a server or pass an ACL.
+var hostileMutants = []protocols.Mutant{
+	{
+		Name: "zookeeper-forwarded-unlimited", Property: "zookeeper-model",
+		Bug:      "the leader does not limit the cost of requests that other servers forward",
+		Source:   "this project, where one multi exhausted every replica",
+		Scenario: "zookeeper-fuzz", Seeds: 100, Seed: 1,
+		Check: protocols.MutantCheck{SkipReason: needsFuzzer},
+		Rule: mutant.Around(func(s *Server, step mutant.Step) {
+			budget := s.Options.Budget
+			if _, isForwarded := mutant.ReceivedMessage[ForwardEntries](step.Event); isForwarded {
+				s.Options.Budget = tree.DefaultBudget
+			}
+			step.Run()
+			s.Options.Budget = budget
+		}),
+	},
+	{
+		Name: "zookeeper-multi-read-unchecked", Property: "zookeeper-model",
+		Bug:      "a server checks no ACL for the parts of a multi that only reads",
+		Source:   "Apache ZooKeeper: CVE-2019-0201, where getACL checked no permission",
+		Scenario: "zookeeper-fuzz", Seeds: 100, Seed: 2,
+		Check: protocols.MutantCheck{SkipReason: needsFuzzer},
+		Rule:  mutant.After(readAsSuperuser),
+	},
+}
+
+// readAsSuperuser plants a bug for mutation testing: the server answers a MultiRead with what the
+// superuser would get.
+func readAsSuperuser(s *Server, event protocols.Event, effects *protocols.Effects) {
+	request, _ := mutant.ReceivedMessage[Request](event)
+	request.Operation.Identities = []tree.Identity{{Scheme: "super"}}
+	mutant.ForgeSent(*effects, func(r *Response) {
+		if request.Operation.Op == tree.MultiRead && r.Xid == request.Xid && r.Result.Code == tree.OK {
+			r.Result = s.tree().Read(0, request.Operation)
+		}
+	})
+}
+
 // splitMulti plants a bug for mutation testing: the server executes each operation of a multi as a
 // separate request. The client receives only the response to the last one.
 func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
@@ -341,6 +380,10 @@ func duplicateDeleteEvents(_ *Server, _ protocols.Event, effects *protocols.Effe
 // needsRealTime is the reason that is shown when the model checker skips a deliberately planted bug
 // because it depends on session timeouts.
 const needsRealTime = "session expiry depends on real time, which the model checker does not model"
+
+// needsFuzzer is the reason that is shown when the model checker skips a bug that only the model of
+// ZooKeeper detects.
+const needsFuzzer = "only the simulator compares the servers with the model of ZooKeeper"
 
 // oneServer is a YAML fragment that describes a simulated cluster with one server and two clients.
 // The scenarios in which the model checker looks for deliberately planted bugs begin with it.

@@ -29,6 +29,8 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Links = protocols.Stream // Clients rely on ordered connections.
 	p.Summary = "a coordination service with ZooKeeper's znodes, sessions and watches, on " + replicator.Name
 	p.Parameters = parametersWith(replicator)
+	p.ServerDefaults = map[string]string{"requestBudget": fmt.Sprint(tree.DefaultBudget / budgetUnit)}
+	maps.Copy(p.ServerDefaults, replicator.ServerDefaults)
 	p.Types = replicator.Types.With(tree.Types()).With(serviceTypes())
 	p.NewMachine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
@@ -109,8 +111,7 @@ func serviceTypes() protocols.Types {
 		"zookeeper.ReconfigRejected": ReconfigRejected{},
 		"zookeeper.StaticConfig":     StaticConfig{},
 		"zookeeper.TakeoverOffer":    TakeoverOffer{},
-		"zookeeper.UpgradeQuery":     UpgradeQuery{},
-		"zookeeper.UpgradeComplete":  UpgradeComplete{},
+		"zookeeper.AcceptsBudget":    AcceptsBudget{},
 		"zookeeper.RenewSession":     RenewSession{},
 		"zookeeper.SessionRenewed":   SessionRenewed{},
 		"tree.ChangeKind":            tree.ChangeKind(0),
@@ -161,6 +162,7 @@ func parameters() []protocols.Parameter {
 		{Name: "maxSessionTimeout", Default: "400", Help: "maximum session timeout in ticks"},
 		{Name: "containerInterval", Default: "600", Help: "ticks within which empty containers and expired nodes are deleted"},
 		{Name: "operationsPerEntry", Default: "1000", Help: "maximum number of operations that are replicated as one log entry"},
+		{Name: "requestBudget", Default: "0", Help: "the work that one write may cost, in estimated microseconds; 0 for no limit"},
 		{Name: "enforceQuota", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the hard limits of quotas are enforced"},
 		{Name: "readOnly", Default: "no", Choices: []string{"no", "yes"}, Help: "whether a server that has been without a leader for 2 s serves read-only clients"},
 		{Name: "servers", Help: "server addresses to publish in the znode /zookeeper/config, as a comma-separated list of server.N=host:port:port[;host:port]; empty to publish none"},
@@ -173,6 +175,9 @@ func parameters() []protocols.Parameter {
 	}
 }
 
+// budgetUnit is the unit of the parameter requestBudget.
+const budgetUnit tree.Work = 1000
+
 // parseOptions returns the Options that the configuration's parameters specify, or an error if a
 // parameter is invalid.
 func parseOptions(config protocols.Config) (Options, error) {
@@ -180,6 +185,7 @@ func parseOptions(config protocols.Config) (Options, error) {
 	least, most := r.Ticks("minSessionTimeout", 1), r.Ticks("maxSessionTimeout", 1)
 	interval := r.Ticks("containerInterval", 1)
 	batchMax := r.Number("operationsPerEntry", 1)
+	budget := tree.Work(r.Between("requestBudget", 0, math.MaxInt32)) * budgetUnit
 	if r.Err == nil && least > most {
 		r.Fail("maxSessionTimeout", fmt.Sprintf("at least minSessionTimeout, %d", least/config.Tick), "minSessionTimeout")
 	}
@@ -206,7 +212,7 @@ func parseOptions(config protocols.Config) (Options, error) {
 		r.Fail("addServers", "no unless clients may change the members", "reconfigure")
 	}
 	return Options{
-		AddsServers: addsServers, MinVoters: int(minVoters),
+		AddsServers: addsServers, MinVoters: int(minVoters), Budget: budget,
 		Resizes: resizes, ResizeTicks: resizeTicks, Offer: offer,
 		Specs: specs, ReconfigEnabled: config.Parameters["reconfigure"] == "yes", ReadOnly: config.Parameters["readOnly"] == "yes",
 		Tick: config.Tick, MinSessionTimeout: int32(least.Milliseconds()), MaxSessionTimeout: int32(most.Milliseconds()),

@@ -36,6 +36,11 @@ const (
 	ReasonStateReplaced Reason = "state_replaced"
 	// ReasonTooManyWatches means that watches took too much memory, and this client had the most.
 	ReasonTooManyWatches Reason = "too_many_watches"
+	// ReasonTooManyEvents means that writes triggered more watches at once than the server can notify, and
+	// this client would have missed an event.
+	ReasonTooManyEvents Reason = "too_many_events"
+	// ReasonTooManyRequests means that waiting requests took too much memory, and this client had the most.
+	ReasonTooManyRequests Reason = "too_many_requests"
 	// ReasonReadOnlyTimeout means that a read-only client sent nothing for its session timeout.
 	ReasonReadOnlyTimeout Reason = "read_only_timeout"
 )
@@ -46,6 +51,7 @@ func Reasons() []Reason {
 	return []Reason{
 		ReasonSessionExpired, ReasonSessionMoved, ReasonSessionRefused, ReasonAuthFailed, ReasonUnimplemented, ReasonNoLeader,
 		ReasonLeaderChanged, ReasonClientAhead, ReasonStateReplaced, ReasonTooManyWatches, ReasonReadOnlyTimeout,
+		ReasonTooManyEvents, ReasonTooManyRequests,
 	}
 }
 

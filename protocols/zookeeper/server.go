@@ -46,7 +46,7 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 	case protocols.Disconnected:
 		if s.isServer(e.Peer) {
 			delete(s.StaticConfigs, e.Peer)
-			s.forgetServer(e.Peer)
+			delete(s.BudgetReports, e.Peer) // It may return with another version.
 			if e.Peer == s.Leader {
 				s.ResubmitAt = min(s.ResubmitAt, now) // The batches in flight may have been lost.
 			}
@@ -65,16 +65,11 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 // onServerMessage handles a message from another server of the ensemble. It returns false, and
 // does nothing, if the message is for the consensus node.
 func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *protocols.Effects) bool {
-	s.Upgrade.recordHeard(e.From)
 	switch m := e.Message.(type) {
 	case RenewSession:
 		s.onRenewSession(now, e.From, m, out)
 	case SessionRenewed:
 		s.onSessionRenewed(now, m.Secret)
-	case UpgradeQuery:
-		s.onUpgradeQuery(e.From, out)
-	case UpgradeComplete:
-		s.Upgrade = Upgrade{IsComplete: true}
 	case TouchSessions:
 		s.touchSessions(now, m.Sessions)
 	case ForwardEntries:
@@ -87,6 +82,9 @@ func (s *Server) onServerMessage(now time.Duration, e protocols.Received, out *p
 		s.onTakeoverOffer(e.From, m, out)
 	case StaticConfig:
 		s.onStaticConfig(now, e.From, m, out)
+	case AcceptsBudget:
+		put(&s.BudgetReports, e.From, true)
+		s.agreeOnBudget(now, out)
 	default:
 		return false
 	}
@@ -133,7 +131,10 @@ func (s *Server) addServer(id protocols.NodeID) {
 // collects them in log order.
 func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	first := len(*out)
+	replica := s.replica()
+	replica.IsUnobserved = s.Leader != s.Self && len(s.Connections) == 0 && len(s.Queue) == 0
 	s.Replicator.Step(now, event, out)
+	replica.IsUnobserved = false
 	kept := slices.DeleteFunc((*out)[first:], func(e protocols.Effect) bool {
 		switch e := e.(type) {
 		case protocols.Send:
@@ -189,7 +190,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 	if leader := s.Replicator.CurrentLeader(); leader != s.Leader {
 		s.Leader = leader
 		s.InFlight = nil // The batches in flight may be lost. Submitting them again is safe.
-		s.Deadlines, s.DeletionCandidates = nil, nil
+		s.Deadlines, s.DeletionSearch = nil, DeletionSearch{}
 		s.Expiring = nil
 		s.Deletions, s.DeletionRequest = nil, 0
 		s.Reconfig, s.ConfigWrittenAt, s.ConfigRequest, s.AgreedTicks = PendingReconfig{}, 0, 0, 0
@@ -201,6 +202,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 			s.LeaderLostAt = now
 		}
 		s.reportStaticConfig(out)
+		s.reportBudget(now, out)
 		if leader == s.Self {
 			s.writeConfig(now, out) // This must precede any client's read of the configuration.
 		}
@@ -222,15 +224,26 @@ func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	replica.Outcomes = nil
+	var postponers []int64
+	var watchWork tree.Work
 	for i := range outcomes {
-		if applied < len(s.Queue) && isOutcomeOf(&s.Queue[applied], &outcomes[i]) { // The outcome may come from a batch that was presumed lost.
+		o := &outcomes[i]
+		isOwn := applied < len(s.Queue) && isOutcomeOf(&s.Queue[applied], o) // The outcome may come from a batch that was presumed lost.
+		if isOwn {
 			applied++
 		} else {
-			s.dequeueOvertaking(&outcomes[i], applied)
+			isOwn = s.dequeueOvertaking(o, applied)
 		}
-		s.processOutcome(now, &outcomes[i], out)
+		if isOwn && o.Postponed > 0 {
+			postponers = append(postponers, o.Session)
+		}
+		watchWork += s.triggerWatches(o, min(maxOperationWatchWork, maxStepWatchWork-watchWork), out)
+		s.processOutcome(now, o, out)
 	}
 	s.dequeue(now, applied)
+	for _, session := range postponers {
+		s.resubmitPostponed(session)
+	}
 	for i := range outcomes {
 		if id, here := s.ConnectionBySession[cmp.Or(outcomes[i].Session, outcomes[i].Result.Session)]; here {
 			s.processPending(now, id, out)
@@ -262,13 +275,18 @@ func (s *Server) resubmitTimeout() time.Duration {
 	return max(retryTicks*s.Options.Tick, time.Duration(s.Options.MinSessionTimeout)*time.Millisecond/2)
 }
 
+// submittedCount returns the number of operations at the front of s.Queue that are in flight.
+func (s *Server) submittedCount() (count int) {
+	for _, length := range s.InFlight {
+		count += length
+	}
+	return count
+}
+
 // submitQueue sends the next batch of queued client operations to the leader for replication. It does
 // nothing while there is no leader, or while the operations should wait for the batches in flight.
 func (s *Server) submitQueue(now time.Duration, out *protocols.Effects) {
-	submitted := 0
-	for _, length := range s.InFlight {
-		submitted += length
-	}
+	submitted := s.submittedCount()
 	waiting := s.Queue[submitted:]
 	if len(waiting) == 0 || s.Leader == 0 || submitted > 0 && !s.shouldPipeline(submitted) {
 		return
@@ -318,6 +336,7 @@ func (s *Server) shouldPipeline(submitted int) bool {
 func (s *Server) dequeue(now time.Duration, count int) {
 	s.recordApplied(s.Queue[:count])
 	s.Queue = slices.Delete(s.Queue, 0, count)
+	s.IsQueueReordered = s.IsQueueReordered && len(s.Queue) > 0
 	for len(s.InFlight) > 0 && count >= s.InFlight[0] {
 		count -= s.InFlight[0]
 		s.InFlight = slices.Delete(s.InFlight, 0, 1)
@@ -330,10 +349,15 @@ func (s *Server) dequeue(now time.Duration, count int) {
 	}
 }
 
-// dequeueOvertaking removes the operation with the given outcome from s.Queue[from:], if it is there. Its batch
-// has then overtaken one that is delayed or lost, which only the batches of a short queue can do.
-func (s *Server) dequeueOvertaking(outcome *tree.Outcome, from int) {
-	for at := from; at < min(len(s.Queue), maxPipelinedOperations); at++ {
+// dequeueOvertaking removes the operation with the given outcome from s.Queue[from:], and reports whether it
+// was there. Its batch has then overtaken one that is delayed or lost, which only the batches of a short
+// queue can do, or was submitted before the queue was reordered.
+func (s *Server) dequeueOvertaking(outcome *tree.Outcome, from int) bool {
+	end := len(s.Queue)
+	if !s.IsQueueReordered {
+		end = min(end, maxPipelinedOperations)
+	}
+	for at := from; at < end; at++ {
 		if !isOutcomeOf(&s.Queue[at], outcome) {
 			continue
 		}
@@ -345,8 +369,9 @@ func (s *Server) dequeueOvertaking(outcome *tree.Outcome, from int) {
 			}
 		}
 		s.InFlight = slices.DeleteFunc(s.InFlight, func(length int) bool { return length == 0 })
-		return
+		return true
 	}
+	return false
 }
 
 // ForwardEntries is the message in which a follower passes its clients' operations to the leader,
@@ -366,9 +391,11 @@ func (s *Server) proposeBatch(now time.Duration, entries []tree.Entry, out *prot
 // batchRequest returns the request that asks the consensus protocol to replicate the given
 // operations as one log entry, stamped with the current time.
 func (s *Server) batchRequest(now time.Duration, entries []tree.Entry) protocols.Requested {
-	return protocols.Requested{Request: s.nextRequestID(), Command: withPromises(tree.Batch{
-		Time: s.wallMillis(now), Entries: entries, EnforceQuotas: s.Options.EnforceQuota,
-	})}
+	batch := tree.Batch{Time: s.wallMillis(now), Entries: entries, EnforceQuotas: s.Options.EnforceQuota}
+	if s.hasBudget() {
+		return protocols.Requested{Request: s.nextRequestID(), Command: tree.BudgetedBatch{Batch: batch, Budget: s.Options.Budget}}
+	}
+	return protocols.Requested{Request: s.nextRequestID(), Command: batch}
 }
 
 // nextRequestID returns a new ID for a request to the consensus protocol. The ID contains the
@@ -387,12 +414,10 @@ func (s *Server) wallMillis(now time.Duration) int64 {
 	return (now + time.Duration(s.WallClockOffset)).Milliseconds()
 }
 
-// processOutcome tells clients about one operation that has been applied to the tree of znodes. It
-// triggers watches, and then responds to the requesting client if that client is connected to this
-// server. It also closes the connections of sessions that have ended or moved to another
-// connection.
+// processOutcome responds to the client of an applied operation, if it is connected to this server. The
+// caller has triggered the watches. It also closes the connections of sessions that have ended or moved
+// to another connection.
 func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protocols.Effects) {
-	s.triggerWatches(o, out)
 	if id, here := s.ConnectionBySecret[o.Secret]; here && o.Secret != "" {
 		s.finishConnect(id, o, out)
 	} else if id, here := s.ConnectionBySession[o.Session]; here && o.Session != 0 {

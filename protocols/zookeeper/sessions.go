@@ -43,6 +43,7 @@ const retryTicks = 10
 func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
 	s.limitWatches(out)
+	s.limitRequests(out)
 	s.offerData(out)
 	var heard []int64
 	for _, id := range ordered.Keys(s.Connections) {
@@ -82,10 +83,10 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	} else if len(heard) > 0 {
 		out.Send(s.Leader, TouchSessions{Sessions: heard})
 	}
+	s.awaitBudget(now, out)
 	s.decideOnCopy(out)
 	s.resize(now, out)
 	s.compareOwnAddress(out)
-	s.askAboutUpgrade(out)
 	s.probeLeader(now, out)
 }
 
@@ -160,10 +161,32 @@ func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 		}
 	}
 	for len(entries) > 0 {
-		length := s.batchLength(entries)
+		length := s.expiryCount(entries[:s.batchLength(entries)])
 		s.proposeBatch(now, entries[:length:length], out)
 		entries = entries[length:]
 	}
+}
+
+// expiryCount returns how many of the given expiries fit into the budget of one batch, but at least 1.
+func (s *Server) expiryCount(expiries []tree.Entry) int {
+	var work tree.Work
+	for i := range expiries {
+		work += s.tree().Ephemerals.ClosingWork[expiries[i].Operation.Session]
+		if s.Options.Budget > 0 && work > s.Options.Budget.BatchShare() {
+			return i + 1
+		}
+	}
+	return len(expiries)
+}
+
+// DeletionSearch is the state of the leader's search for empty containers and expired TTL znodes.
+type DeletionSearch struct {
+	// Next is the position at which the search continues at the next tick, or "" if it has ended.
+	Next string
+	// Found holds the paths that the latest search has found.
+	Found map[string]bool
+	// FoundBefore holds those of the search before it.
+	FoundBefore map[string]bool
 }
 
 // findDeletions queues the deletion of empty container znodes and expired TTL znodes. It searches
@@ -171,17 +194,23 @@ func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
 // have found. A container that is empty for just a moment thus survives. The search waits
 // for a batch of deletions that is merely slow, because proposing it again would flood the log.
 func (s *Server) findDeletions(now time.Duration) {
-	if now < s.NextContainerCheck || s.DeletionRequest != 0 && now-s.DeletionsProposedAt < s.resubmitTimeout() {
-		return
+	search := &s.DeletionSearch
+	if search.Next == "" {
+		if now < s.NextContainerCheck || s.DeletionRequest != 0 && now-s.DeletionsProposedAt < s.resubmitTimeout() {
+			return
+		}
+		*search = DeletionSearch{FoundBefore: search.Found}
+		s.NextContainerCheck = now + s.Options.ContainerInterval/2
+		// The new list includes the rest of the old list, and any batch that was lost or postponed.
+		s.Deletions, s.DeletionRequest = nil, 0
 	}
-	before := s.DeletionCandidates
-	s.DeletionCandidates, s.NextContainerCheck = s.tree().DueForDeletion(s.wallMillis(now)), now+s.Options.ContainerInterval/2
-	slices.Sort(s.DeletionCandidates)
-	// The new list includes the rest of the old list, and any batch that was lost.
-	s.Deletions, s.DeletionRequest = nil, 0
-	for _, path := range s.DeletionCandidates {
-		if _, found := slices.BinarySearch(before, path); found {
-			s.Deletions = append(s.Deletions, tree.Entry{Operation: tree.Operation{Op: tree.DeleteContainer, Path: path}})
+	var paths []string
+	paths, search.Next = s.tree().DueForDeletion(s.wallMillis(now), search.Next)
+	slices.Sort(paths)
+	for _, path := range paths {
+		put(&search.Found, path, true)
+		if search.FoundBefore[path] {
+			s.Deletions = append(s.Deletions, path)
 		}
 	}
 }
@@ -191,8 +220,12 @@ func (s *Server) findDeletions(now time.Duration) {
 // previous one has been answered. Clients' writes get their turn in between.
 func (s *Server) requestDeletions(now time.Duration, out *protocols.Effects) {
 	for len(s.Deletions) > 0 && s.DeletionRequest == 0 {
-		length := s.batchLength(s.Deletions)
-		request := s.batchRequest(now, slices.Clone(s.Deletions[:length]))
+		entries := make([]tree.Entry, min(len(s.Deletions), s.Options.MaxBatchLength))
+		for i := range entries {
+			entries[i].Operation = tree.Operation{Op: tree.DeleteContainer, Path: s.Deletions[i]}
+		}
+		length := s.batchLength(entries)
+		request := s.batchRequest(now, entries[:length:length])
 		s.Deletions, s.DeletionRequest, s.DeletionsProposedAt = s.Deletions[length:], request.Request, now
 		s.stepReplicator(now, request, out)
 	}

@@ -70,14 +70,13 @@ type Server struct {
 	Reconfig PendingReconfig
 	// ConfigWrittenAt is when the leader last proposed a write to /zookeeper/config.
 	ConfigWrittenAt time.Duration
-	// DeletionCandidates are the paths of the empty containers and expired TTL znodes that the
-	// leader found in its last check.
-	DeletionCandidates []string
+	// DeletionSearch is the leader's search for empty containers and expired TTL znodes.
+	DeletionSearch DeletionSearch
 	// NextContainerCheck is when the leader next looks for empty containers and expired TTL znodes.
 	NextContainerCheck time.Duration
-	// Deletions are the deletions of empty containers and expired TTL znodes that the leader has
-	// yet to propose.
-	Deletions []tree.Entry
+	// Deletions are the paths of the empty containers and expired TTL znodes whose deletion the leader
+	// has yet to propose.
+	Deletions []string
 	// DeletionRequest is the request ID of the batch of deletions in flight, or 0 if there is none.
 	DeletionRequest uint64
 	// ConfigRequest is the request ID of the write to /zookeeper/config that the leader has proposed for
@@ -105,10 +104,16 @@ type Server struct {
 	HasCaughtUp bool
 	// TickZxid is the tree's zxid at the last tick. It is recorded only if HasCaughtUp is true.
 	TickZxid int64
-	// Upgrade says whether the other servers can open sessions that were promised to strangers.
-	Upgrade Upgrade
 	// Expiring holds the sessions whose expiry the leader has proposed, until they end or are reopened.
 	Expiring map[int64]bool
+	// BudgetReports holds the servers that have said that they accept a tree.BudgetedBatch.
+	BudgetReports map[protocols.NodeID]bool
+	// IsBudgetAgreed is true once all servers have said so at the same time.
+	IsBudgetAgreed bool
+	// TicksWithoutBudget counts the ticks with a leader before the tree has a budget, up to upgradeTicks.
+	TicksWithoutBudget int
+	// IsQueueReordered is true if batches that were submitted earlier may have another order than Queue.
+	IsQueueReordered bool
 }
 
 // Options holds the parameters of a Server.
@@ -142,6 +147,8 @@ type Options struct {
 	AddsServers bool
 	// MinVoters is the lowest number of voters that a client's membership change may leave.
 	MinVoters int
+	// Budget limits the cost of each replicated request, unless it is 0.
+	Budget tree.Work
 }
 
 // Connection is a server's state for one connected client.
@@ -218,16 +225,18 @@ type Replica struct {
 	// Restores counts how often a snapshot or a backup has replaced the tree. The operations that
 	// were skipped in this way have no outcomes.
 	Restores uint64
+	// IsUnobserved is true while the server needs no outcomes. A server that catches up on a long log in
+	// one step would otherwise hold those of all its entries.
+	IsUnobserved bool
 }
 
 // Apply executes a committed command on the tree. For a batch of operations it returns nil, and
 // appends their outcomes to r.Outcomes for the server to deliver.
 func (r *Replica) Apply(command protocols.Command) protocols.Result {
-	if batch, ok := command.(tree.BatchWithPromises); ok {
-		command = batch.Resolve()
-	}
-	if batch, ok := command.(tree.Batch); ok {
-		r.Outcomes = r.Execute(batch, r.Outcomes)
+	if batch, ok := tree.BatchOf(command); ok {
+		if outcomes := r.Execute(batch, r.Outcomes); !r.IsUnobserved {
+			r.Outcomes = outcomes
+		}
 		return nil
 	}
 	before := r.LoadStatus

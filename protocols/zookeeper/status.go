@@ -33,6 +33,8 @@ type Status struct {
 	Watches int
 	// DataBytes is the approximate size of all znodes.
 	DataBytes int64
+	// HasBudget is true if the cost of writes is limited. It is false until all servers accept that.
+	HasBudget bool
 }
 
 // syncReporter is a consensus node that, while it is the leader, can count the followers and
@@ -46,7 +48,7 @@ func (s *Server) Status() Status {
 	t := s.tree()
 	status := Status{
 		Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
-		DataBytes: int64(t.Nodes.Size()),
+		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(),
 	}
 	for _, id := range ordered.Keys(s.Watches.ByConnection) {
 		status.Watches += len(s.Watches.ByConnection[id])
@@ -99,7 +101,7 @@ func (s *Server) Dump() Dump {
 		}
 	}
 	for _, path := range ordered.Keys(s.Watches.ByPath) {
-		for _, watch := range s.Watches.ByPath[path] {
+		for _, watch := range s.Watches.ByPath[path].List {
 			id := SessionID(s.Connections[watch.Connection].Session)
 			l.Watched[id], l.Watchers[path] = append(l.Watched[id], path), append(l.Watchers[path], id)
 		}

@@ -56,17 +56,16 @@ func (s *Server) admitStranger(now time.Duration, client protocols.NodeID, out *
 	isResuming := connect.Session > 0
 	// The time that it takes to compare hashes says nothing about the password.
 	isOwner := isOpen && sha256.Sum256([]byte(known.Password)) == sha256.Sum256([]byte(connect.Password))
-	isUpgraded := s.checkUpgrade()
 	switch {
 	case isResuming && !isOwner:
 		if s.LeaderConfirmedAt > c.ConnectedAt { // Until then, this server's tree may be behind.
 			s.refuseResumption(client, isOpen, out)
 		}
-	case !isUpgraded && s.Upgrade.isOverdue(isResuming):
+	case s.expectsBudget() && !isResuming: // The stranger waits. The owner of a session has no time for that.
+	case !s.tree().HasBudget: // A server of an earlier version would break a promise.
 		c.Stage = Replicating
 		s.Connections[client] = c
 		s.enqueueConnect(connect, known.Attachment)
-	case !isUpgraded: // The stranger waits.
 	case isResuming && !c.IsRenewed && s.Leader == s.Self:
 		s.onRenewSession(now, s.Self, RenewSession{Session: connect.Session, Secret: c.Secret}, out)
 	case isResuming && !c.IsRenewed && s.Leader != 0:
@@ -175,14 +174,4 @@ func (s *Server) finishPromised(client protocols.NodeID, r *tree.Result, out *pr
 		}
 		s.attach(client, r)
 	}
-}
-
-// withPromises returns the command by which a batch is replicated.
-func withPromises(batch tree.Batch) protocols.Command {
-	for i := range batch.Entries {
-		if batch.Entries[i].HasPromisedSession() {
-			return tree.BatchWithPromises{Batch: batch}
-		}
-	}
-	return batch
 }

@@ -9,6 +9,15 @@ import (
 
 var annsLogin = tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "sasl", ID: "ann"}}}
 
+// newBudgetFixture returns a single server whose budget is in force.
+func newBudgetFixture(t *testing.T) *fixture {
+	b := newFixture(t)
+	b.server.Options.Budget = tree.DefaultBudget
+	b.passTicks(1)
+	b.commit()
+	return b
+}
+
 // connectStranger sends a stranger's ConnectRequest.
 func (b *fixture) connectStranger(client protocols.NodeID, secret string, session int64, password string) {
 	b.step(protocols.Received{From: client, Message: ConnectRequest{Timeout: 2000, Secret: secret, Session: session, Password: password, IsStranger: true}})
@@ -26,7 +35,7 @@ func (b *fixture) passTicks(count int, events ...protocols.Event) {
 }
 
 func TestPromisedSessionIsOpenedOnce(t *testing.T) {
-	b := newFixture(t)
+	b := newBudgetFixture(t)
 	b.connectStranger(5, "a", 0, "")
 	promised := b.next(5).(ConnectResponse)
 	if len(b.log.Held) > 0 {
@@ -51,11 +60,11 @@ func TestPromisedSessionIsOpenedOnce(t *testing.T) {
 
 // An old leader puts a forwarded operation into a plain batch, where every build must ignore the promise.
 func TestOldLeaderBreaksThePromise(t *testing.T) {
-	b := newFixture(t)
+	b := newBudgetFixture(t)
 	b.connectStranger(5, "a", 0, "")
 	b.next(5)
 	b.call(5, annsLogin, false)
-	b.log.Held[0] = b.log.Held[0].(tree.BatchWithPromises).Batch
+	b.log.Held[0] = b.log.Held[0].(tree.BudgetedBatch).Batch
 	b.commit()
 	_, isClosed := b.next(5).(CloseConnection)
 	if _, hasZxidAsID := b.log.Replica.Sessions[1]; !isClosed || !hasZxidAsID {
@@ -64,7 +73,7 @@ func TestOldLeaderBreaksThePromise(t *testing.T) {
 }
 
 func TestLaggingServerDoesNotReportExpiry(t *testing.T) {
-	b := newFixture(t)
+	b := newBudgetFixture(t)
 	b.connectStranger(5, "b", 1, "a")
 	b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.CreateSession, Secret: "a", Timeout: 2000}}}})
 	b.passTicks(4)
@@ -75,7 +84,7 @@ func TestLaggingServerDoesNotReportExpiry(t *testing.T) {
 
 // The client would believe that it still holds its locks.
 func TestExpiringSessionIsNotPromised(t *testing.T) {
-	b := newFixture(t)
+	b := newBudgetFixture(t)
 	session := b.connect(5, "a")
 	b.step(protocols.Disconnected{Peer: 5})
 	for len(b.log.Held) == 0 {
@@ -91,7 +100,7 @@ func TestExpiringSessionIsNotPromised(t *testing.T) {
 }
 
 func TestSessionLivesDuringASlowLogin(t *testing.T) {
-	b := newFixture(t)
+	b := newBudgetFixture(t)
 	session := b.connect(5, "a")
 	b.step(protocols.Disconnected{Peer: 5})
 	b.connectStranger(6, "b", session.Session, session.Password)
@@ -104,22 +113,19 @@ func TestSessionLivesDuringASlowLogin(t *testing.T) {
 
 func TestNothingIsPromisedBesideAnOldServer(t *testing.T) {
 	for name, test := range map[string]struct {
-		messages   []protocols.Message
+		message    protocols.Message
 		isPromised bool
 	}{
-		"old":    {[]protocols.Message{TouchSessions{}}, false},
-		"new":    {[]protocols.Message{TouchSessions{}, UpgradeQuery{}}, true},
-		"absent": {nil, true},
+		"old": {TouchSessions{}, false},
+		"new": {AcceptsBudget{}, true},
 	} {
 		b := newFixture(t)
-		b.server.Servers = []protocols.NodeID{1, 2}
-		var events []protocols.Event
-		for _, message := range test.messages {
-			events = append(events, protocols.Received{From: 2, Message: message})
-		}
+		b.server.Servers, b.server.Options.Budget = []protocols.NodeID{1, 2}, tree.DefaultBudget
 		b.connectStranger(5, "a", 0, "")
-		b.passTicks(undecidedTicks+1, events...)
-		b.commit()
+		for range upgradeTicks + 1 {
+			b.passTicks(1, protocols.Received{From: 2, Message: test.message})
+			b.commit()
+		}
 		if got := b.next(5).(ConnectResponse); got.Session == 0 || (got.Session == promisedID("a")) != test.isPromised {
 			t.Errorf("if the other server is %s, a stranger gets %+v", name, got)
 		}

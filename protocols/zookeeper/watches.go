@@ -16,10 +16,10 @@ import (
 
 // WatchManager holds the watches of all connections of one server.
 type WatchManager struct {
-	// ByPath holds the watches on each path, oldest first.
-	ByPath map[string][]Watch
-	// ByConnection holds the set of paths that each connection watches.
-	ByConnection map[protocols.NodeID]map[string]bool
+	// ByPath holds the watches on each path.
+	ByPath map[string]Watchers
+	// ByConnection holds the kinds of watch that each connection has on each path.
+	ByConnection map[protocols.NodeID]map[string]WatchKinds
 	// Bytes holds the approximate memory that each connection's watches use.
 	Bytes map[protocols.NodeID]int
 }
@@ -30,6 +30,25 @@ const (
 	// maxWatchBytes limits the memory of all watches of a server: about two million typical ones.
 	maxWatchBytes = 512 << 20
 )
+
+// These limit the work of notifying watchers, which is the product of the numbers of changes and of watchers.
+// They allow about 250,000 events for one operation, and eight times as many for all operations that are
+// applied in one step. Clients that would miss an event are disconnected, and so know that they have.
+const (
+	maxOperationWatchWork tree.Work = 60_000_000
+	maxStepWatchWork                = 8 * maxOperationWatchWork
+	// visitWork is the cost of passing a watch, and eventWork that of triggering it.
+	visitWork tree.Work = 3
+	eventWork tree.Work = 230
+)
+
+// Watchers holds the watches on one path.
+type Watchers struct {
+	// List holds the watches, oldest first.
+	List []Watch
+	// Kinds includes the kinds of all of them, so that most changes need not look at the list.
+	Kinds WatchKinds
+}
 
 // Watch records the kinds of watch that one connection has on a path.
 type Watch struct {
@@ -75,50 +94,64 @@ func isServerOp(op tree.Op) bool {
 
 // add sets the given kinds of watch on a path for a connection, in addition to those it has.
 func (w *WatchManager) add(client protocols.NodeID, path string, kinds WatchKinds) {
-	list := w.ByPath[path]
-	if w.ByConnection[client][path] {
-		list[slices.IndexFunc(list, func(x Watch) bool { return x.Connection == client })].Kinds |= kinds
+	had := w.ByConnection[client][path]
+	if had&kinds == kinds {
 		return
 	}
 	path = strings.Clone(path) // Do not keep a large request alive through this substring.
+	watchers := w.ByPath[path]
+	watchers.Kinds |= kinds
+	if had == 0 {
+		watchers.List = append(watchers.List, Watch{Connection: client, Kinds: kinds})
+	} else {
+		watchers.List[watchers.index(client)].Kinds |= kinds
+	}
+	put(&w.ByPath, path, watchers)
+	w.setKinds(client, path, had|kinds)
+}
+
+// index returns the position in the list of a connection that has a watch there.
+func (w Watchers) index(client protocols.NodeID) int {
+	return slices.IndexFunc(w.List, func(x Watch) bool { return x.Connection == client })
+}
+
+// remove removes the given kinds of watch that a connection has on a path.
+func (w *WatchManager) remove(client protocols.NodeID, path string, kinds WatchKinds) {
+	had := w.ByConnection[client][path]
+	if had&kinds == 0 {
+		return
+	}
+	path = strings.Clone(path)
+	watchers := w.ByPath[path]
+	at := watchers.index(client)
+	watchers.List[at].Kinds &^= kinds
+	if had&^kinds == 0 {
+		watchers.List = slices.Delete(watchers.List, at, at+1)
+	}
+	w.setWatchers(path, watchers)
+	w.setKinds(client, path, had&^kinds)
+}
+
+// setKinds records which kinds of watch a connection has on a path, and the memory that they use. The
+// caller must also update the path's list of watches. The map keeps the string path.
+func (w *WatchManager) setKinds(client protocols.NodeID, path string, kinds WatchKinds) {
 	watched := w.ByConnection[client]
-	put(&watched, path, true)
-	put(&w.ByConnection, client, watched)
-	put(&w.Bytes, client, w.Bytes[client]+watchBytes+len(path))
-	put(&w.ByPath, path, append(list, Watch{Connection: client, Kinds: kinds}))
-}
-
-// remove removes the given kinds of watch that a connection has on a path, and returns the kinds
-// that were removed.
-func (w *WatchManager) remove(client protocols.NodeID, path string, kinds WatchKinds) WatchKinds {
-	list := w.ByPath[path]
-	at := slices.IndexFunc(list, func(x Watch) bool { return x.Connection == client })
-	if at < 0 {
-		return 0
+	before := len(watched)
+	if kinds == 0 {
+		delete(watched, path)
+	} else {
+		put(&watched, path, kinds)
+		put(&w.ByConnection, client, watched)
 	}
-	had := list[at].Kinds & kinds
-	if list[at].Kinds &^= kinds; list[at].Kinds != 0 {
-		return had
-	}
-	w.release(client, path)
-	w.setWatchers(path, slices.Delete(list, at, at+1))
-	return had
+	put(&w.Bytes, client, w.Bytes[client]+(len(watched)-before)*(watchBytes+len(path)))
 }
 
-// release removes a path from the set that the given client's connection watches, and subtracts the
-// watch's memory from the connection's total. The caller must also remove the client from the
-// reverse index, the path's list of watches.
-func (w *WatchManager) release(client protocols.NodeID, path string) {
-	delete(w.ByConnection[client], path)
-	w.Bytes[client] -= watchBytes + len(path)
-}
-
-// setWatchers replaces the list of watches on a path. An empty list removes the path.
-func (w *WatchManager) setWatchers(path string, list []Watch) {
-	if len(list) == 0 {
+// setWatchers replaces the watches on a path. An empty list removes the path. The map keeps the string path.
+func (w *WatchManager) setWatchers(path string, watchers Watchers) {
+	if len(watchers.List) == 0 {
 		delete(w.ByPath, path)
-	} else { // An assignment also replaces the map's key, so the path must be cloned again.
-		w.ByPath[strings.Clone(path)] = list
+	} else {
+		w.ByPath[path] = watchers
 	}
 }
 
@@ -160,68 +193,110 @@ func (r *Request) watchKind(code tree.Code) WatchKinds {
 	return 0
 }
 
-// triggerWatches sends watch events for all changes that an operation made.
-func (s *Server) triggerWatches(o *tree.Outcome, out *protocols.Effects) {
-	if len(s.Watches.ByPath) == 0 {
-		return
-	}
-	var notified []protocols.NodeID // Each client gets one event per change, however many watches match.
-	for i, change := range o.Changes {
-		notified = s.notifyWatchers(notified[:0], change.Path, true, o, i, out)
-		if change.Kind != tree.ChildrenChanged {
-			for path := change.Path; path != "/"; {
-				path = parent(path)
-				notified = s.notifyWatchers(notified, path, false, o, i, out)
-			}
-		}
-	}
+// notifier sends the watch events for one operation.
+type notifier struct {
+	*Server
+	out *protocols.Effects
+	// zxid and change are those for which events are being sent.
+	zxid   int64
+	change *tree.AppliedChange
+	// notified lists the clients that have the event. Each gets one, however many of its watches match.
+	notified []protocols.NodeID
+	// work is the cost so far. The watchers that are triggered after it has passed limit are in missed.
+	work, limit tree.Work
+	missed      map[protocols.NodeID]bool
 }
 
-// notifyWatchers sends a watch event to the clients that watch the given path, and removes the
-// one-time watches that fired. The event is for the change o.Changes[changeIndex]. isExact is true
-// if the path is that of the changed znode, and false if it is an ancestor's.
-//
-// The first parameter lists the clients that already have the event; they are skipped. The result
-// is that list with the newly notified clients appended.
-func (s *Server) notifyWatchers(notified []protocols.NodeID, path string, isExact bool, o *tree.Outcome, changeIndex int, out *protocols.Effects) []protocols.NodeID {
-	list := s.Watches.ByPath[path]
-	if len(list) == 0 {
-		return notified
+// triggerWatches sends watch events for all changes that an operation made, and returns the work. Once
+// that exceeds limit, it closes the connections of the remaining watchers instead.
+func (s *Server) triggerWatches(o *tree.Outcome, limit tree.Work, out *protocols.Effects) tree.Work {
+	if len(s.Watches.ByPath) == 0 {
+		return 0
 	}
-	c := o.Changes[changeIndex]
-	triggered := RecursiveWatch
-	switch {
-	case !isExact:
-	case c.Kind == tree.ChildrenChanged:
-		triggered = ChildWatch | PersistentWatch
-	case c.Kind == tree.Deleted:
-		triggered = DataWatch | ChildWatch | PersistentWatch | RecursiveWatch
-	default:
-		triggered = DataWatch | PersistentWatch | RecursiveWatch
+	n := notifier{Server: s, out: out, zxid: o.Zxid, limit: limit}
+	for i := range o.Changes {
+		n.change, n.notified = &o.Changes[i], n.notified[:0]
+		path := n.change.Path
+		switch n.change.Kind {
+		case tree.ChildrenChanged:
+			n.notifyWatchers(path, ChildWatch|PersistentWatch)
+			continue
+		case tree.Deleted:
+			n.notifyWatchers(path, DataWatch|ChildWatch|PersistentWatch|RecursiveWatch)
+		default:
+			n.notifyWatchers(path, DataWatch|PersistentWatch|RecursiveWatch)
+		}
+		for path != "/" {
+			path = parent(path)
+			n.notifyWatchers(path, RecursiveWatch)
+		}
+	}
+	for _, client := range ordered.Keys(n.missed) {
+		s.closeConnection(client, ReasonTooManyEvents, out)
+	}
+	return n.work
+}
+
+// notifyWatchers sends the event to the clients that have one of the triggered kinds of watch on the given
+// path, which is that of the changed znode or of an ancestor. It removes the one-time watches that fire.
+func (n *notifier) notifyWatchers(path string, triggered WatchKinds) {
+	watchers := n.Watches.ByPath[path]
+	if watchers.Kinds&triggered == 0 {
+		return
 	}
 	// A path may have tens of thousands of watchers, so they share one message and the list is
 	// traversed only once. The message omits the ACL, which clients must not see.
-	var event protocols.Message = WatchEvent{Zxid: o.Zxid, Change: tree.Change{Kind: c.Kind, Path: c.Path}}
-	slices.Sort(notified)
-	earlier, remaining := notified, list[:0]
-	for _, w := range list {
+	var event protocols.Message = WatchEvent{Zxid: n.zxid, Change: tree.Change{Kind: n.change.Kind, Path: n.change.Path}}
+	n.work += tree.Work(len(watchers.List)+10*len(n.notified)) * visitWork
+	slices.Sort(n.notified)
+	earlier := n.notified
+	remaining := Watchers{List: watchers.List[:0]}
+	if watchers.Kinds&triggered&(DataWatch|ChildWatch) != 0 {
+		path = strings.Clone(path) // The maps may keep it.
+	}
+	for _, w := range watchers.List {
 		if w.Kinds&triggered != 0 {
-			w.Kinds &^= triggered & (DataWatch | ChildWatch)
-			if _, isDuplicate := slices.BinarySearch(earlier, w.Connection); !isDuplicate && c.IsVisibleTo(s.Connections[w.Connection].Identities) {
-				notified = append(notified, w.Connection)
-				out.Send(w.Connection, event)
+			kinds := w.Kinds &^ (triggered & (DataWatch | ChildWatch))
+			if n.work > n.limit {
+				put(&n.missed, w.Connection, true)
+				kinds = 0
+			} else {
+				n.notify(w.Connection, event, earlier)
+			}
+			if kinds != w.Kinds {
+				n.Watches.setKinds(w.Connection, path, kinds)
+				w.Kinds = kinds
 			}
 		}
-		if w.Kinds == 0 {
-			s.Watches.release(w.Connection, path)
-		} else {
-			remaining = append(remaining, w)
+		if w.Kinds != 0 {
+			remaining.List = append(remaining.List, w)
+			remaining.Kinds |= w.Kinds
 		}
 	}
-	if len(remaining) < len(list) {
-		s.Watches.setWatchers(path, remaining)
+	if len(remaining.List) < len(watchers.List) || remaining.Kinds != watchers.Kinds {
+		n.Watches.setWatchers(strings.Clone(path), remaining)
 	}
-	return notified
+}
+
+// notify sends the event to a client if it may read the znode, and is not in the sorted list earlier.
+func (n *notifier) notify(client protocols.NodeID, event protocols.Message, earlier []protocols.NodeID) {
+	n.work += eventWork
+	if _, isDuplicate := slices.BinarySearch(earlier, client); isDuplicate {
+		return
+	}
+	if n.change.ACL.Length > 0 {
+		isVisible, work := n.change.ACL.Allows(tree.Read, n.Connections[client].Identities)
+		n.work += work
+		if !isVisible {
+			return
+		}
+	}
+	n.work += tree.Work(len(n.change.Path) / 8) // Each client gets its own encoding.
+	n.notified = append(n.notified, client)
+	if len(*n.out) == cap(*n.out) { // append would grow a long list in many small steps.
+		*n.out = slices.Grow(*n.out, len(*n.out))
+	}
+	n.out.Send(client, event)
 }
 
 // parent returns the path of a znode's parent.
@@ -244,11 +319,10 @@ func (s *Server) processWatchRequest(client protocols.NodeID, request *Request, 
 			result.Code = tree.MarshallingError
 			break
 		}
-		had := s.Watches.remove(client, w.Path, kindsByType[w.Kind])
-		if had == 0 {
+		if s.Watches.ByConnection[client][w.Path]&kindsByType[w.Kind] == 0 {
 			result.Code = tree.NoWatcher
-		} else if request.Operation.Op == CheckWatches {
-			s.Watches.add(client, w.Path, had)
+		} else if request.Operation.Op == RemoveWatches {
+			s.Watches.remove(client, w.Path, kindsByType[w.Kind])
 		}
 	case SetWatches, SetWatches2:
 		s.setWatches(client, &w, out)
@@ -262,15 +336,16 @@ func (s *Server) setWatches(client protocols.NodeID, w *WatchRequest, out *proto
 	restore := func(paths []string, kinds WatchKinds, existed bool) {
 		for _, path := range paths {
 			change := tree.Change{Path: path}
-			switch stat, exists := s.tree().Stat(path); {
+			mzxid, pzxid, exists := s.tree().LastChanges(path)
+			switch {
 			case kinds == PersistentWatch || kinds == RecursiveWatch: // As in ZooKeeper, these miss the changes.
 			case existed && !exists:
 				change.Kind = tree.Deleted
 			case exists && !existed:
 				change.Kind = tree.Created
-			case exists && kinds == DataWatch && stat.Mzxid > w.RelativeZxid:
+			case exists && kinds == DataWatch && mzxid > w.RelativeZxid:
 				change.Kind = tree.DataChanged
-			case exists && kinds == ChildWatch && stat.Pzxid > w.RelativeZxid:
+			case exists && kinds == ChildWatch && pzxid > w.RelativeZxid:
 				change.Kind = tree.ChildrenChanged
 			}
 			if change.Kind == 0 {

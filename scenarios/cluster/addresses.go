@@ -40,6 +40,9 @@ func (b *backend) serverParameters() map[string]string {
 	for _, p := range b.config.Service.Parameters { // The parameters of the applications are left out.
 		parameters[p.Name] = b.config.Table.World.Setup().Parameters[p.Name]
 	}
+	if parameters["requestBudget"] == "0" { // Only a simulation can do without a budget, so the server's default applies.
+		delete(parameters, "requestBudget")
+	}
 	return parameters
 }
 

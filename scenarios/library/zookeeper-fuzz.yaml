@@ -13,6 +13,7 @@ applications: {fuzzer: [ann, bob, kim]}
 parameters:
   maxSessionTimeout: 20
   containerInterval: 4
+  requestBudget: 60
   enforceQuota: "yes"
   readOnly: "yes"
   reconfigure: "yes"

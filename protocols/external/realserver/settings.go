@@ -121,7 +121,11 @@ func (s *Settings) NewProtocol() protocols.Protocol {
 	if s.HasZooKeeperPort() {
 		p = zookeeper.Protocol(s.Protocol, replicator)
 	}
+	budget, hasBudget := p.ServerDefaults["requestBudget"]
 	p.ServerDefaults = protocols.ParseSettings(fmt.Sprintf(defaults, s.SnapshotEvery, s.SnapshotEvery/2, max(2000, s.ValueBytes)))
+	if hasBudget {
+		p.ServerDefaults["requestBudget"] = budget
+	}
 	return p
 }
 

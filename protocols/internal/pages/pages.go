@@ -134,35 +134,54 @@ func (p *Map) From(start string) iter.Seq2[string, string] {
 	}
 }
 
+// entry is a map entry as a page holds it. Its key consists of the first shared bytes of the previous
+// key, and rest.
+type entry struct {
+	shared      int
+	rest, value string
+}
+
+// scan calls visit for the entries whose keys begin with prefix, in order, until it returns false. The
+// key before the first counts as prefix itself. scan copies nothing, however long the keys are.
+func (p *Map) scan(prefix string, visit func(entry) bool) {
+	if len(p.Groups) == 0 {
+		return
+	}
+	ref := p.findPage(prefix)
+	offset := find(p.at(ref), prefix).from
+	for more := true; more; ref, more = p.next(ref) {
+		for page := p.at(ref); offset < len(page); {
+			var e entry
+			e.shared, e.rest, offset = keyAt(page, offset)
+			e.value, offset = textAt(page, offset)
+			if e.shared < len(prefix) && !strings.HasPrefix(e.rest, prefix[e.shared:]) || !visit(e) {
+				return
+			}
+		}
+		offset = 0
+	}
+}
+
 // Suffixes returns an iterator over the keys that begin with prefix, in order and with the prefix
 // removed. It reuses one buffer, so each suffix is valid only until the next.
 func (p *Map) Suffixes(prefix string) iter.Seq[[]byte] {
 	return func(yield func(suffix []byte) bool) {
-		if len(p.Groups) == 0 {
-			return
-		}
-		key := make([]byte, 0, 128)
-		found := false
-		for at, more := p.findPage(prefix), true; more; at, more = p.next(at) {
-			page := p.at(at)
-			for at := 0; at < len(page); {
-				shared, rest, body := keyAt(page, at)
-				_, at = textAt(page, body)
-				key = append(key[:shared], rest...)
-				// A key that shares the prefix with the previous match is a match too.
-				if !found || shared < len(prefix) {
-					if string(key) < prefix {
-						continue
-					}
-					if found = len(key) >= len(prefix) && string(key[:len(prefix)]) == prefix; !found {
-						return
-					}
-				}
-				if !yield(key[len(prefix):]) {
-					return
-				}
+		suffix := make([]byte, 0, 128)
+		p.scan(prefix, func(e entry) bool {
+			if kept := e.shared - len(prefix); kept >= 0 {
+				suffix = append(suffix[:kept], e.rest...)
+			} else {
+				suffix = append(suffix[:0], e.rest[-kept:]...)
 			}
-		}
+			return yield(suffix)
+		})
+	}
+}
+
+// Values returns an iterator over the values of the keys that begin with prefix, in order.
+func (p *Map) Values(prefix string) iter.Seq[string] {
+	return func(yield func(value string) bool) {
+		p.scan(prefix, func(e entry) bool { return yield(e.value) })
 	}
 }
 
@@ -353,10 +372,46 @@ func (p *Map) Remove(key string) bool {
 			after, at.to = appendKey(nil, at.shared, key[at.shared:shared]+rest), body
 		}
 	}
-	page = page[:at.from] + string(after) + page[at.to:]
+	p.shrink(where, page[:at.from]+string(after)+page[at.to:])
+	return true
+}
+
+// RemoveSorted deletes the given keys, which exist and are in increasing order. It rewrites each page
+// once, however many of the keys it has.
+func (p *Map) RemoveSorted(keys []string) {
+	var key, kept []byte
+	for len(keys) > 0 {
+		where := p.findPage(keys[0])
+		page, before := p.at(where), len(keys)
+		kept = kept[:0]
+		common := 0 // The key shares this many bytes with the last one that was kept.
+		for at := 0; at < len(page); {
+			shared, rest, body := keyAt(page, at)
+			_, at = textAt(page, body)
+			key = append(key[:shared], rest...)
+			common = min(common, shared)
+			if len(keys) > 0 && string(key) == keys[0] {
+				keys = keys[1:]
+				continue
+			}
+			kept = appendKey(kept, common, string(key[common:]))
+			kept = append(kept, page[body:at]...)
+			common = len(key)
+		}
+		if len(keys) == before {
+			panic("pages: a key to remove is missing or out of order")
+		}
+		p.Count -= before - len(keys)
+		p.shrink(where, string(kept))
+	}
+}
+
+// shrink replaces a page with one that has fewer entries or none, and merges that with a neighbor if
+// both are small.
+func (p *Map) shrink(where pageRef, page string) {
 	if page == "" {
 		p.replace(where)
-		return true
+		return
 	}
 	p.replace(where, page)
 	if before, ok := p.previous(where); !ok || !p.mergePages(before, where) {
@@ -364,7 +419,6 @@ func (p *Map) Remove(key string) bool {
 			p.mergePages(where, next)
 		}
 	}
-	return true
 }
 
 // mergePages merges the adjacent pages (strings of packed map entries) at left and right if

@@ -42,6 +42,11 @@ func TestPages(t *testing.T) {
 				t.Fatalf("%q is %d bytes, want %d", k, len(value), len(want[k]))
 			}
 		}
+		removed := slices.DeleteFunc(slices.Sorted(maps.Keys(want)), func(string) bool { return rapid.Bool().Draw(t, "stays") })
+		pages.RemoveSorted(removed)
+		for _, k := range removed {
+			delete(want, k)
+		}
 		checkPages(t, &pages, want)
 		checkPages(t, &kept, keptWant)
 		groups, err := Join(kept.Split(rapid.IntRange(0, 3000).Draw(t, "size")))

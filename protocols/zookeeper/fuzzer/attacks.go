@@ -40,6 +40,8 @@ type Attack struct {
 	LimitsBytes int
 	// Ephemerals is the number of ephemeral znodes that the session creates below the targets.
 	Ephemerals int
+	// SpacerBytes, if not 0, gives each ephemeral znode a persistent neighbor with this much data.
+	SpacerBytes int
 	// Watches is true if the session watches Root and all znodes down to the targets recursively.
 	Watches bool
 }
@@ -91,8 +93,9 @@ func Attacks(packetBytes int) []Attack {
 		{Name: "restored-watches", Op: zookeeper.SetWatches, ACLLength: long},
 		{Name: "count-of-all", Op: tree.CountChildren},
 		{Name: "list-of-ephemerals", Op: tree.GetEphemerals, Ephemerals: many},
-		{Name: "many-ephemerals", Op: tree.CloseSession, Ephemerals: 5 * many, LimitsBytes: 1, Watches: true},
-		{Name: "scattered-ephemerals", Op: tree.CloseSession, Targets: 3 * many, Ephemerals: 3 * many},
+		{Name: "many-ephemerals", Op: tree.CloseSession, Ephemerals: 3 * many, LimitsBytes: 1, Watches: true},
+		{Name: "scattered-ephemerals", Op: tree.CloseSession, Targets: many, Ephemerals: many},
+		{Name: "spaced-ephemerals", Op: tree.CloseSession, Ephemerals: 3 * many, SpacerBytes: 270},
 	}
 	for i := range attacks {
 		attacks[i].Root = fmt.Sprintf("/x%d", i)
@@ -120,11 +123,10 @@ func (a *Attack) Prepare() (requests []zookeeper.Request) {
 		requests = append(requests, login(tree.Identity{Scheme: "digest", ID: fmt.Sprintf("%d:x", i)}))
 	}
 	creates := []tree.Operation{newZnode(quotaRoot+a.Root+"-absent", tree.Persistent)}
+	var folders []tree.Operation
 	for path := a.Root; len(path) <= len(a.parent()); path += "/d" {
 		creates = append(creates, newZnode(path, tree.Persistent))
-		if a.LimitsBytes > 0 {
-			creates = append(creates, newZnode(quotaRoot+path, tree.Persistent))
-		}
+		folders = append(folders, newZnode(quotaRoot+path, tree.Persistent))
 		if a.Watches {
 			watch := zookeeper.WatchRequest{Path: path, Kind: 1}
 			requests = append(requests, zookeeper.Request{Operation: tree.Operation{Op: zookeeper.AddWatch}, WatchRequest: watch})
@@ -140,14 +142,22 @@ func (a *Attack) Prepare() (requests []zookeeper.Request) {
 		target.Path = a.target(i)
 		creates = append(creates, target)
 	}
+	spacing := strings.Repeat("x", a.SpacerBytes)
 	for i := range a.Ephemerals {
-		creates = append(creates, newZnode(fmt.Sprintf("%s/%x", a.target(i), i), tree.Ephemeral))
+		path := fmt.Sprintf("%s/%x", a.target(i), i)
+		creates = append(creates, newZnode(path, tree.Ephemeral))
+		if a.SpacerBytes > 0 {
+			spacer := newZnode(path+"-", tree.Persistent)
+			spacer.Data = spacing
+			creates = append(creates, spacer)
+		}
 	}
 	requests = append(requests, a.bundle(creates)...)
 	if a.LimitsBytes > 0 { // The quota comes last, because it makes the other requests expensive.
 		limits := newZnode(quotaRoot+a.Root+"/zookeeper_limits", tree.Persistent)
 		limits.Data = strings.Repeat("a,", a.LimitsBytes/2)
 		usage := newZnode(quotaRoot+a.Root+"/zookeeper_stats", tree.Persistent)
+		requests = append(requests, a.bundle(folders)...)
 		requests = append(requests, zookeeper.Request{Operation: limits}, zookeeper.Request{Operation: usage})
 	}
 	return requests

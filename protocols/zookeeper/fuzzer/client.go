@@ -1,6 +1,8 @@
 // Package fuzzer implements a client that sends random requests from ZooKeeper's whole API, valid
 // and invalid, and that reconnects, moves, abandons and closes its sessions at random.
 //
+// A hostile client also makes small versions of the [Attacks], the most expensive requests that fit.
+//
 // The client checks nothing. Package checker/zkmodel compares what the servers do with a
 // sequential model.
 //
@@ -32,6 +34,8 @@ type Client struct {
 	// Features are the optional parts of the API that the client uses. If the list is empty when
 	// the client starts, the client draws a subset of them.
 	Features []Feature
+	// IsHostile is true if the client also makes small versions of the Attacks.
+	IsHostile bool
 
 	// Seed determines all random choices. It is 0 until the first timer has fired.
 	Seed uint64
@@ -163,6 +167,10 @@ func (c *Client) act(now time.Duration, out *protocols.Effects) {
 	case now < c.IdleUntil, len(c.Pending) >= pendingMax:
 		c.keepAlive(now, out)
 	case c.oneIn(12) && c.disturbSession(now, out):
+	case c.IsHostile && c.oneIn(30):
+		for _, request := range c.drawAttack() {
+			c.send(now, request, out)
+		}
 	default:
 		count := 1
 		if c.uses(pipelining, 3) {

@@ -102,6 +102,17 @@ func (c *Client) drawRequests() []zookeeper.Request {
 	return []zookeeper.Request{request}
 }
 
+// drawAttack returns the requests of an attack that is small enough for a simulation.
+func (c *Client) drawAttack() []zookeeper.Request {
+	attack := pick(c, Attacks(600)...)
+	attack.Root = pick(c, "/x", "/y")
+	attack.Targets = min(attack.Targets, 3)
+	attack.Ephemerals = min(attack.Ephemerals, 6)
+	attack.Logins = min(attack.Logins, 2)
+	attack.Depth = min(attack.Depth, 2)
+	return append(attack.Prepare(), attack.Request())
+}
+
 // drawPath returns the path for a request.
 func (c *Client) drawPath() string {
 	switch {

@@ -3,6 +3,7 @@ package jute
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -219,6 +220,31 @@ func (c *coder) multiHeader(op *tree.Op, code tree.Code, done bool) (last bool) 
 // operation, and in the extra header that ends the batch.
 const noOp tree.Op = -1
 
+// manyParts is the length at which the remaining operations of a multi are counted before they are decoded.
+// A list that grows step by step would take five times its final memory.
+const manyParts = 256
+
+// countParts returns the number of operations that remain in a multi, without consuming them.
+func (c *coder) countParts() (count int) {
+	for ahead := *c; ; count++ {
+		var part tree.Operation
+		if ahead.multiHeader(&part.Op, 0, false) || !isPart(part.Op) {
+			return count
+		}
+		ahead.operation(&part, new(bool))
+	}
+}
+
+// isPart reports whether a Multi or a MultiRead may contain an operation with this opcode.
+func isPart(op tree.Op) bool {
+	switch op {
+	case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL, tree.Delete, tree.SetData, tree.Check,
+		tree.GetData, tree.GetChildren:
+		return true
+	}
+	return false
+}
+
 // parts encodes or decodes the operations of a Multi or MultiRead request.
 func (c *coder) parts(o *tree.Operation) {
 	watch, end := false, noOp
@@ -235,14 +261,14 @@ func (c *coder) parts(o *tree.Operation) {
 		if c.multiHeader(&part.Op, 0, false) {
 			return
 		}
-		switch part.Op {
-		case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL, tree.Delete, tree.SetData, tree.Check,
-			tree.GetData, tree.GetChildren:
-		default:
+		if !isPart(part.Op) {
 			c.fail("operation %d as a part", part.Op)
 			return
 		}
 		c.operation(&part, &watch)
+		if len(o.Parts) == manyParts {
+			o.Parts = slices.Grow(o.Parts, 1+c.countParts())
+		}
 		o.Parts = append(o.Parts, part)
 	}
 }

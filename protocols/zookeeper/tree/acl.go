@@ -1,6 +1,8 @@
 package tree
 
 import (
+	"encoding/binary"
+	"iter"
 	"net/netip"
 	"slices"
 	"strings"
@@ -19,15 +21,59 @@ const superScheme = "super"
 // tree stores it as nil.
 func OpenACL() []ACL { return []ACL{{Permissions: All, Identity: anyone}} }
 
-// isAllowed reports whether an ACL grants at least one of the wanted permissions to a client with
-// the given identities.
-func isAllowed(acl []ACL, wanted Permissions, identities []Identity) bool {
-	if len(acl) == 0 || slices.ContainsFunc(identities, func(i Identity) bool { return i.Scheme == superScheme }) {
-		return true
+// PackedACL is an access control list in the form in which the tree stores it. It is decoded only as
+// far as a check needs. The zero value lets everybody do everything.
+type PackedACL struct {
+	// Length is the number of entries.
+	Length int
+	// Entries holds the permissions, the scheme and the ID of each entry.
+	Entries string
+}
+
+// packACL returns the stored form of an ACL.
+func packACL(acl []ACL) PackedACL {
+	packed := make([]byte, 0, aclSize(acl))
+	for _, a := range acl {
+		packed = binary.AppendVarint(packed, int64(a.Permissions))
+		packed = appendText(appendText(packed, a.Identity.Scheme), a.Identity.ID)
 	}
-	return slices.ContainsFunc(acl, func(a ACL) bool {
-		return a.Permissions&wanted != 0 && (a.Identity == anyone || slices.ContainsFunc(identities, a.Identity.matches))
-	})
+	return PackedACL{Length: len(acl), Entries: string(packed)}
+}
+
+// all returns an iterator over the entries.
+func (p PackedACL) all() iter.Seq[ACL] {
+	return func(yield func(ACL) bool) {
+		for d := decoder(p.Entries); d != ""; {
+			if !yield(ACL{Permissions: Permissions(d.signed()), Identity: Identity{Scheme: d.text(), ID: d.text()}}) {
+				return
+			}
+		}
+	}
+}
+
+// list returns the entries, or nil if everybody may do everything.
+func (p PackedACL) list() []ACL { return slices.AppendSeq(slices.Grow([]ACL(nil), p.Length), p.all()) }
+
+// Allows reports whether the ACL grants at least one of the wanted permissions to a client with the
+// given identities. It also returns the work of finding that out.
+func (p PackedACL) Allows(wanted Permissions, identities []Identity) (isAllowed bool, work Work) {
+	if p.Length == 0 {
+		return true, 0
+	}
+	comparisons := Work(len(identities)) * comparisonWork
+	if slices.ContainsFunc(identities, func(i Identity) bool { return i.Scheme == superScheme }) {
+		return true, comparisons
+	}
+	for a := range p.all() {
+		work += comparisons + entryWork + Work(len(a.Identity.ID))
+		if a.Identity.Scheme == "ip" {
+			work += addressWork
+		}
+		if a.Permissions&wanted != 0 && (a.Identity == anyone || slices.ContainsFunc(identities, a.Identity.matches)) {
+			return true, work
+		}
+	}
+	return false, work
 }
 
 // saslSuper is the SASL user whom ZooKeeper lets match every identity of the scheme sasl. Unlike the
@@ -79,16 +125,19 @@ func aclSize(acl []ACL) (bytes int) {
 	return bytes
 }
 
-// expandACL returns a requested ACL in its stored form: without duplicates, with the client's
-// identities in place of the "auth" scheme, and nil if it allows everybody everything. It returns
-// false if the ACL is invalid or too large.
-func expandACL(acl []ACL, identities []Identity) ([]ACL, bool) {
+// expandACL returns a requested ACL in its stored form: without duplicates, and with the client's
+// identities in place of the "auth" scheme. It returns false if the ACL is invalid or too large.
+func (c *txn) expandACL(acl []ACL) (PackedACL, bool) {
 	if len(acl) == 1 && acl[0] == (ACL{Permissions: All, Identity: anyone}) { // This is the common case.
-		return nil, true
+		return PackedACL{}, true
 	}
-	var expanded []ACL
+	if len(acl) > 0 && slices.Equal(acl, c.requestedACL) { // The parts of a Multi often have one ACL.
+		return c.expandedACL, true
+	}
+	expanded := c.aclBuffer[:0]
 	seen, bytes := map[ACL]bool{}, 0
 	for _, a := range acl {
+		c.work += requestedEntryWork
 		if seen[a] {
 			continue
 		}
@@ -96,7 +145,7 @@ func expandACL(acl []ACL, identities []Identity) ([]ACL, bool) {
 		before := len(expanded)
 		switch {
 		case a.Identity.Scheme == "auth":
-			for _, identity := range identities {
+			for _, identity := range c.identities {
 				if identity.isAuthenticated() {
 					expanded = append(expanded, ACL{Permissions: a.Permissions, Identity: identity})
 				}
@@ -105,13 +154,16 @@ func expandACL(acl []ACL, identities []Identity) ([]ACL, bool) {
 			expanded = append(expanded, a)
 		}
 		if bytes += aclSize(expanded[before:]); len(expanded) == before || bytes > maxACLBytes {
-			return nil, false
+			return PackedACL{}, false
 		}
 	}
-	if len(expanded) == 1 && expanded[0] == OpenACL()[0] {
-		return nil, true
+	c.work += Work(bytes) * byteWork
+	if len(expanded) == 0 || len(expanded) == 1 && expanded[0] == OpenACL()[0] {
+		return PackedACL{}, len(expanded) > 0
 	}
-	return expanded, len(expanded) > 0
+	c.aclBuffer = expanded
+	c.requestedACL, c.expandedACL = acl, packACL(expanded)
+	return c.expandedACL, true
 }
 
 // isWellFormed reports whether the identity has a scheme that ACLs may use, and an ID that is valid
@@ -132,16 +184,13 @@ func (i Identity) isWellFormed() bool {
 	return false
 }
 
-// maskDigests returns a copy of an ACL without password hashes, for clients that lack the Admin
-// permission.
-func maskDigests(acl []ACL) []ACL {
-	acl = slices.Clone(acl)
+// maskDigests removes the password hashes from an ACL, for clients that lack the Admin permission.
+func maskDigests(acl []ACL) {
 	for i, a := range acl {
 		if user, _, ok := strings.Cut(a.Identity.ID, ":"); ok && a.Identity.Scheme == "digest" {
 			acl[i].Identity.ID = user + ":x"
 		}
 	}
-	return acl
 }
 
 // User returns the identity's ID for display. In the digest scheme it leaves out the password hash.
@@ -151,7 +200,3 @@ func (i Identity) User() string {
 	}
 	return i.ID
 }
-
-// IsVisibleTo reports whether a watching client may be notified of the change, given the identities
-// that it had when the change was made. The client must have been allowed to read the znode then.
-func (c Change) IsVisibleTo(identities []Identity) bool { return isAllowed(c.ACL, Read, identities) }

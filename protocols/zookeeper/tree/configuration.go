@@ -25,7 +25,8 @@ func (t *Tree) Configuration() (text string, version int64) {
 // is, to write the znode /zookeeper/config.
 func (t *Tree) MayConfigure(session int64) bool {
 	n, _ := t.node(configPath)
-	return isAllowed(n.ACL, Write, t.Sessions[session].Identities)
+	isAllowed, _ := n.ACL.Allows(Write, t.Sessions[session].Identities)
+	return isAllowed
 }
 
 // reconfigure records a membership change in the znode /zookeeper/config. It writes o.Data, the new
@@ -37,6 +38,6 @@ func (c *txn) reconfigure(o Operation) Result {
 	n.Version, n.NoData = -1, false // The superuser may have written the znode with SetData.
 	n.Mzxid, n.Mtime = c.Zxid, c.Time
 	c.put(configPath, n)
-	c.recordChange(DataChanged, configPath, n)
+	c.recordChange(DataChanged, configPath, n.ACL)
 	return Result{Data: n.Data, Stat: n.stat()}
 }

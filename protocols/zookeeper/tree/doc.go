@@ -16,12 +16,22 @@
 //
 // A ReopenSession names the attachment that it replaces, so a delayed one cannot replace a newer
 // connection. It fails with SessionMoved, and its Result holds the current attachment. A
-// CreateSession that is executed twice opens a second, unused session, which expires; see
-// [BatchWithPromises] for the exception.
+// CreateSession that is executed twice opens a second, unused session, which expires,
+// unless it names the ID that a server has promised to its client.
 //
 // The operation that ends a session also deletes its ephemeral znodes. The leader proposes an
 // ExpireSession when it has not heard from the client for the session timeout. That operation
 // fails if the session has been reopened in the meantime.
+//
+// # The cost of a request
+//
+// An operation reads and writes each znode once, however often it changes it (txn.go), and counts its
+// [Work]. In a [BudgetedBatch], a write that needs more than the budget fails with Throttled and changes
+// nothing; in a Multi, that is the code of the part that crossed the limit. Each request has the whole
+// budget. Once a batch has cost an eighth of it, its other operations are postponed, and their server
+// submits them again. The end of a session cannot be refused, so the creation of an ephemeral znode is,
+// if deleting all of the session's would exceed the budget. That estimate leaves out the size of their
+// parents, each of which is copied once.
 //
 // # Moving a tree to another cluster
 //
@@ -59,5 +69,7 @@
 //   - An ACL may name x509 and sasl identities whether or not any client has one.
 //   - A MultiRead returns at most 16 MiB, and an ACL has at most 64 KiB, so that a small
 //     request cannot exhaust a server.
+//   - A request that costs more than the budget fails, and so does an ephemeral znode beyond about
+//     100,000 in one session, or 37,000 with a parent each.
 //   - A client cannot ask for DeleteContainer.
 package tree

@@ -209,6 +209,7 @@ func (t *Tree) load(l Load, floor int64) LoadStatus {
 func (t *Tree) clear() {
 	empty := New()
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
+	empty.HasBudget = t.HasBudget
 	*t = *empty
 }
 
@@ -247,7 +248,7 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 		n := node{
 			Czxid: z.Czxid, Mzxid: z.Mzxid, Pzxid: z.Pzxid, Ctime: z.Ctime, Mtime: z.Mtime,
 			Version: z.Version, Creates: z.Creates, Aversion: z.Aversion, Children: before.Children,
-			ACL: z.ACL, Data: z.Data, NoData: z.NoData,
+			ACL: packACL(z.ACL), Data: z.Data, NoData: z.NoData,
 		}
 		switch {
 		case z.Session != 0:
@@ -260,9 +261,7 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 			n.Data, n.NoData, n.Mzxid, n.Mtime = "", false, 0, 0
 		}
 		t.Nodes.Set(nodeKey(z.Path), n.pack())
-		if n.Owner != 0 {
-			t.Owned.Set(ownedKey(n.Owner, z.Path), "")
-		}
+		t.addOwned(n.Owner, z.Path)
 		if !found {
 			parent.Children++
 		}
@@ -278,7 +277,7 @@ func (t *Tree) Znodes() iter.Seq[Znode] {
 		for key, packed := range t.Nodes.All() {
 			n := unpack(packed)
 			z := Znode{
-				Path: "/", Data: n.Data, NoData: n.NoData, ACL: n.ACL,
+				Path: "/", Data: n.Data, NoData: n.NoData, ACL: n.ACL.list(),
 				Czxid: n.Czxid, Mzxid: n.Mzxid, Pzxid: n.Pzxid, Ctime: n.Ctime, Mtime: n.Mtime,
 				Version: n.Version, Creates: n.Creates, Aversion: n.Aversion, Container: n.Owner == containerOwner,
 			}
@@ -302,21 +301,22 @@ func (t *Tree) EndSessions() {
 		return
 	}
 	t.Zxid++
-	c := txn{Tree: t}
 	for _, session := range slices.Sorted(maps.Keys(t.Sessions)) {
+		c := txn{Tree: t}
 		c.closeSession(session)
+		c.commit()
 	}
-	c.flush()
 }
 
 // CountQuotas recomputes the usage of every quota, for a tree that was imported without valid usage
 // counts.
 func (t *Tree) CountQuotas() {
-	c := txn{Tree: t}
 	before := Tree{Nodes: t.Nodes.Copy()}
 	for z := range before.Znodes() {
 		if of, ok := strings.CutPrefix(z.Path, quotaRoot); ok && strings.HasSuffix(of, statsNode) && of != statsNode {
+			c := txn{Tree: t}
 			c.recountUsage(strings.TrimSuffix(of, statsNode))
+			c.commit()
 		}
 	}
 }

@@ -298,7 +298,7 @@ func TestInvalidOperations(t *testing.T) {
 			}
 			invariants(t, tree)
 			tree.Read(int64(rapid.IntRange(-1, 9).Draw(t, "reader")), drawInvalidOperation(t, 0))
-			tree.DueForDeletion(batch.Time)
+			tree.DueForDeletion(batch.Time, "")
 			if diff := codec.Diff(tree, other); len(diff) > 0 {
 				t.Fatalf("a read changed %v", diff)
 			}

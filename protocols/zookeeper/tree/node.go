@@ -2,7 +2,6 @@ package tree
 
 import (
 	"encoding/binary"
-	"iter"
 	"strings"
 )
 
@@ -16,9 +15,8 @@ type node struct {
 	Children                   int32
 	// Owner is the session ID for an ephemeral znode, and 0 for a persistent one. As in ZooKeeper,
 	// it is negative for containers and TTL znodes.
-	Owner int64
-	// ACL is nil if everybody may do everything.
-	ACL    []ACL
+	Owner  int64
+	ACL    PackedACL
 	Data   string
 	NoData bool
 }
@@ -44,10 +42,13 @@ func (n *node) stat() Stat {
 	}
 }
 
+// numberCount is the number of a znode's numeric fields.
+const numberCount = 10
+
 // numbers returns the znode's numeric fields in the order in which they are encoded for storage.
 // Mzxid, Pzxid and Mtime are stored as differences from Czxid and Ctime, which makes their varints
 // short.
-func (n *node) numbers() [10]int64 {
+func (n *node) numbers() [numberCount]int64 {
 	return [...]int64{
 		n.Czxid, n.Mzxid - n.Czxid, n.Pzxid - n.Czxid, n.Ctime, n.Mtime - n.Ctime,
 		int64(n.Version), int64(n.Creates), int64(n.Aversion), int64(n.Children), n.Owner,
@@ -66,16 +67,11 @@ func (n *node) appendHead(packed []byte) []byte {
 	for _, number := range n.numbers() {
 		packed = binary.AppendVarint(packed, number)
 	}
-	head := uint64(len(n.ACL)) << 1
+	head := uint64(n.ACL.Length) << 1
 	if n.NoData {
 		head |= 1
 	}
-	packed = binary.AppendUvarint(packed, head)
-	for _, acl := range n.ACL {
-		packed = binary.AppendVarint(packed, int64(acl.Permissions))
-		packed = appendText(appendText(packed, acl.Identity.Scheme), acl.Identity.ID)
-	}
-	return packed
+	return append(binary.AppendUvarint(packed, head), n.ACL.Entries...)
 }
 
 // appendText appends the length of text as a varint, followed by its bytes.
@@ -83,41 +79,78 @@ func appendText(packed []byte, text string) []byte {
 	return append(binary.AppendUvarint(packed, uint64(len(text))), text...)
 }
 
-// unpack decodes a znode from the string that node.pack returned.
-func unpack(packed string) node {
-	at := 0
-	unsigned := func() uint64 {
-		var number uint64
-		for shift := 0; ; shift += 7 {
-			b := packed[at]
-			at++
-			if number |= uint64(b&0x7f) << shift; b < 0x80 {
-				return number
-			}
+// decoder holds what remains to be read of a packed znode.
+type decoder string
+
+func (d *decoder) unsigned() (number uint64) {
+	for at := 0; ; at++ {
+		b := (*d)[at]
+		number |= uint64(b&0x7f) << (7 * at)
+		if b < 0x80 {
+			*d = (*d)[at+1:]
+			return number
 		}
 	}
-	signed := func() int64 {
-		number := unsigned()
-		return int64(number>>1) ^ -int64(number&1)
+}
+
+func (d *decoder) signed() int64 {
+	number := d.unsigned()
+	return int64(number>>1) ^ -int64(number&1)
+}
+
+func (d *decoder) text() string {
+	length := d.unsigned()
+	text := (*d)[:length]
+	*d = (*d)[length:]
+	return string(text)
+}
+
+// numbers reads the numeric fields of a znode into n.
+func (d *decoder) numbers(n *node) {
+	n.Czxid = d.signed()
+	n.Mzxid = n.Czxid + d.signed()
+	n.Pzxid = n.Czxid + d.signed()
+	n.Ctime = d.signed()
+	n.Mtime = n.Ctime + d.signed()
+	n.Version, n.Creates, n.Aversion, n.Children = int32(d.signed()), int32(d.signed()), int32(d.signed()), int32(d.signed())
+	n.Owner = d.signed()
+}
+
+// skipACL reads past the given number of entries of an ACL.
+func (d *decoder) skipACL(length int) {
+	for range length {
+		d.unsigned()
+		d.text()
+		d.text()
 	}
-	text := func() string {
-		length := int(unsigned())
-		at += length
-		return packed[at-length : at]
+}
+
+// unpackSizes returns the size of a packed znode's data and the length of its ACL. It is much faster
+// than unpack.
+func unpackSizes(packed string) (dataBytes, aclLength int) {
+	at := 0
+	for numbers := 0; numbers < numberCount; at++ {
+		numbers += int(^packed[at] >> 7) // Only the last byte of a varint lacks this bit.
 	}
-	var n node
-	n.Czxid = signed()
-	n.Mzxid, n.Pzxid = n.Czxid+signed(), n.Czxid+signed()
-	n.Ctime = signed()
-	n.Mtime = n.Ctime + signed()
-	n.Version, n.Creates, n.Aversion, n.Children = int32(signed()), int32(signed()), int32(signed()), int32(signed())
-	n.Owner = signed()
-	head := unsigned()
+	d := decoder(packed[at:])
+	aclLength = int(d.unsigned() >> 1)
+	d.skipACL(aclLength)
+	return len(d), aclLength
+}
+
+// unpack decodes a znode from the string that node.pack returned. It copies nothing.
+func unpack(packed string) (n node) {
+	d := decoder(packed)
+	d.numbers(&n)
+	head := d.unsigned()
 	n.NoData = head&1 != 0
-	for range head >> 1 {
-		n.ACL = append(n.ACL, ACL{Permissions: Permissions(signed()), Identity: Identity{Scheme: text(), ID: text()}})
+	n.ACL.Length = int(head >> 1)
+	entries := string(d)
+	d.skipACL(n.ACL.Length)
+	if n.ACL.Length > 0 { // Even an empty substring would keep the data in memory.
+		n.ACL.Entries = entries[:len(entries)-len(d)]
 	}
-	n.Data = packed[at:]
+	n.Data = string(d)
 	return n
 }
 
@@ -163,17 +196,19 @@ func (t *Tree) node(path string) (node, bool) {
 	return unpack(packed), true
 }
 
-// withPrefix returns an iterator over the entries of a sorted map whose keys begin with prefix,
-// with prefix removed from each key. iterateFrom iterates over that map, starting at a given key.
-func withPrefix(iterateFrom func(string) iter.Seq2[string, string], prefix string) iter.Seq2[string, string] {
-	return func(yield func(key, value string) bool) {
-		for key, value := range iterateFrom(prefix) {
-			rest, ok := strings.CutPrefix(key, prefix)
-			if !ok || !yield(rest, value) {
-				return
-			}
-		}
+// metadata is like node, but leaves out the ACL and the data, so its cost does not depend on them.
+func (t *Tree) metadata(path string) (n node, found bool) {
+	packed, found := t.Nodes.Get(nodeKey(path))
+	if found {
+		d := decoder(packed)
+		d.numbers(&n)
 	}
+	return n, found
+}
+
+// isWithin reports whether path is top or is below it. The root is "" as top.
+func isWithin(path, top string) bool {
+	return strings.HasPrefix(path, top) && (len(path) == len(top) || path[len(top)] == '/')
 }
 
 // ValidPath reports whether path is a valid znode path by ZooKeeper's rules.

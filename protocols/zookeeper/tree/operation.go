@@ -257,9 +257,18 @@ type Change struct {
 	Kind ChangeKind
 	// Path is the path of the znode.
 	Path string
-	// ACL is the znode's access control list, or nil if everyone has access. IsVisibleTo uses it to
-	// decide which watchers may learn of the change. It must not be sent to clients.
+	// ACL is the znode's access control list, for a model of the service. It is nil in a watch event.
 	ACL []ACL
+}
+
+// AppliedChange is a change that an operation has made to one znode.
+type AppliedChange struct {
+	// Kind says how the znode changed.
+	Kind ChangeKind
+	// Path is the path of the znode.
+	Path string
+	// ACL is the znode's access control list. Only a watcher that may read the znode learns of the change.
+	ACL PackedACL
 }
 
 // ChangeKind is the type of a watch event, with the numbers of ZooKeeper's EventType.
@@ -326,11 +335,16 @@ type Outcome struct {
 	// Result is the result for the client.
 	Result Result
 	// Changes lists the changes to znodes, in order.
-	Changes []Change
+	Changes []AppliedChange
 	// ClosedSessions lists the IDs of the sessions that the operation closed or expired.
 	ClosedSessions []int64
 	// ReopenedSession is the ID of the session that moved to a new connection, or 0.
 	ReopenedSession int64
+	// Work is what the operation cost.
+	Work Work
+	// Postponed is the number of operations after this one that were skipped because the budget of
+	// their batch was spent. They have no Outcome and no zxid, and must be submitted again.
+	Postponed int
 }
 
 // Abbreviate describes a batch of operations in a few characters, for the debugger's picture of a

@@ -1,7 +1,7 @@
 package tree
 
 import (
-	"fmt"
+	"math"
 	"strconv"
 	"strings"
 )
@@ -15,18 +15,56 @@ const (
 	statsNode  = "/zookeeper_stats"
 )
 
+// quotaCache holds what an operation has found out about quotas.
+type quotaCache struct {
+	// folder is a path that has a folder below quotaRoot, as its ancestors then have too.
+	folder string
+	// limited holds those of folder and its ancestors that have a quota, the nearest last.
+	limited []string
+	// storedUsage holds, by path, what the descendants in the tree use, without the staged changes.
+	storedUsage map[string]usage
+}
+
+// usage is a number of znodes and the size of their data.
+type usage struct{ nodes, bytes int }
+
 // quotaPath returns the nearest path that has a quota, among path and its ancestors, or "" if none
-// has.
+// has. It descends through the quotas' folders, from where the previous call's path branches off.
 func (c *txn) quotaPath(path string) string {
-	if n, _ := c.node(quotaRoot); n.Children == 0 {
+	if c.stage(quotaRoot).Children == 0 {
 		return ""
 	}
-	for ; path != ""; path, _, _ = splitPath(path) {
-		if _, found := c.node(quotaRoot + path + limitsNode); found {
+	c.ascendTo(path)
+	for len(c.folder) < len(path) {
+		name, _, _ := strings.Cut(path[len(c.folder)+1:], "/")
+		next := path[:len(c.folder)+1+len(name)]
+		if !c.exists(quotaRoot + next) {
 			break
 		}
+		c.folder = next
+		if c.exists(quotaRoot + next + limitsNode) {
+			c.limited = append(c.limited, next)
+		}
 	}
-	return path
+	if len(c.limited) == 0 {
+		return ""
+	}
+	return c.limited[len(c.limited)-1]
+}
+
+// ascendTo makes q.folder the nearest of itself and its ancestors that has path within it.
+func (q *quotaCache) ascendTo(path string) {
+	if isWithin(path, q.folder) {
+		return
+	}
+	common := 0
+	for common < min(len(path), len(q.folder)) && path[common] == q.folder[common] {
+		common++
+	}
+	q.folder = q.folder[:max(0, strings.LastIndexByte(q.folder[:common], '/'))]
+	for len(q.limited) > 0 && len(q.limited[len(q.limited)-1]) > len(q.folder) {
+		q.limited = q.limited[:len(q.limited)-1]
+	}
 }
 
 // withinQuota reports whether adding nodeCount znodes and byteCount bytes of data at path stays
@@ -36,20 +74,25 @@ func (c *txn) withinQuota(path string, nodeCount, byteCount int) bool {
 		return true
 	}
 	at := c.quotaPath(path)
+	if at == "" {
+		return true
+	}
 	allows, _ := c.node(quotaRoot + at + limitsNode)
 	uses, found := c.node(quotaRoot + at + statsNode)
 	exceeded := func(limit, used string, more int) bool {
-		most := quotaValue(allows.Data, limit)
-		return more != 0 && most >= 0 && quotaValue(uses.Data, used)+int64(more) > most
+		most := c.quotaValue(allows.Data, limit)
+		return more != 0 && most >= 0 && c.quotaValue(uses.Data, used)+int64(more) > most
 	}
-	return at == "" || !found || !exceeded("countHardLimit", "count", nodeCount) && !exceeded("byteHardLimit", "bytes", byteCount)
+	return !found || !exceeded("countHardLimit", "count", nodeCount) && !exceeded("byteHardLimit", "bytes", byteCount)
 }
 
 // quotaValue returns the named number from the data of a quota znode, such as
 // "count=1,bytes=-1=;countHardLimit=2", or -1 if the name is missing.
-func quotaValue(text, name string) int64 {
+func (c *txn) quotaValue(text, name string) int64 {
+	c.work += Work(len(text)) * 2 * byteWork
 	for pair := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == ';' }) {
-		if value, ok := strings.CutPrefix(pair, name+"="); ok {
+		if key, value, _ := strings.Cut(pair, "="); key == name {
+			c.work += lookupWork / 4
 			if number, err := strconv.ParseInt(strings.TrimSuffix(value, "="), 10, 64); err == nil {
 				return number
 			}
@@ -63,41 +106,94 @@ func quotaValue(text, name string) int64 {
 // path is such a znode and has just been created, addUsage also initializes it by counting what the
 // quota covers.
 func (c *txn) addUsage(path string, nodeCount, byteCount int) {
-	if of, ok := strings.CutPrefix(path, quotaRoot); ok && nodeCount > 0 {
-		if of, ok = strings.CutSuffix(of, statsNode); ok {
+	if below, ok := strings.CutPrefix(path, quotaRoot); ok && nodeCount != 0 {
+		if of, ok := strings.CutSuffix(below, limitsNode); ok && of != "" && isWithin(c.folder, of) {
+			above, _, _ := splitPath(of)
+			c.ascendTo(above)
+		}
+		if of, ok := strings.CutSuffix(below, statsNode); ok && nodeCount > 0 {
 			c.recountUsage(of)
 		}
 	}
-	if nodeCount == 0 && byteCount == 0 {
+	if nodeCount != 0 || byteCount != 0 {
+		c.addToQuota(c.quotaPath(path), usage{nodeCount, byteCount})
+	}
+}
+
+// addToQuota adds to the recorded usage of the quota on a path, unless that is "".
+func (c *txn) addToQuota(path string, more usage) {
+	if path == "" {
 		return
 	}
-	if at := c.quotaPath(path); at != "" {
-		if n, found := c.node(quotaRoot + at + statsNode); found {
-			c.setUsage(at, n, quotaValue(n.Data, "count")+int64(nodeCount), quotaValue(n.Data, "bytes")+int64(byteCount))
-		}
+	if n, found := c.node(quotaRoot + path + statsNode); found {
+		c.setUsage(path, n, c.quotaValue(n.Data, "count")+int64(more.nodes), c.quotaValue(n.Data, "bytes")+int64(more.bytes))
 	}
 }
 
 // recountUsage counts the znodes and bytes in the subtree at path, and stores them as the usage of
 // its quota.
 func (c *txn) recountUsage(path string) {
-	c.flush()
-	var nodes, bytes int
+	var used usage
 	if n, found := c.node(path); found {
-		nodes, bytes = 1, len(n.Data)
-		nodes += c.walkDescendants(path, func(packed string) {
-			n := unpack(packed)
-			bytes += len(n.Data)
-		})
+		used = c.countStored(path)
+		used.nodes++
+		used.bytes += len(n.Data)
+		c.work += Work(len(c.staged)) * Work(10+len(path)/16)
+		for i := range c.staged {
+			s := &c.staged[i]
+			if !s.isChanged || !isWithin(s.path, path) || s.path == normalizeRoot(path) {
+				continue
+			}
+			used.bytes += len(s.Data) - s.storedBytes
+			if s.exists {
+				used.nodes++
+			}
+			if s.isStored {
+				used.nodes--
+			}
+		}
 	}
 	n, _ := c.node(quotaRoot + path + statsNode)
-	c.setUsage(path, n, int64(nodes), int64(bytes))
+	c.setUsage(path, n, int64(used.nodes), int64(used.bytes))
+}
+
+// countStored returns what the descendants of path use in the tree. It stops when the budget is exceeded.
+// So that a quota can be set on a subtree of any size, the first count of a request costs at most
+// maxFirstCountWork, apart from long ACLs.
+func (c *txn) countStored(path string) usage {
+	const usualACLLength = 10
+	used, isKnown := c.storedUsage[path]
+	if isKnown {
+		return used
+	}
+	chargeable := Work(math.MaxInt64)
+	if c.storedUsage == nil {
+		chargeable = maxFirstCountWork
+	}
+	for packed := range c.descendants(path) {
+		bytes, aclLength := unpackSizes(packed)
+		used.nodes++
+		used.bytes += bytes
+		usual := min(aclLength, usualACLLength)
+		charged := min(chargeable, descendantWork+Work(len(path)/16)+Work(usual)*entryWork)
+		chargeable -= charged
+		c.work += charged + Work(aclLength-usual)*entryWork
+		if c.budget > 0 && c.work > c.budget {
+			break
+		}
+	}
+	if c.storedUsage == nil {
+		c.storedUsage = map[string]usage{}
+	}
+	c.storedUsage[path] = used
+	return used
 }
 
 // setUsage records how much of a ZooKeeper quota is in use: the subtree at the given path has
 // nodeCount znodes and byteCount bytes. The numbers are written to stats, which is the quota's
 // zookeeper_stats znode.
 func (c *txn) setUsage(path string, stats node, nodeCount, byteCount int64) {
-	stats.Data, stats.NoData = fmt.Sprintf("count=%d,bytes=%d", nodeCount, byteCount), false
-	c.update(quotaRoot+path+statsNode, stats)
+	stats.Data = "count=" + strconv.FormatInt(nodeCount, 10) + ",bytes=" + strconv.FormatInt(byteCount, 10)
+	stats.NoData = false
+	c.put(quotaRoot+path+statsNode, stats)
 }

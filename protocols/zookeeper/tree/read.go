@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"iter"
 	"slices"
 	"strings"
 )
@@ -20,26 +21,27 @@ func (t *Tree) Read(session int64, o Operation) Result {
 		}
 		identities = s.Identities
 	}
-	result := t.read(session, identities, o)
+	c := txn{Tree: t, session: session, identities: identities, budget: DefaultBudget}
+	result := c.read(o)
 	result.Op = o.Op
 	return result
 }
 
-// read executes the read-only operation o for a client session. identities are the session's
-// authenticated users, which are checked against the znode's ACL. The field Op of the result is
+// read executes the read-only operation o, which sees no staged changes. The field Op of the result is
 // left unset.
-func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
+func (c *txn) read(o Operation) Result {
+	c.work += partWork
 	switch o.Op {
 	case WhoAmI:
-		named := slices.Clone(identities)
+		named := slices.Clone(c.identities)
 		for i := range named {
 			named[i].ID = named[i].User()
 		}
 		return Result{Identities: named}
 	case GetEphemerals:
-		return Result{Children: t.ephemerals(session, o.Path)}
+		return Result{Children: c.ephemerals(c.session, o.Path)}
 	case MultiRead:
-		return t.multiRead(session, identities, o)
+		return c.multiRead(o)
 	case Exists, GetData, GetACL, GetChildren, GetChildrenStat, CountChildren:
 	default:
 		return Result{Code: Unimplemented}
@@ -47,7 +49,7 @@ func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 	if o.Op == Exists && strings.Contains(o.Path, "\x00") {
 		return Result{Code: BadArguments}
 	}
-	n, found := t.node(o.Path)
+	n, found := c.fetch(o.Path)
 	wanted := Read
 	if o.Op == GetACL {
 		wanted |= Admin
@@ -55,7 +57,7 @@ func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 	switch {
 	case !found:
 		return Result{Code: NoNode}
-	case !isAllowed(n.ACL, wanted, identities):
+	case !c.isAllowed(n.ACL, wanted):
 		return Result{Code: NoAuth}
 	}
 	result := Result{Stat: n.stat()}
@@ -63,15 +65,18 @@ func (t *Tree) read(session int64, identities []Identity, o Operation) Result {
 	case GetData:
 		result.Data, result.NoData = n.Data, n.NoData
 	case GetACL:
-		if result.ACL = n.ACL; len(n.ACL) == 0 {
+		if result.ACL = n.ACL.list(); n.ACL.Length == 0 {
 			result.ACL = OpenACL()
-		} else if !isAllowed(n.ACL, Admin, identities) {
-			result.ACL = maskDigests(n.ACL)
+		} else if !c.isAllowed(n.ACL, Admin) {
+			maskDigests(result.ACL)
 		}
 	case GetChildren, GetChildrenStat:
-		result.Children = t.children(o.Path, int(n.Children))
+		result.Children = c.children(o.Path, int(n.Children))
 	case CountChildren:
-		if result.Count = int32(t.walkDescendants(o.Path, func(string) {})); o.Path == "" {
+		for range c.descendants(o.Path) {
+			result.Count++
+		}
+		if o.Path == "" {
 			result.Count++ // ZooKeeper counts "/" as a descendant of "".
 		}
 	}
@@ -107,7 +112,7 @@ func (t *Tree) children(path string, childCount int) []string {
 // ListExceeds reports whether a list of the children of the znode at path would be larger than
 // maxBytes. Its running time depends on maxBytes, not on the number of children.
 func (t *Tree) ListExceeds(path string, maxBytes int) bool {
-	n, _ := t.node(path)
+	n, _ := t.metadata(path)
 	bytes := int(n.Children) * stringBytes
 	for name := range t.Nodes.Suffixes(childPrefix(path)) {
 		if bytes += len(name); bytes > maxBytes {
@@ -117,20 +122,18 @@ func (t *Tree) ListExceeds(path string, maxBytes int) bool {
 	return false
 }
 
-// walkDescendants calls visit with the encoded form of every znode below path, and returns the
-// number of those znodes.
-func (t *Tree) walkDescendants(path string, visit func(packed string)) int {
-	if path == "/" {
-		path = ""
-	}
-	count := 0
-	for _, prefix := range []string{path + "\x00", path + "/"} {
-		for _, packed := range withPrefix(t.Nodes.From, prefix) {
-			visit(packed)
-			count++
+// descendants returns an iterator over the encoded form of every znode below path.
+func (t *Tree) descendants(path string) iter.Seq[string] {
+	path = strings.TrimSuffix(path, "/")
+	return func(yield func(packed string) bool) {
+		for _, prefix := range []string{path + "\x00", path + "/"} {
+			for packed := range t.Nodes.Values(prefix) {
+				if !yield(packed) {
+					return
+				}
+			}
 		}
 	}
-	return count
 }
 
 // ephemerals returns the sorted paths of a session's ephemeral znodes that begin with prefix.
@@ -139,29 +142,27 @@ func (t *Tree) ephemerals(session int64, prefix string) []string {
 	if trimmed := strings.TrimFunc(prefix, isBlank); trimmed == "" || trimmed == "/" {
 		prefix = ""
 	}
-	var paths []string
-	for path := range withPrefix(t.Owned.From, ownedKey(session, "")) {
-		if strings.HasPrefix(path, prefix) {
-			paths = append(paths, path)
-		}
+	paths := t.ownedKeys(session, prefix)
+	for i := range paths {
+		paths[i] = paths[i][ownerBytes:]
 	}
 	return paths
 }
 
 // multiRead executes o, a request that bundles several reads. Each read gets its own result and
-// error code. Once the results add up to maxMultiReadBytes, the remaining reads fail with the code
-// Throttled.
-func (t *Tree) multiRead(session int64, identities []Identity, o Operation) Result {
+// error code. Once the results add up to maxMultiReadBytes or the budget is spent, the remaining reads
+// fail with the code Throttled.
+func (c *txn) multiRead(o Operation) Result {
 	results := make([]Result, len(o.Parts))
 	bytes := 0
 	for i, part := range o.Parts {
 		switch {
 		case part.Op != GetData && part.Op != GetChildren:
 			return Result{Code: MarshallingError}
-		case bytes >= maxMultiReadBytes:
+		case bytes >= maxMultiReadBytes, c.isOverBudget():
 			results[i].Code = Throttled
 		default:
-			results[i] = t.read(session, identities, part)
+			results[i] = c.read(part)
 		}
 		results[i].Op = part.Op
 		bytes += results[i].Size()

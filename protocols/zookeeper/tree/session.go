@@ -1,7 +1,6 @@
 package tree
 
 import (
-	"encoding/binary"
 	"slices"
 )
 
@@ -46,8 +45,29 @@ func sessionResult(id int64, s Session) Result {
 }
 
 // createSession opens a ZooKeeper client session. The session's ID is the zxid of the operation o,
-// and is therefore unique.
-func (c *txn) createSession(o Operation) Result { return c.openSession(c.Zxid, 1, o) }
+// and is therefore unique. In a batch with a budget, o.Session may instead name the ID that a server has
+// promised to its client, and o.TTL then holds the time of the request in Unix milliseconds. Other batches
+// ignore both fields, as the version without budgets does.
+func (c *txn) createSession(o Operation) Result {
+	if c.budget > 0 && o.Session > 0 {
+		return c.createPromisedSession(o)
+	}
+	return c.openSession(c.Zxid, 1, o)
+}
+
+// createPromisedSession opens the session o.Session. A copy of the operation may be executed much later,
+// and must not revive the session after its expiry. So one that is older than the session's timeout
+// fails with SessionMoved, upon which a server that still waits for it tries again.
+func (c *txn) createPromisedSession(o Operation) Result {
+	if _, isOpen := c.Sessions[o.Session]; isOpen {
+		return Result{Code: Throttled}
+	}
+	if c.Time-o.TTL >= int64(o.Timeout) {
+		return Result{Code: SessionMoved}
+	}
+	// If the client has closed the session already, copies of its requests have lower attachments.
+	return c.openSession(o.Session, uint64(c.Zxid), o)
+}
 
 // openSession opens a session with the given ID and the given number of its first connection.
 func (c *txn) openSession(id int64, attachment uint64, o Operation) Result {
@@ -121,70 +141,48 @@ func AddIdentities(existing, verified []Identity) ([]Identity, Code) {
 	return identities, OK
 }
 
-// closeSession removes a session and deletes its ephemeral znodes.
+// closeSession removes a session and deletes its ephemeral znodes. There may be very many, so only
+// those below quotaRoot are staged. No other is looked up again before the commit.
 func (c *txn) closeSession(session int64) {
 	c.closedSessions = append(c.closedSessions, session)
-	for _, path := range c.ephemerals(session, "") {
-		n, _ := c.node(path)
-		c.remove(path, n)
-	}
-	delete(c.Sessions, session)
-}
-
-// ownedKey returns a znode's key in the index of ephemeral, container and TTL znodes: its
-// ephemeralOwner value in eight big-endian bytes, followed by its path.
-func ownedKey(owner int64, path string) string {
-	return string(binary.BigEndian.AppendUint64(nil, uint64(owner))) + path
-}
-
-// EphemeralCount returns the number of ephemeral znodes.
-func (t *Tree) EphemeralCount() int {
-	count := t.Owned.Count
-	for range t.Owned.From(ownedKey(containerOwner, "")) {
-		count--
-	}
-	return count
-}
-
-// DueForDeletion returns the paths of the empty container znodes, and of the TTL znodes that have
-// expired by the given time in Unix milliseconds. The leader then proposes their deletion.
-func (t *Tree) DueForDeletion(now int64) []string {
-	var paths []string
-	for key := range t.Owned.From(ownedKey(containerOwner, "")) {
-		path := key[8:]
-		if n, _ := t.node(path); n.isDueForDeletion(now) {
-			paths = append(paths, path)
+	ownedKeys := c.ownedKeys(session, "")
+	c.changes = slices.Grow(c.changes, 2*len(ownedKeys))
+	c.removedKeys = slices.Grow(c.removedKeys, len(ownedKeys))
+	unstaged := ownedKeys[:0]
+	var quota string
+	var freed usage // This is not yet recorded in the quota.
+	changeQuota := func(next string) {
+		if next != quota {
+			c.addToQuota(quota, freed)
+			quota, freed = next, usage{}
 		}
 	}
-	return paths
-}
-
-// isDueForDeletion reports whether the server should delete the znode automatically. The znode must
-// have no children. It must also be a container that once had a child, or a TTL znode that has
-// expired by the given time.
-func (n *node) isDueForDeletion(now int64) bool {
-	switch {
-	case n.Owner >= 0 || n.Children > 0:
-		return false
-	case n.Owner == containerOwner:
-		return n.Creates > 0
+	for _, owned := range ownedKeys {
+		path := owned[ownerBytes:]
+		if isWithin(path, quotaRoot) {
+			changeQuota("")
+			n, _ := c.node(path)
+			c.remove(path, n)
+			continue
+		}
+		key := nodeKey(path)
+		packed, found := c.Nodes.Get(key)
+		if !found { // A backup may have given a built-in znode to two sessions.
+			c.removeOwned(session, path)
+			continue
+		}
+		n := unpack(packed)
+		n.detachACL()
+		c.work += ephemeralWork
+		c.unlink(path, n)
+		changeQuota(c.quotaPath(path))
+		freed.nodes--
+		freed.bytes -= len(n.Data)
+		c.removedKeys = append(c.removedKeys, key)
+		unstaged = append(unstaged, owned)
 	}
-	return now-n.Mtime > n.Owner&maxTTL
-}
-
-// deleteContainer deletes a znode that ZooKeeper removes automatically: a container znode whose
-// last child is gone, or a znode whose time to live (TTL) has expired. It does nothing if the znode
-// is no longer due for deletion.
-func (c *txn) deleteContainer(o Operation) Result {
-	n, found := c.node(o.Path)
-	switch {
-	case !found:
-		return Result{Code: NoNode}
-	case n.Children > 0:
-		return Result{Code: NotEmpty}
-	case !n.isDueForDeletion(c.Time):
-		return Result{Code: BadVersion}
-	}
-	c.remove(o.Path, n)
-	return Result{}
+	changeQuota("")
+	c.Owned.RemoveSorted(unstaged)
+	c.Ephemerals.count(-1, unstaged...)
+	delete(c.Sessions, session)
 }

@@ -25,6 +25,8 @@ type Snapshot struct {
 	// LoadStatus says how far the restore of a backup had got, if one was being loaded into the
 	// tree.
 	LoadStatus LoadStatus
+	// HasBudget is Tree.HasBudget.
+	HasBudget bool
 }
 
 // SnapshotPart is one chunk of a Snapshot that is split for transfer or storage. It holds some of
@@ -47,11 +49,16 @@ type SnapshotPart struct {
 	Owned pages.Part
 	// LoadStatus says how much of a backup the tree had loaded.
 	LoadStatus LoadStatus
+	// HasBudget is Tree.HasBudget.
+	HasBudget bool
 }
 
 // Snapshot returns a copy of the tree's znodes and sessions that later changes do not affect.
 func (t *Tree) Snapshot() protocols.Record {
-	return Snapshot{Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(), LoadStatus: t.LoadStatus}
+	return Snapshot{
+		Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(),
+		LoadStatus: t.LoadStatus, HasBudget: t.HasBudget,
+	}
 }
 
 // Restore replaces the tree's state with a snapshot. A nil record resets the tree, and a record
@@ -66,7 +73,10 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 	}
 	sessions := make(map[int64]Session, len(s.Sessions))
 	maps.Copy(sessions, s.Sessions)
-	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), LoadStatus: s.LoadStatus}
+	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), LoadStatus: s.LoadStatus, HasBudget: s.HasBudget}
+	for key := range t.Owned.All() {
+		t.Ephemerals.count(1, key)
+	}
 }
 
 // partHeaderBytes is the maximum encoded size of one chunk of a snapshot, not counting the sessions
@@ -82,6 +92,7 @@ const minPayloadBytes = 100
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	full := snapshot.(Snapshot)
 	head := SnapshotPart{Zxid: full.Zxid, Time: full.Time, NodeCount: full.Nodes.Count, OwnedCount: full.Owned.Count, LoadStatus: full.LoadStatus}
+	head.HasBudget = full.HasBudget
 	payload := max(size-partHeaderBytes, minPayloadBytes)
 	var parts []protocols.Record
 	part := head
@@ -128,7 +139,7 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 			return nil, fmt.Errorf("tree: a part of a snapshot is a %T", record)
 		}
 		full.Zxid, full.Time, full.Nodes.Count, full.Owned.Count = part.Zxid, part.Time, part.NodeCount, part.OwnedCount
-		full.LoadStatus = part.LoadStatus
+		full.LoadStatus, full.HasBudget = part.LoadStatus, part.HasBudget
 		maps.Copy(full.Sessions, part.Sessions)
 		nodes, owned = append(nodes, part.Nodes), append(owned, part.Owned)
 	}
@@ -150,12 +161,17 @@ func (b Batch) Size() int {
 	return bytes
 }
 
-// operationBytes is the approximate memory that an Operation uses in addition to its path and data.
+// operationBytes is the approximate memory that an Operation uses in addition to its path and data, if
+// its ACL and its identities are short.
 const operationBytes = 300
 
 // Size returns the approximate memory that the operation and its parts use, in bytes.
 func (o Operation) Size() int {
-	bytes := operationBytes + len(o.Path) + len(o.Data)
+	credentials := aclSize(o.ACL) + len(o.Password)
+	for _, identity := range o.Identities {
+		credentials += identity.size()
+	}
+	bytes := max(operationBytes, credentials) + len(o.Path) + len(o.Data)
 	for _, part := range o.Parts {
 		bytes += part.Size()
 	}

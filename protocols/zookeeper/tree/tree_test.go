@@ -360,7 +360,7 @@ func TestDueForDeletion(t *testing.T) {
 			t.Errorf("a TTL of %d: %+v", ttl, got)
 		}
 	}
-	if due := tree.DueForDeletion(10_000); due != nil {
+	if due, _ := tree.DueForDeletion(10_000, ""); due != nil {
 		t.Errorf("too early: %v", due)
 	}
 	for path, want := range map[string]Code{"/new": BadVersion, "/used": NotEmpty, "/stays": BadVersion, "/": NotEmpty, "/no": NoNode} {
@@ -369,7 +369,7 @@ func TestDueForDeletion(t *testing.T) {
 		}
 	}
 	ann.do(at(Delete, "/used/a"))
-	due := tree.DueForDeletion(10_001)
+	due, _ := tree.DueForDeletion(10_001, "")
 	if !reflect.DeepEqual(due, []string{"/used", "/t0000000002"}) {
 		t.Errorf("due: %v", due)
 	}
@@ -378,20 +378,22 @@ func TestDueForDeletion(t *testing.T) {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}
-	if left := tree.DueForDeletion(1 << 60); left != nil {
+	if left, _ := tree.DueForDeletion(1<<60, ""); left != nil {
 		t.Errorf("left: %v", left)
 	}
 }
 
-// TestIsVisibleTo checks that only clients that may read a znode are notified of its changes, including
+// TestChangesHaveACLs checks that only clients that may read a znode are notified of its changes, including
 // its deletion.
-func TestIsVisibleTo(t *testing.T) {
+func TestChangesHaveACLs(t *testing.T) {
 	tree := New()
 	owner, other := []Identity{{"digest", "ann:hash"}}, []Identity{{"ip", "::1"}}
 	ann := openSession(tree, owner...)
 	ann.do(createWithACL("/a", All, "auth", ""))
 	for _, change := range ann.do(at(Delete, "/a")).Changes {
-		if !change.IsVisibleTo(owner) || change.IsVisibleTo(other) != (change.Path == "/") {
+		ownerSees, _ := change.ACL.Allows(Read, owner)
+		otherSees, _ := change.ACL.Allows(Read, other)
+		if !ownerSees || otherSees != (change.Path == "/") {
 			t.Errorf("%+v", change)
 		}
 	}

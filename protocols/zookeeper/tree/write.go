@@ -9,17 +9,50 @@ import (
 // Each operation first makes all its checks, in ZooKeeper's order, and only then changes
 // anything.
 
-// checkAccess returns the znode at a path, and a ZooKeeper error code. The code is NoNode if the
-// znode does not exist, and NoAuth if the client has none of the wanted permissions on it.
-func (c *txn) checkAccess(path string, wanted Permissions) (n node, code Code) {
-	n, found := c.node(path)
-	switch {
-	case !found:
-		code = NoNode
-	case !isAllowed(n.ACL, wanted, c.identities):
-		code = NoAuth
+// write executes a write or a part of a Multi. If that fails or exceeds the budget, it discards all
+// changes of the request.
+func (c *txn) write(o Operation) (result Result) {
+	c.work += partWork
+	switch o.Op {
+	case Delete:
+		result = c.delete(o)
+	case SetData:
+		result = c.setData(o)
+	case SetACL:
+		result = c.setACL(o)
+	case Check:
+		result = c.check(o)
+	default:
+		result = c.create(o)
 	}
-	return n, code
+	if result.Code == OK && c.isOverBudget() {
+		result = Result{Code: Throttled}
+	}
+	if result.Code != OK {
+		c.abort()
+	}
+	return result
+}
+
+// checkAccess returns the znode at a path, and a ZooKeeper error code. The code is NoNode if the
+// znode does not exist, and NoAuth if the client lacks the wanted permission on it.
+func (c *txn) checkAccess(path string, wanted Permissions) (node, Code) {
+	s := c.stage(path)
+	if !s.exists {
+		return node{}, NoNode
+	}
+	if s.granted&wanted == 0 && !c.isAllowed(s.ACL, wanted) {
+		return s.node, NoAuth
+	}
+	s.granted |= wanted // SetACL cannot be part of a Multi, so this stays true.
+	return s.node, OK
+}
+
+// isAllowed reports whether an ACL grants the client at least one of the wanted permissions.
+func (c *txn) isAllowed(acl PackedACL, wanted Permissions) bool {
+	isAllowed, work := acl.Allows(wanted, c.identities)
+	c.work += work
+	return isAllowed
 }
 
 // matchesVersion reports whether a znode's version satisfies the operation's expected version,
@@ -36,7 +69,7 @@ func (c *txn) create(o Operation) Result {
 	if !ok || !below || strings.Contains(o.Path, "\x00") {
 		return Result{Code: BadArguments}
 	}
-	acl, ok := expandACL(o.ACL, c.identities)
+	acl, ok := c.expandACL(o.ACL)
 	if !ok {
 		return Result{Code: InvalidACL}
 	}
@@ -65,16 +98,19 @@ func (c *txn) create(o Operation) Result {
 		Owner: owner, ACL: acl, Data: o.Data, NoData: o.NoData,
 	}
 	c.put(path, n)
-	if owner != 0 {
-		c.set(&c.Owned, ownedKey(owner, path), "", true)
+	if n.isEphemeral() {
+		c.addedClosingWork += closingWork(path)
+		if parent.Pzxid != c.Zxid && c.Ephemerals.Siblings[ownedKey(owner, parentPath)] == 0 {
+			c.addedClosingWork += parentWork
+		}
 	}
 	parent.Creates++
 	parent.Children++
 	parent.Pzxid = c.Zxid
-	c.update(parentPath, parent)
+	c.put(parentPath, parent)
 	c.addUsage(path, 1, len(o.Data))
-	c.recordChange(Created, path, n)
-	c.recordChange(ChildrenChanged, normalizeRoot(parentPath), parent)
+	c.recordChange(Created, path, acl)
+	c.recordChange(ChildrenChanged, normalizeRoot(parentPath), parent.ACL)
 	return Result{Path: path, Stat: n.stat()}
 }
 
@@ -122,19 +158,20 @@ func (c *txn) delete(o Operation) Result {
 // remove deletes a childless znode, updates its parent and its quota usage, and records the changes
 // for watchers.
 func (c *txn) remove(path string, n node) {
+	c.drop(path)
+	c.unlink(path, n)
+	c.addUsage(path, -1, -len(n.Data))
+}
+
+// unlink updates the parent of the deleted znode n, and records the changes for watchers.
+func (c *txn) unlink(path string, n node) {
 	parentPath, _, _ := splitPath(path)
 	parent, _ := c.node(parentPath)
-	delete(c.large, path)
-	c.set(&c.Nodes, nodeKey(path), "", false)
-	if n.Owner != 0 {
-		c.set(&c.Owned, ownedKey(n.Owner, path), "", false)
-	}
 	parent.Children--
 	parent.Pzxid = c.Zxid
-	c.update(parentPath, parent)
-	c.addUsage(path, -1, -len(n.Data))
-	c.recordChange(Deleted, path, n)
-	c.recordChange(ChildrenChanged, normalizeRoot(parentPath), parent)
+	c.put(parentPath, parent)
+	c.recordChange(Deleted, path, n.ACL)
+	c.recordChange(ChildrenChanged, normalizeRoot(parentPath), parent.ACL)
 }
 
 // setData executes a SetData operation, which replaces a znode's data and increments its version.
@@ -155,9 +192,9 @@ func (c *txn) setData(o Operation) Result {
 	n.Data, n.NoData = o.Data, o.NoData
 	n.Version++
 	n.Mzxid, n.Mtime = c.Zxid, c.Time
-	c.update(o.Path, n)
+	c.put(o.Path, n)
 	c.addUsage(o.Path, 0, more)
-	c.recordChange(DataChanged, o.Path, n)
+	c.recordChange(DataChanged, o.Path, n.ACL)
 	return Result{Stat: n.stat()}
 }
 
@@ -166,7 +203,7 @@ func (c *txn) setACL(o Operation) Result {
 	if !ValidPath(o.Path) {
 		return Result{Code: BadArguments}
 	}
-	acl, ok := expandACL(o.ACL, c.identities)
+	acl, ok := c.expandACL(o.ACL)
 	if !ok {
 		return Result{Code: InvalidACL}
 	}
@@ -196,57 +233,55 @@ func (c *txn) check(o Operation) Result {
 	return Result{Code: code}
 }
 
-// multi executes all operations of a Multi, ZooKeeper's atomic transaction, or none if one fails.
-// As in ZooKeeper, an operation that creates a znode takes the znode's kind from its Flags, not
+// partOp returns the opcode with which a part of a Multi is executed, and reports whether the part is
+// valid. As in ZooKeeper, an operation that creates a znode takes the znode's kind from its Flags, not
 // from its opcode. Only a TTL znode also needs the opcode CreateTTL.
-func (c *txn) multi(o Operation) Result {
-	parts := slices.Clone(o.Parts)
-	for i := range parts {
-		part, valid := &parts[i], false
-		switch part.Op {
-		case Create, CreateStat, CreateContainer:
-			_, valid = c.owner(*part)
-		case CreateTTL:
-			if valid = true; part.Flags != WithTTL && part.Flags != SequentialWithTTL {
-				part.Op = Create
-			}
-		case Delete, SetData, Check:
-			valid = true
+func (c *txn) partOp(part *Operation) (op Op, isValid bool) {
+	op = part.Op
+	switch op {
+	case Create, CreateStat, CreateContainer:
+		_, isValid = c.owner(*part)
+	case CreateTTL:
+		isValid = true
+		if part.Flags != WithTTL && part.Flags != SequentialWithTTL {
+			op = Create
 		}
-		if !valid {
+	case Delete, SetData, Check:
+		isValid = true
+	}
+	if part.Flags == Container {
+		op = CreateContainer
+	}
+	return op, isValid
+}
+
+// multi executes all operations of a Multi, ZooKeeper's atomic transaction, or none if one fails.
+func (c *txn) multi(o Operation) Result {
+	c.work += partWork
+	results := make([]Result, len(o.Parts))
+	writes := 0
+	for i := range o.Parts {
+		op, isValid := c.partOp(&o.Parts[i])
+		if !isValid {
 			return Result{Code: MarshallingError}
 		}
-		if part.Flags == Container {
-			part.Op = CreateContainer
+		results[i] = Result{Op: op, Code: RuntimeInconsistency} // This remains if an earlier part fails.
+		if op != Check {
+			writes++
 		}
 	}
-	c.atomic = true
-	results := make([]Result, len(parts))
-	for i, part := range parts {
-		if part.Op == Check {
-			results[i] = c.check(part)
-		} else {
-			results[i] = c.executeClientOp(part)
-		}
+	c.changes = slices.Grow(c.changes, 2*writes)
+	c.staged = slices.Grow(c.staged, writes+maxUnindexedNodes)
+	for i, part := range o.Parts {
+		part.Op = results[i].Op
+		results[i] = c.write(part)
 		results[i].Op = part.Op
-		if code := results[i].Code; code != OK {
-			c.rollBack()
-			for j := range results { // Earlier parts report OK, and later parts were not tried.
-				if results[j] = (Result{Op: parts[j].Op}); j > i {
-					results[j].Code = RuntimeInconsistency
-				}
+		if results[i].Code != OK {
+			for j := range i {
+				results[j] = Result{Op: results[j].Op}
 			}
-			results[i].Code = code
 			break
 		}
 	}
 	return Result{Parts: results}
-}
-
-// rollBack undoes all changes that a failed Multi has made so far.
-func (c *txn) rollBack() {
-	c.atomic, c.changes, c.large = false, nil, nil
-	for _, before := range slices.Backward(c.undo) {
-		c.set(before.table, before.key, before.value, before.found)
-	}
 }

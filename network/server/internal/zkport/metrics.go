@@ -42,6 +42,11 @@ func (s portStatus) metrics() []metric.Metric {
 		return all
 	}
 	all = append(all, metric.NewGauge("learners", s.Followers+s.Observers), metric.NewGauge("synced_followers", s.Followers), metric.NewGauge("synced_observers", s.Observers))
+	if s.HasBudget {
+		all = append(all, metric.NewGauge("request_budget_in_force", 1))
+	} else {
+		all = append(all, metric.NewGauge("request_budget_in_force", 0))
+	}
 	if syncs, ok := s.countPendingSyncs(); ok {
 		all = append(all, metric.NewGauge("pending_syncs", syncs))
 	}

@@ -140,10 +140,7 @@ func proposalSize(operation *tree.Operation) int {
 // entriesOf returns the operations in an entry of the replicated log.
 func entriesOf(record any) []tree.Entry {
 	if carrier, ok := record.(protocols.CommandCarrier); ok {
-		batch, _ := carrier.ClientCommand().(tree.Batch)
-		if promising, ok := carrier.ClientCommand().(tree.BatchWithPromises); ok {
-			batch = promising.Batch
-		}
+		batch, _ := tree.BatchOf(carrier.ClientCommand())
 		return batch.Entries
 	}
 	return nil

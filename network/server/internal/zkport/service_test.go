@@ -34,7 +34,7 @@ func newService(t *testing.T, config zkport.Config) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parameters, err := catalog.Parameters(protocol, map[string]string{"containerInterval": "1"})
+	parameters, err := catalog.Parameters(protocol, map[string]string{"containerInterval": "1", "requestBudget": protocol.ServerDefaults["requestBudget"]})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,130 @@
+package zkmodel
+
+import (
+	"slices"
+	"strconv"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// The model cannot say exactly where a budget ends, so it takes that from a tree of its own, which executes
+// the whole log and never loads a snapshot. Every server must then agree with the model, and so refuse the
+// same requests without a trace. The model checks the work that this tree counts against the configured
+// budget, and against the least that the operation's effect must have cost.
+
+// costMeter counts the work of the committed log.
+type costMeter struct {
+	// budget is the configured budget of a request. If it is 0, the tree is not used.
+	budget tree.Work
+	tree   *tree.Tree
+}
+
+// newCostMeter returns a meter that starts with the given tree, and changes it.
+func newCostMeter(initial *tree.Tree, parameters map[string]string) costMeter {
+	microseconds, _ := strconv.Atoi(parameters["requestBudget"])
+	return costMeter{budget: tree.Work(microseconds) * 1000, tree: initial}
+}
+
+// bill is the cost of one batch.
+type bill struct {
+	// begun is the number of operations at the start of the batch that were not postponed.
+	begun int
+	// outcomes is empty if the batch has no budget.
+	outcomes tree.Outcomes
+	// spent is the work of the operations that have been checked.
+	spent tree.Work
+}
+
+// execute executes a batch, and returns its cost.
+func (m *costMeter) execute(batch *tree.BudgetedBatch) bill {
+	b := bill{begun: len(batch.Entries)}
+	if m.budget == 0 {
+		return b
+	}
+	if outcomes := m.tree.Execute(*batch, nil); batch.Budget > 0 && len(outcomes) > 0 {
+		b.outcomes = outcomes
+		b.begun -= outcomes[len(outcomes)-1].Postponed
+	}
+	return b
+}
+
+// outcome returns the outcome of the operation with the given zxid, or nil.
+func (b *bill) outcome(zxid int64) *tree.Outcome {
+	if at := slices.IndexFunc(b.outcomes, func(o tree.Outcome) bool { return o.Zxid == zxid }); at >= 0 {
+		return &b.outcomes[at]
+	}
+	return nil
+}
+
+// refusedPart returns the number, from 1, of the part at which the client's request with the given zxid
+// was refused for its cost, or 0. A request that is not a multi is its own first part.
+func (b *bill) refusedPart(zxid int64) int {
+	switch o := b.outcome(zxid); {
+	case o == nil || o.Session == 0:
+		return 0
+	case o.Result.Code == tree.Throttled:
+		return 1
+	default:
+		return 1 + slices.IndexFunc(o.Result.Parts, func(part tree.Result) bool { return part.Code == tree.Throttled })
+	}
+}
+
+// executeWithinBudget is like execute, except that a write that would succeed fails if it is refused.
+func (t *transaction) executeWithinBudget(o *tree.Operation) tree.Result {
+	before := *t
+	result := t.execute(o)
+	if t.refusedAt > 0 && o.Op != tree.Multi && result.Code == tree.OK && !isRead(o.Op) {
+		*t = before
+		return tree.Result{Op: o.Op, Code: tree.Throttled}
+	}
+	return result
+}
+
+// checkCost checks the cost of an operation that t has executed.
+func (c *Checker) checkCost(b *bill, t *transaction, o *tree.Operation) {
+	outcome := b.outcome(t.zxid)
+	if outcome == nil {
+		return
+	}
+	budget, spentBefore := c.meter.budget, b.spent
+	b.spent += outcome.Work
+	if outcome.Session == 0 || o.Op == tree.CloseSession || o.Op == tree.Reconfigure { // These cannot be refused.
+		return
+	}
+	least := leastWork(c.stateAt(t.zxid-1), &t.state)
+	switch {
+	case spentBefore > budget:
+		c.violate(i18n.New("zkmodel.batch-over-budget", "Zxid", t.zxid, "Work", int64(spentBefore), "Budget", int64(budget)))
+	case least > outcome.Work:
+		c.violate(i18n.New("zkmodel.work-not-counted", "Request", describeOperation(o), "Zxid", t.zxid, "Work", int64(outcome.Work), "Least", int64(least)))
+	case least > 0 && outcome.Work > budget:
+		c.violate(i18n.New("zkmodel.over-budget", "Request", describeOperation(o), "Zxid", t.zxid, "Work", int64(outcome.Work), "Budget", int64(budget)))
+	case t.refusedAt > 0 && outcome.Work <= budget && !createsEphemeral(*o):
+		c.violate(i18n.New("zkmodel.wrongly-refused", "Request", describeOperation(o), "Zxid", t.zxid, "Work", int64(outcome.Work), "Budget", int64(budget)))
+	}
+}
+
+// leastWork returns a lower bound on the work of writing the znodes that differ between two states.
+func leastWork(before, after *state) (work tree.Work) {
+	const perZnode, perByte = 1000, 3
+	for _, n := range after.znodes {
+		if old := before.get(n.path); old == nil || old.stat != n.stat {
+			work += tree.Work(perZnode + perByte*len(n.path))
+			if old != nil && old.stat.Mzxid == n.stat.Mzxid { // The data is copied, and is not from the request.
+				work += tree.Work(perByte * min(len(old.data), len(n.data)))
+			}
+		}
+	}
+	for _, n := range before.znodes {
+		if after.get(n.path) == nil {
+			work += perZnode
+		}
+	}
+	return work
+}
+
+// createsEphemeral reports whether a request may be refused for what it adds to the end of its session.
+func createsEphemeral(o tree.Operation) bool {
+	return o.Flags == tree.Ephemeral || o.Flags == tree.EphemeralSequential || slices.ContainsFunc(o.Parts, createsEphemeral)
+}

@@ -1,0 +1,128 @@
+package zookeeper
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// The budget of a request travels in its log entry, so every replica refuses the same requests, also when
+// it replays the log or is configured differently. Entries without one are executed whatever they cost,
+// as the version that wrote them did.
+//
+// That version stops at an entry with a budget. A leader therefore writes none until every server that it
+// knows has reported that it accepts them. The tree remembers the first, so that the budget stays in
+// force when servers are down later. The sessions that are promised to strangers came with the same
+// version, and begin at the same entry.
+
+// AcceptsBudget is a server's report to the leader that it can execute a tree.BudgetedBatch.
+type AcceptsBudget struct{}
+
+// hasBudget reports whether the batches that this server proposes have a budget.
+func (s *Server) hasBudget() bool {
+	return s.Options.Budget > 0 && (s.IsBudgetAgreed || s.tree().HasBudget)
+}
+
+// upgradeTicks is how long after the election a server expects the budget. If it has not come by then, some
+// server is of an earlier version.
+const upgradeTicks = 10
+
+// awaitBudget repeats this server's report at each tick, until the tree has a budget.
+func (s *Server) awaitBudget(now time.Duration, out *protocols.Effects) {
+	if s.Options.Budget > 0 && !s.tree().HasBudget {
+		s.TicksWithoutBudget = min(s.TicksWithoutBudget+1, upgradeTicks)
+	}
+	s.reportBudget(now, out)
+}
+
+// expectsBudget reports whether the tree has no budget yet, but will probably get one in a moment.
+func (s *Server) expectsBudget() bool {
+	return s.Options.Budget > 0 && !s.tree().HasBudget && s.TicksWithoutBudget < upgradeTicks
+}
+
+// reportBudget tells the leader, which may be this server, that this server accepts budgets.
+func (s *Server) reportBudget(now time.Duration, out *protocols.Effects) {
+	switch {
+	case s.Options.Budget == 0 || s.Leader == 0 || s.tree().HasBudget:
+	case s.Leader == s.Self:
+		s.agreeOnBudget(now, out)
+	default:
+		out.Send(s.Leader, AcceptsBudget{})
+	}
+}
+
+// agreeOnBudget puts the budget in force if no server's report is missing. An empty batch tells the others.
+func (s *Server) agreeOnBudget(now time.Duration, out *protocols.Effects) {
+	isMissing := func(id protocols.NodeID) bool { return id != s.Self && !s.BudgetReports[id] }
+	if slices.ContainsFunc(s.Servers, isMissing) || slices.ContainsFunc(s.Members, isMissing) {
+		return
+	}
+	s.IsBudgetAgreed = true
+	if s.Leader == s.Self && s.hasBudget() && !s.tree().HasBudget {
+		s.proposeBatch(now, nil, out)
+	}
+}
+
+// resubmitPostponed submits the queue again, after a request of the given session has spent the budget
+// of its batch. That session's other requests go last, so that other clients wait for only one of them.
+func (s *Server) resubmitPostponed(session int64) {
+	var last []tree.Entry
+	s.Queue = slices.DeleteFunc(s.Queue, func(e tree.Entry) bool {
+		if e.Session == session {
+			last = append(last, e)
+		}
+		return e.Session == session
+	})
+	s.Queue = append(s.Queue, last...)
+	s.InFlight = nil
+	s.IsQueueReordered = true
+}
+
+// maxRequestBytes limits the memory of a server's requests that are not yet executed. The code that serves
+// sockets slows clients down far below it, but stops counting the requests of a client that has left.
+const maxRequestBytes = 128 << 20
+
+// limitRequests keeps the requests that wait at this server within maxRequestBytes. It first drops those of
+// closed connections, which nobody was promised, and then disconnects the clients that have the most.
+func (s *Server) limitRequests(out *protocols.Effects) {
+	bytes := map[protocols.NodeID]int{}
+	total := 0
+	for _, id := range ordered.Keys(s.Connections) {
+		for _, w := range s.Connections[id].Pending {
+			size := w.Request.(Request).Size()
+			bytes[id] += size
+			total += size
+		}
+	}
+	abandoned := 0
+	for i := range s.Queue {
+		if s.isAbandoned(s.Queue[i]) {
+			abandoned += s.Queue[i].Operation.Size()
+		}
+	}
+	if total+abandoned <= maxRequestBytes {
+		return
+	}
+	clients := ordered.Keys(bytes)
+	slices.SortStableFunc(clients, func(a, b protocols.NodeID) int { return bytes[b] - bytes[a] })
+	for ; total > maxRequestBytes; clients = clients[1:] {
+		total -= bytes[clients[0]]
+		s.closeConnection(clients[0], ReasonTooManyRequests, out)
+	}
+	submitted := s.submittedCount()
+	waiting := slices.DeleteFunc(s.Queue[submitted:], s.isAbandoned)
+	s.Queue = s.Queue[:submitted+len(waiting)]
+}
+
+// isAbandoned reports whether the connection of a queued operation is closed.
+func (s *Server) isAbandoned(e tree.Entry) bool {
+	if e.Session == 0 {
+		_, isOpen := s.ConnectionBySecret[e.Operation.Secret]
+		return !isOpen
+	}
+	client, isOpen := s.ConnectionBySession[e.Session]
+	return !isOpen || s.Connections[client].Attachment != e.Attachment
+}

@@ -1,0 +1,86 @@
+package tree
+
+import (
+	"strings"
+
+	"quorumlab/protocols"
+)
+
+// Work measures the cost of operations. A unit is at most about a nanosecond of processor time, or a
+// fifth of a byte of memory. It depends only on the znodes, the session and the request, never on the
+// layout of a replica's memory.
+type Work int64
+
+// These are the costs of an operation's steps. They decide which requests fail, so they are part of the
+// format of the log: other values need a new command in the place of BudgetedBatch.
+const (
+	// partWork is the cost of a request or of one part of it, with its result.
+	partWork Work = 1000
+	// lookupWork and storeWork are the costs of finding and of writing a small znode.
+	lookupWork Work = 600
+	storeWork  Work = 1200
+	// byteWork is the cost of a byte that is copied or parsed.
+	byteWork Work = 5
+	// descendantWork is the cost of counting one small znode.
+	descendantWork Work = 150
+	// maxFirstCountWork is the most that a request pays for its first count, which is one pass over the tree.
+	maxFirstCountWork = 1_000_000 * descendantWork
+	// entryWork is the cost of decoding an entry of an ACL, comparisonWork that of comparing it with an
+	// identity, and addressWork that of parsing its network.
+	entryWork      Work = 15
+	comparisonWork Work = 8
+	addressWork    Work = 200
+	// requestedEntryWork is the cost of validating an entry of a requested ACL.
+	requestedEntryWork Work = 300
+	// ephemeralWork is the cost of deleting a small znode at the end of its session, and parentWork is
+	// added for each parent of those znodes.
+	ephemeralWork Work = 1750
+	parentWork    Work = 3500
+)
+
+// DefaultBudget is the budget of a request on a real server. It suffices for a multi of a megabyte that
+// creates or deletes small znodes, and lets a session own 100,000 ephemeral znodes with paths of 35 bytes.
+const DefaultBudget Work = 200_000_000
+
+// changeWork returns the cost of looking for the watches on all ancestors of a path.
+func changeWork(path string) Work {
+	return Work(strings.Count(path, "/")) * Work(20+len(path)/16)
+}
+
+// BudgetedBatch is a Batch whose cost is limited. It is a command of its own so that a server that knows
+// no budgets stops at it, instead of executing what the others refuse.
+type BudgetedBatch struct {
+	Batch
+	// Budget limits the work of each request. One that needs more fails with Throttled and changes
+	// nothing. 0 means no limit.
+	Budget Work
+}
+
+// BatchOf returns the batch that a command is, and reports whether it is one. A plain Batch has no limit.
+func BatchOf(command protocols.Command) (BudgetedBatch, bool) {
+	if plain, ok := command.(Batch); ok {
+		return BudgetedBatch{Batch: plain}, true
+	}
+	batch, ok := command.(BudgetedBatch)
+	return batch, ok
+}
+
+// BatchShare returns the work after which a batch with this budget begins no further request. The rest
+// is postponed, so no request fails for what others have cost.
+func (budget Work) BatchShare() Work { return budget / 8 }
+
+// endsAfter reports whether the operations after the one with the given index are postponed, if the
+// batch has cost spent so far. Expiries are not, because nobody would submit them again in time; the
+// leader keeps their batches small instead.
+func (b *BudgetedBatch) endsAfter(index int, spent Work) bool {
+	return b.Budget > 0 && spent > b.Budget.BatchShare() && b.Entries[index].Operation.Op != ExpireSession
+}
+
+// isOverBudget reports whether the operation costs too much, or makes the end of its session cost too
+// much. The end of a session cannot be refused.
+func (c *txn) isOverBudget() bool {
+	if c.budget == 0 {
+		return false
+	}
+	return c.work > c.budget || c.addedClosingWork > 0 && c.Ephemerals.ClosingWork[c.session]+c.addedClosingWork > c.budget
+}

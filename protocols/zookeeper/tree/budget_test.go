@@ -1,0 +1,105 @@
+package tree
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// within executes an operation with a budget.
+func (c *client) within(budget Work, o Operation) Outcome {
+	batch := BudgetedBatch{Batch: Batch{Time: c.tree.Time, Entries: []Entry{c.entry(o)}}, Budget: budget}
+	return c.tree.Apply(batch).(Outcomes)[0]
+}
+
+// TestBudgetIsExact checks that a request fails without a trace if it lacks one unit of work, and that the
+// work is the same in a tree whose pages are laid out differently.
+func TestBudgetIsExact(t *testing.T) {
+	build := func(order func([]int)) *client {
+		c := openSession(New())
+		numbers := make([]int, 200)
+		for i := range numbers {
+			numbers[i] = i
+		}
+		order(numbers)
+		parts := []Operation{create("/a", 0), create(quotaRoot+"/a", 0), create(quotaRoot+"/a"+limitsNode, 0)}
+		for _, i := range numbers {
+			parts = append(parts, create(fmt.Sprint("/a/", i), 0))
+		}
+		c.do(multi(parts...))
+		return c
+	}
+	request := multi(at(Delete, "/a/7"), create(quotaRoot+"/a"+statsNode, 0), create("/a/new", 0))
+	work := build(slices.Sort).do(request).Work
+	c := build(slices.Reverse)
+	before := maps.Collect(c.tree.Nodes.All())
+	refused := c.within(work-1, request)
+	if got := formatOutcome(refused); got != "[] [] [-127]" || !maps.Equal(maps.Collect(c.tree.Nodes.All()), before) {
+		t.Errorf("with too small a budget: %s", got)
+	}
+	if accepted := c.within(work, request); accepted.Result.Failed() || accepted.Work != work {
+		t.Errorf("with a budget of %d: %+v", work, accepted)
+	}
+}
+
+// TestEphemeralsAreLimited checks that a session cannot own more than its end may cost, also after a
+// snapshot, and that deleting makes room.
+func TestEphemeralsAreLimited(t *testing.T) {
+	const budget = 200_000
+	c := openSession(New())
+	c.do(create("/a", 0))
+	count := 0
+	for ; count < 1000 && c.within(budget, create(fmt.Sprint("/a/", count), Ephemeral)).Result.Code == OK; count++ {
+	}
+	if count < 50 || Work(count)*ephemeralWork > budget || c.tree.EphemeralCount() != count {
+		t.Fatalf("the session owns %d znodes", count)
+	}
+	restored := New()
+	restored.Restore(c.tree.Snapshot())
+	if !reflect.DeepEqual(restored.Ephemerals, c.tree.Ephemerals) {
+		t.Errorf("the index is %+v, and after a snapshot %+v", c.tree.Ephemerals, restored.Ephemerals)
+	}
+	if done := c.within(budget, multi(at(Delete, "/a/10"), create("/persistent", 0))); done.Result.Failed() {
+		t.Errorf("other writes fail: %+v", done.Result)
+	}
+	if code := c.within(budget, create("/a/10", Ephemeral)).Result.Code; code != OK {
+		t.Errorf("after a deletion: %d", code)
+	}
+	c.within(1, Operation{Op: CloseSession})
+	if x := c.tree.Ephemerals; c.tree.Owned.Count+x.Count+len(x.ClosingWork)+len(x.Siblings) > 0 {
+		t.Errorf("after the session the index is %+v", x)
+	}
+}
+
+// TestOldPoisonIsCheap checks that a multi which exhausted earlier versions succeeds in a log without
+// budgets, as it did for a replica with enough memory.
+func TestOldPoisonIsCheap(t *testing.T) {
+	const size = 1 << 20
+	c := openSession(New())
+	c.do(Operation{Op: Create, Path: "/b", Data: strings.Repeat("x", size), ACL: everybody})
+	c.do(create(quotaRoot+"/b", 0))
+	usage := quotaRoot + "/b" + statsNode
+	round := []Operation{create("/b/x", 0), create(usage, 0), at(Delete, usage), at(Delete, "/b/x")}
+	request := multi(slices.Repeat(round, 200)...)
+	var outcome Outcome
+	if bytes := allocated(func() { outcome = c.do(request) }); bytes > 5*size || outcome.Result.Failed() {
+		t.Errorf("the Multi allocates %d bytes, and has failed: %v", bytes, outcome.Result.Failed())
+	}
+}
+
+// TestDeletionSearchHasParts checks that a long search for expired znodes is divided, and misses none.
+func TestDeletionSearchHasParts(t *testing.T) {
+	const count = 100
+	c := openSession(New())
+	for i := range count {
+		c.do(Operation{Op: CreateTTL, Flags: WithTTL, TTL: 1, Path: fmt.Sprint("/", i, strings.Repeat("x", 50_000)), ACL: everybody})
+	}
+	first, next := c.tree.DueForDeletion(1<<60, "")
+	second, end := c.tree.DueForDeletion(1<<60, next)
+	if next == "" || end != "" || len(first)+len(second) != count {
+		t.Errorf("the parts find %d and %d znodes", len(first), len(second))
+	}
+}
