@@ -83,3 +83,10 @@ groups:
         annotations:
           summary: "A certificate in the chain of {{ $labels.instance }} for its {{ $labels.port }} port expires within 14 days."
           description: It may be the server's own, or that of an authority above it. Replace its file. The server notices that without a restart.
+      - alert: ZooKeeperUpgradeUnfinished
+        expr: request_budget_in_force{job="zookeeper"} == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The cost of writes is not limited, and strangers get sessions before their login.
+          description: The leader has yet to hear from every server in this version, observers included. Upgrade and start them, or remove them from the files.

@@ -203,9 +203,10 @@ its folders, with the sessions, and leaves ZooKeeper's files as they are.`
 
 // serveAdminHelp is the paragraph of the help of `serve` on access to the admin address.
 const serveAdminHelp = `At the admin address, health and metrics are answered under any host name. Everything that reveals
-data or changes the cluster needs a login, unless the address is on loopback, and is logged and
-audited with the caller's address. The login is http.login or the superuser of superDigest. Send it
-with curl --user NAME:PASSWORD, or as the header "Authorization: digest NAME:PASSWORD".`
+data or changes the cluster is logged and audited with the caller's address. It needs a login, unless
+the address is on loopback and the node has no logins of any kind. The login is http.login or the
+superuser of superDigest. Send it with curl --user NAME:PASSWORD, or as the header
+"Authorization: digest NAME:PASSWORD".`
 
 // serveExample is the annotated configuration file in the help of `serve`.
 const serveExample = `  id: 1
