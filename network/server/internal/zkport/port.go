@@ -168,6 +168,8 @@ type Port struct {
 	// sessionless holds the connections that have not requested a session or lack a required login,
 	// the oldest first.
 	sessionless list.List
+	// evicted holds the connections that have made room, and may not have released their resources yet.
+	evicted []*connection
 	// closed is true once Close was called, after which no connection is accepted.
 	closed bool
 }
@@ -253,6 +255,7 @@ func (p *Port) add(c *connection, transport Transport) error {
 	displaced, err := p.register(c)
 	if displaced != nil {
 		displaced.close(errConnectionLimit)
+		p.recordEvicted(displaced)
 	}
 	if err != nil {
 		c.close(err)
@@ -260,6 +263,21 @@ func (p *Port) add(c *connection, transport Transport) error {
 	}
 	go c.run(transport)
 	return nil
+}
+
+// recordEvicted makes Close wait for a connection that is no longer registered.
+func (p *Port) recordEvicted(c *connection) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.evicted = slices.DeleteFunc(p.evicted, func(earlier *connection) bool {
+		select {
+		case <-earlier.finished:
+			return true
+		default:
+			return false
+		}
+	})
+	p.evicted = append(p.evicted, c)
 }
 
 var (
@@ -386,6 +404,12 @@ func (p *Port) Close(ctx context.Context) {
 	})
 	defer stop()
 	for _, c := range p.connections() {
+		<-c.finished
+	}
+	p.mu.Lock()
+	evicted := slices.Clone(p.evicted)
+	p.mu.Unlock()
+	for _, c := range evicted {
 		<-c.finished
 	}
 }
