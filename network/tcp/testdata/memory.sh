@@ -15,7 +15,8 @@ work=$(mktemp -d)
 trap '"$work/quorumlab" cluster down --dir "$work/cluster" >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 go build -o "$work/quorumlab" .
 export XDG_CACHE_HOME=$work # the last cluster of whoever runs this stays the last
-"$work/quorumlab" cluster up --dir "$work/cluster" >/dev/null 2>&1
+# This measures what a node keeps. By default, Go's collector lets the heap grow to twice that.
+GOGC=25 "$work/quorumlab" cluster up --dir "$work/cluster" >/dev/null 2>&1
 "$work/quorumlab" bench kv --dir "$work/cluster" --clients 16 --ahead 16 --warmup 1s --duration 30m \
 	--requests "$writes" --keys "$keys" --bytes "$bytes"
 
