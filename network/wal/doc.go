@@ -71,8 +71,9 @@
 // If the sync marker is lost and the log ends with unreadable bytes, those may have been a promise. The
 // records are kept, and the metadata is reported as damaged.
 //
-// Segments of format 6 have no key, so they are never searched: what follows a damaged header there is
-// reported as damaged. Frames that continue the unbroken chain beyond the sync marker are believed,
-// because after a power failure they may have been acknowledged. If the earlier program crashed within
-// its last write, nothing can prove that they are not a client's. After a clean stop there are none.
+// Segments of format 6 have no key, so they are never searched: what follows a damaged header there,
+// other than the first, is reported as damaged. Frames that continue the unbroken chain beyond the sync
+// marker are believed, because after a power failure they may have been acknowledged. If the earlier
+// program crashed within its last write, nothing can prove that they are not a client's. After a clean
+// stop there are none.
 package wal

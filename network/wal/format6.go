@@ -38,6 +38,11 @@ func (s *Store) convertFolder(label []byte) error {
 // syncedSequence were written completely. A later one may be torn, and then ends the chain.
 func (s *Store) followFormat6Frames(segment *segment, b []byte, syncedSequence uint64) (content segmentContent) {
 	previous := frame{sequence: segment.first - 1}
+	if _, size := parseFormat6Frame(b, segment.first); size == 0 && segment.first < syncedSequence {
+		// The size of the first frame is known without its header.
+		segment.usedBytes = min(len(b), format6HeaderBytes+len(encodeIdentity(s.options.Identity)))
+		previous.sequence++
+	}
 	for {
 		f, size := parseFormat6Frame(b[segment.usedBytes:], segment.first)
 		if size == 0 || f.sequence != previous.sequence+1 {

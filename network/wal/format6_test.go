@@ -68,6 +68,16 @@ func TestUndecodableEndOfFormat6IsTorn(t *testing.T) {
 	})
 }
 
+func TestFormat6SurvivesADamagedFirstFrame(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		for _, path := range []string{format6First, format6Last} {
+			f.writeFiles(format6Folder(f))
+			f.overwrite(path, 0, []byte("damage"))
+			f.expectLog("with a damaged start of "+path, format6Records...)
+		}
+	})
+}
+
 // A file of format 6 may hold a client's data where a segment now has the copy of its key.
 func TestKeyIsNeverTakenFromFormat6(t *testing.T) {
 	withFixture(t, func(f *fixture) {
@@ -84,6 +94,28 @@ func TestKeyIsNeverTakenFromFormat6(t *testing.T) {
 		f.persist(compactBefore(4))
 		if slices.Contains(paths(f.memory, "log-"), format6First+".spare") {
 			f.t.Error("a file of format 6 is kept for reuse")
+		}
+	})
+}
+
+// A full disk may end the conversion between the two labels. The earlier program then runs with the copy,
+// and writes further segments of format 6.
+func TestKeyIsNotTakenFromFormat6AfterARollback(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.writeFiles(format6Folder(f))
+		f.expectLog("after the conversion", format6Records...)
+		label := f.readFile("/node/label")
+
+		imitation := wal.ImitatedSegment(6, 4, f.encode(Entry{Text: "forged"}))
+		segmentWith := func(padding int) (Entry, []byte) {
+			value := Entry{Text: strings.Repeat("x", padding) + string(imitation)}
+			return value, wal.Format6Segment(6, 4, f.encode(value))
+		}
+		_, trial := segmentWith(wal.PageBytes)
+		value, log := segmentWith(2*wal.PageBytes - bytes.Index(trial, imitation))
+		f.writeFiles(format6Folder(f).with("/node/label", label).with("/log/log-0000000000000006", log))
+		for _, when := range []string{"at the second conversion", "after it"} {
+			f.expectLog(when, append(slices.Clone(format6Records), value)...)
 		}
 	})
 }

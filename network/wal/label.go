@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"math"
 
 	"quorumlab/protocols"
 )
@@ -36,6 +37,10 @@ func (s *Store) loadLabel() (label protocols.Record, payload []byte, err error) 
 func (s *Store) findLabel() (payload []byte, err error) {
 	payload, err = s.readLabelFile(labelName)
 	if err == nil {
+		// An earlier program falls back on the copy, so it may have gone on after an interrupted conversion.
+		if content, _ := s.readFile(labelCopyName); bytes.HasPrefix(content, fmt.Appendf(nil, "%d ", keylessFormat)) {
+			s.firstKeyedSegment = math.MaxUint64
+		}
 		return payload, nil
 	}
 	if payload, copyErr := s.readLabelFile(labelCopyName); copyErr == nil {
