@@ -41,6 +41,9 @@ type Data struct {
 	states []zookeeper.CopyState
 	// jumps lists the changes of epoch in the replay.
 	jumps []jump
+	// possibleGap is the error to report if a transaction does not fit the data. It is nil until an epoch
+	// begins of which the snapshot has nothing.
+	possibleGap *CorruptionError
 }
 
 // A jump leads from the last zxid of one epoch to the first transaction of a later one.

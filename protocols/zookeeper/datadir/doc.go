@@ -15,8 +15,8 @@
 //   - a length field that exceeds the file never causes an allocation, and a snapshot expands only
 //     within a bound;
 //   - a gap in the transactions gives an error if the folders show it: by zxids, by the names of files,
-//     by what a snapshot includes, or by ZooKeeper's digests. Otherwise, as at the very end of the logs,
-//     only a comparison with other copies can ([Data.Offer]).
+//     by what a snapshot includes, by a transaction that builds on a missing one, or by ZooKeeper's digests.
+//     Otherwise, as at the very end of the logs, only a comparison with other copies can ([Data.Offer]).
 //
 // # Formats
 //

@@ -136,7 +136,7 @@ func TestHostileFolders(t *testing.T) {
 	for i := range 300 {
 		sharing = append(sharing, snapshotNode(fileName("/a", int64(i)), 1, 0)...)
 	}
-	imitations := bytes.Repeat(appendInts([]byte{'B'}, 0, 1, 1<<19), 80_000)
+	imitations := bytes.Repeat(appendInts([]byte{'B'}, 0, 1, 13<<15), 80_000) // Each has 13 bytes, and ends at a 'B'.
 	for want, files := range map[string]directoryFiles{
 		"expands to more than":   {bombName: bomb, "log.1": nil},
 		"share ACLs":             {"snapshot.0": snapshotOf(sharedACL, sharing), "log.1": nil},

@@ -9,11 +9,15 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
+// logHeaderBytes is the size of the header of a log file.
+const logHeaderBytes = 16
+
 // readLog replays the transactions in a log file that are newer than d.Zxid, up to the zxid last.
 // Logs must be read in zxid order.
 func (d *Data) readLog(name string, content []byte, last int64) error {
-	if len(content) == 0 {
-		return nil // The server was killed right after creating the file.
+	if len(content) < logHeaderBytes { // The server was killed, or its disk was full, right after it created the file.
+		d.TornWrites = append(d.TornWrites, &CorruptionError{File: name, Reason: "the header is incomplete"})
+		return nil
 	}
 	in := &input{file: name, rest: content}
 	in.header("ZKLG")
@@ -38,17 +42,15 @@ func (d *Data) readLog(name string, content []byte, last int64) error {
 // incomplete.
 func (d *Data) checkLogEnd(name string, offset int64, rest []byte) error {
 	budget := maxSearchRatio * len(rest)
-	for i, b := range rest {
-		if b != 'B' {
-			continue
-		}
-		sum, packed := frameAt(rest[i+1:])
+	written := bytes.TrimRight(rest, "\x00")
+	for i := range written {
+		sum, packed := frameAt(written[i:])
 		budget -= len(packed)
 		if budget < 0 || len(packed) > 0 && int64(adler32.Checksum(packed)) == sum {
 			return &CorruptionError{File: name, Offset: offset, Reason: "an invalid transaction is followed by valid ones"}
 		}
 	}
-	if bytes.Count(rest, []byte{0}) < len(rest) {
+	if len(written) > 0 {
 		d.TornWrites = append(d.TornWrites, &CorruptionError{File: name, Offset: offset, Reason: "the last transaction is incomplete"})
 	}
 	return nil
@@ -64,7 +66,7 @@ func frameAt(b []byte) (sum int64, packed []byte) {
 		return 0, nil
 	}
 	length := int64(binary.BigEndian.Uint32(b[8:]))
-	if length > int64(len(b)-12) {
+	if length >= int64(len(b)-12) || b[12+length] != 'B' {
 		return 0, nil
 	}
 	return int64(binary.BigEndian.Uint64(b)), b[12 : 12+length]
@@ -97,9 +99,13 @@ func (d *Data) execute(in *input, last int64) error {
 	}
 	if start := t.zxid - 1; start > d.Zxid { // An epoch begins, and nothing says where the previous one ended.
 		d.recordState(start)
+		gap := d.gapBefore(t.zxid, t.file, offset)
 		d.jumps = append(d.jumps, jump{from: d.Zxid, to: t.zxid})
 		if d.leader.isEqual {
-			d.leader.gap = d.gapBefore(t.zxid, t.file, offset)
+			d.leader.gap = gap
+		}
+		if t.zxid > d.lastChange { // Otherwise the snapshot is fuzzy in this epoch, and transactions need not fit.
+			d.possibleGap = gap
 		}
 	}
 	d.Zxid, d.Time = t.zxid, t.time
@@ -107,14 +113,21 @@ func (d *Data) execute(in *input, last int64) error {
 	if t.op == tree.Multi {
 		parts = t.parts()
 	}
+	allFit := true
 	for _, part := range parts {
-		if d.apply(part); part.err != nil {
+		allFit = d.apply(part) && allFit
+		if part.err != nil {
 			return part.err
 		}
 	}
 	d.recordState(t.zxid)
-	if digest, isDigest := trailingDigest(t.rest); isDigest {
+	digest, isDigest := trailingDigest(t.rest)
+	if isDigest {
 		d.compareWithLeader(digest, t.file, offset)
+	}
+	isLikeLeader := isDigest && d.leader.isEqual
+	if !allFit && !isLikeLeader && d.possibleGap != nil {
+		return d.possibleGap
 	}
 	return t.err
 }
@@ -151,25 +164,30 @@ func (t transaction) parts() (parts []transaction) {
 // apply replays on d one transaction from ZooKeeper's transaction log. It does not handle a Multi
 // (a batch of operations). ZooKeeper writes snapshots while transactions continue, so the snapshot
 // from which d was loaded may already lack a znode that a later transaction deleted. A change to
-// such a znode is skipped.
-func (d *Data) apply(t transaction) {
+// such a znode is skipped. fits is false if t builds on a change that d lacks, which only a fuzzy
+// snapshot or a gap explains.
+func (d *Data) apply(t transaction) (fits bool) {
 	switch t.op {
 	case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL:
-		d.create(t)
+		return d.create(t)
 	case tree.Delete, tree.DeleteContainer:
 		d.delete(t.path(), t.zxid)
 	case tree.SetData, tree.Reconfigure:
 		path, data, version := t.path(), t.bytes(), t.int()
 		if z := d.nodes[path]; z != nil {
+			fits = version-z.Version <= 1
 			z.Data, z.NoData, z.Version, z.Mzxid, z.Mtime = string(data), data == nil, version, t.zxid, t.time
 			d.onDataChanged(path, z)
 		}
+		return fits || path == configPath
 	case tree.SetACL:
 		path, acl, version := t.path(), t.acl(), t.int()
 		if z := d.nodes[path]; z != nil {
+			fits = version-z.Aversion <= 1
 			z.acl, z.Aversion = acl, version
 			d.onStatChanged(path, z)
 		}
+		return fits || path == configPath
 	case tree.CreateSession:
 		d.openSession(t.session, t.int())
 	case tree.CloseSession:
@@ -180,12 +198,13 @@ func (d *Data) apply(t transaction) {
 	default:
 		t.fail(t.offset-4, "a transaction of type %d is not known", t.op)
 	}
+	return true
 }
 
 // create applies a logged transaction that creates a znode. ZooKeeper writes snapshots while
 // transactions continue, so the snapshot may already have the znode. In that case, create only sets
-// the znode's ACL.
-func (d *Data) create(t transaction) {
+// the znode's ACL. The result is that of apply.
+func (d *Data) create(t transaction) (fits bool) {
 	path, data, acl := t.path(), t.bytes(), t.acl()
 	z := &znode{acl: acl, Znode: tree.Znode{
 		Data: string(data), NoData: data == nil,
@@ -200,9 +219,11 @@ func (d *Data) create(t transaction) {
 	}
 	parentPath, parent := d.parent(path)
 	if t.err != nil || parent == nil {
-		return
+		return false
 	}
-	if before := d.nodes[path]; before != nil {
+	before := d.nodes[path]
+	fits = before == nil && creates-parent.Creates <= 1
+	if before != nil {
 		before.acl = acl
 		d.onStatChanged(path, before)
 	} else {
@@ -212,6 +233,7 @@ func (d *Data) create(t transaction) {
 		parent.Creates, parent.Pzxid = creates, t.zxid
 		d.onStatChanged(parentPath, parent)
 	}
+	return fits
 }
 
 // delete removes the znode at path, if it exists. It also advances the parent's Pzxid, the zxid of

@@ -39,7 +39,7 @@ func read(snapshots, logs fs.FS) (*Data, error) {
 	names, logNames := listFiles(snapshots, "snapshot"), listFiles(logs, "log")
 	var skipped []error
 	for i, name := range slices.Backward(names) {
-		content, err := fs.ReadFile(snapshots, name)
+		content, err := readFile(snapshots, name)
 		if err != nil {
 			return nil, err
 		}
@@ -114,7 +114,7 @@ func (d *Data) addEarlierStates(snapshots, logs fs.FS, names, logNames []string)
 		names = names[1:]
 	}
 	for _, name := range names {
-		content, err := fs.ReadFile(snapshots, name)
+		content, err := readFile(snapshots, name)
 		if err != nil {
 			continue
 		}
@@ -137,7 +137,7 @@ func (d *Data) readLogs(logs fs.FS, names []string, last int64) error {
 		if zxidOf(name) > last {
 			break
 		}
-		content, err := fs.ReadFile(logs, name)
+		content, err := readFile(logs, name)
 		if err == nil {
 			err = d.readLog(name, content, last)
 		}
@@ -146,6 +146,14 @@ func (d *Data) readLogs(logs fs.FS, names []string, last int64) error {
 		}
 	}
 	return nil
+}
+
+// readFile returns the content of a regular file. It refuses a pipe or a device, which may never end.
+func readFile(folder fs.FS, name string) ([]byte, error) {
+	if info, err := fs.Stat(folder, name); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file", name)
+	}
+	return fs.ReadFile(folder, name)
 }
 
 // zxidOf returns the zxid in the name of a snapshot or log file, or -1 if the name has none.
