@@ -32,10 +32,11 @@ func (s *Server) isReadOnly(now time.Duration) bool {
 	return mayServe && s.Leader == 0 && now-s.LeaderLostAt >= max(readOnlyAfter, s.Options.Tick)
 }
 
-// sealIdleLog seals the log if the tree has not changed since the last tick.
+// sealIdleLog seals the log if the tree has not changed since the last tick. A tree that awaits
+// ZooKeeper's data is not sealed, because after a restart the server may not know that it lacks any.
 func (s *Server) sealIdleLog(out *protocols.Effects) {
 	log, isSealable := s.Replicator.(protocols.Sealable)
-	if !isSealable || !s.HasCaughtUp {
+	if !isSealable || !s.HasCaughtUp || s.awaitsTakeover() {
 		return
 	}
 	if s.TickZxid == s.tree().Zxid {

@@ -121,3 +121,17 @@ func TestSealedLogIsServedAndSealedAgainWhenIdle(t *testing.T) {
 		t.Errorf("an idle log was sealed %d times", log.Seals)
 	}
 }
+
+// A server without a copy forgets the others' offers when it restarts, and would then serve its empty tree.
+func TestLogIsNotSealedBeforeATakeover(t *testing.T) {
+	b := newTakeoverFixture(t, TakeoverOffer{})
+	log := &sealableLog{fakeLog: b.log}
+	b.server.Replicator, b.server.Options.ReadOnly = log, true
+	b.step(protocols.Received{From: 1, Message: copyAt(7)})
+	for range 4 {
+		b.tick()
+	}
+	if !b.server.HasCaughtUp || log.Seals > 0 {
+		t.Errorf("caught up: %v; the log was sealed %d times", b.server.HasCaughtUp, log.Seals)
+	}
+}
