@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"syscall"
 
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
@@ -63,7 +64,11 @@ func (s *server) preflight() (p startPlan, err error) {
 		return p, err
 	}
 	if err := checkWritable(c.ZooKeeper.Audit); err != nil {
-		return p, c.ErrorAt("$.zookeeper.audit", "the user that runs the node must be able to write there", "the audit log cannot be written: %v", err)
+		problem := c.ErrorAt("$.zookeeper.audit", "the user that runs the node must be able to write there", "the audit log cannot be written: %v", err)
+		if errors.Is(err, syscall.ENOTDIR) {
+			return p, problem
+		}
+		return p, failure(problem) // Its disk may be read-only after an error, or not mounted yet.
 	}
 	p.hasLog, err = s.checkDisk(p.parameters)
 	if errors.Is(err, wal.ErrLogMisplaced) {

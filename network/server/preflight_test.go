@@ -14,7 +14,10 @@ import (
 
 func TestCheckAndRunRejectTheSameMistakes(t *testing.T) {
 	const missingTLS = "tls: {certificate: DIR/none, key: DIR/none, authority: DIR/none}"
-	for _, test := range []struct{ settings, from, to, file, want string }{
+	for _, test := range []struct {
+		settings, from, to, file, want string
+		isFailure                      bool
+	}{
 		{from: "127.0.0.1:3", to: ":2", want: "used twice"},
 		{from: "127.0.0.1:3", to: "0.0.0.0:1", want: "used twice"},
 		{from: "127.0.0.1:1", to: ":2", want: "used twice"},
@@ -23,10 +26,10 @@ func TestCheckAndRunRejectTheSameMistakes(t *testing.T) {
 		{settings: missingTLS, want: "PEM"},
 		{settings: "zookeeper: {" + missingTLS + "}", want: "PEM"},
 		{settings: "zookeeper: {audit: DIR/file/audit}", file: "file", want: "audit log"},
-		{settings: "dataLog: DIR/file/log", file: "file", want: "cannot be used"},
+		{settings: "dataLog: DIR/file/log", file: "file", want: "cannot be used", isFailure: true},
 		{file: "1/version-2/snapshot.1", want: "cannot be taken over"},
-		{file: "1/version-2", want: "cannot be read"},
-		{settings: "dataLog: DIR/log", file: "log/version-2/log.1", want: "cannot be taken over"},
+		{file: "1/version-2", want: "cannot be read", isFailure: true},
+		{settings: "dataLog: DIR/log", file: "log/version-2/log.1", want: "cannot be taken over", isFailure: true},
 	} {
 		withCluster(t, func(c *testCluster) {
 			s := c.add(1, "zookeeper", test.settings)
@@ -34,7 +37,11 @@ func TestCheckAndRunRejectTheSameMistakes(t *testing.T) {
 				c.createFile(test.file)
 			}
 			c.wantText(Check(io.Discard, s.protocol, s.config()), test.want)
-			c.wantText(s.start().wait(), test.want)
+			err := s.start().wait()
+			c.wantText(err, test.want)
+			if _, isFailure := errors.AsType[*FailureError](err); isFailure != test.isFailure {
+				c.Errorf("whether a restart may help is %v after: %v", isFailure, err)
+			}
 		})
 	}
 }

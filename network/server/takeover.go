@@ -81,7 +81,7 @@ func (s *server) zooKeeperFolders() (snapshots, logs string, err error) {
 	}
 	for _, err := range []error{errSnapshots, errLogs} {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return "", "", c.ErrorAt("$.data", "make it readable, or move it away if it is no longer needed", "a folder that may hold ZooKeeper's data cannot be read: %v", err)
+			return "", "", failure(c.ErrorAt("$.data", "make it readable, or move it away if it is no longer needed", "a folder that may hold ZooKeeper's data cannot be read: %v", err))
 		}
 	}
 	return snapshots, logs, nil
@@ -105,8 +105,8 @@ func (s *server) planTakeover(plan *startPlan) error {
 		text, _ := os.ReadFile(s.foundFilesPath())
 		json.Unmarshal(text, &before) // Without a readable record, all files count as new.
 		if found.Newest > before.Newest {
-			return c.ErrorAt("$.data", "to take ZooKeeper's present data over, delete "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" on all servers; "+
-				"to keep this server's data instead, move the folder version-2 away", "ZooKeeper has written to %s since this server first started", logs)
+			return failure(c.ErrorAt("$.data", "to take ZooKeeper's present data over, delete "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" on all servers; "+
+				"to keep this server's data instead, move the folder version-2 away", "ZooKeeper has written to %s since this server first started", logs))
 		}
 		found.AreTakenOver = before.AreTakenOver && plan.awaitsRestore
 	} else {
@@ -141,9 +141,13 @@ func (s *server) readCopy(plan *startPlan, snapshots, logs string) error {
 		parts, err = data.Takeover()
 	}
 	if err != nil {
-		return c.ErrorAt("$.data", "check that "+c.SettingSyntax("dataLog", "FOLDER")+" is as it was for ZooKeeper. "+
+		problem := c.ErrorAt("$.data", "check that "+c.SettingSyntax("dataLog", "FOLDER")+" is as it was for ZooKeeper. "+
 			"If this server has never logged a transaction, or its copy differs from complete ones on other servers, move its folder version-2 away",
 			"ZooKeeper's data in %s cannot be taken over: %v", snapshots, err)
+		if errors.Is(err, datadir.ErrNoLog) { // The configuration probably lacks dataLogDir.
+			return problem
+		}
+		return failure(problem)
 	}
 	plan.takeover = &takeover{offer: data.Offer(), sessions: len(data.Sessions), parts: parts, flaws: listFlaws(data), guard: guard}
 	return nil

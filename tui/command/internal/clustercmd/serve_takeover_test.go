@@ -51,7 +51,7 @@ func TestTakeoverOfZooKeepersFolders(t *testing.T) {
 		t.Errorf("the data would be taken over again: %s", output)
 	}
 	run(last, "touch version-2/log.100000001") // The operator has gone back to ZooKeeper for a while.
-	if code, output := last.runShell("quorumlab serve --config zoo.cfg"); code != cli.ExitUsage || !strings.Contains(output, "since this server first started") {
+	if code, output := last.runShell("quorumlab serve --config zoo.cfg"); code != cli.ExitViolated || !strings.Contains(output, "since this server first started") {
 		t.Errorf("code %d, %s", code, output)
 	}
 }
