@@ -178,3 +178,45 @@ func TestReplayKeepsNoOutcomes(t *testing.T) {
 		t.Errorf("at zxid %d, the replica holds %d outcomes", log.Replica.Zxid, log.kept)
 	}
 }
+
+// TestExpiriesTakeTurns checks that sessions whose ends are expensive expire in separate commits, and that
+// the leader deletes the ephemeral znodes that an end has left.
+func TestExpiriesTakeTurns(t *testing.T) {
+	const sessions, parents = 3, 12
+	b := newFixture(t)
+	for id := protocols.NodeID(10); id < 10+sessions; id++ {
+		b.connect(id, fmt.Sprint(id))
+		for i := range parents {
+			b.call(id, tree.Operation{Op: tree.Create, Path: fmt.Sprint("/", i)}, false)
+			b.call(id, tree.Operation{Op: tree.Create, Path: fmt.Sprint("/", i, "/", id), Flags: tree.Ephemeral}, false)
+		}
+		b.commit()
+	}
+	for i := range parents {
+		b.call(10, tree.Operation{Op: tree.SetData, Path: fmt.Sprint("/", i), Data: strings.Repeat("x", 1<<20), Version: -1}, false)
+	}
+	b.commit()
+	b.server.Options.Budget, b.server.IsBudgetAgreed = 1_000_000, true
+	tick := func() {
+		b.now += 3 * time.Second
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+	}
+	tick()
+	b.commit()
+	tick()
+	for open := sessions - 1; open >= 0; open-- {
+		held := b.log.Held
+		b.log.Held = nil
+		for _, command := range held {
+			b.log.Replica.Apply(command)
+		}
+		if b.step(protocols.Persisted{}); len(b.server.tree().Sessions) != open {
+			t.Fatalf("%d sessions are open, want %d", len(b.server.tree().Sessions), open)
+		}
+	}
+	left := b.server.tree().EphemeralCount()
+	tick()
+	if b.commit(); left == 0 || b.server.tree().EphemeralCount()+len(b.server.Expiring) > 0 {
+		t.Errorf("the ends leave %d znodes, and the next tick %d", left, b.server.tree().EphemeralCount())
+	}
+}

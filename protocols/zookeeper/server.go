@@ -180,6 +180,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		s.Restores, s.Queue, s.InFlight = restored, nil, nil
 		s.HasCaughtUp = false // The new tree may not be on disk yet.
 		s.Deadlines = nil     // The clients of sessions that are being taken over could not reconnect so far.
+		s.Expiring = nil
 		s.closeConnections(func(Connection) bool { return true }, ReasonStateReplaced, out)
 		if s.Leader == s.Self && s.tree().LoadStatus.Done { // A backup has no list of servers.
 			s.ConfigWrittenAt = 0
@@ -191,7 +192,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		s.Leader = leader
 		s.InFlight = nil // The batches in flight may be lost. Submitting them again is safe.
 		s.Deadlines, s.DeletionSearch = nil, DeletionSearch{}
-		s.Expiring = nil
+		s.Expiring, s.AwaitsExpiries = nil, false
 		s.Deletions, s.DeletionRequest = nil, 0
 		s.Reconfig, s.ConfigWrittenAt, s.ConfigRequest, s.AgreedTicks = PendingReconfig{}, 0, 0, 0
 		// The outcome of a pending reconfiguration is unknown. Read-only clients reconnect to get
@@ -208,6 +209,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		}
 	}
 	s.finishReconfig(now, out)
+	s.requestExpiries(now, out)
 	s.requestDeletions(now, out)
 	s.submitQueue(now, out)
 	s.processOutcomes(now, out) // A single server has already committed the batch.
@@ -429,6 +431,9 @@ func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protoco
 	}
 	if id, here := s.ConnectionBySession[o.ReopenedSession]; here && s.Connections[id].Attachment != o.Result.Attachment {
 		s.closeConnection(id, ReasonSessionMoved, out)
+	}
+	if o.Result.Op == tree.ExpireSession {
+		s.AwaitsExpiries = false
 	}
 	s.noteExpiry(o, out)
 	for _, session := range o.ClosedSessions {

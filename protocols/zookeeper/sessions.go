@@ -14,7 +14,8 @@ import (
 // last third of their session timeouts, and sends a probe that the leader answers once a quorum has
 // confirmed its leadership. A new leader gives each session its full timeout again. A session
 // therefore expires no sooner than one timeout after its client's last message and, unless the
-// leader changes, at most a third of a timeout plus three ticks later.
+// leader changes, at most a third of a timeout plus three ticks later, or else as soon as the
+// expiries before it are committed.
 //
 // A client trusts its session for two thirds of the timeout after it last heard from its server. A
 // server therefore disconnects a client if no probe has been answered for the remaining third. (A
@@ -77,7 +78,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	}
 	if s.Leader == s.Self {
 		s.touchSessions(now, heard)
-		s.expireSessions(now, out)
+		s.expireSessions(now)
 		s.findDeletions(now)
 		s.writeConfig(now, out)
 	} else if len(heard) > 0 {
@@ -141,42 +142,47 @@ func (s *Server) touchSessions(now time.Duration, sessions []int64) {
 	}
 }
 
-// expireSessions proposes, on the leader, the expiry of every session whose deadline has passed. It
-// also gives those sessions a new deadline, so that the proposal is repeated if it gets lost. A
-// session that this leader has no deadline for yet gets its full timeout.
-func (s *Server) expireSessions(now time.Duration, out *protocols.Effects) {
-	var entries []tree.Entry
+// expireSessions decides, on the leader, that every session whose deadline has passed expires. A session
+// that this leader has no deadline for yet gets its full timeout. One whose end has left ephemeral znodes
+// expires again.
+func (s *Server) expireSessions(now time.Duration) {
 	for _, session := range ordered.Keys(s.tree().Sessions) {
-		known := s.tree().Sessions[session]
-		deadline, expected := s.Deadlines[session]
-		if expected && now <= deadline {
-			continue
-		}
-		put(&s.Deadlines, session, now+time.Duration(known.Timeout)*time.Millisecond)
-		if expected {
+		if deadline, expected := s.Deadlines[session]; !expected {
+			s.touchSessions(now, []int64{session})
+		} else if now > deadline {
 			put(&s.Expiring, session, true)
-			entries = append(entries, tree.Entry{Operation: tree.Operation{
-				Op: tree.ExpireSession, Session: session, Attachment: known.Attachment,
-			}})
 		}
 	}
-	for len(entries) > 0 {
-		length := s.expiryCount(entries[:s.batchLength(entries)])
-		s.proposeBatch(now, entries[:length:length], out)
-		entries = entries[length:]
+	for _, session := range s.tree().UnfinishedSessions() {
+		put(&s.Expiring, session, true)
+	}
+	if now-s.ExpiriesProposedAt > s.resubmitTimeout() {
+		s.AwaitsExpiries = false
 	}
 }
 
-// expiryCount returns how many of the given expiries fit into the budget of one batch, but at least 1.
-func (s *Server) expiryCount(expiries []tree.Entry) int {
-	var work tree.Work
-	for i := range expiries {
-		work += s.tree().Ephemerals.ClosingWork[expiries[i].Operation.Session]
-		if s.Options.Budget > 0 && work > s.Options.Budget.BatchShare() {
-			return i + 1
+// requestExpiries proposes a batch of the expiries that the leader has decided on. Ending a session may take
+// long, so each batch waits for the previous one, and clients' writes get their turn in between.
+func (s *Server) requestExpiries(now time.Duration, out *protocols.Effects) {
+	if len(s.Expiring) == 0 || s.AwaitsExpiries || s.tree().LoadStatus.InProgress() {
+		return
+	}
+	var entries []tree.Entry
+	for _, session := range ordered.Keys(s.Expiring) {
+		known, isOpen := s.tree().Sessions[session]
+		if !isOpen && s.tree().Ephemerals.ClosingWork[session] == 0 {
+			delete(s.Expiring, session)
+			continue
+		}
+		entries = append(entries, tree.Entry{Operation: tree.Operation{Op: tree.ExpireSession, Session: session, Attachment: known.Attachment}})
+		if len(entries) == s.Options.MaxBatchLength {
+			break
 		}
 	}
-	return len(expiries)
+	if length := s.batchLength(entries); length > 0 {
+		s.AwaitsExpiries, s.ExpiriesProposedAt = true, now
+		s.proposeBatch(now, entries[:length:length], out)
+	}
 }
 
 // DeletionSearch is the state of the leader's search for empty containers and expired TTL znodes.

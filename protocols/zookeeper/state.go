@@ -104,7 +104,7 @@ type Server struct {
 	HasCaughtUp bool
 	// TickZxid is the tree's zxid at the last tick. It is recorded only if HasCaughtUp is true.
 	TickZxid int64
-	// Expiring holds the sessions whose expiry the leader has proposed, until they end or are reopened.
+	// Expiring holds the sessions whose expiry the leader has decided on, until they end or are reopened.
 	Expiring map[int64]bool
 	// BudgetReports holds the servers that have said that they accept a tree.BudgetedBatch.
 	BudgetReports map[protocols.NodeID]bool
@@ -114,6 +114,10 @@ type Server struct {
 	TicksWithoutBudget int
 	// IsQueueReordered is true if batches that were submitted earlier may have another order than Queue.
 	IsQueueReordered bool
+	// AwaitsExpiries is true while a batch of expiries is in flight.
+	AwaitsExpiries bool
+	// ExpiriesProposedAt is when that batch was proposed.
+	ExpiriesProposedAt time.Duration
 }
 
 // Options holds the parameters of a Server.

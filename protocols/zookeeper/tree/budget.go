@@ -36,6 +36,11 @@ const (
 	// added for each parent of those znodes.
 	ephemeralWork Work = 1750
 	parentWork    Work = 3500
+	// closingReserve is what the end of a session may cost beyond the budget, before it leaves the rest of
+	// its ephemeral znodes to another operation.
+	closingReserve Work = 50_000_000
+	// quotaSearchReserve is what the search for a path's quota may cost even if the budget is spent.
+	quotaSearchReserve Work = 10_000_000
 )
 
 // DefaultBudget is the budget of a request on a real server. It suffices for a multi of a megabyte that
@@ -69,11 +74,9 @@ func BatchOf(command protocols.Command) (BudgetedBatch, bool) {
 // is postponed, so no request fails for what others have cost.
 func (budget Work) BatchShare() Work { return budget / 8 }
 
-// endsAfter reports whether the operations after the one with the given index are postponed, if the
-// batch has cost spent so far. Expiries are not, because nobody would submit them again in time; the
-// leader keeps their batches small instead.
-func (b *BudgetedBatch) endsAfter(index int, spent Work) bool {
-	return b.Budget > 0 && spent > b.Budget.BatchShare() && b.Entries[index].Operation.Op != ExpireSession
+// endsAfter reports whether the batch postpones its remaining operations once it has cost spent.
+func (b *BudgetedBatch) endsAfter(spent Work) bool {
+	return b.Budget > 0 && spent > b.Budget.BatchShare()
 }
 
 // isOverBudget reports whether the operation costs too much, or makes the end of its session cost too

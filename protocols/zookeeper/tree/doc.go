@@ -30,8 +30,9 @@
 // nothing; in a Multi, that is the code of the part that crossed the limit. Each request has the whole
 // budget. Once a batch has cost an eighth of it, its other operations are postponed, and their server
 // submits them again. The end of a session cannot be refused, so the creation of an ephemeral znode is,
-// if deleting all of the session's would exceed the budget. That estimate leaves out the size of their
-// parents, each of which is copied once.
+// if deleting all of the session's would exceed the budget. That is only an estimate, because parents
+// and ACLs can grow later. An end that costs much more deletes only some of the znodes, and the leader
+// deletes the rest by further expiries.
 //
 // # Moving a tree to another cluster
 //
@@ -71,5 +72,7 @@
 //     request cannot exhaust a server.
 //   - A request that costs more than the budget fails, and so does an ephemeral znode beyond about
 //     100,000 in one session, or 37,000 with a parent each.
+//   - The ephemeral znodes of a session disappear in several steps if deleting them costs more than the
+//     budget, as it does if their parents hold more than about 50 MB.
 //   - A client cannot ask for DeleteContainer.
 package tree

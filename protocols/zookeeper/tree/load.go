@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"quorumlab/protocols/internal/ordered"
 )
 
 // Operators move a tree to another cluster as a series of Load commands. Sessions move only when
@@ -297,11 +299,12 @@ func (t *Tree) Znodes() iter.Seq[Znode] {
 // EndSessions closes all sessions and deletes their ephemeral znodes. All these changes share one
 // zxid.
 func (t *Tree) EndSessions() {
-	if len(t.Sessions) == 0 {
+	sessions := append(t.UnfinishedSessions(), ordered.Keys(t.Sessions)...)
+	if len(sessions) == 0 {
 		return
 	}
 	t.Zxid++
-	for _, session := range slices.Sorted(maps.Keys(t.Sessions)) {
+	for _, session := range sessions {
 		c := txn{Tree: t}
 		c.closeSession(session)
 		c.commit()

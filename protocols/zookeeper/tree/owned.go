@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+
+	"quorumlab/protocols/internal/ordered"
 )
 
 // ownerBytes is the size of the owner in a key of Tree.Owned.
@@ -103,6 +105,14 @@ func (t *Tree) ownedKeys(owner int64, prefix string) []string {
 		keys = append(keys, prefix+string(rest))
 	}
 	return keys
+}
+
+// UnfinishedSessions returns the sorted IDs of the sessions that have ended but still own znodes.
+func (t *Tree) UnfinishedSessions() []int64 {
+	return slices.DeleteFunc(ordered.Keys(t.Ephemerals.ClosingWork), func(session int64) bool {
+		_, isOpen := t.Sessions[session]
+		return isOpen
+	})
 }
 
 // EphemeralCount returns the number of ephemeral znodes.

@@ -30,12 +30,17 @@ type usage struct{ nodes, bytes int }
 
 // quotaPath returns the nearest path that has a quota, among path and its ancestors, or "" if none
 // has. It descends through the quotas' folders, from where the previous call's path branches off.
+// It also returns "" if they are so deep that the descent exceeds the budget. A write then fails.
 func (c *txn) quotaPath(path string) string {
 	if c.stage(quotaRoot).Children == 0 {
 		return ""
 	}
 	c.ascendTo(path)
+	limit := max(c.budget, c.work+quotaSearchReserve)
 	for len(c.folder) < len(path) {
+		if c.budget > 0 && c.work > limit {
+			return ""
+		}
 		name, _, _ := strings.Cut(path[len(c.folder)+1:], "/")
 		next := path[:len(c.folder)+1+len(name)]
 		if !c.exists(quotaRoot + next) {

@@ -104,13 +104,14 @@ func (c *txn) reopenSession(o Operation) Result {
 }
 
 // expireSession ends a session. It does nothing if the session's client has reconnected since the
-// leader decided to expire the session.
+// leader decided to expire the session. If the session has ended already, it deletes more of the
+// ephemeral znodes that are left.
 func (c *txn) expireSession(o Operation) Result {
 	s, open := c.Sessions[o.Session]
 	switch {
-	case !open:
+	case !open && c.Ephemerals.ClosingWork[o.Session] == 0:
 		return Result{Code: SessionExpired}
-	case s.Attachment != o.Attachment:
+	case open && s.Attachment != o.Attachment:
 		return Result{Code: SessionMoved, Attachment: s.Attachment}
 	}
 	c.closeSession(o.Session)
@@ -143,6 +144,9 @@ func AddIdentities(existing, verified []Identity) ([]Identity, Code) {
 
 // closeSession removes a session and deletes its ephemeral znodes. There may be very many, so only
 // those below quotaRoot are staged. No other is looked up again before the commit.
+//
+// Parents, ACLs and quotas can grow after a znode is created, so the cost may be far above the estimate
+// that limited the creation. The znodes that it cannot afford are then left to further expiries.
 func (c *txn) closeSession(session int64) {
 	c.closedSessions = append(c.closedSessions, session)
 	ownedKeys := c.ownedKeys(session, "")
@@ -158,6 +162,9 @@ func (c *txn) closeSession(session int64) {
 		}
 	}
 	for _, owned := range ownedKeys {
+		if c.budget > 0 && c.work > c.budget+closingReserve {
+			break
+		}
 		path := owned[ownerBytes:]
 		if isWithin(path, quotaRoot) {
 			changeQuota("")
@@ -172,8 +179,8 @@ func (c *txn) closeSession(session int64) {
 			continue
 		}
 		n := unpack(packed)
-		n.detachACL()
-		c.work += ephemeralWork
+		c.work += n.detachACL()
+		c.work += ephemeralWork + Work(n.ACL.Length)*entryWork
 		c.unlink(path, n)
 		changeQuota(c.quotaPath(path))
 		freed.nodes--

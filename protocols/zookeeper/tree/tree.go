@@ -103,7 +103,7 @@ func (t *Tree) Execute(batch BudgetedBatch, dst Outcomes) Outcomes {
 			continue
 		}
 		spent += outcome.Work
-		if batch.endsAfter(i, spent) {
+		if batch.endsAfter(spent) {
 			outcome.Postponed = len(batch.Entries) - i - 1
 		}
 		dst = append(dst, outcome)

@@ -78,7 +78,7 @@ func (c *txn) stage(path string) *stagedNode {
 		return s
 	}
 	n, found := c.fetch(path)
-	n.detachACL()
+	c.work += n.detachACL()
 	if len(c.staged) == cap(c.staged) {
 		c.staged = slices.Grow(c.staged, max(4, len(c.staged))) // append would grow a long slice in small steps.
 	}
@@ -101,12 +101,14 @@ func (c *txn) fetch(path string) (node, bool) {
 	return n, found
 }
 
-// detachACL copies the ACL if it shares its memory with much data. An Outcome would otherwise keep
-// an old version of that data alive.
-func (n *node) detachACL() {
-	if len(n.Data) > len(n.ACL.Entries) {
-		n.ACL.Entries = strings.Clone(n.ACL.Entries)
+// detachACL copies the ACL if it shares its memory with much data, and returns the work. An Outcome
+// would otherwise keep an old version of that data alive.
+func (n *node) detachACL() Work {
+	if len(n.Data) <= len(n.ACL.Entries) {
+		return 0
 	}
+	n.ACL.Entries = strings.Clone(n.ACL.Entries)
+	return Work(len(n.ACL.Entries)) * byteWork
 }
 
 // node returns the znode at a path, including the changes of the current operation, and reports
