@@ -220,3 +220,54 @@ func TestExpiriesTakeTurns(t *testing.T) {
 		t.Errorf("the ends leave %d znodes, and the next tick %d", left, b.server.tree().EphemeralCount())
 	}
 }
+
+// TestManyWatchesAreRemovedInSteps checks that the end of a connection does not remove all its watches at
+// once, and that those which remain for a while reach nobody.
+func TestManyWatchesAreRemovedInSteps(t *testing.T) {
+	const count = 5000
+	b := newFixture(t)
+	b.connect(5, "attacker")
+	b.connect(6, "innocent")
+	paths := []string{"/"}
+	for i := range count {
+		paths = append(paths, fmt.Sprint("/", i))
+	}
+	b.step(protocols.Received{From: 5, Message: Request{Operation: tree.Operation{Op: SetWatches2}, WatchRequest: WatchRequest{Persistent: paths}}})
+	b.next(5)
+	b.call(6, tree.Operation{Op: tree.Exists, Path: "/1"}, true)
+	b.next(6)
+	b.step(protocols.Disconnected{Peer: 5})
+	if left := len(b.server.Watches.ByPath); left < count/2 || len(b.server.Dump().Watchers) != 1 {
+		t.Fatalf("one step leaves %d watched paths, and lists %d", left, len(b.server.Dump().Watchers))
+	}
+	b.step(protocols.Received{From: 5, Message: ConnectRequest{Secret: "same ID"}})
+	if _, isRefused := b.next(5).(CloseConnection); !isRefused {
+		t.Error("a new connection inherits the watches")
+	}
+	b.call(6, tree.Operation{Op: tree.Create, Path: "/1"}, false)
+	b.commit()
+	if _, isEvent := b.next(6).(WatchEvent); !isEvent || len(b.got[5]) > 0 {
+		t.Errorf("the closed connection gets %+v, and the other an event: %v", b.got[5], isEvent)
+	}
+	b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+	if len(b.server.Watches.ByPath) > 0 || b.connect(5, "later").Session == 0 {
+		t.Errorf("a tick leaves %d watched paths", len(b.server.Watches.ByPath))
+	}
+}
+
+// TestRemovedWatchesFreeTheirRoom checks that a connection keeps little room after most of its watches are gone.
+func TestRemovedWatchesFreeTheirRoom(t *testing.T) {
+	const count, kept = 5000, 7
+	var w WatchManager
+	for i := range count {
+		w.add(5, fmt.Sprint("/", i), DataWatch)
+	}
+	for i := range count {
+		if i != kept {
+			w.remove(5, fmt.Sprint("/", i), DataWatch)
+		}
+	}
+	if list := w.ByConnection[5].List; len(list) != 1 || cap(list) > count/10 || w.kinds(5, list[0]) != DataWatch || list[0] != fmt.Sprint("/", kept) {
+		t.Errorf("the connection watches %q, and has room for %d", list, cap(list))
+	}
+}

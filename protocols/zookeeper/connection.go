@@ -59,6 +59,9 @@ func (s *Server) onConnectRequest(now time.Duration, client protocols.NodeID, co
 	case s.awaitsTakeover():
 		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonSessionRefused})
 		return
+	case s.Watches.isSweeping(client): // The client gets another ID when it tries again.
+		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonTooManyWatches})
+		return
 	case connect.LastZxid > s.tree().Zxid:
 		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonClientAhead})
 		return

@@ -18,10 +18,33 @@ import (
 type WatchManager struct {
 	// ByPath holds the watches on each path.
 	ByPath map[string]Watchers
-	// ByConnection holds the kinds of watch that each connection has on each path.
-	ByConnection map[protocols.NodeID]map[string]WatchKinds
-	// Bytes holds the approximate memory that each connection's watches use.
+	// ByConnection holds the paths that each open connection watches.
+	ByConnection map[protocols.NodeID]WatchedPaths
+	// Bytes holds the approximate memory that each open connection's watches use.
 	Bytes map[protocols.NodeID]int
+	// Closed holds the closed connections that ByPath may still name. Removing millions of watches takes
+	// seconds, so it is done in steps.
+	Closed []ClosedWatcher
+}
+
+// WatchedPaths holds the paths that one connection watches.
+type WatchedPaths struct {
+	// List holds the paths, so that they can be visited in a deterministic order without sorting.
+	List []string
+	// ByPath holds the watches on each of them.
+	ByPath map[string]WatchedPath
+}
+
+// WatchedPath is the kinds of watch that a connection has on a path, and the path's position in its list.
+type WatchedPath struct {
+	Kinds    WatchKinds
+	Position int32
+}
+
+// ClosedWatcher is a closed connection and the paths from which its watches have yet to be removed.
+type ClosedWatcher struct {
+	Connection protocols.NodeID
+	Paths      []string
 }
 
 const (
@@ -29,6 +52,10 @@ const (
 	watchBytes = 200
 	// maxWatchBytes limits the memory of all watches of a server: about two million typical ones.
 	maxWatchBytes = 512 << 20
+	// closingSweepBytes and tickSweepBytes are the memory of the closed connections' watches that is freed
+	// when a connection closes, and at each tick.
+	closingSweepBytes = 256 << 10
+	tickSweepBytes    = 8 << 20
 )
 
 // These limit the work of notifying watchers, which is the product of the numbers of changes and of watchers.
@@ -92,13 +119,19 @@ func isServerOp(op tree.Op) bool {
 	return false
 }
 
+// kinds returns the kinds of watch that a connection has on a path.
+func (w *WatchManager) kinds(client protocols.NodeID, path string) WatchKinds {
+	return w.ByConnection[client].ByPath[path].Kinds
+}
+
 // add sets the given kinds of watch on a path for a connection, in addition to those it has.
 func (w *WatchManager) add(client protocols.NodeID, path string, kinds WatchKinds) {
-	had := w.ByConnection[client][path]
+	had := w.kinds(client, path)
 	if had&kinds == kinds {
 		return
 	}
-	path = strings.Clone(path) // Do not keep a large request alive through this substring.
+	w.sweep(watchBytes + len(path)) // New watches must not outgrow the removal of old ones.
+	path = strings.Clone(path)      // Do not keep a large request alive through this substring.
 	watchers := w.ByPath[path]
 	watchers.Kinds |= kinds
 	if had == 0 {
@@ -117,7 +150,7 @@ func (w Watchers) index(client protocols.NodeID) int {
 
 // remove removes the given kinds of watch that a connection has on a path.
 func (w *WatchManager) remove(client protocols.NodeID, path string, kinds WatchKinds) {
-	had := w.ByConnection[client][path]
+	had := w.kinds(client, path)
 	if had&kinds == 0 {
 		return
 	}
@@ -133,17 +166,49 @@ func (w *WatchManager) remove(client protocols.NodeID, path string, kinds WatchK
 }
 
 // setKinds records which kinds of watch a connection has on a path, and the memory that they use. The
-// caller must also update the path's list of watches. The map keeps the string path.
+// caller must also update the path's list of watches. The string path is kept if it is new to the connection.
 func (w *WatchManager) setKinds(client protocols.NodeID, path string, kinds WatchKinds) {
 	watched := w.ByConnection[client]
-	before := len(watched)
-	if kinds == 0 {
-		delete(watched, path)
-	} else {
-		put(&watched, path, kinds)
-		put(&w.ByConnection, client, watched)
+	entry, found := watched.ByPath[path]
+	switch {
+	case !found:
+		put(&watched.ByPath, path, WatchedPath{Kinds: kinds, Position: int32(len(watched.List))})
+		watched.List = append(watched.List, path)
+		put(&w.Bytes, client, w.Bytes[client]+watchBytes+len(path))
+	case kinds != 0:
+		entry.Kinds = kinds
+		watched.ByPath[watched.List[entry.Position]] = entry
+	default:
+		watched.remove(entry.Position)
+		w.Bytes[client] -= watchBytes + len(path)
 	}
-	put(&w.Bytes, client, w.Bytes[client]+(len(watched)-before)*(watchBytes+len(path)))
+	put(&w.ByConnection, client, watched)
+}
+
+// remove removes the path at a position of the list, which the last path then takes.
+func (w *WatchedPaths) remove(position int32) {
+	last := len(w.List) - 1
+	path, moved := w.List[position], w.List[last]
+	w.ByPath[moved] = WatchedPath{Kinds: w.ByPath[moved].Kinds, Position: position}
+	delete(w.ByPath, path)
+	w.List[position] = moved
+	w.List = slices.Delete(w.List, last, last+1)
+	if cap(w.List) > maxSparseFactor*(len(w.List)+maxSparseFactor) {
+		w.shrink()
+	}
+}
+
+// maxSparseFactor limits the room that a connection keeps for each of its watched paths. A map never gives
+// memory back by itself.
+const maxSparseFactor = 16
+
+// shrink moves the paths to a list and a map of the right size.
+func (w *WatchedPaths) shrink() {
+	byPath := make(map[string]WatchedPath, len(w.List))
+	for _, path := range w.List {
+		byPath[path] = w.ByPath[path]
+	}
+	w.List, w.ByPath = append([]string(nil), w.List...), byPath
 }
 
 // setWatchers replaces the watches on a path. An empty list removes the path. The map keeps the string path.
@@ -155,19 +220,50 @@ func (w *WatchManager) setWatchers(path string, watchers Watchers) {
 	}
 }
 
-// removeConnection removes all watches of a connection.
+// removeConnection ends all watches of a connection. If there are many, later calls of sweep free them.
 func (w *WatchManager) removeConnection(client protocols.NodeID) {
-	for _, path := range ordered.Keys(w.ByConnection[client]) {
-		w.remove(client, path, ^WatchKinds(0))
+	if paths := w.ByConnection[client].List; len(paths) > 0 {
+		w.Closed = append(w.Closed, ClosedWatcher{Connection: client, Paths: paths})
+		w.sweep(closingSweepBytes)
 	}
 	delete(w.ByConnection, client)
 	delete(w.Bytes, client)
+}
+
+// sweep removes watches of closed connections that use about the given memory, those of the latest first.
+func (w *WatchManager) sweep(bytes int) {
+	for bytes > 0 && len(w.Closed) > 0 {
+		last := len(w.Closed) - 1
+		closed := &w.Closed[last]
+		path := closed.Paths[0]
+		watchers := w.ByPath[path]
+		if at := watchers.index(closed.Connection); at >= 0 {
+			watchers.List = slices.Delete(watchers.List, at, at+1)
+			w.setWatchers(path, watchers)
+		}
+		bytes -= watchBytes + len(path)
+		closed.Paths[0] = ""
+		if closed.Paths = closed.Paths[1:]; len(closed.Paths) == 0 {
+			w.Closed = slices.Delete(w.Closed, last, last+1)
+		}
+	}
+}
+
+// isClosed reports whether a connection that ByPath names is closed.
+func (w *WatchManager) isClosed(client protocols.NodeID) bool {
+	return len(w.Closed) > 0 && len(w.ByConnection[client].List) == 0
+}
+
+// isSweeping reports whether watches of an earlier connection with this ID have yet to be removed.
+func (w *WatchManager) isSweeping(client protocols.NodeID) bool {
+	return slices.ContainsFunc(w.Closed, func(c ClosedWatcher) bool { return c.Connection == client })
 }
 
 // limitWatches disconnects the clients whose watches use the most memory until the total is at most
 // maxWatchBytes. The limit is needed because any client may watch any path, even one that does not
 // exist.
 func (s *Server) limitWatches(out *protocols.Effects) {
+	s.Watches.sweep(tickSweepBytes)
 	for ordered.Sum(s.Watches.Bytes, func(bytes int) int { return bytes }) > maxWatchBytes {
 		var largest protocols.NodeID
 		for _, id := range ordered.Keys(s.Watches.Bytes) {
@@ -200,6 +296,8 @@ type notifier struct {
 	// zxid and change are those for which events are being sent.
 	zxid   int64
 	change *tree.AppliedChange
+	// event is the message for that change, or nil until a watcher needs it.
+	event protocols.Message
 	// notified lists the clients that have the event. Each gets one, however many of its watches match.
 	notified []protocols.NodeID
 	// work is the cost so far. The watchers that are triggered after it has passed limit are in missed.
@@ -216,6 +314,7 @@ func (s *Server) triggerWatches(o *tree.Outcome, limit tree.Work, out *protocols
 	n := notifier{Server: s, out: out, zxid: o.Zxid, limit: limit}
 	for i := range o.Changes {
 		n.change, n.notified = &o.Changes[i], n.notified[:0]
+		n.event = nil
 		path := n.change.Path
 		switch n.change.Kind {
 		case tree.ChildrenChanged:
@@ -245,27 +344,28 @@ func (n *notifier) notifyWatchers(path string, triggered WatchKinds) {
 		return
 	}
 	// A path may have tens of thousands of watchers, so they share one message and the list is
-	// traversed only once. The message omits the ACL, which clients must not see.
-	var event protocols.Message = WatchEvent{Zxid: n.zxid, Change: tree.Change{Kind: n.change.Kind, Path: n.change.Path}}
+	// traversed only once. The message omits the ACL, which clients must not see. Its path is a copy,
+	// so that a queued event does not keep a large request alive.
+	if n.event == nil {
+		n.event = WatchEvent{Zxid: n.zxid, Change: tree.Change{Kind: n.change.Kind, Path: strings.Clone(n.change.Path)}}
+	}
 	n.work += tree.Work(len(watchers.List)+10*len(n.notified)) * visitWork
 	slices.Sort(n.notified)
 	earlier := n.notified
 	remaining := Watchers{List: watchers.List[:0]}
-	if watchers.Kinds&triggered&(DataWatch|ChildWatch) != 0 {
-		path = strings.Clone(path) // The maps may keep it.
-	}
 	for _, w := range watchers.List {
-		if w.Kinds&triggered != 0 {
-			kinds := w.Kinds &^ (triggered & (DataWatch | ChildWatch))
-			if n.work > n.limit {
-				put(&n.missed, w.Connection, true)
-				kinds = 0
-			} else {
-				n.notify(w.Connection, event, earlier)
-			}
-			if kinds != w.Kinds {
-				n.Watches.setKinds(w.Connection, path, kinds)
-				w.Kinds = kinds
+		switch {
+		case w.Kinds&triggered == 0:
+		case n.Watches.isClosed(w.Connection):
+			continue
+		case n.work > n.limit:
+			put(&n.missed, w.Connection, true)
+			continue
+		default:
+			n.notify(w.Connection, earlier)
+			if fired := w.Kinds & triggered & (DataWatch | ChildWatch); fired != 0 {
+				w.Kinds &^= fired
+				n.Watches.setKinds(w.Connection, path, w.Kinds)
 			}
 		}
 		if w.Kinds != 0 {
@@ -279,7 +379,7 @@ func (n *notifier) notifyWatchers(path string, triggered WatchKinds) {
 }
 
 // notify sends the event to a client if it may read the znode, and is not in the sorted list earlier.
-func (n *notifier) notify(client protocols.NodeID, event protocols.Message, earlier []protocols.NodeID) {
+func (n *notifier) notify(client protocols.NodeID, earlier []protocols.NodeID) {
 	n.work += eventWork
 	if _, isDuplicate := slices.BinarySearch(earlier, client); isDuplicate {
 		return
@@ -296,7 +396,7 @@ func (n *notifier) notify(client protocols.NodeID, event protocols.Message, earl
 	if len(*n.out) == cap(*n.out) { // append would grow a long list in many small steps.
 		*n.out = slices.Grow(*n.out, len(*n.out))
 	}
-	n.out.Send(client, event)
+	n.out.Send(client, n.event)
 }
 
 // parent returns the path of a znode's parent.
@@ -319,7 +419,7 @@ func (s *Server) processWatchRequest(client protocols.NodeID, request *Request, 
 			result.Code = tree.MarshallingError
 			break
 		}
-		if s.Watches.ByConnection[client][w.Path]&kindsByType[w.Kind] == 0 {
+		if s.Watches.kinds(client, w.Path)&kindsByType[w.Kind] == 0 {
 			result.Code = tree.NoWatcher
 		} else if request.Operation.Op == RemoveWatches {
 			s.Watches.remove(client, w.Path, kindsByType[w.Kind])
@@ -351,6 +451,7 @@ func (s *Server) setWatches(client protocols.NodeID, w *WatchRequest, out *proto
 			if change.Kind == 0 {
 				s.Watches.add(client, path, kinds)
 			} else { // As in ZooKeeper, the znode's ACL does not hide this event.
+				change.Path = strings.Clone(path)
 				out.Send(client, WatchEvent{Zxid: -1, Change: change}) // The event may stand for several changes.
 			}
 		}

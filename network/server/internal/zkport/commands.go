@@ -53,8 +53,7 @@ var commands = map[string]func(portStatus) jsonObject{
 		return jsonObject{"datadir_size": metric.FolderSize(q.config.Data), "logdir_size": metric.FolderSize(cmp.Or(q.config.DataLog, q.config.Data))}
 	},
 	"watch_summary": func(q portStatus) jsonObject {
-		l := q.dump()
-		return jsonObject{"num_connections": len(l.Watched), "num_paths": len(l.Watchers), "num_total_watches": q.Watches}
+		return jsonObject{"num_connections": q.Watchers, "num_paths": q.WatchedPaths, "num_total_watches": q.Watches}
 	},
 }
 

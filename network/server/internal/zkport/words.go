@@ -56,8 +56,7 @@ var fourLetterWords = map[string]func(portStatus) string{
 	"srst": func(q portStatus) string { q.stats.reset(); return "Server stats reset.\n" },
 	"dump": func(q portStatus) string { return sessionLines(q.dump()) },
 	"wchs": func(q portStatus) string {
-		l := q.dump()
-		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", len(l.Watched), len(l.Watchers), q.Watches)
+		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", q.Watchers, q.WatchedPaths, q.Watches)
 	},
 	"wchc": func(q portStatus) string { return groupLines(q.dump().Watched, "%s\n") + "\n" },
 	"wchp": func(q portStatus) string { return groupLines(q.dump().Watchers, "%s\n") + "\n" },
