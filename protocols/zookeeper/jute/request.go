@@ -105,10 +105,17 @@ func DecodeRequest(packet []byte) (request zookeeper.Request, err error) {
 		return request, ErrHeader
 	}
 	if c.request(&request); c.err != nil {
-		err = fmt.Errorf("operation %d: %w", request.Operation.Op, c.err)
+		return request, fmt.Errorf("operation %d: %w", request.Operation.Op, c.err)
 	}
-	return request, err
+	if len(c.in) > maxKeptPaddingBytes {
+		return DecodeRequest(packet[:len(packet)-len(c.in)])
+	}
+	return request, nil
 }
+
+// maxKeptPaddingBytes limits the ignored bytes at the end of a packet that a request keeps in memory. Its
+// strings share one copy of the packet, and queues and the log count only their lengths.
+const maxKeptPaddingBytes = 64
 
 // request encodes or decodes the body of a request, which follows the xid and the opcode.
 func (c *coder) request(request *zookeeper.Request) {

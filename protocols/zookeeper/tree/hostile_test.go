@@ -2,6 +2,8 @@ package tree
 
 import (
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -47,5 +49,28 @@ func TestQuotaSearchEnds(t *testing.T) {
 	}
 	if o := c.within(budget, Operation{Op: SetData, Path: path, Version: -1}); o.Result.Code != Throttled || o.Work > budget+budget/4 {
 		t.Errorf("the request has the code %d, and costs %d", o.Result.Code, o.Work)
+	}
+}
+
+// TestResultsKeepNoLargeZnode checks that a small result, which may wait for a slow client, shares no memory
+// with the large rest of its znode.
+func TestResultsKeepNoLargeZnode(t *testing.T) {
+	large := strings.Repeat("x", 50_000)
+	c := openSession(New())
+	c.do(Operation{Op: Create, Path: "/data", Data: large, ACL: []ACL{{Read, anyone}}})
+	c.do(Operation{Op: Create, Path: "/acl", Data: "small", ACL: []ACL{{Read, anyone}, {Read, Identity{"sasl", large}}}})
+	c.do(create("/"+large, 0))
+	address := func(text string) uintptr { return reflect.ValueOf(text).Pointer() }
+	for i, read := range []func() string{
+		func() string { return c.do(at(GetACL, "/data")).Result.ACL[0].Identity.ID },
+		func() string { return c.do(at(GetData, "/acl")).Result.Data },
+		func() string { return c.do(at(GetData, "/"+large)).Result.Data },
+	} {
+		text := read()
+		for _, page := range slices.Concat(c.tree.Nodes.Groups...) {
+			if address(text)-address(page) < uintptr(len(page)) {
+				t.Errorf("result %d keeps %d bytes", i, len(page))
+			}
+		}
 	}
 }

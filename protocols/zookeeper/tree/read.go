@@ -10,6 +10,10 @@ import (
 // a large znode thousands of times. Clients accept no larger response anyway.
 const maxMultiReadBytes = 16 << 20
 
+// maxSharedBytes is the size of a znode's path and ACL that a result with less data may keep in memory. A
+// result may wait for a slow client long after the znode has changed.
+const maxSharedBytes = 512
+
 // Read executes a read-only operation with the permissions of a session. If session is 0, it uses
 // the operation's Identities instead.
 func (t *Tree) Read(session int64, o Operation) Result {
@@ -64,7 +68,11 @@ func (c *txn) read(o Operation) Result {
 	switch o.Op {
 	case GetData:
 		result.Data, result.NoData = n.Data, n.NoData
+		if len(o.Path)+len(n.ACL.Entries) > max(len(n.Data), maxSharedBytes) {
+			result.Data = strings.Clone(n.Data)
+		}
 	case GetACL:
+		n.detachACL()
 		if result.ACL = n.ACL.list(); n.ACL.Length == 0 {
 			result.ACL = OpenACL()
 		} else if !c.isAllowed(n.ACL, Admin) {

@@ -118,6 +118,29 @@ func requestBytes(packet []byte, call *zookeeper.Request) int {
 	return len(packet) + partBytes*len(call.Operation.Parts)
 }
 
+// maxGrowthBytes is how much larger than the largest packet a request may be in a message between servers.
+// Their frames have room for that and for the rest of a batch. An entry that fitted into no frame would
+// stop replication for good.
+const maxGrowthBytes = 2 << 20
+
+// replicatedBytes returns an upper bound on the size of a request in a message between servers. That may
+// be three times the size of its packet, because each byte of invalid UTF-8 is decoded as U+FFFD.
+func replicatedBytes(call *zookeeper.Request) int {
+	const operationOverhead, entryOverhead = 48, 16
+	size := func(o *tree.Operation) int {
+		bytes := operationOverhead + len(o.Path) + len(o.Data)
+		for _, entry := range o.ACL {
+			bytes += entryOverhead + len(entry.Identity.Scheme) + len(entry.Identity.ID)
+		}
+		return bytes
+	}
+	bytes := size(&call.Operation) + len(call.Reconfig.Joining) + len(call.Reconfig.Leaving) + len(call.Reconfig.Members)
+	for i := range call.Operation.Parts {
+		bytes += size(&call.Operation.Parts[i])
+	}
+	return bytes
+}
+
 // isLarge reports whether the request exceeds maxSmallRequestBytes.
 func (r *pendingRequest) isLarge() bool { return r.bytes > maxSmallRequestBytes }
 

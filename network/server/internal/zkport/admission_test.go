@@ -1,6 +1,7 @@
 package zkport
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -110,5 +111,30 @@ func TestEvictionTakesEffectAtOnce(t *testing.T) {
 		if oldest := i - SpareConnections - 1; oldest >= 0 && (evicted != all[oldest] || p.promote(evicted) == nil) {
 			t.Errorf("connection %d does not evict connection %d", i, oldest)
 		}
+	}
+}
+
+// TestResponsesCountWhatTheyKeep checks the memory that is counted for a client that reads nothing.
+func TestResponsesCountWhatTheyKeep(t *testing.T) {
+	const count, size = 10, 1 << 20
+	data := strings.Repeat("x", size)
+	for name, test := range map[string]struct {
+		result       func(i int64) tree.Result
+		requestBytes int
+		isCounted    bool
+	}{
+		"a path from a large request": {func(int64) tree.Result { return tree.Result{Path: "/a"} }, size, true},
+		"paths from a large multi":    {func(int64) tree.Result { return tree.Result{Parts: []tree.Result{{Path: "/a"}}} }, size, true},
+		"versions of a znode":         {func(i int64) tree.Result { return tree.Result{Data: data, Stat: tree.Stat{Pzxid: i}} }, 0, true},
+		"one version of a znode":      {func(int64) tree.Result { return tree.Result{Data: data, Stat: tree.Stat{Pzxid: 1}} }, 0, false},
+	} {
+		c := connection{port: New(Config{})}
+		for i := range int64(count) {
+			c.enqueue(outgoingMessage{zookeeper.Response{Result: test.result(i)}, &pendingRequest{bytes: test.requestBytes}})
+		}
+		if isCounted := c.ownBytes >= (count-1)*size; isCounted != test.isCounted {
+			t.Errorf("%s: %d bytes are counted", name, c.ownBytes)
+		}
+		c.port.Close(t.Context())
 	}
 }

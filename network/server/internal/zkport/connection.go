@@ -94,8 +94,10 @@ type connection struct {
 	// unsentBytes is the approximate size of the messages that are queued for the client.
 	unsentBytes int
 	// ownBytes is the part of unsentBytes that is held in memory for this client alone. It excludes
-	// znode data, which responses share with the server's tree of znodes.
+	// most znode data, which responses share with the server's tree of znodes.
 	ownBytes int
+	// lastDataStat identifies the version of a znode whose data was queued last.
+	lastDataStat tree.Stat
 	// released is true once the connection is closed and no longer counts against the limits that
 	// all clients share.
 	released bool
@@ -406,6 +408,8 @@ func (c *connection) readLoop() error {
 				a.code = tree.AuthRequired
 			case err != nil:
 				a.code = tree.MarshallingError
+			case !a.op.IsListing() && replicatedBytes(&call) > int(c.port.config.Limits.Packet)+maxGrowthBytes:
+				a.code = tree.BadArguments
 			case a.op == tree.Reconfigure && !c.port.allVotersKnown(c.driver, call.Reconfig):
 				a.code = tree.BadArguments
 			}

@@ -290,3 +290,16 @@ func TestMalformedHeartbeatKeepsItsError(t *testing.T) {
 		wantEqual(t, "code of the write", c.answer(tree.SetData).Result.Code, tree.OK)
 	})
 }
+
+// A request that grows beyond the frames between servers when it is decoded must not reach the log.
+func TestRequestThatOutgrowsFramesIsRefused(t *testing.T) {
+	const size = 3 << 20
+	s := newFixture(t, zkport.Config{Limits: zkport.Limits{Packet: size + 100}})
+	c, _ := s.connect(service.ConnectRequest{})
+	packet := jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.GetData, Path: strings.Repeat("x", size)}})
+	c.write(packet)
+	wantEqual(t, "the code of a valid path", c.answer(tree.GetData).Result.Code, tree.OK)
+	copy(packet[len(packet)-1-size:], bytes.Repeat([]byte{0xff}, size))
+	c.write(packet)
+	wantEqual(t, "the code of invalid UTF-8", c.answer(tree.GetData).Result.Code, tree.BadArguments)
+}

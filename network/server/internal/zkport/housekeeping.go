@@ -11,8 +11,8 @@ import (
 
 // outputHardLimitFactor sets the point at which the server disconnects clients to free memory: when
 // the messages queued for clients take this many times their normal limit (Limits.Queue). Only
-// watch events can fill the queues that far, because the server delays new requests once the normal
-// limit is reached.
+// watch events and the requests in flight can fill the queues that far, because the server delays new
+// requests once the normal limit is reached.
 const outputHardLimitFactor = 4
 
 // checkInterval is how often client connections are checked for stalls, and how often a blocked

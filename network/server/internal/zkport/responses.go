@@ -65,17 +65,37 @@ func (c *connection) Send(message protocols.Message) bool {
 // enqueue queues a message to be written to the ZooKeeper client, and returns the message's
 // approximate size in bytes. The caller holds c.mu.
 func (c *connection) enqueue(r outgoingMessage) int {
+	unsent, own := messageSizes(r.message)
 	switch m := r.message.(type) {
 	case zookeeper.Response:
 		c.lastZxid = max(c.lastZxid, m.Zxid)
+		own += c.keptBytes(r.request, &m.Result)
 	case zookeeper.WatchEvent:
 		c.lastZxid = max(c.lastZxid, m.Zxid)
 	}
-	unsent, own := messageSizes(r.message)
 	c.unsentBytes += unsent
 	c.chargeMemory(own)
 	c.out = append(c.out, r)
 	return unsent
+}
+
+// keptBytes returns the shared memory that may stay in use only because a result waits for the client. The
+// caller holds c.mu.
+func (c *connection) keptBytes(request *pendingRequest, result *tree.Result) int {
+	if result.Path != "" || len(result.Parts) > 0 || request.audited != nil { // These are parts of the request's packet.
+		return request.bytes
+	}
+	if result.Data == "" {
+		return 0
+	}
+	// Reads between writes are all admitted before the first is answered, and each may return another
+	// version of a znode. So only the data within the client's own limit counts as the tree's.
+	isRepeated := result.Stat == c.lastDataStat
+	c.lastDataStat = result.Stat
+	if isRepeated || c.unsentBytes <= c.port.config.Limits.Unsent {
+		return 0
+	}
+	return len(result.Data)
 }
 
 // writeTimePerByte is roughly the processor time that it takes to encode and write one byte of a
