@@ -161,6 +161,7 @@ func (n *Node) applyNext(out *protocols.Effects) {
 		n.Lineage = n.Lineage*31 + v.Nonce
 		n.Log.Compaction.Add(v.Command)
 		n.execute(&v, out)
+		n.Log.Compaction.AddWork(n.Sessions.Machine)
 	case Readmission:
 		n.readmit(v, out)
 	case Noop:

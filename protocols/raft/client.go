@@ -144,6 +144,7 @@ func (n *Node) proposeCommand(c Command, out *protocols.Effects) bool {
 func (n *Node) applyCommand(c Command, out *protocols.Effects) {
 	result, fresh := n.Sessions.Apply(c.Client, c.Request, c.Command)
 	n.Compaction.Add(c.Command)
+	n.Compaction.AddWork(n.Sessions.Machine)
 	if n.Leadership.Proposed[c.Client] == c.Request {
 		delete(n.Leadership.Proposed, c.Client)
 	}

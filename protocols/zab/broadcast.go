@@ -235,6 +235,7 @@ func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
 			n.updateLearnerRole(out)
 		}
 		result, fresh := n.Sessions.Apply(transaction.Client, transaction.Request, transaction.Command)
+		h.Compaction.AddWork(n.Sessions.Machine)
 		n.answerWrite(&transaction, result, fresh, out)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -269,5 +270,24 @@ func TestRemovedWatchesFreeTheirRoom(t *testing.T) {
 	}
 	if list := w.ByConnection[5].List; len(list) != 1 || cap(list) > count/10 || w.kinds(5, list[0]) != DataWatch || list[0] != fmt.Sprint("/", kept) {
 		t.Errorf("the connection watches %q, and has room for %d", list, cap(list))
+	}
+}
+
+// TestWorkBringsSnapshotsForward checks that only an expensive request counts as more than its size in the log.
+func TestWorkBringsSnapshotsForward(t *testing.T) {
+	b := newFixture(t)
+	b.connect(5, "a")
+	extraBytes := func(o tree.Operation) int {
+		var trigger compaction.Trigger
+		b.call(5, o, false)
+		b.commit()
+		trigger.AddWork(b.log.Replica)
+		return trigger.Bytes
+	}
+	large := extraBytes(tree.Operation{Op: tree.Create, Path: "/large", Data: strings.Repeat("x", 1<<20)})
+	expensive := extraBytes(tree.Operation{Op: tree.Create, Path: "/large/child"})
+	small := extraBytes(tree.Operation{Op: tree.Create, Path: "/small"})
+	if large != 0 || expensive < 10_000 || small != 0 {
+		t.Errorf("a large, an expensive and a small request add %d, %d and %d bytes", large, expensive, small)
 	}
 }

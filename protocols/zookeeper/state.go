@@ -232,13 +232,33 @@ type Replica struct {
 	// IsUnobserved is true while the server needs no outcomes. A server that catches up on a long log in
 	// one step would otherwise hold those of all its entries.
 	IsUnobserved bool
+	// ExtraBytes is the next result of TakeExtraBytes.
+	ExtraBytes int
+}
+
+// workPerLogByte is the work that counts as much as a byte of the log when a snapshot is due. A log of
+// 32 MiB then takes about 8 s to replay. Ordinary writes cost less than a tenth of it.
+const workPerLogByte = 256
+
+// TakeExtraBytes returns how much larger than their size the batches since the previous call count in the
+// log, because of their work. The consensus protocol calls it to decide when to take a snapshot.
+func (r *Replica) TakeExtraBytes() int {
+	bytes := r.ExtraBytes
+	r.ExtraBytes = 0
+	return bytes
 }
 
 // Apply executes a committed command on the tree. For a batch of operations it returns nil, and
 // appends their outcomes to r.Outcomes for the server to deliver.
 func (r *Replica) Apply(command protocols.Command) protocols.Result {
 	if batch, ok := tree.BatchOf(command); ok {
-		if outcomes := r.Execute(batch, r.Outcomes); !r.IsUnobserved {
+		outcomes := r.Execute(batch, r.Outcomes)
+		var work tree.Work
+		for i := len(r.Outcomes); i < len(outcomes); i++ {
+			work += outcomes[i].Work
+		}
+		r.ExtraBytes += max(0, int(work/workPerLogByte)-batch.Size())
+		if !r.IsUnobserved {
 			r.Outcomes = outcomes
 		}
 		return nil

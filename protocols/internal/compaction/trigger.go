@@ -37,6 +37,21 @@ type Trigger struct {
 // Add adds the size of an applied command to the bytes counted since the last snapshot.
 func (t *Trigger) Add(command protocols.Command) { t.Bytes += kv.SizeOf(command) }
 
+// metered is a state machine whose commands may take much longer to execute than their size suggests.
+type metered interface {
+	// TakeExtraBytes returns the size of ordinary commands that take as long as that excess, since the
+	// previous call.
+	TakeExtraBytes() int
+}
+
+// AddWork counts the commands that the machine has just applied as larger, if they were expensive. A short
+// log of such commands could otherwise take hours to replay.
+func (t *Trigger) AddWork(machine protocols.StateMachine) {
+	if m, ok := machine.(metered); ok {
+		t.Bytes += m.TakeExtraBytes()
+	}
+}
+
 // Full reports whether the log has grown enough for a new snapshot: the commands applied since the
 // last snapshot have reached the configured size limit, multiplied by factor. A node that would
 // rather postpone its snapshot passes a factor above 1.
