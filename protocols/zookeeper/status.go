@@ -31,8 +31,10 @@ type Status struct {
 	Sessions int
 	// Watches is the number of pairs of a connection to this server and a path that it watches.
 	Watches int
-	// Watchers and WatchedPaths are the numbers of those connections and of those paths.
-	Watchers, WatchedPaths int
+	// Watchers is the number of those connections.
+	Watchers int
+	// WatchedPaths is the number of watched paths. It includes those of closed connections for a few seconds.
+	WatchedPaths int
 	// DataBytes is the approximate size of all znodes.
 	DataBytes int64
 	// HasBudget is true if the cost of writes is limited. It is false until all servers accept that.

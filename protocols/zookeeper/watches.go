@@ -35,16 +35,20 @@ type WatchedPaths struct {
 	ByPath map[string]WatchedPath
 }
 
-// WatchedPath is the kinds of watch that a connection has on a path, and the path's position in its list.
+// WatchedPath describes one connection's watches on a path.
 type WatchedPath struct {
-	Kinds    WatchKinds
+	// Kinds is the set of those watches.
+	Kinds WatchKinds
+	// Position is the path's index in WatchedPaths.List.
 	Position int32
 }
 
-// ClosedWatcher is a closed connection and the paths from which its watches have yet to be removed.
+// ClosedWatcher is a closed connection that had watches.
 type ClosedWatcher struct {
+	// Connection is the node ID that the client had.
 	Connection protocols.NodeID
-	Paths      []string
+	// Paths holds the paths from which its watches have yet to be removed.
+	Paths []string
 }
 
 const (
