@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -176,5 +177,117 @@ func TestReplayKeepsNoOutcomes(t *testing.T) {
 	server.Step(0, protocols.Recovered{}, new(protocols.Effects))
 	if log.kept > 0 || log.Replica.Zxid != 10 {
 		t.Errorf("at zxid %d, the replica holds %d outcomes", log.Replica.Zxid, log.kept)
+	}
+}
+
+// TestExpiriesTakeTurns checks that sessions whose ends are expensive expire in separate commits, and that
+// the leader deletes the ephemeral znodes that an end has left.
+func TestExpiriesTakeTurns(t *testing.T) {
+	const sessions, parents = 3, 12
+	b := newFixture(t)
+	for id := protocols.NodeID(10); id < 10+sessions; id++ {
+		b.connect(id, fmt.Sprint(id))
+		for i := range parents {
+			b.call(id, tree.Operation{Op: tree.Create, Path: fmt.Sprint("/", i)}, false)
+			b.call(id, tree.Operation{Op: tree.Create, Path: fmt.Sprint("/", i, "/", id), Flags: tree.Ephemeral}, false)
+		}
+		b.commit()
+	}
+	for i := range parents {
+		b.call(10, tree.Operation{Op: tree.SetData, Path: fmt.Sprint("/", i), Data: strings.Repeat("x", 1<<20), Version: -1}, false)
+	}
+	b.commit()
+	b.server.Options.Budget, b.server.IsBudgetAgreed = 1_000_000, true
+	tick := func() {
+		b.now += 3 * time.Second
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+	}
+	tick()
+	b.commit()
+	tick()
+	for open := sessions - 1; open >= 0; open-- {
+		held := b.log.Held
+		b.log.Held = nil
+		for _, command := range held {
+			b.log.Replica.Apply(command)
+		}
+		if b.step(protocols.Persisted{}); len(b.server.tree().Sessions) != open {
+			t.Fatalf("%d sessions are open, want %d", len(b.server.tree().Sessions), open)
+		}
+	}
+	left := b.server.tree().EphemeralCount()
+	tick()
+	if b.commit(); left == 0 || b.server.tree().EphemeralCount()+len(b.server.Expiring) > 0 {
+		t.Errorf("the ends leave %d znodes, and the next tick %d", left, b.server.tree().EphemeralCount())
+	}
+}
+
+// TestManyWatchesAreRemovedInSteps checks that the end of a connection does not remove all its watches at
+// once, and that those which remain for a while reach nobody.
+func TestManyWatchesAreRemovedInSteps(t *testing.T) {
+	const count = 5000
+	b := newFixture(t)
+	b.connect(5, "attacker")
+	b.connect(6, "innocent")
+	paths := []string{"/"}
+	for i := range count {
+		paths = append(paths, fmt.Sprint("/", i))
+	}
+	b.step(protocols.Received{From: 5, Message: Request{Operation: tree.Operation{Op: SetWatches2}, WatchRequest: WatchRequest{Persistent: paths}}})
+	b.next(5)
+	b.call(6, tree.Operation{Op: tree.Exists, Path: "/1"}, true)
+	b.next(6)
+	b.step(protocols.Disconnected{Peer: 5})
+	if left := len(b.server.Watches.ByPath); left < count/2 || len(b.server.Dump().Watchers) != 1 {
+		t.Fatalf("one step leaves %d watched paths, and lists %d", left, len(b.server.Dump().Watchers))
+	}
+	b.step(protocols.Received{From: 5, Message: ConnectRequest{Secret: "same ID"}})
+	if _, isRefused := b.next(5).(CloseConnection); !isRefused {
+		t.Error("a new connection inherits the watches")
+	}
+	b.call(6, tree.Operation{Op: tree.Create, Path: "/1"}, false)
+	b.commit()
+	if _, isEvent := b.next(6).(WatchEvent); !isEvent || len(b.got[5]) > 0 {
+		t.Errorf("the closed connection gets %+v, and the other an event: %v", b.got[5], isEvent)
+	}
+	b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+	if len(b.server.Watches.ByPath) > 0 || b.connect(5, "later").Session == 0 {
+		t.Errorf("a tick leaves %d watched paths", len(b.server.Watches.ByPath))
+	}
+}
+
+// TestRemovedWatchesFreeTheirRoom checks that a connection keeps little room after most of its watches are gone.
+func TestRemovedWatchesFreeTheirRoom(t *testing.T) {
+	const count, kept = 5000, 7
+	var w WatchManager
+	for i := range count {
+		w.add(5, fmt.Sprint("/", i), DataWatch)
+	}
+	for i := range count {
+		if i != kept {
+			w.remove(5, fmt.Sprint("/", i), DataWatch)
+		}
+	}
+	if list := w.ByConnection[5].List; len(list) != 1 || cap(list) > count/10 || w.kinds(5, list[0]) != DataWatch || list[0] != fmt.Sprint("/", kept) {
+		t.Errorf("the connection watches %q, and has room for %d", list, cap(list))
+	}
+}
+
+// TestWorkBringsSnapshotsForward checks that only an expensive request counts as more than its size in the log.
+func TestWorkBringsSnapshotsForward(t *testing.T) {
+	b := newFixture(t)
+	b.connect(5, "a")
+	extraBytes := func(o tree.Operation) int {
+		var trigger compaction.Trigger
+		b.call(5, o, false)
+		b.commit()
+		trigger.AddWork(b.log.Replica)
+		return trigger.Bytes
+	}
+	large := extraBytes(tree.Operation{Op: tree.Create, Path: "/large", Data: strings.Repeat("x", 1<<20)})
+	expensive := extraBytes(tree.Operation{Op: tree.Create, Path: "/large/child"})
+	small := extraBytes(tree.Operation{Op: tree.Create, Path: "/small"})
+	if large != 0 || expensive < 10_000 || small != 0 {
+		t.Errorf("a large, an expensive and a small request add %d, %d and %d bytes", large, expensive, small)
 	}
 }

@@ -104,7 +104,7 @@ type Server struct {
 	HasCaughtUp bool
 	// TickZxid is the tree's zxid at the last tick. It is recorded only if HasCaughtUp is true.
 	TickZxid int64
-	// Expiring holds the sessions whose expiry the leader has proposed, until they end or are reopened.
+	// Expiring holds the sessions whose expiry the leader has decided on, until they end or are reopened.
 	Expiring map[int64]bool
 	// BudgetReports holds the servers that have said that they accept a tree.BudgetedBatch.
 	BudgetReports map[protocols.NodeID]bool
@@ -114,6 +114,10 @@ type Server struct {
 	TicksWithoutBudget int
 	// IsQueueReordered is true if batches that were submitted earlier may have another order than Queue.
 	IsQueueReordered bool
+	// AwaitsExpiries is true while a batch of expiries is in flight.
+	AwaitsExpiries bool
+	// ExpiriesProposedAt is when that batch was proposed.
+	ExpiriesProposedAt time.Duration
 }
 
 // Options holds the parameters of a Server.
@@ -228,13 +232,33 @@ type Replica struct {
 	// IsUnobserved is true while the server needs no outcomes. A server that catches up on a long log in
 	// one step would otherwise hold those of all its entries.
 	IsUnobserved bool
+	// ExtraBytes is the next result of TakeExtraBytes.
+	ExtraBytes int
+}
+
+// workPerLogByte is the work that counts as much as a byte of the log when a snapshot is due. A log of
+// 32 MiB then takes about 8 s to replay. Ordinary writes cost less than a tenth of it.
+const workPerLogByte = 256
+
+// TakeExtraBytes returns how much larger than their size the batches since the previous call count in the
+// log, because of their work. The consensus protocol calls it to decide when to take a snapshot.
+func (r *Replica) TakeExtraBytes() int {
+	bytes := r.ExtraBytes
+	r.ExtraBytes = 0
+	return bytes
 }
 
 // Apply executes a committed command on the tree. For a batch of operations it returns nil, and
 // appends their outcomes to r.Outcomes for the server to deliver.
 func (r *Replica) Apply(command protocols.Command) protocols.Result {
 	if batch, ok := tree.BatchOf(command); ok {
-		if outcomes := r.Execute(batch, r.Outcomes); !r.IsUnobserved {
+		outcomes := r.Execute(batch, r.Outcomes)
+		var work tree.Work
+		for i := len(r.Outcomes); i < len(outcomes); i++ {
+			work += outcomes[i].Work
+		}
+		r.ExtraBytes += max(0, int(work/workPerLogByte)-batch.Size())
+		if !r.IsUnobserved {
 			r.Outcomes = outcomes
 		}
 		return nil
