@@ -71,9 +71,14 @@ func (s *Server) admitStranger(now time.Duration, client protocols.NodeID, out *
 	case isResuming && !c.IsRenewed && s.Leader != 0:
 		out.Send(s.Leader, RenewSession{Session: connect.Session, Secret: c.Secret})
 	case !isResuming, c.IsRenewed && s.LeaderConfirmedAt > c.RenewedAt:
+		if isResuming { // Until the login, the leader expires the session by its old timeout.
+			c.ConnectRequest.Timeout = min(connect.Timeout, known.Timeout)
+			c.Timeout = time.Duration(c.ConnectRequest.Timeout) * time.Millisecond
+		}
 		c.Stage = AwaitingLogin
 		s.Connections[client] = c
-		out.Send(client, ConnectResponse{Secret: c.Secret, Timeout: connect.Timeout, Session: c.promisedSession(), Password: cmp.Or(known.Password, c.Secret)})
+		out.Send(client, ConnectResponse{Secret: c.Secret, Timeout: c.ConnectRequest.Timeout, Session: c.promisedSession(), Password: cmp.Or(known.Password, c.Secret)})
+		s.processPending(now, client, out) // The client need not have waited for the response.
 	}
 }
 
@@ -124,7 +129,7 @@ func (c *Connection) promisedSession() int64 {
 // differs from all other IDs.
 func promisedID(secret string) int64 {
 	sum := sha256.Sum256([]byte(secret))
-	return int64(binary.BigEndian.Uint64(sum[:])>>2) | 1<<62
+	return int64(binary.BigEndian.Uint64(sum[:])>>2) | tree.MinPromisedID
 }
 
 // processStrangerRequest handles a request on a connection whose session is only promised. An
@@ -135,7 +140,11 @@ func (s *Server) processStrangerRequest(client protocols.NodeID, c *Connection, 
 		c.Stage = KeepingPromise
 		c.Pending = append(c.Pending, PendingRequest{Request: request, Op: op})
 		s.Connections[client] = *c
-		s.enqueuePromised(c, s.tree().Sessions[c.ConnectRequest.Session].Attachment)
+		if id := c.ConnectRequest.Session; id > 0 {
+			s.enqueuePromised(c, s.tree().Sessions[id].Attachment)
+		} else {
+			s.enqueuePromised(c, uint64(s.tree().Zxid))
+		}
 	case op == Ping:
 		s.Connections[client] = *c
 		out.Send(client, Response{Xid: request.Xid, Result: tree.Result{Op: op}})
@@ -146,16 +155,16 @@ func (s *Server) processStrangerRequest(client protocols.NodeID, c *Connection, 
 }
 
 // enqueuePromised queues the operation that opens or reopens the session that was promised on a
-// connection. lastConnection is as for enqueueConnect.
-func (s *Server) enqueuePromised(c *Connection, lastConnection uint64) {
+// connection. lastSeen is the session's latest connection as for enqueueConnect, or for a new session a
+// zxid up to which it has not been opened.
+func (s *Server) enqueuePromised(c *Connection, lastSeen uint64) {
 	if c.ConnectRequest.Session > 0 {
-		s.enqueueConnect(c.ConnectRequest, lastConnection)
+		s.enqueueConnect(c.ConnectRequest, lastSeen)
 		return
 	}
 	s.Queue = append(s.Queue, tree.Entry{Operation: tree.Operation{
 		Op: tree.CreateSession, Secret: c.Secret, Timeout: c.ConnectRequest.Timeout, Identities: c.ConnectRequest.Identities,
-		Session: promisedID(c.Secret),
-		TTL:     max(s.wallMillis(c.LastHeard), s.tree().Time), // This server's clock may be behind the leader's.
+		Session: promisedID(c.Secret), Attachment: lastSeen,
 	}})
 }
 

@@ -58,6 +58,37 @@ func TestPromisedSessionIsOpenedOnce(t *testing.T) {
 	}
 }
 
+func TestClosedPromisedSessionStaysClosed(t *testing.T) {
+	b := newBudgetFixture(t)
+	b.connectStranger(5, "a", 0, "")
+	b.call(5, annsLogin, false)
+	opening := b.log.Held[0]
+	b.call(5, tree.Operation{Op: tree.CloseSession}, false)
+	b.commit()
+	restored := tree.New()
+	snapshot, err := restored.JoinSnapshot(restored.SplitSnapshot(b.log.Replica.Tree.Snapshot(), 400))
+	if err != nil {
+		t.Fatal(err)
+	}
+	restored.Restore(snapshot)
+	restored.Apply(opening)
+	if len(restored.Sessions) != 0 {
+		t.Errorf("a late copy revives the closed session: %+v", restored.Sessions)
+	}
+}
+
+func TestRequestBeforeThePromiseIsRefused(t *testing.T) {
+	b := newBudgetFixture(t)
+	session := b.connect(5, "a")
+	b.connectStranger(6, "b", session.Session, session.Password)
+	b.call(6, tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.OpenACL()}, false)
+	b.passTicks(4)
+	b.next(6)
+	if got := b.next(6).(Response); got.Result.Code != tree.AuthRequired {
+		t.Errorf("got %+v", got)
+	}
+}
+
 // An old leader puts a forwarded operation into a plain batch, where every build must ignore the promise.
 func TestOldLeaderBreaksThePromise(t *testing.T) {
 	b := newBudgetFixture(t)
@@ -95,6 +126,17 @@ func TestExpiringSessionIsNotPromised(t *testing.T) {
 	b.commit()
 	b.passTicks(1)
 	if got := b.next(6).(ConnectResponse); got.Session != 0 {
+		t.Errorf("got %+v", got)
+	}
+}
+
+// The client would trust its session for longer than the leader keeps it.
+func TestPromiseDoesNotLengthenTheTimeout(t *testing.T) {
+	b := newBudgetFixture(t)
+	b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.CreateSession, Secret: "a", Timeout: 1500}}}})
+	b.connectStranger(5, "b", 1, "a")
+	b.passTicks(4)
+	if got := b.next(5).(ConnectResponse); got.Timeout != 1500 {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -207,7 +207,11 @@ func (t *Tree) load(l Load, floor int64) LoadStatus {
 // clear removes all sessions, and all znodes except the built-in ones. It keeps the latest zxid,
 // the clock used for znode timestamps, and any snapshot that was taken for comparing replicas.
 func (t *Tree) clear() {
+	for _, id := range slices.Sorted(maps.Keys(t.Sessions)) {
+		t.removeSession(id)
+	}
 	empty := New()
+	empty.PromiseEnds = t.PromiseEnds
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
 	empty.HasBudget = t.HasBudget
 	*t = *empty

@@ -10,8 +10,8 @@ type Session struct {
 	Password string
 	// Timeout is the session timeout in milliseconds.
 	Timeout int32
-	// Attachment is the number of the session's current connection. It starts at 1 unless the
-	// session was promised, and each ReopenSession increments it.
+	// Attachment is the number of the session's current connection. It starts at 1, and each
+	// ReopenSession increments it.
 	Attachment uint64
 	// Number is the sequence number of the last operation executed for the current connection.
 	Number uint64
@@ -27,7 +27,12 @@ const (
 	// session is authenticated. It suffices for dozens of users, or for the longest names in
 	// certificates.
 	maxIdentityBytes = 4096
+	// promiseBuckets is the number of classes into which Tree.PromiseEnds divides the promised IDs.
+	promiseBuckets = 4096
 )
+
+// MinPromisedID is the lowest session ID that a server may promise to a client.
+const MinPromisedID = 1 << 62
 
 // identitiesFit reports whether a client's authenticated identities, such as user names, together
 // take at most maxIdentityBytes.
@@ -46,38 +51,49 @@ func sessionResult(id int64, s Session) Result {
 
 // createSession opens a ZooKeeper client session. The session's ID is the zxid of the operation o,
 // and is therefore unique. In a batch with a budget, o.Session may instead name the ID that a server has
-// promised to its client, and o.TTL then holds the time of the request in Unix milliseconds. Other batches
-// ignore both fields, as the version without budgets does.
+// promised to its client, and o.Attachment then holds a zxid up to which that session has not been opened.
+// Other batches ignore both fields, as the version without budgets does.
 func (c *txn) createSession(o Operation) Result {
 	if c.budget > 0 && o.Session > 0 {
 		return c.createPromisedSession(o)
 	}
-	return c.openSession(c.Zxid, 1, o)
+	return c.openSession(c.Zxid, o)
 }
 
 // createPromisedSession opens the session o.Session. A copy of the operation may be executed much later,
-// and must not revive the session after its expiry. So one that is older than the session's timeout
-// fails with SessionMoved, upon which a server that still waits for it tries again.
+// and must not revive the session after its end. So it fails with SessionMoved if a session of the same
+// bucket has ended since o.Attachment. A server that still waits then tries again with the zxid in the result.
 func (c *txn) createPromisedSession(o Operation) Result {
 	if _, isOpen := c.Sessions[o.Session]; isOpen {
 		return Result{Code: Throttled}
 	}
-	if c.Time-o.TTL >= int64(o.Timeout) {
-		return Result{Code: SessionMoved}
+	if uint64(c.PromiseEnds[o.Session%promiseBuckets]) > o.Attachment {
+		return Result{Code: SessionMoved, Attachment: uint64(c.Zxid)}
 	}
-	// If the client has closed the session already, copies of its requests have lower attachments.
-	return c.openSession(o.Session, uint64(c.Zxid), o)
+	return c.openSession(o.Session, o)
 }
 
-// openSession opens a session with the given ID and the given number of its first connection.
-func (c *txn) openSession(id int64, attachment uint64, o Operation) Result {
+// removeSession forgets a session, and records its end if it may have been promised.
+func (t *Tree) removeSession(id int64) {
+	delete(t.Sessions, id)
+	if id < MinPromisedID || !t.HasBudget {
+		return
+	}
+	if t.PromiseEnds == nil {
+		t.PromiseEnds = map[int64]int64{}
+	}
+	t.PromiseEnds[id%promiseBuckets] = t.Zxid
+}
+
+// openSession opens a session with the given ID.
+func (c *txn) openSession(id int64, o Operation) Result {
 	if len(c.Sessions) >= maxSessions || !identitiesFit(o.Identities) {
 		return Result{Code: Throttled}
 	}
 	if c.Sessions == nil { // A zero Tree has no map yet.
 		c.Sessions = map[int64]Session{}
 	}
-	s := Session{Password: o.Secret, Timeout: o.Timeout, Attachment: attachment, Identities: slices.Clone(o.Identities)}
+	s := Session{Password: o.Secret, Timeout: o.Timeout, Attachment: 1, Identities: slices.Clone(o.Identities)}
 	c.Sessions[id] = s
 	return sessionResult(id, s)
 }
@@ -184,5 +200,5 @@ func (c *txn) closeSession(session int64) {
 	changeQuota("")
 	c.Owned.RemoveSorted(unstaged)
 	c.Ephemerals.count(-1, unstaged...)
-	delete(c.Sessions, session)
+	c.removeSession(session)
 }

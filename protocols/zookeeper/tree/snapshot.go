@@ -27,6 +27,8 @@ type Snapshot struct {
 	LoadStatus LoadStatus
 	// HasBudget is Tree.HasBudget.
 	HasBudget bool
+	// PromiseEnds is Tree.PromiseEnds.
+	PromiseEnds map[int64]int64
 }
 
 // SnapshotPart is one chunk of a Snapshot that is split for transfer or storage. It holds some of
@@ -51,13 +53,15 @@ type SnapshotPart struct {
 	LoadStatus LoadStatus
 	// HasBudget is Tree.HasBudget.
 	HasBudget bool
+	// PromiseEnds is a subset of Snapshot.PromiseEnds.
+	PromiseEnds map[int64]int64
 }
 
 // Snapshot returns a copy of the tree's znodes and sessions that later changes do not affect.
 func (t *Tree) Snapshot() protocols.Record {
 	return Snapshot{
 		Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(),
-		LoadStatus: t.LoadStatus, HasBudget: t.HasBudget,
+		LoadStatus: t.LoadStatus, HasBudget: t.HasBudget, PromiseEnds: maps.Clone(t.PromiseEnds),
 	}
 }
 
@@ -74,6 +78,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 	sessions := make(map[int64]Session, len(s.Sessions))
 	maps.Copy(sessions, s.Sessions)
 	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), LoadStatus: s.LoadStatus, HasBudget: s.HasBudget}
+	t.PromiseEnds = maps.Clone(s.PromiseEnds)
 	for key := range t.Owned.All() {
 		t.Ephemerals.count(1, key)
 	}
@@ -86,6 +91,9 @@ const partHeaderBytes = 80 + maxBackupNameBytes + 20
 // minPayloadBytes is the least room for sessions or znodes in one chunk of a snapshot. Without it, a
 // chunk size that the header uses up would give each byte of the tree a chunk of its own.
 const minPayloadBytes = 100
+
+// promiseEndBytes is the maximum encoded size of one entry of Snapshot.PromiseEnds.
+const promiseEndBytes = 20
 
 // SplitSnapshot splits a snapshot of the tree into chunks of about the given size in bytes, so that
 // a large tree can be sent in several messages.
@@ -112,6 +120,14 @@ func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Re
 			room = payload - session.size()
 		}
 		part.Sessions[id] = session
+	}
+	for buckets := range slices.Chunk(slices.Sorted(maps.Keys(full.PromiseEnds)), payload/promiseEndBytes) {
+		part = head
+		part.PromiseEnds = map[int64]int64{}
+		for _, bucket := range buckets {
+			part.PromiseEnds[bucket] = full.PromiseEnds[bucket]
+		}
+		parts = append(parts, part)
 	}
 	return parts
 }
@@ -141,6 +157,11 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 		full.Zxid, full.Time, full.Nodes.Count, full.Owned.Count = part.Zxid, part.Time, part.NodeCount, part.OwnedCount
 		full.LoadStatus, full.HasBudget = part.LoadStatus, part.HasBudget
 		maps.Copy(full.Sessions, part.Sessions)
+		if full.PromiseEnds == nil {
+			full.PromiseEnds = maps.Clone(part.PromiseEnds)
+		} else {
+			maps.Copy(full.PromiseEnds, part.PromiseEnds)
+		}
 		nodes, owned = append(nodes, part.Nodes), append(owned, part.Owned)
 	}
 	var errNodes, errOwned error

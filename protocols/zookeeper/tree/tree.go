@@ -32,6 +32,8 @@ type Tree struct {
 	HasBudget bool
 	// Ephemerals is derived from Owned, and is not part of a snapshot.
 	Ephemerals EphemeralIndex
+	// PromiseEnds holds the zxid at which a promised session last ended, by its ID modulo promiseBuckets.
+	PromiseEnds map[int64]int64
 }
 
 // New returns a tree that has only the root and ZooKeeper's built-in znodes below /zookeeper.
