@@ -80,7 +80,8 @@ func (servers configuration) String() string {
 }
 
 // change applies an incremental request to the configuration, and reports whether it is valid. A
-// joining server needs an address for clients, and may share no port with another server.
+// joining server needs an address for clients, and may share no port with another server, except on a
+// wildcard address.
 func (servers configuration) change(request *zookeeper.ReconfigRequest) bool {
 	for leaving := range strings.FieldsSeq(strings.ReplaceAll(request.Leaving, ",", " ")) {
 		id, err := strconv.Atoi(leaving)
@@ -95,7 +96,8 @@ func (servers configuration) change(request *zookeeper.ReconfigRequest) bool {
 		ok = ok && len(joining[id].ports) == 3
 		for _, other := range slices.Sorted(maps.Keys(servers)) {
 			for _, port := range servers[other].ports {
-				ok = ok && (other == id || !slices.Contains(joining[id].ports, port))
+				isWildcard := strings.HasPrefix(port, "0.0.0.0:") || strings.HasPrefix(port, "[::]:")
+				ok = ok && (other == id || isWildcard || !slices.Contains(joining[id].ports, port))
 			}
 		}
 	}
