@@ -144,6 +144,8 @@ func (c *Checker) observeServer(s *server, node protocols.Node) {
 				s.onForward(e.To)
 			} else if rejection, ok := e.Message.(zookeeper.ReconfigRejected); ok {
 				c.onReconfigRejected(s, &rejection)
+			} else if renewal, ok := e.Message.(zookeeper.SessionRenewed); ok {
+				c.onSessionRenewed(s, renewal)
 			}
 		}
 		if c.stopped {
@@ -173,9 +175,13 @@ func (c *Checker) onEvent(s *server) {
 		switch m := e.Message.(type) {
 		case zookeeper.ConnectRequest:
 			s.removeConnection(e.From)
-			s.connections = append(s.connections, &connection{
+			conn := &connection{
 				client: e.From, server: s.id, hello: m, zxid: s.zxid, openedAt: s.clock, lastHeard: s.clock, stall: stall{since: c.calmTime},
-			})
+			}
+			s.connections = append(s.connections, conn)
+			if m.IsStranger {
+				c.onStranger(s, conn)
+			}
 		case zookeeper.CloseConnection:
 			s.removeConnection(e.From)
 		case zookeeper.Backlogged:
@@ -209,7 +215,11 @@ func (c *Checker) onMessageToClient(s *server, client protocols.NodeID, message 
 	case zookeeper.WatchEvent:
 		c.checkWatchEvent(s, conn, m)
 	case zookeeper.Response:
-		c.checkResponse(s, conn, &m)
+		if conn.isOnlyPromised() {
+			c.checkStrangerResponse(s, conn, &m)
+		} else {
+			c.checkResponse(s, conn, &m)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package zkmodel
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -27,6 +28,7 @@ type connection struct {
 	// closeReason is the reason for which the server must now close the connection, or "".
 	closeReason zookeeper.Reason
 	watchSet
+	stranger
 	// openedAt and lastHeard are the readings of the server's clock when the first and the latest
 	// message of the client arrived.
 	openedAt, lastHeard time.Duration
@@ -66,6 +68,9 @@ func (c *Checker) onRequest(s *server, conn *connection, m zookeeper.Request) {
 			r.oldestZxid = min(r.oldestZxid, c.servers[i].zxid)
 		}
 	}
+	if conn.firstRequest == nil && m.Operation.Op != zookeeper.Ping {
+		conn.firstRequest = r
+	}
 	conn.pending = append(conn.pending, r)
 	c.hearFrom(s, conn)
 }
@@ -73,7 +78,7 @@ func (c *Checker) onRequest(s *server, conn *connection, m zookeeper.Request) {
 // hearFrom records that a server has received a sign of life on a connection.
 func (c *Checker) hearFrom(s *server, conn *connection) {
 	conn.lastHeard, conn.isTouchDue = s.clock, true
-	c.hear(conn.session)
+	c.hear(cmp.Or(conn.session, conn.promised))
 }
 
 // clientAt returns the connection's session in the state at the given zxid, or nil if it has ended.
@@ -192,6 +197,9 @@ func (c *Checker) checkNothingOwed(s *server, conn *connection) {
 	if conn.session == 0 {
 		if c.handshakeOf(s, conn) != nil {
 			c.violateUnanswered(s, conn, conn.hello.Describe())
+		}
+		if conn.promised != 0 && len(conn.pending) > 0 && (conn.pending[0] != conn.firstRequest || !conn.hasLoggedIn()) {
+			c.violateUnanswered(s, conn, describeRequest(&conn.pending[0].Request))
 		}
 		return
 	}

@@ -30,6 +30,10 @@ type committedLog struct {
 	// handshakes holds the outcomes of the operations that open or resume a session, by the secret of
 	// the connection that requested them.
 	handshakes map[string][]handshake
+	// strangers holds every connection that has begun as a stranger's, by its secret.
+	strangers map[string]*connection
+	// promises holds the ID of each new session that was promised to a stranger, and whether it has been opened.
+	promises map[int64]bool
 	// lastReconfig is the zxid of the last change of members that a client requested.
 	lastReconfig int64
 	// reconfigs holds the clients' requests to change the members, except those that have been refused.
@@ -46,6 +50,8 @@ type logEntry struct {
 	time int64
 	// zxid is the zxid of the last operation up to and including this entry.
 	zxid int64
+	// hasBudget is true if this entry or an earlier one is a batch with a budget.
+	hasBudget bool
 }
 
 // outcome is what one operation did in the model.
@@ -86,6 +92,7 @@ func newCommittedLog(initial *tree.Tree) committedLog {
 	return committedLog{
 		history: []outcome{{state: first}}, countBySlot: map[uint64]int{0: 0},
 		executed: map[attachment]uint64{}, attached: map[attachment]*connection{}, handshakes: map[string][]handshake{},
+		strangers: map[string]*connection{}, promises: map[int64]bool{},
 	}
 }
 
@@ -114,7 +121,8 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 		}
 		if s.delivered == len(c.entries) {
 			c.executeBatch(&batch)
-			c.entries = append(c.entries, logEntry{slot: note.Slot, term: note.Term, time: batch.Time, zxid: c.lastZxid()})
+			hasBudget := batch.Budget > 0 || c.hasBudget(s)
+			c.entries = append(c.entries, logEntry{slot: note.Slot, term: note.Term, time: batch.Time, zxid: c.lastZxid(), hasBudget: hasBudget})
 			c.countBySlot[note.Slot] = len(c.entries)
 		}
 		if known := c.entries[s.delivered]; known.slot != note.Slot || known.term != note.Term || known.time != batch.Time {
@@ -127,12 +135,13 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 	if s.delivered > 0 {
 		s.zxid = c.entries[s.delivered-1].zxid
 	}
+	c.keepPromises(s)
 }
 
 // executeBatch executes the operations of a newly committed log entry. Each gets the next zxid,
 // even if it fails, except for a duplicate and an operation whose predecessor is missing.
 func (c *Checker) executeBatch(batch *tree.BudgetedBatch) {
-	if len(batch.Entries) == 0 {
+	if len(batch.Entries) == 0 && batch.Budget == 0 { // The first batch with a budget may be empty, but has a time.
 		return
 	}
 	if stamp := max(batch.Time, 0); stamp > c.time || stamp < c.time-clockSkewMax {
@@ -148,7 +157,7 @@ func (c *Checker) executeBatch(batch *tree.BudgetedBatch) {
 		var opened int64
 		switch t.client = t.session(entry.Session); {
 		case entry.Session == 0:
-			opened = c.executeServiceOperation(&t, &entry.Operation)
+			opened = c.executeServiceOperation(&t, &entry.Operation, &bill)
 		case t.client == nil || t.client.attachment != entry.Attachment: // The connection has lost its session.
 		case entry.Number != c.executed[from]+1:
 			continue
@@ -192,11 +201,16 @@ func (c *Checker) executeRequest(t *transaction, conn *connection, o *tree.Opera
 
 // executeServiceOperation executes a committed operation that a server has proposed outside any
 // session. It returns the session that the operation has opened or resumed, or 0.
-func (c *Checker) executeServiceOperation(t *transaction, o *tree.Operation) (opened int64) {
+func (c *Checker) executeServiceOperation(t *transaction, o *tree.Operation, b *bill) (opened int64) {
 	switch o.Op {
 	case tree.CreateSession, tree.ReopenSession:
 		var code tree.Code
-		opened, code = t.openSession(o)
+		c.checkLoginPrecedes(o, t.zxid)
+		if o.Op == tree.CreateSession && o.Session > 0 && b.outcome(t.zxid) != nil { // A batch without a budget keeps no promise.
+			opened, code = c.openPromisedSession(t, o, b)
+		} else {
+			opened, code = t.openSession(o, t.zxid)
+		}
 		c.handshakes[o.Secret] = append(c.handshakes[o.Secret], handshake{operation: o, zxid: t.zxid, code: code})
 		c.hear(opened)
 	case tree.ExpireSession:
@@ -215,10 +229,10 @@ func (c *Checker) executeServiceOperation(t *transaction, o *tree.Operation) (op
 	return opened
 }
 
-// openSession executes an operation that opens a session, whose ID is the zxid, or that moves one to
+// openSession executes an operation that opens a session with the ID newID, or that moves one to
 // a new connection. It returns the session's ID, or 0 and the reason for the failure.
-func (t *transaction) openSession(o *tree.Operation) (int64, tree.Code) {
-	next := session{id: t.zxid, password: o.Secret, timeout: o.Timeout, attachment: 1, identities: o.Identities}
+func (t *transaction) openSession(o *tree.Operation, newID int64) (int64, tree.Code) {
+	next := session{id: newID, password: o.Secret, timeout: o.Timeout, attachment: 1, identities: o.Identities}
 	if o.Op == tree.ReopenSession {
 		switch open := t.session(o.Session); {
 		case open == nil:

@@ -2,6 +2,7 @@ package zkmodel
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"quorumlab/protocols/i18n"
@@ -26,6 +27,9 @@ func (c *Checker) handshakeOf(s *server, conn *connection) *handshake {
 
 // timeoutFor returns the session timeout in milliseconds that a server grants to a connection.
 func (s *server) timeoutFor(conn *connection) int32 {
+	if conn.promisedTimeout != 0 {
+		return conn.promisedTimeout
+	}
 	return max(s.node.Options.MinSessionTimeout, min(s.node.Options.MaxSessionTimeout, conn.hello.Timeout))
 }
 
@@ -39,9 +43,11 @@ func (c *Checker) checkConnectResponse(s *server, conn *connection, got zookeepe
 	case h == nil && got.ReadOnly && !c.mayServeReadOnly(s, conn):
 		c.violate(i18n.New("zkmodel.not-read-only", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", hello.Describe()))
 		return
-	case conn.session != 0 || conn.closeReason != "" || h == nil && !c.mayServeReadOnly(s, conn):
+	case conn.session != 0 || conn.promised != 0 || conn.closeReason != "" || h == nil && !hello.IsStranger && !c.mayServeReadOnly(s, conn):
 		c.violate(i18n.New("zkmodel.not-committed", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", hello.Describe()))
 		return
+	case h == nil && !got.ReadOnly && hello.IsStranger && (got.Session != 0 || !c.mayServeReadOnly(s, conn)):
+		want = c.answerStranger(s, conn, got.Session)
 	case h == nil && s.zxid < c.servedZxids[s.id]:
 		c.violate(i18n.New("zkmodel.read-only-older", "Server", c.name(s.id), "Client", c.name(conn.client), "Zxid", s.zxid, "Last", c.servedZxids[s.id]))
 		return
@@ -51,19 +57,30 @@ func (c *Checker) checkConnectResponse(s *server, conn *connection, got zookeepe
 		conn.closeReason = refusalReasons[h.code]
 		d = c.handshakeDifference(s, conn, h)
 	default:
-		open := c.stateAt(h.zxid).session(c.history[h.zxid].opened)
+		open := c.attach(conn, h)
 		want.Session, want.Password, want.Timeout = open.id, open.password, open.timeout
-		conn.attachment, conn.zxid = attachment{open.id, open.attachment}, h.zxid
-		c.attached[conn.attachment] = conn
 		d = c.handshakeDifference(s, conn, h)
 	}
 	if d = cmp.Or(d, structDifference("", got, want)); d != nil {
-		c.violate(i18n.New("zkmodel.wrong-result", "Client", c.name(conn.client), "Server", c.name(s.id), "Request", hello.Describe(),
-			"Zxid", s.zxid, "Field", d.field, "Got", d.got, "Want", d.want))
+		c.violateHandshake(s, conn, d)
 	}
-	if conn.session != 0 && conn.zxid < hello.LastZxid {
+	if want.Session != 0 && conn.zxid < hello.LastZxid {
 		c.violate(i18n.New("zookeeper.older-state", "Client", c.name(conn.client), "Zxid", conn.zxid, "Last", hello.LastZxid))
 	}
+}
+
+// attach gives a connection the session that an operation has opened or resumed, and returns that session.
+func (c *Checker) attach(conn *connection, h *handshake) *session {
+	open := c.stateAt(h.zxid).session(c.history[h.zxid].opened)
+	conn.attachment, conn.zxid = attachment{open.id, open.attachment}, h.zxid
+	c.attached[conn.attachment] = conn
+	return open
+}
+
+// violateHandshake reports that a server has handled a request for a session otherwise than the model.
+func (c *Checker) violateHandshake(s *server, conn *connection, d *difference) {
+	c.violate(i18n.New("zkmodel.wrong-result", "Client", c.name(conn.client), "Server", c.name(s.id), "Request", conn.hello.Describe(),
+		"Zxid", s.zxid, "Field", d.field, "Got", d.got, "Want", d.want))
 }
 
 // refusalReasons gives the reason for closing a connection whose request for a session has failed.
@@ -78,6 +95,9 @@ func (c *Checker) handshakeDifference(s *server, conn *connection, h *handshake)
 	want := tree.Operation{Op: tree.CreateSession, Secret: hello.Secret, Timeout: s.timeoutFor(conn), Identities: hello.Identities}
 	if hello.Session > 0 {
 		want.Op, want.Session, want.Password, want.Attachment = tree.ReopenSession, hello.Session, hello.Password, h.operation.Attachment
+	} else if conn.promised != 0 {
+		want.Session = conn.promised
+		want.Attachment = h.operation.Attachment
 	}
 	return structDifference("", *h.operation, want)
 }
@@ -142,6 +162,10 @@ func (c *Checker) checkCloseReason(s *server, conn *connection, reason zookeeper
 		isTrue = conn.readOnly != nil && s.clock-conn.lastHeard > milliseconds(s.timeoutFor(conn))
 	case zookeeper.ReasonNoLeader:
 		isTrue = s.leader == 0 || s.node.Leader == 0 || s.clock-conn.openedAt > milliseconds(s.timeoutFor(conn))/3
+		// The timeout of a change of the members runs from that request, which a clock that is set back
+		// may date before the connection.
+		isReconfig := func(r *request) bool { return r.Operation.Op == tree.Reconfigure }
+		isTrue = isTrue || s.hasGoneBack && slices.ContainsFunc(conn.pending, isReconfig)
 	}
 	if !isTrue {
 		c.violate(i18n.New("zkmodel.wrongly-closed", "Server", c.name(s.id), "Client", c.name(conn.client), "Reason", reason, "Zxid", s.zxid))

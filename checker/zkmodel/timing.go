@@ -224,6 +224,9 @@ func (c *Checker) checkTouches(s *server) {
 	}
 	for _, conn := range s.connections {
 		silence, timeout := s.clock-conn.lastHeard, milliseconds(s.timeoutFor(conn))
+		if conn.isOnlyPromised() && silence <= timeout/3 { // Another connection may have shortened the session's timeout.
+			c.hear(conn.promised)
+		}
 		isDue := conn.isTouchDue && conn.number != 0 && s.leader != 0 && silence <= timeout/3
 		switch conn.isTouchDue = false; {
 		case isDue && s.isLeader():
@@ -261,7 +264,7 @@ func (c *Checker) checkStalls(s *server) {
 	reachesLeader := isNear && (!isFollower || !s.isForwardOverdue())
 	isStalled := c.extendStall(s, &s.stall, reachesLeader && len(s.node.Queue) > 0, 0)
 	for _, conn := range s.connections {
-		isWaiting := conn.session == 0 || len(conn.pending) > 0
+		isWaiting := conn.session == 0 && conn.promised == 0 || len(conn.pending) > 0
 		isForgotten := c.extendStall(s, &conn.stall, isWaiting && isNear && len(s.node.Queue) == 0, milliseconds(s.timeoutFor(conn)))
 		if isCurrent && (isForgotten || isStalled && isWaiting) {
 			c.violate(i18n.New("zkmodel.stalled", "Server", c.name(s.id), "Client", c.name(conn.client), "Duration", c.calmFor(min(s.stall.since, conn.stall.since))))

@@ -245,6 +245,14 @@ var hostileMutants = []protocols.Mutant{
 		Check: protocols.MutantCheck{SkipReason: needsFuzzer},
 		Rule:  mutant.After(readAsSuperuser),
 	},
+	{
+		Name: "zookeeper-session-before-login", Property: "zookeeper-model",
+		Bug:      "a server that requires a login replicates a client's session before that login",
+		Source:   "this project, where strangers could fill the log and the table of sessions",
+		Scenario: "zookeeper-fuzz", Seeds: 100, Seed: 1,
+		Check: protocols.MutantCheck{SkipReason: needsFuzzer},
+		Rule:  mutant.AlterReceived(func(c *ConnectRequest) { c.IsStranger = false }),
+	},
 }
 
 // readAsSuperuser plants a bug for mutation testing: the server answers a MultiRead with what the

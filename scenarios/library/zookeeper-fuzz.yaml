@@ -3,7 +3,8 @@ title: Random requests from ZooKeeper's whole API, compared with a model
 about: |
   Three fuzzers send random requests, valid and invalid: all kinds of znode, multis, ACLs
   and logins, quotas, watches and changes of members. They also reconnect, move their
-  sessions and let them expire. The seed chooses which parts of the API each one uses.
+  sessions and let them expire, and misbehave before a login. The seed chooses which parts
+  of the API each one uses.
   Every response, every watch event and every server's tree must agree with a small
   sequential model of ZooKeeper, which executes the same log.
 source: "Apache ZooKeeper: Programmer's Guide; Groce, Zhang, Eide, Chen, Regehr, Swarm Testing (ISSTA 2012)"

@@ -44,8 +44,9 @@ func TestModelDetectsMutants(t *testing.T) {
 		{"zookeeper-event-late", "watch", "zkmodel.missing-event"},
 		{"zookeeper-event-twice", "watch", "zkmodel.extra-event"},
 		{"zookeeper-persistent-forgotten", "persistent-watch,reconnect", "zkmodel.missing-event"},
-		{"zookeeper-forwarded-unlimited", "multi", "zkmodel.over-budget"},
+		{"zookeeper-forwarded-unlimited", "multi", "zkmodel.batch-over-budget"},
 		{"zookeeper-multi-read-unchecked", "multi,acl", "zkmodel.wrong-result"},
+		{"zookeeper-session-before-login", "stranger,reconnect", "zkmodel.before-login"},
 	} {
 		v := checkWithModel(t, "zookeeper-fuzz", Options{Seed: 1, Mutant: test.mutant}, "parameters.fuzzFeatures="+test.features)
 		if v.Status != verdict.Violated || !v.Detail.Has(test.messageID) {

@@ -8,6 +8,8 @@ zkmodel.over-budget: "The request \"{{.Request}}\" took effect at zxid {{.Zxid}}
 zkmodel.batch-over-budget: "A log entry went on to zxid {{.Zxid}} after {{.Work}} units of work, although the budget is {{.Budget}}."
 zkmodel.work-not-counted: "The request \"{{.Request}}\" at zxid {{.Zxid}} counted {{.Work}} units of work, but its changes take at least {{.Least}}."
 zkmodel.wrongly-refused: "The request \"{{.Request}}\" was refused at zxid {{.Zxid}} after {{.Work}} units of work, although the budget is {{.Budget}}."
+zkmodel.before-login: "The log executes \"{{.Request}}\" at zxid {{.Zxid}} for {{.Client}}, who has not logged in."
+zkmodel.session-reused: "A new session gets the ID {{.Session}} at zxid {{.Zxid}}, although that ID is not free."
 zkmodel.not-requested: "The log executes \"{{.Request}}\" at zxid {{.Zxid}} for session {{.Session}}, whose client has no such request outstanding."
 zkmodel.executed-out-of-order: "{{.Client}}'s next write is \"{{.Request}}\", but the log executes \"{{.Executed}}\" for it at zxid {{.Zxid}}."
 zkmodel.not-committed: "{{.Server}} answered {{.Client}}'s request \"{{.Request}}\" by itself, although the request must go through the log."

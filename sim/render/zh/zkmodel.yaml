@@ -7,6 +7,8 @@ zkmodel.over-budget: "请求“{{.Request}}”在 zxid {{.Zxid}} 生效，工作
 zkmodel.batch-over-budget: "一个日志条目在工作量达到 {{.Work}} 后仍执行到 zxid {{.Zxid}}，但预算是 {{.Budget}}。"
 zkmodel.work-not-counted: "请求“{{.Request}}”在 zxid {{.Zxid}} 计入的工作量为 {{.Work}}，但其修改至少需要 {{.Least}}。"
 zkmodel.wrongly-refused: "请求“{{.Request}}”在 zxid {{.Zxid}} 被拒绝，工作量为 {{.Work}}，但预算是 {{.Budget}}。"
+zkmodel.before-login: "日志在 zxid {{.Zxid}} 为尚未登录的 {{.Client}} 执行了“{{.Request}}”。"
+zkmodel.session-reused: "新会话在 zxid {{.Zxid}} 得到了 ID {{.Session}}，但该 ID 并非空闲。"
 zkmodel.not-requested: "日志在 zxid {{.Zxid}} 为会话 {{.Session}} 执行了“{{.Request}}”，但其客户端没有这样的未完成请求。"
 zkmodel.executed-out-of-order: "{{.Client}} 的下一个写请求是“{{.Request}}”，但日志在 zxid {{.Zxid}} 为它执行了“{{.Executed}}”。"
 zkmodel.not-committed: "{{.Server}} 自行回答了 {{.Client}} 的请求“{{.Request}}”，但该请求必须经过日志。"
