@@ -80,8 +80,8 @@ func (servers configuration) String() string {
 }
 
 // change applies an incremental request to the configuration, and reports whether it is valid. A
-// joining server needs an address for clients, and may share no port with another server, except on a wildcard
-// address.
+// joining server needs an address for clients, and may share no port with another server, except on a
+// wildcard address.
 func (servers configuration) change(request *zookeeper.ReconfigRequest) bool {
 	for leaving := range strings.FieldsSeq(strings.ReplaceAll(request.Leaving, ",", " ")) {
 		id, err := strconv.Atoi(leaving)
