@@ -13,8 +13,8 @@ import (
 // it replays the log or is configured differently. Entries without one are executed whatever they cost,
 // as the version that wrote them did.
 //
-// That version stops at an entry with a budget. A leader therefore writes none until every server that it
-// knows has reported that it accepts them. The tree remembers the first, so that the budget stays in
+// That version stops at an entry with a budget. A leader therefore writes none until every server of the
+// ensemble has reported that it accepts them. The tree remembers the first, so that the budget stays in
 // force when servers are down later. The sessions that are promised to strangers came with the same
 // version, and begin at the same entry.
 
@@ -38,9 +38,13 @@ func (s *Server) awaitBudget(now time.Duration, out *protocols.Effects) {
 	s.reportBudget(now, out)
 }
 
-// expectsBudget reports whether the tree has no budget yet, but will probably get one in a moment.
-func (s *Server) expectsBudget() bool {
-	return s.Options.Budget > 0 && !s.tree().HasBudget && s.TicksWithoutBudget < upgradeTicks
+// expectsBudget reports whether the tree has no budget yet, but may get one in a moment: because the
+// ensemble is about to agree on it, or because no probe sent after since has shown that the tree is current.
+func (s *Server) expectsBudget(since time.Duration) bool {
+	if s.Options.Budget == 0 || s.tree().HasBudget {
+		return false
+	}
+	return s.TicksWithoutBudget < upgradeTicks || s.LeaderConfirmedAt <= since
 }
 
 // reportBudget tells the leader, which may be this server, that this server accepts budgets.
@@ -57,12 +61,33 @@ func (s *Server) reportBudget(now time.Duration, out *protocols.Effects) {
 // agreeOnBudget puts the budget in force if no server's report is missing. An empty batch tells the others.
 func (s *Server) agreeOnBudget(now time.Duration, out *protocols.Effects) {
 	isMissing := func(id protocols.NodeID) bool { return id != s.Self && !s.BudgetReports[id] }
-	if slices.ContainsFunc(s.Servers, isMissing) || slices.ContainsFunc(s.Members, isMissing) {
+	if slices.ContainsFunc(s.currentServers(), isMissing) {
 		return
 	}
 	s.IsBudgetAgreed = true
 	if s.Leader == s.Self && s.hasBudget() && !s.tree().HasBudget {
 		s.proposeBatch(now, nil, out)
+	}
+}
+
+// currentServers returns the voters, the observers in the ensemble's configuration, and the connected
+// servers, some more than once. s.Servers also has those that have left for good, and will never report.
+func (s *Server) currentServers() []protocols.NodeID {
+	servers := slices.Concat(s.Members, ordered.Keys(s.BudgetReports))
+	specs, _ := parseSpecs(s.wantedConfig())
+	for _, spec := range specs {
+		isInFile := slices.ContainsFunc(s.Options.Specs, func(own ServerSpec) bool { return own.ID == spec.ID })
+		if isInFile || s.Options.AddsServers {
+			servers = append(servers, spec.ID)
+		}
+	}
+	return servers
+}
+
+// expectBudgetReport records that a server is connected, so that the budget waits for its report.
+func (s *Server) expectBudgetReport(from protocols.NodeID) {
+	if s.Options.Budget > 0 && !s.tree().HasBudget && !s.BudgetReports[from] {
+		put(&s.BudgetReports, from, false)
 	}
 }
 

@@ -16,6 +16,7 @@ func TestBudgetAwaitsAllServers(t *testing.T) {
 	start := func() *fixture {
 		b := newFixture(t)
 		b.server.Servers, b.server.Options.Budget = []protocols.NodeID{1, 2, 3}, tree.DefaultBudget
+		b.server.Members = b.server.Servers
 		return b
 	}
 	expect := func(b *fixture, when string, want bool) {
@@ -49,6 +50,29 @@ func TestBudgetAwaitsAllServers(t *testing.T) {
 	follower.step(protocols.Persisted{})
 	if message := follower.next(2); message != (AcceptsBudget{}) {
 		t.Errorf("a follower tells its new leader %+v", message)
+	}
+}
+
+func TestBudgetAwaitsNoServerThatHasLeft(t *testing.T) {
+	observer := ServerSpec{ID: 2, Address: "b:1:2", Observer: true}
+	for name, test := range map[string]struct {
+		specs                  []ServerSpec
+		isConnected, hasBudget bool
+	}{
+		"has left":                 {hasBudget: true},
+		"is a configured observer": {specs: []ServerSpec{{ID: 1, Address: "a:1:2"}, observer}},
+		"is connected":             {isConnected: true},
+	} {
+		b := newFixture(t)
+		b.server.Servers, b.server.Members = []protocols.NodeID{1, 2}, []protocols.NodeID{1}
+		b.server.Options.Budget, b.server.Options.Specs = tree.DefaultBudget, test.specs
+		if test.isConnected {
+			b.step(protocols.Received{From: 2, Message: TouchSessions{}})
+		}
+		b.passTicks(1)
+		if got := b.server.Status().HasBudget; got != test.hasBudget {
+			t.Errorf("if a server without a report %s, HasBudget is %v", name, got)
+		}
 	}
 }
 

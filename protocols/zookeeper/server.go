@@ -37,6 +37,7 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 			s.addServer(e.From)
 		}
 		if s.isServer(e.From) {
+			s.expectBudgetReport(e.From)
 			if !s.onServerMessage(now, e, out) {
 				s.stepReplicator(now, event, out)
 			}

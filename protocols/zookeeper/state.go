@@ -106,7 +106,7 @@ type Server struct {
 	TickZxid int64
 	// Expiring holds the sessions whose expiry the leader has proposed, until they end or are reopened.
 	Expiring map[int64]bool
-	// BudgetReports holds the servers that have said that they accept a tree.BudgetedBatch.
+	// BudgetReports says for each connected server whether it has reported that it accepts a tree.BudgetedBatch.
 	BudgetReports map[protocols.NodeID]bool
 	// IsBudgetAgreed is true once all servers have said so at the same time.
 	IsBudgetAgreed bool

@@ -61,7 +61,7 @@ func (s *Server) admitStranger(now time.Duration, client protocols.NodeID, out *
 		if s.LeaderConfirmedAt > c.ConnectedAt { // Until then, this server's tree may be behind.
 			s.refuseResumption(client, isOpen, out)
 		}
-	case s.expectsBudget() && !isResuming: // The stranger waits. The owner of a session has no time for that.
+	case s.expectsBudget(c.ConnectedAt) && !isResuming: // The stranger waits. The owner of a session has no time for that.
 	case !s.tree().HasBudget: // A server of an earlier version would break a promise.
 		c.Stage = Replicating
 		s.Connections[client] = c

@@ -82,6 +82,16 @@ func TestLaggingServerDoesNotReportExpiry(t *testing.T) {
 	}
 }
 
+// A server with an empty disk may know its leader long before it has the entry with the first budget.
+func TestLaggingServerReplicatesNothingForAStranger(t *testing.T) {
+	b := newFixture(t)
+	b.server.Options.Budget, b.server.TicksWithoutBudget = tree.DefaultBudget, upgradeTicks
+	b.connectStranger(5, "a", 0, "")
+	if len(b.log.Held) > 0 {
+		t.Errorf("the log gets %+v", b.log.Held)
+	}
+}
+
 // The client would believe that it still holds its locks.
 func TestExpiringSessionIsNotPromised(t *testing.T) {
 	b := newBudgetFixture(t)
@@ -121,6 +131,7 @@ func TestNothingIsPromisedBesideAnOldServer(t *testing.T) {
 	} {
 		b := newFixture(t)
 		b.server.Servers, b.server.Options.Budget = []protocols.NodeID{1, 2}, tree.DefaultBudget
+		b.server.Members = b.server.Servers
 		b.connectStranger(5, "a", 0, "")
 		for range upgradeTicks + 1 {
 			b.passTicks(1, protocols.Received{From: 2, Message: test.message})
