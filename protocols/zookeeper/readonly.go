@@ -59,7 +59,7 @@ func (s *Server) connectReadOnly(now time.Duration, client protocols.NodeID, con
 	if known, open := s.tree().Sessions[session]; session <= 0 {
 		s.RequestCount++
 		session, password = -int64(s.RequestCount), connect.Secret
-	} else if !open || len(s.ephemerals(session)) > 0 { // Another server may accept the session.
+	} else if !open || s.tree().Ephemerals.ClosingWork[session] > 0 { // Another server may accept the session.
 		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
 		return
 	} else if known.Password != password {

@@ -121,3 +121,23 @@ func TestSealedLogIsServedAndSealedAgainWhenIdle(t *testing.T) {
 		t.Errorf("an idle log was sealed %d times", log.Seals)
 	}
 }
+
+// Whoever knows a session's ID could otherwise keep the server busy, and so delay the election.
+func TestReadOnlyRefusalListsNoZnodes(t *testing.T) {
+	b := newFixture(t)
+	holder := b.connect(5, "a")
+	refuse := func() {
+		b.server.connectReadOnly(b.now, 6, &ConnectRequest{Session: holder.Session}, new(protocols.Effects))
+	}
+	var allocations []float64
+	for _, count := range []int{1, 100} {
+		for range count {
+			b.call(5, tree.Operation{Op: tree.Create, Path: "/e", Flags: tree.EphemeralSequential}, false)
+		}
+		b.commit()
+		allocations = append(allocations, testing.AllocsPerRun(5, refuse))
+	}
+	if allocations[1] > allocations[0] {
+		t.Errorf("the allocations grow with the session's znodes: %v", allocations)
+	}
+}

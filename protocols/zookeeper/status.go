@@ -31,6 +31,8 @@ type Status struct {
 	Sessions int
 	// Watches is the number of pairs of a connection to this server and a path that it watches.
 	Watches int
+	// Watchers and WatchedPaths are the numbers of connections and of paths in those pairs.
+	Watchers, WatchedPaths int
 	// DataBytes is the approximate size of all znodes.
 	DataBytes int64
 	// HasBudget is true if the cost of writes is limited. It is false until all servers accept that.
@@ -48,10 +50,13 @@ func (s *Server) Status() Status {
 	t := s.tree()
 	status := Status{
 		Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
-		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(),
+		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(), WatchedPaths: len(s.Watches.ByPath),
 	}
 	for _, id := range ordered.Keys(s.Watches.ByConnection) {
-		status.Watches += len(s.Watches.ByConnection[id])
+		if count := len(s.Watches.ByConnection[id]); count > 0 {
+			status.Watches += count
+			status.Watchers++
+		}
 	}
 	if leader, ok := s.Replicator.(syncReporter); ok {
 		status.Followers, status.Observers = leader.CountSyncedLearners()

@@ -53,8 +53,7 @@ var commands = map[string]func(portStatus) jsonObject{
 		return jsonObject{"datadir_size": metric.FolderSize(q.config.Data), "logdir_size": metric.FolderSize(cmp.Or(q.config.DataLog, q.config.Data))}
 	},
 	"watch_summary": func(q portStatus) jsonObject {
-		l := q.dump()
-		return jsonObject{"num_connections": len(l.Watched), "num_paths": len(l.Watchers), "num_total_watches": q.Watches}
+		return jsonObject{"num_connections": q.Watchers, "num_paths": q.WatchedPaths, "num_total_watches": q.Watches}
 	},
 }
 
@@ -96,9 +95,12 @@ func (s portStatus) serverStats() jsonObject {
 
 // connectionStats returns the statistics of each open client connection, for the command
 // "connections" of ZooKeeper's AdminServer.
-func (p *Port) connectionStats() []jsonObject {
+func (s portStatus) connectionStats() []jsonObject {
 	all := []jsonObject{}
-	p.forEachConnection(func(c *connection) {
+	if s.hidesConnections {
+		return all
+	}
+	s.forEachConnection(func(c *connection) {
 		f := &c.stats
 		all = append(all, jsonObject{
 			"remote_socket_address": c.socket.RemoteAddr().String(), "session_id": c.session, "session_timeout": c.timeout,
@@ -110,7 +112,7 @@ func (p *Port) connectionStats() []jsonObject {
 }
 
 // publicCommands lists the AdminServer commands that need no login, because they change nothing and
-// show no paths or sessions.
+// show no paths or sessions. None may list those on the way either, which would keep the node busy.
 var publicCommands = []string{"ruok", "is_read_only", "leader", "zabstate", "monitor", "server_stats", "stats", "configuration", "dirs", "watch_summary"}
 
 // IsPublicCommand reports whether a URL path names a command of ZooKeeper's AdminServer that needs
@@ -143,10 +145,8 @@ func (p *Port) Commands(isAuthorized func(*http.Request) bool) http.Handler {
 		} else if q := p.status(); q.Role == "" && name != "ruok" {
 			code, answer["error"] = http.StatusServiceUnavailable, strings.TrimSpace(notServing)
 		} else {
+			q.hidesConnections = !isAuthorized(r)
 			maps.Copy(answer, report(q))
-		}
-		if _, listed := answer["connections"]; listed && !isAuthorized(r) {
-			answer["connections"] = []jsonObject{}
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(code)

@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/network/server/internal/zkport"
 	service "quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -141,4 +142,28 @@ func TestGauges(t *testing.T) {
 			wantEqual(t, "zeros after "+reset, strings.Count(s.command("stat").Body.String(), `"packets_sent":0`), i+1)
 		}
 	})
+}
+
+func TestPublicCommandsListNothing(t *testing.T) {
+	s := newService(t, zkport.Config{Words: []string{"*"}, Limits: zkport.Limits{PerAddress: -1}})
+	handler := s.port.Commands(func(*http.Request) bool { return false })
+	allocations := func(name string) float64 {
+		return testing.AllocsPerRun(5, func() { handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/commands/"+name, nil)) })
+	}
+	s.awaitService()
+	before := map[string]float64{"wchs": allocations("wchs"), "stat": allocations("stat")}
+	const clients = 100
+	for range clients {
+		c := s.pipe()
+		c.write(connectRequest())
+		watches := service.WatchRequest{Exist: []string{"/a"}}
+		go c.conn.Write(jute.AppendRequest(nil, &service.Request{Operation: tree.Operation{Op: service.SetWatches}, WatchRequest: watches}))
+		jute.ReadPacket(c.in, 1000)
+		c.answer(service.SetWatches)
+	}
+	for name, base := range before {
+		if got := allocations(name); got >= base+clients {
+			t.Errorf("%d clients raise the allocations of %s from %v to %v", clients, name, base, got)
+		}
+	}
 }

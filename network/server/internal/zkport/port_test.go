@@ -126,7 +126,7 @@ func newFakeNode(t testing.TB) (*fakeNode, tcp.Config) {
 		t.Fatal(err)
 	}
 	node := &fakeNode{data: "x", asked: make(chan int32, 1<<16), gone: make(chan protocols.NodeID, 100), backlogged: make(chan struct{}, 1)}
-	node.status = service.Status{Role: "leader", Leader: 1, Zxid: 0x500000001, Nodes: 6, Watches: 3}
+	node.status = service.Status{Role: "leader", Leader: 1, Zxid: 0x500000001, Nodes: 6, Watches: 3, Watchers: 2, WatchedPaths: 2}
 	return node, tcp.Config{Cluster: "test", Self: 1, Links: protocols.Stream, Node: node, Codec: codec, Disk: disk{}}
 }
 

@@ -32,6 +32,8 @@ const notServing = "This ZooKeeper instance is not currently serving requests\n"
 type portStatus struct {
 	*Port
 	zookeeper.Status
+	// hidesConnections is true if the caller may not see the clients.
+	hidesConnections bool
 }
 
 // fourLetterWords maps each of ZooKeeper's four-letter words to the function that produces its
@@ -56,8 +58,7 @@ var fourLetterWords = map[string]func(portStatus) string{
 	"srst": func(q portStatus) string { q.stats.reset(); return "Server stats reset.\n" },
 	"dump": func(q portStatus) string { return sessionLines(q.dump()) },
 	"wchs": func(q portStatus) string {
-		l := q.dump()
-		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", len(l.Watched), len(l.Watchers), q.Watches)
+		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", q.Watchers, q.WatchedPaths, q.Watches)
 	},
 	"wchc": func(q portStatus) string { return groupLines(q.dump().Watched, "%s\n") + "\n" },
 	"wchp": func(q portStatus) string { return groupLines(q.dump().Watchers, "%s\n") + "\n" },
@@ -158,7 +159,7 @@ func (p *Port) status() portStatus {
 	if status.Role == "" {
 		return portStatus{Port: p}
 	}
-	return portStatus{p, status}
+	return portStatus{Port: p, Status: status}
 }
 
 // dump returns a listing of the node's ZooKeeper sessions, ephemeral znodes and watches, for
