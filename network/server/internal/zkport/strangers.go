@@ -91,17 +91,17 @@ func (c *connection) logIn(proved []tree.Identity) (tree.Operation, tree.Code) {
 // chooseVictim returns the connection without a session that must make room for one from the given
 // address, or nil if there is room. The caller holds p.mu.
 func (p *Port) chooseVictim(address string) (*connection, error) {
-	limits, requiresLogin := &p.config.Limits, len(p.config.RequireAuth) > 0
+	limits := &p.config.Limits
+	hasStrangers := len(p.config.RequireAuth) > 0 || p.config.TLS != nil
 	if limits.PerAddress > 0 && p.connsByAddress[address] >= limits.PerAddress {
 		// Strangers may share an address with clients, behind a proxy for example.
-		for e := p.sessionless.Front(); requiresLogin && e != nil; e = e.Next() {
+		for e := p.sessionless.Front(); hasStrangers && e != nil; e = e.Next() {
 			if c := e.Value.(*connection); c.address == address {
 				return c, nil
 			}
 		}
 		return nil, errAddressLimit
 	}
-	hasStrangers := requiresLogin || p.config.TLS != nil
 	if len(p.conns) >= limits.Connections+SpareConnections || hasStrangers && p.sessionless.Len() >= maxStrangers {
 		return tcp.FirstOfBusiestHost(&p.sessionless, func(c *connection) string { return c.address }).Value.(*connection), nil
 	}

@@ -1,6 +1,7 @@
 package zkport_test
 
 import (
+	"crypto/tls"
 	"encoding/binary"
 	"io"
 	"slices"
@@ -117,6 +118,13 @@ func TestStrangersMakeRoom(t *testing.T) {
 		wantEqual(t, "code for a new client", bob.logIn("bob").ask(getData("/")).Code, tree.OK)
 		wantEqual(t, "code for an old client", ann.ask(getData("/")).Code, tree.OK)
 	}
+}
+
+func TestStalledHandshakesMakeRoomAtTheirAddress(t *testing.T) {
+	s := newFixture(t, zkport.Config{TLS: &tls.Config{ClientAuth: tls.RequireAndVerifyClientCert}, Limits: zkport.Limits{PerAddress: 1}})
+	stranger := s.pipe()
+	s.pipe()
+	stranger.ends()
 }
 
 func TestStrangerHasADeadline(t *testing.T) {
