@@ -314,6 +314,15 @@ func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
 // SplitAddresses returns the addresses in an entry of Config.Peers. The result has at least one element.
 func SplitAddresses(addresses string) []string { return strings.Split(addresses, "|") }
 
+// dialedNodeKey is the key of the peer's ID in the context of Config.Dial.
+type dialedNodeKey struct{}
+
+// DialedNode returns the peer that a call of Config.Dial with ctx is to reach, or 0 for another context.
+func DialedNode(ctx context.Context) protocols.NodeID {
+	id, _ := ctx.Value(dialedNodeKey{}).(protocols.NodeID)
+	return id
+}
+
 // dialAndGreet dials a peer at its addresses, and sends h, the first handshake frame, to each that
 // accepts until one of them turns out to be the peer. It returns the connection, wrapped in TLS if that
 // is configured, and the peer's answer. If the peer refuses the connection, its refusal is the error.
@@ -323,7 +332,7 @@ func (c *Config) dialAndGreet(ctx context.Context, id protocols.NodeID, addresse
 	}
 	var errs []error
 	all := SplitAddresses(addresses)
-	for dialed := range c.dialInTurn(ctx, all) {
+	for dialed := range c.dialInTurn(context.WithValue(ctx, dialedNodeKey{}, id), all) {
 		conn, err := dialed.conn, dialed.err
 		var answer any
 		if err == nil {

@@ -82,6 +82,12 @@ func Respond(challenge, user, password, cnonce string) (response, rspauth string
 	return response, "rspauth=" + d.hash(user, password, ""), nil
 }
 
+// ClientNonce returns the cnonce of a response, which the client's proof covers, or "" if it has none.
+func ClientNonce(response string) string {
+	d, _ := parseDirectives(response) // The map is nil after an error.
+	return d["cnonce"]
+}
+
 // directives holds the name=value pairs of a token, with the names in lower case.
 type directives map[string]string
 

@@ -27,7 +27,7 @@ func FuzzStranger(f *testing.F) {
 	f.Add(magic + string(encodeToken(string(make([]byte, 9000)))))
 	f.Fuzz(func(t *testing.T, said string) {
 		toAcceptor, toDialer := scriptedConn{in: bytes.NewReader([]byte(said))}, scriptedConn{in: bytes.NewReader([]byte(said))}
-		accepted, _ := Listener(pipeListener{end: toAcceptor}, map[string]string{"ann": "right"}, true).Accept()
+		accepted, _ := Listener(pipeListener{end: toAcceptor}, 1, map[string]string{"ann": "right"}, true).Accept()
 		dialed, _ := Dialer(func(context.Context, string) (net.Conn, error) { return toDialer, nil }, "ann", "right")(t.Context(), "")
 		for conn, in := range map[net.Conn]*bytes.Reader{accepted: toAcceptor.in, dialed: toDialer.in} {
 			n, err := conn.Read(make([]byte, 1))

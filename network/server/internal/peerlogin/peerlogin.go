@@ -9,6 +9,10 @@
 // A token is preceded by its length in two bytes, big-endian. The login takes place with the first read
 // or write, so the driver's limits and deadlines for a handshake cover it. It precedes TLS, and protects
 // nothing that follows it.
+//
+// Whoever has the address of a stopped server could pass the logins that arrive there on to another
+// server. So the dialer's nonce is NODE/RANDOM, and only that node accepts it. Earlier versions neither
+// name a node nor mind one.
 package peerlogin
 
 import (
@@ -20,10 +24,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync"
 
 	"quorumlab/network/server/internal/digestmd5"
 	"quorumlab/network/tcp"
+	"quorumlab/protocols"
 )
 
 // magic begins a login. Neither TLS nor the driver's handshake can begin with it.
@@ -40,18 +46,19 @@ func Dialer(dial DialFunc, user, password string) DialFunc {
 		if err != nil {
 			return nil, err
 		}
-		return newConn(raw, func() (io.Reader, error) { return raw, logIn(raw, user, password) }), nil
+		return newConn(raw, func() (io.Reader, error) { return raw, logIn(raw, tcp.DialedNode(ctx), user, password) }), nil
 	}
 }
 
-// Listener returns a listener whose connections verify a login against the password of each user. Unless
-// isRequired is true, it also accepts connections that attempt none.
-func Listener(inner net.Listener, passwords map[string]string, isRequired bool) net.Listener {
-	return &listener{inner, passwords, isRequired}
+// Listener returns a listener whose connections verify a login to the node self against the password of
+// each user. Unless isRequired is true, it also accepts connections that attempt none.
+func Listener(inner net.Listener, self protocols.NodeID, passwords map[string]string, isRequired bool) net.Listener {
+	return &listener{inner, self, passwords, isRequired}
 }
 
 type listener struct {
 	net.Listener
+	self       protocols.NodeID
 	passwords  map[string]string
 	isRequired bool
 }
@@ -68,7 +75,7 @@ func (l *listener) Accept() (net.Conn, error) {
 		case err != nil:
 			return nil, err
 		case string(start) == magic:
-			return raw, verifyLogin(raw, l.passwords)
+			return raw, verifyLogin(raw, l.self, l.passwords)
 		case l.isRequired:
 			return nil, fmt.Errorf("%w: it does not use SASL; set quorum.auth.learnerRequireSasl=true there", tcp.ErrLogin)
 		}
@@ -104,31 +111,36 @@ func (c *conn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// logIn is the dialer's part of a login.
-func logIn(raw net.Conn, user, password string) error {
+// logIn is the dialer's part of a login to the given node.
+func logIn(raw net.Conn, node protocols.NodeID, user, password string) error {
 	challenge, err := exchange(raw, []byte(magic))
 	if err != nil {
 		return fmt.Errorf("the peer does not offer a login by SASL; set quorum.auth.enableSasl=true there: %w", err)
 	}
-	response, want, err := digestmd5.Respond(challenge, user, password, rand.Text())
+	response, want, err := digestmd5.Respond(challenge, user, password, fmt.Sprintf("%d/%s", node, rand.Text()))
 	if err != nil {
 		return err
 	}
 	rspauth, err := exchange(raw, encodeToken(response))
 	if err == nil && subtle.ConstantTimeCompare([]byte(rspauth), []byte(want)) != 1 {
-		return fmt.Errorf("the login by SASL has failed: the peer does not have the user %s with this password", user)
+		return fmt.Errorf("the login by SASL has failed: the peer is not node %d, or does not have the user %s with this password", node, user)
 	}
 	return err
 }
 
 // verifyLogin is the acceptor's part of a login, after magic.
-func verifyLogin(raw net.Conn, passwords map[string]string) error {
+func verifyLogin(raw net.Conn, self protocols.NodeID, passwords map[string]string) error {
 	nonce := rand.Text()
 	response, err := exchange(raw, encodeToken(digestmd5.Challenge(nonce)))
 	if err != nil {
 		return err
 	}
 	_, rspauth, rejection := digestmd5.Verify(response, nonce, passwords)
+	node, _, namesNode := strings.Cut(digestmd5.ClientNonce(response), "/")
+	if rejection == nil && namesNode && node != fmt.Sprintf("%d", self) {
+		rspauth = ""
+		rejection = fmt.Errorf("its login is for node %s, so it has a wrong address or passes on the login of another", node)
+	}
 	if _, err = raw.Write(encodeToken(rspauth)); rejection != nil {
 		return fmt.Errorf("%w by SASL: %w", tcp.ErrLogin, rejection)
 	}

@@ -21,13 +21,34 @@ func TestAcceptorReadsNothingAfterAFailedLogin(t *testing.T) {
 	for password, want := range map[string]string{"right": "data", "wrong": ""} {
 		near, far := net.Pipe()
 		go func() {
-			logIn(near, "ann", password) // An intruder ignores the result.
+			logIn(near, 1, "ann", password) // An intruder ignores the result.
 			io.WriteString(near, "data")
 			near.Close()
 		}()
-		accepted, _ := Listener(pipeListener{end: far}, map[string]string{"ann": "right"}, true).Accept()
+		accepted, _ := Listener(pipeListener{end: far}, 1, map[string]string{"ann": "right"}, true).Accept()
 		if got, _ := io.ReadAll(accepted); string(got) != want {
 			t.Errorf("with the %s password, %q arrives", password, got)
+		}
+		far.Close()
+	}
+}
+
+func TestLoginCountsOnlyAtItsNode(t *testing.T) {
+	const earlierVersion = "NONCE"
+	for cnonce, want := range map[string]string{"1/NONCE": "data", "3/NONCE": "", earlierVersion: "data"} {
+		near, far := net.Pipe()
+		go func() {
+			challenge, _ := exchange(near, []byte(magic))
+			response, _, _ := digestmd5.Respond(challenge, "ann", "right", cnonce)
+			if rspauth, _ := exchange(near, encodeToken(response)); (rspauth == "") != (want == "") {
+				t.Errorf("the nonce %s is answered with %q", cnonce, rspauth)
+			}
+			io.WriteString(near, "data")
+			near.Close()
+		}()
+		accepted, _ := Listener(pipeListener{end: far}, 1, map[string]string{"ann": "right"}, true).Accept()
+		if got, _ := io.ReadAll(accepted); string(got) != want {
+			t.Errorf("with the nonce %s, %q arrives", cnonce, got)
 		}
 		far.Close()
 	}
