@@ -323,7 +323,8 @@ func (p *peer) onDialFailed(reason error) {
 	p.backoff = min(max(2*p.backoff, limits.MinBackoff), limits.MaxBackoff)
 	if text := reason.Error(); text != p.lastLoggedError {
 		p.lastLoggedError = text
-		p.driver.log.Log(context.Background(), dialErrorLevel(reason), "the peer cannot be reached", "peer", p.id, "address", p.address, "error", reason)
+		attributes := shorten([]any{"peer", p.id, "address", p.address, "error", reason}) // A stranger may have the address.
+		p.driver.log.Log(context.Background(), dialErrorLevel(reason), "the peer cannot be reached", attributes...)
 	}
 	p.abortConnecting()
 	p.dropQueueAndDisconnect()

@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -378,5 +379,20 @@ func TestRepeatedFailuresDoNotFloodTheLog(t *testing.T) {
 			expect(f, "the number of logged refusals", strings.Count(log.String(), "was rejected"), outage)
 			f.connect(1).send().disconnect()
 		}
+	})
+}
+
+// An error of TLS may quote the certificate of whoever has taken a peer's address.
+func TestDialErrorsAreCutInTheLog(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		var log strings.Builder
+		f.config.Log = slog.New(slog.NewTextHandler(&log, nil))
+		f.config.Dial = func(ctx context.Context, _ string) (net.Conn, error) {
+			return nil, fmt.Errorf("%d%s", DialedNode(ctx), strings.Repeat("#", 60_000))
+		}
+		f.start()
+		f.send(3, "a")
+		advance(time.Second)
+		expect(f, "the number of cut errors about node 3", strings.Count(log.String(), "error=3"+strings.Repeat("#", maxAttributeBytes-1)+"...\n"), 1)
 	})
 }
