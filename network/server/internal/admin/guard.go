@@ -23,7 +23,12 @@ import (
 // web page, and those that lack the login if one is configured.
 func (s *Service) GuardClients(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if rejection := s.checkAccess(r, s.config.Login != "", s.isOwnLogin(loginOf(r))); rejection != nil {
+		loggedIn := s.isOwnLogin(loginOf(r))
+		if loggedIn {
+			protectConnection(r)
+		}
+		if rejection := s.checkAccess(r, s.config.Login != "", loggedIn); rejection != nil {
+			s.clientRefusals.Log("address", r.RemoteAddr, "reason", rejection.Message)
 			s.writeError(w, rejection)
 			return
 		}
@@ -70,13 +75,15 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 		login, path := loginOf(r), r.URL.Path
 		loggedIn := s.isOwnLogin(login) || login != "" && access.IsAdministrator != nil && access.IsAdministrator(login)
 		rejection := s.checkAccess(r, access.NeedsLogin || s.config.Login != "", loggedIn)
-		if conn, ok := r.Context().Value(connectionKey{}).(net.Conn); ok && loggedIn {
-			tcp.Protect(conn) // Strangers must not displace the download of a backup.
+		if loggedIn {
+			protectConnection(r)
 		}
 		if rejection == nil {
 			r = r.WithContext(context.WithValue(r.Context(), authorizedKey{}, true))
 		}
-		public := path == "/healthz" || path == "/readyz" || path == "/metrics" || access.IsPublic != nil && access.IsPublic(path)
+		// A public command may show more after a login, so a wrong one must not go unrecorded.
+		isPublicCommand := access.IsPublic != nil && access.IsPublic(path) && (login == "" || rejection == nil)
+		public := path == "/healthz" || path == "/readyz" || path == "/metrics" || isPublicCommand
 		if public || path == "/v1/status" && (rejection == nil || s.config.Login == "") {
 			next.ServeHTTP(w, r)
 			return
@@ -103,9 +110,17 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 // connectionKey is the key of a request's net.Conn in its context.
 type connectionKey struct{}
 
-// WithConnection is the http.Server.ConnContext for the handler that GuardAdmin returns.
+// WithConnection is the http.Server.ConnContext for the handlers that GuardAdmin and GuardClients return.
 func WithConnection(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connectionKey{}, conn)
+}
+
+// protectConnection keeps strangers from displacing the connection of r, which is silent while it waits
+// for a write or downloads a backup.
+func protectConnection(r *http.Request) {
+	if conn, ok := r.Context().Value(connectionKey{}).(net.Conn); ok {
+		tcp.Protect(conn)
+	}
 }
 
 // authorizedKey marks the context of a request that has passed the access check.

@@ -2,12 +2,16 @@ package admin_test
 
 import (
 	"cmp"
+	"io"
+	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"quorumlab/network/server/internal/admin"
+	"quorumlab/network/tcp"
 )
 
 func TestAdminRequestsAreGuardedAndAudited(t *testing.T) {
@@ -38,6 +42,7 @@ func TestAdminRequestsAreGuardedAndAudited(t *testing.T) {
 		{ownLogin: "ops:x", line: "GET /readyz", status: 200, events: "anonymous"},
 		{ownLogin: "ops:x", line: "GET /metrics", status: 200, events: "anonymous"},
 		{ownLogin: "ops:x", line: "GET /public", status: 200, events: "anonymous"},
+		{ownLogin: "ops:x", line: "GET /public", login: "ops:guess", status: 401, events: "ops/GET /public/refused"},
 	} {
 		var events []string
 		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -63,6 +68,48 @@ func TestAdminRequestsAreGuardedAndAudited(t *testing.T) {
 		asksForLogin := w.Header().Get("WWW-Authenticate") != ""
 		if w.Code != test.status || strings.Join(events, " ") != test.events || asksForLogin != (w.Code == 401) {
 			t.Errorf("%+v: got %d and %q", test, w.Code, events)
+		}
+	}
+}
+
+func TestFailedLoginsOfClientsAreLogged(t *testing.T) {
+	var log strings.Builder
+	s := admin.New(admin.Config{Login: "ops:x", Log: slog.New(slog.NewTextHandler(&log, nil))})
+	request := httptest.NewRequest("POST", "/v1/command", nil)
+	request.SetBasicAuth("ops", "guess")
+	s.GuardClients(http.NotFoundHandler()).ServeHTTP(httptest.NewRecorder(), request)
+	if !strings.Contains(log.String(), "address="+request.RemoteAddr) {
+		t.Errorf("the log is %q", log.String())
+	}
+}
+
+// pipeListener accepts connections whose other ends discard what they get.
+type pipeListener struct{ net.Listener }
+
+func (pipeListener) Accept() (net.Conn, error) {
+	near, far := net.Pipe()
+	go io.Copy(io.Discard, far)
+	return near, nil
+}
+
+func TestStrangersDisplaceNobodyWhoHasLoggedIn(t *testing.T) {
+	s := admin.New(admin.Config{Login: "ops:x"})
+	for port, guard := range map[string]http.Handler{
+		"admin":  s.GuardAdmin(http.NotFoundHandler(), admin.Access{}),
+		"client": s.GuardClients(http.NotFoundHandler()),
+	} {
+		listener := tcp.LimitListener(pipeListener{}, 2)
+		conn, _ := listener.Accept()
+		defer conn.Close()
+		request := httptest.NewRequestWithContext(admin.WithConnection(t.Context(), conn), "GET", "/", nil)
+		request.SetBasicAuth("ops", "x")
+		guard.ServeHTTP(httptest.NewRecorder(), request)
+		for range 3 {
+			stranger, _ := listener.Accept()
+			defer stranger.Close()
+		}
+		if _, err := io.WriteString(conn, "response"); err != nil {
+			t.Errorf("at the %s port: %v", port, err)
 		}
 	}
 }

@@ -103,8 +103,8 @@ type Service struct {
 	driver atomic.Pointer[tcp.Driver]
 	// startDelay says why the node has not started yet. It is nil or "" if no reason is known.
 	startDelay atomic.Pointer[string]
-	// refusals logs the admin requests that are refused.
-	refusals *tcp.LimitedLog
+	// refusals and clientRefusals log the requests that are refused at the admin and the client address.
+	refusals, clientRefusals *tcp.LimitedLog
 	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
 	largeSlots chan struct{}
 	// idleClients is a pool of client IDs under which the service submits HTTP requests to the
@@ -141,7 +141,8 @@ func New(config Config) *Service {
 	s := &Service{
 		config: config, metrics: newMetrics(config.ID), transfers: newTransfers(config.ID, config.Log),
 		largeSlots: make(chan struct{}, maxLargeRequests), idleClients: newLocalClients(config.ID),
-		refusals: tcp.NewLimitedLog(config.Log, slog.LevelWarn, "an admin request was refused", 10),
+		refusals:       tcp.NewLimitedLog(config.Log, slog.LevelWarn, "an admin request was refused", 10),
+		clientRefusals: tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's request was refused", 10),
 	}
 	s.roles.current.epochCtx, s.roles.endEpoch = context.WithCancel(context.Background())
 	s.digests.Store(new([2]*pendingDigest))
