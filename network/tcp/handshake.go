@@ -34,6 +34,7 @@ import (
 //	refusal      "QLAB" 3  code (8)  text  identity (64)
 //	probe        "QLAB" 4  the fields of a hello
 //	probe reply  "QLAB" 5  duplicate ID (8)  number of nodes (16)  each node (16)  identity (64)
+//	                       unless there is none: number of linked nodes (16)  each node (16)
 //
 // A later version may append fields to a frame, but must not change the existing ones. The identity
 // of the sender's cluster was appended in that way, and is bootstrap.Unstated if it is missing.
@@ -89,7 +90,12 @@ type probeReply struct {
 	Nodes []protocols.NodeID
 	// Identity is that of the answering node's cluster.
 	Identity bootstrap.Identity
+	// Linked lists the nodes of that cluster to which the answering node is connected.
+	Linked trailingNodes
 }
+
+// trailingNodes is a list at the end of a frame. It is left out if it is empty, and by earlier versions.
+type trailingNodes []protocols.NodeID
 
 // refusal is the handshake frame with which a node rejects an incoming connection. It also serves
 // as an error.
@@ -144,7 +150,7 @@ func (r *refusal) fields() []any { return []any{&r.Code, &r.Text, &r.Identity} }
 
 // fields returns pointers to the fields of r, in their order on the wire. r is a peer's reply to a
 // probe, a one-off query for the peer's configuration.
-func (r *probeReply) fields() []any { return []any{&r.DuplicateID, &r.Nodes, &r.Identity} }
+func (r *probeReply) fields() []any { return []any{&r.DuplicateID, &r.Nodes, &r.Identity, &r.Linked} }
 
 // encode returns the wire form of a dialer's first handshake frame. That frame either opens a
 // lasting connection or makes a one-off query (a probe).
@@ -184,6 +190,10 @@ func encodeHandshake(kind byte, fields []any) []byte {
 			put(uint8(length), []byte(*f)[:length])
 		case *[]protocols.NodeID:
 			put(uint16(len(*f)), *f)
+		case *trailingNodes:
+			if len(*f) > 0 {
+				put(uint16(len(*f)), *f)
+			}
 		default:
 			put(f)
 		}
@@ -217,6 +227,13 @@ func decodeFields(b []byte, fields []any) bool {
 		case *bootstrap.Identity:
 			if r.Len() > 0 {
 				get(f)
+			}
+		case *trailingNodes:
+			if r.Len() > 0 {
+				var count uint16
+				get(&count)
+				*f = make(trailingNodes, count)
+				get(*f)
 			}
 		default:
 			get(f)

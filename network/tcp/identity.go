@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
@@ -52,6 +53,20 @@ func (d *Driver) describePeer(id protocols.NodeID, cluster bootstrap.Identity) s
 
 // identity returns the identity of the peer's cluster, as stated in its handshake or its last Hello.
 func (s *stream) identity() bootstrap.Identity { return bootstrap.Identity(s.peerIdentity.Load()) }
+
+// linkedNodes returns the connected peers that have stated the identity of this node's cluster.
+func (d *Driver) linkedNodes() (nodes []protocols.NodeID) {
+	identity := d.Identity()
+	for id, p := range d.currentPeers() {
+		p.mu.Lock()
+		if identity.IsFormed() && p.stream != nil && p.stream.identity() == identity {
+			nodes = append(nodes, id)
+		}
+		p.mu.Unlock()
+	}
+	slices.Sort(nodes)
+	return nodes
+}
 
 // onDuplicateID stops a running node if package bootstrap believes the peer's refusal, which says that
 // another process has the node's ID. It returns the error of the dial.

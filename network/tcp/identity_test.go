@@ -103,3 +103,34 @@ func TestEmptyNodeNeitherAnswersNorRivalsACluster(t *testing.T) {
 		expect(f, "the error of Bootstrap", <-result, context.DeadlineExceeded)
 	})
 }
+
+func TestProbeReplyNamesOnlyLinkedNodesOfTheCluster(t *testing.T) {
+	withMember(t, func(f *fixture, ours bootstrap.Identity) {
+		for identity, want := range map[bootstrap.Identity]int{bootstrap.Unformed: 0, ours: 1} {
+			peer := f.greetFrom(identity, 3, firstProcess).confirm()
+			go io.Copy(io.Discard, peer)
+			expect(f, "the number of linked nodes", len(readAs[probeReply](f.greetFrom(ours, 3, 0)).Linked), want)
+			peer.disconnect()
+		}
+	})
+}
+
+// Nodes 1 and 2 are new, and their files give node 3 the address of a server whose own node 2 is restarting.
+func TestEmptyNodeWaitsWhileItsEmptyPeerIsAnImpostor(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		ctx, cancel := context.WithCancel(f.t.Context())
+		result := inBackground(func() (err error) {
+			f.driver, err = Bootstrap(ctx, f.config, []protocols.NodeID{1, 2, 3}, f.newNode)
+			return err
+		})
+		replies := map[protocols.NodeID]probeReply{1: {Identity: bootstrap.Unformed}, 3: {Identity: theirs, Linked: trailingNodes{1}}}
+		for range 3 * len(replies) {
+			dial := <-f.dials
+			h := readAs[hello](dial)
+			expect(f, "IsProbe", h.IsProbe, true)
+			dial.write(replies[h.To].encode())
+		}
+		cancel()
+		<-result
+	})
+}

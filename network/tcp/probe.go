@@ -47,17 +47,36 @@ func (d *Driver) probeUntilIDIsFree() {
 				reporters = append(reporters, d.describePeer(id, report.Cluster))
 			}
 		}
-		if len(reporters) == 0 {
+		impostors := d.findImpostors(replies)
+		if len(reporters) == 0 && len(impostors) == 0 {
 			d.logUnconfiguredNodes(replies)
 			return
 		}
-		if !warned {
+		if !warned && len(reporters) == 0 {
+			d.log.Warn("this node joins no cluster, because a peer's cluster has other nodes under the ids of its empty peers", "peers", impostors,
+				"hint", "an address in this node's configuration probably leads to a server of another cluster")
+		} else if !warned {
 			d.log.Warn(duplicateIDText(d.config.Self), "peers", reporters, "hint", "this process waits until the other one has ended")
 		}
 		if !Sleep(d.ctx, minStragglerWait) {
 			return
 		}
 	}
+}
+
+// findImpostors describes the peers whose IDs another peer knows as those of different nodes, if package
+// bootstrap takes that as a reason not to start.
+func (d *Driver) findImpostors(replies map[protocols.NodeID]probeReply) (impostors []string) {
+	var linked []protocols.NodeID
+	for _, reply := range replies {
+		linked = append(linked, reply.Linked...)
+	}
+	for _, id := range slices.Sorted(maps.Keys(replies)) {
+		if stated := replies[id].Identity; slices.Contains(linked, id) && d.Identity().IsImpostor(stated) {
+			impostors = append(impostors, d.describePeer(id, stated))
+		}
+	}
+	return impostors
 }
 
 // logUnconfiguredNodes warns if the peers' replies name nodes that this node cannot reach.
@@ -180,5 +199,6 @@ func (d *Driver) answerProbe(h hello) probeReply {
 		DuplicateID: p.isHeldByOtherProcess(h),
 		Nodes:       d.reachableNodes(),
 		Identity:    d.Identity(),
+		Linked:      d.linkedNodes(),
 	}
 }

@@ -56,12 +56,12 @@ func (i Identity) String() string {
 	return fmt.Sprintf("%016x", uint64(i))
 }
 
-// isFormed reports whether i names a cluster.
-func (i Identity) isFormed() bool { return i > Unformed }
+// IsFormed reports whether i names a cluster.
+func (i Identity) IsFormed() bool { return i > Unformed }
 
 // IsForeign reports whether i and other are known to be different clusters.
 func (i Identity) IsForeign(other Identity) bool {
-	return i.isFormed() && other.isFormed() && i != other
+	return i.IsFormed() && other.IsFormed() && i != other
 }
 
 // Admits reports whether a node of the cluster i answers a caller. A node without a cluster answers
@@ -78,7 +78,7 @@ func (i Identity) Admits(caller Identity) bool {
 // when another process calls under the same node ID. The first to come keeps the ID, except that a
 // holder which has not shown that it is of this cluster cannot keep out a caller that may be.
 func (i Identity) Keeps(holder, caller Identity) bool {
-	return !i.isFormed() || holder == i || holder == caller || caller == Unformed
+	return !i.IsFormed() || holder == i || holder == caller || caller == Unformed
 }
 
 // An IDReport is a peer's answer to the question whether another process has this node's ID.
@@ -102,13 +102,18 @@ func (i Identity) Believes(report IDReport, known []Identity) bool {
 	switch {
 	case !report.IsTaken:
 		return false
-	case !i.isFormed():
+	case !i.IsFormed():
 		return true
 	case report.Cluster == Unstated:
 		return !slices.Contains(known, i)
 	}
 	return report.Cluster == i
 }
+
+// IsImpostor reports whether a node of the cluster i may not start because of a peer that has stated the
+// given identity, while a cluster is connected to a node of its own under that peer's ID. An empty node
+// would take an empty impostor for a second lost disk, and join a cluster in which it has no place.
+func (i Identity) IsImpostor(stated Identity) bool { return i == Unformed && stated == Unformed }
 
 // commonest returns the cluster that occurs more often among identities than all other clusters
 // together, and by how much. It returns Unformed if there is none.
@@ -118,11 +123,11 @@ func commonest(identities []Identity) (cluster Identity, lead int) {
 		for _, other := range identities {
 			if other.IsForeign(candidate) {
 				lead--
-			} else if other.isFormed() {
+			} else if other.IsFormed() {
 				lead++
 			}
 		}
-		if candidate.isFormed() && lead > 0 {
+		if candidate.IsFormed() && lead > 0 {
 			return candidate, lead
 		}
 	}
