@@ -31,8 +31,10 @@ type Status struct {
 	Sessions int
 	// Watches is the number of pairs of a connection to this server and a path that it watches.
 	Watches int
-	// Watchers and WatchedPaths are the numbers of connections and of paths in those pairs.
-	Watchers, WatchedPaths int
+	// Watchers is the number of connections in those pairs.
+	Watchers int
+	// WatchedPaths is the number of paths in those pairs.
+	WatchedPaths int
 	// DataBytes is the approximate size of all znodes.
 	DataBytes int64
 	// HasBudget is true if the cost of writes is limited. It is false until all servers accept that.
