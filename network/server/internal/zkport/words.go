@@ -32,6 +32,8 @@ const notServing = "This ZooKeeper instance is not currently serving requests\n"
 type portStatus struct {
 	*Port
 	zookeeper.Status
+	// hidesConnections is true if the caller may not see the clients.
+	hidesConnections bool
 }
 
 // fourLetterWords maps each of ZooKeeper's four-letter words to the function that produces its
@@ -157,7 +159,7 @@ func (p *Port) status() portStatus {
 	if status.Role == "" {
 		return portStatus{Port: p}
 	}
-	return portStatus{p, status}
+	return portStatus{Port: p, Status: status}
 }
 
 // dump returns a listing of the node's ZooKeeper sessions, ephemeral znodes and watches, for
