@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -49,11 +50,11 @@ func (r Request) Describe() string {
 	case SetWatches, SetWatches2:
 		return "restore all watches"
 	case AddWatch:
-		return "add a persistent watch on " + r.WatchRequest.Path
+		return "add a persistent watch on " + describePath(r.WatchRequest.Path)
 	case RemoveWatches:
-		return "stop watching " + r.WatchRequest.Path
+		return "stop watching " + describePath(r.WatchRequest.Path)
 	case CheckWatches:
-		return "check for a watch on " + r.WatchRequest.Path
+		return "check for a watch on " + describePath(r.WatchRequest.Path)
 	}
 	text := describeOperation(&r.Operation)
 	if r.Watch {
@@ -98,11 +99,19 @@ func describeOperation(o *tree.Operation) string {
 		parts = append(parts, describeOperation(&o.Parts[i]))
 	}
 	text := cmp.Or(opNames[o.Op], fmt.Sprintf("operation %d", o.Op))
-	text = strings.TrimSpace(text + " " + o.Path + strings.Join(parts, "; "))
+	text = strings.TrimSpace(text + " " + describePath(o.Path) + strings.Join(parts, "; "))
 	if opNames[o.Op] == "create" {
 		text += flagNames[o.Flags]
 	}
 	return text
+}
+
+// describePath quotes a path that could begin a line or control a terminal. A client may send any bytes.
+func describePath(path string) string {
+	if quoted := strconv.Quote(path); quoted[1:len(quoted)-1] != path {
+		return quoted
+	}
+	return path
 }
 
 // Describe summarizes a ZooKeeper server's response to a client in a few words, for display to the
@@ -130,7 +139,7 @@ func describeResult(r *tree.Result) string {
 	case len(parts) > 0:
 		return strings.Join(parts, "; ")
 	case opNames[r.Op] == "create":
-		return "created " + r.Path
+		return "created " + describePath(r.Path)
 	case r.Op == tree.GetData:
 		return fmt.Sprintf("%q, version %d", r.Data, r.Stat.Version)
 	case opNames[r.Op] == "list":
@@ -144,7 +153,7 @@ var changeNames = map[tree.ChangeKind]string{tree.Created: "was created", tree.D
 
 // Describe returns the path of the watched znode and how it changed.
 func (e WatchEvent) Describe() string {
-	return e.Change.Path + " " + cmp.Or(changeNames[e.Change.Kind], "has changed")
+	return describePath(e.Change.Path) + " " + cmp.Or(changeNames[e.Change.Kind], "has changed")
 }
 
 // IsRoutine reports whether the request is a ping. Diagrams of a run leave out such routine
