@@ -89,12 +89,14 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 	}
 	snapshot := stateMachineOf(node).Snapshot()
 	var uncommitted []protocols.CommandCarrier
+	followsGap := map[int]bool{} // The keys are indices in uncommitted.
 	if log, ok := protocols.As[protocols.UncommittedLog](node); ok {
 		var records []protocols.Record
 		records, header.Epoch = log.UncommittedEntries()
 		for _, record := range records {
 			if record == nil && local {
 				header.Missing++
+				followsGap[len(uncommitted)] = true
 			}
 			if entry, ok := record.(protocols.CommandCarrier); ok && local {
 				if _, executed, obsolete := log.CachedResult(entry.Origin()); !executed && !obsolete {
@@ -106,9 +108,16 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 	fill := func(machine protocols.StateMachine) {
 		machine.Restore(snapshot)
 		sessions := kv.NewSessions(machine)
+		var commands []protocols.Command
 		for _, entry := range uncommitted {
+			commands = append(commands, entry.ClientCommand())
+		}
+		for i, entry := range uncommitted {
+			if znodes, isTree := machine.(*tree.Tree); isTree && followsGap[i] {
+				znodes.SkipLostRequests(commands[i:])
+			}
 			client, request := entry.Origin()
-			sessions.Apply(client, request, entry.ClientCommand())
+			sessions.Apply(client, request, commands[i])
 		}
 	}
 	return func() (adminapi.BackupHeader, protocols.StateMachine) {

@@ -24,8 +24,9 @@ func newClusterSalvage(a *app) *cobra.Command {
 			"Salvage every server. Take the file with the highest epoch, and among several the one with the\n" +
 			"highest revision: both are printed. Restore it into a new cluster, and never start the old folders\n" +
 			"again. As with `cluster backup --local`, the file may have writes that were still in progress. The\n" +
-			"exit code is 3 if records are known to be missing from it. The writes that follow those may then be\n" +
-			"missing too, because they build on them.",
+			"exit code is 3 if records are known to be missing from it. The writes that follow those are executed\n" +
+			"without them, so some may fail or get other sequential names. Those of sessions that were opened or\n" +
+			"moved in or after a missing record may be missing too.",
 		Example: "  quorumlab cluster salvage rescued1.jsonl --config zoo1.cfg",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if configFile == "" {

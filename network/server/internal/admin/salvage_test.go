@@ -1,0 +1,96 @@
+package admin_test
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"testing"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/internal/admin"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// stoppedNode has a tree, and a log that it has not applied.
+type stoppedNode struct {
+	protocols.Node
+	*kv.Sessions
+	log []protocols.Record
+}
+
+func (n stoppedNode) UncommittedEntries() ([]protocols.Record, uint64) { return n.log, 1 }
+
+// loggedBatch is a record that holds the requests of sessions.
+type loggedBatch []tree.Entry
+
+func (loggedBatch) Origin() (protocols.ClientID, uint64) { return 0, 0 }
+func (b loggedBatch) ClientCommand() protocols.Command   { return tree.Batch{Entries: b} }
+
+// opening returns a record that opens a session, whose ID is the zxid.
+func opening() loggedBatch { return loggedBatch{{Operation: tree.Operation{Op: tree.CreateSession}}} }
+
+// creation returns a record with a session's request to create an open znode.
+func creation(session int64, number uint64, path string) loggedBatch {
+	return loggedBatch{{Session: session, Attachment: 1, Number: number, Operation: tree.Operation{Op: tree.Create, Path: path, ACL: tree.OpenACL()}}}
+}
+
+// backUpAndRestore returns the tree that results from a local backup of a node with the given log.
+func backUpAndRestore(t *testing.T, log ...protocols.Record) *tree.Tree {
+	t.Helper()
+	var backup bytes.Buffer
+	node := stoppedNode{Sessions: kv.NewSessions(tree.New()), log: log}
+	if err := admin.New(admin.Config{Store: admin.TreeStore}).CaptureLocalBackup(node)(&backup); err != nil {
+		t.Fatal(err)
+	}
+	restored, parts := tree.New(), 0
+	_, _, err := adminapi.ReadBackup(&backup, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
+		parts++
+		restored.Apply(tree.Load{Backup: "b", Part: parts, Last: part.IsLast, Zxid: int64(header.Revision), Nodes: part.Znodes})
+		return nil
+	})
+	if err != nil || !restored.LoadStatus.Done {
+		t.Fatal(err, restored.LoadStatus)
+	}
+	return restored
+}
+
+func TestWritesBehindAMissingRecordAreSalvaged(t *testing.T) {
+	restored := backUpAndRestore(t,
+		opening(), creation(1, 1, "/a"), nil, opening(),
+		creation(1, 4, "/c/d"), // This one has overtaken its predecessor, and is submitted again.
+		creation(1, 3, "/c"), creation(1, 4, "/c/d"), creation(4, 1, "/e"),
+		creation(1, 6, "/never-executed"))
+	for path, want := range map[string]int64{"/a": 2, "/c": 5, "/c/d": 6, "/e": 7, "/never-executed": 0} {
+		if stat, _ := restored.Stat(path); stat.Czxid != want {
+			t.Errorf("%s has the zxid %d, want %d", path, stat.Czxid, want)
+		}
+	}
+}
+
+func TestBackupKeepsWhatImitatesItsStructure(t *testing.T) {
+	texts := []string{
+		"", "\n{\"count\":1,\"end\":true,\"sha256\":\"00\"}\n", `","path":"/x`, `\ud800\`, "\xff\xc0\x80", "\xed\xa0\x80",
+		"\ufffd", "\u2028\u2029", "\x00\r\x1b", "\U0001F600", "<&>", " ",
+	}
+	log := []protocols.Record{opening()}
+	original := tree.New()
+	original.Apply(opening().ClientCommand())
+	add := func(path, text string) {
+		record := creation(1, uint64(len(log)), path)
+		o := &record[0].Operation
+		o.Data = text
+		o.ACL = append(o.ACL, tree.ACL{Permissions: -1, Identity: tree.Identity{Scheme: "digest", ID: "user:" + text[:min(len(text), 8)] + "x"}})
+		original.Apply(record.ClientCommand())
+		log = append(log, record)
+	}
+	for i, text := range texts {
+		add("/"+string(rune('a'+i)), text)
+		add("/a/"+text, text)
+	}
+	want := slices.Collect(original.Znodes())
+	if got := slices.Collect(backUpAndRestore(t, log...).Znodes()); len(want) < 4+len(texts) || !reflect.DeepEqual(got, want) {
+		t.Errorf("got\n%+v\nwant\n%+v", got, want)
+	}
+}
