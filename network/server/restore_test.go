@@ -17,6 +17,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -49,6 +50,20 @@ func TestClientsAreRejectedUntilABackupIsRestored(t *testing.T) {
 			c.createFile("1/awaiting-restore") // A crash may undo the removal.
 			s.start().want("GET /metrics", `restores_total{node="1"} 0`)
 		}
+	})
+}
+
+func TestWaitForAnothersCopySurvivesARestart(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "").start()
+		report := func(kind protocols.NoteKind) {
+			s.server.observeNotes(tcp.Step{Effects: protocols.Effects{protocols.Note{Kind: kind}}})
+		}
+		report(zookeeper.TakeoverAwaited)
+		c.must(s.stop())
+		s.start().wantSession(false)
+		report(zookeeper.TakeoverEnded)
+		s.wantSession(true)
 	})
 }
 

@@ -176,6 +176,14 @@ func (s *server) awaitData(plan startPlan) (err error) {
 	return failure(writeFileAtomically(s.files, s.foundFilesPath(), func(w io.Writer) error { return json.NewEncoder(w).Encode(plan.foundFiles) }))
 }
 
+// awaitOthersCopy makes a node without a copy of ZooKeeper's data reject clients until another's is loaded.
+func (s *server) awaitOthersCopy() {
+	s.log.Info("another server has ZooKeeper's data, and the node accepts clients once that is loaded")
+	if err := s.rejectClientsUntilRestored(); err != nil {
+		s.log.Error("the node cannot record that it waits for ZooKeeper's data", "error", err, "hint", "do not restart it before the data is loaded")
+	}
+}
+
 // zooKeeperRunsError returns the error with which the node stops if ZooKeeper may change its data.
 func zooKeeperRunsError(cause error) error {
 	return failure(fmt.Errorf("%w\n  hint: stop all ZooKeeper servers, and then start this server again", cause))

@@ -10,7 +10,8 @@ import (
 
 // Sound copies of Apache ZooKeeper's data need not end at the same zxid: a follower may lag, and a deposed
 // leader may have logged transactions that nobody else has. So each copy lists digests of its latest states,
-// and two copies are compared at the highest zxid that both list.
+// and two copies are compared at the highest zxid that both list. They agree only if the one that lags has
+// changed nothing since.
 
 // TakeoverOffer is the message in which a server says what it has of ZooKeeper's data.
 type TakeoverOffer struct {
@@ -76,6 +77,9 @@ func (o TakeoverOffer) skipsChangesOf(other TakeoverOffer) (start int64, skips b
 	for i := 1; i < len(o.States); i++ {
 		before := o.States[i-1]
 		start = epochStart(o.States[i].Zxid)
+		if start <= before.Zxid {
+			continue
+		}
 		theirs, isListed := other.stateUpTo(start - 1)
 		if isListed && theirs.Zxid > before.Zxid && theirs.Digest != before.Digest {
 			return start, true
@@ -102,7 +106,7 @@ const (
 	// copiesFork means that one copy ends with changes that the other has skipped. Either those were never
 	// committed, or the other has a hole.
 	copiesFork copyRelation = "ends with other transactions than"
-	// copiesApart means that the copies list no zxid in common.
+	// copiesApart means that the copies list no zxid in common, or none after the last change of the earlier.
 	copiesApart copyRelation = "is too far apart to be compared with"
 )
 
@@ -111,7 +115,11 @@ func compareCopies(a, b TakeoverOffer) copyRelation {
 	if len(a.States) == 0 || len(b.States) == 0 { // The offer is from an earlier version.
 		return copiesApart
 	}
-	if a.States[len(a.States)-1].Digest == b.States[len(b.States)-1].Digest {
+	if a.Zxid > b.Zxid {
+		a, b = b, a
+	}
+	earlierEnd := a.States[len(a.States)-1]
+	if earlierEnd.Digest == b.States[len(b.States)-1].Digest {
 		return copiesAgree
 	}
 	_, aSkips := a.skipsChangesOf(b)
@@ -124,6 +132,8 @@ func compareCopies(a, b TakeoverOffer) copyRelation {
 			return copiesDiffer
 		case aSkips || bSkips:
 			return copiesFork
+		case own.Digest != earlierEnd.Digest:
+			return copiesApart
 		default:
 			return copiesAgree
 		}

@@ -16,13 +16,13 @@ import (
 // server has heard from all voters, and its copy is a newest one that most copies confirm, its host loads
 // that copy through the log, as it would restore a backup. If there is no such copy, nothing is loaded. The
 // offers do not change, so the same server is chosen again after any crash. No server that has seen an offer
-// accepts clients until then.
+// accepts clients until then, even after a restart (TakeoverAwaited).
 //
 // Nobody waits for an observer, whose copy matters only if the voters have lost theirs. If it is chosen
 // beside a voter's, the tree ends up with one of the two, whole.
 
 // TakeoverChosen is the note of the server whose copy of ZooKeeper's data is to be loaded. Its host must
-// then submit that copy as tree.Load commands. Text describes the copies unless all others confirm this one.
+// then submit that copy as tree.Load commands. Text describes the copies unless all voters confirm this one.
 const TakeoverChosen protocols.NoteKind = "takeover-chosen"
 
 // TakeoverRefused is the note of a server that has heard from all voters, and finds that no copy can be
@@ -32,6 +32,13 @@ const TakeoverRefused protocols.NoteKind = "takeover-refused"
 // TakeoverMissed is the note of a server whose copy cannot be loaded any more, because the ensemble is in
 // use with other data, or with an earlier state of the same.
 const TakeoverMissed protocols.NoteKind = "takeover-missed"
+
+// TakeoverAwaited is the note of a server without a copy that has learned of one. The server forgets that in
+// a restart, so its host must reject clients until a tree is loaded, or until the note TakeoverEnded.
+const TakeoverAwaited protocols.NoteKind = "takeover-awaited"
+
+// TakeoverEnded follows TakeoverAwaited once the tree has data, from whatever source.
+const TakeoverEnded protocols.NoteKind = "takeover-ended"
 
 // offerData sends the description of this server's copy to all others, if it has one that may still be needed.
 func (s *Server) offerData(out *protocols.Effects) {
@@ -53,6 +60,7 @@ func (s *Server) onTakeoverOffer(from protocols.NodeID, offer TakeoverOffer, out
 	}
 	put(&s.Offers, from, offer)
 	if offer.HasData && !s.Options.Offer.HasData {
+		s.decideOnCopy(out) // The host knows of the takeover before the answer lets it begin.
 		out.Send(from, TakeoverOffer{})
 	}
 }
@@ -63,11 +71,16 @@ func (s *Server) awaitsTakeover() bool {
 }
 
 // decideOnCopy reports, once each, that this server's copy is to be loaded, that none can be, or that it has
-// come too late.
+// come too late. A server without a copy reports when it begins and ceases to wait for another's.
 func (s *Server) decideOnCopy(out *protocols.Effects) {
 	decision := s.CopyDecision
 	switch t := s.tree(); {
 	case !s.Options.Offer.HasData:
+		if s.awaitsTakeover() {
+			decision = TakeoverAwaited
+		} else if decision == TakeoverAwaited && !t.CanLoad() {
+			decision = TakeoverEnded
+		}
 	case !t.CanLoad():
 		var loaded int64
 		if _, err := fmt.Sscanf(t.LoadStatus.Backup, tree.TakeoverBackup, &loaded); err != nil || loaded < s.Options.Offer.Zxid {
@@ -144,8 +157,8 @@ func (s *Server) isConfirmed(candidate protocols.NodeID, owners []protocols.Node
 	return 2*confirmations > len(witnesses)
 }
 
-// describeDifferences tells an operator where each copy ends, and which pairs do not agree. It returns "" if
-// all do.
+// describeDifferences tells an operator where each copy ends, which pairs do not agree, and which voters have
+// no copy. It returns "" if all have one and all agree.
 func (s *Server) describeDifferences() string {
 	var ends, pairs []string
 	owners := s.withCopies(s.Servers)
@@ -163,8 +176,14 @@ func (s *Server) describeDifferences() string {
 			}
 		}
 	}
-	if len(pairs) == 0 {
+	var lacking []string
+	for _, id := range s.Members {
+		if offer, isKnown := s.Offers[id]; isKnown && !offer.HasData {
+			lacking = append(lacking, fmt.Sprintf("node %d has no copy", id))
+		}
+	}
+	if len(pairs)+len(lacking) == 0 {
 		return ""
 	}
-	return strings.Join(append(pairs, ends...), "; ")
+	return strings.Join(slices.Concat(pairs, lacking, ends), "; ")
 }

@@ -33,6 +33,12 @@ func (o TakeoverOffer) since(zxid int64) TakeoverOffer {
 	return o
 }
 
+// without returns the same offer if it does not list the state at zxid.
+func (o TakeoverOffer) without(zxid int64) TakeoverOffer {
+	o.States = slices.DeleteFunc(slices.Clone(o.States), func(s CopyState) bool { return s.Zxid == zxid })
+	return o
+}
+
 // newTakeoverFixture returns a fixture whose server is the voter 2 of three, beside the observer 4.
 func newTakeoverFixture(t *testing.T, own TakeoverOffer) *fixture {
 	b := newFixture(t)
@@ -83,6 +89,7 @@ func TestCopiesAreCompared(t *testing.T) {
 		"one against one":                    {[]TakeoverOffer{holed.since(second), sound, {}}, refused},
 		"the third ends before the hole":     {[]TakeoverOffer{holed, sound, copyOf(3)}, refused},
 		"nothing confirms the newest":        {[]TakeoverOffer{sound.since(second + 2), copyOf(10, 1), copyOf(9)}, refused},
+		"the end of most is not compared":    {[]TakeoverOffer{copyOf(40).without(9), copyOf(9), copyOf(9)}, refused},
 		"a follower was down for long":       {[]TakeoverOffer{copyOf(2), sound.since(second), sound.since(second)}, 2},
 		"a deposed leader has more":          {[]TakeoverOffer{copyOf(15), copyOf(10), sound}, 3},
 		"a snapshot is named after an epoch": {[]TakeoverOffer{copyOf(10), copyOf(10), copyOf(10, 0).since(second)}, 3},
@@ -99,11 +106,37 @@ func TestCopiesAreCompared(t *testing.T) {
 				want = TakeoverChosen
 			} else if test.want == refused && test.copies[self-1].HasData {
 				want = TakeoverRefused
+			} else if !test.copies[self-1].HasData {
+				want = TakeoverAwaited
 			}
 			if got := b.server.CopyDecision; got != want || !b.server.awaitsTakeover() {
 				t.Errorf("%s: server %d decides %q, want %q; %s", name, self, got, want, b.server.describeDifferences())
 			}
 		}
+	}
+}
+
+func TestLoneCopyIsChosenWithAWarning(t *testing.T) {
+	for _, others := range []TakeoverOffer{{}, copyAt(7)} {
+		b := newTakeoverFixture(t, copyAt(8))
+		b.step(protocols.Received{From: 1, Message: others})
+		b.step(protocols.Received{From: 3, Message: others})
+		b.tick()
+		at := slices.IndexFunc(b.notes, func(n protocols.Note) bool { return n.Kind == TakeoverChosen })
+		if at < 0 || (b.notes[at].Text == "") != others.HasData {
+			t.Errorf("the others have copies: %t; the notes are %v", others.HasData, b.notes)
+		}
+	}
+}
+
+func TestWaitEndsIfTheEnsembleGetsOtherData(t *testing.T) {
+	b := newTakeoverFixture(t, TakeoverOffer{})
+	b.step(protocols.Received{From: 4, Message: copyAt(7)})
+	before := b.server.CopyDecision
+	b.server.tree().Put("/a", "1")
+	b.tick()
+	if after := b.server.CopyDecision; before != TakeoverAwaited || after != TakeoverEnded {
+		t.Errorf("the server reports %q, and then %q", before, after)
 	}
 }
 

@@ -118,11 +118,15 @@ func (d *Data) recordState(zxid int64) {
 }
 
 const (
-	// stateSpacing makes an offer list a zxid that is a multiple of 2^k if it is among the last
-	// stateSpacing*2^k of its epoch. Two copies then list a common zxid shortly before the earlier one ends.
+	// recentStates is the number of latest states that an offer lists without exception. A copy that ends
+	// among them is compared at its very end. Most servers lag by no more than the leader has in flight, which
+	// ZooKeeper limits to 1,000 requests by default.
+	recentStates = 4096
+	// stateSpacing makes an offer list an earlier zxid that is a multiple of 2^k if it is among the last
+	// stateSpacing*2^k of its epoch. That shows most holes and differences in a copy that lags further.
 	stateSpacing = 16
 	// maxOfferedStates bounds the size of an offer. An epoch of a million transactions takes about 150.
-	maxOfferedStates = 2048
+	maxOfferedStates = recentStates + 2048
 )
 
 // Offer returns the description by which the servers of a new ensemble compare this copy with the others.
@@ -133,7 +137,7 @@ func (d *Data) Offer() zookeeper.TakeoverOffer {
 		if state.Zxid>>32 != epochEnd>>32 {
 			epochEnd = state.Zxid
 		}
-		isListed := i == 0 || (epochEnd-state.Zxid)/stateSpacing < state.Zxid&-state.Zxid
+		isListed := i == 0 || len(states) < recentStates || (epochEnd-state.Zxid)/stateSpacing < state.Zxid&-state.Zxid
 		if isListed && len(states) < maxOfferedStates {
 			states = append(states, state)
 		}

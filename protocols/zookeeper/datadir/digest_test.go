@@ -89,7 +89,7 @@ func TestGapsThatOtherFilesShow(t *testing.T) {
 	}
 }
 
-func TestOffersOfALongLogHaveARecentStateInCommon(t *testing.T) {
+func TestOfferListsTheEndOfACopyThatLags(t *testing.T) {
 	const length = 5000
 	var transactions [][]byte
 	for zxid := range int64(length) {
@@ -100,11 +100,9 @@ func TestOffersOfALongLogHaveARecentStateInCommon(t *testing.T) {
 	}
 	newest := offerAt(length)
 	for _, lag := range []int{1, 15, 333, 3001} {
-		isRecentAndCommon := func(s zookeeper.CopyState) bool {
-			return s.Zxid >= int64(length-lag-lag/4) && slices.Contains(newest.States, s)
-		}
-		if !slices.ContainsFunc(offerAt(length-lag).States, isRecentAndCommon) || len(newest.States) > 100 {
-			t.Errorf("with a lag of %d, none of %d states fits", lag, len(newest.States))
+		states := offerAt(length - lag).States
+		if !slices.Contains(newest.States, states[len(states)-1]) || len(newest.States) > 4200 {
+			t.Errorf("with a lag of %d, none of %d states is the end of the other copy", lag, len(newest.States))
 		}
 	}
 }
