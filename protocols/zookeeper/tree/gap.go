@@ -1,6 +1,11 @@
 package tree
 
-import "quorumlab/protocols"
+import (
+	"maps"
+	"slices"
+
+	"quorumlab/protocols"
+)
 
 // SkipLostRequests prepares the tree for the commands that follow an unreadable part of the log. Each
 // session continues with its first request among them; otherwise none would be next in order, and all
@@ -20,10 +25,11 @@ func (t *Tree) SkipLostRequests(following []protocols.Command) {
 			}
 		}
 	}
-	for id, number := range next {
+	for _, id := range slices.Sorted(maps.Keys(next)) {
 		session := t.Sessions[id]
-		t.Zxid += int64(number - 1 - session.Number)
-		session.Number = number - 1
+		lost := next[id] - 1 - session.Number
+		t.Zxid += int64(lost)
+		session.Number += lost
 		t.Sessions[id] = session
 	}
 }
