@@ -80,13 +80,29 @@ func (s *Store) salvageSegments(state *replayState, names []string, suffix strin
 		if !slices.ContainsFunc(content.frames, hasData) {
 			continue
 		}
+		previous := segments[i].first - 1
 		for _, f := range content.frames {
+			state.dropReplacedRecords(f, f.sequence-previous-1)
+			previous = f.sequence
 			if err := s.salvageFrame(state, f); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// dropReplacedRecords removes the records that the given number of missing frames before f may have replaced.
+// If the log has become shorter, one of those frames was a truncation, and all others may have been records.
+func (r *replayState) dropReplacedRecords(f frame, missing uint64) {
+	next := f.next
+	if f.kind == kindRecord {
+		next--
+	}
+	if missing == 0 || f.kind == kindTruncate || next >= r.next || next < r.first {
+		return
+	}
+	r.resizeLog(bounds{r.first, next - min(missing-1, next-r.first)})
 }
 
 // salvageFrame applies f to state, unless that would only replace something readable by a report of damage.

@@ -83,3 +83,17 @@ func TestSalvageContinuesBehindDamage(t *testing.T) {
 		}
 	})
 }
+
+func TestSalvageTakesNoTruncatedRecordForItsReplacement(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		f.persist(appendRecord(1), appendRecord(2), appendRecord(3), protocols.Truncate{From: 2}, protocols.Append{Record: Entry{Text: "lost"}}, appendRecord(4))
+		f.close()
+		path := slices.Max(f.segmentPaths())
+		f.overwrite(path, bytes.Index(f.readFile(path), []byte("lost"))-wal.HeaderBytes-20, make([]byte, 40))
+		disk, err := f.salvage()
+		if f.must(err); !slices.Equal(disk.Log, []protocols.Record{Entry{Number: 1}, nil, Entry{Number: 4}}) {
+			f.t.Errorf("the log is %v", disk.Log)
+		}
+	})
+}
