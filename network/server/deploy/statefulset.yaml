@@ -73,6 +73,7 @@ spec:
           image: quorumlab
           command: [sh, -c, 'expr "${HOSTNAME##*-}" + 1 >/data/myid && exec quorumlab serve --config /conf/zoo.cfg']
           env:
+            - {name: GOGC, value: "200"} # The heap may grow to three times the data.
             - {name: QUORUMLAB_LOGIN, valueFrom: {secretKeyRef: {name: zk, key: login}}}
             - {name: SERVER_JVMFLAGS, value: "-Dzookeeper.quorumlab.http.login=$(QUORUMLAB_LOGIN)"}
           ports:
