@@ -271,11 +271,11 @@ func (p *Map) Get(key string) (value string, found bool) {
 }
 
 // Set inserts a key or replaces its value.
-func (p *Map) Set(key, value string) { p.SetJoined(key, nil, value) }
+func (p *Map) Set(key, value string) { p.SetJoined(key, nil, "", value) }
 
-// SetJoined is like Set with the value string(head)+tail, but copies a long tail only once.
-func (p *Map) SetJoined(key string, head []byte, tail string) {
-	valueSize := uint64(len(head) + len(tail))
+// SetJoined is like Set with the value string(head)+middle+tail, but copies the last two only once.
+func (p *Map) SetJoined(key string, head []byte, middle, tail string) {
+	valueSize := uint64(len(head) + len(middle) + len(tail))
 	if len(p.Groups) == 0 {
 		p.Groups = append(p.Groups, []string{""})
 	}
@@ -286,7 +286,7 @@ func (p *Map) SetJoined(key string, head []byte, tail string) {
 		p.Count++
 	}
 	if !at.found && len(page) > maxPageSize { // The page holds one large entry, which is not worth copying.
-		own := string(binary.AppendUvarint(appendKey(nil, 0, key), valueSize)) + string(head) + tail
+		own := string(binary.AppendUvarint(appendKey(nil, 0, key), valueSize)) + string(head) + middle + tail
 		if at.from == 0 {
 			p.replace(where, own, page)
 		} else {
@@ -303,7 +303,7 @@ func (p *Map) SetJoined(key string, head []byte, tail string) {
 			after, at.to = appendKey(make([]byte, 0, 64), shared+n, rest[n:]), body
 		}
 	}
-	page = page[:at.from] + string(entry) + string(head) + tail + string(after) + page[at.to:]
+	page = page[:at.from] + string(entry) + string(head) + middle + tail + string(after) + page[at.to:]
 	if _, more := p.next(where); len(page) > maxPageSize {
 		p.replace(where, splitPage(page, !more)...)
 	} else {

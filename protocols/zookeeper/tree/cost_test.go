@@ -67,3 +67,18 @@ func TestLongACL(t *testing.T) {
 		}
 	}
 }
+
+// TestLongACLsMakeNoGarbage checks that storing a znode copies its ACL only once. Garbage that grows with
+// the data would let the heap reach twice the size of the tree.
+func TestLongACLsMakeNoGarbage(t *testing.T) {
+	const count, size = 100, 50_000
+	c := openSession(New())
+	acl := []ACL{{All, Identity{"sasl", strings.Repeat("x", size)}}}
+	var parts []Operation
+	for i := range count {
+		parts = append(parts, Operation{Op: Create, Path: fmt.Sprint("/", i), ACL: acl})
+	}
+	if bytes := allocated(func() { c.do(multi(parts...)) }); bytes < count*size || bytes > count*size*3/2 {
+		t.Errorf("%d bytes of ACLs allocate %d", count*size, bytes)
+	}
+}
