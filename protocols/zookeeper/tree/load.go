@@ -358,6 +358,10 @@ func (s *Snapshot) Entries() iter.Seq2[string, string] {
 		if !yield("numbers", fmt.Sprintf("%d %d {%s %d %t }", s.Zxid, s.Time, s.LoadStatus.Backup, s.LoadStatus.Parts, s.LoadStatus.Done)) {
 			return
 		}
+		// No server of a version without these fields takes part once there is a budget.
+		if s.HasBudget && !yield("promises", fmt.Sprint(s.PromiseEnds)) {
+			return
+		}
 		for _, id := range slices.Sorted(maps.Keys(s.Sessions)) {
 			if !yield("session", fmt.Sprintf("%d %#v", id, s.Sessions[id])) {
 				return

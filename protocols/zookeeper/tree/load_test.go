@@ -113,6 +113,13 @@ func TestMark(t *testing.T) {
 	if slices.Equal(entries(tree.Snapshot().(Snapshot)), entries(before)) {
 		t.Error("other trees tell the same")
 	}
+	budgeted := before
+	budgeted.HasBudget = true
+	promised := budgeted
+	promised.PromiseEnds = map[int64]int64{1: 2}
+	if slices.Equal(entries(budgeted), entries(before)) || slices.Equal(entries(promised), entries(budgeted)) {
+		t.Error("the entries lack the budget or the ends of promised sessions")
+	}
 	for range maxMarkAge {
 		ann.do(at(Sync, "/"))
 	}
