@@ -40,8 +40,9 @@
 // the guarantee.
 //
 // The contract of a node cannot express two processes with one ID, or who has dialed whom. The decisions
-// that depend on that are pure functions, which the transport calls: [Identity.Admits], [Identity.Keeps]
-// and [Identity.Believes]. Unit tests reach them and the wait for a Call, but sweeps and searches do not.
+// that depend on that are pure functions, which the transport calls: [Identity.Admits], [Identity.Keeps],
+// [Identity.Believes] and [Identity.IsImpostor]. Unit tests reach them and the wait for a Call, but sweeps and
+// searches do not.
 //
 // # Rollback detection
 //
