@@ -194,7 +194,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		s.InFlight = nil // The batches in flight may be lost. Submitting them again is safe.
 		s.Deadlines, s.DeletionSearch = nil, DeletionSearch{}
 		s.Expiring, s.AwaitsExpiries = nil, false
-		s.Deletions, s.DeletionRequest = nil, 0
+		s.Deletions, s.ProposedDeletions, s.DeletionRequest = nil, nil, 0
 		s.Reconfig, s.ConfigWrittenAt, s.ConfigRequest, s.AgreedTicks = PendingReconfig{}, 0, 0, 0
 		// The outcome of a pending reconfiguration is unknown. Read-only clients reconnect to get
 		// full service.
@@ -435,6 +435,9 @@ func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protoco
 	}
 	if o.Result.Op == tree.ExpireSession {
 		s.AwaitsExpiries = false
+	}
+	if o.Result.Op == tree.DeleteContainer && o.Postponed > 0 {
+		s.requeueDeletions(o.Postponed)
 	}
 	s.noteExpiry(o, out)
 	for _, session := range o.ClosedSessions {

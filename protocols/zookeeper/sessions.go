@@ -207,7 +207,7 @@ func (s *Server) findDeletions(now time.Duration) {
 		}
 		*search = DeletionSearch{FoundBefore: search.Found}
 		s.NextContainerCheck = now + s.Options.ContainerInterval/2
-		// The new list includes the rest of the old list, and any batch that was lost or postponed.
+		// The new list includes the rest of the old list, and any batch that was lost.
 		s.Deletions, s.DeletionRequest = nil, 0
 	}
 	var paths []string
@@ -232,9 +232,18 @@ func (s *Server) requestDeletions(now time.Duration, out *protocols.Effects) {
 		}
 		length := s.batchLength(entries)
 		request := s.batchRequest(now, entries[:length:length])
+		s.ProposedDeletions = slices.Clone(s.Deletions[:length])
 		s.Deletions, s.DeletionRequest, s.DeletionsProposedAt = s.Deletions[length:], request.Request, now
 		s.stepReplicator(now, request, out)
 	}
+}
+
+// requeueDeletions queues again the given number of deletions at the end of the latest batch, which its
+// budget has postponed. They go last, so that the other batches get their turn.
+func (s *Server) requeueDeletions(count int) {
+	executed := max(0, len(s.ProposedDeletions)-count)
+	s.Deletions = append(s.Deletions, s.ProposedDeletions[executed:]...)
+	s.ProposedDeletions = nil
 }
 
 // put sets a key in a map, and allocates the map first if it is nil.

@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -207,5 +208,28 @@ func TestContainerIsDeletedWhileTheClockIsNegative(t *testing.T) {
 	}
 	if _, exists := b.server.tree().Stat("/c"); exists {
 		t.Error("the empty container still exists")
+	}
+}
+
+// TestPostponedDeletionsAreProposedAgain checks that deletions which the budget of their batch has left
+// over do not wait for the next search.
+func TestPostponedDeletionsAreProposedAgain(t *testing.T) {
+	b := newFixture(t)
+	b.connect(5, "secret")
+	b.call(5, tree.Operation{Op: tree.Create, Path: "/large", Data: strings.Repeat("x", 100_000)}, false)
+	for _, path := range []string{"/large/a", "/large/b", "/large/c", "/small"} {
+		b.call(5, tree.Operation{Op: tree.CreateTTL, Path: path, Flags: tree.WithTTL, TTL: 1}, false)
+	}
+	b.commit()
+	b.server.Options.Budget, b.server.tree().HasBudget = 1_000_000, true
+	b.passTicks(2) // The second search finds the same znodes.
+	for len(b.log.Held) > 0 {
+		b.log.Replica.Apply(b.log.Held[0])
+		b.log.Held = b.log.Held[1:]
+		b.server.onOwnReply(protocols.Reply{Request: b.server.DeletionRequest})
+		b.step(protocols.Persisted{})
+	}
+	if left := b.server.tree().Owned.Count; left > 0 {
+		t.Errorf("%d expired znodes are left", left)
 	}
 }

@@ -118,6 +118,8 @@ type Server struct {
 	AwaitsExpiries bool
 	// ExpiriesProposedAt is when that batch was proposed.
 	ExpiriesProposedAt time.Duration
+	// ProposedDeletions are the paths in the latest batch of deletions.
+	ProposedDeletions []string
 }
 
 // Options holds the parameters of a Server.
