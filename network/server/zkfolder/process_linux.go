@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -16,12 +17,18 @@ var (
 	mainClass = regexp.MustCompile(`^org\.apache\.zookeeper\.server\.(quorum\.QuorumPeerMain|ZooKeeperServerMain)$`)
 	// dataDirLine matches the setting dataDir in a zoo.cfg.
 	dataDirLine = regexp.MustCompile(`(?m)^[ \t]*dataDir[ \t=:]+(.*\S)`)
+	// userLine matches the real user ID in the status of a process.
+	userLine = regexp.MustCompile(`(?m)^Uid:\t(\d+)`)
 )
 
 // findServer returns the ID of a ZooKeeper process whose snapshots are in one of the folders, or "".
 func findServer(folders []string) string {
 	processes, _ := filepath.Glob("/proc/[0-9]*") // The pattern is well-formed.
+	writers := listWriters(folders)
 	for _, process := range processes {
+		if !writers[userOf(process)] { // Any other local user could stop a migration with a mere command line.
+			continue
+		}
 		dataDir := dataDirOf(process)
 		if dataDir == "" {
 			continue
@@ -34,6 +41,35 @@ func findServer(folders []string) string {
 		if err == nil && slices.ContainsFunc(folders, isUsed) {
 			return filepath.Base(process)
 		}
+	}
+	return ""
+}
+
+// listWriters returns the IDs of root, and of the users who own one of the folders or a file in it.
+func listWriters(folders []string) map[string]bool {
+	writers := map[string]bool{"0": true}
+	add := func(path string) {
+		var info unix.Stat_t
+		if unix.Stat(path, &info) == nil {
+			writers[strconv.FormatUint(uint64(info.Uid), 10)] = true
+		}
+	}
+	for _, folder := range folders {
+		add(folder)
+		files, _ := os.ReadDir(folder) // Whoever reads the data reports what is unreadable.
+		for _, file := range files {
+			add(filepath.Join(folder, file.Name()))
+		}
+	}
+	return writers
+}
+
+// userOf returns the real user ID of a process, given as its folder in /proc, or "" if it has ended. The
+// owner of that folder would not do: it is root for a program such as su, whoever has started it.
+func userOf(process string) string {
+	status, _ := os.ReadFile(process + "/status")
+	if match := userLine.FindSubmatch(status); match != nil {
+		return string(match[1])
 	}
 	return ""
 }
@@ -61,8 +97,8 @@ func dataDirOf(process string) string {
 // maxConfigBytes is the size above which a file is not taken for a zoo.cfg.
 const maxConfigBytes = 1 << 20
 
-// readConfig returns the content of a file, or nil unless it is a small regular one. Any user can start a
-// process that names a pipe or a device.
+// readConfig returns the content of a file, or nil unless it is a small regular one. A process may name
+// a pipe or a device.
 func readConfig(path string) []byte {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > maxConfigBytes {
 		return nil

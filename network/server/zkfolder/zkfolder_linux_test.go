@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"syscall"
 	"testing"
 )
 
@@ -58,4 +59,29 @@ func TestIdleServerIsNoticed(t *testing.T) {
 	input.Close()
 	server.Wait()
 	must(0, guard.Check())
+}
+
+func TestOnlyAUserWhoWritesTheFolderCanBeItsServer(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("only root can start a process as another user")
+	}
+	const user = 54321
+	folder, guard := newFolder(t)
+	server := exec.Command("sh", "-c", "echo; read line", "org.apache.zookeeper.server.ZooKeeperServerMain", "2181", filepath.Dir(folder))
+	server.Dir = "/"
+	server.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: user, Gid: user}}
+	input, output := must(server.StdinPipe()), must(server.StdoutPipe())
+	if err := server.Start(); err != nil {
+		t.Skip("this root cannot change its user: ", err)
+	}
+	defer server.Wait()
+	defer input.Close()
+	must(output.Read(make([]byte, 1)))
+	if err := guard.Check(); err != nil {
+		t.Errorf("a local user is taken for ZooKeeper: %v", err)
+	}
+	must(0, os.Chown(folder+"/log.1", user, user))
+	if guard.Check() == nil {
+		t.Error("the owner of a log is not taken for ZooKeeper")
+	}
 }
