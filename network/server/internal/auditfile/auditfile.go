@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"time"
 
 	"quorumlab/network/server/internal/metric"
 )
@@ -28,6 +29,8 @@ const (
 	spaceDivisor = 4
 	// measureBytes is how much is written between two measurements of the free space.
 	measureBytes = 64 << 10
+	// checkInterval is how long lines may still go to a file that was renamed or deleted without a Reopen.
+	checkInterval = 100 * time.Millisecond
 )
 
 // Config configures a File.
@@ -57,8 +60,10 @@ type File struct {
 	size, limit int64
 	// unmeasured counts the bytes that were written since size and limit were measured.
 	unmeasured int64
-	hasWarned  bool
-	isClosed   bool
+	// checkedAt is when hasLostName last looked.
+	checkedAt time.Time
+	hasWarned bool
+	isClosed  bool
 }
 
 // Open opens the audit log for appending, and creates it and its folder if necessary.
@@ -135,6 +140,8 @@ func (f *File) Write(lines []byte) (written int, err error) {
 	}
 	if f.file == nil {
 		err = f.open()
+	} else if f.hasLostName() {
+		f.reopen() // If this fails, the old file is better than none.
 	}
 	for err == nil && written < len(lines) {
 		part := f.fittingLines(lines[written:])
@@ -149,6 +156,18 @@ func (f *File) Write(lines []byte) (written int, err error) {
 		f.unmeasured += int64(len(part))
 	}
 	return written, err
+}
+
+// hasLostName reports whether another program has renamed or deleted the file. It looks at most once in
+// checkInterval.
+func (f *File) hasLostName() bool {
+	if f.target == "" || time.Since(f.checkedAt) < checkInterval {
+		return false
+	}
+	f.checkedAt = time.Now()
+	written, _ := f.file.Stat()
+	named, _ := os.Stat(f.config.Name)
+	return !os.SameFile(written, named)
 }
 
 // fittingLines returns as many of the lines as fit into the file, and at least one if that is empty.
@@ -191,6 +210,11 @@ func (f *File) rollOver() error {
 func (f *File) Reopen() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	return f.reopen()
+}
+
+// reopen is Reopen for a caller that holds f.mu.
+func (f *File) reopen() error {
 	old := f.file
 	if err := f.open(); err != nil {
 		return err

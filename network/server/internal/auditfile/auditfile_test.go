@@ -63,6 +63,15 @@ func TestReopen(t *testing.T) {
 	wantFiles(t, "map[audit:2\n old:1\n]")
 }
 
+func TestDeletedFileIsCreatedAgain(t *testing.T) {
+	f := openInFolder(t, Config{})
+	write(t, f, "1\n")
+	os.Remove("audit")
+	f.checkedAt = f.checkedAt.Add(-checkInterval)
+	write(t, f, "2\n")
+	wantFiles(t, "map[audit:2\n]")
+}
+
 func TestSmallDiskIsNotFilled(t *testing.T) {
 	const diskBytes = 1 << 20
 	f := openInFolder(t, Config{})
