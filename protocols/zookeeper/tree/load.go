@@ -300,6 +300,17 @@ func (t *Tree) Znodes() iter.Seq[Znode] {
 	}
 }
 
+// SumChanges returns a checksum of the znodes that every write to them changes. It leaves out the list of
+// servers, which a cluster writes by itself.
+func SumChanges(znodes iter.Seq[Znode]) (sum int64) {
+	for z := range znodes {
+		if z.Path != configPath {
+			sum += z.Mzxid + z.Pzxid + int64(z.Aversion)
+		}
+	}
+	return sum
+}
+
 // EndSessions closes all sessions and deletes their ephemeral znodes. All these changes share one
 // zxid.
 func (t *Tree) EndSessions() {

@@ -9,6 +9,7 @@ import (
 	"iter"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -151,7 +152,7 @@ func (s *Service) serveRestore(r *request) (any, error) {
 		}
 		result, err = s.restoreKeys(r, m)
 	case *tree.Tree:
-		result, err = s.restoreTree(r, m.LoadStatus)
+		result, err = s.restoreTree(r, m)
 	}
 	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && apiError.IsOutcomeUnknown() {
 		apiError.Message, apiError.Hint = "the restore is incomplete: "+apiError.Message, "send the same backup again; the restore continues where it stopped"
@@ -200,10 +201,12 @@ func (s *Service) restoreKeys(r *request, existing *kv.Journal) (result adminapi
 }
 
 // restoreTree writes the znodes of the backup in r's body to the cluster, with one log entry for
-// each checksummed part of the backup. The argument progress says which parts an earlier attempt
-// has written; those are skipped. The cluster accepts no clients until it has all parts.
-func (s *Service) restoreTree(r *request, progress tree.LoadStatus) (result adminapi.RestoreResult, err error) {
+// each checksummed part of the backup. The parts that an earlier attempt has written to the existing
+// tree are skipped. The cluster accepts no clients until it has all parts.
+func (s *Service) restoreTree(r *request, existing *tree.Tree) (result adminapi.RestoreResult, err error) {
 	var load tree.Load
+	var skipped int64
+	progress := existing.LoadStatus
 	_, result.Count, err = adminapi.ReadBackup(r.Body, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
 		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
 		if len(part.Puts) > 0 {
@@ -218,6 +221,10 @@ func (s *Service) restoreTree(r *request, progress tree.LoadStatus) (result admi
 			return err
 		}
 		if load.Backup == progress.Backup && load.Part <= progress.Parts {
+			skipped += tree.SumChanges(slices.Values(part.Znodes))
+			if part.IsLast && skipped != tree.SumChanges(existing.Znodes()) {
+				return notEmptyError("this backup has been restored into the cluster before, and znodes have changed since")
+			}
 			return nil
 		}
 		load.Nodes, load.Last = part.Znodes, part.IsLast

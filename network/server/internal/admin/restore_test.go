@@ -136,6 +136,22 @@ func TestRestoreNoticesOtherWriters(t *testing.T) {
 	})
 }
 
+// An operator who wants to undo a mistake must not be told that the backup is restored.
+func TestRepeatedRestoreNoticesChangedZnodes(t *testing.T) {
+	for _, op := range []tree.Op{tree.Delete, tree.SetData, tree.SetACL} {
+		withFixture(t, admin.TreeStore, func(f *fixture) {
+			backup := twoPartBackup(f.t, admin.TreeStore, "x")
+			f.send("PUT /backup", backup).want(200)
+			znodes := f.node.StateMachine().(*tree.Tree)
+			znodes.Sessions[1] = tree.Session{Attachment: 1}
+			readable := []tree.ACL{{Permissions: 1, Identity: tree.Identity{Scheme: "world", ID: "anyone"}}}
+			change := tree.Operation{Op: op, Path: "/a/b", Version: -1, ACL: readable}
+			znodes.Apply(tree.Batch{Entries: []tree.Entry{{Session: 1, Attachment: 1, Number: 1, Operation: change}}})
+			f.send("PUT /backup", backup).want(409, "have changed since")
+		})
+	}
+}
+
 func TestRestoreReportsARejectedPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, admin.Config{Store: admin.TreeStore}, func(r protocols.Requested, out *protocols.Effects) {
