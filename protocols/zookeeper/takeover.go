@@ -18,8 +18,8 @@ import (
 // offers do not change, so the same server is chosen again after any crash. No server that has seen an offer
 // accepts clients until then, even after a restart (TakeoverAwaited).
 //
-// Nobody waits for an observer, whose copy matters only if the voters have lost theirs. If it is chosen
-// beside a voter's, the tree ends up with one of the two, whole.
+// If all voters have a copy, nobody waits for an observer. If its copy is chosen beside a voter's, the tree
+// ends up with one of the two, whole.
 
 // TakeoverChosen is the note of the server whose copy of ZooKeeper's data is to be loaded. Its host must
 // then submit that copy as tree.Load commands. Text describes the copies unless all voters confirm this one.
@@ -100,9 +100,13 @@ func (s *Server) decideOnCopy(out *protocols.Effects) {
 	}
 }
 
-// hasAllOffers reports whether all voters have said what they have.
+// hasAllOffers reports whether all voters have a copy, or all servers have said what they have. If the
+// voters are new machines, the observers may be ZooKeeper's voters.
 func (s *Server) hasAllOffers() bool {
-	return !slices.ContainsFunc(s.Members, func(id protocols.NodeID) bool {
+	if len(s.withCopies(s.Members)) == len(s.Members) {
+		return true
+	}
+	return !slices.ContainsFunc(s.Servers, func(id protocols.NodeID) bool {
 		_, isKnown := s.Offers[id]
 		return !isKnown
 	})

@@ -56,8 +56,9 @@ func TestMostAdvancedCopyIsChosen(t *testing.T) {
 		"behind":               {offers{1: copyAt(6), 3: copyAt(8)}, false},
 		"equal to a higher ID": {offers{1: copyAt(6), 3: copyAt(7)}, true},
 		"equal to a lower ID":  {offers{1: copyAt(7), 3: copyAt(6)}, false},
-		"the only copy":        {offers{1: {}, 3: {}}, true},
+		"the only copy":        {offers{1: {}, 3: {}, 4: {}}, true},
 		"an observer is ahead": {offers{1: {}, 3: {}, 4: copyAt(8)}, false},
+		"it has yet to say so": {offers{1: {}, 3: {}}, false},
 		"a voter is silent":    {offers{1: copyAt(6), 4: copyAt(6)}, false},
 	} {
 		b := newTakeoverFixture(t, copyAt(7))
@@ -97,7 +98,7 @@ func TestCopiesAreCompared(t *testing.T) {
 		for self := protocols.NodeID(1); self <= 3; self++ {
 			b := newTakeoverFixture(t, test.copies[self-1])
 			b.server.Self, b.log.Led = self, self
-			for i, offer := range test.copies {
+			for i, offer := range append(test.copies, TakeoverOffer{}) {
 				b.step(protocols.Received{From: protocols.NodeID(i + 1), Message: offer})
 			}
 			b.tick()
@@ -121,6 +122,7 @@ func TestLoneCopyIsChosenWithAWarning(t *testing.T) {
 		b := newTakeoverFixture(t, copyAt(8))
 		b.step(protocols.Received{From: 1, Message: others})
 		b.step(protocols.Received{From: 3, Message: others})
+		b.step(protocols.Received{From: 4, Message: others})
 		b.tick()
 		at := slices.IndexFunc(b.notes, func(n protocols.Note) bool { return n.Kind == TakeoverChosen })
 		if at < 0 || (b.notes[at].Text == "") != others.HasData {
