@@ -52,6 +52,8 @@ func (s *server) startIncarnation(ctx context.Context) error {
 		return err
 	}
 	driver.OnWaiting = s.reportMissingMembers
+	driver.AwaitsData = s.awaitsRestore.Load()
+	driver.OnAwaitsData = s.awaitOthersData
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
 	if nodeconfig.IsZooKeeper(c.Protocol) {
 		driver.Observers = append(driver.Observers, s.port.Observe)

@@ -72,7 +72,7 @@ func (s *server) observeNotes(step tcp.Step) {
 				"hint", "if the copy in the folder version-2 is the right data, stop all servers, move their data folders away, and start them again")
 			s.onRestored()
 		case zookeeper.TakeoverAwaited:
-			s.awaitOthersCopy()
+			s.awaitOthersData()
 		case zookeeper.TakeoverEnded:
 			s.onRestored()
 		case zookeeper.TakeoverRefused:

@@ -67,6 +67,22 @@ func TestWaitForAnothersCopySurvivesARestart(t *testing.T) {
 	})
 }
 
+// No message but those of the bootstrap tells the majority of the wait.
+func TestMajorityAwaitsTheDataOfAServerThatIsGone(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		majority := []*testServer{c.add(1, "zookeeper", "", 2, 3).start(), c.add(2, "zookeeper", "", 1, 3).start()}
+		c.must(c.add(3, "zookeeper", "awaitRestore: true", 1, 2).start().stop())
+		for _, s := range majority {
+			c.must(s.stop())
+			s.start()
+		}
+		for _, s := range majority {
+			c.wantText(s.call("GET /readyz", ""), "503", "until a backup has been restored")
+			s.wantSession(false)
+		}
+	})
+}
+
 func TestNodeWithDataAwaitsNoRestore(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		s := c.add(1, "zookeeper", "awaitRestore: false").start()

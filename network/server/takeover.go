@@ -176,11 +176,15 @@ func (s *server) awaitData(plan startPlan) (err error) {
 	return failure(writeFileAtomically(s.files, s.foundFilesPath(), func(w io.Writer) error { return json.NewEncoder(w).Encode(plan.foundFiles) }))
 }
 
-// awaitOthersCopy makes a node without a copy of ZooKeeper's data reject clients until another's is loaded.
-func (s *server) awaitOthersCopy() {
-	s.log.Info("another server has ZooKeeper's data, and the node accepts clients once that is loaded")
+// awaitOthersData makes a node reject clients until another's copy of ZooKeeper's data, or the backup that
+// another awaits, is loaded.
+func (s *server) awaitOthersData() {
+	if s.awaitsRestore.Load() {
+		return
+	}
+	s.log.Info("another server has ZooKeeper's data or awaits a backup, and the node accepts clients once it has that data")
 	if err := s.rejectClientsUntilRestored(); err != nil {
-		s.log.Error("the node cannot record that it waits for ZooKeeper's data", "error", err, "hint", "do not restart it before the data is loaded")
+		s.log.Error("the node cannot record that it waits for data", "error", err, "hint", "do not restart it before the data is loaded")
 	}
 }
 

@@ -45,6 +45,7 @@ func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, n
 	nodes := slices.Sorted(slices.Values(append(slices.Collect(maps.Keys(config.Peers)), config.Self)))
 	d.bootstrap = bootstrap.New(protocols.Config{Self: config.Self, Nodes: nodes, Members: members}, d.root)
 	d.bootstrap.MayHaveGrown = config.AdmitsUnknown
+	d.bootstrap.AwaitsData = config.AwaitsData
 	d.root, d.node, d.newNode = d.bootstrap, nil, newNode
 	label, _ := content.Label.(bootstrap.Label)
 	d.identity.Store(uint64(label.Identity()))
@@ -89,6 +90,9 @@ func (d *Driver) onBootstrapNote(note protocols.Note) {
 	switch note.Kind {
 	case bootstrap.Bootstrapped:
 		d.identity.Store(uint64(d.bootstrap.Label.Identity()))
+		if d.bootstrap.AwaitsData && d.config.OnAwaitsData != nil {
+			d.config.OnAwaitsData()
+		}
 	case bootstrap.Waiting:
 		d.log.Info("a new cluster starts when all its members are up, and its observers; an existing one is joined when enough peers answer", "missing", note.Value,
 			"hint", "start them, or remove them from the configuration if they are gone for good; "+

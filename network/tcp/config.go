@@ -62,6 +62,11 @@ type Config struct {
 	// OnWaiting, if not nil, is called by the event loop whenever a new cluster begins to wait for
 	// another set of its initial members and observers.
 	OnWaiting func(missing []protocols.NodeID)
+	// AwaitsData is bootstrap.Node.AwaitsData at the start.
+	AwaitsData bool
+	// OnAwaitsData, if not nil, is called by the event loop if the node forms or joins a cluster that awaits
+	// data. The node's disk records that cluster only after the call has returned.
+	OnAwaitsData func()
 	// Limits bounds the memory and the time that peers and clients can use.
 	Limits Limits
 	// Log receives the driver's log lines. If it is nil, they are discarded.

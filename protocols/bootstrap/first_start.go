@@ -86,6 +86,7 @@ func (n *Node) sharesNoMember(m Hello) bool {
 // decision durable.
 func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) {
 	n.Label.InitialDisks, n.Label.Complete = disks, true
+	n.AwaitsData = n.AwaitsData || n.peersAwaitData()
 	out.Note(protocols.Note{Kind: Bootstrapped, Value: disks})
 	for i := range n.Peers {
 		if p := &n.Peers[i]; n.isOtherCluster(p.Hello) {
@@ -94,6 +95,24 @@ func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) {
 			n.recordHello(p, out)
 		}
 	}
+}
+
+// peersAwaitData reports whether the cluster that the node has just formed or joined awaits data. One peer
+// decides that for a new cluster. In an existing one all must say so, because one may have come too late.
+func (n *Node) peersAwaitData() bool {
+	var awaiting, witnesses int
+	for _, p := range n.configuredPeers() {
+		if p.Hello.Identity() == n.Label.Identity() {
+			witnesses++
+			if p.Hello.AwaitsData {
+				awaiting++
+			}
+		}
+	}
+	if witnesses > 0 {
+		return awaiting == witnesses
+	}
+	return slices.ContainsFunc(n.configuredPeers(), func(p Peer) bool { return p.Hello.AwaitsData })
 }
 
 // retryBootstrap contacts all peers again if this node is still waiting for a new cluster to form.

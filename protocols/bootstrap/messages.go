@@ -36,6 +36,8 @@ type Hello struct {
 	// Members lists the initial voters in the sender's configuration. It is nil if Complete is true, or
 	// if the sender runs an older version.
 	Members []protocols.NodeID
+	// AwaitsData is the sender's Node.AwaitsData.
+	AwaitsData bool
 }
 
 // Progress is a message that tells a peer how many durable writes the sender's disk now holds. With

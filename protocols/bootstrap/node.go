@@ -110,6 +110,11 @@ type Node struct {
 	// LabelDirty is true if the node has learned something about its peers' disks that it has not
 	// yet asked its own disk to save.
 	LabelDirty bool
+
+	// AwaitsData is true if the cluster must not serve clients before it has loaded data from elsewhere. The
+	// caller of New sets it. A node also learns it from its peers, just before its note Bootstrapped. The
+	// caller must then record it durably before the node's next write, and is responsible for the wait.
+	AwaitsData bool
 }
 
 // PendingPersist describes a request to write to disk that is not durable yet.

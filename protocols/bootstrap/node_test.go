@@ -320,3 +320,32 @@ type echo struct{ effect protocols.Effect }
 func (e echo) Step(_ time.Duration, _ protocols.Event, out *protocols.Effects) {
 	*out = append(*out, e.effect)
 }
+
+func TestNewClusterAwaitsTheDataOfOneNode(t *testing.T) {
+	c := newTestCluster(t, 3)
+	c.boot(c.ids...)
+	c.nodes[3].AwaitsData = true
+	c.settle()
+	c.crash(2, 3)
+	c.replaceDisk(2, protocols.Disk{})
+	c.boot(2, 3)
+	c.nodes[3].AwaitsData = true
+	c.settle()
+	for _, id := range c.ids {
+		if n := c.nodes[id]; !n.AwaitsData || n.Phase != Running {
+			t.Errorf("node %d is %s, and awaits data: %t", id, n.Phase, n.AwaitsData)
+		}
+	}
+}
+
+func TestDataThatComesTooLateIsNotAwaited(t *testing.T) {
+	c := newRunningCluster(t, 3)
+	c.nodes[3].AwaitsData = true
+	c.crash(2)
+	c.replaceDisk(2, protocols.Disk{})
+	c.boot(2)
+	c.settle()
+	if n := c.nodes[2]; n.AwaitsData || n.Phase != Running {
+		t.Errorf("the new node is %s, and awaits data: %t", n.Phase, n.AwaitsData)
+	}
+}

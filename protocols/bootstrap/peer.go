@@ -209,6 +209,7 @@ func (n *Node) updatePeer(p *Peer, out *protocols.Effects) {
 			Serial: n.Label.Serial, Incarnation: n.Label.currentIncarnation().ID, Writes: n.Writes,
 			InitialDisks: n.Label.InitialDisks, Complete: n.Label.Complete, Running: running,
 			Observations: slices.Clone(n.Label.Observations[start:end]), Nodes: n.Label.Nodes,
+			AwaitsData: n.AwaitsData,
 		}
 		if !n.Label.Complete {
 			hello.Members = n.Members
