@@ -100,13 +100,16 @@ func (s *Server) decideOnCopy(out *protocols.Effects) {
 	}
 }
 
-// hasAllOffers reports whether all voters have a copy, or all servers have said what they have. If the
+// hasAllOffers reports whether all voters have a copy, or all configured servers have said what they have. If the
 // voters are new machines, the observers may be ZooKeeper's voters.
 func (s *Server) hasAllOffers() bool {
-	if len(s.withCopies(s.Members)) == len(s.Members) {
-		return true
+	awaited := slices.Clone(s.Members)
+	if len(s.withCopies(s.Members)) < len(s.Members) {
+		for _, spec := range s.Options.Specs { // s.Servers also has those that are gone for good.
+			awaited = append(awaited, spec.ID)
+		}
 	}
-	return !slices.ContainsFunc(s.Servers, func(id protocols.NodeID) bool {
+	return !slices.ContainsFunc(awaited, func(id protocols.NodeID) bool {
 		_, isKnown := s.Offers[id]
 		return !isKnown
 	})

@@ -40,9 +40,11 @@ func (o TakeoverOffer) without(zxid int64) TakeoverOffer {
 }
 
 // newTakeoverFixture returns a fixture whose server is the voter 2 of three, beside the observer 4.
+// Server 5 is gone for good.
 func newTakeoverFixture(t *testing.T, own TakeoverOffer) *fixture {
 	b := newFixture(t)
-	b.server.Self, b.log.Led, b.server.Servers, b.server.Members, b.server.Options.Offer = 2, 2, idsOf("1234"), idsOf("123"), own
+	b.server.Self, b.log.Led, b.server.Servers, b.server.Members, b.server.Options.Offer = 2, 2, idsOf("12345"), idsOf("123"), own
+	b.server.Options.Specs = []ServerSpec{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4}}
 	return b
 }
 
