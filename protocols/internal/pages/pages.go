@@ -271,11 +271,11 @@ func (p *Map) Get(key string) (value string, found bool) {
 }
 
 // Set inserts a key or replaces its value.
-func (p *Map) Set(key, value string) { p.SetJoined(key, nil, value) }
+func (p *Map) Set(key, value string) { p.SetJoined(key, nil, "", value) }
 
-// SetJoined is like Set with the value string(head)+tail, but copies a long tail only once.
-func (p *Map) SetJoined(key string, head []byte, tail string) {
-	valueSize := uint64(len(head) + len(tail))
+// SetJoined is like Set with the value string(head)+middle+tail, but copies a long middle or tail only once.
+func (p *Map) SetJoined(key string, head []byte, middle, tail string) {
+	valueSize := uint64(len(head) + len(middle) + len(tail))
 	if len(p.Groups) == 0 {
 		p.Groups = append(p.Groups, []string{""})
 	}
@@ -285,13 +285,10 @@ func (p *Map) SetJoined(key string, head []byte, tail string) {
 	if !at.found {
 		p.Count++
 	}
-	if !at.found && len(page) > maxPageSize { // The page holds one large entry, which is not worth copying.
-		own := string(binary.AppendUvarint(appendKey(nil, 0, key), valueSize)) + string(head) + tail
-		if at.from == 0 {
-			p.replace(where, own, page)
-		} else {
-			p.replace(where, page, own)
-		}
+	if valueSize > maxPageSize || !at.found && len(page) > maxPageSize { // A large entry is not worth copying again.
+		own := string(binary.AppendUvarint(appendKey(nil, 0, key), valueSize)) + string(head) + middle + tail
+		pages := []string{page[:at.from], own, restOfPage(page, at.to, key)}
+		p.replace(where, slices.DeleteFunc(pages, func(page string) bool { return page == "" })...)
 		return
 	}
 	// Buffers of 64 bytes hold most keys, and stay on the stack.
@@ -303,12 +300,22 @@ func (p *Map) SetJoined(key string, head []byte, tail string) {
 			after, at.to = appendKey(make([]byte, 0, 64), shared+n, rest[n:]), body
 		}
 	}
-	page = page[:at.from] + string(entry) + string(head) + tail + string(after) + page[at.to:]
+	page = page[:at.from] + string(entry) + string(head) + middle + tail + string(after) + page[at.to:]
 	if _, more := p.next(where); len(page) > maxPageSize {
 		p.replace(where, splitPage(page, !more)...)
 	} else {
 		p.replace(where, page)
 	}
+}
+
+// restOfPage returns the entries from offset on as a page of their own. key is at least the key before them,
+// and less than their first.
+func restOfPage(page string, offset int, key string) string {
+	if offset == 0 || offset == len(page) {
+		return page[offset:]
+	}
+	shared, rest, body := keyAt(page, offset)
+	return string(appendKey(nil, 0, key[:shared]+rest)) + page[body:]
 }
 
 // replace replaces the page (a string of packed map entries) at ref with zero or more pages. Pages
@@ -379,7 +386,30 @@ func (p *Map) Remove(key string) bool {
 // RemoveSorted deletes the given keys, which exist and are in increasing order. It rewrites each page
 // once, however many of the keys it has.
 func (p *Map) RemoveSorted(keys []string) {
-	var key, kept []byte
+	p.Count -= len(keys)
+	hasEmptyGroups := false
+	// Removing a group moves all later ones, so empty groups stay in place until the end.
+	for rest := (Map{Groups: p.Groups}); len(keys) > 0; rest.Groups = rest.Groups[1:] {
+		rest.Groups = rest.Groups[rest.findPage(keys[0]).group:]
+		count := len(keys)
+		if len(rest.Groups) > 1 {
+			_, next, _ := keyAt(rest.Groups[1][0], 0)
+			count, _ = slices.BinarySearch(keys, next)
+		}
+		group := Map{Groups: rest.Groups[:1]}
+		group.removeFromPages(keys[:count])
+		hasEmptyGroups = hasEmptyGroups || len(group.Groups) == 0
+		keys = keys[count:]
+	}
+	if hasEmptyGroups {
+		p.Groups = slices.DeleteFunc(p.Groups, func(group []string) bool { return len(group) == 0 })
+	}
+}
+
+// removeFromPages is like RemoveSorted, but leaves Count as it is. If it removes the only group, the slot of
+// that group becomes nil.
+func (p *Map) removeFromPages(keys []string) {
+	key, kept := make([]byte, 0, 64), make([]byte, 0, maxPageSize) // These stay on the stack.
 	for len(keys) > 0 {
 		where := p.findPage(keys[0])
 		page, before := p.at(where), len(keys)
@@ -401,7 +431,6 @@ func (p *Map) RemoveSorted(keys []string) {
 		if len(keys) == before {
 			panic("pages: a key to remove is missing or out of order")
 		}
-		p.Count -= before - len(keys)
 		p.shrink(where, string(kept))
 	}
 }

@@ -69,6 +69,33 @@ func TestPages(t *testing.T) {
 	})
 }
 
+// TestRemoveSortedAcrossGroups removes runs of keys that empty many groups, and checks the map and a copy.
+func TestRemoveSortedAcrossGroups(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var pages Map
+		var removed []string
+		all, want := map[string]string{}, map[string]string{}
+		run, value := rapid.IntRange(1, 300).Draw(t, "run"), strings.Repeat("v", rapid.IntRange(100, 600).Draw(t, "length"))
+		removedRuns := rapid.IntRange(0, 1).Draw(t, "parity")
+		for i := range 300 {
+			key := fmt.Sprintf("key%03d", i)
+			pages.Set(key, value)
+			all[key] = value
+			if i/run%2 == removedRuns {
+				removed = append(removed, key)
+			} else {
+				want[key] = value
+			}
+		}
+		kept := pages.Copy()
+		pages.RemoveSorted(removed)
+		pages.Set("key150+", value)
+		want["key150+"] = value
+		checkPages(t, &pages, want)
+		checkPages(t, &kept, all)
+	})
+}
+
 // TestPagesTakeLittleMemory: keys that come in any order take hardly more than their
 // values and what they do not share.
 func TestPagesTakeLittleMemory(t *testing.T) {

@@ -56,13 +56,15 @@ func (n *node) numbers() [numberCount]int64 {
 }
 
 // pack encodes the znode as a string: its numbers as varints, then its ACL, then its data.
-func (n *node) pack() string { return string(n.appendHead(make([]byte, 0, usualHeadBytes))) + n.Data }
+func (n *node) pack() string {
+	return string(n.appendHead(make([]byte, 0, usualHeadBytes))) + n.ACL.Entries + n.Data
+}
 
 // usualHeadBytes is enough for the encoding of a znode without data and ACL. A buffer of this size
 // stays on the stack.
 const usualHeadBytes = 64
 
-// appendHead appends the part of the znode's encoding that precedes its data.
+// appendHead appends the part of the znode's encoding that precedes the entries of its ACL and its data.
 func (n *node) appendHead(packed []byte) []byte {
 	for _, number := range n.numbers() {
 		packed = binary.AppendVarint(packed, number)
@@ -71,7 +73,7 @@ func (n *node) appendHead(packed []byte) []byte {
 	if n.NoData {
 		head |= 1
 	}
-	return append(binary.AppendUvarint(packed, head), n.ACL.Entries...)
+	return binary.AppendUvarint(packed, head)
 }
 
 // appendText appends the length of text as a varint, followed by its bytes.

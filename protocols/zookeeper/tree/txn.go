@@ -166,7 +166,7 @@ func (c *txn) commit() {
 			continue
 		}
 		if s.exists {
-			c.Nodes.SetJoined(nodeKey(s.path), s.appendHead(make([]byte, 0, usualHeadBytes)), s.Data)
+			c.Nodes.SetJoined(nodeKey(s.path), s.appendHead(make([]byte, 0, usualHeadBytes)), s.ACL.Entries, s.Data)
 		} else if s.isStored {
 			c.removedKeys = append(c.removedKeys, nodeKey(s.path))
 		}
