@@ -43,6 +43,9 @@ const (
 	quotaSearchReserve Work = 10_000_000
 )
 
+// usualPathBytes is the length of a path up to which ephemeralWork covers the second of its two copies.
+const usualPathBytes = 128
+
 // DefaultBudget is the budget of a request on a real server. It suffices for a multi of a megabyte that
 // creates or deletes small znodes, and lets a session own 100,000 ephemeral znodes with paths of 35 bytes.
 const DefaultBudget Work = 200_000_000

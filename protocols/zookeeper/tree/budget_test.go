@@ -74,6 +74,24 @@ func TestEphemeralsAreLimited(t *testing.T) {
 	}
 }
 
+// TestWritesBelowQuotaAreServed checks that the budget admits a megabyte of writes below an enforced quota,
+// which are 32,000 with these paths. The test has a hundredth of both.
+func TestWritesBelowQuotaAreServed(t *testing.T) {
+	c := openSession(New())
+	limits := Operation{Op: Create, Path: quotaRoot + "/m" + limitsNode, Data: "count=-1,bytes=-1=;countHardLimit=9000000", ACL: everybody}
+	c.do(multi(create("/m", 0), create(quotaRoot+"/m", 0), limits, create(quotaRoot+"/m"+statsNode, 0)))
+	var writes []Operation
+	for i := range 320 {
+		path := fmt.Sprintf("/m/n%07d", i)
+		c.do(Operation{Op: Create, Path: path, Data: strings.Repeat("x", 1000), ACL: everybody})
+		writes = append(writes, at(SetData, path))
+	}
+	batch := Batch{Entries: []Entry{c.entry(multi(writes...))}, EnforceQuotas: true}
+	if outcome := c.tree.Execute(BudgetedBatch{Batch: batch, Budget: DefaultBudget / 100}, nil)[0]; outcome.Result.Failed() {
+		t.Errorf("the multi fails after %d units of work", outcome.Work)
+	}
+}
+
 // TestOldPoisonIsCheap checks that a multi which exhausted earlier versions succeeds in a log without
 // budgets, as it did for a replica with enough memory.
 func TestOldPoisonIsCheap(t *testing.T) {

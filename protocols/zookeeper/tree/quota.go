@@ -21,6 +21,8 @@ type quotaCache struct {
 	folder string
 	// limited holds those of folder and its ancestors that have a quota, the nearest last.
 	limited []string
+	// absent is the last path that was found to have no folder, or "". A write searches for its quota twice.
+	absent string
 	// storedUsage holds, by path, what the descendants in the tree use, without the staged changes.
 	storedUsage map[string]usage
 }
@@ -43,7 +45,8 @@ func (c *txn) quotaPath(path string) string {
 		}
 		name, _, _ := strings.Cut(path[len(c.folder)+1:], "/")
 		next := path[:len(c.folder)+1+len(name)]
-		if !c.exists(quotaRoot + next) {
+		if next == c.absent || !c.exists(quotaRoot+next) {
+			c.absent = next
 			break
 		}
 		c.folder = next
@@ -85,8 +88,11 @@ func (c *txn) withinQuota(path string, nodeCount, byteCount int) bool {
 	allows, _ := c.node(quotaRoot + at + limitsNode)
 	uses, found := c.node(quotaRoot + at + statsNode)
 	exceeded := func(limit, used string, more int) bool {
+		if more == 0 {
+			return false
+		}
 		most := c.quotaValue(allows.Data, limit)
-		return more != 0 && most >= 0 && c.quotaValue(uses.Data, used)+int64(more) > most
+		return most >= 0 && c.quotaValue(uses.Data, used)+int64(more) > most
 	}
 	return !found || !exceeded("countHardLimit", "count", nodeCount) && !exceeded("byteHardLimit", "bytes", byteCount)
 }
@@ -112,6 +118,7 @@ func (c *txn) quotaValue(text, name string) int64 {
 // quota covers.
 func (c *txn) addUsage(path string, nodeCount, byteCount int) {
 	if below, ok := strings.CutPrefix(path, quotaRoot); ok && nodeCount != 0 {
+		c.absent = ""
 		if of, ok := strings.CutSuffix(below, limitsNode); ok && of != "" && isWithin(c.folder, of) {
 			above, _, _ := splitPath(of)
 			c.ascendTo(above)
