@@ -2,6 +2,7 @@ package zookeeper
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -313,5 +314,45 @@ func TestWorkBringsSnapshotsForward(t *testing.T) {
 	small := extraBytes(tree.Operation{Op: tree.Create, Path: "/small"})
 	if large != 0 || expensive < 10_000 || small != 0 {
 		t.Errorf("a large, an expensive and a small request add %d, %d and %d bytes", large, expensive, small)
+	}
+}
+
+// TestRestoredWatchesReserveTheirRoom checks that many watches are restored without growing maps step by step,
+// and that repeated paths keep no room.
+func TestRestoredWatchesReserveTheirRoom(t *testing.T) {
+	const count = 5000
+	b := newFixture(t)
+	b.connect(5, "distinct")
+	b.connect(6, "repeated")
+	var paths []string
+	for i := range count {
+		paths = append(paths, fmt.Sprint("/", i))
+	}
+	for i, exist := range [][]string{paths, slices.Repeat(paths[:1], count)} {
+		request := Request{Operation: tree.Operation{Op: SetWatches}, WatchRequest: WatchRequest{Exist: exist}}
+		b.step(protocols.Received{From: protocols.NodeID(5 + i), Message: request})
+	}
+	distinct, repeated := b.server.Watches.ByConnection[5].List, b.server.Watches.ByConnection[6].List
+	if len(distinct) != count || cap(distinct) != count || len(repeated) != 1 || cap(repeated) > count/10 {
+		t.Errorf("%d watches have room for %d, and %d for %d", len(distinct), cap(distinct), len(repeated), cap(repeated))
+	}
+}
+
+// TestDisconnectedWatchersShareOneSweep checks that a write which disconnects many watchers does not also pay
+// for removing all their other watches.
+func TestDisconnectedWatchersShareOneSweep(t *testing.T) {
+	const watchers, watches = 20, 500
+	b := newFixture(t)
+	for id := protocols.NodeID(10); id < 10+watchers; id++ {
+		b.connect(id, fmt.Sprint(id))
+		b.server.Watches.add(id, "/", PersistentWatch)
+		for i := range watches {
+			b.server.Watches.add(id, fmt.Sprint("/", id, "/", i), DataWatch)
+		}
+	}
+	write := tree.Outcome{Changes: []tree.AppliedChange{{Kind: tree.DataChanged, Path: "/"}}}
+	b.server.triggerWatches(&write, 0, new(protocols.Effects))
+	if left := len(b.server.Watches.ByPath); len(b.server.Connections) > 0 || left < watchers*watches/2 {
+		t.Errorf("the write leaves %d connections and %d watched paths", len(b.server.Connections), left)
 	}
 }

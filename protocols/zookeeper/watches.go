@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -197,22 +198,50 @@ func (w *WatchedPaths) remove(position int32) {
 	delete(w.ByPath, path)
 	w.List[position] = moved
 	w.List = slices.Delete(w.List, last, last+1)
-	if cap(w.List) > maxSparseFactor*(len(w.List)+maxSparseFactor) {
-		w.shrink()
-	}
+	w.shrink()
 }
 
 // maxSparseFactor limits the room that a connection keeps for each of its watched paths. A map never gives
 // memory back by itself.
 const maxSparseFactor = 16
 
-// shrink moves the paths to a list and a map of the right size.
+// shrink frees the unused room if there is too much.
 func (w *WatchedPaths) shrink() {
-	byPath := make(map[string]WatchedPath, len(w.List))
-	for _, path := range w.List {
-		byPath[path] = w.ByPath[path]
+	if cap(w.List) > maxSparseFactor*(len(w.List)+maxSparseFactor) {
+		w.resize(0)
 	}
-	w.List, w.ByPath = append([]string(nil), w.List...), byPath
+}
+
+// resize moves the paths to a list and a map with room for the given number of further paths.
+func (w *WatchedPaths) resize(room int) {
+	w.List = append(make([]string, 0, len(w.List)+room), w.List...)
+	w.ByPath = withRoom(w.ByPath, room)
+}
+
+// withRoom returns a copy of a map with room for the given number of further paths.
+func withRoom[V any](byPath map[string]V, room int) map[string]V {
+	resized := make(map[string]V, len(byPath)+room)
+	maps.Copy(resized, byPath)
+	return resized
+}
+
+// reserve makes room for a connection's watches on count more paths. A map that grows by itself hashes
+// its keys again whenever it doubles.
+func (w *WatchManager) reserve(client protocols.NodeID, count int) {
+	if count > len(w.ByPath) {
+		w.ByPath = withRoom(w.ByPath, count)
+	}
+	if watched := w.ByConnection[client]; count > len(watched.List) {
+		watched.resize(count)
+		put(&w.ByConnection, client, watched)
+	}
+}
+
+// shrink frees the room that a connection has reserved and hardly uses.
+func (w *WatchManager) shrink(client protocols.NodeID) {
+	watched := w.ByConnection[client]
+	watched.shrink()
+	w.ByConnection[client] = watched
 }
 
 // setWatchers replaces the watches on a path. An empty list removes the path. The map keeps the string path.
@@ -224,11 +253,12 @@ func (w *WatchManager) setWatchers(path string, watchers Watchers) {
 	}
 }
 
-// removeConnection ends all watches of a connection. If there are many, later calls of sweep free them.
-func (w *WatchManager) removeConnection(client protocols.NodeID) {
+// removeConnection ends all watches of a connection, and frees about sweepBytes of their memory. Later calls
+// of sweep free the rest.
+func (w *WatchManager) removeConnection(client protocols.NodeID, sweepBytes int) {
 	if paths := w.ByConnection[client].List; len(paths) > 0 {
 		w.Closed = append(w.Closed, ClosedWatcher{Connection: client, Paths: paths})
-		w.sweep(closingSweepBytes)
+		w.sweep(sweepBytes)
 	}
 	delete(w.ByConnection, client)
 	delete(w.Bytes, client)
@@ -276,7 +306,7 @@ func (s *Server) limitWatches(out *protocols.Effects) {
 			}
 		}
 		s.closeConnection(largest, ReasonTooManyWatches, out)
-		s.Watches.removeConnection(largest)
+		s.Watches.removeConnection(largest, closingSweepBytes)
 	}
 }
 
@@ -335,6 +365,7 @@ func (s *Server) triggerWatches(o *tree.Outcome, limit tree.Work, out *protocols
 		}
 	}
 	for _, client := range ordered.Keys(n.missed) {
+		s.Watches.removeConnection(client, closingSweepBytes/len(n.missed))
 		s.closeConnection(client, ReasonTooManyEvents, out)
 	}
 	return n.work
@@ -397,10 +428,15 @@ func (n *notifier) notify(client protocols.NodeID, earlier []protocols.NodeID) {
 	}
 	n.work += tree.Work(len(n.change.Path) / 8) // Each client gets its own encoding.
 	n.notified = append(n.notified, client)
-	if len(*n.out) == cap(*n.out) { // append would grow a long list in many small steps.
-		*n.out = slices.Grow(*n.out, len(*n.out))
+	sendEvent(client, n.event, n.out)
+}
+
+// sendEvent sends one of possibly very many watch events.
+func sendEvent(client protocols.NodeID, event protocols.Message, out *protocols.Effects) {
+	if len(*out) == cap(*out) { // append would grow a long list in many small steps.
+		*out = slices.Grow(*out, len(*out))
 	}
-	n.out.Send(client, n.event)
+	out.Send(client, event)
 }
 
 // parent returns the path of a znode's parent.
@@ -434,9 +470,16 @@ func (s *Server) processWatchRequest(client protocols.NodeID, request *Request, 
 	return result
 }
 
+// manyWatches is the number of restored watches above which room is reserved for them.
+const manyWatches = 1000
+
 // setWatches restores the watches of a client that has reconnected. A one-time watch on a znode
 // that changed in the meantime is triggered instead.
 func (s *Server) setWatches(client protocols.NodeID, w *WatchRequest, out *protocols.Effects) {
+	if count := len(w.Data) + len(w.Exist) + len(w.Children) + len(w.Persistent) + len(w.Recursive); count > manyWatches {
+		s.Watches.reserve(client, count)
+		defer s.Watches.shrink(client) // The paths may be repeated, or their watches triggered.
+	}
 	restore := func(paths []string, kinds WatchKinds, existed bool) {
 		for _, path := range paths {
 			change := tree.Change{Path: path}
@@ -456,7 +499,7 @@ func (s *Server) setWatches(client protocols.NodeID, w *WatchRequest, out *proto
 				s.Watches.add(client, path, kinds)
 			} else { // As in ZooKeeper, the znode's ACL does not hide this event.
 				change.Path = strings.Clone(path)
-				out.Send(client, WatchEvent{Zxid: -1, Change: change}) // The event may stand for several changes.
+				sendEvent(client, WatchEvent{Zxid: -1, Change: change}, out) // The event may stand for several changes.
 			}
 		}
 	}
