@@ -1,6 +1,7 @@
 package jute
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -278,4 +279,14 @@ func (c *coder) parts(o *tree.Operation) {
 		}
 		o.Parts = append(o.Parts, part)
 	}
+}
+
+// IsMulti reports whether a client's packet is a Multi or a MultiRead. Such a request may take 17 times the
+// size of its packet once it is decoded.
+func IsMulti(packet []byte) bool {
+	if len(packet) < 8 {
+		return false
+	}
+	op := tree.Op(binary.BigEndian.Uint32(packet[4:]))
+	return op == tree.Multi || op == tree.MultiRead
 }

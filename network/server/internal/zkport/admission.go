@@ -35,6 +35,10 @@ const (
 	// memory, a connection needs one of a few permits to read a large request. It loses the permit
 	// after this time if the client is still sending the request, or is not reading its responses.
 	readSlotTimeout = time.Second
+	// A multi with a packet of more than maxShortMultiBytes may take megabytes once it is decoded. At most
+	// maxDecodedMultis of them wait for the node in that form, and the others as packets.
+	maxShortMultiBytes = 64 << 10
+	maxDecodedMultis   = 4
 )
 
 // budget counts the bytes of memory that clients' requests or responses take, against a limit. The
@@ -269,37 +273,48 @@ func (c *connection) hasRoom() bool {
 // requests has room for more, or the connection is closed.
 //
 // To bound memory, a connection needs one of a few permits to read a large request. If this
-// connection holds a permit, awaitRoom releases it after the wait.
+// connection holds permits, awaitRoom releases them after the wait.
 func (c *connection) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for !c.hasRoom() && !c.isClosed() {
 		c.progress.Wait()
 	}
-	c.releaseReadSlot()
+	c.readSlot.release()
+	c.multiSlot.release()
 }
 
-// acquireReadSlot waits for one of the few permits to read a large request, which bound the memory
-// of such requests. It reports false if the connection is closed first.
-func (c *connection) acquireReadSlot() bool {
-	c.awaitsReadSlot.Store(true)
-	defer c.awaitsReadSlot.Store(false)
+// slot is a connection's claim on one of a semaphore's few permits. The connection's mu guards it.
+type slot struct {
+	semaphore chan struct{}
+	// since is when the connection got its permit, or zero if it has none.
+	since time.Time
+}
+
+// acquire waits for a permit. It reports false if the connection is closed first.
+func (c *connection) acquire(s *slot) bool {
+	c.awaitsSlot.Store(true)
+	defer c.awaitsSlot.Store(false)
 	select {
-	case c.port.readSlots <- struct{}{}:
+	case s.semaphore <- struct{}{}:
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.readSlotSince = time.Now()
+		s.since = time.Now()
 		return true
 	case <-c.closed:
 		return false
 	}
 }
 
-// releaseReadSlot gives back the connection's permit to read a large request, if it has one. Only a
-// few such permits exist, to bound memory. The caller holds c.mu.
-func (c *connection) releaseReadSlot() {
-	if !c.readSlotSince.IsZero() {
-		c.readSlotSince = time.Time{}
-		<-c.port.readSlots
+// release gives back the permit, if the connection has one.
+func (s *slot) release() {
+	if !s.since.IsZero() {
+		s.since = time.Time{}
+		<-s.semaphore
 	}
+}
+
+// isHeldFor reports whether the connection has had its permit for at least the given time.
+func (s *slot) isHeldFor(duration time.Duration, now time.Time) bool {
+	return !s.since.IsZero() && now.Sub(s.since) >= duration
 }

@@ -68,8 +68,8 @@ type connection struct {
 	// sessionless is the connection's entry in the list of connections that have not requested a
 	// session or lack a required login, or nil. Port.mu guards it.
 	sessionless *list.Element
-	// awaitsReadSlot is true while the connection waits for a permit to read a large request.
-	awaitsReadSlot atomic.Bool
+	// awaitsSlot is true while the connection waits for a permit to read or to decode a large request.
+	awaitsSlot atomic.Bool
 
 	mu sync.Mutex
 	// progress wakes the goroutine that reads from the client when requests have been passed to the
@@ -86,9 +86,8 @@ type connection struct {
 	// isHeldBack is true if a limit keeps the client's next request from the node, and the event
 	// loop has not been asked to retry it yet.
 	isHeldBack bool
-	// readSlotSince is when the connection got its permit to read a large request, or zero if it
-	// has none.
-	readSlotSince time.Time
+	// readSlot is the permit to read a large request, and multiSlot that to decode a long multi.
+	readSlot, multiSlot slot
 	// out holds the messages that wait to be written to the client.
 	out []outgoingMessage
 	// unsentBytes is the approximate size of the messages that are queued for the client.
@@ -157,6 +156,7 @@ func newConnection(p *Port, conn net.Conn) *connection {
 		port: p, address: address, acceptedAt: time.Now(), closed: make(chan struct{}), finished: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
 	c.progress.L = &c.mu
+	c.readSlot.semaphore, c.multiSlot.semaphore = p.readSlots, p.multiSlots
 	c.socket = &socket{Conn: socketio.Wrap(conn), retryInterval: p.config.Limits.checkInterval()}
 	c.socket.timeout.Store(int64(handshakeTimeout))
 	c.conn = c.socket
@@ -249,7 +249,8 @@ func (c *connection) run(transport Transport) {
 		c.popAnswered()
 	}
 	c.chargeMemory(-c.ownBytes)
-	c.releaseReadSlot()
+	c.readSlot.release()
+	c.multiSlot.release()
 	c.out, c.released = nil, true
 	c.mu.Unlock()
 	c.link.Close()
@@ -368,12 +369,16 @@ func (c *connection) readPacket(pooled *[]byte) ([]byte, error) {
 		return nil, err
 	case length < 0 || length > limit:
 		return nil, newDropError(reasonPacketTooLarge, fmt.Sprintf("a packet has %d bytes, and the limit is %d (jute.maxbuffer)", length, limit))
-	case length > maxSmallRequestBytes && !c.acquireReadSlot():
+	case length > maxSmallRequestBytes && !c.acquire(&c.readSlot):
 		return nil, errConnectionClosed
 	case !jute.HasPacket(c.reader):
 		*pooled = c.port.packetBuffers.Get()
 	}
-	return jute.ReadPacketInto(c.reader, pooled, limit)
+	packet, err := jute.ReadPacketInto(c.reader, pooled, limit)
+	if err == nil && length > maxShortMultiBytes && jute.IsMulti(packet) && !c.acquire(&c.multiSlot) {
+		return nil, errConnectionClosed
+	}
+	return packet, err
 }
 
 // readLoop waits until the handshake is answered, and then passes the client's requests to the node

@@ -6,13 +6,14 @@ type Usage struct {
 	ReadSlots, Bodies, Encoders, Waiters int
 	InFlight, LargeBytes, OutputBytes    int64
 	Pending, QueuedBytes, UnsentBytes    int
+	MultiSlots                           int
 }
 
 // Usage returns the resources that are in use now.
 func (p *Port) Usage() Usage {
 	u := Usage{
 		ReadSlots: len(p.readSlots), Encoders: 1 - len(p.encodingBuffer), Pending: p.outstanding(),
-		InFlight: p.inFlight.Load(), LargeBytes: p.largeInFlight.used.Load(), OutputBytes: p.output.used.Load(),
+		MultiSlots: len(p.multiSlots), InFlight: p.inFlight.Load(), LargeBytes: p.largeInFlight.used.Load(), OutputBytes: p.output.used.Load(),
 	}
 	p.forEachConnection(func(c *connection) {
 		u.QueuedBytes += c.queuedBytes

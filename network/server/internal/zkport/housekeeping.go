@@ -37,6 +37,9 @@ func (p *Port) runHousekeeping() {
 			if c.checkBacklog(now) {
 				backlogged = append(backlogged, c)
 			}
+			if c.blocksMultis(now) {
+				c.close(newDropError(reasonNotReading, "its multi waits behind unread answers, and other clients need its memory"))
+			}
 		}
 		// A client trusts its session while it hears the server. So the node must be running: it is the
 		// node that disconnects clients when it loses its leader.
@@ -66,14 +69,24 @@ func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 		return false
 	}
 	hasQueued := c.admitted < len(c.pending)
-	waits := c.awaitsReadSlot.Load() || hasQueued && now.Sub(c.pending[c.admitted].receivedAt) >= interval
+	waits := c.awaitsSlot.Load() || hasQueued && now.Sub(c.pending[c.admitted].receivedAt) >= interval
 	if isBacklogged = waits && c.socket.stalledFor(now) < 4*interval; isBacklogged {
 		c.link.DeliverAhead(zookeeper.Backlogged{})
 	}
-	if now.Sub(c.readSlotSince) >= readSlotTimeout && (!hasQueued || c.unsentBytes > 0) {
-		c.releaseReadSlot()
+	isSending := !hasQueued && !c.awaitsSlot.Load()
+	if c.readSlot.isHeldFor(readSlotTimeout, now) && (isSending || c.unsentBytes > 0) {
+		c.readSlot.release()
 	}
 	return isBacklogged
+}
+
+// blocksMultis reports whether the client has long held one of the permits to decode a long multi, all of
+// which are taken, because it does not read its responses.
+func (c *connection) blocksMultis(now time.Time) bool {
+	limits := &c.port.config.Limits
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.multiSlot.isHeldFor(limits.StallTimeout, now) && c.unsentBytes > limits.Unsent && len(c.port.multiSlots) == maxDecodedMultis
 }
 
 // answerQueuedHeartbeats answers a client's pings directly, bypassing the node's event loop, if

@@ -10,6 +10,7 @@ import (
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/protocols"
 	service "quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -197,5 +198,27 @@ func TestEarlyHeartbeatHasTheZxidOfTheLastEvent(t *testing.T) {
 		s.finishWrites()
 		c.read()
 		c.read()
+	})
+}
+
+// A long multi takes many times the size of its packet. Clients that read nothing must neither pile them up,
+// nor keep others from sending theirs.
+func TestFewLongMultisAreDecoded(t *testing.T) {
+	parts := slices.Repeat([]tree.Operation{{Op: tree.Check, Path: "/"}}, 5000)
+	multi := jute.AppendRequest(nil, &service.Request{Xid: 2, Operation: tree.Operation{Op: tree.Multi, Parts: parts}})
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Unsent: 1}}, func(t *testing.T, s *fixture) {
+		for range 6 {
+			c := s.unbuffered(time.Hour)
+			c.send(list(1))
+			s.gets(1)
+			c.send(multi)
+		}
+		s.unbuffered(time.Hour).send(multi)
+		advance(time.Second)
+		if queued := s.port.Usage().QueuedBytes; queued > 4*300*len(parts) {
+			t.Errorf("the decoded requests take %d bytes", queued)
+		}
+		advance(3 * time.Second)
+		wantEqual(t, "executed multis", len(s.node.asked), 1)
 	})
 }

@@ -140,6 +140,8 @@ type Port struct {
 	// readSlots is a semaphore that bounds the number of large requests that are being read or wait
 	// for the node.
 	readSlots chan struct{}
+	// multiSlots is a semaphore that bounds the number of long multis that are decoded and wait for the node.
+	multiSlots chan struct{}
 	// packetBuffers holds the buffers for requests that do not fit into a connection's own.
 	packetBuffers bufferpool.Pool
 	// output counts the memory of all queued responses and watch events, including large responses
@@ -194,6 +196,7 @@ func New(config Config) *Port {
 		anonymousLines:   lineLimit{burst: 1000, interval: time.Second},
 		largeInFlight:    budget{limit: int64(min(limits.RequestBytes, maxLargeInFlightBytes))},
 		readSlots:        make(chan struct{}, max(minReadSlots, limits.RequestBytes/int(limits.Packet))),
+		multiSlots:       make(chan struct{}, maxDecodedMultis),
 		output:           budget{limit: int64(limits.Queue)},
 		encodingBuffer:   make(chan []byte, 1),
 		wordAnswers:      map[string]*coalescer[[]byte]{},
