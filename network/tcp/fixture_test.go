@@ -42,7 +42,7 @@ type fixture struct {
 // once and releases everything. Package synctest fails the test if a goroutine remains.
 func withFixture(t *testing.T, test func(f *fixture)) {
 	t.Helper()
-	types, err := codec.NewCodec(bootstrap.Types())
+	types, err := codec.NewCodec(bootstrap.Types(), protocols.Types{"numbers": numbers(nil)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -81,7 +81,7 @@ func FuzzFrames(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, frame []byte) {
 		d.unknownTypes = nil
-		messages, err := s.decodeFrame(frame, nil)
+		messages, _, err := s.decodeFrame(frame, nil)
 		if len(d.mailbox.take(nil)) > 0 && err == nil {
 			t.Fatalf("%q stops the node, and yet became %v", frame, messages)
 		}
@@ -99,7 +99,7 @@ func FuzzFrames(f *testing.F) {
 			payload = append(payload, part[network.FrameHeader:]...)
 		}
 		// A message of another version is decoded as this version would have written it.
-		if same, err := s.decodeFrame(payload, nil); err != nil || !reflect.DeepEqual(same, messages) {
+		if same, _, err := s.decodeFrame(payload, nil); err != nil || !reflect.DeepEqual(same, messages) {
 			t.Fatalf("%q became %v, and that %v, %v", frame, messages, same, err)
 		}
 	})
@@ -139,7 +139,7 @@ func TestOutbox(t *testing.T) {
 				t.Fatalf("a frame of %d bytes", len(frame))
 			}
 			bytesWaiting -= len(frame) - network.FrameHeader
-			messages, err := s.decodeFrame(frame[network.FrameHeader:], nil)
+			messages, _, err := s.decodeFrame(frame[network.FrameHeader:], nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -173,7 +173,7 @@ func BenchmarkDecodeFrame(b *testing.B) {
 	var messages []protocols.Message
 	b.ReportAllocs()
 	for b.Loop() {
-		if messages, err = s.decodeFrame(out.frames[0][network.FrameHeader:], messages[:0]); err != nil || len(messages) != 100 {
+		if messages, _, err = s.decodeFrame(out.frames[0][network.FrameHeader:], messages[:0]); err != nil || len(messages) != 100 {
 			b.Fatal(len(messages), err)
 		}
 	}

@@ -254,11 +254,19 @@ func TestObserversSeeEachEffectOnceBeforeItIsCarriedOut(t *testing.T) {
 	})
 }
 
+// numbers is a message that takes eight times the size of its encoding in memory.
+type numbers []int64
+
 // While an fsync hangs, the node must not collect all that a quorum of others goes on committing.
 func TestPeersWaitWhileTheDiskIsFarBehind(t *testing.T) {
 	for name, fillBacklog := range map[string]func(*fixture, *peerEnd){
 		"peer": func(f *fixture, peer *peerEnd) {
 			peer.send(strings.Repeat("x", 100))
+			<-f.events
+		},
+		"peer's message that grows in memory": func(f *fixture, peer *peerEnd) {
+			encoded := f.config.Codec.Canonical(make(numbers, 20))
+			peer.write(append([]byte{0, 0, 0, byte(len(encoded))}, encoded...))
 			<-f.events
 		},
 		"client": func(f *fixture, _ *peerEnd) {

@@ -14,7 +14,7 @@ type mailboxEntry struct {
 	// do, if not nil, is a function that the event loop calls instead of passing an event to the
 	// node.
 	do func()
-	// frameBytes is the size of a peer's frame in the entry of its last message, and otherwise 0.
+	// frameBytes is the memory of a frame's messages in the entry of the last one, and otherwise 0.
 	frameBytes int
 }
 
@@ -27,7 +27,7 @@ type mailbox struct {
 	// hasRoom is signaled when the mailbox has been emptied, resumed or closed, and when a waiting stream ends.
 	hasRoom sync.Cond
 	entries []mailboxEntry
-	// bytes is the encoded size of the queued messages of peers, and maxBytes is its limit.
+	// bytes is the memory of the queued messages of peers, and maxBytes is its limit.
 	bytes, maxBytes int
 	// isPaused is true while the mailbox takes no messages of peers.
 	isPaused bool
@@ -45,33 +45,33 @@ func newMailbox(maxBytes int) *mailbox {
 }
 
 // deliver queues one or more messages from a peer (sender) for the event loop, and waits first while the
-// queue is full or paused. encodedBytes is their total size. deliver reports false if the queue is closed,
+// queue is full or paused. size is their memory in bytes. deliver reports false if the queue is closed,
 // or if ctx has ended while it is paused, which may last.
-func (m *mailbox) deliver(ctx context.Context, sender protocols.NodeID, messages []protocols.Message, encodedBytes int) bool {
+func (m *mailbox) deliver(ctx context.Context, sender protocols.NodeID, messages []protocols.Message, size int) bool {
 	m.mu.Lock()
-	if m.isFull(encodedBytes) {
+	if m.isFull(size) {
 		defer context.AfterFunc(ctx, m.wakeSenders)()
 	}
-	for m.isFull(encodedBytes) && !m.closed && (!m.isPaused || ctx.Err() == nil) {
+	for m.isFull(size) && !m.closed && (!m.isPaused || ctx.Err() == nil) {
 		m.hasRoom.Wait()
 	}
-	if m.closed || m.isFull(encodedBytes) {
+	if m.closed || m.isFull(size) {
 		m.mu.Unlock()
 		return false
 	}
-	m.bytes += encodedBytes
+	m.bytes += size
 	for _, message := range messages {
 		m.entries = append(m.entries, mailboxEntry{event: protocols.Received{From: sender, Message: message}})
 	}
-	m.entries[len(m.entries)-1].frameBytes = encodedBytes
+	m.entries[len(m.entries)-1].frameBytes = size
 	m.mu.Unlock()
 	notify(m.wake)
 	return true
 }
 
 // isFull reports whether messages of the given size must wait. The caller holds m.mu.
-func (m *mailbox) isFull(encodedBytes int) bool {
-	return m.isPaused || m.bytes > 0 && m.bytes+encodedBytes > m.maxBytes
+func (m *mailbox) isFull(size int) bool {
+	return m.isPaused || m.bytes > 0 && m.bytes+size > m.maxBytes
 }
 
 // wakeSenders makes all goroutines that wait in deliver look again.

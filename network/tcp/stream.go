@@ -197,10 +197,11 @@ func (s *stream) readLoop() error {
 		} else if err != nil {
 			return err
 		}
-		if messages, err = s.decodeFrame(frame, messages[:0]); err != nil {
+		var size int
+		if messages, size, err = s.decodeFrame(frame, messages[:0]); err != nil {
 			return err
 		}
-		if len(messages) > 0 && !s.peer.driver.mailbox.deliver(s.ctx, s.peer.id, messages, len(frame)) {
+		if len(messages) > 0 && !s.peer.driver.mailbox.deliver(s.ctx, s.peer.id, messages, size) {
 			return errStopping
 		}
 		s.peer.onFrameReceived(len(messages), network.FrameHeader+len(frame))
@@ -219,29 +220,31 @@ func readFrame(reader *bufio.Reader, buffers *bufferpool.Pool, maxBytes int) ([]
 }
 
 // decodeFrame decodes the payload of a frame, and returns messages with the decoded messages
-// appended. It skips messages whose type only a newer version knows.
-func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]protocols.Message, error) {
+// appended, and the memory that those take. It skips messages whose type only a newer version knows.
+func (s *stream) decodeFrame(frame []byte, messages []protocols.Message) ([]protocols.Message, int, error) {
+	total := 0
 	for len(frame) > 0 {
 		if len(frame) < lengthBytes {
-			return nil, fmt.Errorf("the peer's frame ends within a length")
+			return nil, 0, fmt.Errorf("the peer's frame ends within a length")
 		}
 		length := int(binary.BigEndian.Uint32(frame))
 		frame = frame[lengthBytes:]
 		if length > len(frame) {
-			return nil, fmt.Errorf("the peer's frame ends within a message of %d bytes", length)
+			return nil, 0, fmt.Errorf("the peer's frame ends within a message of %d bytes", length)
 		}
-		message, err := s.peer.driver.config.Codec.DecodeCompatible(frame[:length])
+		message, size, err := s.peer.driver.config.Codec.DecodeWithSize(frame[:length])
 		frame = frame[length:]
 		if hello, ok := message.(bootstrap.Hello); ok {
 			s.peerIdentity.Store(uint64(hello.Identity()))
 		}
 		if err == nil {
 			messages = append(messages, message)
+			total += lengthBytes + size
 		} else if err = s.onDecodeError(err); err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 	}
-	return messages, nil
+	return messages, total, nil
 }
 
 // onDecodeError handles a peer's message that could not be decoded for the given reason. If only a

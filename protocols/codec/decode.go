@@ -28,6 +28,14 @@ func (c *Codec) DecodeCompatible(b []byte) (any, error) {
 	return (&decoder{codec: c, bytes: b, compatible: true}).decodeAll()
 }
 
+// DecodeWithSize is like DecodeCompatible, and also estimates the value's memory in bytes: the length of b
+// plus the size of the elements of its slices, which may be far larger than their encodings.
+func (c *Codec) DecodeWithSize(b []byte) (v any, size int, err error) {
+	d := &decoder{codec: c, bytes: b, compatible: true}
+	v, err = d.decodeAll()
+	return v, len(b) + d.sliceBytes, err
+}
+
 // DecodePieces decodes a value whose encoding, of length bytes in total, is supplied piece by piece
 // by nextPiece. It accepts encodings from older and newer versions of the program. nextPiece may
 // reuse the memory of the previous piece, and its error is returned unchanged.
@@ -90,6 +98,8 @@ type decoder struct {
 	// holding is true while consumed bytes must stay in the buffer, because a caller has an offset
 	// into it.
 	holding bool
+	// sliceBytes is the size of the elements of all slices so far, except byte slices.
+	sliceBytes int
 }
 
 // decodeAll decodes one value and checks that no bytes follow it.
@@ -342,6 +352,7 @@ func (d *decoder) list(s *shape, v reflect.Value, depth int) {
 	if s.kind == sliceKind {
 		v.Grow(d.countOf(n, s.elem.minSize))
 		v.SetLen(int(n))
+		d.sliceBytes += int(n) * int(s.elem.typ.Size())
 		depth = deeper(depth)
 	} else if n != uint64(v.Len()) {
 		fail("want %d elements for %s, found %d", v.Len(), s.typ, n)
