@@ -19,8 +19,8 @@ type Attack struct {
 	Root string
 	// PacketBytes is the size on the wire that no request exceeds.
 	PacketBytes int
-	// Op is the opcode of the expensive request: Multi, MultiRead, SetWatches, CountChildren,
-	// GetEphemerals or CloseSession.
+	// Op is the opcode of the expensive request: Multi, MultiRead, CountChildren, GetEphemerals,
+	// CloseSession, SetWatches for the targets, or SetWatches2 for as many absent znodes as fit.
 	Op tree.Op
 	// Steps are repeated in a Multi until the packet is full.
 	Steps []Step
@@ -33,6 +33,8 @@ type Attack struct {
 	ACLLength int
 	// Logins is the number of users as whom the session logs in.
 	Logins int
+	// UserBytes is added to the length of each user's name.
+	UserBytes int
 	// Depth is the number of znodes between Root and the targets.
 	Depth int
 	// LimitsBytes, if not 0, puts a quota on Root whose limits have this size, with a folder for each
@@ -40,6 +42,8 @@ type Attack struct {
 	LimitsBytes int
 	// Ephemerals is the number of ephemeral znodes that the session creates below the targets.
 	Ephemerals int
+	// EphemeralBytes is the size of each ephemeral znode's data, and NameBytes is added to that of its name.
+	EphemeralBytes, NameBytes int
 	// SpacerBytes, if not 0, gives each ephemeral znode a persistent neighbor with this much data.
 	SpacerBytes int
 	// Watches is true if the session watches Root and all znodes down to the targets recursively.
@@ -57,6 +61,9 @@ const (
 	ReplaceChild
 	// ExpandLogins creates a sequential child whose ACL names every login 16 times.
 	ExpandLogins
+	// CopyLogins creates a sequential child whose ACL names every login once. As with DeleteTarget,
+	// each target has only one turn.
+	CopyLogins
 	// WriteTarget replaces the target's data with nothing.
 	WriteTarget
 	// CheckTarget checks the target's version.
@@ -96,6 +103,10 @@ func Attacks(packetBytes int) []Attack {
 		{Name: "many-ephemerals", Op: tree.CloseSession, Ephemerals: 3 * many, LimitsBytes: 1, Watches: true},
 		{Name: "scattered-ephemerals", Op: tree.CloseSession, Targets: many, Ephemerals: many},
 		{Name: "spaced-ephemerals", Op: tree.CloseSession, Ephemerals: 3 * many, SpacerBytes: 270},
+		{Name: "large-ephemerals", Op: tree.CloseSession, Ephemerals: 2 * many, EphemeralBytes: 500},
+		{Name: "long-named-ephemerals", Op: tree.CloseSession, Ephemerals: 400, NameBytes: packetBytes / 10},
+		{Name: "long-login-in-acls", Op: tree.Multi, Steps: []Step{CopyLogins}, Targets: many / 8, Logins: 1, UserBytes: min(3900, large/2)},
+		{Name: "new-watches", Op: zookeeper.SetWatches2},
 	}
 	for i := range attacks {
 		attacks[i].Root = fmt.Sprintf("/x%d", i)
@@ -120,7 +131,7 @@ func newZnode(path string, flags tree.Flags) tree.Operation {
 // Prepare returns the requests that log in, create the znodes and set the watches of the attack.
 func (a *Attack) Prepare() (requests []zookeeper.Request) {
 	for i := range a.Logins {
-		requests = append(requests, login(tree.Identity{Scheme: "digest", ID: fmt.Sprintf("%d:x", i)}))
+		requests = append(requests, login(tree.Identity{Scheme: "digest", ID: fmt.Sprintf("%d%s:x", i, strings.Repeat("u", a.UserBytes))}))
 	}
 	creates := []tree.Operation{newZnode(quotaRoot+a.Root+"-absent", tree.Persistent)}
 	var folders []tree.Operation
@@ -142,10 +153,12 @@ func (a *Attack) Prepare() (requests []zookeeper.Request) {
 		target.Path = a.target(i)
 		creates = append(creates, target)
 	}
-	spacing := strings.Repeat("x", a.SpacerBytes)
+	data, spacing := strings.Repeat("x", a.EphemeralBytes), strings.Repeat("x", a.SpacerBytes)
 	for i := range a.Ephemerals {
-		path := fmt.Sprintf("%s/%x", a.target(i), i)
-		creates = append(creates, newZnode(path, tree.Ephemeral))
+		path := fmt.Sprintf("%s/%x%s", a.target(i), i, strings.Repeat("n", a.NameBytes))
+		ephemeral := newZnode(path, tree.Ephemeral)
+		ephemeral.Data = data
+		creates = append(creates, ephemeral)
 		if a.SpacerBytes > 0 {
 			spacer := newZnode(path+"-", tree.Persistent)
 			spacer.Data = spacing
@@ -206,6 +219,10 @@ func (a *Attack) Request() zookeeper.Request {
 			room -= 4 + len(a.target(round))
 			request.WatchRequest.Data = append(request.WatchRequest.Data, a.target(round))
 		}
+	case zookeeper.SetWatches2:
+		for round := range (room - 4) / 8 { // The header has two more lists, and each path takes 8 bytes.
+			request.WatchRequest.Exist = append(request.WatchRequest.Exist, shortPath(round))
+		}
 	case tree.Multi, tree.MultiRead:
 		for round := 0; ; round++ {
 			parts := a.round(round)
@@ -221,13 +238,18 @@ func (a *Attack) Request() zookeeper.Request {
 	return request
 }
 
+// shortPath returns a path of four bytes, which differs for all numbers below 2^18.
+func shortPath(number int) string {
+	return string([]byte{'/', '0' + byte(number&63), '0' + byte(number>>6&63), '0' + byte(number>>12&63)})
+}
+
 // round returns the parts that a Multi or a MultiRead has for one target.
 func (a *Attack) round(number int) (parts []tree.Operation) {
 	target := a.target(number)
 	if a.Op == tree.MultiRead {
 		return []tree.Operation{{Op: tree.GetData, Path: target}, {Op: tree.GetChildren, Path: target}}
 	}
-	if number >= cmp.Or(a.Targets, 1) && slices.Contains(a.Steps, DeleteTarget) {
+	if number >= cmp.Or(a.Targets, 1) && (slices.Contains(a.Steps, DeleteTarget) || slices.Contains(a.Steps, CopyLogins)) {
 		return nil
 	}
 	createAndDelete := func(path string) {
@@ -244,6 +266,10 @@ func (a *Attack) round(number int) (parts []tree.Operation) {
 			for i := range 16 { // Unknown bits make each ACL differ from the others.
 				child.ACL = append(child.ACL, tree.ACL{Permissions: tree.Permissions(16 + number + i), Identity: tree.Identity{Scheme: "auth"}})
 			}
+			parts = append(parts, child)
+		case CopyLogins:
+			child := newZnode(target+"/", tree.PersistentSequential)
+			child.ACL = []tree.ACL{{Permissions: tree.All, Identity: tree.Identity{Scheme: "auth"}}}
 			parts = append(parts, child)
 		case WriteTarget:
 			parts = append(parts, tree.Operation{Op: tree.SetData, Path: target, Version: -1})

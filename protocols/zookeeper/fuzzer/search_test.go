@@ -178,6 +178,8 @@ func mutate(random *rand.Rand, attack, other fuzzer.Attack) fuzzer.Attack {
 		{&attack.Depth, other.Depth, packet / 400},
 		{&attack.LimitsBytes, other.LimitsBytes, packet * 9 / 10},
 		{&attack.Ephemerals, other.Ephemerals, packet / 6},
+		{&attack.EphemeralBytes, other.EphemeralBytes, 600},
+		{&attack.NameBytes, other.NameBytes, packet / 10},
 		{&attack.SpacerBytes, other.SpacerBytes, 440},
 	}
 	size := sizes[random.IntN(len(sizes))]
@@ -195,9 +197,12 @@ func mutate(random *rand.Rand, attack, other fuzzer.Attack) fuzzer.Attack {
 	default:
 		*size.own = size.limit >> random.IntN(12)
 	}
+	if attack.Logins > 1 { // A session has room for only one long name.
+		attack.UserBytes = 0
+	}
 	pathBytes := 10 + 2*attack.Depth
 	attack.Targets = min(attack.Targets, 150*packet/(pathBytes+attack.DataBytes+20*attack.ACLLength))
-	attack.Ephemerals = min(attack.Ephemerals, 50*packet/pathBytes)
+	attack.Ephemerals = min(attack.Ephemerals, 50*packet/(pathBytes+attack.NameBytes))
 	return attack
 }
 
