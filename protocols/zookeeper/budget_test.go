@@ -356,3 +356,17 @@ func TestDisconnectedWatchersShareOneSweep(t *testing.T) {
 		t.Errorf("the write leaves %d connections and %d watched paths", len(b.server.Connections), left)
 	}
 }
+
+// TestOneTimeWatchesCostMore checks that the work of an event includes the removal of its watch.
+func TestOneTimeWatchesCostMore(t *testing.T) {
+	b := newFixture(t)
+	b.connect(5, "a")
+	work := func(kinds WatchKinds) tree.Work {
+		b.server.Watches.add(5, "/", kinds)
+		write := tree.Outcome{Changes: []tree.AppliedChange{{Kind: tree.DataChanged, Path: "/"}}}
+		return b.server.triggerWatches(&write, maxOperationWatchWork, new(protocols.Effects))
+	}
+	if oneTime, persistent := work(DataWatch), work(PersistentWatch); oneTime < 2*persistent || 100_000*oneTime > maxOperationWatchWork {
+		t.Errorf("a one-time watch costs %d, and a persistent one %d", oneTime, persistent)
+	}
+}

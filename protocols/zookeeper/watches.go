@@ -69,9 +69,11 @@ const (
 const (
 	maxOperationWatchWork tree.Work = 60_000_000
 	maxStepWatchWork                = 8 * maxOperationWatchWork
-	// visitWork is the cost of passing a watch, and eventWork that of triggering it.
-	visitWork tree.Work = 3
-	eventWork tree.Work = 230
+	// visitWork is the cost of passing a watch, and eventWork that of triggering it. removalWork is added for
+	// a one-time watch, so 100,000 of those fit. The clients of the others get their events when they reconnect.
+	visitWork   tree.Work = 3
+	eventWork   tree.Work = 230
+	removalWork tree.Work = 350
 )
 
 // Watchers holds the watches on one path.
@@ -399,6 +401,7 @@ func (n *notifier) notifyWatchers(path string, triggered WatchKinds) {
 		default:
 			n.notify(w.Connection, earlier)
 			if fired := w.Kinds & triggered & (DataWatch | ChildWatch); fired != 0 {
+				n.work += removalWork
 				w.Kinds &^= fired
 				n.Watches.setKinds(w.Connection, path, w.Kinds)
 			}
