@@ -28,7 +28,7 @@ const (
 	// entryWork is the cost of decoding an entry of an ACL, comparisonWork that of comparing it with an
 	// identity, and addressWork that of parsing its network.
 	entryWork      Work = 15
-	comparisonWork Work = 8
+	comparisonWork Work = 16
 	addressWork    Work = 200
 	// requestedEntryWork is the cost of validating an entry of a requested ACL.
 	requestedEntryWork Work = 300
