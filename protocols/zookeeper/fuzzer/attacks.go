@@ -42,8 +42,10 @@ type Attack struct {
 	LimitsBytes int
 	// Ephemerals is the number of ephemeral znodes that the session creates below the targets.
 	Ephemerals int
-	// EphemeralBytes is the size of each ephemeral znode's data, and NameBytes is added to that of its name.
-	EphemeralBytes, NameBytes int
+	// EphemeralBytes is the size of each ephemeral znode's data.
+	EphemeralBytes int
+	// NameBytes is added to the length of each ephemeral znode's name.
+	NameBytes int
 	// SpacerBytes, if not 0, gives each ephemeral znode a persistent neighbor with this much data.
 	SpacerBytes int
 	// Watches is true if the session watches Root and all znodes down to the targets recursively.
