@@ -241,7 +241,7 @@ var hostileMutants = []protocols.Mutant{
 		Name: "zookeeper-multi-read-unchecked", Property: "zookeeper-model",
 		Bug:      "a server checks no ACL for the parts of a multi that only reads",
 		Source:   "Apache ZooKeeper: CVE-2019-0201, where getACL checked no permission",
-		Scenario: "zookeeper-fuzz", Seeds: 100, Seed: 2,
+		Scenario: "zookeeper-fuzz", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: needsFuzzer},
 		Rule:  mutant.After(readAsSuperuser),
 	},
