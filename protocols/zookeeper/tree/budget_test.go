@@ -121,3 +121,14 @@ func TestDeletionSearchHasParts(t *testing.T) {
 		t.Errorf("the parts find %d and %d znodes", len(first), len(second))
 	}
 }
+
+func TestQuotaValue(t *testing.T) {
+	for text, want := range map[string]int64{
+		"count=1,bytes=2": 1, "bytes=2=;count=3=": 3, "countHardLimit=4;count=5": 5, "count=x,count,count=6": 6,
+		"": -1, "count": -1, "discount=7": -1, "bytes=count=8": -1, "count=9=9": -1,
+	} {
+		if got := new(txn).quotaValue(text, "count"); got != want {
+			t.Errorf("the count in %q is %d, want %d", text, got, want)
+		}
+	}
+}

@@ -101,15 +101,26 @@ func (c *txn) withinQuota(path string, nodeCount, byteCount int) bool {
 // "count=1,bytes=-1=;countHardLimit=2", or -1 if the name is missing.
 func (c *txn) quotaValue(text, name string) int64 {
 	c.work += Work(len(text)) * 2 * byteWork
-	for pair := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == ';' }) {
-		if key, value, _ := strings.Cut(pair, "="); key == name {
-			c.work += lookupWork / 4
-			if number, err := strconv.ParseInt(strings.TrimSuffix(value, "="), 10, 64); err == nil {
-				return number
-			}
+	const separators = ",;"
+	for end := 0; ; { // Splitting a long text into all its pairs would be much slower.
+		at := strings.Index(text[end:], name)
+		if at < 0 {
+			return -1
+		}
+		start := end + at
+		end = start + len(name)
+		value, hasValue := strings.CutPrefix(text[end:], "=")
+		if !hasValue || start > 0 && strings.IndexByte(separators, text[start-1]) < 0 {
+			continue
+		}
+		if length := strings.IndexAny(value, separators); length >= 0 {
+			value = value[:length]
+		}
+		c.work += lookupWork / 4
+		if number, err := strconv.ParseInt(strings.TrimSuffix(value, "="), 10, 64); err == nil {
+			return number
 		}
 	}
-	return -1
 }
 
 // addUsage adds nodeCount znodes and byteCount bytes to the recorded usage of the quota that covers
