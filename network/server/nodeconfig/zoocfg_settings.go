@@ -163,7 +163,7 @@ func (p *zooCfgParser) readMyID(serverLines map[protocols.NodeID]serverLine) pro
 	file := filepath.Join(p.config.ZooCfg.DataDir, "myid")
 	content, err := tcp.ReadConfigFile(file)
 	if err != nil {
-		p.reject("dataDir", "echo 1 > "+file, "the number of this server is missing: %v", err)
+		p.reject("dataDir", "check that the disk is mounted; if the server is new or has lost its data, echo N > "+file, "the number of this server is missing: %v", err)
 		return 0
 	}
 	text := strings.TrimSpace(string(content))

@@ -28,7 +28,7 @@ const (
 	// entryWork is the cost of decoding an entry of an ACL, comparisonWork that of comparing it with an
 	// identity, and addressWork that of parsing its network.
 	entryWork      Work = 15
-	comparisonWork Work = 8
+	comparisonWork Work = 16
 	addressWork    Work = 200
 	// requestedEntryWork is the cost of validating an entry of a requested ACL.
 	requestedEntryWork Work = 300
@@ -42,6 +42,9 @@ const (
 	// quotaSearchReserve is what the search for a path's quota may cost even if the budget is spent.
 	quotaSearchReserve Work = 10_000_000
 )
+
+// usualPathBytes is the length of a path up to which ephemeralWork covers the second of its two copies.
+const usualPathBytes = 128
 
 // DefaultBudget is the budget of a request on a real server. It suffices for a multi of a megabyte that
 // creates or deletes small znodes, and lets a session own 100,000 ephemeral znodes with paths of 35 bytes.

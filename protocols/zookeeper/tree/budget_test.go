@@ -74,6 +74,24 @@ func TestEphemeralsAreLimited(t *testing.T) {
 	}
 }
 
+// TestWritesBelowQuotaAreServed checks that the budget admits a megabyte of writes below an enforced quota,
+// which are 32,000 with these paths. The test has a hundredth of both.
+func TestWritesBelowQuotaAreServed(t *testing.T) {
+	c := openSession(New())
+	limits := Operation{Op: Create, Path: quotaRoot + "/m" + limitsNode, Data: "count=-1,bytes=-1=;countHardLimit=9000000", ACL: everybody}
+	c.do(multi(create("/m", 0), create(quotaRoot+"/m", 0), limits, create(quotaRoot+"/m"+statsNode, 0)))
+	var writes []Operation
+	for i := range 320 {
+		path := fmt.Sprintf("/m/n%07d", i)
+		c.do(Operation{Op: Create, Path: path, Data: strings.Repeat("x", 1000), ACL: everybody})
+		writes = append(writes, at(SetData, path))
+	}
+	batch := Batch{Entries: []Entry{c.entry(multi(writes...))}, EnforceQuotas: true}
+	if outcome := c.tree.Execute(BudgetedBatch{Batch: batch, Budget: DefaultBudget / 100}, nil)[0]; outcome.Result.Failed() {
+		t.Errorf("the multi fails after %d units of work", outcome.Work)
+	}
+}
+
 // TestOldPoisonIsCheap checks that a multi which exhausted earlier versions succeeds in a log without
 // budgets, as it did for a replica with enough memory.
 func TestOldPoisonIsCheap(t *testing.T) {
@@ -101,5 +119,16 @@ func TestDeletionSearchHasParts(t *testing.T) {
 	second, end := c.tree.DueForDeletion(1<<60, next)
 	if next == "" || end != "" || len(first)+len(second) != count {
 		t.Errorf("the parts find %d and %d znodes", len(first), len(second))
+	}
+}
+
+func TestQuotaValue(t *testing.T) {
+	for text, want := range map[string]int64{
+		"count=1,bytes=2": 1, "bytes=2=;count=3=": 3, "countHardLimit=4;count=5": 5, "count=x,count,count=6": 6,
+		"": -1, "count": -1, "discount=7": -1, "bytes=count=8": -1, "count=9=9": -1,
+	} {
+		if got := new(txn).quotaValue(text, "count"); got != want {
+			t.Errorf("the count in %q is %d, want %d", text, got, want)
+		}
 	}
 }

@@ -64,7 +64,7 @@ func (n *node) pack() string {
 // stays on the stack.
 const usualHeadBytes = 64
 
-// appendHead appends the part of the znode's encoding that precedes the entries of its ACL, and its data.
+// appendHead appends the part of the znode's encoding that precedes the entries of its ACL and its data.
 func (n *node) appendHead(packed []byte) []byte {
 	for _, number := range n.numbers() {
 		packed = binary.AppendVarint(packed, number)

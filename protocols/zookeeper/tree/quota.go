@@ -21,6 +21,8 @@ type quotaCache struct {
 	folder string
 	// limited holds those of folder and its ancestors that have a quota, the nearest last.
 	limited []string
+	// absent is the last path that was found to have no folder, or "". A write searches for its quota twice.
+	absent string
 	// storedUsage holds, by path, what the descendants in the tree use, without the staged changes.
 	storedUsage map[string]usage
 }
@@ -43,7 +45,8 @@ func (c *txn) quotaPath(path string) string {
 		}
 		name, _, _ := strings.Cut(path[len(c.folder)+1:], "/")
 		next := path[:len(c.folder)+1+len(name)]
-		if !c.exists(quotaRoot + next) {
+		if next == c.absent || !c.exists(quotaRoot+next) {
+			c.absent = next
 			break
 		}
 		c.folder = next
@@ -85,8 +88,11 @@ func (c *txn) withinQuota(path string, nodeCount, byteCount int) bool {
 	allows, _ := c.node(quotaRoot + at + limitsNode)
 	uses, found := c.node(quotaRoot + at + statsNode)
 	exceeded := func(limit, used string, more int) bool {
+		if more == 0 {
+			return false
+		}
 		most := c.quotaValue(allows.Data, limit)
-		return more != 0 && most >= 0 && c.quotaValue(uses.Data, used)+int64(more) > most
+		return most >= 0 && c.quotaValue(uses.Data, used)+int64(more) > most
 	}
 	return !found || !exceeded("countHardLimit", "count", nodeCount) && !exceeded("byteHardLimit", "bytes", byteCount)
 }
@@ -95,15 +101,26 @@ func (c *txn) withinQuota(path string, nodeCount, byteCount int) bool {
 // "count=1,bytes=-1=;countHardLimit=2", or -1 if the name is missing.
 func (c *txn) quotaValue(text, name string) int64 {
 	c.work += Work(len(text)) * 2 * byteWork
-	for pair := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == ';' }) {
-		if key, value, _ := strings.Cut(pair, "="); key == name {
-			c.work += lookupWork / 4
-			if number, err := strconv.ParseInt(strings.TrimSuffix(value, "="), 10, 64); err == nil {
-				return number
-			}
+	const separators = ",;"
+	for end := 0; ; { // Splitting a long text into all its pairs would be much slower.
+		at := strings.Index(text[end:], name)
+		if at < 0 {
+			return -1
+		}
+		start := end + at
+		end = start + len(name)
+		value, hasValue := strings.CutPrefix(text[end:], "=")
+		if !hasValue || start > 0 && strings.IndexByte(separators, text[start-1]) < 0 {
+			continue
+		}
+		if length := strings.IndexAny(value, separators); length >= 0 {
+			value = value[:length]
+		}
+		c.work += lookupWork / 4
+		if number, err := strconv.ParseInt(strings.TrimSuffix(value, "="), 10, 64); err == nil {
+			return number
 		}
 	}
-	return -1
 }
 
 // addUsage adds nodeCount znodes and byteCount bytes to the recorded usage of the quota that covers
@@ -112,6 +129,7 @@ func (c *txn) quotaValue(text, name string) int64 {
 // quota covers.
 func (c *txn) addUsage(path string, nodeCount, byteCount int) {
 	if below, ok := strings.CutPrefix(path, quotaRoot); ok && nodeCount != 0 {
+		c.absent = ""
 		if of, ok := strings.CutSuffix(below, limitsNode); ok && of != "" && isWithin(c.folder, of) {
 			above, _, _ := splitPath(of)
 			c.ascendTo(above)

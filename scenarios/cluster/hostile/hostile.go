@@ -129,7 +129,10 @@ func (c *Client) trespass(ctx context.Context) {
 	claim := pick(c.random, []tree.Operation{
 		login("digest", "owner:guess"), login("digest", "owner"), login("digest", "super:"), login("ip", "127.0.0.1"),
 		login("super", ""), login("sasl", "super"), login("x509", "CN=owner"), login("auth", ""), login("world", "anyone"),
-		{Op: jute.SASL}, {Op: tree.CreateSession}, {Op: tree.ExpireSession}, {Op: zookeeper.Ping},
+		{Op: jute.SASL},
+		{Op: tree.CreateSession},
+		{Op: tree.ExpireSession},
+		{Op: zookeeper.Ping},
 	})
 	write := tree.Operation{Op: tree.SetData, Path: protectedPath, Version: -1}
 	read := tree.Operation{Op: tree.GetData, Path: protectedPath}

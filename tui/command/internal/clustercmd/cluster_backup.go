@@ -181,9 +181,9 @@ func newClusterRestore(a *app) *cobra.Command {
 		} else if err != nil {
 			return failure(err)
 		}
-		a.Hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)
+		a.Hint("the cluster has all %d entries of the backup; %d were written now", restored.Count, restored.Written)
 		if nodeconfig.IsZooKeeper(header.Protocol) {
-			a.Hint("revisions (zxids) jump ahead, above all that the old cluster can have assigned, so that its clients are accepted")
+			a.Hint("revisions (zxids) continue at the clock or above --above-zxid, whichever is higher, so that earlier clients are accepted")
 		}
 		return nil
 	})
