@@ -56,7 +56,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	driver.OnAwaitsData = s.awaitOthersData
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
 	if nodeconfig.IsZooKeeper(c.Protocol) {
-		driver.Observers = append(driver.Observers, s.port.Observe)
+		driver.Observers = append(driver.Observers, s.port.Observe, s.observeTree)
 		disk.OnSnapshot = s.port.ObserveSnapshot
 		driver.WallClockCommand = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}

@@ -73,8 +73,6 @@ func (s *server) observeNotes(step tcp.Step) {
 			s.onRestored()
 		case zookeeper.TakeoverAwaited:
 			s.awaitOthersData()
-		case zookeeper.TakeoverEnded:
-			s.onRestored()
 		case zookeeper.TakeoverRefused:
 			s.log.Error("the copies of ZooKeeper's data differ, and none is loaded, because most copies do not confirm a newest one", "copies", note.Text,
 				"hint", "find the right copy (quorumlab cluster import writes each as text); on each server with a wrong or outdated one, "+

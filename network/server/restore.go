@@ -4,7 +4,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // awaitsRestoreFile returns the path of a marker file that exists while a new, empty node waits for
@@ -28,8 +31,19 @@ func (s *server) rejectClientsUntilRestored() error {
 	return failure(wal.CreateEmptyFile(s.files, s.awaitsRestoreFile()))
 }
 
-// onRestored makes the node accept clients. The node's event loop calls it when a backup has been
-// completely restored into the tree of znodes.
+// observeTree ends the wait for data once the tree has any, because nothing can be loaded into it then. A node
+// that still offers a copy of ZooKeeper's data keeps it until the protocol has withdrawn the offer.
+func (s *server) observeTree(step tcp.Step) {
+	if !s.awaitsRestore.Load() || s.takeover.Load() != nil {
+		return
+	}
+	if replica, ok := protocols.As[protocols.Replica](step.Node); ok && !replica.StateMachine().(*tree.Tree).CanLoad() {
+		s.onRestored()
+	}
+}
+
+// onRestored makes the node accept clients. The node's event loop calls it when the tree of znodes has
+// a complete backup, or other data.
 func (s *server) onRestored() {
 	if !s.awaitsRestore.Swap(false) {
 		return

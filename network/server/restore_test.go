@@ -36,6 +36,7 @@ func TestClientsAreRejectedUntilABackupIsRestored(t *testing.T) {
 		s.edit("true", "false")
 		s.start().wantSession(false)
 		s.want("GET /readyz", "503")
+		s.want("GET /backup", "409") // It would be empty, and might replace the backup that is awaited.
 		var backup strings.Builder
 		c.must(adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1}, tree.New()))
 		c.wantText(s.call("PUT /backup", backup.String()), "200 OK")
@@ -56,14 +57,26 @@ func TestClientsAreRejectedUntilABackupIsRestored(t *testing.T) {
 func TestWaitForAnothersCopySurvivesARestart(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		s := c.add(1, "zookeeper", "").start()
-		report := func(kind protocols.NoteKind) {
-			s.server.observeNotes(tcp.Step{Effects: protocols.Effects{protocols.Note{Kind: kind}}})
-		}
-		report(zookeeper.TakeoverAwaited)
+		s.server.observeNotes(tcp.Step{Effects: protocols.Effects{protocols.Note{Kind: zookeeper.TakeoverAwaited}}})
 		c.must(s.stop())
 		s.start().wantSession(false)
-		report(zookeeper.TakeoverEnded)
-		s.wantSession(true)
+	})
+}
+
+// The operator gives up the restore, and follows the hint of the one server that was told to await it.
+func TestWaitEndsIfTheEnsembleGetsOtherData(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		majority := []*testServer{c.add(1, "zookeeper", "", 2, 3).start(), c.add(2, "zookeeper", "", 1, 3).start()}
+		third := c.add(3, "zookeeper", "awaitRestore: true", 1, 2).start()
+		c.must(third.stop())
+		c.must(os.Remove(third.data + "/awaiting-restore"))
+		third.start()
+		virtualtime.Sleep(10 * time.Second)
+		c.execute(third.wantSession(true), tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.OpenACL()})
+		virtualtime.Sleep(time.Second)
+		for _, s := range majority {
+			s.wantSession(true)
+		}
 	})
 }
 

@@ -40,7 +40,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		return t
 	}
 	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), invariants()...)
-	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverRefused, TakeoverMissed, TakeoverAwaited, TakeoverEnded)
+	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverRefused, TakeoverMissed, TakeoverAwaited)
 	p.Lab.SweepValues, p.Lab.SweepApplications, p.Lab.Guarantees = sweepValues(replicator), sweepApplications(), guarantees(replicator)
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {

@@ -94,7 +94,7 @@ type Server struct {
 	DifferingTicks int
 	// Offers holds what each server has said about its copy of Apache ZooKeeper's data.
 	Offers map[protocols.NodeID]TakeoverOffer
-	// CopyDecision is the last note about a takeover, such as TakeoverChosen, that the server has reported, or "".
+	// CopyDecision is the last note about a pending takeover, such as TakeoverChosen, that the server has reported, or "".
 	CopyDecision protocols.NoteKind
 	// MembersContext is the result of changeContext that the consensus protocol has stored with the
 	// members, or "".

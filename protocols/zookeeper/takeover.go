@@ -34,11 +34,8 @@ const TakeoverRefused protocols.NoteKind = "takeover-refused"
 const TakeoverMissed protocols.NoteKind = "takeover-missed"
 
 // TakeoverAwaited is the note of a server without a copy that has learned of one. The server forgets that in
-// a restart, so its host must reject clients until a tree is loaded, or until the note TakeoverEnded.
+// a restart, so its host must reject clients until the tree has data, from whatever source.
 const TakeoverAwaited protocols.NoteKind = "takeover-awaited"
-
-// TakeoverEnded follows TakeoverAwaited once the tree has data, from whatever source.
-const TakeoverEnded protocols.NoteKind = "takeover-ended"
 
 // offerData sends the description of this server's copy to all others, if it has one that may still be needed.
 func (s *Server) offerData(out *protocols.Effects) {
@@ -71,20 +68,16 @@ func (s *Server) awaitsTakeover() bool {
 }
 
 // decideOnCopy reports, once each, that this server's copy is to be loaded, that none can be, or that it has
-// come too late. A server without a copy reports when it begins and ceases to wait for another's.
+// come too late. A server without a copy reports when it begins to wait for another's.
 func (s *Server) decideOnCopy(out *protocols.Effects) {
 	decision := s.CopyDecision
-	switch t := s.tree(); {
+	switch {
+	case !s.tree().CanLoad():
+		s.endTakeover(out)
+		return
 	case !s.Options.Offer.HasData:
 		if s.awaitsTakeover() {
 			decision = TakeoverAwaited
-		} else if decision == TakeoverAwaited && !t.CanLoad() {
-			decision = TakeoverEnded
-		}
-	case !t.CanLoad():
-		var loaded int64
-		if _, err := fmt.Sscanf(t.LoadStatus.Backup, tree.TakeoverBackup, &loaded); err != nil || loaded < s.Options.Offer.Zxid {
-			decision = TakeoverMissed
 		}
 	case s.hasAllOffers():
 		switch s.chooseCopy() {
@@ -98,6 +91,20 @@ func (s *Server) decideOnCopy(out *protocols.Effects) {
 		s.CopyDecision = decision
 		out.Note(protocols.Note{Kind: decision, Text: s.describeDifferences()})
 	}
+}
+
+// endTakeover forgets all copies, because the tree has data. Otherwise they would be awaited again if
+// clients deleted all znodes.
+func (s *Server) endTakeover(out *protocols.Effects) {
+	if own := s.Options.Offer; own.HasData {
+		var loaded int64
+		if _, err := fmt.Sscanf(s.tree().LoadStatus.Backup, tree.TakeoverBackup, &loaded); err != nil || loaded < own.Zxid {
+			out.Note(protocols.Note{Kind: TakeoverMissed})
+		}
+	}
+	s.Options.Offer = TakeoverOffer{}
+	s.Offers = nil
+	s.CopyDecision = ""
 }
 
 // hasAllOffers reports whether all voters have a copy, or all configured servers have said what they have. If the

@@ -133,14 +133,19 @@ func TestLoneCopyIsChosenWithAWarning(t *testing.T) {
 	}
 }
 
-func TestWaitEndsIfTheEnsembleGetsOtherData(t *testing.T) {
-	b := newTakeoverFixture(t, TakeoverOffer{})
-	b.step(protocols.Received{From: 4, Message: copyAt(7)})
-	before := b.server.CopyDecision
-	b.server.tree().Put("/a", "1")
-	b.tick()
-	if after := b.server.CopyDecision; before != TakeoverAwaited || after != TakeoverEnded {
-		t.Errorf("the server reports %q, and then %q", before, after)
+// Clients may delete all znodes, and the tree then looks like a new one.
+func TestTakeoverDoesNotResumeInAnEmptiedTree(t *testing.T) {
+	for _, own := range []TakeoverOffer{{}, copyAt(7)} {
+		b := newTakeoverFixture(t, own)
+		b.step(protocols.Received{From: 4, Message: copyAt(7)})
+		unused := b.server.tree().Snapshot()
+		b.server.tree().Put("/a", "1")
+		b.tick()
+		b.server.tree().Restore(unused)
+		b.tick()
+		if b.connect(9, "secret").Session == 0 {
+			t.Errorf("the server has a copy: %t; a client is refused", own.HasData)
+		}
 	}
 }
 

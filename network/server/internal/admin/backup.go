@@ -36,8 +36,14 @@ func (s *Service) serveBackup(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t, ok := machine.(*tree.Tree); ok && t.LoadStatus.InProgress() && !local {
-		return nil, adminapi.NewError(protocols.Conflict, "the cluster has only a part of the backup that was restored last", "complete that restore first")
+	if t, ok := machine.(*tree.Tree); ok && !local {
+		if t.LoadStatus.InProgress() {
+			return nil, adminapi.NewError(protocols.Conflict, "the cluster has only a part of the backup that was restored last", "complete that restore first")
+		}
+		// A scheduled job would replace the last good backup with an empty one.
+		if t.CanLoad() && s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
+			return nil, adminapi.NewError(protocols.Conflict, "the cluster is empty, and waits for a backup or for ZooKeeper's data", "complete the restore or the migration first")
+		}
 	}
 	if err := adminapi.WriteBackup(deadlineWriter{r.w}, header, machine); err != nil {
 		s.config.Log.Warn("the download of a backup was interrupted", "error", err)
