@@ -5,8 +5,11 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/server/internal/digestmd5"
+	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
@@ -49,4 +52,30 @@ func TestAccessFollowsTheConfiguration(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A restarted server begins with its last snapshot, whose root may belong to somebody else by now.
+func TestRootACLCountsOnlyOnceTheServerHasCaughtUp(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "zookeeper", "http: {rootACL: true}", 2)
+		peer := c.add(2, "zookeeper", "", 1).start()
+		s.start()
+		virtualtime.Sleep(10 * time.Second)
+		s.login = "super:test"
+		grantRoot := func() {
+			s.server.driver.Inspect(c.Context(), func(node protocols.Node, _ time.Duration) {
+				replica, _ := protocols.As[protocols.Replica](node)
+				owner := tree.ACL{Permissions: tree.All, Identity: tree.Identity{Scheme: "digest", ID: "super:D/InIHSb7yEEbrWz8b9l71RjZJU="}}
+				replica.StateMachine().Apply(tree.Load{Backup: "b", Part: 1, Last: true, Nodes: []tree.Znode{{Path: "/", ACL: []tree.ACL{owner}}}})
+			})
+		}
+		grantRoot()
+		c.must(peer.stop())
+		s.want("GET /backup?local=yes", "200 OK")
+		c.must(s.stop())
+		s.start()
+		virtualtime.Sleep(10 * time.Second)
+		grantRoot()
+		s.want("GET /backup?local=yes", "401")
+	})
 }

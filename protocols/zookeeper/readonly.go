@@ -28,7 +28,7 @@ const readOnlyAfter = 2 * time.Second
 // isReadOnly reports whether the server is in read-only mode, which it enters after being without a
 // leader for readOnlyAfter.
 func (s *Server) isReadOnly(now time.Duration) bool {
-	mayServe := s.HasCaughtUp && !s.tree().LoadStatus.InProgress()
+	mayServe := s.Options.ReadOnly && s.HasCaughtUp && !s.tree().LoadStatus.InProgress()
 	return mayServe && s.Leader == 0 && now-s.LeaderLostAt >= max(readOnlyAfter, s.Options.Tick)
 }
 
@@ -36,7 +36,7 @@ func (s *Server) isReadOnly(now time.Duration) bool {
 // ZooKeeper's data is not sealed, because after a restart the server may not know that it lacks any.
 func (s *Server) sealIdleLog(out *protocols.Effects) {
 	log, isSealable := s.Replicator.(protocols.Sealable)
-	if !isSealable || !s.HasCaughtUp || s.awaitsTakeover() {
+	if !isSealable || !s.Options.ReadOnly || !s.HasCaughtUp || s.awaitsTakeover() {
 		return
 	}
 	if s.TickZxid == s.tree().Zxid {

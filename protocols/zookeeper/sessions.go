@@ -124,7 +124,7 @@ func (s *Server) onProbeReply(reply protocols.Reply) {
 		s.Probes = slices.Delete(s.Probes, at, at+1)
 	default:
 		s.LeaderConfirmedAt = s.Probes[at].SentAt
-		s.HasCaughtUp = s.Options.ReadOnly // A probe is a linearizable read of this server's tree.
+		s.HasCaughtUp = true // A probe is a linearizable read of this server's tree.
 		s.Probes = slices.Delete(s.Probes, 0, at+1)
 	}
 }

@@ -100,9 +100,9 @@ type Server struct {
 	// members, or "".
 	MembersContext string
 	// HasCaughtUp is true if the tree is known to be no older than any that this server has served, also
-	// before a restart. It is recorded only if Options.ReadOnly is set.
+	// before a restart.
 	HasCaughtUp bool
-	// TickZxid is the tree's zxid at the last tick. It is recorded only if HasCaughtUp is true.
+	// TickZxid is the tree's zxid at the last tick. It is recorded only if HasCaughtUp and Options.ReadOnly are true.
 	TickZxid int64
 	// Expiring holds the sessions whose expiry the leader has decided on, until they end or are reopened.
 	Expiring map[int64]bool

@@ -39,6 +39,8 @@ type Status struct {
 	DataBytes int64
 	// HasBudget is true if the cost of writes is limited. It is false until all servers accept that.
 	HasBudget bool
+	// HasCaughtUp is false while the tree may be older than one that this server had before a restart.
+	HasCaughtUp bool
 }
 
 // syncReporter is a consensus node that, while it is the leader, can count the followers and
@@ -52,7 +54,7 @@ func (s *Server) Status() Status {
 	t := s.tree()
 	status := Status{
 		Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
-		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(), WatchedPaths: len(s.Watches.ByPath),
+		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(), WatchedPaths: len(s.Watches.ByPath), HasCaughtUp: s.HasCaughtUp,
 	}
 	for _, id := range ordered.Keys(s.Watches.ByConnection) {
 		if count := len(s.Watches.ByConnection[id].List); count > 0 {

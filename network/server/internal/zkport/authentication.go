@@ -31,11 +31,12 @@ func (p *Port) IsSuperuser(login string) bool {
 
 // OwnsRoot reports whether the ACL of the root znode grants all permissions to login,
 // "user:password", by ZooKeeper's digest scheme. An entry for world:anyone does not count, because
-// it proves nothing about the user.
+// it proves nothing about the user. Nor does the tree of a restarted server before it has caught up,
+// because its ACL may have been revoked long ago.
 func (p *Port) OwnsRoot(login string) bool {
 	var acl []tree.ACL
 	p.inspect(func(s inspectableServer) {
-		if replica, ok := protocols.As[protocols.Replica](s); ok {
+		if replica, ok := protocols.As[protocols.Replica](s); ok && s.Status().HasCaughtUp {
 			root := tree.Operation{Op: tree.GetACL, Path: "/", Identities: []tree.Identity{{Scheme: "super"}}}
 			acl = replica.StateMachine().(*tree.Tree).Read(0, root).ACL
 		}

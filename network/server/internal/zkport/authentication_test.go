@@ -58,14 +58,25 @@ func TestOwnsRoot(t *testing.T) {
 	s.awaitService()
 	c, _ := s.connect(service.ConnectRequest{Timeout: 20_000})
 	c.ask(authentication("digest", "ann:pw"))
-	for _, permissions := range []tree.Permissions{tree.Read | tree.Admin, tree.All} {
-		if s.port.OwnsRoot("ann:pw") || s.port.IsSuperuser("") {
-			t.Fatal("a login without all permissions is accepted")
-		}
+	grant := func(permissions tree.Permissions) {
 		c.ask(tree.Operation{Op: tree.SetACL, Path: "/", Version: -1, ACL: []tree.ACL{{Permissions: permissions, Identity: tree.Identity{Scheme: "auth"}}}})
 	}
-	if !s.port.OwnsRoot("ann:pw") || s.port.OwnsRoot("ann:other") {
-		t.Error("the root's ACL does not decide")
+	grant(tree.All)
+	for limit := time.Now().Add(waitTimeout); !s.port.OwnsRoot("ann:pw"); { // The server learns within a tick that it has caught up.
+		if time.Now().After(limit) {
+			t.Fatal("the root's owner is refused")
+		}
+	}
+	if s.port.OwnsRoot("ann:other") || s.port.IsSuperuser("") {
+		t.Error("a wrong login is accepted")
+	}
+	grant(tree.Read | tree.Admin)
+	if s.port.OwnsRoot("ann:pw") {
+		t.Error("a login without all permissions is accepted")
+	}
+	c.ask(tree.Operation{Op: tree.SetACL, Path: "/", Version: -1, ACL: tree.OpenACL()})
+	if s.port.OwnsRoot("ann:pw") {
+		t.Error("an ACL for everybody counts")
 	}
 }
 
