@@ -81,8 +81,10 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 		if rejection == nil {
 			r = r.WithContext(context.WithValue(r.Context(), authorizedKey{}, true))
 		}
-		// A public command may show more after a login, so a wrong one must not go unrecorded.
-		isPublicCommand := access.IsPublic != nil && access.IsPublic(path) && (login == "" || rejection == nil)
+		isPublicCommand := access.IsPublic != nil && access.IsPublic(path)
+		if isPublicCommand && login != "" && rejection != nil { // It shows more after a login, so it can serve to guess passwords.
+			s.refusals.Log("operation", operationOf(r), "address", r.RemoteAddr, "reason", rejection.Message)
+		}
 		public := path == "/healthz" || path == "/readyz" || path == "/metrics" || isPublicCommand
 		if public || path == "/v1/status" && (rejection == nil || s.config.Login == "") {
 			next.ServeHTTP(w, r)

@@ -42,7 +42,7 @@ func TestAdminRequestsAreGuardedAndAudited(t *testing.T) {
 		{ownLogin: "ops:x", line: "GET /readyz", status: 200, events: "anonymous"},
 		{ownLogin: "ops:x", line: "GET /metrics", status: 200, events: "anonymous"},
 		{ownLogin: "ops:x", line: "GET /public", status: 200, events: "anonymous"},
-		{ownLogin: "ops:x", line: "GET /public", login: "ops:guess", status: 401, events: "ops/GET /public/refused"},
+		{ownLogin: "ops:x", line: "GET /public", login: "ops:guess", status: 200, events: "anonymous"},
 	} {
 		var events []string
 		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -72,14 +72,20 @@ func TestAdminRequestsAreGuardedAndAudited(t *testing.T) {
 	}
 }
 
-func TestFailedLoginsOfClientsAreLogged(t *testing.T) {
+func TestFailedLoginsAreLogged(t *testing.T) {
 	var log strings.Builder
 	s := admin.New(admin.Config{Login: "ops:x", Log: slog.New(slog.NewTextHandler(&log, nil))})
-	request := httptest.NewRequest("POST", "/v1/command", nil)
-	request.SetBasicAuth("ops", "guess")
-	s.GuardClients(http.NotFoundHandler()).ServeHTTP(httptest.NewRecorder(), request)
-	if !strings.Contains(log.String(), "address="+request.RemoteAddr) {
-		t.Errorf("the log is %q", log.String())
+	for name, guard := range map[string]http.Handler{
+		"the client port":  s.GuardClients(http.NotFoundHandler()),
+		"a public command": s.GuardAdmin(http.NotFoundHandler(), admin.Access{IsPublic: func(string) bool { return true }}),
+	} {
+		log.Reset()
+		request := httptest.NewRequest("POST", "/v1/command", nil)
+		request.SetBasicAuth("ops", "guess")
+		guard.ServeHTTP(httptest.NewRecorder(), request)
+		if !strings.Contains(log.String(), "address="+request.RemoteAddr) {
+			t.Errorf("at %s, the log is %q", name, log.String())
+		}
 	}
 }
 
