@@ -33,17 +33,20 @@ func (p *Port) IsSuperuser(login string) bool {
 // "user:password", by ZooKeeper's digest scheme. An entry for world:anyone does not count, because
 // it proves nothing about the user. Nor does the tree of a restarted server before it has caught up,
 // because its ACL may have been revoked long ago.
-func (p *Port) OwnsRoot(login string) bool {
-	var acl []tree.ACL
+func (p *Port) OwnsRoot(login string) (isOwner bool) {
+	digest := digestOf(login)
+	grantsAll := func(entry tree.ACL) bool {
+		return entry.Permissions&tree.All == tree.All && entry.Identity.Scheme == "digest" && isSameDigest(entry.Identity.ID, digest)
+	}
 	p.inspect(func(s inspectableServer) {
-		if replica, ok := protocols.As[protocols.Replica](s); ok && s.Status().HasCaughtUp {
+		if replica, ok := protocols.As[protocols.Replica](s); ok {
 			root := tree.Operation{Op: tree.GetACL, Path: "/", Identities: []tree.Identity{{Scheme: "super"}}}
-			acl = replica.StateMachine().(*tree.Tree).Read(0, root).ACL
+			acl := replica.StateMachine().(*tree.Tree).Read(0, root).ACL
+			// Status visits the whole tree and all watchers, so a stranger's guess must not get that far.
+			isOwner = slices.ContainsFunc(acl, grantsAll) && s.Status().HasCaughtUp
 		}
 	})
-	return slices.ContainsFunc(acl, func(entry tree.ACL) bool {
-		return entry.Permissions&tree.All == tree.All && entry.Identity.Scheme == "digest" && isSameDigest(entry.Identity.ID, digestOf(login))
-	})
+	return isOwner
 }
 
 // skipACLIdentity is given to every connection if Config.SkipACL is true. It is replicated with the

@@ -2,6 +2,7 @@ package zkport_test
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -51,6 +52,31 @@ func TestRequireAuth(t *testing.T) {
 	}
 	again, _ := s.connect(service.ConnectRequest{Timeout: 20_000, Session: welcome.Session, Password: welcome.Password})
 	wantRefusal(again, tree.Operation{Op: tree.GetData, Path: "/a"})
+}
+
+// statusCounter is a server that counts the calls of Status.
+type statusCounter struct {
+	*service.Server
+	calls atomic.Int64
+}
+
+func (s *statusCounter) Status() service.Status {
+	s.calls.Add(1)
+	return s.Server.Status()
+}
+
+// Anybody can send logins to the admin port, and each is checked in the event loop.
+func TestWrongLoginDoesNotVisitTheTree(t *testing.T) {
+	driver := newServiceDriver(t)
+	node := &statusCounter{Server: driver.Node.(*service.Server)}
+	driver.Node = node
+	s := start(t, zkport.Config{Words: []string{"*"}}, driver)
+	s.awaitService()
+	before := node.calls.Load()
+	s.port.OwnsRoot("ann:guess")
+	if calls := node.calls.Load() - before; before == 0 || calls > 0 {
+		t.Errorf("the status was computed %d times for monitoring, and %d times for a wrong login", before, calls)
+	}
 }
 
 func TestOwnsRoot(t *testing.T) {

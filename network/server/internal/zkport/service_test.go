@@ -30,6 +30,12 @@ func (*promptDisk) Close() error                  { return nil }
 // newService is a stage with the real service on one node.
 func newService(t *testing.T, config zkport.Config) *fixture {
 	t.Helper()
+	return start(t, config, newServiceDriver(t))
+}
+
+// newServiceDriver returns the configuration of a driver for a single real server.
+func newServiceDriver(t *testing.T) tcp.Config {
+	t.Helper()
 	protocol, err := catalog.All().Lookup("zookeeper")
 	if err != nil {
 		t.Fatal(err)
@@ -46,10 +52,10 @@ func newService(t *testing.T, config zkport.Config) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return start(t, config, tcp.Config{
+	return tcp.Config{
 		Cluster: "test", Self: 1, Links: protocol.Links, Node: node, Codec: codec, Disk: &promptDisk{},
 		WallClockCommand: func(ahead time.Duration) protocols.Command { return service.WallClock(ahead) },
-	})
+	}
 }
 
 // awaitService waits until the service has begun.
