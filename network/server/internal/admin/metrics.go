@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"net/http"
@@ -119,19 +120,29 @@ func (s *Service) DigestMismatches() uint64 {
 // metrics port, the metrics with ZooKeeper's names have no label for the node.
 func (s *Service) MetricsHandler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) { s.writeMetrics(w, "") })
+	mux.Handle("GET /metrics", s.scrapeHandler(""))
 	return mux
 }
 
-// serveMetrics serves GET /metrics at the admin address.
-func (s *Service) serveMetrics(w http.ResponseWriter, _ *http.Request) {
-	s.writeMetrics(w, fmt.Sprintf(`node="%d"`, s.config.ID))
+// scrapeHandler returns a handler that responds with what writeMetrics writes. Concurrent requests share one
+// text. It takes milliseconds and opens files, and a stranger can have thousands of requests, because they
+// outlive their connections.
+func (s *Service) scrapeHandler(zooKeeperLabel string) http.Handler {
+	var texts metric.Coalescer[[]byte]
+	render := func() []byte {
+		var text bytes.Buffer
+		s.writeMetrics(&text, zooKeeperLabel)
+		return text.Bytes()
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+		w.Write(texts.Get(render)) // The caller may have disconnected.
+	})
 }
 
-// writeMetrics responds with all metrics, in Prometheus' text format. zooKeeperLabel, if not "", is
+// writeMetrics writes all metrics, in Prometheus' text format. zooKeeperLabel, if not "", is
 // added to those that have ZooKeeper's names.
-func (s *Service) writeMetrics(w http.ResponseWriter, zooKeeperLabel string) {
-	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+func (s *Service) writeMetrics(w io.Writer, zooKeeperLabel string) {
 	m := s.metrics
 	for _, f := range []*family{
 		m.requestLatency, m.persistLatency, m.fsyncLatency, m.requestErrors, m.roleChanges, m.electionsWon, m.restores, m.memberChanges,

@@ -8,6 +8,7 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
@@ -246,7 +247,7 @@ func (s *Service) AdminHandler() http.Handler {
 	})
 	mux.Handle("POST /mark", s.handle(s.ifSupported(hasLog, "log at which to compare replicas", s.serveMark)))
 	mux.Handle("GET /digest", s.handle(s.ifSupported(hasLog, "log at which to compare replicas", s.serveDigest)))
-	mux.HandleFunc("GET /metrics", s.serveMetrics)
+	mux.Handle("GET /metrics", s.scrapeHandler(fmt.Sprintf(`node="%d"`, s.config.ID)))
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)

@@ -129,6 +129,11 @@ func isCommandList(path string) bool { return path == "/commands" || path == "/c
 // Commands returns a handler that answers GET /commands/NAME as ZooKeeper's AdminServer does, in
 // JSON. A response lists the client connections only if isAuthorized accepts the request.
 func (p *Port) Commands(isAuthorized func(*http.Request) bool) http.Handler {
+	// A request outlives its connection, so no limit keeps a stranger from having thousands of them.
+	publicAnswers := map[string]*metric.Coalescer[commandAnswer]{}
+	for _, name := range publicCommands {
+		publicAnswers[name] = new(metric.Coalescer[commandAnswer])
+	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if isCommandList(r.URL.Path) {
 			w.Header().Set("Content-Type", "text/html")
@@ -139,17 +144,39 @@ func (p *Port) Commands(isAuthorized func(*http.Request) bool) http.Handler {
 		}
 		name := strings.TrimPrefix(r.URL.Path, "/commands/")
 		name = cmp.Or(aliases[name], name)
-		answer, code := jsonObject{"command": name, "error": nil}, http.StatusOK
-		if report, known := commands[name]; !known {
-			code, answer["error"] = http.StatusNotFound, "the commands are "+strings.Join(slices.Sorted(maps.Keys(commands)), ", ")
-		} else if q := p.status(); q.Role == "" && name != "ruok" {
-			code, answer["error"] = http.StatusServiceUnavailable, strings.TrimSpace(notServing)
+		execute := func() commandAnswer { return p.executeCommand(name, isAuthorized(r)) }
+		var answer commandAnswer
+		if shared := publicAnswers[name]; shared != nil && !isAuthorized(r) {
+			answer = shared.Get(execute)
 		} else {
-			q.hidesConnections = !isAuthorized(r)
-			maps.Copy(answer, report(q))
+			answer = execute()
 		}
 		w.Header().Set("Content-Type", "application/json")
-		w.WriteHeader(code)
-		json.NewEncoder(w).Encode(answer) // The caller may have disconnected.
+		w.WriteHeader(answer.code)
+		json.NewEncoder(w).Encode(answer.fields) // The caller may have disconnected.
 	})
+}
+
+// commandAnswer is the HTTP status and the body of the response to a command of the AdminServer.
+type commandAnswer struct {
+	code   int
+	fields jsonObject
+}
+
+// executeCommand executes the AdminServer's command with the given full name.
+func (p *Port) executeCommand(name string, showsConnections bool) commandAnswer {
+	fields := jsonObject{"command": name, "error": nil}
+	report, isKnown := commands[name]
+	if !isKnown {
+		fields["error"] = "the commands are " + strings.Join(slices.Sorted(maps.Keys(commands)), ", ")
+		return commandAnswer{http.StatusNotFound, fields}
+	}
+	q := p.status()
+	if q.Role == "" && name != "ruok" {
+		fields["error"] = strings.TrimSpace(notServing)
+		return commandAnswer{http.StatusServiceUnavailable, fields}
+	}
+	q.hidesConnections = !showsConnections
+	maps.Copy(fields, report(q))
+	return commandAnswer{http.StatusOK, fields}
 }

@@ -5,7 +5,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"runtime"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -71,6 +74,36 @@ func TestCommands(t *testing.T) {
 	s.driver.Close()
 	if code, got := ask("monitor"); code != http.StatusServiceUnavailable {
 		t.Errorf("a server that is stopped answers %d %s", code, got)
+	}
+}
+
+func TestStrangersRunOneCommandOfAKindAtATime(t *testing.T) {
+	var running, overlaps atomic.Int64
+	read := func() uint64 {
+		if running.Add(1) > 1 {
+			overlaps.Add(1)
+		}
+		for range 100 {
+			runtime.Gosched()
+		}
+		running.Add(-1)
+		return 0
+	}
+	s := newFixture(t, zkport.Config{DigestMismatches: read})
+	handler := s.port.Commands(func(*http.Request) bool { return false })
+	var strangers sync.WaitGroup
+	for range 100 {
+		strangers.Go(func() {
+			response := httptest.NewRecorder()
+			handler.ServeHTTP(response, httptest.NewRequest("GET", "/commands/mntr", nil))
+			if !strings.Contains(response.Body.String(), "digest_mismatches_count") {
+				t.Errorf("the answer is %s", response.Body)
+			}
+		})
+	}
+	strangers.Wait()
+	if overlaps.Load() > 0 {
+		t.Errorf("%d readings of the metrics overlap another", overlaps.Load())
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"quorumlab/network/internal/bufferpool"
+	"quorumlab/network/server/internal/metric"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
@@ -155,13 +156,13 @@ type Port struct {
 	encodingBuffer chan []byte
 
 	// statuses lets concurrent monitoring requests share one reading of the node's status.
-	statuses coalescer[zookeeper.Status]
+	statuses metric.Coalescer[zookeeper.Status]
 	// listings lets concurrent monitoring requests share one dump of the node's sessions and
 	// watches.
-	listings coalescer[zookeeper.Dump]
+	listings metric.Coalescer[zookeeper.Dump]
 	// wordAnswers lets concurrent requests for the same four-letter monitoring command, such as
 	// "mntr", share one response.
-	wordAnswers map[string]*coalescer[[]byte]
+	wordAnswers map[string]*metric.Coalescer[[]byte]
 
 	mu    sync.Mutex
 	conns map[*connection]struct{}
@@ -199,12 +200,12 @@ func New(config Config) *Port {
 		multiSlots:       make(chan struct{}, maxDecodedMultis),
 		output:           budget{limit: int64(limits.Queue)},
 		encodingBuffer:   make(chan []byte, 1),
-		wordAnswers:      map[string]*coalescer[[]byte]{},
+		wordAnswers:      map[string]*metric.Coalescer[[]byte]{},
 	}
 	p.bodies = sharedBodies{budget: &p.output, seed: maphash.MakeSeed(), byHash: map[uint64]*sharedBody{}}
 	p.encodingBuffer <- nil
 	for word := range fourLetterWords {
-		p.wordAnswers[word] = new(coalescer[[]byte])
+		p.wordAnswers[word] = new(metric.Coalescer[[]byte])
 	}
 	go p.runHousekeeping()
 	p.stats.startTime = time.Now()

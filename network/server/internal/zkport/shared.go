@@ -8,7 +8,7 @@ import (
 )
 
 // Many clients often request the same thing at once. They then share the memory of a large
-// response, and the work of computing a status report.
+// response.
 
 // sharedBodies holds the large responses that are being written to clients. Equal responses are
 // stored only once, to save memory.
@@ -59,48 +59,4 @@ func (s *sharedBodies) release(body *sharedBody) {
 		delete(s.byHash, body.hash)
 	}
 	s.budget.add(-len(body.bytes))
-}
-
-// coalescer computes a value for one caller at a time. All callers that were waiting when a
-// computation began share its result, so none gets a value that is older than its call.
-type coalescer[T any] struct {
-	mu sync.Mutex
-	// current is the computation that is running, or nil.
-	current *computation[T]
-	// next is the computation that callers are waiting for and that begins when the running one
-	// ends, or nil.
-	next *computation[T]
-}
-
-// computation is one call of a function whose result several concurrent callers share.
-type computation[T any] struct {
-	// done is closed when value is set.
-	done  chan struct{}
-	value T
-}
-
-// get returns the result of a computation that began after get was called. Concurrent callers share
-// one computation, so get may return another caller's result without calling compute.
-func (c *coalescer[T]) get(compute func() T) T {
-	c.mu.Lock()
-	if shared := c.next; shared != nil {
-		c.mu.Unlock()
-		<-shared.done
-		return shared.value
-	}
-	own := &computation[T]{done: make(chan struct{})}
-	defer close(own.done)
-	if previous := c.current; previous != nil {
-		c.next = own
-		c.mu.Unlock()
-		<-previous.done
-		c.mu.Lock()
-	}
-	c.current, c.next = own, nil
-	c.mu.Unlock()
-	own.value = compute()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.current = nil
-	return own.value
 }

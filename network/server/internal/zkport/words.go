@@ -88,7 +88,7 @@ func environment() string {
 // answerWord executes one of ZooKeeper's four-letter monitoring commands, such as "ruok", and
 // writes the response to the connection c.
 func (p *Port) answerWord(c *connection, name string) error {
-	answer := p.wordAnswers[name].get(func() []byte { return []byte(p.executeWord(name)) })
+	answer := p.wordAnswers[name].Get(func() []byte { return []byte(p.executeWord(name)) })
 	if len(answer) > flushBytes {
 		if p.output.isExhausted() {
 			return newDropError(reasonOutputLimit, "there is no memory for the answer to "+name)
@@ -152,7 +152,7 @@ func (p *Port) inspect(f func(inspectableServer)) bool {
 // status collects what ZooKeeper's four-letter monitoring commands, such as "stat", report on: this
 // client port and the node's current status.
 func (p *Port) status() portStatus {
-	status := p.statuses.get(func() (status zookeeper.Status) {
+	status := p.statuses.Get(func() (status zookeeper.Status) {
 		p.inspect(func(s inspectableServer) { status = s.Status() })
 		return status
 	})
@@ -165,7 +165,7 @@ func (p *Port) status() portStatus {
 // dump returns a listing of the node's ZooKeeper sessions, ephemeral znodes and watches, for
 // monitoring commands. The caller must not change it.
 func (p *Port) dump() zookeeper.Dump {
-	return p.listings.get(func() (l zookeeper.Dump) {
+	return p.listings.Get(func() (l zookeeper.Dump) {
 		p.inspect(func(s inspectableServer) { l = s.Dump() })
 		return l
 	})
