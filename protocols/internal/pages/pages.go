@@ -188,13 +188,57 @@ func (p *Map) Values(prefix string) iter.Seq[string] {
 // findPage locates the page (a string of packed entries) that holds a key, or into which the key
 // would be inserted. The map must not be empty.
 func (p *Map) findPage(key string) pageRef {
-	after := func(page string) bool {
-		first, _ := textAt(page, 1) // Byte 0 is the shared length, which is 0.
-		return first > key
-	}
-	group := sort.Search(len(p.Groups)-1, func(i int) bool { return after(p.Groups[i+1][0]) })
+	group := p.findGroup(key)
 	pages := p.Groups[group][1:]
-	return pageRef{group, sort.Search(len(pages), func(i int) bool { return after(pages[i]) })}
+	return pageRef{group, sort.Search(len(pages), func(i int) bool { return beginsAfter(pages[i], key) })}
+}
+
+// findGroup returns the index of the group that has the page of a key.
+func (p *Map) findGroup(key string) int {
+	return sort.Search(len(p.Groups)-1, func(i int) bool { return beginsAfter(p.Groups[i+1][0], key) })
+}
+
+// beginsAfter reports whether the first key of a page is greater than key.
+func beginsAfter(page, key string) bool {
+	first, _ := textAt(page, 1) // Byte 0 is the shared length, which is 0.
+	return first > key
+}
+
+// Hint is the place at which a key was looked up. It spares the search for that key or a slightly greater
+// one, which in a large map consists of cache misses. A stale or zero Hint never changes a result.
+type Hint struct {
+	group int32
+	index int16
+	isSet bool
+}
+
+// hint returns the Hint for a page.
+func (ref pageRef) hint() Hint {
+	return Hint{group: int32(ref.group), index: int16(ref.index), isSet: true}
+}
+
+// Locate returns the hint for a key.
+func (p *Map) Locate(key string) Hint {
+	if len(p.Groups) == 0 {
+		return Hint{}
+	}
+	return p.findPage(key).hint()
+}
+
+// findPageNear is like findPage, but first tries the page of the hint and the one after it.
+func (p *Map) findPageNear(hint Hint, key string) pageRef {
+	ref := pageRef{int(hint.group), int(hint.index)}
+	if !hint.isSet || ref.group >= len(p.Groups) || ref.index >= len(p.Groups[ref.group]) || beginsAfter(p.at(ref), key) {
+		return p.findPage(key)
+	}
+	for range 2 {
+		next, more := p.next(ref)
+		if !more || beginsAfter(p.at(next), key) {
+			return ref
+		}
+		ref = next
+	}
+	return p.findPage(key)
 }
 
 // at returns the page, a string of packed map entries, that ref locates.
@@ -262,11 +306,16 @@ func find(page, key string) entryPosition {
 
 // Get returns the value of a key, and reports whether the key exists. The value is a substring of
 // the map's packed storage, so retaining it also retains its neighbors' memory.
-func (p *Map) Get(key string) (value string, found bool) {
+func (p *Map) Get(key string) (value string, found bool) { return p.GetNear(&Hint{}, key) }
+
+// GetNear is like Get, but begins at a hint, and moves that to the key.
+func (p *Map) GetNear(hint *Hint, key string) (value string, found bool) {
 	if len(p.Groups) == 0 {
 		return "", false
 	}
-	at := find(p.at(p.findPage(key)), key)
+	where := p.findPageNear(*hint, key)
+	*hint = where.hint()
+	at := find(p.at(where), key)
 	return at.value, at.found
 }
 
@@ -390,11 +439,12 @@ func (p *Map) RemoveSorted(keys []string) {
 	hasEmptyGroups := false
 	// Removing a group moves all later ones, so empty groups stay in place until the end.
 	for rest := (Map{Groups: p.Groups}); len(keys) > 0; rest.Groups = rest.Groups[1:] {
-		rest.Groups = rest.Groups[rest.findPage(keys[0]).group:]
-		count := len(keys)
-		if len(rest.Groups) > 1 {
-			_, next, _ := keyAt(rest.Groups[1][0], 0)
-			count, _ = slices.BinarySearch(keys, next)
+		if !rest.isInFirstGroup(keys[0]) { // Many keys leave out few groups, so this seldom searches.
+			rest.Groups = rest.Groups[rest.findGroup(keys[0]):]
+		}
+		count := 1
+		for count < len(keys) && rest.isInFirstGroup(keys[count]) {
+			count++
 		}
 		group := Map{Groups: rest.Groups[:1]}
 		group.removeFromPages(keys[:count])
@@ -404,6 +454,11 @@ func (p *Map) RemoveSorted(keys []string) {
 	if hasEmptyGroups {
 		p.Groups = slices.DeleteFunc(p.Groups, func(group []string) bool { return len(group) == 0 })
 	}
+}
+
+// isInFirstGroup reports whether findGroup would return 0.
+func (p *Map) isInFirstGroup(key string) bool {
+	return len(p.Groups) == 1 || beginsAfter(p.Groups[1][0], key)
 }
 
 // removeFromPages is like RemoveSorted, but leaves Count as it is. If it removes the only group, the slot of

@@ -22,8 +22,11 @@ func TestPages(t *testing.T) {
 		}))
 		var kept Map
 		var keptWant map[string]string
+		hints := []Hint{{}} // Most of them are stale, or belong to another key.
 		for range rapid.IntRange(1, 300).Draw(t, "changes") {
 			k := key.Draw(t, "key")
+			hints = append(hints, pages.Locate(k))
+			hint := rapid.SampledFrom(hints).Draw(t, "hint")
 			switch rapid.IntRange(0, 5).Draw(t, "change") {
 			case 0:
 				_, there := want[k]
@@ -38,7 +41,7 @@ func TestPages(t *testing.T) {
 				pages.Set(k, value)
 				want[k] = value
 			}
-			if value, found := pages.Get(k); found != hasKey(want, k) || value != want[k] {
+			if value, found := pages.GetNear(&hint, k); found != hasKey(want, k) || value != want[k] {
 				t.Fatalf("%q is %d bytes, want %d", k, len(value), len(want[k]))
 			}
 		}
