@@ -484,18 +484,17 @@ func (s *Server) setWatches(client protocols.NodeID, w *WatchRequest, out *proto
 		defer s.Watches.shrink(client) // The paths may be repeated, or their watches triggered.
 	}
 	restore := func(paths []string, kinds WatchKinds, existed bool) {
-		for _, path := range paths {
+		for i, last := range s.tree().LastChanges(paths) {
+			path := paths[i]
 			change := tree.Change{Path: path}
-			mzxid, pzxid, exists := s.tree().LastChanges(path)
 			switch {
-			case kinds == PersistentWatch || kinds == RecursiveWatch: // As in ZooKeeper, these miss the changes.
-			case existed && !exists:
+			case existed && !last.Exists:
 				change.Kind = tree.Deleted
-			case exists && !existed:
+			case last.Exists && !existed:
 				change.Kind = tree.Created
-			case exists && kinds == DataWatch && mzxid > w.RelativeZxid:
+			case last.Exists && kinds == DataWatch && last.Mzxid > w.RelativeZxid:
 				change.Kind = tree.DataChanged
-			case exists && kinds == ChildWatch && pzxid > w.RelativeZxid:
+			case last.Exists && kinds == ChildWatch && last.Pzxid > w.RelativeZxid:
 				change.Kind = tree.ChildrenChanged
 			}
 			if change.Kind == 0 {
@@ -509,6 +508,10 @@ func (s *Server) setWatches(client protocols.NodeID, w *WatchRequest, out *proto
 	restore(w.Data, DataWatch, true)
 	restore(w.Exist, DataWatch, false)
 	restore(w.Children, ChildWatch, true)
-	restore(w.Persistent, PersistentWatch, true)
-	restore(w.Recursive, RecursiveWatch, true)
+	for _, path := range w.Persistent { // As in ZooKeeper, persistent and recursive watches miss the changes.
+		s.Watches.add(client, path, PersistentWatch)
+	}
+	for _, path := range w.Recursive {
+		s.Watches.add(client, path, RecursiveWatch)
+	}
 }

@@ -116,3 +116,42 @@ func BenchmarkSetLargeValue(b *testing.B) {
 		write()
 	}
 }
+
+// BenchmarkScattered measures the largest requests whose znodes are scattered over a million below a quota.
+func BenchmarkScattered(b *testing.B) {
+	path := func(i int) string { return fmt.Sprintf("/m/n%07d", i) }
+	scatter := func(count int, operation func(path string) Operation) (parts []Operation) {
+		for i := range count {
+			parts = append(parts, operation(path(i*104729%million)))
+		}
+		return parts
+	}
+	ann := openSession(New())
+	ann.do(create("/m", 0))
+	for i := range million {
+		ann.do(Operation{Op: Create, Path: path(i), ACL: everybody, Data: strings.Repeat("d", 20)})
+	}
+	ann.do(multi(create(quotaRoot+"/m", 0), create(quotaRoot+"/m"+limitsNode, 0), create(quotaRoot+"/m"+statsNode, 0)))
+	run := func(name string, o Operation) {
+		snapshot := ann.tree.Snapshot()
+		b.Run(name, func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				b.StopTimer()
+				tree := New()
+				tree.Restore(snapshot)
+				entry := Entry{Session: ann.session, Attachment: ann.attachment, Number: ann.number + 1, Operation: o}
+				batch := BudgetedBatch{Batch: Batch{Entries: []Entry{entry}, EnforceQuotas: true}, Budget: DefaultBudget}
+				b.StartTimer()
+				if result := tree.Execute(batch, nil)[0].Result; result.Failed() {
+					b.Fatal("the request fails")
+				}
+			}
+		})
+	}
+	run("delete", multi(scatter(37_000, func(path string) Operation { return at(Delete, path) })...))
+	run("create", multi(scatter(17_000, func(path string) Operation { return create(path+"c", 0) })...))
+	run("set", multi(scatter(32_000, func(path string) Operation { return at(SetData, path) })...))
+	ann.do(multi(scatter(100_000, func(path string) Operation { return create(path+"e", Ephemeral) })...))
+	run("close", Operation{Op: CloseSession})
+}

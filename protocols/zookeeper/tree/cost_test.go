@@ -50,6 +50,30 @@ func TestLargeNodesAreCopiedOnce(t *testing.T) {
 	}
 }
 
+// TestManyPaths checks that a Multi whose paths are located in advance and committed
+// in sorted order has the effect of its parts, and that LastChanges answers in the given order.
+func TestManyPaths(t *testing.T) {
+	c := openSession(New())
+	var paths []string
+	var creates, changes []Operation
+	for i := range 2 * manyPaths {
+		path := fmt.Sprint("/", i*7919%(2*manyPaths))
+		paths = append(paths, path+"/b", path+"/a")
+		creates = append(creates, create(path, 0), create(path+"/a", 0))
+		changes = append(changes, at(Delete, path+"/a"), create(path+"/b", 0), at(SetData, path))
+	}
+	c.do(multi(creates...))
+	outcome := c.do(multi(changes...))
+	changed := c.tree.LastChanges(paths)
+	for i, path := range paths {
+		parentPath, name, _ := splitPath(path)
+		parent, _ := c.tree.Stat(parentPath)
+		if changed[i].Exists != (name == "b") || parent.Mzxid != outcome.Zxid || parent.Cversion != 3 {
+			t.Fatalf("%s has %+v, and its parent %+v", path, changed[i], parent)
+		}
+	}
+}
+
 // TestLongACL checks the size limit of ACLs, towards which duplicate entries do not count.
 func TestLongACL(t *testing.T) {
 	c := openSession(New())

@@ -168,15 +168,23 @@ func splitPath(path string) (parent, name string, ok bool) {
 
 // nodeKey returns a znode's key in Tree.Nodes: the parent's path, a zero byte and the name, so that
 // siblings sort together. The root's key is "".
+//
+// It is small enough to be inlined, so that a short key stays on the caller's stack.
 func nodeKey(path string) string {
+	parent, separator, name := keyParts(path)
+	return parent + separator + name
+}
+
+// keyParts returns the three strings of which nodeKey consists.
+func keyParts(path string) (parent, separator, name string) {
 	parent, name, ok := splitPath(path)
 	switch {
 	case path == "" || path == "/":
-		return ""
+		return "", "", ""
 	case !ok:
-		return "\x00\x00" // No znode has this key.
+		return "", "\x00\x00", "" // No znode has this key.
 	}
-	return parent + "\x00" + name
+	return parent, "\x00", name
 }
 
 // normalizeRoot returns "/" for "", which splitPath uses for the root, and any other path

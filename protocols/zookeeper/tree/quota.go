@@ -4,6 +4,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"quorumlab/protocols/internal/pages"
 )
 
 // These constants form the paths of the two znodes that store a quota, as ZooKeeper's tools expect.
@@ -23,6 +25,8 @@ type quotaCache struct {
 	limited []string
 	// absent is the last path that was found to have no folder, or "". A write searches for its quota twice.
 	absent string
+	// quotaHint is the place of the last lookup of a folder or its limits.
+	quotaHint pages.Hint
 	// storedUsage holds, by path, what the descendants in the tree use, without the staged changes.
 	storedUsage map[string]usage
 }

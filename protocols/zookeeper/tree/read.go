@@ -163,7 +163,9 @@ func (t *Tree) ephemerals(session int64, prefix string) []string {
 func (c *txn) multiRead(o Operation) Result {
 	results := make([]Result, len(o.Parts))
 	bytes := 0
+	hintsAt := c.locateParts(o.Parts)
 	for i, part := range o.Parts {
+		c.hints = hintsAt(i)
 		switch {
 		case part.Op != GetData && part.Op != GetChildren:
 			return Result{Code: MarshallingError}

@@ -2,6 +2,8 @@ package tree
 
 import (
 	"slices"
+
+	"quorumlab/protocols/internal/pages"
 )
 
 // Session is the replicated state of one client session.
@@ -169,6 +171,7 @@ func (c *txn) closeSession(session int64) {
 	c.changes = slices.Grow(c.changes, 2*len(ownedKeys))
 	c.removedKeys = slices.Grow(c.removedKeys, len(ownedKeys))
 	unstaged := ownedKeys[:0]
+	var hint pages.Hint
 	var quota string
 	var freed usage // This is not yet recorded in the quota.
 	changeQuota := func(next string) {
@@ -189,7 +192,7 @@ func (c *txn) closeSession(session int64) {
 			continue
 		}
 		key := nodeKey(path)
-		packed, found := c.Nodes.Get(key)
+		packed, found := c.Nodes.GetNear(&hint, key)
 		if !found { // A backup may have given a built-in znode to two sessions.
 			c.removeOwned(session, path)
 			continue

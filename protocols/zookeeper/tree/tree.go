@@ -132,11 +132,25 @@ func (t *Tree) Stat(path string) (Stat, bool) {
 	return n.stat(), found
 }
 
-// LastChanges returns the zxids of the last changes to the data and to the children of the znode at
-// path, and reports whether the znode exists. It is cheaper than Stat if the znode has a long ACL.
-func (t *Tree) LastChanges(path string) (mzxid, pzxid int64, found bool) {
-	n, found := t.metadata(path)
-	return n.Mzxid, n.Pzxid, found
+// LastChange says when a znode was last changed.
+type LastChange struct {
+	// Exists is false if there is no such znode.
+	Exists bool
+	// Mzxid is the zxid of the last change to its data.
+	Mzxid int64
+	// Pzxid is the zxid of the last change to its children.
+	Pzxid int64
+}
+
+// LastChanges returns the last change of the znode at each path. It is cheaper than Stat if the paths
+// are many or the ACLs long.
+func (t *Tree) LastChanges(paths []string) []LastChange {
+	changes := make([]LastChange, len(paths))
+	for _, p := range sortPaths(nil, len(paths), func(i int) string { return paths[i] }) {
+		n, found := t.metadata(p.path)
+		changes[p.index] = LastChange{Exists: found, Mzxid: n.Mzxid, Pzxid: n.Pzxid}
+	}
+	return changes
 }
 
 // execute executes one replicated operation, and returns its outcome and true. It returns false,

@@ -29,6 +29,10 @@ type txn struct {
 	staged []stagedNode
 	// positions is an index of staged by path. It is nil while there are few.
 	positions map[string]int
+	// hints are those of the part that is being executed.
+	hints partHints
+	// sorted is the buffer for sortPaths.
+	sorted []indexedPath
 	// removedKeys are the keys that commit removes from Nodes.
 	removedKeys []string
 	// requestedACL and expandedACL are the last argument and result of expandACL, which reuses aclBuffer.
@@ -95,8 +99,12 @@ func (c *txn) stage(path string) *stagedNode {
 }
 
 // fetch returns the znode that the tree has at a path, and counts the work.
-func (c *txn) fetch(path string) (node, bool) {
-	n, found := c.Tree.node(path)
+func (c *txn) fetch(path string) (n node, found bool) {
+	hint := c.hints.near(path)
+	packed, found := c.Nodes.GetNear(&hint, nodeKey(path))
+	if found {
+		n = unpack(packed)
+	}
 	c.work += lookupWork + Work(len(path))*byteWork + Work(n.ACL.Length)*entryWork
 	return n, found
 }
@@ -124,7 +132,7 @@ func (c *txn) exists(path string) bool {
 	if s := c.findStaged(path); s != nil {
 		return s.exists
 	}
-	_, found := c.Nodes.Get(nodeKey(path))
+	_, found := c.Nodes.GetNear(&c.quotaHint, nodeKey(path))
 	return found
 }
 
@@ -160,21 +168,14 @@ func (c *txn) abort() { c.staged, c.positions, c.changes = c.staged[:0], nil, ni
 
 // commit writes the staged changes to the tree. The txn must not be used afterwards.
 func (c *txn) commit() {
-	for i := range c.staged {
-		s := &c.staged[i]
-		if !s.isChanged {
-			continue
+	if len(c.staged) < manyPaths {
+		for i := range c.staged {
+			c.commitNode(&c.staged[i])
 		}
-		if s.exists {
-			c.Nodes.SetJoined(nodeKey(s.path), s.appendHead(make([]byte, 0, usualHeadBytes)), s.ACL.Entries, s.Data)
-		} else if s.isStored {
-			c.removedKeys = append(c.removedKeys, nodeKey(s.path))
+	} else {
+		for _, p := range sortPaths(c.sorted, len(c.staged), func(i int) string { return c.staged[i].path }) {
+			c.commitNode(&c.staged[p.index])
 		}
-		if s.Owner != s.storedOwner {
-			c.removeOwned(s.storedOwner, s.path)
-			c.addOwned(s.Owner, s.path)
-		}
-		s.Data = "" // The old version of a large znode is garbage from now on.
 	}
 	if len(c.removedKeys) == 1 {
 		c.Nodes.Remove(c.removedKeys[0])
@@ -182,4 +183,21 @@ func (c *txn) commit() {
 	}
 	slices.Sort(c.removedKeys)
 	c.Nodes.RemoveSorted(c.removedKeys)
+}
+
+// commitNode writes a staged znode to the tree, or adds its key to removedKeys.
+func (c *txn) commitNode(s *stagedNode) {
+	if !s.isChanged {
+		return
+	}
+	if s.exists {
+		c.Nodes.SetJoined(nodeKey(s.path), s.appendHead(make([]byte, 0, usualHeadBytes)), s.ACL.Entries, s.Data)
+	} else if s.isStored {
+		c.removedKeys = append(c.removedKeys, nodeKey(s.path))
+	}
+	if s.Owner != s.storedOwner {
+		c.removeOwned(s.storedOwner, s.path)
+		c.addOwned(s.Owner, s.path)
+	}
+	s.Data = "" // The old version of a large znode is garbage from now on.
 }

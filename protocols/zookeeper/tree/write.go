@@ -272,7 +272,9 @@ func (c *txn) multi(o Operation) Result {
 	}
 	c.changes = slices.Grow(c.changes, 2*writes)
 	c.staged = slices.Grow(c.staged, writes+maxUnindexedNodes)
+	hintsAt := c.locateParts(o.Parts)
 	for i, part := range o.Parts {
+		c.hints = hintsAt(i)
 		part.Op = results[i].Op
 		results[i] = c.write(part)
 		results[i].Op = part.Op
