@@ -27,6 +27,10 @@ type Attack struct {
 
 	// Targets is the number of znodes on which the steps work in turn. 0 counts as 1.
 	Targets int
+	// Existing, if not 0, is the number of children that Root has already, whose names count up in
+	// hexadecimal. The targets are scattered among them, and get siblings instead of sequential or
+	// ephemeral children. Depth must then be 0.
+	Existing int
 	// DataBytes is the size of each target's data.
 	DataBytes int
 	// ACLLength is the number of entries in each target's ACL that come before the one that matches.
@@ -122,7 +126,20 @@ func (a *Attack) parent() string { return a.Root + strings.Repeat("/d", a.Depth)
 
 // target returns the path of the target that has its turn in the given round.
 func (a *Attack) target(round int) string {
-	return fmt.Sprintf("%s/%x", a.parent(), round%max(1, a.Targets))
+	number := round % max(1, a.Targets)
+	if a.Existing > 0 {
+		const prime = 104729
+		number = int(int64(number) * prime % int64(a.Existing))
+	}
+	return fmt.Sprintf("%s/%x", a.parent(), number)
+}
+
+// newPrefix returns the start of the path of a sequential or ephemeral znode that is created in the given round.
+func (a *Attack) newPrefix(round int) string {
+	if a.Existing > 0 {
+		return a.target(round) + "-"
+	}
+	return a.target(round) + "/"
 }
 
 // newZnode returns the operation that creates a znode with an open ACL.
@@ -155,9 +172,12 @@ func (a *Attack) Prepare() (requests []zookeeper.Request) {
 		target.Path = a.target(i)
 		creates = append(creates, target)
 	}
+	if a.Existing > 0 {
+		creates = creates[:1] // Root and the targets exist.
+	}
 	data, spacing := strings.Repeat("x", a.EphemeralBytes), strings.Repeat("x", a.SpacerBytes)
 	for i := range a.Ephemerals {
-		path := fmt.Sprintf("%s/%x%s", a.target(i), i, strings.Repeat("n", a.NameBytes))
+		path := fmt.Sprintf("%s%x%s", a.newPrefix(i), i, strings.Repeat("n", a.NameBytes))
 		ephemeral := newZnode(path, tree.Ephemeral)
 		ephemeral.Data = data
 		creates = append(creates, ephemeral)
@@ -260,17 +280,17 @@ func (a *Attack) round(number int) (parts []tree.Operation) {
 	for _, step := range a.Steps {
 		switch step {
 		case CreateChild:
-			parts = append(parts, newZnode(target+"/", tree.PersistentSequential))
+			parts = append(parts, newZnode(a.newPrefix(number), tree.PersistentSequential))
 		case ReplaceChild:
 			createAndDelete(target + "/x")
 		case ExpandLogins:
-			child := tree.Operation{Op: tree.Create, Path: target + "/", Flags: tree.PersistentSequential}
+			child := tree.Operation{Op: tree.Create, Path: a.newPrefix(number), Flags: tree.PersistentSequential}
 			for i := range 16 { // Unknown bits make each ACL differ from the others.
 				child.ACL = append(child.ACL, tree.ACL{Permissions: tree.Permissions(16 + number + i), Identity: tree.Identity{Scheme: "auth"}})
 			}
 			parts = append(parts, child)
 		case CopyLogins:
-			child := newZnode(target+"/", tree.PersistentSequential)
+			child := newZnode(a.newPrefix(number), tree.PersistentSequential)
 			child.ACL = []tree.ACL{{Permissions: tree.All, Identity: tree.Identity{Scheme: "auth"}}}
 			parts = append(parts, child)
 		case WriteTarget:

@@ -44,20 +44,42 @@ type arena struct {
 	znodes  protocols.Record
 }
 
+// arenaRoot is the parent of an arena's znodes, and arenaZnodes is their number if the divisor is 1.
+const (
+	arenaRoot   = "/m"
+	arenaZnodes = 1_000_000
+)
+
 func newArena(divisor int) arena {
 	t, data := tree.New(), strings.Repeat("d", 100)
-	load := tree.Load{Part: 1, Last: true}
-	for i := range 1000 / divisor {
-		load.Nodes = append(load.Nodes, tree.Znode{Path: fmt.Sprint("/parent", i)})
-		for j := range 1000 {
-			load.Nodes = append(load.Nodes, tree.Znode{Path: fmt.Sprint("/parent", i, "/node", j), Data: data})
-		}
+	load := tree.Load{Part: 1, Last: true, Nodes: []tree.Znode{{Path: arenaRoot}}}
+	for i := range arenaZnodes / divisor {
+		load.Nodes = append(load.Nodes, tree.Znode{Path: fmt.Sprintf("%s/%x", arenaRoot, i), Data: data})
 	}
 	t.Apply(load)
 	return arena{divisor, t.Snapshot()}
 }
 
 func (a arena) packetBytes() int { return jute.DefaultMaxPacketBytes / a.divisor }
+
+// scatteredAttacks returns attacks on the arena's own znodes, which seldom find one in the processor's caches.
+func (a arena) scatteredAttacks() []fuzzer.Attack {
+	attacks := []fuzzer.Attack{
+		{Name: "deletes-among-all", Op: tree.Multi, Steps: []fuzzer.Step{fuzzer.DeleteTarget}},
+		{Name: "creates-among-all", Op: tree.Multi, Steps: []fuzzer.Step{fuzzer.CreateChild}},
+		{Name: "writes-among-all", Op: tree.Multi, Steps: []fuzzer.Step{fuzzer.WriteTarget}},
+		{Name: "ephemerals-among-all", Op: tree.CloseSession, Ephemerals: 100_000 / a.divisor},
+		{Name: "watches-among-all", Op: zookeeper.SetWatches},
+	}
+	for i := range attacks {
+		attack := &attacks[i]
+		attack.Root, attack.Existing = arenaRoot, arenaZnodes/a.divisor
+		attack.PacketBytes = a.packetBytes()
+		attack.Targets = a.packetBytes() / 10
+		attack.LimitsBytes = 60
+	}
+	return attacks
+}
 
 // cost is what a request took to decode, execute and answer.
 type cost struct {
@@ -200,6 +222,9 @@ func mutate(random *rand.Rand, attack, other fuzzer.Attack) fuzzer.Attack {
 	if attack.Logins > 1 { // A session has room for only one long name.
 		attack.UserBytes = 0
 	}
+	if attack.Existing > 0 {
+		attack.Depth = 0
+	}
 	pathBytes := 10 + 2*attack.Depth
 	attack.Targets = min(attack.Targets, 150*packet/(pathBytes+attack.DataBytes+20*attack.ACLLength))
 	attack.Ephemerals = min(attack.Ephemerals, 50*packet/(pathBytes+attack.NameBytes))
@@ -229,7 +254,7 @@ func TestSearchForExpensiveRequests(t *testing.T) {
 		trials = append(trials, trial{attack, c})
 		slices.SortStableFunc(trials, func(x, y trial) int { return int(1e6 * (a.share(y.cost) - a.share(x.cost))) })
 	}
-	known := fuzzer.Attacks(a.packetBytes())
+	known := append(a.scatteredAttacks(), fuzzer.Attacks(a.packetBytes())...)
 	for _, attack := range known {
 		record(attack)
 	}
