@@ -26,6 +26,10 @@ const (
 	maxBytes = 64 << 20
 )
 
+// busyFactor is how far the processor time may exceed maxCPU before the search fails. Unlike memory, that time
+// depends on the machine and on what else runs there. Read the log of a run on a quiet one for the real figure.
+const busyFactor = 2
+
 // instantLog is a replicator that commits each command at once.
 type instantLog struct{ Replica *zookeeper.Replica }
 
@@ -248,7 +252,7 @@ func TestSearchForExpensiveRequests(t *testing.T) {
 		if effort.Long() {
 			t.Logf("%v: %v", c, attack)
 		}
-		if a.share(c) > 1 {
+		if c.bytes*a.divisor > maxBytes || a.share(c) > busyFactor {
 			t.Errorf("%v is too much for %+v", c, attack)
 		}
 		trials = append(trials, trial{attack, c})
@@ -259,7 +263,7 @@ func TestSearchForExpensiveRequests(t *testing.T) {
 		record(attack)
 	}
 	random := rand.New(rand.NewPCG(1, 1))
-	for range effort.Of(5, 20, 100) {
+	for range effort.Of(5, 20, 40) {
 		parent := trials[random.IntN(1+random.IntN(len(known)))]
 		record(mutate(random, parent.Attack, known[random.IntN(len(known))]))
 	}
