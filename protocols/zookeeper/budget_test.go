@@ -263,8 +263,8 @@ func TestManyWatchesAreRemovedInSteps(t *testing.T) {
 	b.call(6, tree.Operation{Op: tree.Exists, Path: "/1"}, true)
 	b.next(6)
 	b.step(protocols.Disconnected{Peer: 5})
-	if left := len(b.server.Watches.ByPath); left < count/2 || len(b.server.Dump().Watchers) != 1 {
-		t.Fatalf("one step leaves %d watched paths, and lists %d", left, len(b.server.Dump().Watchers))
+	if left := len(b.server.Watches.ByPath); left < count/2 || len(b.server.Dump().Watchers()) != 1 {
+		t.Fatalf("one step leaves %d watched paths, and lists %d", left, len(b.server.Dump().Watchers()))
 	}
 	b.step(protocols.Received{From: 5, Message: ConnectRequest{Secret: "same ID"}})
 	if _, isRefused := b.next(5).(CloseConnection); !isRefused {
@@ -278,6 +278,23 @@ func TestManyWatchesAreRemovedInSteps(t *testing.T) {
 	b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 	if len(b.server.Watches.ByPath) > 0 || b.connect(5, "later").Session == 0 {
 		t.Errorf("a tick leaves %d watched paths", len(b.server.Watches.ByPath))
+	}
+}
+
+// TestDumpOnlyCopiesWatches checks that a dump, during which the server answers nobody, builds nothing per watch.
+func TestDumpOnlyCopiesWatches(t *testing.T) {
+	const count = 1000
+	b := newFixture(t)
+	session := SessionID(b.connect(5, "watcher").Session)
+	var paths []string
+	for i := range count {
+		paths = append(paths, fmt.Sprint("/", i))
+	}
+	b.step(protocols.Received{From: 5, Message: Request{Operation: tree.Operation{Op: SetWatches2}, WatchRequest: WatchRequest{Persistent: paths}}})
+	var dump Dump
+	allocations := testing.AllocsPerRun(1, func() { dump = b.server.Dump() })
+	if listed := len(dump.Watched[session]); listed != count || allocations > count/10 {
+		t.Errorf("a dump lists %d of %d watches with %v allocations", listed, count, allocations)
 	}
 }
 

@@ -88,10 +88,8 @@ type Dump struct {
 	Timeouts map[SessionID]int32
 	// Ephemerals holds the paths of the ephemeral znodes of each session that has any.
 	Ephemerals map[SessionID][]string
-	// Watched holds the paths that each session watches at this server.
+	// Watched holds the paths that each session watches at this server. They are not sorted.
 	Watched map[SessionID][]string
-	// Watchers holds the sessions that watch each path at this server.
-	Watchers map[string][]SessionID
 }
 
 // SessionID is a session ID that is printed in hexadecimal, but remains a number in JSON.
@@ -102,23 +100,32 @@ func (s SessionID) String() string { return fmt.Sprintf("%#x", uint64(s)) }
 
 // Dump returns the server's sessions and watches.
 func (s *Server) Dump() Dump {
-	l := Dump{map[SessionID]int32{}, map[SessionID][]string{}, map[SessionID][]string{}, map[string][]SessionID{}}
+	l := Dump{map[SessionID]int32{}, map[SessionID][]string{}, map[SessionID][]string{}}
 	for _, id := range ordered.Keys(s.tree().Sessions) {
 		l.Timeouts[SessionID(id)] = s.tree().Sessions[id].Timeout
 		if paths := s.ephemerals(id); len(paths) > 0 {
 			l.Ephemerals[SessionID(id)] = paths
 		}
 	}
-	for _, path := range ordered.Keys(s.Watches.ByPath) {
-		for _, watch := range s.Watches.ByPath[path].List {
-			if s.Watches.isClosed(watch.Connection) {
-				continue
-			}
-			id := SessionID(s.Connections[watch.Connection].Session)
-			l.Watched[id], l.Watchers[path] = append(l.Watched[id], path), append(l.Watchers[path], id)
+	// There may be millions of watches, and the server answers nobody meanwhile, so they are only copied.
+	for _, client := range ordered.Keys(s.Watches.ByConnection) {
+		if paths := s.Watches.ByConnection[client].List; len(paths) > 0 {
+			id := SessionID(s.Connections[client].Session)
+			l.Watched[id] = append(l.Watched[id], paths...)
 		}
 	}
 	return l
+}
+
+// Watchers returns the sessions that watch each path, in increasing order.
+func (d Dump) Watchers() map[string][]SessionID {
+	watchers := map[string][]SessionID{}
+	for _, id := range ordered.Keys(d.Watched) {
+		for _, path := range d.Watched[id] {
+			watchers[path] = append(watchers[path], id)
+		}
+	}
+	return watchers
 }
 
 // ephemerals returns the paths of a session's ephemeral nodes.

@@ -48,7 +48,7 @@ var commands = map[string]func(portStatus) jsonObject{
 	"environment":           func(portStatus) jsonObject { return settingsToJSON(environment()) },
 	"dump":                  func(q portStatus) jsonObject { return jsonObject{"session_id_to_ephemeral_paths": q.dump().Ephemerals} },
 	"watches":               func(q portStatus) jsonObject { return jsonObject{"session_id_to_watched_paths": q.dump().Watched} },
-	"watches_by_path":       func(q portStatus) jsonObject { return jsonObject{"path_to_session_ids": q.dump().Watchers} },
+	"watches_by_path":       func(q portStatus) jsonObject { return jsonObject{"path_to_session_ids": q.dump().Watchers()} },
 	"dirs": func(q portStatus) jsonObject {
 		return jsonObject{"datadir_size": metric.FolderSize(q.config.Data), "logdir_size": metric.FolderSize(cmp.Or(q.config.DataLog, q.config.Data))}
 	},

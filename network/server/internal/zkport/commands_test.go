@@ -51,7 +51,7 @@ func TestCommands(t *testing.T) {
 		"envi":          `{.*"zookeeper.version":"3.9.5.*}`,
 		"dump":          `{.*"session_id_to_ephemeral_paths":{"7":\["/a","/b"\]}}`,
 		"wchc":          `{.*"session_id_to_watched_paths":{"7":\["/a","/b"\],"8":\["/a"\]}}`,
-		"wchp":          `{.*"path_to_session_ids":{"/a":\[8,7\],"/b":\[7\]}}`,
+		"wchp":          `{.*"path_to_session_ids":{"/a":\[7,8\],"/b":\[7\]}}`,
 		"dirs":          `{"command":"dirs","datadir_size":0,.*}`,
 		"watch_summary": `{.*"num_connections":2,"num_paths":2,"num_total_watches":3}`,
 	} {

@@ -160,6 +160,9 @@ type Port struct {
 	// listings lets concurrent monitoring requests share one dump of the node's sessions and
 	// watches.
 	listings metric.Coalescer[zookeeper.Dump]
+	// nextStatus and nextListing are the earliest times for the next computation of statuses and of
+	// listings. Only those computations use them.
+	nextStatus, nextListing time.Time
 	// wordAnswers lets concurrent requests for the same four-letter monitoring command, such as
 	// "mntr", share one response.
 	wordAnswers map[string]*metric.Coalescer[[]byte]

@@ -41,6 +41,8 @@ type fakeNode struct {
 	gone   chan protocols.NodeID
 	// backlogged gets a token for a Backlogged, if it has room.
 	backlogged chan struct{}
+	// onStatus and onDump, if not nil, are called by Status and Dump.
+	onStatus, onDump func()
 }
 
 func (p *fakeNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
@@ -96,16 +98,23 @@ func (p *fakeNode) Step(_ time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-func (p *fakeNode) Status() service.Status { return p.status }
+func (p *fakeNode) Status() service.Status {
+	if p.onStatus != nil {
+		p.onStatus()
+	}
+	return p.status
+}
 
 func (p *fakeNode) VotersToConfigure(service.ReconfigRequest) []protocols.NodeID { return p.voters }
 
 func (p *fakeNode) Dump() service.Dump {
+	if p.onDump != nil {
+		p.onDump()
+	}
 	return service.Dump{
 		Timeouts:   map[service.SessionID]int32{7: 5000, 8: 6000},
 		Ephemerals: map[service.SessionID][]string{7: {"/a", "/b"}},
-		Watched:    map[service.SessionID][]string{7: {"/a", "/b"}, 8: {"/a"}},
-		Watchers:   map[string][]service.SessionID{"/a": {8, 7}, "/b": {7}},
+		Watched:    map[service.SessionID][]string{7: {"/b", "/a"}, 8: {"/a"}},
 	}
 }
 

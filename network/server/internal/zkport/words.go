@@ -61,7 +61,7 @@ var fourLetterWords = map[string]func(portStatus) string{
 		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", q.Watchers, q.WatchedPaths, q.Watches)
 	},
 	"wchc": func(q portStatus) string { return groupLines(q.dump().Watched, "%s\n") + "\n" },
-	"wchp": func(q portStatus) string { return groupLines(q.dump().Watchers, "%s\n") + "\n" },
+	"wchp": func(q portStatus) string { return groupLines(q.dump().Watchers(), "%s\n") + "\n" },
 	// Nothing is traced, and replicas are compared at the admin address (GET /digest).
 	"gtmk": func(portStatus) string { return "306" }, // This is ZooKeeper's default trace mask.
 	"stmk": func(portStatus) string { return "0" },
@@ -149,11 +149,26 @@ func (p *Port) inspect(f func(inspectableServer)) bool {
 	})
 }
 
+// pauseFactor is the pause after a paced inspection, as a multiple of the time that it took.
+const pauseFactor = 4
+
+// inspectPaced is inspect for work that grows with the node's state and that a stranger can ask for. It
+// waits until *next and then advances it, so that such work leaves most of the event loop's time to the
+// node. Calls with the same next must not overlap.
+func (p *Port) inspectPaced(next *time.Time, f func(inspectableServer)) {
+	time.Sleep(time.Until(*next))
+	p.inspect(func(s inspectableServer) {
+		start := time.Now()
+		f(s)
+		*next = time.Now().Add(pauseFactor * time.Since(start))
+	})
+}
+
 // status collects what ZooKeeper's four-letter monitoring commands, such as "stat", report on: this
 // client port and the node's current status.
 func (p *Port) status() portStatus {
 	status := p.statuses.Get(func() (status zookeeper.Status) {
-		p.inspect(func(s inspectableServer) { status = s.Status() })
+		p.inspectPaced(&p.nextStatus, func(s inspectableServer) { status = s.Status() })
 		return status
 	})
 	if status.Role == "" {
@@ -166,7 +181,10 @@ func (p *Port) status() portStatus {
 // monitoring commands. The caller must not change it.
 func (p *Port) dump() zookeeper.Dump {
 	return p.listings.Get(func() (l zookeeper.Dump) {
-		p.inspect(func(s inspectableServer) { l = s.Dump() })
+		p.inspectPaced(&p.nextListing, func(s inspectableServer) { l = s.Dump() })
+		for _, paths := range l.Watched {
+			slices.Sort(paths)
+		}
 		return l
 	})
 }

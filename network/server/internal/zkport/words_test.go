@@ -54,7 +54,7 @@ func TestWords(t *testing.T) {
 		"dump": `SessionTracker dump:\nGlobal Sessions\(2\):\n0x7\t5000ms\n0x8\t6000ms\nephemeral nodes dump:\nSessions with Ephemerals \(1\):\n0x7:\n\t/a\n\t/b\n`,
 		"wchs": `2 connections watching 2 paths\nTotal watches:3\n`,
 		"wchc": `0x7\n\t/a\n\t/b\n0x8\n\t/a\n\n`,
-		"wchp": `/a\n\t0x8\n\t0x7\n/b\n\t0x7\n\n`,
+		"wchp": `/a\n\t0x7\n\t0x8\n/b\n\t0x7\n\n`,
 		"gtmk": "306",
 		"hash": "",
 	} {
@@ -120,5 +120,33 @@ func TestDirsMeasuresBothFolders(t *testing.T) {
 			wantEqual(t, "word", s.pipe().word("dirs"), fmt.Sprintf("datadir_size: 5\nlogdir_size: %d\n", size))
 			wantEqual(t, "command", s.command("dirs").Body.String(), fmt.Sprintf(`{"command":"dirs","datadir_size":5,"error":null,"logdir_size":%d}`+"\n", size))
 		})
+	}
+}
+
+// Words that follow each other without a break leave most of the event loop's time to the node.
+func TestExpensiveWordsArePaced(t *testing.T) {
+	const cost = 20 * time.Millisecond
+	for _, word := range []string{"srvr", "dump"} {
+		node, driver := newFakeNode(t)
+		node.status.Role = "leader"
+		starts := make(chan time.Time, 2)
+		work := func() {
+			began := time.Now()
+			for time.Since(began) < cost {
+			}
+			starts <- began
+		}
+		if word == "dump" {
+			node.onDump = work
+		} else {
+			node.onStatus = work
+		}
+		s := start(t, zkport.Config{Words: []string{"*"}}, driver)
+		s.word(word)
+		s.word(word)
+		first, second := <-starts, <-starts
+		if period := second.Sub(first); period < 5*cost {
+			t.Errorf("%s takes %v of every %v", word, cost, period)
+		}
 	}
 }
