@@ -165,7 +165,7 @@ type Port struct {
 	nextStatus, nextListing time.Time
 	// wordAnswers lets concurrent requests for the same four-letter monitoring command, such as
 	// "mntr", share one response.
-	wordAnswers map[string]*metric.Coalescer[[]byte]
+	wordAnswers map[string]*metric.Coalescer[*sharedBody]
 
 	mu    sync.Mutex
 	conns map[*connection]struct{}
@@ -203,12 +203,12 @@ func New(config Config) *Port {
 		multiSlots:       make(chan struct{}, maxDecodedMultis),
 		output:           budget{limit: int64(limits.Queue)},
 		encodingBuffer:   make(chan []byte, 1),
-		wordAnswers:      map[string]*metric.Coalescer[[]byte]{},
+		wordAnswers:      map[string]*metric.Coalescer[*sharedBody]{},
 	}
 	p.bodies = sharedBodies{budget: &p.output, seed: maphash.MakeSeed(), byHash: map[uint64]*sharedBody{}}
 	p.encodingBuffer <- nil
 	for word := range fourLetterWords {
-		p.wordAnswers[word] = new(metric.Coalescer[[]byte])
+		p.wordAnswers[word] = new(metric.Coalescer[*sharedBody])
 	}
 	go p.runHousekeeping()
 	p.stats.startTime = time.Now()

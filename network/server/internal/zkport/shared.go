@@ -40,11 +40,27 @@ func (s *sharedBodies) acquire(content []byte) *sharedBody {
 	body := s.byHash[hash]
 	if body == nil || !bytes.Equal(body.bytes, content) {
 		body = &sharedBody{bytes: slices.Clone(content), hash: hash}
-		s.byHash[hash] = body
-		s.budget.add(len(content))
 	}
-	body.writers++
+	s.addWriter(body)
 	return body
+}
+
+// retain is like acquire for a response that acquire has returned before, and that may have been released
+// since. Its cost does not depend on the response's size.
+func (s *sharedBodies) retain(body *sharedBody) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.addWriter(body)
+}
+
+// addWriter counts one more connection that writes body, and stores body if that is the only one. The
+// caller holds s.mu.
+func (s *sharedBodies) addWriter(body *sharedBody) {
+	body.writers++
+	if body.writers == 1 {
+		s.byHash[body.hash] = body
+		s.budget.add(len(body.bytes))
+	}
 }
 
 // release records that one client connection no longer needs body, an encoded response that several

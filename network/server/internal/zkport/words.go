@@ -88,22 +88,33 @@ func environment() string {
 // answerWord executes one of ZooKeeper's four-letter monitoring commands, such as "ruok", and
 // writes the response to the connection c.
 func (p *Port) answerWord(c *connection, name string) error {
-	answer := p.wordAnswers[name].Get(func() []byte { return []byte(p.executeWord(name)) })
-	if len(answer) > flushBytes {
+	answer := p.wordAnswers[name].Get(func() *sharedBody { return p.shareAnswer(p.executeWord(name)) })
+	if len(answer.bytes) > flushBytes {
 		if p.output.isExhausted() {
 			return newDropError(reasonOutputLimit, "there is no memory for the answer to "+name)
 		}
-		body := p.bodies.acquire(answer)
-		defer p.bodies.release(body)
-		answer = body.bytes
+		p.bodies.retain(answer)
+		defer p.bodies.release(answer)
 	}
-	if _, err := c.conn.Write(answer); err != nil {
+	if _, err := c.conn.Write(answer.bytes); err != nil {
 		return err
 	}
 	if tlsConn, ok := c.conn.(*tls.Conn); ok {
 		tlsConn.CloseWrite()
 	}
 	return nil
+}
+
+// shareAnswer returns the response to a four-letter word as a body that nobody has retained for it yet. A
+// large one is compared with those that are being written only here, and not by each of the thousands of
+// connections that may wait for it.
+func (p *Port) shareAnswer(text string) *sharedBody {
+	if len(text) <= flushBytes {
+		return &sharedBody{bytes: []byte(text)}
+	}
+	body := p.bodies.acquire([]byte(text))
+	p.bodies.release(body)
+	return body
 }
 
 // executeWord executes one of ZooKeeper's four-letter monitoring commands, such as "ruok", and
