@@ -61,7 +61,7 @@ var fourLetterWords = map[string]func(portStatus) string{
 		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", q.Watchers, q.WatchedPaths, q.Watches)
 	},
 	"wchc": func(q portStatus) string { return groupLines(q.dump().Watched, "%s\n") + "\n" },
-	"wchp": func(q portStatus) string { return groupLines(q.dump().Watchers, "%s\n") + "\n" },
+	"wchp": func(q portStatus) string { return groupLines(q.dump().Watchers(), "%s\n") + "\n" },
 	// Nothing is traced, and replicas are compared at the admin address (GET /digest).
 	"gtmk": func(portStatus) string { return "306" }, // This is ZooKeeper's default trace mask.
 	"stmk": func(portStatus) string { return "0" },
@@ -88,22 +88,33 @@ func environment() string {
 // answerWord executes one of ZooKeeper's four-letter monitoring commands, such as "ruok", and
 // writes the response to the connection c.
 func (p *Port) answerWord(c *connection, name string) error {
-	answer := p.wordAnswers[name].Get(func() []byte { return []byte(p.executeWord(name)) })
-	if len(answer) > flushBytes {
+	answer := p.wordAnswers[name].Get(func() *sharedBody { return p.shareAnswer(p.executeWord(name)) })
+	if len(answer.bytes) > flushBytes {
 		if p.output.isExhausted() {
 			return newDropError(reasonOutputLimit, "there is no memory for the answer to "+name)
 		}
-		body := p.bodies.acquire(answer)
-		defer p.bodies.release(body)
-		answer = body.bytes
+		p.bodies.retain(answer)
+		defer p.bodies.release(answer)
 	}
-	if _, err := c.conn.Write(answer); err != nil {
+	if _, err := c.conn.Write(answer.bytes); err != nil {
 		return err
 	}
 	if tlsConn, ok := c.conn.(*tls.Conn); ok {
 		tlsConn.CloseWrite()
 	}
 	return nil
+}
+
+// shareAnswer returns the response to a four-letter word as a body that nobody has retained for it yet. A
+// large one is compared with those that are being written only here, and not by each of the thousands of
+// connections that may wait for it.
+func (p *Port) shareAnswer(text string) *sharedBody {
+	if len(text) <= flushBytes {
+		return &sharedBody{bytes: []byte(text)}
+	}
+	body := p.bodies.acquire([]byte(text))
+	p.bodies.release(body)
+	return body
 }
 
 // executeWord executes one of ZooKeeper's four-letter monitoring commands, such as "ruok", and
@@ -149,11 +160,26 @@ func (p *Port) inspect(f func(inspectableServer)) bool {
 	})
 }
 
+// pauseFactor is the pause after a paced inspection, as a multiple of the time that it took.
+const pauseFactor = 4
+
+// inspectPaced is inspect for work that grows with the node's state and that a stranger can ask for. It
+// waits until *next and then advances it, so that such work leaves most of the event loop's time to the
+// node. Calls with the same next must not overlap.
+func (p *Port) inspectPaced(next *time.Time, f func(inspectableServer)) {
+	time.Sleep(time.Until(*next))
+	p.inspect(func(s inspectableServer) {
+		start := time.Now()
+		f(s)
+		*next = time.Now().Add(pauseFactor * time.Since(start))
+	})
+}
+
 // status collects what ZooKeeper's four-letter monitoring commands, such as "stat", report on: this
 // client port and the node's current status.
 func (p *Port) status() portStatus {
 	status := p.statuses.Get(func() (status zookeeper.Status) {
-		p.inspect(func(s inspectableServer) { status = s.Status() })
+		p.inspectPaced(&p.nextStatus, func(s inspectableServer) { status = s.Status() })
 		return status
 	})
 	if status.Role == "" {
@@ -166,7 +192,10 @@ func (p *Port) status() portStatus {
 // monitoring commands. The caller must not change it.
 func (p *Port) dump() zookeeper.Dump {
 	return p.listings.Get(func() (l zookeeper.Dump) {
-		p.inspect(func(s inspectableServer) { l = s.Dump() })
+		p.inspectPaced(&p.nextListing, func(s inspectableServer) { l = s.Dump() })
+		for _, paths := range l.Watched {
+			slices.Sort(paths)
+		}
 		return l
 	})
 }
