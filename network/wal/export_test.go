@@ -86,3 +86,9 @@ func Format6Label() []byte { return fmt.Appendf(nil, "%d \n%s", keylessFormat, l
 func SyncMarker(sequence, next uint64) []byte {
 	return syncMarker{sequence: sequence, bounds: bounds{1, next}}.encode()
 }
+
+// Synchronize makes all that the caller has done happen before the store's next purge, which a timer starts.
+func (s *Store) Synchronize() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+}

@@ -161,6 +161,7 @@ func TestPurgeCanFailAtEveryCall(t *testing.T) {
 		f.openOnReusedFile()
 		f.persist(appendRecord(3))
 		call := f.injectAt(n, failWithEIO)
+		f.store.Synchronize()
 		virtualtime.Sleep(wal.PurgeInterval)
 		synctest.Wait()
 		f.files.hook = nil
