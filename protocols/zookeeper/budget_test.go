@@ -112,6 +112,45 @@ func TestExpensiveRequestsGoLast(t *testing.T) {
 	}
 }
 
+// TestWaitingReadsAreLimited checks that one step executes only so many expensive reads, however many clients
+// have sent them behind their writes, and that it executes all cheap ones.
+func TestWaitingReadsAreLimited(t *testing.T) {
+	const clients, reads = 20, 100
+	guarded := tree.Operation{Op: tree.Create, Path: "/guarded"}
+	for i := range 1400 {
+		address := tree.Identity{Scheme: "ip", ID: fmt.Sprintf("10.0.%d.%d", i/256, i%256)}
+		guarded.ACL = append(guarded.ACL, tree.ACL{Permissions: tree.All, Identity: address})
+	}
+	for path, isLimited := range map[string]bool{"/": false, guarded.Path: true} {
+		b := newFixture(t)
+		b.connect(5, "owner")
+		b.step(protocols.Received{From: 5, Message: Request{Operation: guarded}})
+		b.commit()
+		for id := protocols.NodeID(10); id < 10+clients; id++ {
+			b.connect(id, fmt.Sprint(id))
+		}
+		for id := protocols.NodeID(10); id < 10+clients; id++ {
+			b.call(id, tree.Operation{Op: tree.Sync}, false)
+			for range reads {
+				b.call(id, tree.Operation{Op: tree.GetData, Path: path}, false)
+			}
+		}
+		b.commit()
+		closed := 0
+		for id := protocols.NodeID(10); id < 10+clients; id++ {
+			got := b.got[id]
+			if bye, _ := got[len(got)-1].(CloseConnection); bye.Reason == ReasonTooManyRequests {
+				closed++
+			} else if len(got) != 1+reads {
+				t.Errorf("a reader of %s stays connected with %d answers", path, len(got))
+			}
+		}
+		if (closed > 0) != isLimited || closed == clients {
+			t.Errorf("%d of %d readers of %s are disconnected", closed, clients, path)
+		}
+	}
+}
+
 // TestReorderedQueueFindsOldBatch checks that an operation leaves the queue wherever it has been moved.
 func TestReorderedQueueFindsOldBatch(t *testing.T) {
 	b := newFixture(t)

@@ -132,17 +132,17 @@ func (s *Server) attach(client protocols.NodeID, r *tree.Result) {
 }
 
 // processRequest handles a client's Request: it queues a write for replication, answers a read from
-// the local tree, or makes the request wait for earlier ones.
-func (s *Server) processRequest(now time.Duration, client protocols.NodeID, c *Connection, message protocols.Message, out *protocols.Effects) {
+// the local tree, or makes the request wait for earlier ones. It returns the work of a read that it answers.
+func (s *Server) processRequest(now time.Duration, client protocols.NodeID, c *Connection, message protocols.Message, out *protocols.Effects) tree.Work {
 	request := message.(Request)
 	w := PendingRequest{Request: message, Op: request.Operation.Op}
 	switch {
 	case c.ReadOnly:
 		s.processReadOnlyRequest(client, c, &request, out)
-		return
+		return 0
 	case c.Stage == AwaitingLogin:
 		s.processStrangerRequest(client, c, request, out)
-		return
+		return 0
 	case c.Session == 0, slices.ContainsFunc(c.Pending, func(w PendingRequest) bool { return isServerOp(w.Op) || w.Op.IsListing() }):
 		c.Pending = append(c.Pending, w)
 	case IsWrite(w.Op):
@@ -156,13 +156,13 @@ func (s *Server) processRequest(now time.Duration, client protocols.NodeID, c *C
 		c.Pending = append(c.Pending, w)
 	case w.Op == tree.Reconfigure:
 		s.onReconfigRequest(now, client, c, &request, out)
-		return
+		return 0
 	default:
 		s.Connections[client] = *c
-		s.respondLocally(client, c, &request, out)
-		return
+		return s.respondLocally(client, c, &request, out)
 	}
 	s.Connections[client] = *c
+	return 0
 }
 
 // IsWrite reports whether a request with this opcode is queued for the replicated log. It is false
@@ -208,22 +208,33 @@ func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outco
 	s.respond(client, &c, &request, outcome.Zxid, outcome.Result, out)
 }
 
+// maxStepReadWork limits the reads that have waited behind writes, and are all due in the step that applies
+// those. It allows about 250,000 ordinary ones. The code that serves sockets limits only their number, and
+// stops counting those of a client that has left.
+const maxStepReadWork tree.Work = 400_000_000
+
 // processPending handles the queued requests of a client, provided that none of the client's
 // earlier requests is still being replicated. The caller must first send the watch events for newly
 // applied changes, so that the client is notified of a change before it can read the changed data.
-func (s *Server) processPending(now time.Duration, client protocols.NodeID, out *protocols.Effects) {
+// It returns the work of the reads. Once that exceeds limit, it closes the connection instead of going on.
+func (s *Server) processPending(now time.Duration, client protocols.NodeID, limit tree.Work, out *protocols.Effects) (work tree.Work) {
 	c, connected := s.Connections[client]
 	if !connected || len(c.Pending) == 0 || c.Pending[0].Number != 0 {
-		return
+		return 0
 	}
 	waiting := c.Pending
 	c.Pending = nil
 	s.Connections[client] = c
 	for _, w := range waiting {
+		if work > limit {
+			s.closeConnection(client, ReasonTooManyRequests, out)
+			break
+		}
 		if c, connected := s.Connections[client]; connected {
-			s.processRequest(now, client, &c, w.Request, out)
+			work += s.processRequest(now, client, &c, w.Request, out)
 		}
 	}
+	return work
 }
 
 // respondToHeartbeats answers a client's pings that are queued behind its other requests, ahead of
@@ -246,15 +257,16 @@ func (s *Server) respondToHeartbeats(client protocols.NodeID, c *Connection, out
 }
 
 // respondLocally executes a read or a watch request on this server, without the log, and responds
-// to it.
-func (s *Server) respondLocally(client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) {
+// to it. It returns the work of a read.
+func (s *Server) respondLocally(client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) (work tree.Work) {
 	var result tree.Result
 	if isServerOp(request.Operation.Op) {
 		result = s.processWatchRequest(client, request, out)
 	} else {
-		result = s.tree().Read(c.Session, request.Operation)
+		result, work = s.tree().MeasureRead(c.Session, request.Operation)
 	}
 	s.respond(client, c, request, s.tree().Zxid, result, out)
+	return work
 }
 
 // respond sends the response to a request and sets the watch that the request asked for. It closes

@@ -39,7 +39,8 @@ const (
 	// ReasonTooManyEvents means that writes triggered more watches at once than the server can notify, and
 	// this client would have missed an event.
 	ReasonTooManyEvents Reason = "too_many_events"
-	// ReasonTooManyRequests means that waiting requests took too much memory, and this client had the most.
+	// ReasonTooManyRequests means that waiting requests took too much memory, and this client had the most,
+	// or that too many expensive reads were due at once, and some of this client's were left.
 	ReasonTooManyRequests Reason = "too_many_requests"
 	// ReasonReadOnlyTimeout means that a read-only client sent nothing for its session timeout.
 	ReasonReadOnlyTimeout Reason = "read_only_timeout"

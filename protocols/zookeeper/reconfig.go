@@ -229,7 +229,7 @@ func (s *Server) onReconfigRejected(now time.Duration, rejection *ReconfigReject
 	c.Pending = c.Pending[1:]
 	s.Connections[id] = c
 	s.respond(id, &c, &request, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: rejection.Code}, out)
-	s.processPending(now, id, out)
+	s.processPending(now, id, maxStepReadWork, out)
 }
 
 // awaitsReconfig reports whether the connection's oldest pending request is a reconfig request that

@@ -228,7 +228,7 @@ func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	}
 	replica.Outcomes = nil
 	var postponers []int64
-	var watchWork tree.Work
+	var watchWork, readWork tree.Work
 	for i := range outcomes {
 		o := &outcomes[i]
 		isOwn := applied < len(s.Queue) && isOutcomeOf(&s.Queue[applied], o) // The outcome may come from a batch that was presumed lost.
@@ -249,7 +249,7 @@ func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	}
 	for i := range outcomes {
 		if id, here := s.ConnectionBySession[cmp.Or(outcomes[i].Session, outcomes[i].Result.Session)]; here {
-			s.processPending(now, id, out)
+			readWork += s.processPending(now, id, maxStepReadWork-readWork, out)
 		}
 	}
 	s.replica().recycle(outcomes)

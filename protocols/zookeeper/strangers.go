@@ -78,7 +78,7 @@ func (s *Server) admitStranger(now time.Duration, client protocols.NodeID, out *
 		c.Stage = AwaitingLogin
 		s.Connections[client] = c
 		out.Send(client, ConnectResponse{Secret: c.Secret, Timeout: c.ConnectRequest.Timeout, Session: c.promisedSession(), Password: cmp.Or(known.Password, c.Secret)})
-		s.processPending(now, client, out) // The client need not have waited for the response.
+		s.processPending(now, client, maxStepReadWork, out) // The client need not have waited for the response.
 	}
 }
 

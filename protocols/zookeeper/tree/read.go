@@ -17,18 +17,24 @@ const maxSharedBytes = 512
 // Read executes a read-only operation with the permissions of a session. If session is 0, it uses
 // the operation's Identities instead.
 func (t *Tree) Read(session int64, o Operation) Result {
+	result, _ := t.MeasureRead(session, o)
+	return result
+}
+
+// MeasureRead is like Read, and also returns the work, including that of building the result.
+func (t *Tree) MeasureRead(session int64, o Operation) (Result, Work) {
 	identities := o.Identities
 	if session != 0 {
 		s, open := t.Sessions[session]
 		if !open {
-			return Result{Op: o.Op, Code: SessionExpired}
+			return Result{Op: o.Op, Code: SessionExpired}, partWork
 		}
 		identities = s.Identities
 	}
 	c := txn{Tree: t, session: session, identities: identities, budget: DefaultBudget}
 	result := c.read(o)
 	result.Op = o.Op
-	return result
+	return result, c.work + Work(result.Size()-len(result.Data))*byteWork // The data is shared with the tree.
 }
 
 // read executes the read-only operation o, which sees no staged changes. The field Op of the result is
