@@ -102,8 +102,8 @@ func (c *Client) Run(ctx context.Context) {
 // any. It must not be called during Run.
 func (c *Client) Verdict() verdict.Verdict { return c.verdict }
 
-// judge records the answer to an attempt that must be refused. breach describes the attempt.
-func (c *Client) judge(isGranted bool, breach i18n.Message) {
+// checkRefused records the answer to an attempt that must be refused. breach describes the attempt.
+func (c *Client) checkRefused(isGranted bool, breach i18n.Message) {
 	c.verdict.Exercised++
 	if isGranted && c.verdict.Status != verdict.Violated {
 		c.verdict.Status = verdict.Violated
@@ -160,7 +160,7 @@ func (c *Client) trespass(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		c.judge(!result.Failed(), i18n.New("cluster.hostile.granted", "Operation", int(attempt.Op), "Znode", protectedPath))
+		c.checkRefused(!result.Failed(), i18n.New("cluster.hostile.granted", "Operation", int(attempt.Op), "Znode", protectedPath))
 	}
 }
 
@@ -183,7 +183,7 @@ func (c *Client) guessSession(ctx context.Context) {
 	}
 	if thief, err := c.connect(ctx, guess); err == nil {
 		defer thief.close()
-		c.judge(thief.granted.Session == guess.Session, i18n.New("cluster.hostile.session"))
+		c.checkRefused(thief.granted.Session == guess.Session, i18n.New("cluster.hostile.session"))
 	}
 }
 

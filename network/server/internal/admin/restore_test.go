@@ -77,18 +77,18 @@ func TestRestoreSurvivesAnElectionAndIsCountedOnce(t *testing.T) {
 	}
 }
 
-// Each life serves as many operations as its time allows, and then the same backup is restored again.
+// Each incarnation serves as many operations as its time allows, and then the same backup is restored again.
 func TestEveryRestoreStartsAboveTheEarlierLives(t *testing.T) {
 	for _, revision := range []uint64{5, 5 << 40, 3 << 60} { // The last is ahead of the clock.
 		var seen int64
-		for life := range 3 {
+		for incarnation := range 3 {
 			withFixture(t, admin.TreeStore, func(f *fixture) {
 				backup := emptyTreeBackup(f.t, revision, time.Now())
-				virtualtime.Sleep(time.Duration(life) * time.Second)
+				virtualtime.Sleep(time.Duration(incarnation) * time.Second)
 				f.send("PUT /backup", backup).want(200)
 				zxid := f.node.StateMachine().(*tree.Tree).Zxid
 				if zxid <= seen || zxid < int64(revision) {
-					f.t.Errorf("life %d of the backup at %#x starts at %#x, and clients have seen %#x", life, revision, zxid, seen)
+					f.t.Errorf("incarnation %d of the backup at %#x starts at %#x, and clients have seen %#x", incarnation, revision, zxid, seen)
 				}
 				seen = zxid + 100_000_000
 			})
