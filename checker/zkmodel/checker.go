@@ -179,8 +179,8 @@ func (c *Checker) onEvent(s *server) {
 				client: e.From, server: s.id, hello: m, zxid: s.zxid, openedAt: s.clock, lastHeard: s.clock, stall: stall{since: c.calmTime},
 			}
 			s.connections = append(s.connections, conn)
-			if m.IsStranger {
-				c.onStranger(s, conn)
+			if m.NeedsLogin {
+				c.onUnauthenticatedConnect(s, conn)
 			}
 		case zookeeper.CloseConnection:
 			s.removeConnection(e.From)
@@ -216,7 +216,7 @@ func (c *Checker) onMessageToClient(s *server, client protocols.NodeID, message 
 		c.checkWatchEvent(s, conn, m)
 	case zookeeper.Response:
 		if conn.isOnlyPromised() {
-			c.checkStrangerResponse(s, conn, &m)
+			c.checkResponseBeforeLogin(s, conn, &m)
 		} else {
 			c.checkResponse(s, conn, &m)
 		}

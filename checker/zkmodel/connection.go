@@ -28,7 +28,7 @@ type connection struct {
 	// closeReason is the reason for which the server must now close the connection, or "".
 	closeReason zookeeper.Reason
 	watchSet
-	stranger
+	pendingLogin
 	// openedAt and lastHeard are the readings of the server's clock when the first and the latest
 	// message of the client arrived.
 	openedAt, lastHeard time.Duration

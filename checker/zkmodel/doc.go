@@ -17,7 +17,7 @@
 //     The model applies the ACLs to each connection's own logins, so this is also the oracle for access.
 //   - cost.go checks that no request or log entry exceeds the budget, and that no other is refused.
 //   - session.go checks that connections begin and end exactly when they must.
-//   - strangers.go checks that nothing is logged for a client before its login, that it gets no data, and
+//   - unauthenticated.go checks that nothing is logged for a client before its login, that it gets no data, and
 //     that a promised session is opened with its ID, and only once.
 //   - watches.go checks that each watch fires exactly when it must, before any later response.
 //   - reconfig.go checks changes of the members.

@@ -30,9 +30,9 @@ type committedLog struct {
 	// handshakes holds the outcomes of the operations that open or resume a session, by the secret of
 	// the connection that requested them.
 	handshakes map[string][]handshake
-	// strangers holds every connection that has begun as a stranger's, by its secret.
-	strangers map[string]*connection
-	// promises holds the ID of each new session that was promised to a stranger, and whether it has been opened.
+	// unauthenticated holds every connection that has begun as an unauthenticated client's, by its secret.
+	unauthenticated map[string]*connection
+	// promises holds the ID of each new session that was promised to an unauthenticated client, and whether it has been opened.
 	promises map[int64]bool
 	// lastReconfig is the zxid of the last change of members that a client requested.
 	lastReconfig int64
@@ -92,7 +92,7 @@ func newCommittedLog(initial *tree.Tree) committedLog {
 	return committedLog{
 		history: []outcome{{state: first}}, countBySlot: map[uint64]int{0: 0},
 		executed: map[attachment]uint64{}, attached: map[attachment]*connection{}, handshakes: map[string][]handshake{},
-		strangers: map[string]*connection{}, promises: map[int64]bool{},
+		unauthenticated: map[string]*connection{}, promises: map[int64]bool{},
 	}
 }
 

@@ -43,11 +43,11 @@ func (c *Checker) checkConnectResponse(s *server, conn *connection, got zookeepe
 	case h == nil && got.ReadOnly && !c.mayServeReadOnly(s, conn):
 		c.violate(i18n.New("zkmodel.not-read-only", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", hello.Describe()))
 		return
-	case conn.session != 0 || conn.promised != 0 || conn.closeReason != "" || h == nil && !hello.IsStranger && !c.mayServeReadOnly(s, conn):
+	case conn.session != 0 || conn.promised != 0 || conn.closeReason != "" || h == nil && !hello.NeedsLogin && !c.mayServeReadOnly(s, conn):
 		c.violate(i18n.New("zkmodel.not-committed", "Server", c.name(s.id), "Client", c.name(conn.client), "Request", hello.Describe()))
 		return
-	case h == nil && !got.ReadOnly && hello.IsStranger && (got.Session != 0 || !c.mayServeReadOnly(s, conn)):
-		want = c.answerStranger(s, conn, got.Session)
+	case h == nil && !got.ReadOnly && hello.NeedsLogin && (got.Session != 0 || !c.mayServeReadOnly(s, conn)):
+		want = c.answerUnauthenticated(s, conn, got.Session)
 	case h == nil && s.zxid < c.servedZxids[s.id]:
 		c.violate(i18n.New("zkmodel.read-only-older", "Server", c.name(s.id), "Client", c.name(conn.client), "Zxid", s.zxid, "Last", c.servedZxids[s.id]))
 		return

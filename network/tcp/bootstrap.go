@@ -106,7 +106,7 @@ func (d *Driver) onBootstrapNote(note protocols.Note) {
 		d.peerWithID(note.Value.([]protocols.NodeID)[0]).dropIfForeign()
 	case bootstrap.Called:
 		d.log.Error("this node has no data and no peers, but an existing cluster takes it for one of its nodes, so it forms no second cluster", "caller", note.Value,
-			"hint", "add that cluster's nodes to the peers (server.N in a zoo.cfg) and restart this node; if the caller is a stranger, correct its addresses first")
+			"hint", "add that cluster's nodes to the peers (server.N in a zoo.cfg) and restart this node; if the caller is a foreign node, correct its addresses first")
 	case bootstrap.Disputed:
 		var peers []string
 		for _, claim := range note.Value.([]bootstrap.Claim) {

@@ -36,7 +36,7 @@ func TestFramesOfAnOlderVersionStateNoIdentity(t *testing.T) {
 	}
 }
 
-func TestStrangerIsRefusedAndDisplacesNobody(t *testing.T) {
+func TestForeignNodeIsRefusedAndDisplacesNobody(t *testing.T) {
 	withMember(t, func(f *fixture, ours bootstrap.Identity) {
 		go io.Copy(io.Discard, f.greetFrom(ours, 3, firstProcess).confirm())
 		for _, processID := range []uint64{0, secondProcess} {
@@ -48,16 +48,16 @@ func TestStrangerIsRefusedAndDisplacesNobody(t *testing.T) {
 	})
 }
 
-func TestEmptyStrangerDoesNotKeepOutAMember(t *testing.T) {
+func TestEmptyForeignNodeDoesNotKeepOutAMember(t *testing.T) {
 	withMember(t, func(f *fixture, ours bootstrap.Identity) {
-		stranger := f.greetFrom(bootstrap.Unformed, 3, secondProcess).confirm()
+		foreign := f.greetFrom(bootstrap.Unformed, 3, secondProcess).confirm()
 		expect(f, "DuplicateID", readAs[probeReply](f.greetFrom(ours, 3, 0)).DuplicateID, false)
 		f.greetFrom(ours, 3, firstProcess).confirm()
-		stranger.expectClosedAfter(0)
+		foreign.expectClosedAfter(0)
 	})
 }
 
-func TestStrangerOfAnOlderVersionIsDroppedAfterItsHello(t *testing.T) {
+func TestForeignNodeOfAnOlderVersionIsDroppedAfterItsHello(t *testing.T) {
 	withMember(t, func(f *fixture, _ bootstrap.Identity) {
 		encoded, err := f.config.Codec.AppendCanonical(nil, bootstrap.Hello{Round: 1, Complete: true, InitialDisks: []bootstrap.InitialDisk{{Node: 3, Serial: 9}}})
 		expect(f, "the error of the codec", err, nil)

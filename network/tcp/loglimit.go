@@ -51,7 +51,7 @@ func (l *LimitedLog) Log(attributes ...any) {
 }
 
 // maxAttributeBytes is the length at which a LimitedLog cuts a text. An error of TLS, for example, may
-// quote tens of kilobytes that a stranger has sent.
+// quote tens of kilobytes that an unauthenticated caller has sent.
 const maxAttributeBytes = 512
 
 // shorten returns a copy of the attributes of a log line in which long strings and errors are cut.

@@ -323,7 +323,7 @@ func (p *peer) onDialFailed(reason error) {
 	p.backoff = min(max(2*p.backoff, limits.MinBackoff), limits.MaxBackoff)
 	if text := reason.Error(); text != p.lastLoggedError {
 		p.lastLoggedError = text
-		attributes := shorten([]any{"peer", p.id, "address", p.address, "error", reason}) // A stranger may have the address.
+		attributes := shorten([]any{"peer", p.id, "address", p.address, "error", reason}) // A foreign node may have the address.
 		p.driver.log.Log(context.Background(), dialErrorLevel(reason), "the peer cannot be reached", attributes...)
 	}
 	p.abortConnecting()
@@ -365,7 +365,7 @@ func (p *peer) onStreamEnded(s *stream, reason error) {
 	defer p.mu.Unlock()
 	p.stream, p.state = nil, stateIdle
 	p.stats.Breaks++
-	if reason == errOtherCluster { // The next dial is likely to reach the same stranger.
+	if reason == errOtherCluster { // The next dial is likely to reach the same foreign node.
 		p.backoff = p.driver.config.Limits.MaxBackoff
 	}
 	p.driver.log.Info("the connection broke", "peer", p.id, "error", reason)

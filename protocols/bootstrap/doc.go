@@ -73,8 +73,8 @@
 //     that knew of the bootstrap are lost, the members bootstrap a new, empty cluster. Nodes with
 //     different initial disks never exchange messages of the wrapped protocol.
 //   - A node without data cannot know of a cluster that its configuration does not name and that does
-//     not call it. It joins a stranger if it reaches no node of its own cluster, and the stranger has
-//     never seen a node with its ID, or a second stranger agrees.
+//     not call it. It joins a foreign node if it reaches no node of its own cluster, and the foreign node has
+//     never seen a node with its ID, or a second foreign node agrees.
 //
 // # Requirements
 //

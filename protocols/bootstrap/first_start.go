@@ -62,7 +62,7 @@ func (n *Node) dependsOnCalls() bool {
 }
 
 // onCall keeps a node that depends on calls from forming a cluster until it is restarted. It does not join
-// the caller, which may be a stranger.
+// the caller, which may be a foreign node.
 func (n *Node) onCall(from protocols.NodeID, out *protocols.Effects) {
 	if n.dependsOnCalls() && !n.WasCalled {
 		n.WasCalled = true

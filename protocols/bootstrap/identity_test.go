@@ -37,14 +37,14 @@ func TestKeeps(t *testing.T) {
 		own, holder, caller Identity
 		want                bool
 	}{
-		"a copy of a member":                 {ours, ours, ours, true},
-		"an empty node against a member":     {ours, ours, Unformed, true},
-		"an old version against a member":    {ours, ours, Unstated, true},
-		"two empty nodes":                    {ours, Unformed, Unformed, true},
-		"a member against an empty node":     {ours, Unformed, ours, false},
-		"a member against a stranger":        {ours, theirs, ours, false},
-		"an old version against a stranger":  {ours, theirs, Unstated, false},
-		"an empty node at one that is empty": {Unformed, theirs, Unformed, true},
+		"a copy of a member":                    {ours, ours, ours, true},
+		"an empty node against a member":        {ours, ours, Unformed, true},
+		"an old version against a member":       {ours, ours, Unstated, true},
+		"two empty nodes":                       {ours, Unformed, Unformed, true},
+		"a member against an empty node":        {ours, Unformed, ours, false},
+		"a member against a foreign node":       {ours, theirs, ours, false},
+		"an old version against a foreign node": {ours, theirs, Unstated, false},
+		"an empty node at one that is empty":    {Unformed, theirs, Unformed, true},
 	} {
 		if got := c.own.Keeps(c.holder, c.caller); got != c.want {
 			t.Errorf("%s: Keeps is %v", name, got)
@@ -59,7 +59,7 @@ func TestBelieves(t *testing.T) {
 		want          bool
 	}{
 		"a member":                             {ours, ours, nil, true},
-		"a stranger":                           {ours, theirs, nil, false},
+		"a foreign node":                       {ours, theirs, nil, false},
 		"an empty node":                        {ours, Unformed, nil, false},
 		"an old version":                       {ours, Unstated, []Identity{Unstated, theirs}, true},
 		"an old version beside a member":       {ours, Unstated, []Identity{Unstated, ours}, false},
@@ -90,7 +90,7 @@ func newRivalClusters(t *testing.T, size protocols.NodeID) *testCluster {
 	return c
 }
 
-func TestEmptyNodeJoinsTheMajorityAlthoughTheStrangerAnswersFirst(t *testing.T) {
+func TestEmptyNodeJoinsTheMajorityAlthoughAForeignNodeAnswersFirst(t *testing.T) {
 	c := newRivalClusters(t, 4)
 	c.boot(4)
 	c.settle(2, 3)
@@ -101,7 +101,7 @@ func TestEmptyNodeJoinsTheMajorityAlthoughTheStrangerAnswersFirst(t *testing.T) 
 		t.Errorf("node 4 has joined %v instead of %v, and noted %v", got, want, c.notes[4])
 	}
 	if start, end := c.nodes[4].Label.observationsOf(1); start != end {
-		t.Error("node 4 has recorded the stranger's disk")
+		t.Error("node 4 has recorded the foreign node's disk")
 	}
 }
 
@@ -175,7 +175,7 @@ func TestLoneMemberThatMayHaveGrownListensFirst(t *testing.T) {
 	}
 }
 
-func TestEmptyStrangerLeavesNoTrace(t *testing.T) {
+func TestEmptyForeignNodeLeavesNoTrace(t *testing.T) {
 	c := newRunningCluster(t, 2)
 	c.step(1, protocols.Received{From: 9, Message: Hello{Round: 1, Echo: 1, Serial: 5, Nodes: []protocols.NodeID{8, 9}}})
 	if label := c.nodes[1].Label; len(label.Nodes) != 2 || len(label.Observations) != 1 {

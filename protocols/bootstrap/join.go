@@ -16,7 +16,7 @@ func (n *Node) seesCluster() bool {
 }
 
 // chooseCluster returns the initial disks of the cluster that a node without one may join, or nil if it
-// has to wait. The choice is final, and an address in the configuration may have passed to a stranger.
+// has to wait. The choice is final, and an address in the configuration may have passed to a foreign node.
 // So the node joins only a cluster to which most of the peers that have one belong. It does not wait
 // for peers that are unreachable, with one exception: a cluster that has seen another disk of this node
 // needs most voters to readmit it in any case, so a single peer does not speak for a silent voter.

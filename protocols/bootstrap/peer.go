@@ -118,7 +118,7 @@ func (n *Node) onHello(now time.Duration, p *Peer, m Hello, out *protocols.Effec
 }
 
 // recordHello copies to the label what the last Hello of p says about its disk and the cluster's nodes.
-// p must not be of another cluster. If it is of none yet, it may be a stranger, and nothing is copied.
+// p must not be of another cluster. If it is of none yet, it may be a foreign node, and nothing is copied.
 // The result is true if the caller must save the label.
 func (n *Node) recordHello(p *Peer, out *protocols.Effects) (mustSave bool) {
 	m := &p.Hello

@@ -15,7 +15,7 @@ import (
 //
 // That version stops at an entry with a budget. A leader therefore writes none until every server of the
 // ensemble has reported that it accepts them. The tree remembers the first, so that the budget stays in
-// force when servers are down later. The sessions that are promised to strangers came with the same
+// force when servers are down later. The sessions that are promised to unauthenticated clients came with the same
 // version, and begin at the same entry.
 
 // AcceptsBudget is a server's report to the leader that it can execute a tree.BudgetedBatch.

@@ -72,8 +72,8 @@ func (s *Server) onConnectRequest(now time.Duration, client protocols.NodeID, co
 	put(&s.ConnectionBySecret, connect.Secret, client)
 	timeout := time.Duration(connect.Timeout) * time.Millisecond
 	put(&s.Connections, client, Connection{Secret: connect.Secret, ConnectRequest: connect, Timeout: timeout, ConnectedAt: now, LastHeard: now})
-	if connect.IsStranger {
-		s.admitStranger(now, client, out)
+	if connect.NeedsLogin {
+		s.admitUnauthenticated(now, client, out)
 		return
 	}
 	s.enqueueConnect(connect, s.tree().Sessions[connect.Session].Attachment)
@@ -141,7 +141,7 @@ func (s *Server) processRequest(now time.Duration, client protocols.NodeID, c *C
 		s.processReadOnlyRequest(client, c, &request, out)
 		return 0
 	case c.Stage == AwaitingLogin:
-		s.processStrangerRequest(client, c, request, out)
+		s.processRequestBeforeLogin(client, c, request, out)
 		return 0
 	case c.Session == 0, slices.ContainsFunc(c.Pending, func(w PendingRequest) bool { return isServerOp(w.Op) || w.Op.IsListing() }):
 		c.Pending = append(c.Pending, w)

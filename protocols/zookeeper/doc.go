@@ -12,7 +12,7 @@
 //   - connection.go is the request processor, which keeps each client's requests in order;
 //   - watches.go sends watch events, before any response that shows the change;
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
-//   - strangers.go replicates nothing for a client that has yet to log in;
+//   - unauthenticated.go replicates nothing for a client that has yet to log in;
 //   - budget.go puts the budget of requests in force, and bounds the requests that wait;
 //   - reconfig.go and configuration.go implement dynamic reconfiguration;
 //   - resize.go changes the voters when the servers' configuration files agree on others;

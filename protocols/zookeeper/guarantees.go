@@ -28,7 +28,7 @@ func sweepValues(replicator protocols.Protocol) map[string]string {
 		"fuzzFeatures": "random random random random random all " +
 			"multi,ephemeral,sequential,container,ttl,large,quota,close,list " +
 			"watch,persistent-watch,acl,pipeline,reconnect,multi,list " +
-			"read-only,ephemeral,move,reconnect,expire,close,acl,watch,stranger " +
+			"read-only,ephemeral,move,reconnect,expire,close,acl,watch,login " +
 			"reconfigure,invalid,pipeline,reconnect,sync",
 		"operationsPerEntry": "1 2 1000",
 		// The small budgets refuse some of the fuzzers' requests, and postpone most.

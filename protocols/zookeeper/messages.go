@@ -22,9 +22,9 @@ type ConnectRequest struct {
 	// Identities are the client's identities for ACL checks that follow from the connection itself,
 	// such as its IP address.
 	Identities []tree.Identity
-	// IsStranger is true if nothing may be replicated for the client until it has logged in. Its
+	// NeedsLogin is true if nothing may be replicated for the client until it has logged in. Its
 	// first Authenticate with an identity is the login.
-	IsStranger bool
+	NeedsLogin bool
 }
 
 // ConnectResponse is a server's response to a ConnectRequest.

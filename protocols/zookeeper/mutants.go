@@ -248,10 +248,10 @@ var hostileMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-session-before-login", Property: "zookeeper-model",
 		Bug:      "a server that requires a login replicates a client's session before that login",
-		Source:   "this project, where strangers could fill the log and the table of sessions",
+		Source:   "this project, where unauthenticated clients could fill the log and the table of sessions",
 		Scenario: "zookeeper-fuzz", Seeds: 100, Seed: 1,
 		Check: protocols.MutantCheck{SkipReason: needsFuzzer},
-		Rule:  mutant.AlterReceived(func(c *ConnectRequest) { c.IsStranger = false }),
+		Rule:  mutant.AlterReceived(func(c *ConnectRequest) { c.NeedsLogin = false }),
 	},
 }
 

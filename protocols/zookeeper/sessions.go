@@ -58,7 +58,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 		case c.awaitsReconfig() && now-c.ReconfigSentAt > c.Timeout: // The request or its outcome may have been lost.
 			s.closeConnection(id, ReasonNoLeader, out)
 		case c.Stage == AwaitingVerdict:
-			s.admitStranger(now, id, out)
+			s.admitUnauthenticated(now, id, out)
 		case c.IsRenewed && now-c.LastHeard <= c.Timeout/3: // The client is logging in.
 			heard = append(heard, c.ConnectRequest.Session)
 		case c.Session != 0 && now-c.LastHeard <= c.Timeout/3:

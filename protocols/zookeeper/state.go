@@ -187,9 +187,9 @@ type Connection struct {
 	Identities []tree.Identity
 	// ReconfigSentAt is when the client's latest reconfig request was passed to the leader.
 	ReconfigSentAt time.Duration
-	// Stage says what the connection waits for, if it is a stranger's.
+	// Stage says what the connection waits for, if it is an unauthenticated client's.
 	Stage Stage
-	// IsRenewed is true once the leader has renewed the session that a stranger wants to resume.
+	// IsRenewed is true once the leader has renewed the session that an unauthenticated client wants to resume.
 	IsRenewed bool
 	// RenewedAt is when the server learned that.
 	RenewedAt time.Duration

@@ -46,7 +46,7 @@ func TestModelDetectsMutants(t *testing.T) {
 		{"zookeeper-persistent-forgotten", "persistent-watch,reconnect", "zkmodel.missing-event"},
 		{"zookeeper-forwarded-unlimited", "multi", "zkmodel.batch-over-budget"},
 		{"zookeeper-multi-read-unchecked", "multi,acl", "zkmodel.wrong-result"},
-		{"zookeeper-session-before-login", "stranger,reconnect", "zkmodel.before-login"},
+		{"zookeeper-session-before-login", "login,reconnect", "zkmodel.before-login"},
 	} {
 		v := checkWithModel(t, "zookeeper-fuzz", Options{Seed: 1, Mutant: test.mutant}, "parameters.fuzzFeatures="+test.features)
 		if v.Status != verdict.Violated || !v.Detail.Has(test.messageID) {

@@ -88,5 +88,5 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The cost of writes is not limited, and strangers get sessions before their login.
+          summary: The cost of writes is not limited, and unauthenticated clients get sessions before their login.
           description: The leader has yet to hear from every server in this version, observers included. Upgrade and start them, or remove them from the files.

@@ -29,8 +29,8 @@ func (m *machine) startFuzzer() {
 		return
 	}
 	// A change of the members is left out, because it would name servers that do not exist. So are
-	// strangers, because the port decides who is one.
-	features := slices.DeleteFunc(fuzzer.Features(), func(f fuzzer.Feature) bool { return f == "reconfigure" || f == "stranger" || rand.N(3) == 0 })
+	// unauthenticated clients, because the port decides who is one.
+	features := slices.DeleteFunc(fuzzer.Features(), func(f fuzzer.Feature) bool { return f == "reconfigure" || f == "login" || rand.N(3) == 0 })
 	interval := time.Duration(len(m.names)*len(m.names)) * 40 * time.Millisecond
 	c := m.newClient("the fuzzer", &wireFuzzer{m, fuzzer.Client{
 		Self: m.self, Servers: []protocols.NodeID{m.self}, Tick: nodeconfig.DefaultTick, Interval: interval, Features: features,

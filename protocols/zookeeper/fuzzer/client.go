@@ -2,7 +2,7 @@
 // and invalid, and that reconnects, moves, abandons and closes its sessions at random.
 //
 // A hostile client also makes small versions of the [Attacks], the most expensive requests that fit.
-// With the feature "stranger", a client misbehaves before and during its login.
+// With the feature "login", a client misbehaves before and during its login.
 //
 // The client checks nothing. Package checker/zkmodel compares what the servers do with a
 // sequential model.
@@ -58,8 +58,8 @@ type Client struct {
 	// ExpectsRefusal is true if the current connection was requested with a wrong password or too many
 	// identities, so that its refusal does not mean that the session has expired.
 	ExpectsRefusal bool
-	// IsStranger is true if the current connection requires a login that the client has yet to send.
-	IsStranger bool
+	// NeedsLogin is true if the current connection requires a login that the client has yet to send.
+	NeedsLogin bool
 	// Session is the ID of the client's session, or 0.
 	Session int64
 	// Password is the password of the session.
@@ -169,8 +169,8 @@ func (c *Client) act(now time.Duration, out *protocols.Effects) {
 	case !c.Connected:
 	case now < c.IdleUntil, len(c.Pending) >= pendingMax:
 		c.keepAlive(now, out)
-	case c.IsStranger:
-		c.actAsStranger(now, out)
+	case c.NeedsLogin:
+		c.actBeforeLogin(now, out)
 	case c.oneIn(12) && c.disturbSession(now, out):
 	case c.IsHostile && c.oneIn(30):
 		for _, request := range c.drawAttack() {
@@ -255,16 +255,16 @@ func (c *Client) connect(now time.Duration, out *protocols.Effects) {
 	if c.uses(accessControl, 3) {
 		request.Identities = append(request.Identities, certificate)
 	}
-	c.IsStranger = c.has(strangers) && !c.oneIn(4)
-	request.IsStranger = c.IsStranger
-	if c.ExpectsRefusal = c.Session > 0 && (c.uses(sessionMoves, 4) || c.IsStranger && c.oneIn(8)); c.ExpectsRefusal {
+	c.NeedsLogin = c.has(requiredLogin) && !c.oneIn(4)
+	request.NeedsLogin = c.NeedsLogin
+	if c.ExpectsRefusal = c.Session > 0 && (c.uses(sessionMoves, 4) || c.NeedsLogin && c.oneIn(8)); c.ExpectsRefusal {
 		request.Password = pick(c, "", "wrong")
 	} else if c.ExpectsRefusal = c.uses(invalidRequests, 24); c.ExpectsRefusal {
 		request.Identities = []tree.Identity{hugeIdentity}
 	}
 	out.Send(c.Server, request)
-	if c.IsStranger && c.oneIn(4) {
-		c.IsStranger = false
+	if c.NeedsLogin && c.oneIn(4) {
+		c.NeedsLogin = false
 		c.send(now, c.drawLogin(), out)
 	}
 	if c.uses(pipelining, 3) { // A client need not wait for the response.
@@ -332,7 +332,7 @@ func (c *Client) onConnectResponse(now time.Duration, m zookeeper.ConnectRespons
 	c.Connected, c.Session, c.Password, c.LastHeard, c.LastProgress = true, m.Session, m.Password, now, now
 	c.Timeout = time.Duration(m.Timeout) * time.Millisecond
 	out.Note(protocols.Note{Kind: zookeeper.Connected, Term: uint64(m.Session), Slot: uint64(m.Timeout)})
-	if c.IsStranger {
+	if c.NeedsLogin {
 		return
 	}
 	if c.uses(accessControl, 2) {

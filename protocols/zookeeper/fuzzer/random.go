@@ -29,7 +29,7 @@ const (
 	sessionMoves      Feature = "move"
 	readOnlyMode      Feature = "read-only"
 	reconfiguration   Feature = "reconfigure"
-	strangers         Feature = "stranger"
+	requiredLogin     Feature = "login"
 )
 
 // FeaturesParameter is the name of the parameter that selects the features of the clients in a run.
@@ -40,7 +40,7 @@ func Features() []Feature {
 	return []Feature{
 		ephemeralNodes, sequentialNodes, containerNodes, ttlNodes, multis, listings, accessControl, quotas, oneTimeWatches,
 		persistentWatches, syncs, largeData, pipelining, invalidRequests, sessionClosing, sessionExpiry, reconnects, sessionMoves,
-		readOnlyMode, reconfiguration, strangers,
+		readOnlyMode, reconfiguration, requiredLogin,
 	}
 }
 

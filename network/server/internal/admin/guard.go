@@ -117,7 +117,7 @@ func WithConnection(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connectionKey{}, conn)
 }
 
-// protectConnection keeps strangers from displacing the connection of r, which is silent while it waits
+// protectConnection keeps unauthenticated clients from displacing the connection of r, which is silent while it waits
 // for a write or downloads a backup.
 func protectConnection(r *http.Request) {
 	if conn, ok := r.Context().Value(connectionKey{}).(net.Conn); ok {

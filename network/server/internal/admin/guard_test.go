@@ -98,7 +98,7 @@ func (pipeListener) Accept() (net.Conn, error) {
 	return near, nil
 }
 
-func TestStrangersDisplaceNobodyWhoHasLoggedIn(t *testing.T) {
+func TestUnauthenticatedClientsDisplaceNobodyWhoHasLoggedIn(t *testing.T) {
 	s := admin.New(admin.Config{Login: "ops:x"})
 	for port, guard := range map[string]http.Handler{
 		"admin":  s.GuardAdmin(http.NotFoundHandler(), admin.Access{}),
@@ -111,8 +111,8 @@ func TestStrangersDisplaceNobodyWhoHasLoggedIn(t *testing.T) {
 		request.SetBasicAuth("ops", "x")
 		guard.ServeHTTP(httptest.NewRecorder(), request)
 		for range 3 {
-			stranger, _ := listener.Accept()
-			defer stranger.Close()
+			caller, _ := listener.Accept()
+			defer caller.Close()
 		}
 		if _, err := io.WriteString(conn, "response"); err != nil {
 			t.Errorf("at the %s port: %v", port, err)

@@ -125,7 +125,7 @@ func (s *Service) MetricsHandler() http.Handler {
 }
 
 // scrapeHandler returns a handler that responds with what writeMetrics writes. Concurrent requests share one
-// text. It takes milliseconds and opens files, and a stranger can have thousands of requests, because they
+// text. It takes milliseconds and opens files, and an unauthenticated client can have thousands of requests, because they
 // outlive their connections.
 func (s *Service) scrapeHandler(zooKeeperLabel string) http.Handler {
 	var texts metric.Coalescer[[]byte]

@@ -18,8 +18,8 @@ type scriptedConn struct {
 func (c scriptedConn) Read(b []byte) (int, error) { return c.in.Read(b) }
 func (scriptedConn) Write(b []byte) (int, error)  { return len(b), nil }
 
-// FuzzStranger: a peer without the password passes no data at either end, and little of its input is read.
-func FuzzStranger(f *testing.F) {
+// FuzzUnauthenticated: a peer without the password passes no data at either end, and little of its input is read.
+func FuzzUnauthenticated(f *testing.F) {
 	challenge := digestmd5.Challenge("nonce")
 	replayed, rspauth, _ := digestmd5.Respond(challenge, "ann", "right", "cnonce")
 	f.Add(magic + string(encodeToken(replayed)) + "data")

@@ -196,7 +196,7 @@ func (p *Port) auditServer(operation, result string) {
 // "refused" says that the caller had no access. It is written as a failure, at a limited rate.
 func (p *Port) AuditAdmin(user, address, operation, result string) {
 	if result == "refused" {
-		if !p.strangerLines.allow() {
+		if !p.unauthenticatedLines.allow() {
 			return
 		}
 		result = "failure"
@@ -219,7 +219,7 @@ func (c *connection) audit(out []outgoingMessage, unanswered []pendingRequest) {
 	add := func(request *pendingRequest, r *tree.Result) {
 		switch {
 		case request.audited == nil:
-		case request.code == tree.AuthRequired && !p.strangerLines.allow():
+		case request.code == tree.AuthRequired && !p.unauthenticatedLines.allow():
 		case request.code != tree.AuthRequired && isAnonymous && r != nil && r.Failed() && !p.anonymousLines.allow():
 		default:
 			a.addOperation(request.audited, r)

@@ -54,7 +54,7 @@ func (l *lineLimit) takeOmitted(minAge time.Duration) (count int) {
 
 // auditOmissions records how many failures were left out of the audit log, if the first is at least minAge old.
 func (p *Port) auditOmissions(minAge time.Duration) {
-	if count := p.strangerLines.takeOmitted(minAge) + p.anonymousLines.takeOmitted(minAge); count > 0 {
+	if count := p.unauthenticatedLines.takeOmitted(minAge) + p.anonymousLines.takeOmitted(minAge); count > 0 {
 		p.auditLine("failure", auditField{"operation", "omitted"}, auditField{"count", strconv.Itoa(count)})
 	}
 }

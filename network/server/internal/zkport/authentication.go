@@ -42,7 +42,7 @@ func (p *Port) OwnsRoot(login string) (isOwner bool) {
 		if replica, ok := protocols.As[protocols.Replica](s); ok {
 			root := tree.Operation{Op: tree.GetACL, Path: "/", Identities: []tree.Identity{{Scheme: "super"}}}
 			acl := replica.StateMachine().(*tree.Tree).Read(0, root).ACL
-			// Status visits the whole tree and all watchers, so a stranger's guess must not get that far.
+			// Status visits the whole tree and all watchers, so an unauthenticated client's guess must not get that far.
 			isOwner = slices.ContainsFunc(acl, grantsAll) && s.Status().HasCaughtUp
 		}
 	})
@@ -67,9 +67,9 @@ var errAwaitsRestore = newDropError(reasonAwaitsRestore, "the server accepts no 
 // addAuth handles an Authenticate request. It returns the request that the node gets instead, and the
 // result for the client if the node's does not count.
 func (c *connection) addAuth(call zookeeper.Request) (zookeeper.Request, *tree.Result) {
-	wasStranger := c.stranger != nil
+	wasUnauthenticated := c.pendingLogin != nil
 	operation, code := c.logIn(c.authenticate(call.Operation.Identities[0]))
-	if wasStranger {
+	if wasUnauthenticated {
 		return zookeeper.Request{Operation: operation}, &tree.Result{Op: tree.Authenticate, Code: code}
 	}
 	call.Operation.Identities = operation.Identities // If there are none, the node refuses the request.

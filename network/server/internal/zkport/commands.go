@@ -129,7 +129,7 @@ func isCommandList(path string) bool { return path == "/commands" || path == "/c
 // Commands returns a handler that answers GET /commands/NAME as ZooKeeper's AdminServer does, in
 // JSON. A response lists the client connections only if isAuthorized accepts the request.
 func (p *Port) Commands(isAuthorized func(*http.Request) bool) http.Handler {
-	// A request outlives its connection, so no limit keeps a stranger from having thousands of them.
+	// A request outlives its connection, so no limit keeps an unauthenticated client from having thousands of them.
 	publicAnswers := map[string]*metric.Coalescer[commandAnswer]{}
 	for _, name := range publicCommands {
 		publicAnswers[name] = new(metric.Coalescer[commandAnswer])

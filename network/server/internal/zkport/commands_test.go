@@ -77,7 +77,7 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-func TestStrangersRunOneCommandOfAKindAtATime(t *testing.T) {
+func TestUnauthenticatedClientsRunOneCommandOfAKindAtATime(t *testing.T) {
 	var running, overlaps atomic.Int64
 	read := func() uint64 {
 		if running.Add(1) > 1 {
@@ -91,9 +91,9 @@ func TestStrangersRunOneCommandOfAKindAtATime(t *testing.T) {
 	}
 	s := newFixture(t, zkport.Config{DigestMismatches: read})
 	handler := s.port.Commands(func(*http.Request) bool { return false })
-	var strangers sync.WaitGroup
+	var callers sync.WaitGroup
 	for range 100 {
-		strangers.Go(func() {
+		callers.Go(func() {
 			response := httptest.NewRecorder()
 			handler.ServeHTTP(response, httptest.NewRequest("GET", "/commands/mntr", nil))
 			if !strings.Contains(response.Body.String(), "digest_mismatches_count") {
@@ -101,7 +101,7 @@ func TestStrangersRunOneCommandOfAKindAtATime(t *testing.T) {
 			}
 		})
 	}
-	strangers.Wait()
+	callers.Wait()
 	if overlaps.Load() > 0 {
 		t.Errorf("%d readings of the metrics overlap another", overlaps.Load())
 	}

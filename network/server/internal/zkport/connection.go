@@ -36,8 +36,8 @@ type connection struct {
 	// identities holds the identities that the connection itself proves: the client's IP address,
 	// and the subject of its certificate.
 	identities []tree.Identity
-	// stranger is nil unless the client has yet to prove an identity of a scheme in Config.RequireAuth.
-	stranger *stranger
+	// pendingLogin is nil unless the client has yet to prove an identity of a scheme in Config.RequireAuth.
+	pendingLogin *pendingLogin
 	// sasl is the state of the client's login by SASL.
 	sasl saslLogin
 	// address is the client's IP address.
@@ -136,7 +136,7 @@ type pendingRequest struct {
 	isAnswered bool
 	// audited is a copy of the operation for the audit log, or nil if the request is not audited.
 	audited *tree.Operation
-	// loginResult is the result of a step of a SASL login or of a stranger's Authenticate, and nil for
+	// loginResult is the result of a step of a SASL login or of an unauthenticated client's Authenticate, and nil for
 	// any other request.
 	loginResult *tree.Result
 }
@@ -234,8 +234,8 @@ func (c *connection) run(transport Transport) {
 	var writer sync.WaitGroup
 	writer.Go(func() { c.close(c.writeLoop()) })
 	err = c.readLoop()
-	if c.stranger != nil {
-		c.stranger.deadline.Stop()
+	if c.pendingLogin != nil {
+		c.pendingLogin.deadline.Stop()
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) { // Port.Close has moved the deadline.
 		c.await(func() bool { return len(c.pending) == 0 && c.unsentBytes == 0 })
@@ -296,7 +296,7 @@ func (b bufferedConn) Read(into []byte) (int, error) { return b.reader.Read(into
 // certificate.
 func (c *connection) handshake() error {
 	// A Hello has about 50 bytes. The low limit keeps connections without a session from taking memory.
-	if length, _ := jute.PeekLength(c.reader); length < 0 || length > min(maxStrangerPacketBytes, c.port.config.Limits.Packet) {
+	if length, _ := jute.PeekLength(c.reader); length < 0 || length > min(maxPacketBytesBeforeLogin, c.port.config.Limits.Packet) {
 		return newDropError(reasonMalformed, "its first bytes are not ZooKeeper's protocol; HTTP is served at the admin address")
 	}
 	packet, err := jute.ReadPacket(c.reader, c.port.config.Limits.Packet)
@@ -323,7 +323,7 @@ func (c *connection) handshake() error {
 	c.identities = hello.Identities
 	lacksLogin := len(c.port.config.RequireAuth) > 0 && !c.port.isRequiredLogin(c.identities)
 	// A password of another length is wrong, and its bytes have no place in the log.
-	hello.IsStranger = lacksLogin || hello.Session > 0 && len(hello.Password) != jute.PasswordBytes
+	hello.NeedsLogin = lacksLogin || hello.Session > 0 && len(hello.Password) != jute.PasswordBytes
 	if lacksLogin {
 		err = c.port.checkSessionLimit()
 	} else {
@@ -361,8 +361,8 @@ func (c *connection) handshake() error {
 func (c *connection) readPacket(pooled *[]byte) ([]byte, error) {
 	limit := c.port.config.Limits.Packet
 	length, err := jute.PeekLength(c.reader)
-	if err == nil && c.stranger != nil {
-		err = c.stranger.admitPacket(length)
+	if err == nil && c.pendingLogin != nil {
+		err = c.pendingLogin.admitPacket(length)
 	}
 	switch {
 	case err != nil:
@@ -409,7 +409,7 @@ func (c *connection) readLoop() error {
 				call, a.loginResult = c.stepSASL(call.Operation.Data)
 			case a.op == tree.Authenticate:
 				call, a.loginResult = c.addAuth(call)
-			case c.stranger != nil: // As in ZooKeeper, even a ping needs the login.
+			case c.pendingLogin != nil: // As in ZooKeeper, even a ping needs the login.
 				a.code = tree.AuthRequired
 			case err != nil:
 				a.code = tree.MarshallingError

@@ -16,7 +16,7 @@
 //
 // If a login is required (Config.RequireAuth), any other request before it is answered
 // with the error -124, and the connection is closed. Until the login nothing is replicated, and the client
-// has little time and small packets (strangers.go). The port verifies logins itself, also those
+// has little time and small packets (unauthenticated.go). The port verifies logins itself, also those
 // by SASL (sasl.go), and gives the node only the identities that they prove.
 //
 // # Bounds

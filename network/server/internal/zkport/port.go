@@ -130,9 +130,9 @@ type Port struct {
 	saslFailures     *tcp.LimitedLog
 	auditErrors      *tcp.LimitedLog
 	reconfigRefusals *tcp.LimitedLog
-	// strangerLines limits the audit lines for requests that lack a required login, and anonymousLines
+	// unauthenticatedLines limits the audit lines for requests that lack a required login, and anonymousLines
 	// those for other failures of clients without any login.
-	strangerLines, anonymousLines lineLimit
+	unauthenticatedLines, anonymousLines lineLimit
 
 	// inFlight is the number of requests that were passed to the node and are not yet answered.
 	inFlight atomic.Int64
@@ -190,20 +190,20 @@ func New(config Config) *Port {
 	limits := &config.Limits
 	p := &Port{
 		config: config, log: config.Log, stopped: make(chan struct{}), conns: map[*connection]struct{}{}, connsByAddress: map[string]int{},
-		drops:            newDropCounters(config.Log),
-		expiries:         eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", maxExpiryLines)},
-		acceptErrors:     tcp.NewLimitedLog(config.Log, slog.LevelWarn, "no client's connection can be accepted", 1),
-		saslFailures:     tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's SASL login failed", maxDropLines),
-		auditErrors:      tcp.NewLimitedLog(config.Log, slog.LevelError, "the audit log cannot be written", 2),
-		reconfigRefusals: tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client cannot change the members", maxDropLines),
-		strangerLines:    lineLimit{burst: 30, interval: time.Minute},
-		anonymousLines:   lineLimit{burst: 1000, interval: time.Second},
-		largeInFlight:    budget{limit: int64(min(limits.RequestBytes, maxLargeInFlightBytes))},
-		readSlots:        make(chan struct{}, max(minReadSlots, limits.RequestBytes/int(limits.Packet))),
-		multiSlots:       make(chan struct{}, maxDecodedMultis),
-		output:           budget{limit: int64(limits.Queue)},
-		encodingBuffer:   make(chan []byte, 1),
-		wordAnswers:      map[string]*metric.Coalescer[*sharedBody]{},
+		drops:                newDropCounters(config.Log),
+		expiries:             eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", maxExpiryLines)},
+		acceptErrors:         tcp.NewLimitedLog(config.Log, slog.LevelWarn, "no client's connection can be accepted", 1),
+		saslFailures:         tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's SASL login failed", maxDropLines),
+		auditErrors:          tcp.NewLimitedLog(config.Log, slog.LevelError, "the audit log cannot be written", 2),
+		reconfigRefusals:     tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client cannot change the members", maxDropLines),
+		unauthenticatedLines: lineLimit{burst: 30, interval: time.Minute},
+		anonymousLines:       lineLimit{burst: 1000, interval: time.Second},
+		largeInFlight:        budget{limit: int64(min(limits.RequestBytes, maxLargeInFlightBytes))},
+		readSlots:            make(chan struct{}, max(minReadSlots, limits.RequestBytes/int(limits.Packet))),
+		multiSlots:           make(chan struct{}, maxDecodedMultis),
+		output:               budget{limit: int64(limits.Queue)},
+		encodingBuffer:       make(chan []byte, 1),
+		wordAnswers:          map[string]*metric.Coalescer[*sharedBody]{},
 	}
 	p.bodies = sharedBodies{budget: &p.output, seed: maphash.MakeSeed(), byHash: map[uint64]*sharedBody{}}
 	p.encodingBuffer <- nil
@@ -297,7 +297,7 @@ var (
 )
 
 // register counts the new client connection c against the limits on open connections. If the server
-// is full, register evicts a connection without a session, so that idle connections and strangers cannot
+// is full, register evicts a connection without a session, so that idle connections and unauthenticated clients cannot
 // lock out clients. It returns the evicted connection for the caller to close.
 func (p *Port) register(c *connection) (displaced *connection, err error) {
 	p.mu.Lock()

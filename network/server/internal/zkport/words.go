@@ -163,7 +163,7 @@ func (p *Port) inspect(f func(inspectableServer)) bool {
 // pauseFactor is the pause after a paced inspection, as a multiple of the time that it took.
 const pauseFactor = 4
 
-// inspectPaced is inspect for work that grows with the node's state and that a stranger can ask for. It
+// inspectPaced is inspect for work that grows with the node's state and that an unauthenticated client can ask for. It
 // waits until *next and then advances it, so that such work leaves most of the event loop's time to the
 // node. Calls with the same next must not overlap.
 func (p *Port) inspectPaced(next *time.Time, f func(inspectableServer)) {

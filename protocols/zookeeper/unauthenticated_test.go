@@ -18,9 +18,9 @@ func newBudgetFixture(t *testing.T) *fixture {
 	return b
 }
 
-// connectStranger sends a stranger's ConnectRequest.
-func (b *fixture) connectStranger(client protocols.NodeID, secret string, session int64, password string) {
-	b.step(protocols.Received{From: client, Message: ConnectRequest{Timeout: 2000, Secret: secret, Session: session, Password: password, IsStranger: true}})
+// connectUnauthenticated sends an unauthenticated client's ConnectRequest.
+func (b *fixture) connectUnauthenticated(client protocols.NodeID, secret string, session int64, password string) {
+	b.step(protocols.Received{From: client, Message: ConnectRequest{Timeout: 2000, Secret: secret, Session: session, Password: password, NeedsLogin: true}})
 }
 
 // passTicks lets ticks pass. In each, the server first gets the given events.
@@ -36,7 +36,7 @@ func (b *fixture) passTicks(count int, events ...protocols.Event) {
 
 func TestPromisedSessionIsOpenedOnce(t *testing.T) {
 	b := newBudgetFixture(t)
-	b.connectStranger(5, "a", 0, "")
+	b.connectUnauthenticated(5, "a", 0, "")
 	promised := b.next(5).(ConnectResponse)
 	if len(b.log.Held) > 0 {
 		t.Fatalf("before the login, the log gets %+v", b.log.Held)
@@ -60,7 +60,7 @@ func TestPromisedSessionIsOpenedOnce(t *testing.T) {
 
 func TestClosedPromisedSessionStaysClosed(t *testing.T) {
 	b := newBudgetFixture(t)
-	b.connectStranger(5, "a", 0, "")
+	b.connectUnauthenticated(5, "a", 0, "")
 	b.call(5, annsLogin, false)
 	opening := b.log.Held[0]
 	b.call(5, tree.Operation{Op: tree.CloseSession}, false)
@@ -80,7 +80,7 @@ func TestClosedPromisedSessionStaysClosed(t *testing.T) {
 func TestRequestBeforeThePromiseIsRefused(t *testing.T) {
 	b := newBudgetFixture(t)
 	session := b.connect(5, "a")
-	b.connectStranger(6, "b", session.Session, session.Password)
+	b.connectUnauthenticated(6, "b", session.Session, session.Password)
 	b.call(6, tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.OpenACL()}, false)
 	b.passTicks(4)
 	b.next(6)
@@ -92,7 +92,7 @@ func TestRequestBeforeThePromiseIsRefused(t *testing.T) {
 // An old leader puts a forwarded operation into a plain batch, where every build must ignore the promise.
 func TestOldLeaderBreaksThePromise(t *testing.T) {
 	b := newBudgetFixture(t)
-	b.connectStranger(5, "a", 0, "")
+	b.connectUnauthenticated(5, "a", 0, "")
 	b.next(5)
 	b.call(5, annsLogin, false)
 	b.log.Held[0] = b.log.Held[0].(tree.BudgetedBatch).Batch
@@ -105,7 +105,7 @@ func TestOldLeaderBreaksThePromise(t *testing.T) {
 
 func TestLaggingServerDoesNotReportExpiry(t *testing.T) {
 	b := newBudgetFixture(t)
-	b.connectStranger(5, "b", 1, "a")
+	b.connectUnauthenticated(5, "b", 1, "a")
 	b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.CreateSession, Secret: "a", Timeout: 2000}}}})
 	b.passTicks(4)
 	if got := b.next(5).(ConnectResponse); got.Session != 1 || len(b.log.Held) > 0 {
@@ -114,10 +114,10 @@ func TestLaggingServerDoesNotReportExpiry(t *testing.T) {
 }
 
 // A server with an empty disk may know its leader long before it has the entry with the first budget.
-func TestLaggingServerReplicatesNothingForAStranger(t *testing.T) {
+func TestLaggingServerReplicatesNothingBeforeALogin(t *testing.T) {
 	b := newFixture(t)
 	b.server.Options.Budget, b.server.TicksWithoutBudget = tree.DefaultBudget, upgradeTicks
-	b.connectStranger(5, "a", 0, "")
+	b.connectUnauthenticated(5, "a", 0, "")
 	if len(b.log.Held) > 0 {
 		t.Errorf("the log gets %+v", b.log.Held)
 	}
@@ -131,7 +131,7 @@ func TestExpiringSessionIsNotPromised(t *testing.T) {
 	for len(b.log.Held) == 0 {
 		b.passTicks(1)
 	}
-	b.connectStranger(6, "b", session.Session, session.Password)
+	b.connectUnauthenticated(6, "b", session.Session, session.Password)
 	b.passTicks(4)
 	b.commit()
 	b.passTicks(1)
@@ -144,7 +144,7 @@ func TestExpiringSessionIsNotPromised(t *testing.T) {
 func TestPromiseDoesNotLengthenTheTimeout(t *testing.T) {
 	b := newBudgetFixture(t)
 	b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.CreateSession, Secret: "a", Timeout: 1500}}}})
-	b.connectStranger(5, "b", 1, "a")
+	b.connectUnauthenticated(5, "b", 1, "a")
 	b.passTicks(4)
 	if got := b.next(5).(ConnectResponse); got.Timeout != 1500 {
 		t.Errorf("got %+v", got)
@@ -155,7 +155,7 @@ func TestSessionLivesDuringASlowLogin(t *testing.T) {
 	b := newBudgetFixture(t)
 	session := b.connect(5, "a")
 	b.step(protocols.Disconnected{Peer: 5})
-	b.connectStranger(6, "b", session.Session, session.Password)
+	b.connectUnauthenticated(6, "b", session.Session, session.Password)
 	b.passTicks(4)
 	b.passTicks(40, protocols.Received{From: 6, Message: Request{Operation: tree.Operation{Op: Ping}}})
 	if len(b.log.Held) > 0 {
@@ -174,13 +174,13 @@ func TestNothingIsPromisedBesideAnOldServer(t *testing.T) {
 		b := newFixture(t)
 		b.server.Servers, b.server.Options.Budget = []protocols.NodeID{1, 2}, tree.DefaultBudget
 		b.server.Members = b.server.Servers
-		b.connectStranger(5, "a", 0, "")
+		b.connectUnauthenticated(5, "a", 0, "")
 		for range upgradeTicks + 1 {
 			b.passTicks(1, protocols.Received{From: 2, Message: test.message})
 			b.commit()
 		}
 		if got := b.next(5).(ConnectResponse); got.Session == 0 || (got.Session == promisedID("a")) != test.isPromised {
-			t.Errorf("if the other server is %s, a stranger gets %+v", name, got)
+			t.Errorf("if the other server is %s, an unauthenticated client gets %+v", name, got)
 		}
 	}
 }

@@ -48,7 +48,7 @@ func (s *fixture) misbehave(packets ...[]byte) {
 	}
 }
 
-func TestStrangersDoNotMoveTheLog(t *testing.T) {
+func TestUnauthenticatedClientsDoNotMoveTheLog(t *testing.T) {
 	s := newService(t, requiringSASL(zkport.Limits{}))
 	s.awaitService()
 	ann, welcome := s.connect(service.ConnectRequest{Timeout: 20_000})
@@ -105,7 +105,7 @@ func TestOversizedCredentialsStayOutOfTheLog(t *testing.T) {
 	wantEqual(t, "identities that reach the node", len(fake.node.calls[0].Operation.Identities), 0)
 }
 
-func TestStrangersMakeRoom(t *testing.T) {
+func TestUnauthenticatedClientsMakeRoom(t *testing.T) {
 	for _, limits := range []zkport.Limits{{Connections: 2, PerAddress: -1}, {PerAddress: 3}} {
 		s := newService(t, requiringSASL(limits))
 		s.awaitService()
@@ -122,12 +122,12 @@ func TestStrangersMakeRoom(t *testing.T) {
 
 func TestStalledHandshakesMakeRoomAtTheirAddress(t *testing.T) {
 	s := newFixture(t, zkport.Config{TLS: &tls.Config{ClientAuth: tls.RequireAndVerifyClientCert}, Limits: zkport.Limits{PerAddress: 1}})
-	stranger := s.pipe()
+	caller := s.pipe()
 	s.pipe()
-	stranger.ends()
+	caller.ends()
 }
 
-func TestStrangerHasADeadline(t *testing.T) {
+func TestLoginHasADeadline(t *testing.T) {
 	runInVirtualTime(t, zkport.Config{RequireAuth: []string{"digest"}}, func(t *testing.T, s *fixture) {
 		slow, quick := s.unbuffered(time.Hour), s.unbuffered(time.Hour)
 		advance(9 * time.Second)
@@ -139,7 +139,7 @@ func TestStrangerHasADeadline(t *testing.T) {
 	})
 }
 
-func TestStrangersAreSummarizedInTheAuditLog(t *testing.T) {
+func TestUnauthenticatedClientsAreSummarizedInTheAuditLog(t *testing.T) {
 	var audit journal
 	runInVirtualTime(t, zkport.Config{Audit: &audit, RequireAuth: []string{"digest"}}, func(t *testing.T, s *fixture) {
 		for range 50 {
@@ -148,7 +148,7 @@ func TestStrangersAreSummarizedInTheAuditLog(t *testing.T) {
 		}
 		s.port.AuditAdmin("ops", "::2", "backup", "failure")
 		advance(2 * time.Minute)
-		wantEqual(t, "lines of strangers", audit.count("user=x\t")+audit.count("operation=delete"), 30)
+		wantEqual(t, "lines of unauthenticated clients", audit.count("user=x\t")+audit.count("operation=delete"), 30)
 		wantEqual(t, "lines of operators", audit.count("user=ops\t"), 1)
 		wantEqual(t, "summaries", audit.count("operation=omitted\tcount=70\t"), 1)
 	})
@@ -175,8 +175,8 @@ func TestClientTextIsNoStructure(t *testing.T) {
 	}
 }
 
-// FuzzStranger: whatever a client without a password sends, the log does not move, and others get in.
-func FuzzStranger(f *testing.F) {
+// FuzzUnauthenticated: whatever a client without a password sends, the log does not move, and others get in.
+func FuzzUnauthenticated(f *testing.F) {
 	response, _, _ := digestmd5.Respond(digestmd5.Challenge("nonce"), "ann", "guess", "cnonce")
 	f.Add(connectRequest(), encode(saslStep("")), encode(saslStep(response)))
 	f.Add(connectRequest(), encode(authentication("digest", "ann:pw")), heartbeat())

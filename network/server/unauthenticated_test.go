@@ -47,14 +47,14 @@ func TestOnlyALoginOpensASessionInTheEnsemble(t *testing.T) {
 		before := c.ask(conn, tree.Operation{Op: tree.Create, Path: "/e", Flags: tree.Ephemeral, ACL: tree.OpenACL()}).Zxid
 		for i, s := range servers {
 			_, promised := s.requestSession(zookeeper.ConnectResponse{})
-			stranger, got := servers[(i+1)%3].requestSession(promised)
-			io.Copy(io.Discard, stranger)
+			caller, got := servers[(i+1)%3].requestSession(promised)
+			io.Copy(io.Discard, caller)
 			if promised.Session == 0 || got.Session != 0 {
-				c.Errorf("a stranger is promised %+v, and resumes it as %+v", promised, got)
+				c.Errorf("an unauthenticated client is promised %+v, and resumes it as %+v", promised, got)
 			}
 		}
 		if got := c.ask(conn, tree.Operation{Op: tree.Sync, Path: "/"}).Zxid; got != before+1 {
-			c.Errorf("strangers have moved the zxid from %d to %d", before, got-1)
+			c.Errorf("unauthenticated clients have moved the zxid from %d to %d", before, got-1)
 		}
 
 		c.must(servers[0].stop())

@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Nothing is replicated for a stranger: a client that has yet to log in (ConnectRequest.IsStranger). But
+// Nothing is replicated for a client that has yet to log in (ConnectRequest.NeedsLogin). But
 // ZooKeeper's clients log in only after they have got a session's ID and password.
 //
 // So the server only promises a new session, and opens it with that ID at the login. If the connection
@@ -20,10 +20,10 @@ import (
 // may hold locks. So the server checks the password in its own tree, has the leader restart the session's
 // timeout, and answers when a later probe has confirmed that leader.
 
-// Stage says what a stranger's connection waits for.
+// Stage says what an unauthenticated client's connection waits for.
 type Stage uint8
 
-// These are the stages of a connection. Only that of a stranger has another one than Replicating.
+// These are the stages of a connection. Only that of an unauthenticated client has another one than Replicating.
 const (
 	Replicating     Stage = iota // The session is open, or the operation that opens it is queued.
 	AwaitingVerdict              // The ConnectRequest cannot be answered yet.
@@ -31,11 +31,11 @@ const (
 	KeepingPromise               // The client has logged in, and the promised session is being opened.
 )
 
-// RenewSession asks the leader to restart the timeout of a session that a stranger wants to resume.
+// RenewSession asks the leader to restart the timeout of a session that an unauthenticated client wants to resume.
 type RenewSession struct {
 	// Session is the session's ID.
 	Session int64
-	// Secret identifies the stranger's connection.
+	// Secret identifies the unauthenticated client's connection.
 	Secret string
 }
 
@@ -45,9 +45,9 @@ type SessionRenewed struct {
 	Secret string
 }
 
-// admitStranger answers a stranger's ConnectRequest if that is possible yet. It is called again at each
+// admitUnauthenticated answers an unauthenticated client's ConnectRequest if that is possible yet. It is called again at each
 // tick until it is.
-func (s *Server) admitStranger(now time.Duration, client protocols.NodeID, out *protocols.Effects) {
+func (s *Server) admitUnauthenticated(now time.Duration, client protocols.NodeID, out *protocols.Effects) {
 	c := s.Connections[client]
 	c.Stage = AwaitingVerdict
 	s.Connections[client] = c
@@ -61,7 +61,7 @@ func (s *Server) admitStranger(now time.Duration, client protocols.NodeID, out *
 		if s.LeaderConfirmedAt > c.ConnectedAt { // Until then, this server's tree may be behind.
 			s.refuseResumption(client, isOpen, out)
 		}
-	case s.expectsBudget(c.ConnectedAt) && !isResuming: // The stranger waits. The owner of a session has no time for that.
+	case s.expectsBudget(c.ConnectedAt) && !isResuming: // The unauthenticated client waits. The owner of a session has no time for that.
 	case !s.tree().HasBudget: // A server of an earlier version would break a promise.
 		c.Stage = Replicating
 		s.Connections[client] = c
@@ -82,7 +82,7 @@ func (s *Server) admitStranger(now time.Duration, client protocols.NodeID, out *
 	}
 }
 
-// refuseResumption tells a stranger that its session has expired, which may also mean that the session is
+// refuseResumption tells an unauthenticated client that its session has expired, which may also mean that the session is
 // open and the password is wrong.
 func (s *Server) refuseResumption(client protocols.NodeID, isOpen bool, out *protocols.Effects) {
 	reason := ReasonSessionExpired
@@ -117,7 +117,7 @@ func (s *Server) onSessionRenewed(now time.Duration, secret string) {
 	}
 }
 
-// promisedSession returns the ID in the ConnectResponse for a stranger.
+// promisedSession returns the ID in the ConnectResponse for an unauthenticated client.
 func (c *Connection) promisedSession() int64 {
 	if c.ConnectRequest.Session > 0 {
 		return c.ConnectRequest.Session
@@ -132,9 +132,9 @@ func promisedID(secret string) int64 {
 	return int64(binary.BigEndian.Uint64(sum[:])>>2) | tree.MinPromisedID
 }
 
-// processStrangerRequest handles a request on a connection whose session is only promised. An
+// processRequestBeforeLogin handles a request on a connection whose session is only promised. An
 // Authenticate with an identity is the login, and anything but that or a ping ends the connection.
-func (s *Server) processStrangerRequest(client protocols.NodeID, c *Connection, request Request, out *protocols.Effects) {
+func (s *Server) processRequestBeforeLogin(client protocols.NodeID, c *Connection, request Request, out *protocols.Effects) {
 	switch op := request.Operation.Op; {
 	case op == tree.Authenticate && len(request.Operation.Identities) > 0:
 		c.Stage = KeepingPromise

@@ -7,9 +7,9 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// actAsStranger takes one random action on a connection on which the client has yet to log in. It may log
+// actBeforeLogin takes one random action on a connection on which the client has yet to log in. It may log
 // in, do what needs a login, fail to log in, wait or leave.
-func (c *Client) actAsStranger(now time.Duration, out *protocols.Effects) {
+func (c *Client) actBeforeLogin(now time.Duration, out *protocols.Effects) {
 	switch c.below(12) {
 	case 0:
 		for _, request := range c.drawRequests() {
@@ -25,7 +25,7 @@ func (c *Client) actAsStranger(now time.Duration, out *protocols.Effects) {
 	case 4, 5:
 		c.send(now, ping(), out)
 	default:
-		c.IsStranger = false
+		c.NeedsLogin = false
 		c.send(now, c.drawLogin(), out)
 	}
 }

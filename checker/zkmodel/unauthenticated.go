@@ -9,12 +9,12 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A stranger is a client that has yet to log in. It is only promised a session, and gets nothing but
+// An unauthenticated client has yet to log in. It is only promised a session, and gets nothing but
 // responses to pings. Two kinds of server treat it like any other client, and leave the login to the code
 // that serves sockets: one in read-only mode, and one that has not applied a batch with a budget.
 
-// stranger is the part of a connection that matters only if its client has begun as a stranger.
-type stranger struct {
+// pendingLogin is the part of a connection that matters only if its client has begun as an unauthenticated client.
+type pendingLogin struct {
 	// isPromiseDue is true if the server may not open the session before the login.
 	isPromiseDue bool
 	// committedZxid is the last zxid that was committed when the request for a session arrived.
@@ -30,7 +30,7 @@ type stranger struct {
 }
 
 // hasLoggedIn reports whether the client has begun with a successful login.
-func (s *stranger) hasLoggedIn() bool {
+func (s *pendingLogin) hasLoggedIn() bool {
 	return s.firstRequest != nil && s.firstRequest.Operation.Op == tree.Authenticate && len(s.firstRequest.Operation.Identities) > 0
 }
 
@@ -48,25 +48,25 @@ func (c *Checker) hasBudget(s *server) bool {
 	return s.delivered > 0 && c.entries[s.delivered-1].hasBudget
 }
 
-// onStranger records a stranger's request for a session.
-func (c *Checker) onStranger(s *server, conn *connection) {
-	conn.stranger = stranger{isPromiseDue: c.hasBudget(s), committedZxid: c.lastZxid()}
-	c.strangers[conn.hello.Secret] = conn
+// onUnauthenticatedConnect records an unauthenticated client's request for a session.
+func (c *Checker) onUnauthenticatedConnect(s *server, conn *connection) {
+	conn.pendingLogin = pendingLogin{isPromiseDue: c.hasBudget(s), committedZxid: c.lastZxid()}
+	c.unauthenticated[conn.hello.Secret] = conn
 	if c.isOwnerAt(conn, c.lastZxid()) {
 		c.hear(conn.hello.Session)
 	}
 }
 
-// onSessionRenewed records that a leader has restarted the timeout of the session that a stranger resumes.
+// onSessionRenewed records that a leader has restarted the timeout of the session that an unauthenticated client resumes.
 func (c *Checker) onSessionRenewed(leader *server, m zookeeper.SessionRenewed) {
-	conn := c.strangers[m.Secret]
+	conn := c.unauthenticated[m.Secret]
 	conn.isRenewed = true
 	leader.renewed[conn.hello.Session] = leader.clock
 }
 
-// answerStranger returns the response that a server may give to a stranger without the log. A new session
+// answerUnauthenticated returns the response that a server may give to an unauthenticated client without the log. A new session
 // must have an ID that none has had, for which the server's choice is given.
-func (c *Checker) answerStranger(s *server, conn *connection, chosenID int64) zookeeper.ConnectResponse {
+func (c *Checker) answerUnauthenticated(s *server, conn *connection, chosenID int64) zookeeper.ConnectResponse {
 	hello := &conn.hello
 	want := zookeeper.ConnectResponse{Secret: hello.Secret, Timeout: s.timeoutFor(conn), Session: chosenID, Password: hello.Secret}
 	if hello.Session > 0 {
@@ -98,7 +98,7 @@ func (c *Checker) answerStranger(s *server, conn *connection, chosenID int64) zo
 	return want
 }
 
-// checkRenewal checks that a leader has restarted the timeout of a session before a stranger may trust it.
+// checkRenewal checks that a leader has restarted the timeout of a session before an unauthenticated client may trust it.
 func (c *Checker) checkRenewal(s *server, conn *connection) {
 	id := conn.hello.Session
 	switch {
@@ -112,9 +112,9 @@ func (c *Checker) checkRenewal(s *server, conn *connection) {
 	}
 }
 
-// checkStrangerResponse checks that a response on a connection whose session is only promised shows nothing,
+// checkResponseBeforeLogin checks that a response on a connection whose session is only promised shows nothing,
 // not even a zxid.
-func (c *Checker) checkStrangerResponse(s *server, conn *connection, got *zookeeper.Response) {
+func (c *Checker) checkResponseBeforeLogin(s *server, conn *connection, got *zookeeper.Response) {
 	if len(conn.pending) == 0 || conn.closeReason != "" || conn.pending[0] == conn.firstRequest && conn.hasLoggedIn() {
 		c.violate(i18n.New("zkmodel.response-out-of-order", "Server", c.name(s.id), "Client", c.name(conn.client), "Xid", got.Xid))
 		return
@@ -132,10 +132,10 @@ func (c *Checker) checkStrangerResponse(s *server, conn *connection, got *zookee
 	}
 }
 
-// checkLoginPrecedes checks that a committed operation that opens or resumes a session is not for a stranger
+// checkLoginPrecedes checks that a committed operation that opens or resumes a session is not for an unauthenticated client
 // who has yet to log in.
 func (c *Checker) checkLoginPrecedes(o *tree.Operation, zxid int64) {
-	conn := c.strangers[o.Secret]
+	conn := c.unauthenticated[o.Secret]
 	if conn != nil && conn.isPromiseDue && (conn.promised == 0 || !conn.hasLoggedIn()) {
 		c.violate(i18n.New("zkmodel.before-login", "Client", c.name(conn.client), "Request", describeOperation(o), "Zxid", zxid))
 	}

@@ -10,20 +10,20 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A stranger is a client that has yet to log in, at a port that requires a login. The node replicates
-// nothing for it (zookeeper.ConnectRequest.IsStranger), and gets only pings in the place of its requests.
+// An unauthenticated client has yet to log in, at a port that requires a login. The node replicates
+// nothing for it (zookeeper.ConnectRequest.NeedsLogin), and gets only pings in the place of its requests.
 // Its connection counts as one without a session, and so is the first to make room.
 
 const (
-	// maxStrangers limits the connections that lack a login or are in their TLS handshake, and thereby
+	// maxUnauthenticated limits the connections that lack a login or are in their TLS handshake, and thereby
 	// their memory.
-	maxStrangers = 2048
-	// maxStrangerPacketBytes suffices for the longest token of SASL, and fits into a connection's buffer.
-	maxStrangerPacketBytes = 6 << 10
+	maxUnauthenticated = 2048
+	// maxPacketBytesBeforeLogin suffices for the longest token of SASL, and fits into a connection's buffer.
+	maxPacketBytesBeforeLogin = 6 << 10
 	// maxTLSHandshakeBytes suffices for a long chain of certificates. Package tls would read 256 kB.
 	maxTLSHandshakeBytes = 32 << 10
-	// maxStrangerRequests is how many requests may precede the login.
-	maxStrangerRequests = 64
+	// maxRequestsBeforeLogin is how many requests may precede the login.
+	maxRequestsBeforeLogin = 64
 )
 
 // isRequiredLogin reports whether one of the identities belongs to a scheme of Config.RequireAuth.
@@ -31,8 +31,8 @@ func (p *Port) isRequiredLogin(identities []tree.Identity) bool {
 	return slices.ContainsFunc(identities, func(who tree.Identity) bool { return slices.Contains(p.config.RequireAuth, who.Scheme) })
 }
 
-// stranger is the state of a connection until its login. Only the reading goroutine uses it.
-type stranger struct {
+// pendingLogin is the state of a connection until its login. Only the reading goroutine uses it.
+type pendingLogin struct {
 	// deadline closes the connection.
 	deadline *time.Timer
 	requests int
@@ -40,50 +40,50 @@ type stranger struct {
 	identities []tree.Identity
 }
 
-// awaitLogin makes the client a stranger.
+// awaitLogin marks the client as unauthenticated.
 func (c *connection) awaitLogin() {
 	expire := func() {
 		c.close(newDropError(reasonAuthRequired, "it did not log in within "+handshakeTimeout.String()))
 	}
-	c.stranger = &stranger{deadline: time.AfterFunc(handshakeTimeout-time.Since(c.acceptedAt), expire)}
+	c.pendingLogin = &pendingLogin{deadline: time.AfterFunc(handshakeTimeout-time.Since(c.acceptedAt), expire)}
 }
 
-// admitPacket returns an error if the stranger may not send one more packet of the given length.
-func (s *stranger) admitPacket(length int32) error {
+// admitPacket returns an error if the unauthenticated client may not send one more packet of the given length.
+func (s *pendingLogin) admitPacket(length int32) error {
 	s.requests++
 	switch {
-	case length > maxStrangerPacketBytes:
+	case length > maxPacketBytesBeforeLogin:
 		return newDropError(reasonAuthRequired, fmt.Sprintf("it sent a packet of %d bytes before its login", length))
-	case s.requests > maxStrangerRequests:
-		return newDropError(reasonAuthRequired, fmt.Sprintf("it sent more than %d requests before its login", maxStrangerRequests))
+	case s.requests > maxRequestsBeforeLogin:
+		return newDropError(reasonAuthRequired, fmt.Sprintf("it sent more than %d requests before its login", maxRequestsBeforeLogin))
 	}
 	return nil
 }
 
 // logIn takes the identities that a request has proved, which are none if it has failed. It returns the
 // operation that the node gets in the place of that request, and the code for the client. The node learns
-// a stranger's identities only together with one of a required scheme.
+// an unauthenticated client's identities only together with one of a required scheme.
 func (c *connection) logIn(proved []tree.Identity) (tree.Operation, tree.Code) {
 	var earlier []tree.Identity
-	if c.stranger != nil {
-		earlier = c.stranger.identities
+	if c.pendingLogin != nil {
+		earlier = c.pendingLogin.identities
 	}
 	all, code := tree.AddIdentities(earlier, proved)
 	if code != tree.OK {
 		return tree.Operation{Op: zookeeper.Ping}, code
 	}
 	c.addAuditUsers(proved)
-	if c.stranger != nil {
+	if c.pendingLogin != nil {
 		if !c.port.isRequiredLogin(proved) {
-			c.stranger.identities = all
+			c.pendingLogin.identities = all
 			return tree.Operation{Op: zookeeper.Ping}, tree.OK
 		}
 		if err := c.port.promote(c); err != nil {
 			c.close(err)
 			return tree.Operation{Op: zookeeper.Ping}, tree.Throttled
 		}
-		c.stranger.deadline.Stop()
-		c.stranger = nil
+		c.pendingLogin.deadline.Stop()
+		c.pendingLogin = nil
 	}
 	return tree.Operation{Op: tree.Authenticate, Identities: all}, tree.OK
 }
@@ -92,17 +92,17 @@ func (c *connection) logIn(proved []tree.Identity) (tree.Operation, tree.Code) {
 // address, or nil if there is room. The caller holds p.mu.
 func (p *Port) chooseVictim(address string) (*connection, error) {
 	limits := &p.config.Limits
-	hasStrangers := len(p.config.RequireAuth) > 0 || p.config.TLS != nil
+	authenticates := len(p.config.RequireAuth) > 0 || p.config.TLS != nil
 	if limits.PerAddress > 0 && p.connsByAddress[address] >= limits.PerAddress {
-		// Strangers may share an address with clients, behind a proxy for example.
-		for e := p.sessionless.Front(); hasStrangers && e != nil; e = e.Next() {
+		// Unauthenticated clients may share an address with clients, behind a proxy for example.
+		for e := p.sessionless.Front(); authenticates && e != nil; e = e.Next() {
 			if c := e.Value.(*connection); c.address == address {
 				return c, nil
 			}
 		}
 		return nil, errAddressLimit
 	}
-	if len(p.conns) >= limits.Connections+SpareConnections || hasStrangers && p.sessionless.Len() >= maxStrangers {
+	if len(p.conns) >= limits.Connections+SpareConnections || authenticates && p.sessionless.Len() >= maxUnauthenticated {
 		return tcp.FirstOfBusiestHost(&p.sessionless, func(c *connection) string { return c.address }).Value.(*connection), nil
 	}
 	return nil, nil
