@@ -57,6 +57,13 @@ func (b *bill) outcome(zxid int64) *tree.Outcome {
 	return nil
 }
 
+// isDeferred reports whether a client's request has exceeded its allowance, and so must have no effect.
+func (b *bill) isDeferred(e *tree.Entry) bool {
+	return slices.ContainsFunc(b.outcomes, func(o tree.Outcome) bool {
+		return o.Needs > 0 && o.Session == e.Session && o.Attachment == e.Attachment && o.Number == e.Number
+	})
+}
+
 // refusedPart returns the number, from 1, of the part at which the client's request with the given zxid
 // was refused for its cost, or 0. A request that is not a multi is its own first part.
 func (b *bill) refusedPart(zxid int64) int {

@@ -139,7 +139,7 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 }
 
 // executeBatch executes the operations of a newly committed log entry. Each gets the next zxid,
-// even if it fails, except for a duplicate and an operation whose predecessor is missing.
+// even if it fails, except for a duplicate, a deferred operation and one whose predecessor is missing.
 func (c *Checker) executeBatch(batch *tree.BudgetedBatch) {
 	if len(batch.Entries) == 0 && batch.Budget == 0 { // The first batch with a budget may be empty, but has a time.
 		return
@@ -159,7 +159,7 @@ func (c *Checker) executeBatch(batch *tree.BudgetedBatch) {
 		case entry.Session == 0:
 			opened = c.executeServiceOperation(&t, &entry.Operation, &bill)
 		case t.client == nil || t.client.attachment != entry.Attachment: // The connection has lost its session.
-		case entry.Number != c.executed[from]+1:
+		case entry.Number != c.executed[from]+1, bill.isDeferred(entry):
 			continue
 		default:
 			c.executed[from]++

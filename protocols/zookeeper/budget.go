@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
-	"quorumlab/protocols/zookeeper/tree"
 )
 
 // The budget of a request travels in its log entry, so every replica refuses the same requests, also when
@@ -89,65 +88,4 @@ func (s *Server) expectBudgetReport(from protocols.NodeID) {
 	if s.Options.Budget > 0 && !s.tree().HasBudget && !s.BudgetReports[from] {
 		put(&s.BudgetReports, from, false)
 	}
-}
-
-// resubmitPostponed submits the queue again, after a request of the given session has spent the budget
-// of its batch. That session's other requests go last, so that other clients wait for only one of them.
-func (s *Server) resubmitPostponed(session int64) {
-	var last []tree.Entry
-	s.Queue = slices.DeleteFunc(s.Queue, func(e tree.Entry) bool {
-		if e.Session == session {
-			last = append(last, e)
-		}
-		return e.Session == session
-	})
-	s.Queue = append(s.Queue, last...)
-	s.InFlight = nil
-	s.IsQueueReordered = true
-}
-
-// maxRequestBytes limits the memory of a server's requests that are not yet executed. The code that serves
-// sockets slows clients down far below it, but stops counting the requests of a client that has left.
-const maxRequestBytes = 128 << 20
-
-// limitRequests keeps the requests that wait at this server within maxRequestBytes. It first drops those of
-// closed connections, which nobody was promised, and then disconnects the clients that have the most.
-func (s *Server) limitRequests(out *protocols.Effects) {
-	bytes := map[protocols.NodeID]int{}
-	total := 0
-	for _, id := range ordered.Keys(s.Connections) {
-		for _, w := range s.Connections[id].Pending {
-			size := w.Request.(Request).Size()
-			bytes[id] += size
-			total += size
-		}
-	}
-	abandoned := 0
-	for i := range s.Queue {
-		if s.isAbandoned(s.Queue[i]) {
-			abandoned += s.Queue[i].Operation.Size()
-		}
-	}
-	if total+abandoned <= maxRequestBytes {
-		return
-	}
-	clients := ordered.Keys(bytes)
-	slices.SortStableFunc(clients, func(a, b protocols.NodeID) int { return bytes[b] - bytes[a] })
-	for ; total > maxRequestBytes; clients = clients[1:] {
-		total -= bytes[clients[0]]
-		s.closeConnection(clients[0], ReasonTooManyRequests, out)
-	}
-	submitted := s.submittedCount()
-	waiting := slices.DeleteFunc(s.Queue[submitted:], s.isAbandoned)
-	s.Queue = s.Queue[:submitted+len(waiting)]
-}
-
-// isAbandoned reports whether the connection of a queued operation is closed.
-func (s *Server) isAbandoned(e tree.Entry) bool {
-	if e.Session == 0 {
-		_, isOpen := s.ConnectionBySecret[e.Operation.Secret]
-		return !isOpen
-	}
-	client, isOpen := s.ConnectionBySession[e.Session]
-	return !isOpen || s.Connections[client].Attachment != e.Attachment
 }

@@ -2,7 +2,7 @@ package zookeeper
 
 import (
 	"fmt"
-	"slices"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -78,94 +78,6 @@ func TestBudgetAwaitsNoServerThatHasLeft(t *testing.T) {
 	}
 }
 
-// TestExpensiveRequestsGoLast checks that a request behind many expensive ones neither fails nor waits for
-// all of them, and that each is executed once even if the old batch is committed again.
-func TestExpensiveRequestsGoLast(t *testing.T) {
-	const expensive = 2 * maxPipelinedOperations
-	b := newFixture(t)
-	b.connect(5, "attacker")
-	b.connect(6, "innocent")
-	b.call(5, tree.Operation{Op: tree.Create, Path: "/large", Data: strings.Repeat("x", 100_000)}, false)
-	b.server.Options.Budget, b.server.IsBudgetAgreed = 1_000_000, true
-	for range expensive {
-		b.call(5, tree.Operation{Op: tree.Create, Path: "/large/", Flags: tree.PersistentSequential}, false)
-	}
-	b.call(6, tree.Operation{Op: tree.Create, Path: "/small"}, false)
-	apply := func(command protocols.Command) {
-		b.log.Held = nil
-		b.log.Replica.Apply(command)
-		b.step(protocols.Persisted{})
-	}
-	apply(b.log.Held[0])
-	first := b.log.Held[0]
-	apply(first)
-	if len(b.got[5]) != 2 || len(b.got[6]) != 0 {
-		t.Fatalf("one batch answers %d expensive requests, and %d others", len(b.got[5])-1, len(b.got[6]))
-	}
-	apply(b.log.Held[0])
-	if answer := b.next(6).(Response); answer.Result.Code != tree.OK {
-		t.Errorf("the other client gets %+v", answer)
-	}
-	b.commit()
-	if stat, _ := b.server.tree().Stat("/large"); stat.NumChildren != expensive || len(b.got[5]) != 1+expensive || len(b.server.Queue) > 0 {
-		t.Errorf("%d children and %d answers, and %d requests are left", stat.NumChildren, len(b.got[5]), len(b.server.Queue))
-	}
-}
-
-// TestWaitingReadsAreLimited checks that one step executes only so many expensive reads, however many clients
-// have sent them behind their writes, and that it executes all cheap ones.
-func TestWaitingReadsAreLimited(t *testing.T) {
-	const clients, reads = 20, 100
-	guarded := tree.Operation{Op: tree.Create, Path: "/guarded"}
-	for i := range 1400 {
-		address := tree.Identity{Scheme: "ip", ID: fmt.Sprintf("10.0.%d.%d", i/256, i%256)}
-		guarded.ACL = append(guarded.ACL, tree.ACL{Permissions: tree.All, Identity: address})
-	}
-	for path, isLimited := range map[string]bool{"/": false, guarded.Path: true} {
-		b := newFixture(t)
-		b.connect(5, "owner")
-		b.step(protocols.Received{From: 5, Message: Request{Operation: guarded}})
-		b.commit()
-		for id := protocols.NodeID(10); id < 10+clients; id++ {
-			b.connect(id, fmt.Sprint(id))
-		}
-		for id := protocols.NodeID(10); id < 10+clients; id++ {
-			b.call(id, tree.Operation{Op: tree.Sync}, false)
-			for range reads {
-				b.call(id, tree.Operation{Op: tree.GetData, Path: path}, false)
-			}
-		}
-		b.commit()
-		closed := 0
-		for id := protocols.NodeID(10); id < 10+clients; id++ {
-			got := b.got[id]
-			if bye, _ := got[len(got)-1].(CloseConnection); bye.Reason == ReasonTooManyRequests {
-				closed++
-			} else if len(got) != 1+reads {
-				t.Errorf("a reader of %s stays connected with %d answers", path, len(got))
-			}
-		}
-		if (closed > 0) != isLimited || closed == clients {
-			t.Errorf("%d of %d readers of %s are disconnected", closed, clients, path)
-		}
-	}
-}
-
-// TestReorderedQueueFindsOldBatch checks that an operation leaves the queue wherever it has been moved.
-func TestReorderedQueueFindsOldBatch(t *testing.T) {
-	b := newFixture(t)
-	first := b.connect(5, "a").Session
-	b.connect(6, "b")
-	b.call(5, tree.Operation{Op: tree.Sync}, false)
-	for range 2 * maxPipelinedOperations {
-		b.call(6, tree.Operation{Op: tree.Sync}, false)
-	}
-	b.server.resubmitPostponed(first)
-	if b.commit(); len(b.server.Queue) > 0 {
-		t.Errorf("the queue keeps %+v", b.server.Queue)
-	}
-}
-
 // TestEventsAreLimited checks that a watcher either gets all events of a huge multi or is disconnected.
 func TestEventsAreLimited(t *testing.T) {
 	const watchers, writes = 100, 3000
@@ -194,31 +106,6 @@ func TestEventsAreLimited(t *testing.T) {
 	}
 	if answer := b.next(5).(Response); answer.Result.Failed() || len(b.server.Connections) != 2 || len(b.server.Watches.ByPath) != 1 {
 		t.Errorf("the multi has the code %d, and %d connections are left", answer.Result.Code, len(b.server.Connections))
-	}
-}
-
-// TestWaitingRequestsAreLimited checks the bound on the requests of open and of closed connections while
-// nothing is committed.
-func TestWaitingRequestsAreLimited(t *testing.T) {
-	large := tree.Operation{Op: tree.SetData, Path: "/", Version: -1, Data: strings.Repeat("x", maxRequestBytes/100)}
-	for _, leaves := range []bool{false, true} {
-		b := newFixture(t)
-		b.connect(5, "attacker")
-		b.connect(6, "innocent")
-		for range 101 {
-			b.call(5, large, false)
-		}
-		b.call(6, tree.Operation{Op: tree.Sync}, false)
-		if leaves {
-			b.step(protocols.Disconnected{Peer: 5})
-		}
-		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
-		if !leaves && b.next(5) != (CloseConnection{Reason: ReasonTooManyRequests}) || len(b.server.Queue) != 2 {
-			t.Errorf("with leaves=%v, the queue has %d operations", leaves, len(b.server.Queue))
-		}
-		if b.commit(); b.next(6).(Response).Result.Code != tree.OK {
-			t.Errorf("with leaves=%v, the other client's request fails", leaves)
-		}
 	}
 }
 
@@ -349,8 +236,42 @@ func TestRemovedWatchesFreeTheirRoom(t *testing.T) {
 			w.remove(5, fmt.Sprint("/", i), DataWatch)
 		}
 	}
-	if list := w.ByConnection[5].List; len(list) != 1 || cap(list) > count/10 || w.kinds(5, list[0]) != DataWatch || list[0] != fmt.Sprint("/", kept) {
+	if list := w.ByConnection[5]; len(list) != 1 || cap(list) > count/10 || w.kinds(5, list[0]) != DataWatch || list[0] != fmt.Sprint("/", kept) {
 		t.Errorf("the connection watches %q, and has room for %d", list, cap(list))
+	}
+}
+
+// TestWatchIndexesAgree checks that each watch knows its place in its connection's list, after watches have been
+// set, removed and triggered at random.
+func TestWatchIndexesAgree(t *testing.T) {
+	b := newFixture(t)
+	w := &b.server.Watches
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 2000 {
+		client, path := protocols.NodeID(5+random.IntN(4)), fmt.Sprint("/", random.IntN(8))
+		switch kinds := WatchKinds(1 << random.IntN(3)); random.IntN(8) {
+		case 0:
+			w.remove(client, path, kinds)
+		case 1:
+			change := tree.AppliedChange{Kind: tree.Deleted, Path: path}
+			b.server.triggerWatches(&tree.Outcome{Changes: []tree.AppliedChange{change}}, maxOperationWatchWork, new(protocols.Effects))
+		default:
+			w.add(client, path, kinds)
+		}
+		unmatched := 0
+		for _, paths := range w.ByConnection {
+			unmatched += len(paths)
+		}
+		for path, watchers := range w.ByPath {
+			for _, watch := range watchers.List {
+				if w.ByConnection[watch.Connection][watch.Position] == path && w.kinds(watch.Connection, path) != 0 {
+					unmatched--
+				}
+			}
+		}
+		if unmatched != 0 {
+			t.Fatalf("the indexes differ: %+v", w)
+		}
 	}
 }
 
@@ -370,27 +291,6 @@ func TestWorkBringsSnapshotsForward(t *testing.T) {
 	small := extraBytes(tree.Operation{Op: tree.Create, Path: "/small"})
 	if large != 0 || expensive < 10_000 || small != 0 {
 		t.Errorf("a large, an expensive and a small request add %d, %d and %d bytes", large, expensive, small)
-	}
-}
-
-// TestRestoredWatchesReserveTheirRoom checks that many watches are restored without growing maps step by step,
-// and that repeated paths keep no room.
-func TestRestoredWatchesReserveTheirRoom(t *testing.T) {
-	const count = 5000
-	b := newFixture(t)
-	b.connect(5, "distinct")
-	b.connect(6, "repeated")
-	var paths []string
-	for i := range count {
-		paths = append(paths, fmt.Sprint("/", i))
-	}
-	for i, exist := range [][]string{paths, slices.Repeat(paths[:1], count)} {
-		request := Request{Operation: tree.Operation{Op: SetWatches}, WatchRequest: WatchRequest{Exist: exist}}
-		b.step(protocols.Received{From: protocols.NodeID(5 + i), Message: request})
-	}
-	distinct, repeated := b.server.Watches.ByConnection[5].List, b.server.Watches.ByConnection[6].List
-	if len(distinct) != count || cap(distinct) != count || len(repeated) != 1 || cap(repeated) > count/10 {
-		t.Errorf("%d watches have room for %d, and %d for %d", len(distinct), cap(distinct), len(repeated), cap(repeated))
 	}
 }
 

@@ -187,6 +187,7 @@ func (s *Server) IsExpensive(op tree.Op, path string) bool {
 func (s *Server) enqueue(c *Connection, request *PendingRequest) {
 	c.Number++
 	request.Number = c.Number
+	request.Round = s.Round
 	s.Queue = append(s.Queue, tree.Entry{
 		Session: c.Session, Attachment: c.Attachment, Number: request.Number, Operation: request.Request.(Request).Operation,
 	})
@@ -209,14 +210,17 @@ func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outco
 }
 
 // maxStepReadWork limits the reads that have waited behind writes, and are all due in the step that applies
-// those. It allows about 250,000 ordinary ones. The code that serves sockets limits only their number, and
-// stops counting those of a client that has left.
-const maxStepReadWork tree.Work = 400_000_000
+// those. It allows about 60,000 ordinary ones. Beyond it, each connection still gets minConnectionReadWork, which
+// is about 50. The code that serves sockets limits only the number of reads.
+const (
+	maxStepReadWork       tree.Work = 100_000_000
+	minConnectionReadWork tree.Work = 100_000
+)
 
 // processPending handles the queued requests of a client, provided that none of the client's
 // earlier requests is still being replicated. The caller must first send the watch events for newly
 // applied changes, so that the client is notified of a change before it can read the changed data.
-// It returns the work of the reads. Once that exceeds limit, it closes the connection instead of going on.
+// It returns the work of the reads. Once that exceeds limit, it leaves the other requests to the next tick.
 func (s *Server) processPending(now time.Duration, client protocols.NodeID, limit tree.Work, out *protocols.Effects) (work tree.Work) {
 	c, connected := s.Connections[client]
 	if !connected || len(c.Pending) == 0 || c.Pending[0].Number != 0 {
@@ -225,16 +229,29 @@ func (s *Server) processPending(now time.Duration, client protocols.NodeID, limi
 	waiting := c.Pending
 	c.Pending = nil
 	s.Connections[client] = c
-	for _, w := range waiting {
-		if work > limit {
-			s.closeConnection(client, ReasonTooManyRequests, out)
+	for i, w := range waiting {
+		c, connected := s.Connections[client]
+		if !connected {
 			break
 		}
-		if c, connected := s.Connections[client]; connected {
-			work += s.processRequest(now, client, &c, w.Request, out)
+		if work > max(limit, minConnectionReadWork) {
+			c.Pending = append(c.Pending, waiting[i:]...)
+			s.Connections[client] = c
+			put(&s.HasDueReads, client, true)
+			break
 		}
+		work += s.processRequest(now, client, &c, w.Request, out)
 	}
 	return work
+}
+
+// processDueReads continues with the requests that processPending has left.
+func (s *Server) processDueReads(now time.Duration, out *protocols.Effects) {
+	clients := ordered.Keys(s.HasDueReads)
+	s.HasDueReads = nil
+	for _, client := range clients {
+		s.processPending(now, client, maxStepReadWork/4/tree.Work(len(clients)), out)
+	}
 }
 
 // respondToHeartbeats answers a client's pings that are queued behind its other requests, ahead of
@@ -313,6 +330,7 @@ func (s *Server) removeConnection(client protocols.NodeID) {
 		return
 	}
 	delete(s.Connections, client)
+	delete(s.HasDueReads, client)
 	delete(s.ConnectionBySecret, c.Secret)
 	if s.ConnectionBySession[c.Session] == client {
 		delete(s.ConnectionBySession, c.Session)

@@ -18,11 +18,11 @@ func (s *Server) watchSubmittedBatch() {
 	}
 }
 
-// recordApplied tells the consensus node that writes submitted by this server have been applied.
+// recordApplied tells the consensus node that writes of the given size, submitted by this server, have been applied.
 // Otherwise the node would suspect that the writes it forwards to the leader are getting lost.
-func (s *Server) recordApplied(entries []tree.Entry) {
-	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok && len(entries) > 0 {
-		reporter.ForwardedWrites().OnApplied(sizeOfEntries(entries))
+func (s *Server) recordApplied(bytes int) {
+	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok {
+		reporter.ForwardedWrites().OnApplied(bytes)
 	}
 }
 

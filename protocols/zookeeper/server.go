@@ -222,33 +222,21 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 // had to wait.
 func (s *Server) processOutcomes(now time.Duration, out *protocols.Effects) {
 	replica := s.replica()
-	outcomes, applied := replica.Outcomes, 0
+	outcomes := replica.Outcomes
 	if len(outcomes) == 0 { // Most events apply nothing.
 		return
 	}
 	replica.Outcomes = nil
-	var postponers []int64
+	s.updateQueue(now, outcomes)
 	var watchWork, readWork tree.Work
 	for i := range outcomes {
-		o := &outcomes[i]
-		isOwn := applied < len(s.Queue) && isOutcomeOf(&s.Queue[applied], o) // The outcome may come from a batch that was presumed lost.
-		if isOwn {
-			applied++
-		} else {
-			isOwn = s.dequeueOvertaking(o, applied)
+		if o := &outcomes[i]; o.Needs == 0 {
+			watchWork += s.triggerWatches(o, min(maxOperationWatchWork, maxStepWatchWork-watchWork), out)
+			s.processOutcome(now, o, out)
 		}
-		if isOwn && o.Postponed > 0 {
-			postponers = append(postponers, o.Session)
-		}
-		watchWork += s.triggerWatches(o, min(maxOperationWatchWork, maxStepWatchWork-watchWork), out)
-		s.processOutcome(now, o, out)
-	}
-	s.dequeue(now, applied)
-	for _, session := range postponers {
-		s.resubmitPostponed(session)
 	}
 	for i := range outcomes {
-		if id, here := s.ConnectionBySession[cmp.Or(outcomes[i].Session, outcomes[i].Result.Session)]; here {
+		if id, here := s.ConnectionBySession[cmp.Or(outcomes[i].Session, outcomes[i].Result.Session)]; here && !s.HasDueReads[id] {
 			readWork += s.processPending(now, id, maxStepReadWork-readWork, out)
 		}
 	}
@@ -317,7 +305,8 @@ const (
 // must be at least half as long as the earlier ones together, so that a burst is not split into many.
 //
 // The new batch may overtake the earlier ones. So each of its operations must be the next of its session,
-// because the tree would skip any other.
+// because the tree would skip any other. No operation may be known to be expensive, because all batches in
+// flight may be applied in one step.
 func (s *Server) shouldPipeline(submitted int) bool {
 	if 2*(len(s.Queue)-submitted) < submitted || len(s.Queue) > min(maxPipelinedOperations, s.Options.MaxBatchLength) {
 		return false
@@ -326,55 +315,11 @@ func (s *Server) shouldPipeline(submitted int) bool {
 	for i := range s.Queue {
 		e := &s.Queue[i]
 		bytes += e.Operation.Size()
-		if bytes > maxPipelinedBytes || i >= submitted && e.Session != 0 && e.Number != sessions[e.Session].Number+1 {
+		if bytes > maxPipelinedBytes || e.Allowance > 0 || i >= submitted && e.Session != 0 && e.Number != sessions[e.Session].Number+1 {
 			return false
 		}
 	}
 	return true
-}
-
-// dequeue removes the given number of operations, which have been applied, from the front of s.Queue and
-// from the batches in flight. A batch that thereby becomes the oldest gets the deadline of the latest
-// one, unless it is already presumed lost.
-func (s *Server) dequeue(now time.Duration, count int) {
-	s.recordApplied(s.Queue[:count])
-	s.Queue = slices.Delete(s.Queue, 0, count)
-	s.IsQueueReordered = s.IsQueueReordered && len(s.Queue) > 0
-	for len(s.InFlight) > 0 && count >= s.InFlight[0] {
-		count -= s.InFlight[0]
-		s.InFlight = slices.Delete(s.InFlight, 0, 1)
-		if len(s.InFlight) > 0 && now < s.ResubmitAt {
-			s.ResubmitAt = s.NextResubmitAt
-		}
-	}
-	if len(s.InFlight) > 0 {
-		s.InFlight[0] -= count
-	}
-}
-
-// dequeueOvertaking removes the operation with the given outcome from s.Queue[from:], and reports whether it
-// was there. Its batch has then overtaken one that is delayed or lost, which only the batches of a short
-// queue can do, or was submitted before the queue was reordered.
-func (s *Server) dequeueOvertaking(outcome *tree.Outcome, from int) bool {
-	end := len(s.Queue)
-	if !s.IsQueueReordered {
-		end = min(end, maxPipelinedOperations)
-	}
-	for at := from; at < end; at++ {
-		if !isOutcomeOf(&s.Queue[at], outcome) {
-			continue
-		}
-		s.Queue = slices.Delete(s.Queue, at, at+1)
-		for batch, end := 0, 0; batch < len(s.InFlight); batch++ {
-			if end += s.InFlight[batch]; at < end {
-				s.InFlight[batch]--
-				break
-			}
-		}
-		s.InFlight = slices.DeleteFunc(s.InFlight, func(length int) bool { return length == 0 })
-		return true
-	}
-	return false
 }
 
 // ForwardEntries is the message in which a follower passes its clients' operations to the leader,
@@ -447,13 +392,4 @@ func (s *Server) processOutcome(now time.Duration, o *tree.Outcome, out *protoco
 			s.closeConnection(id, ReasonSessionExpired, out)
 		}
 	}
-}
-
-// isOutcomeOf reports whether o is the result of executing the queued operation e. It compares the
-// identifiers of the connection and of the request.
-func isOutcomeOf(e *tree.Entry, o *tree.Outcome) bool {
-	if o.Secret != "" {
-		return e.Operation.Secret == o.Secret
-	}
-	return e.Session == o.Session && e.Attachment == o.Attachment && e.Number == o.Number && e.Session != 0
 }

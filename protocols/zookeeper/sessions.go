@@ -45,6 +45,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
 	s.limitWatches(out)
 	s.limitRequests(out)
+	s.processDueReads(now, out)
 	s.offerData(out)
 	var heard []int64
 	for _, id := range ordered.Keys(s.Connections) {

@@ -112,8 +112,10 @@ type Server struct {
 	IsBudgetAgreed bool
 	// TicksWithoutBudget counts the ticks with a leader before the tree has a budget, up to upgradeTicks.
 	TicksWithoutBudget int
-	// IsQueueReordered is true if batches that were submitted earlier may have another order than Queue.
-	IsQueueReordered bool
+	// HasDueReads holds the connections with reads that are due, but would have made a step too long.
+	HasDueReads map[protocols.NodeID]bool
+	// Round counts how often Queue has been scheduled.
+	Round uint64
 	// AwaitsExpiries is true while a batch of expiries is in flight.
 	AwaitsExpiries bool
 	// ExpiriesProposedAt is when that batch was proposed.
@@ -205,6 +207,8 @@ type PendingRequest struct {
 	// Number is the sequence number, within its connection, under which the request is replicated.
 	// It is 0 if the request is waiting for earlier requests and has not been queued.
 	Number uint64
+	// Round is Server.Round at the time when the request was queued.
+	Round uint64
 }
 
 // replica returns this server's copy of the replicated state machine. It holds the tree of znodes,

@@ -57,7 +57,7 @@ func (s *Server) Status() Status {
 		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(), WatchedPaths: len(s.Watches.ByPath), HasCaughtUp: s.HasCaughtUp,
 	}
 	for _, id := range ordered.Keys(s.Watches.ByConnection) {
-		if count := len(s.Watches.ByConnection[id].List); count > 0 {
+		if count := len(s.Watches.ByConnection[id]); count > 0 {
 			status.Watches += count
 			status.Watchers++
 		}
@@ -109,7 +109,7 @@ func (s *Server) Dump() Dump {
 	}
 	// There may be millions of watches, and the server answers nobody meanwhile, so they are only copied.
 	for _, client := range ordered.Keys(s.Watches.ByConnection) {
-		if paths := s.Watches.ByConnection[client].List; len(paths) > 0 {
+		if paths := s.Watches.ByConnection[client]; len(paths) > 0 {
 			id := SessionID(s.Connections[client].Session)
 			l.Watched[id] = append(l.Watched[id], paths...)
 		}

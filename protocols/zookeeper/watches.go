@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -19,29 +20,13 @@ import (
 type WatchManager struct {
 	// ByPath holds the watches on each path.
 	ByPath map[string]Watchers
-	// ByConnection holds the paths that each open connection watches.
-	ByConnection map[protocols.NodeID]WatchedPaths
+	// ByConnection holds the paths that each open connection watches, in no particular order.
+	ByConnection map[protocols.NodeID][]string
 	// Bytes holds the approximate memory that each open connection's watches use.
 	Bytes map[protocols.NodeID]int
 	// Closed holds the closed connections that ByPath may still name. Removing millions of watches takes
 	// seconds, so it is done in steps.
 	Closed []ClosedWatcher
-}
-
-// WatchedPaths holds the paths that one connection watches.
-type WatchedPaths struct {
-	// List holds the paths, so that they can be visited in a deterministic order without sorting.
-	List []string
-	// ByPath holds the watches on each of them.
-	ByPath map[string]WatchedPath
-}
-
-// WatchedPath describes one connection's watches on a path.
-type WatchedPath struct {
-	// Kinds is the set of those watches.
-	Kinds WatchKinds
-	// Position is the path's index in WatchedPaths.List.
-	Position int32
 }
 
 // ClosedWatcher is a closed connection that had watches.
@@ -78,7 +63,7 @@ const (
 
 // Watchers holds the watches on one path.
 type Watchers struct {
-	// List holds the watches, oldest first.
+	// List holds the watches, in increasing order of their connections.
 	List []Watch
 	// Kinds includes the kinds of all of them, so that most changes need not look at the list.
 	Kinds WatchKinds
@@ -88,6 +73,8 @@ type Watchers struct {
 type Watch struct {
 	// Connection is the node ID of the watching client.
 	Connection protocols.NodeID
+	// Position is the path's index in the connection's list in WatchManager.ByConnection.
+	Position int32
 	// Kinds is the set of watches that the client has on the path.
 	Kinds WatchKinds
 }
@@ -126,124 +113,85 @@ func isServerOp(op tree.Op) bool {
 	return false
 }
 
+// find returns the position in the list that a connection's watch has or would have, and whether it is there.
+func (w Watchers) find(client protocols.NodeID) (at int, found bool) {
+	return slices.BinarySearchFunc(w.List, client, func(x Watch, id protocols.NodeID) int { return cmp.Compare(x.Connection, id) })
+}
+
 // kinds returns the kinds of watch that a connection has on a path.
 func (w *WatchManager) kinds(client protocols.NodeID, path string) WatchKinds {
-	return w.ByConnection[client].ByPath[path].Kinds
+	watchers := w.ByPath[path]
+	if at, found := watchers.find(client); found {
+		return watchers.List[at].Kinds
+	}
+	return 0
 }
 
 // add sets the given kinds of watch on a path for a connection, in addition to those it has.
 func (w *WatchManager) add(client protocols.NodeID, path string, kinds WatchKinds) {
-	had := w.kinds(client, path)
-	if had&kinds == kinds {
+	w.sweep(watchBytes + len(path)) // New watches must not outgrow the removal of old ones.
+	watchers := w.ByPath[path]
+	at, found := watchers.find(client)
+	if found && watchers.List[at].Kinds&kinds == kinds {
 		return
 	}
-	w.sweep(watchBytes + len(path)) // New watches must not outgrow the removal of old ones.
-	path = strings.Clone(path)      // Do not keep a large request alive through this substring.
-	watchers := w.ByPath[path]
-	watchers.Kinds |= kinds
-	if had == 0 {
-		watchers.List = append(watchers.List, Watch{Connection: client, Kinds: kinds})
-	} else {
-		watchers.List[watchers.index(client)].Kinds |= kinds
+	path = strings.Clone(path) // Do not keep a large request alive through this substring.
+	if !found {
+		paths := w.ByConnection[client]
+		watchers.List = slices.Insert(watchers.List, at, Watch{Connection: client, Position: int32(len(paths))})
+		put(&w.ByConnection, client, append(paths, path))
+		put(&w.Bytes, client, w.Bytes[client]+watchBytes+len(path))
 	}
+	watchers.List[at].Kinds |= kinds
+	watchers.Kinds |= kinds
 	put(&w.ByPath, path, watchers)
-	w.setKinds(client, path, had|kinds)
-}
-
-// index returns the position in the list of a connection that has a watch there.
-func (w Watchers) index(client protocols.NodeID) int {
-	return slices.IndexFunc(w.List, func(x Watch) bool { return x.Connection == client })
 }
 
 // remove removes the given kinds of watch that a connection has on a path.
 func (w *WatchManager) remove(client protocols.NodeID, path string, kinds WatchKinds) {
-	had := w.kinds(client, path)
-	if had&kinds == 0 {
+	watchers := w.ByPath[path]
+	at, found := watchers.find(client)
+	if !found {
 		return
 	}
-	path = strings.Clone(path)
-	watchers := w.ByPath[path]
-	at := watchers.index(client)
 	watchers.List[at].Kinds &^= kinds
-	if had&^kinds == 0 {
+	if watchers.List[at].Kinds == 0 {
+		w.unlist(watchers.List[at])
 		watchers.List = slices.Delete(watchers.List, at, at+1)
+		w.setWatchers(strings.Clone(path), watchers)
 	}
-	w.setWatchers(path, watchers)
-	w.setKinds(client, path, had&^kinds)
 }
 
-// setKinds records which kinds of watch a connection has on a path, and the memory that they use. The
-// caller must also update the path's list of watches. The string path is kept if it is new to the connection.
-func (w *WatchManager) setKinds(client protocols.NodeID, path string, kinds WatchKinds) {
-	watched := w.ByConnection[client]
-	entry, found := watched.ByPath[path]
-	switch {
-	case !found:
-		put(&watched.ByPath, path, WatchedPath{Kinds: kinds, Position: int32(len(watched.List))})
-		watched.List = append(watched.List, path)
-		put(&w.Bytes, client, w.Bytes[client]+watchBytes+len(path))
-	case kinds != 0:
-		entry.Kinds = kinds
-		watched.ByPath[watched.List[entry.Position]] = entry
-	default:
-		watched.remove(entry.Position)
-		w.Bytes[client] -= watchBytes + len(path)
-	}
-	put(&w.ByConnection, client, watched)
-}
-
-// remove removes the path at a position of the list, which the last path then takes.
-func (w *WatchedPaths) remove(position int32) {
-	last := len(w.List) - 1
-	path, moved := w.List[position], w.List[last]
-	w.ByPath[moved] = WatchedPath{Kinds: w.ByPath[moved].Kinds, Position: position}
-	delete(w.ByPath, path)
-	w.List[position] = moved
-	w.List = slices.Delete(w.List, last, last+1)
-	w.shrink()
-}
-
-// maxSparseFactor limits the room that a connection keeps for each of its watched paths. A map never gives
-// memory back by itself.
+// maxSparseFactor limits the room that a connection keeps for each of its watched paths.
 const maxSparseFactor = 16
 
-// shrink frees the unused room if there is too much.
-func (w *WatchedPaths) shrink() {
-	if cap(w.List) > maxSparseFactor*(len(w.List)+maxSparseFactor) {
-		w.resize(0)
+// unlist removes the path of a watch from its connection's list, whose last path takes its place. The caller
+// must remove the watch from ByPath.
+func (w *WatchManager) unlist(watch Watch) {
+	paths := w.ByConnection[watch.Connection]
+	w.Bytes[watch.Connection] -= watchBytes + len(paths[watch.Position])
+	last := len(paths) - 1
+	if int(watch.Position) < last {
+		moved := w.ByPath[paths[last]]
+		at, _ := moved.find(watch.Connection)
+		moved.List[at].Position = watch.Position
+		paths[watch.Position] = paths[last]
 	}
+	paths = slices.Delete(paths, last, last+1)
+	if cap(paths) > maxSparseFactor*(len(paths)+maxSparseFactor) {
+		paths = slices.Clone(paths)
+	}
+	w.ByConnection[watch.Connection] = paths
 }
 
-// resize moves the paths to a list and a map with room for the given number of further paths.
-func (w *WatchedPaths) resize(room int) {
-	w.List = append(make([]string, 0, len(w.List)+room), w.List...)
-	w.ByPath = withRoom(w.ByPath, room)
-}
-
-// withRoom returns a copy of a map with room for the given number of further paths.
-func withRoom[V any](byPath map[string]V, room int) map[string]V {
-	resized := make(map[string]V, len(byPath)+room)
-	maps.Copy(resized, byPath)
-	return resized
-}
-
-// reserve makes room for a connection's watches on count more paths. A map that grows by itself hashes
-// its keys again whenever it doubles.
-func (w *WatchManager) reserve(client protocols.NodeID, count int) {
+// reserve makes room for watches on count more paths. A map that grows by itself hashes its keys again
+// whenever it doubles.
+func (w *WatchManager) reserve(count int) {
 	if count > len(w.ByPath) {
-		w.ByPath = withRoom(w.ByPath, count)
+		resized := make(map[string]Watchers, len(w.ByPath)+count)
+		maps.Copy(resized, w.ByPath)
+		w.ByPath = resized
 	}
-	if watched := w.ByConnection[client]; count > len(watched.List) {
-		watched.resize(count)
-		put(&w.ByConnection, client, watched)
-	}
-}
-
-// shrink frees the room that a connection has reserved and hardly uses.
-func (w *WatchManager) shrink(client protocols.NodeID) {
-	watched := w.ByConnection[client]
-	watched.shrink()
-	w.ByConnection[client] = watched
 }
 
 // setWatchers replaces the watches on a path. An empty list removes the path. The map keeps the string path.
@@ -258,7 +206,7 @@ func (w *WatchManager) setWatchers(path string, watchers Watchers) {
 // removeConnection ends all watches of a connection, and frees about sweepBytes of their memory. Later calls
 // of sweep free the rest.
 func (w *WatchManager) removeConnection(client protocols.NodeID, sweepBytes int) {
-	if paths := w.ByConnection[client].List; len(paths) > 0 {
+	if paths := w.ByConnection[client]; len(paths) > 0 {
 		w.Closed = append(w.Closed, ClosedWatcher{Connection: client, Paths: paths})
 		w.sweep(sweepBytes)
 	}
@@ -273,7 +221,7 @@ func (w *WatchManager) sweep(bytes int) {
 		closed := &w.Closed[last]
 		path := closed.Paths[0]
 		watchers := w.ByPath[path]
-		if at := watchers.index(closed.Connection); at >= 0 {
+		if at, found := watchers.find(closed.Connection); found {
 			watchers.List = slices.Delete(watchers.List, at, at+1)
 			w.setWatchers(path, watchers)
 		}
@@ -287,7 +235,7 @@ func (w *WatchManager) sweep(bytes int) {
 
 // isClosed reports whether a connection that ByPath names is closed.
 func (w *WatchManager) isClosed(client protocols.NodeID) bool {
-	return len(w.Closed) > 0 && len(w.ByConnection[client].List) == 0
+	return len(w.Closed) > 0 && len(w.ByConnection[client]) == 0
 }
 
 // isSweeping reports whether watches of an earlier connection with this ID have yet to be removed.
@@ -403,7 +351,9 @@ func (n *notifier) notifyWatchers(path string, triggered WatchKinds) {
 			if fired := w.Kinds & triggered & (DataWatch | ChildWatch); fired != 0 {
 				n.work += removalWork
 				w.Kinds &^= fired
-				n.Watches.setKinds(w.Connection, path, w.Kinds)
+			}
+			if w.Kinds == 0 {
+				n.Watches.unlist(w)
 			}
 		}
 		if w.Kinds != 0 {
@@ -480,8 +430,7 @@ const manyWatches = 1000
 // that changed in the meantime is triggered instead.
 func (s *Server) setWatches(client protocols.NodeID, w *WatchRequest, out *protocols.Effects) {
 	if count := len(w.Data) + len(w.Exist) + len(w.Children) + len(w.Persistent) + len(w.Recursive); count > manyWatches {
-		s.Watches.reserve(client, count)
-		defer s.Watches.shrink(client) // The paths may be repeated, or their watches triggered.
+		s.Watches.reserve(count)
 	}
 	restore := func(paths []string, kinds WatchKinds, existed bool) {
 		for i, last := range s.tree().LastChanges(paths) {

@@ -217,14 +217,6 @@ func (ref pageRef) hint() Hint {
 	return Hint{group: int32(ref.group), index: int16(ref.index), isSet: true}
 }
 
-// Locate returns the hint for a key.
-func (p *Map) Locate(key string) Hint {
-	if len(p.Groups) == 0 {
-		return Hint{}
-	}
-	return p.findPage(key).hint()
-}
-
 // findPageNear is like findPage, but first tries the page of the hint and the one after it.
 func (p *Map) findPageNear(hint Hint, key string) pageRef {
 	ref := pageRef{int(hint.group), int(hint.index)}
@@ -320,15 +312,17 @@ func (p *Map) GetNear(hint *Hint, key string) (value string, found bool) {
 }
 
 // Set inserts a key or replaces its value.
-func (p *Map) Set(key, value string) { p.SetJoined(key, nil, "", value) }
+func (p *Map) Set(key, value string) { p.SetJoined(Hint{}, key, nil, "", value) }
 
-// SetJoined is like Set with the value string(head)+middle+tail, but copies a long middle or tail only once.
-func (p *Map) SetJoined(key string, head []byte, middle, tail string) {
+// SetJoined is like Set with the value string(head)+middle+tail, but begins at a hint, and copies a long
+// middle or tail only once.
+func (p *Map) SetJoined(hint Hint, key string, head []byte, middle, tail string) {
 	valueSize := uint64(len(head) + len(middle) + len(tail))
 	if len(p.Groups) == 0 {
 		p.Groups = append(p.Groups, []string{""})
+		hint = Hint{} // The empty page has no first key to compare.
 	}
-	where := p.findPage(key)
+	where := p.findPageNear(hint, key)
 	page := p.at(where)
 	at := find(page, key)
 	if !at.found {

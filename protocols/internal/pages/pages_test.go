@@ -25,7 +25,9 @@ func TestPages(t *testing.T) {
 		hints := []Hint{{}} // Most of them are stale, or belong to another key.
 		for range rapid.IntRange(1, 300).Draw(t, "changes") {
 			k := key.Draw(t, "key")
-			hints = append(hints, pages.Locate(k))
+			var place Hint
+			pages.GetNear(&place, k)
+			hints = append(hints, place)
 			hint := rapid.SampledFrom(hints).Draw(t, "hint")
 			switch rapid.IntRange(0, 5).Draw(t, "change") {
 			case 0:
@@ -38,7 +40,7 @@ func TestPages(t *testing.T) {
 				kept, keptWant = pages.Copy(), maps.Clone(want)
 			default:
 				value := strings.Repeat("v", rapid.SampledFrom([]int{0, 1, 100, 127, 128, 1000, 5000, 20000}).Draw(t, "length"))
-				pages.Set(k, value)
+				pages.SetJoined(hint, k, nil, "", value)
 				want[k] = value
 			}
 			if value, found := pages.GetNear(&hint, k); found != hasKey(want, k) || value != want[k] {

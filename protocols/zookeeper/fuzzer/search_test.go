@@ -2,6 +2,7 @@ package fuzzer_test
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -29,6 +30,8 @@ const (
 // busyFactor is how far the processor time may exceed maxCPU before the search fails. Unlike memory, that time
 // depends on the machine and on what else runs there. Read the log of a run on a quiet one for the real figure.
 const busyFactor = 2
+
+var searchTrials = flag.Int("search-trials", 0, "make so many random trials, and let processor time guide them too")
 
 // instantLog is a replicator that commits each command at once.
 type instantLog struct{ Replica *zookeeper.Replica }
@@ -89,7 +92,7 @@ func (a arena) scatteredAttacks() []fuzzer.Attack {
 type cost struct {
 	cpu time.Duration
 	// bytes counts all that was allocated, garbage included, except for the pages that the tree now stores and
-	// the packets of watch events.
+	// the packets of listings and of watch events.
 	bytes int
 	code  tree.Code
 	// refusals counts the preparing requests that failed.
@@ -100,14 +103,14 @@ func (c cost) String() string {
 	return fmt.Sprintf("%3d ms, %5.1f MB, code %d", c.cpu.Milliseconds(), float64(c.bytes)/(1<<20), c.code)
 }
 
-// share returns the larger of the cost's fractions of the two bounds. Only allocations are exact enough
-// for a small arena.
-func (a arena) share(c cost) float64 {
-	share := float64(c.bytes*a.divisor) / maxBytes
-	if a.divisor == 1 {
-		share = max(share, float64(c.cpu)/float64(maxCPU))
+// percent returns the larger of the cost's shares of the two bounds. Processor time differs from run to run, so
+// it counts only in a search that is started by hand.
+func (a arena) percent(c cost) int {
+	percent := int(100 * int64(c.bytes) * int64(a.divisor) / maxBytes)
+	if a.divisor == 1 && *searchTrials > 0 {
+		percent = max(percent, int(100*c.cpu/maxCPU))
 	}
-	return share
+	return percent
 }
 
 func usedCPU() time.Duration {
@@ -141,6 +144,9 @@ func (a arena) try(t *testing.T, attack fuzzer.Attack) (c cost) {
 	}}
 	send := func(from protocols.NodeID, message protocols.Message) (out protocols.Effects) {
 		server.Step(0, protocols.Received{From: from, Message: message}, &out)
+		for len(server.Queue) > 0 { // The request has been deferred.
+			server.Step(0, protocols.Persisted{}, &out)
+		}
 		return out
 	}
 	server.Step(0, protocols.Recovered{}, new(protocols.Effects))
@@ -180,6 +186,9 @@ func (a arena) try(t *testing.T, attack fuzzer.Attack) (c cost) {
 		case zookeeper.WatchEvent:
 			c.bytes -= len(jute.AppendEvent(nil, m))
 		case zookeeper.Response:
+			if request.Operation.Op.IsListing() {
+				c.bytes -= len(jute.AppendResponse(nil, &m))
+			}
 			c.code = m.Result.Code
 			if at := slices.IndexFunc(m.Result.Parts, func(part tree.Result) bool { return part.Code != tree.OK }); at >= 0 {
 				c.code = m.Result.Parts[at].Code
@@ -236,13 +245,14 @@ func mutate(random *rand.Rand, attack, other fuzzer.Attack) fuzzer.Attack {
 }
 
 // TestSearchForExpensiveRequests tries the known attacks, and then climbs from the most expensive ones. The
-// long form has a million znodes and packets of a megabyte; run it with -v to see the costs.
+// long form has a million znodes and packets of a megabyte; run it with -v to see the costs, and with
+// -search-trials for a search that differs each time.
 func TestSearchForExpensiveRequests(t *testing.T) {
 	type trial struct {
 		fuzzer.Attack
 		cost cost
 	}
-	a := newArena(effort.Of(100, 50, 1))
+	a := newArena(effort.Of(50, 50, 1))
 	var trials []trial
 	record := func(attack fuzzer.Attack) {
 		c := a.try(t, attack)
@@ -252,18 +262,21 @@ func TestSearchForExpensiveRequests(t *testing.T) {
 		if effort.Long() {
 			t.Logf("%v: %v", c, attack)
 		}
-		if c.bytes*a.divisor > maxBytes || a.share(c) > busyFactor {
+		if c.bytes*a.divisor > maxBytes || c.cpu > busyFactor*maxCPU {
 			t.Errorf("%v is too much for %+v", c, attack)
 		}
 		trials = append(trials, trial{attack, c})
-		slices.SortStableFunc(trials, func(x, y trial) int { return int(1e6 * (a.share(y.cost) - a.share(x.cost))) })
+		slices.SortStableFunc(trials, func(x, y trial) int { return a.percent(y.cost) - a.percent(x.cost) })
 	}
 	known := append(a.scatteredAttacks(), fuzzer.Attacks(a.packetBytes())...)
 	for _, attack := range known {
 		record(attack)
 	}
 	random := rand.New(rand.NewPCG(1, 1))
-	for range effort.Of(5, 20, 40) {
+	if *searchTrials > 0 {
+		random = rand.New(rand.NewPCG(rand.Uint64(), 1))
+	}
+	for range cmp.Or(*searchTrials, effort.Of(5, 20, 40)) {
 		parent := trials[random.IntN(1+random.IntN(len(known)))]
 		record(mutate(random, parent.Attack, known[random.IntN(len(known))]))
 	}

@@ -234,12 +234,14 @@ const manyParts = 256
 
 // countParts returns the number of operations that remain in a multi, without consuming them.
 func (c *coder) countParts() (count int) {
+	var part tree.Operation // It escapes, so the loop reuses it.
+	var watch bool
 	for ahead := *c; ; count++ {
-		var part tree.Operation
+		part = tree.Operation{}
 		if ahead.multiHeader(&part.Op, 0, false) || !isPart(part.Op) {
 			return count
 		}
-		ahead.operation(&part, new(bool))
+		ahead.operation(&part, &watch)
 	}
 }
 
@@ -264,8 +266,9 @@ func (c *coder) parts(o *tree.Operation) {
 		c.multiHeader(&end, -1, true)
 		return
 	}
+	var part tree.Operation // It escapes, so the loop reuses it.
 	for {
-		var part tree.Operation
+		part = tree.Operation{}
 		if c.multiHeader(&part.Op, 0, false) {
 			return
 		}

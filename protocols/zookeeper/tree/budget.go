@@ -41,6 +41,11 @@ const (
 	closingReserve Work = 50_000_000
 	// quotaSearchReserve is what the search for a path's quota may cost even if the budget is spent.
 	quotaSearchReserve Work = 10_000_000
+	// allowancePerByte of Operation.Size, and allowancePerPart, cover what a large request usually costs.
+	allowancePerByte Work = 6
+	allowancePerPart Work = 5000
+	// allowanceGrowth is the factor by which an allowance grows from one attempt to the next.
+	allowanceGrowth = 8
 )
 
 // usualPathBytes is the length of a path up to which ephemeralWork covers the second of its two copies.
@@ -77,6 +82,22 @@ func BatchOf(command protocols.Command) (BudgetedBatch, bool) {
 // is postponed, so no request fails for what others have cost.
 func (budget Work) BatchShare() Work { return budget / 8 }
 
+// BaseAllowance returns the work that any request may cost at its first attempt: that of a hundred ordinary
+// writes, with the default budget.
+func (budget Work) BaseAllowance() Work { return budget / 400 }
+
+// Allowance returns the work after which an attempt to execute a client's request is given up, unless it is the
+// whole budget. The cost of a small request is not known in advance. This bound on it is, so a server can let
+// cheap requests pass expensive ones.
+func (budget Work) Allowance(e *Entry) Work {
+	usual := Work(e.Operation.Size())*allowancePerByte + Work(1+len(e.Operation.Parts))*allowancePerPart
+	allowance := max(e.Allowance, budget.BaseAllowance()+usual)
+	if allowance > budget/16 { // An attempt in vain would add too much to the request's cost.
+		return budget
+	}
+	return allowance
+}
+
 // endsAfter reports whether the batch postpones its remaining operations once it has cost spent.
 func (b *BudgetedBatch) endsAfter(spent Work) bool {
 	return b.Budget > 0 && spent > b.Budget.BatchShare()
@@ -88,5 +109,15 @@ func (c *txn) isOverBudget() bool {
 	if c.budget == 0 {
 		return false
 	}
-	return c.work > c.budget || c.addedClosingWork > 0 && c.Ephemerals.ClosingWork[c.session]+c.addedClosingWork > c.budget
+	return c.work > c.budget || c.exceedsAllowance() || c.addedClosingWork > 0 && c.Ephemerals.ClosingWork[c.session]+c.addedClosingWork > c.budget
+}
+
+// exceedsAllowance reports whether the operation must be deferred.
+func (c *txn) exceedsAllowance() bool { return c.allowance < c.budget && c.work > c.allowance }
+
+// deferral returns the outcome of an operation that has exceeded its allowance. Much of its work was counted
+// before it was done, so the outcome has only the allowance.
+func (c *txn) deferral(e *Entry) Outcome {
+	needs := min(c.budget, max(allowanceGrowth*c.allowance, 2*c.work))
+	return Outcome{Session: e.Session, Attachment: e.Attachment, Number: e.Number, Work: c.allowance, Needs: needs}
 }

@@ -12,6 +12,7 @@ import (
 // within executes an operation with a budget.
 func (c *client) within(budget Work, o Operation) Outcome {
 	batch := BudgetedBatch{Batch: Batch{Time: c.tree.Time, Entries: []Entry{c.entry(o)}}, Budget: budget}
+	batch.Entries[0].Allowance = budget
 	return c.tree.Apply(batch).(Outcomes)[0]
 }
 
@@ -129,6 +130,40 @@ func TestQuotaValue(t *testing.T) {
 	} {
 		if got := new(txn).quotaValue(text, "count"); got != want {
 			t.Errorf("the count in %q is %d, want %d", text, got, want)
+		}
+	}
+}
+
+// TestDeferredRequestsLeaveNoTrace checks for each kind of small but expensive request that it changes nothing
+// until its allowance suffices, and that the attempts before cost less than the last.
+func TestDeferredRequestsLeaveNoTrace(t *testing.T) {
+	many := func(flags Flags) []Operation { return slices.Repeat([]Operation{create("/n-", flags)}, 5000) }
+	large := Operation{Op: Create, Path: "/large", ACL: everybody, Data: strings.Repeat("x", 200_000)}
+	for name, test := range map[string]struct {
+		before  []Operation
+		request Operation
+	}{
+		"a create below much data":       {[]Operation{large}, create("/large/child", 0)},
+		"a recount":                      {many(PersistentSequential), create(quotaRoot+statsNode, 0)},
+		"the end of many ephemerals":     {many(EphemeralSequential), Operation{Op: CloseSession}},
+		"the end of one below much data": {[]Operation{large, create("/large/own", Ephemeral)}, Operation{Op: CloseSession}},
+	} {
+		c := openSession(New())
+		c.within(DefaultBudget, multi(test.before...))
+		before := c.tree.Snapshot()
+		batch := BudgetedBatch{Batch: Batch{Time: c.tree.Time, Entries: []Entry{c.entry(test.request)}}, Budget: DefaultBudget}
+		var wasted Work
+		outcome := c.tree.Execute(batch, nil)[0]
+		for outcome.Needs > 0 {
+			if !reflect.DeepEqual(c.tree.Snapshot(), before) || outcome.Needs <= batch.Entries[0].Allowance {
+				t.Fatalf("%s changes the tree or gets no further: %+v", name, outcome)
+			}
+			wasted += outcome.Work
+			batch.Entries[0].Allowance = outcome.Needs
+			outcome = c.tree.Execute(batch, nil)[0]
+		}
+		if outcome.Result.Failed() || wasted == 0 || wasted > outcome.Work {
+			t.Errorf("%s has the code %d and costs %d, after attempts for %d", name, outcome.Result.Code, outcome.Work, wasted)
 		}
 	}
 }

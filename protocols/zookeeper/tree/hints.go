@@ -29,57 +29,64 @@ func sortPaths(buffer []indexedPath, count int, pathAt func(index int) string) [
 	return sorted
 }
 
-// hints holds the places of a request's paths in Tree.Nodes. It is nil if they are few.
-type hints []pages.Hint
-
-// at returns the hint for the path with the given index.
-func (h hints) at(index int) pages.Hint {
-	if h == nil {
-		return pages.Hint{}
-	}
-	return h[index]
+// lookup is what Tree.Nodes holds for a path, and where.
+type lookup struct {
+	// packed is "" if there is no znode.
+	packed string
+	hint   pages.Hint
 }
 
-// locate returns the hints for count paths.
-func (c *txn) locate(count int, pathAt func(index int) string) hints {
-	if count < manyPaths {
-		return nil
-	}
+// lookUp returns what the tree holds for a path. The search begins at a hint.
+func (t *Tree) lookUp(path string, hint pages.Hint) lookup {
+	packed, _ := t.Nodes.GetNear(&hint, nodeKey(path))
+	return lookup{packed, hint}
+}
+
+// lookUpAll looks up count paths.
+func (c *txn) lookUpAll(count int, pathAt func(index int) string) []lookup {
 	c.sorted = sortPaths(c.sorted, count, pathAt)
-	found := make(hints, count)
-	var hint pages.Hint
+	all := make([]lookup, count)
+	var last lookup
 	for i, p := range c.sorted {
 		if i == 0 || p.path != c.sorted[i-1].path {
-			hint = c.Nodes.Locate(nodeKey(p.path))
+			last = c.lookUp(p.path, last.hint)
 		}
-		found[p.index] = hint
+		all[p.index] = last
 	}
-	return found
+	return all
 }
 
-// partHints holds the hints for the path of one part of a request, and for its parent.
+// partHints holds the lookups of the path of one part of a request, and of its parent. It is zero if they have
+// not been done in advance.
 type partHints struct {
-	path        string
-	own, parent pages.Hint
+	path, parentPath string
+	own, parent      lookup
 }
 
 // locateParts returns a function that gives the hints for the part with an index.
 func (c *txn) locateParts(parts []Operation) func(index int) partHints {
-	own := c.locate(len(parts), func(i int) string { return parts[i].Path })
-	parents := c.locate(len(parts), func(i int) string {
+	if len(parts) < manyPaths {
+		return func(int) partHints { return partHints{} }
+	}
+	parentAt := func(i int) string {
 		if op := parts[i].Op; op == SetData || op == Check || !op.IsWrite() { // These do not look at the parent.
 			return ""
 		}
 		parent, _, _ := splitPath(parts[i].Path)
 		return parent
-	})
-	return func(i int) partHints { return partHints{parts[i].Path, own.at(i), parents.at(i)} }
+	}
+	own := c.lookUpAll(len(parts), func(i int) string { return parts[i].Path })
+	parents := c.lookUpAll(len(parts), parentAt)
+	return func(i int) partHints { return partHints{parts[i].Path, parentAt(i), own[i], parents[i]} }
 }
 
-// near returns the better hint for a path.
-func (h *partHints) near(path string) pages.Hint {
-	if len(path) < len(h.path) {
-		return h.parent
+// lookUpHinted is like lookUp, but uses the hints of the current part. The tree does not change before the commit.
+func (c *txn) lookUpHinted(path string) lookup {
+	switch {
+	case path != "" && path == c.hints.path:
+		return c.hints.own
+	case path != "" && path == c.hints.parentPath:
+		return c.hints.parent
 	}
-	return h.own
+	return c.lookUp(path, c.hints.own.hint)
 }

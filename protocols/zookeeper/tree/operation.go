@@ -313,6 +313,8 @@ type Entry struct {
 	Number uint64
 	// Operation is the operation to execute.
 	Operation Operation
+	// Allowance is 0 at first, and then the Outcome.Needs of an attempt that was deferred.
+	Allowance Work
 }
 
 // Outcomes lists the results and changes of the operations of a replicated Batch, in order.
@@ -345,6 +347,9 @@ type Outcome struct {
 	// Postponed is the number of operations after this one that were skipped because the budget of
 	// their batch was spent. They have no Outcome and no zxid, and must be submitted again.
 	Postponed int
+	// Needs is 0 unless the operation was deferred because it exceeded its allowance. It has then changed
+	// nothing, has no zxid and no result, and must be submitted again with this Entry.Allowance.
+	Needs Work
 }
 
 // Abbreviate describes a batch of operations in a few characters, for the debugger's picture of a

@@ -29,6 +29,22 @@ type quotaCache struct {
 	quotaHint pages.Hint
 	// storedUsage holds, by path, what the descendants in the tree use, without the staged changes.
 	storedUsage map[string]usage
+	// znodes are those of the quota that was used last.
+	znodes quotaZnodes
+	// usageText is the data of a zookeeper_stats znode that has the numbers usedNodes and usedBytes, or "".
+	usageText            string
+	usedNodes, usedBytes int64
+}
+
+// quotaZnodes holds the paths of the two znodes of the quota on path.
+type quotaZnodes struct{ path, limits, stats string }
+
+// znodesOf returns the znodes of the quota on a path.
+func (q *quotaCache) znodesOf(path string) quotaZnodes {
+	if q.znodes.path != path || q.znodes.stats == "" {
+		q.znodes = quotaZnodes{path, quotaRoot + path + limitsNode, quotaRoot + path + statsNode}
+	}
+	return q.znodes
 }
 
 // usage is a number of znodes and the size of their data.
@@ -44,7 +60,7 @@ func (c *txn) quotaPath(path string) string {
 	c.ascendTo(path)
 	limit := max(c.budget, c.work+quotaSearchReserve)
 	for len(c.folder) < len(path) {
-		if c.budget > 0 && c.work > limit {
+		if c.budget > 0 && c.work > limit || c.exceedsAllowance() {
 			return ""
 		}
 		name, _, _ := strings.Cut(path[len(c.folder)+1:], "/")
@@ -89,8 +105,8 @@ func (c *txn) withinQuota(path string, nodeCount, byteCount int) bool {
 	if at == "" {
 		return true
 	}
-	allows, _ := c.node(quotaRoot + at + limitsNode)
-	uses, found := c.node(quotaRoot + at + statsNode)
+	allows, _ := c.node(c.znodesOf(at).limits)
+	uses, found := c.node(c.znodesOf(at).stats)
 	exceeded := func(limit, used string, more int) bool {
 		if more == 0 {
 			return false
@@ -152,9 +168,16 @@ func (c *txn) addToQuota(path string, more usage) {
 	if path == "" {
 		return
 	}
-	if n, found := c.node(quotaRoot + path + statsNode); found {
-		c.setUsage(path, n, c.quotaValue(n.Data, "count")+int64(more.nodes), c.quotaValue(n.Data, "bytes")+int64(more.bytes))
+	stats, found := c.node(c.znodesOf(path).stats)
+	if !found {
+		return
 	}
+	nodes, bytes := c.usedNodes, c.usedBytes
+	if stats.Data == "" || stats.Data != c.usageText {
+		nodes = c.quotaValue(stats.Data, "count")
+		bytes = c.quotaValue(stats.Data, "bytes")
+	}
+	c.setUsage(path, stats, nodes+int64(more.nodes), bytes+int64(more.bytes))
 }
 
 // recountUsage counts the znodes and bytes in the subtree at path, and stores them as the usage of
@@ -180,7 +203,7 @@ func (c *txn) recountUsage(path string) {
 			}
 		}
 	}
-	n, _ := c.node(quotaRoot + path + statsNode)
+	n, _ := c.node(c.znodesOf(path).stats)
 	c.setUsage(path, n, int64(used.nodes), int64(used.bytes))
 }
 
@@ -205,7 +228,7 @@ func (c *txn) countStored(path string) usage {
 		charged := min(chargeable, descendantWork+Work(len(path)/16)+Work(usual)*entryWork)
 		chargeable -= charged
 		c.work += charged + Work(aclLength-usual)*entryWork
-		if c.budget > 0 && c.work > c.budget {
+		if c.budget > 0 && c.work > c.budget || c.exceedsAllowance() {
 			break
 		}
 	}
@@ -220,7 +243,12 @@ func (c *txn) countStored(path string) usage {
 // nodeCount znodes and byteCount bytes. The numbers are written to stats, which is the quota's
 // zookeeper_stats znode.
 func (c *txn) setUsage(path string, stats node, nodeCount, byteCount int64) {
-	stats.Data = "count=" + strconv.FormatInt(nodeCount, 10) + ",bytes=" + strconv.FormatInt(byteCount, 10)
-	stats.NoData = false
-	c.put(quotaRoot+path+statsNode, stats)
+	text := append(make([]byte, 0, 64), "count="...) // This stays on the stack.
+	text = strconv.AppendInt(text, nodeCount, 10)
+	text = append(text, ",bytes="...)
+	text = strconv.AppendInt(text, byteCount, 10)
+	c.usageText = string(text)
+	c.usedNodes, c.usedBytes = nodeCount, byteCount
+	stats.Data, stats.NoData = c.usageText, false
+	c.put(c.znodesOf(path).stats, stats)
 }

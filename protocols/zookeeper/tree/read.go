@@ -31,7 +31,7 @@ func (t *Tree) MeasureRead(session int64, o Operation) (Result, Work) {
 		}
 		identities = s.Identities
 	}
-	c := txn{Tree: t, session: session, identities: identities, budget: DefaultBudget}
+	c := txn{Tree: t, session: session, identities: identities, budget: DefaultBudget, allowance: DefaultBudget}
 	result := c.read(o)
 	result.Op = o.Op
 	return result, c.work + Work(result.Size()-len(result.Data))*byteWork // The data is shared with the tree.
@@ -59,7 +59,7 @@ func (c *txn) read(o Operation) Result {
 	if o.Op == Exists && strings.Contains(o.Path, "\x00") {
 		return Result{Code: BadArguments}
 	}
-	n, found := c.fetch(o.Path)
+	n, _, found := c.fetch(o.Path)
 	wanted := Read
 	if o.Op == GetACL {
 		wanted |= Admin

@@ -166,6 +166,10 @@ func AddIdentities(existing, verified []Identity) ([]Identity, Code) {
 // Parents, ACLs and quotas can grow after a znode is created, so the cost may be far above the estimate
 // that limited the creation. The znodes that it cannot afford are then left to further expiries.
 func (c *txn) closeSession(session int64) {
+	if estimate := c.Ephemerals.ClosingWork[session]; c.allowance < min(estimate, c.budget) {
+		c.work += estimate // Even listing the znodes would cost too much.
+		return
+	}
 	c.closedSessions = append(c.closedSessions, session)
 	ownedKeys := c.ownedKeys(session, "")
 	c.changes = slices.Grow(c.changes, 2*len(ownedKeys))
@@ -181,7 +185,7 @@ func (c *txn) closeSession(session int64) {
 		}
 	}
 	for _, owned := range ownedKeys {
-		if c.budget > 0 && c.work > c.budget+closingReserve {
+		if c.budget > 0 && c.work > c.budget+closingReserve || c.exceedsAllowance() {
 			break
 		}
 		path := owned[ownerBytes:]
@@ -208,6 +212,9 @@ func (c *txn) closeSession(session int64) {
 		unstaged = append(unstaged, owned)
 	}
 	changeQuota("")
+	if c.exceedsAllowance() {
+		return
+	}
 	c.Owned.RemoveSorted(unstaged)
 	c.Ephemerals.count(-1, unstaged...)
 	c.removeSession(session)

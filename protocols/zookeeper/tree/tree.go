@@ -99,7 +99,7 @@ func (t *Tree) Execute(batch BudgetedBatch, dst Outcomes) Outcomes {
 	var c txn
 	var spent Work
 	for i := range batch.Entries {
-		c = txn{Tree: t, enforceQuotas: batch.EnforceQuotas, budget: batch.Budget, staged: c.staged[:0]}
+		c = txn{Tree: t, enforceQuotas: batch.EnforceQuotas, budget: batch.Budget, allowance: batch.Budget, staged: c.staged[:0]}
 		outcome, executed := c.execute(&batch.Entries[i])
 		if !executed {
 			continue
@@ -153,7 +153,7 @@ func (t *Tree) LastChanges(paths []string) []LastChange {
 	return changes
 }
 
-// execute executes one replicated operation, and returns its outcome and true. It returns false,
+// execute executes or defers one replicated operation, and returns its outcome and true. It returns false,
 // and changes nothing, if the operation is a duplicate or an earlier one from the same connection
 // is missing.
 func (c *txn) execute(e *Entry) (outcome Outcome, executed bool) {
@@ -179,7 +179,16 @@ func (c *txn) execute(e *Entry) (outcome Outcome, executed bool) {
 	default:
 		session.Number++
 		t.Sessions[e.Session] = session
+		if e.Operation.Op != Reconfigure { // The voters have changed already.
+			c.allowance = c.budget.Allowance(e)
+		}
 		outcome.Result = c.executeClientOp(e.Operation)
+		if c.exceedsAllowance() {
+			t.Zxid--
+			session.Number--
+			t.Sessions[e.Session] = session
+			return c.deferral(e), true
+		}
 	}
 	c.commit()
 	outcome.Work = c.work

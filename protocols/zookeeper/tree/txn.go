@@ -3,6 +3,8 @@ package tree
 import (
 	"slices"
 	"strings"
+
+	"quorumlab/protocols/internal/pages"
 )
 
 // txn holds the state of one operation while it is executed on a Tree. The operation changes only
@@ -18,6 +20,8 @@ type txn struct {
 	enforceQuotas bool
 	// work is what the operation has cost so far, including its commit. budget limits it, unless it is 0.
 	work, budget Work
+	// allowance is the work above which the operation is deferred, if that is less than budget.
+	allowance Work
 	// addedClosingWork is what the operation's new ephemeral znodes add to the cost of ending its session.
 	addedClosingWork Work
 	// changes, closedSessions and reopenedSession become the Outcome fields with those names.
@@ -45,6 +49,7 @@ type txn struct {
 type stagedNode struct {
 	node
 	path              string
+	hint              pages.Hint
 	exists, isChanged bool
 	// isStored is true if the tree has a znode at the path, with storedOwner and storedBytes of data.
 	isStored bool
@@ -81,12 +86,14 @@ func (c *txn) stage(path string) *stagedNode {
 	if s := c.findStaged(path); s != nil {
 		return s
 	}
-	n, found := c.fetch(path)
+	n, hint, found := c.fetch(path)
 	c.work += n.detachACL()
 	if len(c.staged) == cap(c.staged) {
 		c.staged = slices.Grow(c.staged, max(4, len(c.staged))) // append would grow a long slice in small steps.
 	}
-	c.staged = append(c.staged, stagedNode{node: n, path: path, exists: found, isStored: found, storedOwner: n.Owner, storedBytes: len(n.Data)})
+	c.staged = append(c.staged, stagedNode{
+		node: n, path: path, hint: hint, exists: found, isStored: found, storedOwner: n.Owner, storedBytes: len(n.Data),
+	})
 	if len(c.staged) > maxUnindexedNodes {
 		if c.positions == nil {
 			c.positions = make(map[string]int, cap(c.staged))
@@ -98,15 +105,15 @@ func (c *txn) stage(path string) *stagedNode {
 	return &c.staged[len(c.staged)-1]
 }
 
-// fetch returns the znode that the tree has at a path, and counts the work.
-func (c *txn) fetch(path string) (n node, found bool) {
-	hint := c.hints.near(path)
-	packed, found := c.Nodes.GetNear(&hint, nodeKey(path))
+// fetch returns the znode that the tree has at a path, with its place, and counts the work.
+func (c *txn) fetch(path string) (n node, hint pages.Hint, found bool) {
+	stored := c.lookUpHinted(path)
+	found = stored.packed != ""
 	if found {
-		n = unpack(packed)
+		n = unpack(stored.packed)
 	}
 	c.work += lookupWork + Work(len(path))*byteWork + Work(n.ACL.Length)*entryWork
-	return n, found
+	return n, stored.hint, found
 }
 
 // detachACL copies the ACL if it shares its memory with much data, and returns the work. An Outcome
@@ -191,7 +198,7 @@ func (c *txn) commitNode(s *stagedNode) {
 		return
 	}
 	if s.exists {
-		c.Nodes.SetJoined(nodeKey(s.path), s.appendHead(make([]byte, 0, usualHeadBytes)), s.ACL.Entries, s.Data)
+		c.Nodes.SetJoined(s.hint, nodeKey(s.path), s.appendHead(make([]byte, 0, usualHeadBytes)), s.ACL.Entries, s.Data)
 	} else if s.isStored {
 		c.removedKeys = append(c.removedKeys, nodeKey(s.path))
 	}

@@ -1,0 +1,269 @@
+package zookeeper
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// A server replicates its clients' operations in the order of their arrival, as long as they are cheap and
+// few. Otherwise it schedules them by fair queuing (Demers, Keshav and Shenker, 1989): an operation waits only
+// for so many of each other session's as have, together, no larger allowance. The tree defers an operation that
+// exceeds its allowance, so a client cannot pass off an expensive one as cheap, even in a new session.
+
+// entryID identifies a queued operation: by its secret if it opens a session, and otherwise by its numbers.
+type entryID struct {
+	session            int64
+	attachment, number uint64
+	secret             string
+}
+
+// idOfEntry returns the ID of a queued operation.
+func idOfEntry(e *tree.Entry) entryID {
+	if e.Session == 0 {
+		return entryID{secret: e.Operation.Secret}
+	}
+	return entryID{session: e.Session, attachment: e.Attachment, number: e.Number}
+}
+
+// idOfOutcome returns the ID of the operation with an outcome. It is zero if no client has asked for that.
+func idOfOutcome(o *tree.Outcome) entryID {
+	if o.Session == 0 {
+		return entryID{secret: o.Secret}
+	}
+	return entryID{session: o.Session, attachment: o.Attachment, number: o.Number}
+}
+
+// queueSearch finds the operations of successive outcomes in a server's queue.
+type queueSearch struct {
+	queue []tree.Entry
+	// next is the position behind the last operation that was found.
+	next int
+	// positions is an index of a long queue. It is nil until it is needed.
+	positions map[entryID]int
+}
+
+// find returns the position of the operation with the given outcome, or -1 if that is not in the queue. Usually
+// it follows the previous one. But a batch may overtake another, skip operations, or have an earlier order.
+func (q *queueSearch) find(o *tree.Outcome) int {
+	id := idOfOutcome(o)
+	if id == (entryID{}) {
+		return -1
+	}
+	at := q.next
+	if at >= len(q.queue) || idOfEntry(&q.queue[at]) != id {
+		at = q.findElsewhere(id)
+	}
+	if at >= 0 {
+		q.next = at + 1
+	}
+	return at
+}
+
+// findElsewhere returns the position of an operation in the queue, or -1.
+func (q *queueSearch) findElsewhere(id entryID) int {
+	if len(q.queue) <= maxPipelinedOperations {
+		for at := range q.queue {
+			if idOfEntry(&q.queue[at]) == id {
+				return at
+			}
+		}
+		return -1
+	}
+	if q.positions == nil {
+		q.positions = make(map[entryID]int, len(q.queue))
+		for at := range q.queue {
+			q.positions[idOfEntry(&q.queue[at])] = at
+		}
+	}
+	if at, found := q.positions[id]; found {
+		return at
+	}
+	return -1
+}
+
+// updateQueue removes the operations that have been applied from s.Queue, also if their batch was presumed
+// lost. It arranges for those that were deferred or postponed to be submitted again.
+func (s *Server) updateQueue(now time.Duration, outcomes tree.Outcomes) {
+	search := queueSearch{queue: s.Queue}
+	applied := make([]int, 0, maxPipelinedOperations) // Most such lists stay on the stack.
+	var needs map[int64]tree.Work
+	var isUnfinished, isExpensive bool
+	for i := range outcomes {
+		o := &outcomes[i]
+		at := search.find(o)
+		if at < 0 {
+			continue
+		}
+		if o.Needs > 0 {
+			put(&needs, o.Session, o.Needs)
+		} else {
+			applied = append(applied, at)
+		}
+		isUnfinished = isUnfinished || o.Needs > 0 || o.Postponed > 0
+		isExpensive = isExpensive || o.Work > s.Options.Budget.BaseAllowance()
+	}
+	if isUnfinished { // The leader has received more than has been applied.
+		s.recordApplied(sizeOfEntries(s.Queue[:s.submittedCount()]))
+	}
+	if len(applied) > 0 {
+		s.dequeue(now, applied)
+	}
+	if isUnfinished {
+		s.InFlight = nil
+		// A session's later operations are likely to be as expensive, and each would cost a round trip to find out.
+		for i := range s.Queue {
+			e := &s.Queue[i]
+			e.Allowance = max(e.Allowance, needs[e.Session])
+		}
+	}
+	isBacklogged := len(applied) > 0 && len(s.Queue) > s.Options.MaxBatchLength
+	if s.tree().HasBudget && (isUnfinished || isExpensive || isBacklogged) {
+		s.schedule()
+	}
+}
+
+// dequeue removes the operations at the given positions, which have been applied, from s.Queue and from the
+// batches in flight. A batch that thereby becomes the oldest gets the deadline of the latest one, unless it is
+// already presumed lost.
+func (s *Server) dequeue(now time.Duration, positions []int) {
+	slices.Sort(positions)
+	positions = slices.Compact(positions)
+	countBelow := func(end int) int {
+		count, _ := slices.BinarySearch(positions, end)
+		return count
+	}
+	start := 0
+	for batch, length := range s.InFlight {
+		s.InFlight[batch] -= countBelow(start+length) - countBelow(start)
+		start += length
+	}
+	isOldestApplied := len(s.InFlight) > 0 && s.InFlight[0] == 0
+	s.InFlight = slices.DeleteFunc(s.InFlight, func(length int) bool { return length == 0 })
+	if isOldestApplied && len(s.InFlight) > 0 && now < s.ResubmitAt {
+		s.ResubmitAt = s.NextResubmitAt
+	}
+
+	bytes := 0
+	for _, at := range positions {
+		bytes += s.Queue[at].Operation.Size()
+	}
+	s.recordApplied(bytes)
+	kept := s.Queue[:positions[0]]
+	for i, at := range positions {
+		end := len(s.Queue)
+		if i+1 < len(positions) {
+			end = positions[i+1]
+		}
+		kept = append(kept, s.Queue[at+1:end]...)
+	}
+	clear(s.Queue[len(kept):])
+	s.Queue = kept
+}
+
+// roundsPerOldest is how often a queue is scheduled for each time that its oldest operation goes first. Without
+// that, a steady stream of cheap operations would keep an expensive one waiting for ever.
+const roundsPerOldest = 8
+
+// schedule sorts the operations that are not in flight by the allowance of each and of its session's earlier ones.
+func (s *Server) schedule() {
+	s.dropAbandoned()
+	waiting := s.Queue[s.submittedCount():]
+	if len(waiting) == 0 {
+		return
+	}
+	type turn struct {
+		position int
+		work     tree.Work
+	}
+	turns := make([]turn, len(waiting))
+	sums := map[int64]tree.Work{}
+	for i := range waiting {
+		e := &waiting[i]
+		turns[i] = turn{i, sums[e.Session] + s.Options.Budget.Allowance(e)}
+		if e.Session != 0 {
+			sums[e.Session] = turns[i].work
+		}
+	}
+	s.Round++
+	if s.Round%roundsPerOldest == 0 {
+		turns[s.findOldest(waiting)].work = 0
+	}
+	slices.SortFunc(turns, func(a, b turn) int { return cmp.Or(cmp.Compare(a.work, b.work), a.position-b.position) })
+	unsorted := slices.Clone(waiting)
+	for i, t := range turns {
+		waiting[i] = unsorted[t.position]
+	}
+}
+
+// findOldest returns the position of the first operation of the connection whose request has waited for the
+// most rounds, or else 0.
+func (s *Server) findOldest(entries []tree.Entry) (position int) {
+	oldest := s.Round
+	for i := range entries {
+		pending := s.Connections[s.ConnectionBySession[entries[i].Session]].Pending
+		if len(pending) > 0 && pending[0].Round < oldest {
+			position, oldest = i, pending[0].Round
+		}
+	}
+	return position
+}
+
+// maxRequestBytes limits the memory of a server's requests that are not yet executed. The code that serves
+// sockets slows clients down far below it, but stops counting the requests of a client that has left.
+const maxRequestBytes = 128 << 20
+
+// limitRequests keeps the requests that wait at this server within maxRequestBytes. It first drops those of
+// closed connections, which nobody was promised, and then disconnects the clients that have the most.
+func (s *Server) limitRequests(out *protocols.Effects) {
+	bytes := map[protocols.NodeID]int{}
+	total := 0
+	for _, id := range ordered.Keys(s.Connections) {
+		for _, w := range s.Connections[id].Pending {
+			size := w.Request.(Request).Size()
+			bytes[id] += size
+			total += size
+		}
+	}
+	abandoned := 0
+	for i := range s.Queue {
+		if s.isAbandoned(s.Queue[i]) {
+			abandoned += s.Queue[i].Operation.Size()
+		}
+	}
+	if total+abandoned <= maxRequestBytes {
+		return
+	}
+	clients := ordered.Keys(bytes)
+	slices.SortStableFunc(clients, func(a, b protocols.NodeID) int { return bytes[b] - bytes[a] })
+	for ; total > maxRequestBytes; clients = clients[1:] {
+		total -= bytes[clients[0]]
+		s.closeConnection(clients[0], ReasonTooManyRequests, out)
+	}
+	s.dropAbandoned()
+}
+
+// dropAbandoned removes the operations of closed connections that are not in flight, as ZooKeeper drops stale
+// requests. It keeps the end of a session if that can be executed.
+func (s *Server) dropAbandoned() {
+	submitted := s.submittedCount()
+	waiting := slices.DeleteFunc(s.Queue[submitted:], func(e tree.Entry) bool {
+		isLast := e.Operation.Op == tree.CloseSession && e.Number == s.tree().Sessions[e.Session].Number+1
+		return !isLast && s.isAbandoned(e)
+	})
+	s.Queue = s.Queue[:submitted+len(waiting)]
+}
+
+// isAbandoned reports whether the connection of a queued operation is closed.
+func (s *Server) isAbandoned(e tree.Entry) bool {
+	if e.Session == 0 {
+		_, isOpen := s.ConnectionBySecret[e.Operation.Secret]
+		return !isOpen
+	}
+	client, isOpen := s.ConnectionBySession[e.Session]
+	return !isOpen || s.Connections[client].Attachment != e.Attachment
+}
