@@ -68,7 +68,7 @@ func (s *server) describeNode(plan startPlan) [][2]string {
 	}
 	var parameters []string
 	for _, name := range slices.Sorted(maps.Keys(plan.parameters)) {
-		if name != "servers" && name != "copyZxid" && name != "copyStates" {
+		if name != "servers" && name != "copyZxid" && name != "copyStates" && name != "copyAwaited" {
 			parameters = append(parameters, name+"="+plan.parameters[name])
 		}
 	}

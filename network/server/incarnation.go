@@ -191,6 +191,9 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 		defer func() { nodeErr = err }()
 		s.logConfigDifferences(incarnation.Parameters, members, nodes)
 		incarnation.Members, incarnation.Nodes = members, nodes
+		if s.awaitsOthersCopy() { // Only the bootstrap has shown this.
+			incarnation.Parameters["copyAwaited"] = "yes"
+		}
 		if node, err = s.newNode(incarnation); err != nil {
 			return nil, err
 		}

@@ -71,12 +71,11 @@ func (s *server) observeNotes(step tcp.Step) {
 			s.log.Error("the ensemble is in use without this server's copy of ZooKeeper's data, and the server serves the ensemble's data",
 				"hint", "if the copy in the folder version-2 is the right data, stop all servers, move their data folders away, and start them again")
 			s.onRestored()
-		case zookeeper.TakeoverAwaited:
-			s.awaitOthersData()
 		case zookeeper.TakeoverRefused:
-			s.log.Error("the copies of ZooKeeper's data differ, and none is loaded, because most copies do not confirm a newest one", "copies", note.Text,
+			s.log.Error("the copies of ZooKeeper's data differ or are missing, and none is loaded, because no majority confirms a newest one", "copies", note.Text,
 				"hint", "find the right copy (quorumlab cluster import writes each as text); on each server with a wrong or outdated one, "+
-					"move the folder version-2 away and restart the server")
+					"move the folder version-2 away and restart the server. If the ensemble was formed without the right copy, "+
+					"stop all servers, move their data folders away, and start them again")
 		case zookeeper.TakeoverChosen:
 			if note.Text != "" {
 				s.log.Warn("the copies of ZooKeeper's data differ or some are missing, and this server's is loaded without the confirmation of all voters",

@@ -17,7 +17,6 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -54,13 +53,40 @@ func TestClientsAreRejectedUntilABackupIsRestored(t *testing.T) {
 	})
 }
 
-func TestWaitForAnothersCopySurvivesARestart(t *testing.T) {
-	withCluster(t, func(c *testCluster) {
-		s := c.add(1, "zookeeper", "").start()
-		s.server.observeNotes(tcp.Step{Effects: protocols.Effects{protocols.Note{Kind: zookeeper.TakeoverAwaited}}})
-		c.must(s.stop())
-		s.start().wantSession(false)
-	})
+func TestLoneCopyIsLoadedOnlyIfTheEnsembleWasFormedForIt(t *testing.T) {
+	for name, test := range map[string]struct {
+		settings         string
+		isLate, isLoaded bool
+	}{
+		"at the start":       {isLoaded: true},
+		"on a replaced disk": {isLate: true},
+		"for a backup":       {settings: "awaitRestore: true"},
+	} {
+		withCluster(t, func(c *testCluster) {
+			first := c.add(1, "zookeeper", test.settings, 2, 3).start()
+			c.add(2, "zookeeper", "", 1, 3).start()
+			third := c.add(3, "zookeeper", "", 1, 2)
+			if test.isLate {
+				c.must(third.start().stop())
+				c.must(os.RemoveAll(third.data))
+			}
+			c.must(os.CopyFS(third.data+"/version-2", os.DirFS("../../protocols/zookeeper/datadir/testdata/3.9.5")))
+			log, err := os.Create(c.dir + "/log")
+			c.must(err)
+			defer log.Close()
+			third.start(WithLogOutput(log))
+			virtualtime.Sleep(5 * time.Second)
+			first.wantSession(test.settings == "")
+			third.wantSession(test.isLoaded)
+			if !test.isLoaded {
+				c.wantText(third.read(log.Name()), "none is loaded", "node 1 has no copy, and awaits none")
+			}
+			if isLoaded := strings.Contains(third.read(log.Name()), "and loads it"); isLoaded != test.isLoaded {
+				c.Errorf("%s: the copy is loaded: %t", name, isLoaded)
+			}
+			c.must(third.stop())
+		})
+	}
 }
 
 // The operator gives up the restore, and follows the hint of the one server that was told to await it.

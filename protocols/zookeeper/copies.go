@@ -22,7 +22,13 @@ type TakeoverOffer struct {
 	// States holds some of the states through which the copy has passed, in order, ending with the one at
 	// Zxid. It skips the last state of no epoch.
 	States []CopyState
+	// AwaitsCopy is true if the server has no copy, but its ensemble was formed to load one. Its host must
+	// reject clients until the tree has data, also after a restart.
+	AwaitsCopy bool
 }
+
+// wantsTakeover reports whether the server has a copy or awaits one.
+func (o TakeoverOffer) wantsTakeover() bool { return o.HasData || o.AwaitsCopy }
 
 // CopyState identifies the znodes and sessions of a copy after one transaction.
 type CopyState struct {

@@ -40,7 +40,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		return t
 	}
 	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), invariants()...)
-	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverRefused, TakeoverMissed, TakeoverAwaited)
+	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverRefused, TakeoverMissed)
 	p.Lab.SweepValues, p.Lab.SweepApplications, p.Lab.Guarantees = sweepValues(replicator), sweepApplications(), guarantees(replicator)
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
@@ -172,6 +172,7 @@ func parameters() []protocols.Parameter {
 		{Name: "resize", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the members change when enough servers list other participants in the parameter servers"},
 		{Name: "copyZxid", Help: "the last zxid in this server's copy of Apache ZooKeeper's data, or empty if it has none; a real server sets it by itself"},
 		{Name: "copyStates", Help: "the latest states of that copy, as ZXID:DIGEST in hexadecimal with spaces between them; a real server sets it by itself"},
+		{Name: "copyAwaited", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the ensemble was formed to load another server's copy; a real server sets it by itself"},
 	}
 }
 
@@ -196,7 +197,7 @@ func parseOptions(config protocols.Config) (Options, error) {
 	if !ok {
 		r.Fail("servers", "a list such as server.1=host:2888:3888;2181,server.2=…")
 	}
-	var offer TakeoverOffer
+	offer := TakeoverOffer{AwaitsCopy: config.Parameters["copyAwaited"] == "yes"}
 	if offer.HasData = config.Parameters["copyZxid"] != ""; offer.HasData {
 		offer.Zxid = int64(r.Between("copyZxid", 0, math.MaxInt64))
 	}

@@ -124,7 +124,7 @@ func TestSealedLogIsServedAndSealedAgainWhenIdle(t *testing.T) {
 
 // A server without a copy forgets the others' offers when it restarts, and would then serve its empty tree.
 func TestLogIsNotSealedBeforeATakeover(t *testing.T) {
-	b := newTakeoverFixture(t, TakeoverOffer{})
+	b := newTakeoverFixture(t, noCopy)
 	log := &sealableLog{fakeLog: b.log}
 	b.server.Replicator, b.server.Options.ReadOnly = log, true
 	b.step(protocols.Received{From: 1, Message: copyAt(7)})

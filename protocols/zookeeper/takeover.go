@@ -16,7 +16,10 @@ import (
 // server has heard from all voters, and its copy is a newest one that most copies confirm, its host loads
 // that copy through the log, as it would restore a backup. If there is no such copy, nothing is loaded. The
 // offers do not change, so the same server is chosen again after any crash. No server that has seen an offer
-// accepts clients until then, even after a restart (TakeoverAwaited).
+// accepts clients until then, if it awaits a copy.
+//
+// A copy that only a minority of the voters has is loaded only if all the others await one, which they do if
+// the ensemble was formed with it. One that comes later may be left from a ZooKeeper that was retired long ago.
 //
 // If all voters have a copy, nobody waits for an observer. If its copy is chosen beside a voter's, the tree
 // ends up with one of the two, whole.
@@ -32,10 +35,6 @@ const TakeoverRefused protocols.NoteKind = "takeover-refused"
 // TakeoverMissed is the note of a server whose copy cannot be loaded any more, because the ensemble is in
 // use with other data, or with an earlier state of the same.
 const TakeoverMissed protocols.NoteKind = "takeover-missed"
-
-// TakeoverAwaited is the note of a server without a copy that has learned of one. The server forgets that in
-// a restart, so its host must reject clients until the tree has data, from whatever source.
-const TakeoverAwaited protocols.NoteKind = "takeover-awaited"
 
 // offerData sends the description of this server's copy to all others, if it has one that may still be needed.
 func (s *Server) offerData(out *protocols.Effects) {
@@ -57,29 +56,27 @@ func (s *Server) onTakeoverOffer(from protocols.NodeID, offer TakeoverOffer, out
 	}
 	put(&s.Offers, from, offer)
 	if offer.HasData && !s.Options.Offer.HasData {
-		s.decideOnCopy(out) // The host knows of the takeover before the answer lets it begin.
-		out.Send(from, TakeoverOffer{})
+		out.Send(from, s.Options.Offer)
 	}
 }
 
-// awaitsTakeover reports whether a server has ZooKeeper's data that the tree still lacks.
+// awaitsTakeover reports whether a server has ZooKeeper's data that this one awaits, and the tree still lacks.
 func (s *Server) awaitsTakeover() bool {
+	if !s.Options.Offer.wantsTakeover() {
+		return false
+	}
 	return s.tree().CanLoad() && slices.ContainsFunc(s.Servers, func(id protocols.NodeID) bool { return s.Offers[id].HasData })
 }
 
 // decideOnCopy reports, once each, that this server's copy is to be loaded, that none can be, or that it has
-// come too late. A server without a copy reports when it begins to wait for another's.
+// come too late.
 func (s *Server) decideOnCopy(out *protocols.Effects) {
 	decision := s.CopyDecision
 	switch {
 	case !s.tree().CanLoad():
 		s.endTakeover(out)
 		return
-	case !s.Options.Offer.HasData:
-		if s.awaitsTakeover() {
-			decision = TakeoverAwaited
-		}
-	case s.hasAllOffers():
+	case s.Options.Offer.HasData && s.hasAllOffers():
 		switch s.chooseCopy() {
 		case s.Self:
 			decision = TakeoverChosen
@@ -130,6 +127,10 @@ func (s *Server) withCopies(servers []protocols.NodeID) []protocols.NodeID {
 // chooseCopy returns the lowest ID of a server whose copy has the highest zxid and is confirmed, or 0 if there
 // is none. An older copy is never chosen instead: only an operator may give up transactions.
 func (s *Server) chooseCopy() protocols.NodeID {
+	isUnwilling := func(id protocols.NodeID) bool { return !s.Offers[id].wantsTakeover() }
+	if 2*len(s.withCopies(s.Members)) <= len(s.Members) && slices.ContainsFunc(s.Members, isUnwilling) {
+		return 0
+	}
 	owners := s.withCopies(s.Servers)
 	newest := int64(0)
 	for _, id := range owners {
@@ -192,8 +193,13 @@ func (s *Server) describeDifferences() string {
 	}
 	var lacking []string
 	for _, id := range s.Members {
-		if offer, isKnown := s.Offers[id]; isKnown && !offer.HasData {
+		offer, isKnown := s.Offers[id]
+		switch {
+		case !isKnown || offer.HasData:
+		case offer.AwaitsCopy:
 			lacking = append(lacking, fmt.Sprintf("node %d has no copy", id))
+		default:
+			lacking = append(lacking, fmt.Sprintf("node %d has no copy, and awaits none", id))
 		}
 	}
 	if len(pairs)+len(lacking) == 0 {

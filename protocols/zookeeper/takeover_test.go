@@ -9,6 +9,9 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
+// noCopy is the offer of a server without a copy, in an ensemble that was formed with one.
+var noCopy = TakeoverOffer{AwaitsCopy: true}
+
 func copyAt(zxid int64) TakeoverOffer { return copyOf(zxid) }
 
 // copyOf returns the offer of a copy that has the given number of transactions from each epoch, from 0 on.
@@ -54,14 +57,17 @@ func TestMostAdvancedCopyIsChosen(t *testing.T) {
 		others   offers
 		isChosen bool
 	}{
-		"ahead":                {offers{1: copyAt(6), 3: copyAt(5)}, true},
-		"behind":               {offers{1: copyAt(6), 3: copyAt(8)}, false},
-		"equal to a higher ID": {offers{1: copyAt(6), 3: copyAt(7)}, true},
-		"equal to a lower ID":  {offers{1: copyAt(7), 3: copyAt(6)}, false},
-		"the only copy":        {offers{1: {}, 3: {}, 4: {}}, true},
-		"an observer is ahead": {offers{1: {}, 3: {}, 4: copyAt(8)}, false},
-		"it has yet to say so": {offers{1: {}, 3: {}}, false},
-		"a voter is silent":    {offers{1: copyAt(6), 4: copyAt(6)}, false},
+		"ahead":                  {offers{1: copyAt(6), 3: copyAt(5)}, true},
+		"behind":                 {offers{1: copyAt(6), 3: copyAt(8)}, false},
+		"equal to a higher ID":   {offers{1: copyAt(6), 3: copyAt(7)}, true},
+		"equal to a lower ID":    {offers{1: copyAt(7), 3: copyAt(6)}, false},
+		"the only copy":          {offers{1: noCopy, 3: noCopy, 4: {}}, true},
+		"it has come too late":   {offers{1: {}, 3: {}, 4: {}}, false},
+		"too late for one voter": {offers{1: noCopy, 3: {}, 4: noCopy}, false},
+		"most voters have it":    {offers{1: {}, 3: copyAt(7), 4: {}}, true},
+		"an observer is ahead":   {offers{1: noCopy, 3: noCopy, 4: copyAt(8)}, false},
+		"it has yet to say so":   {offers{1: noCopy, 3: noCopy}, false},
+		"a voter is silent":      {offers{1: copyAt(6), 4: copyAt(6)}, false},
 	} {
 		b := newTakeoverFixture(t, copyAt(7))
 		for id, offer := range test.others {
@@ -89,7 +95,7 @@ func TestCopiesAreCompared(t *testing.T) {
 		"the same hole twice":                {[]TakeoverOffer{holed, holed, sound}, refused},
 		"the newest has a hole":              {[]TakeoverOffer{copyOf(5, 4).since(second), sound, sound}, refused},
 		"the newest skips what most have":    {[]TakeoverOffer{holed, copyOf(10), copyOf(10)}, refused},
-		"one against one":                    {[]TakeoverOffer{holed.since(second), sound, {}}, refused},
+		"one against one":                    {[]TakeoverOffer{holed.since(second), sound, noCopy}, refused},
 		"the third ends before the hole":     {[]TakeoverOffer{holed, sound, copyOf(3)}, refused},
 		"nothing confirms the newest":        {[]TakeoverOffer{sound.since(second + 2), copyOf(10, 1), copyOf(9)}, refused},
 		"the end of most is not compared":    {[]TakeoverOffer{copyOf(40).without(9), copyOf(9), copyOf(9)}, refused},
@@ -109,8 +115,6 @@ func TestCopiesAreCompared(t *testing.T) {
 				want = TakeoverChosen
 			} else if test.want == refused && test.copies[self-1].HasData {
 				want = TakeoverRefused
-			} else if !test.copies[self-1].HasData {
-				want = TakeoverAwaited
 			}
 			if got := b.server.CopyDecision; got != want || !b.server.awaitsTakeover() {
 				t.Errorf("%s: server %d decides %q, want %q; %s", name, self, got, want, b.server.describeDifferences())
@@ -120,7 +124,7 @@ func TestCopiesAreCompared(t *testing.T) {
 }
 
 func TestLoneCopyIsChosenWithAWarning(t *testing.T) {
-	for _, others := range []TakeoverOffer{{}, copyAt(7)} {
+	for _, others := range []TakeoverOffer{noCopy, copyAt(7)} {
 		b := newTakeoverFixture(t, copyAt(8))
 		b.step(protocols.Received{From: 1, Message: others})
 		b.step(protocols.Received{From: 3, Message: others})
@@ -135,7 +139,7 @@ func TestLoneCopyIsChosenWithAWarning(t *testing.T) {
 
 // Clients may delete all znodes, and the tree then looks like a new one.
 func TestTakeoverDoesNotResumeInAnEmptiedTree(t *testing.T) {
-	for _, own := range []TakeoverOffer{{}, copyAt(7)} {
+	for _, own := range []TakeoverOffer{noCopy, copyAt(7)} {
 		b := newTakeoverFixture(t, own)
 		b.step(protocols.Received{From: 4, Message: copyAt(7)})
 		unused := b.server.tree().Snapshot()
@@ -157,9 +161,9 @@ func TestOfferSurvivesAsParameters(t *testing.T) {
 }
 
 func TestServerWithoutDataWaitsForTheTakeover(t *testing.T) {
-	b := newTakeoverFixture(t, TakeoverOffer{})
+	b := newTakeoverFixture(t, noCopy)
 	b.step(protocols.Received{From: 1, Message: copyAt(7)})
-	if answer := b.next(1); !reflect.DeepEqual(answer, TakeoverOffer{}) {
+	if answer := b.next(1); !reflect.DeepEqual(answer, noCopy) {
 		t.Errorf("the answer is %+v", answer)
 	}
 	b.step(protocols.Received{From: 9, Message: ConnectRequest{Secret: "early"}})
@@ -178,11 +182,19 @@ func TestServerWithoutDataWaitsForTheTakeover(t *testing.T) {
 
 // A server may join with the files of a ZooKeeper that was replaced long ago.
 func TestEnsembleInUseIgnoresOffers(t *testing.T) {
-	b := newTakeoverFixture(t, TakeoverOffer{})
+	b := newTakeoverFixture(t, noCopy)
 	b.server.tree().Put("/a", "1")
 	b.step(protocols.Received{From: 1, Message: copyAt(7)})
 	if len(b.got[1]) > 0 || b.connect(9, "secret").Session == 0 {
 		t.Errorf("the offer has had an effect: %v", b.got)
+	}
+}
+
+func TestEmptyEnsembleKeepsServingBesideALateCopy(t *testing.T) {
+	b := newTakeoverFixture(t, TakeoverOffer{})
+	b.step(protocols.Received{From: 1, Message: copyAt(7)})
+	if answer := b.next(1).(TakeoverOffer); answer.wantsTakeover() || b.connect(9, "secret").Session == 0 {
+		t.Errorf("the answer is %+v, or a client is refused", answer)
 	}
 }
 

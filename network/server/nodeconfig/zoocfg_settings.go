@@ -319,7 +319,7 @@ func (p *zooCfgParser) readAuthentication() {
 // reservedParameters lists the protocol parameters whose values are derived from ZooKeeper's own
 // settings, so that a zoo.cfg may not set them directly.
 var reservedParameters = []string{
-	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "addServers", "minVoters", "resize", "servers", "copyZxid", "copyStates",
+	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "addServers", "minVoters", "resize", "servers", "copyZxid", "copyStates", "copyAwaited",
 }
 
 // readOwnSettings reads the zoo.cfg keys that are specific to this server. Each is "quorumlab."
