@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -40,6 +41,7 @@ func (s *Server) onClientMessage(now time.Duration, from protocols.NodeID, messa
 	case Request:
 		if c, connected := s.Connections[from]; connected {
 			c.LastHeard = now
+			s.confirmPassword(now, &c, message)
 			s.processRequest(now, from, &c, message, out)
 		}
 	}
@@ -126,7 +128,7 @@ func (s *Server) attach(client protocols.NodeID, r *tree.Result) {
 	c := s.Connections[client]
 	s.Connections[client] = Connection{
 		Session: r.Session, Attachment: r.Attachment, Timeout: c.Timeout, ConnectedAt: c.ConnectedAt, LastHeard: c.LastHeard, Pending: c.Pending,
-		Identities: c.ConnectRequest.Identities,
+		Identities: c.ConnectRequest.Identities, PasswordStage: cmp.Or(c.PasswordStage, s.passwordStageOf(r.Session, r.Password)),
 	}
 	put(&s.ConnectionBySession, r.Session, client)
 }

@@ -82,7 +82,7 @@ var opNames = map[tree.Op]string{
 	tree.GetChildren: "list", tree.GetChildrenStat: "list", tree.CountChildren: "count the descendants of",
 	tree.GetEphemerals: "list the session's ephemeral znodes below", tree.Multi: "multi:", tree.MultiRead: "multi-read:",
 	tree.Reconfigure: "change the members", tree.Authenticate: "log in", tree.WhoAmI: "who am I", tree.CloseSession: "close the session",
-	tree.CreateSession: "open a session", tree.ReopenSession: "resume a session",
+	tree.CreateSession: "open a session", tree.ReopenSession: "resume a session", tree.RetirePassword: "retire a password",
 }
 
 // flagNames holds the words that describe each create mode other than persistent.

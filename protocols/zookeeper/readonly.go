@@ -63,7 +63,10 @@ func (s *Server) connectReadOnly(now time.Duration, client protocols.NodeID, con
 	} else if !open || s.tree().Ephemerals.ClosingWork[session] > 0 { // Another server may accept the session.
 		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
 		return
-	} else if known.Password != password {
+	} else if known.Password != password && known.Password == tree.DerivedPassword(session) { // It may have been replaced since.
+		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
+		return
+	} else if !known.Accepts(password) {
 		out.Send(client, ConnectResponse{Secret: connect.Secret})
 		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonAuthFailed})
 		return

@@ -44,6 +44,8 @@ const (
 	ReasonTooManyRequests Reason = "too_many_requests"
 	// ReasonReadOnlyTimeout means that a read-only client sent nothing for its session timeout.
 	ReasonReadOnlyTimeout Reason = "read_only_timeout"
+	// ReasonNewPassword means that the client of a migrated session must reconnect to get a random password.
+	ReasonNewPassword Reason = "new_password"
 )
 
 // Reasons returns all reasons for which a server may close a client's connection without the client
@@ -52,7 +54,7 @@ func Reasons() []Reason {
 	return []Reason{
 		ReasonSessionExpired, ReasonSessionMoved, ReasonSessionRefused, ReasonAuthFailed, ReasonUnimplemented, ReasonNoLeader,
 		ReasonLeaderChanged, ReasonClientAhead, ReasonStateReplaced, ReasonTooManyWatches, ReasonReadOnlyTimeout,
-		ReasonTooManyEvents, ReasonTooManyRequests,
+		ReasonTooManyEvents, ReasonTooManyRequests, ReasonNewPassword,
 	}
 }
 

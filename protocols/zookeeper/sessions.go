@@ -57,6 +57,8 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 			s.closeConnection(id, ReasonNoLeader, out)
 		case c.awaitsReconfig() && now-c.ReconfigSentAt > c.Timeout: // The request or its outcome may have been lost.
 			s.closeConnection(id, ReasonNoLeader, out)
+		case s.needsNewPassword(&c):
+			s.closeConnection(id, ReasonNewPassword, out)
 		case c.Stage == AwaitingVerdict:
 			s.admitUnauthenticated(now, id, out)
 		case c.IsRenewed && now-c.LastHeard <= c.Timeout/3: // The client is logging in.

@@ -193,6 +193,8 @@ type Connection struct {
 	IsRenewed bool
 	// RenewedAt is when the server learned that.
 	RenewedAt time.Duration
+	// PasswordStage says how far the password of a migrated session has been replaced.
+	PasswordStage PasswordStage
 }
 
 // PendingRequest is a client's request that the server has not responded to yet.

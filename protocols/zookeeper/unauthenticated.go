@@ -54,8 +54,7 @@ func (s *Server) admitUnauthenticated(now time.Duration, client protocols.NodeID
 	connect := c.ConnectRequest
 	known, isOpen := s.tree().Sessions[connect.Session]
 	isResuming := connect.Session > 0
-	// The time that it takes to compare hashes says nothing about the password.
-	isOwner := isOpen && sha256.Sum256([]byte(known.Password)) == sha256.Sum256([]byte(connect.Password))
+	isOwner := isOpen && known.Accepts(connect.Password)
 	switch {
 	case isResuming && !isOwner:
 		if s.LeaderConfirmedAt > c.ConnectedAt { // Until then, this server's tree may be behind.
@@ -76,6 +75,7 @@ func (s *Server) admitUnauthenticated(now time.Duration, client protocols.NodeID
 			c.Timeout = time.Duration(c.ConnectRequest.Timeout) * time.Millisecond
 		}
 		c.Stage = AwaitingLogin
+		c.PasswordStage = s.passwordStageOf(connect.Session, known.Password)
 		s.Connections[client] = c
 		out.Send(client, ConnectResponse{Secret: c.Secret, Timeout: c.ConnectRequest.Timeout, Session: c.promisedSession(), Password: cmp.Or(known.Password, c.Secret)})
 		s.processPending(now, client, maxStepReadWork, out) // The client need not have waited for the response.

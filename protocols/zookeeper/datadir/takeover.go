@@ -1,7 +1,6 @@
 package datadir
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -29,7 +28,7 @@ func (d *Data) Takeover() ([]tree.Load, error) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(d.Sessions)) {
 		if isKept(id) {
-			all.Sessions = append(all.Sessions, tree.LoadedSession{ID: id, Password: password(id), Timeout: d.Sessions[id]})
+			all.Sessions = append(all.Sessions, tree.LoadedSession{ID: id, Password: tree.DerivedPassword(id), Timeout: d.Sessions[id]})
 		}
 	}
 	// Loading the data here finds a mistake before any server has started, and corrects the quotas.
@@ -67,19 +66,6 @@ func (d *Data) Takeover() ([]tree.Load, error) {
 	}
 	parts[len(parts)-1].Last = true
 	return parts, nil
-}
-
-// password returns the password of a ZooKeeper session. ZooKeeper does not store it, but takes 16 bytes
-// from a java.util.Random whose seed is the session's ID and a constant.
-func password(session int64) string {
-	const secret, multiplier, increment, mask = 0xB3415C00, 0x5DEECE66D, 0xB, 1<<48 - 1
-	state := (uint64(session) ^ secret ^ multiplier) & mask
-	var bytes []byte
-	for range 4 {
-		state = (state*multiplier + increment) & mask
-		bytes = binary.LittleEndian.AppendUint32(bytes, uint32(state>>16))
-	}
-	return string(bytes)
 }
 
 // NewestFile returns the highest zxid in the name of a snapshot or a log, or -1 if there is none. It

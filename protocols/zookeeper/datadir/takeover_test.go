@@ -38,7 +38,7 @@ func TestTakeoverKeepsSessionsAndEphemerals(t *testing.T) {
 
 // ZooKeeper 3.9.5 gave this session and password to a client.
 func TestPassword(t *testing.T) {
-	if got := fmt.Sprintf("%x", password(0x20001d311210000)); got != "e5d9c0fb0eb691b6cbe3834607a89623" {
+	if got := fmt.Sprintf("%x", tree.DerivedPassword(0x20001d311210000)); got != "e5d9c0fb0eb691b6cbe3834607a89623" {
 		t.Errorf("the password is %s", got)
 	}
 }

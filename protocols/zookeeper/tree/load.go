@@ -374,7 +374,10 @@ func (s *Snapshot) Entries() iter.Seq2[string, string] {
 			return
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.Sessions)) {
-			if !yield("session", fmt.Sprintf("%d %#v", id, s.Sessions[id])) {
+			session := s.Sessions[id]
+			text := fmt.Sprintf("%d tree.Session{Password:%#v, Timeout:%#v, Attachment:%#v, Number:%#v, Identities:%#v}%s",
+				id, session.Password, session.Timeout, session.Attachment, session.Number, session.Identities, session.FormerPassword)
+			if !yield("session", text) {
 				return
 			}
 		}

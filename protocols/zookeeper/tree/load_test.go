@@ -113,6 +113,10 @@ func TestMark(t *testing.T) {
 	if slices.Equal(entries(tree.Snapshot().(Snapshot)), entries(before)) {
 		t.Error("other trees tell the same")
 	}
+	const earlierVersion = `1 tree.Session{Password:"secret", Timeout:9000, Attachment:0x1, Number:0x1, Identities:[]tree.Identity{tree.Identity{Scheme:"digest", ID:"a:b"}}}`
+	if !slices.Contains(entries(before), earlierVersion) {
+		t.Errorf("a server of an earlier version would report a difference: %q", entries(before))
+	}
 	budgeted := before
 	budgeted.HasBudget = true
 	promised := budgeted

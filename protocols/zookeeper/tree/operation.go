@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols/display"
 )
 
-// Op is the opcode of an Operation. The numbers are ZooKeeper's, except for ReopenSession and
-// ExpireSession, which ZooKeeper does not have.
+// Op is the opcode of an Operation. The numbers are ZooKeeper's, except for ReopenSession,
+// ExpireSession and RetirePassword, which ZooKeeper does not have.
 type Op int32
 
 // These are the opcodes that clients can request.
@@ -50,6 +50,8 @@ const (
 	// ExpireSession ends a session, unless it has moved to a new connection since the operation was
 	// proposed.
 	ExpireSession Op = -21
+	// RetirePassword ends the validity of a session's former password.
+	RetirePassword Op = -22
 )
 
 // Operation is one request to the tree of znodes, such as a create, a read or the opening of a
@@ -73,7 +75,7 @@ type Operation struct {
 	ACL []ACL
 	// Parts are the operations of a Multi or MultiRead.
 	Parts []Operation
-	// Session is the ID of the session to reopen or expire.
+	// Session is the ID of the session to reopen or expire, or whose password to retire.
 	Session int64
 	// Password is the password of the session to reopen.
 	Password string

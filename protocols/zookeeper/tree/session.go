@@ -19,6 +19,8 @@ type Session struct {
 	Number uint64
 	// Identities are the client's identities on the current connection, for ACL checks.
 	Identities []Identity
+	// FormerPassword, unless it is "", is also valid, because the client may not have received Password yet.
+	FormerPassword string
 }
 
 const (
@@ -107,13 +109,14 @@ func (c *txn) reopenSession(o Operation) Result {
 	switch {
 	case !open:
 		return Result{Code: SessionExpired}
-	case s.Password != o.Password:
+	case !s.Accepts(o.Password):
 		return Result{Code: AuthFailed}
 	case s.Attachment != o.Attachment:
 		return Result{Code: SessionMoved, Attachment: s.Attachment}
 	case !identitiesFit(o.Identities):
 		return Result{Code: Throttled}
 	}
+	c.updatePassword(&s, o)
 	s.Attachment++
 	s.Number, s.Timeout, s.Identities = 0, o.Timeout, slices.Clone(o.Identities)
 	c.Sessions[o.Session] = s

@@ -134,7 +134,7 @@ func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Re
 
 // size returns an upper bound on the session's encoded size in bytes.
 func (s Session) size() int {
-	size := 60 + len(s.Password)
+	size := 60 + len(s.Password) + len(s.FormerPassword)
 	for _, identity := range s.Identities {
 		size += 20 + len(identity.Scheme) + len(identity.ID)
 	}

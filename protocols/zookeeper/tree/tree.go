@@ -217,6 +217,8 @@ func (c *txn) executeServerOp(o Operation) Result {
 		return c.reopenSession(o)
 	case ExpireSession:
 		return c.expireSession(o)
+	case RetirePassword:
+		return c.retirePassword(o)
 	case DeleteContainer:
 		return c.deleteContainer(o)
 	case Reconfigure:

@@ -1,0 +1,54 @@
+package zookeeper
+
+import (
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// A migrated session gets a random password in place of ZooKeeper's (see tree.DerivedPassword). Clients adopt the
+// password in every ConnectResponse. One that has got the derived password again must therefore reconnect: it
+// was answered before its login, or while servers of an earlier version were in the ensemble.
+
+// PasswordStage says which password the client of a migrated session has been sent.
+type PasswordStage uint8
+
+// These are the stages of a connection's password.
+const (
+	PasswordSettled PasswordStage = iota // Nothing is left to do.
+	PasswordDerived                      // The client was sent the derived password.
+	PasswordSent                         // The client was sent a random one, and the derived one is still valid.
+)
+
+// passwordStageOf returns the stage of a connection whose client is sent the given password of a session.
+func (s *Server) passwordStageOf(session int64, password string) PasswordStage {
+	switch {
+	case password == tree.DerivedPassword(session):
+		return PasswordDerived
+	case s.tree().Sessions[session].FormerPassword != "":
+		return PasswordSent
+	}
+	return PasswordSettled
+}
+
+// needsNewPassword reports whether a connection has a derived password, which another ConnectRequest would replace.
+func (s *Server) needsNewPassword(c *Connection) bool {
+	return c.PasswordStage == PasswordDerived && c.Session != 0 && s.tree().HasBudget
+}
+
+// confirmPassword retires the derived password of a connection's session, if the message shows that the
+// client has its ConnectResponse. Some clients send requests before that. But none sends a ping, or waits
+// for longer than its session timeout.
+func (s *Server) confirmPassword(now time.Duration, c *Connection, message protocols.Message) {
+	if c.PasswordStage != PasswordSent || c.Session == 0 {
+		return
+	}
+	if message.(Request).Operation.Op != Ping && now-c.ConnectedAt <= c.Timeout {
+		return
+	}
+	c.PasswordStage = PasswordSettled
+	// The queue recognizes the outcome of a server's operation by its secret.
+	retire := tree.Operation{Op: tree.RetirePassword, Session: c.Session, Secret: SessionID(c.Session).String()}
+	s.Queue = append(s.Queue, tree.Entry{Operation: retire})
+}
