@@ -35,6 +35,26 @@ func TestBackloggedClientKeepsItsSession(t *testing.T) {
 	}
 }
 
+func TestExpiryInStepsIsReportedOnce(t *testing.T) {
+	b := newBudgetFixture(t)
+	session := b.connect(5, "a").Session
+	b.call(5, tree.Operation{Op: tree.Create, Path: "/x", Flags: tree.Ephemeral}, false)
+	b.commit()
+	znodes := b.server.tree()
+	known := znodes.Sessions[session]
+	expiry := tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.ExpireSession, Session: session, Attachment: known.Attachment}}}}
+	beforeExpiry := znodes.Snapshot()
+	b.log.Held = append(b.log.Held, expiry)
+	b.commit()
+	znodes.Restore(beforeExpiry)
+	delete(znodes.Sessions, session) // This is what remains if the first step cannot afford the znode.
+	b.passTicks(1)
+	b.commit()
+	if len(b.notes) != 1 || znodes.EphemeralCount() > 0 {
+		t.Errorf("%d znodes are left, and the notes are %+v", znodes.EphemeralCount(), b.notes)
+	}
+}
+
 // TestCloseConnectionHasReason checks that a server says why it closes a connection.
 func TestCloseConnectionHasReason(t *testing.T) {
 	connect := func(b *fixture, from protocols.NodeID, h ConnectRequest) {

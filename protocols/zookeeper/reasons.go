@@ -90,14 +90,14 @@ func closingReason(op tree.Op, code tree.Code) Reason {
 
 // SessionExpired is the kind of the note (an event for logs and checkers) by which the leader
 // reports an expired session. The note's Term field holds the session ID, and its Value the number
-// of ephemeral znodes that were deleted, as an int.
+// of ephemeral znodes that were deleted, as an int. If that takes several steps, only the first is reported.
 const SessionExpired protocols.NoteKind = "session-expired"
 
 // noteExpiry reports a SessionExpired event for logs and checkers if the applied operation o
 // expired a session. Only the leader reports it, so a server that replays its log does not report
 // the session again.
 func (s *Server) noteExpiry(o *tree.Outcome, out *protocols.Effects) {
-	if o.Result.Op != tree.ExpireSession || len(o.ClosedSessions) == 0 || s.Leader != s.Self {
+	if o.Result.Op != tree.ExpireSession || o.Result.Code != tree.OK || o.Result.Attachment == 0 || s.Leader != s.Self {
 		return
 	}
 	deleted := 0

@@ -126,7 +126,7 @@ func (c *txn) reopenSession(o Operation) Result {
 
 // expireSession ends a session. It does nothing if the session's client has reconnected since the
 // leader decided to expire the session. If the session has ended already, it deletes more of the
-// ephemeral znodes that are left.
+// ephemeral znodes that are left, and the attachment in the result is 0.
 func (c *txn) expireSession(o Operation) Result {
 	s, open := c.Sessions[o.Session]
 	switch {
@@ -136,7 +136,7 @@ func (c *txn) expireSession(o Operation) Result {
 		return Result{Code: SessionMoved, Attachment: s.Attachment}
 	}
 	c.closeSession(o.Session)
-	return Result{}
+	return Result{Attachment: s.Attachment}
 }
 
 // authenticate adds identities, which the server has already verified, to the requesting session.
