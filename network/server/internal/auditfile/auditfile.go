@@ -131,7 +131,7 @@ func (f *File) measure() {
 	}
 }
 
-// Write appends whole lines. It never divides one between two files.
+// Write appends whole lines. It never divides one between two files, and fails rather than exceed the limits.
 func (f *File) Write(lines []byte) (written int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -146,7 +146,9 @@ func (f *File) Write(lines []byte) (written int, err error) {
 	for err == nil && written < len(lines) {
 		part := f.fittingLines(lines[written:])
 		if len(part) == 0 {
-			err = f.rollOver()
+			if err = f.rollOver(); err != nil {
+				err = fmt.Errorf("the file is full, and lines are dropped until the server may rename and create files in its folder: %w", err)
+			}
 			continue
 		}
 		var n int

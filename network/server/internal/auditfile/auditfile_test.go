@@ -52,6 +52,17 @@ func TestFilesRollOverBetweenLines(t *testing.T) {
 	wantFiles(t, "map[audit:5\n audit.1:a long line\n audit.2:3\n4\n]")
 }
 
+func TestFileStaysBoundedIfItCannotRollOver(t *testing.T) {
+	f := openInFolder(t, Config{Files: 2, FileBytes: 5})
+	os.MkdirAll("audit.1/obstacle", 0o700) // Unlike the folder's mode, this also stops root.
+	if n, err := f.Write([]byte("1\n2\n3\n")); n != 4 || !strings.Contains(fmt.Sprint(err), "lines are dropped") {
+		t.Errorf("%d bytes are written, with the error %v", n, err)
+	}
+	os.RemoveAll("audit.1")
+	write(t, f, "4\n")
+	wantFiles(t, "map[audit:4\n audit.1:1\n2\n]")
+}
+
 func TestReopen(t *testing.T) {
 	f := openInFolder(t, Config{})
 	write(t, f, "1\n")
