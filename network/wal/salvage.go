@@ -46,8 +46,8 @@ func (s *Store) salvageDisk() (protocols.Disk, error) {
 	if err := s.salvageSegments(state, names, "", marker.sequence); err != nil {
 		return protocols.Disk{}, err
 	}
-	if marker.sequence > state.sequence && marker.next > state.next && state.first > 0 {
-		state.resizeLog(bounds{state.first, marker.next}) // The last records are lost.
+	if marker.next > 1 { // Otherwise it describes an empty log, such as follows one that was set aside.
+		state.dropReplacedRecords(frame{sequence: marker.sequence + 1, bounds: marker.bounds})
 	}
 	if len(state.log) == 0 && state.snapshot == nil {
 		return protocols.Disk{}, errors.New("the log holds no readable data")
@@ -80,10 +80,9 @@ func (s *Store) salvageSegments(state *replayState, names []string, suffix strin
 		if !slices.ContainsFunc(content.frames, hasData) {
 			continue
 		}
-		previous := segments[i].first - 1
 		for _, f := range content.frames {
-			state.dropReplacedRecords(f, f.sequence-previous-1)
-			previous = f.sequence
+			state.dropReplacedRecords(f)
+			state.sequence = f.sequence
 			if err := s.salvageFrame(state, f); err != nil {
 				return err
 			}
@@ -92,17 +91,19 @@ func (s *Store) salvageSegments(state *replayState, names []string, suffix strin
 	return nil
 }
 
-// dropReplacedRecords removes the records that the given number of missing frames before f may have replaced.
-// If the log has become shorter, one of those frames was a truncation, and all others may have been records.
-func (r *replayState) dropReplacedRecords(f frame, missing uint64) {
+// dropReplacedRecords marks as damaged the records that the frames missing before f may have added or replaced.
+// One of those frames may have been a truncation, and all others records that have filled the log again.
+func (r *replayState) dropReplacedRecords(f frame) {
+	if r.first == 0 || f.sequence <= r.sequence+1 {
+		return
+	}
 	next := f.next
 	if f.kind == kindRecord {
 		next--
 	}
-	if missing == 0 || f.kind == kindTruncate || next >= r.next || next < r.first {
-		return
-	}
-	r.resizeLog(bounds{r.first, next - min(missing-1, next-r.first)})
+	refilled := min(f.sequence-r.sequence-2, next)
+	r.resizeLog(bounds{r.first, max(r.first, min(r.next, next-refilled))})
+	r.resizeLog(bounds{f.first, max(f.first, next)})
 }
 
 // salvageFrame applies f to state, unless that would only replace something readable by a report of damage.

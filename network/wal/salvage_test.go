@@ -84,16 +84,35 @@ func TestSalvageContinuesBehindDamage(t *testing.T) {
 	})
 }
 
+// The truncation is lost together with the record that follows it.
 func TestSalvageTakesNoTruncatedRecordForItsReplacement(t *testing.T) {
-	withFixture(t, func(f *fixture) {
-		f.open()
-		f.persist(appendRecord(1), appendRecord(2), appendRecord(3), protocols.Truncate{From: 2}, protocols.Append{Record: Entry{Text: "lost"}}, appendRecord(4))
-		f.close()
-		path := slices.Max(f.segmentPaths())
-		f.overwrite(path, bytes.Index(f.readFile(path), []byte("lost"))-wal.HeaderBytes-20, make([]byte, 40))
-		disk, err := f.salvage()
-		if f.must(err); !slices.Equal(disk.Log, []protocols.Record{Entry{Number: 1}, nil, Entry{Number: 4}}) {
-			f.t.Errorf("the log is %v", disk.Log)
+	first := Entry{Number: 1}
+	for name, test := range map[string]struct {
+		from  uint64
+		later []protocols.Write
+		want  []protocols.Record
+	}{
+		"the log is shorter":    {2, []protocols.Write{appendRecord(4)}, []protocols.Record{first, nil, Entry{Number: 4}}},
+		"the log is refilled":   {3, []protocols.Write{appendRecord(4)}, []protocols.Record{first, Entry{Number: 2}, nil, Entry{Number: 4}}},
+		"a truncation follows":  {2, []protocols.Write{protocols.Truncate{From: 3}}, []protocols.Record{first, nil}},
+		"only the marker knows": {2, nil, []protocols.Record{first, nil}},
+	} {
+		for _, segmentBytes := range []int{1, 1 << 20} {
+			withFixture(t, func(f *fixture) {
+				f.options.SegmentBytes = segmentBytes
+				f.open()
+				f.persist(appendRecord(1), appendRecord(2), appendRecord(3), protocols.Truncate{From: test.from}, protocols.Append{Record: Entry{Text: "lost"}})
+				path := slices.Max(f.segmentPaths())
+				if test.later != nil {
+					f.persist(test.later...)
+				}
+				f.close()
+				f.overwrite(path, bytes.Index(f.readFile(path), []byte("lost"))-wal.HeaderBytes-20, make([]byte, 40))
+				disk, err := f.salvage()
+				if f.must(err); !slices.Equal(disk.Log, test.want) {
+					f.t.Errorf("%s, with segments of %d bytes: the log is %v", name, segmentBytes, disk.Log)
+				}
+			})
 		}
-	})
+	}
 }
