@@ -38,6 +38,9 @@ type BackupHeader struct {
 	Local bool `json:"local"`
 	// Missing is the number of records in the node's log that it could not read.
 	Missing int `json:"missing,omitempty"`
+	// LeftOut is the number of readable writes to znodes that follow such a record, and have had no effect.
+	// They may have depended on it.
+	LeftOut int `json:"left_out,omitempty"`
 	// Damaged is true if the node had not recovered from a replaced or damaged disk, so that the backup may
 	// lack any amount of data.
 	Damaged bool `json:"damaged,omitempty"`

@@ -1,35 +1,139 @@
 package tree
 
 import (
-	"maps"
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 )
 
-// SkipLostRequests prepares the tree for the commands that follow an unreadable part of the log. Each
-// session continues with its first request among them; otherwise none would be next in order, and all
-// would be ignored. A skipped request takes a zxid, as it did when it was executed.
+// An unreadable part of the log may have opened and moved sessions, and has taken an unknown number of zxids.
+// Since a session's ID is a zxid, a later CreateSession would give its identities to another session. So the
+// sessions after a gap are taken from their requests, and have only the identities that those add.
+
+// connectionID identifies one connection of a session.
+type connectionID struct {
+	session    int64
+	attachment uint64
+}
+
+// requestID identifies one request of a client.
+type requestID struct {
+	connectionID
+	number uint64
+}
+
+// replay is the state of ApplyWithGaps.
+type replay struct {
+	*Tree
+	// gapZxid is the zxid before the first gap.
+	gapZxid int64
+	// firstNumbers holds the lowest number of each connection's requests after the last gap. It is nil before the first.
+	firstNumbers map[connectionID]uint64
+	// endedAttachments holds, by session, the last attachment that is known to have ended.
+	endedAttachments map[int64]uint64
+	// hasSucceeded has a key for each write after the first gap.
+	hasSucceeded map[requestID]bool
+}
+
+// ApplyWithGaps applies commands, among which nil stands for an unreadable one. It returns how many of the
+// clients' writes after the first gap have failed or were skipped. Those may have succeeded originally.
 //
 // It serves to salvage data. A replica must never call it.
-func (t *Tree) SkipLostRequests(following []protocols.Command) {
-	next := map[int64]uint64{}
+func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
+	r := replay{Tree: t, endedAttachments: map[int64]uint64{}, hasSucceeded: map[requestID]bool{}}
+	for i, command := range commands {
+		if command != nil && i > 0 && commands[i-1] == nil {
+			r.skipLostRequests(commands[i:])
+		}
+		if batch, isBatch := BatchOf(command); isBatch {
+			r.execute(batch)
+		} else {
+			t.Apply(command)
+		}
+	}
+	for _, hasSucceeded := range r.hasSucceeded {
+		if !hasSucceeded {
+			leftOut++
+		}
+	}
+	return leftOut
+}
+
+// skipLostRequests lets each session continue with its first request among the commands that follow a gap.
+// Otherwise none would be next in order, and all would be ignored.
+func (r *replay) skipLostRequests(following []protocols.Command) {
+	if r.firstNumbers == nil {
+		r.gapZxid = r.Zxid
+	}
+	r.firstNumbers = map[connectionID]uint64{}
 	for _, command := range following {
 		batch, _ := BatchOf(command)
 		for i := range batch.Entries {
 			e := &batch.Entries[i]
-			session, isOpen := t.Sessions[e.Session]
-			isPending := isOpen && e.Attachment == session.Attachment && e.Number > session.Number
-			if lowest, isKnown := next[e.Session]; isPending && (!isKnown || e.Number < lowest) {
-				next[e.Session] = e.Number
+			id := connectionID{e.Session, e.Attachment}
+			if lowest, isKnown := r.firstNumbers[id]; !r.isDuplicate(e) && (!isKnown || e.Number < lowest) {
+				r.firstNumbers[id] = e.Number
 			}
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(next)) {
-		session := t.Sessions[id]
-		lost := next[id] - 1 - session.Number
-		t.Zxid += int64(lost)
-		session.Number += lost
-		t.Sessions[id] = session
+	for _, id := range ordered.Keys(r.Sessions) {
+		r.continueSession(id, r.Sessions[id])
+	}
+}
+
+// isDuplicate reports whether the current connection of a session has executed e already.
+func (r *replay) isDuplicate(e *Entry) bool {
+	session := r.Sessions[e.Session]
+	return e.Attachment == session.Attachment && e.Number <= session.Number
+}
+
+// continueSession stores a session so that its first request after the gap is next. A skipped request takes a
+// zxid, as it did when it was executed.
+func (r *replay) continueSession(id int64, session Session) {
+	if first := r.firstNumbers[connectionID{id, session.Attachment}]; first > session.Number {
+		r.Zxid += int64(first - 1 - session.Number)
+		session.Number = first - 1
+	}
+	r.Sessions[id] = session
+}
+
+// execute executes a batch, and records which connections have ended and which writes have succeeded.
+func (r *replay) execute(batch BudgetedBatch) {
+	batch.Entries = slices.Clone(batch.Entries)
+	for i := range batch.Entries {
+		e := &batch.Entries[i]
+		switch o := &e.Operation; {
+		case e.Session == 0 && o.Op == ExpireSession: // If this fails, that connection has been replaced.
+			r.endedAttachments[o.Session] = max(r.endedAttachments[o.Session], o.Attachment)
+		case r.firstNumbers == nil:
+		case e.Session != 0:
+			r.prepareRequest(e)
+		case o.Op == CreateSession && (o.Session == 0 || batch.Budget == 0):
+			*o = Operation{} // This only takes a zxid.
+		}
+	}
+	for _, outcome := range r.Execute(batch, nil) {
+		if outcome.Result.Op == CloseSession && outcome.Result.Code == OK {
+			r.endedAttachments[outcome.Session] = outcome.Attachment
+		}
+		id := requestID{connectionID{outcome.Session, outcome.Attachment}, outcome.Number}
+		if _, isWrite := r.hasSucceeded[id]; isWrite && !outcome.Result.Failed() {
+			r.hasSucceeded[id] = true
+		}
+	}
+}
+
+// prepareRequest records a client's request after a gap, and opens or moves its session if the gap has hidden that.
+func (r *replay) prepareRequest(e *Entry) {
+	session, isOpen := r.Sessions[e.Session]
+	isNewer := e.Attachment > max(session.Attachment, r.endedAttachments[e.Session])
+	if isNewer && (isOpen || e.Session > r.gapZxid) {
+		r.continueSession(e.Session, Session{Password: session.Password, Attachment: e.Attachment})
+	}
+	switch e.Operation.Op {
+	case Create, CreateStat, CreateContainer, CreateTTL, Delete, SetData, SetACL, Multi:
+		id := requestID{connectionID{e.Session, e.Attachment}, e.Number}
+		r.hasSucceeded[id] = r.hasSucceeded[id] || r.isDuplicate(e)
 	}
 }

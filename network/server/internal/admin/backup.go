@@ -95,15 +95,14 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 		Local: local, Damaged: local && isRecovering(node),
 	}
 	snapshot := stateMachineOf(node).Snapshot()
-	var uncommitted []protocols.CommandCarrier
-	followsGap := map[int]bool{} // The keys are indices in uncommitted.
+	var uncommitted []protocols.CommandCarrier // An unreadable record is nil.
 	if log, ok := protocols.As[protocols.UncommittedLog](node); ok {
 		var records []protocols.Record
 		records, header.Epoch = log.UncommittedEntries()
 		for _, record := range records {
 			if record == nil && local {
 				header.Missing++
-				followsGap[len(uncommitted)] = true
+				uncommitted = append(uncommitted, nil)
 			}
 			if entry, ok := record.(protocols.CommandCarrier); ok && local {
 				if _, executed, obsolete := log.CachedResult(entry.Origin()); !executed && !obsolete {
@@ -112,34 +111,39 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 			}
 		}
 	}
-	fill := func(machine protocols.StateMachine) {
-		machine.Restore(snapshot)
-		sessions := kv.NewSessions(machine)
-		var commands []protocols.Command
-		for _, entry := range uncommitted {
-			commands = append(commands, entry.ClientCommand())
-		}
-		for i, entry := range uncommitted {
-			if znodes, isTree := machine.(*tree.Tree); isTree && followsGap[i] {
-				znodes.SkipLostRequests(commands[i:])
-			}
-			client, request := entry.Origin()
-			sessions.Apply(client, request, commands[i])
-		}
-	}
 	return func() (adminapi.BackupHeader, protocols.StateMachine) {
 		if s.config.Store == TreeStore {
 			znodes := tree.New()
-			fill(znodes)
+			znodes.Restore(snapshot)
+			header.LeftOut = znodes.ApplyWithGaps(commandsOf(uncommitted))
 			znodes.EndSessions()
 			header.Revision = uint64(znodes.Zxid)
 			return header, znodes
 		}
 		journal := kv.NewJournal()
-		fill(journal)
+		journal.Restore(snapshot)
+		sessions := kv.NewSessions(journal)
+		for _, entry := range uncommitted {
+			if entry != nil {
+				client, request := entry.Origin()
+				sessions.Apply(client, request, entry.ClientCommand())
+			}
+		}
 		header.Revision = journal.Revision
 		return header, journal
 	}
+}
+
+// commandsOf returns the commands of those entries that have one, and nil for each entry that is nil.
+func commandsOf(entries []protocols.CommandCarrier) (commands []protocols.Command) {
+	for _, entry := range entries {
+		if entry == nil {
+			commands = append(commands, nil)
+		} else if command := entry.ClientCommand(); command != nil {
+			commands = append(commands, command)
+		}
+	}
+	return commands
 }
 
 // serveRestore serves PUT /backup: it writes a backup into the cluster through the log. The cluster must

@@ -36,8 +36,9 @@ func creation(session int64, number uint64, path string) loggedBatch {
 	return loggedBatch{{Session: session, Attachment: 1, Number: number, Operation: tree.Operation{Op: tree.Create, Path: path, ACL: tree.OpenACL()}}}
 }
 
-// backUpAndRestore returns the tree that results from a local backup of a node with the given log.
-func backUpAndRestore(t *testing.T, log ...protocols.Record) *tree.Tree {
+// backUpAndRestore returns the tree that results from a local backup of a node with the given log, and
+// the number of writes that the backup says it has left out.
+func backUpAndRestore(t *testing.T, log ...protocols.Record) (*tree.Tree, int) {
 	t.Helper()
 	var backup bytes.Buffer
 	node := stoppedNode{Sessions: kv.NewSessions(tree.New()), log: log}
@@ -45,7 +46,7 @@ func backUpAndRestore(t *testing.T, log ...protocols.Record) *tree.Tree {
 		t.Fatal(err)
 	}
 	restored, parts := tree.New(), 0
-	_, _, err := adminapi.ReadBackup(&backup, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
+	header, _, err := adminapi.ReadBackup(&backup, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
 		parts++
 		restored.Apply(tree.Load{Backup: "b", Part: parts, Last: part.IsLast, Zxid: int64(header.Revision), Nodes: part.Znodes})
 		return nil
@@ -53,11 +54,11 @@ func backUpAndRestore(t *testing.T, log ...protocols.Record) *tree.Tree {
 	if err != nil || !restored.LoadStatus.Done {
 		t.Fatal(err, restored.LoadStatus)
 	}
-	return restored
+	return restored, header.LeftOut
 }
 
 func TestWritesBehindAMissingRecordAreSalvaged(t *testing.T) {
-	restored := backUpAndRestore(t,
+	restored, _ := backUpAndRestore(t,
 		opening(), creation(1, 1, "/a"), nil, opening(),
 		creation(1, 4, "/c/d"), // This one has overtaken its predecessor, and is submitted again.
 		creation(1, 3, "/c"), creation(1, 4, "/c/d"), creation(4, 1, "/e"),
@@ -65,6 +66,42 @@ func TestWritesBehindAMissingRecordAreSalvaged(t *testing.T) {
 	for path, want := range map[string]int64{"/a": 2, "/c": 5, "/c/d": 6, "/e": 7, "/never-executed": 0} {
 		if stat, _ := restored.Stat(path); stat.Czxid != want {
 			t.Errorf("%s has the zxid %d, want %d", path, stat.Czxid, want)
+		}
+	}
+}
+
+func TestSessionsBehindAMissingRecordAreSalvaged(t *testing.T) {
+	ann := []tree.Identity{{Scheme: "digest", ID: "ann:x"}}
+	request := func(session int64, number uint64, o tree.Operation) loggedBatch {
+		return loggedBatch{{Session: session, Attachment: 1, Number: number, Operation: o}}
+	}
+	moved := creation(1, 2, "/a")
+	moved[0].Attachment = 2
+	expiry := request(0, 0, tree.Operation{Op: tree.ExpireSession, Session: 3, Attachment: 1})
+	closing := tree.Operation{Op: tree.CloseSession}
+	for name, test := range map[string]struct {
+		log []protocols.Record
+		// path exists unless one write is left out.
+		path    string
+		leftOut int
+	}{
+		"opened in the gap":  {[]protocols.Record{nil, creation(3, 2, "/a"), creation(3, 2, "/a")}, "/a", 0},
+		"moved in the gap":   {[]protocols.Record{nil, moved}, "/a", 0},
+		"opened after it":    {[]protocols.Record{nil, opening(), creation(9, 1, "/a")}, "/a", 0},
+		"logged in after it": {[]protocols.Record{nil, request(3, 1, tree.Operation{Op: tree.Authenticate, Identities: ann}), creation(3, 2, "/ann/a")}, "/ann/a", 0},
+		"a late duplicate":   {[]protocols.Record{nil, creation(1, 1, "/ann")}, "/ann", 0},
+		"expired after it":   {[]protocols.Record{nil, expiry, creation(3, 1, "/a")}, "/a", 1},
+		"closed after it":    {[]protocols.Record{nil, request(3, 1, closing), creation(3, 2, "/a")}, "/a", 1},
+		"closed before it":   {[]protocols.Record{request(1, 2, closing), nil, moved}, "/a", 1},
+		"a lost parent":      {[]protocols.Record{nil, creation(1, 3, "/a/b")}, "/a/b", 1},
+		// Session 3 was opened in the gap, and was refused. Ann's session has the ID 4.
+		"another's login": {[]protocols.Record{nil, request(0, 0, tree.Operation{Op: tree.CreateSession, Identities: ann}), creation(3, 1, "/ann/a")}, "/ann/a", 1},
+	} {
+		protected := creation(1, 1, "/ann")
+		protected[0].Operation.ACL = []tree.ACL{{Permissions: tree.All, Identity: ann[0]}}
+		restored, leftOut := backUpAndRestore(t, append([]protocols.Record{opening(), protected}, test.log...)...)
+		if _, exists := restored.Stat(test.path); leftOut != test.leftOut || exists != (leftOut == 0) {
+			t.Errorf("%s: %s exists: %t, and %d writes are left out", name, test.path, exists, leftOut)
 		}
 	}
 }
@@ -90,7 +127,8 @@ func TestBackupKeepsWhatImitatesItsStructure(t *testing.T) {
 		add("/a/"+text, text)
 	}
 	want := slices.Collect(original.Znodes())
-	if got := slices.Collect(backUpAndRestore(t, log...).Znodes()); len(want) < 4+len(texts) || !reflect.DeepEqual(got, want) {
+	restored, _ := backUpAndRestore(t, log...)
+	if got := slices.Collect(restored.Znodes()); len(want) < 4+len(texts) || !reflect.DeepEqual(got, want) {
 		t.Errorf("got\n%+v\nwant\n%+v", got, want)
 	}
 }

@@ -113,6 +113,9 @@ func incompleteWarning(b adminapi.BackupHeader) string {
 	if b.Missing > 0 {
 		warning += fmt.Sprintf(", and at least %s cannot be read", cli.Plural(b.Missing, "record"))
 	}
+	if b.LeftOut > 0 {
+		warning += fmt.Sprintf("; it also lacks %s that may have depended on what is missing", cli.Plural(b.LeftOut, "later write"))
+	}
 	return warning
 }
 

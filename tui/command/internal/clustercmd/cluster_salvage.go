@@ -25,8 +25,8 @@ func newClusterSalvage(a *app) *cobra.Command {
 			"highest revision: both are printed. Restore it into a new cluster, and never start the old folders\n" +
 			"again. As with `cluster backup --local`, the file may have writes that were still in progress. The\n" +
 			"exit code is 3 if records are known to be missing from it. The writes that follow those are executed\n" +
-			"without them, so some may fail or get other sequential names. Those of sessions that were opened or\n" +
-			"moved in or after a missing record may be missing too.",
+			"without them, so they may have another outcome than their clients saw. Writes to znodes that fail\n" +
+			"then are counted, such as those that needed a login which is lost.",
 		Example: "  quorumlab cluster salvage rescued1.jsonl --config zoo1.cfg",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if configFile == "" {
