@@ -73,7 +73,7 @@
 //
 // Segments of format 6 have no key, so they are never searched: what follows a damaged header there,
 // other than the first, is reported as damaged. Frames that continue the unbroken chain beyond the sync
-// marker are believed, because after a power failure they may have been acknowledged. If the earlier
-// program crashed within its last write, nothing can prove that they are not a client's. After a clean
-// stop there are none.
+// marker are believed, because after a power failure they may have been acknowledged. But a write that
+// was torn in a reused file can leave the very same bytes, with a client's imitation in place of the lost
+// part. Options.OnDamage is therefore told of such frames. After a clean stop there are none.
 package wal

@@ -79,6 +79,16 @@ func Format6Segment(first, index uint64, records ...[]byte) []byte {
 	return b
 }
 
+// ImpossibleFormat6Frames returns frames that could follow the record before index next, except that no store
+// writes them. Each has the given number in the given segment.
+func ImpossibleFormat6Frames(segment, sequence, next uint64) (all [][]byte) {
+	for _, kind := range []frameKind{kindMeta, kindMetaCopy, kindSnapshot, kindMetaDamaged, kindSnapshotDamaged, kindRecordsDamaged, 99} {
+		f := frame{kind: kind, sequence: sequence, bounds: bounds{1, next}, payload: encodeUint64s(1e9)}
+		all = append(all, encodeFormat6Frame(f, segment))
+	}
+	return all
+}
+
 // Format6Label returns the label file of a store of format 6 without an identity or a label.
 func Format6Label() []byte { return fmt.Appendf(nil, "%d \n%s", keylessFormat, labelTrailer(nil)) }
 

@@ -18,6 +18,10 @@ const (
 	format6EndMarkBytes = 3*8 + 4
 )
 
+// unprovenFramesProblem describes a segment of format 6 that has frames beyond the sync marker.
+const unprovenFramesProblem = "ends with writes that the earlier version had not recorded as synced; they are kept, " +
+	"but a hostile client may have forged them (see Upgrade in the operator's guide)"
+
 // convertFolder puts the current format into the label, before the log gets its first segment with a key.
 // From then on earlier programs refuse the folder. Nothing else changes, so a crash at any instant leaves
 // a folder that the next start converts.
@@ -61,20 +65,41 @@ func (s *Store) followFormat6Frames(segment *segment, b []byte, syncedSequence u
 	return content
 }
 
-// isPlausible reports whether the store can have written all of f after previous. A record must decode,
-// because a client can give its torn form the checksum of the whole.
+// isPlausible reports whether the store can have written all of f after previous. A payload must decode,
+// because a client can give its torn form the checksum of the whole, or imitate the whole frame.
 func (s *Store) isPlausible(f, previous frame) bool {
 	if f.damaged || f.syncedSequence >= f.sequence || f.first > f.next {
 		return false
 	}
+	addsNoRecord := f.first >= previous.first && f.next <= previous.next
 	switch f.kind {
 	case kindSegmentStart:
 		return previous.kind == 0
 	case kindRecord:
 		_, err := s.options.Codec.DecodeCompatible(f.payload)
 		return err == nil && f.bounds == bounds{previous.first, previous.next + 1}
+	case kindMeta, kindMetaCopy:
+		_, err := s.options.Codec.DecodeCompatible(f.payload)
+		return err == nil && f.bounds == previous.bounds
+	case kindSnapshot:
+		_, err := decodePointer(f.payload)
+		return err == nil && addsNoRecord
+	case kindTruncate:
+		return len(f.payload) == 0 && addsNoRecord
+	case kindMetaDamaged, kindSnapshotDamaged, kindRecordsDamaged: // These precede a segment's records.
+		return previous.kind != kindRecord && f.bounds == previous.bounds && listsOnly(f.payload, f.bounds)
 	}
-	return f.first >= previous.first && f.next <= previous.next
+	return false
+}
+
+// listsOnly reports whether all indices in the payload of a frame of kindRecordsDamaged are within b.
+func listsOnly(indices []byte, b bounds) bool {
+	for ; len(indices) >= 8; indices = indices[8:] {
+		if index := binary.BigEndian.Uint64(indices); index < b.first || index >= b.next {
+			return false
+		}
+	}
+	return true
 }
 
 // parseFormat6Frame is parseFrame for format 6.

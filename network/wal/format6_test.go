@@ -68,6 +68,32 @@ func TestUndecodableEndOfFormat6IsTorn(t *testing.T) {
 	})
 }
 
+// In a reused file, an imitation may begin just where a write is torn.
+func TestImpossibleEndOfFormat6IsTorn(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		files := format6Folder(f)
+		for i, imitation := range wal.ImpossibleFormat6Frames(3, 6, 4) {
+			f.writeFiles(files.with(format6Last, slices.Concat(files[format6Last], imitation)))
+			f.expectLog(fmt.Sprint("with imitation ", i), format6Records...)
+		}
+	})
+}
+
+func TestFramesOfFormat6BeyondTheMarkerAreReportedOnce(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		for marked, want := range map[uint64][]string{4: {format6Last}, 5: nil} {
+			var reported []string
+			f.options.OnDamage = func(file, _ string) { reported = append(reported, file) }
+			f.writeFiles(format6Folder(f).with("/node/sync-marker", wal.SyncMarker(marked, marked-1)))
+			f.expectLog("at the conversion", format6Records...)
+			f.expectLog("after it", format6Records...)
+			if !slices.Equal(reported, want) {
+				f.t.Errorf("with the marker at %d, reported are %q", marked, reported)
+			}
+		}
+	})
+}
+
 func TestFormat6SurvivesADamagedFirstFrame(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		for _, path := range []string{format6First, format6Last} {

@@ -62,7 +62,7 @@ func TestSalvageBelievesNoImitation(t *testing.T) {
 		var reported []string
 		f.options.OnDamage = func(file, _ string) { reported = append(reported, file) }
 		disk, err := f.salvage()
-		if f.must(err); !slices.Equal(disk.Log, format6Records) || !slices.Equal(reported, []string{format6Last + ".damaged"}) {
+		if f.must(err); !slices.Equal(disk.Log, format6Records) || !slices.Equal(slices.Compact(reported), []string{format6Last + ".damaged"}) {
 			f.t.Errorf("the log is %v, and reported are %q", disk.Log, reported)
 		}
 	})

@@ -61,6 +61,9 @@ func (s *Store) readSegments(segments []segment, suffix string, syncedSequence u
 		}
 		// Frames whose numbers the next segment has used again are leftovers of a crash.
 		all[i].frames = slices.DeleteFunc(all[i].frames, func(f frame) bool { return f.sequence > last })
+		if segments[i].key == nil && slices.ContainsFunc(all[i].frames, func(f frame) bool { return f.sequence > synced }) {
+			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, unprovenFramesProblem)
+		}
 	}
 	return all, nil
 }
