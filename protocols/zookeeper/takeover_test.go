@@ -90,6 +90,8 @@ func TestCopiesAreCompared(t *testing.T) {
 		want   protocols.NodeID
 	}{
 		"a hole":                             {[]TakeoverOffer{holed, sound, sound}, 2},
+		"a hole in the last":                 {[]TakeoverOffer{sound, sound, holed}, 1},
+		"offers of an earlier version":       {[]TakeoverOffer{sound, {HasData: true, Zxid: sound.Zxid}, {HasData: true, Zxid: sound.Zxid}}, refused},
 		"a hole in a snapshot":               {[]TakeoverOffer{holed.since(second), sound, sound}, 2},
 		"a lost epoch":                       {[]TakeoverOffer{copyOf(0, 3), sound, copyOf(10, 1)}, 2},
 		"the same hole twice":                {[]TakeoverOffer{holed, holed, sound}, refused},
@@ -137,6 +139,21 @@ func TestLoneCopyIsChosenWithAWarning(t *testing.T) {
 	}
 }
 
+// In a migration to new machines, only the observers have copies.
+func TestCopiesOfObserversConfirmEachOther(t *testing.T) {
+	for want, other := range map[protocols.NoteKind]TakeoverOffer{TakeoverChosen: copyOf(10, 2), TakeoverRefused: copyOf(5, 3)} {
+		b := newTakeoverFixture(t, copyOf(10, 3))
+		b.server.Members = idsOf("13")
+		b.step(protocols.Received{From: 1, Message: noCopy})
+		b.step(protocols.Received{From: 3, Message: noCopy})
+		b.step(protocols.Received{From: 4, Message: other})
+		b.tick()
+		if got := b.server.CopyDecision; got != want {
+			t.Errorf("the decision is %q, want %q; %s", got, want, b.server.describeDifferences())
+		}
+	}
+}
+
 // Clients may delete all znodes, and the tree then looks like a new one.
 func TestTakeoverDoesNotResumeInAnEmptiedTree(t *testing.T) {
 	for _, own := range []TakeoverOffer{noCopy, copyAt(7)} {
@@ -157,6 +174,9 @@ func TestOfferSurvivesAsParameters(t *testing.T) {
 	want := copyOf(20, 3)
 	if got, ok := parseCopyStates(want.Parameters()["copyStates"]); !ok || !slices.Equal(got, want.States) {
 		t.Errorf("%v, want %v", got, want.States)
+	}
+	if got, ok := parseCopyStates("1:2 3"); ok {
+		t.Errorf("a state without a digest gives %v", got)
 	}
 }
 
