@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"maps"
 	"slices"
 
 	"quorumlab/protocols"
@@ -52,12 +53,8 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 			t.Apply(command)
 		}
 	}
-	for _, hasSucceeded := range r.hasSucceeded {
-		if !hasSucceeded {
-			leftOut++
-		}
-	}
-	return leftOut
+	maps.DeleteFunc(r.hasSucceeded, func(_ requestID, hasSucceeded bool) bool { return hasSucceeded })
+	return len(r.hasSucceeded)
 }
 
 // skipLostRequests lets each session continue with its first request among the commands that follow a gap.
