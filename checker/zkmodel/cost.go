@@ -18,6 +18,8 @@ type costMeter struct {
 	// budget is the configured budget of a request. If it is 0, the tree is not used.
 	budget tree.Work
 	tree   *tree.Tree
+	// isInForce is true from the first batch with a budget on. No later one is exempt.
+	isInForce bool
 }
 
 // newCostMeter returns a meter that starts with the given tree, and changes it.
@@ -30,7 +32,7 @@ func newCostMeter(initial *tree.Tree, parameters map[string]string) costMeter {
 type bill struct {
 	// begun is the number of operations at the start of the batch that were not postponed.
 	begun int
-	// outcomes is empty if the batch has no budget.
+	// outcomes is empty before the first batch with a budget.
 	outcomes tree.Outcomes
 	// spent is the work of the operations that have been checked.
 	spent tree.Work
@@ -42,7 +44,8 @@ func (m *costMeter) execute(batch *tree.BudgetedBatch) bill {
 	if m.budget == 0 {
 		return b
 	}
-	if outcomes := m.tree.Execute(*batch, nil); batch.Budget > 0 && len(outcomes) > 0 {
+	m.isInForce = m.isInForce || batch.Budget > 0
+	if outcomes := m.tree.Execute(*batch, nil); m.isInForce && len(outcomes) > 0 {
 		b.outcomes = outcomes
 		b.begun -= outcomes[len(outcomes)-1].Postponed
 	}

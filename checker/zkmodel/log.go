@@ -120,7 +120,7 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 			batch, _ = tree.BatchOf(carrier.ClientCommand())
 		}
 		if s.delivered == len(c.entries) {
-			c.executeBatch(&batch)
+			c.executeBatch(&batch, s.node.Options.MaxBatchLength)
 			hasBudget := batch.Budget > 0 || c.hasBudget(s)
 			c.entries = append(c.entries, logEntry{slot: note.Slot, term: note.Term, time: batch.Time, zxid: c.lastZxid(), hasBudget: hasBudget})
 			c.countBySlot[note.Slot] = len(c.entries)
@@ -140,7 +140,7 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 
 // executeBatch executes the operations of a newly committed log entry. Each gets the next zxid,
 // even if it fails, except for a duplicate, a deferred operation and one whose predecessor is missing.
-func (c *Checker) executeBatch(batch *tree.BudgetedBatch) {
+func (c *Checker) executeBatch(batch *tree.BudgetedBatch, maxLength int) {
 	if len(batch.Entries) == 0 && batch.Budget == 0 { // The first batch with a budget may be empty, but has a time.
 		return
 	}
@@ -149,6 +149,9 @@ func (c *Checker) executeBatch(batch *tree.BudgetedBatch) {
 	}
 	c.onCommit(batch.Time)
 	bill := c.meter.execute(batch)
+	if isFull := len(batch.Entries) == maxLength || bill.begun < len(batch.Entries); isFull && batch.Entries[0].Operation.Op == tree.ExpireSession {
+		c.lastFullExpiry = c.calmTime
+	}
 	for i := range bill.begun {
 		entry := &batch.Entries[i]
 		t := transaction{state: *c.stateAt(c.lastZxid()), zxid: c.lastZxid() + 1, time: c.time, enforcesQuotas: batch.EnforceQuotas}

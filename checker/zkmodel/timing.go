@@ -72,6 +72,8 @@ type calmPeriod struct {
 	calmSince time.Duration
 	// lastCommit is when the latest batch of operations was committed.
 	lastCommit time.Duration
+	// lastFullExpiry is when the latest batch of expiries was committed that had no room for more.
+	lastFullExpiry time.Duration
 	// heard holds when any server last received a sign of life for each session.
 	heard map[int64]time.Duration
 	// dueSince holds since when the leader has been allowed to delete each container or TTL znode.
@@ -295,8 +297,12 @@ func (s *server) retryLimit() time.Duration {
 }
 
 // checkExpiryIsTimely checks that no session outlives its silent client in a calm period. A server
-// reports a client as alive for a third of the timeout, and the first attempt to expire it may be lost.
+// reports a client as alive for a third of the timeout, and the first attempt to expire it may be lost. A batch of
+// expiries waits for the previous one.
 func (c *Checker) checkExpiryIsTimely(leader *server) {
+	if c.calmTime-c.lastFullExpiry <= commitTicks*leader.node.Options.Tick {
+		return
+	}
 	for _, open := range c.stateAt(c.lastZxid()).sessions {
 		timeout := milliseconds(open.timeout)
 		if silence := c.calmFor(c.heard[open.id]); silence > timeout*7/3+commitTicks*leader.node.Options.Tick {

@@ -9,8 +9,8 @@ import (
 )
 
 // The budget of a request travels in its log entry, so every replica refuses the same requests, also when
-// it replays the log or is configured differently. Entries without one are executed whatever they cost,
-// as the version that wrote them did.
+// it replays the log or is configured differently. Entries before the first budget are executed whatever they
+// cost, as the version that wrote them did.
 //
 // That version stops at an entry with a budget. A leader therefore writes none until every server of the
 // ensemble has reported that it accepts them. The tree remembers the first, so that the budget stays in
@@ -22,7 +22,7 @@ type AcceptsBudget struct{}
 
 // hasBudget reports whether the batches that this server proposes have a budget.
 func (s *Server) hasBudget() bool {
-	return s.Options.Budget > 0 && (s.IsBudgetAgreed || s.tree().HasBudget)
+	return s.Options.Budget > 0 && (s.IsBudgetAgreed || s.tree().HasBudget())
 }
 
 // upgradeTicks is how long after the election a server expects the budget. If it has not come by then, some
@@ -31,7 +31,7 @@ const upgradeTicks = 10
 
 // awaitBudget repeats this server's report at each tick, until the tree has a budget.
 func (s *Server) awaitBudget(now time.Duration, out *protocols.Effects) {
-	if s.Options.Budget > 0 && !s.tree().HasBudget {
+	if s.Options.Budget > 0 && !s.tree().HasBudget() {
 		s.TicksWithoutBudget = min(s.TicksWithoutBudget+1, upgradeTicks)
 	}
 	s.reportBudget(now, out)
@@ -40,7 +40,7 @@ func (s *Server) awaitBudget(now time.Duration, out *protocols.Effects) {
 // expectsBudget reports whether the tree has no budget yet, but may get one in a moment: because the
 // ensemble is about to agree on it, or because no probe sent after since has shown that the tree is current.
 func (s *Server) expectsBudget(since time.Duration) bool {
-	if s.Options.Budget == 0 || s.tree().HasBudget {
+	if s.Options.Budget == 0 || s.tree().HasBudget() {
 		return false
 	}
 	return s.TicksWithoutBudget < upgradeTicks || s.LeaderConfirmedAt <= since
@@ -49,7 +49,7 @@ func (s *Server) expectsBudget(since time.Duration) bool {
 // reportBudget tells the leader, which may be this server, that this server accepts budgets.
 func (s *Server) reportBudget(now time.Duration, out *protocols.Effects) {
 	switch {
-	case s.Options.Budget == 0 || s.Leader == 0 || s.tree().HasBudget:
+	case s.Options.Budget == 0 || s.Leader == 0 || s.tree().HasBudget():
 	case s.Leader == s.Self:
 		s.agreeOnBudget(now, out)
 	default:
@@ -64,7 +64,7 @@ func (s *Server) agreeOnBudget(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	s.IsBudgetAgreed = true
-	if s.Leader == s.Self && s.hasBudget() && !s.tree().HasBudget {
+	if s.Leader == s.Self && s.hasBudget() && !s.tree().HasBudget() {
 		s.proposeBatch(now, nil, out)
 	}
 }
@@ -85,7 +85,7 @@ func (s *Server) currentServers() []protocols.NodeID {
 
 // expectBudgetReport records that a server is connected, so that the budget waits for its report.
 func (s *Server) expectBudgetReport(from protocols.NodeID) {
-	if s.Options.Budget > 0 && !s.tree().HasBudget && !s.BudgetReports[from] {
+	if s.Options.Budget > 0 && !s.tree().HasBudget() && !s.BudgetReports[from] {
 		put(&s.BudgetReports, from, false)
 	}
 }

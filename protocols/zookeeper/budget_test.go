@@ -55,6 +55,19 @@ func TestBudgetAwaitsAllServers(t *testing.T) {
 	}
 }
 
+// TestBudgetDoesNotLapse lets a leader propose a request before it has applied the first batch with a budget.
+func TestBudgetDoesNotLapse(t *testing.T) {
+	b := newFixture(t)
+	b.connect(5, "a")
+	b.server.Options.Budget = 1000
+	b.call(5, tree.Operation{Op: tree.Create, Path: "/a"}, false)
+	b.log.Replica.Apply(tree.BudgetedBatch{Budget: 1000})
+	b.commit()
+	if answer := b.next(5).(Response); answer.Result.Code != tree.Throttled {
+		t.Errorf("the request has the code %d", answer.Result.Code)
+	}
+}
+
 func TestBudgetAwaitsNoServerThatHasLeft(t *testing.T) {
 	observer := ServerSpec{ID: 2, Address: "b:1:2", Observer: true}
 	for name, test := range map[string]struct {

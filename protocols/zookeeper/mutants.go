@@ -231,7 +231,7 @@ var hostileMutants = []protocols.Mutant{
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			budget := s.Options.Budget
 			if _, isForwarded := mutant.ReceivedMessage[ForwardEntries](step.Event); isForwarded {
-				s.Options.Budget = tree.DefaultBudget
+				s.Options.Budget = 0
 			}
 			step.Run()
 			s.Options.Budget = budget

@@ -34,7 +34,7 @@ func (s *Server) passwordStageOf(session int64, password string) PasswordStage {
 
 // needsNewPassword reports whether a connection has a derived password, which another ConnectRequest would replace.
 func (s *Server) needsNewPassword(c *Connection) bool {
-	return c.PasswordStage == PasswordDerived && c.Session != 0 && s.tree().HasBudget
+	return c.PasswordStage == PasswordDerived && c.Session != 0 && s.tree().HasBudget()
 }
 
 // confirmPassword retires the derived password of a connection's session, if the message shows that the

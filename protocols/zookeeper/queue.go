@@ -15,7 +15,7 @@ import (
 // for so many of each other session's as have, together, no larger allowance. The tree defers an operation that
 // exceeds its allowance, so a client cannot pass off an expensive one as cheap, even in a new session.
 
-// entryID identifies a queued operation: by its secret if it opens a session, and otherwise by its numbers.
+// entryID identifies a queued operation: by its secret if it belongs to no session, and otherwise by its numbers.
 type entryID struct {
 	session            int64
 	attachment, number uint64
@@ -30,7 +30,7 @@ func idOfEntry(e *tree.Entry) entryID {
 	return entryID{session: e.Session, attachment: e.Attachment, number: e.Number}
 }
 
-// idOfOutcome returns the ID of the operation with an outcome. It is zero if no client has asked for that.
+// idOfOutcome returns the ID of the operation with an outcome. It is zero if no queue has that.
 func idOfOutcome(o *tree.Outcome) entryID {
 	if o.Session == 0 {
 		return entryID{secret: o.Secret}
@@ -122,7 +122,7 @@ func (s *Server) updateQueue(now time.Duration, outcomes tree.Outcomes) {
 		}
 	}
 	isBacklogged := len(applied) > 0 && len(s.Queue) > s.Options.MaxBatchLength
-	if s.tree().HasBudget && (isUnfinished || isExpensive || isBacklogged) {
+	if s.tree().HasBudget() && (isUnfinished || isExpensive || isBacklogged) {
 		s.schedule()
 	}
 }
@@ -262,7 +262,7 @@ func (s *Server) dropAbandoned() {
 func (s *Server) isAbandoned(e tree.Entry) bool {
 	if e.Session == 0 {
 		_, isOpen := s.ConnectionBySecret[e.Operation.Secret]
-		return !isOpen
+		return !isOpen && e.Operation.Op != tree.RetirePassword
 	}
 	client, isOpen := s.ConnectionBySession[e.Session]
 	return !isOpen || s.Connections[client].Attachment != e.Attachment

@@ -343,6 +343,7 @@ func (s *Server) batchRequest(now time.Duration, entries []tree.Entry) protocols
 	if s.hasBudget() {
 		return protocols.Requested{Request: s.nextRequestID(), Command: tree.BudgetedBatch{Batch: batch, Budget: s.Options.Budget}}
 	}
+	batch.InheritsBudget = s.Options.Budget > 0
 	return protocols.Requested{Request: s.nextRequestID(), Command: batch}
 }
 

@@ -221,7 +221,7 @@ func TestPostponedDeletionsAreProposedAgain(t *testing.T) {
 		b.call(5, tree.Operation{Op: tree.CreateTTL, Path: path, Flags: tree.WithTTL, TTL: 1}, false)
 	}
 	b.commit()
-	b.server.Options.Budget, b.server.tree().HasBudget = 1_000_000, true
+	b.server.Options.Budget, b.server.tree().Budget = 1_000_000, 1_000_000
 	b.passTicks(2) // The second search finds the same znodes.
 	for len(b.log.Held) > 0 {
 		b.log.Replica.Apply(b.log.Held[0])

@@ -61,7 +61,7 @@ func (s *Server) admitUnauthenticated(now time.Duration, client protocols.NodeID
 			s.refuseResumption(client, isOpen, out)
 		}
 	case s.expectsBudget(c.ConnectedAt) && !isResuming: // The unauthenticated client waits. The owner of a session has no time for that.
-	case !s.tree().HasBudget: // A server of an earlier version would break a promise.
+	case !s.tree().HasBudget(): // A server of an earlier version would break a promise.
 		c.Stage = Replicating
 		s.Connections[client] = c
 		s.enqueueConnect(connect, known.Attachment)

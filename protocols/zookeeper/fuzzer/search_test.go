@@ -95,6 +95,8 @@ type cost struct {
 	// the packets of listings and of watch events.
 	bytes int
 	code  tree.Code
+	// scale is the factor by which bytes would be larger in the full arena.
+	scale int
 	// refusals counts the preparing requests that failed.
 	refusals int
 }
@@ -106,7 +108,7 @@ func (c cost) String() string {
 // percent returns the larger of the cost's shares of the two bounds. Processor time differs from run to run, so
 // it counts only in a search that is started by hand.
 func (a arena) percent(c cost) int {
-	percent := int(100 * int64(c.bytes) * int64(a.divisor) / maxBytes)
+	percent := int(100 * int64(c.bytes) * int64(c.scale) / maxBytes)
 	if a.divisor == 1 && *searchTrials > 0 {
 		percent = max(percent, int(100*c.cpu/maxCPU))
 	}
@@ -168,6 +170,10 @@ func (a arena) try(t *testing.T, attack fuzzer.Attack) (c cost) {
 		t.Fatalf("%+v has a packet of %d bytes", attack, len(packet))
 	}
 
+	c.scale = a.divisor
+	if attack.Op == tree.MultiRead { // Its limits do not shrink with the arena.
+		c.scale = 1
+	}
 	var before, after runtime.MemStats
 	pages := slices.Concat(replica.Nodes.Groups...)
 	runtime.GC()
@@ -262,7 +268,7 @@ func TestSearchForExpensiveRequests(t *testing.T) {
 		if effort.Long() {
 			t.Logf("%v: %v", c, attack)
 		}
-		if c.bytes*a.divisor > maxBytes || c.cpu > busyFactor*maxCPU {
+		if c.bytes*c.scale > maxBytes || c.cpu > busyFactor*maxCPU {
 			t.Errorf("%v is too much for %+v", c, attack)
 		}
 		trials = append(trials, trial{attack, c})

@@ -69,7 +69,7 @@ type BudgetedBatch struct {
 	Budget Work
 }
 
-// BatchOf returns the batch that a command is, and reports whether it is one. A plain Batch has no limit.
+// BatchOf returns the batch that a command is, and reports whether it is one. A plain Batch has no budget of its own.
 func BatchOf(command protocols.Command) (BudgetedBatch, bool) {
 	if plain, ok := command.(Batch); ok {
 		return BudgetedBatch{Batch: plain}, true
@@ -77,6 +77,9 @@ func BatchOf(command protocols.Command) (BudgetedBatch, bool) {
 	batch, ok := command.(BudgetedBatch)
 	return batch, ok
 }
+
+// HasBudget reports whether a BudgetedBatch has been executed, so that all servers are known to accept one.
+func (t *Tree) HasBudget() bool { return t.Budget > 0 }
 
 // BatchShare returns the work after which a batch with this budget begins no further request. The rest
 // is postponed, so no request fails for what others have cost.

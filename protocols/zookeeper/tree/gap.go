@@ -106,7 +106,7 @@ func (r *replay) execute(batch BudgetedBatch) {
 		case r.firstNumbers == nil:
 		case e.Session != 0:
 			r.prepareRequest(e)
-		case o.Op == CreateSession && (o.Session == 0 || batch.Budget == 0):
+		case o.Op == CreateSession && (o.Session == 0 || batch.Budget == 0 && !(batch.InheritsBudget && r.HasBudget())):
 			*o = Operation{} // This only takes a zxid.
 		}
 	}
@@ -115,7 +115,7 @@ func (r *replay) execute(batch BudgetedBatch) {
 			r.endedAttachments[outcome.Session] = outcome.Attachment
 		}
 		id := requestID{connectionID{outcome.Session, outcome.Attachment}, outcome.Number}
-		if _, isWrite := r.hasSucceeded[id]; isWrite && !outcome.Result.Failed() {
+		if _, isWrite := r.hasSucceeded[id]; isWrite && outcome.Needs == 0 && !outcome.Result.Failed() {
 			r.hasSucceeded[id] = true
 		}
 	}

@@ -215,7 +215,7 @@ func (t *Tree) clear() {
 	empty := New()
 	empty.PromiseEnds = t.PromiseEnds
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
-	empty.HasBudget = t.HasBudget
+	empty.Budget = t.Budget
 	*t = *empty
 }
 
@@ -370,7 +370,7 @@ func (s *Snapshot) Entries() iter.Seq2[string, string] {
 			return
 		}
 		// No server of a version without these fields takes part once there is a budget.
-		if s.HasBudget && !yield("promises", fmt.Sprint(s.PromiseEnds)) {
+		if s.Budget > 0 && !yield("promises", fmt.Sprint(s.PromiseEnds)) {
 			return
 		}
 		for _, id := range slices.Sorted(maps.Keys(s.Sessions)) {

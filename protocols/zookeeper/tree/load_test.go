@@ -118,7 +118,7 @@ func TestMark(t *testing.T) {
 		t.Errorf("a server of an earlier version would report a difference: %q", entries(before))
 	}
 	budgeted := before
-	budgeted.HasBudget = true
+	budgeted.Budget = DefaultBudget
 	promised := budgeted
 	promised.PromiseEnds = map[int64]int64{1: 2}
 	if slices.Equal(entries(budgeted), entries(before)) || slices.Equal(entries(promised), entries(budgeted)) {

@@ -294,6 +294,9 @@ type Batch struct {
 	// EnforceQuotas is true if writes beyond the hard limit of a quota fail. It is in the log
 	// because servers may be configured differently.
 	EnforceQuotas bool
+	// InheritsBudget is true if the batch is limited by Tree.Budget. A new leader that has yet to apply its log
+	// does not know whether there is one. The version without budgets leaves this false.
+	InheritsBudget bool
 }
 
 // Probe is a linearizable read that returns no data. It serves as a health check: a reply proves

@@ -33,7 +33,7 @@ func (s Session) Accepts(password string) bool {
 // stays: a delayed operation must not replace what the client has received since.
 func (c *txn) updatePassword(s *Session, o Operation) {
 	switch {
-	case c.HasBudget && s.Password == DerivedPassword(o.Session):
+	case c.HasBudget() && s.Password == DerivedPassword(o.Session):
 		s.FormerPassword = s.Password
 		s.Password = o.Secret
 	case s.Password == o.Password:

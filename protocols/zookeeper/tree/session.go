@@ -80,7 +80,7 @@ func (c *txn) createPromisedSession(o Operation) Result {
 // removeSession forgets a session, and records its end if it may have been promised.
 func (t *Tree) removeSession(id int64) {
 	delete(t.Sessions, id)
-	if id < MinPromisedID || !t.HasBudget {
+	if id < MinPromisedID || !t.HasBudget() {
 		return
 	}
 	if t.PromiseEnds == nil {

@@ -25,8 +25,8 @@ type Snapshot struct {
 	// LoadStatus says how far the restore of a backup had got, if one was being loaded into the
 	// tree.
 	LoadStatus LoadStatus
-	// HasBudget is Tree.HasBudget.
-	HasBudget bool
+	// Budget is Tree.Budget.
+	Budget Work
 	// PromiseEnds is Tree.PromiseEnds.
 	PromiseEnds map[int64]int64
 }
@@ -51,8 +51,8 @@ type SnapshotPart struct {
 	Owned pages.Part
 	// LoadStatus says how much of a backup the tree had loaded.
 	LoadStatus LoadStatus
-	// HasBudget is Tree.HasBudget.
-	HasBudget bool
+	// Budget is Tree.Budget.
+	Budget Work
 	// PromiseEnds is a subset of Snapshot.PromiseEnds.
 	PromiseEnds map[int64]int64
 }
@@ -61,7 +61,7 @@ type SnapshotPart struct {
 func (t *Tree) Snapshot() protocols.Record {
 	return Snapshot{
 		Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(),
-		LoadStatus: t.LoadStatus, HasBudget: t.HasBudget, PromiseEnds: maps.Clone(t.PromiseEnds),
+		LoadStatus: t.LoadStatus, Budget: t.Budget, PromiseEnds: maps.Clone(t.PromiseEnds),
 	}
 }
 
@@ -77,7 +77,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 	}
 	sessions := make(map[int64]Session, len(s.Sessions))
 	maps.Copy(sessions, s.Sessions)
-	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), LoadStatus: s.LoadStatus, HasBudget: s.HasBudget}
+	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), LoadStatus: s.LoadStatus, Budget: s.Budget}
 	t.PromiseEnds = maps.Clone(s.PromiseEnds)
 	for key := range t.Owned.All() {
 		t.Ephemerals.count(1, key)
@@ -100,7 +100,7 @@ const promiseEndBytes = 20
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	full := snapshot.(Snapshot)
 	head := SnapshotPart{Zxid: full.Zxid, Time: full.Time, NodeCount: full.Nodes.Count, OwnedCount: full.Owned.Count, LoadStatus: full.LoadStatus}
-	head.HasBudget = full.HasBudget
+	head.Budget = full.Budget
 	payload := max(size-partHeaderBytes, minPayloadBytes)
 	var parts []protocols.Record
 	part := head
@@ -155,7 +155,7 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 			return nil, fmt.Errorf("tree: a part of a snapshot is a %T", record)
 		}
 		full.Zxid, full.Time, full.Nodes.Count, full.Owned.Count = part.Zxid, part.Time, part.NodeCount, part.OwnedCount
-		full.LoadStatus, full.HasBudget = part.LoadStatus, part.HasBudget
+		full.LoadStatus, full.Budget = part.LoadStatus, part.Budget
 		maps.Copy(full.Sessions, part.Sessions)
 		if full.PromiseEnds == nil {
 			full.PromiseEnds = maps.Clone(part.PromiseEnds)

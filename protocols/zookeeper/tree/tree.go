@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -28,8 +29,8 @@ type Tree struct {
 	// Marked is the latest snapshot that was taken to compare the replicas. A special log entry
 	// makes all replicas take it at the same position.
 	Marked MarkedSnapshot
-	// HasBudget is true once a BudgetedBatch has been executed, so that all servers are known to accept one.
-	HasBudget bool
+	// Budget is that of the latest BudgetedBatch, or 0 before the first.
+	Budget Work
 	// Ephemerals is derived from Owned, and is not part of a snapshot.
 	Ephemerals EphemeralIndex
 	// PromiseEnds holds the zxid at which a promised session last ended, by its ID modulo promiseBuckets.
@@ -94,7 +95,10 @@ func (t *Tree) Execute(batch BudgetedBatch, dst Outcomes) Outcomes {
 	if stamp := min(max(batch.Time, 0), math.MaxInt64/2); stamp > t.Time || t.Time-stamp > maxClockSkew { // The bound keeps differences from overflowing.
 		t.Time = stamp
 	}
-	t.HasBudget = t.HasBudget || batch.Budget > 0
+	t.Budget = cmp.Or(batch.Budget, t.Budget)
+	if batch.InheritsBudget {
+		batch.Budget = t.Budget
+	}
 	dst = slices.Grow(dst, len(batch.Entries))
 	var c txn
 	var spent Work
