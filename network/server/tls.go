@@ -2,6 +2,7 @@ package server
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"maps"
 	"net"
@@ -64,13 +65,19 @@ func (s *server) peerIdentity() *tcp.TLSIdentity {
 }
 
 // newTLSConfig returns the TLS configuration of a port for clients or operators. Each handshake
-// uses the current content of the stores.
+// uses the current content of the stores. Whatever clientAuth says, a certificate that is presented must be trusted.
 func newTLSConfig(stores *keystore.Reloader, clientAuth tls.ClientAuthType) *tls.Config {
 	return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		credentials := stores.Current()
 		return credentials.Restrict(&tls.Config{
 			MinVersion: tls.VersionTLS12, // ZooKeeper also accepts TLS 1.2, for older clients.
 			ClientAuth: clientAuth, ClientCAs: credentials.Trusted, Certificates: []tls.Certificate{credentials.Certificate},
+			VerifyConnection: func(state tls.ConnectionState) (err error) {
+				if len(state.PeerCertificates) > 0 {
+					_, err = tcp.VerifyCertificate(state.PeerCertificates, credentials.Trusted, x509.ExtKeyUsageClientAuth)
+				}
+				return err
+			},
 		}), nil
 	}}
 }
@@ -81,18 +88,18 @@ func (s *server) clientTLSConfig() *tls.Config {
 	case z.TLS == nil:
 		return nil
 	case z.ClientAuth == "want":
-		return newTLSConfig(s.stores[portClient], tls.VerifyClientCertIfGiven)
+		return newTLSConfig(s.stores[portClient], tls.RequestClientCert)
 	case z.ClientAuth == "none":
 		return newTLSConfig(s.stores[portClient], tls.NoClientCert)
 	}
-	return newTLSConfig(s.stores[portClient], tls.RequireAndVerifyClientCert)
+	return newTLSConfig(s.stores[portClient], tls.RequireAnyClientCert)
 }
 
 // withAdminTLS adds TLS to the listener of the admin port, if the configuration asks for it.
 func (s *server) withAdminTLS(listener net.Listener) net.Listener {
 	options, clientAuth := s.config.Admin, tls.NoClientCert
 	if options.NeedClientAuth {
-		clientAuth = tls.RequireAndVerifyClientCert
+		clientAuth = tls.RequireAnyClientCert
 	}
 	switch {
 	case options.TLS == nil:

@@ -122,21 +122,50 @@ func (i *TLSIdentity) verifyPeer(conn net.Conn, id protocols.NodeID, cluster, ad
 // verifyChain checks that a chain, which is not empty, leads to a trusted certificate and allows
 // usage. As in Java, a certificate that is itself in the trust store may have any usage.
 func verifyChain(chain []*x509.Certificate, trusted *x509.CertPool, usage x509.ExtKeyUsage) error {
-	options := x509.VerifyOptions{Roots: trusted, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
-	for _, certificate := range chain[1:] {
-		options.Intermediates.AddCert(certificate)
+	paths, err := VerifyCertificate(chain, trusted, x509.ExtKeyUsageAny)
+	if err != nil || len(paths[0]) == 1 {
+		return err
 	}
-	paths, err := chain[0].Verify(options)
-	if err == nil && len(paths[0]) > 1 {
-		options.KeyUsages = []x509.ExtKeyUsage{usage}
-		if _, err = chain[0].Verify(options); err != nil {
-			err = fmt.Errorf("%w: a server's certificate needs both extended key usages, serverAuth and clientAuth", err)
-		}
-	}
-	if err != nil {
-		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	if _, err := VerifyCertificate(chain, trusted, usage); err != nil {
+		return fmt.Errorf("%w: a server's certificate needs both extended key usages, serverAuth and clientAuth", err)
 	}
 	return nil
+}
+
+// maxChainLength is the most certificates that the other end may present. Java has the same limit.
+const maxChainLength = 10
+
+// VerifyCertificate returns the paths from chain[0] to a trusted certificate that allow usage. The rest of the
+// chain holds intermediate authorities, in any order. An error is a *tls.CertificateVerificationError.
+//
+// Package x509 searches from the leaf upwards, and checks up to 100 signatures with keys of the sender's choice,
+// which takes a good part of a second. So it gets only the intermediates that are already known to be trusted.
+func VerifyCertificate(chain []*x509.Certificate, trusted *x509.CertPool, usage x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
+	if len(chain) > maxChainLength {
+		err := fmt.Errorf("the chain has %d certificates, and the limit is %d", len(chain), maxChainLength)
+		return nil, &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	}
+	options := x509.VerifyOptions{Roots: trusted, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
+	var invalidIntermediate error
+	admit := func(intermediate *x509.Certificate) bool {
+		_, err := intermediate.Verify(options)
+		if err == nil {
+			options.Intermediates.AddCert(intermediate)
+		} else if errors.As(err, new(x509.CertificateInvalidError)) {
+			invalidIntermediate = fmt.Errorf("an intermediate certificate is invalid: %w", err)
+		}
+		return err == nil
+	}
+	for rest, before := slices.Clone(chain[1:]), len(chain); len(rest) < before; {
+		before = len(rest)
+		rest = slices.DeleteFunc(rest, admit)
+	}
+	options.KeyUsages = []x509.ExtKeyUsage{usage}
+	paths, err := chain[0].Verify(options)
+	if err != nil {
+		return nil, &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: errors.Join(err, invalidIntermediate)}
+	}
+	return paths, nil
 }
 
 // verifyName checks that a certificate is that of the given node, whose configured address is address.
