@@ -92,7 +92,11 @@ func (s *server) listenForCommands() (err error) {
 		s.log.Warn("anybody who reaches this address can read, change and delete everything", "address", s.clientListener.Addr().String(),
 			"hint", "set "+c.SettingSyntax("http.login", "NAME:PASSWORD")+", or listen on 127.0.0.1")
 	}
-	s.serveHTTP(tcp.LimitListener(s.clientListener, min(s.connectionLimits.Clients, maxHTTPClients)), s.admin.GuardClients(s.admin.ClientHandler()))
+	listener := s.clientListener
+	if c.HTTP.Login != "" {
+		listener = tcp.ThrottleListener(listener)
+	}
+	s.serveHTTP(tcp.LimitListener(listener, min(s.connectionLimits.Clients, maxHTTPClients)), s.admin.GuardClients(s.admin.ClientHandler()))
 	return nil
 }
 
@@ -132,7 +136,7 @@ func (s *server) listenForAdmins() error {
 		access.IsPublic, access.Audit = zkport.IsPublicCommand, s.port.AuditAdmin
 		access.IsAdministrator = func(login string) bool { return s.port.IsSuperuser(login) || c.HTTP.RootACL && s.port.OwnsRoot(login) }
 	}
-	s.serveHTTP(s.withAdminTLS(tcp.LimitListener(listener, s.connectionLimits.Admin)), s.admin.GuardAdmin(handler, access))
+	s.serveHTTP(s.withAdminTLS(tcp.LimitListener(tcp.ThrottleListener(listener), s.connectionLimits.Admin)), s.admin.GuardAdmin(handler, access))
 	return nil
 }
 

@@ -15,7 +15,7 @@ func (s *server) listenForScrapes() error {
 	if err != nil {
 		return err
 	}
-	s.serveHTTP(tcp.LimitListener(listener, s.connectionLimits.Metrics), s.admin.MetricsHandler())
+	s.serveHTTP(tcp.LimitListener(tcp.ThrottleListener(listener), s.connectionLimits.Metrics), s.admin.MetricsHandler())
 	return nil
 }
 

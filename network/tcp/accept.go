@@ -51,10 +51,15 @@ func (a *acceptor) run(ctx context.Context) {
 	defer acceptErrors.Flush()
 	a.failedLogins = NewLimitedLog(a.driver.log, slog.LevelWarn, "a peer's login failed", 5)
 	defer a.failedLogins.Flush()
+	throttle := NewThrottle()
 	for pause := time.Duration(0); config.Listener != nil && Sleep(ctx, pause); {
 		switch conn, err := config.Listener.Accept(); {
 		case err == nil:
 			pause = 0
+			conn = socketio.Wrap(conn)
+			if config.TLS != nil {
+				conn = throttle.wrap(conn)
+			}
 			element := a.unauthenticated.add(conn, config.Limits.MaxUnauthenticated)
 			all.Go(func() { a.handleConnection(ctx, conn, element) })
 		case ctx.Err() != nil || errors.Is(err, net.ErrClosed):
@@ -75,13 +80,14 @@ func (a *acceptor) handleConnection(ctx context.Context, conn net.Conn, element 
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	conn.SetDeadline(time.Now().Add(d.config.Limits.HandshakeTimeout))
 	addresses := d.addresses()
-	secured, h, err := d.readHello(socketio.Wrap(conn), addresses)
+	secured, h, err := d.readHello(conn, addresses)
 	switch {
 	case err != nil:
 	case h.IsProbe:
 		writeHandshake(secured, d.answerProbe(h).encode()) // If this fails, the prober times out.
 		conn.Close()
 	default:
+		Protect(conn)
 		err = d.acceptPeer(secured, h, addresses[h.From])
 	}
 	if a.unauthenticated.remove(element); err == nil {

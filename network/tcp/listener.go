@@ -58,14 +58,20 @@ func FirstOfBusiestHost[C any](connections *list.List, host func(C) string) *lis
 	counts, most := map[netip.Prefix]int{}, 0
 	var victim *list.Element
 	for e := last; e != nil; e = e.Prev() {
-		address, _ := netip.ParseAddr(host(e.Value.(C))) // All that have no IP address count as one host.
-		network, _ := address.Prefix(min(address.BitLen(), 64))
+		network := networkOf(host(e.Value.(C)))
 		counts[network]++
 		if counts[network] >= most {
 			most, victim = counts[network], e
 		}
 	}
 	return victim
+}
+
+// networkOf returns the addresses that count as one with host: itself, or its network if it has IPv6.
+func networkOf(host string) netip.Prefix {
+	address, _ := netip.ParseAddr(host) // All that have no IP address count as one host.
+	network, _ := address.Prefix(min(address.BitLen(), 64))
+	return network
 }
 
 // remoteHost returns the IP address of a connection's other end.
@@ -123,16 +129,30 @@ type limitedConn struct {
 }
 
 // Protect keeps a LimitListener from closing conn to make room, unless half of its connections are
-// protected already. It is for a client that has logged in. conn may use TLS on top of that listener.
+// protected already, and exempts conn from the throttle of a ThrottleListener. It is for a client that has
+// logged in. conn may use TLS on top of those listeners.
 func Protect(conn net.Conn) {
-	switch c := conn.(type) {
-	case *tls.Conn:
-		Protect(c.NetConn())
-	case *unifiedConn:
-		Protect(c.Conn)
-	case *limitedConn:
-		c.open.protect(c.element, c.maxProtected)
+	if limited, ok := findLayer[*limitedConn](conn); ok {
+		limited.open.protect(limited.element, limited.maxProtected)
 	}
+	if throttled, ok := findLayer[*throttledConn](conn); ok {
+		throttled.isExempt.Store(true)
+	}
+}
+
+// findLayer returns conn or the connection below it that has the type C.
+func findLayer[C net.Conn](conn net.Conn) (layer C, ok bool) {
+	switch c := conn.(type) {
+	case C:
+		return c, true
+	case *tls.Conn:
+		return findLayer[C](c.NetConn())
+	case *unifiedConn:
+		return findLayer[C](c.Conn)
+	case *limitedConn:
+		return findLayer[C](c.Conn)
+	}
+	return layer, false
 }
 
 // Read implements net.Conn. It also marks the connection as recently active when data arrives. A

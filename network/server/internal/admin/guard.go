@@ -112,8 +112,11 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 // connectionKey is the key of a request's net.Conn in its context.
 type connectionKey struct{}
 
-// WithConnection is the http.Server.ConnContext for the handlers that GuardAdmin and GuardClients return.
+// WithConnection is the http.Server.ConnContext for the handlers that GuardAdmin and GuardClients return. The
+// context ends when conn is evicted, which package http does not notice if the client has sent more than a request.
 func WithConnection(ctx context.Context, conn net.Conn) context.Context {
+	ctx, cancel := context.WithCancel(ctx)
+	tcp.AfterClose(conn, cancel)
 	return context.WithValue(ctx, connectionKey{}, conn)
 }
 

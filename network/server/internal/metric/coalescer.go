@@ -23,11 +23,22 @@ type computation[T any] struct {
 // Get returns the result of a computation that began after Get was called. Concurrent callers share
 // one computation, so Get may return another caller's result without calling compute.
 func (c *Coalescer[T]) Get(compute func() T) T {
+	value, _ := c.GetUnless(nil, compute)
+	return value
+}
+
+// GetUnless is like Get, but may give up and report false once abandoned is closed. At most two callers stay,
+// to compute for the others, so those whose connections have ended do not pile up.
+func (c *Coalescer[T]) GetUnless(abandoned <-chan struct{}, compute func() T) (value T, ok bool) {
 	c.mu.Lock()
 	if shared := c.next; shared != nil {
 		c.mu.Unlock()
-		<-shared.done
-		return shared.value
+		select {
+		case <-shared.done:
+			return shared.value, true
+		case <-abandoned:
+			return value, false
+		}
 	}
 	own := &computation[T]{done: make(chan struct{})}
 	defer close(own.done)
@@ -43,5 +54,5 @@ func (c *Coalescer[T]) Get(compute func() T) T {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.current = nil
-	return own.value
+	return own.value, true
 }

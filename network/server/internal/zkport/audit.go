@@ -61,10 +61,16 @@ const (
 // escape returns text with %XX in the place of each byte of an unprintable character, of invalid UTF-8, and
 // of one of the given separators.
 func escape(text, separators string) string {
+	needsEscape := func(c rune) bool {
+		return !unicode.IsPrint(c) || c == utf8.RuneError || strings.ContainsRune(separators, c)
+	}
+	if !strings.ContainsFunc(text, needsEscape) {
+		return text
+	}
 	var to strings.Builder
 	for len(text) > 0 {
 		c, size := utf8.DecodeRuneInString(text)
-		if unicode.IsPrint(c) && c != utf8.RuneError && !strings.ContainsRune(separators, c) {
+		if !needsEscape(c) {
 			to.WriteString(text[:size])
 		} else {
 			for _, b := range []byte(text[:size]) {

@@ -172,11 +172,14 @@ func (p *Port) executeCommand(name string, showsConnections bool) commandAnswer 
 		return commandAnswer{http.StatusNotFound, fields}
 	}
 	q := p.status()
-	if q.Role == "" && name != "ruok" {
-		fields["error"] = strings.TrimSpace(notServing)
-		return commandAnswer{http.StatusServiceUnavailable, fields}
-	}
 	q.hidesConnections = !showsConnections
-	maps.Copy(fields, report(q))
-	return commandAnswer{http.StatusOK, fields}
+	if q.Role != "" || name == "ruok" {
+		reported := report(q)
+		if !*q.isIncomplete {
+			maps.Copy(fields, reported)
+			return commandAnswer{http.StatusOK, fields}
+		}
+	}
+	fields["error"] = strings.TrimSpace(notServing)
+	return commandAnswer{http.StatusServiceUnavailable, fields}
 }

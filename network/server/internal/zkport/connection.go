@@ -38,6 +38,8 @@ type connection struct {
 	identities []tree.Identity
 	// pendingLogin is nil unless the client has yet to prove an identity of a scheme in Config.RequireAuth.
 	pendingLogin *pendingLogin
+	// isPromoted is true once Port.promote has succeeded. Only the reading goroutine uses it.
+	isPromoted bool
 	// sasl is the state of the client's login by SASL.
 	sasl saslLogin
 	// address is the client's IP address.
@@ -208,7 +210,7 @@ func (c *connection) run(transport Transport) {
 	first, err := c.reader.Peek(4)
 	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {
 		limited := &io.LimitedReader{R: c.reader, N: maxTLSHandshakeBytes}
-		tlsConn := tls.Server(bufferedConn{c.socket, limited}, c.port.config.TLS)
+		tlsConn := tls.Server(&recordConn{Conn: c.socket, reader: limited, owner: c}, c.port.config.TLS)
 		c.conn, c.reader = tlsConn, bufio.NewReaderSize(tlsConn, c.reader.Size())
 		c.port.stats.tlsHandshakes.Add(1)
 		err = tlsConn.Handshake()
@@ -281,16 +283,6 @@ func (c *connection) explainHandshakeError(err error) error {
 // ZooKeeper packet, which would then have 369 MB.
 const tlsHandshake = 0x16
 
-// bufferedConn is a connection that reads through a bufio.Reader, which has already buffered its
-// first bytes.
-type bufferedConn struct {
-	net.Conn
-	reader io.Reader
-}
-
-// Read implements net.Conn.
-func (b bufferedConn) Read(into []byte) (int, error) { return b.reader.Read(into) }
-
 // handshake reads the client's request for a session and passes it to the node. It adds the
 // identities that the connection itself proves: the client's IP address and the subject of its TLS
 // certificate.
@@ -362,7 +354,7 @@ func (c *connection) readPacket(pooled *[]byte) ([]byte, error) {
 	limit := c.port.config.Limits.Packet
 	length, err := jute.PeekLength(c.reader)
 	if err == nil && c.pendingLogin != nil {
-		err = c.pendingLogin.admitPacket(length)
+		err = c.admitPacketBeforeLogin(length)
 	}
 	switch {
 	case err != nil:

@@ -1,5 +1,11 @@
 package zkport
 
+import (
+	"net"
+
+	"quorumlab/network/tcp"
+)
+
 // Usage is what the clients of a port hold of its shared resources.
 type Usage struct {
 	Connections, Addresses, Sessionless  int
@@ -24,13 +30,26 @@ func (p *Port) Usage() Usage {
 		u.Waiters += max(len(b.waiters), len(b.isWaiting))
 		b.mu.Unlock()
 	}
-	p.bodies.mu.Lock()
-	u.Bodies = len(p.bodies.byHash)
-	p.bodies.mu.Unlock()
+	for _, bodies := range []*sharedBodies{&p.bodies, &p.wordBodies} {
+		bodies.mu.Lock()
+		u.Bodies += len(bodies.byHash)
+		bodies.mu.Unlock()
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	u.Connections, u.Addresses, u.Sessionless = len(p.conns), len(p.connsByAddress), p.sessionless.Len()
 	return u
+}
+
+// BlockLoginThrottle lets no input of a connection without a session pass.
+func (p *Port) BlockLoginThrottle() { p.loginThrottle = &tcp.Throttle{} }
+
+// BlockRecordThrottle stops a client for good when it needs a turn for its TLS records.
+func (p *Port) BlockRecordThrottle() { p.recordThrottle = &tcp.Throttle{} }
+
+// Accept is Dial for any transport.
+func (p *Port) Accept(conn net.Conn, transport Transport) error {
+	return p.add(newConnection(p, conn), transport)
 }
 
 // HoldEncodingBuffer keeps large responses from being encoded until release is called.

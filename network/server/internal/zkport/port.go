@@ -134,6 +134,10 @@ type Port struct {
 	// those for other failures of clients without any login.
 	unauthenticatedLines, anonymousLines lineLimit
 
+	// loginThrottle paces the input of connections without a session, and recordThrottle the TLS records of the
+	// others.
+	loginThrottle, recordThrottle *tcp.Throttle
+
 	// inFlight is the number of requests that were passed to the node and are not yet answered.
 	inFlight atomic.Int64
 	// largeInFlight counts the bytes of the large requests in flight.
@@ -150,6 +154,9 @@ type Port struct {
 	output budget
 	// bodies holds the large responses that are being written, with equal ones stored only once.
 	bodies sharedBodies
+	// wordBodies is like bodies for the answers to four-letter words. It has a budget of its own, because
+	// anybody can ask for those and read them slowly.
+	wordBodies sharedBodies
 	// encodingBuffer holds the one buffer in which large responses are encoded, so only one is
 	// encoded at a time. Hundreds of goroutines that encoded at once would leave no processor for
 	// the node's event loop.
@@ -198,6 +205,8 @@ func New(config Config) *Port {
 		reconfigRefusals:     tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client cannot change the members", maxDropLines),
 		unauthenticatedLines: lineLimit{burst: 30, interval: time.Minute},
 		anonymousLines:       lineLimit{burst: 1000, interval: time.Second},
+		loginThrottle:        tcp.NewThrottle(),
+		recordThrottle:       tcp.NewThrottle(),
 		largeInFlight:        budget{limit: int64(min(limits.RequestBytes, maxLargeInFlightBytes))},
 		readSlots:            make(chan struct{}, max(minReadSlots, limits.RequestBytes/int(limits.Packet))),
 		multiSlots:           make(chan struct{}, maxDecodedMultis),
@@ -206,6 +215,7 @@ func New(config Config) *Port {
 		wordAnswers:          map[string]*metric.Coalescer[*sharedBody]{},
 	}
 	p.bodies = sharedBodies{budget: &p.output, seed: maphash.MakeSeed(), byHash: map[uint64]*sharedBody{}}
+	p.wordBodies = sharedBodies{budget: &budget{limit: int64(limits.Queue)}, seed: maphash.MakeSeed(), byHash: map[uint64]*sharedBody{}}
 	p.encodingBuffer <- nil
 	for word := range fourLetterWords {
 		p.wordAnswers[word] = new(metric.Coalescer[*sharedBody])
@@ -344,6 +354,7 @@ func (p *Port) promote(c *connection) error {
 	}
 	p.sessionless.Remove(c.sessionless)
 	c.sessionless = nil
+	c.isPromoted = true
 	return nil
 }
 
@@ -435,7 +446,10 @@ func (p *Port) outstanding() (requests int) {
 // a membership change. A server that did not could not follow that node.
 func (p *Port) allVotersKnown(driver *tcp.Driver, change zookeeper.ReconfigRequest) bool {
 	var voters []protocols.NodeID
-	p.inspect(func(s inspectableServer) { voters = s.VotersToConfigure(change) })
+	if !p.inspect(func(s inspectableServer) { voters = s.VotersToConfigure(change) }) {
+		p.reconfigRefusals.Log("reason", "the node is too busy to check the change", "hint", "try again")
+		return false
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
 	node, unknownPeer := driver.FindMissingAddress(ctx, voters)

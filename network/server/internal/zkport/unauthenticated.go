@@ -48,16 +48,17 @@ func (c *connection) awaitLogin() {
 	c.pendingLogin = &pendingLogin{deadline: time.AfterFunc(handshakeTimeout-time.Since(c.acceptedAt), expire)}
 }
 
-// admitPacket returns an error if the unauthenticated client may not send one more packet of the given length.
-func (s *pendingLogin) admitPacket(length int32) error {
-	s.requests++
+// admitPacketBeforeLogin waits for the unauthenticated client's turn. It returns an error if the client may not
+// send one more packet of the given length.
+func (c *connection) admitPacketBeforeLogin(length int32) error {
+	c.pendingLogin.requests++
 	switch {
 	case length > maxPacketBytesBeforeLogin:
 		return newDropError(reasonAuthRequired, fmt.Sprintf("it sent a packet of %d bytes before its login", length))
-	case s.requests > maxRequestsBeforeLogin:
+	case c.pendingLogin.requests > maxRequestsBeforeLogin:
 		return newDropError(reasonAuthRequired, fmt.Sprintf("it sent more than %d requests before its login", maxRequestsBeforeLogin))
 	}
-	return nil
+	return c.port.loginThrottle.Pass(c.address, c.closed)
 }
 
 // logIn takes the identities that a request has proved, which are none if it has failed. It returns the

@@ -34,6 +34,8 @@ type portStatus struct {
 	zookeeper.Status
 	// hidesConnections is true if the caller may not see the clients.
 	hidesConnections bool
+	// isIncomplete is set if the node has not answered a further question in time. The report is then false.
+	isIncomplete *bool
 }
 
 // fourLetterWords maps each of ZooKeeper's four-letter words to the function that produces its
@@ -61,7 +63,7 @@ var fourLetterWords = map[string]func(portStatus) string{
 		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", q.Watchers, q.WatchedPaths, q.Watches)
 	},
 	"wchc": func(q portStatus) string { return groupLines(q.dump().Watched, "%s\n") + "\n" },
-	"wchp": func(q portStatus) string { return groupLines(q.dump().Watchers(), "%s\n") + "\n" },
+	"wchp": func(q portStatus) string { return watcherLines(q.dump()) },
 	// Nothing is traced, and replicas are compared at the admin address (GET /digest).
 	"gtmk": func(portStatus) string { return "306" }, // This is ZooKeeper's default trace mask.
 	"stmk": func(portStatus) string { return "0" },
@@ -88,13 +90,16 @@ func environment() string {
 // answerWord executes one of ZooKeeper's four-letter monitoring commands, such as "ruok", and
 // writes the response to the connection c.
 func (p *Port) answerWord(c *connection, name string) error {
-	answer := p.wordAnswers[name].Get(func() *sharedBody { return p.shareAnswer(p.executeWord(name)) })
+	answer, ok := p.wordAnswers[name].GetUnless(c.closed, func() *sharedBody { return p.shareAnswer(p.executeWord(name)) })
+	if !ok {
+		return errConnectionClosed
+	}
 	if len(answer.bytes) > flushBytes {
-		if p.output.isExhausted() {
+		if p.wordBodies.budget.isExhausted() {
 			return newDropError(reasonOutputLimit, "there is no memory for the answer to "+name)
 		}
-		p.bodies.retain(answer)
-		defer p.bodies.release(answer)
+		p.wordBodies.retain(answer)
+		defer p.wordBodies.release(answer)
 	}
 	if _, err := c.conn.Write(answer.bytes); err != nil {
 		return err
@@ -112,8 +117,8 @@ func (p *Port) shareAnswer(text string) *sharedBody {
 	if len(text) <= flushBytes {
 		return &sharedBody{bytes: []byte(text)}
 	}
-	body := p.bodies.acquire([]byte(text))
-	p.bodies.release(body)
+	body := p.wordBodies.acquire([]byte(text))
+	p.wordBodies.release(body)
 	return body
 }
 
@@ -124,10 +129,15 @@ func (p *Port) executeWord(name string) string {
 	if !slices.Contains(p.config.Words, name) && !slices.Contains(p.config.Words, "*") {
 		return name + " is not executed because it is not in the whitelist.\n"
 	}
-	if q := p.status(); q.Role != "" || slices.Contains(alwaysAnswered, name) {
-		return fourLetterWords[name](q)
+	q := p.status()
+	if q.Role == "" && !slices.Contains(alwaysAnswered, name) {
+		return notServing
 	}
-	return notServing
+	answer := fourLetterWords[name](q)
+	if *q.isIncomplete {
+		return notServing
+	}
+	return answer
 }
 
 // inspectableServer is a node that can report the state shown by ZooKeeper's four-letter monitoring
@@ -183,27 +193,29 @@ func (p *Port) status() portStatus {
 		return status
 	})
 	if status.Role == "" {
-		return portStatus{Port: p}
+		status = zookeeper.Status{}
 	}
-	return portStatus{Port: p, Status: status}
+	return portStatus{Port: p, Status: status, isIncomplete: new(false)}
 }
 
 // dump returns a listing of the node's ZooKeeper sessions, ephemeral znodes and watches, for
 // monitoring commands. The caller must not change it.
-func (p *Port) dump() zookeeper.Dump {
-	return p.listings.Get(func() (l zookeeper.Dump) {
-		p.inspectPaced(&p.nextListing, func(s inspectableServer) { l = s.Dump() })
+func (s portStatus) dump() zookeeper.Dump {
+	listing := s.listings.Get(func() (l zookeeper.Dump) {
+		s.inspectPaced(&s.nextListing, func(server inspectableServer) { l = server.Dump() })
 		for _, paths := range l.Watched {
 			slices.Sort(paths)
 		}
 		return l
 	})
+	*s.isIncomplete = listing.Timeouts == nil
+	return listing
 }
 
 // membershipLines returns the end of the response to the four-letter word conf: the content of
 // /zookeeper/config, from which scripts learn the servers. It is "" for a standalone server.
 func (s portStatus) membershipLines() (lines string) {
-	s.inspect(func(server inspectableServer) {
+	*s.isIncomplete = !s.inspect(func(server inspectableServer) {
 		if replica, ok := protocols.As[protocols.Replica](server); ok && s.Role != "standalone" {
 			servers, version := replica.StateMachine().(*tree.Tree).Configuration()
 			lines = fmt.Sprintf("membership: \n%sversion=%x", servers, version)
@@ -262,14 +274,66 @@ var operationNames = map[tree.Op]string{
 func escapeLine(text string) string { return escape(text, "") }
 
 // groupLines formats groups in the order of its keys. Each key is printed with the format string
-// keyFormat, followed by one indented line for each of its values.
-func groupLines[G cmp.Ordered, M any](groups map[G][]M, keyFormat string) string {
+// keyFormat, followed by one indented line for each of its paths.
+func groupLines(groups map[zookeeper.SessionID][]string, keyFormat string) string {
+	const maxKeyBytes = 20
+	_, bytes := measureGroups(groups)
 	var to strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		fmt.Fprintf(&to, keyFormat, escapeLine(fmt.Sprint(name)))
-		for _, one := range groups[name] {
-			fmt.Fprintf(&to, "\t%s\n", escapeLine(fmt.Sprint(one)))
+	to.Grow(bytes + len(groups)*maxKeyBytes)
+	for _, id := range slices.Sorted(maps.Keys(groups)) {
+		fmt.Fprintf(&to, keyFormat, id)
+		for _, path := range groups[id] {
+			writeIndented(&to, escapeLine(path))
 		}
 	}
 	return to.String()
+}
+
+// watcherLines returns the response to the four-letter word wchp: each watched path, followed by one indented
+// line for each session that watches it. The map of Dump.Watchers would take several times the memory.
+func watcherLines(l zookeeper.Dump) string {
+	type watch struct {
+		path string
+		// session is an index into names.
+		session int
+	}
+	lines, bytes := measureGroups(l.Watched)
+	watches := make([]watch, 0, lines)
+	var names []string
+	for i, id := range slices.Sorted(maps.Keys(l.Watched)) {
+		names = append(names, id.String())
+		bytes += len(l.Watched[id]) * (len(names[i]) + 1)
+		for _, path := range l.Watched[id] {
+			watches = append(watches, watch{path, i})
+		}
+	}
+	slices.SortFunc(watches, func(a, b watch) int { return cmp.Or(strings.Compare(a.path, b.path), a.session-b.session) })
+	var to strings.Builder
+	to.Grow(bytes + 1)
+	for i, w := range watches {
+		if i == 0 || w.path != watches[i-1].path {
+			to.WriteString(escapeLine(w.path))
+			to.WriteByte('\n')
+		}
+		writeIndented(&to, names[w.session])
+	}
+	to.WriteByte('\n')
+	return to.String()
+}
+
+// measureGroups returns the number of paths, and the bytes of their indented lines if none is escaped.
+func measureGroups(groups map[zookeeper.SessionID][]string) (lines, bytes int) {
+	for _, paths := range groups {
+		lines += len(paths)
+		for _, path := range paths {
+			bytes += len(path) + 2
+		}
+	}
+	return lines, bytes
+}
+
+func writeIndented(to *strings.Builder, line string) {
+	to.WriteByte('\t')
+	to.WriteString(line)
+	to.WriteByte('\n')
 }

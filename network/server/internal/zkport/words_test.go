@@ -9,9 +9,11 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"testing/synctest"
 	"time"
 
 	"quorumlab/network/server/internal/zkport"
+	"quorumlab/protocols"
 	service "quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -93,6 +95,33 @@ func TestLargeWordAnswersCountAgainstMemory(t *testing.T) {
 		length, _ := io.Copy(io.Discard, slow.in)
 		wantEqual(t, "length of the first answer", length, 100<<10)
 		s.wantIdle(1)
+	})
+}
+
+func TestUnreadWordAnswersHoldNoClientBack(t *testing.T) {
+	config := zkport.Config{Words: []string{"*"}, Settings: strings.Repeat("x", 100<<10), Limits: zkport.Limits{Queue: 50 << 10}}
+	runInVirtualTime(t, config, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(time.Hour)
+		s.pipe().send([]byte("conf"))
+		c.send(list(1))
+		wantEqual(t, "listings that have reached the node", len(s.node.asked), 1)
+	})
+}
+
+// An empty listing would claim that there are no sessions.
+func TestBusyNodeGivesNoEmptyListing(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Words: []string{"*"}}, func(t *testing.T, s *fixture) {
+		resume := make(chan struct{})
+		s.node.onStatus = func() {
+			go s.driver.Inspect(t.Context(), func(protocols.Node, time.Duration) { <-resume })
+			synctest.Wait() // The other inspection is now next.
+		}
+		for _, word := range []string{"dump", "wchc", "wchp", "conf"} {
+			wantEqual(t, word, s.pipe().word(word), "This ZooKeeper instance is not currently serving requests\n")
+			resume <- struct{}{}
+		}
+		wantEqual(t, "status of the command", s.command("dump").Code, http.StatusServiceUnavailable)
+		resume <- struct{}{}
 	})
 }
 
