@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -222,6 +224,29 @@ func TestReadinessNeedsATimelyRead(t *testing.T) {
 			f.send("GET /healthz", "").want(503)
 		})
 	}
+}
+
+func TestAbandonedReadinessChecksDoNotPileUp(t *testing.T) {
+	withFixture(t, admin.JournalStore, func(f *fixture) {
+		f.play(ignore)
+		gone, cancel := context.WithCancel(f.t.Context())
+		cancel()
+		var callers sync.WaitGroup
+		var waiting atomic.Int64
+		for range 100 {
+			waiting.Add(1)
+			callers.Go(func() {
+				f.serve(f.newExchange(gone, "GET /readyz", "")).want(503)
+				waiting.Add(-1)
+			})
+		}
+		synctest.Wait()
+		if got := waiting.Load(); got > 2 {
+			f.t.Errorf("%d handlers wait without a caller", got)
+		}
+		callers.Wait()
+		f.wantRequests(2)
+	})
 }
 
 func TestFailedReloadIsReported(t *testing.T) {

@@ -106,6 +106,8 @@ type Service struct {
 	startDelay atomic.Pointer[string]
 	// refusals and clientRefusals log the requests that are refused at the admin and the client address.
 	refusals, clientRefusals *tcp.LimitedLog
+	// probes lets concurrent requests for /readyz share one read.
+	probes metric.Coalescer[tcp.Response]
 	// largeSlots is a semaphore that bounds the requests with a large body or a large response.
 	largeSlots chan struct{}
 	// idleClients is a pool of client IDs under which the service submits HTTP requests to the

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/kv"
@@ -84,10 +85,10 @@ func (s *Service) checkReady(ctx context.Context) error {
 	if s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
 		return errors.New("the node accepts no clients until a backup has been restored")
 	}
-	// Slow links need long timeouts between nodes, so the read's timeout grows with those.
-	ctx, cancel := context.WithTimeout(ctx, max(minProbeTimeout, s.config.FailureTimeout/4))
-	defer cancel()
-	answer := s.submitOnce(ctx, kv.Command{Op: kv.Get, Key: adminapi.ProbeKey})
+	answer, ok := s.probes.GetUnless(ctx.Done(), s.probe)
+	if !ok {
+		return ctx.Err()
+	}
 	if answer.Refusal == protocols.NotLeader && s.config.Store == OpaqueStore { // In some protocols backups never serve.
 		return nil
 	}
@@ -96,6 +97,15 @@ func (s *Service) checkReady(ctx context.Context) error {
 		return fmt.Errorf("%s; %w", disk.Describe(), err)
 	}
 	return err
+}
+
+// probe submits the read of a readiness check. It does not end when its caller disconnects: the node would keep
+// the read, so anybody could pile up thousands of them.
+func (s *Service) probe() tcp.Response {
+	// Slow links need long timeouts between nodes, so the read's timeout grows with those.
+	ctx, cancel := context.WithTimeout(context.Background(), max(minProbeTimeout, s.config.FailureTimeout/4))
+	defer cancel()
+	return s.submitOnce(ctx, kv.Command{Op: kv.Get, Key: adminapi.ProbeKey})
 }
 
 // DiskStall describes an fsync that has been outstanding for so long that the other nodes would
