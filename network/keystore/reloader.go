@@ -3,6 +3,7 @@ package keystore
 import (
 	"log/slog"
 	"sync"
+	"sync/atomic"
 )
 
 // A Reloader provides the current content of a key store and a trust store, so that a certificate
@@ -11,14 +12,17 @@ type Reloader struct {
 	files Files
 	log   *slog.Logger
 
+	// credentials is the last usable content of the stores. It is replaced with mu held.
+	credentials atomic.Pointer[Credentials]
+	// callers is the number of calls of Current in progress.
+	callers atomic.Int64
+
 	// mu guards the remaining fields.
 	mu sync.Mutex
 	// lastRead is what the files held at the last call of Current, even if it was unusable.
 	lastRead contents
 	// lastUsable is the last content in which both stores were usable.
 	lastUsable contents
-	// credentials is the last usable content of the stores.
-	credentials *Credentials
 }
 
 // NewReloader loads the stores. Its error is an *Error. Later changes are reported to log.
@@ -31,20 +35,36 @@ func NewReloader(files Files, log *slog.Logger) (*Reloader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reloader{files: files, log: log, lastRead: content, lastUsable: content, credentials: credentials}, nil
+	r := &Reloader{files: files, log: log, lastRead: content, lastUsable: content}
+	r.credentials.Store(credentials)
+	return r, nil
 }
+
+// maxWaitingCallers is how many calls of Current may wait for the files. A flood of handshakes would otherwise
+// pile up here, and then take all processors at once.
+const maxWaitingCallers = 8
 
 // Current returns the content of the stores. If they have become unusable, it logs that once and
 // returns their last usable content.
 //
 // Anybody can start a handshake, and decrypting a store is slow by design, so the files are decoded
 // only if their bytes have changed. Modification times would miss a change within one clock tick.
+// Beyond maxWaitingCallers, a caller gets the result of the last reading that has ended.
 func (r *Reloader) Current() *Credentials {
+	defer r.callers.Add(-1)
+	if r.callers.Add(1) <= maxWaitingCallers {
+		r.reload()
+	}
+	return r.credentials.Load()
+}
+
+// reload reads the files, and updates the credentials if they have changed.
+func (r *Reloader) reload() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	content, err := r.files.read()
 	if content == r.lastRead {
-		return r.credentials
+		return
 	}
 	r.lastRead = content
 	var credentials *Credentials
@@ -52,17 +72,17 @@ func (r *Reloader) Current() *Credentials {
 		credentials, err = r.files.decode(content)
 	}
 	if err == nil {
-		r.credentials, r.lastUsable = credentials, content
+		r.credentials.Store(credentials)
+		r.lastUsable = content
 		r.log.Info("the certificates were reloaded", "key_store", r.files.Certificate, "trust_store", r.files.Authority)
-		return credentials
+		return
 	}
 	r.log.Error("the certificates cannot be reloaded; the former ones are used", "error", err)
 	// An unusable key store must not keep an authority trusted that has been removed.
 	withFormerKey := r.lastUsable
 	withFormerKey.authority, withFormerKey.authorityPassword = content.authority, content.authorityPassword
-	if credentials, err = r.files.decode(withFormerKey); err == nil && !credentials.Trusted.Equal(r.credentials.Trusted) {
-		r.credentials = credentials
+	if credentials, err = r.files.decode(withFormerKey); err == nil && !credentials.Trusted.Equal(r.credentials.Load().Trusted) {
+		r.credentials.Store(credentials)
 		r.log.Info("only the trust store was reloaded", "trust_store", r.files.Authority)
 	}
-	return r.credentials
 }
