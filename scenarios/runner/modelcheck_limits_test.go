@@ -170,6 +170,7 @@ func TestModelMemoryEstimate(t *testing.T) {
 		t.Skip("under the race detector all takes more memory")
 	}
 	for _, protocol := range []string{"zab", "twopc"} {
+		defaultModel(t, protocol, nil) // The first model of a process also loads what all share.
 		before := heapBytes()
 		model := defaultModel(t, protocol, nil)
 		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, MaxStates: 200_000}); err != nil {

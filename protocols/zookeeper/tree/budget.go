@@ -48,7 +48,7 @@ const (
 	allowanceGrowth = 8
 )
 
-// usualPathBytes is the length of a path up to which ephemeralWork covers the second of its two copies.
+// usualPathBytes is the length of a path up to which ephemeralWork covers all but one of its three copies.
 const usualPathBytes = 128
 
 // DefaultBudget is the budget of a request on a real server. It suffices for a multi of a megabyte that

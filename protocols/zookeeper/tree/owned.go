@@ -49,7 +49,7 @@ type EphemeralIndex struct {
 // its parent.
 func closingWork(path string) Work {
 	work := ephemeralWork + Work(len(path))*byteWork + changeWork(path)
-	work += Work(max(0, len(path)-usualPathBytes)) * byteWork
+	work += Work(max(0, len(path)-usualPathBytes)) * 2 * byteWork
 	if isWithin(path, quotaRoot) {
 		work += parentWork
 	}

@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"time"
 
 	"quorumlab/checker/verdict"
@@ -37,6 +38,8 @@ const (
 	// attackBytes is the size of the expensive requests. It is a tenth of the largest packet, because
 	// the servers of a run write every request to their traces, which are replayed afterwards.
 	attackBytes = 100_000
+	// pipelineLength is how many requests of an attack are sent before their answers are read.
+	pipelineLength = 50
 	// pause is the time between two misdeeds.
 	pause = 100 * time.Millisecond
 )
@@ -49,7 +52,9 @@ type Client struct {
 	imitation string
 	// attacks holds the expensive requests that have not had their turn in the current round.
 	attacks []fuzzer.Attack
-	verdict verdict.Verdict
+	// answeredAttacks counts the attacks whose requests were all answered.
+	answeredAttacks int
+	verdict         verdict.Verdict
 }
 
 // New returns a client of the servers at the given addresses (host:port), whose choices follow from the
@@ -239,10 +244,15 @@ func (c *Client) sendExpensiveRequest(ctx context.Context) {
 	}
 	attack := c.attacks[0]
 	c.attacks = c.attacks[1:]
-	for _, request := range append(attack.Prepare(), attack.Request()) {
-		s.send(request)
-		if _, err := s.receive(request.Operation.Op); err != nil {
-			return
+	for requests := range slices.Chunk(append(attack.Prepare(), attack.Request()), pipelineLength) {
+		for _, request := range requests {
+			s.send(request)
+		}
+		for _, request := range requests {
+			if _, err := s.receive(request.Operation.Op); err != nil {
+				return
+			}
 		}
 	}
+	c.answeredAttacks++
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"testing"
 	"time"
@@ -41,15 +42,20 @@ func startServer(t *testing.T, settings string) *Client {
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+	probe := &Client{servers: []string{address}, random: rand.New(rand.NewPCG(1, 1))}
 	for {
-		c, err := New(ctx, []string{address}, 1)
+		s, err := probe.openSession(ctx)
 		if err == nil {
-			return c
+			s.close()
+			break
 		}
 		if !tcp.Sleep(ctx, 10*time.Millisecond) {
 			t.Fatal(err)
 		}
 	}
+	c, err := New(ctx, []string{address}, 1)
+	must(err)
+	return c
 }
 
 func TestServerWithstandsEveryMisdeed(t *testing.T) {
@@ -62,6 +68,9 @@ func TestServerWithstandsEveryMisdeed(t *testing.T) {
 	}
 	if v := c.Verdict(); v.Status != verdict.Holds || v.Exercised < 100 {
 		t.Errorf("the verdict is %+v", v)
+	}
+	if c.answeredAttacks < 20 { // The server rightly disconnects the client in some.
+		t.Errorf("only %d attacks were answered", c.answeredAttacks)
 	}
 	s, err := c.openSession(t.Context())
 	if err != nil {

@@ -173,6 +173,9 @@ func (p *Port) inspect(f func(inspectableServer)) bool {
 // pauseFactor is the pause after a paced inspection, as a multiple of the time that it took.
 const pauseFactor = 4
 
+// maxPause limits that pause. An inspection during which the process was stopped must not silence ruok for longer.
+const maxPause = 2 * time.Second
+
 // inspectPaced is inspect for work that grows with the node's state and that an unauthenticated client can ask for. It
 // waits until *next and then advances it, so that such work leaves most of the event loop's time to the
 // node. Calls with the same next must not overlap.
@@ -181,7 +184,7 @@ func (p *Port) inspectPaced(next *time.Time, f func(inspectableServer)) {
 	p.inspect(func(s inspectableServer) {
 		start := time.Now()
 		f(s)
-		*next = time.Now().Add(pauseFactor * time.Since(start))
+		*next = time.Now().Add(min(pauseFactor*time.Since(start), maxPause))
 	})
 }
 

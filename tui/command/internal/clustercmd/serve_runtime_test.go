@@ -14,7 +14,7 @@ import (
 )
 
 // startLoggingNode starts a one-node cluster. It returns the process, the URL of its admin address, and
-// a function that reads its standard error up to the next line with a text.
+// a function that reads its standard error up to the next line with a text, or to its end if the text is "".
 func startLoggingNode(t *testing.T) (node *exec.Cmd, admin string, awaitLine func(text string)) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -30,11 +30,13 @@ func startLoggingNode(t *testing.T) (node *exec.Cmd, admin string, awaitLine fun
 	awaitLine = func(text string) {
 		t.Helper()
 		for lines.Scan() {
-			if strings.Contains(lines.Text(), text) {
+			if text != "" && strings.Contains(lines.Text(), text) {
 				return
 			}
 		}
-		t.Fatalf("the node has ended without a line with %q", text)
+		if text != "" {
+			t.Fatalf("the node has ended without a line with %q", text)
+		}
 	}
 	awaitLine("msg=serving")
 	return node, admin, awaitLine
@@ -49,8 +51,9 @@ func TestOnlyAWrongConfigurationExitsWithCode2(t *testing.T) {
 	node.Process.Signal(syscall.SIGHUP)
 	awaitLine("reloading the configuration")
 
-	node.Process.Signal(syscall.SIGSEGV) // The runtime ends as after a panic or for lack of memory.
+	node.Process.Signal(syscall.SIGSEGV) // This is as fatal as a panic or a lack of memory, but takes 10 s.
 	awaitLine("SIGSEGV")
+	awaitLine("")
 	node.Wait()
 	if status := node.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGABRT {
 		t.Errorf("after a fatal error, the node has ended with %v", node.ProcessState)
