@@ -32,12 +32,15 @@ type PackedACL struct {
 
 // packACL returns the stored form of an ACL.
 func packACL(acl []ACL) PackedACL {
-	packed := make([]byte, 0, aclSize(acl))
+	var packed strings.Builder
+	packed.Grow(aclSize(acl))
+	entry := make([]byte, 0, 256) // This stays on the stack.
 	for _, a := range acl {
-		packed = binary.AppendVarint(packed, int64(a.Permissions))
-		packed = appendText(appendText(packed, a.Identity.Scheme), a.Identity.ID)
+		entry = binary.AppendVarint(entry[:0], int64(a.Permissions))
+		entry = appendText(appendText(entry, a.Identity.Scheme), a.Identity.ID)
+		packed.Write(entry)
 	}
-	return PackedACL{Length: len(acl), Entries: string(packed)}
+	return PackedACL{Length: len(acl), Entries: packed.String()}
 }
 
 // all returns an iterator over the entries.
