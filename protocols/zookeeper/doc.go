@@ -13,11 +13,13 @@
 //   - watches.go sends watch events, before any response that shows the change;
 //   - sessions.go expires sessions, and disconnects clients in time if the leader is lost;
 //   - unauthenticated.go replicates nothing for a client that has yet to log in;
-//   - budget.go puts the budget of requests in force, and bounds the requests that wait;
+//   - budget.go puts the budget of requests in force;
+//   - queue.go lets cheap requests pass expensive ones, and bounds the requests that wait;
 //   - reconfig.go and configuration.go implement dynamic reconfiguration;
 //   - resize.go changes the voters when the servers' configuration files agree on others;
 //   - takeover.go chooses the copy of Apache ZooKeeper's data with which a new ensemble begins, and
 //     copies.go compares the copies;
+//   - password.go replaces the predictable passwords of that data's sessions;
 //   - readonly.go serves read-only clients while there is no leader;
 //   - session.go is the client library for nodes that use the service, and client.go is an
 //     application that stores keys. Package recipes has other applications, such as locks.
@@ -88,6 +90,7 @@
 //   - The times in a Stat do not go back when a new leader's clock is up to a minute behind.
 //   - If all watches at a server take more than 512 MiB, the clients that have the most are
 //     disconnected. So are those that have the most if waiting requests take more than 128 MiB.
+//   - Under load, a cheap write may pass an expensive one of another session that arrived earlier.
 //   - If one write causes more than about 250,000 watch events at a server, or those that are applied
 //     together eight times as many, the clients that would get the rest are disconnected.
 //   - Classes in Java cannot be plugged in, such as authentication providers (also

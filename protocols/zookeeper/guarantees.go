@@ -31,8 +31,8 @@ func sweepValues(replicator protocols.Protocol) map[string]string {
 			"read-only,ephemeral,move,reconnect,expire,close,acl,watch,login " +
 			"reconfigure,invalid,pipeline,reconnect,sync",
 		"operationsPerEntry": "1 2 1000",
-		// The small budgets refuse some of the fuzzers' requests, and postpone most.
-		"requestBudget": "0 20 60 200000",
+		// The small budgets refuse or defer some of the fuzzers' requests, and postpone most.
+		"requestBudget": "0 20 200 200000",
 		"ttl":           "10 20",
 		"hold":          "1 5 25",
 		// All clients reconnect in each epoch, which takes many zxids.

@@ -29,7 +29,10 @@
 // [Work]. In a [BudgetedBatch], a write that needs more than the budget fails with Throttled and changes
 // nothing; in a Multi, that is the code of the part that crossed the limit. Each request has the whole
 // budget. Once a batch has cost an eighth of it, its other operations are postponed, and their server
-// submits them again. The end of a session cannot be refused, so the creation of an ephemeral znode is,
+// submits them again. It does the same with a request that is deferred, without a trace, because it has
+// exceeded its [Work.Allowance]; the next attempt has a larger one.
+//
+// The end of a session cannot be refused, so the creation of an ephemeral znode is,
 // if deleting all of the session's would exceed the budget. That is only an estimate, because parents
 // and ACLs can grow later. An end that costs much more deletes only some of the znodes, and the leader
 // deletes the rest by further expiries.
