@@ -3,6 +3,7 @@ package tree
 import (
 	"encoding/binary"
 	"iter"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
@@ -57,6 +58,11 @@ func (p PackedACL) list() []ACL { return slices.AppendSeq(slices.Grow([]ACL(nil)
 // Allows reports whether the ACL grants at least one of the wanted permissions to a client with the
 // given identities. It also returns the work of finding that out.
 func (p PackedACL) Allows(wanted Permissions, identities []Identity) (isAllowed bool, work Work) {
+	return p.allowsWithin(math.MaxInt64, wanted, identities)
+}
+
+// allowsWithin is like Allows, but gives up and returns false once the work exceeds limit.
+func (p PackedACL) allowsWithin(limit Work, wanted Permissions, identities []Identity) (isAllowed bool, work Work) {
 	if p.Length == 0 {
 		return true, 0
 	}
@@ -68,6 +74,9 @@ func (p PackedACL) Allows(wanted Permissions, identities []Identity) (isAllowed 
 		work += comparisons + entryWork + Work(len(a.Identity.ID))
 		if a.Identity.Scheme == "ip" {
 			work += addressWork
+		}
+		if work > limit {
+			break
 		}
 		if a.Permissions&wanted != 0 && (a.Identity == anyone || slices.ContainsFunc(identities, a.Identity.matches)) {
 			return true, work

@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"math"
 	"strings"
 
 	"quorumlab/protocols"
@@ -118,8 +119,16 @@ func (c *txn) isOverBudget() bool {
 // exceedsAllowance reports whether the operation must be deferred.
 func (c *txn) exceedsAllowance() bool { return c.allowance < c.budget && c.work > c.allowance }
 
-// deferral returns the outcome of an operation that has exceeded its allowance. Much of its work was counted
-// before it was done, so the outcome has only the allowance.
+// workUntilDeferral returns how much more the operation may cost without being deferred.
+func (c *txn) workUntilDeferral() Work {
+	if c.allowance < c.budget {
+		return c.allowance - c.work
+	}
+	return math.MaxInt64
+}
+
+// deferral returns the outcome of an operation that has exceeded its allowance. The outcome has only that much
+// work, so every step whose cost depends on the tree must stop at the allowance, or be counted before it is done.
 func (c *txn) deferral(e *Entry) Outcome {
 	needs := min(c.budget, max(allowanceGrowth*c.allowance, 2*c.work))
 	return Outcome{Session: e.Session, Attachment: e.Attachment, Number: e.Number, Work: c.allowance, Needs: needs}

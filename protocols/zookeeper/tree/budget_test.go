@@ -167,3 +167,37 @@ func TestDeferredRequestsLeaveNoTrace(t *testing.T) {
 		}
 	}
 }
+
+// TestDeferredAttemptsStopAtTheirAllowance checks the steps that can cost far more than the allowance, which is
+// all that a batch counts for a deferred attempt.
+func TestDeferredAttemptsStopAtTheirAllowance(t *testing.T) {
+	attempt := func(c *client, o Operation) Outcome {
+		entry := Entry{Session: c.session, Attachment: c.attachment, Number: c.number + 1, Operation: o}
+		return c.tree.Execute(BudgetedBatch{Batch: Batch{Entries: []Entry{entry}}, Budget: DefaultBudget}, nil)[0]
+	}
+	c := openSession(New())
+	garbage := Operation{Op: SetData, Path: quotaRoot + "/q" + statsNode, Version: -1, Data: strings.Repeat("count=,bytes=,", 70_000)}
+	c.within(DefaultBudget, multi(
+		create("/q", 0), create(quotaRoot+"/q", 0), create(quotaRoot+"/q"+limitsNode, 0), create(garbage.Path, 0), garbage,
+	))
+	var outcome Outcome
+	// Each number that cannot be parsed allocates an error.
+	if count := testing.AllocsPerRun(1, func() { outcome = attempt(c, create("/q/child", 0)) }); count > 1000 || outcome.Needs == 0 {
+		t.Errorf("the attempt below a garbled quota allocates %v times, and needs %d", count, outcome.Needs)
+	}
+
+	c = openSession(New())
+	guarded, login := create("/guarded", 0), Operation{Op: Authenticate}
+	guarded.ACL = nil
+	for i := range 1600 {
+		guarded.ACL = append(guarded.ACL, ACL{Permissions: All, Identity: Identity{Scheme: "sasl", ID: fmt.Sprint(i)}})
+	}
+	for i := range 100 {
+		login.Identities = append(login.Identities, Identity{Scheme: "sasl", ID: fmt.Sprint("u", i)})
+	}
+	c.within(DefaultBudget, guarded)
+	c.within(DefaultBudget, login)
+	if outcome = attempt(c, Operation{Op: SetData, Path: guarded.Path}); outcome.Needs != allowanceGrowth*outcome.Work {
+		t.Errorf("the attempt at a long ACL counts as %d, but has cost %d", outcome.Work, outcome.Needs/2)
+	}
+}

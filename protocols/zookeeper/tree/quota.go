@@ -118,11 +118,11 @@ func (c *txn) withinQuota(path string, nodeCount, byteCount int) bool {
 }
 
 // quotaValue returns the named number from the data of a quota znode, such as
-// "count=1,bytes=-1=;countHardLimit=2", or -1 if the name is missing.
+// "count=1,bytes=-1=;countHardLimit=2", or -1 if the name is missing or the operation will be deferred.
 func (c *txn) quotaValue(text, name string) int64 {
 	c.work += Work(len(text)) * 2 * byteWork
 	const separators = ",;"
-	for end := 0; ; { // Splitting a long text into all its pairs would be much slower.
+	for end := 0; !c.exceedsAllowance(); { // Splitting a long text into all its pairs would be much slower.
 		at := strings.Index(text[end:], name)
 		if at < 0 {
 			return -1
@@ -141,6 +141,7 @@ func (c *txn) quotaValue(text, name string) int64 {
 			return number
 		}
 	}
+	return -1
 }
 
 // addUsage adds nodeCount znodes and byteCount bytes to the recorded usage of the quota that covers

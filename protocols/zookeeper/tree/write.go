@@ -50,7 +50,7 @@ func (c *txn) checkAccess(path string, wanted Permissions) (node, Code) {
 
 // isAllowed reports whether an ACL grants the client at least one of the wanted permissions.
 func (c *txn) isAllowed(acl PackedACL, wanted Permissions) bool {
-	isAllowed, work := acl.Allows(wanted, c.identities)
+	isAllowed, work := acl.allowsWithin(c.workUntilDeferral(), wanted, c.identities)
 	c.work += work
 	return isAllowed
 }
