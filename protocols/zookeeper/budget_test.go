@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -337,5 +338,20 @@ func TestOneTimeWatchesCostMore(t *testing.T) {
 	}
 	if oneTime, persistent := work(DataWatch), work(PersistentWatch); oneTime < 2*persistent || 100_000*oneTime > maxOperationWatchWork {
 		t.Errorf("a one-time watch costs %d, and a persistent one %d", oneTime, persistent)
+	}
+}
+
+// TestDepartedWatchersLeaveNoRoom checks that the last watch on a path keeps no more memory than it is charged for.
+func TestDepartedWatchersLeaveNoRoom(t *testing.T) {
+	const last = 1000
+	var w WatchManager
+	for id := protocols.NodeID(1); id <= last; id++ {
+		w.add(id, "/path", DataWatch)
+	}
+	for id := protocols.NodeID(1); id < last; id++ {
+		w.removeConnection(id, closingSweepBytes)
+	}
+	if bytes := cap(w.ByPath["/path"].List) * int(reflect.TypeFor[Watch]().Size()); bytes > w.Bytes[last] {
+		t.Errorf("the watch keeps %d bytes, and counts as %d", bytes, w.Bytes[last])
 	}
 }

@@ -198,9 +198,12 @@ func (w *WatchManager) reserve(count int) {
 func (w *WatchManager) setWatchers(path string, watchers Watchers) {
 	if len(watchers.List) == 0 {
 		delete(w.ByPath, path)
-	} else {
-		w.ByPath[path] = watchers
+		return
 	}
+	if cap(watchers.List) > 4*len(watchers.List) { // No connection is charged for the room of those that have left.
+		watchers.List = slices.Clone(watchers.List)
+	}
+	w.ByPath[path] = watchers
 }
 
 // removeConnection ends all watches of a connection, and frees about sweepBytes of their memory. Later calls
