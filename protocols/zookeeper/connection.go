@@ -189,7 +189,6 @@ func (s *Server) IsExpensive(op tree.Op, path string) bool {
 func (s *Server) enqueue(c *Connection, request *PendingRequest) {
 	c.Number++
 	request.Number = c.Number
-	request.Round = s.Round
 	s.Queue = append(s.Queue, tree.Entry{
 		Session: c.Session, Attachment: c.Attachment, Number: request.Number, Operation: request.Request.(Request).Operation,
 	})

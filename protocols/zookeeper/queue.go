@@ -2,6 +2,7 @@ package zookeeper
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 	"time"
 
@@ -11,9 +12,10 @@ import (
 )
 
 // A server replicates its clients' operations in the order of their arrival, as long as they are cheap and
-// few. Otherwise it schedules them by fair queuing (Demers, Keshav and Shenker, 1989): an operation waits only
-// for so many of each other session's as have, together, no larger allowance. The tree defers an operation that
-// exceeds its allowance, so a client cannot pass off an expensive one as cheap, even in a new session.
+// few. Otherwise it divides them into classes by their allowance. The classes take turns, as do the sessions within
+// each, so an operation waits only for those of about its own cost, and for a few batches of the others. The tree
+// defers an operation that exceeds its allowance, so a client cannot pass off an expensive one as cheap, even in a
+// new session.
 
 // entryID identifies a queued operation: by its secret if it belongs to no session, and otherwise by its numbers.
 type entryID struct {
@@ -123,7 +125,7 @@ func (s *Server) updateQueue(now time.Duration, outcomes tree.Outcomes) {
 	}
 	isBacklogged := len(applied) > 0 && len(s.Queue) > s.Options.MaxBatchLength
 	if s.tree().HasBudget() && (isUnfinished || isExpensive || isBacklogged) {
-		s.schedule()
+		s.schedule(needs)
 	}
 }
 
@@ -165,52 +167,53 @@ func (s *Server) dequeue(now time.Duration, positions []int) {
 	s.Queue = kept
 }
 
-// roundsPerOldest is how often a queue is scheduled for each time that its oldest operation goes first. Without
-// that, a steady stream of cheap operations would keep an expensive one waiting for ever.
-const roundsPerOldest = 8
+// topClass is the class of an operation that may cost the whole budget.
+const topClass = 5
 
-// schedule sorts the operations that are not in flight by the allowance of each and of its session's earlier ones.
-func (s *Server) schedule() {
+// classOf returns 0 for the allowance of an ordinary operation, and one more for each doubling.
+func (s *Server) classOf(work tree.Work) int {
+	return bits.Len64(uint64(work / max(1, 2*s.Options.Budget.BaseAllowance())))
+}
+
+// schedule sorts the operations that are not in flight by the class of the allowance of each and of its session's
+// earlier ones. Within a class they keep their order, except that the sessions in deferred go last.
+//
+// A steady stream of cheap operations must not keep others waiting for ever. So in every other round, one of the
+// higher classes goes first, with one operation per session.
+func (s *Server) schedule(deferred map[int64]tree.Work) {
 	s.dropAbandoned()
 	waiting := s.Queue[s.submittedCount():]
 	if len(waiting) == 0 {
 		return
 	}
-	type turn struct {
-		position int
-		work     tree.Work
+	s.Round++
+	favored := 0
+	if s.Round%2 == 0 {
+		favored = 1 + int((s.Round/2-1)%topClass)
 	}
+	type turn struct{ class, rank, position int }
 	turns := make([]turn, len(waiting))
 	sums := map[int64]tree.Work{}
 	for i := range waiting {
 		e := &waiting[i]
-		turns[i] = turn{i, sums[e.Session] + s.Options.Budget.Allowance(e)}
+		earlier := sums[e.Session]
+		sum := earlier + s.Options.Budget.Allowance(e)
 		if e.Session != 0 {
-			sums[e.Session] = turns[i].work
+			sums[e.Session] = sum
+		}
+		turns[i] = turn{class: s.classOf(sum), rank: i, position: i}
+		if earlier == 0 && min(turns[i].class, topClass) == favored {
+			turns[i].class = -1
+		}
+		if deferred[e.Session] > 0 {
+			turns[i].rank += len(waiting)
 		}
 	}
-	s.Round++
-	if s.Round%roundsPerOldest == 0 {
-		turns[s.findOldest(waiting)].work = 0
-	}
-	slices.SortFunc(turns, func(a, b turn) int { return cmp.Or(cmp.Compare(a.work, b.work), a.position-b.position) })
+	slices.SortFunc(turns, func(a, b turn) int { return cmp.Or(a.class-b.class, a.rank-b.rank) })
 	unsorted := slices.Clone(waiting)
 	for i, t := range turns {
 		waiting[i] = unsorted[t.position]
 	}
-}
-
-// findOldest returns the position of the first operation of the connection whose request has waited for the
-// most rounds, or else 0.
-func (s *Server) findOldest(entries []tree.Entry) (position int) {
-	oldest := s.Round
-	for i := range entries {
-		pending := s.Connections[s.ConnectionBySession[entries[i].Session]].Pending
-		if len(pending) > 0 && pending[0].Round < oldest {
-			position, oldest = i, pending[0].Round
-		}
-	}
-	return position
 }
 
 // maxRequestBytes limits the memory of a server's requests that are not yet executed. The code that serves

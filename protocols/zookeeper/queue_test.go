@@ -77,13 +77,41 @@ func TestExpensiveRequestsAreNotStarved(t *testing.T) {
 	b := newContendedFixture(t, 6)
 	b.call(5, expensiveCreate, false)
 	for round := 0; len(b.got[5]) == 0; round++ {
-		if round > 2*roundsPerOldest {
+		if round > 3*topClass {
 			t.Fatalf("the expensive request still waits after %d commits", round)
 		}
 		for len(b.server.Queue) < 300 {
 			b.call(6, cheapCreate, false)
 		}
 		b.commitHeld()
+	}
+}
+
+// TestSmallerRequestsStarveNobody keeps the batches full with the smallest requests, from many sessions, each of
+// which also has older requests than the victims.
+func TestSmallerRequestsStarveNobody(t *testing.T) {
+	const firstVictim, last = 25, 34
+	for _, bytes := range []int{10, 2000} {
+		b := newContendedFixture(t, last)
+		b.server.Options.MaxBatchLength = 10
+		for id := protocols.NodeID(5); id < firstVictim; id++ {
+			for range 30 {
+				b.call(id, cheapCreate, false)
+			}
+		}
+		larger := cheapCreate
+		larger.Data = strings.Repeat("x", bytes)
+		for id := protocols.NodeID(firstVictim); id <= last; id++ {
+			b.call(id, larger, false)
+		}
+		for range 3 * topClass {
+			b.commitHeld()
+		}
+		for id := protocols.NodeID(firstVictim); id <= last; id++ {
+			if len(b.got[id]) == 0 {
+				t.Errorf("client %d still waits for its write of %d bytes", id, bytes)
+			}
+		}
 	}
 }
 

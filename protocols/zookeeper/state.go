@@ -209,8 +209,6 @@ type PendingRequest struct {
 	// Number is the sequence number, within its connection, under which the request is replicated.
 	// It is 0 if the request is waiting for earlier requests and has not been queued.
 	Number uint64
-	// Round is Server.Round at the time when the request was queued.
-	Round uint64
 }
 
 // replica returns this server's copy of the replicated state machine. It holds the tree of znodes,
