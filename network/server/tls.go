@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -67,12 +68,15 @@ func (s *server) peerIdentity() *tcp.TLSIdentity {
 // newTLSConfig returns the TLS configuration of a port for clients or operators. Each handshake
 // uses the current content of the stores. Whatever clientAuth says, a certificate that is presented must be trusted.
 func newTLSConfig(stores *keystore.Reloader, clientAuth tls.ClientAuthType) *tls.Config {
-	return &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+	return &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		liftLimit := tcp.LimitHandshake(hello.Conn)
 		credentials := stores.Current()
 		return credentials.Restrict(&tls.Config{
 			MinVersion: tls.VersionTLS12, // ZooKeeper also accepts TLS 1.2, for older clients.
 			ClientAuth: clientAuth, ClientCAs: credentials.Trusted, Certificates: []tls.Certificate{credentials.Certificate},
+			VerifyPeerCertificate: limitURIs,
 			VerifyConnection: func(state tls.ConnectionState) (err error) {
+				liftLimit()
 				if len(state.PeerCertificates) > 0 {
 					_, err = tcp.VerifyCertificate(state.PeerCertificates, credentials.Trusted, x509.ExtKeyUsageClientAuth)
 				}
@@ -80,6 +84,28 @@ func newTLSConfig(stores *keystore.Reloader, clientAuth tls.ClientAuthType) *tls
 			},
 		}), nil
 	}}
+}
+
+// maxURIs limits the URIs among the names in a client's chain of certificates. Package x509 makes 150 bytes
+// of an empty one, which has two.
+const maxURIs = 100
+
+// limitURIs rejects a chain that takes much memory. Package tls keeps it while the client stalls, and with
+// TLS 1.2 that can happen before VerifyConnection. Verifying it would not help, because anybody can add certificates to
+// the public one of another.
+func limitURIs(chain [][]byte, _ [][]*x509.Certificate) error {
+	uris := 0
+	for _, der := range chain {
+		certificate, err := x509.ParseCertificate(der)
+		if err != nil {
+			return err
+		}
+		uris += len(certificate.URIs)
+	}
+	if uris > maxURIs {
+		return fmt.Errorf("the chain of certificates names %d URIs, and the limit is %d", uris, maxURIs)
+	}
+	return nil
 }
 
 // clientTLSConfig returns the TLS configuration for ZooKeeper's clients, or nil if they use no TLS.

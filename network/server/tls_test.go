@@ -13,6 +13,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -106,7 +107,8 @@ func (s *testServer) getMetrics(certificate *tls.Certificate) string {
 		InsecureSkipVerify: true, GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate, nil },
 	})
 	defer conn.NetConn().Close()
-	io.WriteString(conn, "GET /metrics HTTP/1.0\r\n\r\n")
+	// After a long chain, this request exceeds the limit for a handshake.
+	io.WriteString(conn, "GET /metrics HTTP/1.0\r\nPadding: "+strings.Repeat("a", 4<<10)+"\r\n\r\n")
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		return ""
@@ -132,6 +134,31 @@ func TestAdminTLSFollowsTheConfiguration(t *testing.T) {
 			}
 			if got != want {
 				c.Errorf("%s: got %v, want %v", options, got, want)
+			}
+		})
+	}
+}
+
+// padded returns a trusted certificate, followed by one that nobody needs. That one has the given number of URIs.
+func (c *testCluster) padded(trusted *tls.Certificate, uris, nameBytes int) *tls.Certificate {
+	template := &x509.Certificate{URIs: slices.Repeat([]*url.URL{{Scheme: "a"}}, uris), DNSNames: []string{strings.Repeat("a", nameBytes)}}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, trusted.Leaf.PublicKey, trusted.PrivateKey)
+	c.must(err)
+	return &tls.Certificate{Certificate: [][]byte{trusted.Certificate[0], der}, PrivateKey: trusted.PrivateKey}
+}
+
+func TestChainsThatTakeMuchMemoryAreRejected(t *testing.T) {
+	for _, unified := range []string{"false", "true"} {
+		withCluster(t, func(c *testCluster) {
+			trusted := c.issue("key", c.issue("ca", nil, "127.0.0.9", 9), "127.0.0.1", 1)
+			s := c.add(1, "zab", "admin: {tls: {certificate: DIR/key, authority: DIR/ca}, needClientAuth: true, unified: "+unified+"}").start()
+			for _, test := range []struct {
+				uris, nameBytes int
+				isAccepted      bool
+			}{{maxURIs, 30 << 10, true}, {maxURIs + 1, 1, false}, {0, 33 << 10, false}} {
+				if isAccepted := s.getMetrics(c.padded(trusted, test.uris, test.nameBytes)) != ""; isAccepted != test.isAccepted {
+					c.Errorf("unified: %s, %+v: got %t", unified, test, isAccepted)
+				}
 			}
 		})
 	}

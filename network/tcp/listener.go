@@ -149,6 +149,8 @@ func findLayer[C net.Conn](conn net.Conn) (layer C, ok bool) {
 		return findLayer[C](c.NetConn())
 	case *unifiedConn:
 		return findLayer[C](c.Conn)
+	case replayConn:
+		return findLayer[C](c.Conn)
 	case *limitedConn:
 		return findLayer[C](c.Conn)
 	}

@@ -3,6 +3,7 @@ package tcp
 import (
 	"context"
 	"hash/crc32"
+	"io"
 	"net"
 	"runtime"
 	"sync/atomic"
@@ -55,6 +56,8 @@ type throttledConn struct {
 	throttle *Throttle
 	// isExempt is true once the other end has logged in.
 	isExempt atomic.Bool
+	// reader is Conn, with a limit during a TLS handshake. Only the reading goroutine uses it.
+	reader io.Reader
 	// ctx ends when the connection is closed.
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -62,12 +65,12 @@ type throttledConn struct {
 
 func (t *Throttle) wrap(conn net.Conn) *throttledConn {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &throttledConn{Conn: conn, throttle: t, ctx: ctx, cancel: cancel}
+	return &throttledConn{Conn: conn, reader: conn, throttle: t, ctx: ctx, cancel: cancel}
 }
 
 // Read implements net.Conn.
 func (c *throttledConn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
+	n, err := c.reader.Read(b)
 	if n > 0 && !c.isExempt.Load() {
 		if err := c.throttle.Pass(remoteHost(c), c.ctx.Done()); err != nil {
 			return 0, err
@@ -88,6 +91,21 @@ func AfterClose(conn net.Conn, f func()) {
 	if throttled, ok := findLayer[*throttledConn](conn); ok {
 		context.AfterFunc(throttled.ctx, f)
 	}
+}
+
+// MaxTLSHandshakeBytes suffices for a long chain of certificates. Package tls would read 256 kB, which can
+// take 20 MB to parse.
+const MaxTLSHandshakeBytes = 32 << 10
+
+// LimitHandshake makes conn end after MaxTLSHandshakeBytes, unless lift is called first. It is for the callbacks
+// of a TLS handshake on conn, and does nothing unless conn comes from a ThrottleListener.
+func LimitHandshake(conn net.Conn) (lift func()) {
+	throttled, ok := findLayer[*throttledConn](conn)
+	if !ok {
+		return func() {}
+	}
+	throttled.reader = io.LimitReader(throttled.Conn, MaxTLSHandshakeBytes)
+	return func() { throttled.reader = throttled.Conn }
 }
 
 // ThrottleListener returns a listener whose connections share a Throttle for their input, each until Protect

@@ -83,6 +83,7 @@ func (i *TLSIdentity) client(conn net.Conn, id protocols.NodeID, cluster, addres
 // happens with the first read. The name is checked later, when the peer has said which node it is.
 func (i *TLSIdentity) server(conn net.Conn) net.Conn {
 	config := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		liftLimit := LimitHandshake(conn)
 		credentials, usage := i.Stores.Current(), x509.ExtKeyUsageClientAuth
 		if i.ServerUsageSuffices {
 			usage = x509.ExtKeyUsageServerAuth
@@ -91,6 +92,7 @@ func (i *TLSIdentity) server(conn net.Conn) net.Conn {
 			MinVersion: tls.VersionTLS13, ClientAuth: tls.RequireAnyClientCert, Certificates: []tls.Certificate{credentials.Certificate},
 			SessionTicketsDisabled: true,
 			VerifyConnection: func(state tls.ConnectionState) error {
+				liftLimit()
 				return verifyChain(state.PeerCertificates, credentials.Trusted, usage)
 			},
 		}), nil

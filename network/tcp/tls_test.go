@@ -5,7 +5,9 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"quorumlab/network"
 	"quorumlab/network/keystore"
@@ -107,6 +109,27 @@ func TestPeersShowCertificates(t *testing.T) {
 }
 
 // Certificates are renewed by replacing their files while the nodes run. Broken files are ignored.
+func TestOnlyThePeersHandshakeIsLimited(t *testing.T) {
+	ours := authority(t, "test")
+	l, _ := newTLSCluster(t, ours)
+	long := strings.Repeat("a", 2*tcp.MaxTLSHandshakeBytes)
+	certificate, key, err := ours.Issue(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := tls.X509KeyPair(certificate, key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair.Certificate = append(pair.Certificate, certify(t, nil, nil, "padding", long, time.Hour).Raw)
+	conn := tls.Client(l.dial(2), &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{pair}})
+	conn.Write(helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words"))
+	if answer, err := network.ReadFrame(conn, nil, 1000); err == nil {
+		t.Fatalf("a long chain is answered %q", answer)
+	}
+	l.expectReachable(long)
+}
+
 func TestCertificatesAreReadAgain(t *testing.T) {
 	first, second := authority(t, "test"), authority(t, "test")
 	l, all := newTLSCluster(t, first)

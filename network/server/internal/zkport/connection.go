@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"os"
 	"slices"
@@ -70,6 +69,8 @@ type connection struct {
 	// sessionless is the connection's entry in the list of connections that have not requested a
 	// session or lack a required login, or nil. Port.mu guards it.
 	sessionless *list.Element
+	// handshakeBytes is the connection's part of Port.handshakeBytes. Port.mu guards it.
+	handshakeBytes int
 	// awaitsSlot is true while the connection waits for a permit to read or to decode a large request.
 	awaitsSlot atomic.Bool
 
@@ -209,14 +210,7 @@ func (c *connection) run(transport Transport) {
 	c.setReadDeadline(time.Now().Add(handshakeTimeout))
 	first, err := c.reader.Peek(4)
 	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {
-		limited := &io.LimitedReader{R: c.reader, N: maxTLSHandshakeBytes}
-		tlsConn := tls.Server(&recordConn{Conn: c.socket, reader: limited, owner: c}, c.port.config.TLS)
-		c.conn, c.reader = tlsConn, bufio.NewReaderSize(tlsConn, c.reader.Size())
-		c.port.stats.tlsHandshakes.Add(1)
-		err = tlsConn.Handshake()
-		limited.N = math.MaxInt64
-		c.port.stats.tlsHandshakes.Add(-1)
-		if err == nil {
+		if err = c.startTLS(); err == nil {
 			first, err = c.reader.Peek(4)
 		}
 	}

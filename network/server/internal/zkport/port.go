@@ -181,6 +181,8 @@ type Port struct {
 	// sessionless holds the connections that have not requested a session or lack a required login,
 	// the oldest first.
 	sessionless list.List
+	// handshakeBytes is the input of all unfinished TLS handshakes.
+	handshakeBytes int
 	// evicted holds the connections that have made room, and may not have released their resources yet.
 	evicted []*connection
 	// closed is true once Close was called, after which no connection is accepted.
@@ -271,8 +273,7 @@ func (p *Port) Dial() (net.Conn, error) {
 func (p *Port) add(c *connection, transport Transport) error {
 	displaced, err := p.register(c)
 	if displaced != nil {
-		displaced.close(errConnectionLimit)
-		p.recordEvicted(displaced)
+		p.evict(displaced)
 	}
 	if err != nil {
 		c.close(err)
@@ -282,8 +283,9 @@ func (p *Port) add(c *connection, transport Transport) error {
 	return nil
 }
 
-// recordEvicted makes Close wait for a connection that is no longer registered.
-func (p *Port) recordEvicted(c *connection) {
+// evict closes a connection that is no longer registered, and makes Close wait for it.
+func (p *Port) evict(c *connection) {
+	c.close(errConnectionLimit)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.evicted = slices.DeleteFunc(p.evicted, func(earlier *connection) bool {
@@ -373,6 +375,7 @@ func (p *Port) unregister(c *connection) {
 		return
 	}
 	delete(p.conns, c)
+	p.releaseHandshake(c)
 	if p.connsByAddress[c.address]--; p.connsByAddress[c.address] == 0 {
 		delete(p.connsByAddress, c.address)
 	}

@@ -1,10 +1,31 @@
 package zkport
 
 import (
+	"bufio"
+	"crypto/tls"
 	"encoding/binary"
 	"io"
 	"net"
+
+	"quorumlab/network/tcp"
 )
+
+// startTLS carries out the TLS handshake. From then on, c.conn and c.reader use TLS.
+func (c *connection) startTLS() error {
+	records := &recordConn{Conn: c.socket, reader: io.LimitReader(c.reader, tcp.MaxTLSHandshakeBytes), owner: c}
+	unlimited := c.reader
+	tlsConn := tls.Server(records, c.port.config.TLS)
+	c.conn, c.reader = tlsConn, bufio.NewReaderSize(tlsConn, c.reader.Size())
+	c.port.stats.tlsHandshakes.Add(1)
+	err := tlsConn.Handshake()
+	c.port.stats.tlsHandshakes.Add(-1)
+	records.reader = unlimited
+	records.isEstablished = true
+	c.port.mu.Lock()
+	defer c.port.mu.Unlock()
+	c.port.releaseHandshake(c)
+	return err
+}
 
 // recordsPerTurn is how many TLS records a client with a session may send for each pass of the throttle.
 // Back-pressure limits only requests, but a record may as well be an update of the keys, which costs more.
@@ -16,6 +37,8 @@ type recordConn struct {
 	// reader has already buffered the first bytes.
 	reader io.Reader
 	owner  *connection
+	// isEstablished is true once the handshake has ended.
+	isEstablished bool
 	// header[:headerBytes] is what has arrived of the next record's header, which ends with the body's length.
 	header      [5]byte
 	headerBytes int
@@ -34,6 +57,11 @@ func (r *recordConn) Read(into []byte) (int, error) {
 	r.countRecords(into[:n])
 	if err := r.awaitTurns(); err != nil {
 		return 0, err
+	}
+	if !r.isEstablished {
+		for _, displaced := range r.owner.port.chargeHandshake(r.owner, n) {
+			r.owner.port.evict(displaced)
+		}
 	}
 	return n, err
 }

@@ -36,6 +36,33 @@ func TestHandshakeWaitsForItsTurn(t *testing.T) {
 	})
 }
 
+func TestLargeHandshakesMakeRoom(t *testing.T) {
+	config := withTLS(t)
+	config.Limits.PerAddress = -1
+	runInVirtualTime(t, config, func(t *testing.T, s *fixture) {
+		known := s.securePipe()
+		known.write(connectRequest())
+		known.read()
+		// The record has 16 KiB, and begins a ClientHello that is longer.
+		record := append([]byte{0x16, 3, 1, 0x40, 0, 1, 0, 0x70, 0}, make([]byte, 16<<10-4)...)
+		for range 600 {
+			here, there := net.Pipe()
+			defer here.Close()
+			if err := s.port.Accept(there, zkport.Secure); err != nil {
+				t.Fatal(err)
+			}
+			here.Write(record)
+		}
+		synctest.Wait()
+		wantEqual(t, "unfinished handshakes", s.port.Usage().Sessionless, 8<<20/len(record))
+		late := s.securePipe()
+		late.write(connectRequest())
+		late.read()
+		known.write(heartbeat())
+		known.read()
+	})
+}
+
 func TestLoginWaitsForItsTurn(t *testing.T) {
 	runInVirtualTime(t, zkport.Config{RequireAuth: []string{"digest"}}, func(t *testing.T, s *fixture) {
 		s.port.BlockLoginThrottle()

@@ -20,8 +20,9 @@ const (
 	maxUnauthenticated = 2048
 	// maxPacketBytesBeforeLogin suffices for the longest token of SASL, and fits into a connection's buffer.
 	maxPacketBytesBeforeLogin = 6 << 10
-	// maxTLSHandshakeBytes suffices for a long chain of certificates. Package tls would read 256 kB.
-	maxTLSHandshakeBytes = 32 << 10
+	// maxTotalHandshakeBytes limits the input of all unfinished TLS handshakes. Package tls keeps each
+	// ClientHello, which can take 17 times as much memory as its bytes.
+	maxTotalHandshakeBytes = maxUnauthenticated * (4 << 10)
 	// maxRequestsBeforeLogin is how many requests may precede the login.
 	maxRequestsBeforeLogin = 64
 )
@@ -104,7 +105,37 @@ func (p *Port) chooseVictim(address string) (*connection, error) {
 		return nil, errAddressLimit
 	}
 	if len(p.conns) >= limits.Connections+SpareConnections || authenticates && p.sessionless.Len() >= maxUnauthenticated {
-		return tcp.FirstOfBusiestHost(&p.sessionless, func(c *connection) string { return c.address }).Value.(*connection), nil
+		return p.firstSessionless(), nil
 	}
 	return nil, nil
+}
+
+// firstSessionless returns the connection without a session that is the first to make room. There must be
+// one, and the caller holds p.mu.
+func (p *Port) firstSessionless() *connection {
+	return tcp.FirstOfBusiestHost(&p.sessionless, func(c *connection) string { return c.address }).Value.(*connection)
+}
+
+// chargeHandshake counts input for the TLS handshake of c. It returns the connections that must make room,
+// for the caller to close. c may be among them.
+func (p *Port) chargeHandshake(c *connection, bytes int) (displaced []*connection) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if c.sessionless == nil { // It has been evicted.
+		return nil
+	}
+	c.handshakeBytes += bytes
+	p.handshakeBytes += bytes
+	for p.handshakeBytes > maxTotalHandshakeBytes {
+		victim := p.firstSessionless()
+		p.unregister(victim)
+		displaced = append(displaced, victim)
+	}
+	return displaced
+}
+
+// releaseHandshake stops counting the input for the TLS handshake of c. The caller holds p.mu.
+func (p *Port) releaseHandshake(c *connection) {
+	p.handshakeBytes -= c.handshakeBytes
+	c.handshakeBytes = 0
 }
