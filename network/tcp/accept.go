@@ -41,8 +41,8 @@ type acceptor struct {
 
 // run accepts connections until ctx ends or the listener is closed, and returns when all its
 // handshakes have ended. A new connection has a short time to complete its handshake. If too many
-// are doing so, the oldest of the host with the most is closed. So neither a flood of connections nor a
-// silent one locks out a peer.
+// are doing so, the oldest of the host with the most is closed, and the hosts of peers are spared. So neither a
+// flood of connections nor a silent one locks out a peer.
 func (a *acceptor) run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -51,6 +51,7 @@ func (a *acceptor) run(ctx context.Context) {
 	defer acceptErrors.Flush()
 	a.failedLogins = NewLimitedLog(a.driver.log, slog.LevelWarn, "a peer's login failed", 5)
 	defer a.failedLogins.Flush()
+	a.unauthenticated.knownNetworks = a.driver.peerNetworks
 	throttle := NewThrottle()
 	for pause := time.Duration(0); config.Listener != nil && Sleep(ctx, pause); {
 		switch conn, err := config.Listener.Accept(); {

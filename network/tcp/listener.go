@@ -20,6 +20,28 @@ type connectionList struct {
 	conns list.List
 	// protected holds the connections that count too, but are never evicted.
 	protected map[*list.Element]bool
+	// knownNetworks, if not nil, returns the results of networkOf for the hosts that are expected to connect.
+	knownNetworks func() map[netip.Prefix]bool
+}
+
+// chooseVictim returns the connection that must make room. A flood from many addresses has no busiest host,
+// so all unknown hosts count as one before a known host loses a connection. The caller holds c.mu.
+func (c *connectionList) chooseVictim() *list.Element {
+	victim := FirstOfBusiestHost(&c.conns, remoteHost)
+	if c.knownNetworks == nil {
+		return victim
+	}
+	known := c.knownNetworks()
+	knownHost := func(conn net.Conn) string {
+		if host := remoteHost(conn); known[networkOf(host)] {
+			return host
+		}
+		return ""
+	}
+	if knownHost(victim.Value.(net.Conn)) == "" {
+		return victim
+	}
+	return FirstOfBusiestHost(&c.conns, knownHost)
 }
 
 // add appends conn to the list and returns its element. It first closes and removes connections
@@ -28,7 +50,7 @@ func (c *connectionList) add(conn net.Conn, maxConnections int) *list.Element {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.conns.Len()+len(c.protected) >= maxConnections {
-		c.conns.Remove(FirstOfBusiestHost(&c.conns, remoteHost)).(net.Conn).Close() // The goroutine that serves the connection gets an error.
+		c.conns.Remove(c.chooseVictim()).(net.Conn).Close() // The goroutine that serves the connection gets an error.
 	}
 	return c.conns.PushBack(conn)
 }

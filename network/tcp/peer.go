@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -63,7 +64,9 @@ type peer struct {
 	mu sync.Mutex
 	// address is the peer's entry in Config.Peers, or "" if it has none.
 	address string
-	state   connectionState
+	// lastHost is the IP address at the other end of the last established connection, or "".
+	lastHost string
+	state    connectionState
 	// stream is the established connection, or nil.
 	stream *stream
 	out    outbox
@@ -138,6 +141,22 @@ func (d *Driver) addresses() map[protocols.NodeID]string {
 		}
 	}
 	return addresses
+}
+
+// peerNetworks returns the results of networkOf for the IP addresses at which peers are configured or were last
+// connected. It does not wait for DNS.
+func (d *Driver) peerNetworks() map[netip.Prefix]bool {
+	networks := map[netip.Prefix]bool{}
+	for _, p := range d.currentPeers() {
+		p.mu.Lock()
+		networks[networkOf(p.lastHost)] = true
+		p.mu.Unlock()
+		for _, address := range SplitAddresses(p.currentAddress()) {
+			host, _, _ := net.SplitHostPort(address)
+			networks[networkOf(host)] = true
+		}
+	}
+	return networks
 }
 
 // currentAddress returns p.address.
@@ -349,6 +368,7 @@ func dialErrorLevel(reason error) slog.Level {
 // holds p.mu.
 func (p *peer) startStream(conn net.Conn, processID uint64, identity bootstrap.Identity, dialed bool) {
 	p.state = stateConnected
+	p.lastHost = remoteHost(conn)
 	p.stats.Connects++
 	p.driver.log.Info("a peer has connected", "peer", p.id, "address", conn.RemoteAddr().String())
 	p.stream = newStream(p, conn, processID, dialed)

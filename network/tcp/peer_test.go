@@ -301,6 +301,39 @@ func TestFloodEvictsOnlyTheOldestHandshake(t *testing.T) {
 	})
 }
 
+// connFrom is a connection that comes from a given IP address.
+type connFrom struct {
+	net.Conn
+	host string
+}
+
+func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.host)} }
+
+func TestFloodFromManyHostsSparesThoseOfPeers(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.config.Limits.MaxUnauthenticated = 4
+		f.config.Peers[3] = "three|10.0.0.3:1"
+		f.start()
+		openFrom := func(host string) *peerEnd {
+			near, far := f.newPipe()
+			f.listener.conns <- connFrom{near, host}
+			return far
+		}
+		connect := func(p *peerEnd, id protocols.NodeID) *peerEnd {
+			h := hello{VersionLow: ProtocolVersion, VersionHigh: ProtocolVersion, From: id, To: 2, Cluster: "test", ProcessID: firstProcess}
+			return p.write(h.encode()).confirm()
+		}
+		connect(openFrom("10.0.0.1"), 1).disconnect()
+		returning, configured := openFrom("10.0.0.1"), openFrom("10.0.0.3")
+		for i := range 10 {
+			openFrom(fmt.Sprint("127.0.0.", i))
+		}
+		f.expectOpenConns(4)
+		connect(returning, 1)
+		connect(configured, 3)
+	})
+}
+
 func TestAcceptErrorsOnlyPauseTheListener(t *testing.T) {
 	withDriver(t, func(f *fixture) {
 		for range 20 {
