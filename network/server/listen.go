@@ -136,7 +136,8 @@ func (s *server) listenForAdmins() error {
 		access.IsPublic, access.Audit = zkport.IsPublicCommand, s.port.AuditAdmin
 		access.IsAdministrator = func(login string) bool { return s.port.IsSuperuser(login) || c.HTTP.RootACL && s.port.OwnsRoot(login) }
 	}
-	s.serveHTTP(s.withAdminTLS(tcp.LimitListener(tcp.ThrottleListener(listener), s.connectionLimits.Admin)), s.admin.GuardAdmin(handler, access))
+	s.adminListener = tcp.LimitListener(tcp.ThrottleListener(listener), s.connectionLimits.Admin)
+	s.serveHTTP(s.withAdminTLS(s.adminListener), s.admin.GuardAdmin(handler, access))
 	return nil
 }
 

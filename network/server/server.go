@@ -98,6 +98,8 @@ type server struct {
 	// portListeners are the listeners for ZooKeeper's clients.
 	portListeners []io.Closer
 	httpServers   []*http.Server
+	// adminListener is that of the admin port, below its TLS, or nil.
+	adminListener *tcp.LimitedListener
 	// closers holds the HTTP listeners and the audit log file, which are closed when the server
 	// shuts down.
 	closers []io.Closer
@@ -283,6 +285,9 @@ const drainTimeout = 3 * time.Second
 func (s *server) drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
+	if s.adminListener != nil {
+		context.AfterFunc(ctx, s.adminListener.CloseConnections)
+	}
 	var wg sync.WaitGroup
 	for _, httpServer := range s.httpServers {
 		wg.Go(func() { httpServer.Shutdown(ctx) })
@@ -297,6 +302,9 @@ func (s *server) drain() {
 
 // close closes all listeners and files of the server, and stops the node.
 func (s *server) close() {
+	if s.adminListener != nil {
+		s.adminListener.CloseConnections()
+	}
 	for _, httpServer := range s.httpServers {
 		httpServer.Close()
 	}

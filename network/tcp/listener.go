@@ -113,21 +113,34 @@ func (c *connectionList) remove(element *list.Element) {
 // LimitListener returns a listener that keeps at most maxConnections connections open. A further
 // connection closes the one that has been silent longest among those of the host with the most. So neither
 // a flood nor idle connections lock out a client that sends its request right away.
-func LimitListener(listener net.Listener, maxConnections int) net.Listener {
-	return &limitedListener{Listener: listener, maxConnections: maxConnections, open: connectionList{protected: map[*list.Element]bool{}}}
+func LimitListener(listener net.Listener, maxConnections int) *LimitedListener {
+	return &LimitedListener{Listener: listener, maxConnections: maxConnections, open: connectionList{protected: map[*list.Element]bool{}}}
 }
 
-// limitedListener is a listener that keeps a bounded number of connections open. To make room for a
+// LimitedListener is a listener that keeps a bounded number of connections open. To make room for a
 // new one, it closes the one that has been silent longest.
-type limitedListener struct {
+type LimitedListener struct {
 	net.Listener
 	maxConnections int
 	open           connectionList
 }
 
+// CloseConnections closes all open connections. Unlike the Close of a TLS connection on top of one, this
+// never waits for a caller who reads nothing.
+func (l *LimitedListener) CloseConnections() {
+	l.open.mu.Lock()
+	defer l.open.mu.Unlock()
+	for element := l.open.conns.Front(); element != nil; element = element.Next() {
+		element.Value.(net.Conn).Close()
+	}
+	for element := range l.open.protected {
+		element.Value.(net.Conn).Close()
+	}
+}
+
 // Accept implements net.Listener. It fails only when the listener is closed: after any other error,
 // such as a lack of descriptors or of memory, it pauses and tries again.
-func (l *limitedListener) Accept() (net.Conn, error) {
+func (l *LimitedListener) Accept() (net.Conn, error) {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		conn, err := l.Listener.Accept()
 		if err == nil {

@@ -77,3 +77,22 @@ func TestClosedConnectionLeavesTheThrottle(t *testing.T) {
 		t.Errorf("got %v, want %v", err, net.ErrClosed)
 	}
 }
+
+func TestCloseConnectionsSparesNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		listener := tcp.LimitListener(tcp.ThrottleListener(&nextListener{next: &remoteConn{}}), 4)
+		var closed atomic.Int64
+		for i := range 2 {
+			conn, _ := listener.Accept()
+			tcp.AfterClose(conn, func() { closed.Add(1) })
+			if i == 0 {
+				tcp.Protect(conn)
+			}
+		}
+		listener.CloseConnections()
+		synctest.Wait()
+		if closed.Load() != 2 {
+			t.Errorf("%d of 2 connections are closed", closed.Load())
+		}
+	})
+}

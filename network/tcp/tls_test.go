@@ -108,7 +108,6 @@ func TestPeersShowCertificates(t *testing.T) {
 	l.expectReachable("secured still")
 }
 
-// Certificates are renewed by replacing their files while the nodes run. Broken files are ignored.
 func TestOnlyThePeersHandshakeIsLimited(t *testing.T) {
 	ours := authority(t, "test")
 	l, _ := newTLSCluster(t, ours)
@@ -130,6 +129,7 @@ func TestOnlyThePeersHandshakeIsLimited(t *testing.T) {
 	l.expectReachable(long)
 }
 
+// Certificates are renewed by replacing their files while the nodes run. Broken files are ignored.
 func TestCertificatesAreReadAgain(t *testing.T) {
 	first, second := authority(t, "test"), authority(t, "test")
 	l, all := newTLSCluster(t, first)
