@@ -72,6 +72,11 @@ var codeByRefusal = map[string]tree.Code{
 	protocols.Conflict: tree.ReconfigInProgress, protocols.NoQuorum: tree.NewConfigNoQuorum, protocols.Aborted: tree.BadArguments,
 }
 
+// maxUnauthorizedReconfigBytes is the Request.Size up to which a membership change is validated before the
+// client's permission is checked, as in ZooKeeper. The leader does that for the clients of all servers, ahead
+// of its other work, and a long request takes milliseconds.
+const maxUnauthorizedReconfigBytes = 1 << 10
+
 // onReconfigRequest passes a client's request for a membership change (ZooKeeper's reconfig) to the
 // leader, or rejects it if reconfiguration is disabled. The client's connection c must have no
 // other pending requests.
@@ -81,6 +86,8 @@ func (s *Server) onReconfigRequest(now time.Duration, client protocols.NodeID, c
 		code = tree.ReconfigDisabled
 	} else if len(s.Options.Specs) == 0 {
 		code = tree.Unimplemented // A standalone ZooKeeper responds in the same way.
+	} else if request.Size() > maxUnauthorizedReconfigBytes && !s.tree().MayConfigure(c.Session) {
+		code = tree.NoAuth
 	}
 	if code != tree.OK {
 		s.Connections[client] = *c
@@ -308,9 +315,9 @@ func (s *Server) wantedConfig() string {
 
 // VotersToConfigure returns, in increasing order, the servers whose configuration files must all name
 // each other before a client's membership change: the current voters, and those that a valid change
-// would add. It returns nil if addresses are replicated.
+// would add. It returns nil if addresses are replicated, or if clients may not change the members.
 func (s *Server) VotersToConfigure(change ReconfigRequest) []protocols.NodeID {
-	if s.Options.AddsServers {
+	if s.Options.AddsServers || !s.Options.ReconfigEnabled {
 		return nil
 	}
 	text, _ := s.tree().Configuration()

@@ -66,6 +66,9 @@ func TestClientsChangeMembers(t *testing.T) {
 		{name: "observer", change: ReconfigRequest{Joining: "server.9=d:1:2:observer;9", FromVersion: -1}, voters: []protocols.NodeID{1, 2, 3}, wantData: "server.9=d:1:2:observer;0.0.0.0:9\n"},
 		{name: "all", change: ReconfigRequest{Members: "server.3=c:1:2\nserver.2=b:1:2", FromVersion: -1}, voters: []protocols.NodeID{2, 3}, wantData: "server.2=b:1:2:participant\nserver.3"},
 		{name: "user", user: true, change: ReconfigRequest{Leaving: "3", FromVersion: -1}, code: tree.NoAuth},
+		{name: "user's nonsense", user: true, change: ReconfigRequest{Joining: "some thing", FromVersion: -1}, code: tree.BadArguments},
+		{name: "user's long request", user: true, change: ReconfigRequest{Joining: strings.Repeat("x", 1000), FromVersion: -1}, code: tree.NoAuth},
+		{name: "long request", change: ReconfigRequest{Joining: strings.Repeat("x", 1000), FromVersion: -1}, code: tree.BadArguments},
 		{name: "version", change: ReconfigRequest{Leaving: "3", FromVersion: 99}, code: tree.BadVersion},
 		{name: "nonsense", change: ReconfigRequest{Joining: "some thing", FromVersion: -1}, code: tree.BadArguments},
 		{name: "no port for clients", change: ReconfigRequest{Joining: "server.4=d:1:2", FromVersion: -1}, code: tree.BadArguments},
@@ -270,6 +273,17 @@ func TestServerReportsThatItsAddressDiffers(t *testing.T) {
 		}
 		if (len(out) == 1) != differs {
 			t.Errorf("%s: the effects are %v", own, out)
+		}
+	}
+}
+
+// TestDisabledReconfigNeedsNoCheck checks that a request that will be refused makes the server contact no peer.
+func TestDisabledReconfigNeedsNoCheck(t *testing.T) {
+	b := newReconfigFixture(t)
+	for _, isEnabled := range []bool{true, false} {
+		b.server.Options.ReconfigEnabled = isEnabled
+		if voters := b.server.VotersToConfigure(ReconfigRequest{Leaving: "3"}); (len(voters) > 0) != isEnabled {
+			t.Errorf("with ReconfigEnabled = %t, the servers %v are checked", isEnabled, voters)
 		}
 	}
 }

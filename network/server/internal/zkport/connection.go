@@ -71,7 +71,7 @@ type connection struct {
 	sessionless *list.Element
 	// handshakeBytes is the connection's part of Port.handshakeBytes. Port.mu guards it.
 	handshakeBytes int
-	// awaitsSlot is true while the connection waits for a permit to read or to decode a large request.
+	// awaitsSlot is true while the connection waits for a permit to read, decode or check a request.
 	awaitsSlot atomic.Bool
 
 	mu sync.Mutex
@@ -401,7 +401,7 @@ func (c *connection) readLoop() error {
 				a.code = tree.MarshallingError
 			case !a.op.IsListing() && replicatedBytes(&call) > int(c.port.config.Limits.Packet)+maxGrowthBytes:
 				a.code = tree.BadArguments
-			case a.op == tree.Reconfigure && !c.port.allVotersKnown(c.driver, call.Reconfig):
+			case a.op == tree.Reconfigure && !c.allVotersKnown(call.Reconfig):
 				a.code = tree.BadArguments
 			}
 			if a.code != tree.OK {

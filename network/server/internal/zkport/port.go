@@ -147,6 +147,9 @@ type Port struct {
 	readSlots chan struct{}
 	// multiSlots is a semaphore that bounds the number of long multis that are decoded and wait for the node.
 	multiSlots chan struct{}
+	// reconfigSlot is the one permit to check a membership change. It guards nextReconfig, the earliest time for that.
+	reconfigSlot chan struct{}
+	nextReconfig time.Time
 	// packetBuffers holds the buffers for requests that do not fit into a connection's own.
 	packetBuffers bufferpool.Pool
 	// output counts the memory of all queued responses and watch events, including large responses
@@ -212,6 +215,7 @@ func New(config Config) *Port {
 		largeInFlight:        budget{limit: int64(min(limits.RequestBytes, maxLargeInFlightBytes))},
 		readSlots:            make(chan struct{}, max(minReadSlots, limits.RequestBytes/int(limits.Packet))),
 		multiSlots:           make(chan struct{}, maxDecodedMultis),
+		reconfigSlot:         make(chan struct{}, 1),
 		output:               budget{limit: int64(limits.Queue)},
 		encodingBuffer:       make(chan []byte, 1),
 		wordAnswers:          map[string]*metric.Coalescer[*sharedBody]{},
@@ -447,15 +451,24 @@ func (p *Port) outstanding() (requests int) {
 
 // allVotersKnown reports whether every server knows the address of every node that would vote after
 // a membership change. A server that did not could not follow that node.
-func (p *Port) allVotersKnown(driver *tcp.Driver, change zookeeper.ReconfigRequest) bool {
+//
+// Any client can ask for this check, which connects to each peer. File descriptors are reserved for only one
+// such connection per peer, and a node that runs out of them stops. So the checks take turns.
+func (c *connection) allVotersKnown(change zookeeper.ReconfigRequest) bool {
+	p := c.port
+	turn := slot{semaphore: p.reconfigSlot}
+	if !c.acquire(&turn) {
+		return false
+	}
+	defer turn.release()
 	var voters []protocols.NodeID
-	if !p.inspect(func(s inspectableServer) { voters = s.VotersToConfigure(change) }) {
+	if !p.inspectPaced(&p.nextReconfig, func(s inspectableServer) { voters = s.VotersToConfigure(change) }) {
 		p.reconfigRefusals.Log("reason", "the node is too busy to check the change", "hint", "try again")
 		return false
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
-	node, unknownPeer := driver.FindMissingAddress(ctx, voters)
+	node, unknownPeer := c.driver.FindMissingAddress(ctx, voters)
 	if node != 0 {
 		p.reconfigRefusals.Log("reason", fmt.Sprintf("node %d does not know the address of node %d", node, unknownPeer),
 			"hint", "add it to that node's peers (server.N in a zoo.cfg), and then send that node SIGHUP")

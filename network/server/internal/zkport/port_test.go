@@ -41,8 +41,8 @@ type fakeNode struct {
 	gone   chan protocols.NodeID
 	// backlogged gets a token for a Backlogged, if it has room.
 	backlogged chan struct{}
-	// onStatus and onDump, if not nil, are called by Status and Dump.
-	onStatus, onDump func()
+	// onStatus, onDump and onVoters, if not nil, are called by Status, Dump and VotersToConfigure.
+	onStatus, onDump, onVoters func()
 }
 
 func (p *fakeNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
@@ -105,7 +105,12 @@ func (p *fakeNode) Status() service.Status {
 	return p.status
 }
 
-func (p *fakeNode) VotersToConfigure(service.ReconfigRequest) []protocols.NodeID { return p.voters }
+func (p *fakeNode) VotersToConfigure(service.ReconfigRequest) []protocols.NodeID {
+	if p.onVoters != nil {
+		p.onVoters()
+	}
+	return p.voters
+}
 
 func (p *fakeNode) Dump() service.Dump {
 	if p.onDump != nil {

@@ -176,12 +176,12 @@ const pauseFactor = 4
 // maxPause limits that pause. An inspection during which the process was stopped must not silence ruok for longer.
 const maxPause = 2 * time.Second
 
-// inspectPaced is inspect for work that grows with the node's state and that an unauthenticated client can ask for. It
+// inspectPaced is inspect for work that may take long and that a client without any rights can ask for. It
 // waits until *next and then advances it, so that such work leaves most of the event loop's time to the
 // node. Calls with the same next must not overlap.
-func (p *Port) inspectPaced(next *time.Time, f func(inspectableServer)) {
+func (p *Port) inspectPaced(next *time.Time, f func(inspectableServer)) bool {
 	time.Sleep(time.Until(*next))
-	p.inspect(func(s inspectableServer) {
+	return p.inspect(func(s inspectableServer) {
 		start := time.Now()
 		f(s)
 		*next = time.Now().Add(min(pauseFactor*time.Since(start), maxPause))

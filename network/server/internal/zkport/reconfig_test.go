@@ -1,0 +1,46 @@
+package zkport_test
+
+import (
+	"context"
+	"net"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"quorumlab/network/server/internal/zkport"
+	"quorumlab/protocols"
+	service "quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// TestReconfigChecksTakeTurns checks that the clients' requests to change the members do not connect to a peer all
+// at once, which would take the file descriptors that the disk needs.
+func TestReconfigChecksTakeTurns(t *testing.T) {
+	var checks, dials atomic.Int32
+	allSent := make(chan struct{})
+	node, config := newFakeNode(t)
+	node.voters = []protocols.NodeID{1, 2}
+	node.onVoters = func() {
+		if earlier := checks.Add(1) - 1; earlier > dials.Load() {
+			t.Errorf("a check begins after %d others, which have dialed only %d times", earlier, dials.Load())
+		}
+	}
+	config.Peers = map[protocols.NodeID]string{2: "peer:1"}
+	config.Dial = func(context.Context, string) (net.Conn, error) {
+		<-allSent
+		dials.Add(1)
+		return nil, syscall.ECONNREFUSED
+	}
+	s := start(t, zkport.Config{}, config)
+	clients := make([]*client, 20)
+	for i := range clients {
+		clients[i], _ = s.connect(service.ConnectRequest{Timeout: 5000})
+		clients[i].write(call(1, tree.Reconfigure))
+	}
+	close(allSent)
+	for _, c := range clients {
+		if got := c.answer(tree.Reconfigure); got.Result.Code != tree.OK {
+			t.Errorf("the change is refused with %d", got.Result.Code)
+		}
+	}
+}
