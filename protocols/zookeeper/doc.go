@@ -55,8 +55,7 @@
 //   - Editing the server.N lines and restarting in turn changes the voters only once enough of the
 //     files agree (resize.go). In ZooKeeper each server counts votes by its own file.
 //   - A reconfig request without permission gets NoAuth even if the new members have no quorum.
-//     So does one of more than about 700 bytes, even if it is invalid.
-//     ZooKeeper reports NewConfigNoQuorum first.
+//     ZooKeeper reports NewConfigNoQuorum first. The same goes for an invalid one of more than about 700 bytes.
 //   - A new ensemble begins only when all its servers have been up, so that none with an
 //     empty disk can be mistaken for one that has voted. ZooKeeper needs only a majority.
 //     Until then no server serves read-only clients either.

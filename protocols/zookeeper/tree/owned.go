@@ -77,7 +77,7 @@ func (x *EphemeralIndex) count(sign int, keys ...string) {
 			work += parentWork
 		}
 		x.Count += siblings
-		setOrDelete(&x.Siblings, parent, before+siblings)
+		setOrDelete(&x.Siblings, strings.Clone(parent), before+siblings) // The name of the child may be long.
 		setOrDelete(&x.ClosingWork, session, x.ClosingWork[session]+Work(sign)*work)
 	}
 }
