@@ -119,10 +119,10 @@ func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, 
 // dropFirst returns queue without its first item. A queue that becomes empty keeps its capacity,
 // because usually only one item waits at a time.
 func dropFirst[T any](queue []T) []T {
+	clear(queue[:1]) // The array would keep the item in memory.
 	if len(queue) > 1 {
 		return queue[1:]
 	}
-	clear(queue)
 	return queue[:0]
 }
 

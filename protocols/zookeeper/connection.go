@@ -201,13 +201,21 @@ func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outco
 	if c.Attachment != outcome.Attachment || len(c.Pending) == 0 || c.Pending[0].Number != outcome.Number {
 		return
 	}
-	request := c.Pending[0].Request.(Request)
-	c.Pending, c.Number = c.Pending[1:], max(c.Number, outcome.Number)
+	request := c.popPending()
+	c.Number = max(c.Number, outcome.Number)
 	if request.Operation.Op == tree.Authenticate && outcome.Result.Code == tree.OK {
 		c.Identities, _ = tree.AddIdentities(c.Identities, request.Operation.Identities)
 	}
 	s.Connections[client] = c
 	s.respond(client, &c, &request, outcome.Zxid, outcome.Result, out)
+}
+
+// popPending removes and returns the connection's oldest pending request.
+func (c *Connection) popPending() Request {
+	request := c.Pending[0].Request.(Request)
+	c.Pending[0] = PendingRequest{} // The slice's array would keep the request in memory, where no limit counts it.
+	c.Pending = c.Pending[1:]
+	return request
 }
 
 // maxStepReadWork limits the reads that have waited behind writes, and are all due in the step that applies

@@ -232,8 +232,7 @@ func (s *Server) onReconfigRejected(now time.Duration, rejection *ReconfigReject
 	if !here || c.Attachment != rejection.Entry.Attachment || !c.awaitsReconfig() {
 		return
 	}
-	request := c.Pending[0].Request.(Request)
-	c.Pending = c.Pending[1:]
+	request := c.popPending()
 	s.Connections[id] = c
 	s.respond(id, &c, &request, s.tree().Zxid, tree.Result{Op: tree.Reconfigure, Code: rejection.Code}, out)
 	s.processPending(now, id, maxStepReadWork, out)

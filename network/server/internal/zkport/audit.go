@@ -234,6 +234,7 @@ func (c *connection) audit(out []outgoingMessage, unanswered []pendingRequest) {
 	for _, r := range out {
 		if answer, ok := r.message.(zookeeper.Response); ok {
 			add(r.request, &answer.Result)
+			r.request.audited = nil // The array of c.pending would keep it in memory, where no limit counts it.
 		}
 	}
 	for i := range unanswered {

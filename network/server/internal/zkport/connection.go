@@ -116,7 +116,7 @@ type connection struct {
 	timeout int32
 	// lastZxid is the highest zxid in a response or a watch event for the client.
 	lastZxid int64
-	// lastAnswered is the request that was answered last.
+	// lastAnswered holds the opcode and the xid of the request that was answered last.
 	lastAnswered pendingRequest
 	stats        requestStats
 }
@@ -416,6 +416,7 @@ func (c *connection) readLoop() error {
 		}
 		c.deliver(calls, requests, bytes)
 		clear(calls)
+		clear(requests)
 	}
 	return errConnectionClosed
 }

@@ -132,7 +132,8 @@ func (c *connection) popAnswered() *pendingRequest {
 		return &pendingRequest{}
 	}
 	request := &c.pending[0]
-	c.lastAnswered, c.pending = *request, c.pending[1:]
+	c.lastAnswered = pendingRequest{op: request.op, xid: request.xid}
+	c.pending = c.pending[1:]
 	if c.admitted--; c.admitted == 0 {
 		c.port.stats.waitingSessions.Add(-1)
 	}
