@@ -93,8 +93,9 @@ func (c *Codec) AppendCanonical(dst []byte, v any) (out []byte, err error) {
 
 // AppendPieces passes the deterministic CBOR encoding of v to emit in pieces of size bytes; the
 // last may be shorter. A large value, such as a snapshot with millions of keys, is thus never
-// encoded in memory all at once, although a single string or map is. emit must not keep a piece.
-// AppendPieces returns the first error of emit, or an error if v cannot be encoded.
+// encoded in memory all at once, although a single string or the keys of a map are.
+// emit must not keep a piece. AppendPieces returns the first error of emit, or an error if v cannot
+// be encoded.
 func (c *Codec) AppendPieces(v any, size int, emit func(piece []byte) error) (err error) {
 	defer recoverFailure(&err)
 	out := &pieceWriter{size, emit}
@@ -158,7 +159,7 @@ func (s *shape) appendTagged(dst []byte, p unsafe.Pointer, depth int, out *piece
 }
 
 // appendCBOR appends to dst the CBOR encoding of the value at p, whose type s describes. If out is
-// not nil, the output is streamed: after each element of a list, the bytes collected in dst are
+// not nil, the output is streamed: after each element of a list or a map, the bytes collected in dst are
 // flushed to out. depth is the current nesting level.
 func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieceWriter) []byte {
 	switch s.kind {
@@ -196,6 +197,9 @@ func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieceWr
 		}
 		return dst
 	case mapKind:
+		if out != nil {
+			return s.streamMap(dst, s.at(p), depth, out)
+		}
 		return s.appendMap(dst, s.at(p), depth)
 	case structKind:
 		dst = appendHead(dst, majorArray, uint64(len(s.fields)))
@@ -235,6 +239,36 @@ func (s *shape) bits(p unsafe.Pointer) uint64 {
 // mapEntry locates one encoded map entry in a buffer, by byte offsets: the key is at [start:body]
 // and the value at [body:end].
 type mapEntry struct{ start, body, end int }
+
+// streamMap is like appendMap, but flushes to out after each entry, and encodes only the keys in advance.
+func (s *shape) streamMap(dst []byte, v reflect.Value, depth int, out *pieceWriter) []byte {
+	dst = appendHead(dst, majorMap, uint64(v.Len()))
+	if v.Len() == 0 {
+		return dst
+	}
+	depth = deeper(depth)
+	type entry struct {
+		key  []byte
+		elem reflect.Value
+	}
+	entries := make([]entry, 0, v.Len())
+	key := reflect.New(v.Type().Key())
+	for walk := v.MapRange(); walk.Next(); {
+		key.Elem().SetIterKey(walk)
+		elem := reflect.New(v.Type().Elem())
+		elem.Elem().SetIterValue(walk)
+		entries = append(entries, entry{s.key.appendCBOR(nil, key.UnsafePointer(), depth, nil), elem})
+	}
+	slices.SortFunc(entries, func(a, b entry) int { return bytes.Compare(a.key, b.key) })
+	for _, e := range entries {
+		dst = append(dst, e.key...)
+		dst = s.elem.appendCBOR(dst, e.elem.UnsafePointer(), depth, out)
+		if len(dst) >= out.size {
+			dst = out.flush(dst)
+		}
+	}
+	return dst
+}
 
 // appendMap appends the entries of a map in the order of their encoded keys.
 func (s *shape) appendMap(dst []byte, v reflect.Value, depth int) []byte {

@@ -25,7 +25,7 @@ type Session struct {
 
 const (
 	// maxSessions limits the open sessions, so that a client that keeps opening them cannot exhaust
-	// memory. It suffices for a large ZooKeeper ensemble, and takes about 20 MB.
+	// memory. It suffices for a large ZooKeeper ensemble, and takes about 20 MB, or 400 MB with the longest identities.
 	maxSessions = 100_000
 	// maxIdentityBytes limits the total size of the identities, such as user names, under which one
 	// session is authenticated. It suffices for dozens of users, or for the longest names in
