@@ -103,6 +103,17 @@ func (b *budget) admit(c *connection) bool {
 	return false
 }
 
+// forget removes a closed connection from the waiters. Slow readers may keep the budget exhausted for good,
+// and a waiter keeps its connection in memory.
+func (b *budget) forget(link *tcp.Link) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.isWaiting[link] {
+		delete(b.isWaiting, link)
+		b.waiters = slices.DeleteFunc(b.waiters, func(w waiter) bool { return w.link == link })
+	}
+}
+
 // hasWaiters reports whether any client connection is blocked because the server has reached its
 // limit on memory for client traffic.
 func (b *budget) hasWaiters() bool {

@@ -105,6 +105,23 @@ func TestHerdWaitsForMemory(t *testing.T) {
 	s.wantDrops(nil)
 }
 
+// Slow readers can keep the memory for answers exhausted for good, while any number of connections come and go.
+func TestClosedConnectionsDoNotWaitForMemory(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Queue: 50 << 10, StallTimeout: time.Hour}}, func(t *testing.T, s *fixture) {
+		s.node.data = strings.Repeat("x", 60<<10)
+		holder, staying, leaving := s.unbuffered(time.Hour), s.unbuffered(time.Hour), s.unbuffered(time.Hour)
+		holder.send(list(1))
+		staying.send(list(2))
+		leaving.send(list(3))
+		wantEqual(t, "waiters", s.port.Usage().Waiters, 2)
+		leaving.conn.Close()
+		advance(time.Millisecond)
+		wantEqual(t, "waiters after one has left", s.port.Usage().Waiters, 1)
+		holder.answer(tree.GetChildren)
+		staying.answer(tree.GetChildren)
+	})
+}
+
 // Equal lists and the data of nodes take no memory per client, so a herd that reads late holds up
 // nobody.
 func TestHerdSharesLargeAnswers(t *testing.T) {

@@ -249,6 +249,8 @@ func (c *connection) run(transport Transport) {
 	c.multiSlot.release()
 	c.out, c.released = nil, true
 	c.mu.Unlock()
+	c.port.output.forget(c.link)
+	c.port.largeInFlight.forget(c.link)
 	c.link.Close()
 	c.audit(out, unanswered) // These responses will never be sent.
 }
