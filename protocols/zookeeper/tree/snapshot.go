@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/internal/pages"
 )
 
@@ -170,8 +171,10 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 	return full, errors.Join(errNodes, errOwned)
 }
 
-// Size returns the approximate size in bytes of the snapshot's znodes.
-func (s Snapshot) Size() int { return s.Nodes.Size() }
+// Size returns the approximate size in bytes of the snapshot's znodes and sessions.
+func (s Snapshot) Size() int {
+	return s.Nodes.Size() + s.Owned.Size() + ordered.Sum(s.Sessions, Session.size)
+}
 
 // Size returns the approximate memory that the batch's operations use, in bytes.
 func (b Batch) Size() int {
