@@ -261,6 +261,42 @@ func TestAwaitedSnapshotIsWrittenWithoutPauses(t *testing.T) {
 	})
 }
 
+// A client can make snapshots due in quick succession. The log then waits for them, and a node that waits for
+// too long counts its disk as stalled.
+func TestAwaitedSnapshotNeedsFewFsyncs(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		syncs := f.slowDownSnapshots()
+		f.persist(backgroundSnapshot(1, 8<<20), backgroundSnapshot(1, 1))
+		f.must(f.listener.await(1))
+		if syncs.Load() > 3 { // One may precede the wait, and each file ends with one.
+			f.t.Errorf("the log has waited for %d fsyncs", syncs.Load())
+		}
+	})
+}
+
+// A fast disk writes snapshots faster than they are removed gradually.
+func TestObsoleteSnapshotsDoNotPileUp(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		f.files.hook = func(call fileCall) error {
+			if call.is("RemoveGradually", "snapshot-") {
+				virtualtime.Sleep(1500 * time.Millisecond)
+			}
+			return nil
+		}
+		most := 0
+		for range 40 {
+			f.persist(compactBefore(1)) // This takes a second.
+			most = max(most, len(paths(f.memory, "snapshot-")))
+		}
+		virtualtime.Sleep(time.Minute) // Close waits for the last removal.
+		if most > 4 {
+			f.t.Errorf("the disk held %d snapshots", most)
+		}
+	})
+}
+
 func TestCloseAbortsASnapshot(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		f.open()

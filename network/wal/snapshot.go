@@ -20,6 +20,9 @@ const (
 	// snapshotSyncBytes is how much of a snapshot is written between two fsyncs. The fsyncs of the log
 	// wait behind at most that much data.
 	snapshotSyncBytes = 1 << 20
+	// awaitedSyncBytes takes its place while the log waits for the snapshot. The log then has no fsyncs, and
+	// its wait must depend on the disk's bandwidth, not on its latency.
+	awaitedSyncBytes = 64 << 20
 )
 
 // snapshotJob is a snapshot that is being written to its file.
@@ -32,6 +35,16 @@ type snapshotJob struct {
 	// snapshot. The snapshot is then written without pauses.
 	logIsWaiting chan struct{}
 	err          error
+}
+
+// isAwaited reports whether the log waits for the snapshot.
+func (j *snapshotJob) isAwaited() bool {
+	select {
+	case <-j.logIsWaiting:
+		return true
+	default:
+		return false
+	}
 }
 
 // errStopping aborts a snapshot because the store was closed or has failed.
@@ -113,7 +126,10 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 		if err != nil || p.bytes%snapshotSyncBytes != 0 {
 			return err
 		}
-		err = errors.Join(file.Sync(), s.throttleSnapshot(job, time.Since(start)))
+		if !job.isAwaited() || p.bytes%awaitedSyncBytes == 0 {
+			err = file.Sync()
+		}
+		err = errors.Join(err, s.throttleSnapshot(job, time.Since(start)))
 		start = time.Now()
 		return err
 	})

@@ -334,8 +334,12 @@ func (s *Store) removeFiles(obsolete obsoleteFiles) error {
 			return err
 		}
 	}
+	remove := s.fs.RemoveGradually
+	if len(obsolete.snapshots) > 1 { // They may be written faster than that removes them, and would fill the disk.
+		remove = s.fs.Remove
+	}
 	for _, snapshot := range obsolete.snapshots {
-		if err := s.fs.RemoveGradually(s.snapshotPath(snapshot)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := remove(s.snapshotPath(snapshot)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
