@@ -275,6 +275,41 @@ func TestAwaitedSnapshotNeedsFewFsyncs(t *testing.T) {
 	})
 }
 
+// Size makes an entry with the text "inflated" count as 8 MiB, as a multi counts as more than its bytes.
+func (e Entry) Size() int {
+	if e.Text == "inflated" {
+		return 8 << 20
+	}
+	return 0
+}
+
+// A node requests the next snapshot after records as large as the last. The log must not wait for all of that then.
+func TestLogKeepsPaceWithASnapshot(t *testing.T) {
+	const megabytes, perMegabyte = 160, 100 * time.Millisecond
+	withFixture(t, func(f *fixture) {
+		f.open()
+		f.files.hook = func(call fileCall) error {
+			if call.is("WriteAt", "snapshot-") {
+				virtualtime.Sleep(perMegabyte / 4)
+			}
+			return nil
+		}
+		writes := []protocols.Write{backgroundSnapshot(1, megabytes<<20)}
+		writes = append(writes, slices.Repeat([]protocols.Write{protocols.Append{Record: Entry{Text: "inflated"}}}, megabytes/8)...)
+		var longest time.Duration
+		for _, write := range append(writes, backgroundSnapshot(1, 1)) {
+			start := time.Now()
+			f.mark++
+			f.store.Persist(protocols.Persist{Mark: f.mark, Writes: []protocols.Write{write}})
+			f.must(f.listener.await(f.mark))
+			longest = max(longest, time.Since(start))
+		}
+		if longest > megabytes*perMegabyte/2 {
+			f.t.Errorf("a write has waited for %v", longest)
+		}
+	})
+}
+
 // A fast disk writes snapshots faster than they are removed gradually.
 func TestObsoleteSnapshotsDoNotPileUp(t *testing.T) {
 	withFixture(t, func(f *fixture) {

@@ -13,6 +13,9 @@ import (
 // writes it to a file of its own while the log continues, and a frame that points to the file is
 // appended once the file is complete. The log waits for a snapshot only if the snapshot is not
 // redundant, or if the next snapshot is requested.
+//
+// That wait must be short, or the node would count as failed. A node requests the next snapshot when its commands
+// since the last are about as large as that. So the log keeps pace with the snapshot, and waits in small steps.
 
 const (
 	// snapshotPieceBytes is how much of an encoded snapshot is in memory at a time.
@@ -20,9 +23,11 @@ const (
 	// snapshotSyncBytes is how much of a snapshot is written between two fsyncs. The fsyncs of the log
 	// wait behind at most that much data.
 	snapshotSyncBytes = 1 << 20
-	// awaitedSyncBytes takes its place while the log waits for the snapshot. The log then has no fsyncs, and
-	// its wait must depend on the disk's bandwidth, not on its latency.
+	// awaitedSyncBytes takes its place once the log has had to wait for the snapshot. That wait must
+	// depend on the disk's bandwidth, not on its latency.
 	awaitedSyncBytes = 64 << 20
+	// maxLeadBytes is how far the records since the beginning of a snapshot may be ahead of its file.
+	maxLeadBytes = 64 << 20
 )
 
 // snapshotJob is a snapshot that is being written to its file.
@@ -34,7 +39,30 @@ type snapshotJob struct {
 	// logIsWaiting is closed when the goroutine that writes the log begins to wait for this
 	// snapshot. The snapshot is then written without pauses.
 	logIsWaiting chan struct{}
+	// recordBytes is the size of the records since the snapshot began. Only the writer of the log uses it.
+	recordBytes uint64
+	// writtenBytes is pointer.bytes at the latest pause. Store.mu guards it.
+	writtenBytes uint64
 	err          error
+}
+
+// hurry ends the pauses of the snapshot. Only the writer of the log calls it.
+func (j *snapshotJob) hurry() {
+	if !j.isAwaited() {
+		close(j.logIsWaiting)
+	}
+}
+
+// countRecord adds a record with the given encoded size to recordBytes. The node counts the memory of the
+// decoded command instead, which may be fifteen times as much.
+func (j *snapshotJob) countRecord(record protocols.Record, bytes int) {
+	if carrier, ok := record.(protocols.CommandCarrier); ok {
+		record = carrier.ClientCommand()
+	}
+	if sized, ok := record.(protocols.Sized); ok {
+		bytes = max(bytes, sized.Size())
+	}
+	j.recordBytes += uint64(bytes)
 }
 
 // isAwaited reports whether the log waits for the snapshot.
@@ -77,11 +105,25 @@ func (s *Store) saveSnapshot(write protocols.SaveSnapshot) error {
 	return s.installSnapshot()
 }
 
+// keepPace waits while the log is too far ahead of the snapshot that is being written, if there is one.
+func (s *Store) keepPace() {
+	job := s.snapshotJob
+	if job == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for job.recordBytes > job.writtenBytes+maxLeadBytes && !s.snapshotDone {
+		job.hurry()
+		s.wake.Wait()
+	}
+}
+
 // awaitSnapshot waits until the background write of a snapshot has finished or failed, and returns
 // the record of that job.
 func (s *Store) awaitSnapshot() *snapshotJob {
 	v := s.snapshotJob
-	close(v.logIsWaiting)
+	v.hurry()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for !s.snapshotDone {
@@ -147,6 +189,8 @@ func (s *Store) throttleSnapshot(job *snapshotJob, pause time.Duration) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	job.writtenBytes = job.pointer.bytes
+	s.wake.Signal()
 	if s.isStopping() {
 		return errStopping
 	}

@@ -42,6 +42,7 @@ func (s *Store) runWriter() {
 		if err := s.purgeIfDue(purgeTimer); err != nil {
 			s.fail(err)
 		}
+		s.keepPace()
 		batch, snapshotDone := s.nextBatch()
 		if batch == nil && !snapshotDone {
 			continue
@@ -149,6 +150,9 @@ func (s *Store) applyWrite(write protocols.Write) (err error) {
 		start := s.beginFrame()
 		if s.buffer, err = s.options.Codec.AppendCanonical(s.buffer, w.Record); err != nil {
 			return err
+		}
+		if s.snapshotJob != nil {
+			s.snapshotJob.countRecord(w.Record, len(s.buffer)-start)
 		}
 		return s.endFrame(kindRecord, start)
 	case protocols.Truncate:
