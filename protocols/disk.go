@@ -126,8 +126,9 @@ type SaveSnapshot struct {
 	Before uint64
 	// Redundant is true if the previous snapshot and the log already hold the same state. The
 	// snapshot may then be written in the background: the write is reported as complete without
-	// waiting for it, and a crash may lose it while keeping later writes. The next SaveSnapshot
-	// waits until it is complete.
+	// waiting for it, and a crash may lose it while keeping later writes. It may also lose all
+	// later ones that are redundant, although the simulator's disk loses only the last. One that is not
+	// redundant waits for those before it.
 	Redundant bool
 }
 

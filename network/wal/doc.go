@@ -5,7 +5,7 @@
 //
 //   - A crash at any instant keeps a prefix of the requested writes, including at least all that
 //     were reported as durable. Each write is kept completely or not at all. The only exception is
-//     that the last redundant snapshot may be missing (see protocols.SaveSnapshot).
+//     that the last redundant snapshots may be missing (see protocols.SaveSnapshot).
 //   - Persist never waits for the disk. One goroutine writes everything that is queued with a single
 //     fsync (group commit) and then reports the mark. Other goroutines write snapshots and remove
 //     obsolete files.

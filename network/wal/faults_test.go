@@ -261,13 +261,11 @@ func TestAwaitedSnapshotIsWrittenWithoutPauses(t *testing.T) {
 	})
 }
 
-// A client can make snapshots due in quick succession. The log then waits for them, and a node that waits for
-// too long counts its disk as stalled.
 func TestAwaitedSnapshotNeedsFewFsyncs(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		f.open()
 		syncs := f.slowDownSnapshots()
-		f.persist(backgroundSnapshot(1, 8<<20), backgroundSnapshot(1, 1))
+		f.persist(backgroundSnapshot(1, 8<<20), compactBefore(1))
 		f.must(f.listener.await(1))
 		if syncs.Load() > 3 { // One may precede the wait, and each file ends with one.
 			f.t.Errorf("the log has waited for %d fsyncs", syncs.Load())
@@ -275,37 +273,24 @@ func TestAwaitedSnapshotNeedsFewFsyncs(t *testing.T) {
 	})
 }
 
-// Size makes an entry with the text "inflated" count as 8 MiB, as a multi counts as more than its bytes.
-func (e Entry) Size() int {
-	if e.Text == "inflated" {
-		return 8 << 20
-	}
-	return 0
-}
-
-// A node requests the next snapshot after records as large as the last. The log must not wait for all of that then.
-func TestLogKeepsPaceWithASnapshot(t *testing.T) {
-	const megabytes, perMegabyte = 160, 100 * time.Millisecond
+// A client can make snapshots due in quick succession, even with few and small records. A node that waited for
+// them would count its disk as stalled.
+func TestLogDoesNotWaitForThePreviousSnapshot(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		f.open()
-		f.files.hook = func(call fileCall) error {
-			if call.is("WriteAt", "snapshot-") {
-				virtualtime.Sleep(perMegabyte / 4)
-			}
-			return nil
+		syncs := f.slowDownSnapshots()
+		f.persist(appendRecord(1), backgroundSnapshot(2, 8<<20))
+		f.persist(appendRecord(2), backgroundSnapshot(3, 1))
+		f.persist(appendRecord(3), backgroundSnapshot(1, 2))
+		if f.listener.reached() != 3 {
+			f.t.Error("the log waits for a snapshot")
 		}
-		writes := []protocols.Write{backgroundSnapshot(1, megabytes<<20)}
-		writes = append(writes, slices.Repeat([]protocols.Write{protocols.Append{Record: Entry{Text: "inflated"}}}, megabytes/8)...)
-		var longest time.Duration
-		for _, write := range append(writes, backgroundSnapshot(1, 1)) {
-			start := time.Now()
-			f.mark++
-			f.store.Persist(protocols.Persist{Mark: f.mark, Writes: []protocols.Write{write}})
-			f.must(f.listener.await(f.mark))
-			longest = max(longest, time.Since(start))
+		if disk := f.afterPowerFailure(); len(disk.Log) != 3 || disk.DescribeDamage() != "" {
+			f.t.Errorf("without a snapshot the log has %d records; damage: %q", len(disk.Log), disk.DescribeDamage())
 		}
-		if longest > megabytes*perMegabyte/2 {
-			f.t.Errorf("a write has waited for %v", longest)
+		virtualtime.Sleep(time.Hour)
+		if disk := f.afterPowerFailure(); disk.First != 3 || disk.Snapshot != (Entry{Text: "xx"}) || syncs.Load() > 3 {
+			f.t.Errorf("after %d fsyncs the log begins at %d, or the last snapshot is missing", syncs.Load(), disk.First)
 		}
 	})
 }

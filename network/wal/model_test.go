@@ -157,24 +157,34 @@ func pseudorandomText(length int, seed uint64) string {
 }
 
 // prefix returns the length of the longest prefix of the writes that produces got and has at least
-// least writes, or -1 if there is none. The last snapshot may be missing if it is redundant. The
+// least writes, or -1 if there is none. The last snapshots may be missing if they are redundant. The
 // model then restarts from got.
 func (m *diskModel) prefix(got protocols.Disk, least int) int {
-	d := sim.Disk{Durable: m.start}
-	d.Durable.Log = slices.Clone(m.start.Log)
+	clone := func(d protocols.Disk) protocols.Disk {
+		d.Log, d.Damaged = slices.Clone(d.Log), slices.Clone(d.Damaged)
+		return d
+	}
+	possible := []protocols.Disk{clone(m.start)} // Each has one more snapshot than the one before it.
 	state, last := sim.Disk{}, -1
 	for n := 0; ; n++ {
-		for _, saved := range []bool{false, true} {
-			if left := (sim.Disk{Durable: d.AfterCrash(saved)}); n >= least && equalDisks(left.Durable, got) {
+		for _, disk := range possible {
+			if left := (sim.Disk{Durable: clone(disk)}); n >= least && equalDisks(left.Durable, got) {
 				state, last = sim.Disk{Durable: left.Image()}, n
 			}
 		}
 		if n == len(m.writes) {
 			break
 		}
-		d.Pending = []protocols.Persist{{Writes: m.writes[n : n+1]}}
-		d.StartSync()
-		d.CompleteSync()
+		first := 0
+		if save, ok := m.writes[n].(protocols.SaveSnapshot); save.Redundant {
+			first = len(possible)
+			possible = append(possible, clone(possible[first-1]))
+		} else if ok {
+			possible = possible[len(possible)-1:]
+		}
+		for i := first; i < len(possible); i++ {
+			possible[i].Apply(m.writes[n])
+		}
 	}
 	m.start, m.disk, m.writes, m.upTo = state.Image(), state, nil, nil
 	return last

@@ -12,10 +12,10 @@ import (
 // A snapshot can be a thousand times as large as all other writes. A separate goroutine therefore
 // writes it to a file of its own while the log continues, and a frame that points to the file is
 // appended once the file is complete. The log waits for a snapshot only if the snapshot is not
-// redundant, or if the next snapshot is requested.
+// redundant.
 //
-// That wait must be short, or the node would count as failed. A node requests the next snapshot when its commands
-// since the last are about as large as that. So the log keeps pace with the snapshot, and waits in small steps.
+// A client can make the next snapshot due long before the previous one is complete. If the log waited then, the node
+// would count as failed. So only the next snapshot waits, and a later one takes its place.
 
 const (
 	// snapshotPieceBytes is how much of an encoded snapshot is in memory at a time.
@@ -23,11 +23,9 @@ const (
 	// snapshotSyncBytes is how much of a snapshot is written between two fsyncs. The fsyncs of the log
 	// wait behind at most that much data.
 	snapshotSyncBytes = 1 << 20
-	// awaitedSyncBytes takes its place once the log has had to wait for the snapshot. That wait must
-	// depend on the disk's bandwidth, not on its latency.
+	// awaitedSyncBytes takes its place while the log or the next snapshot waits for this one. That wait
+	// must depend on the disk's bandwidth, not on its latency.
 	awaitedSyncBytes = 64 << 20
-	// maxLeadBytes is how far the records since the beginning of a snapshot may be ahead of its file.
-	maxLeadBytes = 64 << 20
 )
 
 // snapshotJob is a snapshot that is being written to its file.
@@ -36,39 +34,23 @@ type snapshotJob struct {
 	// pointer holds the number of the snapshot's file, and the size and checksum of what has been
 	// written so far.
 	pointer snapshotPointer
-	// logIsWaiting is closed when the goroutine that writes the log begins to wait for this
-	// snapshot. The snapshot is then written without pauses.
-	logIsWaiting chan struct{}
-	// recordBytes is the size of the records since the snapshot began. Only the writer of the log uses it.
-	recordBytes uint64
-	// writtenBytes is pointer.bytes at the latest pause. Store.mu guards it.
-	writtenBytes uint64
-	err          error
+	// awaited is closed when the log or the next snapshot begins to wait for this one, which is then
+	// written without pauses.
+	awaited chan struct{}
+	err     error
 }
 
 // hurry ends the pauses of the snapshot. Only the writer of the log calls it.
 func (j *snapshotJob) hurry() {
 	if !j.isAwaited() {
-		close(j.logIsWaiting)
+		close(j.awaited)
 	}
 }
 
-// countRecord adds a record with the given encoded size to recordBytes. The node counts the memory of the
-// decoded command instead, which may be fifteen times as much.
-func (j *snapshotJob) countRecord(record protocols.Record, bytes int) {
-	if carrier, ok := record.(protocols.CommandCarrier); ok {
-		record = carrier.ClientCommand()
-	}
-	if sized, ok := record.(protocols.Sized); ok {
-		bytes = max(bytes, sized.Size())
-	}
-	j.recordBytes += uint64(bytes)
-}
-
-// isAwaited reports whether the log waits for the snapshot.
+// isAwaited reports whether hurry has been called.
 func (j *snapshotJob) isAwaited() bool {
 	select {
-	case <-j.logIsWaiting:
+	case <-j.awaited:
 		return true
 	default:
 		return false
@@ -85,10 +67,19 @@ func (s *Store) snapshotPath(number uint64) string { return s.path(fmt.Sprintf(s
 // the log, saveSnapshot returns at once. Otherwise it waits for the file and makes it the current
 // snapshot.
 func (s *Store) saveSnapshot(write protocols.SaveSnapshot) error {
+	if s.nextSnapshot != nil {
+		write.Before = max(write.Before, s.nextSnapshot.Before)
+		s.nextSnapshot = nil
+	}
+	if write.Redundant && s.snapshotJob != nil {
+		s.nextSnapshot = &write
+		s.snapshotJob.hurry()
+		return nil
+	}
 	if err := s.installSnapshot(); err != nil {
 		return err
 	}
-	s.snapshotJob = &snapshotJob{SaveSnapshot: write, pointer: snapshotPointer{file: s.sequence + 1}, logIsWaiting: make(chan struct{})}
+	s.snapshotJob = &snapshotJob{SaveSnapshot: write, pointer: snapshotPointer{file: s.sequence + 1}, awaited: make(chan struct{})}
 	go func(v *snapshotJob) {
 		started := time.Now()
 		if v.err = s.writeSnapshot(v); v.err == nil && s.options.OnSnapshot != nil {
@@ -103,20 +94,6 @@ func (s *Store) saveSnapshot(write protocols.SaveSnapshot) error {
 		return nil
 	}
 	return s.installSnapshot()
-}
-
-// keepPace waits while the log is too far ahead of the snapshot that is being written, if there is one.
-func (s *Store) keepPace() {
-	job := s.snapshotJob
-	if job == nil {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for job.recordBytes > job.writtenBytes+maxLeadBytes && !s.snapshotDone {
-		job.hurry()
-		s.wake.Wait()
-	}
 }
 
 // awaitSnapshot waits until the background write of a snapshot has finished or failed, and returns
@@ -180,17 +157,15 @@ func (s *Store) writeSnapshot(job *snapshotJob) error {
 
 // throttleSnapshot sleeps for pause between two pieces of a snapshot that is being written in the
 // background, so that the snapshot does not slow down the write-ahead log. It returns early if the
-// log's writer is waiting for this snapshot. It returns errStopping if the store is closed or has
+// snapshot is awaited. It returns errStopping if the store is closed or has
 // failed.
 func (s *Store) throttleSnapshot(job *snapshotJob, pause time.Duration) error {
 	select {
 	case <-time.After(pause):
-	case <-job.logIsWaiting:
+	case <-job.awaited:
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	job.writtenBytes = job.pointer.bytes
-	s.wake.Signal()
 	if s.isStopping() {
 		return errStopping
 	}

@@ -97,6 +97,8 @@ type Store struct {
 	metaDamaged, snapshotDamaged bool
 	// snapshotJob is the snapshot that is being written, or nil.
 	snapshotJob *snapshotJob
+	// nextSnapshot is the redundant snapshot that waits for snapshotJob, or nil.
+	nextSnapshot *protocols.SaveSnapshot
 	// removeMu is held while obsolete files are being removed.
 	removeMu sync.Mutex
 

@@ -42,7 +42,6 @@ func (s *Store) runWriter() {
 		if err := s.purgeIfDue(purgeTimer); err != nil {
 			s.fail(err)
 		}
-		s.keepPace()
 		batch, snapshotDone := s.nextBatch()
 		if batch == nil && !snapshotDone {
 			continue
@@ -99,7 +98,7 @@ func (s *Store) reportDurable(mark uint64) {
 
 // writeBatch applies a batch of the node's disk writes to the write-ahead log, and fsyncs it. If
 // snapshotDone is true, a snapshot has just been written in the background, and writeBatch first
-// makes it the current snapshot.
+// makes it the current snapshot, and starts the next if one waits.
 func (s *Store) writeBatch(batch []protocols.Persist, snapshotDone bool) error {
 	if s.options.BeforeSync != nil {
 		if err := s.options.Monitor.measure(s.dir, s.options.BeforeSync); err != nil {
@@ -114,6 +113,11 @@ func (s *Store) writeBatch(batch []protocols.Persist, snapshotDone bool) error {
 	}
 	if snapshotDone {
 		if err := s.installSnapshot(); err != nil {
+			return err
+		}
+	}
+	if snapshotDone && s.nextSnapshot != nil {
+		if err := s.saveSnapshot(*s.nextSnapshot); err != nil {
 			return err
 		}
 	}
@@ -150,9 +154,6 @@ func (s *Store) applyWrite(write protocols.Write) (err error) {
 		start := s.beginFrame()
 		if s.buffer, err = s.options.Codec.AppendCanonical(s.buffer, w.Record); err != nil {
 			return err
-		}
-		if s.snapshotJob != nil {
-			s.snapshotJob.countRecord(w.Record, len(s.buffer)-start)
 		}
 		return s.endFrame(kindRecord, start)
 	case protocols.Truncate:

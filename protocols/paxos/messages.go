@@ -30,9 +30,6 @@ type Vote struct {
 	EarlierVotes VoteBound
 }
 
-// Size returns the approximate size in bytes of the vote's command. It implements protocols.Sized.
-func (v Vote) Size() int { return sizeOf(v.Value) }
-
 // Command is a client's command as the value of a slot.
 type Command struct {
 	// Client is the client that sent the command, or 0 if the command has no session.

@@ -76,10 +76,10 @@ type diskWatcher struct {
 
 // diskModel holds the contents that one node's disk may have after a crash.
 type diskModel struct {
-	// Durable is the content after the durable writes, except for a last redundant snapshot.
+	// Durable is the content after the durable writes, except for the snapshots in Redundant.
 	Durable DiskOutline
-	// Redundant is the last snapshot among the durable writes if it is redundant, or else zero.
-	Redundant diskWrite
+	// Redundant holds the redundant snapshots among the durable writes since the last other one, in order.
+	Redundant []diskWrite
 	// Pending holds the later writes and their marks, in order.
 	Pending []diskWrite
 	// Replacements is the number of times that the disk was replaced.
@@ -159,12 +159,19 @@ func (m *diskModel) check(found *DiskOutline) i18n.Message {
 	return i18n.Message{}
 }
 
-// matches reports whether found is the durable content, with or without the redundant snapshot.
+// matches reports whether found is the durable content, with any prefix of the redundant snapshots.
 func (m *diskModel) matches(found *DiskOutline) bool {
 	equals := func(d DiskOutline) bool {
 		return d.Meta == found.Meta && d.Snapshot == found.Snapshot && d.First == found.First && slices.Equal(d.Log, found.Log)
 	}
-	return equals(m.Durable) || equals(m.Durable.withSnapshot(m.Redundant))
+	d := m.Durable
+	for _, write := range m.Redundant {
+		if equals(d) {
+			return true
+		}
+		d = d.withSnapshot(write)
+	}
+	return equals(d)
 }
 
 // apply makes a write durable.
@@ -177,18 +184,18 @@ func (m *diskModel) apply(write diskWrite) {
 	case MetaSet:
 		d.Meta = write.Slot
 	case SnapshotSaved:
-		*d, m.Redundant = d.withSnapshot(m.Redundant).withSnapshot(write), diskWrite{}
+		for _, snapshot := range append(m.Redundant, write) {
+			*d = d.withSnapshot(snapshot)
+		}
+		m.Redundant = nil
 	case RedundantSnapshotSaved:
-		*d, m.Redundant = d.withSnapshot(m.Redundant), write
+		m.Redundant = append(m.Redundant, write)
 	}
 }
 
-// withSnapshot returns the content after a write that saves a snapshot. The zero write changes
-// nothing.
+// withSnapshot returns the content after a write that saves a snapshot.
 func (d DiskOutline) withSnapshot(write diskWrite) DiskOutline {
-	if write.Kind != "" {
-		first := min(max(write.Term, d.First), d.next())
-		d.Snapshot, d.First, d.Log = write.Slot, first, d.Log[first-d.First:]
-	}
+	first := min(max(write.Term, d.First), d.next())
+	d.Snapshot, d.First, d.Log = write.Slot, first, d.Log[first-d.First:]
 	return d
 }

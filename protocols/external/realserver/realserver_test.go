@@ -58,6 +58,19 @@ func TestDiskKeepsAPrefixWithAllSyncedWrites(t *testing.T) {
 	}
 }
 
+func TestDiskMayLoseSeveralRedundantSnapshots(t *testing.T) {
+	writes := []protocols.NoteEvent{
+		note(1, SnapshotSaved, 1, 90), note(1, RedundantSnapshotSaved, 1, 91), note(1, RedundantSnapshotSaved, 1, 92),
+		note(1, Marked, 1, 0), note(1, Synced, 1, 0),
+	}
+	for snapshot, want := range map[uint64]bool{0: false, 90: true, 91: true, 92: true} {
+		found := DiskOutline{Snapshot: snapshot, First: 1}
+		if got := holds(diskInvariant(), append(writes, recovered(1, found))...); got != want {
+			t.Errorf("with the snapshot %d, holds is %t", snapshot, got)
+		}
+	}
+}
+
 func TestStreamsLoseOnlyTheirEnds(t *testing.T) {
 	// A lower-case letter is sent from node 1 to node 2, and a capital is received. "<" disconnects
 	// the sender, and ">" the receiver.
