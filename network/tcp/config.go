@@ -97,7 +97,8 @@ type Limits struct {
 	// DefaultMaxFrameBytes.
 	MaxFrameBytes int
 	// MaxQueueBytes is how many bytes may be queued for one peer. A further message breaks a stream
-	// link, and is dropped on a datagram link. The default is 64 MiB.
+	// link, and is dropped on a datagram link. On an established stream, the messages of the node's
+	// largest step in the queue do not count. The default is 64 MiB.
 	MaxQueueBytes int
 	// MaxMailboxBytes is how many bytes of the peers' messages may wait for the event loop. The
 	// default is 16 MiB.

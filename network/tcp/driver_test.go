@@ -88,7 +88,7 @@ func TestUnsentBootstrapMessageBreaksADatagramLink(t *testing.T) {
 	l.waitUntil("the connection broke", func() bool { return l.drivers[1].Stats().Peers[0].Breaks > 0 })
 }
 
-// The queue for a peer that reads nothing stays within its limit, and then the connection breaks.
+// The queue for a peer that reads nothing stays within its limit and one step, and then the connection breaks.
 func TestQueueIsBounded(t *testing.T) {
 	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxQueueBytes, c.Limits.MaxMailboxBytes = 1<<16, 1<<16 })
 	l.send(1, 2, "a")
@@ -96,7 +96,7 @@ func TestQueueIsBounded(t *testing.T) {
 	release := l.nodes[2].hold()
 	for range 10_000 {
 		l.send(1, 2, bigMessage{strings.Repeat("x", 1<<12)})
-		if p := l.drivers[1].Stats().Peers[0]; p.Queued > 1<<16 {
+		if p := l.drivers[1].Stats().Peers[0]; p.Queued > 1<<16+1<<13 {
 			t.Fatalf("%d bytes wait", p.Queued)
 		}
 		if len(l.nodes[1].recordedEvents()) > 0 {

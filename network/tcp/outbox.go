@@ -3,6 +3,7 @@ package tcp
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 
 	"quorumlab/network"
 	"quorumlab/network/internal/bufferpool"
@@ -28,12 +29,38 @@ type outbox struct {
 	// bytes and messages are the total size and the number of the queued messages.
 	bytes    int
 	messages int
+	// burstBytes is the size of the queued messages of the node's step burstStep, and maxBurstBytes the largest
+	// such size of any step. They count only the messages of addToBurst.
+	burstStep                 uint64
+	burstBytes, maxBurstBytes int
 	// spare holds the memory of frames that have been written.
 	spare bufferpool.Pool
 }
 
 // add encodes a message and queues it. If it returns an error, the outbox is unchanged.
 func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
+	return o.addWithin(o.maxQueuedBytes, codec, message)
+}
+
+// addToBurst is like add for a message of the given step of the node, but the largest step in the queue does not
+// count against the limit. No peer can read within a step, so a Zab leader could never send a follower a part of its
+// log that exceeds the limit, however often they tried.
+func (o *outbox) addToBurst(step uint64, codec *codec.Codec, message protocols.Message) error {
+	if step != o.burstStep {
+		o.burstStep, o.burstBytes = step, 0
+	}
+	before, limit := o.bytes, o.maxQueuedBytes+o.maxBurstBytes
+	if o.bytes-o.burstBytes <= o.maxQueuedBytes { // The other steps fit, so this one may become the largest.
+		limit = math.MaxInt
+	}
+	err := o.addWithin(limit, codec, message)
+	o.burstBytes += o.bytes - before
+	o.maxBurstBytes = max(o.maxBurstBytes, o.burstBytes)
+	return err
+}
+
+// addWithin is like add, with the given limit on the size of the queue.
+func (o *outbox) addWithin(limit int, codec *codec.Codec, message protocols.Message) error {
 	isNewFrame := len(o.frames) == 0 || len(o.frames[len(o.frames)-1]) >= fullFrameBytes
 	if isNewFrame {
 		o.frames = append(o.frames, o.newFrame())
@@ -46,7 +73,7 @@ func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
 	length := len(frame) - start - lengthBytes
 	if err == nil && length+lengthBytes > o.maxFrameBytes {
 		err = fmt.Errorf("the message has %d bytes, a frame holds %d", length, o.maxFrameBytes)
-	} else if err == nil && o.bytes+length+lengthBytes > o.maxQueuedBytes {
+	} else if err == nil && o.bytes+length+lengthBytes > limit {
 		err = errOverflow
 	}
 	if err != nil {
@@ -82,6 +109,7 @@ func (o *outbox) newFrame() []byte {
 func (o *outbox) take(previous [][]byte) [][]byte {
 	taken := o.frames
 	o.frames, o.bytes, o.messages = previous[:0], 0, 0
+	o.burstBytes, o.maxBurstBytes = 0, 0
 	return taken
 }
 

@@ -201,7 +201,13 @@ func (p *peer) Send(message protocols.Message) bool {
 		p.stats.Lost++
 		return false
 	}
-	if err := p.out.add(p.driver.config.Codec, message); err != nil {
+	var err error
+	if d := p.driver; p.state == stateConnected && d.config.Links == protocols.Stream {
+		err = p.out.addToBurst(d.steps.Load(), d.config.Codec, message)
+	} else {
+		err = p.out.add(d.config.Codec, message)
+	}
+	if err != nil {
 		if err != errOverflow { // The codec does not know the type, or the message exceeds a frame.
 			p.driver.log.Error("a message cannot be sent", "peer", p.id, "error", err)
 		}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -262,6 +263,30 @@ func TestOverflowDuringAHandshakeLeavesNoGap(t *testing.T) {
 		f.send(1, "b")
 		f.expectOpenConns(1)
 		p.confirm().expectFrame("b")
+	})
+}
+
+// A Zab leader sends all that a follower lacks of its log in one step. If that broke the connection, so would
+// every further attempt.
+func TestOneStepMayExceedTheQueue(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.config.Limits.MaxQueueBytes = 20
+		f.start()
+		p := f.connect(1).send("a")
+		long := strings.Repeat("x", 15)
+		burst := slices.Repeat([]protocols.Effect{protocols.Send{To: 1, Message: long}}, 3)
+		f.send(1, "b") // The writer blocks on this message, so the next ones stay queued.
+		f.send(1, "c")
+		f.emit(burst...)
+		f.send(1, "d")
+		p.expectFrame("b")
+		p.expectFrame("c", long, long, long, "d")
+		f.expectEvents("1:a")
+
+		f.send(1, "e")
+		f.emit(burst...)
+		f.emit(burst...)
+		f.expectEvents("1:-")
 	})
 }
 
