@@ -127,8 +127,7 @@ type SaveSnapshot struct {
 	// Redundant is true if the previous snapshot and the log already hold the same state. The
 	// snapshot may then be written in the background: the write is reported as complete without
 	// waiting for it, and a crash may lose it while keeping later writes. It may also lose all
-	// later ones that are redundant, although the simulator's disk loses only the last. One that is not
-	// redundant waits for those before it.
+	// later ones that are redundant. One that is not redundant waits for those before it.
 	Redundant bool
 }
 

@@ -17,6 +17,9 @@ type Disk struct {
 	Syncing int
 	// Saving is the snapshot that is being written in the background, or nil.
 	Saving protocols.Write
+	// Superseded is the number of unfinished snapshots whose place Saving has taken. A crash that loses
+	// Saving loses them too.
+	Superseded int
 	// Full makes every fsync fail (ENOSPC). A failed fsync stops the node, because the content of the
 	// disk is then unknown.
 	Full bool
@@ -50,15 +53,23 @@ func (d *Disk) CompleteSync() uint64 {
 	return mark
 }
 
+// maxSuperseded bounds Disk.Superseded, so that a node that never crashes still gets a compacted log.
+const maxSuperseded = 2
+
 // apply makes one write to the simulated disk durable. The exception is a snapshot that is marked
 // Redundant, because the previous snapshot and the log already hold the same state. Such a snapshot
-// may be written in the background, so apply only starts writing it. Any snapshot that was still
-// being written is completed before the next one begins.
+// may be written in the background, so apply only starts writing it. As on a real disk, the next one
+// may come before it is complete.
 func (d *Disk) apply(write protocols.Write) {
 	save, saves := write.(protocols.SaveSnapshot)
-	if saves && d.Saving != nil {
-		d.Durable.Apply(d.Saving)
-		d.Saving = nil
+	unfinished, isSaving := d.Saving.(protocols.SaveSnapshot)
+	switch {
+	case isSaving && save.Redundant && d.Superseded < maxSuperseded:
+		save.Before = max(save.Before, unfinished.Before)
+		d.Superseded++
+	case isSaving && saves:
+		d.Durable.Apply(unfinished)
+		d.Saving, d.Superseded = nil, 0
 	}
 	if save.Redundant {
 		d.Saving = save
@@ -118,7 +129,8 @@ func (d *Disk) Crash(keep int, keepSnapshot bool) {
 	if keepSnapshot && d.Saving != nil {
 		d.Durable.Apply(d.Saving)
 	}
-	d.Pending, d.Syncing, d.Saving, d.Failing = nil, 0, nil, false
+	d.Pending, d.Syncing, d.Failing = nil, 0, false
+	d.Saving, d.Superseded = nil, 0
 }
 
 // AfterCrash returns a copy of what the disk would hold after a crash that loses all unsynced

@@ -44,6 +44,23 @@ func show(d protocols.Disk) string {
 	return fmt.Sprintf("%d %v %v %v", d.First, d.Log, d.Meta, d.Snapshot)
 }
 
+func TestCrashMayLoseSeveralRedundantSnapshots(t *testing.T) {
+	var d sim.Disk
+	for i, wantLost := range []string{"1 [1] <nil> <nil>", "1 [1 2] <nil> <nil>", "1 [1 2 3] <nil> <nil>", "3 [3 4] <nil> 3", "3 [3 4 5] <nil> 3"} {
+		index := uint64(i + 1)
+		writes := []protocols.Write{protocols.Append{Record: index}, protocols.SaveSnapshot{Snapshot: index, Before: index, Redundant: true}}
+		d.Pending = []protocols.Persist{{Writes: writes}}
+		d.StartSync()
+		d.CompleteSync()
+		if got := show(d.AfterCrash(false)); got != wantLost {
+			t.Errorf("a crash that loses snapshot %d leaves %s, want %s", index, got, wantLost)
+		}
+		if got, want := show(d.AfterCrash(true)), fmt.Sprintf("%d [%[1]d] <nil> %[1]d", index); got != want {
+			t.Errorf("a crash that keeps snapshot %d leaves %s, want %s", index, got, want)
+		}
+	}
+}
+
 // TestCrashKeepsAnyPrefix goes through every way to group the writes into two
 // Persists, the first or none of which is being forced, and every keep.
 func TestCrashKeepsAnyPrefix(t *testing.T) {

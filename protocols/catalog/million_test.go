@@ -154,6 +154,18 @@ type watch struct {
 	over, done                       int
 	log, node, snapshot, open, ended int
 	flying, pending, timers          int
+	// cuts holds where each node's last two unfinished snapshots cut its log.
+	cuts [3]struct{ previous, last uint64 }
+}
+
+// records returns the length of a node's log if only its last snapshot is unfinished. That the simulated disk
+// sometimes lags further is not up to the node.
+func (o *watch) records(node int, disk *sim.Disk) int {
+	cut := &o.cuts[node]
+	if save, _ := disk.Saving.(protocols.SaveSnapshot); save.Before != cut.last {
+		cut.previous, cut.last = cut.last, save.Before
+	}
+	return int(disk.Durable.NextIndex() - max(disk.Durable.First, cut.previous, 1))
 }
 
 // Observe implements sim.Observer.
@@ -180,7 +192,7 @@ func (o *watch) count(w *sim.World) {
 	}
 	o.most(&o.flying, flying, flyingMost, "messages under way")
 	for i := range w.Nodes {
-		o.most(&o.log, len(w.Nodes[i].Disk.Durable.Log), logMost, "records on a disk")
+		o.most(&o.log, o.records(i, &w.Nodes[i].Disk), logMost, "records on a disk")
 		o.most(&o.pending, w.Nodes[i].Disk.Unsynced(), pendingMost, "unforced writes")
 		o.most(&o.timers, len(w.Nodes[i].Timers), timersMost, "timers")
 	}
