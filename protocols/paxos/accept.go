@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/notes"
 )
@@ -63,7 +64,7 @@ func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 		switch {
 		case len(proposer.Inherited) > 0 && proposer.Inherited[0].Slot == slot:
 			values = append(values, proposer.Inherited[0].Value)
-			proposer.Inherited = proposer.Inherited[1:]
+			proposer.Inherited = queue.DropFirst(proposer.Inherited)
 		case len(proposer.Inherited) > 0 && slot <= proposer.MaxVoteChosen:
 			return values // The chosen value of this slot is on no intact disk, and no other value may replace it.
 		case len(proposer.Inherited) > 0:
@@ -72,7 +73,7 @@ func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 			return values
 		case len(proposer.Queue) > 0 && (len(values) > 0 || len(proposer.Batches) < n.Options.MaxBatchesInFlight):
 			values = append(values, proposer.Queue[0])
-			proposer.Queue = proposer.Queue[1:]
+			proposer.Queue = queue.DropFirst(proposer.Queue)
 		case len(proposer.Queue) == 0 && (slot <= n.latestConfiguration().From && n.latestConfiguration().DecidedIn > 0 || slot <= proposer.FillUpTo && n.Options.MaxSlot == 0):
 			// No-ops bring a new configuration into force, or close the slots in which a node has
 			// lost votes.
@@ -234,7 +235,7 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	n.DiskHealth.OnPersisted(out)
 	for len(s.Deferred) > 0 && s.Deferred[0].Write <= s.Durable {
 		held := s.Deferred[0]
-		s.Deferred = s.Deferred[1:]
+		s.Deferred = queue.DropFirst(s.Deferred)
 		n.noteDurable(held.Message, held.Values, out)
 		held.Message = n.coalesceAccepted(held, out)
 		if m, ok := held.Message.(Prepare); ok && m.Ballot != n.Proposer.Ballot {
@@ -266,7 +267,7 @@ func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) pr
 		}
 		n.noteDurable(next, s.Deferred[0].Values, out)
 		accepted.Last = next.Last
-		s.Deferred = s.Deferred[1:]
+		s.Deferred = queue.DropFirst(s.Deferred)
 		held.Message = accepted
 	}
 	return held.Message

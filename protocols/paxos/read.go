@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/notes"
 )
 
@@ -124,7 +125,7 @@ func (n *Node) confirmReads(now time.Duration, out *protocols.Effects) {
 	}
 	for len(proposer.Reads) > 0 && n.isConfirmed(&proposer.Reads[0]) {
 		read := proposer.Reads[0]
-		proposer.Reads = proposer.Reads[1:]
+		proposer.Reads = queue.DropFirst(proposer.Reads)
 		n.sendReadIndex(read, out)
 	}
 	if len(proposer.Reads) > 0 && proposer.Reads[0].Round > proposer.Round {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/notes"
 )
 
@@ -114,7 +115,7 @@ func (n *Node) confirmReads(out *protocols.Effects) {
 	for len(l.Reads) > 0 {
 		switch read := l.Reads[0]; {
 		case n.hasQuorum(n.configuration(), func(p *Progress) bool { return p.Round >= read.Round }):
-			l.Reads = l.Reads[1:]
+			l.Reads = queue.DropFirst(l.Reads)
 			n.sendReadIndex(read, out)
 		case read.Round > own.Round:
 			own.Round++
@@ -169,7 +170,7 @@ func (n *Node) retryReads(now time.Duration, timeoutTicks uint64, out *protocols
 	for i := range c.Reads {
 		c.Reads[i].Age++
 	}
-	for ; len(c.Reads) > 0 && c.Reads[0].Age > timeoutTicks; c.Reads = c.Reads[1:] {
+	for ; len(c.Reads) > 0 && c.Reads[0].Age > timeoutTicks; c.Reads = queue.DropFirst(c.Reads) {
 		out.Refuse(c.Reads[0].Request.Client, c.Reads[0].Request.Request, protocols.NoQuorum)
 	}
 	n.requestReadIndex(now, out)

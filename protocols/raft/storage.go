@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/queue"
 )
 
 // Terms, votes and entries must be on disk before any node relies on them (section 3.8). Writes are
@@ -70,7 +71,7 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	n.DiskHealth.OnPersisted(out)
 	for len(s.Deferred) > 0 && s.Deferred[0].Mark <= mark {
 		held := s.Deferred[0]
-		s.Deferred = s.Deferred[1:]
+		s.Deferred = queue.DropFirst(s.Deferred)
 		if held.To == n.Self.Node {
 			n.receive(now, held.To, held.Message, out)
 		} else {

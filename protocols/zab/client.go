@@ -2,6 +2,7 @@ package zab
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/kv"
 )
 
@@ -109,21 +110,11 @@ func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, 
 	if len(n.Writes) == 0 || n.Writes[0].Client != t.Client || n.Writes[0].Request != t.Request {
 		return
 	}
-	n.Writes = dropFirst(n.Writes)
+	n.Writes = queue.DropFirst(n.Writes)
 	n.Starvation.OnApplied(kv.SizeOf(t.Command))
 	if _, _, superseded := n.Sessions.CachedResult(t.Client, t.Request); fresh || !superseded { // Otherwise the session no longer has the result.
 		out.Reply(t.Client, t.Request, result)
 	}
-}
-
-// dropFirst returns queue without its first item. A queue that becomes empty keeps its capacity,
-// because usually only one item waits at a time.
-func dropFirst[T any](queue []T) []T {
-	clear(queue[:1]) // The array would keep the item in memory.
-	if len(queue) > 1 {
-		return queue[1:]
-	}
-	return queue[:0]
 }
 
 // touchSession records at the leader that client is active, which postpones the expiry of its

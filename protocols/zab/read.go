@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/queue"
 )
 
 // A read must see every write that was acknowledged before the read began. The leader records its
@@ -145,7 +146,7 @@ func (n *Node) confirmRound(out *protocols.Effects) {
 	}
 	for len(leading.Reads) > 0 && leading.Reads[0].Round <= leading.ConfirmedRound {
 		read := leading.Reads[0]
-		leading.Reads = dropFirst(leading.Reads)
+		leading.Reads = queue.DropFirst(leading.Reads)
 		n.releaseRead(read, out)
 	}
 	if len(leading.Reads) > 0 && leading.ConfirmedRound == leading.Round {
@@ -184,7 +185,7 @@ func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
 func (n *Node) answerReads(upTo uint64, out *protocols.Effects) {
 	for len(n.Reads) > 0 && n.Reads[0].Number <= upTo {
 		read := n.Reads[0]
-		n.Reads = dropFirst(n.Reads)
+		n.Reads = queue.DropFirst(n.Reads)
 		if result, ok := n.Sessions.Query(read.Command); ok {
 			out.Reply(read.Client, read.Request, result)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
+	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -213,8 +214,7 @@ func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outco
 // popPending removes and returns the connection's oldest pending request.
 func (c *Connection) popPending() Request {
 	request := c.Pending[0].Request.(Request)
-	c.Pending[0] = PendingRequest{} // The slice's array would keep the request in memory, where no limit counts it.
-	c.Pending = c.Pending[1:]
+	c.Pending = queue.DropFirst(c.Pending)
 	return request
 }
 

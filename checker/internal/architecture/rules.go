@@ -27,7 +27,7 @@ var PublicPackages = []string{
 
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
-var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/notes", "protocols/display", "protocols/steprule", "protocols/internal/ordered"}
+var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/notes", "protocols/display", "protocols/steprule", "protocols/internal/ordered", "protocols/internal/queue"}
 
 // table says what each package may import. Imports run one way: protocols, network (the virtual
 // links), sim, checker, scenarios, reports, tui.
@@ -57,6 +57,7 @@ protocols/codec pure reflection: sync unsafe
 protocols/codec/codectest pure tests reflection: protocols/codec pgregory.net/rapid testing
 protocols/internal/pages pure:
 protocols/internal/ordered pure ranges:
+protocols/internal/queue pure:
 protocols/internal/compaction pure: protocols/kv
 protocols/kv pure: protocols/codec protocols/internal/pages
 
