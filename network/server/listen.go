@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -79,7 +80,12 @@ func httpAddress(address string) string {
 }
 
 // listensOnLoopback reports whether only this machine can reach a listener.
-func listensOnLoopback(listener net.Listener) bool { return isLoopback(listener.Addr().String()) }
+func listensOnLoopback(listener net.Listener) bool {
+	if joined, ok := listener.(*multiListener); ok {
+		return !slices.ContainsFunc(joined.listeners, func(l net.Listener) bool { return !listensOnLoopback(l) })
+	}
+	return isLoopback(listener.Addr().String())
+}
 
 // listenForCommands opens the node's address for clients, and accepts their state machine commands
 // there over HTTP (POST /v1/command). It is used for every protocol except ZooKeeper's.

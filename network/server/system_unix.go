@@ -3,10 +3,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"net"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 )
 
@@ -16,7 +19,42 @@ import (
 var dialPeer func(ctx context.Context, address string) (net.Conn, error)
 
 // listenTCP accepts TCP connections at address. Tests replace it to run in virtual time.
-var listenTCP = func(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+var listenTCP = func(address string) (net.Listener, error) { return listenAtEveryIP(address, net.LookupHost) }
+
+// listenAtEveryIP is like net.Listen, but if the host is a name, it listens at each of its IP addresses that
+// this machine has. Callers try them all, so a local user could otherwise take one, and pose as this server.
+func listenAtEveryIP(address string, lookUp func(host string) ([]string, error)) (net.Listener, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || host == "" {
+		return net.Listen("tcp", address)
+	}
+	ips, err := lookUp(host)
+	if err != nil {
+		return nil, &net.OpError{Op: "listen", Net: "tcp", Err: err}
+	}
+	var listeners []net.Listener
+	var firstAbsence error
+	for _, ip := range slices.Compact(slices.Sorted(slices.Values(ips))) {
+		listener, err := net.Listen("tcp", net.JoinHostPort(ip, port))
+		switch {
+		case err == nil:
+			listeners = append(listeners, listener)
+			_, port, _ = net.SplitHostPort(listener.Addr().String()) // The system chooses one for the port 0.
+		case errors.Is(err, syscall.EADDRNOTAVAIL), errors.Is(err, syscall.EAFNOSUPPORT), errors.Is(err, syscall.EINVAL):
+			// The address is another machine's, this one has no IPv6, or a link-local address lacks its zone.
+			firstAbsence = cmp.Or(firstAbsence, err)
+		default:
+			for _, listener := range listeners {
+				listener.Close()
+			}
+			return nil, err
+		}
+	}
+	if len(listeners) == 0 {
+		return nil, firstAbsence
+	}
+	return joinListeners(listeners), nil
+}
 
 // notifyHangups sends each SIGHUP to hangups, until stop is called.
 func notifyHangups(hangups chan<- os.Signal) (stop func()) {
