@@ -10,6 +10,7 @@ package digestmd5
 
 import (
 	"crypto/md5"
+	"crypto/rand"
 	"crypto/subtle"
 	"encoding/hex"
 	"errors"
@@ -82,10 +83,21 @@ func Respond(challenge, user, password, cnonce string) (response, rspauth string
 	return response, "rspauth=" + d.hash(user, password, ""), nil
 }
 
-// ClientNonce returns the cnonce of a response, which the client's proof covers, or "" if it has none.
-func ClientNonce(response string) string {
+// peerNonce matches the cnonce of a server that logs in to another, and captures the ID of that other. The
+// nonces of clients may have a slash too, but those of Java are longer.
+var peerNonce = regexp.MustCompile(`^(\d+)/[A-Z2-7]{26}$`)
+
+// PeerNonce returns a cnonce for a login to the quorum port of the given node. The proof covers it, so that
+// nobody can pass the login on to another port.
+func PeerNonce(node string) string { return node + "/" + rand.Text()[:26] }
+
+// IntendedPeer returns the node that the cnonce of a response names, or "" if it is not from PeerNonce.
+func IntendedPeer(response string) string {
 	d, _ := parseDirectives(response) // The map is nil after an error.
-	return d["cnonce"]
+	if match := peerNonce.FindStringSubmatch(d["cnonce"]); match != nil {
+		return match[1]
+	}
+	return ""
 }
 
 // directives holds the name=value pairs of a token, with the names in lower case.

@@ -24,7 +24,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strings"
 	"sync"
 
 	"quorumlab/network/server/internal/digestmd5"
@@ -117,7 +116,7 @@ func logIn(raw net.Conn, node protocols.NodeID, user, password string) error {
 	if err != nil {
 		return fmt.Errorf("the peer does not offer a login by SASL; set quorum.auth.enableSasl=true there: %w", err)
 	}
-	response, want, err := digestmd5.Respond(challenge, user, password, fmt.Sprintf("%d/%s", node, rand.Text()))
+	response, want, err := digestmd5.Respond(challenge, user, password, digestmd5.PeerNonce(fmt.Sprintf("%d", node)))
 	if err != nil {
 		return err
 	}
@@ -136,8 +135,8 @@ func verifyLogin(raw net.Conn, self protocols.NodeID, passwords map[string]strin
 		return err
 	}
 	_, rspauth, rejection := digestmd5.Verify(response, nonce, passwords)
-	node, _, namesNode := strings.Cut(digestmd5.ClientNonce(response), "/")
-	if rejection == nil && namesNode && node != fmt.Sprintf("%d", self) {
+	node := digestmd5.IntendedPeer(response)
+	if rejection == nil && node != "" && node != fmt.Sprintf("%d", self) {
 		rspauth = ""
 		rejection = fmt.Errorf("its login is for node %s, so it has a wrong address or passes on the login of another", node)
 	}

@@ -42,6 +42,8 @@ func (l *saslLogin) step(token string, passwords map[string]string) (reply, user
 		err = errors.New("the server has no users; name a JAAS file with java.security.auth.login.config")
 	case l.isOver:
 		err = errors.New("the connection has already tried to log in")
+	case digestmd5.IntendedPeer(token) != "":
+		err = errors.New("the client passes on a login that a server has made at a quorum port")
 	case l.nonce != "":
 		user, reply, err = digestmd5.Verify(token, l.nonce, passwords)
 	case token != "":

@@ -83,6 +83,17 @@ func TestSASLLoginEndsWithItsConnection(t *testing.T) {
 	wantEqual(t, "code after the next login", third.logIn("ann").ask(getData("/own")).Code, tree.OK)
 }
 
+// Whoever takes the quorum port of a stopped server gets the logins of its peers.
+func TestLoginOfAPeerCannotBePassedOnToTheClientPort(t *testing.T) {
+	s := newService(t, zkport.Config{SASL: zkport.SASL{Passwords: passwords}})
+	const javaNonce = "2/ABCDEFGHIJKLMNOPQRSTUVWXYZABCDEFGHIJKL"
+	for cnonce, want := range map[string]tree.Code{digestmd5.PeerNonce("2"): tree.AuthFailed, javaNonce: tree.OK} {
+		c := s.session()
+		response, _, _ := digestmd5.Respond(c.ask(saslStep("")).Data, "ann", passwords["ann"], cnonce)
+		wantEqual(t, "code for the nonce "+cnonce, c.ask(saslStep(response)).Code, want)
+	}
+}
+
 func TestFailedSASLLogin(t *testing.T) {
 	for name, test := range map[string]struct {
 		allowsFailed bool
