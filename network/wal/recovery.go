@@ -35,6 +35,9 @@ type replayState struct {
 	metaDamaged, snapshotDamaged bool
 	// ownerKnown is true if the files have confirmed that the log belongs to this cluster and node.
 	ownerKnown bool
+	// isMetaOlder and isSnapshotOlder are true if the last segment does not repeat the metadata or the
+	// snapshot, because a crash cut its first write short.
+	isMetaOlder, isSnapshotOlder bool
 	// lastKind is the kind of the last replayed frame.
 	lastKind frameKind
 	// torn is true if the last segment is empty, or ends with bytes that are not a complete frame.
@@ -109,7 +112,7 @@ func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndic
 	}
 	// Behind the end of a reused segment there may be frames of a write that a crash interrupted. If the
 	// segment were continued, they could later be mistaken for new frames with the same numbers.
-	if state.torn || state.hasNewDamage || state.lastKind == kindMeta || len(s.segments) == 0 || s.openSegment().isReused || s.openSegment().key == nil {
+	if !state.endsCleanly() || len(s.segments) == 0 || s.openSegment().isReused || s.openSegment().key == nil {
 		err = s.startSegment(damagedIndices...)
 	} else {
 		s.segmentFile, err = s.fs.Open(s.segmentPath(s.openSegment().first))
@@ -118,6 +121,12 @@ func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndic
 		return err
 	}
 	return s.sync()
+}
+
+// endsCleanly reports whether the last segment ends with a whole write, and makes the older ones unnecessary
+// except for their records.
+func (r *replayState) endsCleanly() bool {
+	return !r.torn && !r.hasNewDamage && r.lastKind != kindMeta && !r.isMetaOlder && !r.isSnapshotOlder
 }
 
 // listFiles scans the store's folders, and records the segment files of the log and the snapshot
@@ -327,6 +336,15 @@ func (s *Store) replaySegment(state *replayState, index int, frames []frame, syn
 func (r *replayState) applyFrame(f *frame) {
 	r.sequence, r.writes, r.hasNewDamage, r.lastKind = f.sequence, f.writes, r.hasNewDamage || f.damaged, f.kind
 	r.resizeLog(f.bounds)
+	switch f.kind {
+	case kindSegmentStart:
+		r.isMetaOlder = r.meta != nil || r.metaDamaged
+		r.isSnapshotOlder = r.snapshot != nil || r.snapshotDamaged
+	case kindMeta, kindMetaDamaged:
+		r.isMetaOlder = false
+	case kindSnapshot, kindSnapshotDamaged:
+		r.isSnapshotOlder = false
+	}
 	switch f.kind {
 	case kindRecord:
 		r.log[len(r.log)-1] = f.payload

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"quorumlab/protocols"
 )
 
 // TestTornWriteIsNoDamage checks that a last write of which a power failure has kept only the first
@@ -42,4 +44,34 @@ func TestTornWriteIsNoDamage(t *testing.T) {
 		}
 		torn.store.Close()
 	}
+}
+
+// The first write of a segment repeats the metadata and the snapshot, after which older segments may be
+// removed. Torn between two frames, it looks complete.
+func TestTornFirstWriteOfASegmentLosesNothing(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.open()
+		f.persist(protocols.SetMeta{Meta: Entry{Text: "meta"}}, appendRecord(1), protocols.SaveSnapshot{Snapshot: Entry{Text: "snapshot"}, Before: 2})
+		f.close()
+		first := f.segmentPaths()[0]
+		before := f.readFiles().with(first, append(f.readFile(first), 1)) // The next start begins a segment.
+		f.writeFiles(before)
+		f.open()
+		f.close()
+		second := f.segmentPaths()[0]
+		if second == first {
+			t.Fatal("the first segment was not removed")
+		}
+		whole := bytes.TrimRight(f.readFile(second), "\x00")
+		for end := max(0, len(whole)-1024); end <= len(whole); end++ {
+			f.writeFiles(before.with(second, whole[:end]))
+			for start := 1; start <= 2; start++ {
+				disk := f.open()
+				f.close()
+				if disk.Meta == nil || disk.Snapshot == nil {
+					t.Fatalf("torn at byte %d: start %d finds %+v", end, start, disk)
+				}
+			}
+		}
+	})
 }
