@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/sim"
@@ -71,7 +72,7 @@ func (r *Recording) Close() error {
 // openAfterLastLine opens or creates a file, truncates it after its last complete line, and seeks
 // to the end.
 func openAfterLastLine(name string) (*os.File, error) {
-	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600) // A trace holds all that clients send.
+	file, err := privatefile.Open(name, os.O_RDWR|os.O_CREATE) // A trace holds all that clients send.
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"quorumlab/network/privatefile"
 )
 
 // FS is the part of a file system that a Store uses. OS implements it, and tests substitute a file
@@ -132,9 +134,9 @@ func (OS) SyncFolder(name string) error {
 }
 
 // Lock creates a file and locks it with flock until the result is closed. It fails at once if
-// another process holds the lock.
+// another process holds the lock, or if another user has made its folder in a shared one such as /tmp.
 func (OS) Lock(name string) (io.Closer, error) {
-	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	file, err := privatefile.Open(name, os.O_RDWR|os.O_CREATE)
 	if err != nil {
 		return nil, err
 	}

@@ -95,15 +95,16 @@ network/internal/bufferpool:
 network/internal/socketio: unsafe
 network/internal/virtualtime tests:
 network/keystore: github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
+network/privatefile:
 network/tcp: protocols/codec protocols/bootstrap network network/keystore network/internal/bufferpool
 	network/internal/socketio unsafe golang.org/x/sys/unix
-network/wal: protocols/codec protocols/bootstrap network/wasi/wasidisk
+network/wal: protocols/codec protocols/bootstrap network/privatefile network/wasi/wasidisk
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
 network/wasi/...:
 network/server/zkfolder: golang.org/x/sys/unix
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
-	network/internal/bufferpool network/internal/socketio
+	network/internal/bufferpool network/internal/socketio network/privatefile
 	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.
@@ -129,7 +130,7 @@ checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict
 checker: protocols/... network sim sim/narrate checker/...
 checker/record: protocols/... network sim sim/narrate checker/...
-checker/recorded: protocols/... network sim sim/trace checker/... github.com/cespare/xxhash/v2
+checker/recorded: protocols/... network network/privatefile sim sim/trace checker/... github.com/cespare/xxhash/v2
 checker/support: protocols/... checker/...
 checker/... pure: protocols/... network sim sim/narrate sim/trace checker/...
 

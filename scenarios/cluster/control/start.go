@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim"
@@ -28,7 +29,7 @@ const (
 // arguments. If a minority of the nodes exits, Start passes their errors to warn, and still
 // succeeds.
 func Start(ctx context.Context, dir string, commandLine []string, warn func(error)) error {
-	log, err := os.Create(filepath.Join(dir, "log"))
+	log, err := privatefile.Open(filepath.Join(dir, "log"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
 	if err != nil {
 		return err
 	}

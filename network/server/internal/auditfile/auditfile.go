@@ -19,6 +19,7 @@ import (
 	"sync"
 	"time"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/network/server/internal/metric"
 )
 
@@ -86,7 +87,7 @@ func (f *File) open() error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	file, err := privatefile.Open(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY)
 	if err != nil {
 		return err
 	}

@@ -45,3 +45,26 @@ func TestReplace(t *testing.T) {
 		t.Errorf("%d files, %v", len(entries), err)
 	}
 }
+
+func TestPrivateFileInheritsNothing(t *testing.T) {
+	for _, suffix := range []string{"", ".new"} {
+		name := filepath.Join(t.TempDir(), "backup")
+		planted, err := os.Create(name + suffix)
+		if err = errors.Join(err, planted.Chmod(0o666)); err != nil {
+			t.Fatal(err)
+		}
+		defer planted.Close()
+		if err := ReplacePrivateFile(name, func(w io.Writer) error {
+			_, err := io.WriteString(w, "secret")
+			return err
+		}); err != nil {
+			t.Fatal(err)
+		}
+		if info, err := os.Stat(name); err != nil || info.Mode().Perm() != 0o600 {
+			t.Errorf("others may read the file: %v, %v", info, err)
+		}
+		if leaked, _ := io.ReadAll(planted); len(leaked) > 0 {
+			t.Errorf("whoever has opened backup%s reads %q", suffix, leaked)
+		}
+	}
+}

@@ -9,9 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
+	"quorumlab/network/privatefile"
 	"quorumlab/sim/trace"
 )
 
@@ -37,57 +39,84 @@ func FileError(name string, err error) error {
 // CreateFile creates the named file, and calls write to fill it. If writing fails, it removes the
 // file unless the file is a device or a pipe.
 func CreateFile(name string, write func(io.Writer) error) error {
-	return createFile(name, 0o666, write)
-}
-
-// createFile is CreateFile with the permissions of a new file, before the umask.
-func createFile(name string, mode fs.FileMode, write func(io.Writer) error) error {
-	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, mode)
+	file, err := os.Create(name)
 	if err != nil {
 		return FileError(name, err)
 	}
-	if err = cmp.Or(write(file), file.Close()); err != nil && IsRegularFile(name) {
-		os.Remove(name)
+	return fillFile(file, write)
+}
+
+// fillFile is CreateFile for a file that has just been opened.
+func fillFile(file *os.File, write func(io.Writer) error) error {
+	err := cmp.Or(write(file), file.Close())
+	if err != nil && IsRegularFile(file.Name()) {
+		os.Remove(file.Name())
 	}
-	return WithFileName(name, err)
+	return WithFileName(file.Name(), err)
 }
 
 // ReplaceFile writes a file atomically: the old contents stay until the new ones are complete and
 // synced. It keeps the permissions and follows a symbolic link. A device is written to directly.
 func ReplaceFile(name string, write func(io.Writer) error) error {
-	return replaceFile(name, 0o666, write)
-}
-
-// ReplacePrivateFile is like ReplaceFile, but only its owner can read a file that is new. It is for backups.
-func ReplacePrivateFile(name string, write func(io.Writer) error) error {
-	return replaceFile(name, 0o600, write)
-}
-
-// replaceFile is ReplaceFile with the permissions of a new file, before the umask.
-func replaceFile(name string, mode fs.FileMode, write func(io.Writer) error) error {
 	if !IsRegularFile(name) {
 		return CreateFile(name, write)
-	}
-	if err := CheckWritable(name); err != nil {
-		return err
 	}
 	if target, err := filepath.EvalSymlinks(name); err == nil {
 		name = target
 	}
 	before, missing := os.Stat(name)
-	err := createFile(name+".new", mode, func(w io.Writer) error {
-		file := w.(*os.File)
+	return replaceRegularFile(name, 0o666, func(w io.Writer) error {
 		if missing == nil {
-			if err := file.Chmod(before.Mode().Perm()); err != nil {
+			if err := w.(*os.File).Chmod(before.Mode().Perm()); err != nil {
 				return err
 			}
 		}
-		return errors.Join(write(w), file.Sync())
+		return write(w)
 	})
+}
+
+// ReplacePrivateFile is like ReplaceFile, but only its owner can read the file. It is for backups, and
+// refuses a name that another user has taken in a shared folder.
+func ReplacePrivateFile(name string, write func(io.Writer) error) error {
+	if !IsRegularFile(name) {
+		file, err := privatefile.Open(name, os.O_WRONLY)
+		if err != nil {
+			return FileError(name, err)
+		}
+		return fillFile(file, write)
+	}
+	target, err := privatefile.Resolve(name)
 	if err != nil {
 		return err
 	}
-	return os.Rename(name+".new", name)
+	return replaceRegularFile(target, 0o600, write)
+}
+
+// replaceRegularFile fills a new file with the given permissions, before the umask, and renames it to name.
+func replaceRegularFile(name string, mode fs.FileMode, write func(io.Writer) error) error {
+	if err := CheckWritable(name); err != nil {
+		return err
+	}
+	temporary := name + ".new"
+	os.Remove(temporary) // One that exists may be open to other users. If it stays, the next call fails.
+	file, err := os.OpenFile(temporary, os.O_RDWR|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
+		return FileError(temporary, err)
+	}
+	if err := fillFile(file, func(w io.Writer) error { return errors.Join(write(w), file.Sync()) }); err != nil {
+		return err
+	}
+	if err := os.Rename(temporary, name); err != nil {
+		return errors.Join(err, os.Remove(temporary))
+	}
+	// A user may be allowed to add files to a folder, but not to open it, and some file systems cannot sync one.
+	if folder, err := os.Open(filepath.Dir(name)); err == nil {
+		defer folder.Close()
+		if err := folder.Sync(); err != nil && !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
+			return err
+		}
+	}
+	return nil
 }
 
 // IsRegularFile reports whether name is a regular file or does not exist yet, so that it can safely
