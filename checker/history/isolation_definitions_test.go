@@ -36,10 +36,17 @@ func (o *isolationOracle) readsFit(txn int, visible []int) bool {
 	state := map[string][]string{}
 	for _, other := range visible {
 		for _, step := range o.txns[other].MicroOps {
-			o.apply(state, other, step)
+			if !step.Read && o.readsKey(txn, step.Key) {
+				o.apply(state, other, step)
+			}
 		}
 	}
 	return !slices.ContainsFunc(o.txns[txn].MicroOps, func(step MicroOp) bool { return !o.apply(state, txn, step) })
+}
+
+// readsKey reports whether a transaction reads the key.
+func (o *isolationOracle) readsKey(txn int, key string) bool {
+	return slices.ContainsFunc(o.txns[txn].MicroOps, func(step MicroOp) bool { return step.Read && step.Key == key })
 }
 
 // writesKey reports whether a transaction writes the key.
@@ -154,8 +161,11 @@ func (o *isolationOracle) hasAbstractExecution(order []int, visible [][]int, lev
 			continue
 		}
 		isLeft = true
+		if o.lists && !o.readsArePrefixes(txn, order) {
+			continue
+		}
 		for subset := range 1 << len(order) {
-			var seen []int
+			seen := make([]int, 0, len(order))
 			for i, other := range order {
 				if subset>>i&1 != 0 {
 					seen = append(seen, other)
@@ -167,7 +177,7 @@ func (o *isolationOracle) hasAbstractExecution(order []int, visible [][]int, lev
 				continue
 			}
 			if isTransitive && slices.ContainsFunc(seen, func(other int) bool { return slices.ContainsFunc(visible[other], misses) }) ||
-				!o.readsFit(txn, seen) || o.lists && !o.readsArePrefixes(txn, order) {
+				!o.readsFit(txn, seen) {
 				continue
 			}
 			if visible[txn] = seen; o.hasAbstractExecution(append(slices.Clip(order), txn), visible, level) {

@@ -262,6 +262,9 @@ func ParseAnomalies(names []string) ([]Anomaly, error) {
 
 // normalizeAnomalies applies ParseAnomalies to anomalies that a caller may have spelled in any way.
 func normalizeAnomalies(given []Anomaly) ([]Anomaly, error) {
+	if len(given) == 0 {
+		return nil, nil
+	}
 	return ParseAnomalies(anomalyNames(given))
 }
 
