@@ -2,7 +2,7 @@
 // replicated state machines.
 //
 // The map is a B+ tree of fixed height with copy-on-write nodes. Entries are prefix-compressed
-// into pages, which are immutable strings, and up to 32 pages form a group. A change replaces one
+// into pages, which are immutable strings, and consecutive pages form a group. A change replaces one
 // page, and copies its group if that is shared. Copying the map copies only the list of groups.
 // A flat list of pages would be simpler, but copying it during garbage collection takes 30 ms for
 // a million keys, which would stall a node at every snapshot.

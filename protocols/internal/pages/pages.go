@@ -24,15 +24,9 @@ type Map struct {
 	Count int
 }
 
-const (
-	// maxPageSize is the maximum size in bytes of a page, a string into which several consecutive
-	// map entries are packed. Two adjacent pages that together have less than half of it are
-	// merged.
-	maxPageSize = 512
-	// maxGroupSize is the maximum number of pages in a group. The copy-on-write map keeps its pages
-	// in groups, so that a change to one page copies only that page's group.
-	maxGroupSize = 32
-)
+// maxPageSize is the maximum size in bytes of a page, a string into which several consecutive map
+// entries are packed. Two adjacent pages that together have less than half of it are merged.
+const maxPageSize = 512
 
 // pageRef locates a page, a string of packed map entries, in the map's two-level slice: by the
 // index of its group of pages, and its index in that group.
@@ -208,13 +202,13 @@ func beginsAfter(page, key string) bool {
 // one, which in a large map consists of cache misses. A stale or zero Hint never changes a result.
 type Hint struct {
 	group int32
-	index int16
+	index uint16
 	isSet bool
 }
 
 // hint returns the Hint for a page.
 func (ref pageRef) hint() Hint {
-	return Hint{group: int32(ref.group), index: int16(ref.index), isSet: true}
+	return Hint{group: int32(ref.group), index: uint16(ref.index), isSet: true}
 }
 
 // findPageNear is like findPage, but first tries the page of the hint and the one after it.
@@ -361,24 +355,6 @@ func restOfPage(page string, offset int, key string) string {
 	return string(appendKey(nil, 0, key[:shared]+rest)) + page[body:]
 }
 
-// replace replaces the page (a string of packed map entries) at ref with zero or more pages. Pages
-// are stored in groups; replace splits a group that becomes too large, and removes one that becomes
-// empty.
-func (p *Map) replace(ref pageRef, pages ...string) {
-	group := p.Groups[ref.group]
-	if cap(group) == len(group) {
-		group = append(make([]string, 0, len(group)+2), group...)
-	}
-	group = slices.Replace(group, ref.index, ref.index+1, pages...)
-	p.Groups[ref.group] = group
-	if half := len(group) / 2; len(group) > maxGroupSize {
-		p.Groups = slices.Insert(p.Groups, ref.group+1, group[half:])
-		p.Groups[ref.group] = group[:half:half]
-	} else if len(group) == 0 {
-		p.Groups = slices.Delete(p.Groups, ref.group, ref.group+1)
-	}
-}
-
 // splitPage divides page, a string of packed map entries that has grown too large, into smaller
 // pages. It normally cuts in the middle. If isLastPage is true it cuts near the end, which leaves
 // full pages when keys are inserted in order.
@@ -430,37 +406,11 @@ func (p *Map) Remove(key string) bool {
 // once, however many of the keys it has.
 func (p *Map) RemoveSorted(keys []string) {
 	p.Count -= len(keys)
-	hasEmptyGroups := false
-	// Removing a group moves all later ones, so empty groups stay in place until the end.
-	for rest := (Map{Groups: p.Groups}); len(keys) > 0; rest.Groups = rest.Groups[1:] {
-		if !rest.isInFirstGroup(keys[0]) { // Many keys leave out few groups, so this seldom searches.
-			rest.Groups = rest.Groups[rest.findGroup(keys[0]):]
-		}
-		count := 1
-		for count < len(keys) && rest.isInFirstGroup(keys[count]) {
-			count++
-		}
-		group := Map{Groups: rest.Groups[:1]}
-		group.removeFromPages(keys[:count])
-		hasEmptyGroups = hasEmptyGroups || len(group.Groups) == 0
-		keys = keys[count:]
-	}
-	if hasEmptyGroups {
-		p.Groups = slices.DeleteFunc(p.Groups, func(group []string) bool { return len(group) == 0 })
-	}
-}
-
-// isInFirstGroup reports whether findGroup would return 0.
-func (p *Map) isInFirstGroup(key string) bool {
-	return len(p.Groups) == 1 || beginsAfter(p.Groups[1][0], key)
-}
-
-// removeFromPages is like RemoveSorted, but leaves Count as it is. If it removes the only group, the slot of
-// that group becomes nil.
-func (p *Map) removeFromPages(keys []string) {
 	key, kept := make([]byte, 0, 64), make([]byte, 0, maxPageSize) // These stay on the stack.
+	var hint Hint
 	for len(keys) > 0 {
-		where := p.findPage(keys[0])
+		where := p.findPageNear(hint, keys[0])
+		hint = where.hint()
 		page, before := p.at(where), len(keys)
 		kept = kept[:0]
 		common := 0 // The key shares this many bytes with the last one that was kept.
