@@ -140,11 +140,11 @@ func BenchmarkScattered(b *testing.B) {
 				b.StopTimer()
 				tree := New()
 				tree.Restore(snapshot)
-				entry := Entry{Session: ann.session, Attachment: ann.attachment, Number: ann.number + 1, Operation: o}
+				entry := Entry{Session: ann.session, Attachment: ann.attachment, Number: ann.number + 1, Operation: o, Allowance: DefaultBudget}
 				batch := BudgetedBatch{Batch: Batch{Entries: []Entry{entry}, EnforceQuotas: true}, Budget: DefaultBudget}
 				b.StartTimer()
-				if result := tree.Execute(batch, nil)[0].Result; result.Failed() {
-					b.Fatal("the request fails")
+				if outcome := tree.Execute(batch, nil)[0]; outcome.Result.Failed() || len(outcome.Changes) == 0 {
+					b.Fatal("the request fails, or is deferred")
 				}
 			}
 		})
