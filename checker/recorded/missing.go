@@ -63,20 +63,19 @@ func (n *node) classifyDisk(startupDisk *protocols.Disk) {
 		return
 	}
 	n.rolledBackTo = 0
-	expected := sim.Disk{Durable: last.Image(), Saving: last.Saving}
+	expected := diskModel{Disk: sim.Disk{Durable: last.Image(), Saving: last.Saving}, logStarts: slices.Clone(last.logStarts)}
 	var writes []protocols.Write
 	for _, persist := range last.Pending {
 		writes = append(writes, persist.Writes...)
 	}
-	for !matchesOutline(outlineOf(expected.AfterCrash(false)), startupDisk) && !matchesOutline(outlineOf(expected.AfterCrash(true)), startupDisk) {
+	for !expected.explains(startupDisk) {
 		if len(writes) == 0 {
 			n.rolledBackTo = 1 + slices.IndexFunc(n.startDisks, func(o diskOutline) bool { return o.serial == startupDisk.Serial && matchesOutline(o, startupDisk) })
 			n.hasUnexplainedDisk = n.rolledBackTo == 0
 			return
 		}
 		expected.Pending = []protocols.Persist{{Writes: writes[:1]}}
-		expected.StartSync()
-		expected.CompleteSync()
+		expected.completeWrites(0)
 		writes = writes[1:]
 	}
 }
@@ -101,10 +100,9 @@ func (n *node) skipIncarnation() error {
 // writes.
 type diskOutline struct {
 	serial uint64
-	// first and next are the indexes of the first log record and of the next one to be appended.
-	first, next uint64
-	// hasSnapshot is true if the disk holds a snapshot.
-	hasSnapshot bool
+	logStart
+	// next is the index of the next log record to be appended.
+	next uint64
 	// meta is the metadata, and last is the last log record or nil.
 	meta, last protocols.Record
 }
@@ -112,7 +110,8 @@ type diskOutline struct {
 // outlineOf summarizes a disk by its ID, the index range and last record of its log, its metadata,
 // and whether it has a snapshot.
 func outlineOf(d protocols.Disk) diskOutline {
-	o := diskOutline{serial: d.Serial, first: max(d.First, 1), next: d.NextIndex(), hasSnapshot: d.Snapshot != nil, meta: d.Meta}
+	start := logStart{first: max(d.First, 1), hasSnapshot: d.Snapshot != nil}
+	o := diskOutline{serial: d.Serial, logStart: start, next: d.NextIndex(), meta: d.Meta}
 	if len(d.Log) > 0 {
 		o.last = d.Log[len(d.Log)-1]
 	}
@@ -127,11 +126,51 @@ func matchesOutline(expected diskOutline, startupDisk *protocols.Disk) bool {
 		reflect.DeepEqual(expected, outlineOf(*startupDisk))
 }
 
-// completeWrites makes pending writes durable in the model of the node's disk. It applies every
-// batch of writes whose sequence number is at most mark.
-func (n *node) completeWrites(mark uint64) {
-	for len(n.disk.Pending) > 0 && n.disk.Pending[0].Mark <= mark {
-		n.disk.Syncing = 1
-		n.disk.CompleteSync()
+// diskModel is a real node's disk, according to the writes in its trace.
+type diskModel struct {
+	sim.Disk
+	// logStarts holds where a crash may leave the start of the log, oldest first. A real disk may lose any
+	// number of the latest redundant snapshots, of which sim.Disk remembers only one.
+	logStarts []logStart
+}
+
+// logStart is the part of a diskOutline that a snapshot changes.
+type logStart struct {
+	// first is the index of the first log record.
+	first       uint64
+	hasSnapshot bool
+}
+
+// newDiskModel returns the model of the disk that a node has found at its start.
+func newDiskModel(found protocols.Disk) diskModel {
+	return diskModel{Disk: sim.Disk{Durable: (&sim.Disk{Durable: found}).Image()}, logStarts: []logStart{outlineOf(found).logStart}}
+}
+
+// completeWrites makes every batch of pending writes durable whose sequence number is at most mark.
+func (m *diskModel) completeWrites(mark uint64) {
+	for len(m.Pending) > 0 && m.Pending[0].Mark <= mark {
+		for _, write := range m.Pending[0].Writes {
+			if save, saves := write.(protocols.SaveSnapshot); saves {
+				start := logStart{first: max(save.Before, m.logStarts[len(m.logStarts)-1].first), hasSnapshot: true}
+				if !save.Redundant {
+					m.logStarts = nil
+				}
+				m.logStarts = append(m.logStarts, start)
+			}
+		}
+		m.Syncing = 1
+		m.CompleteSync()
 	}
+}
+
+// explains reports whether a crash that loses all pending writes can leave startupDisk.
+func (m *diskModel) explains(startupDisk *protocols.Disk) bool {
+	expected := outlineOf(m.AfterCrash(true))
+	if found := outlineOf(*startupDisk); found.logStart != expected.logStart && slices.Contains(m.logStarts, found.logStart) {
+		expected.logStart = found.logStart
+		if expected.last == nil { // The lost snapshot has removed that record from the model.
+			expected.last = found.last
+		}
+	}
+	return matchesOutline(expected, startupDisk)
 }

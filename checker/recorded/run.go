@@ -90,9 +90,9 @@ type node struct {
 	// up is true while the node is running at the current point of the replay.
 	up bool
 	// disk models the node's disk, according to the writes in the trace.
-	disk sim.Disk
+	disk diskModel
 	// formerDisks holds the last state of each disk that the node had before, by the disk's ID.
-	formerDisks map[uint64]sim.Disk
+	formerDisks map[uint64]diskModel
 	// startDisks holds a summary of the disk's contents at each start of the node.
 	startDisks []diskOutline
 	// rolledBackTo is 0 unless the node restarted from an outdated backup of its disk. It then
@@ -146,7 +146,7 @@ func NewRun(protocolCatalog catalog.Catalog, sources []Source) (*Run, error) {
 	r := &Run{catalog: protocolCatalog, codec: codec, inFlight: map[messageKey]int{}, lastRequest: map[protocols.ClientID]protocols.Requested{}}
 	r.missingEvidence = MissingEvidence()
 	for _, source := range sources {
-		n := &node{file: source.Name, reader: trace.NewReader(source), formerDisks: map[uint64]sim.Disk{}}
+		n := &node{file: source.Name, reader: trace.NewReader(source), disk: newDiskModel(protocols.Disk{}), formerDisks: map[uint64]diskModel{}}
 		err := r.nextIncarnation(n)
 		if err == nil {
 			err = r.addNodes(n.player.Live)
@@ -349,11 +349,11 @@ func (r *Run) replayStep(n *node) (*sim.Step, error) {
 	switch e := n.next.Event.(type) {
 	case protocols.Recovered:
 		n.formerDisks[n.disk.Durable.Serial] = n.disk
-		n.up, n.disk = true, sim.Disk{Durable: (&sim.Disk{Durable: e.Disk}).Image()}
+		n.up, n.disk = true, newDiskModel(e.Disk)
 		n.startDisks = append(n.startDisks, outlineOf(e.Disk))
 		n.history.addDisk(&e.Disk)
 	case protocols.Persisted:
-		n.completeWrites(e.Mark)
+		n.disk.completeWrites(e.Mark)
 	case protocols.Received:
 		if r.setup.Protocol.Links == protocols.Datagram {
 			break // A datagram may be delivered more than once.
