@@ -9,6 +9,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"strings"
 )
 
 // ErrForeign means that a name leads through what another user has put into a shared folder.
@@ -24,8 +25,9 @@ func Open(name string, flags int) (*os.File, error) {
 		return nil, err
 	}
 	// Another user may have created the name since the first check, and may have removed it again.
-	_, err = Resolve(name)
-	if err == nil && !hasName(file, name) {
+	// On macOS, an inherited descriptor and its name in /dev/fd count as different files.
+	resolved, err := Resolve(name)
+	if err == nil && !strings.HasPrefix(resolved, "/dev/fd/") && !hasName(file, name) {
 		err = &fs.PathError{Op: "open", Path: name, Err: errors.New("was replaced while it was opened")}
 	}
 	if err != nil {
