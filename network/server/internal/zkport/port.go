@@ -456,6 +456,9 @@ func (p *Port) outstanding() (requests int) {
 // such connection per peer, and a node that runs out of them stops. So the checks take turns.
 func (c *connection) allVotersKnown(change zookeeper.ReconfigRequest) bool {
 	p := c.port
+	c.mu.Lock()
+	c.readSlot.release() // With a silent peer the queue is slow, and the large requests of others must not wait for it.
+	c.mu.Unlock()
 	turn := slot{semaphore: p.reconfigSlot}
 	if !c.acquire(&turn) {
 		return false

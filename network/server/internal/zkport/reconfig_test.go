@@ -3,6 +3,7 @@ package zkport_test
 import (
 	"context"
 	"net"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/protocols"
 	service "quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -43,4 +45,26 @@ func TestReconfigChecksTakeTurns(t *testing.T) {
 			t.Errorf("the change is refused with %d", got.Result.Code)
 		}
 	}
+}
+
+func TestWaitingReconfigHoldsNoPermitToRead(t *testing.T) {
+	dialed, fails := make(chan struct{}, 1), make(chan struct{})
+	node, config := newFakeNode(t)
+	node.voters = []protocols.NodeID{1, 2}
+	config.Peers = map[protocols.NodeID]string{2: "peer:1"}
+	config.Dial = func(context.Context, string) (net.Conn, error) {
+		select {
+		case dialed <- struct{}{}:
+		default:
+		}
+		<-fails
+		return nil, syscall.ECONNREFUSED
+	}
+	s := start(t, zkport.Config{}, config)
+	defer close(fails)
+	c, _ := s.connect(service.ConnectRequest{Timeout: 5000})
+	change := service.ReconfigRequest{Leaving: strings.Repeat("2,", 20_000)}
+	c.write(jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.Reconfigure}, Reconfig: change}))
+	<-dialed
+	wantEqual(t, "permits in use", s.port.Usage().ReadSlots, 0)
 }
