@@ -198,6 +198,27 @@ func TestUnreadableEndKeepsTheRecords(t *testing.T) {
 	})
 }
 
+// The write in which recovery records an unreadable end may be torn too.
+func TestUnreadableEndIsRememberedAfterAnotherCrash(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		w := f.writeHostileValue(false)
+		before := w.after.with(w.path, w.after[w.path][:w.end-1]).with("/node/sync-marker", nil)
+		f.writeFiles(before)
+		f.open()
+		f.close()
+		last := slices.Max(f.segmentPaths())
+		whole := bytes.TrimRight(f.readFile(last), "\x00")
+		for end := len(whole) - 512; end <= len(whole); end++ {
+			f.writeFiles(before.with(last, whole[:end]))
+			disk := f.open()
+			f.close()
+			if !disk.MetaDamaged {
+				f.t.Fatalf("torn at byte %d, the damage is forgotten", end)
+			}
+		}
+	})
+}
+
 // The marker is outdated, a synced frame is lost, and the only frame that says so is torn.
 func TestTornFrameBehindDamageKeepsTheRecords(t *testing.T) {
 	withFixture(t, func(f *fixture) {

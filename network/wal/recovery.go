@@ -126,7 +126,7 @@ func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndic
 // endsCleanly reports whether the last segment ends with a whole write, and makes the older ones unnecessary
 // except for their records.
 func (r *replayState) endsCleanly() bool {
-	return !r.torn && !r.hasNewDamage && r.lastKind != kindMeta && !r.isMetaOlder && !r.isSnapshotOlder
+	return !r.torn && !r.endUnknown && !r.hasNewDamage && r.lastKind != kindMeta && !r.isMetaOlder && !r.isSnapshotOlder
 }
 
 // listFiles scans the store's folders, and records the segment files of the log and the snapshot
@@ -219,15 +219,18 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 	}
 	state := &replayState{}
 	syncedSequence := lastSyncedSequence(all, marker, markerValid)
+	hasTornEnd := false
 	for i, content := range all {
 		if err := s.replaySegment(state, i, content.frames, syncedSequence); err != nil {
 			return nil, err
 		}
 		state.torn = content.torn // Only the last segment matters, because only it is appended to.
+		// A segment that ends with its first frame does not yet say what the end of the previous one held.
+		hasTornEnd = content.torn || hasTornEnd && state.lastKind == kindSegmentStart
 	}
 	// The label file names the owner too, so a damaged first frame does not cost the whole log.
 	state.ownerKnown = state.ownerKnown || state.first != 0
-	state.endUnknown = state.torn && !markerValid
+	state.endUnknown = hasTornEnd && !markerValid
 	switch {
 	case !state.ownerKnown && (syncedSequence > 0 || state.endUnknown):
 		return s.discardLog(syncedSequence)
