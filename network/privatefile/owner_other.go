@@ -2,9 +2,5 @@
 
 package privatefile
 
-import "os"
-
-// Resolve returns name, because this system has no users.
-func Resolve(name string) (string, error) { return name, nil }
-
-func hasName(*os.File, string) bool { return true }
+// resolve returns name, because this system has no users.
+func resolve(name string) (resolved string, isFree bool, err error) { return name, false, nil }

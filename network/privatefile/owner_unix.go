@@ -3,6 +3,7 @@
 package privatefile
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -14,66 +15,60 @@ import (
 // maxLinks is the number of symbolic links after which Linux gives up on a name.
 const maxLinks = 40
 
-// Resolve returns the absolute name without symbolic links. The file need not exist. Resolve fails with
-// ErrForeign if another user has put the file, or a link or folder on the way to it, into a shared folder.
-func Resolve(name string) (string, error) {
+// resolve is Resolve, and also reports whether the result is a name in a shared folder that nobody has taken.
+func resolve(name string) (resolved string, isFree bool, err error) {
 	rest := name
 	if !filepath.IsAbs(name) {
 		current, err := os.Getwd()
 		if err != nil {
-			return "", err
+			return "", false, err
 		}
 		rest = current + "/" + name // Cleaning the name would skip a link before "..".
 	}
-	resolved := "/"
+	resolved = "/"
 	for links := 0; rest != ""; {
 		var element string
 		element, rest, _ = strings.Cut(rest, "/")
 		next := filepath.Join(resolved, element)
+		folderOwner, isShared := sharedFolderOwner(filepath.Dir(next))
 		info, err := os.Lstat(next)
-		if err != nil { // Whoever uses the name gets this error too, or creates the file.
-			return filepath.Join(next, rest), nil
+		if errors.Is(err, fs.ErrNotExist) && rest == "" {
+			return next, isShared, nil
+		} else if err != nil {
+			return "", false, err
 		}
-		if isForeign(info, filepath.Dir(next)) {
-			return "", fmt.Errorf("%s %w", next, ErrForeign)
+		if owner := ownerOf(info); isShared && owner != 0 && owner != uint32(os.Geteuid()) && owner != folderOwner {
+			return "", false, fmt.Errorf("%s %w", next, ErrForeign)
 		}
 		if info.Mode()&fs.ModeSymlink == 0 {
 			resolved = next
 			continue
 		}
 		if links++; links > maxLinks {
-			return "", &fs.PathError{Op: "open", Path: name, Err: syscall.ELOOP}
+			return "", false, &fs.PathError{Op: "open", Path: name, Err: syscall.ELOOP}
 		}
 		target, err := os.Readlink(next)
 		if err != nil {
-			return "", err
+			return "", false, err
 		}
 		if filepath.IsAbs(target) {
 			resolved = "/"
 		}
-		rest = target + "/" + rest
+		rest = strings.TrimRight(target+"/"+rest, "/")
 	}
-	return resolved, nil
+	return resolved, false, nil
 }
 
-// isForeign reports whether folder is shared, and its entry belongs neither to this user, nor to root, nor
-// to the folder's owner.
-func isForeign(entry fs.FileInfo, folder string) bool {
+// sharedFolderOwner returns the owner of a folder, and whether all users can add entries to it, which only
+// their owners can then remove.
+func sharedFolderOwner(folder string) (owner uint32, isShared bool) {
 	const shared = fs.ModeSticky | 0o002
-	parent, err := os.Stat(folder)
-	if err != nil || parent.Mode()&shared != shared {
-		return false
+	info, err := os.Stat(folder)
+	if err != nil {
+		return 0, false
 	}
-	owner := ownerOf(entry)
-	return owner != 0 && owner != uint32(os.Geteuid()) && owner != ownerOf(parent)
+	return ownerOf(info), info.Mode()&shared == shared
 }
 
 // ownerOf returns the ID of the user who owns a file. Tests replace it, because only root can give files away.
 var ownerOf = func(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }
-
-// hasName reports whether name leads to the open file.
-func hasName(file *os.File, name string) bool {
-	opened, errOpened := file.Stat()
-	named, errNamed := os.Stat(name)
-	return errOpened == nil && errNamed == nil && os.SameFile(opened, named)
-}

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"strings"
 )
 
 // ErrForeign means that a name leads through what another user has put into a shared folder.
@@ -17,22 +16,23 @@ var ErrForeign = errors.New("belongs to another user, in a folder to which all c
 
 // Open is os.OpenFile with the mode 0600. It fails with ErrForeign if another user may get what is written.
 func Open(name string, flags int) (*os.File, error) {
-	if _, err := Resolve(name); err != nil {
-		return nil, err
-	}
-	file, err := os.OpenFile(name, flags, 0o600)
+	resolved, isFree, err := resolve(name)
 	if err != nil {
 		return nil, err
 	}
-	// Another user may have created the name since the first check, and may have removed it again.
-	// On macOS, an inherited descriptor and its name in /dev/fd count as different files.
-	resolved, err := Resolve(name)
-	if err == nil && !strings.HasPrefix(resolved, "/dev/fd/") && !hasName(file, name) {
-		err = &fs.PathError{Op: "open", Path: name, Err: errors.New("was replaced while it was opened")}
+	if isFree { // Another user may take the name at any moment, unlike those that exist.
+		if flags&os.O_CREATE == 0 {
+			return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
+		}
+		return os.OpenFile(resolved, flags|os.O_EXCL, 0o600)
 	}
-	if err != nil {
-		file.Close()
-		return nil, err
-	}
-	return file, nil
+	return os.OpenFile(name, flags, 0o600)
+}
+
+// Resolve returns the absolute name without symbolic links. The file need not exist, but its folder must.
+// Resolve fails with ErrForeign if another user has put the file, or a link or folder on the way to it,
+// into a shared folder.
+func Resolve(name string) (string, error) {
+	resolved, _, err := resolve(name)
+	return resolved, err
 }

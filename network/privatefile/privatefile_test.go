@@ -66,9 +66,22 @@ func TestWhatAnotherUserHasPlantedIsRefused(t *testing.T) {
 	}
 }
 
+// Another user could take such a name between the check and its use.
+func TestFreeNamesAreNotTrusted(t *testing.T) {
+	enterSharedFolder(t)
+	for name, want := range map[string]bool{"new": true, "link/../../new": true, "own/new": false, "own": false} {
+		if _, isFree, err := resolve(name); isFree != want || err != nil {
+			t.Errorf("%s is free for all: %t, %v", name, isFree, err)
+		}
+	}
+	if _, err := Resolve("missing/new"); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a name in a missing folder is resolved: %v", err)
+	}
+}
+
 func TestLinksAreResolved(t *testing.T) {
 	enterSharedFolder(t)
-	if resolved, err := Resolve("link/../missing/new"); err != nil || !strings.HasSuffix(resolved, "/own/missing/new") {
+	if resolved, err := Resolve("link/../new"); err != nil || !strings.HasSuffix(resolved, "/own/new") {
 		t.Errorf("the name is resolved to %q, %v", resolved, err)
 	}
 }
