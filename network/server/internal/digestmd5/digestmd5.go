@@ -53,6 +53,10 @@ func Verify(response, nonce string, passwords map[string]string) (user, rspauth 
 	switch qop, hasQOP := d["qop"]; {
 	case d["nonce"] != nonce || d["nc"] != firstUse || d["cnonce"] == "":
 		err = errors.New("the response does not belong to this connection's challenge")
+	case strings.Contains(d["cnonce"], ":"):
+		// The hash joins the nonces with colons. Whoever passes a login on could move the end of a nonce of
+		// its own into the cnonce, and so hide the node that is named there.
+		err = errors.New("the client's nonce has a colon")
 	case d["realm"] != realm || !strings.EqualFold(d["digest-uri"], serviceURI):
 		err = errors.New("the client must use the service zookeeper, and the host and realm " + realm)
 	case hasQOP && qop != "auth":
@@ -74,8 +78,8 @@ func Respond(challenge, user, password, cnonce string) (response, rspauth string
 	if err != nil {
 		return "", "", err
 	}
-	if offer["nonce"] == "" {
-		return "", "", errors.New("the challenge has no nonce")
+	if offer["nonce"] == "" || strings.Contains(offer["nonce"], ":") { // Verify says why a colon is refused.
+		return "", "", errors.New("the challenge has no nonce, or one with a colon")
 	}
 	d := directives{"nonce": offer["nonce"], "cnonce": cnonce, "digest-uri": serviceURI}
 	response = fmt.Sprintf(`charset=utf-8,username=%s,realm="%s",nonce=%s,nc=%s,cnonce=%s,digest-uri="%s",response=%s,qop=auth`,

@@ -46,6 +46,17 @@ func TestRespond(t *testing.T) {
 	}
 }
 
+// The proof is the same however the text "NONCE:00000001:00000001:CNONCE" is divided.
+func TestNoncesCannotBeDividedDifferently(t *testing.T) {
+	if _, _, err := Respond(Challenge("nonce:"+firstUse), "ann", "right", PeerNonce("3")); err == nil {
+		t.Error("a challenge with a colon is answered")
+	}
+	response, _, _ := Respond(Challenge("nonce"), "ann", "right", firstUse+":"+PeerNonce("3"))
+	if _, _, err := Verify(response, "nonce", map[string]string{"ann": "right"}); err == nil {
+		t.Error("a response with a colon is accepted")
+	}
+}
+
 func TestVerifyRejects(t *testing.T) {
 	respond := func(nonce, user, password string) string {
 		response, _, _ := Respond(Challenge(nonce), user, password, "cnonce")
