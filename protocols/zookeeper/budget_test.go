@@ -123,6 +123,29 @@ func TestEventsAreLimited(t *testing.T) {
 	}
 }
 
+// Each watch that fires moves the connection's last one, which has a long path if they fire from the end.
+func TestLongWatchedPathsAreCharged(t *testing.T) {
+	const watches, watcher = 1000, 5
+	b := newFixture(t)
+	b.connect(watcher, "watcher")
+	w := &b.server.Watches
+	var outcome tree.Outcome
+	for i := range watches {
+		w.add(watcher, fmt.Sprint("/", i), DataWatch)
+		outcome.Changes = append(outcome.Changes, tree.AppliedChange{Kind: tree.Created, Path: fmt.Sprint("/", watches-1-i)})
+	}
+	w.add(watcher, strings.Repeat("x", 1<<20), DataWatch)
+	if size := w.totalBytes(); size < maxWatchBytes/64 {
+		t.Errorf("a watch on a path of a megabyte counts as %d bytes", size)
+	}
+	if allocations := testing.AllocsPerRun(1, func() { w.reserve(2 * watches) }); allocations > 0 {
+		t.Error("making room for a few watches has copied the map")
+	}
+	if work := b.server.triggerWatches(&outcome, maxOperationWatchWork, new(protocols.Effects)); work < maxOperationWatchWork {
+		t.Errorf("hashing a gigabyte counts as the work %d", work)
+	}
+}
+
 // replayingLog applies a long log in one step, and records how many outcomes the replica then holds.
 type replayingLog struct {
 	fakeLog

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"hash/fnv"
 	"slices"
 	"time"
 
@@ -192,10 +193,11 @@ func (s *Server) requestExpiries(now time.Duration, out *protocols.Effects) {
 type DeletionSearch struct {
 	// Next is the position at which the search continues at the next tick, or "" if it has ended.
 	Next string
-	// Found holds the paths that the latest search has found.
-	Found map[string]bool
+	// Found holds hashes of the paths that the latest search has found. The paths may be long, and no quota
+	// counts those that clients have deleted since. A collision only brings a deletion forward.
+	Found map[uint64]bool
 	// FoundBefore holds those of the search before it.
-	FoundBefore map[string]bool
+	FoundBefore map[uint64]bool
 }
 
 // findDeletions queues the deletion of empty container znodes and expired TTL znodes. It searches
@@ -217,8 +219,10 @@ func (s *Server) findDeletions(now time.Duration) {
 	paths, search.Next = s.tree().DueForDeletion(s.wallMillis(now), search.Next)
 	slices.Sort(paths)
 	for _, path := range paths {
-		put(&search.Found, path, true)
-		if search.FoundBefore[path] {
+		hash := fnv.New64a()
+		hash.Write([]byte(path))
+		put(&search.Found, hash.Sum64(), true)
+		if search.FoundBefore[hash.Sum64()] {
 			s.Deletions = append(s.Deletions, path)
 		}
 	}

@@ -22,7 +22,7 @@ type WatchManager struct {
 	ByPath map[string]Watchers
 	// ByConnection holds the paths that each open connection watches, in no particular order.
 	ByConnection map[protocols.NodeID][]string
-	// Bytes holds the approximate memory that each open connection's watches use.
+	// Bytes holds the size of each open connection's watches: their approximate memory, or more for long paths.
 	Bytes map[protocols.NodeID]int
 	// Closed holds the closed connections that ByPath may still name. Removing millions of watches takes
 	// seconds, so it is done in steps.
@@ -46,7 +46,21 @@ const (
 	// when a connection closes, and at each tick.
 	closingSweepBytes = 256 << 10
 	tickSweepBytes    = 8 << 20
+	// A short request can make the map of watches hash the paths of other watches. So the part of a path
+	// beyond longPathBytes counts longPathWeight times, and all such parts can be hashed in milliseconds.
+	longPathBytes  = 4 << 10
+	longPathWeight = 16
 )
+
+// watchSize returns the bytes that a watch on the path counts against maxWatchBytes.
+func watchSize(path string) int {
+	return watchBytes + len(path) + (longPathWeight-1)*max(0, len(path)-longPathBytes)
+}
+
+// totalBytes returns the size of the watches of all open connections.
+func (w *WatchManager) totalBytes() int {
+	return ordered.Sum(w.Bytes, func(bytes int) int { return bytes })
+}
 
 // These limit the work of notifying watchers, which is the product of the numbers of changes and of watchers.
 // They allow about 250,000 events for one operation, and eight times as many for all operations that are
@@ -129,7 +143,7 @@ func (w *WatchManager) kinds(client protocols.NodeID, path string) WatchKinds {
 
 // add sets the given kinds of watch on a path for a connection, in addition to those it has.
 func (w *WatchManager) add(client protocols.NodeID, path string, kinds WatchKinds) {
-	w.sweep(watchBytes + len(path)) // New watches must not outgrow the removal of old ones.
+	w.sweep(watchSize(path)) // New watches must not outgrow the removal of old ones.
 	watchers := w.ByPath[path]
 	at, found := watchers.find(client)
 	if found && watchers.List[at].Kinds&kinds == kinds {
@@ -140,7 +154,7 @@ func (w *WatchManager) add(client protocols.NodeID, path string, kinds WatchKind
 		paths := w.ByConnection[client]
 		watchers.List = slices.Insert(watchers.List, at, Watch{Connection: client, Position: int32(len(paths))})
 		put(&w.ByConnection, client, append(paths, path))
-		put(&w.Bytes, client, w.Bytes[client]+watchBytes+len(path))
+		put(&w.Bytes, client, w.Bytes[client]+watchSize(path))
 	}
 	watchers.List[at].Kinds |= kinds
 	watchers.Kinds |= kinds
@@ -166,12 +180,13 @@ func (w *WatchManager) remove(client protocols.NodeID, path string, kinds WatchK
 const maxSparseFactor = 16
 
 // unlist removes the path of a watch from its connection's list, whose last path takes its place. The caller
-// must remove the watch from ByPath.
-func (w *WatchManager) unlist(watch Watch) {
+// must remove the watch from ByPath. unlist returns the work beyond removalWork, if the last path is long.
+func (w *WatchManager) unlist(watch Watch) (work tree.Work) {
 	paths := w.ByConnection[watch.Connection]
-	w.Bytes[watch.Connection] -= watchBytes + len(paths[watch.Position])
+	w.Bytes[watch.Connection] -= watchSize(paths[watch.Position])
 	last := len(paths) - 1
 	if int(watch.Position) < last {
+		work = tree.Work(max(0, len(paths[last])-longPathBytes) / 8)
 		moved := w.ByPath[paths[last]]
 		at, _ := moved.find(watch.Connection)
 		moved.List[at].Position = watch.Position
@@ -182,12 +197,13 @@ func (w *WatchManager) unlist(watch Watch) {
 		paths = slices.Clone(paths)
 	}
 	w.ByConnection[watch.Connection] = paths
+	return work
 }
 
 // reserve makes room for watches on count more paths. A map that grows by itself hashes its keys again
-// whenever it doubles.
+// whenever it doubles. Making room hashes those that it has, which must not cost more than the new ones.
 func (w *WatchManager) reserve(count int) {
-	if count > len(w.ByPath) {
+	if count > len(w.ByPath) && w.totalBytes() < 2*count*watchBytes {
 		resized := make(map[string]Watchers, len(w.ByPath)+count)
 		maps.Copy(resized, w.ByPath)
 		w.ByPath = resized
@@ -228,7 +244,7 @@ func (w *WatchManager) sweep(bytes int) {
 			watchers.List = slices.Delete(watchers.List, at, at+1)
 			w.setWatchers(path, watchers)
 		}
-		bytes -= watchBytes + len(path)
+		bytes -= watchSize(path)
 		closed.Paths[0] = ""
 		if closed.Paths = closed.Paths[1:]; len(closed.Paths) == 0 {
 			w.Closed = slices.Delete(w.Closed, last, last+1)
@@ -251,7 +267,7 @@ func (w *WatchManager) isSweeping(client protocols.NodeID) bool {
 // exist.
 func (s *Server) limitWatches(out *protocols.Effects) {
 	s.Watches.sweep(tickSweepBytes)
-	for ordered.Sum(s.Watches.Bytes, func(bytes int) int { return bytes }) > maxWatchBytes {
+	for s.Watches.totalBytes() > maxWatchBytes {
 		var largest protocols.NodeID
 		for _, id := range ordered.Keys(s.Watches.Bytes) {
 			if s.Watches.Bytes[id] > s.Watches.Bytes[largest] {
@@ -356,7 +372,7 @@ func (n *notifier) notifyWatchers(path string, triggered WatchKinds) {
 				w.Kinds &^= fired
 			}
 			if w.Kinds == 0 {
-				n.Watches.unlist(w)
+				n.work += n.Watches.unlist(w)
 			}
 		}
 		if w.Kinds != 0 {
