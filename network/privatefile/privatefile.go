@@ -12,7 +12,7 @@ import (
 )
 
 // ErrForeign means that a name leads through what another user has put into a shared folder.
-var ErrForeign = errors.New("belongs to another user, in a folder to which all can write\n  hint: choose another place, or change the owner if you trust that user")
+var ErrForeign = errors.New("belongs to another user, in a folder to which all can write\n  hint: choose another place, or, if you trust that user, run as that user or change the owner")
 
 // Open is os.OpenFile with the mode 0600. It fails with ErrForeign if another user may get what is written.
 func Open(name string, flags int) (*os.File, error) {

@@ -43,7 +43,7 @@ type testCluster struct {
 // withCluster runs a test, and checks that its servers leave no listener, file, connection or
 // goroutine behind.
 func withCluster(t *testing.T, test func(*testCluster)) {
-	notifyHangups(make(chan os.Signal, 1))() // The runtime must start its signal handling outside the bubble.
+	handleSignals(make(chan os.Signal, 1))() // The runtime must start its signal handling outside the bubble.
 	listen := listenTCP
 	defer func() { listenTCP, dialPeer = listen, nil }()
 	synctest.Test(t, func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"syscall"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
@@ -106,6 +107,9 @@ func (s *server) checkDisk(parameters map[string]string) (hasLog bool, err error
 // create it. An empty path is not an error.
 func checkWritable(path string) error {
 	for path != "" {
+		if _, err := privatefile.Resolve(path); errors.Is(err, privatefile.ErrForeign) {
+			return err
+		}
 		err := checkWriteAccess(path)
 		if err == nil {
 			return nil

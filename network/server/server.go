@@ -178,7 +178,7 @@ func (s *server) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	hangups := make(chan os.Signal, 1)
-	defer notifyHangups(hangups)()
+	defer handleSignals(hangups)()
 	plan, err := s.preflight()
 	if err != nil {
 		return err

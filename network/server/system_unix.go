@@ -56,10 +56,16 @@ func listenAtEveryIP(address string, lookUp func(host string) ([]string, error))
 	return joinListeners(listeners), nil
 }
 
-// notifyHangups sends each SIGHUP to hangups, until stop is called.
-func notifyHangups(hangups chan<- os.Signal) (stop func()) {
+// handleSignals sends each SIGHUP to hangups, until stop is called. It also keeps SIGPIPE from ending the
+// process without a word when the reader of its logs has gone.
+func handleSignals(hangups chan<- os.Signal) (stop func()) {
+	brokenPipes := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
-	return func() { signal.Stop(hangups) }
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	return func() {
+		signal.Stop(hangups)
+		signal.Stop(brokenPipes)
+	}
 }
 
 // checkWriteAccess returns an error unless path exists and this process may write to it.

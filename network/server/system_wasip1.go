@@ -13,8 +13,8 @@ var dialPeer = wasinet.Dial
 // listenTCP accepts connections over the simulated links at address.
 func listenTCP(address string) (net.Listener, error) { return wasinet.Listen(address) }
 
-// notifyHangups does nothing, because WASI has no signals.
-func notifyHangups(chan<- os.Signal) (stop func()) { return func() {} }
+// handleSignals does nothing, because WASI has no signals.
+func handleSignals(chan<- os.Signal) (stop func()) { return func() {} }
 
 // checkWriteAccess returns an error unless path exists. WASI has no permissions.
 func checkWriteAccess(path string) error {

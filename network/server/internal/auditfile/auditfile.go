@@ -15,7 +15,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -36,7 +35,7 @@ const (
 
 // Config configures a File.
 type Config struct {
-	// Name is the file that is written. A device or a pipe is never rolled over.
+	// Name is the file that is written. A device, a pipe or the standard output is never rolled over.
 	Name string
 	// Files is the number of files, including the one that is written. 0 stands for 10.
 	Files int
@@ -84,6 +83,10 @@ func Open(config Config) (*File, error) {
 // open opens the file under its configured name.
 func (f *File) open() error {
 	name := f.config.Name
+	if stream := standardStreamAt(name); stream != nil {
+		f.file, f.target = stream, ""
+		return nil
+	}
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
@@ -92,13 +95,32 @@ func (f *File) open() error {
 		return err
 	}
 	f.file, f.target = file, ""
-	// /dev/stdout may lead to a regular file, which belongs to whoever started the server.
-	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && !strings.HasPrefix(name, "/dev/std") {
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
 		resolved, _ := filepath.EvalSymlinks(name)
 		f.target = cmp.Or(resolved, name)
 		f.measure()
 	}
 	return nil
+}
+
+// standardStreamAt returns the standard output or error if name leads to it, and otherwise nil. It belongs to
+// whoever started the server, and may be a socket or another user's pipe, which cannot be opened by name.
+func standardStreamAt(name string) *os.File {
+	named, _ := os.Stat(name)
+	for _, stream := range []*os.File{os.Stdout, os.Stderr} {
+		if info, _ := stream.Stat(); os.SameFile(info, named) {
+			return stream
+		}
+	}
+	return nil
+}
+
+// closeFile closes a file, which may be nil, unless it is the standard output or error.
+func closeFile(file *os.File) error {
+	if file == os.Stdout || file == os.Stderr {
+		return nil
+	}
+	return file.Close()
 }
 
 // nameOf returns the name of the file that has been rolled over the given number of times.
@@ -222,7 +244,7 @@ func (f *File) reopen() error {
 	if err := f.open(); err != nil {
 		return err
 	}
-	old.Close() // It may be nil.
+	closeFile(old)
 	return nil
 }
 
@@ -231,5 +253,5 @@ func (f *File) Close() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.isClosed = true
-	return f.file.Close()
+	return closeFile(f.file)
 }

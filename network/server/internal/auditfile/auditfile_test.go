@@ -1,9 +1,11 @@
 package auditfile
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -94,5 +96,28 @@ func TestSmallDiskIsNotFilled(t *testing.T) {
 	}
 	if got := metric.FolderSize("."); got > diskBytes/4 || got < diskBytes/5 {
 		t.Errorf("the files take %d bytes of %d", got, diskBytes)
+	}
+}
+
+func TestStandardOutputIsNeitherRolledOverNorClosed(t *testing.T) {
+	folder := t.TempDir()
+	output, err := os.Create(filepath.Join(folder, "output"))
+	link := filepath.Join(folder, "audit.log")
+	if err = errors.Join(err, os.Symlink(output.Name(), link)); err != nil {
+		t.Fatal(err)
+	}
+	defer func(original *os.File) { os.Stdout = original }(os.Stdout)
+	os.Stdout = output
+	file, err := Open(Config{Name: link, FileBytes: 4, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const lines = "one\ntwo\n"
+	_, err = file.Write([]byte(lines))
+	if err = errors.Join(err, file.Reopen(), file.Close(), output.Close()); err != nil {
+		t.Error(err)
+	}
+	if got, _ := os.ReadFile(output.Name()); string(got) != lines {
+		t.Errorf("the standard output has %q", got)
 	}
 }
