@@ -87,7 +87,7 @@ func ReplacePrivateFile(name string, write func(io.Writer) error) error {
 	}
 	target, err := privatefile.Resolve(name)
 	if err != nil {
-		return err
+		return FileError(name, err)
 	}
 	return replaceRegularFile(target, 0o600, write)
 }

@@ -35,7 +35,8 @@ func newClusterBackup(a *app) *cobra.Command {
 			"writes that were still in progress may be included although no client was told that they are done.\n" +
 			"Take the node with the highest epoch, and among several the one with the highest revision: both are\n" +
 			"printed. Then restore the file into a new cluster, and never start the old nodes again. The exit\n" +
-			"code is 3 if the chosen node's own disk was replaced or damaged.\n\n" +
+			"code is 3 if the chosen node's own disk was replaced or damaged. If the logs of all nodes are damaged,\n" +
+			"stop the nodes, and use `quorumlab cluster salvage`.\n\n" +
 			"With --servers, --local counts the given addresses from 1. The admin address serves the same as\n" +
 			"GET /backup, or /backup?local=yes.",
 		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +
@@ -44,6 +45,9 @@ func newClusterBackup(a *app) *cobra.Command {
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
+		if args[0] == "-" {
+			return cli.UsageError("use /dev/stdout, or ./- for a file of that name", "backup does not take - for the standard output")
+		}
 		if holdsData(args[0]) && !force {
 			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
 		}
@@ -163,6 +167,9 @@ func newClusterRestore(a *app) *cobra.Command {
 	}
 	cmd.Flags().Int64Var(&aboveZxid, "above-zxid", 0, "assign only zxids above this `zxid`, whatever the clock says")
 	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
+		if args[0] == "-" {
+			return cli.UsageError("save the backup to a file first", "restore cannot read the standard input: it checks all of a backup before it writes")
+		}
 		file, err := os.Open(args[0])
 		if err != nil {
 			return cli.FileError(args[0], err)
