@@ -50,6 +50,10 @@ func (f *fixture) createEmpty(paths ...string) {
 	}
 }
 
+func (f *fixture) removeSyncMarker() {
+	f.must(errors.Join(f.files.Remove("/node/sync-marker"), f.files.SyncFolder("/node")))
+}
+
 // folderStates holds functions that prepare the folders for each path through recovery.
 var folderStates = map[string]func(*fixture){
 	"new":                func(*fixture) {},
@@ -57,8 +61,10 @@ var folderStates = map[string]func(*fixture){
 	"leftovers":          usedFolder(func(f *fixture) { f.createEmpty("/node/snapshot-00000000000000ff", "/log/log-00000000000000ff") }),
 	"a damaged snapshot": usedFolder(func(f *fixture) { f.createEmpty(paths(f.memory, "snapshot-")...) }),
 	"a damaged log":      usedFolder(func(f *fixture) { f.createEmpty(paths(f.memory, "log-")...) }),
-	"no sync marker": usedFolder(func(f *fixture) {
-		f.must(errors.Join(f.files.Remove("/node/sync-marker"), f.files.SyncFolder("/node")))
+	"no sync marker":     usedFolder((*fixture).removeSyncMarker),
+	"no sync marker, and an unreadable last segment": usedFolder(func(f *fixture) {
+		f.removeSyncMarker()
+		f.createEmpty(slices.Max(f.segmentPaths()))
 	}),
 	"format 6": func(f *fixture) { f.writeFiles(format6Folder(f)) },
 	"a moved log": usedFolder(func(f *fixture) {

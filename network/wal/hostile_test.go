@@ -198,6 +198,28 @@ func TestUnreadableEndKeepsTheRecords(t *testing.T) {
 	})
 }
 
+// Only zeros that begin between two frames look like the end of an older copy of the log.
+func TestZerosThatBeginWithinAFrameAreAnUnreadableEnd(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 0
+		last := Entry{Text: "the last record"}
+		f.open()
+		f.persist(appendRecord(1), protocols.Append{Record: last}, protocols.SetMeta{Meta: Entry{Text: "a promise"}})
+		f.close()
+		path, payload := f.segmentPaths()[0], f.encode(last)
+		files, log := f.readFiles().with("/node/sync-marker", nil), f.readFile(path)
+		start := bytes.Index(log, payload) - wal.HeaderBytes
+		for end := start + 1; end < start+wal.HeaderBytes+len(payload); end++ {
+			f.writeFiles(files.with(path, append(log[:end:end], make([]byte, len(log)-end)...)))
+			disk := f.open()
+			f.close()
+			if !disk.MetaDamaged && len(bytes.Trim(log[start:end], "\x00")) > 0 {
+				f.t.Fatalf("with zeros from byte %d of the frame, the lost promise goes unnoticed", end-start)
+			}
+		}
+	})
+}
+
 // The write in which recovery records an unreadable end may be torn too.
 func TestUnreadableEndIsRememberedAfterAnotherCrash(t *testing.T) {
 	withFixture(t, func(f *fixture) {

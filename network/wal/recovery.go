@@ -226,7 +226,7 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 		}
 		state.torn = content.torn // Only the last segment matters, because only it is appended to.
 		// A segment that ends with its first frame does not yet say what the end of the previous one held.
-		hasTornEnd = content.torn || hasTornEnd && state.lastKind == kindSegmentStart
+		hasTornEnd = content.endsUnreadably() || hasTornEnd && state.lastKind == kindSegmentStart
 	}
 	// The label file names the owner too, so a damaged first frame does not cost the whole log.
 	state.ownerKnown = state.ownerKnown || state.first != 0
@@ -270,15 +270,14 @@ func lastSyncedSequence(segments []segmentContent, marker syncMarker, markerVali
 
 // removeEmptySegments removes the log files that begin after the last recovered frame. A crash leaves
 // such a file behind if it happens right after the file was created. If the file may be damaged instead,
-// it is kept under another name.
-func (s *Store) removeEmptySegments(state *replayState) (err error) {
+// it stays, because nothing else tells the next start of that damage until the log has recorded it.
+func (s *Store) removeEmptySegments(state *replayState) error {
+	if state.endUnknown {
+		state.sequence = max(state.sequence, s.openSegment().first) // The next segment needs another name.
+		return nil
+	}
 	for len(s.segments) > 0 && s.openSegment().first > state.sequence {
-		if state.endUnknown {
-			err = s.markFileDamaged(fmt.Sprintf(segmentName, s.openSegment().first))
-		} else {
-			err = s.fs.Remove(s.segmentPath(s.openSegment().first))
-		}
-		if err != nil {
+		if err := s.fs.Remove(s.segmentPath(s.openSegment().first)); err != nil {
 			return err
 		}
 		s.segments = s.segments[:len(s.segments)-1]

@@ -33,6 +33,12 @@ type segmentContent struct {
 	torn bool
 }
 
+// endsUnreadably reports whether the segment is torn, or its last frame damaged. In either case, what has
+// destroyed those bytes may have turned later frames into zeros.
+func (c segmentContent) endsUnreadably() bool {
+	return c.torn || len(c.frames) > 0 && c.frames[len(c.frames)-1].damaged
+}
+
 // segmentPath returns the path of the segment whose first frame has the given sequence number.
 func (s *Store) segmentPath(first uint64) string { return s.path(fmt.Sprintf(segmentName, first)) }
 
