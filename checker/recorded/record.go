@@ -76,6 +76,9 @@ func openAfterLastLine(name string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+		file.Chmod(0o600) // Earlier builds let all users read. This fails if another user owns the file.
+	}
 	end, err := endOfLastLine(file)
 	if err == nil {
 		err = file.Truncate(end)

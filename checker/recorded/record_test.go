@@ -1,6 +1,7 @@
 package recorded
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,7 +15,7 @@ func TestIncompleteLastLineIsRemoved(t *testing.T) {
 	for content, want := range map[string]string{
 		"": "", "a\n": "a\n", "a\nb": "a\n", "a": "", "a\n" + long: "a\n", long: "", long + "\n" + long: long + "\n",
 	} {
-		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+		if err := errors.Join(os.WriteFile(name, []byte(content), 0o600), os.Chmod(name, 0o644)); err != nil {
 			t.Fatal(err)
 		}
 		file, err := openAfterLastLine(name)
@@ -23,6 +24,9 @@ func TestIncompleteLastLineIsRemoved(t *testing.T) {
 		}
 		if err := file.Close(); err != nil {
 			t.Fatal(err)
+		}
+		if info, err := os.Stat(name); err != nil || info.Mode().Perm() != 0o600 {
+			t.Errorf("the trace is not private: %v, %v", info, err)
 		}
 		if got, err := os.ReadFile(name); err != nil || string(got) != want {
 			t.Errorf("of %d bytes %d are left: %v", len(content), len(got), err)

@@ -17,15 +17,11 @@ const maxLinks = 40
 
 // resolve is Resolve, and also reports whether the result is a name in a shared folder that nobody has taken.
 func resolve(name string) (resolved string, isFree bool, err error) {
-	rest := name
-	if !filepath.IsAbs(name) {
-		current, err := os.Getwd()
-		if err != nil {
-			return "", false, err
-		}
-		rest = current + "/" + name // Cleaning the name would skip a link before "..".
+	resolved = "." // The folders above the current one may be closed to this user.
+	if filepath.IsAbs(name) {
+		resolved = "/"
 	}
-	resolved = "/"
+	rest := name
 	for links := 0; rest != ""; {
 		var element string
 		element, rest, _ = strings.Cut(rest, "/")

@@ -6,7 +6,9 @@
 package privatefile
 
 import (
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 )
@@ -29,10 +31,20 @@ func Open(name string, flags int) (*os.File, error) {
 	return os.OpenFile(name, flags, 0o600)
 }
 
-// Resolve returns the absolute name without symbolic links. The file need not exist, but its folder must.
+// Resolve returns the name without symbolic links. The file need not exist, but its folder must.
 // Resolve fails with ErrForeign if another user has put the file, or a link or folder on the way to it,
 // into a shared folder.
 func Resolve(name string) (string, error) {
 	resolved, _, err := resolve(name)
 	return resolved, err
+}
+
+// CheckFolder returns an error unless other users can neither have created the folder nor add files to it
+// as to a shared one. The error is fs.ErrNotExist if the folder is missing.
+func CheckFolder(folder string) error {
+	_, isShared, err := resolve(folder + "/" + rand.Text())
+	if isShared {
+		return fmt.Errorf("all users can write to %s\n  hint: name a new folder within it", folder)
+	}
+	return err
 }

@@ -79,9 +79,18 @@ func TestFreeNamesAreNotTrusted(t *testing.T) {
 	}
 }
 
+func TestOnlyOwnFoldersPass(t *testing.T) {
+	enterSharedFolder(t)
+	for folder, want := range map[string]bool{"own": true, "link": true, ".": false, "foreign-folder": false, "missing": false} {
+		if err := CheckFolder(folder); (err == nil) != want {
+			t.Errorf("the folder %s: %v", folder, err)
+		}
+	}
+}
+
 func TestLinksAreResolved(t *testing.T) {
 	enterSharedFolder(t)
-	if resolved, err := Resolve("link/../new"); err != nil || !strings.HasSuffix(resolved, "/own/new") {
+	if resolved, err := Resolve("link/../new"); err != nil || resolved != "own/new" {
 		t.Errorf("the name is resolved to %q, %v", resolved, err)
 	}
 }

@@ -62,9 +62,9 @@ func (OS) Open(name string) (File, error) { return openOSFile(name, os.O_RDWR) }
 type osFile struct{ *os.File }
 
 // openOSFile opens a file with the given flags of os.OpenFile, and creates it with mode 0600 if
-// they say so.
+// they say so. It refuses what another user has put into a shared folder.
 func openOSFile(name string, flags int) (File, error) {
-	f, err := os.OpenFile(name, flags, 0o600)
+	f, err := privatefile.Open(name, flags)
 	if err != nil {
 		return nil, err
 	}

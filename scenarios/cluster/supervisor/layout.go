@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
@@ -62,7 +64,12 @@ const layoutFile = "cluster.json"
 func ReadLayout(dir string) (Layout, error) {
 	var l Layout
 	name := filepath.Join(dir, layoutFile)
-	text, err := os.ReadFile(name)
+	file, err := privatefile.Open(name, os.O_RDONLY) // Commands send data and logins to the addresses in it.
+	if err != nil {
+		return l, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(file)
 	if err != nil {
 		return l, err
 	}

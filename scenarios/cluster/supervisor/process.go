@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -139,11 +140,20 @@ func (p *process) signal(signal syscall.Signal) {
 	}
 }
 
+// makeFolder creates a cluster's folder if necessary. It fails if other users may have put files there,
+// which the supervisor would trust or write through.
+func makeFolder(dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	return privatefile.CheckFolder(dir)
+}
+
 // InstallProgram links or copies the running executable into dir, and returns the new path. A node
 // may have to be restarted after `go run` has deleted the original.
 func InstallProgram(dir string) (string, error) {
 	self, err := os.Executable()
-	if err = errors.Join(err, os.MkdirAll(dir, 0o755)); err != nil {
+	if err = errors.Join(err, makeFolder(dir)); err != nil {
 		return "", err
 	}
 	name := filepath.Join(dir, "quorumlab")

@@ -99,7 +99,7 @@ func Start(options Options) (*Supervisor, error) {
 		return nil, fmt.Errorf("%d nodes: use 1 to %d", options.Nodes, MaxNodes)
 	}
 	options.Log = cmp.Or(options.Log, slog.New(slog.DiscardHandler))
-	if err := os.MkdirAll(options.Dir, 0o755); err != nil {
+	if err := makeFolder(options.Dir); err != nil {
 		return nil, err
 	}
 	lock, err := wal.OS{}.Lock(filepath.Join(options.Dir, "lock"))
