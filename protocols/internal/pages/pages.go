@@ -143,17 +143,41 @@ func (p *Map) scan(prefix string, visit func(entry) bool) {
 	}
 	ref := p.findPage(prefix)
 	offset := find(p.at(ref), prefix).from
+	// A page begins with a whole key. Comparing each with a long prefix would cost much more than visit does.
+	last := ref
+	if len(prefix) > maxComparedPrefix {
+		last = p.searchPages(func(page string) bool { return beginsAfter(page, prefix) && !beginsWith(page, prefix) })
+	}
+	isInside := ref != last
 	for more := true; more; ref, more = p.next(ref) {
+		isInside = isInside && ref != last
 		for page := p.at(ref); offset < len(page); {
 			var e entry
 			e.shared, e.rest, offset = keyAt(page, offset)
 			e.value, offset = textAt(page, offset)
-			if e.shared < len(prefix) && !strings.HasPrefix(e.rest, prefix[e.shared:]) || !visit(e) {
+			if !isInside && e.shared < len(prefix) && !strings.HasPrefix(e.rest, prefix[e.shared:]) || !visit(e) {
 				return
 			}
 		}
 		offset = 0
 	}
+}
+
+// maxComparedPrefix is the length of a prefix above which scan first searches for its last page.
+const maxComparedPrefix = 256
+
+// searchPages returns the last page for which isBeyond is false, or else the first page. isBeyond must be
+// true for all pages after one for which it is.
+func (p *Map) searchPages(isBeyond func(page string) bool) pageRef {
+	group := sort.Search(len(p.Groups)-1, func(i int) bool { return isBeyond(p.Groups[i+1][0]) })
+	pages := p.Groups[group][1:]
+	return pageRef{group, sort.Search(len(pages), func(i int) bool { return isBeyond(pages[i]) })}
+}
+
+// beginsWith reports whether the first key of a page has the prefix.
+func beginsWith(page, prefix string) bool {
+	first, _ := textAt(page, 1)
+	return strings.HasPrefix(first, prefix)
 }
 
 // Suffixes returns an iterator over the keys that begin with prefix, in order and with the prefix
@@ -182,14 +206,7 @@ func (p *Map) Values(prefix string) iter.Seq[string] {
 // findPage locates the page (a string of packed entries) that holds a key, or into which the key
 // would be inserted. The map must not be empty.
 func (p *Map) findPage(key string) pageRef {
-	group := p.findGroup(key)
-	pages := p.Groups[group][1:]
-	return pageRef{group, sort.Search(len(pages), func(i int) bool { return beginsAfter(pages[i], key) })}
-}
-
-// findGroup returns the index of the group that has the page of a key.
-func (p *Map) findGroup(key string) int {
-	return sort.Search(len(p.Groups)-1, func(i int) bool { return beginsAfter(p.Groups[i+1][0], key) })
+	return p.searchPages(func(page string) bool { return beginsAfter(page, key) })
 }
 
 // beginsAfter reports whether the first key of a page is greater than key.

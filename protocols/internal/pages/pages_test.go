@@ -176,3 +176,41 @@ func checkPages(t *rapid.T, p *Map, want map[string]string) {
 		t.Fatalf("%d keys, counted %d, want %d", count, p.Count, len(want))
 	}
 }
+
+// The keys before, with and after a long prefix fill many pages and groups, or none.
+func TestLongPrefixes(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var pages Map
+		var want []string
+		stem := strings.Repeat("p", rapid.IntRange(maxComparedPrefix, 2*maxPageSize).Draw(t, "length"))
+		for _, branch := range []string{"a", "b", "c"} {
+			for i := range rapid.SampledFrom([]int{0, 1, 2, 100}).Draw(t, "keys") {
+				suffix := strings.Repeat("s", i)
+				pages.Set(stem+branch+suffix, "")
+				if branch == "b" {
+					want = append(want, suffix)
+				}
+			}
+		}
+		var got []string
+		for suffix := range pages.Suffixes(stem + "b") {
+			got = append(got, string(suffix))
+		}
+		if !slices.Equal(got, want) {
+			t.Fatalf("%d suffixes, want %d", len(got), len(want))
+		}
+	})
+}
+
+// The middle of the range is not compared with the prefix, which a key that does not belong there shows.
+func TestLongPrefixIsNotComparedWithEveryPage(t *testing.T) {
+	prefix := strings.Repeat("p", maxPageSize)
+	var pages Map
+	for i := range 20 {
+		pages.Set(prefix+numberedKey(i), "")
+	}
+	pages.Groups[0][7] = strings.Replace(pages.Groups[0][7], "p", "a", 1) // No binary search probes this page.
+	if count := len(slices.Collect(pages.Values(prefix))); count != 20 {
+		t.Errorf("the scan stops after %d keys", count)
+	}
+}
