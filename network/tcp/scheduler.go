@@ -21,6 +21,8 @@ const (
 	// maxMessagesPerTurn is how many cheap messages of one client are handled before the next
 	// client's turn.
 	maxMessagesPerTurn = 32
+	// linksPerClockReading is for how many clients a priority is found between two readings of the clock.
+	linksPerClockReading = 32
 )
 
 // scheduler decides in which order the event loop serves the clients that have pending messages.
@@ -39,6 +41,8 @@ type scheduler struct {
 	// spare is an empty slice that is swapped with woken whenever the event loop takes that list,
 	// to avoid allocations.
 	spare []*Link
+	// collected holds the client connections that were woken, and whose priority has yet to be found.
+	collected linkQueue
 	// queues holds the client connections that wait to be served, by the priority of their next
 	// message.
 	queues [Bulk + 1]linkQueue
@@ -100,9 +104,8 @@ func (s *scheduler) suspend(l *Link) {
 }
 
 // collect takes over the messages that have newly arrived from clients, for the event loop to
-// process. Each client with such messages joins the queue that matches the priority of its next
-// message.
-func (s *scheduler) collect(node protocols.Node) {
+// process.
+func (s *scheduler) collect() {
 	s.mu.Lock()
 	woken := s.woken
 	s.woken = s.spare[:0]
@@ -114,23 +117,36 @@ func (s *scheduler) collect(node protocols.Node) {
 			l.messages, l.inbox = append(l.messages[l.next:], l.inbox...), nil
 		}
 		l.next = 0
+		s.collected.push(l)
 	}
 	s.mu.Unlock()
-	for _, l := range woken {
-		if l.prioritize(node) {
+	clear(woken)
+	s.spare = woken
+}
+
+// sortCollected moves collected clients to the queues for the priorities of their next messages, for one
+// time slice. The node may have to look at its data to find a priority, and there may be thousands of clients.
+func (s *scheduler) sortCollected(node protocols.Node) {
+	var start time.Time
+	s.charged = 0
+	for sorted := 1; !s.collected.isEmpty(); sorted++ {
+		if l := s.collected.pop(); l.prioritize(node) {
 			s.queues[l.priority].push(l)
 		} else {
 			s.suspend(l)
 		}
+		if sorted == linksPerClockReading {
+			start = time.Now()
+		} else if sorted%linksPerClockReading == 0 && time.Since(start)+s.charged >= timeSlice {
+			return
+		}
 	}
-	clear(woken)
-	s.spare = woken
 }
 
 // hasQueuedLinks reports whether a client connection still waits for its turn in one of the queues.
 // All other work for the event loop is announced on the channel wakeLoop.
 func (s *scheduler) hasQueuedLinks() bool {
-	return slices.ContainsFunc(s.queues[:], func(q linkQueue) bool { return !q.isEmpty() })
+	return !s.collected.isEmpty() || slices.ContainsFunc(s.queues[:], func(q linkQueue) bool { return !q.isEmpty() })
 }
 
 // prioritize sets l.priority, which decides how soon the event loop serves this client's
@@ -152,7 +168,8 @@ func (d *Driver) serveClients(lowest Priority) {
 		return
 	}
 	s := &d.scheduler
-	s.collect(d.node)
+	s.collect()
+	s.sortCollected(d.node)
 	for priority := Urgent; priority <= lowest; priority++ {
 		queue := &s.queues[priority]
 		if queue.isEmpty() {

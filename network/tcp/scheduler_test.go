@@ -12,7 +12,7 @@ import (
 )
 
 // admission gives a text message the priority that its name says. Each bulk message uses up a time
-// slice.
+// slice, and so does finding the priority of an unclear one.
 type admission struct {
 	link *tcp.Link
 	// isClosed makes all messages wait.
@@ -27,6 +27,8 @@ func (a *admission) Priority(_ protocols.Node, message protocols.Message) tcp.Pr
 		return tcp.Urgent
 	case strings.HasPrefix(name, "bulk"):
 		return tcp.Bulk
+	case name == "unclear":
+		a.link.Charge(time.Second)
 	}
 	return tcp.Normal
 }
@@ -81,6 +83,26 @@ func TestClientsTakeTurns(t *testing.T) {
 	got := l.nodes[1].until(t, "all requests", func(got []string) bool { return len(got) == 1001 })
 	if place := slices.Index(got, "65534:read"); place > 100 {
 		t.Errorf("the other client waited for %d requests", place)
+	}
+}
+
+// If priorities take long to find, the loop does not find them all before it serves anybody.
+func TestFindingPrioritiesHasATimeSlice(t *testing.T) {
+	const unclear = 200
+	l := newTestCluster(t, 1, protocols.Stream, nil)
+	var clients []*admission
+	for range unclear + 1 {
+		clients = append(clients, l.connectClient())
+	}
+	l.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) {
+		for _, c := range clients[:unclear] {
+			c.link.Deliver([]protocols.Message{"unclear"})
+		}
+		clients[unclear].link.Deliver([]protocols.Message{"ping"})
+	})
+	got := l.nodes[1].until(t, "all requests", func(got []string) bool { return len(got) == unclear+1 })
+	if strings.HasSuffix(got[0], "ping") {
+		t.Error("the priority of the last client was found before the first was served")
 	}
 }
 
