@@ -372,9 +372,32 @@ func TestDepartedWatchersLeaveNoRoom(t *testing.T) {
 		w.add(id, "/path", DataWatch)
 	}
 	for id := protocols.NodeID(1); id < last; id++ {
-		w.removeConnection(id, closingSweepBytes)
+		w.removeConnection(id)
 	}
+	w.sweep(tickSweepBytes)
 	if bytes := cap(w.ByPath["/path"].List) * int(reflect.TypeFor[Watch]().Size()); bytes > w.Bytes[last] {
 		t.Errorf("the watch keeps %d bytes, and counts as %d", bytes, w.Bytes[last])
+	}
+}
+
+func TestConnectionsThatCloseTogetherShareOneSweep(t *testing.T) {
+	const connections, paths = 3000, 10
+	var w WatchManager
+	for id := range protocols.NodeID(connections) {
+		for i := range paths {
+			w.add(id, fmt.Sprint("/", i), DataWatch)
+		}
+	}
+	for id := range protocols.NodeID(connections) {
+		w.removeConnection(id)
+	}
+	if len(w.Closed) < connections*3/4 {
+		t.Errorf("one step has removed the watches of %d connections, and moved all others for each", connections-len(w.Closed))
+	}
+	for len(w.Closed) > 0 {
+		w.sweep(tickSweepBytes)
+	}
+	if len(w.ByPath) > 0 {
+		t.Errorf("%d paths are still watched", len(w.ByPath))
 	}
 }

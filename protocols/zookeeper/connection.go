@@ -344,5 +344,5 @@ func (s *Server) removeConnection(client protocols.NodeID) {
 	if s.ConnectionBySession[c.Session] == client {
 		delete(s.ConnectionBySession, c.Session)
 	}
-	s.Watches.removeConnection(client, closingSweepBytes)
+	s.Watches.removeConnection(client)
 }

@@ -27,6 +27,8 @@ type WatchManager struct {
 	// Closed holds the closed connections that ByPath may still name. Removing millions of watches takes
 	// seconds, so it is done in steps.
 	Closed []ClosedWatcher
+	// SweptBytes is what closing connections have freed at once since the last tick.
+	SweptBytes int
 }
 
 // ClosedWatcher is a closed connection that had watches.
@@ -43,7 +45,7 @@ const (
 	// maxWatchBytes limits the memory of all watches of a server: about two million typical ones.
 	maxWatchBytes = 512 << 20
 	// closingSweepBytes and tickSweepBytes are the memory of the closed connections' watches that is freed
-	// when a connection closes, and at each tick.
+	// as they close between two ticks, and at each tick.
 	closingSweepBytes = 256 << 10
 	tickSweepBytes    = 8 << 20
 	// A short request can make the map of watches hash the paths of other watches. So the part of a path
@@ -203,7 +205,7 @@ func (w *WatchManager) unlist(watch Watch) (work tree.Work) {
 // reserve makes room for watches on count more paths. A map that grows by itself hashes its keys again
 // whenever it doubles. Making room hashes those that it has, which must not cost more than the new ones.
 func (w *WatchManager) reserve(count int) {
-	if count > len(w.ByPath) && w.totalBytes() < 2*count*watchBytes {
+	if count > len(w.ByPath) && len(w.Closed) == 0 && w.totalBytes() < 2*count*watchBytes {
 		resized := make(map[string]Watchers, len(w.ByPath)+count)
 		maps.Copy(resized, w.ByPath)
 		w.ByPath = resized
@@ -222,34 +224,37 @@ func (w *WatchManager) setWatchers(path string, watchers Watchers) {
 	w.ByPath[path] = watchers
 }
 
-// removeConnection ends all watches of a connection, and frees about sweepBytes of their memory. Later calls
-// of sweep free the rest.
-func (w *WatchManager) removeConnection(client protocols.NodeID, sweepBytes int) {
+// removeConnection ends all watches of a connection, and frees some of their memory. Later calls of sweep
+// free the rest.
+func (w *WatchManager) removeConnection(client protocols.NodeID) {
 	if paths := w.ByConnection[client]; len(paths) > 0 {
 		w.Closed = append(w.Closed, ClosedWatcher{Connection: client, Paths: paths})
-		w.sweep(sweepBytes)
+		w.SweptBytes += w.sweep(closingSweepBytes - w.SweptBytes)
 	}
 	delete(w.ByConnection, client)
 	delete(w.Bytes, client)
 }
 
 // sweep removes watches of closed connections that use about the given memory, those of the latest first.
-func (w *WatchManager) sweep(bytes int) {
-	for bytes > 0 && len(w.Closed) > 0 {
+// It returns that memory, in which a watch counts more if many others had to move for it.
+func (w *WatchManager) sweep(bytes int) (swept int) {
+	for swept < bytes && len(w.Closed) > 0 {
 		last := len(w.Closed) - 1
 		closed := &w.Closed[last]
 		path := closed.Paths[0]
 		watchers := w.ByPath[path]
 		if at, found := watchers.find(closed.Connection); found {
 			watchers.List = slices.Delete(watchers.List, at, at+1)
+			swept += len(watchers.List) - at
 			w.setWatchers(path, watchers)
 		}
-		bytes -= watchSize(path)
+		swept += watchSize(path)
 		closed.Paths[0] = ""
 		if closed.Paths = closed.Paths[1:]; len(closed.Paths) == 0 {
 			w.Closed = slices.Delete(w.Closed, last, last+1)
 		}
 	}
+	return swept
 }
 
 // isClosed reports whether a connection that ByPath names is closed.
@@ -267,15 +272,18 @@ func (w *WatchManager) isSweeping(client protocols.NodeID) bool {
 // exist.
 func (s *Server) limitWatches(out *protocols.Effects) {
 	s.Watches.sweep(tickSweepBytes)
-	for s.Watches.totalBytes() > maxWatchBytes {
-		var largest protocols.NodeID
-		for _, id := range ordered.Keys(s.Watches.Bytes) {
-			if s.Watches.Bytes[id] > s.Watches.Bytes[largest] {
-				largest = id
-			}
-		}
-		s.closeConnection(largest, ReasonTooManyWatches, out)
-		s.Watches.removeConnection(largest, closingSweepBytes)
+	s.Watches.SweptBytes = 0
+	total := s.Watches.totalBytes()
+	if total <= maxWatchBytes {
+		return
+	}
+	bytes := s.Watches.Bytes
+	clients := ordered.Keys(bytes)
+	slices.SortStableFunc(clients, func(a, b protocols.NodeID) int { return cmp.Compare(bytes[b], bytes[a]) })
+	for ; total > maxWatchBytes; clients = clients[1:] {
+		total -= bytes[clients[0]]
+		s.closeConnection(clients[0], ReasonTooManyWatches, out)
+		s.Watches.removeConnection(clients[0])
 	}
 }
 
@@ -334,7 +342,7 @@ func (s *Server) triggerWatches(o *tree.Outcome, limit tree.Work, out *protocols
 		}
 	}
 	for _, client := range ordered.Keys(n.missed) {
-		s.Watches.removeConnection(client, closingSweepBytes/len(n.missed))
+		s.Watches.removeConnection(client)
 		s.closeConnection(client, ReasonTooManyEvents, out)
 	}
 	return n.work
