@@ -34,7 +34,7 @@
 // A segment holds two copies of its key, a page apart, and then a sequence of frames, which zeros
 // follow. A frame holds one write: a record, the metadata, a pointer to a snapshot, or new bounds of
 // the log. A full segment is followed by a new one, and is obsolete once all its records have been
-// compacted away. Until then its frames are never overwritten.
+// compacted away. Until then its frames are never overwritten. Only those of a torn write are cut off.
 //
 // # Clients' data is never structure
 //

@@ -63,6 +63,8 @@ type frame struct {
 	payload []byte
 	// damaged is true if the payload does not match its tag. The payload is then nil.
 	damaged bool
+	// offset is where searchFrames has found the frame in its segment's file.
+	offset int
 }
 
 // bounds describe the indices of a log: first is that of its first record, and next is the index

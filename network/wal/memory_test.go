@@ -3,6 +3,7 @@ package wal_test
 import (
 	"errors"
 	"io"
+	"path/filepath"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -41,7 +42,7 @@ func (m inMemory) Truncate(name string, size int64) error {
 		return err
 	}
 	_, err = file.WriteAt(content, 0)
-	return errors.Join(err, file.Sync(), file.Close())
+	return errors.Join(err, file.Sync(), file.Close(), m.SyncFolder(filepath.Dir(name))) // A crash must not bring the old file back.
 }
 
 func (m inMemory) SyncFolder(name string) error {

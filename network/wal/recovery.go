@@ -110,6 +110,9 @@ func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndic
 			return err
 		}
 	}
+	if err := s.removeAbandonedFrames(); err != nil {
+		return err
+	}
 	// Behind the end of a reused segment there may be frames of a write that a crash interrupted. If the
 	// segment were continued, they could later be mistaken for new frames with the same numbers.
 	if !state.endsCleanly() || len(s.segments) == 0 || s.openSegment().isReused || s.openSegment().key == nil {
@@ -120,7 +123,24 @@ func (s *Store) resumeWriting(state *replayState, markerValid bool, damagedIndic
 	if err != nil {
 		return err
 	}
-	return s.sync()
+	if err := s.sync(); err != nil {
+		return err
+	}
+	return s.markerFile.Sync() // This start or an interrupted one may have created it anew.
+}
+
+// removeAbandonedFrames cuts off the frames of torn writes. Other frames get their numbers, and if the file
+// of those were lost, the abandoned ones would pass for them.
+func (s *Store) removeAbandonedFrames() error {
+	for i := range s.segments {
+		if segment := &s.segments[i]; segment.abandonedAt > 0 {
+			if err := s.fs.Truncate(s.segmentPath(segment.first), int64(segment.abandonedAt)); err != nil {
+				return err
+			}
+			segment.usedBytes, segment.fileBytes = segment.abandonedAt, segment.abandonedAt
+		}
+	}
+	return nil
 }
 
 // endsCleanly reports whether the last segment ends with a whole write, and makes the older ones unnecessary
@@ -309,6 +329,7 @@ func (s *Store) replaySegment(state *replayState, index int, frames []frame, syn
 		missing := f.sequence != state.sequence+1
 		if missing && f.sequence-1 > syncedSequence || f.damaged && f.sequence > syncedSequence {
 			state.hasNewDamage = true
+			current.abandonedAt = f.offset
 			return nil
 		}
 		if missing && f.sequence == current.first {

@@ -20,6 +20,8 @@ type segment struct {
 	usedBytes int
 	// fileBytes is the size of the file, including whatever follows the frames.
 	fileBytes int
+	// abandonedAt is the offset of the first frame that recovery has left out as part of a torn write, or 0.
+	abandonedAt int
 	// isReused is true if the file has held an earlier segment, whose rest follows the frames.
 	isReused bool
 	// key is nil if the segment has format 6, or if its key is unreadable.
@@ -66,7 +68,10 @@ func (s *Store) readSegments(segments []segment, suffix string, syncedSequence u
 			return nil, err
 		}
 		// Frames whose numbers the next segment has used again are leftovers of a crash.
-		all[i].frames = slices.DeleteFunc(all[i].frames, func(f frame) bool { return f.sequence > last })
+		if at := slices.IndexFunc(all[i].frames, func(f frame) bool { return f.sequence > last }); at >= 0 {
+			segments[i].abandonedAt = all[i].frames[at].offset
+			all[i].frames = all[i].frames[:at]
+		}
 		if segments[i].key == nil && slices.ContainsFunc(all[i].frames, func(f frame) bool { return f.sequence > synced }) {
 			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, unprovenFramesProblem)
 		}
@@ -104,6 +109,7 @@ func searchFrames(segment *segment, b []byte) (content segmentContent) {
 			offset++
 			continue
 		}
+		f.offset = offset
 		content.frames = append(content.frames, f)
 		offset += size
 		segment.usedBytes = offset

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
 
@@ -72,6 +74,32 @@ func TestTornFirstWriteOfASegmentLosesNothing(t *testing.T) {
 					t.Fatalf("torn at byte %d: start %d finds %+v", end, start, disk)
 				}
 			}
+		}
+	})
+}
+
+// A power failure keeps all of a write but its first page. The next segment, which has frames with the same
+// numbers, is lost later.
+func TestAbandonedFramesNeverCountAgain(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 0
+		f.open()
+		f.persist(protocols.SetMeta{Meta: Entry{Text: "old promise"}}, appendRecord(1))
+		before, path := f.readFiles(), f.segmentPaths()[0]
+		start := len(bytes.TrimRight(before[path], "\x00"))
+		f.persist(slices.Repeat([]protocols.Write{recordOf(wal.PageBytes)}, 8)...)
+		f.close()
+		torn := f.readFile(path)
+		clear(torn[start : (start/wal.PageBytes+1)*wal.PageBytes])
+		f.writeFiles(before.with(path, torn))
+		f.open()
+		f.persist(protocols.SetMeta{Meta: Entry{Text: "new promise"}})
+		f.close()
+		files := f.readFiles()
+		delete(files, slices.Max(f.segmentPaths()))
+		f.writeFiles(files)
+		if disk := f.open(); !disk.MetaDamaged || len(disk.Log) > 1 {
+			f.t.Errorf("the disk has %d records and the metadata %v", len(disk.Log), disk.Meta)
 		}
 	})
 }
