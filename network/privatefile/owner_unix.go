@@ -17,9 +17,15 @@ const maxLinks = 40
 
 // resolve is Resolve, and also reports whether the result is a name in a shared folder that nobody has taken.
 func resolve(name string) (resolved string, isFree bool, err error) {
-	resolved = "." // The folders above the current one may be closed to this user.
-	if filepath.IsAbs(name) {
-		resolved = "/"
+	resolved = "/"
+	if !filepath.IsAbs(name) {
+		resolved = "."
+		// Other errors do not matter: the folders above the current one may be closed to this user.
+		if current, err := syscall.Getwd(); err == nil && filepath.IsAbs(current) {
+			if _, _, err := resolve(current); errors.Is(err, ErrForeign) {
+				return "", false, err
+			}
+		}
 	}
 	rest := name
 	for links := 0; rest != ""; {

@@ -16,6 +16,9 @@ import (
 // ErrForeign means that a name leads through what another user has put into a shared folder.
 var ErrForeign = errors.New("belongs to another user, in a folder to which all can write\n  hint: choose another place, or, if you trust that user, run as that user or change the owner")
 
+// ErrShared means that all users can add files to a folder.
+var ErrShared = errors.New("is a folder to which all users can write\n  hint: name a new folder within it")
+
 // Open is os.OpenFile with the mode 0600. It fails with ErrForeign if another user may get what is written.
 func Open(name string, flags int) (*os.File, error) {
 	resolved, isFree, err := resolve(name)
@@ -39,12 +42,12 @@ func Resolve(name string) (string, error) {
 	return resolved, err
 }
 
-// CheckFolder returns an error unless other users can neither have created the folder nor add files to it
-// as to a shared one. The error is fs.ErrNotExist if the folder is missing.
+// CheckFolder returns ErrForeign or ErrShared if another user may have put files into the folder, and
+// fs.ErrNotExist if it is missing.
 func CheckFolder(folder string) error {
 	_, isShared, err := resolve(folder + "/" + rand.Text())
 	if isShared {
-		return fmt.Errorf("all users can write to %s\n  hint: name a new folder within it", folder)
+		return fmt.Errorf("%s %w", folder, ErrShared)
 	}
 	return err
 }

@@ -88,6 +88,14 @@ func TestOnlyOwnFoldersPass(t *testing.T) {
 	}
 }
 
+func TestCurrentFolderIsChecked(t *testing.T) {
+	enterSharedFolder(t)
+	t.Chdir("foreign-folder")
+	if _, err := Resolve("new"); !errors.Is(err, ErrForeign) {
+		t.Errorf("a relative name in another user's folder: %v", err)
+	}
+}
+
 func TestLinksAreResolved(t *testing.T) {
 	enterSharedFolder(t)
 	if resolved, err := Resolve("link/../new"); err != nil || resolved != "own/new" {

@@ -71,6 +71,9 @@ func (s *server) preflight() (p startPlan, err error) {
 		}
 		return p, failure(problem) // Its disk may be read-only after an error, or not mounted yet.
 	}
+	if err := cmp.Or(checkOwnFolder(c.Data), checkOwnFolder(cmp.Or(c.DataLog, c.Data))); err != nil {
+		return p, failure(fmt.Errorf("the disk cannot be used: %w", err))
+	}
 	p.hasLog, err = s.checkDisk(p.parameters)
 	if errors.Is(err, wal.ErrLogMisplaced) {
 		return p, err
@@ -101,6 +104,16 @@ func (s *server) checkDisk(parameters map[string]string) (hasLog bool, err error
 	}
 	c.ID = id
 	return hasLog, err
+}
+
+// checkOwnFolder returns an error if another user may have put files into the folder. Its absence and other
+// problems are left to the code that uses it.
+func checkOwnFolder(folder string) error {
+	err := privatefile.CheckFolder(folder)
+	if errors.Is(err, privatefile.ErrForeign) || errors.Is(err, privatefile.ErrShared) {
+		return err
+	}
+	return nil
 }
 
 // checkWritable returns an error unless this process can write to the given file or folder, or can

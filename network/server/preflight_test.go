@@ -57,6 +57,17 @@ func (s *testServer) addFixedParameter(value string) *testServer {
 	return s
 }
 
+func TestFoldersToWhichAllCanWriteAreRefused(t *testing.T) {
+	for _, folder := range []string{"1", "1/version-2"} {
+		withCluster(t, func(c *testCluster) {
+			s := c.add(1, "zookeeper", "")
+			c.createFile("1/version-2/snapshot.1")
+			c.must(os.Chmod(filepath.Join(c.dir, folder), 0o777|os.ModeSticky))
+			c.wantText(Check(io.Discard, s.protocol, s.config()), folder+" is a folder to which all users can write")
+		})
+	}
+}
+
 func TestDataFoldersBelongToOneNode(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		s := c.add(1, "raft", "dataLog: DIR/log")

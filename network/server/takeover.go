@@ -124,6 +124,11 @@ func (s *server) planTakeover(plan *startPlan) error {
 // readCopy reads ZooKeeper's data from the given folders into plan.takeover, unless ZooKeeper may change it.
 func (s *server) readCopy(plan *startPlan, snapshots, logs string) error {
 	c := s.config
+	for _, folder := range []string{snapshots, logs} {
+		if err := checkOwnFolder(folder); err != nil {
+			return failure(fmt.Errorf("ZooKeeper's data cannot be taken over: %w", err))
+		}
+	}
 	guard, err := zkfolder.NewGuard(snapshots, logs)
 	if plan.zooKeeperRuns = err; err != nil {
 		return nil

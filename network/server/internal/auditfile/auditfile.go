@@ -83,6 +83,9 @@ func Open(config Config) (*File, error) {
 // open opens the file under its configured name.
 func (f *File) open() error {
 	name := f.config.Name
+	if _, err := privatefile.Resolve(name); errors.Is(err, privatefile.ErrForeign) {
+		return err
+	}
 	if stream := standardStreamAt(name); stream != nil {
 		f.file, f.target = stream, ""
 		return nil
