@@ -201,3 +201,16 @@ func TestDeferredAttemptsStopAtTheirAllowance(t *testing.T) {
 		t.Errorf("the attempt at a long ACL counts as %d, but has cost %d", outcome.Work, outcome.Needs/2)
 	}
 }
+
+func TestListingOfHugeNamesIsRefused(t *testing.T) {
+	const nameBytes = 4 << 20
+	ann := openSession(New())
+	ann.do(create("/p", 0))
+	for i := range maxListBytes/nameBytes + 1 {
+		ann.do(create(fmt.Sprint("/p/", i, strings.Repeat("x", nameBytes)), 0))
+	}
+	parts := ann.tree.Read(ann.session, Operation{Op: MultiRead, Parts: []Operation{at(GetChildren, "/p"), at(GetData, "/p")}}).Parts
+	if parts[0].Code != Throttled || parts[1].Code != Throttled {
+		t.Errorf("the listing has the code %d, and the next read %d", parts[0].Code, parts[1].Code)
+	}
+}

@@ -10,6 +10,9 @@ import (
 // a large znode thousands of times. Clients accept no larger response anyway.
 const maxMultiReadBytes = 16 << 20
 
+// maxListBytes limits the names that one listing returns. No quota counts them, and each may have a megabyte.
+const maxListBytes = 128 << 20
+
 // maxSharedBytes is the size of a znode's path and ACL that a result with less data may keep in memory. A
 // result may wait for a slow client long after the znode has changed.
 const maxSharedBytes = 512
@@ -85,7 +88,10 @@ func (c *txn) read(o Operation) Result {
 			maskDigests(result.ACL)
 		}
 	case GetChildren, GetChildrenStat:
-		result.Children = c.children(o.Path, int(n.Children))
+		var fits bool
+		if result.Children, fits = c.children(o.Path, int(n.Children), maxListBytes); !fits {
+			return Result{Code: Throttled}
+		}
 	case CountChildren:
 		for range c.descendants(o.Path) {
 			result.Count++
@@ -107,11 +113,14 @@ const maxNameBlockBytes = 16 << 10
 
 // children returns the sorted names of the children of the znode at path. childCount is how many
 // there are. The names share blocks of memory, because allocating each one would take most of the
-// time.
-func (t *Tree) children(path string, childCount int) []string {
-	names := slices.Grow([]string(nil), childCount)
+// time. fits is false if they have more than maxBytes.
+func (t *Tree) children(path string, childCount, maxBytes int) (names []string, fits bool) {
+	names = slices.Grow(names, childCount)
 	var block strings.Builder
 	for name := range t.Nodes.Suffixes(childPrefix(path)) {
+		if maxBytes -= len(name); maxBytes < 0 {
+			return nil, false
+		}
 		if block.Cap()-block.Len() < len(name) {
 			block.Reset()
 			block.Grow(max(len(name), min(maxNameBlockBytes, len(name)*(childCount-len(names)))))
@@ -120,7 +129,7 @@ func (t *Tree) children(path string, childCount int) []string {
 		block.Write(name)
 		names = append(names, block.String()[start:])
 	}
-	return names
+	return names, true
 }
 
 // ListExceeds reports whether a list of the children of the znode at path would be larger than
@@ -182,6 +191,9 @@ func (c *txn) multiRead(o Operation) Result {
 		}
 		results[i].Op = part.Op
 		bytes += results[i].Size()
+		if results[i].Code == Throttled { // A listing that was too long has cost as much as one that fits.
+			bytes = maxMultiReadBytes
+		}
 	}
 	return Result{Parts: results}
 }
