@@ -286,10 +286,13 @@ func TestWatchIndexesAgree(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 2000 {
 		client, path := protocols.NodeID(5+random.IntN(4)), fmt.Sprint("/", random.IntN(8))
-		switch kinds := WatchKinds(1 << random.IntN(3)); random.IntN(8) {
+		switch kinds := WatchKinds(1 << random.IntN(3)); random.IntN(16) {
 		case 0:
 			w.remove(client, path, kinds)
 		case 1:
+			w.removeConnection(client)
+			w.sweep(tickSweepBytes)
+		case 2:
 			change := tree.AppliedChange{Kind: tree.Deleted, Path: path}
 			b.server.triggerWatches(&tree.Outcome{Changes: []tree.AppliedChange{change}}, maxOperationWatchWork, new(protocols.Effects))
 		default:
@@ -300,10 +303,18 @@ func TestWatchIndexesAgree(t *testing.T) {
 			unmatched += len(paths)
 		}
 		for path, watchers := range w.ByPath {
+			removed := int32(0)
 			for _, watch := range watchers.List {
-				if w.ByConnection[watch.Connection][watch.Position] == path && w.kinds(watch.Connection, path) != 0 {
+				if watch.Kinds == 0 {
+					removed++
+				} else if w.ByConnection[watch.Connection][watch.Position] == path && w.kinds(watch.Connection, path) != 0 {
 					unmatched--
+				} else {
+					t.Fatalf("connection %d does not list %s", watch.Connection, path)
 				}
+			}
+			if removed != watchers.Removed || 2*int(removed) >= len(watchers.List) {
+				t.Fatalf("the watchers of %s are %+v", path, watchers)
 			}
 		}
 		if unmatched != 0 {
@@ -392,12 +403,28 @@ func TestConnectionsThatCloseTogetherShareOneSweep(t *testing.T) {
 		w.removeConnection(id)
 	}
 	if len(w.Closed) < connections*3/4 {
-		t.Errorf("one step has removed the watches of %d connections, and moved all others for each", connections-len(w.Closed))
+		t.Errorf("one step has removed the watches of %d connections", connections-len(w.Closed))
 	}
-	for len(w.Closed) > 0 {
-		w.sweep(tickSweepBytes)
-	}
+	w.sweep(tickSweepBytes)
 	if len(w.ByPath) > 0 {
 		t.Errorf("%d paths are still watched", len(w.ByPath))
+	}
+}
+
+func TestNewWatchFreesAsMuchAsItTakes(t *testing.T) {
+	const connections = 1000
+	w := WatchManager{SweptBytes: closingSweepBytes}
+	for id := range protocols.NodeID(connections) {
+		w.add(id, "/", DataWatch)
+	}
+	for id := range protocols.NodeID(connections) {
+		w.removeConnection(connections - 1 - id)
+	}
+	long := strings.Repeat("x", 10*watchSize("/")-watchBytes)
+	for range 2 { // The second time it takes nothing.
+		w.add(connections, long, DataWatch)
+		if freed := connections - len(w.Closed); freed != 10 || len(w.ByPath["/"].List) != connections {
+			t.Errorf("%d watches are freed, and the list has the length %d", freed, len(w.ByPath["/"].List))
+		}
 	}
 }

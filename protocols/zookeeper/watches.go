@@ -81,6 +81,8 @@ const (
 type Watchers struct {
 	// List holds the watches, in increasing order of their connections.
 	List []Watch
+	// Removed is the number of those without kinds. Deleting each at once would move the rest of a long list.
+	Removed int32
 	// Kinds includes the kinds of all of them, so that most changes need not look at the list.
 	Kinds WatchKinds
 }
@@ -145,37 +147,52 @@ func (w *WatchManager) kinds(client protocols.NodeID, path string) WatchKinds {
 
 // add sets the given kinds of watch on a path for a connection, in addition to those it has.
 func (w *WatchManager) add(client protocols.NodeID, path string, kinds WatchKinds) {
-	w.sweep(watchSize(path)) // New watches must not outgrow the removal of old ones.
 	watchers := w.ByPath[path]
 	at, found := watchers.find(client)
-	if found && watchers.List[at].Kinds&kinds == kinds {
+	if !found {
+		watchers.List = slices.Insert(watchers.List, at, Watch{Connection: client})
+	} else if watchers.List[at].Kinds&kinds == kinds {
 		return
+	} else if watchers.List[at].Kinds == 0 {
+		watchers.Removed--
 	}
 	path = strings.Clone(path) // Do not keep a large request alive through this substring.
-	if !found {
+	if watchers.List[at].Kinds == 0 {
 		paths := w.ByConnection[client]
-		watchers.List = slices.Insert(watchers.List, at, Watch{Connection: client, Position: int32(len(paths))})
+		watchers.List[at].Position = int32(len(paths))
 		put(&w.ByConnection, client, append(paths, path))
 		put(&w.Bytes, client, w.Bytes[client]+watchSize(path))
 	}
 	watchers.List[at].Kinds |= kinds
 	watchers.Kinds |= kinds
 	put(&w.ByPath, path, watchers)
+	w.sweep(watchSize(path)) // New watches must not outgrow the removal of old ones.
 }
 
 // remove removes the given kinds of watch that a connection has on a path.
 func (w *WatchManager) remove(client protocols.NodeID, path string, kinds WatchKinds) {
 	watchers := w.ByPath[path]
 	at, found := watchers.find(client)
-	if !found {
+	if !found || watchers.List[at].Kinds == 0 {
 		return
 	}
 	watchers.List[at].Kinds &^= kinds
 	if watchers.List[at].Kinds == 0 {
 		w.unlist(watchers.List[at])
-		watchers.List = slices.Delete(watchers.List, at, at+1)
-		w.setWatchers(strings.Clone(path), watchers)
+		w.setWatchers(strings.Clone(path), watchers.without(at))
 	}
+}
+
+// without marks the watch at the given position as removed, and deletes all such watches once they are half of
+// the list. It changes the list in place.
+func (w Watchers) without(at int) Watchers {
+	w.List[at].Kinds = 0
+	w.Removed++
+	if 2*int(w.Removed) >= len(w.List) {
+		w.List = slices.DeleteFunc(w.List, func(watch Watch) bool { return watch.Kinds == 0 })
+		w.Removed = 0
+	}
+	return w
 }
 
 // maxSparseFactor limits the room that a connection keeps for each of its watched paths.
@@ -236,17 +253,15 @@ func (w *WatchManager) removeConnection(client protocols.NodeID) {
 }
 
 // sweep removes watches of closed connections that use about the given memory, those of the latest first.
-// It returns that memory, in which a watch counts more if many others had to move for it.
+// It returns that memory.
 func (w *WatchManager) sweep(bytes int) (swept int) {
 	for swept < bytes && len(w.Closed) > 0 {
 		last := len(w.Closed) - 1
 		closed := &w.Closed[last]
 		path := closed.Paths[0]
 		watchers := w.ByPath[path]
-		if at, found := watchers.find(closed.Connection); found {
-			watchers.List = slices.Delete(watchers.List, at, at+1)
-			swept += len(watchers.List) - at
-			w.setWatchers(path, watchers)
+		if at, found := watchers.find(closed.Connection); found && watchers.List[at].Kinds != 0 {
+			w.setWatchers(path, watchers.without(at))
 		}
 		swept += watchSize(path)
 		closed.Paths[0] = ""
