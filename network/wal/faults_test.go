@@ -1,6 +1,7 @@
 package wal_test
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -54,6 +55,30 @@ func (f *fixture) removeSyncMarker() {
 	f.must(errors.Join(f.files.Remove("/node/sync-marker"), f.files.SyncFolder("/node")))
 }
 
+// damageBeforeTornWrite returns a function that makes two writes of which the sync marker knows nothing. It
+// damages the first, and loses the beginning of the second, whose other frames say that the first was synced.
+func damageBeforeTornWrite(segmentBytes int) func(*fixture) {
+	return func(f *fixture) {
+		f.options.SegmentBytes = segmentBytes
+		f.open()
+		f.persist(protocols.SetLabel{Label: "label"}, protocols.SetMeta{Meta: Entry{}})
+		marker := f.readFile("/node/sync-marker")
+		damaged, lost := Entry{Text: "damaged"}, Entry{Text: "lost"}
+		f.persist(protocols.Append{Record: damaged}, recordOf(wal.PageBytes))
+		f.persist(protocols.Append{Record: lost}, appendRecord(1))
+		f.close()
+		files := f.readFiles().with("/node/sync-marker", marker)
+		first, last := files[slices.Min(f.segmentPaths())], files[slices.Max(f.segmentPaths())]
+		first[bytes.Index(first, f.encode(damaged))] ^= 1
+		from, to := bytes.Index(last, f.encode(lost))-wal.HeaderBytes, bytes.Index(last, f.encode(lost))
+		if segmentBytes > 0 {
+			from = wal.PreambleBytes
+		}
+		clear(last[from:to])
+		f.writeFiles(files)
+	}
+}
+
 // folderStates holds functions that prepare the folders for each path through recovery.
 var folderStates = map[string]func(*fixture){
 	"new":                func(*fixture) {},
@@ -66,7 +91,9 @@ var folderStates = map[string]func(*fixture){
 		f.removeSyncMarker()
 		f.createEmpty(slices.Max(f.segmentPaths()))
 	}),
-	"format 6": func(f *fixture) { f.writeFiles(format6Folder(f)) },
+	"damage that only a torn write proves":   damageBeforeTornWrite(0),
+	"damage that only a torn segment proves": damageBeforeTornWrite(wal.PageBytes),
+	"format 6":                               func(f *fixture) { f.writeFiles(format6Folder(f)) },
 	"a moved log": usedFolder(func(f *fixture) {
 		for _, path := range paths(f.memory, "log-") {
 			f.must(f.files.Rename(path, "/node/"+filepath.Base(path)))

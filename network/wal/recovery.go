@@ -268,6 +268,13 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 			state.writes = 1
 		}
 	}
+	if markerValid && state.ownerKnown && state.hasNewDamage && state.sequence > marker.sequence {
+		// The frames of a torn write are about to be removed, and may be the only proof that damaged ones were synced.
+		_, err := s.markerFile.WriteAt(syncMarker{state.sequence, state.writes, state.bounds}.encode(), 0)
+		if err := errors.Join(err, s.markerFile.Sync()); err != nil {
+			return nil, err
+		}
+	}
 	return state, s.removeEmptySegments(state)
 }
 
