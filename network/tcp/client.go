@@ -77,6 +77,8 @@ type Link struct {
 	next     int
 	// priority is the priority of the next message that the node will get from this client.
 	priority Priority
+	// prioritizedIn is the scheduler's round in which that priority was found.
+	prioritizedIn uint64
 	// closing is true if the link was already closed when the event loop last fetched its messages,
 	// so no further message follows.
 	closing bool

@@ -21,6 +21,8 @@ const (
 	// maxMessagesPerTurn is how many cheap messages of one client are handled before the next
 	// client's turn.
 	maxMessagesPerTurn = 32
+	// maxTurn ends that turn earlier if the messages are less cheap than their priority says.
+	maxTurn = 200 * time.Microsecond
 	// linksPerClockReading is for how many clients a priority is found between two readings of the clock.
 	linksPerClockReading = 32
 )
@@ -41,6 +43,8 @@ type scheduler struct {
 	// spare is an empty slice that is swapped with woken whenever the event loop takes that list,
 	// to avoid allocations.
 	spare []*Link
+	// round counts the calls of serveClients.
+	round uint64
 	// collected holds the client connections that were woken, and whose priority has yet to be found.
 	collected linkQueue
 	// queues holds the client connections that wait to be served, by the priority of their next
@@ -158,6 +162,7 @@ func (l *Link) prioritize(node protocols.Node) bool {
 		return l.closing
 	}
 	l.priority = l.admission.Priority(node, l.messages[l.next])
+	l.prioritizedIn = l.driver.scheduler.round
 	return true
 }
 
@@ -168,6 +173,7 @@ func (d *Driver) serveClients(lowest Priority) {
 		return
 	}
 	s := &d.scheduler
+	s.round++
 	s.collect()
 	s.sortCollected(d.node)
 	for priority := Urgent; priority <= lowest; priority++ {
@@ -195,6 +201,12 @@ func (d *Driver) serveClients(lowest Priority) {
 // queued messages to the node: one if it is expensive to handle, or a few if they are cheap.
 func (d *Driver) serveLink(l *Link) {
 	s, priority := &d.scheduler, l.priority
+	// Writes since an earlier round may have made the message expensive.
+	if priority == Normal && l.prioritizedIn != s.round && l.prioritize(d.node) && l.priority > priority {
+		s.queues[l.priority].push(l)
+		return
+	}
+	start := time.Since(d.wallTime) + s.charged
 	for handled := 1; d.err == nil; handled++ {
 		if l.next == len(l.messages) || !l.admission.Admit(l.priority) {
 			if l.closing {
@@ -211,7 +223,7 @@ func (d *Driver) serveLink(l *Link) {
 			s.suspend(l)
 			return
 		}
-		if priority == Bulk || l.priority > priority || handled == maxMessagesPerTurn {
+		if priority == Bulk || l.priority > priority || handled == maxMessagesPerTurn || time.Since(d.wallTime)+s.charged-start >= maxTurn {
 			s.queues[l.priority].push(l)
 			return
 		}

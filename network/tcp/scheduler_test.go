@@ -17,6 +17,10 @@ type admission struct {
 	link *tcp.Link
 	// isClosed makes all messages wait.
 	isClosed atomic.Bool
+	// hasGrown makes all messages but pings bulk messages.
+	hasGrown atomic.Bool
+	// lastAdmitted is the priority of the latest call of Admit.
+	lastAdmitted atomic.Uint32
 	// onAdmit, if not nil, is called in the loop for each decision.
 	onAdmit func(admitted bool)
 }
@@ -25,7 +29,7 @@ func (a *admission) Priority(_ protocols.Node, message protocols.Message) tcp.Pr
 	switch name := message.(string); {
 	case strings.HasPrefix(name, "ping"):
 		return tcp.Urgent
-	case strings.HasPrefix(name, "bulk"):
+	case strings.HasPrefix(name, "bulk"), a.hasGrown.Load():
 		return tcp.Bulk
 	case name == "unclear":
 		a.link.Charge(time.Second)
@@ -35,6 +39,7 @@ func (a *admission) Priority(_ protocols.Node, message protocols.Message) tcp.Pr
 
 func (a *admission) Admit(priority tcp.Priority) bool {
 	admitted := !a.isClosed.Load()
+	a.lastAdmitted.Store(uint32(priority))
 	if priority == tcp.Bulk {
 		a.link.Charge(time.Second)
 	}
@@ -83,6 +88,30 @@ func TestClientsTakeTurns(t *testing.T) {
 	got := l.nodes[1].until(t, "all requests", func(got []string) bool { return len(got) == 1001 })
 	if place := slices.Index(got, "65534:read"); place > 100 {
 		t.Errorf("the other client waited for %d requests", place)
+	}
+}
+
+// The first client's read takes a whole time slice, and so ends its turn. By the next round, the message of
+// the second has become expensive.
+func TestPrioritiesAreOnlyEstimates(t *testing.T) {
+	l := newTestCluster(t, 1, protocols.Stream, nil)
+	slow, growing, other := l.connectClient(), l.connectClient(), l.connectClient()
+	slow.onAdmit = func(bool) {
+		slow.onAdmit = nil
+		slow.link.Charge(time.Second)
+		growing.hasGrown.Store(true)
+	}
+	l.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) {
+		slow.link.Deliver([]protocols.Message{"read1", "read2"})
+		growing.link.Deliver([]protocols.Message{"list"})
+		other.link.Deliver([]protocols.Message{"read"})
+	})
+	got := l.nodes[1].until(t, "all requests", func(got []string) bool { return len(got) == 4 })
+	if slices.Index(got, "65533:read") > slices.Index(got, "65535:read2") {
+		t.Errorf("the slow client has kept its turn: %q", got)
+	}
+	if growing.lastAdmitted.Load() != uint32(tcp.Bulk) {
+		t.Error("the message that has become expensive is admitted as a cheap one")
 	}
 }
 
