@@ -176,11 +176,22 @@ func IsWrite(op tree.Op) bool { return !isServerOp(op) && op.IsWrite() }
 // counts as expensive, and may be delayed in favor of other clients' requests.
 const maxCheapListBytes = 32 << 10
 
+// Checking an ACL takes the product of its entries and the client's identities. With more than
+// maxCheapACLEntries, that may exceed maxCheapReadWork.
+const (
+	maxCheapACLEntries           = 32
+	maxCheapReadWork   tree.Work = 200_000
+)
+
 // IsExpensive reports whether a read may take much time or have a large response. The code that
 // serves client sockets delays such requests in favor of other clients' requests.
 func (s *Server) IsExpensive(op tree.Op, path string) bool {
-	if op == tree.GetChildren || op == tree.GetChildrenStat {
-		return s.tree().ListExceeds(path, maxCheapListBytes)
+	hasLongACL := func() bool { return s.HasSeenSlowRead && s.tree().ACLLength(path) > maxCheapACLEntries }
+	switch op {
+	case tree.GetChildren, tree.GetChildrenStat:
+		return hasLongACL() || s.tree().ListExceeds(path, maxCheapListBytes)
+	case tree.Exists, tree.GetData:
+		return hasLongACL()
 	}
 	return op.IsListing()
 }
@@ -290,6 +301,9 @@ func (s *Server) respondLocally(client protocols.NodeID, c *Connection, request 
 		result = s.processWatchRequest(client, request, out)
 	} else {
 		result, work = s.tree().MeasureRead(c.Session, request.Operation)
+		if work > maxCheapReadWork && !s.HasSeenSlowRead {
+			s.HasSeenSlowRead = s.tree().ACLLength(request.Operation.Path) > maxCheapACLEntries
+		}
 	}
 	s.respond(client, c, request, s.tree().Zxid, result, out)
 	return work

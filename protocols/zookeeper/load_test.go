@@ -104,3 +104,24 @@ func TestIsExpensive(t *testing.T) {
 		}
 	}
 }
+
+func TestReadsOfALongACLAreExpensiveOnceOneWasSlow(t *testing.T) {
+	b := newFixture(t)
+	b.connect(5, "a")
+	address := []tree.Identity{{Scheme: "ip", ID: "10.0.0.1"}}
+	b.call(5, tree.Operation{Op: tree.Authenticate, Identities: address}, false)
+	var acl []tree.ACL
+	for i := range 1000 {
+		acl = append(acl, tree.ACL{Permissions: tree.Read, Identity: tree.Identity{Scheme: "ip", ID: fmt.Sprint("10.1.", i/256, ".", i%256)}})
+	}
+	b.step(protocols.Received{From: 5, Message: Request{Operation: tree.Operation{Op: tree.Create, Path: "/long", ACL: acl}}})
+	for range 2 {
+		b.commit()
+	}
+	b.call(5, tree.Operation{Op: tree.Exists, Path: "/long"}, false)
+	for _, op := range []tree.Op{tree.Exists, tree.GetData, tree.GetChildren} {
+		if !b.server.IsExpensive(op, "/long") || b.server.IsExpensive(op, "/") {
+			t.Errorf("the cost of the operation %v does not follow the length of the ACL", op)
+		}
+	}
+}

@@ -114,6 +114,9 @@ type Server struct {
 	TicksWithoutBudget int
 	// HasDueReads holds the connections with reads that are due, but would have made a step too long.
 	HasDueReads map[protocols.NodeID]bool
+	// HasSeenSlowRead is true once a long ACL has made a read slow. Until then IsExpensive spares the
+	// ordinary reads a second lookup.
+	HasSeenSlowRead bool
 	// Round counts how often Queue has been scheduled.
 	Round uint64
 	// AwaitsExpiries is true while a batch of expiries is in flight.

@@ -145,6 +145,12 @@ func (t *Tree) ListExceeds(path string, maxBytes int) bool {
 	return false
 }
 
+// ACLLength returns the number of entries in the ACL of the znode at path, or 0 if there is no such znode.
+func (t *Tree) ACLLength(path string) int {
+	n, _ := t.node(path)
+	return int(n.ACL.Length)
+}
+
 // descendants returns an iterator over the encoded form of every znode below path.
 func (t *Tree) descendants(path string) iter.Seq[string] {
 	path = strings.TrimSuffix(path, "/")

@@ -24,6 +24,9 @@ const (
 	// maxSmallRequestBytes is the size above which a client's request counts as large. Large
 	// requests have a lower priority, and their memory is limited separately.
 	maxSmallRequestBytes = 16 << 10
+	// maxCheapWatchesBytes is the size above which a setWatches has that priority too. It may name a path
+	// in five bytes.
+	maxCheapWatchesBytes = 1 << 10
 	// maxLargeInFlightBytes bounds the total size of the large requests in flight. Writes are
 	// replicated in order, so a small write waits for all of these. A few batches suffice to keep
 	// the disk busy.
@@ -174,24 +177,28 @@ type costEstimator interface {
 }
 
 // Priority tells the event loop how soon to handle the client's next request. Pings and session
-// requests come first, and large requests and expensive listings last.
+// requests come first, and large requests and expensive reads last.
 func (c *connection) Priority(node protocols.Node, message protocols.Message) tcp.Priority {
 	c.mu.Lock()
-	op, isLarge := c.pending[c.admitted].op, c.pending[c.admitted].isLarge()
+	op, bytes := c.pending[c.admitted].op, c.pending[c.admitted].bytes
 	c.mu.Unlock()
 	switch {
-	case isLarge:
+	case bytes > maxSmallRequestBytes, bytes > maxCheapWatchesBytes && (op == zookeeper.SetWatches || op == zookeeper.SetWatches2):
 		return tcp.Bulk
 	case op == zookeeper.Ping || op == tree.CreateSession:
 		return tcp.Urgent
-	case !op.IsListing():
+	case !op.IsListing() && op != tree.Exists && op != tree.GetData:
 		return tcp.Normal
 	}
 	operation := message.(zookeeper.Request).Operation
-	if server, ok := protocols.As[costEstimator](node); ok && !server.IsExpensive(operation.Op, operation.Path) {
-		return tcp.Normal
+	isExpensive := op.IsListing()
+	if server, ok := protocols.As[costEstimator](node); ok {
+		isExpensive = server.IsExpensive(operation.Op, operation.Path)
 	}
-	return tcp.Bulk
+	if isExpensive {
+		return tcp.Bulk
+	}
+	return tcp.Normal
 }
 
 // Admit reports whether the event loop may pass the client's next request to the node now, and if

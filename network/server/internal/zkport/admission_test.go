@@ -30,6 +30,9 @@ func TestPriority(t *testing.T) {
 		{tree.SetData, "/a", maxSmallRequestBytes + 1, tcp.Bulk},
 		{tree.GetChildren, "/a", 0, tcp.Normal},
 		{tree.GetChildren, "/big", 0, tcp.Bulk},
+		{tree.Exists, "/big", 0, tcp.Bulk},
+		{zookeeper.SetWatches, "", maxCheapWatchesBytes, tcp.Normal},
+		{zookeeper.SetWatches2, "", maxCheapWatchesBytes + 1, tcp.Bulk},
 	} {
 		c := connection{pending: []pendingRequest{{}, {op: test.op, bytes: test.bytes}}, admitted: 1}
 		if got := c.Priority(estimatingNode{}, zookeeper.Request{Operation: tree.Operation{Op: test.op, Path: test.path}}); got != test.want {
