@@ -79,6 +79,8 @@ type Link struct {
 	priority Priority
 	// prioritizedIn is the scheduler's round in which that priority was found.
 	prioritizedIn uint64
+	// isInBulkQueue is true while the link waits for its turn in the queue for Bulk messages.
+	isInBulkQueue bool
 	// closing is true if the link was already closed when the event loop last fetched its messages,
 	// so no further message follows.
 	closing bool
@@ -152,6 +154,7 @@ func (l *Link) Close() { l.driver.scheduler.wake(l, nil, true) }
 // ID for reuse.
 func (d *Driver) disconnectClient(l *Link) {
 	l.messages, l.disconnected = nil, true
+	l.admission = nil // The Bulk queue may refer to the link for a long time yet.
 	d.step(protocols.Disconnected{Peer: l.id})
 	d.clients.mu.Lock()
 	delete(d.clients.all, l.id)

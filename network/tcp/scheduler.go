@@ -12,7 +12,8 @@ import (
 // clients with pending messages take turns in one round-robin queue per priority. In each round of
 // the event loop, each priority gets one time slice. So the mailbox, the timers and a ping wait for
 // at most a few slices and one expensive request, however many requests are queued, and no priority
-// can starve another.
+// can starve another. An expensive request overruns its slice, so the next one waits until cheap requests
+// have had as much time, or none is left.
 
 const (
 	// timeSlice is how long the event loop works on one kind of input, such as peers' messages or
@@ -37,6 +38,8 @@ type scheduler struct {
 	// woken holds the client connections that have new work and are not in a priority queue yet. mu
 	// guards it.
 	woken []*Link
+	// departed holds those that have closed while they were scheduled. mu guards it.
+	departed []*Link
 
 	// Only the loop uses the remaining fields.
 
@@ -50,6 +53,8 @@ type scheduler struct {
 	// queues holds the client connections that wait to be served, by the priority of their next
 	// message.
 	queues [Bulk + 1]linkQueue
+	// overrun is how much longer than its slice the last Bulk message took, less the time that others have had since.
+	overrun time.Duration
 	// charged is the time that is deducted from the event loop's current time slice, for work that
 	// it has handed to other goroutines.
 	charged time.Duration
@@ -84,13 +89,16 @@ func (q *linkQueue) pop() *Link {
 // event loop serves that client again.
 func (s *scheduler) wake(l *Link, messages []protocols.Message, closed bool) {
 	s.mu.Lock()
+	closed = closed && !l.closed // A link that was closed before may be disconnected by now.
 	l.inbox, l.closed, l.changed = append(l.inbox, messages...), l.closed || closed, true
 	idle := !l.scheduled
 	if idle {
 		l.scheduled, s.woken = true, append(s.woken, l)
+	} else if closed {
+		s.departed = append(s.departed, l)
 	}
 	s.mu.Unlock()
-	if idle {
+	if idle || closed {
 		notify(s.wakeLoop)
 	}
 }
@@ -114,18 +122,41 @@ func (s *scheduler) collect() {
 	woken := s.woken
 	s.woken = s.spare[:0]
 	for _, l := range woken {
-		l.closing, l.changed = l.closed, false
-		if l.next == len(l.messages) {
-			l.messages, l.inbox = l.inbox, l.messages[:0]
-		} else {
-			l.messages, l.inbox = append(l.messages[l.next:], l.inbox...), nil
-		}
-		l.next = 0
+		l.fetch()
 		s.collected.push(l)
 	}
+	for _, l := range s.departed {
+		l.fetch()
+		if l.isInBulkQueue {
+			s.enqueue(l) // serveClients skips its old place.
+		}
+	}
+	s.departed = nil
 	s.mu.Unlock()
 	clear(woken)
 	s.spare = woken
+}
+
+// fetch moves the link's news to the fields that only the loop uses. The caller holds the scheduler's mutex.
+func (l *Link) fetch() {
+	l.closing, l.changed = l.closed, false
+	if l.next == len(l.messages) {
+		l.messages, l.inbox = l.inbox, l.messages[:0]
+	} else {
+		l.messages, l.inbox = append(l.messages[l.next:], l.inbox...), nil
+	}
+	l.next = 0
+}
+
+// enqueue adds l to the queue for its priority. A closed link does not wait in the Bulk queue, which may be
+// very slow, because no limit counts its messages any more.
+func (s *scheduler) enqueue(l *Link) {
+	queue := l.priority
+	if l.closing && queue == Bulk {
+		queue = Urgent
+	}
+	l.isInBulkQueue = queue == Bulk
+	s.queues[queue].push(l)
 }
 
 // sortCollected moves collected clients to the queues for the priorities of their next messages, for one
@@ -135,7 +166,7 @@ func (s *scheduler) sortCollected(node protocols.Node) {
 	s.charged = 0
 	for sorted := 1; !s.collected.isEmpty(); sorted++ {
 		if l := s.collected.pop(); l.prioritize(node) {
-			s.queues[l.priority].push(l)
+			s.enqueue(l)
 		} else {
 			s.suspend(l)
 		}
@@ -177,24 +208,35 @@ func (d *Driver) serveClients(lowest Priority) {
 	s.collect()
 	s.sortCollected(d.node)
 	for priority := Urgent; priority <= lowest; priority++ {
-		queue := &s.queues[priority]
-		if queue.isEmpty() {
+		if s.queues[priority].isEmpty() {
 			continue
 		}
-		if priority == Bulk { // Earlier answers must not wait for an expensive request.
-			d.flushQueues()
-		}
-		s.charged = 0
-		d.readClock()
-		d.reportWallClock()
-		for d.err == nil {
-			d.serveLink(queue.pop())
-			if queue.isEmpty() || time.Since(d.wallTime)+s.charged >= timeSlice {
-				break
-			}
+		if priority < Bulk {
+			s.overrun = max(0, s.overrun-d.serveQueue(priority))
+		} else if s.overrun == 0 || s.queues[Urgent].isEmpty() && s.queues[Normal].isEmpty() {
+			d.flushQueues() // Earlier answers must not wait for an expensive request.
+			s.overrun = max(0, d.serveQueue(Bulk)-timeSlice)
 		}
 	}
 	d.flushQueues()
+}
+
+// serveQueue serves the clients in the queue for a priority, which is not empty, for one time slice. It returns
+// the time that this has taken.
+func (d *Driver) serveQueue(priority Priority) (spent time.Duration) {
+	s := &d.scheduler
+	queue := &s.queues[priority]
+	s.charged = 0
+	d.readClock()
+	d.reportWallClock()
+	for d.err == nil && !queue.isEmpty() && spent < timeSlice {
+		if l := queue.pop(); priority != Bulk || l.isInBulkQueue {
+			l.isInBulkQueue = false
+			d.serveLink(l)
+		}
+		spent = time.Since(d.wallTime) + s.charged
+	}
+	return spent
 }
 
 // serveLink gives one client connection its turn in the event loop. It passes the connection's
@@ -203,7 +245,7 @@ func (d *Driver) serveLink(l *Link) {
 	s, priority := &d.scheduler, l.priority
 	// Writes since an earlier round may have made the message expensive.
 	if priority == Normal && l.prioritizedIn != s.round && l.prioritize(d.node) && l.priority > priority {
-		s.queues[l.priority].push(l)
+		s.enqueue(l)
 		return
 	}
 	start := time.Since(d.wallTime) + s.charged
@@ -224,7 +266,7 @@ func (d *Driver) serveLink(l *Link) {
 			return
 		}
 		if priority == Bulk || l.priority > priority || handled == maxMessagesPerTurn || time.Since(d.wallTime)+s.charged-start >= maxTurn {
-			s.queues[l.priority].push(l)
+			s.enqueue(l)
 			return
 		}
 	}

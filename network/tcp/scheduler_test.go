@@ -115,6 +115,37 @@ func TestPrioritiesAreOnlyEstimates(t *testing.T) {
 	}
 }
 
+// A bulk message counts as a second, so the next waits for cheap ones that need many time slices.
+func TestCheapRequestsGetAsMuchTimeAsExpensiveOnes(t *testing.T) {
+	const reads = 20
+	l := newTestCluster(t, 1, protocols.Stream, nil)
+	expensive, cheap := l.connectClient(), l.connectClient()
+	cheap.onAdmit = func(bool) { cheap.link.Charge(5 * time.Millisecond) }
+	l.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) {
+		expensive.link.Deliver([]protocols.Message{"bulk1", "bulk2"})
+		cheap.link.Deliver(slices.Repeat([]protocols.Message{"read"}, reads))
+	})
+	got := l.nodes[1].until(t, "all requests", func(got []string) bool { return len(got) == reads+2 })
+	if slices.Index(got, "65535:bulk1") != 1 || got[reads+1] != "65535:bulk2" {
+		t.Errorf("the order is %q", got)
+	}
+}
+
+func TestClosedLinkDoesNotWaitBehindExpensiveRequests(t *testing.T) {
+	l := newTestCluster(t, 1, protocols.Stream, nil)
+	first, second, leaving := l.connectClient(), l.connectClient(), l.connectClient()
+	leaving.isClosed.Store(true)
+	first.onAdmit = func(bool) { leaving.link.Close() }
+	l.drivers[1].Inspect(t.Context(), func(protocols.Node, time.Duration) {
+		for _, c := range []*admission{first, second, leaving} {
+			c.link.Deliver([]protocols.Message{"bulk"})
+		}
+	})
+	l.expectEvents(1, "65535:bulk", "65533:-", "65534:bulk")
+	second.link.Deliver([]protocols.Message{"bulk"}) // This is behind the old place of the closed link.
+	l.expectEvents(1, "65535:bulk", "65533:-", "65534:bulk", "65534:bulk")
+}
+
 // If priorities take long to find, the loop does not find them all before it serves anybody.
 func TestFindingPrioritiesHasATimeSlice(t *testing.T) {
 	const unclear = 200
