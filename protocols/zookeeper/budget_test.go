@@ -428,3 +428,31 @@ func TestNewWatchFreesAsMuchAsItTakes(t *testing.T) {
 		}
 	}
 }
+
+func TestLongChecksOfWatchersAreLimitedBetweenTicks(t *testing.T) {
+	const watcher = 5
+	b := newFixture(t)
+	b.connect(watcher, "watcher")
+	b.call(watcher, tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "ip", ID: "10.0.0.1"}}}, false)
+	b.commit()
+	var acl []tree.ACL
+	for i := range 1000 {
+		acl = append(acl, tree.ACL{Permissions: tree.Read, Identity: tree.Identity{Scheme: "ip", ID: fmt.Sprint("10.1.", i/256, ".", i%256)}})
+	}
+	open := tree.Entry{Operation: tree.Operation{Op: tree.CreateSession}}
+	create := tree.Entry{Session: 1, Attachment: 1, Number: 1, Operation: tree.Operation{Op: tree.Create, Path: "/long", ACL: acl}}
+	outcome := tree.New().Apply(tree.Batch{Entries: []tree.Entry{open, create}}).(tree.Outcomes)[1]
+	b.server.Watches.add(watcher, "/long", PersistentWatch)
+	write := func(times int) (isConnected bool) {
+		for range times {
+			b.server.triggerWatches(&outcome, maxOperationWatchWork, new(protocols.Effects))
+		}
+		_, isConnected = b.server.Connections[watcher]
+		return isConnected
+	}
+	write(200)
+	b.server.limitWatches(new(protocols.Effects))
+	if !write(200) || write(200) {
+		t.Error("the watcher is not disconnected exactly when the checks since the last tick have cost too much")
+	}
+}

@@ -29,6 +29,8 @@ type WatchManager struct {
 	Closed []ClosedWatcher
 	// SweptBytes is what closing connections have freed at once since the last tick.
 	SweptBytes int
+	// LongCheckWork is what the long checks of watchers' permissions have cost since the last tick.
+	LongCheckWork tree.Work
 }
 
 // ClosedWatcher is a closed connection that had watches.
@@ -75,6 +77,9 @@ const (
 	visitWork   tree.Work = 3
 	eventWork   tree.Work = 230
 	removalWork tree.Work = 350
+	// A check of a watcher's permission is long above maxShortCheckWork. Such checks make small writes slow without
+	// their writers' queue noticing, so between two ticks they may cost only maxOperationWatchWork together.
+	maxShortCheckWork = 2 * eventWork
 )
 
 // Watchers holds the watches on one path.
@@ -287,7 +292,7 @@ func (w *WatchManager) isSweeping(client protocols.NodeID) bool {
 // exist.
 func (s *Server) limitWatches(out *protocols.Effects) {
 	s.Watches.sweep(tickSweepBytes)
-	s.Watches.SweptBytes = 0
+	s.Watches.SweptBytes, s.Watches.LongCheckWork = 0, 0
 	total := s.Watches.totalBytes()
 	if total <= maxWatchBytes {
 		return
@@ -417,6 +422,12 @@ func (n *notifier) notify(client protocols.NodeID, earlier []protocols.NodeID) {
 	if n.change.ACL.Length > 0 {
 		isVisible, work := n.change.ACL.Allows(tree.Read, n.Connections[client].Identities)
 		n.work += work
+		if work > maxShortCheckWork {
+			n.Watches.LongCheckWork += work
+			if n.Watches.LongCheckWork > maxOperationWatchWork {
+				put(&n.missed, client, true)
+			}
+		}
 		if !isVisible {
 			return
 		}
