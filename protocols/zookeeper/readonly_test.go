@@ -122,6 +122,15 @@ func TestSealedLogIsServedAndSealedAgainWhenIdle(t *testing.T) {
 	}
 }
 
+// The ACL of the root may have been revoked while the server was down.
+func TestSealedLogDoesNotCountAsCaughtUpForLogins(t *testing.T) {
+	b := newFixture(t)
+	b.server.HasCaughtUp, b.server.IsConfirmed = true, false // This is the state after recoverSealedLog.
+	if b.server.Status().HasCaughtUp {
+		t.Error("the server counts as caught up without a word from a quorum")
+	}
+}
+
 // A server without a copy forgets the others' offers when it restarts, and would then serve its empty tree.
 func TestLogIsNotSealedBeforeATakeover(t *testing.T) {
 	b := newTakeoverFixture(t, noCopy)

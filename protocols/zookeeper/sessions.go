@@ -129,6 +129,7 @@ func (s *Server) onProbeReply(reply protocols.Reply) {
 	default:
 		s.LeaderConfirmedAt = s.Probes[at].SentAt
 		s.HasCaughtUp = true // A probe is a linearizable read of this server's tree.
+		s.IsConfirmed = true
 		s.Probes = slices.Delete(s.Probes, 0, at+1)
 	}
 }

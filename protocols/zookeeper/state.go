@@ -102,6 +102,8 @@ type Server struct {
 	// HasCaughtUp is true if the tree is known to be no older than any that this server has served, also
 	// before a restart.
 	HasCaughtUp bool
+	// IsConfirmed is true once a quorum has confirmed, since the server started, that its tree was up to date.
+	IsConfirmed bool
 	// TickZxid is the tree's zxid at the last tick. It is recorded only if HasCaughtUp and Options.ReadOnly are true.
 	TickZxid int64
 	// Expiring holds the sessions whose expiry the leader has decided on, until they end or are reopened.

@@ -39,7 +39,7 @@ type Status struct {
 	DataBytes int64
 	// HasBudget is true if the cost of writes is limited. It is false until all servers accept that.
 	HasBudget bool
-	// HasCaughtUp is false while the tree may be older than one that this server had before a restart.
+	// HasCaughtUp is false while the tree may lack writes that were committed before this server started.
 	HasCaughtUp bool
 }
 
@@ -54,7 +54,7 @@ func (s *Server) Status() Status {
 	t := s.tree()
 	status := Status{
 		Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
-		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(), WatchedPaths: len(s.Watches.ByPath), HasCaughtUp: s.HasCaughtUp,
+		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(), WatchedPaths: len(s.Watches.ByPath), HasCaughtUp: s.HasCaughtUp && s.IsConfirmed,
 	}
 	for _, id := range ordered.Keys(s.Watches.ByConnection) {
 		if count := len(s.Watches.ByConnection[id]); count > 0 {
