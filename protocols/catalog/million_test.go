@@ -24,7 +24,7 @@ var commands = flag.Int("commands", 30_000, "commands of TestMemoryIsBounded; a 
 // sessions are open, and of EndedPerSession times as many the numbers are kept.
 const (
 	every        = 500     // commands after which a snapshot is taken
-	logMost      = 2200    // records on a disk
+	maxRecords   = 2200    // records on a disk
 	nodeMost     = 400_000 // bytes of a node
 	snapshotMost = 150_000 // bytes of a snapshot
 	flyingMost   = 1000    // messages under way
@@ -162,7 +162,9 @@ type watch struct {
 // sometimes lags further is not up to the node.
 func (o *watch) records(node int, disk *sim.Disk) int {
 	cut := &o.cuts[node]
-	if save, _ := disk.Saving.(protocols.SaveSnapshot); save.Before != cut.last {
+	if save, isSaving := disk.Saving.(protocols.SaveSnapshot); !isSaving {
+		cut.previous, cut.last = 0, 0 // A snapshot that a crash has lost cuts nothing.
+	} else if save.Before != cut.last {
 		cut.previous, cut.last = cut.last, save.Before
 	}
 	return int(disk.Durable.NextIndex() - max(disk.Durable.First, cut.previous, 1))
@@ -192,7 +194,7 @@ func (o *watch) count(w *sim.World) {
 	}
 	o.most(&o.flying, flying, flyingMost, "messages under way")
 	for i := range w.Nodes {
-		o.most(&o.log, o.records(i, &w.Nodes[i].Disk), logMost, "records on a disk")
+		o.most(&o.log, o.records(i, &w.Nodes[i].Disk), maxRecords, "records on a disk")
 		o.most(&o.pending, w.Nodes[i].Disk.Unsynced(), pendingMost, "unforced writes")
 		o.most(&o.timers, len(w.Nodes[i].Timers), timersMost, "timers")
 	}

@@ -286,7 +286,7 @@ func TestWatchIndexesAgree(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 2000 {
 		client, path := protocols.NodeID(5+random.IntN(4)), fmt.Sprint("/", random.IntN(8))
-		switch kinds := WatchKinds(1 << random.IntN(3)); random.IntN(16) {
+		switch kinds := WatchKinds(1 << random.IntN(3)); random.IntN(8) {
 		case 0:
 			w.remove(client, path, kinds)
 		case 1:

@@ -125,9 +125,12 @@ func TestSealedLogIsServedAndSealedAgainWhenIdle(t *testing.T) {
 // The ACL of the root may have been revoked while the server was down.
 func TestSealedLogDoesNotCountAsCaughtUpForLogins(t *testing.T) {
 	b := newFixture(t)
-	b.server.HasCaughtUp, b.server.IsConfirmed = true, false // This is the state after recoverSealedLog.
-	if b.server.Status().HasCaughtUp {
-		t.Error("the server counts as caught up without a word from a quorum")
+	b.log.Led, b.server.Replicator, b.server.Options.ReadOnly = 0, &sealableLog{fakeLog: b.log}, true
+	b.step(protocols.Recovered{})
+	b.now += 3 * time.Second
+	b.tick()
+	if status := b.server.Status(); status.Role != "read-only" || status.HasCaughtUp {
+		t.Errorf("without a word from a quorum, the role is %q, and the server has caught up: %t", status.Role, status.HasCaughtUp)
 	}
 }
 

@@ -18,15 +18,15 @@ func numberedKey(i int) string { return fmt.Sprintf("%06d", i) }
 
 // wantBalanced checks that neither the list of groups nor any group is much longer than the square root of
 // the number of pages, which is given for the time at which it was highest.
-func wantBalanced(t *testing.T, p *Map, mostPages int) {
+func wantBalanced(t *testing.T, p *Map, maxPages int) {
 	t.Helper()
 	pages := len(slices.Concat(p.Groups...))
 	if groups := len(p.Groups); groups > 2*maxSparseness && groups*groups > 2*maxSparseness*pages {
 		t.Fatalf("%d pages are in %d groups", pages, groups)
 	}
 	longest := len(slices.MaxFunc(p.Groups, func(a, b []string) int { return len(a) - len(b) }))
-	if longest > minSplitPages && longest*longest > mostPages {
-		t.Fatalf("a group has %d of %d pages", longest, mostPages)
+	if longest > minSplitPages && longest*longest > maxPages {
+		t.Fatalf("a group has %d of %d pages", longest, maxPages)
 	}
 }
 
