@@ -234,6 +234,7 @@ func (c *Connection) popPending() Request {
 // is about 50. The code that serves sockets limits only the number of reads.
 const (
 	maxStepReadWork       tree.Work = 100_000_000
+	maxTickReadWork                 = maxStepReadWork / 4
 	minConnectionReadWork tree.Work = 100_000
 )
 
@@ -241,6 +242,7 @@ const (
 // earlier requests is still being replicated. The caller must first send the watch events for newly
 // applied changes, so that the client is notified of a change before it can read the changed data.
 // It returns the work of the reads. Once that exceeds limit, it leaves the other requests to the next tick.
+// If limit is not positive, it executes no expensive read at all.
 func (s *Server) processPending(now time.Duration, client protocols.NodeID, limit tree.Work, out *protocols.Effects) (work tree.Work) {
 	c, connected := s.Connections[client]
 	if !connected || len(c.Pending) == 0 || c.Pending[0].Number != 0 {
@@ -254,7 +256,7 @@ func (s *Server) processPending(now time.Duration, client protocols.NodeID, limi
 		if !connected {
 			break
 		}
-		if work > max(limit, minConnectionReadWork) {
+		if work > max(limit, minConnectionReadWork) || limit <= 0 && s.IsExpensive(w.Op, w.Request.(Request).Operation.Path) {
 			c.Pending = append(c.Pending, waiting[i:]...)
 			s.Connections[client] = c
 			put(&s.HasDueReads, client, true)
@@ -265,12 +267,20 @@ func (s *Server) processPending(now time.Duration, client protocols.NodeID, limi
 	return work
 }
 
-// processDueReads continues with the requests that processPending has left.
+// processDueReads continues with the requests that processPending has left. The connections share the work
+// of a tick. If that does not reach for one read of each, the next tick begins where this one has run out.
 func (s *Server) processDueReads(now time.Duration, out *protocols.Effects) {
 	clients := ordered.Keys(s.HasDueReads)
 	s.HasDueReads = nil
-	for _, client := range clients {
-		s.processPending(now, client, maxStepReadWork/4/tree.Work(len(clients)), out)
+	first, _ := slices.BinarySearch(clients, s.NextDueReader)
+	s.NextDueReader = 0
+	left := maxTickReadWork
+	for _, client := range slices.Concat(clients[first:], clients[:first]) {
+		if left <= 0 && s.NextDueReader == 0 {
+			s.NextDueReader = client
+		}
+		share := maxTickReadWork / tree.Work(len(clients))
+		left -= s.processPending(now, client, min(share, left), out)
 	}
 }
 

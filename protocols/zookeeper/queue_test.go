@@ -154,11 +154,7 @@ func TestOldBatchesAreFoundInAScheduledQueue(t *testing.T) {
 // have sent them behind their writes, that it executes all cheap ones, and that the others follow.
 func TestWaitingReadsAreLimited(t *testing.T) {
 	const clients, reads = 20, 40
-	guarded := tree.Operation{Op: tree.Create, Path: "/guarded"}
-	for i := range 1400 {
-		address := tree.Identity{Scheme: "ip", ID: fmt.Sprintf("10.0.%d.%d", i/256, i%256)}
-		guarded.ACL = append(guarded.ACL, tree.ACL{Permissions: tree.All, Identity: address})
-	}
+	guarded := createWithLongACL("/guarded", 1400)
 	b := newFixture(t)
 	b.connect(5, "innocent")
 	b.step(protocols.Received{From: 5, Message: Request{Operation: guarded}})
@@ -193,6 +189,45 @@ func TestWaitingReadsAreLimited(t *testing.T) {
 	if answers() != clients*reads || len(b.server.Connections) != 1+clients {
 		t.Errorf("in the end %d reads are answered, and %d connections are open", answers(), len(b.server.Connections))
 	}
+}
+
+// TestExpensiveDueReadsTakeTurns checks that a step does not execute one expensive read for each of very many
+// connections, and that those with many do not keep the others waiting.
+func TestExpensiveDueReadsTakeTurns(t *testing.T) {
+	const first, last, reads = 10, 409, 20
+	b := newFixture(t)
+	b.connect(5, "owner")
+	b.step(protocols.Received{From: 5, Message: Request{Operation: createWithLongACL("/guarded", 1400)}})
+	b.commit()
+	for id := protocols.NodeID(first); id <= last; id++ {
+		b.connect(id, fmt.Sprint(id))
+	}
+	for id := protocols.NodeID(first); id <= last; id++ {
+		b.call(id, tree.Operation{Op: tree.Sync}, false)
+		for range reads {
+			b.call(id, tree.Operation{Op: tree.GetData, Path: "/guarded"}, false)
+		}
+	}
+	b.commit()
+	if len(b.got[last]) != 1 {
+		t.Fatalf("the commit answers %d reads of the last client", len(b.got[last])-1)
+	}
+	for len(b.got[last]) == 1 {
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+		if len(b.got[first+reads]) > 3 {
+			t.Fatal("a client has three turns before the last has one")
+		}
+	}
+}
+
+// createWithLongACL returns the creation of a znode whose ACL has the given number of addresses.
+func createWithLongACL(path string, entries int) tree.Operation {
+	create := tree.Operation{Op: tree.Create, Path: path}
+	for i := range entries {
+		address := tree.Identity{Scheme: "ip", ID: fmt.Sprintf("10.0.%d.%d", i/256, i%256)}
+		create.ACL = append(create.ACL, tree.ACL{Permissions: tree.All, Identity: address})
+	}
+	return create
 }
 
 // TestWaitingRequestsAreLimited checks the bound on the requests of open and of closed connections while

@@ -116,6 +116,8 @@ type Server struct {
 	TicksWithoutBudget int
 	// HasDueReads holds the connections with reads that are due, but would have made a step too long.
 	HasDueReads map[protocols.NodeID]bool
+	// NextDueReader is the first of them for which the last tick had no work left, or 0.
+	NextDueReader protocols.NodeID
 	// HasSeenSlowRead is true once a long ACL has made a read slow. Until then IsExpensive spares the
 	// ordinary reads a second lookup.
 	HasSeenSlowRead bool
