@@ -44,6 +44,8 @@ type BackupHeader struct {
 	// Damaged is true if the node had not recovered from a replaced or damaged disk, so that the backup may
 	// lack any amount of data.
 	Damaged bool `json:"damaged,omitempty"`
+	// PartlyRestored is true if the node had only the first parts of another backup, or of ZooKeeper's data.
+	PartlyRestored bool `json:"partly_restored,omitempty"`
 	// Time is when the backup was taken.
 	Time time.Time `json:"time"`
 }

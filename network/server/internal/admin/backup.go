@@ -37,7 +37,7 @@ func (s *Service) serveBackup(r *request) (any, error) {
 		return nil, err
 	}
 	if t, ok := machine.(*tree.Tree); ok && !local {
-		if t.LoadStatus.InProgress() {
+		if header.PartlyRestored {
 			return nil, adminapi.NewError(protocols.Conflict, "the cluster has only a part of the backup that was restored last", "complete that restore first")
 		}
 		// A scheduled job would replace the last good backup with an empty one.
@@ -116,6 +116,7 @@ func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi
 			znodes := tree.New()
 			znodes.Restore(snapshot)
 			header.LeftOut = znodes.ApplyWithGaps(commandsOf(uncommitted))
+			header.PartlyRestored = znodes.LoadStatus.InProgress()
 			znodes.EndSessions()
 			header.Revision = uint64(znodes.Zxid)
 			return header, znodes

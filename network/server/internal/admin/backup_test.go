@@ -140,19 +140,20 @@ func TestBackupOfTree(t *testing.T) {
 	h, keys := newTestNode(t, "zookeeper", nil), newTestNode(t, "zab", nil)
 	lines := strings.SplitAfter(backup, "\n")
 	for _, test := range []struct {
-		of           *testNode
-		method, body string
-		status       int
-		want         string
+		of                 *testNode
+		method, path, body string
+		status             int
+		want               string
 	}{
-		{keys, "PUT", backup, 400, "the backup has znodes, and this cluster keeps keys"},
-		{h, "PUT", strings.Join(lines[:len(lines)/2], ""), 400, "cut off after"},
-		{h, "GET", "", 409, "only a part of the backup"},
-		{h, "PUT", backup, 200, fmt.Sprintf(`{"count":%d,"written":`, count)},
-		{h, "PUT", backup, 200, fmt.Sprintf(`{"count":%d,"written":0}`, count)},
-		{h, "PUT", strings.Replace(backup, `"d`, `"e`, 1), 400, "do not match"},
+		{keys, "PUT", "/backup", backup, 400, "the backup has znodes, and this cluster keeps keys"},
+		{h, "PUT", "/backup", strings.Join(lines[:len(lines)/2], ""), 400, "cut off after"},
+		{h, "GET", "/backup", "", 409, "only a part of the backup"},
+		{h, "GET", "/backup?local=yes", "", 200, `"partly_restored":true`},
+		{h, "PUT", "/backup", backup, 200, fmt.Sprintf(`{"count":%d,"written":`, count)},
+		{h, "PUT", "/backup", backup, 200, fmt.Sprintf(`{"count":%d,"written":0}`, count)},
+		{h, "PUT", "/backup", strings.Replace(backup, `"d`, `"e`, 1), 400, "do not match"},
 	} {
-		if status, said := test.of.adminRequest(test.method, "/backup", test.body); status != test.status || !strings.Contains(said, test.want) {
+		if status, said := test.of.adminRequest(test.method, test.path, test.body); status != test.status || !strings.Contains(said, test.want) {
 			t.Errorf("%s of %d bytes: %d %s, want %s", test.method, len(test.body), status, said, test.want)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
@@ -35,8 +36,8 @@ func newClusterBackup(a *app) *cobra.Command {
 			"writes that were still in progress may be included although no client was told that they are done.\n" +
 			"Take the node with the highest epoch, and among several the one with the highest revision: both are\n" +
 			"printed. Then restore the file into a new cluster, and never start the old nodes again. The exit\n" +
-			"code is 3 if the chosen node's own disk was replaced or damaged. If the logs of all nodes are damaged,\n" +
-			"stop the nodes, and use `quorumlab cluster salvage`.\n\n" +
+			"code is 3 if the chosen node's own disk was replaced or damaged, or a restore was under way. If the logs\n" +
+			"of all nodes are damaged, stop the nodes, and use `quorumlab cluster salvage`.\n\n" +
 			"With --servers, --local counts the given addresses from 1. The admin address serves the same as\n" +
 			"GET /backup, or /backup?local=yes.",
 		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +
@@ -102,14 +103,17 @@ func (a *app) saveBackup(from io.Reader, name string) error {
 		a.Hint("%s: epoch %s, revision %d", name, display.Term(header.Epoch), header.Revision)
 	}
 	if warning := incompleteWarning(header); warning != "" {
-		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(warning + "\n  hint: take it from a node with an intact disk, if there is one")}
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(warning + "\n  hint: take it from a node that has all data, if there is one")}
 	}
 	return nil
 }
 
-// incompleteWarning returns a warning if the node that wrote a backup had lost data, and ""
+// incompleteWarning returns a warning if the node that wrote a backup lacked data, and ""
 // otherwise.
 func incompleteWarning(b adminapi.BackupHeader) string {
+	if b.PartlyRestored {
+		return fmt.Sprintf("the backup may lack much of the data: node %d had only a part of a restore or a migration", b.Node)
+	}
 	if !b.Damaged && b.Missing == 0 {
 		return ""
 	}
@@ -137,6 +141,8 @@ func (a *app) printReplicaPositions(ctx context.Context, adminAddresses []string
 		switch {
 		case errs[i] != nil:
 			a.Hint("n%d  does not answer", i+1)
+		case header.PartlyRestored:
+			a.Hint("n%d  epoch %s  revision %d  it has only a part of a restore or a migration", i+1, display.Term(header.Epoch), header.Revision)
 		case incompleteWarning(header) != "":
 			a.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.Term(header.Epoch), header.Revision)
 		default:
@@ -170,7 +176,7 @@ func newClusterRestore(a *app) *cobra.Command {
 		if args[0] == "-" {
 			return cli.UsageError("save the backup to a file first", "restore cannot read the standard input: it checks all of a backup before it writes")
 		}
-		file, err := os.Open(args[0])
+		file, err := privatefile.Open(args[0], os.O_RDONLY) // A backup says who may do what.
 		if err != nil {
 			return cli.FileError(args[0], err)
 		}

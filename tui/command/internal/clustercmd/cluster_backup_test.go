@@ -118,6 +118,11 @@ func TestClusterBackup(t *testing.T) {
 			if a, b := c.restoreIntoNewCluster(file, "--protocol", protocol); a != 1000000 || b != 1000000 {
 				t.Errorf("of a node alone are restored %d and %d", a, b)
 			}
+			if os.Chmod(filepath.Dir(file), os.ModeSticky|0o777) == nil && os.Chown(file, 65534, 65534) == nil && os.Geteuid() == 0 {
+				if code, _, errText := c.run("cluster", "restore", file); code == 0 || !strings.Contains(errText, "belongs to another user") {
+					t.Errorf("a backup that another user has planted: exit code %d, %s", code, errText)
+				}
+			}
 		})
 	}
 }
