@@ -20,20 +20,20 @@ type connectionList struct {
 	conns list.List
 	// protected holds the connections that count too, but are never evicted.
 	protected map[*list.Element]bool
-	// knownNetworks, if not nil, returns the results of networkOf for the hosts that are expected to connect.
-	knownNetworks func() map[netip.Prefix]bool
+	// knownHosts, if not nil, returns the results of addressOf for the hosts that are expected to connect.
+	knownHosts func() map[netip.Addr]bool
 }
 
 // chooseVictim returns the connection that must make room. A flood from many addresses has no busiest host,
 // so all unknown hosts count as one before a known host loses a connection. The caller holds c.mu.
 func (c *connectionList) chooseVictim() *list.Element {
 	victim := FirstOfBusiestHost(&c.conns, remoteHost)
-	if c.knownNetworks == nil {
+	if c.knownHosts == nil {
 		return victim
 	}
-	known := c.knownNetworks()
+	known := c.knownHosts()
 	knownHost := func(conn net.Conn) string {
-		if host := remoteHost(conn); known[networkOf(host)] {
+		if host := remoteHost(conn); known[addressOf(host)] {
 			return host
 		}
 		return ""
@@ -41,7 +41,7 @@ func (c *connectionList) chooseVictim() *list.Element {
 	if knownHost(victim.Value.(net.Conn)) == "" {
 		return victim
 	}
-	return FirstOfBusiestHost(&c.conns, knownHost)
+	return firstOfBusiestNetwork(&c.conns, knownHost, 128) // Peers often share a network.
 }
 
 // add appends conn to the list and returns its element. It first closes and removes connections
@@ -70,29 +70,54 @@ func (c *connectionList) protect(element *list.Element, maxProtected int) {
 
 // FirstOfBusiestHost returns the connection to close when there are too many: the first of the host that
 // has the most at the front of the list. A flood thus displaces its own connections. The list holds values of
-// type C, and must not be empty. host returns an IP address; those of one IPv6 network count as one host.
+// type C, and must not be empty. host returns an IP address. A host can have all addresses of an IPv6 network,
+// or share it with others, so the busiest network is chosen first, and then the busiest address in it.
 func FirstOfBusiestHost[C any](connections *list.List, host func(C) string) *list.Element {
+	return firstOfBusiestNetwork(connections, host, networkBits)
+}
+
+// firstOfBusiestNetwork is FirstOfBusiestHost for IPv6 networks whose prefixes have the given number of bits.
+func firstOfBusiestNetwork[C any](connections *list.List, host func(C) string, bits int) *list.Element {
 	const sample = 256 // This bounds the time that a flood costs.
 	last := connections.Front()
 	for range min(sample, connections.Len()) - 1 {
 		last = last.Next()
 	}
-	counts, most := map[netip.Prefix]int{}, 0
-	var victim *list.Element
+	type tally struct {
+		connections, ofBusiestAddress int
+		victim                        *list.Element
+	}
+	byAddress, byNetwork := map[netip.Addr]int{}, map[netip.Prefix]tally{}
+	var busiest tally
 	for e := last; e != nil; e = e.Prev() {
-		network := networkOf(host(e.Value.(C)))
-		counts[network]++
-		if counts[network] >= most {
-			most, victim = counts[network], e
+		address := addressOf(host(e.Value.(C)))
+		byAddress[address]++
+		network := byNetwork[networkOf(address, bits)]
+		network.connections++
+		if byAddress[address] >= network.ofBusiestAddress {
+			network.ofBusiestAddress = byAddress[address]
+			network.victim = e
+		}
+		byNetwork[networkOf(address, bits)] = network
+		if network.connections >= busiest.connections {
+			busiest = network
 		}
 	}
-	return victim
+	return busiest.victim
 }
 
-// networkOf returns the addresses that count as one with host: itself, or its network if it has IPv6.
-func networkOf(host string) netip.Prefix {
-	address, _ := netip.ParseAddr(host) // All that have no IP address count as one host.
-	network, _ := address.Prefix(min(address.BitLen(), 64))
+// addressOf returns the IP address in host. All that have none get the zero value, and so count as one host.
+func addressOf(host string) netip.Addr {
+	address, _ := netip.ParseAddr(host)
+	return address.Unmap().WithZone("")
+}
+
+// networkBits is the length of the prefix of IPv6 addresses that one host usually has all of.
+const networkBits = 64
+
+// networkOf returns an IPv4 address itself, and the first bits of an IPv6 address.
+func networkOf(address netip.Addr, bits int) netip.Prefix {
+	network, _ := address.Prefix(min(address.BitLen(), bits))
 	return network
 }
 
@@ -175,12 +200,13 @@ func Protect(conn net.Conn) {
 	}
 }
 
-// findLayer returns conn or the connection below it that has the type C.
+// findLayer returns conn or the connection below it that has the type C. A layer of another package reveals
+// the one below it as tls.Conn does.
 func findLayer[C net.Conn](conn net.Conn) (layer C, ok bool) {
 	switch c := conn.(type) {
 	case C:
 		return c, true
-	case *tls.Conn:
+	case interface{ NetConn() net.Conn }:
 		return findLayer[C](c.NetConn())
 	case *unifiedConn:
 		return findLayer[C](c.Conn)

@@ -86,6 +86,20 @@ type nextListener struct {
 
 func (l *nextListener) Accept() (net.Conn, error) { return l.next, nil }
 
+func TestFloodSparesOtherHostsOfItsNetwork(t *testing.T) {
+	inner := &nextListener{}
+	listener := tcp.LimitListener(inner, 4)
+	neighbour := &remoteConn{host: "2001:db8::1"}
+	inner.next = neighbour
+	for range 10 {
+		listener.Accept()
+		inner.next = &remoteConn{host: "2001:db8::99"}
+	}
+	if neighbour.isClosed {
+		t.Error("the only connection of a host is closed")
+	}
+}
+
 func TestFloodDisplacesOnlyItself(t *testing.T) {
 	inner := &nextListener{}
 	listener := tcp.LimitListener(inner, 4)

@@ -143,20 +143,20 @@ func (d *Driver) addresses() map[protocols.NodeID]string {
 	return addresses
 }
 
-// peerNetworks returns the results of networkOf for the IP addresses at which peers are configured or were last
+// peerHosts returns the results of addressOf for the IP addresses at which peers are configured or were last
 // connected. It does not wait for DNS.
-func (d *Driver) peerNetworks() map[netip.Prefix]bool {
-	networks := map[netip.Prefix]bool{}
+func (d *Driver) peerHosts() map[netip.Addr]bool {
+	hosts := map[netip.Addr]bool{}
 	for _, p := range d.currentPeers() {
 		p.mu.Lock()
-		networks[networkOf(p.lastHost)] = true
+		hosts[addressOf(p.lastHost)] = true
 		p.mu.Unlock()
 		for _, address := range SplitAddresses(p.currentAddress()) {
 			host, _, _ := net.SplitHostPort(address)
-			networks[networkOf(host)] = true
+			hosts[addressOf(host)] = true
 		}
 	}
-	return networks
+	return hosts
 }
 
 // currentAddress returns p.address.

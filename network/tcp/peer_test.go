@@ -335,9 +335,16 @@ type connFrom struct {
 func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.host)} }
 
 func TestFloodFromManyHostsSparesThoseOfPeers(t *testing.T) {
+	for _, network := range []string{"10.0.0.", "2001:db8::"} {
+		floodFromManyHosts(t, network)
+	}
+}
+
+// floodFromManyHosts checks that peers can connect during a flood from other addresses that begin with network.
+func floodFromManyHosts(t *testing.T, network string) {
 	withFixture(t, func(f *fixture) {
 		f.config.Limits.MaxUnauthenticated = 4
-		f.config.Peers[3] = "three|10.0.0.3:1"
+		f.config.Peers[3] = "three|" + net.JoinHostPort(network+"3", "1")
 		f.start()
 		openFrom := func(host string) *peerEnd {
 			near, far := f.newPipe()
@@ -348,10 +355,10 @@ func TestFloodFromManyHostsSparesThoseOfPeers(t *testing.T) {
 			h := hello{VersionLow: ProtocolVersion, VersionHigh: ProtocolVersion, From: id, To: 2, Cluster: "test", ProcessID: firstProcess}
 			return p.write(h.encode()).confirm()
 		}
-		connect(openFrom("10.0.0.1"), 1).disconnect()
-		returning, configured := openFrom("10.0.0.1"), openFrom("10.0.0.3")
+		connect(openFrom(network+"1"), 1).disconnect()
+		returning, configured := openFrom(network+"1"), openFrom(network+"3")
 		for i := range 10 {
-			openFrom(fmt.Sprint("127.0.0.", i))
+			openFrom(fmt.Sprint(network, 10+i))
 		}
 		f.expectOpenConns(4)
 		connect(returning, 1)

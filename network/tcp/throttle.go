@@ -37,7 +37,7 @@ func NewThrottle() *Throttle {
 // Pass waits for the turn of a connection from host, an IP address. It returns net.ErrClosed if closed is
 // closed first.
 func (t *Throttle) Pass(host string, closed <-chan struct{}) error {
-	hash := crc32.ChecksumIEEE(networkOf(host).Addr().AsSlice())
+	hash := crc32.ChecksumIEEE(networkOf(addressOf(host), networkBits).Addr().AsSlice())
 	for _, semaphore := range [...]chan struct{}{t.hostPermits[hash%uint32(len(t.hostPermits))], t.permits} {
 		select {
 		case semaphore <- struct{}{}:
