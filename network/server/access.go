@@ -32,7 +32,8 @@ func (s *server) addPeerLogins(driver *tcp.Config) {
 	if peers == nil || driver.Listener == nil {
 		return
 	}
-	if driver.Listener = peerlogin.Listener(driver.Listener, driver.Self, peers.Passwords(), peers.RequiresLogin); !peers.RequiresLogin {
+	driver.Listener = peerlogin.Listener(tcp.ThrottleListener(driver.Listener), driver.Self, peers.Passwords(), peers.RequiresLogin)
+	if !peers.RequiresLogin {
 		s.log.Warn("the peer port also accepts servers that do not log in", "hint", "require the login when all servers log in")
 	}
 	if !peers.LogsIn {

@@ -51,14 +51,14 @@ func (a *acceptor) run(ctx context.Context) {
 	defer acceptErrors.Flush()
 	a.failedLogins = NewLimitedLog(a.driver.log, slog.LevelWarn, "a peer's login failed", 5)
 	defer a.failedLogins.Flush()
-	a.unauthenticated.knownNetworks = a.driver.peerNetworks
+	a.unauthenticated.knownHosts = a.driver.peerHosts
 	throttle := NewThrottle()
 	for pause := time.Duration(0); config.Listener != nil && Sleep(ctx, pause); {
 		switch conn, err := config.Listener.Accept(); {
 		case err == nil:
 			pause = 0
 			conn = socketio.Wrap(conn)
-			if config.TLS != nil {
+			if _, isThrottled := findLayer[*throttledConn](conn); config.TLS != nil && !isThrottled {
 				conn = throttle.wrap(conn)
 			}
 			element := a.unauthenticated.add(conn, config.Limits.MaxUnauthenticated)

@@ -81,12 +81,12 @@ func (s *Service) GuardAdmin(next http.Handler, access Access) http.Handler {
 		if rejection == nil {
 			r = r.WithContext(context.WithValue(r.Context(), authorizedKey{}, true))
 		}
-		isPublicCommand := access.IsPublic != nil && access.IsPublic(path)
-		if isPublicCommand && login != "" && rejection != nil { // It shows more after a login, so it can serve to guess passwords.
-			s.refusals.Log("operation", operationOf(r), "address", r.RemoteAddr, "reason", rejection.Message)
-		}
-		public := path == "/healthz" || path == "/readyz" || path == "/metrics" || isPublicCommand
+		public := path == "/healthz" || path == "/readyz" || path == "/metrics" || access.IsPublic != nil && access.IsPublic(path)
 		if public || path == "/v1/status" && (rejection == nil || s.config.Login == "") {
+			// A right login protects the connection, and may show more, so any path can serve to guess passwords.
+			if login != "" && !loggedIn {
+				s.refusals.Log("operation", operationOf(r), "address", r.RemoteAddr, "reason", "the login is wrong")
+			}
 			next.ServeHTTP(w, r)
 			return
 		}

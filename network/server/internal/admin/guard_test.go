@@ -77,10 +77,14 @@ func TestFailedLoginsAreLogged(t *testing.T) {
 	s := admin.New(admin.Config{Login: "ops:x", Log: slog.New(slog.NewTextHandler(&log, nil))})
 	for name, guard := range map[string]http.Handler{
 		"the client port":  s.GuardClients(http.NotFoundHandler()),
+		"the health check": s.GuardAdmin(http.NotFoundHandler(), admin.Access{}),
 		"a public command": s.GuardAdmin(http.NotFoundHandler(), admin.Access{IsPublic: func(string) bool { return true }}),
 	} {
 		log.Reset()
-		request := httptest.NewRequest("POST", "/v1/command", nil)
+		request := httptest.NewRequest("GET", "/healthz", nil)
+		if name != "the health check" {
+			request = httptest.NewRequest("POST", "/v1/command", nil)
+		}
 		request.SetBasicAuth("ops", "guess")
 		guard.ServeHTTP(httptest.NewRecorder(), request)
 		if !strings.Contains(log.String(), "address="+request.RemoteAddr) {

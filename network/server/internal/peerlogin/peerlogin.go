@@ -93,6 +93,9 @@ func newConn(raw net.Conn, settle func() (io.Reader, error)) net.Conn {
 	return &conn{raw, sync.OnceValues(settle)}
 }
 
+// NetConn returns the connection below, so that package tcp finds its throttle there.
+func (c *conn) NetConn() net.Conn { return c.Conn }
+
 // Read implements net.Conn.
 func (c *conn) Read(b []byte) (int, error) {
 	rest, err := c.settle()

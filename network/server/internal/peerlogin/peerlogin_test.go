@@ -5,8 +5,10 @@ import (
 	"io"
 	"net"
 	"testing"
+	"testing/synctest"
 
 	"quorumlab/network/server/internal/digestmd5"
+	"quorumlab/network/tcp"
 )
 
 // pipeListener accepts one end of a pipe.
@@ -16,6 +18,19 @@ type pipeListener struct {
 }
 
 func (l pipeListener) Accept() (net.Conn, error) { return l.end, nil }
+
+func TestThrottleIsFoundBelowTheLogin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, far := net.Pipe()
+		accepted, _ := Listener(tcp.ThrottleListener(pipeListener{end: far}), 1, nil, true).Accept()
+		isFound := false
+		tcp.AfterClose(accepted, func() { isFound = true })
+		accepted.Close()
+		if synctest.Wait(); !isFound {
+			t.Error("package tcp does not see its own layer, so it could not exempt a peer from the throttle")
+		}
+	})
+}
 
 func TestAcceptorReadsNothingAfterAFailedLogin(t *testing.T) {
 	for password, want := range map[string]string{"right": "data", "wrong": ""} {
