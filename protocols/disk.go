@@ -29,6 +29,9 @@ type Disk struct {
 	MetaDamaged bool
 	// SnapshotDamaged is true if the snapshot fails its checksum. Snapshot is then nil.
 	SnapshotDamaged bool
+	// Salvaged is true if the disk only serves to read the data: Meta may be older than the log, or nil,
+	// and nothing that the node does is performed.
+	Salvaged bool
 	// Label is the record that identifies the disk and its cluster, or nil if none was ever
 	// written. Only the code that forms a new cluster (package bootstrap) uses it; the consensus
 	// protocol never sees it.

@@ -493,7 +493,7 @@ func (s *Store) decodeDisk(state *replayState, snapshotSuffix string) (disk prot
 	if err != nil {
 		return disk, newDecodeError("the pointer to the snapshot", err)
 	}
-	disk.Snapshot, err = s.readSnapshot(s.snapshotPath(p.file)+snapshotSuffix, p)
+	disk.Snapshot, err = s.readSnapshot(s.snapshotPath(p.file)+snapshotSuffix, &p)
 	if errors.Is(err, errSnapshotDamaged) {
 		s.reportDamage(fmt.Sprintf(snapshotName, p.file), "is damaged or missing")
 		state.snapshot, state.hasNewDamage, disk.SnapshotDamaged, err = nil, true, true, nil
@@ -506,8 +506,8 @@ func (s *Store) decodeDisk(state *replayState, snapshotSuffix string) (disk prot
 var errSnapshotDamaged = errors.New("the snapshot does not match its checksum")
 
 // readSnapshot reads and decodes a snapshot file. The file may be large, so it is read twice, piece
-// by piece: first to verify its checksum, and then to decode it.
-func (s *Store) readSnapshot(path string, p snapshotPointer) (protocols.Record, error) {
+// by piece: first to verify its checksum, and then to decode it. If p is nil, nothing is verified.
+func (s *Store) readSnapshot(path string, p *snapshotPointer) (protocols.Record, error) {
 	file, err := s.fs.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, errSnapshotDamaged
@@ -516,13 +516,14 @@ func (s *Store) readSnapshot(path string, p snapshotPointer) (protocols.Record, 
 	}
 	defer file.Close()
 	sum := crc32.New(castagnoli)
-	if n, err := io.Copy(sum, io.NewSectionReader(file, 0, math.MaxInt64)); err != nil {
+	size, err := io.Copy(sum, io.NewSectionReader(file, 0, math.MaxInt64))
+	if err != nil {
 		return nil, err
-	} else if uint64(n) != p.bytes || sum.Sum32() != p.sum {
+	} else if p != nil && (uint64(size) != p.bytes || sum.Sum32() != p.sum) {
 		return nil, errSnapshotDamaged
 	}
-	all, piece := io.NewSectionReader(file, 0, int64(p.bytes)), make([]byte, snapshotPieceBytes)
-	value, err := s.options.Codec.DecodePieces(p.bytes, func() ([]byte, error) {
+	all, piece := io.NewSectionReader(file, 0, size), make([]byte, snapshotPieceBytes)
+	value, err := s.options.Codec.DecodePieces(uint64(size), func() ([]byte, error) {
 		n, err := io.ReadFull(all, piece)
 		if errors.Is(err, io.ErrUnexpectedEOF) {
 			err = nil // The last piece is shorter.

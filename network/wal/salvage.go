@@ -8,12 +8,15 @@ import (
 	"quorumlab/protocols"
 )
 
+// ErrUnverified means that the checksum of a salvaged snapshot is lost. The snapshot is probably intact.
+var ErrUnverified = errors.New("the checksum of the snapshot is lost, so damage to it would go unnoticed")
+
 // Salvage returns all that is still readable in the folder, including the files named *.damaged. It is
 // called in place of Recover, fails if another process has the folder open, and changes no data.
 //
 // Unlike Recover, it returns the last readable metadata and snapshot even if later ones are lost, and
 // cannot always tell whether the log went on. No node may therefore vote with the result.
-// Options.OnDamage is called for each segment that has unreadable parts.
+// Options.OnDamage is called for each segment that has unreadable parts. With ErrUnverified, there is a result too.
 func (s *Store) Salvage() (protocols.Disk, error) {
 	if hasLog, err := s.Check(); err != nil {
 		return protocols.Disk{}, err
@@ -53,15 +56,36 @@ func (s *Store) salvageDisk() (protocols.Disk, error) {
 		return protocols.Disk{}, errors.New("the log holds no readable data")
 	}
 	snapshotSuffix := ""
-	if p, err := decodePointer(state.snapshot); err == nil && !slices.Contains(names, fmt.Sprintf(snapshotName, p.file)) {
+	pointer, err := decodePointer(state.snapshot)
+	if err == nil && !slices.Contains(names, fmt.Sprintf(snapshotName, pointer.file)) {
 		snapshotSuffix = damagedSuffix
 	}
 	disk, err := s.decodeDisk(state, snapshotSuffix)
-	disk.Label = label
-	if err == nil && (disk.SnapshotDamaged || disk.Snapshot == nil && disk.First > 1) {
-		err = errors.New("the snapshot is damaged or missing, and the log holds only the writes since\n  hint: salvage the folder of another node, or restore a backup")
+	disk.Label, disk.Salvaged = label, true
+	if err != nil || !disk.SnapshotDamaged && (disk.Snapshot != nil || disk.First <= 1) {
+		return disk, err
 	}
-	return disk, err
+	if disk.Snapshot = s.readUnverifiedSnapshot(names, pointer.file); disk.Snapshot == nil {
+		return disk, errors.New("the snapshot is damaged or missing, and the log holds only the writes since\n  hint: salvage the folder of another node, or restore a backup")
+	}
+	disk.SnapshotDamaged = false
+	return disk, ErrUnverified
+}
+
+// readUnverifiedSnapshot returns the newest snapshot among names that can be decoded and has a number above
+// after, or nil. The frame that points to it is unreadable.
+func (s *Store) readUnverifiedSnapshot(names []string, after uint64) (snapshot protocols.Record) {
+	for _, suffix := range []string{"", damagedSuffix} {
+		for _, number := range slices.Backward(numbersAmong(names, snapshotName+suffix)) {
+			if number <= after {
+				break
+			}
+			if read, err := s.readSnapshot(s.snapshotPath(number)+suffix, nil); err == nil {
+				snapshot, after = read, number
+			}
+		}
+	}
+	return snapshot
 }
 
 // salvageSegments applies the readable frames of those segments among names that have the given suffix.

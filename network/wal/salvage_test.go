@@ -2,6 +2,9 @@ package wal_test
 
 import (
 	"bytes"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"testing"
@@ -50,6 +53,24 @@ func TestSalvageReadsALogThatWasSetAside(t *testing.T) {
 		f.createEmpty(paths(f.memory, "snapshot-")...)
 		_, err = f.salvage()
 		checkError(f.t, err, "the snapshot is damaged")
+	})
+}
+
+func TestSalvageFindsASnapshotWhosePointerIsLost(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 1 << 20
+		f.open()
+		f.persist(appendRecord(1), protocols.Append{Record: Entry{Text: "before"}}, protocols.SaveSnapshot{Snapshot: Entry{Number: 7}, Before: 3})
+		f.persist(appendRecord(3))
+		f.close()
+		path := slices.Max(f.segmentPaths())
+		snapshot := f.readFile(paths(f.memory, "snapshot-")[0])
+		checksum := binary.BigEndian.AppendUint32(nil, crc32.Checksum(snapshot, crc32.MakeTable(crc32.Castagnoli)))
+		f.overwrite(path, bytes.Index(f.readFile(path), checksum), make([]byte, len(checksum)))
+		disk, err := f.salvage()
+		if !errors.Is(err, wal.ErrUnverified) || disk.Snapshot != (Entry{Number: 7}) || !slices.Equal(disk.Log, []protocols.Record{Entry{Number: 3}}) {
+			f.t.Errorf("the disk is %+v, and the error %v", disk, err)
+		}
 	})
 }
 

@@ -172,6 +172,16 @@ func TestBrokenDiskHalts(t *testing.T) {
 	}
 }
 
+func TestSalvagedDiskHasTheEpochOfItsRecords(t *testing.T) {
+	for _, disk := range []protocols.Disk{diskOf(0, 0, txn(2, 1)), diskOf(2, 1, txn(2, 1))} {
+		disk.Salvaged = true
+		p := newNodeDriver(t, 1, disk, nil)
+		if log, epoch := p.node.UncommittedEntries(); p.node.Halted || len(log) != 1 || epoch != 2 {
+			t.Errorf("with %+v, the node has %d records and the epoch %d; halted: %t", disk.Meta, len(log), epoch, p.node.Halted)
+		}
+	}
+}
+
 // TestRejoinWithWritesInFlight checks that a follower can rejoin the same leader in the same epoch
 // while the transactions that it must truncate are still being written.
 func TestRejoinWithWritesInFlight(t *testing.T) {

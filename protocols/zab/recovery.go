@@ -37,6 +37,9 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	n.AcceptedEpoch, n.CurrentEpoch = meta.AcceptedEpoch, meta.CurrentEpoch
 	n.Incarnation, n.LastZxidBeforeDamage = meta.Incarnation, meta.LastZxidBeforeDamage
 	n.SavedSnapshot, _ = disk.Snapshot.(Snapshot)
+	if disk.Salvaged {
+		n.inferEpochs(disk.Log)
+	}
 	n.activateConfiguration(n.SavedSnapshot.Configuration, out)
 	base := n.SavedSnapshot.Base
 	records, keepFrom := n.readableRecords(disk)
@@ -60,6 +63,18 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	}
 	n.SavedSnapshot.State = nil
 	return why
+}
+
+// inferEpochs raises the epochs to those of the saved snapshot and of the given records. An operator ranks
+// salvaged data by its epoch, which outdated metadata would understate.
+func (n *Node) inferEpochs(records []protocols.Record) {
+	newest := n.SavedSnapshot.Zxid
+	for _, record := range records {
+		transaction, _ := record.(Transaction)
+		newest = max(newest, transaction.Zxid)
+	}
+	n.CurrentEpoch = max(n.CurrentEpoch, newest.Epoch())
+	n.AcceptedEpoch = max(n.AcceptedEpoch, n.CurrentEpoch)
 }
 
 // isForeign reports whether a record on disk has another type than T, which Zab stores in that place.

@@ -35,10 +35,13 @@ type replay struct {
 	endedAttachments map[int64]uint64
 	// hasSucceeded has a key for each write after the first gap.
 	hasSucceeded map[requestID]bool
+	// orphans counts the znodes of a load whose parents or sessions were in a gap.
+	orphans int
 }
 
 // ApplyWithGaps applies commands, among which nil stands for an unreadable one. It returns how many of the
 // clients' writes after the first gap have failed or were skipped. Those may have succeeded originally.
+// The znodes that a load cannot add count as such writes.
 //
 // It serves to salvage data. A replica must never call it.
 func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
@@ -49,12 +52,68 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 		}
 		if batch, isBatch := BatchOf(command); isBatch {
 			r.execute(batch)
+		} else if part, floor, isLoad := loadOf(command); isLoad && r.firstNumbers != nil {
+			r.continueLoad(part, floor)
 		} else {
 			t.Apply(command)
 		}
+		if command == nil && t.LoadStatus.InProgress() && !slices.ContainsFunc(commands[i:], r.advancesLoad) {
+			r.endLoad()
+		}
 	}
 	maps.DeleteFunc(r.hasSucceeded, func(_ requestID, hasSucceeded bool) bool { return hasSucceeded })
-	return len(r.hasSucceeded)
+	return len(r.hasSucceeded) + r.orphans
+}
+
+// loadOf returns the arguments of Tree.load if command is a Load or a Restore.
+func loadOf(command protocols.Command) (part Load, floor int64, isLoad bool) {
+	if restore, isRestore := command.(Restore); isRestore {
+		return restore.Load, restore.Floor, true
+	}
+	part, isLoad = command.(Load)
+	return part, 0, isLoad
+}
+
+// advancesLoad reports whether command is a part that the current load lacks, or the first of another.
+func (r *replay) advancesLoad(command protocols.Command) bool {
+	part, _, _ := loadOf(command)
+	if part.Backup != r.LoadStatus.Backup {
+		return part.Part == 1
+	}
+	return part.Part > r.LoadStatus.Parts
+}
+
+// continueLoad loads a part that follows a gap, although earlier ones may be lost. It leaves out the znodes
+// that depend on those, because one of them would clear the tree.
+func (r *replay) continueLoad(part Load, floor int64) {
+	if !r.CanLoad() || part.Part == 1 || r.LoadStatus.Parts > 0 && !r.advancesLoad(part) {
+		r.load(part, floor)
+		return
+	}
+	r.LoadStatus = LoadStatus{Backup: part.Backup, Parts: part.Part - 1}
+	all, isKept := part.Nodes, map[string]bool{}
+	part.Nodes = nil
+	for _, z := range all {
+		parent, _, _ := splitPath(z.Path)
+		_, hasParent := r.metadata(normalizeRoot(parent))
+		_, hasSession := r.Sessions[z.Session]
+		hasSession = hasSession || z.Session == 0 || slices.ContainsFunc(part.Sessions, func(s LoadedSession) bool { return s.ID == z.Session })
+		if hasSession && (hasParent || isKept[parent]) {
+			part.Nodes = append(part.Nodes, z)
+			isKept[z.Path] = true
+		} else if z.Session == 0 { // A backup has no ephemeral znodes anyway.
+			r.orphans++
+		}
+	}
+	r.load(part, floor)
+}
+
+// endLoad completes a load whose last parts are lost. The tree would otherwise refuse all later writes.
+func (r *replay) endLoad() {
+	r.LoadStatus.Done = true
+	for z := range r.Znodes() {
+		r.Zxid = max(r.Zxid, z.Czxid, z.Mzxid, z.Pzxid)
+	}
 }
 
 // skipLostRequests lets each session continue with its first request among the commands that follow a gap.

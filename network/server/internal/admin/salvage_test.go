@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"quorumlab/network/server/adminapi"
@@ -66,6 +67,45 @@ func TestWritesBehindAMissingRecordAreSalvaged(t *testing.T) {
 	for path, want := range map[string]int64{"/a": 2, "/c": 5, "/c/d": 6, "/e": 7, "/never-executed": 0} {
 		if stat, _ := restored.Stat(path); stat.Czxid != want {
 			t.Errorf("%s has the zxid %d, want %d", path, stat.Czxid, want)
+		}
+	}
+}
+
+// loggedLoad is a record that holds a part of a backup.
+type loggedLoad tree.Load
+
+func (loggedLoad) Origin() (protocols.ClientID, uint64) { return 0, 0 }
+func (l loggedLoad) ClientCommand() protocols.Command   { return tree.Load(l) }
+
+func TestLoadWithAMissingPartIsSalvaged(t *testing.T) {
+	parts := [][]string{{"/a"}, {"/a/child", "/b", "/b/child"}, {"/c"}}
+	for lost, test := range []struct {
+		paths   string
+		leftOut int
+	}{
+		{"/b /b/child /c /later", 1},
+		{"/a /c /later", 0},
+		{"/a /a/child /b /b/child /later", 0},
+	} {
+		var log []protocols.Record
+		for i, paths := range parts {
+			part := loggedLoad{Backup: "b", Part: i + 1, Last: i == len(parts)-1, Zxid: 99}
+			for _, path := range paths {
+				part.Nodes = append(part.Nodes, tree.Znode{Path: path, Czxid: 99, ACL: tree.OpenACL()})
+			}
+			log = append(log, part)
+		}
+		log[lost] = nil
+		restored, leftOut := backUpAndRestore(t, append(log, opening(), creation(1<<40+1, 1, "/later"))...)
+		var paths []string
+		for z := range restored.Znodes() {
+			if z.Czxid != 0 {
+				paths = append(paths, z.Path)
+			}
+		}
+		slices.Sort(paths)
+		if got := strings.Join(paths, " "); got != test.paths || leftOut != test.leftOut {
+			t.Errorf("without part %d, the tree has %s, and %d writes are left out", lost+1, got, leftOut)
 		}
 	}
 }

@@ -2,11 +2,13 @@ package clustercmd
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server"
+	"quorumlab/network/wal"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -24,9 +26,10 @@ func newClusterSalvage(a *app) *cobra.Command {
 			"Salvage every server. Take the file with the highest epoch, and among several the one with the\n" +
 			"highest revision: both are printed. Restore it into a new cluster, and never start the old folders\n" +
 			"again. As with `cluster backup --local`, the file may have writes that were still in progress. The\n" +
-			"exit code is 3 if records are known to be missing from it. The writes that follow those are executed\n" +
-			"without them, so they may have another outcome than their clients saw. Writes to znodes that fail\n" +
-			"then are counted, such as those that needed a login which is lost.",
+			"exit code is 3 if records are known to be missing from it, or the snapshot's checksum is lost.\n" +
+			"The writes that follow missing records are executed without them, so they may have another outcome\n" +
+			"than their clients saw. Writes to znodes that fail then are counted, such as those that needed a\n" +
+			"login which is lost.",
 		Example: "  quorumlab cluster salvage rescued1.jsonl --config zoo1.cfg",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if configFile == "" {
@@ -52,6 +55,8 @@ func (a *app) salvage(configFile, name string) error {
 	err = server.Salvage(&backup, protocol, config, func(file, problem string) { a.Hint("%s %s", file, problem) })
 	if _, failed := errors.AsType[*server.FailureError](err); failed {
 		return failure(err)
+	} else if errors.Is(err, wal.ErrUnverified) {
+		return cmp.Or[error](a.saveBackup(&backup, name), &cli.ExitError{Code: cli.ExitInconclusive, Err: err})
 	} else if err != nil {
 		return err
 	}
