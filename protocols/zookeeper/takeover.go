@@ -145,7 +145,7 @@ func (s *Server) chooseCopy() protocols.NodeID {
 }
 
 // isConfirmed reports whether most of the voters' copies agree with the candidate's, and no copy shows a hole
-// in it. owners are all servers with a copy, which count instead if no voter has one.
+// in it. owners are all servers with a copy, which count instead unless most voters have one.
 func (s *Server) isConfirmed(candidate protocols.NodeID, owners []protocols.NodeID) bool {
 	offer := s.Offers[candidate]
 	var rivals []TakeoverOffer
@@ -158,14 +158,17 @@ func (s *Server) isConfirmed(candidate protocols.NodeID, owners []protocols.Node
 		}
 	}
 	witnesses := s.withCopies(s.Members)
-	if len(witnesses) == 0 {
+	if 2*len(witnesses) <= len(s.Members) {
 		witnesses = owners
 	}
 	confirmations := 0
 	for _, id := range witnesses {
-		agrees := func(other TakeoverOffer) bool { return compareCopies(s.Offers[id], other) == copiesAgree }
+		mayPrecede := func(rival TakeoverOffer) bool {
+			relation := compareCopies(s.Offers[id], rival)
+			return relation == copiesAgree || relation == copiesApart
+		}
 		// A copy that ends before two others part says nothing about which of them is right.
-		if id == candidate || agrees(offer) && !slices.ContainsFunc(rivals, agrees) {
+		if id == candidate || compareCopies(s.Offers[id], offer) == copiesAgree && !slices.ContainsFunc(rivals, mayPrecede) {
 			confirmations++
 		}
 	}

@@ -99,6 +99,7 @@ func TestCopiesAreCompared(t *testing.T) {
 		"the newest skips what most have":    {[]TakeoverOffer{holed, copyOf(10), copyOf(10)}, refused},
 		"one against one":                    {[]TakeoverOffer{holed.since(second), sound, noCopy}, refused},
 		"the third ends before the hole":     {[]TakeoverOffer{holed, sound, copyOf(3)}, refused},
+		"and before the sound one's logs":    {[]TakeoverOffer{holed, sound.since(second), copyOf(3)}, refused},
 		"nothing confirms the newest":        {[]TakeoverOffer{sound.since(second + 2), copyOf(10, 1), copyOf(9)}, refused},
 		"the end of most is not compared":    {[]TakeoverOffer{copyOf(40).without(9), copyOf(9), copyOf(9)}, refused},
 		"a follower was down for long":       {[]TakeoverOffer{copyOf(2), sound.since(second), sound.since(second)}, 2},
@@ -151,6 +152,19 @@ func TestCopiesOfObserversConfirmEachOther(t *testing.T) {
 		if got := b.server.CopyDecision; got != want {
 			t.Errorf("the decision is %q, want %q; %s", got, want, b.server.describeDifferences())
 		}
+	}
+}
+
+func TestCopyOfOneVoterDoesNotOutvoteThoseOfObservers(t *testing.T) {
+	sound := copyOf(10, 3).since(1 << 32)
+	b := newTakeoverFixture(t, copyOf(5, 3))
+	b.step(protocols.Received{From: 1, Message: noCopy})
+	b.step(protocols.Received{From: 3, Message: noCopy})
+	b.step(protocols.Received{From: 4, Message: sound})
+	b.step(protocols.Received{From: 5, Message: sound})
+	b.tick()
+	if chosen := b.server.chooseCopy(); chosen != 4 {
+		t.Errorf("the copy of server %d is chosen; %s", chosen, b.server.describeDifferences())
 	}
 }
 
