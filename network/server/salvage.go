@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -16,7 +15,7 @@ import (
 // Salvage writes to w a backup of all that is readable in the folders of a stopped node, including a log
 // that recovery has set aside as *.damaged. The backup is like a local one: it has the end of the log,
 // whether that was committed or not. Salvage changes no data. It calls onDamage for each file that has
-// unreadable parts (see wal.Options.OnDamage). With wal.ErrUnverified, it has written the backup all the same.
+// unreadable parts (see wal.Options.OnDamage).
 //
 // The result is a backup and not a repaired folder, because nothing shows which promises the folder has
 // lost, and a node must not vote without them.
@@ -40,19 +39,20 @@ func Salvage(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config
 		return err
 	}
 	options := wal.Options{Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: config.DataLog, OnDamage: onDamage}
-	disk, diskErr := wal.New(config.Data, options).Salvage()
-	if diskErr != nil && !errors.Is(diskErr, wal.ErrUnverified) {
-		return failure(diskErr)
+	disk, err := wal.New(config.Data, options).Salvage()
+	isUnverified := errors.Is(err, wal.ErrUnverified)
+	if err != nil && !isUnverified {
+		return failure(err)
 	}
 	node, err := s.loadNode(parameters, disk)
 	if err != nil {
 		return err
 	}
-	adminConfig := admin.Config{Cluster: config.Cluster, Protocol: config.Protocol, ID: config.ID, Store: admin.JournalStore}
+	adminConfig := admin.Config{Cluster: config.Cluster, Protocol: config.Protocol, ID: config.ID, Store: admin.JournalStore, IsUnverified: isUnverified}
 	if nodeconfig.IsZooKeeper(config.Protocol) {
 		adminConfig.Store = admin.TreeStore
 	}
-	return cmp.Or(admin.New(adminConfig).CaptureLocalBackup(node)(w), diskErr)
+	return admin.New(adminConfig).CaptureLocalBackup(node)(w)
 }
 
 // loadNode returns a node that has recovered the given disk. None of its effects is performed.

@@ -65,8 +65,8 @@
 //     acknowledged data can be lost. Waiting for all peers would prevent that, but then no node
 //     could restart while another one is down.
 //   - A node saves an observed number of writes when the connection breaks, and otherwise within
-//     ten seconds. If all nodes lose power at once, a rollback of one disk by less than ten seconds,
-//     within one incarnation, can go unnoticed for good.
+//     ten seconds. If a node and its leader lose power at once, a rollback of that node's disk by less
+//     than ten seconds, within one incarnation, can go unnoticed for good.
 //   - A peer remembers the last eight disks of a node. An older copy of an earlier disk is unknown
 //     to it.
 //   - If all disks are rolled back to the same instant, no evidence is left. If all members' disks

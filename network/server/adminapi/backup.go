@@ -46,6 +46,8 @@ type BackupHeader struct {
 	Damaged bool `json:"damaged,omitempty"`
 	// PartlyRestored is true if the node had only the first parts of another backup, or of ZooKeeper's data.
 	PartlyRestored bool `json:"partly_restored,omitempty"`
+	// Unverified is true if the backup was salvaged from a snapshot whose checksum is lost.
+	Unverified bool `json:"unverified,omitempty"`
 	// Time is when the backup was taken.
 	Time time.Time `json:"time"`
 }

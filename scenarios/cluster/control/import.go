@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"quorumlab/network/privatefile"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/zkfolder"
 	"quorumlab/protocols/zookeeper/datadir"
@@ -95,7 +97,7 @@ func readDataFolders(dataDir, logDir string) (*datadir.Data, error) {
 }
 
 // openDataFolder returns the folder that holds a ZooKeeper server's files: dir/version-2 if that
-// exists, and otherwise dir itself.
+// exists, and otherwise dir itself. It refuses one that another user may have planted.
 func openDataFolder(dir string) (string, error) {
 	where := filepath.Join(dir, "version-2")
 	if _, err := os.Stat(where); errors.Is(err, os.ErrNotExist) {
@@ -105,5 +107,5 @@ func openDataFolder(dir string) (string, error) {
 	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
 		return "", fmt.Errorf("%s: %w", where, pathError.Err)
 	}
-	return where, err
+	return where, cmp.Or(err, privatefile.CheckFolder(where))
 }

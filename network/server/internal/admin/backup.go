@@ -92,7 +92,7 @@ func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeade
 func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi.BackupHeader, protocols.StateMachine) {
 	header := adminapi.BackupHeader{
 		Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC(),
-		Local: local, Damaged: local && isRecovering(node),
+		Local: local, Damaged: local && isRecovering(node), Unverified: s.config.IsUnverified,
 	}
 	snapshot := stateMachineOf(node).Snapshot()
 	var uncommitted []protocols.CommandCarrier // An unreadable record is nil.

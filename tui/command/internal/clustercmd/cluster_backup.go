@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -108,23 +109,26 @@ func (a *app) saveBackup(from io.Reader, name string) error {
 	return nil
 }
 
-// incompleteWarning returns a warning if the node that wrote a backup lacked data, and ""
-// otherwise.
+// incompleteWarning returns a warning if the node that wrote a backup lacked data or could not verify it,
+// and "" otherwise.
 func incompleteWarning(b adminapi.BackupHeader) string {
+	var problems []string
 	if b.PartlyRestored {
-		return fmt.Sprintf("the backup may lack much of the data: node %d had only a part of a restore or a migration", b.Node)
-	}
-	if !b.Damaged && b.Missing == 0 {
-		return ""
-	}
-	warning := fmt.Sprintf("the backup may lack much of the data: the disk of node %d was replaced or damaged", b.Node)
-	if b.Missing > 0 {
-		warning += fmt.Sprintf(", and at least %s cannot be read", cli.Plural(b.Missing, "record"))
+		problems = append(problems, fmt.Sprintf("the backup may lack much of the data: node %d had only a part of a restore or a migration", b.Node))
+	} else if b.Damaged || b.Missing > 0 {
+		problem := fmt.Sprintf("the backup may lack much of the data: the disk of node %d was replaced or damaged", b.Node)
+		if b.Missing > 0 {
+			problem += fmt.Sprintf(", and at least %s cannot be read", cli.Plural(b.Missing, "record"))
+		}
+		problems = append(problems, problem)
 	}
 	if b.LeftOut > 0 {
-		warning += fmt.Sprintf("; it also lacks %s that may have depended on what is missing", cli.Plural(b.LeftOut, "later write"))
+		problems = append(problems, fmt.Sprintf("it also lacks %s that may have depended on what is missing", cli.Plural(b.LeftOut, "later write")))
 	}
-	return warning
+	if b.Unverified {
+		problems = append(problems, "the checksum of the snapshot is lost, so damage to it would go unnoticed")
+	}
+	return strings.Join(problems, "; ")
 }
 
 // headerTimeout is how long the nodes may take to say how recent their data is, which they do by

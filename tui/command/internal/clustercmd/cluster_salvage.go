@@ -2,13 +2,11 @@ package clustercmd
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server"
-	"quorumlab/network/wal"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -55,8 +53,6 @@ func (a *app) salvage(configFile, name string) error {
 	err = server.Salvage(&backup, protocol, config, func(file, problem string) { a.Hint("%s %s", file, problem) })
 	if _, failed := errors.AsType[*server.FailureError](err); failed {
 		return failure(err)
-	} else if errors.Is(err, wal.ErrUnverified) {
-		return cmp.Or[error](a.saveBackup(&backup, name), &cli.ExitError{Code: cli.ExitInconclusive, Err: err})
 	} else if err != nil {
 		return err
 	}

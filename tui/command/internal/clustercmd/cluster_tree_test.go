@@ -158,6 +158,11 @@ func TestClusterImport(t *testing.T) {
 	if code != 0 || !strings.Contains(errText, "22 znodes, as of transaction 0x21") || !strings.Contains(errText, "not imported: 2 sessions with 1 ephemeral node") {
 		t.Fatalf("code %d, %s", code, errText)
 	}
+	if shared := t.TempDir(); os.Chmod(shared, os.ModeSticky|0o777) == nil {
+		if code, _, errText := c.run("cluster", "import", shared, file+"2"); code == 0 || !strings.Contains(errText, "all users can write") {
+			t.Errorf("a folder in which others may have planted files: code %d, %s", code, errText)
+		}
+	}
 	c.mustRun("cluster", "restore", file)
 	ann := c.openSession(0x21)
 	if got := ann.call(tree.Operation{Op: tree.GetData, Path: "/app"}); got.Data != "two" || got.Stat.Mzxid != 0x16 || got.Stat.Version != 1 {
