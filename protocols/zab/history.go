@@ -261,7 +261,8 @@ func (n *Node) compactLog() {
 	// randomizes).
 	every -= every / 2 * uint64(n.Position) / uint64(len(n.Nodes))
 	sending := slices.ContainsFunc(n.Leading.Learners, func(l Learner) bool { return l.Stage == SendingSnapshot && l.SnapshotZxid >= h.Base })
-	if sending && h.Applied-h.SnapshotIndex < max(snapshotDelayFactor*every, minSnapshotDelay) && !h.Compaction.Full(snapshotDelayFactor) {
+	isLogShort := h.Applied-h.SnapshotIndex < max(snapshotDelayFactor*every, minSnapshotDelay)
+	if sending && isLogShort && !h.Compaction.Full(snapshotDelayFactor) && h.DeliveredBytes < max(transferLogBytes, h.Compaction.Limit) {
 		return
 	}
 	n.trimHistory()
@@ -314,6 +315,9 @@ const (
 	// snapshotDelayFactor multiplies the interval between log compactions while a leader is sending
 	// a snapshot to a follower. The follower will need all of the log after that snapshot.
 	snapshotDelayFactor = 8
+	// transferLogBytes is the most memory that the log takes for that purpose, unless the state takes more.
+	// A longer log would cost more to send than a new snapshot.
+	transferLogBytes = 256 << 20
 	// minSnapshotDelay is the minimum number of transactions since the last saved snapshot for
 	// which a leader postpones log compaction while it sends a snapshot to a follower. Otherwise a
 	// busy leader could discard the transactions that the follower needs next, and the follower

@@ -115,6 +115,21 @@ func TestSlowReceiver(t *testing.T) {
 	}
 }
 
+func TestTransferKeepsNoLogThatIsLargerThanTheState(t *testing.T) {
+	const stateBytes = 4 * transferLogBytes
+	p := leadWithSnapshot(t, 4)
+	h := &p.node.History
+	h.Compaction.Limit = stateBytes
+	base := h.Base
+	for counter, logBytes := range []int{stateBytes / 2, stateBytes} {
+		h.DeliveredBytes = logBytes
+		p.commitWrite(uint32(counter + 1))
+		if isKept := h.Base == base; isKept != (logBytes < stateBytes) {
+			t.Errorf("a log of %d bytes is kept: %t", logBytes, isKept)
+		}
+	}
+}
+
 // TestSnapshotProgressExtendsTimeout checks that a learner may exceed the time to join as long as
 // it requests parts of a snapshot, and is dropped once it stops.
 func TestSnapshotProgressExtendsTimeout(t *testing.T) {

@@ -20,6 +20,8 @@ const (
 	amortizationFactor = 8
 	// maxAmortizationBytes limits that growth, because a node reads its whole log when it starts.
 	maxAmortizationBytes = 128 << 20
+	// replayDivisor is about how much faster a snapshot is written than commands of its size are executed.
+	replayDivisor = 16
 )
 
 // Trigger decides when a node should take a snapshot and compact its log. It counts the bytes of
@@ -28,6 +30,8 @@ const (
 type Trigger struct {
 	// Bytes is the total size of the commands since the last snapshot.
 	Bytes int
+	// ExtraBytes is the part of Bytes that AddWork has added.
+	ExtraBytes int
 	// Limit is the value of Bytes that forces the next snapshot. It is 0 for defaultLimit.
 	Limit int
 	// SnapshotSize is the size of the last snapshot in bytes, or 0 if it is below a megabyte.
@@ -48,15 +52,23 @@ type metered interface {
 // log of such commands could otherwise take hours to replay.
 func (t *Trigger) AddWork(machine protocols.StateMachine) {
 	if m, ok := machine.(metered); ok {
-		t.Bytes += m.TakeExtraBytes()
+		extra := m.TakeExtraBytes()
+		t.Bytes += extra
+		t.ExtraBytes += extra
 	}
+}
+
+// isSlowToReplay reports whether the expensive commands alone take as long as defaultLimit stands for, and as
+// long as a snapshot, multiplied by factor. The limit on the size would allow minutes beside a large state.
+func (t *Trigger) isSlowToReplay(factor uint64) bool {
+	return uint64(t.ExtraBytes) >= factor*uint64(max(t.Limit/replayDivisor, defaultLimit))
 }
 
 // Full reports whether the log has grown enough for a new snapshot: the commands applied since the
 // last snapshot have reached the configured size limit, multiplied by factor. A node that would
 // rather postpone its snapshot passes a factor above 1.
 func (t *Trigger) Full(factor uint64) bool {
-	return t.Bytes >= defaultLimit && uint64(t.Bytes) >= factor*uint64(max(t.Limit, defaultLimit))
+	return t.Bytes >= defaultLimit && (uint64(t.Bytes) >= factor*uint64(max(t.Limit, defaultLimit)) || t.isSlowToReplay(factor))
 }
 
 // Due reports whether the node should take a snapshot now. A snapshot is due if the commands
@@ -76,7 +88,7 @@ func (t *Trigger) DueOnDisk(enoughCommands bool) bool {
 	if enoughCommands {
 		return t.Due(true) && t.Bytes >= min(t.SnapshotSize, defaultLimit)
 	}
-	return t.Due(false) && (t.Bytes/amortizationFactor >= t.SnapshotSize || t.Bytes >= maxAmortizationBytes)
+	return t.Due(false) && (t.Bytes/amortizationFactor >= t.SnapshotSize || t.Bytes >= maxAmortizationBytes || t.isSlowToReplay(1))
 }
 
 // Reset restarts the count of logged bytes after the node has taken the given snapshot. A large

@@ -71,3 +71,20 @@ func TestDueOnDisk(t *testing.T) {
 		}
 	}
 }
+
+// expensiveMachine is a state machine whose last command has taken as long as a megabyte of ordinary ones.
+type expensiveMachine struct{ *kv.Journal }
+
+func (expensiveMachine) TakeExtraBytes() int { return 1 << 20 }
+
+func TestLargeStateAllowsLittleMoreWork(t *testing.T) {
+	for stateMiB, wantMiB := range map[int]int{0: 32, 20: 32, 400: 32, 1024: 64} {
+		trigger := compaction.Trigger{Limit: stateMiB << 20, SnapshotSize: stateMiB << 20}
+		for !trigger.DueOnDisk(false) {
+			trigger.AddWork(expensiveMachine{})
+		}
+		if got := trigger.Bytes >> 20; got != wantMiB {
+			t.Errorf("with a state of %d MiB, a snapshot is due after work for %d MiB", stateMiB, got)
+		}
+	}
+}
