@@ -29,9 +29,6 @@ type Disk struct {
 	MetaDamaged bool
 	// SnapshotDamaged is true if the snapshot fails its checksum. Snapshot is then nil.
 	SnapshotDamaged bool
-	// Salvaged is true if the disk only serves to read the data: Meta may be older than the log, or nil,
-	// and nothing that the node does is performed.
-	Salvaged bool
 	// Label is the record that identifies the disk and its cluster, or nil if none was ever
 	// written. Only the code that forms a new cluster (package bootstrap) uses it; the consensus
 	// protocol never sees it.
@@ -40,6 +37,9 @@ type Disk struct {
 	// snapshots written in the background, do not count. Peers remember the count; if it goes down,
 	// the disk has lost writes, as after a restore from a backup (see package bootstrap).
 	Writes uint64
+	// Salvaged is true if the disk only serves to read the data: Meta may be older than the log, or nil,
+	// and nothing that the node does is performed.
+	Salvaged bool
 }
 
 // DescribeDamage says in English which part of the disk is unreadable. It returns "" if the disk is
