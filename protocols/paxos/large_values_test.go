@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
 	"quorumlab/protocols/kv"
 )
 
@@ -106,6 +107,17 @@ func TestAttemptTakesTheTimeOfLargeValues(t *testing.T) {
 		}
 		if want := n.Options.ElectionTimeout + uint64(bytes/minBytesPerHalfTick) + 1; ticks != want {
 			t.Errorf("with %d bytes it lasts %d half ticks, want %d", bytes, ticks, want)
+		}
+	}
+}
+
+func TestExpensiveSlotsAreNotRetained(t *testing.T) {
+	const slots = 3
+	for extraBytes, want := range map[int]uint64{0: 1, compaction.MaxRetainedBytes + 1: slots + 1} {
+		n := Node{Chosen: slots, Options: Options{RetainedSlots: slots}}
+		n.Log.Compaction.ExtraBytes = extraBytes
+		if got := n.firstRetainedSlot(); got != want {
+			t.Errorf("after %d extra bytes the log begins at slot %d, want %d", extraBytes, got, want)
 		}
 	}
 }

@@ -199,6 +199,9 @@ func (n *Node) compact() {
 // firstRetainedSlot returns the first slot that compaction keeps in the log for lagging nodes.
 func (n *Node) firstRetainedSlot() uint64 {
 	first := n.Chosen + 1
+	if n.Log.Compaction.ExtraBytes > compaction.MaxRetainedBytes { // The slots may take minutes to apply.
+		return first
+	}
 	for bytes := 0; first > 1 && n.Chosen+1-first < n.Options.RetainedSlots; first-- {
 		if e := n.Log.entryAt(first - 1); e != nil {
 			bytes += sizeOf(e.Value)

@@ -235,7 +235,8 @@ func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
 			n.updateLearnerRole(out)
 		}
 		result, fresh := n.Sessions.Apply(transaction.Client, transaction.Request, transaction.Command)
-		h.Compaction.AddWork(n.Sessions.Machine)
+		entry.ExtraBytes = h.Compaction.AddWork(n.Sessions.Machine)
+		h.ExtraBytes += entry.ExtraBytes
 		n.answerWrite(&transaction, result, fresh, out)
 	}
 }

@@ -80,6 +80,8 @@ type History struct {
 	// DeliveredBytes is the total size of the commands in Entries that have been applied to the
 	// state machine.
 	DeliveredBytes int
+	// ExtraBytes is the sum of Entry.ExtraBytes over Entries.
+	ExtraBytes int
 }
 
 // Entry is one transaction of the log in memory.
@@ -89,6 +91,9 @@ type Entry struct {
 	// Transaction always holds a value of type Transaction. The field is an interface so that the
 	// log, the disk and the messages share one copy.
 	Transaction protocols.Record
+	// ExtraBytes is how much larger the command counts because it was expensive to apply. It is 0
+	// until this node has applied the command.
+	ExtraBytes int
 }
 
 // Storage tracks which of a node's writes have reached its disk.
@@ -289,18 +294,22 @@ func (n *Node) takeSnapshot() Snapshot {
 // still has them. It keeps the latest Options.CommitLogCount of them, so that a lagging follower
 // can catch up without a snapshot. It keeps more as long as sending them would be cheaper than
 // sending a snapshot. In either case the kept commands take at most 4 MiB or an eighth of the state
-// machine's size, whichever is more.
+// machine's size, whichever is more. Nor do they take much longer to apply than a snapshot, because a
+// follower applies all that it lacks in one step.
 func (n *Node) trimHistory() {
 	h := &n.History
 	count, maxBytes := 0, max(compaction.MaxRetainedBytes, h.Compaction.Limit/8)
 	for last := min(h.Applied, n.Storage.DurableIndex); h.First <= last; h.First++ {
 		kept := h.Applied + 1 - h.First
-		if kept <= n.Options.CommitLogCount && h.DeliveredBytes <= maxBytes || h.DeliveredBytes+int(kept)*entryOverheadBytes <= min(maxBytes, h.Compaction.SnapshotSize) {
+		isShort := kept <= n.Options.CommitLogCount && h.DeliveredBytes <= maxBytes
+		isSmallerThanSnapshot := h.DeliveredBytes+int(kept)*entryOverheadBytes <= min(maxBytes, h.Compaction.SnapshotSize)
+		if (isShort || isSmallerThanSnapshot) && h.ExtraBytes <= h.Compaction.ReplayLimit() {
 			break
 		}
 		discarded := h.Entries[count].Transaction.(Transaction)
 		h.Base, h.BaseNonce = discarded.Zxid, discarded.Nonce
 		h.DeliveredBytes -= kv.SizeOf(discarded.Command)
+		h.ExtraBytes -= h.Entries[count].ExtraBytes
 		count++
 	}
 	clear(h.Entries[:count])
@@ -346,7 +355,7 @@ func (n *Node) restoreSnapshot(out *protocols.Effects) {
 	h := &n.History
 	h.Base, h.BaseNonce = n.SavedSnapshot.Base, n.SavedSnapshot.BaseNonce
 	h.Applied, h.SnapshotIndex = h.First-1, h.First-1
-	h.DeliveredBytes = 0
+	h.DeliveredBytes, h.ExtraBytes = 0, 0
 	h.Compaction.Reset(n.SavedSnapshot.State)
 	h.Compaction.Stagger(n.Position, len(n.Nodes))
 	n.Sessions.Restore(n.SavedSnapshot.State)

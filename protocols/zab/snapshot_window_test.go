@@ -130,6 +130,29 @@ func TestTransferKeepsNoLogThatIsLargerThanTheState(t *testing.T) {
 	}
 }
 
+// expensiveMachine reports that each of its commands takes as long as extraBytes of ordinary ones.
+type expensiveMachine struct {
+	protocols.StateMachine
+	extraBytes int
+}
+
+func (m expensiveMachine) TakeExtraBytes() int { return m.extraBytes }
+
+func TestHistoryKeepsNoMoreWorkThanAFollowerCanReplay(t *testing.T) {
+	const writes, affordable = 20, 5
+	p := leadWithSnapshot(t, 4)
+	p.receive(2, Close{Attempt: 8})
+	p.node.Options.CommitLogCount = writes
+	h := &p.node.History
+	p.node.Sessions.Machine = expensiveMachine{p.node.Sessions.Machine, h.Compaction.ReplayLimit() / affordable}
+	for counter := range uint32(writes) {
+		p.commitWrite(counter + 1)
+		if got, want := len(h.Entries), min(int(counter+1), affordable); got != want {
+			t.Fatalf("after %d writes the history has %d entries, want %d", counter+1, got, want)
+		}
+	}
+}
+
 // TestSnapshotProgressExtendsTimeout checks that a learner may exceed the time to join as long as
 // it requests parts of a snapshot, and is dropped once it stops.
 func TestSnapshotProgressExtendsTimeout(t *testing.T) {

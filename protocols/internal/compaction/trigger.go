@@ -49,19 +49,22 @@ type metered interface {
 }
 
 // AddWork counts the commands that the machine has just applied as larger, if they were expensive. A short
-// log of such commands could otherwise take hours to replay.
-func (t *Trigger) AddWork(machine protocols.StateMachine) {
+// log of such commands could otherwise take hours to replay. It returns the bytes that it has added.
+func (t *Trigger) AddWork(machine protocols.StateMachine) (extraBytes int) {
 	if m, ok := machine.(metered); ok {
-		extra := m.TakeExtraBytes()
-		t.Bytes += extra
-		t.ExtraBytes += extra
+		extraBytes = m.TakeExtraBytes()
 	}
+	t.Bytes += extraBytes
+	t.ExtraBytes += extraBytes
+	return extraBytes
 }
 
-// isSlowToReplay reports whether the expensive commands alone take as long as defaultLimit stands for, and as
-// long as a snapshot, multiplied by factor. The limit on the size would allow minutes beside a large state.
+// ReplayLimit returns the sum of AddWork's results at which commands take as long as defaultLimit stands for,
+// and as long as a snapshot. The limit on their size would allow minutes beside a large state.
+func (t *Trigger) ReplayLimit() int { return max(t.Limit/replayDivisor, defaultLimit) }
+
 func (t *Trigger) isSlowToReplay(factor uint64) bool {
-	return uint64(t.ExtraBytes) >= factor*uint64(max(t.Limit/replayDivisor, defaultLimit))
+	return uint64(t.ExtraBytes) >= factor*uint64(t.ReplayLimit())
 }
 
 // Full reports whether the log has grown enough for a new snapshot: the commands applied since the
