@@ -128,7 +128,8 @@ func TestResponsesCountWhatTheyKeep(t *testing.T) {
 	}{
 		"a path from a large request": {func(int64) tree.Result { return tree.Result{Path: "/a"} }, size, true},
 		"paths from a large multi":    {func(int64) tree.Result { return tree.Result{Parts: []tree.Result{{Path: "/a"}}} }, size, true},
-		"versions of a znode":         {func(i int64) tree.Result { return tree.Result{Data: data, Stat: tree.Stat{Pzxid: i}} }, 0, true},
+		"versions of a znode":         {func(i int64) tree.Result { return tree.Result{Data: strings.Clone(data), Stat: tree.Stat{Pzxid: i}} }, 0, true},
+		"copies with equal Stats":     {func(int64) tree.Result { return tree.Result{Data: strings.Clone(data)} }, 0, true},
 		"one version of a znode":      {func(int64) tree.Result { return tree.Result{Data: data, Stat: tree.Stat{Pzxid: 1}} }, 0, false},
 	} {
 		c := connection{port: New(Config{})}

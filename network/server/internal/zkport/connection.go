@@ -98,8 +98,9 @@ type connection struct {
 	// ownBytes is the part of unsentBytes that is held in memory for this client alone. It excludes
 	// most znode data, which responses share with the server's tree of znodes.
 	ownBytes int
-	// lastDataStat identifies the version of a znode whose data was queued last.
-	lastDataStat tree.Stat
+	// lastDataAddress is the address of the znode data that was queued last. A pointer would keep the data in
+	// memory. Equal Stats would prove nothing, since the tree copies some data, and two znodes may have the same.
+	lastDataAddress uintptr
 	// released is true once the connection is closed and no longer counts against the limits that
 	// all clients share.
 	released bool

@@ -1,6 +1,7 @@
 package zkport
 
 import (
+	"reflect"
 	"slices"
 	"time"
 
@@ -90,8 +91,9 @@ func (c *connection) keptBytes(request *pendingRequest, result *tree.Result) int
 	}
 	// Reads between writes are all admitted before the first is answered, and each may return another
 	// version of a znode. So only the data within the client's own limit counts as the tree's.
-	isRepeated := result.Stat == c.lastDataStat
-	c.lastDataStat = result.Stat
+	address := reflect.ValueOf(result.Data).Pointer()
+	isRepeated := address == c.lastDataAddress
+	c.lastDataAddress = address
 	if isRepeated || c.unsentBytes <= c.port.config.Limits.Unsent {
 		return 0
 	}
