@@ -1,7 +1,7 @@
 # Three servers in Kubernetes, which clients reach at zk:2181. Put your image, built with the Dockerfile beside
 # this file, in place of "quorumlab". Each pod needs a Kubernetes node of its own. Then:
 #
-#   kubectl create secret generic zk --from-literal "login=ops:$(openssl rand -hex 16)"
+#   printf %s "ops:$(openssl rand -hex 16)" | kubectl create secret generic zk --from-file login=/dev/stdin
 #   kubectl apply --filename statefulset.yaml
 #   kubectl exec zk-0 -- quorumlab cluster status --servers localhost:8080
 #

@@ -211,7 +211,7 @@ func (s *Service) checkAccess(r *http.Request, needsLogin, loggedIn bool) *admin
 		return adminapi.NewError(adminapi.Forbidden, "requests from web pages of other sites are rejected", "")
 	case loggedIn:
 	case needsLogin:
-		return adminapi.NewError(adminapi.Unauthorized, "the login is missing or wrong", "use curl --user NAME:PASSWORD, or set "+adminapi.LoginVariable+" for quorumlab cluster")
+		return adminapi.NewError(adminapi.Unauthorized, "the login is missing or wrong", "use curl --user NAME, or set "+adminapi.LoginVariable+" for quorumlab cluster")
 	case !s.isOwnHost(r.Host):
 		return adminapi.NewError(adminapi.Forbidden, "requests for this host name are rejected", "use the node's address, or add the name to http: {hosts: [NAME]}")
 	}

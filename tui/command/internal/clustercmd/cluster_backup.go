@@ -42,7 +42,7 @@ func newClusterBackup(a *app) *cobra.Command {
 			"With --servers, --local counts the given addresses from 1. The admin address serves the same as\n" +
 			"GET /backup, or /backup?local=yes.",
 		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +
-			"  curl -f --user ops:secret http://10.0.0.1:4301/backup > monday.jsonl",
+			"  curl -f --user ops http://10.0.0.1:4301/backup > monday.jsonl",
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
@@ -173,7 +173,7 @@ func newClusterRestore(a *app) *cobra.Command {
 			"wrong, or an earlier restore used --above-zxid, use that flag with a zxid that no client has seen.\n\n" +
 			"The admin address does the same for PUT /backup.",
 		Example: "  quorumlab cluster up --dir /tmp/new\n  quorumlab cluster restore monday.jsonl --dir /tmp/new\n" +
-			"  curl -f --user ops:secret -T monday.jsonl http://10.0.1.1:4301/backup",
+			"  curl -f --user ops -T monday.jsonl http://10.0.1.1:4301/backup",
 	}
 	cmd.Flags().Int64Var(&aboveZxid, "above-zxid", 0, "assign only zxids above this `zxid`, whatever the clock says")
 	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {

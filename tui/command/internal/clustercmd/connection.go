@@ -60,7 +60,7 @@ func addConnectionFlags(set *pflag.FlagSet, kind portKind) {
 		"cert":            "present the client certificate in this `file`",
 		"key":             "the `file` with the private key, if that of --cert lacks it",
 		"tls-server-name": "the `name` that the servers' certificates must have, instead of the host in --servers",
-		"login":           "log in as `NAME:PASSWORD`",
+		"login":           "log in as `NAME:PASSWORD`; other users can read this flag, but not the variable",
 	} {
 		set.String(name, "", usage+" ($"+variableOf(name)+")")
 	}

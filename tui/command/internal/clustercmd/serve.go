@@ -205,7 +205,7 @@ its folders, with the sessions, and leaves ZooKeeper's files as they are.`
 const serveAdminHelp = `At the admin address, health and metrics are answered under any host name. Everything that reveals
 data or changes the cluster is logged and audited with the caller's address. It needs a login, unless
 the address is on loopback and the node has no logins of any kind. The login is http.login or the
-superuser of superDigest. Send it with curl --user NAME:PASSWORD, or as the header
+superuser of superDigest. Send it with curl --user NAME, or as the header
 "Authorization: digest NAME:PASSWORD".`
 
 // serveExample is the annotated configuration file in the help of `serve`.
