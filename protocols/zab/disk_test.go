@@ -37,3 +37,18 @@ func TestMostDisksMissing(t *testing.T) {
 	}
 	w.mustIncrement(t, 1, 3, 3)
 }
+
+// An operator who is told that most disks are missing may restore a backup over sound data.
+func TestSilentNewMembersHaveNotLostTheirDisks(t *testing.T) {
+	n := newNodeDriver(t, 1, diskWithLargeSnapshot(1), nil).node
+	n.PendingConfig = n.newQuorumVerifier(Configuration{Version: makeZxid(2, 41), Members: []protocols.NodeID{1, 4, 5}})
+	for _, id := range []protocols.NodeID{4, 5} {
+		if n.reportQuorumLoss(new(protocols.Effects)); n.QuorumLossReported {
+			t.Fatalf("the loss is reported before node %d has answered", id)
+		}
+		n.Disks[n.addNode(id)] = 1
+	}
+	if n.reportQuorumLoss(new(protocols.Effects)); !n.QuorumLossReported {
+		t.Error("two of three new members have other disks, and nothing is reported")
+	}
+}

@@ -149,6 +149,18 @@ func (v *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position i
 	return count >= v.Quorum
 }
 
+// hasLostQuorum reports whether too few members are left that may still have the disk with which they
+// were admitted. A member from which nothing has been heard may have it.
+func (v *QuorumVerifier) hasLostQuorum(disks []DiskID) bool {
+	count := 0
+	for p, disk := range v.Voters {
+		if disk != noDisk && (disks[p] == disk || disks[p] == unknownDisk) {
+			count++
+		}
+	}
+	return count < v.Quorum
+}
+
 // hasQuorum reports whether a quorum of the members satisfies the predicate `supports`, which
 // receives a member's index in n.Nodes. While a membership change is uncommitted, a quorum of the
 // old members and a quorum of the new ones are both required.
@@ -201,11 +213,11 @@ func (n *Node) assumeVotingDisks() {
 func (n *Node) reportQuorumLoss(out *protocols.Effects) {
 	// A node with a new disk knows only the initial members. Another node may know later ones.
 	mayBeOutdated := n.History.Last() == 0 && slices.Contains(n.Disks, unknownDisk)
-	lost := !mayBeOutdated && !n.hasQuorum(func(int) bool { return true })
+	lost := !mayBeOutdated && (n.ActiveConfig.hasLostQuorum(n.Disks) || n.PendingConfig.hasLostQuorum(n.Disks))
 	if lost && !n.QuorumLossReported {
 		var lostMembers []protocols.NodeID
 		for p, id := range n.Nodes {
-			if n.isMember(p) && !n.isVoter(p) {
+			if n.isMember(p) && !n.isVoter(p) && n.Disks[p] != unknownDisk {
 				lostMembers = append(lostMembers, id)
 			}
 		}
