@@ -20,7 +20,7 @@ var ErrUnverified = errors.New("the checksum of the snapshot is lost, so damage 
 func (s *Store) Salvage() (protocols.Disk, error) {
 	if hasLog, err := s.Check(); err != nil {
 		return protocols.Disk{}, err
-	} else if !hasLog {
+	} else if names, _ := s.fs.List(s.dir); !hasLog && !hasSnapshots(names) {
 		return protocols.Disk{}, s.wrapError(errors.New("there is no log"))
 	}
 	if err := s.lockFolders(); err != nil {
@@ -39,7 +39,7 @@ func (s *Store) salvageDisk() (protocols.Disk, error) {
 	if err != nil {
 		return protocols.Disk{}, err
 	}
-	state := &replayState{}
+	state := &salvageState{}
 	// The marker describes the segments that were written after the others had been set aside.
 	if err := s.salvageSegments(state, names, damagedSuffix, 0); err != nil {
 		return protocols.Disk{}, err
@@ -52,24 +52,53 @@ func (s *Store) salvageDisk() (protocols.Disk, error) {
 	if marker.next > 1 { // Otherwise it describes an empty log, such as follows one that was set aside.
 		state.dropReplacedRecords(frame{sequence: marker.sequence + 1, bounds: marker.bounds})
 	}
+	disk, err := s.decodeSalvaged(state, names)
+	disk.Label, disk.Salvaged = label, true
+	return disk, err
+}
+
+// salvageState is what the readable frames have shown.
+type salvageState struct {
+	replayState
+	// mayLackPointer is true if frames are missing after the last readable pointer to a snapshot. The log's
+	// first index does not show whether one of them was a pointer: after a snapshot from a peer, it may still be 1.
+	mayLackPointer bool
+	// hasLostPointer is true if that is certain.
+	hasLostPointer bool
+}
+
+// decodeSalvaged decodes state, and looks among the files with the given names for a snapshot that state lacks.
+func (s *Store) decodeSalvaged(state *salvageState, names []string) (protocols.Disk, error) {
 	if len(state.log) == 0 && state.snapshot == nil {
-		return protocols.Disk{}, errors.New("the log holds no readable data")
+		// The damaged record stands for all that may have followed the snapshot.
+		disk := protocols.Disk{First: 1, Log: []protocols.Record{nil}, Damaged: []uint64{1}, Snapshot: s.readUnverifiedSnapshot(names, 0)}
+		if disk.Snapshot == nil {
+			return disk, errors.New("the log holds no readable data")
+		}
+		return disk, ErrUnverified
 	}
 	snapshotSuffix := ""
 	pointer, err := decodePointer(state.snapshot)
 	if err == nil && !slices.Contains(names, fmt.Sprintf(snapshotName, pointer.file)) {
 		snapshotSuffix = damagedSuffix
 	}
-	disk, err := s.decodeDisk(state, snapshotSuffix)
-	disk.Label, disk.Salvaged = label, true
-	if err != nil || !disk.SnapshotDamaged && (disk.Snapshot != nil || disk.First <= 1) {
+	disk, err := s.decodeDisk(&state.replayState, snapshotSuffix)
+	isLost := disk.SnapshotDamaged || disk.Snapshot == nil && (disk.First > 1 || state.hasLostPointer || state.mayLackPointer && hasSnapshots(names))
+	if err != nil || !isLost && !state.mayLackPointer {
 		return disk, err
 	}
-	if disk.Snapshot = s.readUnverifiedSnapshot(names, pointer.file); disk.Snapshot == nil {
+	if snapshot := s.readUnverifiedSnapshot(names, pointer.file); snapshot != nil {
+		disk.Snapshot, disk.SnapshotDamaged = snapshot, false
+		return disk, ErrUnverified
+	}
+	if isLost {
 		return disk, errors.New("the snapshot is damaged or missing, and the log holds only the writes since\n  hint: salvage the folder of another node, or restore a backup")
 	}
-	disk.SnapshotDamaged = false
-	return disk, ErrUnverified
+	return disk, nil
+}
+
+func hasSnapshots(names []string) bool {
+	return len(numbersAmong(names, snapshotName))+len(numbersAmong(names, snapshotName+damagedSuffix)) > 0
 }
 
 // readUnverifiedSnapshot returns the newest snapshot among names that can be decoded and has a number above
@@ -90,7 +119,7 @@ func (s *Store) readUnverifiedSnapshot(names []string, after uint64) (snapshot p
 
 // salvageSegments applies the readable frames of those segments among names that have the given suffix.
 // The last of them is known to have been synced up to the frame syncedSequence.
-func (s *Store) salvageSegments(state *replayState, names []string, suffix string, syncedSequence uint64) error {
+func (s *Store) salvageSegments(state *salvageState, names []string, suffix string, syncedSequence uint64) error {
 	segments := segmentsAmong(names, suffix)
 	all, err := s.readSegments(segments, suffix, syncedSequence)
 	if err != nil {
@@ -106,6 +135,7 @@ func (s *Store) salvageSegments(state *replayState, names []string, suffix strin
 		}
 		for _, f := range content.frames {
 			state.dropReplacedRecords(f)
+			state.mayLackPointer = state.mayLackPointer || f.sequence > state.sequence+1
 			state.sequence = f.sequence
 			if err := s.salvageFrame(state, f); err != nil {
 				return err
@@ -131,13 +161,18 @@ func (r *replayState) dropReplacedRecords(f frame) {
 }
 
 // salvageFrame applies f to state, unless that would only replace something readable by a report of damage.
-func (s *Store) salvageFrame(state *replayState, f frame) error {
+func (s *Store) salvageFrame(state *salvageState, f frame) error {
 	switch {
-	case f.damaged && f.kind != kindRecord, f.kind == kindMetaDamaged, f.kind == kindSnapshotDamaged:
+	case f.damaged && f.kind == kindSnapshot, f.kind == kindSnapshotDamaged:
+		state.mayLackPointer, state.hasLostPointer = true, true
 		return nil
+	case f.damaged && f.kind != kindRecord, f.kind == kindMetaDamaged:
+		return nil
+	case f.kind == kindSnapshot:
+		state.mayLackPointer, state.hasLostPointer = false, false
 	case f.kind == kindSegmentStart:
 		if f.next == 1 { // Nothing of an earlier log belongs to one that begins here.
-			*state = replayState{}
+			*state = salvageState{replayState: replayState{sequence: f.sequence}}
 		}
 		return checkSegmentStart(f.payload, s.options.Identity)
 	}

@@ -57,18 +57,43 @@ func TestSalvageReadsALogThatWasSetAside(t *testing.T) {
 }
 
 func TestSalvageFindsASnapshotWhosePointerIsLost(t *testing.T) {
+	snapshot := Entry{Number: 7}
+	for name, writes := range map[string][]protocols.Write{
+		"its own":     {protocols.SaveSnapshot{Snapshot: snapshot, Before: 3}},
+		"from a peer": {protocols.SaveSnapshot{Snapshot: snapshot}, protocols.Truncate{From: 1}},
+	} {
+		for _, intoHeader := range []int{0, wal.HeaderBytes} {
+			withFixture(t, func(f *fixture) {
+				f.options.SegmentBytes = 1 << 20
+				f.open()
+				f.persist(append([]protocols.Write{appendRecord(1), appendRecord(2)}, writes...)...)
+				f.persist(appendRecord(3))
+				f.close()
+				path, snapshotPath := slices.Max(f.segmentPaths()), paths(f.memory, "snapshot-")[0]
+				checksum := binary.BigEndian.AppendUint32(nil, crc32.Checksum(f.readFile(snapshotPath), crc32.MakeTable(crc32.Castagnoli)))
+				f.overwrite(path, bytes.Index(f.readFile(path), checksum)-intoHeader, make([]byte, len(checksum)+intoHeader))
+				disk, err := f.salvage()
+				if !errors.Is(err, wal.ErrUnverified) || disk.Snapshot != snapshot || !slices.Equal(disk.Log, []protocols.Record{Entry{Number: 3}}) {
+					f.t.Errorf("%s, %d bytes of the header lost: the disk is %+v, and the error %v", name, intoHeader, disk, err)
+				}
+				f.createEmpty(snapshotPath)
+				_, err = f.salvage()
+				checkError(f.t, err, "the snapshot is damaged")
+			})
+		}
+	}
+}
+
+func TestSalvageFindsASnapshotWhoseLogIsLost(t *testing.T) {
 	withFixture(t, func(f *fixture) {
-		f.options.SegmentBytes = 1 << 20
 		f.open()
-		f.persist(appendRecord(1), protocols.Append{Record: Entry{Text: "before"}}, protocols.SaveSnapshot{Snapshot: Entry{Number: 7}, Before: 3})
-		f.persist(appendRecord(3))
+		f.persist(appendRecord(1), protocols.SaveSnapshot{Snapshot: Entry{Number: 7}, Before: 2}, appendRecord(2))
 		f.close()
-		path := slices.Max(f.segmentPaths())
-		snapshot := f.readFile(paths(f.memory, "snapshot-")[0])
-		checksum := binary.BigEndian.AppendUint32(nil, crc32.Checksum(snapshot, crc32.MakeTable(crc32.Castagnoli)))
-		f.overwrite(path, bytes.Index(f.readFile(path), checksum), make([]byte, len(checksum)))
+		for _, path := range f.segmentPaths() {
+			f.must(f.files.Remove(path))
+		}
 		disk, err := f.salvage()
-		if !errors.Is(err, wal.ErrUnverified) || disk.Snapshot != (Entry{Number: 7}) || !slices.Equal(disk.Log, []protocols.Record{Entry{Number: 3}}) {
+		if !errors.Is(err, wal.ErrUnverified) || disk.Snapshot != (Entry{Number: 7}) || disk.DescribeDamage() == "" {
 			f.t.Errorf("the disk is %+v, and the error %v", disk, err)
 		}
 	})
