@@ -59,10 +59,11 @@ func TestResultsKeepNoLargeZnode(t *testing.T) {
 	c := openSession(New())
 	c.do(Operation{Op: Create, Path: "/data", Data: large, ACL: []ACL{{Read, anyone}}})
 	c.do(Operation{Op: Create, Path: "/acl", Data: "small", ACL: []ACL{{Read, anyone}, {Read, Identity{"sasl", large}}}})
-	c.do(create("/"+large, 0))
+	c.do(Operation{Op: Create, Path: "/" + large, Data: "small", ACL: []ACL{{Read, anyone}}})
 	address := func(text string) uintptr { return reflect.ValueOf(text).Pointer() }
 	for i, read := range []func() string{
 		func() string { return c.do(at(GetACL, "/data")).Result.ACL[0].Identity.ID },
+		func() string { return c.do(at(GetACL, "/"+large)).Result.ACL[0].Identity.ID },
 		func() string { return c.do(at(GetData, "/acl")).Result.Data },
 		func() string { return c.do(at(GetData, "/"+large)).Result.Data },
 	} {

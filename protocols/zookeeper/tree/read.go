@@ -81,7 +81,7 @@ func (c *txn) read(o Operation) Result {
 			result.Data = strings.Clone(n.Data)
 		}
 	case GetACL:
-		n.detachACL()
+		n.ACL.Entries = strings.Clone(n.ACL.Entries) // The znode's data or path may be far longer.
 		if result.ACL = n.ACL.list(); n.ACL.Length == 0 {
 			result.ACL = OpenACL()
 		} else if !c.isAllowed(n.ACL, Admin) {
@@ -208,12 +208,15 @@ func (c *txn) multiRead(o Operation) Result {
 // size of a list of znode names.
 const stringBytes = 16
 
-// Size returns the approximate size in bytes of the result's data, ACL and names of children. For a
+// Size returns the approximate size in bytes of the result's data, ACL, identities and names of children. For a
 // Multi it includes the results of the individual operations.
 func (r *Result) Size() int {
 	bytes := len(r.Data) + aclSize(r.ACL)
 	for _, name := range r.Children {
 		bytes += stringBytes + len(name)
+	}
+	for _, identity := range r.Identities {
+		bytes += identity.size()
 	}
 	for i := range r.Parts {
 		bytes += operationBytes + r.Parts[i].Size()
