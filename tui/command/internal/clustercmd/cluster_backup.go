@@ -42,7 +42,7 @@ func newClusterBackup(a *app) *cobra.Command {
 			"With --servers, --local counts the given addresses from 1. The admin address serves the same as\n" +
 			"GET /backup, or /backup?local=yes.",
 		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +
-			"  curl -f --user ops http://10.0.0.1:4301/backup > monday.jsonl",
+			"  (umask 077; curl -f --user ops http://10.0.0.1:4301/backup > monday.jsonl)",
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
