@@ -1,6 +1,7 @@
 package zkport
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -36,7 +37,8 @@ const (
 	minReadSlots = 4
 	// readSlotTimeout keeps a slow client from blocking the large requests of others. To bound
 	// memory, a connection needs one of a few permits to read a large request. It loses the permit
-	// after this time if the client is still sending the request, or is not reading its responses.
+	// after this time if the client is still sending the request or is not reading its responses, or if
+	// the request waits for memory that slow clients hold.
 	readSlotTimeout = time.Second
 	// A multi with a packet of more than maxShortMultiBytes may take megabytes once it is decoded. At most
 	// maxDecodedMultis of them wait for the node in that form, and the others as packets.
@@ -56,13 +58,20 @@ type budget struct {
 	waiters []waiter
 	// isWaiting is the set of the client connections in waiters.
 	isWaiting map[*tcp.Link]bool
+	// waitingSince is when waiters last ceased to be empty.
+	waitingSince time.Time
+	// turns counts the requests that were admitted after a wait, and lastTurn holds that count for the
+	// latest of each IP address. Hosts take turns, so one with many connections cannot starve the others.
+	turns    uint64
+	lastTurn map[string]uint64
 }
 
 // waiter is a client connection whose next request waits until a memory limit has room.
 type waiter struct {
-	link *tcp.Link
-	// deadline is the time of the waiting request plus its session's timeout. The waiter with the
-	// earliest deadline is resumed first, because its client is the first to give up.
+	link    *tcp.Link
+	address string
+	// deadline is the time of the waiting request plus its session's timeout. Among waiters whose turn it
+	// is, the one with the earliest deadline is resumed first, because its client is the first to give up.
 	deadline time.Time
 }
 
@@ -77,37 +86,45 @@ func (b *budget) add(bytes int) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	slices.SortStableFunc(b.waiters, func(x, y waiter) int { return x.deadline.Compare(y.deadline) })
+	slices.SortStableFunc(b.waiters, func(x, y waiter) int {
+		return cmp.Or(cmp.Compare(b.lastTurn[x.address], b.lastTurn[y.address]), x.deadline.Compare(y.deadline))
+	})
+	lastTurn := map[string]uint64{} // Hosts that do not wait are forgotten.
 	for _, w := range b.waiters {
+		lastTurn[w.address] = b.lastTurn[w.address]
 		w.link.Resume()
 	}
-	b.waiters, b.isWaiting = nil, nil
+	b.waiters, b.isWaiting, b.lastTurn = nil, nil, lastTurn
 }
 
 // admit enforces b, a memory limit that all ZooKeeper client connections share. It reports whether
 // the memory in use is below the limit. If it is not, admit queues the connection c, to be resumed
 // once memory has been freed. The caller holds c.mu.
 func (b *budget) admit(c *connection) bool {
-	if !b.isExhausted() {
+	request := &c.pending[c.admitted]
+	if !request.wasHeldBack && !b.isExhausted() {
 		return true
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.isExhausted() {
+		if _, hasWaited := b.lastTurn[c.address]; hasWaited {
+			b.turns++
+			b.lastTurn[c.address] = b.turns
+		}
 		return true
 	}
-	if b.isWaiting == nil {
-		b.isWaiting = map[*tcp.Link]bool{}
+	if len(b.waiters) == 0 {
+		b.isWaiting, b.waitingSince = map[*tcp.Link]bool{}, time.Now()
 	}
 	if !b.isWaiting[c.link] {
-		deadline := c.pending[c.admitted].receivedAt.Add(time.Duration(c.timeout) * time.Millisecond)
-		b.waiters, b.isWaiting[c.link] = append(b.waiters, waiter{c.link, deadline}), true
+		deadline := request.receivedAt.Add(time.Duration(c.timeout) * time.Millisecond)
+		b.waiters, b.isWaiting[c.link] = append(b.waiters, waiter{c.link, c.address, deadline}), true
 	}
 	return false
 }
 
-// forget removes a closed connection from the waiters. Slow readers may keep the budget exhausted for good,
-// and a waiter keeps its connection in memory.
+// forget removes a closed connection from the waiters, which would keep it in memory.
 func (b *budget) forget(link *tcp.Link) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -117,12 +134,22 @@ func (b *budget) forget(link *tcp.Link) {
 	}
 }
 
-// hasWaiters reports whether any client connection is blocked because the server has reached its
-// limit on memory for client traffic.
-func (b *budget) hasWaiters() bool {
+// blockedFor returns for how long connections have waited without any being resumed, and reports whether
+// any waits.
+func (b *budget) blockedFor(now time.Time) (duration time.Duration, hasWaiters bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.waiters) > 0
+	if len(b.waiters) == 0 {
+		return 0, false
+	}
+	return now.Sub(b.waitingSince), true
+}
+
+// isAwaitedBy reports whether the connection's next request waits for memory of this budget.
+func (b *budget) isAwaitedBy(c *connection) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.isWaiting[c.link]
 }
 
 // partBytes is the approximate memory that each operation of a ZooKeeper multi request takes once

@@ -105,7 +105,7 @@ func TestHerdWaitsForMemory(t *testing.T) {
 	s.wantDrops(nil)
 }
 
-// Slow readers can keep the memory for answers exhausted for good, while any number of connections come and go.
+// Slow readers can keep the memory for answers exhausted for long, while any number of connections come and go.
 func TestClosedConnectionsDoNotWaitForMemory(t *testing.T) {
 	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Queue: 50 << 10, StallTimeout: time.Hour}}, func(t *testing.T, s *fixture) {
 		s.node.data = strings.Repeat("x", 60<<10)

@@ -30,13 +30,14 @@
 //     requests are read ahead, and only a few megabytes of them are replicated at once (admission.go).
 //     Long multis grow when they are decoded, so all but a few of them wait as packets.
 //   - Answers. A client's requests wait while it has too much to read. If all clients together have
-//     too much, each gets one small answer at a time. Equal large answers share their memory
-//     (shared.go), and a node's data is written from the tree.
+//     too much, each gets one small answer at a time, and hosts take turns at large ones. Equal large
+//     answers share their memory (shared.go), and a node's data is written from the tree.
 //   - Sessions. The port keeps the session of a client whose requests wait, and answers its
 //     heartbeats as far as it has read them (housekeeping.go).
 //   - Clients that stop reading. One that accepts no bytes for its session timeout is dropped. That
 //     happens after Limits.StallTimeout if its answers or its multi hold scarce memory. A client that reads
-//     is dropped only if watch events, which cannot wait, take four times Limits.Queue.
+//     is dropped only if watch events, which cannot wait, take four times Limits.Queue, or if it holds the
+//     most while others have waited in vain for twice Limits.StallTimeout.
 //   - Connections. Those that have sent nothing or lack a required login count too, and are the first to
 //     make room, beginning with the address that has the most.
 //

@@ -15,6 +15,10 @@ import (
 // requests once the normal limit is reached.
 const outputHardLimitFactor = 4
 
+// starvationTimeout is how long requests may wait for the memory of answers, with none being admitted, before the
+// clients who hold it are disconnected, even if they read.
+func (l *Limits) starvationTimeout() time.Duration { return 2 * l.StallTimeout }
+
 // checkInterval is how often client connections are checked for stalls, and how often a blocked
 // write to a client is retried.
 func (l *Limits) checkInterval() time.Duration { return l.StallTimeout / 8 }
@@ -38,7 +42,7 @@ func (p *Port) runHousekeeping() {
 				backlogged = append(backlogged, c)
 			}
 			if c.blocksMultis(now) {
-				c.close(newDropError(reasonNotReading, "its multi waits behind unread answers, and other clients need its memory"))
+				c.close(newDropError(reasonNotReading, "its multi waits for unread answers, and other clients need its memory"))
 			}
 		}
 		// A client trusts its session while it hears the server. So the node must be running: it is the
@@ -74,19 +78,22 @@ func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 		c.link.DeliverAhead(zookeeper.Backlogged{})
 	}
 	isSending := !hasQueued && !c.awaitsSlot.Load()
-	if c.readSlot.isHeldFor(readSlotTimeout, now) && (isSending || c.unsentBytes > 0) {
+	if c.readSlot.isHeldFor(readSlotTimeout, now) && (isSending || c.unsentBytes > 0 || c.port.output.isAwaitedBy(c)) {
 		c.readSlot.release()
 	}
 	return isBacklogged
 }
 
 // blocksMultis reports whether the client has long held one of the permits to decode a long multi, all of
-// which are taken, because it does not read its responses.
+// which are taken, because it does not read its responses, or others do not.
 func (c *connection) blocksMultis(now time.Time) bool {
 	limits := &c.port.config.Limits
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.multiSlot.isHeldFor(limits.StallTimeout, now) && c.unsentBytes > limits.Unsent && len(c.port.multiSlots) == maxDecodedMultis
+	if !c.multiSlot.isHeldFor(limits.StallTimeout, now) || len(c.port.multiSlots) < maxDecodedMultis {
+		return false
+	}
+	return c.unsentBytes > limits.Unsent || c.port.output.isAwaitedBy(c)
 }
 
 // answerQueuedHeartbeats answers a client's pings directly, bypassing the node's event loop, if
@@ -115,16 +122,22 @@ func (c *connection) answerQueuedHeartbeats(now time.Time) {
 // reclaimOutput frees memory when the responses queued for clients have exhausted their memory
 // limit. If any connection is waiting for that memory, the clients that have stopped reading are
 // disconnected before their session timeout. If the queued responses take several times the limit,
-// the clients with the longest queues are disconnected too.
+// or the wait has been long, the clients that hold the most are disconnected too.
 func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
 	excess := p.output.used.Load() - outputHardLimitFactor*p.output.limit
-	if excess < 0 && !p.output.hasWaiters() {
+	cause := "it reads watch events more slowly than they occur"
+	blocked, hasWaiters := p.output.blockedFor(now)
+	if blocked >= p.config.Limits.starvationTimeout() {
+		excess = p.output.used.Load() - p.output.limit
+		cause = "it reads slowly, and other clients have long waited for the memory of its answers"
+	}
+	if excess < 0 && !hasWaiters {
 		return
 	}
 	queued := map[*connection]int64{}
 	for _, c := range connections {
 		c.mu.Lock()
-		queued[c] = int64(c.ownBytes)
+		queued[c] = int64(c.ownBytes + p.bodies.share(c.body))
 		c.mu.Unlock()
 		if c.socket.stalledFor(now) >= p.config.Limits.StallTimeout {
 			excess -= queued[c]
@@ -138,6 +151,6 @@ func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
 			return
 		}
 		excess -= queued[c]
-		c.close(newDropError(reasonOutputLimit, "it reads watch events more slowly than they occur"))
+		c.close(newDropError(reasonOutputLimit, cause))
 	}
 }

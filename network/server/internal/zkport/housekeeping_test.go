@@ -2,7 +2,9 @@ package zkport_test
 
 import (
 	"fmt"
+	"net"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -147,6 +149,78 @@ func TestStalledClientIsDroppedOnlyIfOthersWait(t *testing.T) {
 		recent.read()
 		waiting.answer(tree.GetChildren)
 		s.wantIdle(2)
+	})
+}
+
+// connectionFrom is a connection that has a remote address.
+type connectionFrom struct {
+	net.Conn
+	ip net.IP
+}
+
+func (c connectionFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: c.ip} }
+
+// unbufferedFrom is like unbuffered for a client on the host with the given number.
+func (s *fixture) unbufferedFrom(host byte, timeout time.Duration) *client {
+	here, there := net.Pipe()
+	s.serve(connectionFrom{there, net.IPv4(10, 0, 0, host)}, zkport.Plain)
+	c := s.newClient(here)
+	c.write(jute.AppendConnectRequest(nil, service.ConnectRequest{Timeout: int32(timeout.Milliseconds())}))
+	c.read()
+	return c
+}
+
+// readSlowly makes the client read a byte in each period of the housekeeping, until it is closed.
+func (c *client) readSlowly() {
+	go func() {
+		for range time.Tick(checkInterval) {
+			if _, err := c.conn.Read(make([]byte, 1)); err != nil {
+				return
+			}
+		}
+	}()
+	c.t.Cleanup(func() {
+		c.conn.Close()
+		advance(checkInterval)
+	})
+}
+
+// Each of the attacker's answers takes all the memory, and all its requests have earlier deadlines.
+func TestSlowReadersOfOneHostStarveNoOther(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Queue: 50 << 10}}, func(t *testing.T, s *fixture) {
+		s.node.data = strings.Repeat("x", 100<<10)
+		for i := range 10 {
+			c := s.unbufferedFrom(1, time.Minute)
+			c.send(list(i))
+			c.readSlowly()
+		}
+		victim, began := s.unbufferedFrom(2, time.Hour), time.Now()
+		victim.send(list(10))
+		victim.answer(tree.GetChildren)
+		wantEqual(t, "wait", time.Since(began), 8*time.Second) // Nothing tells the hosts apart before the first turn.
+		s.wantDrops(map[string]float64{"output_memory_limit": 2})
+	})
+}
+
+func TestRequestsThatWaitForSlowReadersBlockNoLargeWrite(t *testing.T) {
+	parts := slices.Repeat([]tree.Operation{{Op: tree.GetData, Path: "/"}}, 5000)
+	multiRead := jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.MultiRead, Parts: parts}})
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Queue: 50 << 10, RequestBytes: 1}}, func(t *testing.T, s *fixture) {
+		s.node.data = strings.Repeat("x", 100<<10)
+		holder := s.unbuffered(time.Hour)
+		holder.send(list(1))
+		holder.readSlowly()
+		s.gets(1)
+		for range 4 {
+			s.unbuffered(time.Hour).send(multiRead)
+		}
+		wantEqual(t, "read slots", s.port.Usage().ReadSlots, 4)
+		advance(time.Second)
+		wantEqual(t, "read slots after a second", s.port.Usage().ReadSlots, 0)
+		advance(time.Second)
+		if s.drops()["not_reading"] == 0 {
+			t.Error("the requests keep all permits to decode a long multi")
+		}
 	})
 }
 

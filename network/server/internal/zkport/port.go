@@ -92,7 +92,7 @@ type Limits struct {
 	Queue int
 	// StallTimeout is how long a client may read nothing before it is disconnected, if other
 	// clients are waiting for the memory that its queued responses take. If none is waiting, the
-	// client's session timeout applies instead.
+	// client's session timeout applies instead. A client that reads slowly has twice as long.
 	StallTimeout time.Duration
 }
 

@@ -326,7 +326,13 @@ func (w *writer) writeShared(response *zookeeper.Response, resultBytes int) erro
 	w.batchBytes -= released
 	w.mu.Lock()
 	w.chargeMemory(-released)
+	w.body = body
 	w.mu.Unlock()
+	defer func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.body = nil
+	}()
 	if err := w.flush(); err != nil {
 		return err
 	}

@@ -76,3 +76,13 @@ func (s *sharedBodies) release(body *sharedBody) {
 	}
 	s.budget.add(-len(body.bytes))
 }
+
+// share returns the bytes of body, which may be nil, that fall to each of the connections that write it.
+func (s *sharedBodies) share(body *sharedBody) int {
+	if body == nil {
+		return 0
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(body.bytes) / body.writers
+}
