@@ -97,9 +97,12 @@ const (
 )
 
 // setOwner decodes ZooKeeper's ephemeralOwner field, which marks a container, holds a TTL, or is a
-// session ID.
-func (z *znode) setOwner(owner int64) {
+// session ID. The sessions of the servers 128 and 255 may look like the former, so the open ones are given.
+func (z *znode) setOwner(owner int64, sessions map[int64]int32) {
+	_, isSession := sessions[owner]
 	switch {
+	case isSession:
+		z.session = owner
 	case owner == containerOwner:
 		z.Container = true
 	case owner&^ttlMask == ttlOwner, owner&^ttlMask == containerOwner: // ZooKeeper 3.5.3 wrote the second form.

@@ -137,7 +137,7 @@ func (d *Data) readNodes(in *input, acls map[int64]accessList, aclBudget int64) 
 		}
 		z.Czxid, z.Mzxid, z.Ctime, z.Mtime = in.long(), in.long(), in.long(), in.long()
 		z.Version, z.Creates, z.Aversion = in.int(), in.int(), in.int()
-		z.setOwner(in.long())
+		z.setOwner(in.long(), d.Sessions)
 		z.Pzxid = in.long()
 		if path != configPath { // Each server gives it the version of its configuration as a zxid.
 			d.lastChange = max(d.lastChange, z.Czxid, z.Mzxid, z.Pzxid)

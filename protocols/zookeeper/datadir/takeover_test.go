@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,5 +41,16 @@ func TestTakeoverKeepsSessionsAndEphemerals(t *testing.T) {
 func TestPassword(t *testing.T) {
 	if got := fmt.Sprintf("%x", tree.DerivedPassword(0x20001d311210000)); got != "e5d9c0fb0eb691b6cbe3834607a89623" {
 		t.Errorf("the password is %s", got)
+	}
+}
+
+// A session's ID begins with its server's, and goes on with the time since that machine was started.
+func TestSessionThatLooksLikeATTLOwnsItsZnodes(t *testing.T) {
+	for _, session := range []int64{containerOwner | 1<<16, ttlOwner | 1<<16} {
+		header := appendInts(appendNumbers(appendInts([]byte("ZKSN"), 2, 0, 0, 1), session), 30_000, 0)
+		snapshot := sealSnapshot(slices.Concat(header, snapshotNode("", -1, 0), snapshotNode("/lock", -1, session)))
+		if z := mustRead(t, directoryFiles{"snapshot.0": snapshot, "log.1": logOf(creation(1))}).nodes["/lock"]; z.session != session || z.TTL != 0 {
+			t.Errorf("the znode of session %#x has the owner %#x and the TTL %d", session, z.session, z.TTL)
+		}
 	}
 }
