@@ -24,6 +24,9 @@ const logLocationName = "location-of-log"
 // The call that returns this error has changed no files.
 var ErrLogMisplaced = errors.New("the log is not where the configuration says")
 
+// ErrLogMissing means that the separate folder that held the write-ahead log no longer has it.
+var ErrLogMissing = errors.New("is empty or missing")
+
 // logDir returns the folder that holds the log's segment files.
 func (s *Store) logDir() string { return cmp.Or(s.options.LogDir, s.dir) }
 
@@ -59,7 +62,7 @@ func (s *Store) readLogLocation() (folder string, separate bool, err error) {
 }
 
 // checkLogLocation returns an error if the write-ahead log is not in the configured folder. The error
-// wraps ErrLogMisplaced if a log exists or has existed in another folder. It does not if the log has
+// wraps ErrLogMisplaced if a log exists or has existed in another folder. It wraps ErrLogMissing if the log has
 // vanished from the configured one, whose disk may only be mounted late.
 func (s *Store) checkLogLocation() error {
 	last, separate, err := s.readLogLocation()
@@ -80,7 +83,7 @@ func (s *Store) checkLogLocation() error {
 	case !separate || inPlace:
 		return nil
 	case last == absolutePath(s.logDir()):
-		return fmt.Errorf("the log's folder %s is empty or missing\n  hint: mount the disk of dataLogDir (dataLog in YAML). If that is lost for good: %s", last, Advice)
+		return fmt.Errorf("the log's folder %s %w\n  hint: mount the disk of dataLogDir (dataLog in YAML). If that is lost for good: %s", last, ErrLogMissing, Advice)
 	}
 	return fmt.Errorf("%w: it was in %s, and is not in %s\n  hint: undo the change of dataLogDir (dataLog in YAML), or move the log while the node is stopped: %s",
 		ErrLogMisplaced, last, s.logDir(), move(last))

@@ -18,12 +18,23 @@ var ErrUnverified = errors.New("the checksum of the snapshot is lost, so damage 
 // cannot always tell whether the log went on. No node may therefore vote with the result.
 // Options.OnDamage is called for each segment that has unreadable parts. With ErrUnverified, there is a result too.
 func (s *Store) Salvage() (protocols.Disk, error) {
-	if hasLog, err := s.Check(); err != nil {
+	hasLog, err := s.Check()
+	isLogMissing := errors.Is(err, ErrLogMissing)
+	if isLogMissing {
+		s.reportDamage(logLocationName, "names a folder without a log; if its disk is only unmounted, mount it and salvage again")
+	} else if err != nil {
 		return protocols.Disk{}, err
-	} else if names, _ := s.fs.List(s.dir); !hasLog && !hasSnapshots(names) {
+	}
+	if names, _ := s.fs.List(s.dir); !hasLog && !hasSnapshots(names) {
 		return protocols.Disk{}, s.wrapError(errors.New("there is no log"))
 	}
-	if err := s.lockFolders(); err != nil {
+	if isLogMissing { // No folder is created where a disk should have been mounted.
+		s.options.LogDir = ""
+		s.lock, err = s.lockFolder(s.dir)
+	} else {
+		err = s.lockFolders()
+	}
+	if err != nil {
 		return protocols.Disk{}, s.wrapError(err)
 	}
 	disk, err := s.salvageDisk()
@@ -49,8 +60,9 @@ func (s *Store) salvageDisk() (protocols.Disk, error) {
 	if err := s.salvageSegments(state, names, "", marker.sequence); err != nil {
 		return protocols.Disk{}, err
 	}
-	if marker.next > 1 { // Otherwise it describes an empty log, such as follows one that was set aside.
-		state.dropReplacedRecords(frame{sequence: marker.sequence + 1, bounds: marker.bounds})
+	// A marker without records belongs to the log that follows one that was set aside, or a snapshot from a peer.
+	if marker.next > 1 || len(segmentsAmong(names, damagedSuffix)) == 0 {
+		state.skipTo(frame{sequence: marker.sequence + 1, bounds: marker.bounds})
 	}
 	disk, err := s.decodeSalvaged(state, names)
 	disk.Label, disk.Salvaged = label, true
@@ -83,18 +95,25 @@ func (s *Store) decodeSalvaged(state *salvageState, names []string) (protocols.D
 		snapshotSuffix = damagedSuffix
 	}
 	disk, err := s.decodeDisk(&state.replayState, snapshotSuffix)
-	isLost := disk.SnapshotDamaged || disk.Snapshot == nil && (disk.First > 1 || state.hasLostPointer || state.mayLackPointer && hasSnapshots(names))
-	if err != nil || !isLost && !state.mayLackPointer {
+	if err != nil {
 		return disk, err
 	}
+	// A newer snapshot is looked for even if the log seems whole, because its end may be lost without a trace.
 	if snapshot := s.readUnverifiedSnapshot(names, pointer.file); snapshot != nil {
 		disk.Snapshot, disk.SnapshotDamaged = snapshot, false
 		return disk, ErrUnverified
 	}
-	if isLost {
+	hadSnapshot := disk.First > 1 || state.hasLostPointer || state.mayLackPointer && hasSnapshots(names)
+	if disk.SnapshotDamaged || disk.Snapshot == nil && hadSnapshot {
 		return disk, errors.New("the snapshot is damaged or missing, and the log holds only the writes since\n  hint: salvage the folder of another node, or restore a backup")
 	}
 	return disk, nil
+}
+
+// skipTo accounts for the frames that are missing before f, if there are any.
+func (s *salvageState) skipTo(f frame) {
+	s.mayLackPointer = s.mayLackPointer || f.sequence > s.sequence+1
+	s.dropReplacedRecords(f)
 }
 
 func hasSnapshots(names []string) bool {
@@ -134,8 +153,7 @@ func (s *Store) salvageSegments(state *salvageState, names []string, suffix stri
 			continue
 		}
 		for _, f := range content.frames {
-			state.dropReplacedRecords(f)
-			state.mayLackPointer = state.mayLackPointer || f.sequence > state.sequence+1
+			state.skipTo(f)
 			state.sequence = f.sequence
 			if err := s.salvageFrame(state, f); err != nil {
 				return err

@@ -85,16 +85,50 @@ func TestSalvageFindsASnapshotWhosePointerIsLost(t *testing.T) {
 }
 
 func TestSalvageFindsASnapshotWhoseLogIsLost(t *testing.T) {
+	for _, logDir := range []string{"", "/log"} {
+		withFixture(t, func(f *fixture) {
+			f.options.LogDir = logDir
+			f.open()
+			f.persist(appendRecord(1), protocols.SaveSnapshot{Snapshot: Entry{Number: 7}, Before: 2}, appendRecord(2))
+			f.close()
+			for _, path := range paths(f.memory, "log-") {
+				f.must(f.files.Remove(path))
+			}
+			disk, err := f.salvage()
+			if !errors.Is(err, wal.ErrUnverified) || disk.Snapshot != (Entry{Number: 7}) || disk.DescribeDamage() == "" {
+				f.t.Errorf("the disk is %+v, and the error %v", disk, err)
+			}
+		})
+	}
+}
+
+// The log is cut off at every offset, with and without the other witnesses of its end.
+func TestSalvageNeverOverlooksASnapshotFromAPeer(t *testing.T) {
+	snapshot := Entry{Number: 7}
 	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 1 << 20
 		f.open()
-		f.persist(appendRecord(1), protocols.SaveSnapshot{Snapshot: Entry{Number: 7}, Before: 2}, appendRecord(2))
+		f.persist(protocols.Append{Record: Entry{Text: "replaced"}})
+		f.persist(protocols.SaveSnapshot{Snapshot: snapshot}, protocols.Truncate{From: 1})
 		f.close()
-		for _, path := range f.segmentPaths() {
-			f.must(f.files.Remove(path))
-		}
-		disk, err := f.salvage()
-		if !errors.Is(err, wal.ErrUnverified) || disk.Snapshot != (Entry{Number: 7}) || disk.DescribeDamage() == "" {
-			f.t.Errorf("the disk is %+v, and the error %v", disk, err)
+		path, snapshotPath := slices.Max(f.segmentPaths()), paths(f.memory, "snapshot-")[0]
+		log := f.readFile(path)
+		for end := len(bytes.TrimRight(log, "\x00")); end > bytes.Index(log, []byte("replaced")); end-- {
+			f.overwrite(path, end, []byte{0})
+			for _, lost := range []string{"", "/node/sync-marker", snapshotPath} {
+				var content []byte
+				if lost != "" {
+					content = f.readFile(lost)
+					f.createEmpty(lost)
+				}
+				disk, err := f.salvage()
+				if isFound := disk.Snapshot == snapshot; lost == snapshotPath && err == nil || lost != snapshotPath && !isFound {
+					f.t.Fatalf("with %d bytes of the log and without %q, the disk is %+v, and the error %v", end, lost, disk, err)
+				}
+				if lost != "" {
+					f.overwrite(lost, 0, content)
+				}
+			}
 		}
 	})
 }
