@@ -2,7 +2,7 @@ package tree
 
 import (
 	"fmt"
-	"reflect"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -52,25 +52,44 @@ func TestQuotaSearchEnds(t *testing.T) {
 	}
 }
 
-// TestResultsKeepNoLargeZnode checks that a small result, which may wait for a slow client, shares no memory
-// with the large rest of its znode.
-func TestResultsKeepNoLargeZnode(t *testing.T) {
+// TestResultsKeepLittleMoreThanTheirSize measures the memory of results that wait for a slow client while their
+// znode changes. The client port limits it by Result.Size.
+func TestResultsKeepLittleMoreThanTheirSize(t *testing.T) {
+	const count = 200
 	large := strings.Repeat("x", 50_000)
+	readable := ACL{Read | Write, anyone}
 	c := openSession(New())
-	c.do(Operation{Op: Create, Path: "/data", Data: large, ACL: []ACL{{Read, anyone}}})
-	c.do(Operation{Op: Create, Path: "/acl", Data: "small", ACL: []ACL{{Read, anyone}, {Read, Identity{"sasl", large}}}})
-	c.do(Operation{Op: Create, Path: "/" + large, Data: "small", ACL: []ACL{{Read, anyone}}})
-	address := func(text string) uintptr { return reflect.ValueOf(text).Pointer() }
-	for i, read := range []func() string{
-		func() string { return c.do(at(GetACL, "/data")).Result.ACL[0].Identity.ID },
-		func() string { return c.do(at(GetACL, "/"+large)).Result.ACL[0].Identity.ID },
-		func() string { return c.do(at(GetData, "/acl")).Result.Data },
-		func() string { return c.do(at(GetData, "/"+large)).Result.Data },
-	} {
-		text := read()
-		for _, page := range slices.Concat(c.tree.Nodes.Groups...) {
-			if address(text)-address(page) < uintptr(len(page)) {
-				t.Errorf("result %d keeps %d bytes", i, len(page))
+	znodes := []Operation{
+		{Op: Create, Path: "/data", Data: large, ACL: []ACL{readable}},
+		{Op: Create, Path: "/acl", Data: "small", ACL: []ACL{readable, {Read, Identity{"sasl", large}}}},
+		{Op: Create, Path: "/masked", Data: "small", ACL: []ACL{readable, {Read, Identity{"digest", "user:" + large}}}},
+		{Op: Create, Path: "/" + large, Data: "small", ACL: []ACL{readable}},
+		{Op: Create, Path: "/parent", ACL: OpenACL()},
+	}
+	for _, o := range slices.Concat(znodes, []Operation{create("/parent/"+large[:600], 0)}) {
+		c.do(o)
+	}
+	for i := range 30 {
+		c.do(create(fmt.Sprint("/parent/y", i), 0))
+	}
+	liveBytes := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	for i, znode := range znodes {
+		for _, op := range []Op{GetData, GetACL, GetChildren} {
+			results := make([]Result, count)
+			before := liveBytes()
+			for j := range results {
+				written := c.do(Operation{Op: SetData, Path: znode.Path, Data: znode.Data, Version: -1}).Result
+				if results[j] = c.tree.Read(0, at(op, znode.Path)); written.Failed() || results[j].Failed() {
+					t.Fatalf("znode %d: the codes are %d and %d", i, written.Code, results[j].Code)
+				}
+			}
+			if kept := (liveBytes() - before) / count; kept > 2*results[0].Size()+2*maxSharedBytes {
+				t.Errorf("znode %d, operation %d: a result of %d bytes keeps %d", i, op, results[0].Size(), kept)
 			}
 		}
 	}

@@ -81,12 +81,7 @@ func (c *txn) read(o Operation) Result {
 			result.Data = strings.Clone(n.Data)
 		}
 	case GetACL:
-		n.ACL.Entries = strings.Clone(n.ACL.Entries) // The znode's data or path may be far longer.
-		if result.ACL = n.ACL.list(); n.ACL.Length == 0 {
-			result.ACL = OpenACL()
-		} else if !c.isAllowed(n.ACL, Admin) {
-			maskDigests(result.ACL)
-		}
+		result.ACL = c.visibleACL(n.ACL)
 	case GetChildren, GetChildrenStat:
 		var fits bool
 		if result.Children, fits = c.children(o.Path, int(n.Children), maxListBytes); !fits {
@@ -103,6 +98,19 @@ func (c *txn) read(o Operation) Result {
 	return result
 }
 
+// visibleACL returns an ACL as the client may see it. The result shares no memory with the znode, whose data,
+// path or masked digests may be far longer.
+func (c *txn) visibleACL(packed PackedACL) []ACL {
+	if packed.Length == 0 {
+		return OpenACL()
+	}
+	acl := packed.list()
+	if !c.isAllowed(packed, Admin) {
+		maskDigests(acl)
+	}
+	return packACL(acl).list()
+}
+
 // childPrefix returns the string with which the keys of all children of the znode at path begin, in
 // the sorted map that stores the znodes (Tree.Nodes).
 func childPrefix(path string) string { return strings.TrimSuffix(path, "/") + "\x00" }
@@ -117,13 +125,16 @@ const maxNameBlockBytes = 16 << 10
 func (t *Tree) children(path string, childCount, maxBytes int) (names []string, fits bool) {
 	names = slices.Grow(names, childCount)
 	var block strings.Builder
+	bytes := 0
 	for name := range t.Nodes.Suffixes(childPrefix(path)) {
-		if maxBytes -= len(name); maxBytes < 0 {
+		if bytes += len(name); bytes > maxBytes {
 			return nil, false
 		}
 		if block.Cap()-block.Len() < len(name) {
+			// The remaining names may be much shorter, so a block is no larger than what Result.Size will count.
+			remaining := min(childCount-len(names), maxNameBlockBytes)
 			block.Reset()
-			block.Grow(max(len(name), min(maxNameBlockBytes, len(name)*(childCount-len(names)))))
+			block.Grow(max(len(name), min(maxNameBlockBytes, min(len(name), maxNameBlockBytes)*remaining, bytes+stringBytes*remaining)))
 		}
 		start := block.Len()
 		block.Write(name)
@@ -208,10 +219,10 @@ func (c *txn) multiRead(o Operation) Result {
 // size of a list of znode names.
 const stringBytes = 16
 
-// Size returns the approximate size in bytes of the result's data, ACL, identities and names of children. For a
-// Multi it includes the results of the individual operations.
+// Size returns the approximate size in bytes of the result's path, data, ACL, identities and names of
+// children. For a Multi it includes the results of the individual operations.
 func (r *Result) Size() int {
-	bytes := len(r.Data) + aclSize(r.ACL)
+	bytes := len(r.Path) + len(r.Data) + aclSize(r.ACL)
 	for _, name := range r.Children {
 		bytes += stringBytes + len(name)
 	}

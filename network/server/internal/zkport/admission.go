@@ -58,8 +58,6 @@ type budget struct {
 	waiters []waiter
 	// isWaiting is the set of the client connections in waiters.
 	isWaiting map[*tcp.Link]bool
-	// waitingSince is when waiters last ceased to be empty.
-	waitingSince time.Time
 	// turns counts the requests that were admitted after a wait, and lastTurn holds that count for the
 	// latest of each IP address. Hosts take turns, so one with many connections cannot starve the others.
 	turns    uint64
@@ -114,8 +112,8 @@ func (b *budget) admit(c *connection) bool {
 		}
 		return true
 	}
-	if len(b.waiters) == 0 {
-		b.isWaiting, b.waitingSince = map[*tcp.Link]bool{}, time.Now()
+	if b.isWaiting == nil {
+		b.isWaiting = map[*tcp.Link]bool{}
 	}
 	if !b.isWaiting[c.link] {
 		deadline := request.receivedAt.Add(time.Duration(c.timeout) * time.Millisecond)
@@ -134,15 +132,12 @@ func (b *budget) forget(link *tcp.Link) {
 	}
 }
 
-// blockedFor returns for how long connections have waited without any being resumed, and reports whether
-// any waits.
-func (b *budget) blockedFor(now time.Time) (duration time.Duration, hasWaiters bool) {
+// hasWaiters reports whether any client connection is blocked because the server has reached its
+// limit on memory for client traffic.
+func (b *budget) hasWaiters() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.waiters) == 0 {
-		return 0, false
-	}
-	return now.Sub(b.waitingSince), true
+	return len(b.waiters) > 0
 }
 
 // isAwaitedBy reports whether the connection's next request waits for memory of this budget.

@@ -98,6 +98,8 @@ type connection struct {
 	// ownBytes is the part of unsentBytes that is held in memory for this client alone. It excludes
 	// most znode data, which responses share with the server's tree of znodes.
 	ownBytes int
+	// writingSince is when the writer took the messages that it is writing, or zero if it is idle.
+	writingSince time.Time
 	// body is the large response that is being written, or nil.
 	body *sharedBody
 	// lastDataAddress is the address of the znode data that was queued last. A pointer would keep the data in

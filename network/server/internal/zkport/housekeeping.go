@@ -15,9 +15,8 @@ import (
 // requests once the normal limit is reached.
 const outputHardLimitFactor = 4
 
-// starvationTimeout is how long requests may wait for the memory of answers, with none being admitted, before the
-// clients who hold it are disconnected, even if they read.
-func (l *Limits) starvationTimeout() time.Duration { return 2 * l.StallTimeout }
+// slowReadTimeout is the time after which a client that has not read one batch of messages counts as slow.
+func (l *Limits) slowReadTimeout() time.Duration { return 2 * l.StallTimeout }
 
 // checkInterval is how often client connections are checked for stalls, and how often a blocked
 // write to a client is retried.
@@ -119,38 +118,53 @@ func (c *connection) answerQueuedHeartbeats(now time.Time) {
 	}
 }
 
+// holder is a connection with the memory that its queued messages take.
+type holder struct {
+	*connection
+	bytes int64
+}
+
 // reclaimOutput frees memory when the responses queued for clients have exhausted their memory
 // limit. If any connection is waiting for that memory, the clients that have stopped reading are
-// disconnected before their session timeout. If the queued responses take several times the limit,
-// or the wait has been long, the clients that hold the most are disconnected too.
+// disconnected before their session timeout, and slow ones may keep only half of it. If the queued
+// responses take several times the limit, the clients with the longest queues are disconnected too.
 func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
-	excess := p.output.used.Load() - outputHardLimitFactor*p.output.limit
-	cause := "it reads watch events more slowly than they occur"
-	blocked, hasWaiters := p.output.blockedFor(now)
-	if blocked >= p.config.Limits.starvationTimeout() {
-		excess = p.output.used.Load() - p.output.limit
-		cause = "it reads slowly, and other clients have long waited for the memory of its answers"
-	}
-	if excess < 0 && !hasWaiters {
+	limits := &p.config.Limits
+	excess, slowExcess := p.output.used.Load()-outputHardLimitFactor*p.output.limit, -p.output.limit/2
+	if excess < 0 && !p.output.hasWaiters() {
 		return
 	}
-	queued := map[*connection]int64{}
+	var all, slow []holder
 	for _, c := range connections {
 		c.mu.Lock()
-		queued[c] = int64(c.ownBytes + p.bodies.share(c.body))
+		h := holder{c, int64(c.ownBytes + p.bodies.share(c.body))}
+		isSlow := !c.writingSince.IsZero() && now.Sub(c.writingSince) >= limits.slowReadTimeout()
 		c.mu.Unlock()
-		if c.socket.stalledFor(now) >= p.config.Limits.StallTimeout {
-			excess -= queued[c]
-			delete(queued, c)
+		if c.socket.stalledFor(now) >= limits.StallTimeout {
+			excess -= h.bytes
 			c.close(newDropError(reasonOutputLimit, "it accepts no bytes, and other clients need the memory of its answers"))
+			continue
+		}
+		if all = append(all, h); isSlow {
+			slow, slowExcess = append(slow, h), slowExcess+h.bytes
 		}
 	}
-	slices.SortFunc(connections, func(a, b *connection) int { return cmp.Compare(queued[b], queued[a]) })
-	for _, c := range connections {
-		if excess < 0 || queued[c] == 0 {
-			return
+	excess -= dropLargest(slow, slowExcess, "it reads slowly, and other clients need the memory of its answers")
+	dropLargest(all, excess, "it reads watch events more slowly than they occur")
+}
+
+// dropLargest disconnects the largest holders that are still connected, until more than excess bytes are
+// freed, and returns that number. It drops nobody if excess is negative.
+func dropLargest(holders []holder, excess int64, cause string) (freed int64) {
+	slices.SortFunc(holders, func(a, b holder) int { return cmp.Compare(b.bytes, a.bytes) })
+	for _, h := range holders {
+		if freed > excess || h.bytes == 0 {
+			break
 		}
-		excess -= queued[c]
-		c.close(newDropError(reasonOutputLimit, cause))
+		if !h.isClosed() {
+			freed += h.bytes
+			h.close(newDropError(reasonOutputLimit, cause))
+		}
 	}
+	return freed
 }

@@ -202,6 +202,25 @@ func TestSlowReadersOfOneHostStarveNoOther(t *testing.T) {
 	})
 }
 
+// Only the largest of those that have long been reading is dropped, and only once somebody waits.
+func TestSlowReadersKeepOnlyHalfOfTheMemory(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Queue: 10_000}}, func(t *testing.T, s *fixture) {
+		for i, events := range []int{40, 35, 10} {
+			s.unbuffered(time.Hour).readSlowly()
+			s.sendEvents(i, events)
+		}
+		advance(4 * time.Second)
+		s.unbuffered(time.Hour).readSlowly()
+		s.sendEvents(3, 50)
+		advance(time.Second)
+		s.wantDrops(nil)
+		s.unbuffered(time.Hour).send(list(1))
+		advance(checkInterval)
+		s.wantDrops(map[string]float64{"output_memory_limit": 1})
+		s.gets(1)
+	})
+}
+
 func TestRequestsThatWaitForSlowReadersBlockNoLargeWrite(t *testing.T) {
 	parts := slices.Repeat([]tree.Operation{{Op: tree.GetData, Path: "/"}}, 5000)
 	multiRead := jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.MultiRead, Parts: parts}})

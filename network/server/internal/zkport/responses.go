@@ -83,7 +83,10 @@ func (c *connection) enqueue(r outgoingMessage) int {
 // keptBytes returns the shared memory that may stay in use only because a result waits for the client. The
 // caller holds c.mu.
 func (c *connection) keptBytes(request *pendingRequest, result *tree.Result) int {
-	if result.Path != "" || len(result.Parts) > 0 || request.audited != nil { // These are parts of the request's packet.
+	if request.audited != nil {
+		return request.bytes + decodedBytes(request.audited)
+	}
+	if result.Path != "" || len(result.Parts) > 0 { // These are parts of the request's packet.
 		return request.bytes
 	}
 	if result.Data == "" {
@@ -98,6 +101,22 @@ func (c *connection) keptBytes(request *pendingRequest, result *tree.Result) int
 		return 0
 	}
 	return len(result.Data)
+}
+
+// aclEntryBytes is the memory that a decoded entry of an ACL takes apart from its texts.
+const aclEntryBytes = 40
+
+// decodedBytes returns the memory that an operation may take beyond what requestBytes counts. A path is
+// copied if it has invalid UTF-8.
+func decodedBytes(o *tree.Operation) int {
+	bytes := len(o.Path)
+	for _, entry := range o.ACL {
+		bytes += aclEntryBytes + len(entry.Identity.Scheme) + len(entry.Identity.ID)
+	}
+	for i := range o.Parts {
+		bytes += decodedBytes(&o.Parts[i])
+	}
+	return bytes
 }
 
 // writeTimePerByte is roughly the processor time that it takes to encode and write one byte of a
@@ -199,7 +218,7 @@ func (c *connection) writeLoop() error {
 		c.mu.Lock()
 		out, c.out = c.out, out[:0]
 		unsent := c.unsentBytes
-		w.batchBytes = c.ownBytes
+		w.batchBytes, c.writingSince = c.ownBytes, now
 		c.stats.add(out, now)
 		c.mu.Unlock()
 		c.port.stats.count(0, out, now) // The statistics are current before the client sees the response.
@@ -212,6 +231,7 @@ func (c *connection) writeLoop() error {
 		}
 		c.mu.Lock()
 		c.unsentBytes -= unsent
+		c.writingSince = time.Time{}
 		c.chargeMemory(-w.batchBytes)
 		c.resume()
 		if len(c.pending) == 0 {
