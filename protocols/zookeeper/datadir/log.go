@@ -225,6 +225,11 @@ func (d *Data) create(t transaction) (fits bool) {
 	fits = before == nil && creates-parent.Creates <= 1
 	if before != nil {
 		before.acl = acl
+		if z.session != 0 && before.TTL != 0 && before.TTL == z.session&ttlMask {
+			// The session began during the snapshot, so setOwner has taken it for a TTL.
+			before.session, before.TTL = z.session, 0
+			d.ephemerals[z.session] = append(d.ephemerals[z.session], path)
+		}
 		d.onStatChanged(path, before)
 	} else {
 		d.add(path, z)

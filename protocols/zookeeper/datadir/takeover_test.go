@@ -47,10 +47,18 @@ func TestPassword(t *testing.T) {
 // A session's ID begins with its server's, and goes on with the time since that machine was started.
 func TestSessionThatLooksLikeATTLOwnsItsZnodes(t *testing.T) {
 	for _, session := range []int64{containerOwner | 1<<16, ttlOwner | 1<<16} {
-		header := appendInts(appendNumbers(appendInts([]byte("ZKSN"), 2, 0, 0, 1), session), 30_000, 0)
-		snapshot := sealSnapshot(slices.Concat(header, snapshotNode("", -1, 0), snapshotNode("/lock", -1, session)))
-		if z := mustRead(t, directoryFiles{"snapshot.0": snapshot, "log.1": logOf(creation(1))}).nodes["/lock"]; z.session != session || z.TTL != 0 {
-			t.Errorf("the znode of session %#x has the owner %#x and the TTL %d", session, z.session, z.TTL)
+		nodes := slices.Concat(snapshotNode("", -1, 0), snapshotNode("/lock", -1, session))
+		listed := appendInts(appendNumbers(appendInts([]byte("ZKSN"), 2, 0, 0, 1), session), 30_000, 0)
+		create := appendInts(appendNumbers(appendInts(appendNumbers(nil, session), 1), 1, 0), int32(tree.Create))
+		create = appendInts(append(appendInts(appendBuffer(create, []byte("/lock")), 0, 0), 1), 1)
+		for name, files := range map[string]directoryFiles{
+			"before": {"snapshot.0": sealSnapshot(slices.Concat(listed, nodes)), "log.1": logOf(creation(1))},
+			"during": {"snapshot.0": snapshotOf(nil, snapshotNode("/lock", -1, session)), "log.1": logOf(create)},
+		} {
+			d := mustRead(t, files)
+			if z := d.nodes["/lock"]; z.session != session || z.TTL != 0 || len(d.ephemerals[session]) != 1 {
+				t.Errorf("session %#x began %s the snapshot: the owner is %#x, and the TTL %d", session, name, z.session, z.TTL)
+			}
 		}
 	}
 }
