@@ -1,10 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 
+	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/internal/admin"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/wal"
@@ -39,20 +41,47 @@ func Salvage(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config
 		return err
 	}
 	options := wal.Options{Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: config.DataLog, OnDamage: onDamage}
-	disk, err := wal.New(config.Data, options).Salvage()
-	isUnverified := errors.Is(err, wal.ErrUnverified)
-	if err != nil && !isUnverified {
+	readings, err := wal.New(config.Data, options).Salvage()
+	if err != nil {
 		return failure(err)
 	}
-	node, err := s.loadNode(parameters, disk)
+	header, machine, err := s.loadBestReading(parameters, readings)
 	if err != nil {
 		return err
 	}
-	adminConfig := admin.Config{Cluster: config.Cluster, Protocol: config.Protocol, ID: config.ID, Store: admin.JournalStore, IsUnverified: isUnverified}
-	if nodeconfig.IsZooKeeper(config.Protocol) {
+	return adminapi.WriteBackup(w, header, machine)
+}
+
+// loadBestReading returns the content of a backup for the reading that an operator would choose among the
+// backups of all. It fails if the protocol refuses all readings.
+func (s *server) loadBestReading(parameters map[string]string, readings []wal.Reading) (best adminapi.BackupHeader, bestMachine protocols.StateMachine, err error) {
+	adminConfig := admin.Config{Cluster: s.config.Cluster, Protocol: s.config.Protocol, ID: s.config.ID, Store: admin.JournalStore}
+	if nodeconfig.IsZooKeeper(s.config.Protocol) {
 		adminConfig.Store = admin.TreeStore
 	}
-	return admin.New(adminConfig).CaptureLocalBackup(node)(w)
+	var refusal error
+	for _, reading := range readings { // Among equals the first wins, which is the verified one.
+		node, err := s.loadNode(parameters, reading.Disk)
+		if err != nil {
+			refusal = cmp.Or(refusal, err)
+			continue
+		}
+		header, machine := admin.New(adminConfig).CopyLocalState(node)
+		header.Unverified = reading.IsUnverified
+		header.Damaged = header.Damaged || reading.IsEndUnknown
+		if bestMachine == nil || compareBackups(header, best) > 0 {
+			best, bestMachine = header, machine
+		}
+	}
+	if bestMachine == nil {
+		return best, nil, refusal
+	}
+	return best, bestMachine, nil
+}
+
+// compareBackups returns a positive number if the local backup a is more recent or more complete than b.
+func compareBackups(a, b adminapi.BackupHeader) int {
+	return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Revision, b.Revision), cmp.Compare(b.Missing, a.Missing))
 }
 
 // loadNode returns a node that has recovered the given disk. None of its effects is performed.

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -65,6 +66,7 @@ func (s *Store) load() (protocols.Disk, error) {
 	if err != nil {
 		return protocols.Disk{}, err
 	}
+	isEndKnown := markerValid && len(s.segments) > 0
 	state, err := s.replaySegments(marker, markerValid)
 	if err != nil {
 		return protocols.Disk{}, err
@@ -81,13 +83,10 @@ func (s *Store) load() (protocols.Disk, error) {
 			s.reportDamage(fmt.Sprintf(segmentName, first), "is damaged")
 		}
 	}
-	if disk.SnapshotDamaged {
-		for _, snapshot := range s.snapshots {
-			if err := s.markFileDamaged(fmt.Sprintf(snapshotName, snapshot)); err != nil {
-				return disk, err
-			}
+	if disk.SnapshotDamaged || !isEndKnown {
+		if err := s.setSnapshotsAside(state.snapshot); err != nil {
+			return disk, err
 		}
-		s.snapshots = nil
 	}
 	s.sequence, s.syncedSequence, s.bounds = state.sequence, state.sequence, state.bounds
 	s.writes = state.writes
@@ -99,6 +98,24 @@ func (s *Store) load() (protocols.Disk, error) {
 	s.removeMu.Lock() // Wait for the removal: a leftover snapshot file may have the name of the next one.
 	defer s.removeMu.Unlock()
 	return disk, errors.Join(err, s.currentFailure())
+}
+
+// setSnapshotsAside renames to *.damaged all snapshots but the one to which pointer refers, if there is one.
+// They would otherwise be removed as obsolete, but a lost part of the log may have pointed to one of them.
+func (s *Store) setSnapshotsAside(pointer []byte) error {
+	var kept []uint64
+	for _, snapshot := range s.snapshots {
+		if bytes.HasPrefix(pointer, encodeUint64s(snapshot)) {
+			kept = append(kept, snapshot)
+		} else if err := s.markFileDamaged(fmt.Sprintf(snapshotName, snapshot)); err != nil {
+			return err
+		}
+	}
+	if len(kept) == len(s.snapshots) {
+		return nil
+	}
+	s.snapshots = kept
+	return s.fs.SyncFolder(s.dir)
 }
 
 // resumeWriting opens the segment for the next frames, and syncs the log. It starts a new segment unless

@@ -8,25 +8,35 @@ import (
 	"quorumlab/protocols"
 )
 
-// ErrUnverified means that the checksum of a salvaged snapshot is lost. The snapshot is probably intact.
-var ErrUnverified = errors.New("the checksum of the snapshot is lost, so damage to it would go unnoticed")
+// Reading is one way to put together what is readable in a folder.
+type Reading struct {
+	protocols.Disk
+	// IsUnverified is true if no frame points to the snapshot, so that its checksum is lost. It may also be
+	// unfinished, or not belong to the log.
+	IsUnverified bool
+	// IsEndUnknown is true if nothing shows where the log ended, so that its last writes may be lost.
+	IsEndUnknown bool
+}
 
 // Salvage returns all that is still readable in the folder, including the files named *.damaged. It is
 // called in place of Recover, fails if another process has the folder open, and changes no data.
 //
+// There is at least one reading, and more if the folder has snapshots to which no readable frame points. Only the
+// protocol can tell which of them holds the most.
+//
 // Unlike Recover, it returns the last readable metadata and snapshot even if later ones are lost, and
 // cannot always tell whether the log went on. No node may therefore vote with the result.
-// Options.OnDamage is called for each segment that has unreadable parts. With ErrUnverified, there is a result too.
-func (s *Store) Salvage() (protocols.Disk, error) {
+// Options.OnDamage is called for each file that has unreadable parts.
+func (s *Store) Salvage() ([]Reading, error) {
 	hasLog, err := s.Check()
 	isLogMissing := errors.Is(err, ErrLogMissing)
 	if isLogMissing {
 		s.reportDamage(logLocationName, "names a folder without a log; if its disk is only unmounted, mount it and salvage again")
 	} else if err != nil {
-		return protocols.Disk{}, err
+		return nil, err
 	}
 	if names, _ := s.fs.List(s.dir); !hasLog && !hasSnapshots(names) {
-		return protocols.Disk{}, s.wrapError(errors.New("there is no log"))
+		return nil, s.wrapError(errors.New("there is no log"))
 	}
 	if isLogMissing { // No folder is created where a disk should have been mounted.
 		s.options.LogDir = ""
@@ -35,38 +45,41 @@ func (s *Store) Salvage() (protocols.Disk, error) {
 		err = s.lockFolders()
 	}
 	if err != nil {
-		return protocols.Disk{}, s.wrapError(err)
+		return nil, s.wrapError(err)
 	}
-	disk, err := s.salvageDisk()
-	return disk, s.wrapError(errors.Join(err, s.closeFiles()))
+	readings, err := s.salvageFolder()
+	return readings, s.wrapError(errors.Join(err, s.closeFiles()))
 }
 
-func (s *Store) salvageDisk() (protocols.Disk, error) {
+func (s *Store) salvageFolder() ([]Reading, error) {
 	label, _, err := s.loadLabel()
 	if err != nil {
-		return protocols.Disk{}, err
+		return nil, err
 	}
 	names, err := s.listFolders()
 	if err != nil {
-		return protocols.Disk{}, err
+		return nil, err
 	}
 	state := &salvageState{}
 	// The marker describes the segments that were written after the others had been set aside.
 	if err := s.salvageSegments(state, names, damagedSuffix, 0); err != nil {
-		return protocols.Disk{}, err
+		return nil, err
 	}
 	content, _ := s.readFile(syncMarkerName) // Without a marker, less of format 6 is read.
-	marker, _ := decodeSyncMarker(content)
+	marker, isMarkerValid := decodeSyncMarker(content)
 	if err := s.salvageSegments(state, names, "", marker.sequence); err != nil {
-		return protocols.Disk{}, err
+		return nil, err
 	}
 	// A marker without records belongs to the log that follows one that was set aside, or a snapshot from a peer.
 	if marker.next > 1 || len(segmentsAmong(names, damagedSuffix)) == 0 {
 		state.skipTo(frame{sequence: marker.sequence + 1, bounds: marker.bounds})
 	}
-	disk, err := s.decodeSalvaged(state, names)
-	disk.Label, disk.Salvaged = label, true
-	return disk, err
+	readings, err := s.listReadings(state, names)
+	for i := range readings {
+		readings[i].Label, readings[i].Salvaged = label, true
+		readings[i].IsEndUnknown = !isMarkerValid || state.hasLostMeta
+	}
+	return readings, err
 }
 
 // salvageState is what the readable frames have shown.
@@ -77,18 +90,12 @@ type salvageState struct {
 	mayLackPointer bool
 	// hasLostPointer is true if that is certain.
 	hasLostPointer bool
+	// hasLostMeta is true if a start has found the metadata damaged, as it does if the log's end is unknown.
+	hasLostMeta bool
 }
 
-// decodeSalvaged decodes state, and looks among the files with the given names for a snapshot that state lacks.
-func (s *Store) decodeSalvaged(state *salvageState, names []string) (protocols.Disk, error) {
-	if len(state.log) == 0 && state.snapshot == nil {
-		// The damaged record stands for all that may have followed the snapshot.
-		disk := protocols.Disk{First: 1, Log: []protocols.Record{nil}, Damaged: []uint64{1}, Snapshot: s.readUnverifiedSnapshot(names, 0)}
-		if disk.Snapshot == nil {
-			return disk, errors.New("the log holds no readable data")
-		}
-		return disk, ErrUnverified
-	}
+// listReadings decodes state, and combines it with the snapshots among the files with the given names.
+func (s *Store) listReadings(state *salvageState, names []string) (readings []Reading, err error) {
 	snapshotSuffix := ""
 	pointer, err := decodePointer(state.snapshot)
 	if err == nil && !slices.Contains(names, fmt.Sprintf(snapshotName, pointer.file)) {
@@ -96,18 +103,29 @@ func (s *Store) decodeSalvaged(state *salvageState, names []string) (protocols.D
 	}
 	disk, err := s.decodeDisk(&state.replayState, snapshotSuffix)
 	if err != nil {
-		return disk, err
-	}
-	// A newer snapshot is looked for even if the log seems whole, because its end may be lost without a trace.
-	if snapshot := s.readUnverifiedSnapshot(names, pointer.file); snapshot != nil {
-		disk.Snapshot, disk.SnapshotDamaged = snapshot, false
-		return disk, ErrUnverified
+		return nil, err
 	}
 	hadSnapshot := disk.First > 1 || state.hasLostPointer || state.mayLackPointer && hasSnapshots(names)
-	if disk.SnapshotDamaged || disk.Snapshot == nil && hadSnapshot {
-		return disk, errors.New("the snapshot is damaged or missing, and the log holds only the writes since\n  hint: salvage the folder of another node, or restore a backup")
+	lacksSnapshot := disk.SnapshotDamaged || disk.Snapshot == nil && hadSnapshot
+	if !lacksSnapshot && (disk.Snapshot != nil || len(disk.Log) > 0) {
+		readings = append(readings, Reading{Disk: disk})
 	}
-	return disk, nil
+	// Newer snapshots are looked for even if the log seems whole, because its end may be lost without a trace.
+	for _, snapshot := range s.readUnverifiedSnapshots(names, pointer.file) {
+		if disk.Snapshot, disk.SnapshotDamaged = snapshot, false; len(disk.Log) > 0 {
+			readings = append(readings, Reading{Disk: disk, IsUnverified: true})
+		}
+		// The damaged record stands for all that may have followed the snapshot.
+		alone := protocols.Disk{Snapshot: snapshot, First: 1, Log: []protocols.Record{nil}, Damaged: []uint64{1}}
+		readings = append(readings, Reading{Disk: alone, IsUnverified: true})
+	}
+	switch {
+	case len(readings) > 0:
+		return readings, nil
+	case lacksSnapshot:
+		return nil, errors.New("the snapshot is damaged or missing, and the log holds only the writes since\n  hint: salvage the folder of another node, or restore a backup")
+	}
+	return nil, errors.New("the log holds no readable data")
 }
 
 // skipTo accounts for the frames that are missing before f, if there are any.
@@ -120,20 +138,19 @@ func hasSnapshots(names []string) bool {
 	return len(numbersAmong(names, snapshotName))+len(numbersAmong(names, snapshotName+damagedSuffix)) > 0
 }
 
-// readUnverifiedSnapshot returns the newest snapshot among names that can be decoded and has a number above
-// after, or nil. The frame that points to it is unreadable.
-func (s *Store) readUnverifiedSnapshot(names []string, after uint64) (snapshot protocols.Record) {
+// readUnverifiedSnapshots returns the snapshots among names that can be decoded and have a number above after.
+func (s *Store) readUnverifiedSnapshots(names []string, after uint64) (snapshots []protocols.Record) {
 	for _, suffix := range []string{"", damagedSuffix} {
-		for _, number := range slices.Backward(numbersAmong(names, snapshotName+suffix)) {
+		for _, number := range numbersAmong(names, snapshotName+suffix) {
 			if number <= after {
-				break
+				continue
 			}
-			if read, err := s.readSnapshot(s.snapshotPath(number)+suffix, nil); err == nil {
-				snapshot, after = read, number
+			if snapshot, err := s.readSnapshot(s.snapshotPath(number)+suffix, nil); err == nil {
+				snapshots = append(snapshots, snapshot)
 			}
 		}
 	}
-	return snapshot
+	return snapshots
 }
 
 // salvageSegments applies the readable frames of those segments among names that have the given suffix.
@@ -184,7 +201,10 @@ func (s *Store) salvageFrame(state *salvageState, f frame) error {
 	case f.damaged && f.kind == kindSnapshot, f.kind == kindSnapshotDamaged:
 		state.mayLackPointer, state.hasLostPointer = true, true
 		return nil
-	case f.damaged && f.kind != kindRecord, f.kind == kindMetaDamaged:
+	case f.kind == kindMetaDamaged:
+		state.hasLostMeta = true
+		return nil
+	case f.damaged && f.kind != kindRecord:
 		return nil
 	case f.kind == kindSnapshot:
 		state.mayLackPointer, state.hasLostPointer = false, false

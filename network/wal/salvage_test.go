@@ -3,7 +3,6 @@ package wal_test
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
 	"maps"
 	"slices"
@@ -25,14 +24,37 @@ func (f *fixture) setAside() {
 	f.close()
 }
 
-// salvage returns the result of Store.Salvage, and checks that it changes no file.
-func (f *fixture) salvage() (protocols.Disk, error) {
+// readings returns the result of Store.Salvage, and checks that it changes no file.
+func (f *fixture) readings() ([]wal.Reading, error) {
 	before := f.readFiles()
-	disk, err := wal.New("/node", f.options).Salvage()
+	readings, err := wal.New("/node", f.options).Salvage()
 	if !maps.EqualFunc(before, f.readFiles(), bytes.Equal) {
 		f.t.Error("Salvage has changed the folder")
 	}
-	return disk, err
+	return readings, err
+}
+
+// salvage returns the only reading of the folder, which must be verified.
+func (f *fixture) salvage() (protocols.Disk, error) {
+	readings, err := f.readings()
+	if err != nil {
+		return protocols.Disk{}, err
+	}
+	if len(readings) != 1 || readings[0].IsUnverified {
+		f.t.Errorf("the readings are %+v", readings)
+	}
+	return readings[0].Disk, nil
+}
+
+// checkUnverified checks that all readings have the snapshot, unverified, and that their logs are the given ones.
+func (f *fixture) checkUnverified(snapshot Entry, logs ...[]protocols.Record) {
+	f.t.Helper()
+	readings, err := f.readings()
+	if f.must(err); !slices.EqualFunc(readings, logs, func(r wal.Reading, log []protocols.Record) bool {
+		return r.IsUnverified && r.Snapshot == snapshot && slices.Equal(r.Log, log)
+	}) {
+		f.t.Errorf("the readings are %+v", readings)
+	}
 }
 
 func TestSalvageReadsALogThatWasSetAside(t *testing.T) {
@@ -58,9 +80,9 @@ func TestSalvageReadsALogThatWasSetAside(t *testing.T) {
 
 func TestSalvageFindsASnapshotWhosePointerIsLost(t *testing.T) {
 	snapshot := Entry{Number: 7}
-	for name, writes := range map[string][]protocols.Write{
-		"its own":     {protocols.SaveSnapshot{Snapshot: snapshot, Before: 3}},
-		"from a peer": {protocols.SaveSnapshot{Snapshot: snapshot}, protocols.Truncate{From: 1}},
+	for _, writes := range [][]protocols.Write{
+		{protocols.SaveSnapshot{Snapshot: snapshot, Before: 3}},
+		{protocols.SaveSnapshot{Snapshot: snapshot}, protocols.Truncate{From: 1}}, // This one is from a peer.
 	} {
 		for _, intoHeader := range []int{0, wal.HeaderBytes} {
 			withFixture(t, func(f *fixture) {
@@ -72,12 +94,9 @@ func TestSalvageFindsASnapshotWhosePointerIsLost(t *testing.T) {
 				path, snapshotPath := slices.Max(f.segmentPaths()), paths(f.memory, "snapshot-")[0]
 				checksum := binary.BigEndian.AppendUint32(nil, crc32.Checksum(f.readFile(snapshotPath), crc32.MakeTable(crc32.Castagnoli)))
 				f.overwrite(path, bytes.Index(f.readFile(path), checksum)-intoHeader, make([]byte, len(checksum)+intoHeader))
-				disk, err := f.salvage()
-				if !errors.Is(err, wal.ErrUnverified) || disk.Snapshot != snapshot || !slices.Equal(disk.Log, []protocols.Record{Entry{Number: 3}}) {
-					f.t.Errorf("%s, %d bytes of the header lost: the disk is %+v, and the error %v", name, intoHeader, disk, err)
-				}
+				f.checkUnverified(snapshot, []protocols.Record{Entry{Number: 3}}, []protocols.Record{nil})
 				f.createEmpty(snapshotPath)
-				_, err = f.salvage()
+				_, err := f.salvage()
 				checkError(f.t, err, "the snapshot is damaged")
 			})
 		}
@@ -94,10 +113,7 @@ func TestSalvageFindsASnapshotWhoseLogIsLost(t *testing.T) {
 			for _, path := range paths(f.memory, "log-") {
 				f.must(f.files.Remove(path))
 			}
-			disk, err := f.salvage()
-			if !errors.Is(err, wal.ErrUnverified) || disk.Snapshot != (Entry{Number: 7}) || disk.DescribeDamage() == "" {
-				f.t.Errorf("the disk is %+v, and the error %v", disk, err)
-			}
+			f.checkUnverified(Entry{Number: 7}, []protocols.Record{nil})
 		})
 	}
 }
@@ -121,9 +137,10 @@ func TestSalvageNeverOverlooksASnapshotFromAPeer(t *testing.T) {
 					content = f.readFile(lost)
 					f.createEmpty(lost)
 				}
-				disk, err := f.salvage()
-				if isFound := disk.Snapshot == snapshot; lost == snapshotPath && err == nil || lost != snapshotPath && !isFound {
-					f.t.Fatalf("with %d bytes of the log and without %q, the disk is %+v, and the error %v", end, lost, disk, err)
+				readings, err := f.readings()
+				isFound := slices.ContainsFunc(readings, func(r wal.Reading) bool { return r.Snapshot == snapshot })
+				if lost == snapshotPath && err == nil || lost != snapshotPath && !isFound {
+					f.t.Fatalf("with %d bytes of the log and without %q, the readings are %+v, and the error %v", end, lost, readings, err)
 				}
 				if lost != "" {
 					f.overwrite(lost, 0, content)
@@ -131,6 +148,36 @@ func TestSalvageNeverOverlooksASnapshotFromAPeer(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A service manager starts the node long before an operator salvages its folder.
+func TestStartKeepsASnapshotThatALostLogMayHavePointedTo(t *testing.T) {
+	snapshot := Entry{Number: 7}
+	for name, loseEnd := range map[string]func(f *fixture, path string, end int){
+		"the log is removed":  func(f *fixture, path string, _ int) { f.must(f.files.Remove(path)) },
+		"the log is zeroed":   func(f *fixture, path string, end int) { f.overwrite(path, end, make([]byte, 1000)) },
+		"the end is not zero": func(f *fixture, path string, end int) { f.overwrite(path, end+10, make([]byte, 1000)) },
+	} {
+		withFixture(t, func(f *fixture) {
+			f.options.SegmentBytes, f.options.LogDir = 1<<20, ""
+			f.open()
+			f.persist(protocols.Append{Record: Entry{Text: "replaced"}})
+			path := slices.Max(f.segmentPaths())
+			end := len(bytes.TrimRight(f.readFile(path), "\x00"))
+			f.persist(protocols.SaveSnapshot{Snapshot: snapshot}, protocols.Truncate{From: 1})
+			f.close()
+			loseEnd(f, path, end)
+			f.createEmpty("/node/sync-marker")
+			for range 2 {
+				f.open()
+				f.close()
+			}
+			readings, err := f.readings()
+			if !slices.ContainsFunc(readings, func(r wal.Reading) bool { return r.Snapshot == snapshot }) {
+				f.t.Errorf("%s: the readings are %+v, and the error %v", name, readings, err)
+			}
+		})
+	}
 }
 
 func TestSalvageBelievesNoImitation(t *testing.T) {

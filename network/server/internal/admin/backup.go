@@ -72,6 +72,11 @@ func (s *Service) CaptureLocalBackup(node protocols.Node) (write func(io.Writer)
 	}
 }
 
+// CopyLocalState returns what CaptureLocalBackup would write, for a node that does not run.
+func (s *Service) CopyLocalState(node protocols.Node) (adminapi.BackupHeader, protocols.StateMachine) {
+	return s.captureState(node, true)()
+}
+
 // copyState returns a copy of the node's state machine, and the header for a backup of that copy.
 // If the argument `local` is true, the backup is taken without a quorum, and the copy also includes
 // the uncommitted entries of the node's log.
@@ -92,7 +97,7 @@ func (s *Service) copyState(r *request, local bool) (header adminapi.BackupHeade
 func (s *Service) captureState(node protocols.Node, local bool) func() (adminapi.BackupHeader, protocols.StateMachine) {
 	header := adminapi.BackupHeader{
 		Schema: 1, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Node: s.config.ID, Time: time.Now().UTC(),
-		Local: local, Damaged: local && isRecovering(node), Unverified: s.config.IsUnverified,
+		Local: local, Damaged: local && isRecovering(node),
 	}
 	snapshot := stateMachineOf(node).Snapshot()
 	var uncommitted []protocols.CommandCarrier // An unreadable record is nil.

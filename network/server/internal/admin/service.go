@@ -51,8 +51,6 @@ type Config struct {
 	// Store says whether the node replicates ZooKeeper's tree, a key-value store with a log, or
 	// something that cannot be backed up.
 	Store Store
-	// IsUnverified is true if the node has been loaded from a snapshot whose checksum is lost.
-	IsUnverified bool
 	// SupportsReconfigure is true if the protocol can change its members and transfer leadership.
 	SupportsReconfigure bool
 	// Hosts lists the values of the HTTP Host header, besides localhost and IP addresses, that are

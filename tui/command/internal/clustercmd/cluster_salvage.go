@@ -24,7 +24,7 @@ func newClusterSalvage(a *app) *cobra.Command {
 			"Salvage every server. Take the file with the highest epoch, and among several the one with the\n" +
 			"highest revision: both are printed. Restore it into a new cluster, and never start the old folders\n" +
 			"again. As with `cluster backup --local`, the file may have writes that were still in progress. The\n" +
-			"exit code is 3 if records are known to be missing from it, or the snapshot's checksum is lost.\n" +
+			"exit code is 3 if it lacks records, or if the end of the log or the snapshot's checksum is lost.\n" +
 			"The writes that follow missing records are executed without them, so they may have another outcome\n" +
 			"than their clients saw. Writes to znodes that fail then are counted, such as those that needed a\n" +
 			"login which is lost.",

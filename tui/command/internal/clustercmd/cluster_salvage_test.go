@@ -42,6 +42,26 @@ func TestSalvageOfKeptDataFolders(t *testing.T) {
 			if code, _, errText := c.run("cluster", "salvage", backup, "--config", config); code != cli.ExitUsage {
 				t.Errorf("an existing file is not refused: code %d, %s", code, errText)
 			}
+
+			snapshots, err := filepath.Glob(filepath.Join(data, "snapshot-*"))
+			must(err)
+			must(os.Link(snapshots[0], filepath.Join(data, "snapshot-00000000ffffffff")))
+			c.mustRun("cluster", "salvage", backup+"-beside-a-snapshot-that-adds-nothing", "--config", config)
+
+			must(os.Remove(filepath.Join(data, "sync-marker")))
+			if code, _, errText := c.run("cluster", "salvage", backup+"-without-marker", "--config", config); code != cli.ExitInconclusive {
+				t.Errorf("the unknown end of the log is not reported: code %d, %s", code, errText)
+			}
+
+			logs, err := filepath.Glob(filepath.Join(data, "log-*"))
+			must(err)
+			for _, name := range logs {
+				must(os.Remove(name))
+			}
+			code, _, errText := c.run("cluster", "salvage", backup+"-without-log", "--config", config)
+			if text, _ := os.ReadFile(backup + "-without-log"); code != cli.ExitInconclusive || !strings.Contains(string(text), "value1") {
+				t.Errorf("the snapshot is not salvaged: code %d, %s\n%s", code, errText, text)
+			}
 		})
 	}
 }
