@@ -37,7 +37,8 @@
 //   - Clients that stop reading. One that accepts no bytes for its session timeout is dropped. That
 //     happens after Limits.StallTimeout if its answers or its multi hold scarce memory. A client that reads
 //     is dropped only if watch events, which cannot wait, take four times Limits.Queue, or if others wait while
-//     half of that limit is held by clients that have been reading for twice Limits.StallTimeout.
+//     half of that limit is held by clients that have been reading for twice Limits.StallTimeout. So is
+//     one whose long multi still waits for that memory later, if the permits to decode one are all taken.
 //   - Connections. Those that have sent nothing or lack a required login count too, and are the first to
 //     make room, beginning with the address that has the most.
 //

@@ -92,7 +92,8 @@ func (c *connection) blocksMultis(now time.Time) bool {
 	if !c.multiSlot.isHeldFor(limits.StallTimeout, now) || len(c.port.multiSlots) < maxDecodedMultis {
 		return false
 	}
-	return c.unsentBytes > limits.Unsent || c.port.output.isAwaitedBy(c)
+	// The slow readers for whom it waits are dropped first.
+	return c.unsentBytes > limits.Unsent || c.multiSlot.isHeldFor(limits.slowReadTimeout()+limits.StallTimeout, now) && c.port.output.isAwaitedBy(c)
 }
 
 // answerQueuedHeartbeats answers a client's pings directly, bypassing the node's event loop, if

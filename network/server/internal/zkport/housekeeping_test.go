@@ -226,16 +226,19 @@ func TestRequestsThatWaitForSlowReadersBlockNoLargeWrite(t *testing.T) {
 	multiRead := jute.AppendRequest(nil, &service.Request{Xid: 1, Operation: tree.Operation{Op: tree.MultiRead, Parts: parts}})
 	runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{Queue: 50 << 10, RequestBytes: 1}}, func(t *testing.T, s *fixture) {
 		s.node.data = strings.Repeat("x", 100<<10)
-		holder := s.unbuffered(time.Hour)
-		holder.send(list(1))
-		holder.readSlowly()
-		s.gets(1)
+		for i := range 2 {
+			holder := s.unbuffered(time.Minute)
+			holder.send(list(i))
+			holder.readSlowly()
+		}
 		for range 4 {
 			s.unbuffered(time.Hour).send(multiRead)
 		}
 		wantEqual(t, "read slots", s.port.Usage().ReadSlots, 4)
 		advance(time.Second)
 		wantEqual(t, "read slots after a second", s.port.Usage().ReadSlots, 0)
+		advance(4 * time.Second)
+		s.wantDrops(map[string]float64{"output_memory_limit": 1})
 		advance(time.Second)
 		if s.drops()["not_reading"] == 0 {
 			t.Error("the requests keep all permits to decode a long multi")
