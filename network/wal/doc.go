@@ -29,7 +29,8 @@
 //	*.spare         are up to 128 MiB of obsolete segments that new ones will overwrite. They may
 //	                be deleted. A running store removes them, and the stale rest of reused files,
 //	                within two minutes.
-//	*.damaged       are files that could not be interpreted. [Store.Salvage] reads them.
+//	*.damaged       are files that could not be interpreted, and snapshots to which a lost part of
+//	                the log may have pointed. [Store.Salvage] reads them.
 //
 // A segment holds two copies of its key, a page apart, and then a sequence of frames, which zeros
 // follow. A frame holds one write: a record, the metadata, a pointer to a snapshot, or new bounds of

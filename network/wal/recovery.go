@@ -472,8 +472,8 @@ func (s *Store) discardLog(syncedSequence uint64) (*replayState, error) {
 	return &replayState{sequence: syncedSequence, bounds: bounds{1, 1}, metaDamaged: true, snapshotDamaged: true}, nil
 }
 
-// markFileDamaged renames a file that cannot be interpreted to NAME.damaged, which keeps it for
-// inspection.
+// markFileDamaged renames a file that recovery cannot use to NAME.damaged, which keeps it for
+// Salvage.
 func (s *Store) markFileDamaged(name string) error {
 	return s.fs.Rename(s.path(name), s.path(name+damagedSuffix))
 }

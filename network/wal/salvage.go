@@ -77,7 +77,7 @@ func (s *Store) salvageFolder() ([]Reading, error) {
 	readings, err := s.listReadings(state, names)
 	for i := range readings {
 		readings[i].Label, readings[i].Salvaged = label, true
-		readings[i].IsEndUnknown = !isMarkerValid || state.hasLostMeta
+		readings[i].IsEndUnknown = readings[i].IsEndUnknown || !isMarkerValid || state.hasLostMeta
 	}
 	return readings, err
 }
@@ -105,25 +105,28 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 	if err != nil {
 		return nil, err
 	}
-	hadSnapshot := disk.First > 1 || state.hasLostPointer || state.mayLackPointer && hasSnapshots(names)
-	lacksSnapshot := disk.SnapshotDamaged || disk.Snapshot == nil && hadSnapshot
-	if !lacksSnapshot && (disk.Snapshot != nil || len(disk.Log) > 0) {
+	lacksSnapshot := disk.SnapshotDamaged || disk.Snapshot == nil && (disk.First > 1 || state.hasLostPointer)
+	mayLackSnapshot := disk.Snapshot == nil && state.mayLackPointer && hasSnapshots(names)
+	if !lacksSnapshot && !mayLackSnapshot && (disk.Snapshot != nil || len(disk.Log) > 0) {
 		readings = append(readings, Reading{Disk: disk})
 	}
 	// Newer snapshots are looked for even if the log seems whole, because its end may be lost without a trace.
 	for _, snapshot := range s.readUnverifiedSnapshots(names, pointer.file) {
-		if disk.Snapshot, disk.SnapshotDamaged = snapshot, false; len(disk.Log) > 0 {
-			readings = append(readings, Reading{Disk: disk, IsUnverified: true})
+		disk.Snapshot, disk.SnapshotDamaged = snapshot, false
+		if len(disk.Log) > 0 || disk.Meta != nil {
+			readings = append(readings, Reading{Disk: disk, IsUnverified: true, IsEndUnknown: len(disk.Log) == 0})
 		}
 		// The damaged record stands for all that may have followed the snapshot.
 		alone := protocols.Disk{Snapshot: snapshot, First: 1, Log: []protocols.Record{nil}, Damaged: []uint64{1}}
-		readings = append(readings, Reading{Disk: alone, IsUnverified: true})
+		readings = append(readings, Reading{Disk: alone, IsUnverified: true, IsEndUnknown: true})
 	}
 	switch {
 	case len(readings) > 0:
 		return readings, nil
 	case lacksSnapshot:
 		return nil, errors.New("the snapshot is damaged or missing, and the log holds only the writes since\n  hint: salvage the folder of another node, or restore a backup")
+	case mayLackSnapshot:
+		return nil, errors.New("the snapshot is damaged, and a lost part of the log may have pointed to it\n  hint: if the node stopped while it wrote its first snapshot, move that file away and salvage again")
 	}
 	return nil, errors.New("the log holds no readable data")
 }
@@ -198,8 +201,11 @@ func (r *replayState) dropReplacedRecords(f frame) {
 // salvageFrame applies f to state, unless that would only replace something readable by a report of damage.
 func (s *Store) salvageFrame(state *salvageState, f frame) error {
 	switch {
-	case f.damaged && f.kind == kindSnapshot, f.kind == kindSnapshotDamaged:
+	case f.damaged && f.kind == kindSnapshot:
 		state.mayLackPointer, state.hasLostPointer = true, true
+		return nil
+	case f.kind == kindSnapshotDamaged: // A start writes this after any gap that may have held a pointer.
+		state.mayLackPointer = true
 		return nil
 	case f.kind == kindMetaDamaged:
 		state.hasLostMeta = true

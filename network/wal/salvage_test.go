@@ -180,6 +180,28 @@ func TestStartKeepsASnapshotThatALostLogMayHavePointedTo(t *testing.T) {
 	}
 }
 
+// A start cannot know that the gap held no pointer to a snapshot.
+func TestSalvageNeedsNoSnapshotThatNeverExisted(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 1 << 20
+		f.open()
+		f.persist(appendRecord(1), protocols.Append{Record: Entry{Text: "before"}}, protocols.SetMeta{Meta: Entry{}})
+		f.persist(protocols.Append{Record: Entry{Text: "after"}}, appendRecord(2))
+		f.close()
+		path := slices.Max(f.segmentPaths())
+		from, to := bytes.Index(f.readFile(path), []byte("before")), bytes.Index(f.readFile(path), []byte("after"))
+		f.overwrite(path, from, make([]byte, to-from))
+		if disk := f.open(); !disk.SnapshotDamaged {
+			f.t.Fatalf("the start finds %+v", disk)
+		}
+		f.close()
+		disk, err := f.salvage()
+		if f.must(err); !slices.Contains(disk.Log, protocols.Record(Entry{Number: 2})) {
+			f.t.Errorf("the log is %v", disk.Log)
+		}
+	})
+}
+
 func TestSalvageBelievesNoImitation(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		files, _ := tornFormat6Folder(f)

@@ -59,7 +59,7 @@ func TestSalvageOfKeptDataFolders(t *testing.T) {
 				must(os.Remove(name))
 			}
 			code, _, errText := c.run("cluster", "salvage", backup+"-without-log", "--config", config)
-			if text, _ := os.ReadFile(backup + "-without-log"); code != cli.ExitInconclusive || !strings.Contains(string(text), "value1") {
+			if text, _ := os.ReadFile(backup + "-without-log"); code != cli.ExitInconclusive || !strings.Contains(string(text), "value1") || !strings.Contains(string(text), `"damaged":true`) {
 				t.Errorf("the snapshot is not salvaged: code %d, %s\n%s", code, errText, text)
 			}
 		})
