@@ -168,6 +168,55 @@ func TestReplayKeepsNoOutcomes(t *testing.T) {
 	}
 }
 
+// catchingUpLog applies the same operation many times in one step, and records what the replica then holds.
+type catchingUpLog struct {
+	*fakeLog
+	next              func() tree.Entry
+	batches           int
+	outcomes, dataSum int
+}
+
+func (l *catchingUpLog) Step(time.Duration, protocols.Event, *protocols.Effects) {
+	for range l.batches {
+		l.Replica.Apply(tree.Batch{Entries: []tree.Entry{l.next()}})
+	}
+	l.outcomes, l.dataSum = len(l.Replica.Outcomes), 0
+	for _, o := range l.Replica.Outcomes {
+		l.dataSum += len(o.Result.Data)
+	}
+}
+
+func TestCatchingUpKeepsBoundedOutcomes(t *testing.T) {
+	b := newFixture(t)
+	data := strings.Repeat("x", 1<<20)
+	b.connect(10, "local")
+	b.call(10, tree.Operation{Op: tree.Create, Path: "/a", Data: data}, false)
+	b.commit()
+	replica, local := b.log.Replica, b.server.Connections[10].Session
+	replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: tree.Operation{Op: tree.CreateSession, Timeout: 10_000}}}})
+	remote := replica.Outcomes[0].Result.Session
+	replica.Outcomes = nil
+	log := &catchingUpLog{fakeLog: b.log}
+	b.server.Replicator = log
+	catchUp := func(session int64, batches int, operation tree.Operation) {
+		log.batches = batches
+		log.next = func() tree.Entry {
+			state := replica.Sessions[session]
+			return tree.Entry{Session: session, Attachment: state.Attachment, Number: state.Number + 1, Operation: operation}
+		}
+		b.step(protocols.Persisted{})
+	}
+	for session, want := range map[int64]int{local: 10 * len(data), remote: len(data)} {
+		if catchUp(session, 10, tree.Operation{Op: tree.GetData, Path: "/a"}); log.dataSum != want || len(b.server.Connections) != 1 {
+			t.Errorf("session %d: the results hold %d bytes, want %d; there are %d connections", session, log.dataSum, want, len(b.server.Connections))
+		}
+	}
+	catchUp(remote, int(maxObservedWork)/len(data), tree.Operation{Op: tree.SetData, Path: "/a", Data: data, Version: -1})
+	if log.outcomes > 0 || len(b.server.Connections) > 0 {
+		t.Errorf("after a long step there are %d outcomes and %d connections", log.outcomes, len(b.server.Connections))
+	}
+}
+
 // TestExpiriesTakeTurns checks that sessions whose ends are expensive expire in separate commits, and that
 // the leader deletes the ephemeral znodes that an end has left.
 func TestExpiriesTakeTurns(t *testing.T) {

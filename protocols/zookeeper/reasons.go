@@ -32,7 +32,7 @@ const (
 	ReasonLeaderChanged Reason = "leader_changed"
 	// ReasonClientAhead means that the client has seen a newer zxid than this server has.
 	ReasonClientAhead Reason = "client_ahead"
-	// ReasonStateReplaced means that a snapshot or a backup has replaced the server's tree.
+	// ReasonStateReplaced means that a snapshot, a backup or a very long catch-up has replaced the server's tree.
 	ReasonStateReplaced Reason = "state_replaced"
 	// ReasonTooManyWatches means that watches took too much memory, and this client had the most.
 	ReasonTooManyWatches Reason = "too_many_watches"

@@ -133,9 +133,10 @@ func (s *Server) addServer(id protocols.NodeID) {
 func (s *Server) stepReplicator(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	first := len(*out)
 	replica := s.replica()
-	replica.IsUnobserved = s.Leader != s.Self && len(s.Connections) == 0 && len(s.Queue) == 0
+	isUnobserved := s.Leader != s.Self && len(s.Connections) == 0 && len(s.Queue) == 0
+	replica.Step = ReplicatorStep{IsActive: true, IsUnobserved: isUnobserved, LocalSessions: s.ConnectionBySession}
 	s.Replicator.Step(now, event, out)
-	replica.IsUnobserved = false
+	replica.Step = ReplicatorStep{}
 	kept := slices.DeleteFunc((*out)[first:], func(e protocols.Effect) bool {
 		switch e := e.(type) {
 		case protocols.Send:
@@ -181,7 +182,7 @@ func (s *Server) finishStep(now time.Duration, out *protocols.Effects) {
 		s.Restores, s.Queue, s.InFlight = restored, nil, nil
 		s.HasCaughtUp = false // The new tree may not be on disk yet.
 		s.Deadlines = nil     // The clients of sessions that are being taken over could not reconnect so far.
-		s.Expiring = nil
+		s.Expiring, s.AwaitsExpiries = nil, false
 		s.closeConnections(func(Connection) bool { return true }, ReasonStateReplaced, out)
 		if s.Leader == s.Self && s.tree().LoadStatus.Done { // A backup has no list of servers.
 			s.ConfigWrittenAt = 0

@@ -239,15 +239,31 @@ type Replica struct {
 	tree.Tree
 	// Outcomes are the outcomes of the operations applied since the server's last step, in order.
 	Outcomes tree.Outcomes
-	// Restores counts how often a snapshot or a backup has replaced the tree. The operations that
-	// were skipped in this way have no outcomes.
+	// Restores counts how often a snapshot, a backup or a very long step has replaced the tree. The
+	// operations that were skipped in this way have no outcomes.
 	Restores uint64
-	// IsUnobserved is true while the server needs no outcomes. A server that catches up on a long log in
-	// one step would otherwise hold those of all its entries.
-	IsUnobserved bool
+	// Step limits the outcomes that one step of the consensus node keeps. It is zero between steps.
+	Step ReplicatorStep
 	// ExtraBytes is the next result of TakeExtraBytes.
 	ExtraBytes int
 }
+
+// ReplicatorStep says which outcomes a server needs from one step of its consensus node. A server that
+// catches up applies a long log in one step, and could not hold the outcomes of all its entries.
+type ReplicatorStep struct {
+	// IsActive is true during the step.
+	IsActive bool
+	// IsUnobserved is true if the server needs no outcomes.
+	IsUnobserved bool
+	// LocalSessions is Server.ConnectionBySession. Other sessions get their results elsewhere.
+	LocalSessions map[int64]protocols.NodeID
+	// Work is the work of the batches whose outcomes are kept, except for the first.
+	Work tree.Work
+}
+
+// maxObservedWork is the work in one step, about two seconds, beyond which a server gives up its outcomes and
+// its connections, as if it had caught up by a snapshot. Outcomes take up to a byte for five units of work.
+const maxObservedWork = 8 * tree.DefaultBudget
 
 // workPerLogByte is the work that counts as much as a byte of the log when a snapshot is due. A log of
 // 32 MiB then takes about 8 s to replay. Ordinary writes cost less than a tenth of it.
@@ -271,9 +287,7 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 			work += outcomes[i].Work
 		}
 		r.ExtraBytes += max(0, int(work/workPerLogByte)-batch.Size())
-		if !r.IsUnobserved {
-			r.Outcomes = outcomes
-		}
+		r.keep(outcomes, work)
 		return nil
 	}
 	before := r.LoadStatus
@@ -282,6 +296,29 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 		r.onStateReplaced()
 	}
 	return result
+}
+
+// keep makes outcomes, which extend r.Outcomes by a batch with the given work, the new r.Outcomes, as far
+// as the server needs them.
+func (r *Replica) keep(outcomes tree.Outcomes, work tree.Work) {
+	step := &r.Step
+	if step.IsUnobserved {
+		return
+	}
+	if step.IsActive && len(r.Outcomes) > 0 { // Most steps apply only one batch.
+		if step.Work += work; step.Work > maxObservedWork {
+			step.IsUnobserved = true
+			r.onStateReplaced()
+			return
+		}
+		for i := len(r.Outcomes); i < len(outcomes); i++ {
+			if _, isLocal := step.LocalSessions[outcomes[i].Session]; !isLocal {
+				result := &outcomes[i].Result
+				result.Data, result.ACL, result.Children, result.Parts = "", nil, nil, nil
+			}
+		}
+	}
+	r.Outcomes = outcomes
 }
 
 // Restore replaces the tree of znodes with a snapshot. It discards the results of operations that

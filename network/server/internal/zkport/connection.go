@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -303,6 +304,7 @@ func (c *connection) handshake() error {
 	secret := make([]byte, jute.PasswordBytes)
 	rand.Read(secret) // This function never fails.
 	hello.Secret = string(secret)
+	hello.Password = strings.Clone(hello.Password) // The log must not keep a padded packet.
 	hello.Identities = []tree.Identity{{Scheme: "ip", ID: c.address}}
 	if tlsConn, ok := c.conn.(*tls.Conn); ok {
 		if certificates := tlsConn.ConnectionState().PeerCertificates; len(certificates) > 0 {
