@@ -69,8 +69,8 @@
 // is reported. A log that has lost complete frames at its end, together with its sync marker, looks
 // like an older copy of the disk, which is left to package bootstrap.
 //
-// If the sync marker is lost and the log ends with unreadable bytes, those may have been a promise. The
-// records are kept, and the metadata is reported as damaged.
+// If the sync marker is lost, and the log ends with unreadable bytes or before the newest snapshot, a promise
+// may be lost too. The records and the snapshots are kept, and the metadata is reported as damaged.
 //
 // Segments of format 6 have no key, so they are never searched: what follows a damaged header there,
 // other than the first, is reported as damaged. Frames that continue the unbroken chain beyond the sync

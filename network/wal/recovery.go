@@ -43,7 +43,8 @@ type replayState struct {
 	lastKind frameKind
 	// torn is true if the last segment is empty, or ends with bytes that are not a complete frame.
 	torn bool
-	// endUnknown is true if those bytes may have been synced frames, because the sync marker is lost.
+	// endUnknown is true if the sync marker is lost, and those bytes or a later snapshot show that the log
+	// may have had more synced frames.
 	endUnknown bool
 	// hasNewDamage is true if recovery has found unreadable data that the log does not yet record
 	// as damaged. The store then continues in a new segment, as it does after a torn write.
@@ -66,7 +67,6 @@ func (s *Store) load() (protocols.Disk, error) {
 	if err != nil {
 		return protocols.Disk{}, err
 	}
-	isEndKnown := markerValid && len(s.segments) > 0
 	state, err := s.replaySegments(marker, markerValid)
 	if err != nil {
 		return protocols.Disk{}, err
@@ -83,7 +83,7 @@ func (s *Store) load() (protocols.Disk, error) {
 			s.reportDamage(fmt.Sprintf(segmentName, first), "is damaged")
 		}
 	}
-	if disk.SnapshotDamaged || !isEndKnown {
+	if disk.SnapshotDamaged || state.endUnknown {
 		if err := s.setSnapshotsAside(state.snapshot); err != nil {
 			return disk, err
 		}
@@ -268,6 +268,11 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 	// The label file names the owner too, so a damaged first frame does not cost the whole log.
 	state.ownerKnown = state.ownerKnown || state.first != 0
 	state.endUnknown = hasTornEnd && !markerValid
+	if !state.endUnknown && (!markerValid || len(s.segments) == 0) {
+		if state.endUnknown, err = s.hasSnapshotAfter(state.snapshot); err != nil {
+			return nil, err
+		}
+	}
 	switch {
 	case !state.ownerKnown && (syncedSequence > 0 || state.endUnknown):
 		return s.discardLog(syncedSequence)
@@ -293,6 +298,15 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 		}
 	}
 	return state, s.removeEmptySegments(state)
+}
+
+// hasSnapshotAfter reports whether the folder has a snapshot, even one that an interrupted start has set aside,
+// that is newer than the one to which pointer refers. pointer is nil if the log names none.
+func (s *Store) hasSnapshotAfter(pointer []byte) (bool, error) {
+	names, err := s.fs.List(s.dir)
+	current, _ := decodePointer(pointer)
+	numbers := slices.Concat(numbersAmong(names, snapshotName), numbersAmong(names, snapshotName+damagedSuffix))
+	return slices.ContainsFunc(numbers, func(number uint64) bool { return number > current.file }), err
 }
 
 // lastSyncedSequence returns the number of the last frame whose loss counts as damage. That is the

@@ -169,7 +169,9 @@ func TestStartKeepsASnapshotThatALostLogMayHavePointedTo(t *testing.T) {
 			loseEnd(f, path, end)
 			f.createEmpty("/node/sync-marker")
 			for range 2 {
-				f.open()
+				if disk := f.open(); !disk.MetaDamaged {
+					f.t.Errorf("%s: the node would go on from %+v, and begin another history than its snapshot's", name, disk)
+				}
 				f.close()
 			}
 			readings, err := f.readings()

@@ -182,16 +182,6 @@ func TestSalvagedDiskHasTheEpochOfItsRecords(t *testing.T) {
 	}
 }
 
-func TestSalvagedSnapshotMustLieOnTheLog(t *testing.T) {
-	for counter, isRefused := range map[uint32]bool{39: true, 40: false} {
-		disk := diskOf(3, 3, txn(2, counter), txn(3, 1))
-		disk.Snapshot, disk.Salvaged = diskWithLargeSnapshot(1).Snapshot, true // It ends with 2.40.
-		if p := newNodeDriver(t, 1, disk, nil); p.node.Halted != isRefused {
-			t.Errorf("epoch 2 ends with transaction %d; halted: %t", counter, p.node.Halted)
-		}
-	}
-}
-
 // TestRejoinWithWritesInFlight checks that a follower can rejoin the same leader in the same epoch
 // while the transactions that it must truncate are still being written.
 func TestRejoinWithWritesInFlight(t *testing.T) {

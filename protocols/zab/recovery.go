@@ -38,9 +38,6 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	n.Incarnation, n.LastZxidBeforeDamage = meta.Incarnation, meta.LastZxidBeforeDamage
 	n.SavedSnapshot, _ = disk.Snapshot.(Snapshot)
 	if disk.Salvaged {
-		if bypasses(disk.Log, n.SavedSnapshot.Zxid) {
-			return "the snapshot belongs to another history than the log"
-		}
 		n.inferEpochs(disk.Log)
 	}
 	n.activateConfiguration(n.SavedSnapshot.Configuration, out)
@@ -66,17 +63,6 @@ func (n *Node) loadDisk(disk protocols.Disk, out *protocols.Effects) string {
 	}
 	n.SavedSnapshot.State = nil
 	return why
-}
-
-// bypasses reports whether two consecutive records lie on either side of the zxid. A node that has lost the
-// end of its log may have gone on from an earlier state than its snapshot's.
-func bypasses(records []protocols.Record, zxid Zxid) bool {
-	for i := 1; i < len(records); i++ {
-		if records[i-1] != nil && records[i] != nil && zxidOfRecord(records[i-1]) < zxid && zxid < zxidOfRecord(records[i]) {
-			return true
-		}
-	}
-	return false
 }
 
 // inferEpochs raises the epochs to those of the saved snapshot and of the given records. An operator ranks

@@ -19,8 +19,8 @@ func newClusterSalvage(a *app) *cobra.Command {
 		Long: "Salvage reads the folders of a stopped server, including the files named *.damaged, and writes all\n" +
 			"that is readable to a new backup. It changes no data in those folders.\n\n" +
 			"You need it only if most servers cannot start. Otherwise move the damaged folder away, and the server\n" +
-			"gets all data from the others. A damaged folder cannot get its vote back, because it may have lost\n" +
-			"promises.\n\n" +
+			"gets all data from the others. A folder with damaged metadata cannot get its vote back, because it may\n" +
+			"have lost promises.\n\n" +
 			"Salvage every server. Take the file with the highest epoch, and among several the one with the\n" +
 			"highest revision: both are printed. Restore it into a new cluster, and never start the old folders\n" +
 			"again. As with `cluster backup --local`, the file may have writes that were still in progress. The\n" +
