@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"quorumlab/network/internal/socketio"
 )
 
 // connectionList is a bounded set of connections, ordered from the first to be evicted to the last.
@@ -169,7 +171,9 @@ func (l *LimitedListener) Accept() (net.Conn, error) {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, time.Second) {
 		conn, err := l.Listener.Accept()
 		if err == nil {
-			return &limitedConn{Conn: conn, open: &l.open, element: l.open.add(conn, l.maxConnections), maxProtected: l.maxConnections / 2}, nil
+			socket, _ := findLayer[*net.TCPConn](conn)
+			c := discardingConn{conn, socketio.LimitSendQueue(socket)}
+			return &limitedConn{discardingConn: c, open: &l.open, element: l.open.add(c, l.maxConnections), maxProtected: l.maxConnections / 2}, nil
 		} else if errors.Is(err, net.ErrClosed) {
 			return nil, err
 		}
@@ -177,15 +181,29 @@ func (l *LimitedListener) Accept() (net.Conn, error) {
 	}
 }
 
+// discardingConn is a connection that leaves nothing in the kernel's memory when it is closed.
+type discardingConn struct {
+	net.Conn
+	sendQueue socketio.SendQueue
+}
+
+// Close implements net.Conn.
+func (c discardingConn) Close() error {
+	c.sendQueue.DiscardBacklog()
+	return c.Conn.Close()
+}
+
 // limitedConn is a connection from a listener that limits how many are open. At the limit, the
 // listener closes the connection that has been silent for the longest time. Whenever a limitedConn
 // receives data, it moves itself to the end of the listener's list of candidates for closing.
 type limitedConn struct {
-	net.Conn
+	discardingConn
 	open    *connectionList
 	element *list.Element
 	// maxProtected is how many of the listener's connections Protect may exempt from eviction.
 	maxProtected int
+	// isDraining is true once Close has found a backlog.
+	isDraining atomic.Bool
 }
 
 // Protect keeps a LimitListener from closing conn to make room, unless half of its connections are
@@ -214,6 +232,8 @@ func findLayer[C net.Conn](conn net.Conn) (layer C, ok bool) {
 		return findLayer[C](c.Conn)
 	case *limitedConn:
 		return findLayer[C](c.Conn)
+	case *throttledConn:
+		return findLayer[C](c.Conn)
 	}
 	return layer, false
 }
@@ -230,10 +250,25 @@ func (c *limitedConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Close implements net.Conn.
+// Close implements net.Conn. A connection whose last bytes are still to be sent keeps its place for a
+// few seconds, but Close does not wait for that.
 func (c *limitedConn) Close() error {
+	if !c.sendQueue.HasBacklog() {
+		return c.release()
+	}
+	if !c.isDraining.Swap(true) {
+		go func() {
+			c.sendQueue.Drain()
+			c.release()
+		}()
+	}
+	return c.SetDeadline(time.Unix(1, 0)) // This ends the calls that are in progress.
+}
+
+// release closes the connection and frees its place.
+func (c *limitedConn) release() error {
 	c.open.remove(c.element)
-	return c.Conn.Close()
+	return c.discardingConn.Close()
 }
 
 // UnifiedListener returns a listener whose clients choose whether they use TLS, which ZooKeeper

@@ -1,4 +1,5 @@
-// Package socketio reads and writes TCP sockets with less work for Go's scheduler.
+// Package socketio reads and writes TCP sockets with less work for Go's scheduler, and limits what
+// the kernel keeps for a receiver that does not read (SendQueue).
 //
 // Package net announces each read and write to the scheduler as a call that may block, although its
 // sockets never do. In a process that was idle, the announcement wakes the runtime's monitor thread,

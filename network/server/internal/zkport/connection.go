@@ -166,7 +166,8 @@ func newConnection(p *Port, conn net.Conn) *connection {
 	}
 	c.progress.L = &c.mu
 	c.readSlot.semaphore, c.multiSlot.semaphore = p.readSlots, p.multiSlots
-	c.socket = &socket{Conn: socketio.Wrap(conn), retryInterval: p.config.Limits.checkInterval()}
+	tcpConn, _ := conn.(*net.TCPConn)
+	c.socket = &socket{Conn: socketio.Wrap(conn), sendQueue: socketio.LimitSendQueue(tcpConn), retryInterval: p.config.Limits.checkInterval()}
 	c.socket.timeout.Store(int64(handshakeTimeout))
 	c.conn = c.socket
 	c.reader = bufio.NewReaderSize(c.conn, 8<<10)
@@ -222,7 +223,9 @@ func (c *connection) run(transport Transport) {
 	}
 	if err == nil {
 		if word := string(first); fourLetterWords[word] != nil {
-			err = c.port.answerWord(c, word)
+			if err = c.port.answerWord(c, word); err == nil {
+				c.socket.sendQueue.Drain()
+			}
 		} else {
 			err = c.handshake()
 		}
@@ -241,6 +244,7 @@ func (c *connection) run(transport Transport) {
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) { // Port.Close has moved the deadline.
 		c.await(func() bool { return len(c.pending) == 0 && c.unsentBytes == 0 })
+		c.socket.sendQueue.Drain()
 		err = errStopped
 	}
 	c.close(err)

@@ -2,6 +2,7 @@ package zkport
 
 import (
 	"net"
+	"slices"
 
 	"quorumlab/network/tcp"
 )
@@ -56,4 +57,9 @@ func (p *Port) Accept(conn net.Conn, transport Transport) error {
 func (p *Port) HoldEncodingBuffer() (release func()) {
 	buffer := <-p.encodingBuffer
 	return func() { p.encodingBuffer <- buffer }
+}
+
+// HasStalledClient reports whether a write to some client is blocked.
+func (p *Port) HasStalledClient() bool {
+	return slices.ContainsFunc(p.connections(), func(c *connection) bool { return c.socket.stalledSince.Load() != nil })
 }

@@ -223,8 +223,11 @@ func (c *connection) writeLoop() error {
 		c.mu.Unlock()
 		c.port.stats.count(0, out, now) // The statistics are current before the client sees the response.
 		c.audit(out, nil)
-		if last, err := w.writeBatch(out); last || err != nil {
+		if last, err := w.writeBatch(out); err != nil {
 			return err
+		} else if last {
+			c.socket.sendQueue.Drain()
+			return nil
 		}
 		if clear(out); cap(out) > maxReusedMessages {
 			out = nil

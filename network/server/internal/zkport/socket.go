@@ -15,8 +15,9 @@ import (
 // because TLS cannot continue a write that has timed out.
 type socket struct {
 	net.Conn
-	// retryInterval is how often a blocked write is retried. The kernel wakes a writer only when a
-	// third of the send buffer is free, so only a retry notices the progress of a slow reader.
+	sendQueue socketio.SendQueue
+	// retryInterval is how often a blocked write is retried. The kernel wakes a writer only when
+	// much of the send buffer is free, so only a retry notices the progress of a slow reader.
 	retryInterval time.Duration
 	// timeout is how long the client may accept no bytes, as a time.Duration.
 	timeout atomic.Int64
@@ -51,6 +52,12 @@ func (s *socket) Write(bytes []byte) (written int, err error) {
 			return written, newDropError(reasonNotReading, "it accepted no bytes for "+timeout.String())
 		}
 	}
+}
+
+// Close closes the connection, and discards what the client has not made room for.
+func (s *socket) Close() error {
+	s.sendQueue.DiscardBacklog()
+	return s.Conn.Close()
 }
 
 // stalledFor returns for how long the client has accepted none of the bytes that wait for it.

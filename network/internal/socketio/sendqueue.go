@@ -1,0 +1,45 @@
+package socketio
+
+import (
+	"net"
+	"time"
+)
+
+const (
+	// maxUnsentBytes is about how much a write may leave in the kernel beyond what the receiver has room for.
+	// The default is several megabytes.
+	maxUnsentBytes = 128 << 10
+	// drainTimeout is how long a receiver may take to get the last bytes of a connection.
+	drainTimeout = 10 * time.Second
+)
+
+// SendQueue is what the kernel has yet to deliver on a TCP connection. After an ordinary Close it stays in
+// memory for minutes, where no limit on connections counts it. The zero value is always empty.
+type SendQueue struct{ socket *net.TCPConn }
+
+// LimitSendQueue keeps the send queue of socket short, and returns it. socket may be nil.
+func LimitSendQueue(socket *net.TCPConn) SendQueue {
+	if socket != nil {
+		limitUnsent(socket, maxUnsentBytes)
+	}
+	return SendQueue{socket}
+}
+
+// HasBacklog reports whether the queue holds more than a few packets that are on their way.
+func (q SendQueue) HasBacklog() bool { return q.socket != nil && hasBacklog(q.socket) }
+
+// Drain waits until there is no backlog or the connection is closed, but for at most ten seconds.
+func (q SendQueue) Drain() {
+	deadline := time.Now().Add(drainTimeout)
+	// The kernel has no event for an empty queue.
+	for pause := time.Millisecond; q.HasBacklog() && time.Now().Before(deadline); pause = min(2*pause, 50*time.Millisecond) {
+		time.Sleep(pause)
+	}
+}
+
+// DiscardBacklog makes Close reset the connection if there is a backlog, which frees its memory.
+func (q SendQueue) DiscardBacklog() {
+	if q.HasBacklog() {
+		q.socket.SetLinger(0)
+	}
+}
