@@ -69,6 +69,9 @@
 // is reported. A log that has lost complete frames at its end, together with its sync marker, looks
 // like an older copy of the disk, which is left to package bootstrap.
 //
+// The sync marker is itself synced only at a start and with each new snapshot. If the disk loses synced frames
+// in a power failure, those since then may go unnoticed in the same way.
+//
 // If the sync marker is lost, and the log ends with unreadable bytes or before the newest snapshot, a promise
 // may be lost too. The records and the snapshots are kept, and the metadata is reported as damaged.
 //

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -180,6 +182,25 @@ func TestStartKeepsASnapshotThatALostLogMayHavePointedTo(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The disk loses synced frames in a power failure, so the marker must be on the disk by then.
+func TestStartKeepsASnapshotWhosePointerALyingDiskHasLost(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 1 << 20
+		f.open()
+		f.persist(appendRecord(1))
+		path := slices.Max(f.segmentPaths())
+		end := len(bytes.TrimRight(f.readFile(path), "\x00"))
+		f.persist(protocols.SaveSnapshot{Snapshot: Entry{Number: 7}, Before: 2})
+		crashed := f.memory.CrashClone(vfs.CrashCloneCfg{})
+		f.close()
+		f.memory, f.files.FS = crashed, inMemory{crashed}
+		f.overwrite(path, end, make([]byte, 1000))
+		if disk := f.open(); !disk.SnapshotDamaged || len(paths(f.memory, "snapshot-")) != 1 {
+			f.t.Errorf("the disk is %+v, and the snapshots are %v", disk, paths(f.memory, "snapshot-"))
+		}
+	})
 }
 
 // A start cannot know that the gap held no pointer to a snapshot.

@@ -81,6 +81,8 @@ type Store struct {
 	sequence uint64
 	// syncedSequence is the number of the last frame that is durable.
 	syncedSequence uint64
+	// markedSnapshot is the pointer to the snapshot as of the last sync of the marker.
+	markedSnapshot []byte
 	// bounds is the range of record indices that the log has after the last appended frame.
 	bounds bounds
 	// writes counts the node's writes up to the last appended frame. Peers compare it to detect a

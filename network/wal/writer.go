@@ -276,6 +276,14 @@ func (s *Store) sync() error {
 	if err := s.writeSyncMarker(); err != nil {
 		return err
 	}
+	// After a power failure, an older marker would let a log that has lost this pointer pass for whole,
+	// and the snapshot for an unfinished one.
+	if !bytes.Equal(s.snapshot, s.markedSnapshot) {
+		if err := s.markerFile.Sync(); err != nil {
+			return err
+		}
+		s.markedSnapshot = s.snapshot
+	}
 	s.removeObsoleteFiles()
 	return nil
 }
