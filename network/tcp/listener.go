@@ -172,7 +172,7 @@ func (l *LimitedListener) Accept() (net.Conn, error) {
 		conn, err := l.Listener.Accept()
 		if err == nil {
 			socket, _ := findLayer[*net.TCPConn](conn)
-			c := discardingConn{conn, socketio.LimitSendQueue(socket)}
+			c := discardingConn{conn, socketio.LimitQueues(socket)}
 			return &limitedConn{discardingConn: c, open: &l.open, element: l.open.add(c, l.maxConnections), maxProtected: l.maxConnections / 2}, nil
 		} else if errors.Is(err, net.ErrClosed) {
 			return nil, err
@@ -251,7 +251,7 @@ func (c *limitedConn) Read(b []byte) (int, error) {
 }
 
 // Close implements net.Conn. A connection whose last bytes are still to be sent keeps its place for a
-// few seconds, but Close does not wait for that.
+// while, but Close does not wait for that.
 func (c *limitedConn) Close() error {
 	if !c.sendQueue.HasBacklog() {
 		return c.release()

@@ -2,12 +2,10 @@ package socketio
 
 import (
 	"net"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
-
-// initialWindow is the number of segments that TCP sends before the first acknowledgement (RFC 6928).
-const initialWindow = 10
 
 // control calls use with the socket's descriptor, unless that is closed.
 func control(socket *net.TCPConn, use func(descriptor int)) {
@@ -20,10 +18,17 @@ func limitUnsent(socket *net.TCPConn, bytes int) {
 	control(socket, func(descriptor int) { unix.SetsockoptInt(descriptor, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) })
 }
 
+func limitRetransmission(socket *net.TCPConn, timeout time.Duration) {
+	control(socket, func(descriptor int) {
+		unix.SetsockoptInt(descriptor, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
+	})
+}
+
 func hasBacklog(socket *net.TCPConn) (has bool) {
 	control(socket, func(descriptor int) {
 		info, err := unix.GetsockoptTCPInfo(descriptor, unix.IPPROTO_TCP, unix.TCP_INFO)
-		has = err == nil && info.State != unix.BPF_TCP_CLOSE && (info.Notsent_bytes > 0 || info.Unacked > initialWindow)
+		queued, _ := unix.IoctlGetUint32(descriptor, unix.SIOCOUTQ) // This stays as it was after a reset.
+		has = err == nil && info.State != unix.BPF_TCP_CLOSE && (info.Notsent_bytes > 0 || queued > maxLingeringBytes)
 	})
 	return has
 }

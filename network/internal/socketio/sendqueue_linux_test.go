@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // fillSendQueue writes to a connection whose receiver does not read, until a write would block, and returns
@@ -31,7 +33,7 @@ func fillSendQueue(t *testing.T, near *net.TCPConn) (written int) {
 func TestUnreadBytesDoNotOutliveTheirConnection(t *testing.T) {
 	near, far := connectedPair(t)
 	far.SetReadBuffer(64 << 10)
-	queue := LimitSendQueue(near)
+	queue := LimitQueues(near)
 	if written := fillSendQueue(t, near); written > 4*maxUnsentBytes || !queue.HasBacklog() {
 		t.Errorf("the kernel has taken %d bytes; there is a backlog: %t", written, queue.HasBacklog())
 	}
@@ -42,9 +44,29 @@ func TestUnreadBytesDoNotOutliveTheirConnection(t *testing.T) {
 	}
 }
 
+// On loopback, a few segments hold hundreds of kilobytes.
+func TestUnacknowledgedBytesAreABacklog(t *testing.T) {
+	near, far := connectedPair(t)
+	control(far, func(descriptor int) {
+		dropAll := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
+		if err := unix.SetsockoptSockFprog(descriptor, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &dropAll); err != nil {
+			t.Skip("this system has no socket filters:", err)
+		}
+	})
+	queue := LimitQueues(near)
+	near.Write(make([]byte, maxLingeringBytes))
+	if queue.HasBacklog() {
+		t.Error("an ordinary last answer counts as a backlog")
+	}
+	near.Write([]byte{0})
+	if !queue.HasBacklog() {
+		t.Error("there is no backlog")
+	}
+}
+
 func TestDrainedConnectionEndsInOrder(t *testing.T) {
 	near, far := connectedPair(t)
-	queue := LimitSendQueue(near)
+	queue := LimitQueues(near)
 	written := fillSendQueue(t, near)
 	go func() {
 		queue.Drain()
@@ -58,7 +80,7 @@ func TestDrainedConnectionEndsInOrder(t *testing.T) {
 
 func TestDrainEndsWithTheConnection(t *testing.T) {
 	near, far := connectedPair(t)
-	queue := LimitSendQueue(near)
+	queue := LimitQueues(near)
 	fillSendQueue(t, near)
 	far.Close()
 	began := time.Now()

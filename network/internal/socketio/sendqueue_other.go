@@ -2,10 +2,15 @@
 
 package socketio
 
-import "net"
+import (
+	"net"
+	"time"
+)
 
 // Only Linux tells how much of a send queue is unsent.
 
 func limitUnsent(*net.TCPConn, int) {}
+
+func limitRetransmission(*net.TCPConn, time.Duration) {}
 
 func hasBacklog(*net.TCPConn) bool { return false }

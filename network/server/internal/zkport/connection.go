@@ -167,7 +167,7 @@ func newConnection(p *Port, conn net.Conn) *connection {
 	c.progress.L = &c.mu
 	c.readSlot.semaphore, c.multiSlot.semaphore = p.readSlots, p.multiSlots
 	tcpConn, _ := conn.(*net.TCPConn)
-	c.socket = &socket{Conn: socketio.Wrap(conn), sendQueue: socketio.LimitSendQueue(tcpConn), retryInterval: p.config.Limits.checkInterval()}
+	c.socket = &socket{Conn: socketio.Wrap(conn), sendQueue: socketio.LimitQueues(tcpConn), retryInterval: p.config.Limits.checkInterval()}
 	c.socket.timeout.Store(int64(handshakeTimeout))
 	c.conn = c.socket
 	c.reader = bufio.NewReaderSize(c.conn, 8<<10)
