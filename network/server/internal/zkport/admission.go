@@ -267,7 +267,7 @@ func (c *connection) Admit(priority tcp.Priority) bool {
 func (c *connection) mayExecute(r *pendingRequest, priority tcp.Priority) bool {
 	p := c.port
 	switch {
-	case c.unsentBytes > p.config.Limits.Unsent:
+	case c.isEnded, c.unsentBytes > p.config.Limits.Unsent:
 		return false
 	case c.admitted > 0 && r.hasUnboundedAnswer():
 		// Behind a write, the node would execute it in the step that commits the write, together with
@@ -310,18 +310,19 @@ func (c *connection) hasRoom() bool {
 }
 
 // awaitRoom applies backpressure to a ZooKeeper client. It blocks until the client's queue of
-// requests has room for more, or the connection is closed.
+// requests has room for more, and reports false if the connection is ended or closed instead.
 //
 // To bound memory, a connection needs one of a few permits to read a large request. If this
 // connection holds permits, awaitRoom releases them after the wait.
-func (c *connection) awaitRoom() {
+func (c *connection) awaitRoom() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !c.hasRoom() && !c.isClosed() {
+	for !c.hasRoom() && !c.isEnded && !c.isClosed() {
 		c.progress.Wait()
 	}
 	c.readSlot.release()
 	c.multiSlot.release()
+	return !c.isEnded && !c.isClosed()
 }
 
 // slot is a connection's claim on one of a semaphore's few permits. The connection's mu guards it.

@@ -2,6 +2,7 @@ package zkport
 
 import (
 	"bufio"
+	"cmp"
 	"container/list"
 	"crypto/rand"
 	"crypto/tls"
@@ -106,6 +107,10 @@ type connection struct {
 	// lastDataAddress is the address of the znode data that was queued last. A pointer would keep the data in
 	// memory. Equal Stats would prove nothing, since the tree copies some data, and two znodes may have the same.
 	lastDataAddress uintptr
+	// isEnded is true once the node has ended the connection, and abandoned holds the audited requests that
+	// it had then yet to answer.
+	isEnded   bool
+	abandoned []pendingRequest
 	// released is true once the connection is closed and no longer counts against the limits that
 	// all clients share.
 	released bool
@@ -250,7 +255,7 @@ func (c *connection) run(transport Transport) {
 	c.close(err)
 	writer.Wait()
 	c.mu.Lock()
-	out, unanswered := c.out, c.pending
+	out, unanswered := c.out, slices.Concat(c.abandoned, c.pending)
 	for c.admitted > 0 {
 		c.popAnswered()
 	}
@@ -386,7 +391,7 @@ func (c *connection) readLoop() error {
 	c.await(func() bool { return len(c.pending) == 0 })
 	var calls []protocols.Message
 	var requests []pendingRequest
-	for c.awaitRoom(); !c.isClosed(); c.awaitRoom() {
+	for c.awaitRoom() {
 		calls, requests = calls[:0], requests[:0]
 		bytes, now := 0, time.Time{}
 		for len(calls) == 0 || len(calls) < maxQueuedRequests && bytes <= maxSmallRequestBytes && jute.HasPacket(c.reader) {
@@ -431,7 +436,8 @@ func (c *connection) readLoop() error {
 		clear(calls)
 		clear(requests)
 	}
-	return errConnectionClosed
+	_, err := io.Copy(io.Discard, c.reader) // This notices when the client leaves, or the port closes.
+	return cmp.Or(err, io.EOF)
 }
 
 // authenticate returns the identities that a client's authentication request proves, or none if it

@@ -318,3 +318,21 @@ func TestFewLongMultisAreDecoded(t *testing.T) {
 		wantEqual(t, "executed multis", len(s.node.asked), 1)
 	})
 }
+
+// The node answers nothing more, and the client can keep the socket open by reading slowly.
+func TestEndedConnectionHoldsNoSharedLimit(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{}, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(time.Hour)
+		c.send(list(1), setData(2, 20<<10))
+		wantEqual(t, "requests in flight", s.port.Usage().InFlight, 1)
+		s.node.mu.Lock()
+		s.node.held = []protocols.Send{{To: 65535, Message: service.CloseConnection{Reason: service.ReasonUnimplemented}}}
+		s.node.mu.Unlock()
+		s.finishWrites()
+		synctest.Wait()
+		c.send(setData(3, 20<<10), setData(4, 20<<10))
+		if u := s.port.Usage(); u.Connections != 1 || u.InFlight != 0 || u.LargeBytes != 0 || u.ReadSlots != 0 {
+			t.Errorf("the usage is %+v", u)
+		}
+	})
+}

@@ -56,11 +56,26 @@ func (c *connection) Send(message protocols.Message) bool {
 		}
 	case zookeeper.CloseConnection:
 		c.closeReason = m.Reason
+		c.abandonRequests()
 	}
 	if size := c.enqueue(r); size > flushBytes {
 		c.link.Charge(time.Duration(size) * writeTimePerByte)
 	}
 	return len(c.out) == 1
+}
+
+// abandonRequests is called when the node has ended the connection, and so will answer nothing more. The client
+// decides when the socket closes, and until then its requests must not count against the limits that all
+// clients share. The caller holds c.mu.
+func (c *connection) abandonRequests() {
+	c.isEnded = true
+	for c.admitted > 0 {
+		if request := c.popAnswered(); request.audited != nil {
+			c.abandoned = append(c.abandoned, *request)
+			c.chargeMemory(request.bytes)
+		}
+	}
+	c.progress.Signal()
 }
 
 // enqueue queues a message to be written to the ZooKeeper client, and returns the message's
