@@ -68,3 +68,16 @@ func TestPrivateFileInheritsNothing(t *testing.T) {
 		}
 	}
 }
+
+// A scheduled backup may begin before the previous one has ended.
+func TestOverlappingReplacementsDoNotMix(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "backup")
+	err := ReplacePrivateFile(name, func(w io.Writer) error {
+		ReplacePrivateFile(name, func(io.Writer) error { return errors.New("the later one fails") })
+		_, err := io.WriteString(w, "whole")
+		return err
+	})
+	if kept, _ := os.ReadFile(name); err != nil || string(kept) != "whole" {
+		t.Errorf("the file holds %q: %v", kept, err)
+	}
+}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"crypto/rand"
 	"cmp"
 	"errors"
 	"fmt"
@@ -97,8 +98,7 @@ func replaceRegularFile(name string, mode fs.FileMode, write func(io.Writer) err
 	if err := CheckWritable(name); err != nil {
 		return err
 	}
-	temporary := name + ".new"
-	os.Remove(temporary) // One that exists may be open to other users. If it stays, the next call fails.
+	temporary := name + "." + rand.Text()[:8] + ".new" // Another process may be replacing the same file.
 	file, err := os.OpenFile(temporary, os.O_RDWR|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return FileError(temporary, err)
