@@ -36,6 +36,7 @@ func TestClientsAreRejectedUntilABackupIsRestored(t *testing.T) {
 		s.start().wantSession(false)
 		s.want("GET /readyz", "503")
 		s.want("GET /backup", "409") // It would be empty, and might replace the backup that is awaited.
+		s.want("GET /backup?local=yes", "409")
 		var backup strings.Builder
 		c.must(adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1}, tree.New()))
 		c.wantText(s.call("PUT /backup", backup.String()), "200 OK")

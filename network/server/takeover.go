@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -100,6 +101,11 @@ func (s *server) planTakeover(plan *startPlan) error {
 	if found.Newest < 0 {
 		return nil
 	}
+	for _, folder := range slices.Compact([]string{snapshots, logs}) {
+		if isOpenToAll(folder) && isOpenToAll(filepath.Dir(folder)) {
+			s.log.Warn("other users have access to ZooKeeper's data", "hint", "chmod 700 "+folder)
+		}
+	}
 	if plan.hasLog {
 		before := foundFiles{Newest: -1}
 		text, _ := os.ReadFile(s.foundFilesPath())
@@ -119,6 +125,12 @@ func (s *server) planTakeover(plan *startPlan) error {
 		return c.ErrorAt("$.data", "choose another folder, or the protocol zookeeper", "%s holds ZooKeeper's data, which the protocol %s cannot take over", snapshots, c.Protocol)
 	}
 	return s.readCopy(plan, snapshots, logs)
+}
+
+// isOpenToAll reports whether every user may enter the folder.
+func isOpenToAll(folder string) bool {
+	info, err := os.Stat(folder)
+	return err == nil && info.Mode().Perm()&0o001 != 0
 }
 
 // readCopy reads ZooKeeper's data from the given folders into plan.takeover, unless ZooKeeper may change it.

@@ -36,12 +36,12 @@ func (s *Service) serveBackup(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t, ok := machine.(*tree.Tree); ok && !local {
-		if header.PartlyRestored {
+	if t, ok := machine.(*tree.Tree); ok {
+		if header.PartlyRestored && !local {
 			return nil, adminapi.NewError(protocols.Conflict, "the cluster has only a part of the backup that was restored last", "complete that restore first")
 		}
 		// A scheduled job would replace the last good backup with an empty one.
-		if t.CanLoad() && s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
+		if t.CanLoad() && !header.PartlyRestored && s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
 			return nil, adminapi.NewError(protocols.Conflict, "the cluster is empty, and waits for a backup or for ZooKeeper's data", "complete the restore or the migration first")
 		}
 	}
