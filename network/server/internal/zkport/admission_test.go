@@ -50,7 +50,9 @@ func TestAdmitAtEachLimit(t *testing.T) {
 		inFlight, largeBytes, output int64
 		want                         bool
 	}{
-		"within all limits":            {bytes: large, admitted: 1, unsent: limit, inFlight: limit - 1, largeBytes: maxLargeInFlightBytes - 1, output: limit - 1, want: true},
+		"within all limits":            {bytes: large, admitted: 1, unsent: limit, inFlight: limit - 1, largeBytes: maxPipelinedBytes - large, output: limit - 1, want: true},
+		"first large request":          {bytes: large, largeBytes: maxLargeInFlightBytes - 1, want: true},
+		"too much in a pipeline":       {bytes: large, admitted: 1, largeBytes: maxPipelinedBytes - large + 1},
 		"only request at all limits":   {inFlight: limit, largeBytes: maxLargeInFlightBytes, output: limit, want: true},
 		"too much unsent":              {unsent: limit + 1},
 		"too many requests":            {admitted: 1, inFlight: limit},

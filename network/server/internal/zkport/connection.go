@@ -379,8 +379,11 @@ func (c *connection) readPacket(pooled *[]byte) ([]byte, error) {
 		*pooled = c.port.packetBuffers.Get()
 	}
 	packet, err := jute.ReadPacketInto(c.reader, pooled, limit)
-	if err == nil && length > maxShortMultiBytes && jute.IsMulti(packet) && !c.acquire(&c.multiSlot) {
-		return nil, errConnectionClosed
+	if err == nil && length > maxShortMultiBytes && jute.IsMulti(packet) {
+		c.awaitSmallRequests()
+		if !c.acquire(&c.multiSlot) {
+			return nil, errConnectionClosed
+		}
 	}
 	return packet, err
 }

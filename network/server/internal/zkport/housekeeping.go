@@ -77,7 +77,7 @@ func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 		c.link.DeliverAhead(zookeeper.Backlogged{})
 	}
 	isSending := !hasQueued && !c.awaitsSlot.Load()
-	if c.readSlot.isHeldFor(readSlotTimeout, now) && (isSending || c.unsentBytes > 0 || c.port.output.isAwaitedBy(c)) {
+	if c.readSlot.isHeldFor(readSlotTimeout, now) && (isSending || c.unsentBytes > 0 || c.waitsForOwnRequests() || c.port.output.isAwaitedBy(c)) {
 		c.readSlot.release()
 	}
 	return isBacklogged

@@ -72,7 +72,7 @@ func (c *connection) abandonRequests() {
 	for c.admitted > 0 {
 		if request := c.popAnswered(); request.audited != nil {
 			c.abandoned = append(c.abandoned, *request)
-			c.chargeMemory(request.bytes)
+			c.chargeMemory(request.bytes + decodedBytes(request.audited))
 		}
 	}
 	c.progress.Signal()
