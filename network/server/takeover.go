@@ -102,7 +102,7 @@ func (s *server) planTakeover(plan *startPlan) error {
 		return nil
 	}
 	for _, folder := range slices.Compact([]string{snapshots, logs}) {
-		if isOpenToAll(folder) && isOpenToAll(filepath.Dir(folder)) {
+		if isOpenToOthers(folder) && isOpenToOthers(filepath.Dir(folder)) {
 			s.log.Warn("other users have access to ZooKeeper's data", "hint", "chmod 700 "+folder)
 		}
 	}
@@ -127,10 +127,10 @@ func (s *server) planTakeover(plan *startPlan) error {
 	return s.readCopy(plan, snapshots, logs)
 }
 
-// isOpenToAll reports whether every user may enter the folder.
-func isOpenToAll(folder string) bool {
+// isOpenToOthers reports whether other users than its owner may enter the folder.
+func isOpenToOthers(folder string) bool {
 	info, err := os.Stat(folder)
-	return err == nil && info.Mode().Perm()&0o001 != 0
+	return err == nil && info.Mode().Perm()&0o011 != 0
 }
 
 // readCopy reads ZooKeeper's data from the given folders into plan.takeover, unless ZooKeeper may change it.

@@ -32,6 +32,7 @@ func (s *Service) serveBackup(r *request) (any, error) {
 		}
 	}
 	r.setReadDeadline(time.Time{})
+	awaitsRestore := s.config.AwaitsRestore != nil && s.config.AwaitsRestore() // The restore may end after the copy.
 	header, machine, err := s.copyState(r, local)
 	if err != nil {
 		return nil, err
@@ -41,7 +42,7 @@ func (s *Service) serveBackup(r *request) (any, error) {
 			return nil, adminapi.NewError(protocols.Conflict, "the cluster has only a part of the backup that was restored last", "complete that restore first")
 		}
 		// A scheduled job would replace the last good backup with an empty one.
-		if t.CanLoad() && !header.PartlyRestored && s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
+		if t.CanLoad() && !header.PartlyRestored && awaitsRestore {
 			return nil, adminapi.NewError(protocols.Conflict, "the cluster is empty, and waits for a backup or for ZooKeeper's data", "complete the restore or the migration first")
 		}
 	}

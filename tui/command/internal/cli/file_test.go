@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 )
 
 // ReplaceFile follows a symbolic link, keeps the permissions, and leaves the old contents in place
@@ -79,5 +80,22 @@ func TestOverlappingReplacementsDoNotMix(t *testing.T) {
 	})
 	if kept, _ := os.ReadFile(name); err != nil || string(kept) != "whole" {
 		t.Errorf("the file holds %q: %v", kept, err)
+	}
+}
+
+func TestOnlyAbandonedTemporaryFilesAreRemoved(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "backup")
+	for suffix, test := range map[string]struct {
+		age    time.Duration
+		isKept bool
+	}{".ABCDEFGH.new": {time.Hour, false}, ".ABCDEFG2.new": {time.Minute, true}, ".new": {time.Hour, true}} {
+		changed := time.Now().Add(-test.age)
+		err := errors.Join(os.WriteFile(name+suffix, nil, 0o600), os.Chtimes(name+suffix, changed, changed))
+		if err = errors.Join(err, ReplacePrivateFile(name, func(io.Writer) error { return nil })); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(name + suffix); (err == nil) != test.isKept {
+			t.Errorf("backup%s: %v", suffix, err)
+		}
 	}
 }

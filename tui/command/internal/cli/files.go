@@ -1,16 +1,18 @@
 package cli
 
 import (
-	"crypto/rand"
 	"cmp"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
+	"time"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
@@ -98,6 +100,7 @@ func replaceRegularFile(name string, mode fs.FileMode, write func(io.Writer) err
 	if err := CheckWritable(name); err != nil {
 		return err
 	}
+	removeAbandonedFiles(name)
 	temporary := name + "." + rand.Text()[:8] + ".new" // Another process may be replacing the same file.
 	file, err := os.OpenFile(temporary, os.O_RDWR|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
@@ -117,6 +120,20 @@ func replaceRegularFile(name string, mode fs.FileMode, write func(io.Writer) err
 		}
 	}
 	return nil
+}
+
+// removeAbandonedFiles removes the temporary files that killed processes have left beside name. One that
+// has changed in the last ten minutes may still be in use.
+func removeAbandonedFiles(name string) {
+	temporary := regexp.MustCompile(`^\.[A-Z2-7]{8}\.new$`)
+	entries, _ := os.ReadDir(filepath.Dir(name))
+	for _, entry := range entries {
+		if suffix, isRelated := strings.CutPrefix(entry.Name(), filepath.Base(name)); isRelated && temporary.MatchString(suffix) {
+			if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > 10*time.Minute {
+				os.Remove(name + suffix)
+			}
+		}
+	}
 }
 
 // IsRegularFile reports whether name is a regular file or does not exist yet, so that it can safely

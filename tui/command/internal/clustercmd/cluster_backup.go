@@ -45,7 +45,7 @@ func newClusterBackup(a *app) *cobra.Command {
 			"  (umask 077; curl -f --user ops http://10.0.0.1:4301/backup > monday.jsonl)",
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
-	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
+	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists, unless the new backup is incomplete")
 	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
 		if args[0] == "-" {
 			return cli.UsageError("use /dev/stdout, or ./- for a file of that name", "backup does not take - for the standard output")
@@ -89,8 +89,12 @@ func holdsData(name string) bool {
 func (a *app) saveBackup(from io.Reader, name string) error {
 	var header adminapi.BackupHeader
 	var count int
+	isReplacement := holdsData(name)
 	if err := cli.ReplacePrivateFile(name, func(w io.Writer) (err error) {
 		header, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
+		if warning := incompleteWarning(header); err == nil && warning != "" && isReplacement {
+			return cli.UsageError("name another file", "%s is not replaced, because %s", name, warning)
+		}
 		return err
 	}); err != nil {
 		return err

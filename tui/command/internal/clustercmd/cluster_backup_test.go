@@ -259,3 +259,16 @@ func TestUpWithoutOneFolder(t *testing.T) {
 		t.Errorf("k is %q", got)
 	}
 }
+
+func TestIncompleteBackupReplacesNoFile(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "backup")
+	var backup bytes.Buffer
+	err := adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1, Local: true, Damaged: true}, kv.NewJournal())
+	if err = errors.Join(err, os.WriteFile(name, []byte("good"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	err = new(app).saveBackup(&backup, name)
+	if kept, _ := os.ReadFile(name); err == nil || string(kept) != "good" {
+		t.Errorf("the file holds %q: %v", kept, err)
+	}
+}
