@@ -32,16 +32,16 @@ const (
 	// replicated in order, so a small write waits for all of these. A few batches suffice to keep
 	// the disk busy.
 	maxLargeInFlightBytes = 4 << 20
-	// maxPipelinedBytes is the part of that which connections with requests in flight may fill. A request may
-	// wait for minutes behind its own connection's expensive ones.
-	maxPipelinedBytes = maxLargeInFlightBytes - 512<<10
+	// reservedLargeBytes is the part of that limit which is left to connections without requests in flight. A
+	// request may wait for minutes behind its own connection's expensive ones.
+	reservedLargeBytes = 512 << 10
 	// minReadSlots is the minimum number of large client requests that the server can hold in
 	// memory while they wait for the node, however low its memory limit is.
 	minReadSlots = 4
 	// readSlotTimeout keeps a slow client from blocking the large requests of others. To bound
 	// memory, a connection needs one of a few permits to read a large request. It loses the permit
 	// after this time if the client is still sending the request or is not reading its responses, or if
-	// the request waits for memory that slow clients hold, or behind the client's own small ones.
+	// the request waits for memory that slow clients hold, or for the client's earlier requests.
 	readSlotTimeout = time.Second
 	// A multi with a packet of more than maxShortMultiBytes may take megabytes once it is decoded. At most
 	// maxDecodedMultis of them wait for the node in that form, and the others as packets.
@@ -278,7 +278,7 @@ func (c *connection) mayExecute(r *pendingRequest, priority tcp.Priority) bool {
 		return false
 	case c.admitted > 0 && p.inFlight.Load() >= int64(p.config.Limits.Requests):
 		return false
-	case c.admitted > 0 && r.isLarge() && p.largeInFlight.used.Load()+int64(r.bytes) > maxPipelinedBytes:
+	case c.admitted > 0 && r.isLarge() && p.largeInFlight.used.Load()+int64(r.bytes) > max(p.largeInFlight.limit-reservedLargeBytes, reservedLargeBytes):
 		return false
 	case r.isLarge() && !p.largeInFlight.admit(c):
 		return false
@@ -330,23 +330,22 @@ func (c *connection) awaitRoom() bool {
 	return !c.isEnded && !c.isClosed()
 }
 
-// awaitSmallRequests blocks while the client has unanswered small requests. Those may be many and expensive,
-// and a long multi must not wait behind them with one of the few permits.
-func (c *connection) awaitSmallRequests() {
+// awaitAnswers blocks while the client has unanswered requests. Those may be many and expensive, and a
+// long multi must not wait behind them with one of the few permits.
+func (c *connection) awaitAnswers() {
 	c.awaitsSlot.Store(true)
 	defer c.awaitsSlot.Store(false)
-	c.await(func() bool {
-		return c.isEnded || !slices.ContainsFunc(c.pending, func(r pendingRequest) bool { return !r.isLarge() })
-	})
+	c.await(func() bool { return c.isEnded || len(c.pending) == 0 })
 }
 
-// waitsForOwnRequests reports whether the client's large request waits for earlier ones whose number no limit
-// on bytes bounds. The caller holds c.mu.
+// waitsForOwnRequests reports whether the client's large request waits for earlier ones, other than
+// for their share of the bytes in flight. The caller holds c.mu.
 func (c *connection) waitsForOwnRequests() bool {
 	if c.admitted == 0 {
 		return false
 	}
-	return !c.pending[0].isLarge() || c.admitted < len(c.pending) && c.pending[c.admitted].hasUnboundedAnswer()
+	isUndecoded := c.admitted == len(c.pending)
+	return isUndecoded || !c.pending[0].isLarge() || c.pending[c.admitted].hasUnboundedAnswer()
 }
 
 // slot is a connection's claim on one of a semaphore's few permits. The connection's mu guards it.

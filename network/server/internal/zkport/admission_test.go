@@ -43,6 +43,7 @@ func TestPriority(t *testing.T) {
 
 func TestAdmitAtEachLimit(t *testing.T) {
 	const limit, large = 10, maxSmallRequestBytes + 1
+	const maxPipelinedBytes = maxLargeInFlightBytes - reservedLargeBytes
 	for name, test := range map[string]struct {
 		op                           tree.Op
 		priority                     tcp.Priority

@@ -380,7 +380,7 @@ func (c *connection) readPacket(pooled *[]byte) ([]byte, error) {
 	}
 	packet, err := jute.ReadPacketInto(c.reader, pooled, limit)
 	if err == nil && length > maxShortMultiBytes && jute.IsMulti(packet) {
-		c.awaitSmallRequests()
+		c.awaitAnswers()
 		if !c.acquire(&c.multiSlot) {
 			return nil, errConnectionClosed
 		}

@@ -340,13 +340,15 @@ func TestEndedConnectionHoldsNoSharedLimit(t *testing.T) {
 // The node holds the first write of each client, as if it were one of many expensive ones.
 func TestRequestsBehindTheirOwnWritesBlockNoOtherClient(t *testing.T) {
 	parts := slices.Repeat([]tree.Operation{{Op: tree.GetData, Path: "/"}}, 5000)
-	for name, later := range map[string][]byte{
-		"large writes": slices.Repeat(setData(2, 900<<10), 5),
-		"a long multi": jute.AppendRequest(nil, &service.Request{Xid: 2, Operation: tree.Operation{Op: tree.MultiRead, Parts: parts}}),
+	multiRead := jute.AppendRequest(nil, &service.Request{Xid: 2, Operation: tree.Operation{Op: tree.MultiRead, Parts: parts}})
+	for name, requests := range map[string][]byte{
+		"large writes":                   slices.Concat(setData(1, 1), slices.Repeat(setData(2, 900<<10), 5)),
+		"a long multi":                   slices.Concat(setData(1, 1), multiRead),
+		"a large write and a long multi": slices.Concat(setData(1, 20<<10), multiRead),
 	} {
-		runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 4 << 20}}, func(t *testing.T, s *fixture) { // There are four read slots.
+		runInVirtualTime(t, zkport.Config{Limits: zkport.Limits{RequestBytes: 2 << 20}}, func(t *testing.T, s *fixture) { // There are four read slots.
 			for range 4 {
-				s.unbuffered(time.Hour).send(call(1, tree.SetData), later)
+				s.unbuffered(time.Hour).send(requests)
 			}
 			advance(2 * time.Second)
 			before := s.port.Usage()

@@ -85,7 +85,7 @@ func holdsData(name string) bool {
 }
 
 // saveBackup verifies a backup while it copies it to the named file, and prints a summary. The
-// error has the exit code 3 if the backup was saved but may be incomplete.
+// error has the exit code 3 if the backup may be incomplete. Such a backup is saved, but replaces no other.
 func (a *app) saveBackup(from io.Reader, name string) error {
 	var header adminapi.BackupHeader
 	var count int
@@ -93,7 +93,7 @@ func (a *app) saveBackup(from io.Reader, name string) error {
 	if err := cli.ReplacePrivateFile(name, func(w io.Writer) (err error) {
 		header, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
 		if warning := incompleteWarning(header); err == nil && warning != "" && isReplacement {
-			return cli.UsageError("name another file", "%s is not replaced, because %s", name, warning)
+			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is not replaced, because %s\n  hint: name another file", name, warning)}
 		}
 		return err
 	}); err != nil {
