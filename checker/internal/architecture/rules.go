@@ -92,7 +92,7 @@ protocols/catalog pure: protocols/...
 # The virtual links, and the real node. A real node knows nothing of the simulator or the checkers.
 network pure:
 network/internal/bufferpool:
-network/internal/socketio: unsafe
+network/internal/socketio: unsafe golang.org/x/sys/unix
 network/internal/virtualtime tests:
 network/keystore: github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
 network/privatefile:
