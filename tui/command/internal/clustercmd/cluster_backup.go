@@ -37,7 +37,7 @@ func newClusterBackup(a *app) *cobra.Command {
 			"writes that were still in progress may be included although no client was told that they are done.\n" +
 			"Take the node with the highest epoch, and among several the one with the highest revision: both are\n" +
 			"printed. Then restore the file into a new cluster, and never start the old nodes again. The exit\n" +
-			"code is 3 if the chosen node's own disk was replaced or damaged, or a restore was under way. If the logs\n" +
+			"code is 3 if the chosen node's own disk was replaced or damaged, or a restore was pending. If the logs\n" +
 			"of all nodes are damaged, stop the nodes, and use `quorumlab cluster salvage`.\n\n" +
 			"With --servers, --local counts the given addresses from 1. The admin address serves the same as\n" +
 			"GET /backup, or /backup?local=yes.",
