@@ -26,6 +26,8 @@
 //	sync-marker     says up to which frame the log was synced.
 //	label           identifies the node and its cluster. label-copy has the same content.
 //	location-of-log names the folder of the segments, if that is a different one.
+//	accept-unproven-writes
+//	                is an operator's consent to frames of format 6 that a client may have forged.
 //	*.spare         are up to 128 MiB of obsolete segments that new ones will overwrite. They may
 //	                be deleted. A running store removes them, and the stale rest of reused files,
 //	                within two minutes.
@@ -76,8 +78,6 @@
 // may be lost too. The records and the snapshots are kept, and the metadata is reported as damaged.
 //
 // Segments of format 6 have no key, so they are never searched: what follows a damaged header there,
-// other than the first, is reported as damaged. Frames that continue the unbroken chain beyond the sync
-// marker are believed, because after a power failure they may have been acknowledged. But a write that
-// was torn in a reused file can leave the very same bytes, with a client's imitation in place of the lost
-// part. Options.OnDamage is therefore told of such frames. After a clean stop there are none.
+// other than the first, is reported as damaged. If the earlier program has crashed, and a client may have
+// forged the frames beyond its sync marker, their records are reported as damaged too (unproven.go).
 package wal

@@ -89,6 +89,11 @@ func ImpossibleFormat6Frames(segment, sequence, next uint64) (all [][]byte) {
 	return all
 }
 
+// Format6Promise returns a frame with metadata that follows the record before index next.
+func Format6Promise(segment, sequence, next uint64, meta []byte) []byte {
+	return encodeFormat6Frame(frame{kind: kindMeta, sequence: sequence, bounds: bounds{1, next}, payload: meta}, segment)
+}
+
 // Format6Label returns the label file of a store of format 6 without an identity or a label.
 func Format6Label() []byte { return fmt.Appendf(nil, "%d \n%s", keylessFormat, labelTrailer(nil)) }
 

@@ -18,10 +18,6 @@ const (
 	format6EndMarkBytes = 3*8 + 4
 )
 
-// unprovenFramesProblem describes a segment of format 6 that has frames beyond the sync marker.
-const unprovenFramesProblem = "ends with writes that the earlier version had not recorded as synced; they are kept, " +
-	"but a hostile client may have forged them (see Upgrade in the operator's guide)"
-
 // convertFolder puts the current format into the label, before the log gets its first segment with a key.
 // From then on earlier programs refuse the folder. Nothing else changes, so a crash at any instant leaves
 // a folder that the next start converts.
@@ -55,12 +51,14 @@ func (s *Store) followFormat6Frames(segment *segment, b []byte, syncedSequence u
 		if f.sequence > syncedSequence && !s.isPlausible(f, previous) {
 			break
 		}
+		f.offset = segment.usedBytes
 		content.frames = append(content.frames, f)
 		segment.usedBytes += size
 		previous = f
 	}
 	rest := b[segment.usedBytes:]
 	segment.isReused = hasFormat6EndMark(rest, segment.first)
+	content.keylessFile = b
 	content.torn = len(content.frames) == 0 || !segment.isReused && !isZero(rest)
 	return content
 }

@@ -79,21 +79,6 @@ func TestImpossibleEndOfFormat6IsTorn(t *testing.T) {
 	})
 }
 
-func TestFramesOfFormat6BeyondTheMarkerAreReportedOnce(t *testing.T) {
-	withFixture(t, func(f *fixture) {
-		for marked, want := range map[uint64][]string{4: {format6Last}, 5: nil} {
-			var reported []string
-			f.options.OnDamage = func(file, _ string) { reported = append(reported, file) }
-			f.writeFiles(format6Folder(f).with("/node/sync-marker", wal.SyncMarker(marked, marked-1)))
-			f.expectLog("at the conversion", format6Records...)
-			f.expectLog("after it", format6Records...)
-			if !slices.Equal(reported, want) {
-				f.t.Errorf("with the marker at %d, reported are %q", marked, reported)
-			}
-		}
-	})
-}
-
 func TestFormat6SurvivesADamagedFirstFrame(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		for _, path := range []string{format6First, format6Last} {
@@ -139,7 +124,7 @@ func TestKeyIsNotTakenFromFormat6AfterARollback(t *testing.T) {
 		}
 		_, trial := segmentWith(wal.PageBytes)
 		value, log := segmentWith(2*wal.PageBytes - bytes.Index(trial, imitation))
-		f.writeFiles(format6Folder(f).with("/node/label", label).with("/log/log-0000000000000006", log))
+		f.writeFiles(format6Folder(f).with("/node/label", label).with("/log/log-0000000000000006", log).with("/node/sync-marker", wal.SyncMarker(7, 5)))
 		for _, when := range []string{"at the second conversion", "after it"} {
 			f.expectLog(when, append(slices.Clone(format6Records), value)...)
 		}

@@ -63,8 +63,10 @@ type frame struct {
 	payload []byte
 	// damaged is true if the payload does not match its tag. The payload is then nil.
 	damaged bool
-	// offset is where searchFrames has found the frame in its segment's file.
+	// offset is where recovery has found the frame in its segment's file.
 	offset int
+	// isUnproven is true if a client may have forged the frame (unproven.go).
+	isUnproven bool
 }
 
 // bounds describe the indices of a log: first is that of its first record, and next is the index

@@ -52,6 +52,10 @@ type replayState struct {
 	// damagedSegments holds the numbers of the log's segment files from which frames are missing
 	// although they had been synced.
 	damagedSegments []uint64
+	// unproven is the range of the records that a client may have forged.
+	unproven bounds
+	// firstUnprovenSequence is the number of the frame with the first of them, or 0 unless the log ends with them.
+	firstUnprovenSequence uint64
 }
 
 // load recovers the node's data from the folder and prepares the store for writing.
@@ -90,12 +94,16 @@ func (s *Store) load() (protocols.Disk, error) {
 	}
 	s.sequence, s.syncedSequence, s.bounds = state.sequence, state.sequence, state.bounds
 	s.writes = state.writes
+	if state.firstUnprovenSequence > 0 {
+		s.syncedSequence = state.firstUnprovenSequence - 1
+	}
 	s.meta, s.snapshot, s.metaDamaged, s.snapshotDamaged = state.meta, state.snapshot, disk.MetaDamaged, disk.SnapshotDamaged
 	if err := s.convertFolder(encodedLabel); err != nil {
 		return disk, err
 	}
 	err = s.resumeWriting(state, markerValid, disk.Damaged)
-	s.removeMu.Lock() // Wait for the removal: a leftover snapshot file may have the name of the next one.
+	s.withholdRecords(&disk, state.unproven) // The log must not record this damage, which an operator can undo.
+	s.removeMu.Lock()                        // Wait for the removal: a leftover snapshot file may have the name of the next one.
 	defer s.removeMu.Unlock()
 	return disk, errors.Join(err, s.currentFailure())
 }
@@ -290,7 +298,7 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 			state.writes = 1
 		}
 	}
-	if markerValid && state.ownerKnown && state.hasNewDamage && state.sequence > marker.sequence {
+	if markerValid && state.ownerKnown && state.hasNewDamage && state.sequence > marker.sequence && state.firstUnprovenSequence == 0 {
 		// The frames of a torn write are about to be removed, and may be the only proof that damaged ones were synced.
 		_, err := s.markerFile.WriteAt(syncMarker{state.sequence, state.writes, state.bounds}.encode(), 0)
 		if err := errors.Join(err, s.markerFile.Sync()); err != nil {
@@ -397,6 +405,7 @@ func (s *Store) replaySegment(state *replayState, index int, frames []frame, syn
 func (r *replayState) applyFrame(f *frame) {
 	r.sequence, r.writes, r.hasNewDamage, r.lastKind = f.sequence, f.writes, r.hasNewDamage || f.damaged, f.kind
 	r.resizeLog(f.bounds)
+	r.trackUnproven(f)
 	switch f.kind {
 	case kindSegmentStart:
 		r.isMetaOlder = r.meta != nil || r.metaDamaged

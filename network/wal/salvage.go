@@ -105,6 +105,7 @@ func (s *Store) listReadings(state *salvageState, names []string) (readings []Re
 	if err != nil {
 		return nil, err
 	}
+	s.withholdRecords(&disk, state.unproven)
 	lacksSnapshot := disk.SnapshotDamaged || disk.Snapshot == nil && (disk.First > 1 || state.hasLostPointer)
 	mayLackSnapshot := disk.Snapshot == nil && state.mayLackPointer && hasSnapshots(names)
 	if !lacksSnapshot && !mayLackSnapshot && (disk.Snapshot != nil || len(disk.Log) > 0) {

@@ -33,6 +33,8 @@ type segmentContent struct {
 	frames []frame
 	// torn is true if the file has no frame, or if unreadable bytes follow the last one.
 	torn bool
+	// keylessFile is the whole file if the segment has no key, and otherwise nil.
+	keylessFile []byte
 }
 
 // endsUnreadably reports whether the segment is torn, or its last frame damaged. In either case, what has
@@ -72,11 +74,8 @@ func (s *Store) readSegments(segments []segment, suffix string, syncedSequence u
 			segments[i].abandonedAt = all[i].frames[at].offset
 			all[i].frames = all[i].frames[:at]
 		}
-		if segments[i].key == nil && slices.ContainsFunc(all[i].frames, func(f frame) bool { return f.sequence > synced }) {
-			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, unprovenFramesProblem)
-		}
 	}
-	return all, nil
+	return all, s.markUnprovenFrames(all, syncedSequence)
 }
 
 // parseSegment returns the content of a segment of either format, whose file holds b.
