@@ -16,13 +16,26 @@ import (
 // from the configuration.
 func (s *server) awaitsRestoreFile() string { return filepath.Join(s.config.Data, "awaiting-restore") }
 
+// awaitsBackupFile returns the path of a second marker, which says that the setting began the wait. Without it,
+// a node whose setting is removed too early would take a stale copy of ZooKeeper's data in place of the backup.
+func (s *server) awaitsBackupFile() string { return filepath.Join(s.config.Data, "awaiting-backup") }
+
+// awaitsBackup reports whether a node that waits for data has been told that a backup will come.
+func (s *server) awaitsBackup() bool {
+	_, err := os.Stat(s.awaitsBackupFile())
+	return err == nil || s.config.AwaitRestore
+}
+
 // beginAwaitingRestore makes the node reject clients until a backup has been restored into the
 // cluster.
 func (s *server) beginAwaitingRestore() error {
 	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
 		"otherwise run quorumlab cluster restore FILE --servers ADMIN_ADDRESS; to serve an empty tree instead, "+
 		"remove "+s.config.SettingSyntax("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
-	return s.rejectClientsUntilRestored()
+	if err := s.rejectClientsUntilRestored(); err != nil || !s.config.AwaitRestore {
+		return err
+	}
+	return failure(wal.CreateEmptyFile(s.files, s.awaitsBackupFile()))
 }
 
 // rejectClientsUntilRestored makes the node reject clients, also after a restart, until onRestored.
@@ -50,7 +63,9 @@ func (s *server) onRestored() {
 	}
 	s.takeover.Store(nil)
 	file := s.awaitsRestoreFile()
+	secondFile := s.awaitsBackupFile()
 	go func() { // If the file stays, the next start finds the restored tree and removes it then.
+		os.Remove(secondFile) // It means nothing without the first.
 		if err := os.Remove(file); err != nil {
 			s.log.Warn("a file cannot be removed", "error", err)
 		}

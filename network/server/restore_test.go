@@ -90,6 +90,21 @@ func TestLoneCopyIsLoadedOnlyIfTheEnsembleWasFormedForIt(t *testing.T) {
 	}
 }
 
+func TestLoneCopyDoesNotReplaceABackupWhoseSettingIsRemoved(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		first := c.add(1, "zookeeper", "awaitRestore: true", 2, 3).start()
+		c.add(2, "zookeeper", "", 1, 3).start()
+		third := c.add(3, "zookeeper", "", 1, 2)
+		c.must(os.CopyFS(third.data+"/version-2", os.DirFS("../../protocols/zookeeper/datadir/testdata/3.9.5")))
+		third.start()
+		c.must(first.stop())
+		first.edit("true", "false")
+		first.start()
+		virtualtime.Sleep(10 * time.Second)
+		third.wantSession(false)
+	})
+}
+
 // The operator gives up the restore, and follows the hint of the one server that was told to await it.
 func TestWaitEndsIfTheEnsembleGetsOtherData(t *testing.T) {
 	withCluster(t, func(c *testCluster) {

@@ -208,7 +208,7 @@ func (s *server) awaitOthersData() {
 // awaitsOthersCopy reports whether the node waits for data, has no copy of ZooKeeper's, and has not been told
 // that a backup will come instead.
 func (s *server) awaitsOthersCopy() bool {
-	return s.awaitsRestore.Load() && s.takeover.Load() == nil && !s.config.AwaitRestore && nodeconfig.IsZooKeeper(s.config.Protocol)
+	return s.awaitsRestore.Load() && s.takeover.Load() == nil && !s.awaitsBackup() && nodeconfig.IsZooKeeper(s.config.Protocol)
 }
 
 // zooKeeperRunsError returns the error with which the node stops if ZooKeeper may change its data.

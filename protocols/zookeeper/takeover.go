@@ -20,6 +20,7 @@ import (
 //
 // A copy that only a minority of the voters has is loaded only if all the others await one, which they do if
 // the ensemble was formed with it. One that comes later may be left from a ZooKeeper that was retired long ago.
+// No copy is loaded once a client has written anything, even if the tree is empty again.
 //
 // If all voters have a copy, nobody waits for an observer. If its copy is chosen beside a voter's, the tree
 // ends up with one of the two, whole.
@@ -38,7 +39,7 @@ const TakeoverMissed protocols.NoteKind = "takeover-missed"
 
 // offerData sends the description of this server's copy to all others, if it has one that may still be needed.
 func (s *Server) offerData(out *protocols.Effects) {
-	if !s.Options.Offer.HasData || !s.tree().CanLoad() {
+	if !s.Options.Offer.HasData || !s.tree().CanTakeOver() {
 		return
 	}
 	put(&s.Offers, s.Self, s.Options.Offer)
@@ -51,7 +52,7 @@ func (s *Server) offerData(out *protocols.Effects) {
 
 // onTakeoverOffer records another server's offer, and answers it if this server makes none of its own.
 func (s *Server) onTakeoverOffer(from protocols.NodeID, offer TakeoverOffer, out *protocols.Effects) {
-	if !s.tree().CanLoad() {
+	if !s.tree().CanTakeOver() {
 		return
 	}
 	put(&s.Offers, from, offer)
@@ -65,7 +66,7 @@ func (s *Server) awaitsTakeover() bool {
 	if !s.Options.Offer.wantsTakeover() {
 		return false
 	}
-	return s.tree().CanLoad() && slices.ContainsFunc(s.Servers, func(id protocols.NodeID) bool { return s.Offers[id].HasData })
+	return s.tree().CanTakeOver() && slices.ContainsFunc(s.Servers, func(id protocols.NodeID) bool { return s.Offers[id].HasData })
 }
 
 // decideOnCopy reports, once each, that this server's copy is to be loaded, that none can be, or that it has
@@ -73,7 +74,7 @@ func (s *Server) awaitsTakeover() bool {
 func (s *Server) decideOnCopy(out *protocols.Effects) {
 	decision := s.CopyDecision
 	switch {
-	case !s.tree().CanLoad():
+	case !s.tree().CanTakeOver():
 		s.endTakeover(out)
 		return
 	case s.Options.Offer.HasData && s.hasAllOffers():

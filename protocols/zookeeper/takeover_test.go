@@ -184,6 +184,32 @@ func TestTakeoverDoesNotResumeInAnEmptiedTree(t *testing.T) {
 	}
 }
 
+func TestCopyDoesNotOverwriteWhatClientsHaveDoneToAnEmptyTree(t *testing.T) {
+	b := newTakeoverFixture(t, copyAt(7))
+	used := newFixture(t)
+	used.connect(9, "secret")
+	used.call(9, tree.Operation{Op: tree.SetData, Path: "/", Data: "written", Version: -1}, false)
+	used.commit()
+	b.server.tree().Restore(used.server.tree().Snapshot())
+	b.server.tree().Budget = 1000
+	for _, id := range idsOf("134") {
+		b.step(protocols.Received{From: id, Message: noCopy})
+	}
+	b.tick()
+	if b.server.CopyDecision != "" || !slices.ContainsFunc(b.notes, func(n protocols.Note) bool { return n.Kind == TakeoverMissed }) {
+		t.Errorf("the notes are %v", b.notes)
+	}
+	// The write may also come between the choice and the load.
+	b.log.Replica.Apply(tree.Load{Backup: "zookeeper-7", Zxid: 7, Part: 1, Last: true})
+	if b.server.tree().LoadStatus.Done {
+		t.Error("the copy is loaded")
+	}
+	b.log.Replica.Apply(tree.Load{Backup: "an operator's", Zxid: 7, Part: 1, Last: true})
+	if !b.server.tree().LoadStatus.Done {
+		t.Error("a backup is refused")
+	}
+}
+
 func TestOfferSurvivesAsParameters(t *testing.T) {
 	want := copyOf(20, 3)
 	if got, ok := parseCopyStates(want.Parameters()["copyStates"]); !ok || !slices.Equal(got, want.States) {

@@ -106,7 +106,9 @@ func RestoreFloor(zxid, taken, now int64) int64 {
 
 // TakeoverBackup is the format of Load.Backup for the data of Apache ZooKeeper. Its argument is the last
 // zxid of that data.
-const TakeoverBackup = "zookeeper-%x"
+const TakeoverBackup = takeoverPrefix + "%x"
+
+const takeoverPrefix = "zookeeper-"
 
 // maxBackupNameBytes is the maximum length of the name that identifies a backup while it is being
 // restored.
@@ -166,6 +168,12 @@ func (t *Tree) CanLoad() bool {
 	return t.LoadStatus.InProgress() || !t.LoadStatus.Done && t.Nodes.Count == builtinCount
 }
 
+// CanTakeOver is like CanLoad, but also requires that no client has changed a built-in znode, such as the ACL of
+// the root. Only an operator may overwrite that, and a takeover begins without one.
+func (t *Tree) CanTakeOver() bool {
+	return t.LoadStatus.InProgress() || t.CanLoad() && SumChanges(t.Znodes()) == 0
+}
+
 // load adds one part of a backup to the tree, and returns how much of the backup has been loaded.
 // Repeating a part changes nothing. floor is Restore.Floor, or 0 for a Load.
 func (t *Tree) load(l Load, floor int64) LoadStatus {
@@ -180,6 +188,8 @@ func (t *Tree) load(l Load, floor int64) LoadStatus {
 	case same && l.Part <= t.LoadStatus.Parts:
 		return t.LoadStatus
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
+	case t.Budget > 0 && strings.HasPrefix(l.Backup, takeoverPrefix) && !t.CanTakeOver(): // Servers without a budget lack this rule.
+		return refused(OtherData, "clients have already written to the cluster")
 	case l.Part == 1 && (t.LoadStatus.InProgress() || t.Nodes.Count == builtinCount):
 		t.clear()
 	case t.CanLoad():
