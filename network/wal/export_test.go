@@ -86,7 +86,13 @@ func ImpossibleFormat6Frames(segment, sequence, next uint64) (all [][]byte) {
 		f := frame{kind: kind, sequence: sequence, bounds: bounds{1, next}, payload: encodeUint64s(1e9)}
 		all = append(all, encodeFormat6Frame(f, segment))
 	}
-	return all
+	return append(all, encodeFormat6Frame(frame{kind: kindTruncate, sequence: sequence, bounds: bounds{1, 1}, writes: 1 << 63}, segment))
+}
+
+// Format6EndMark returns what follows the frames of the given segment in a reused file.
+func Format6EndMark(segment uint64) []byte {
+	b := encodeUint64s(1, segment, segment)
+	return binary.BigEndian.AppendUint32(b, format6Checksum(b, segment))
 }
 
 // Format6Promise returns a frame with metadata that follows the record before index next.

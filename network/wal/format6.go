@@ -69,6 +69,9 @@ func (s *Store) isPlausible(f, previous frame) bool {
 	if f.damaged || f.syncedSequence >= f.sequence || f.first > f.next {
 		return false
 	}
+	if previous.kind != 0 && f.writes-previous.writes > maxQueuedPersists { // Peers take a lower count for an older disk.
+		return false
+	}
 	addsNoRecord := f.first >= previous.first && f.next <= previous.next
 	switch f.kind {
 	case kindSegmentStart:

@@ -259,6 +259,9 @@ func (s *Store) reportDamage(name, problem string) {
 // The intact frames before it are kept in either case.
 func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayState, error) {
 	all, err := s.readSegments(s.segments, "", marker.sequence)
+	if err == nil {
+		err = s.refuseIrreplaceableFrames(all)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -169,6 +169,11 @@ func (s *Store) salvageSegments(state *salvageState, names []string, suffix stri
 		if !isWhole(content, segments[i].first) {
 			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, "has unreadable parts, or ends with an interrupted write")
 		}
+		if at := slices.IndexFunc(content.frames, isIrreplaceable); at >= 0 {
+			s.reportDamage(fmt.Sprintf(segmentName, segments[i].first)+suffix, unprovenProblem+"; they are left out")
+			content.frames = content.frames[:at]
+			state.hasLostMeta = true
+		}
 		// The empty log that follows one that was set aside must not replace it.
 		if !slices.ContainsFunc(content.frames, hasData) {
 			continue

@@ -26,26 +26,38 @@ const (
 	unprovenProblem = "ends with writes that a hostile client may have forged when an earlier version crashed"
 )
 
-// markUnprovenFrames sets frame.isUnproven in a series of segments, unless the operator has accepted such
-// frames. markedSequence is the number in the sync marker.
-//
-// It fails if a frame other than a record is unproven, because no peer can replace a promise.
-func (s *Store) markUnprovenFrames(all []segmentContent, markedSequence uint64) error {
+// markUnprovenFrames sets frame.isUnproven in the contents of a series of segments, unless the operator has
+// accepted such frames. markedSequence is the number in the sync marker.
+func (s *Store) markUnprovenFrames(segments []segment, all []segmentContent, markedSequence uint64) error {
 	if _, err := s.readFile(consentName); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	synced := markedSequence
-	for _, content := range slices.Backward(all) {
+	for i, content := range slices.Backward(all) {
 		unproven := s.listUnprovenFrames(content, synced)
-		for i := range unproven {
-			unproven[i].isUnproven = true
-			if unproven[i].kind != kindRecord {
-				return fmt.Errorf("the log %s\n  hint: if you trust all clients, create the empty file %s and try again; otherwise, %s",
-					unprovenProblem, s.path(consentName), Advice)
-			}
+		for j := range unproven {
+			unproven[j].isUnproven = true
+		}
+		if len(unproven) > 0 { // The file must keep its size, which alone shows that it may have been reused.
+			segments[i].isReused = false
+			segments[i].abandonedAt = 0
 		}
 		if len(content.frames) > 0 {
 			synced = content.frames[0].syncedSequence
+		}
+	}
+	return nil
+}
+
+// isIrreplaceable reports whether f is unproven, and is no record. A peer cannot replace a promise.
+func isIrreplaceable(f frame) bool { return f.isUnproven && f.kind != kindRecord }
+
+// refuseIrreplaceableFrames returns an error if one of the segments has such a frame.
+func (s *Store) refuseIrreplaceableFrames(all []segmentContent) error {
+	for _, content := range all {
+		if slices.ContainsFunc(content.frames, isIrreplaceable) {
+			return fmt.Errorf("the log %s\n  hint: if you trust all clients, create the empty file %s and try again; otherwise, %s",
+				unprovenProblem, s.path(consentName), Advice)
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -71,6 +72,19 @@ func TestRecordsThatATornWriteCanForgeAreWithheld(t *testing.T) {
 	}
 }
 
+func TestPurgeDoesNotProveARecord(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.options.SegmentBytes = 4 * wal.PageBytes
+		files, _ := crashedFormat6Folder(f, longRecord)
+		f.writeFiles(files.with(format6Last, slices.Concat(files[format6Last], wal.Format6EndMark(3), make([]byte, f.options.SegmentBytes))))
+		f.open()
+		f.store.Synchronize()
+		virtualtime.Sleep(3 * wal.PurgeInterval)
+		f.close()
+		f.expectWithheld("after a purge")
+	})
+}
+
 func TestPeerReplacesWithheldRecords(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		files, _ := crashedFormat6Folder(f, longRecord)
@@ -104,6 +118,9 @@ func TestUnprovenPromiseNeedsConsent(t *testing.T) {
 		f.writeFiles(files.with(format6Last, slices.Concat(files[format6Last], wal.Format6Promise(3, 8, 6, f.encode(Entry{Number: 9})))))
 		if _, err := wal.New("/node", f.options).Recover(nil); err == nil || !strings.Contains(err.Error(), consentFile) || !f.hasFormat6Label() {
 			f.t.Fatalf("the folder is converted, or the error is %v", err)
+		}
+		if disk, err := f.salvage(); err != nil || !slices.Equal(disk.Damaged, []uint64{4, 5}) || disk.Meta != nil {
+			f.t.Errorf("salvage finds the metadata %v and the damage %v: %v", disk.Meta, disk.Damaged, err)
 		}
 		f.createEmpty(consentFile)
 		f.expectLog("with consent", log...)
