@@ -113,6 +113,9 @@ func TestWaitEndsIfTheEnsembleGetsOtherData(t *testing.T) {
 		c.must(third.stop())
 		c.must(os.Remove(third.data + "/awaiting-restore"))
 		third.start()
+		if _, err := os.Stat(third.data + "/awaiting-backup"); err == nil {
+			c.Error("the second marker would block a later takeover")
+		}
 		virtualtime.Sleep(10 * time.Second)
 		c.execute(third.wantSession(true), tree.Operation{Op: tree.Create, Path: "/a", ACL: tree.OpenACL()})
 		virtualtime.Sleep(time.Second)

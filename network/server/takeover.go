@@ -176,6 +176,9 @@ func (s *server) awaitData(plan startPlan) (err error) {
 	if plan.zooKeeperRuns != nil {
 		return zooKeeperRunsError(plan.zooKeeperRuns)
 	}
+	if !plan.awaitsRestore {
+		os.Remove(s.awaitsBackupFile()) // An operator who ends the wait deletes only the first marker.
+	}
 	if t := plan.takeover; t != nil {
 		s.log.Info("the node takes over ZooKeeper's data, and accepts clients once the most advanced copy is loaded",
 			"zxid", fmt.Sprintf("%#x", t.offer.Zxid), "sessions", t.sessions)

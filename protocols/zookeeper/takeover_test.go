@@ -200,13 +200,15 @@ func TestCopyDoesNotOverwriteWhatClientsHaveDoneToAnEmptyTree(t *testing.T) {
 		t.Errorf("the notes are %v", b.notes)
 	}
 	// The write may also come between the choice and the load.
-	b.log.Replica.Apply(tree.Load{Backup: "zookeeper-7", Zxid: 7, Part: 1, Last: true})
-	if b.server.tree().LoadStatus.Done {
-		t.Error("the copy is loaded")
+	takeover := tree.Load{Backup: "zookeeper-7", Zxid: 7, Part: 1, Last: true}
+	for i, load := range []tree.Load{takeover, {Backup: "an operator's", Part: 1}, takeover} {
+		if status := b.log.Replica.Apply(load).(tree.LoadStatus); (status.Refusal != 0) != load.Last {
+			t.Errorf("load %d has the result %+v", i, status)
+		}
 	}
-	b.log.Replica.Apply(tree.Load{Backup: "an operator's", Zxid: 7, Part: 1, Last: true})
-	if !b.server.tree().LoadStatus.Done {
-		t.Error("a backup is refused")
+	b.server.tree().Budget = 0
+	if !b.log.Replica.Apply(takeover).(tree.LoadStatus).Done {
+		t.Error("a replica of the version without budgets would have loaded the copy")
 	}
 }
 

@@ -168,10 +168,13 @@ func (t *Tree) CanLoad() bool {
 	return t.LoadStatus.InProgress() || !t.LoadStatus.Done && t.Nodes.Count == builtinCount
 }
 
-// CanTakeOver is like CanLoad, but also requires that no client has changed a built-in znode, such as the ACL of
-// the root. Only an operator may overwrite that, and a takeover begins without one.
+// CanTakeOver is like CanLoad, but also requires that no restore has begun and that SumChanges shows no write,
+// not even to the ACL of the root. Only an operator may overwrite those, and a takeover begins without one.
 func (t *Tree) CanTakeOver() bool {
-	return t.LoadStatus.InProgress() || t.CanLoad() && SumChanges(t.Znodes()) == 0
+	if t.LoadStatus.InProgress() {
+		return strings.HasPrefix(t.LoadStatus.Backup, takeoverPrefix)
+	}
+	return t.CanLoad() && SumChanges(t.Znodes()) == 0
 }
 
 // load adds one part of a backup to the tree, and returns how much of the backup has been loaded.
@@ -189,7 +192,7 @@ func (t *Tree) load(l Load, floor int64) LoadStatus {
 		return t.LoadStatus
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
 	case t.Budget > 0 && strings.HasPrefix(l.Backup, takeoverPrefix) && !t.CanTakeOver(): // Servers without a budget lack this rule.
-		return refused(OtherData, "clients have already written to the cluster")
+		return refused(OtherData, "the cluster has already been written to")
 	case l.Part == 1 && (t.LoadStatus.InProgress() || t.Nodes.Count == builtinCount):
 		t.clear()
 	case t.CanLoad():
