@@ -75,7 +75,7 @@ func (s *Store) readSegments(segments []segment, suffix string, syncedSequence u
 			all[i].frames = all[i].frames[:at]
 		}
 	}
-	return all, s.markUnprovenFrames(segments, all, syncedSequence)
+	return all, s.markUnprovenFrames(all, syncedSequence)
 }
 
 // parseSegment returns the content of a segment of either format, whose file holds b.

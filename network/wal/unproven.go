@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"slices"
 
 	"quorumlab/protocols"
@@ -28,23 +29,27 @@ const (
 
 // markUnprovenFrames sets frame.isUnproven in the contents of a series of segments, unless the operator has
 // accepted such frames. markedSequence is the number in the sync marker.
-func (s *Store) markUnprovenFrames(segments []segment, all []segmentContent, markedSequence uint64) error {
+func (s *Store) markUnprovenFrames(all []segmentContent, markedSequence uint64) error {
 	if _, err := s.readFile(consentName); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	synced := markedSequence
-	for i, content := range slices.Backward(all) {
-		unproven := s.listUnprovenFrames(content, synced)
-		for j := range unproven {
-			unproven[j].isUnproven = true
+	var successor *frame
+	for _, content := range slices.Backward(all) {
+		if len(content.frames) == 0 {
+			continue
 		}
-		if len(unproven) > 0 { // The file must keep its size, which alone shows that it may have been reused.
-			segments[i].isReused = false
-			segments[i].abandonedAt = 0
+		if content.keylessFile != nil {
+			var lastProven uint64
+			if successor != nil { // Only the first start judges. The file may have been cut off since.
+				lastProven = successor.syncedSequence
+			} else {
+				lastProven = s.findLastProvenFrame(content, markedSequence)
+			}
+			for i := range content.frames {
+				content.frames[i].isUnproven = content.frames[i].sequence > lastProven
+			}
 		}
-		if len(content.frames) > 0 {
-			synced = content.frames[0].syncedSequence
-		}
+		successor = &content.frames[0]
 	}
 	return nil
 }
@@ -63,12 +68,12 @@ func (s *Store) refuseIrreplaceableFrames(all []segmentContent) error {
 	return nil
 }
 
-// listUnprovenFrames returns the end of content.frames, from the first frame after syncedSequence that may
-// owe its checksum to a torn write.
-func (s *Store) listUnprovenFrames(content segmentContent, syncedSequence uint64) []frame {
+// findLastProvenFrame returns the number before the first frame after syncedSequence that may owe its checksum
+// to a torn write. If there is no such frame, it returns a number that no frame exceeds.
+func (s *Store) findLastProvenFrame(content segmentContent, syncedSequence uint64) uint64 {
 	first := slices.IndexFunc(content.frames, func(f frame) bool { return f.sequence > syncedSequence })
-	if content.keylessFile == nil || first < 0 {
-		return nil
+	if first < 0 {
+		return math.MaxUint64
 	}
 	// Only full segments were reused, and each write to them filled its last page with zeros. The first
 	// sector is new if its first frame is.
@@ -76,14 +81,13 @@ func (s *Store) listUnprovenFrames(content segmentContent, syncedSequence uint64
 	if staleFrom >= s.options.SegmentBytes {
 		staleFrom = max(sectorBytes, roundUp(content.frames[first].offset, pageBytes))
 	}
-	for i := first; i < len(content.frames); i++ {
-		f := content.frames[i]
+	for _, f := range content.frames[first:] {
 		start := f.offset + format6HeaderBytes
 		if start+len(f.payload) > staleFrom || hasEmptySector(f.payload, start) {
-			return content.frames[i:]
+			return f.sequence - 1
 		}
 	}
-	return nil
+	return math.MaxUint64
 }
 
 // hasEmptySector reports whether the payload at the given offset of its file has only zeros in some sector

@@ -41,22 +41,23 @@ func TestRecordsThatATornWriteCanForgeAreWithheld(t *testing.T) {
 	for name, test := range map[string]struct {
 		record       Entry
 		segmentBytes int
-		isMarked     bool
+		marker       []byte
 		isWithheld   bool
 	}{
-		"in the stale part of a reused file": {record: longRecord, segmentBytes: 1, isWithheld: true},
-		"with a sector of zeros":             {record: Entry{Text: string(make([]byte, 1024))}, segmentBytes: neverReused, isWithheld: true},
-		"in a page that was cleared":         {record: Entry{Text: strings.Repeat("x", 1024)}, segmentBytes: 1},
-		"in a new file":                      {record: longRecord, segmentBytes: neverReused},
-		"after a clean stop":                 {record: longRecord, segmentBytes: 1, isMarked: true},
+		"in the stale part of a reused file":  {record: longRecord, segmentBytes: 1, isWithheld: true},
+		"with a sector of zeros":              {record: Entry{Text: string(make([]byte, 1024))}, segmentBytes: neverReused, isWithheld: true},
+		"in a page that was cleared":          {record: Entry{Text: strings.Repeat("x", 1024)}, segmentBytes: 1},
+		"in a new file":                       {record: longRecord, segmentBytes: neverReused},
+		"after a clean stop":                  {record: longRecord, segmentBytes: 1, marker: wal.SyncMarker(7, 6)},
+		"in the first write to a reused file": {record: Entry{Text: strings.Repeat("x", 1024)}, segmentBytes: 1, marker: wal.SyncMarker(2, 2), isWithheld: true},
 	} {
 		withFixture(t, func(f *fixture) {
 			f.options.SegmentBytes = test.segmentBytes
 			var reported string
 			f.options.OnDamage = func(_, problem string) { reported += problem }
 			files, log := crashedFormat6Folder(f, test.record)
-			if test.isMarked {
-				files = files.with("/node/sync-marker", wal.SyncMarker(7, 6))
+			if test.marker != nil {
+				files = files.with("/node/sync-marker", test.marker)
 			}
 			f.writeFiles(files)
 			if test.isWithheld {
