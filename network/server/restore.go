@@ -30,7 +30,7 @@ func (s *server) awaitsBackup() bool {
 // cluster.
 func (s *server) beginAwaitingRestore() error {
 	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
-		"otherwise run quorumlab cluster restore FILE --servers ADMIN_ADDRESS; to serve an empty tree instead, "+
+		"otherwise run quorumlab cluster restore FILE --servers ADMIN_ADDRESS; to serve an empty tree instead, on every server "+
 		"remove "+s.config.SettingSyntax("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
 	if err := s.rejectClientsUntilRestored(); err != nil || !s.config.AwaitRestore {
 		return err

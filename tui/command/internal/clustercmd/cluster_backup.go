@@ -148,7 +148,7 @@ func (a *app) printReplicaPositions(ctx context.Context, adminAddresses []string
 	for i, header := range headers {
 		switch {
 		case errs[i] != nil:
-			a.Hint("n%d  does not answer", i+1)
+			a.Hint("n%d  gives no backup: %s", i+1, strings.SplitN(errs[i].Error(), "\n", 2)[0])
 		case header.PartlyRestored:
 			a.Hint("n%d  epoch %s  revision %d  it has only a part of a restore or a migration", i+1, display.Term(header.Epoch), header.Revision)
 		case incompleteWarning(header) != "":

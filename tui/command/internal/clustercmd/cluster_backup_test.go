@@ -111,7 +111,7 @@ func TestClusterBackup(t *testing.T) {
 			if code, _, errText := c.run("cluster", "backup", file); code != cli.ExitUsage || !strings.Contains(errText, "--force") {
 				t.Errorf("an existing backup: exit code %d, %s", code, errText)
 			}
-			if code, _, errText := c.run("cluster", "backup", "--force", file); code != cli.ExitInconclusive || !strings.Contains(errText, "n1  does not answer") || !strings.Contains(errText, "n3  epoch") {
+			if code, _, errText := c.run("cluster", "backup", "--force", file); code != cli.ExitInconclusive || !strings.Contains(errText, "n1  gives no backup") || !strings.Contains(errText, "n3  epoch") {
 				t.Errorf("without a quorum: code %d, %s", code, errText)
 			}
 			c.mustRun("cluster", "backup", "--force", "--local", "3", file)
