@@ -43,6 +43,9 @@ const (
 	Scripted = sweep.Scripted
 	// Swarm injects random faults of the kinds that the scenario's `swarm` section allows.
 	Swarm = sweep.Swarm
+	// Slow marks the extra run with slow links and disks that Swarm adds for some seeds. It is only for
+	// Lab.Variant.
+	Slow = sweep.Slow
 	// BothModes executes each seed twice, once with the scripted faults and once with random ones.
 	BothModes = sweep.BothModes
 )
@@ -64,6 +67,13 @@ func (l *Lab) Generate(protocol string, seed uint64, overrides ...string) (*Scen
 		return nil, err
 	}
 	return runner.SingleRun(drawn.Scenario, drawn.Scenario.Runs[0]), nil
+}
+
+// Variant returns scenario with each run in the form in which a sweep executes it for a seed. It must be
+// executed with the same seed. mode is Scripted, Swarm or Slow. Runs without such a form are left out, and
+// it is an error if none remains.
+func (l *Lab) Variant(scenario *Scenario, mode Mode, seed uint64) (*Scenario, error) {
+	return sweep.Variant(l.Runner, scenario, mode, seed)
 }
 
 // Sweep executes scenarios, and runs that it generates for protocols, with a range of seeds or for

@@ -143,10 +143,3 @@ func programRequest(o *spec.Operation) protocols.Command {
 	}
 	return workloads.RegisterRequest(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
 }
-
-// SwarmScenario returns a copy of the scenario that has only its first run, with random faults in
-// place of the scripted ones. They are the faults that `quorumlab sweep` generates for the given
-// seed.
-func (r *Runner) SwarmScenario(scenario *spec.Scenario, seed uint64) *spec.Scenario {
-	return SingleRun(scenario, r.Swarm(scenario.Runs[0], seed))
-}

@@ -88,7 +88,8 @@ func TestDrawnWorkloadsReplay(t *testing.T) {
 	for seed, workload := range workloads.Names() {
 		b, scenario := withCountingProgram(t, workload)
 		var trace bytes.Buffer
-		report, err := b.Run(context.Background(), b.SwarmScenario(scenario, uint64(seed)), runner.Options{Seed: uint64(seed), Trace: &trace})
+		drawn := runner.SingleRun(scenario, b.Swarm(scenario.Runs[0], uint64(seed)))
+		report, err := b.Run(context.Background(), drawn, runner.Options{Seed: uint64(seed), Trace: &trace})
 		if err == nil {
 			_, err = b.Replay(context.Background(), &trace)
 		}

@@ -33,6 +33,9 @@ const (
 	Swarm Mode = "swarm"
 	// BothModes executes each seed twice, once with the scripted faults and once with random ones.
 	BothModes Mode = "both"
+	// Slow marks the extra run with slow links and disks that Swarm adds for some seeds. Options.Mode
+	// cannot have this value.
+	Slow Mode = "slow"
 	// Generated marks a run that was drawn for a protocol, without a scenario. Options.Mode cannot
 	// have this value.
 	Generated Mode = "generated"
@@ -412,4 +415,30 @@ func variantsOf(r *runner.Runner, run spec.Run, mode Mode, seed uint64) []varian
 		}
 	}
 	return variants
+}
+
+// Variant returns scenario with each run in the form in which a sweep executes it for a seed. mode is
+// Scripted, Swarm or Slow. Runs without such a form are left out, and it is an error if none remains.
+func Variant(r *runner.Runner, scenario *spec.Scenario, mode Mode, seed uint64) (*spec.Scenario, error) {
+	if mode == Scripted {
+		return scenario, nil
+	}
+	drawn := &spec.Scenario{Heading: scenario.Heading}
+	position := slices.Index([]Mode{Swarm, Slow}, mode)
+	if position < 0 {
+		return nil, fmt.Errorf("a single run cannot have the mode %q", mode)
+	}
+	for _, run := range scenario.Runs {
+		if variants := variantsOf(r, run, Swarm, seed); position < len(variants) {
+			drawn.Runs = append(drawn.Runs, runner.SingleRun(scenario, variants[position].run).Runs[0])
+		}
+	}
+	switch {
+	case !scenario.HasSwarm():
+		return nil, runner.ErrSwarmless
+	case len(drawn.Runs) == 0:
+		return nil, fmt.Errorf("seed %d of %s has no slow run\n  hint: only one seed in four has one, and only for a replicated protocol", seed, scenario.Name)
+	}
+	drawn.Canonical = spec.Render(drawn)
+	return drawn, nil
 }

@@ -168,12 +168,16 @@ func (l *lab) printStepCommand(v verdict.Verdict, args ...string) {
 	if v.Status != verdict.Violated || l.hasNativeProgram {
 		return
 	}
+	l.PrintRepeatCommand(l.Text(i18n.New("command.open-violation", "Command", l.stepCommand(v, args...))))
+}
+
+// stepCommand returns the command line that opens the stepper at the violation v.
+func (l *lab) stepCommand(v verdict.Verdict, args ...string) string {
 	at := "violation"
 	if v.Step > 0 {
 		at = fmt.Sprint(v.Step)
 	}
-	command := cli.CommandLine(slices.Concat([]string{"step"}, args, l.ChangedFlags("lang"), []string{"--at", at})...)
-	l.PrintRepeatCommand(l.Text(i18n.New("command.open-violation", "Command", command)))
+	return cli.CommandLine(slices.Concat([]string{"step"}, args, l.ChangedFlags("lang"), []string{"--at", at})...)
 }
 
 // printFirstStepCommand calls printStepCommand for the first failure in report, if there is one.

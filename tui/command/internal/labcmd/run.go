@@ -55,6 +55,7 @@ func newRun(l *lab) *cobra.Command {
 		},
 	}
 	flags.registerAll(l, cmd)
+	flags.registerMode(cmd)
 	return l.WithJSONFlag(cmd)
 }
 

@@ -1,6 +1,7 @@
 package labcmd
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/hint"
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -24,6 +26,7 @@ type scenarioFlags struct {
 	run     string   // The name of the only run to execute, or "" for all runs.
 	sets    []string // The values of --set, each of the form path=value.
 	mutant  string
+	mode    string // The value of --mode in a command with one seed, or "".
 	refine  bool
 	program programFlags
 }
@@ -44,6 +47,14 @@ func (p *scenarioFlags) registerWithSeed(l *lab, cmd *cobra.Command) {
 	p.register(l, cmd)
 	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of all random choices")
 	cmd.Flags().StringVar(&p.run, "run", "", "execute only the run with this `name`")
+}
+
+// registerMode adds the flag --mode, which selects one of the runs that a sweep makes of a scenario and a seed.
+func (p *scenarioFlags) registerMode(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&p.mode, "mode", "", "which `faults` to inject, as in a sweep: scripted (the default), swarm (random ones) or slow (slow links and disks)")
+	cli.RestrictFlag(cmd, "mode", "mode", func() []string {
+		return []string{string(scenarios.Scripted), string(scenarios.Swarm), string(scenarios.Slow)}
+	})
 }
 
 // refineHelp is the help text of the flag --refine, which checks that the Zab implementation
@@ -68,7 +79,7 @@ func (l *lab) repeatCommand(subcommand, scenario string, flags ...string) string
 	if scenario != "" {
 		flags = append([]string{scenario}, flags...)
 	}
-	return cli.CommandLine(slices.Concat([]string{subcommand}, flags, l.runFlags(), l.ChangedFlags(outputFlagNames...))...)
+	return cli.CommandLine(slices.Concat([]string{subcommand}, flags, l.ChangedFlags("mode"), l.runFlags(), l.ChangedFlags(outputFlagNames...))...)
 }
 
 // outputFlagNames lists the flags that change only how a result is printed.
@@ -89,7 +100,7 @@ func (l *lab) stepArguments(scenario string, seed uint64) []string {
 	if scenario != "" {
 		args = append([]string{scenario}, args...)
 	}
-	return slices.Concat(args, l.ChangedFlags(programFlagNames...), l.ChangedFlags("set", "mutant"))
+	return slices.Concat(args, l.ChangedFlags(programFlagNames...), l.ChangedFlags("mode", "set", "mutant"))
 }
 
 // loadScenario returns the scenario that nameOrPath names or, if --bin gives an external program,
@@ -107,8 +118,12 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 		l.Hint("note: %s", remark)
 	}
 	l.markRequiredExpectations(scenario, p)
+	mode := scenarios.Scripted
 	if p.program.bin != "" && l.Command.Flag("seed") != nil && scenario.HasSwarm() {
-		scenario = l.SwarmScenario(scenario, p.seed) // This draws the faults of --nemesis. A sweep does so for each seed.
+		mode = scenarios.Swarm // This draws the faults of --nemesis. A sweep does so for each seed.
+	}
+	if scenario, err = l.Variant(scenario, cmp.Or(scenarios.Mode(p.mode), mode), p.seed); err != nil {
+		return nil, cli.UsageError("", "--mode %s: %w", p.mode, err)
 	}
 	return course.Translate(scenario, l.Lang)
 }

@@ -57,6 +57,7 @@ func newStep(l *lab) *cobra.Command {
 		},
 	}
 	flags.registerWithSeed(l, cmd)
+	flags.registerMode(cmd)
 	l.AddLanguageFlag(cmd)
 	l.AddVerboseFlag(cmd, "a lesson's ticks, heartbeats and fsyncs, and a program's idle timers, when the steps are printed")
 	flags.program.register(cmd, noFaults)
@@ -90,6 +91,9 @@ func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 	}
 	onScreen := l.Interactive && !l.JSON
 	if target == "" && flags.program.bin == "" {
+		if flags.mode != "" {
+			return cli.UsageError("name a scenario", "the course has no --mode")
+		}
 		if !onScreen {
 			return l.printCourse()
 		}

@@ -42,8 +42,8 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err e
 	}
 	traces, hasTraceExtension := clusterTraces(target), filepath.Ext(target) == ".jsonl"
 	switch isTrace := err == nil && file.kind != unknownTrace; {
-	case (isTrace || traces != nil) && slices.ContainsFunc([]string{"seed", "set", "mutant", "refine"}, l.Command.Flags().Changed):
-		return s, cli.UsageError("leave out --seed, --set, --mutant and --refine", "%s is a trace: it has its own parameters, seed and mutant", target)
+	case (isTrace || traces != nil) && slices.ContainsFunc([]string{"seed", "set", "mutant", "mode", "refine"}, l.Command.Flags().Changed):
+		return s, cli.UsageError("leave out --seed, --set, --mutant, --mode and --refine", "%s is a trace: it has its own parameters, seed and mutant", target)
 	case traces != nil:
 		return l.openRecordedSource(traces)
 	case isTrace:
@@ -54,8 +54,10 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err e
 		if l.Command.Flags().Changed("seed") {
 			return s, cli.UsageError("leave out --seed, or write generated:PROTOCOL for a run of `sweep PROTOCOL`", "%s is a model, which has no seed", target)
 		}
-		if l.Command.Flags().Changed("refine") {
-			return s, cli.UsageError("leave out --refine", "%s is a model, and --refine applies to simulated runs", target)
+		for _, flag := range []string{"refine", "mode"} {
+			if l.Command.Flags().Changed(flag) {
+				return s, cli.UsageError("leave out --"+flag, "%s is a model, and --%s applies to simulated runs", target, flag)
+			}
 		}
 		t := &tracefile.Trace{Version: tracefile.Version, Model: target, Mutant: p.mutant, Steps: []string{}}
 		if t.Parameters, err = parseSettings(p.sets); err != nil {
@@ -68,7 +70,7 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err e
 		return s, err
 	}
 	// The lessons are about the effects of a bug, not about its first deviation from the specification.
-	refine := p.refine && (l.Command.Flags().Changed("refine") || !slices.Contains(l.BuiltinNames(), target))
+	refine := p.refine && (l.Command.Flags().Changed("refine") || p.mode != "" || !slices.Contains(l.BuiltinNames(), target))
 	s.Source = &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant, Refine: refine}
 	return s, l.checkRefineFlag(p.refine, scenario)
 }

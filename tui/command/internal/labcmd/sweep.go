@@ -354,37 +354,41 @@ func (l *lab) showSweep(report *scenarios.SweepReport, shrunk map[int]*scenarios
 }
 
 // printReproduction prints a command line that reproduces the failure f of a sweep, whose trace was
-// not saved. Before that it prints one that opens the stepper, if `step` can repeat the run.
+// not saved. Before that it prints one that opens the stepper.
 func (l *lab) printReproduction(report *scenarios.SweepReport, f *scenarios.Failure) {
 	command, stepArguments := l.reproduction(report, f)
-	if stepArguments != nil {
-		l.printStepCommand(f.Verdict, stepArguments...)
-	}
+	l.printStepCommand(f.Verdict, stepArguments...)
 	l.PrintRepeatCommand(command)
 }
 
 // reproduction returns a command line that reproduces the failure f of a sweep, and the arguments
-// with which `step` repeats its seed, or nil. It takes the flags from the report, which may have been
+// with which `step` repeats its seed, or nil if it has a trace. It takes the flags from the report, which may have been
 // merged from those of other invocations.
 func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) (commandLine string, stepArguments []string) {
 	withFlags := func(args ...string) []string {
 		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "" }) // With --bin there is no scenario.
 		return slices.Concat(args, report.Flags)
 	}
-	var command []string
-	switch seed, argument := fmt.Sprint(f.Seed), report.Arguments[f.Scenario]; {
-	case f.Trace != "":
+	if f.Trace != "" {
 		return cli.CommandLine("replay", f.Trace), nil
-	case f.Protocol != "":
-		stepArguments = withFlags(generatedPrefix+f.Protocol, "--seed", seed)
-		command = withFlags("run", generatedPrefix+f.Protocol, "--seed", seed)
-	case f.Mode == scenarios.Scripted && argument != "": // With --bin, `run` would add the random faults of --nemesis.
-		stepArguments = append(withFlags(argument, "--seed", seed), "--run", f.Run)
-		command = withFlags("run", argument, "--seed", seed)
-	default:
-		command = withFlags("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures")
 	}
-	return cli.CommandLine(slices.Concat(command, l.ChangedFlags(outputFlagNames...))...), stepArguments
+	seed, argument := fmt.Sprint(f.Seed), report.Arguments[f.Scenario]
+	var arguments []string
+	switch {
+	case f.Protocol != "":
+		arguments = withFlags(generatedPrefix+f.Protocol, "--seed", seed)
+	case f.IsSlow:
+		arguments = withFlags(argument, "--seed", seed, "--mode", string(scenarios.Slow))
+	case f.Mode == scenarios.Scripted && argument != "": // With --bin, the default is the random faults of --nemesis.
+		arguments = withFlags(argument, "--seed", seed)
+	default:
+		arguments = withFlags(argument, "--seed", seed, "--mode", string(f.Mode))
+	}
+	stepArguments = arguments
+	if f.Protocol == "" {
+		stepArguments = slices.Concat(arguments, []string{"--run", f.Run})
+	}
+	return cli.CommandLine(slices.Concat([]string{"run"}, arguments, l.ChangedFlags(outputFlagNames...))...), stepArguments
 }
 
 // sweepExitCode returns the exit code for the report on simulating many seeds (a sweep). If

@@ -114,7 +114,10 @@ func (l *lab) printCause(report *scenarios.SweepReport, group []int, shrunk map[
 		}
 	}
 	if len(report.Causes) > 1 { // The command for a single cause is the last line of the output.
-		command, _ := l.reproduction(report, first)
+		command, stepArguments := l.reproduction(report, first)
+		if stepArguments != nil && first.Status == verdict.Violated && !l.hasNativeProgram {
+			fmt.Fprintln(l.Out, continuationIndent+l.stepCommand(first.Verdict, stepArguments...))
+		}
 		fmt.Fprintln(l.Out, continuationIndent+command)
 	}
 }
