@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"cmp"
 	"encoding/binary"
 	"hash/crc32"
 )
@@ -21,15 +22,17 @@ const (
 // convertFolder puts the current format into the label, before the log gets its first segment with a key.
 // From then on earlier programs refuse the folder. Nothing else changes, so a crash at any instant leaves
 // a folder that the next start converts.
-func (s *Store) convertFolder(label []byte) error {
-	if len(s.segments) > 0 && s.openSegment().key != nil && s.openSegment().first >= s.firstKeyedSegment {
+func (s *Store) convertFolder(label []byte, state *replayState) error {
+	hasNewConsent := state.lastProvenKeyless >= s.firstKeyedSegment
+	if len(s.segments) > 0 && s.openSegment().key != nil && s.openSegment().first >= s.firstKeyedSegment && !hasNewConsent {
 		return nil
 	}
 	// An empty segment of format 6 that recovery has removed must not return, and pass for one with a key.
 	if err := s.fs.SyncFolder(s.logDir()); err != nil {
 		return err
 	}
-	s.firstKeyedSegment = min(s.firstKeyedSegment, s.sequence+1)
+	s.firstKeyedSegment = min(s.firstKeyedSegment, cmp.Or(state.firstUnprovenSequence, s.sequence+1))
+	s.firstKeyedSegment = max(s.firstKeyedSegment, state.lastProvenKeyless+1)
 	return s.writeLabelFiles(label)
 }
 

@@ -56,6 +56,8 @@ type replayState struct {
 	unproven bounds
 	// firstUnprovenSequence is the number of the frame with the first of them, or 0 unless the log ends with them.
 	firstUnprovenSequence uint64
+	// lastProvenKeyless is the number of the last frame of format 6 that is believed, or 0.
+	lastProvenKeyless uint64
 }
 
 // load recovers the node's data from the folder and prepares the store for writing.
@@ -94,11 +96,8 @@ func (s *Store) load() (protocols.Disk, error) {
 	}
 	s.sequence, s.syncedSequence, s.bounds = state.sequence, state.sequence, state.bounds
 	s.writes = state.writes
-	if state.firstUnprovenSequence > 0 {
-		s.syncedSequence = state.firstUnprovenSequence - 1
-	}
 	s.meta, s.snapshot, s.metaDamaged, s.snapshotDamaged = state.meta, state.snapshot, disk.MetaDamaged, disk.SnapshotDamaged
-	if err := s.convertFolder(encodedLabel); err != nil {
+	if err := s.convertFolder(encodedLabel, state); err != nil {
 		return disk, err
 	}
 	err = s.resumeWriting(state, markerValid, disk.Damaged)
@@ -265,7 +264,7 @@ func (s *Store) replaySegments(marker syncMarker, markerValid bool) (*replayStat
 	if err != nil {
 		return nil, err
 	}
-	state := &replayState{}
+	state := &replayState{lastProvenKeyless: lastProvenKeylessFrame(all)}
 	syncedSequence := lastSyncedSequence(all, marker, markerValid)
 	hasTornEnd := false
 	for i, content := range all {

@@ -67,7 +67,7 @@ type Store struct {
 	// segments lists the files (segments) of the write-ahead log in order. Each is a sequence of
 	// checksummed entries called frames. The last one is open as segmentFile.
 	segments []segment
-	// firstKeyedSegment is a number from which on no segment has format 6.
+	// firstKeyedSegment is a number from which on no segment has format 6, and no frame of that format is believed.
 	firstKeyedSegment uint64
 	// snapshots lists the numbers of the existing snapshot files.
 	snapshots   []uint64

@@ -15,8 +15,8 @@ import (
 // client's imitation in place of the lost part, so they cannot always be believed. Such a frame is unproven.
 //
 // An unproven record is reported as damaged, and the protocol gets it from a peer. The log keeps it, so that
-// an operator can still accept it if no peer has it. The first frame with a key gives the last proven frame
-// as its syncedSequence, which tells later starts where the unproven ones begin.
+// an operator can still accept it if no peer has it. Only the conversion judges the frames. It
+// puts the number of the first unproven one into the label, as Store.firstKeyedSegment, and consent raises that.
 
 const (
 	// consentName is the file with which an operator accepts unproven frames.
@@ -33,25 +33,28 @@ func (s *Store) markUnprovenFrames(all []segmentContent, markedSequence uint64) 
 	if _, err := s.readFile(consentName); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	var successor *frame
-	for _, content := range slices.Backward(all) {
-		if len(content.frames) == 0 {
-			continue
+	firstUnproven := s.firstKeyedSegment
+	if firstUnproven == math.MaxUint64 && len(all) > 0 { // A segment was synced before the next one was created.
+		firstUnproven = s.findUnprovenFrame(all[len(all)-1], markedSequence)
+	}
+	for _, content := range all {
+		for i := range content.frames {
+			content.frames[i].isUnproven = content.keylessFile != nil && content.frames[i].sequence >= firstUnproven
 		}
-		if content.keylessFile != nil {
-			var lastProven uint64
-			if successor != nil { // Only the first start judges. The file may have been cut off since.
-				lastProven = successor.syncedSequence
-			} else {
-				lastProven = s.findLastProvenFrame(content, markedSequence)
-			}
-			for i := range content.frames {
-				content.frames[i].isUnproven = content.frames[i].sequence > lastProven
-			}
-		}
-		successor = &content.frames[0]
 	}
 	return nil
+}
+
+// lastProvenKeylessFrame returns the number of the last frame of format 6 that is believed, or 0.
+func lastProvenKeylessFrame(all []segmentContent) (sequence uint64) {
+	for _, content := range all {
+		for _, f := range content.frames {
+			if content.keylessFile != nil && !f.isUnproven {
+				sequence = f.sequence
+			}
+		}
+	}
+	return sequence
 }
 
 // isIrreplaceable reports whether f is unproven, and is no record. A peer cannot replace a promise.
@@ -68,11 +71,11 @@ func (s *Store) refuseIrreplaceableFrames(all []segmentContent) error {
 	return nil
 }
 
-// findLastProvenFrame returns the number before the first frame after syncedSequence that may owe its checksum
-// to a torn write. If there is no such frame, it returns a number that no frame exceeds.
-func (s *Store) findLastProvenFrame(content segmentContent, syncedSequence uint64) uint64 {
+// findUnprovenFrame returns the number of the first frame after syncedSequence that may owe its checksum
+// to a torn write, or math.MaxUint64 if there is none.
+func (s *Store) findUnprovenFrame(content segmentContent, syncedSequence uint64) uint64 {
 	first := slices.IndexFunc(content.frames, func(f frame) bool { return f.sequence > syncedSequence })
-	if first < 0 {
+	if content.keylessFile == nil || first < 0 {
 		return math.MaxUint64
 	}
 	// Only full segments were reused, and each write to them filled its last page with zeros. The first
@@ -84,7 +87,7 @@ func (s *Store) findLastProvenFrame(content segmentContent, syncedSequence uint6
 	for _, f := range content.frames[first:] {
 		start := f.offset + format6HeaderBytes
 		if start+len(f.payload) > staleFrom || hasEmptySector(f.payload, start) {
-			return f.sequence - 1
+			return f.sequence
 		}
 	}
 	return math.MaxUint64

@@ -64,6 +64,8 @@ func TestRecordsThatATornWriteCanForgeAreWithheld(t *testing.T) {
 				f.expectWithheld(name)
 				f.expectWithheld(name + ", after the conversion")
 				f.createEmpty(consentFile)
+				f.expectLog(name+", with consent", log...)
+				f.must(f.files.Remove(consentFile))
 			}
 			f.expectLog(name, log...)
 			if strings.Contains(reported, consentFile) != test.isWithheld {
@@ -83,6 +85,16 @@ func TestPurgeDoesNotProveARecord(t *testing.T) {
 		virtualtime.Sleep(3 * wal.PurgeInterval)
 		f.close()
 		f.expectWithheld("after a purge")
+	})
+}
+
+func TestDamageAfterTheConversionDoesNotProveARecord(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		files, _ := crashedFormat6Folder(f, longRecord)
+		f.writeFiles(files)
+		f.expectWithheld("at the conversion")
+		f.overwrite(slices.Max(f.segmentPaths()), wal.PreambleBytes, make([]byte, 512))
+		f.expectWithheld("without the first frame that has a key")
 	})
 }
 
