@@ -22,8 +22,6 @@ type Mutant struct {
 	// Seeds is the number of random seeds, counted from 1, within which the simulator must find the
 	// bug.
 	Seeds int
-	// Seed is a seed that exposes the bug in Scenario, or 0 if none is recorded.
-	Seed uint64
 	// TortureScenario names the scenario with which `quorumlab torture` exposes the bug on real
 	// processes. If it is "", that command uses its default scenario.
 	TortureScenario string

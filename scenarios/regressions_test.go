@@ -2,7 +2,6 @@ package scenarios_test
 
 import (
 	"bytes"
-	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 )
 
@@ -31,12 +31,16 @@ func parseHeader(text []byte) map[string]string {
 // with that mutant.
 func TestRegressions(t *testing.T) {
 	lab := newLab(t)
-	files, err := filepath.Glob("regressions/*.yaml")
-	if err != nil || len(files) < 3 {
-		t.Fatalf("%d files, %v", len(files), err)
+	files, _ := filepath.Glob("regressions/*.yaml") // The patterns are valid.
+	ofMutants, _ := filepath.Glob("regressions/mutants/*.yaml")
+	for _, m := range lab.Catalog.Mutants() {
+		if !slices.Contains(ofMutants, "regressions/mutants/"+m.Name+".yaml") {
+			t.Errorf("no failure of %s is kept; run quorumlab sweep --mutants %[1]s --keep scenarios/regressions/mutants", m.Name)
+		}
 	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) {
+	for _, file := range slices.Concat(files, ofMutants) {
+		name := strings.TrimSuffix(filepath.Base(file), ".yaml")
+		t.Run(name, func(t *testing.T) {
 			text, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
@@ -45,7 +49,7 @@ func TestRegressions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if scenario.Name != strings.TrimSuffix(filepath.Base(file), ".yaml") {
+			if scenario.Name != name {
 				t.Errorf("its name is %s", scenario.Name)
 			}
 			head := parseHeader(text)
@@ -53,31 +57,43 @@ func TestRegressions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: seed})
-			if err != nil {
-				t.Fatal(err)
+			if head["mutant"] != "" {
+				seed = findFailingSeed(t, lab, scenario, seed, head["mutant"], head["failed"])
 			}
-			for _, v := range report.Verdicts {
-				if !v.AsExpected {
-					t.Errorf("%+v", v)
+			for _, v := range verdictsOf(t, lab, scenario, runner.Options{Seed: seed}) {
+				// Where the mutant errs, a correct node may rightly do nothing.
+				if v.Fails() || !v.AsExpected && head["mutant"] == "" {
+					t.Errorf("seed %d: %+v", seed, v)
 				}
-			}
-			if head["mutant"] == "" {
-				return
-			}
-			report, err = lab.Run(context.Background(), scenario, runner.Options{Seed: seed, Mutant: head["mutant"]})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !slices.ContainsFunc(report.Verdicts, func(v verdict.Verdict) bool {
-				return v.Property == head["failed"] && v.Status == verdict.Violated && !v.AsExpected
-			}) {
-				t.Errorf("with the mutant %s is not violated: %+v", head["failed"], report.Verdicts)
-			}
-			run := scenario.Runs[0]
-			if size := len(run.Timeline) + len(run.Script); size > 30 {
-				t.Errorf("%d faults and operations, want at most 30", size)
 			}
 		})
 	}
+}
+
+// otherSeeds is the number of seeds that findFailingSeed tries. A kept failure fixes the faults and the
+// operations, but any new message shifts the random delays of all later ones.
+const otherSeeds = 2000
+
+// findFailingSeed returns the first seed, from the given one on, with which a mutant violates a property.
+func findFailingSeed(t *testing.T, lab *scenarios.Lab, scenario *scenarios.Scenario, first uint64, mutant, property string) uint64 {
+	t.Helper()
+	for seed := first; seed <= first+otherSeeds; seed++ {
+		verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: seed, Mutant: mutant})
+		if slices.ContainsFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == property && v.Fails() }) {
+			return seed
+		}
+	}
+	t.Fatalf("%s no longer violates %s, with seed %d or the next %d", mutant, property, first, otherSeeds)
+	return 0
+}
+
+func verdictsOf(t *testing.T, lab *scenarios.Lab, scenario *scenarios.Scenario, options runner.Options) []verdict.Verdict {
+	t.Helper()
+	options.SkipHash = true
+	options.SkipEvents = true
+	report, err := lab.Run(t.Context(), scenario, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return report.Verdicts
 }

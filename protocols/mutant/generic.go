@@ -20,7 +20,7 @@ var genericMutants = []protocols.Mutant{{
 	Name: "canary-1-percent", Property: "linearizable",
 	Bug:      "in one run out of a hundred, a node gives each client the previous client's answer",
 	Source:   "made up, to prove that a sweep finds a rare failure",
-	Scenario: "zab-partition", Seeds: 1000, Seed: 122,
+	Scenario: "zab-partition", Seeds: 1000,
 	// With this skew, the clock reaches one of the instants that trigger the bug after two ticks.
 	Check: protocols.MutantCheck{Protocol: "zab", Violates: "linearizable", Steps: 12, Bounds: protocols.ParseSettings("start=leader asks=turns ticks=2 skew=91% crashes=0 breaks=0")},
 	Rule:  swapResults,
@@ -28,7 +28,7 @@ var genericMutants = []protocols.Mutant{{
 	Name: "members-from-file", Property: "prefix",
 	Bug:      "a node takes the peers in its edited configuration file for the members, and forms quorums among them",
 	Source:   "Apache ZooKeeper before 3.5, whose members were changed by editing each server's file",
-	Scenario: "edited-configurations", Seeds: 100, Seed: 4,
+	Scenario: "edited-configurations", Seeds: 100,
 	Check:           protocols.MutantCheck{Protocol: "zab", Violates: "durability", Steps: 7, Bounds: protocols.ParseSettings("edits=1 losses=0 breaks=0")},
 	SkipConfigCheck: true,
 	Rule: func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
@@ -38,7 +38,7 @@ var genericMutants = []protocols.Mutant{{
 	Name: "unexpected-message-deafens", Property: "termination",
 	Bug:      "after a message that only a newer version sends, a node reads nothing more from that peer",
 	Source:   "Zhang et al., Understanding and Detecting Software Upgrade Failures in Distributed Systems (SOSP 2021)",
-	Scenario: "edited-configurations", Seeds: 100, Seed: 2,
+	Scenario: "edited-configurations", Seeds: 100,
 	Check: protocols.MutantCheck{Protocol: "twopc", Violates: "ac5", Steps: 20, Bounds: protocols.ParseSettings("nodes=2 edits=1 losses=0 eventually=on")},
 	Rule:  dropAfterUnknown,
 }}

@@ -24,7 +24,7 @@ var mutants = []protocols.Mutant{
 		Name: "raft-commits-old-terms", Property: "leader-completeness",
 		Bug:      "a leader commits an entry of an earlier term as soon as a majority has it",
 		Source:   "Ongaro, Ousterhout: In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), figure 8",
-		Scenario: "raft-figure-8", Seeds: 10, Seed: 1,
+		Scenario: "raft-figure-8", Seeds: 10,
 		// n1 and n3 each have an entry at index 2 that no other node has, and n1 is a candidate for term 3.
 		// With the long tick, timers fire only when the timeline says so.
 		Check: protocols.MutantCheck{Violates: "leader-completeness", Steps: 12, Scenario: `
@@ -60,7 +60,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Name: "raft-changes-members-early", Property: "leader-completeness",
 		Bug:      "a leader adds or removes a server before it has committed an entry of its own term",
 		Source:   "Ongaro: Bug in single-server membership changes (raft-dev mailing list, 2015)",
-		Scenario: "raft-competing-changes", Seeds: 10, Seed: 1,
+		Scenario: "raft-competing-changes", Seeds: 10,
 		Check: protocols.MutantCheck{SkipReason: "two changes of members, the crashes between them and three elections are too many steps together"},
 		Rule:  mutant.After(changeMembersEarly),
 	},
@@ -68,7 +68,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Name: "raft-vote-not-persisted", Property: "force-order",
 		Bug:      "a vote is kept in memory only, so a server that restarts may vote twice in a term",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
-		Scenario: "raft-leader-crash", Seeds: 10, Seed: 1,
+		Scenario: "raft-leader-crash", Seeds: 10,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
 		Rule: mutant.After(func(_ *Node, _ protocols.Event, out *protocols.Effects) {
 			mutant.RewriteMeta(*out, func(m *Meta) { m.VotedFor = Server{} })
@@ -78,7 +78,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Name: "raft-ack-before-durable", Property: "force-order",
 		Bug:      "a follower acknowledges entries before they are on its disk",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
-		Scenario: "raft-leader-crash", Seeds: 10, Seed: 1,
+		Scenario: "raft-leader-crash", Seeds: 10,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
 		Rule: mutant.SkipFsync(func(m *protocols.MutantNode, writes []protocols.Write) bool {
 			n, ok := m.Inner.(*Node)
@@ -89,7 +89,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Name: "raft-votes-for-any-log", Property: "leader-completeness",
 		Bug:      "a server votes without comparing the candidate's log with its own",
 		Source:   "Ongaro: Consensus (2014), section 3.6.1",
-		Scenario: "raft-leader-crash", Seeds: 100, Seed: 2,
+		Scenario: "raft-leader-crash", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "leader-completeness", Steps: 6, Bounds: protocols.ParseSettings("operations=1 crashes=0")},
 		Rule:  mutant.AlterReceived(func(m *RequestVote) { m.Last.Term = math.MaxUint64 }),
 	},
@@ -97,7 +97,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Name: "raft-lease-without-drift", Property: "lease",
 		Bug:      "a leader relies on its lease for a whole election timeout, ignoring clock drift",
 		Source:   "Ongaro: Consensus (2014), section 6.4.1",
-		Scenario: "raft-leases", Seeds: 100, Seed: 1,
+		Scenario: "raft-leases", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9, Bounds: protocols.ParseSettings(
 			"reads=lease electionTimeout=2 asks=parts clients=2 operations=1 contacts=back crashes=0 ticks=2 skew=1%")},
 		Rule: mutant.AlterState(func(n *Node) {
@@ -110,7 +110,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Name: "raft-empty-disk-votes", Property: "leader-completeness",
 		Bug:      "a node that has lost its disk votes as if it were starting for the first time",
 		Source:   "Ongaro: Consensus (2014), section 3.8; ZOOKEEPER-261",
-		Scenario: "raft-lost-disk", Seeds: 10, Seed: 1,
+		Scenario: "raft-lost-disk", Seeds: 10,
 		Check: protocols.MutantCheck{Violates: "election-safety", Steps: 6, Bounds: protocols.ParseSettings("operations=1")},
 		Rule:  mutant.IgnoreDiskLoss,
 	},
@@ -118,7 +118,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Name: "raft-truncates-damage", Property: "leader-completeness",
 		Bug:      "a server cuts its log at a damaged entry, and votes as if it had never had the rest",
 		Source:   "Alagappan et al.: Protocol-Aware Recovery for Consensus-Based Storage (FAST 2018), section 2.3",
-		Scenario: "raft-lost-disk", Seeds: 100, Seed: 1,
+		Scenario: "raft-lost-disk", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: "exploration does not damage records"},
 		Rule:  mutant.AlterState(func(n *Node) { n.Meta.LastBeforeDamage = Position{} }),
 	},
@@ -126,7 +126,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Name: "raft-leader-never-gives-way", Property: "termination",
 		Bug:      "a leader stays as long as its heartbeats are answered, although its large messages are lost",
 		Source:   "an earlier version of this package",
-		Scenario: "raft-gray-failures", Seeds: 20, Seed: 1,
+		Scenario: "raft-gray-failures", Seeds: 20,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
 			n.Candidacy, n.Starvation, n.Leadership.CommitWatchdog = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}

@@ -30,7 +30,7 @@ var mutants = []protocols.Mutant{
 		Name: "resource-without-fence", Property: "fencing",
 		Bug:      "a resource accepts every fencing token, even that of a holder whose lock has expired",
 		Source:   "Kleppmann, How to do distributed locking (2016)",
-		Scenario: "fencing", Seeds: 100, Seed: 1,
+		Scenario: "fencing", Seeds: 100,
 		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "fencing", Steps: 12, Scenario: `
 applications: {lock: [ann, bob], resource: account}
 cluster: {nodes: 1}
@@ -42,7 +42,7 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 		Name: "delete-without-owner-check", Property: "lock",
 		Bug:      "a holder releases a lease without checking that it still owns it, and so releases the next holder's",
 		Source:   "Redis, Distributed Locks: DEL is unsafe unless the owner is compared first",
-		Scenario: "locks", Seeds: 100, Seed: 1,
+		Scenario: "locks", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: "lease expiry depends on real time, which the model checker does not model"},
 		Rule: mutant.AlterState(func(h *LockClient) {
 			if lease, ok := h.Lock.(*Lease); ok {
@@ -54,7 +54,7 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 		Name: "lease-without-drift", Property: "lock",
 		Bug:      "the holder uses a lease until it expires by the holder's own clock, which may be slower than the others'",
 		Source:   "Gray, Cheriton: Leases (SOSP 1989): the holder's clock runs slow",
-		Scenario: "configuration", Seeds: 100, Seed: 1,
+		Scenario: "configuration", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: "lease expiry depends on real time, which the model checker does not model"},
 		Rule: mutant.After(func(_ *LockClient, _ protocols.Event, effects *protocols.Effects) {
 			for i, effect := range *effects {
@@ -69,7 +69,7 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 		Name: "job-shard-kept", Property: "job",
 		Bug:      "a worker that has finished its shard does not release it, so that it looks abandoned",
 		Source:   "Beyer et al., Site Reliability Engineering (2016), chapter 24: the end of a launch has to be recorded, too",
-		Scenario: "scheduled-jobs", Seeds: 100, Seed: 1,
+		Scenario: "scheduled-jobs", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: "without real time, the model checker cannot tell this bug from a slow worker, which also makes a job run twice"},
 		Rule: func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 			w, works := m.Inner.(*Worker)
@@ -87,7 +87,7 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "poll,hold,work"}
 		Name: "tcc-empty-cancel-forgotten", Property: "booked-once",
 		Bug:      "a bank acknowledges a cancel that arrives before its try without recording it, so the later try reserves the amount forever",
 		Source:   "Apache Seata, TCC mode: empty rollback and suspension, which the table tcc_fence_log prevents",
-		Scenario: "tcc", Seeds: 100, Seed: 1,
+		Scenario: "tcc", Seeds: 100,
 		Check: protocols.MutantCheck{Protocol: "paxos", Violates: "booked-once", Steps: 4, Scenario: `
 applications: {teller: shop, bank: [stock, shipping]}
 cluster: {nodes: 1}
@@ -102,7 +102,7 @@ check: {from: 1s, timers: 1, crashes: 0}
 		Name: "outbox-after-write", Property: "settled",
 		Bug:      "a bank writes the outbox message after the posting instead of atomically with it, and may crash in between",
 		Source:   "Richardson, Microservices Patterns (2018), chapter 3: both writes belong in one transaction",
-		Scenario: "outbox", Seeds: 100, Seed: 14,
+		Scenario: "outbox", Seeds: 100,
 		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "settled", Steps: 5, Scenario: `
 parameters: {transfers: outbox}
 applications: {teller: shop, bank: [database, loyalty]}
@@ -127,7 +127,7 @@ check: {from: 1s, operations: 2, crashes: 1}
 		Name: "registry-unwatched", Property: "versions-latest",
 		Bug:      "a balancer reads the list of instances once, and does not watch it",
 		Source:   "Java's networkaddress.cache.ttl, which can cache a DNS lookup forever",
-		Scenario: "service-registry", Seeds: 100, Seed: 1,
+		Scenario: "service-registry", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: "the bug violates only a liveness property, and a model with session pings never becomes idle"},
 		Rule:  mutant.AlterSent(func(call *zookeeper.Request) { call.Watch = false }),
 	},
@@ -135,7 +135,7 @@ check: {from: 1s, operations: 2, crashes: 1}
 		Name: "revision-skipped", Property: "versions-all",
 		Bug:      "a subscriber whose request for a revision times out continues with the next one",
 		Source:   "etcd, Watch API: a new watch must start at the revision after the last one seen",
-		Scenario: "configuration", Seeds: 100, Seed: 1,
+		Scenario: "configuration", Seeds: 100,
 		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "versions-all", Steps: 17, Scenario: `
 parameters: {versions: each}
 applications: {publisher: admin, subscriber: s1}

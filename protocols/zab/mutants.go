@@ -23,7 +23,7 @@ var diskMutants = []protocols.Mutant{
 		Name: "zab-ack-before-durable", Property: "durability",
 		Bug:      "a follower acknowledges transactions before they are on its disk",
 		Source:   "Apache ZooKeeper with forceSync=no, or a write cache that lies about fsync",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
+		Scenario: "zab-leader-crash", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3},
 		Rule:  mutant.SkipFsync(isFollowerAppend),
 	},
@@ -31,7 +31,7 @@ var diskMutants = []protocols.Mutant{
 		Name: "zab-epoch-before-history", Property: "durability",
 		Bug:      "a follower writes the leader's epoch as its current one before the leader's history",
 		Source:   "ZOOKEEPER-4643, ZOOKEEPER-4785",
-		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 245,
+		Scenario: "zab-leader-crash", Seeds: 2000,
 		Check: protocols.MutantCheck{Violates: "durability", Steps: 22, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}]}
@@ -44,7 +44,7 @@ check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 		Name: "zab-trunc-in-memory", Property: "prefix",
 		Bug:      "a TRUNC is applied in memory but not on disk",
 		Source:   "ZOOKEEPER-5094",
-		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 22,
+		Scenario: "zab-sync-modes", Seeds: 2000,
 		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
 		Rule:  mutant.After(truncateOnlyInMemory),
 	},
@@ -52,7 +52,7 @@ check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 		Name: "zab-old-log-writer", Property: "prefix",
 		Bug:      "the log writer keeps running in the next role, and writes after TRUNC",
 		Source:   "ZOOKEEPER-4712",
-		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 22,
+		Scenario: "zab-sync-modes", Seeds: 2000,
 		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
 		Rule:  mutant.Around(writeAfterTruncating),
 	},
@@ -60,7 +60,7 @@ check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 		Name: "zab-snap-in-memory", Property: "force-order",
 		Bug:      "a follower adopts a snapshot that it was sent, but does not write it to disk",
 		Source:   "ZOOKEEPER-3642",
-		Scenario: "zab-observer", Seeds: 1000, Seed: 1,
+		Scenario: "zab-observer", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 11, Scenario: `
 parameters: {snapCount: 1, commitLogCount: 0}
 clients: [{retry: all}]
@@ -74,7 +74,7 @@ check: {from: 8s}
 		Name: "zab-fsync-error-ignored", Property: "force-order",
 		Bug:      "a node goes on after a failed fsync, with transactions in memory that its log has lost",
 		Source:   "ZOOKEEPER-4882",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		Scenario: "zab-leader-crash", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Scenario: `
 clients: [{retry: all}]
 workload:
@@ -93,7 +93,7 @@ check: {from: 10500ms}
 		Name: "zab-accepted-epoch-forgotten", Property: "force-order",
 		Bug:      "the accepted epoch, which is the vote for a leader, is never written to disk",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: f.p and f.a are kept on stable storage",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		Scenario: "zab-leader-crash", Seeds: 1000,
 		// The check covers the first election. Votes arrive in any order, to get a run with the
 		// fewest of them, and twice a node stops waiting for the vote of a node that is down.
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 6, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
@@ -103,7 +103,7 @@ check: {from: 10500ms}
 		Name: "zab-empty-disk-votes", Property: "durability",
 		Bug:      "a node whose disk was replaced by an empty one votes as if its cluster had just begun",
 		Source:   "ZOOKEEPER-261",
-		Scenario: "zab-lost-disk", Seeds: 1000, Seed: 1,
+		Scenario: "zab-lost-disk", Seeds: 1000,
 		TortureScenario: "zab-lost-disk",
 		Check:           protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
 		Rule:            mutant.IgnoreDiskLoss,
@@ -112,7 +112,7 @@ check: {from: 10500ms}
 		Name: "zab-older-copy-votes", Property: "linearizable",
 		Bug:      "a node does not notice that its disk is an older copy, and votes with it",
 		Source:   "snapshots of virtual machines; Matetic et al.: ROTE, rollback protection (USENIX Security 2017)",
-		Scenario: "zab-observer", Seeds: 1000, Seed: 106,
+		Scenario: "zab-observer", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
 		Rule:  mutant.Before(ignoreRollback),
 	},
@@ -219,7 +219,7 @@ var learnerMutants = []protocols.Mutant{
 		Name: "zab-newleader-before-durable", Property: "force-order",
 		Bug:      "a follower acknowledges NEWLEADER before the history is on its disk",
 		Source:   "ZOOKEEPER-3911, ZOOKEEPER-4646",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		Scenario: "zab-leader-crash", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 12, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}]}
@@ -232,7 +232,7 @@ check: {from: 7s, disks: any}
 		Name: "zab-ackepoch-before-durable", Property: "force-order",
 		Bug:      "a follower promises an epoch, and so votes for its leader, before that is on its disk",
 		Source:   "Medeiros (2012), section 3: acceptedEpoch is written before ACKEPOCH",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		Scenario: "zab-leader-crash", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 8, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
 		Rule:  mutant.After(ackEpochEarly),
 	},
@@ -240,7 +240,7 @@ check: {from: 7s, disks: any}
 		Name: "zab-proposal-before-newleader", Property: "termination",
 		Bug:      "a follower acknowledges the proposals of its history before NEWLEADER",
 		Source:   "ZOOKEEPER-4685",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		Scenario: "zab-leader-crash", Seeds: 1000,
 		// Only progress suffers: the leader rejects the early ACK, and the follower starts a new
 		// attempt again and again. So only the refinement check finds the bug.
 		Check: protocols.MutantCheck{Violates: "refines-zab-spec", Steps: 11, Scenario: `
@@ -255,7 +255,7 @@ check: {from: 7s, refine: "on"}
 		Name: "zab-uptodate-before-applied", Property: "linearizable",
 		Bug:      "a follower serves as soon as UPTODATE arrives, before it has applied what is committed",
 		Source:   "ZOOKEEPER-3023",
-		Scenario: "zab-sync-modes", Seeds: 1000, Seed: 3,
+		Scenario: "zab-sync-modes", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 18, Scenario: `
 workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
 timeline: [{at: 5s, crash: n2}]
@@ -267,7 +267,7 @@ check: {from: 7s}
 		Name: "zab-commit-unmatched", Property: "linearizable",
 		Bug:      "a follower treats what is committed between NEWLEADER and UPTODATE as applied without applying it",
 		Source:   "ZOOKEEPER-4394",
-		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 4,
+		Scenario: "zab-sync-modes", Seeds: 2000,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 22, Scenario: `
 links: {client-delay: 0s}
 workload: {script: [{at: 6050ms, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
@@ -280,7 +280,7 @@ check: {from: 6050ms}
 		Name: "zab-memory-kept", Property: "prefix",
 		Bug:      "a node keeps its state across an election, and does not apply the end of its log",
 		Source:   "ZOOKEEPER-2845",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		Scenario: "zab-leader-crash", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "prefix", Steps: 16, Scenario: `
 links: {client-delay: 0s}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
@@ -294,7 +294,7 @@ check: {from: 5050ms, breaks: 1}
 		Name: "zab-snapshot-without-members", Property: "linearizable",
 		Bug:      "a node that receives a snapshot keeps the members it knew before",
 		Source:   "Shraer, Reed, Malkhi and Junqueira, Dynamic Reconfiguration of Primary/Backup Clusters (2012), section 3.3",
-		Scenario: "zab-replaced-members", Seeds: 100, Seed: 1,
+		Scenario: "zab-replaced-members", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: "a change of members, a snapshot and an election are too many steps together"},
 		Rule:  mutant.AlterReceived(func(s *Snap) { s.Configuration = Configuration{} }),
 	},

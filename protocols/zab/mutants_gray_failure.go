@@ -13,7 +13,7 @@ var grayFailureMutants = []protocols.Mutant{
 		Name: "zab-stalled-node-stands", Property: "termination",
 		Bug:      "a node whose disk hangs keeps standing for election, wins, and cannot write its epoch",
 		Source:   "an earlier version of this package",
-		Scenario: "zab-gray-failures", Seeds: 20, Seed: 1,
+		Scenario: "zab-gray-failures", Seeds: 20,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
 			n.DiskHealth = grayfailure.DiskHealth{}
@@ -26,7 +26,7 @@ var grayFailureMutants = []protocols.Mutant{
 		Name: "zab-leader-never-gives-way", Property: "termination",
 		Bug:      "a leader whose large messages are lost stays, or wins every election with its longer log",
 		Source:   "Apache ZooKeeper 3.9 behind an MTU black hole",
-		Scenario: "zab-gray-failures", Seeds: 20, Seed: 1,
+		Scenario: "zab-gray-failures", Seeds: 20,
 		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.AlterState(func(n *Node) {
 			n.Candidacy, n.Leading.Probe, n.Leading.Progress = grayfailure.Candidacy{}, Probe{}, grayfailure.Watchdog{}

@@ -14,7 +14,7 @@ var leaderMutants = []protocols.Mutant{
 		Name: "zab-diff-for-orphan", Property: "prefix",
 		Bug:      "a leader sends DIFF to a follower whose log ends with a transaction that the leader does not have",
 		Source:   "ZOOKEEPER-1154, ZOOKEEPER-2832",
-		Scenario: "zab-sync-modes", Seeds: 1000, Seed: 1,
+		Scenario: "zab-sync-modes", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "prefix", Steps: 14, Scenario: orphanScenario + "0}"},
 		Rule:  mutant.After(sendDiffInsteadOfTrunc),
 	},
@@ -22,7 +22,7 @@ var leaderMutants = []protocols.Mutant{
 		Name: "zab-ring-with-hole", Property: "prefix",
 		Bug:      "a leader leaves out one of the committed transactions that a follower lacks",
 		Source:   "ZOOKEEPER-4925",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 3,
+		Scenario: "zab-leader-crash", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "prefix", Steps: 17, Scenario: `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 13s, write: x, value: c}]}
@@ -35,7 +35,7 @@ check: {from: 12s}
 		Name: "zab-commit-too-far", Property: "prefix",
 		Bug:      "a leader announces everything it has proposed as committed, with COMMIT and UPTODATE",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: COMMIT-LD; two readings of the paper",
-		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 69,
+		Scenario: "zab-leader-crash", Seeds: 2000,
 		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: `
 links: {client-delay: 0s}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
@@ -55,7 +55,7 @@ check: {from: 6100ms, crashes: 2, fires: finalize, timers: 2}
 		Name: "zab-early-proposal", Property: "zab-total-order",
 		Bug:      "a leader sends proposals to learners that have not acknowledged its epoch, and they log them",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: who is in Q; two readings of the paper",
-		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
+		Scenario: "zab-leader-crash", Seeds: 1000,
 		// Within these bounds clients see no anomaly, so only the refinement check finds the bug.
 		Check: protocols.MutantCheck{Violates: "refines-zab-spec", Steps: 9, Scenario: `
 clients: [{retry: all}]
@@ -69,7 +69,7 @@ check: {from: 8s, refine: "on"}
 		Name: "zab-counter-runs-over", Property: "zab-total-order",
 		Bug:      "a leader whose counter is used up continues into the next epoch's numbers",
 		Source:   "ZOOKEEPER-1277",
-		Scenario: "zab-rollover", Seeds: 1000, Seed: 11,
+		Scenario: "zab-rollover", Seeds: 1000,
 		TortureScenario: "zab-rollover",
 		// The second write belongs to the next epoch, and is broadcast before the first is delivered.
 		Check: protocols.MutantCheck{Violates: "primary-integrity", Steps: 4, Scenario: `
@@ -84,7 +84,7 @@ check: {from: 4s}
 		Name: "zab-snap-behind-newleader", Property: "linearizable",
 		Bug:      "a leader records the position of a snapshot before it takes it, and omits what comes in between",
 		Source:   "ZOOKEEPER-3104",
-		Scenario: "zab-observer", Seeds: 1000, Seed: 11,
+		Scenario: "zab-observer", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "snapshot", Steps: 14, Scenario: `
 parameters: {snapCount: 2, commitLogCount: 0}
 clients: [{retry: all}, {retry: all}]
@@ -100,7 +100,7 @@ check: {from: 9s}
 		Name: "zab-read-by-old-round", Property: "linearizable",
 		Bug:      "a leader answers a read once a quorum has answered pings that were sent before the read arrived",
 		Source:   "Ongaro, Consensus (2014), section 6.4: a new round of heartbeats for a read index",
-		Scenario: "zab-restarts", Seeds: 1000, Seed: 1,
+		Scenario: "zab-restarts", Seeds: 1000,
 		TortureScenario: "zab-late-answers",
 		// The reply of n1 to a ping of the leader n3 is in flight when n3 is cut off and paused. The other
 		// two nodes then elect n2.

@@ -27,7 +27,7 @@ var writeMutants = []protocols.Mutant{
 		Name: "zookeeper-versions-ignored", Property: "linearizable",
 		Bug:      "a server ignores the expected versions in the operations of a multi",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 2.2: conditional updates",
-		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
+		Scenario: "zookeeper-failover", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 17, Scenario: oneServer + `
 workload:
   script:
@@ -47,7 +47,7 @@ check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 		Name: "zookeeper-multi-in-parts", Property: "linearizable",
 		Bug:      "a server executes the parts of a multi one by one, and reports the result of the last",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-965, which introduced multi",
-		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 34,
+		Scenario: "zookeeper-failover", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 30, Scenario: oneServer + `
 initial: {x: 5, y: 5}
 workload:
@@ -63,7 +63,7 @@ check: {from: 6s, clients: 2, operations: 2, timers: 0, crashes: 0}
 		Name: "zookeeper-sync-at-once", Property: "linearizable",
 		Bug:      "a server answers a sync without asking the leader",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1675, ZOOKEEPER-2136",
-		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
+		Scenario: "zookeeper-failover", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 15, Scenario: threeServers + `
 workload: {script: [{at: 9s, client: a, read: x}, {at: 9s, client: b, write: x, value: a}]}
 check: {from: 6100ms, clients: 2, operations: 1, timers: 0, crashes: 0}
@@ -78,7 +78,7 @@ check: {from: 6100ms, clients: 2, operations: 1, timers: 0, crashes: 0}
 		Name: "zookeeper-own-clock", Property: "convergence",
 		Bug:      "a replica stamps znodes with its own clock instead of the replicated time",
 		Source:   "Schneider, Implementing Fault-Tolerant Services Using the State Machine Approach (1990), section 2",
-		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-failover", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "snapshot", Steps: 2, Scenario: `
 parameters: {snapCount: 1}
 applications: {web: u1}
@@ -93,7 +93,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, ticks: 1, crashes: 1}
 		Name: "zookeeper-children-counted", Property: "sequence",
 		Bug:      "a sequential znode gets its parent's number of children as its number, so the numbers of deleted znodes are reused",
 		Source:   "Apache ZooKeeper: Programmer's Guide, Sequence Nodes: the counter is kept by the parent",
-		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-lock", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "sequence", Steps: 9, Bounds: protocols.ParseSettings("crashes=0 timers=3")},
 		Rule:  mutant.Before(countChildren),
 	},
@@ -105,7 +105,7 @@ var sessionMutants = []protocols.Mutant{
 		Name: "zookeeper-behind-client", Property: "single-system-image",
 		Bug:      "a server resumes a session although the client may have seen a newer zxid than the server has",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4",
-		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
+		Scenario: "zookeeper-failover", Seeds: 1000,
 		Check: protocols.MutantCheck{Violates: "single-system-image", Steps: 13, Scenario: threeServers + `
 workload: {script: [{at: 9s, client: b, write: x, value: a}]}
 check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
@@ -116,7 +116,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Name: "zookeeper-read-only-snapshot", Property: "zookeeper-model",
 		Bug:      "a restarted server serves read-only clients from its last snapshot, which is older than what it has served",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-3713; this project",
-		Scenario: "zookeeper-read-only", Seeds: 100, Seed: 3,
+		Scenario: "zookeeper-read-only", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: "read-only mode begins after a real time, which the model checker does not model"},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			s.HasCaughtUp = s.Options.ReadOnly
@@ -127,7 +127,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Name: "zookeeper-others-unheard", Property: "lock",
 		Bug:      "the leader expires the sessions of clients that are connected to other servers",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4: a session expires only if no server hears from its client",
-		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-lock", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule: mutant.Before(func(_ *Server, event protocols.Event) protocols.Event {
 			if _, alive := mutant.ReceivedMessage[TouchSessions](event); alive {
@@ -140,7 +140,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Name: "zookeeper-serves-cut-off", Property: "lock",
 		Bug:      "a server that has lost its leader keeps its clients connected, so they trust sessions that may have expired",
 		Source:   "Apache ZooKeeper 3.9: a follower serves until syncLimit has passed, whatever the session timeouts are",
-		Scenario: "zookeeper-lock", Seeds: 1000, Seed: 6,
+		Scenario: "zookeeper-lock", Seeds: 1000,
 		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			s.LeaderConfirmedAt = step.Now
@@ -151,7 +151,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Name: "zookeeper-latest-probe-only", Property: "stability",
 		Bug:      "a server counts only the answer to its latest probe of the leader, which never comes if a round trip takes longer than a tick",
 		Source:   "this project, with servers 35 ms apart",
-		Scenario: "zookeeper-failover", Seeds: 100, Seed: 4,
+		Scenario: "zookeeper-failover", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			s.Probes = s.Probes[max(0, len(s.Probes)-1):]
@@ -162,7 +162,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Name: "zookeeper-expiry-postponed", Property: "session-expiry",
 		Bug:      "the leader expires one batch of sessions, and gives the other overdue sessions a full new timeout",
 		Source:   "this project, with thousands of sessions that ended together",
-		Scenario: "zookeeper-mass-expiry", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-mass-expiry", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: needsRealTime},
 		Rule:  mutant.Around(postponeExpiries),
 	},
@@ -170,7 +170,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Name: "zookeeper-ephemeral-stays", Property: "ephemeral",
 		Bug:      "an ephemeral znode outlives its session",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1208, ZOOKEEPER-2355",
-		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-lock", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "ephemeral", Steps: 11, Scenario: `
 parameters: {minSessionTimeout: 2, maxSessionTimeout: 2}
 applications: {lock: u1}
@@ -192,7 +192,7 @@ var watchMutants = []protocols.Mutant{
 		Name: "zookeeper-event-late", Property: "watch-first",
 		Bug:      "a server sends a watch event after responses that already show the change",
 		Source:   "Apache ZooKeeper: Programmer's Guide, What ZooKeeper Guarantees about Watches",
-		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-failover", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "watch-first", Steps: 8, Scenario: oneServer + `
 workload: {script: [{at: 9s, client: a, write: x, value: a}]}
 check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
@@ -203,7 +203,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 		Name: "zookeeper-event-twice", Property: "watch-once",
 		Bug:      "a server reports a deletion twice: once for the data watch and once for the child watch",
 		Source:   "Apache ZooKeeper's DataTree, which has two watch managers and must skip in the second the watchers that the first has notified",
-		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-lock", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "watch-once", Steps: 4, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.After(duplicateDeleteEvents),
 	},
@@ -211,7 +211,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 		Name: "zookeeper-persistent-forgotten", Property: "watch-all",
 		Bug:      "a server to which a client reconnects does not restore its persistent watches",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1416, which introduced SetWatches2",
-		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-failover", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "watch-all", Steps: 12, Scenario: oneServer + `
 workload: {script: [{at: 9s, client: a, write: x, value: a}, {at: 9s, client: a, read: x}]}
 check: {from: 6s, clients: 1, operations: 2, timers: 0, crashes: 0}
@@ -226,7 +226,7 @@ var hostileMutants = []protocols.Mutant{
 		Name: "zookeeper-forwarded-unlimited", Property: "zookeeper-model",
 		Bug:      "the leader does not limit the cost of requests that other servers forward",
 		Source:   "this project, where one multi exhausted every replica",
-		Scenario: "zookeeper-fuzz", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-fuzz", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: needsFuzzer},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			budget := s.Options.Budget
@@ -241,7 +241,7 @@ var hostileMutants = []protocols.Mutant{
 		Name: "zookeeper-multi-read-unchecked", Property: "zookeeper-model",
 		Bug:      "a server checks no ACL for the parts of a multi that only reads",
 		Source:   "Apache ZooKeeper: CVE-2019-0201, where getACL checked no permission",
-		Scenario: "zookeeper-fuzz", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-fuzz", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: needsFuzzer},
 		Rule:  mutant.After(readAsSuperuser),
 	},
@@ -249,7 +249,7 @@ var hostileMutants = []protocols.Mutant{
 		Name: "zookeeper-session-before-login", Property: "zookeeper-model",
 		Bug:      "a server that requires a login replicates a client's session before that login",
 		Source:   "this project, where unauthenticated clients could fill the log and the table of sessions",
-		Scenario: "zookeeper-fuzz", Seeds: 100, Seed: 1,
+		Scenario: "zookeeper-fuzz", Seeds: 100,
 		Check: protocols.MutantCheck{SkipReason: needsFuzzer},
 		Rule:  mutant.AlterReceived(func(c *ConnectRequest) { c.NeedsLogin = false }),
 	},

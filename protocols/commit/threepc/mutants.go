@@ -19,7 +19,7 @@ var mutants = []protocols.Mutant{
 		Name: "threepc-obeys-deposed", Property: "ac1",
 		Bug:      "a process accepts a PreCommit from an old coordinator although it has joined a higher ballot",
 		Source:   "Keidar and Dolev (1998), section 6: without Last_Elected a connected quorum may split",
-		Scenario: "3pc-deposed-coordinator", Seeds: 100, Seed: 1,
+		Scenario: "3pc-deposed-coordinator", Seeds: 100,
 		Check: protocols.MutantCheck{
 			Violates: "ac1", Steps: 14, Bounds: protocols.ParseSettings("termination=e3pc timers=3 cuts=0 idle=0 contacts=own"),
 		},

@@ -23,7 +23,7 @@ var mutants = []protocols.Mutant{
 		Name: "2pc-answer-before-logged", Property: "ac1",
 		Bug:      "a coordinator replies to the client and notifies the participants before its commit record is durable",
 		Source:   "Gray: Notes on Data Base Operating Systems, 1978, on the commit record; any group commit that replies before it syncs",
-		Scenario: "2pc-in-doubt-inquiry", Seeds: 500, Seed: 12,
+		Scenario: "2pc-in-doubt-inquiry", Seeds: 500,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Bounds: protocols.ParseSettings("ranges=hash crashes=0")},
 		Rule:  skipForceOf(func(r Decision) bool { return r.Decision == resource.Commit }),
 	},
@@ -31,7 +31,7 @@ var mutants = []protocols.Mutant{
 		Name: "2pc-yes-before-prepared", Property: "in-doubt-locks",
 		Bug:      "a participant votes YES before the prepared record is on its disk",
 		Source:   "MySQL before 5.7, where a prepared XA transaction did not survive (bug 12161)",
-		Scenario: "2pc-coordinator-crash", Seeds: 500, Seed: 3,
+		Scenario: "2pc-coordinator-crash", Seeds: 500,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2},
 		Rule:  skipForceOf(func(resource.Prepared) bool { return true }),
 	},
@@ -39,7 +39,7 @@ var mutants = []protocols.Mutant{
 		Name: "2pc-empty-disk-presumes", Property: "ac1",
 		Bug:      "a coordinator whose lost disk was replaced by an empty one presumes that what it had committed was aborted",
 		Source:   "presumed abort (Mohan, Lindsay and Obermarck, 1986) after the loss of the log",
-		Scenario: "2pc-lost-disk", Seeds: 100, Seed: 1,
+		Scenario: "2pc-lost-disk", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "in-doubt-locks", Steps: 4},
 		Rule:  mutant.IgnoreDiskLoss,
 	},
@@ -47,7 +47,7 @@ var mutants = []protocols.Mutant{
 		Name: "2pc-abort-before-logged", Property: "force-order",
 		Bug:      "a participant that has not voted tells a peer in doubt to abort before its own abort record is durable, and votes YES after a crash",
 		Source:   "Bernstein, Hadzilacos, Goodman, 1987, section 7.4: in cooperative termination, a participant that has not voted aborts unilaterally",
-		Scenario: "2pc-in-doubt-inquiry", Seeds: 500, Seed: 1,
+		Scenario: "2pc-in-doubt-inquiry", Seeds: 500,
 		Check: protocols.MutantCheck{Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("inquiry=cooperative timers=1")},
 		Rule:  skipForceOf(func(r resource.Resolved) bool { return r.Decision == resource.Abort }),
 	},
@@ -55,7 +55,7 @@ var mutants = []protocols.Mutant{
 		Name: "2pc-prepared-aborts", Property: "ac1",
 		Bug:      "a participant that has voted YES aborts when it times out waiting for the decision",
 		Source:   "Bernstein, Hadzilacos, Goodman, 1987, section 7.4: the classic error in handling the time-out",
-		Scenario: "2pc-coordinator-crash", Seeds: 100, Seed: 1,
+		Scenario: "2pc-coordinator-crash", Seeds: 100,
 		Check: protocols.MutantCheck{
 			Violates: "ac1", Steps: 4, Bounds: protocols.ParseSettings("ranges=hash crashes=0 timers=1 idle=0 contacts=own"),
 		},
@@ -65,7 +65,7 @@ var mutants = []protocols.Mutant{
 		Name: "2pc-shipped-and-forgotten", Property: "linearizable",
 		Bug:      "a coordinator that is also a participant sends its decision before it has applied it, and forgets its own branch when it recovers",
 		Source:   "MySQL bug 98288: XA COMMIT reaches the binary log, and so the replicas, before the storage engine",
-		Scenario: "2pc-coordinator-crash", Seeds: 100, Seed: 1,
+		Scenario: "2pc-coordinator-crash", Seeds: 100,
 		Check: protocols.MutantCheck{Violates: "conservation", Steps: 7, Scenario: `
 parameters: {ranges: "k2,k3"}
 workload:
@@ -82,7 +82,7 @@ check: {from: 2s, clients: 2, operations: 2, crashes: 1}
 		Name: "2pc-votes-before-locks", Property: "linearizable",
 		Bug:      "a coordinator requests votes before all participants have executed, so that a read-only participant releases its locks too early",
 		Source:   "Mohan, Lindsay and Obermarck, 1986, section 3.3: a read-only vote is safe only after all locks are taken; Eswaran et al., 1976, on two-phase locking",
-		Scenario: "2pc-readers", Seeds: 500, Seed: 3,
+		Scenario: "2pc-readers", Seeds: 500,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Scenario: `
 parameters: {ranges: "k2,k3"}
 clients: [{at: n3, count: 2}]

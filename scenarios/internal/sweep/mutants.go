@@ -57,6 +57,8 @@ type MutantResult struct {
 	Operations int `json:"operations"`
 	// Minimal is true if no single fault or operation can be removed from the shrunk run.
 	Minimal bool `json:"minimal"`
+	// Shrunk is the shrunk run, in a scenario that is named after the mutant. It is nil unless Found is true.
+	Shrunk *Failure `json:"-"`
 	// ControlFailure is the result of a control experiment, which runs the seeds up to Seed without
 	// the planted bug. It describes a failure among those runs, and is empty if they all pass.
 	ControlFailure i18n.Message `json:"control_failure,omitzero"`
@@ -141,7 +143,7 @@ func (r *MutationReport) runControl(ctx context.Context, lab *runner.Runner, nam
 }
 
 // testMutant looks for a seed with which the planted bug m violates m.Property, and minimizes that
-// failure. It tries m.Seed, which is known to detect the bug, and then the seeds from 1 to m.Seeds.
+// failure. It tries the seeds from 1 to m.Seeds.
 // If none violates m.Property, it uses the first failure of any other property.
 func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progress func(i18n.Message)) (MutantResult, error) {
 	result := MutantResult{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds, Seed: uint64(m.Seeds)}
@@ -150,11 +152,7 @@ func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progr
 		return result, err
 	}
 	var failure *Failure
-	for i := uint64(0); i <= uint64(m.Seeds) && (failure == nil || failure.Property != m.Property); i++ {
-		seed := cmp.Or(i, m.Seed)
-		if seed == 0 || seed > uint64(m.Seeds) {
-			continue
-		}
+	for seed := uint64(1); seed <= uint64(m.Seeds) && (failure == nil || failure.Property != m.Property); seed++ {
 		progress(i18n.New("run.progress.seed", "Mutant", m.Name, "Seed", seed, "Total", m.Seeds))
 		failures, err := findFailures(ctx, r, scenario, runner.Options{Seed: seed, Mutant: m.Name, SkipHash: true, SkipEvents: true})
 		if err != nil {
@@ -175,6 +173,10 @@ func testMutant(ctx context.Context, r *runner.Runner, m protocols.Mutant, progr
 	result.Found, result.ViolatedProperty, result.Counterexample = true, failure.Property, shrunk.Failure.Detail
 	result.Run, result.Mode, result.Seed = failure.Run, failure.Mode, failure.Seed
 	result.Faults, result.Operations, result.Minimal = shrunk.Faults, shrunk.Operations, shrunk.Minimal
+	result.Shrunk = &shrunk.Failure
+	document := shrunk.Failure.Document
+	document.Heading = spec.Heading{Name: m.Name, About: m.Bug, Source: m.Source}
+	result.Shrunk.Document = runner.SingleRun(document, document.Runs[0])
 	return result, nil
 }
 

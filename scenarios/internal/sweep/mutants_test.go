@@ -3,53 +3,13 @@ package sweep
 import (
 	"context"
 	"math"
-	"slices"
 	"testing"
 	"testing/fstest"
 
-	"quorumlab/checker/effort"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/runner"
 )
-
-// Each mutant still violates its property with its recorded seed, and that seed passes without the
-// mutant. `quorumlab sweep --mutants all` does the full search.
-func TestMutantsAtTheirSeeds(t *testing.T) {
-	lab, recorded := catalogRunner(t), 0
-	for _, m := range catalog.All().Mutants() {
-		if m.Seed == 0 {
-			continue
-		}
-		if recorded++; recorded%effort.Of(8, 5, 1) != 0 {
-			continue
-		}
-		t.Run(m.Name, func(t *testing.T) {
-			if m.Seed > uint64(m.Seeds) || m.Seeds > 2000 {
-				t.Errorf("seed %d, of a budget of %d: want at most 2000", m.Seed, m.Seeds)
-			}
-			scenario, err := lab.LoadBuiltin(m.Scenario)
-			if err != nil {
-				t.Fatal(err)
-			}
-			found, err := findFailures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, Mutant: m.Name, SkipHash: true})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !slices.ContainsFunc(found, func(f Failure) bool { return f.Property == m.Property }) {
-				t.Errorf("seed %d of %s does not break %s any more (but %d others); quorumlab sweep --mutants %s finds another seed",
-					m.Seed, m.Scenario, m.Property, len(found), m.Name)
-			}
-			if control, err := findFailures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, SkipHash: true}); err != nil || len(control) > 0 {
-				t.Errorf("without the mutant: %v, %+v", err, control)
-			}
-		})
-	}
-	if recorded < 2 {
-		t.Errorf("of %d mutants a seed is recorded", recorded)
-	}
-}
 
 // testVariants does mutation testing on copies of a known Zab mutant, each modified by one of the
 // given functions.

@@ -3,6 +3,9 @@ package labcmd
 import (
 	"cmp"
 	"context"
+	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,7 +46,27 @@ func (l *lab) sweepMutants(ctx context.Context, flags sweepFlags) error {
 		return err
 	}
 	l.PrintResult(report, func() { l.printSweptMutants(report) })
-	return cli.ViolatedUnless(report.Passed())
+	return cmp.Or(keepMutants(report, flags.keep), cli.ViolatedUnless(report.Passed()))
+}
+
+// keepMutants saves the shrunk run of each detected mutant as a scenario in folder, unless that is "".
+func keepMutants(report *scenarios.MutationReport, folder string) error {
+	if folder == "" {
+		return nil
+	}
+	if err := os.MkdirAll(folder, 0o777); err != nil {
+		return cli.FileError(folder, err)
+	}
+	for _, m := range report.Mutants {
+		if !m.Found {
+			continue
+		}
+		err := cli.CreateFile(filepath.Join(folder, m.Mutant+".yaml"), func(w io.Writer) error { return m.Shrunk.WriteScenario(w) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // tableHeader returns the translatable column titles for a table of mutation test results. Each

@@ -85,7 +85,8 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"minute or two after each change, and is not part of --for. network/README.md lists the checks.\n\n" +
 	"With --mutants it tests the checks themselves. A mutant is a protocol with a known bug planted\n" +
 	"in it. Sweep looks for a seed that detects each mutant and shrinks that run. As a control, it\n" +
-	"then runs the same seeds without the bug, and all of them must pass.\n\n" + cli.ExitCodesHelp
+	"then runs the same seeds without the bug, and all of them must pass. --keep then saves each\n" +
+	"shrunk run as MUTANT.yaml.\n\n" + cli.ExitCodesHelp
 
 // newSweep returns the command `sweep`, which runs scenarios with many seeds on all cores.
 func newSweep(l *lab) *cobra.Command {
@@ -111,7 +112,7 @@ func newSweep(l *lab) *cobra.Command {
 				if len(args) > 0 {
 					return cli.UsageError("", "--mutants takes no scenario: every mutant has its own")
 				}
-				return cli.RejectTogether(cmd, "mutants", ": every mutant has its own scenario and seeds", "seeds", "shard", "keep", "mode", "for", "keep-going", "mutant", "set", "refine")
+				return cli.RejectTogether(cmd, "mutants", ": every mutant has its own scenario and seeds", "seeds", "shard", "mode", "for", "keep-going", "mutant", "set", "refine")
 			}
 			return flags.program.validateArgs(cli.MinArgs(1, "a protocol or a scenario"))(cmd, args)
 		},
