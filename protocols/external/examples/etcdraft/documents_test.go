@@ -19,6 +19,9 @@ var (
 // in its output in that order, and "…" marks an omission.
 func TestDocuments(t *testing.T) {
 	folder, programs := t.TempDir(), map[string]string{}
+	if err := os.CopyFS(filepath.Join(folder, "findings"), os.DirFS("findings")); err != nil {
+		t.Fatal(err)
+	}
 	build := func(flags string) string {
 		if programs[flags] == "" {
 			programs[flags] = filepath.Join(folder, "etcdraft"+strconv.Itoa(len(programs)))
