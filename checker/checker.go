@@ -29,9 +29,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/recipes"
 	"quorumlab/sim"
 )
 
@@ -46,6 +44,13 @@ type Expectations = expect.Expectations
 // Recorder observes each event of a simulated run, and collects the data that is needed to check
 // the run, such as the client history and the faults.
 type Recorder = record.Recorder
+
+// Monitor is a check that watches the steps of a run, such as the protocol's invariants or a comparison
+// with its specification.
+type Monitor = record.Monitor
+
+// MonitorDefinition says what evidence a Monitor needs and to which runs it applies, and creates it.
+type MonitorDefinition = record.MonitorDefinition
 
 // RecorderConfig describes the run to be recorded, and selects the optional checks that are made
 // while it executes.
@@ -102,8 +107,8 @@ const usualOtherVerdicts = 12
 func Check(ctx context.Context, recording *Recording, expectations Expectations) Assessment {
 	c := &runChecker{run: recording, expect: &expectations}
 	c.Verdicts = make([]Verdict, 0, len(recording.Invariants)+usualOtherVerdicts)
-	if recording.Refinement != nil { // A step that the specification forbids explains all else.
-		c.addInvariant(*recording.Refinement)
+	for _, v := range recording.Refinement {
+		c.addInvariant(v)
 	}
 	c.checkNodeFailure()
 	c.checkConsistency(ctx)
@@ -250,6 +255,7 @@ func checkNotIdle(plan *record.Plan, expectations *Expectations, hasOperations b
 		}
 	}
 	exercised := slices.ContainsFunc(verdicts, func(v Verdict) bool { return !v.IsVacuous() })
+	isExercisedByApplication := func(v Verdict) bool { return !v.IsVacuous() && slices.Contains(plan.ApplicationProperties, v.Property) }
 	if exercised && hasOperations || expectations.HasBounds() || plan.HasApplications && slices.ContainsFunc(verdicts, isExercisedByApplication) {
 		return nil
 	}
@@ -257,14 +263,6 @@ func checkNotIdle(plan *record.Plan, expectations *Expectations, hasOperations b
 		Run: plan.Name, Property: property.Happens, Subject: NoOperations, Status: verdict.Unknown, Expected: expect.Holds,
 		Detail: i18n.New("check.no-operations"),
 	}}
-}
-
-// isExercisedByApplication reports whether v concerns an invariant of a ZooKeeper recipe, such as a
-// lock's mutual exclusion, that the run could have violated. Recipes run on simulated application
-// nodes, so their invariants are tested even if the scenario has no client operations.
-func isExercisedByApplication(v Verdict) bool {
-	isOfRecipe := func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 }
-	return !v.IsVacuous() && (v.Property == property.ZooKeeperModel || slices.ContainsFunc(recipes.All(), isOfRecipe))
 }
 
 // waiveExpectations marks every verdict as expected. It is called after a user has changed the run

@@ -55,8 +55,8 @@ const (
 	// Faults means that an invariant needs to know when faults occur, and whether the cluster is
 	// healthy.
 	Faults
-	// History means that an invariant needs every step of a node up to its crash, and keeps a record
-	// of them that is too large to be part of the model checker's states.
+	// History means that a check needs every step of a node up to its crash, with the state that follows it,
+	// and keeps a record of them that is too large to be part of the model checker's states.
 	History
 	// evidenceCount is the number of kinds of information, such as disk contents or real time, that
 	// an invariant can need.
@@ -92,6 +92,9 @@ func WhyUnknown(i protocols.Invariant, missing MissingEvidence) (i18n.Message, e
 // simView lets the invariant checks read the nodes, disks, clocks and clients of a simulated
 // cluster.
 type simView sim.World
+
+// ViewOf returns the view of a simulated cluster.
+func ViewOf(w *sim.World) View { return (*simView)(w) }
 
 // Setup returns the fixed settings of the simulated run, such as node names and parameters.
 func (w *simView) Setup() *sim.Setup { return (*sim.World)(w).Setup() }

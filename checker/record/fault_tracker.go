@@ -50,6 +50,12 @@ type target struct {
 	cut   string
 }
 
+// HasAffectedServers reports whether there has been any fault but crashes of applications, which have the
+// IDs above the given number of servers.
+func (t *FaultTracker) HasAffectedServers(servers int) bool {
+	return slices.ContainsFunc(t.spans, func(s span) bool { return s.target.fault != sim.CrashNode || int(s.target.node) <= servers })
+}
+
 // IsDown reports whether a node has crashed or halted, and has not been restarted.
 func (t *FaultTracker) IsDown(node protocols.NodeID) bool {
 	return t.activeSpan(target{fault: sim.CrashNode, node: node}) >= 0

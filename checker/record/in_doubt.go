@@ -42,7 +42,7 @@ func (d *InDoubt) LockTime() time.Duration { return fromSeconds(d.LockSeconds) }
 
 // fromSeconds is the inverse of time.Duration.Seconds.
 func fromSeconds(seconds float64) time.Duration {
-	return time.Duration(math.Round(seconds * float64(time.Second)))
+	return time.Duration(math.Round(float64(seconds * float64(time.Second))))
 }
 
 // inDoubtMeter measures how long participants in an atomic commit wait for the decision after

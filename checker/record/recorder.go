@@ -2,18 +2,16 @@ package record
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/property"
-	"quorumlab/checker/refine"
-	"quorumlab/checker/verdict"
-	"quorumlab/checker/zkmodel"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
@@ -23,9 +21,10 @@ import (
 type Config struct {
 	Plan
 	// Expect holds the expectations that the recording will be checked against. They determine
-	// which of the events that nodes report are kept, and whether leader stability and session
-	// expiry are monitored.
+	// which of the events that nodes report are kept, and some of the monitors.
 	Expect expect.Expectations
+	// Monitors defines the checks that may watch the steps, besides the protocol's invariants.
+	Monitors []MonitorDefinition
 	// Links returns the delay, loss rate and other settings of a network link before any fault. If
 	// it is nil, links are perfect.
 	Links func(from, to protocols.NodeID) network.Conditions
@@ -63,22 +62,10 @@ type Recorder struct {
 	milestones milestoneTracker
 	inDoubt    inDoubtMeter
 	lock       lockTracker
-	invariants *invariant.Set
-	// stability checks that the leader does not change without a fault. It is nil unless the
-	// scenario expects that.
-	stability *stabilityChecker
-	// expiry checks that the ZooKeeper sessions of crashed clients expire in time. It is nil unless
-	// the scenario expects that.
-	expiry *expiryChecker
-	// model compares the coordination service with a model of ZooKeeper. It is nil unless the run has
-	// a fuzzer or the scenario expects that.
-	model *zkmodel.Checker
+	monitors   *Monitors
 	// truth collects facts that clients cannot observe, such as each replica's values. It is nil
 	// unless Config.GroundTruth is set.
 	truth *truthRecorder
-	// refinement checks each step against the protocol's formal specification. It is nil unless
-	// Config.Refine is set and the protocol has one.
-	refinement *refine.Checker
 	// noteKinds selects which kinds of note the recording keeps. A note is an event that a node
 	// reports, such as winning an election.
 	noteKinds map[protocols.NoteKind]bool
@@ -110,29 +97,20 @@ func NewRecorder(w *sim.World, config Config) (*Recorder, error) {
 	}
 	r.clients = newHistoryRecorder(len(config.Clients), len(r.schedule))
 	r.commits = newCommitOrder(config.Clients, len(r.schedule))
-	var invariants []protocols.Invariant
-	if !config.Real { // These checks inspect the nodes. A real cluster's traces are checked after the run.
-		invariants = protocol.Lab.Invariants
-		if config.Expect.Names(property.Stability) {
-			r.stability = &stabilityChecker{faults: &r.Faults, until: config.FirstFault}
-		}
-		if config.Expect.Names(property.ZooKeeperModel) || zkmodel.HasFuzzer(protocol) {
-			r.model = zkmodel.NewChecker(w.Setup())
-		}
-		if config.Expect.Names(property.SessionExpiry) {
-			r.expiry = &expiryChecker{faults: &r.Faults, sessions: map[protocols.NodeID]clientSession{}}
-		}
-	}
 	if config.GroundTruth {
 		r.truth = newTruthRecorder(len(w.Nodes), len(config.Clients))
 	}
-	if config.Refine && refine.HasSpec(protocol.Name) {
-		r.refinement = refine.NewChecker()
+	invariants, missing := protocol.Lab.Invariants, invariant.MissingEvidence{}
+	if config.Real { // The nodes cannot be inspected. Their traces are checked after the run.
+		invariants = nil
+		missing[invariant.History] = i18n.New("recorded.no-history")
 	}
-	var err error
-	if r.invariants, err = invariant.NewSet(invariants...); err != nil {
+	set, err := invariant.NewSet(invariants...)
+	if err != nil {
 		return nil, fmt.Errorf("protocol %s: %w", protocol.Name, err)
 	}
+	run := MonitoredRun{Setup: w.Setup(), Expect: config.Expect, Refine: config.Refine, Faults: &r.Faults, FirstFault: config.FirstFault}
+	r.monitors = StartMonitors(set, config.Monitors, run, missing)
 	return r, nil
 }
 
@@ -173,26 +151,9 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 	if r.hasParticipants {
 		r.commits.observeDisk(step)
 	}
-	r.invariants.Observe(w, step)
-	if r.stability != nil {
-		r.stability.observe(w, step)
-	}
-	if r.expiry != nil {
-		r.expiry.observe(w, step)
-	}
-	if r.model != nil {
-		r.model.Observe(w, step)
-	}
+	r.monitors.CheckStep(invariant.ViewOf(w), step)
 	if r.truth != nil {
 		r.truth.observe(w, step)
-	}
-	// The specification does not describe a node that forgets without knowing it. An earlier
-	// deviation still counts.
-	if step.Fault != nil && step.Fault.Unnoticed && r.refinement != nil && r.refinement.Verdict().Status != verdict.Violated {
-		r.refinement = nil
-	}
-	if r.refinement != nil {
-		r.refinement.Observe(w, step)
 	}
 }
 
@@ -211,12 +172,6 @@ func (r *Recorder) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 	r.milestones.observeNote(note)
 	r.inDoubt.observeNote(w, step, note)
 	r.lock.observeNote(step, note)
-	if r.stability != nil {
-		r.stability.observeNote(w, step, note)
-	}
-	if r.expiry != nil {
-		r.expiry.observeNote(w, step, note)
-	}
 	if r.config.OnNote != nil {
 		r.config.OnNote(w, step, note)
 	}
@@ -260,24 +215,15 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 		Membership:    Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}},
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
 		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
-		LockLastHeld: r.lock.lastHeld(w.Now), LastDelivery: r.lastDelivery, Invariants: r.invariants.Verdicts(),
-	}
-	if r.stability != nil {
-		recording.Timing = append(recording.Timing, r.stability.verdict())
-	}
-	if r.expiry != nil {
-		recording.Timing = append(recording.Timing, r.expiry.verdict())
-	}
-	if r.model != nil {
-		recording.Invariants = append(recording.Invariants, r.model.Verdict())
+		LockLastHeld: r.lock.lastHeld(w.Now), LastDelivery: r.lastDelivery,
+		Refinement: r.monitors.verdictsOf(RankSpecification), Invariants: r.monitors.verdictsOf(RankInvariant), Timing: r.monitors.verdictsOf(RankTiming),
 	}
 	if r.truth != nil {
 		recording.GroundTruth = r.truth.finish(recording)
 	}
-	if r.refinement != nil {
-		recording.Refinement = new(r.refinement.Verdict())
-		for _, action := range refine.Actions() {
-			recording.Milestones["zab-spec's "+action.String()] = r.refinement.Count(action) > 0
+	for _, m := range slices.Concat(r.monitors[:]...) {
+		if reporter, ok := m.(MilestoneReporter); ok {
+			maps.Copy(recording.Milestones, reporter.Milestones())
 		}
 	}
 	return recording

@@ -66,15 +66,11 @@ type Recording struct {
 	LockLastHeld time.Duration
 	// LastDelivery is the last time at which a node applied an entry of the replicated log, or 0.
 	LastDelivery time.Duration
-	// Refinement is the verdict on whether the run conforms to the protocol's formal (TLA+)
-	// specification. It is nil if that check was not requested, or the protocol has no
-	// specification.
-	Refinement *verdict.Verdict
-	// Invariants holds the results of the protocol's invariants.
+	// Refinement holds the verdicts of the monitors with RankSpecification.
+	Refinement []verdict.Verdict
+	// Invariants holds the verdicts of the monitors with RankInvariant.
 	Invariants []verdict.Verdict
-	// Timing holds the verdicts on whether the leader stayed the same without faults, and whether
-	// the sessions of crashed clients expired in time. Each is present only if the scenario asks
-	// for it.
+	// Timing holds the verdicts of the monitors with RankTiming.
 	Timing []verdict.Verdict
 	// GroundTruth holds facts that clients cannot observe, such as each replica's values over time.
 	// It is nil unless Config.GroundTruth was set.
@@ -110,6 +106,8 @@ type Plan struct {
 	// HasApplications is true if some nodes are not servers, but applications that use the servers,
 	// for example to take a lock.
 	HasApplications bool
+	// ApplicationProperties names the properties that such applications can violate without any client.
+	ApplicationProperties []string
 	// Real is true if the nodes are real processes, whose state cannot be inspected.
 	Real bool
 	// Episodic is true if the faults were drawn at random, with pauses in which the cluster recovers.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/refine"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -61,13 +61,13 @@ type Incarnation struct {
 func (r *Report) Locate(step uint64) Location { return r.run.locations[step-1] }
 
 // Check replays the trace files (sources) that a cluster's real nodes have written. It checks them
-// against the protocol's invariants, and against its formal specification if there is one.
+// against the protocol's invariants, and with those of the monitors for which traces suffice.
 // protocolCatalog supplies the protocol's implementation. Each of the watchers is called after
 // every replayed step.
 //
 // If ctx is cancelled, a trace is damaged, or a node behaves differently than recorded, Check
 // returns the report so far together with the error. The report is nil if the replay cannot start.
-func Check(ctx context.Context, protocolCatalog catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
+func Check(ctx context.Context, protocolCatalog catalog.Catalog, monitors []record.MonitorDefinition, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
 	run, err := NewRun(protocolCatalog, sources)
 	if err != nil {
 		return nil, err
@@ -86,15 +86,9 @@ func Check(ctx context.Context, protocolCatalog catalog.Catalog, sources []Sourc
 	if err != nil {
 		return nil, err
 	}
-	var specification *refine.Checker
-	if refine.HasSpec(run.setup.Protocol.Name) {
-		specification = refine.NewChecker()
-	}
+	checks := record.StartMonitors(set, monitors, record.MonitoredRun{Setup: run.setup, Refine: true}, run.MissingEvidence())
 	err = run.forEachStep(ctx, func(step *sim.Step) {
-		set.CheckStep(run, step)
-		if specification != nil {
-			specification.CheckStep(run.setup, step)
-		}
+		checks.CheckStep(run, step)
 		for _, watch := range watchers {
 			watch(run, step)
 		}
@@ -102,10 +96,7 @@ func Check(ctx context.Context, protocolCatalog catalog.Catalog, sources []Sourc
 	if report.MissingRecords = run.MissingRecords(); err != nil {
 		report.MissingRecords = i18n.Plain(err.Error())
 	}
-	if specification != nil {
-		report.Verdicts = append(report.Verdicts, specification.Verdict())
-	}
-	report.Verdicts = append(report.Verdicts, set.Verdicts()...)
+	report.Verdicts = checks.Verdicts()
 	for i := range report.Verdicts {
 		f := &report.Verdicts[i]
 		if !report.MissingRecords.IsZero() && f.Status == verdict.Holds {

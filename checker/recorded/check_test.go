@@ -12,6 +12,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/record"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
@@ -92,7 +93,7 @@ func newTestCluster(t *testing.T, protocol, mutant string, seed uint64, paramete
 	w.sim.Watch(w)
 	w.sim.Watch(w.set)
 	if refine.HasSpec(protocol) {
-		w.sim.Watch(w.specChecker)
+		w.sim.Watch(monitorObserver{w.specChecker})
 	}
 	return w
 }
@@ -171,7 +172,7 @@ func checkTraces(t *testing.T, files [][]byte, watchers ...func(*Run, *sim.Step)
 	for i, file := range files {
 		sources = append(sources, Source{fmt.Sprintf("n%d", i+1), bytes.NewReader(file)})
 	}
-	report, err := Check(context.Background(), catalog.All(), sources, watchers...)
+	report, err := Check(context.Background(), catalog.All(), []record.MonitorDefinition{refine.Specification()}, sources, watchers...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -191,7 +192,7 @@ func (w *testCluster) traces() [][]byte {
 func (w *testCluster) compareVerdicts(report *Report) (violated []string) {
 	want := w.set.Verdicts()
 	if refine.HasSpec(w.live.Protocol) {
-		want = append(want, w.specChecker.Verdict())
+		want = append(want, w.specChecker.Verdicts()...)
 	}
 	for _, f := range report.Verdicts {
 		i := slices.IndexFunc(want, func(other verdict.Verdict) bool { return other.Property == f.Property })
@@ -346,4 +347,11 @@ func TestRolledBackDisk(t *testing.T) {
 			t.Errorf("%s: %s", f.Property, render.English(f.Detail))
 		}
 	}
+}
+
+// monitorObserver shows a simulation's steps to a monitor.
+type monitorObserver struct{ record.Monitor }
+
+func (m monitorObserver) Observe(w *sim.World, step *sim.Step) {
+	m.CheckStep(invariant.ViewOf(w), step)
 }

@@ -2,6 +2,7 @@ package refine
 
 import (
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -29,8 +30,21 @@ func Description() invariant.Description {
 // effects of its Zab node through unchanged.
 func HasSpec(protocol string) bool { return protocol == "zab" || protocol == "zookeeper" }
 
+// Specification defines the monitor of Property, which watches the runs of Zab that ask for refinement.
+func Specification() record.MonitorDefinition {
+	return record.MonitorDefinition{
+		Property: Property, Rank: record.RankSpecification,
+		New: func(run record.MonitoredRun) record.Monitor {
+			if !run.Refine || !HasSpec(run.Setup.Protocol.Name) {
+				return nil
+			}
+			return NewChecker()
+		},
+	}
+}
+
 // Checker checks that everything the Zab nodes do in a run, simulated or recorded, is allowed by
-// the TLA+ specification Zab.tla. It implements sim.Observer.
+// the TLA+ specification Zab.tla. It implements record.MilestoneReporter.
 type Checker struct {
 	// options holds the names of the nodes, and a callback that counts the Zab.tla actions that
 	// they perform.
@@ -42,6 +56,11 @@ type Checker struct {
 	result verdict.Verdict
 	// counts holds how often the nodes have performed each action of Zab.tla.
 	counts [actionCount]uint64
+	// seesMemory is true if the run shows the state of a node after each step.
+	seesMemory bool
+	// isOutsideSpec is true once a node has forgotten something without knowing it. The specification does not
+	// describe that, so there is no verdict, unless there was an earlier deviation.
+	isOutsideSpec bool
 }
 
 // NewChecker returns a checker for conformance to the specification Zab.tla, ready for the start of
@@ -50,22 +69,45 @@ func NewChecker() *Checker {
 	return &Checker{result: verdict.Verdict{Property: Property, Status: verdict.Holds}}
 }
 
-// Verdict says whether the run has conformed to the specification Zab.tla so far. Its Exercised
-// field counts the actions of the specification that the nodes have performed.
-func (c *Checker) Verdict() verdict.Verdict { return c.result }
+// Verdicts says whether the run has conformed to the specification Zab.tla so far. The field Exercised
+// counts the actions of the specification that the nodes have performed.
+func (c *Checker) Verdicts() []verdict.Verdict {
+	if c.isOutsideSpec {
+		return nil
+	}
+	return []verdict.Verdict{c.result}
+}
 
-// Count returns how many steps of the nodes have so far been matched to action a of the TLA+
-// specification of Zab.
-func (c *Checker) Count(a Action) uint64 { return c.counts[a] }
+// Milestones says for each action of the specification whether a node has performed it.
+func (c *Checker) Milestones() map[string]bool {
+	if c.isOutsideSpec {
+		return nil
+	}
+	reached := map[string]bool{}
+	for _, action := range Actions() {
+		reached["zab-spec's "+action.String()] = c.counts[action] > 0
+	}
+	return reached
+}
 
-// Observe checks the next step of a simulated run against Zab.tla, and then compares the node's
-// memory with the specification's variables. It implements sim.Observer.
-func (c *Checker) Observe(world *sim.World, s *sim.Step) {
-	setup := world.Setup()
-	if c.CheckStep(setup, s); !c.isChecked(setup, s) || isHeartbeatOrRead(s.Event) {
+// CheckStep checks the next step of a run against Zab.tla. If view shows the node's state after that step, it
+// also compares the node's memory with the specification's variables. It ignores the steps after a deviation.
+func (c *Checker) CheckStep(view invariant.View, s *sim.Step) {
+	if s.Fault != nil && s.Fault.Unnoticed && c.result.Status != verdict.Violated {
+		c.isOutsideSpec = true
+	}
+	setup := view.Setup()
+	if !c.isChecked(setup, s) {
 		return
 	}
-	if node, ok := protocols.As[*zab.Node](world.Nodes[s.Node-1].Node); ok {
+	if c.servers == nil {
+		c.seesMemory = view.MissingEvidence()[invariant.History].IsZero()
+	}
+	c.checkEvent(setup, s)
+	if !c.seesMemory || !c.isChecked(setup, s) || isHeartbeatOrRead(s.Event) {
+		return
+	}
+	if node, ok := protocols.As[*zab.Node](view.Node(s.Node)); ok {
 		c.record(setup, s, c.servers[s.Node-1].compareMemory(node, s.Event, c.options))
 	}
 }
@@ -84,15 +126,11 @@ func isHeartbeatOrRead(event protocols.Event) bool {
 
 // isChecked reports whether s is the step of a server, and no deviation has been found so far.
 func (c *Checker) isChecked(setup *sim.Setup, s *sim.Step) bool {
-	return s.Node != 0 && int(s.Node) <= setup.Servers() && c.result.Status != verdict.Violated
+	return s.Node != 0 && int(s.Node) <= setup.Servers() && c.result.Status != verdict.Violated && !c.isOutsideSpec
 }
 
-// CheckStep checks that Zab.tla allows the next step of a run: an event that a node handled, with
-// its outputs. After the first step that is not allowed, it ignores all others.
-func (c *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
-	if !c.isChecked(setup, s) {
-		return
-	}
+// checkEvent checks that Zab.tla allows the event that a node has handled, with its outputs.
+func (c *Checker) checkEvent(setup *sim.Setup, s *sim.Step) {
 	if c.servers == nil {
 		c.servers = make([]*Server, setup.Servers())
 		c.options = Options{Names: setup.Names, OnAction: c.countAction}

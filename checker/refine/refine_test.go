@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -193,7 +194,7 @@ func (c *corrupter) Observe(w *sim.World, step *sim.Step) {
 			c.done = step.Number
 		}
 	}
-	c.CheckStep(w.Setup(), &shown) // The memory, which is not corrupted, is left out.
+	c.CheckStep(withoutMemory{invariant.ViewOf(w)}, &shown) // The memory, which is not corrupted, is left out.
 }
 
 // checkCorrupted runs a scenario with one effect replaced. It returns the verdict, and the step
@@ -210,7 +211,7 @@ func checkCorrupted(t *testing.T, lab *scenarios.Lab, name string, corrupt func(
 	if err := running.Execute(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	return c.Verdict(), c.done
+	return c.Verdicts()[0], c.done
 }
 
 // corruptSend returns a corruption of the messages of type M for which change reports true.
@@ -412,4 +413,11 @@ func corruptSecondNote(kind protocols.NoteKind, change func(*protocols.Note)) fu
 		}
 		return nil, false
 	}
+}
+
+// withoutMemory is a view that hides the nodes' states, so that only their messages and notes are checked.
+type withoutMemory struct{ invariant.View }
+
+func (withoutMemory) MissingEvidence() invariant.MissingEvidence {
+	return invariant.MissingEvidence{invariant.History: i18n.Plain("hidden")}
 }

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -14,7 +16,7 @@ import (
 	"quorumlab/sim"
 )
 
-// Checker compares one simulated run with the model. It implements sim.Observer.
+// Checker compares one simulated run with the model. It implements record.Monitor.
 type Checker struct {
 	setup  *sim.Setup
 	result verdict.Verdict
@@ -53,15 +55,33 @@ type server struct {
 	serverClock
 }
 
-// HasFuzzer reports whether a protocol includes clients that send random requests to the
+// Model defines the monitor of property.ZooKeeperModel. It watches the runs of the coordination service that
+// have a fuzzer or expect that property.
+func Model() record.MonitorDefinition {
+	return record.MonitorDefinition{
+		Property: property.ZooKeeperModel, Rank: record.RankInvariant, Needs: simulatorEvidence(),
+		New: func(run record.MonitoredRun) record.Monitor {
+			if !run.Expect.Names(property.ZooKeeperModel) && !hasFuzzer(&run.Setup.Protocol) {
+				return nil
+			}
+			return newChecker(run.Setup)
+		},
+	}
+}
+
+func simulatorEvidence() []invariant.Evidence {
+	return []invariant.Evidence{invariant.Time, invariant.Faults, invariant.History}
+}
+
+// hasFuzzer reports whether a protocol includes clients that send random requests to the
 // coordination service.
-func HasFuzzer(protocol *protocols.Protocol) bool {
+func hasFuzzer(protocol *protocols.Protocol) bool {
 	return slices.ContainsFunc(protocol.Parameters, func(p protocols.Parameter) bool { return p.Name == fuzzer.FeaturesParameter })
 }
 
-// NewChecker returns a checker for a run with the given setup, or nil if the setup's servers are not
+// newChecker returns a checker for a run with the given setup, or nil if the setup's servers are not
 // those of the coordination service.
-func NewChecker(setup *sim.Setup) *Checker {
+func newChecker(setup *sim.Setup) record.Monitor {
 	if setup.NewStateMachine == nil {
 		return nil
 	}
@@ -86,8 +106,8 @@ func NewChecker(setup *sim.Setup) *Checker {
 	return c
 }
 
-// Verdict returns the verdict on the steps so far.
-func (c *Checker) Verdict() verdict.Verdict { return c.result }
+// Verdicts returns the verdict on the steps so far.
+func (c *Checker) Verdicts() []verdict.Verdict { return []verdict.Verdict{c.result} }
 
 // violate records a violation in the current step, unless there has been an earlier one.
 func (c *Checker) violate(detail i18n.Message) {
@@ -97,8 +117,8 @@ func (c *Checker) violate(detail i18n.Message) {
 	}
 }
 
-// Observe checks the next step of the run.
-func (c *Checker) Observe(w *sim.World, step *sim.Step) {
+// CheckStep checks the next step of the run.
+func (c *Checker) CheckStep(view invariant.View, step *sim.Step) {
 	if c.stopped {
 		return
 	}
@@ -107,9 +127,9 @@ func (c *Checker) Observe(w *sim.World, step *sim.Step) {
 		c.disturb()
 	}
 	if step.Node != 0 && int(step.Node) <= len(c.servers) {
-		c.observeServer(&c.servers[step.Node-1], w.Nodes[step.Node-1].Node)
+		c.observeServer(&c.servers[step.Node-1], view.Node(step.Node))
 	} else if step.Node != 0 && step.Stopped == 0 {
-		if _, isFuzzer := protocols.As[*fuzzer.Client](w.Nodes[step.Node-1].Node); !isFuzzer {
+		if _, isFuzzer := protocols.As[*fuzzer.Client](view.Node(step.Node)); !isFuzzer {
 			c.observeLibraryClient(&c.clients[int(step.Node)-len(c.servers)-1])
 		}
 	}

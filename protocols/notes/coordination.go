@@ -41,3 +41,11 @@ const (
 	// be, in milliseconds, or is 0 if there is no bound.
 	ConfigLearned protocols.NoteKind = "learned"
 )
+
+// The notes of the clients of a service with sessions. Term is the ID of the session.
+const (
+	// Suspended is the event that a client has lost its connection.
+	Suspended protocols.NoteKind = "suspended"
+	// ExpiryLearned is the event that a client has been told that its session has expired.
+	ExpiryLearned protocols.NoteKind = "expiry-learned"
+)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/checker"
+	"quorumlab/checker/builtin"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/record"
 	"quorumlab/protocols"
@@ -123,7 +124,7 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 	plan := planOf(x.run)
 	plan.Clients, plan.Real = clients, options.NewBackend != nil
 	config := checker.RecorderConfig{
-		Plan: plan, Expect: x.expect, Links: initialLinks(x.run), FirstFault: firstFaultTime(x.run),
+		Plan: plan, Expect: x.expect, Monitors: builtin.Monitors(), Links: initialLinks(x.run), FirstFault: firstFaultTime(x.run),
 		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote,
 	}
 	if x.sim != nil {
@@ -159,10 +160,14 @@ func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.No
 // planOf returns the settings of run that the property checker needs before the run starts, such as
 // its length and the keys' initial values. The caller must fill in the clients.
 func planOf(run *spec.Run) record.Plan {
-	return record.Plan{
+	plan := record.Plan{
 		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,
 		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic,
 	}
+	if plan.HasApplications {
+		plan.ApplicationProperties = builtin.ApplicationProperties()
+	}
+	return plan
 }
 
 // firstFaultTime returns the time of the first scheduled action of a run other than commentary, or

@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"quorumlab/checker"
+	"quorumlab/checker/builtin"
 	"quorumlab/checker/recorded"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
@@ -75,7 +76,7 @@ func (r *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	recorder := branchRecorder{branch: b}
 	var w *sim.World
 	var worldErr error
-	report, err := recorded.Check(ctx, b.source.Lab.Catalog, sources, func(run *recorded.Run, step *sim.Step) {
+	report, err := recorded.Check(ctx, b.source.Lab.Catalog, builtin.Monitors(), sources, func(run *recorded.Run, step *sim.Step) {
 		if w == nil {
 			if w, worldErr = sim.NewWorld(run.Setup()); worldErr != nil {
 				return

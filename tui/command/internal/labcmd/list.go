@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/checker/builtin"
 	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/support"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
@@ -134,7 +134,7 @@ func (l *lab) listEntries(kind string) ([]listEntry, error) {
 			return listEntry{m.Name, text, form}
 		}), nil
 	case "invariants":
-		return cli.Map(support.Invariants(l.Catalog), func(d invariant.Description) listEntry {
+		return cli.Map(builtin.Invariants(l.Catalog), func(d invariant.Description) listEntry {
 			form := cli.JSONObject{"name": d.Name, "statement": d.Statement, "source": d.Source}
 			form["commands"] = l.commandsChecking(d.Name, render.English)
 			return listEntry{d.Name, d.Statement, form}
@@ -222,7 +222,7 @@ func (l *lab) formatSections(kind string, entries []listEntry) (all []string) {
 // commandsChecking returns whether the named invariant can be checked by each of the commands `run`
 // (simulation), `check` (model checking) and `torture` (real processes). toText renders the reasons.
 func (l *lab) commandsChecking(name string, toText func(i18n.Message) string) []invariantSupport {
-	why := support.WhyUnchecked(l.Catalog, name)
+	why := builtin.WhyUnchecked(l.Catalog, name)
 	entry := func(command string, reason i18n.Message) invariantSupport {
 		return invariantSupport{command, reason.IsZero(), toText(reason)}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker"
+	"quorumlab/checker/builtin"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/explain"
 	"quorumlab/checker/explore/nodes"
@@ -244,7 +245,7 @@ func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...f
 		defer file.Close()
 		sources = append(sources, recorded.Source{Name: name, Reader: file})
 	}
-	return recorded.Check(ctx, l.Catalog, sources, watchers...)
+	return recorded.Check(ctx, l.Catalog, builtin.Monitors(), sources, watchers...)
 }
 
 // historyFileName is the name of the file that holds the history of client operations, in the

@@ -1,6 +1,6 @@
-// Package support lists all invariants, and says which of them the simulator, the model checker and
-// a cluster of real processes can check.
-package support
+// Package builtin is the catalogue of checks. It attaches the monitors that belong to one protocol, lists all
+// properties, and says which of them the simulator, the model checker and a real cluster can check.
+package builtin
 
 import (
 	"slices"
@@ -8,13 +8,32 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
+	"quorumlab/checker/record"
 	"quorumlab/checker/recorded"
 	"quorumlab/checker/refine"
+	"quorumlab/checker/zkmodel"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/recipes"
 )
+
+// Monitors returns the definitions of all monitors besides the protocols' invariants.
+func Monitors() []record.MonitorDefinition {
+	return []record.MonitorDefinition{refine.Specification(), zkmodel.Model(), record.Stability(), zkmodel.SessionExpiry()}
+}
+
+// ApplicationProperties returns the names of the properties that simulated applications can violate
+// without any client, such as the mutual exclusion of a lock.
+func ApplicationProperties() []string {
+	names := []string{property.ZooKeeperModel}
+	for _, r := range recipes.All() {
+		for _, i := range r.Invariants {
+			names = append(names, i.Name)
+		}
+	}
+	return names
+}
 
 // Invariants returns the definitions of all properties that can be checked. These are the
 // invariants of the given protocols, the invariants of services built on them (such as locks),
@@ -39,9 +58,10 @@ type Reasons struct {
 // invariant, and if not, why. known is the catalog of protocols in which the invariant is looked
 // up.
 func WhyUnchecked(known catalog.Catalog, name string) Reasons {
-	if slices.Contains(simulatorOnlyProperties, name) {
-		why := i18n.New("invariant.simulator-only")
-		return Reasons{ModelChecker: why, RealCluster: why}
+	for _, m := range Monitors() {
+		if m.Property == name {
+			return Reasons{ModelChecker: whyUnmonitored(m, nodes.MissingEvidence()), RealCluster: whyUnmonitored(m, recorded.MissingEvidence())}
+		}
 	}
 	owners := slices.DeleteFunc(allOwners(known), func(p protocols.Protocol) bool { return !p.HasInvariant(name) })
 	definition := protocols.Invariant{Name: name}
@@ -68,9 +88,13 @@ func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 	return reasons
 }
 
-// simulatorOnlyProperties names the properties of whole runs whose checks inspect the nodes and the
-// time at each step.
-var simulatorOnlyProperties = []string{property.Stability, property.SessionExpiry, property.ZooKeeperModel}
+// whyUnmonitored returns the zero Message if m can work without the missing evidence.
+func whyUnmonitored(m record.MonitorDefinition, missing invariant.MissingEvidence) i18n.Message {
+	if m.Suffices(missing) {
+		return i18n.Message{}
+	}
+	return i18n.New("invariant.simulator-only")
+}
 
 // lockClientInvariants names the invariants that torture checks on what real ZooKeeper lock clients
 // report, and not on the traces of the nodes.
