@@ -11,7 +11,6 @@ import (
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zab"
 	"quorumlab/sim"
@@ -26,7 +25,7 @@ func newRecording(t *testing.T, faults []record.FaultSpan, ops history.History) 
 		{ID: 2, Name: "c2", Side: "B", Place: 2, Contacts: []protocols.NodeID{2}, Timeout: time.Second},
 	}
 	protocol := zab.Protocol()
-	parameters, err := catalog.Parameters(protocol, nil)
+	parameters, err := protocols.ParameterValues(protocol, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,10 +3,13 @@ package protocols
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"quorumlab/protocols/hint"
 )
 
 // Parameter describes a setting of a protocol that scenarios and configuration files can change.
@@ -201,4 +204,28 @@ func (r *ParameterReader) Percent(name string) float64 {
 		return 0
 	}
 	return share / per
+}
+
+// ParameterValues returns a value for every parameter of protocol: the one in overrides, or else the
+// default. It returns an error if overrides has an unknown name, or a value that is not among the
+// parameter's Choices. Other values, such as numbers, are validated later by protocol.New.
+func ParameterValues(protocol Protocol, overrides map[string]string) (map[string]string, error) {
+	filled := map[string]string{}
+	var names []string
+	for _, parameter := range protocol.Parameters {
+		filled[parameter.Name] = parameter.Default
+		names = append(names, parameter.Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(overrides)) {
+		at := slices.Index(names, name)
+		if at < 0 {
+			return nil, fmt.Errorf("%s has no parameter %q; %s", protocol.Name, name, hint.For(name, names))
+		}
+		value, allowed := overrides[name], protocol.Parameters[at].Choices
+		if allowed != nil && !slices.Contains(allowed, value) {
+			return nil, fmt.Errorf("parameter %s of %s cannot be %q; %s", name, protocol.Name, value, hint.For(value, allowed))
+		}
+		filled[name] = value
+	}
+	return filled, nil
 }

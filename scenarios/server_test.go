@@ -12,8 +12,9 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/wasi"
-	"quorumlab/protocols/external/realserver"
+	"quorumlab/protocols/external"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 )
@@ -24,7 +25,7 @@ var serverLab = sync.OnceValues(func() (*scenarios.Lab, error) {
 	if err != nil {
 		return nil, err
 	}
-	return lab.WithPrograms(new(wasi.Host).Open), nil
+	return lab.WithPrograms(newHost().Open), nil
 })
 
 // longServerLab returns serverLab, or skips the test unless the long form is asked for.
@@ -148,7 +149,7 @@ until: 3s
 // TestRealServerNeedsGo checks that a missing toolchain is an error with a hint.
 func TestRealServerNeedsGo(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	if _, err := new(wasi.Host).Open(realserver.Program); err == nil || !strings.Contains(err.Error(), "hint: install Go") {
+	if _, err := newHost().Open(realserver.Program); err == nil || !strings.Contains(err.Error(), "hint: install Go") {
 		t.Errorf("got the error %v", err)
 	}
 }
@@ -223,3 +224,5 @@ until: 1500ms
 		t.Errorf("the shrunk timeline is %v", timeline)
 	}
 }
+
+func newHost() *wasi.Host { return &wasi.Host{Builtins: []external.Builtin{realserver.Builtin()}} }

@@ -7,9 +7,9 @@ import (
 
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/invariant"
+	"quorumlab/checker/nodetrace"
 	"quorumlab/checker/property"
 	"quorumlab/checker/record"
-	"quorumlab/checker/recorded"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/zkmodel"
 	"quorumlab/protocols"
@@ -60,7 +60,7 @@ type Reasons struct {
 func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 	for _, m := range Monitors() {
 		if m.Property == name {
-			return Reasons{ModelChecker: whyUnmonitored(m, nodes.MissingEvidence()), RealCluster: whyUnmonitored(m, recorded.MissingEvidence())}
+			return Reasons{ModelChecker: whyUnmonitored(m, nodes.MissingEvidence()), RealCluster: whyUnmonitored(m, nodetrace.MissingEvidence())}
 		}
 	}
 	owners := slices.DeleteFunc(allOwners(known), func(p protocols.Protocol) bool { return !p.HasInvariant(name) })
@@ -78,7 +78,7 @@ func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 		why, _ := invariant.WhyUnknown(definition, missing)
 		return why
 	}
-	reasons := Reasons{reason(invariant.MissingEvidence{}), reason(nodes.MissingEvidence()), reason(recorded.MissingEvidence())}
+	reasons := Reasons{reason(invariant.MissingEvidence{}), reason(nodes.MissingEvidence()), reason(nodetrace.MissingEvidence())}
 	if invariant.IsCheckedAtEnd(definition) {
 		reasons.ModelChecker = i18n.Message{} // The model checker simulates the rest of the scenario for it.
 	}

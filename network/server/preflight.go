@@ -18,7 +18,6 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 )
 
 // startPlan holds the results of the checks that precede the start of a node.
@@ -180,14 +179,14 @@ func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[str
 	}
 	for _, name := range slices.Sorted(maps.Keys(config.Parameters)) {
 		values[name] = config.Parameters[name]
-		if _, err := catalog.Parameters(protocol, values); err != nil {
+		if _, err := protocols.ParameterValues(protocol, values); err != nil {
 			return nil, config.ErrorAt("$.parameters."+name, "", "%v", err)
 		}
 	}
 	if budget, err := strconv.Atoi(values["requestBudget"]); err == nil && budget == 0 {
 		return nil, config.ErrorAt("$.parameters.requestBudget", "requestBudget: 1000000", "only a simulation can do without a budget; a server needs a positive one")
 	}
-	return catalog.Parameters(protocol, values)
+	return protocols.ParameterValues(protocol, values)
 }
 
 // parameterPath returns the YAML path of the protocol parameter that caused err, an error from

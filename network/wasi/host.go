@@ -20,7 +20,6 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 
 	"quorumlab/protocols/external"
-	"quorumlab/protocols/external/realserver"
 )
 
 // Host loads the user's own node programs (WASI modules or native executables) from files, and
@@ -30,6 +29,8 @@ type Host struct {
 	// Cache is a folder in which compiled modules are kept, because compiling takes seconds. If it
 	// is "", nothing is cached on disk.
 	Cache string
+	// Builtins lists the programs that are compiled from source when they are opened.
+	Builtins []external.Builtin
 
 	lock   sync.Mutex
 	opened map[string]external.Program
@@ -78,8 +79,8 @@ const messageLogHint = "\n  hint: read messages.log and node-logs, which `quorum
 // load reads a user's node program from file, and compiles it if it is WebAssembly. Any other file
 // must be a native executable, and is accepted only if allowNative is true.
 func (h *Host) load(file string, allowNative bool) (external.Program, error) {
-	if file == realserver.Program {
-		return h.loadServer()
+	if program := external.FindBuiltin(h.Builtins, file); program != nil {
+		return h.loadBuiltin(program)
 	}
 	info, err := os.Stat(file)
 	if errors.Is(err, fs.ErrNotExist) && !allowNative && !filepath.IsAbs(file) { // The path probably comes from a trace.

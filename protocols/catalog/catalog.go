@@ -172,27 +172,3 @@ func (c Catalog) Types() protocols.Types {
 	inMemory = slices.DeleteFunc(inMemory, func(value any) bool { return named[reflect.TypeOf(value)] })
 	return types.With(codec.ByGoName(inMemory...))
 }
-
-// Parameters returns a value for every parameter of protocol: the one in overrides, or else the
-// default. It returns an error if overrides has an unknown name, or a value that is not among the
-// parameter's Choices. Other values, such as numbers, are validated later by protocol.New.
-func Parameters(protocol protocols.Protocol, overrides map[string]string) (map[string]string, error) {
-	filled := map[string]string{}
-	var names []string
-	for _, parameter := range protocol.Parameters {
-		filled[parameter.Name] = parameter.Default
-		names = append(names, parameter.Name)
-	}
-	for _, name := range slices.Sorted(maps.Keys(overrides)) {
-		at := slices.Index(names, name)
-		if at < 0 {
-			return nil, fmt.Errorf("%s has no parameter %q; %s", protocol.Name, name, hint.For(name, names))
-		}
-		value, allowed := overrides[name], protocol.Parameters[at].Choices
-		if allowed != nil && !slices.Contains(allowed, value) {
-			return nil, fmt.Errorf("parameter %s of %s cannot be %q; %s", name, protocol.Name, value, hint.For(value, allowed))
-		}
-		filled[name] = value
-	}
-	return filled, nil
-}

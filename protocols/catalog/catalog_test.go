@@ -30,7 +30,7 @@ func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
 			}
 			names[p.Name] = true
 		}
-		filled, err := Parameters(protocol, nil)
+		filled, err := protocols.ParameterValues(protocol, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -76,7 +76,7 @@ func TestParameters(t *testing.T) {
 		{Name: "size", Default: "3"},
 	}}
 	given := map[string]string{"mode": "safe"}
-	filled, err := Parameters(protocol, given)
+	filled, err := protocols.ParameterValues(protocol, given)
 	if want := map[string]string{"mode": "safe", "size": "3"}; err != nil || !maps.Equal(filled, want) {
 		t.Errorf("%v, %v, want %v", filled, err, want)
 	}
@@ -93,11 +93,11 @@ func TestParameters(t *testing.T) {
 		{map[string]string{"mode": ""}, `parameter mode of p cannot be ""; there are: fast, safe`},
 		{map[string]string{"zzz": "", "mode": "x", "a": ""}, `p has no parameter "a"; there are: mode, size`},
 	} {
-		if filled, err := Parameters(protocol, test.given); err == nil || err.Error() != test.want || filled != nil {
+		if filled, err := protocols.ParameterValues(protocol, test.given); err == nil || err.Error() != test.want || filled != nil {
 			t.Errorf("%v: %v, %v, want %s", test.given, filled, err, test.want)
 		}
 	}
-	if _, err := Parameters(protocols.Protocol{Name: "bare"}, given); err == nil ||
+	if _, err := protocols.ParameterValues(protocols.Protocol{Name: "bare"}, given); err == nil ||
 		err.Error() != `bare has no parameter "mode"; there are none` {
 		t.Error(err)
 	}

@@ -47,7 +47,7 @@ func TestMemoryIsBounded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			parameters, err := catalog.Parameters(protocol, set)
+			parameters, err := protocols.ParameterValues(protocol, set)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -44,7 +44,7 @@ func TestLockInvariants(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		parameters, err := catalog.Parameters(protocol, nil)
+		parameters, err := protocols.ParameterValues(protocol, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/nodetrace"
 	"quorumlab/checker/record"
-	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/network/server/adminapi"
@@ -42,7 +42,7 @@ type Options struct {
 	Hostile bool
 	// CheckTraces replays the event traces that the nodes recorded in the cluster folder dir, and
 	// checks the protocol's invariants on them. It calls watcher with every replayed event.
-	CheckTraces func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
+	CheckTraces func(ctx context.Context, dir string, watcher func(*nodetrace.Run, *sim.Step)) (*nodetrace.Report, error)
 	// OnStart, if not nil, is called before each run is played.
 	OnStart func(*spec.Run)
 }
@@ -467,7 +467,7 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 
 // forwardStep passes an event from a node's recorded trace to the scenario's observers, with its
 // time converted to the time since the scenario began.
-func (b *backend) forwardStep(run *recorded.Run, step *sim.Step) {
+func (b *backend) forwardStep(run *nodetrace.Run, step *sim.Step) {
 	if step.Node == 0 || step.Node > protocols.MaxNodeID { // The step belongs to a client.
 		return
 	}

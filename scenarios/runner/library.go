@@ -11,7 +11,9 @@ import (
 	"strings"
 
 	"quorumlab/checker/property"
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/internal/search"
@@ -111,6 +113,7 @@ func (r *Runner) Parse(file string, reader io.Reader, overrides ...string) (*spe
 // given the known protocols.
 func vocabularyOf(known catalog.Catalog) spec.Vocabulary {
 	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), WithApplications: recipes.WithApplications, ApplicationTypes: recipes.Types()}
+	v.Builtins = []external.Builtin{realserver.Builtin()}
 	for _, d := range property.All() {
 		v.Properties = append(v.Properties, d.Name)
 	}

@@ -16,12 +16,12 @@ import (
 
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/realserver"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/search"
 	"quorumlab/scenarios/spec"

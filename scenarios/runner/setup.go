@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
@@ -24,7 +23,7 @@ func (r *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Nod
 	if !known {
 		return nil, fmt.Errorf("scenarios: there is no protocol %q", run.Protocol)
 	}
-	parameters, err := catalog.Parameters(protocol, run.Parameters)
+	parameters, err := protocols.ParameterValues(protocol, run.Parameters)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
@@ -114,7 +113,7 @@ func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 // guaranteesOf returns what the protocol promises on the cluster of run with the given parameters.
 // Invalid parameters give the default guarantees; the run reports them when it starts.
 func guaranteesOf(run *spec.Run, protocol protocols.Protocol, given map[string]string) protocols.Guarantees {
-	parameters, err := catalog.Parameters(protocol, given)
+	parameters, err := protocols.ParameterValues(protocol, given)
 	if err != nil || protocol.Lab.Guarantees == nil {
 		return protocols.Guarantees{}
 	}

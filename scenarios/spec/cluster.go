@@ -10,7 +10,6 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/kv"
 )
 
@@ -255,8 +254,8 @@ func reservedNames() []string {
 // validateProtocolConfig reports an error if the run's protocol does not accept its cluster and its
 // parameters.
 func (d *decoder) validateProtocolConfig() {
-	if len(d.problems) == 0 && d.run.Program != nil && d.run.Program.Path == realserver.Program {
-		d.validateServerSettings()
+	if len(d.problems) == 0 && d.run.Program != nil && d.builtin() != nil {
+		d.validateBuiltinSettings(d.builtin())
 		return
 	}
 	config := protocols.Config{

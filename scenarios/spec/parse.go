@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external"
 )
 
 // MaxFileSize is the maximum size of a scenario in bytes. Handwritten scenarios take a few
@@ -22,6 +23,8 @@ const MaxFileSize = 64 << 20
 type Vocabulary struct {
 	// Protocols holds the protocols that `protocol` may name.
 	Protocols []protocols.Protocol
+	// Builtins holds the programs that `program` may name in place of a file.
+	Builtins []external.Builtin
 	// Applications holds the names of the example programs that can run as clients of the cluster,
 	// such as "lock". A scenario selects them with the key `applications`.
 	Applications []string

@@ -13,7 +13,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/realserver"
 )
 
 // Program describes an external program that speaks Maelstrom's protocol, which a scenario's nodes
@@ -60,12 +59,12 @@ type Program struct {
 	Reconfigure bool `yaml:"reconfigure,omitempty"`
 }
 
-// Description returns the name, the kind of links and the invariants of the protocol under which the
+// describeProgram returns the name, the kind of links and the invariants of the protocol under which the
 // program runs.
-func (p *Program) Description() protocols.Protocol {
+func (v *Vocabulary) describeProgram(p *Program) protocols.Protocol {
 	protocol := external.Description()
-	if p.Path == realserver.Program {
-		protocol = realserver.Description()
+	if builtin := external.FindBuiltin(v.Builtins, p.Path); builtin != nil {
+		protocol = builtin.Description()
 	}
 	if p.Streams {
 		protocol.Links = protocols.Stream
@@ -168,14 +167,14 @@ func (d *decoder) decodeProgram(t *tree) {
 		d.failUnknown(t.at("workload"), "workload", p.Workload, slices.Sorted(slices.Values(known)))
 		p.Workload = workloads.Registers
 	}
-	if p.Path == realserver.Program && (!p.Disk || !p.Streams || p.Workload != workloads.Registers) {
-		d.report(t.position, "the real server needs a disk, streams and the workload "+workloads.Registers,
-			"write `protocol: {program: \""+realserver.Program+"\", disk: true, streams: true}`")
+	if external.IsBuiltin(p.Path) && (!p.Disk || !p.Streams || p.Workload != workloads.Registers) {
+		d.report(t.position, p.Path+" needs a disk, streams and the workload "+workloads.Registers,
+			"write `protocol: {program: \""+p.Path+"\", disk: true, streams: true}`")
 	}
 	if p.Reconfigure && !p.Consensus {
 		d.report(t.at("reconfigure"), "`reconfigure` needs to know the leader", "add `consensus: true`")
 	}
-	d.protocol = p.Description()
+	d.protocol = d.vocabulary.describeProgram(p)
 	d.run.Program, d.run.Protocol = p, d.protocol.Name
 	for _, key := range []string{"applications", "parameters", "initial"} {
 		if given := child(d.document, key); given != nil && len(given.entries) > 0 {
@@ -188,38 +187,42 @@ func (d *decoder) decodeProgram(t *tree) {
 	}
 }
 
-// validateServerSettings reports the settings of the real server that are unknown or invalid, among
-// them the parameters of its protocol. The server would refuse them too, but only by failing to
+// builtin returns the description of the run's program if the lab builds it itself, and otherwise nil.
+func (d *decoder) builtin() *external.Builtin {
+	return external.FindBuiltin(d.vocabulary.Builtins, d.run.Program.Path)
+}
+
+// validateBuiltinSettings reports the settings of a built-in program that are unknown or invalid, among
+// them the parameters of its protocol. The program would refuse them too, but only by failing to
 // start in the run, which a sweep would report as a bug. The cluster must have been decoded.
-func (d *decoder) validateServerSettings() {
+func (d *decoder) validateBuiltinSettings(program *external.Builtin) {
 	given := child(child(d.document, "protocol"), "settings")
 	if given == nil {
 		return
 	}
-	settings, err := realserver.ParseSettings(d.run.Program.Settings)
+	protocol, config, err := program.Configure(d.run.Program.Settings, d.run.Cluster.IDs())
 	if wrong, ok := errors.AsType[*protocols.ParameterError](err); ok {
 		d.fail(given.at(wrong.Name), "the setting "+wrong.Name+" as "+quote(wrong.Value), wrong.Must, "")
 		return
 	}
-	known := settings.Keys()
+	known := program.Keys(protocol.Name)
 	for _, e := range given.entries {
 		if slices.Contains(known, e.key) {
 			continue
 		}
 		hint := didYouMean(e.key, known)
-		for _, name := range slices.Backward(realserver.ProtocolNames()) {
-			other := (&realserver.Settings{Protocol: name}).Keys()
+		for _, name := range slices.Backward(program.Protocols) {
+			other := program.Keys(name)
 			if slices.Contains(other, e.key) {
 				hint = e.key + " is a parameter of the protocol " + name
 			} else if hint == "" {
 				hint = didYouMean(e.key, other)
 			}
 		}
-		d.fail(e.position, "the unknown parameter "+quote(e.key), "a setting of the server or a parameter of "+settings.Protocol+": "+joinNames(known), hint)
+		d.fail(e.position, "the unknown parameter "+quote(e.key), "a setting of the server or a parameter of "+protocol.Name+": "+joinNames(known), hint)
 	}
-	protocol := settings.NewProtocol()
 	d.validateChoices(protocol, given)
-	d.validateConfig(protocol, settings.Config(d.run.Cluster.IDs()), given)
+	d.validateConfig(protocol, config, given)
 }
 
 // defaultWorkloadEnd returns the default time at which clients stop issuing random operations. That
@@ -338,15 +341,15 @@ func resolveProgramPaths(root *tree, file string) {
 	}
 	for _, section := range sections {
 		if protocol := child(section, "protocol"); protocol != nil {
-			if path := child(protocol, "program"); path != nil && path.kind == kindText && path.text != realserver.Program && !filepath.IsAbs(path.text) && filepath.Dir(file) != "." {
+			if path := child(protocol, "program"); path != nil && path.kind == kindText && !external.IsBuiltin(path.text) && !filepath.IsAbs(path.text) && filepath.Dir(file) != "." {
 				path.text = filepath.Join(filepath.Dir(file), path.text)
 			}
 		}
 	}
 }
 
-// forDocument returns o as it applies to root, the YAML of a scenario. If the nodes are the real server,
-// the paths `protocol` and `parameters.NAME` refer to the protocol that the server runs, and so
+// forDocument returns o as it applies to root, the YAML of a scenario. If the nodes are a built-in program,
+// the paths `protocol` and `parameters.NAME` refer to the protocol that it runs, and so
 // stand for its settings.
 func (o override) forDocument(root *tree) override {
 	protocol := child(root, "protocol")
@@ -356,7 +359,7 @@ func (o override) forDocument(root *tree) override {
 	program := child(protocol, "program")
 	isParameter := len(o.path) == 2 && o.path[0] == "parameters"
 	isProtocolName := slices.Equal(o.path, []string{"protocol"}) && o.value.kind != kindMapping
-	if program != nil && program.text == realserver.Program && (isParameter || isProtocolName) {
+	if program != nil && external.IsBuiltin(program.text) && (isParameter || isProtocolName) {
 		o.path = []string{"protocol", "settings", o.path[len(o.path)-1]}
 	}
 	return o

@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/builtin"
-	"quorumlab/checker/recorded"
+	"quorumlab/checker/nodetrace"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
@@ -68,15 +68,15 @@ func (r *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 	if b.Parent != nil {
 		return nil, errRecorded
 	}
-	sources := make([]recorded.Source, len(r.files))
+	sources := make([]nodetrace.Source, len(r.files))
 	for i, file := range r.files {
-		sources[i] = recorded.Source{Name: file.Name, Reader: bytes.NewReader(file.Data)}
+		sources[i] = nodetrace.Source{Name: file.Name, Reader: bytes.NewReader(file.Data)}
 	}
 	b.Run, b.customReplay = &b.source.Scenario.Runs[0], r.replayStep
 	recorder := branchRecorder{branch: b}
 	var w *sim.World
 	var worldErr error
-	report, err := recorded.Check(ctx, b.source.Lab.Catalog, builtin.Monitors(), sources, func(run *recorded.Run, step *sim.Step) {
+	report, err := nodetrace.Check(ctx, b.source.Lab.Catalog, builtin.Monitors(), sources, func(run *nodetrace.Run, step *sim.Step) {
 		if w == nil {
 			if w, worldErr = sim.NewWorld(run.Setup()); worldErr != nil {
 				return
@@ -105,7 +105,7 @@ func (r *RecordedRun) execute(ctx context.Context, b *Branch) (*Branch, error) {
 // newRecordedStep converts a step from the merged traces of real nodes to the form that the
 // debugger stores. A step from the trace of a client program is attributed to no node, because that
 // client is not part of the displayed cluster.
-func (r *RecordedRun) newRecordedStep(run *recorded.Run, step *sim.Step) recordedStep {
+func (r *RecordedRun) newRecordedStep(run *nodetrace.Run, step *sim.Step) recordedStep {
 	converted := recordedStep{Step: *step}
 	converted.Effects = nil
 	if step.Node > protocols.MaxNodeID {

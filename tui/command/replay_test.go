@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/recorded"
+	"quorumlab/checker/nodetrace"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
@@ -29,15 +29,15 @@ var singleNode = trace.Live{
 // appends its steps to the named trace.
 func recordIncarnation(t *testing.T, name, mutant string, disk *sim.Disk, request uint64) {
 	t.Helper()
-	codec, err := recorded.NewCodec(catalog.All())
+	codec, err := nodetrace.NewCodec(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	recording, err := recorded.StartRecording(name, codec, singleNode, mutant)
+	recording, err := nodetrace.StartRecording(name, codec, singleNode, mutant)
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, err := recorded.NewNode(catalog.All(), &singleNode, mutant)
+	node, err := nodetrace.NewNode(catalog.All(), &singleNode, mutant)
 	if err != nil {
 		t.Fatal(err)
 	}

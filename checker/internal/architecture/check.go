@@ -76,6 +76,7 @@ func Check(dir string) ([]Finding, error) {
 	if err := m.checkPurity(); err != nil {
 		return nil, err
 	}
+	m.checkDependencies()
 	for folder, documented := range m.documented {
 		if !documented {
 			m.addFinding(folder, 0, Documentation, "no comment documents this package", "write a doc.go that says what it is for")

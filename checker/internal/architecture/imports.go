@@ -47,3 +47,43 @@ func packageName(row Row) string {
 	}
 	return row.Folder
 }
+
+// checkDependencies applies the rules in independence, which also concern indirect imports.
+func (m *module) checkDependencies() {
+	for _, rule := range independence {
+		for folder := range m.imports {
+			if !matchesAny(rule.packages, folder) {
+				continue
+			}
+			if chain := m.findImportChain(folder, rule.ignorantOf); chain != nil {
+				m.addFinding(folder, 0, Imports, "depends on a protocol that it must not know: "+strings.Join(chain, " imports "),
+					"let a catalogue or the caller pass in what belongs to that protocol")
+			}
+		}
+	}
+}
+
+// findImportChain returns a shortest chain of imports from a folder to one that matches any of the
+// patterns, or nil if there is none.
+func (m *module) findImportChain(from, patterns string) []string {
+	seen := map[string]bool{}
+	for queue := [][]string{{from}}; len(queue) > 0; queue = queue[1:] {
+		chain := queue[0]
+		for _, next := range m.imports[chain[len(chain)-1]] {
+			longer := append(slices.Clone(chain), next)
+			if matchesAny(patterns, next) {
+				return longer
+			}
+			if !seen[next] {
+				seen[next] = true
+				queue = append(queue, longer)
+			}
+		}
+	}
+	return nil
+}
+
+// matchesAny reports whether a folder matches one of the patterns, which are separated by spaces.
+func matchesAny(patterns, folder string) bool {
+	return slices.ContainsFunc(strings.Fields(patterns), func(pattern string) bool { return matches(pattern, folder) })
+}

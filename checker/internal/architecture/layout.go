@@ -88,6 +88,9 @@ func (m *module) checkFile(fullPath string) error {
 		if wrong, instead := checkImport(m, row, imported(spec)); wrong != "" && listed && !test {
 			m.addFinding(name, m.line(spec.Pos()), Imports, wrong, instead)
 		}
+		if inside, within := strings.CutPrefix(imported(spec), m.path+"/"); within && !test {
+			m.imports[folder] = append(m.imports[folder], inside)
+		}
 		if imported(spec) == "time" && test {
 			m.checkSleeps(name, syntax, cmp.Or(spec.Name, ast.NewIdent("time")).Name)
 		}

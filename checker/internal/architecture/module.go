@@ -20,8 +20,10 @@ type module struct {
 	// documented says, for each folder with non-test Go files, whether one of them has a package
 	// comment.
 	documented map[string]bool
-	rows       []Row
-	findings   []Finding
+	// imports lists, for each folder, the folders that its non-test Go files import.
+	imports  map[string][]string
+	rows     []Row
+	findings []Finding
 }
 
 // addFinding records that a line of a file violates one of the project's source-code rules. problem
@@ -38,7 +40,7 @@ func readModule(root string) (*module, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &module{root: root, rows: Rows(), fset: token.NewFileSet(), documented: map[string]bool{}}
+	m := &module{root: root, rows: Rows(), fset: token.NewFileSet(), documented: map[string]bool{}, imports: map[string][]string{}}
 	for line := range strings.Lines(string(text)) {
 		if fields := strings.Fields(line); len(fields) == 2 && fields[0] == "module" {
 			m.path = fields[1]

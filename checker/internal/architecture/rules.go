@@ -78,7 +78,6 @@ protocols/bootstrap pure: protocols/mutant
 protocols/external/adapter pure reflection: protocols/codec protocols/kv runtime sync sync/atomic
 protocols/external/examples/etcdraft/...: protocols/external/adapter tui/command go.etcd.io/raft/v3 google.golang.org/protobuf
 protocols/external/examples/glomers: protocols/external/maelstrom
-protocols/external/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
 	github.com/hashicorp/raft github.com/hashicorp/go-hclog
 protocols/external/... pure: protocols/codec protocols/external/...
@@ -102,6 +101,7 @@ network/wal: protocols/codec protocols/bootstrap network/privatefile network/was
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
 network/wasi/...:
 network/server/zkfolder: golang.org/x/sys/unix
+network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
 	network/internal/bufferpool network/internal/socketio network/privatefile
@@ -130,16 +130,16 @@ checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict
 checker: protocols/... network sim sim/narrate checker/...
 checker/record pure ranges: protocols/... network sim sim/narrate checker/...
-checker/recorded: protocols/... network network/privatefile sim sim/trace checker/... github.com/cespare/xxhash/v2
+checker/nodetrace: protocols/... network network/privatefile sim sim/trace checker/... github.com/cespare/xxhash/v2
 checker/builtin: protocols/... checker/...
 checker/... pure: protocols/... network sim sim/narrate sim/trace checker/...
 
 # Scenarios: the language, the simulated backend and the real one.
-scenarios/spec: protocols/... network checker/history/workloads checker/property github.com/goccy/go-yaml
+scenarios/spec: protocols/codec protocols/kv protocols/external/... network checker/history/workloads checker/property github.com/goccy/go-yaml
 scenarios/labtest/... tests: protocols/... network sim/... checker/... scenarios/... pgregory.net/rapid
 scenarios/cluster/...: protocols/... network/... sim sim/narrate sim/trace checker/... scenarios/...
 	github.com/prometheus/procfs github.com/goccy/go-yaml
-scenarios/...: protocols/... network sim sim/narrate sim/trace checker/... scenarios/...
+scenarios/...: protocols/... network network/server/simulated/realserver sim sim/narrate sim/trace checker/... scenarios/...
 
 # What people see.
 reports/internal/charts: gonum.org/v1/plot
@@ -151,6 +151,21 @@ tui: protocols/... network sim/... checker/... scenarios/... reports/site
 tui/command/...: ... github.com/go-zookeeper/zk github.com/spf13/cobra github.com/spf13/pflag
 .: tui/command
 `
+
+// These patterns match the particular protocols: those that only the lab runs, and all of them.
+const (
+	teachingProtocols = "protocols/commit/twopc protocols/commit/threepc protocols/commit/paxoscommit " +
+		"protocols/primarybackup protocols/quorumstore protocols/skeleton"
+	allProtocols = teachingProtocols + " protocols/paxos protocols/raft protocols/zab protocols/zookeeper/... protocols/recipes"
+)
+
+// independence lists the packages that may not depend on certain protocols, even through other packages.
+var independence = []struct{ packages, ignorantOf string }{
+	{"network network/tcp network/wal network/wasi/... protocols/external protocols/external/adapter sim/...", allProtocols},
+	{"checker checker/record checker/invariant checker/expect checker/history/... checker/explore/...", allProtocols},
+	{"scenarios/spec scenarios/internal/nemesis", allProtocols},
+	{"network/server", teachingProtocols},
+}
 
 // pureStandard lists the standard packages that any package marked as deterministic ("pure") may
 // import.

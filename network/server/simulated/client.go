@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wasi/wasinet"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper"

@@ -1,5 +1,5 @@
 // Command simulated is the real server as a node of the simulator. `quorumlab sweep server` compiles
-// it for WASI, and package protocols/external/realserver checks what it reports.
+// it for WASI, and package network/server/simulated/realserver checks what it reports.
 //
 // Each process calls server.Run, with its log in /data and its ports on the simulated links. Beside
 // the server it runs clients, which reach the servers only through those ports:
@@ -30,9 +30,9 @@ import (
 
 	"quorumlab/network/server"
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/external/realserver"
 )
 
 // message is a message of Maelstrom's protocol that the program receives: `init`, or a request of

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/wasi/wasinet"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"

@@ -5,8 +5,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/realserver"
 )
 
 // recorder observes one incarnation of the consensus node. It reports the node's writes and

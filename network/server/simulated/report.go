@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"sync"
 
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/maelstrom"
-	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
 )
 

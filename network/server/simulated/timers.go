@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/i18n"
 )
 

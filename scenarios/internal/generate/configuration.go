@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/spec"
 )
@@ -45,7 +44,7 @@ func (d *draft) drawConfiguration() (err error) {
 	for attempt := range maxConfigurationDraws {
 		d.drawNodes()
 		d.drawParameters()
-		if d.config.Parameters, err = catalog.Parameters(d.combined, d.parameters); err != nil {
+		if d.config.Parameters, err = protocols.ParameterValues(d.combined, d.parameters); err != nil {
 			return err
 		}
 		d.config.Machine = kv.Factory(d.protocol, nil)()

@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -59,7 +58,7 @@ func (d *draft) newRecipeRun() *recipeRun {
 	if network.Below(&random, share) != 0 || len(d.overrides) > 0 || d.protocol.Sharded {
 		return nil
 	}
-	defaults, _ := catalog.Parameters(d.protocol, nil) // Only a given value can be invalid.
+	defaults, _ := protocols.ParameterValues(d.protocol, nil) // Only a given value can be invalid.
 	config := protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Tick: recipeTick, Parameters: defaults, Machine: kv.Factory(d.protocol, nil)()}
 	node, err := d.protocol.New(config)
 	if _, hasSessions := protocols.As[protocols.ResultCache](node); err != nil || !hasSessions && !r.isCoordination {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/property"
-	"quorumlab/protocols/external/realserver"
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 )
 
@@ -177,6 +176,6 @@ func (s *swarm) othersCanRepair(node protocols.NodeID) bool {
 // (others).
 func (s *swarm) othersGuarantee(node protocols.NodeID, guarantee func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
 	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
-	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)
+	parameters, err := protocols.ParameterValues(s.protocol, s.run.Parameters)
 	return err == nil && guarantee(s.protocol, parameters, s.run.Cluster.Voters(), others)
 }

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 )
 
@@ -49,7 +48,7 @@ func SlowSwarm(original spec.Run, protocol protocols.Protocol, seed uint64) (run
 	mayCrash := s.allows(spec.FaultCrash)
 	run = Swarm(original, protocol, seed)
 	s.run = &run
-	parameters, err := catalog.Parameters(s.protocol, run.Parameters)
+	parameters, err := protocols.ParameterValues(s.protocol, run.Parameters)
 	timeouts := s.protocol.Timeouts.Latencies(parameters)
 	if err != nil || timeouts == nil {
 		return run, false

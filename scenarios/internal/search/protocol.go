@@ -11,7 +11,6 @@ import (
 	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/recipes"
@@ -91,7 +90,7 @@ func newClusterModel(config nodes.Config, values modeldef.Values) (explore.Model
 		keyCount, given["ranges"] = nodeCount, oneKeyPerNode(nodeCount)
 	}
 	var err error
-	if config.Parameters, err = catalog.Parameters(protocol, given); err != nil {
+	if config.Parameters, err = protocols.ParameterValues(protocol, given); err != nil {
 		return nil, err
 	}
 	config.Protocol.Links, config.Tick = protocols.LinkKind(values["links"]), 200*time.Millisecond

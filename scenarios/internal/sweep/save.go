@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/external/realserver"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -126,7 +126,7 @@ func (f *Failure) SaveScenario(traceFile string, createFile func(string, func(io
 // with the given remarks.
 func (f *Failure) WriteScenario(w io.Writer, remarks ...string) error {
 	scenario, flags := *f.Document, fmt.Sprint("--seed ", f.Seed)
-	if program := scenario.Runs[0].Program; program != nil && program.Path != realserver.Program {
+	if program := scenario.Runs[0].Program; program != nil && !external.IsBuiltin(program.Path) {
 		path, err := filepath.Abs(program.Path) // A relative path would start from the new file's folder.
 		if err != nil {
 			return err

@@ -1,4 +1,4 @@
-# Package checker/recorded: why traces of real nodes prove less than a simulation, and how a disk lost writes.
+# Package checker/nodetrace: why traces of real nodes prove less than a simulation, and how a disk lost writes.
 recorded.no-faults: "The traces of real nodes do not record faults."
 recorded.several-machines: "The nodes ran on several machines, whose clocks may differ."
 recorded.missing.send: "Records are missing: at {{.Time}}, {{.Node}} received a message that is not in the trace of {{.Sender}}. Later steps were not checked."

@@ -1,4 +1,4 @@
-# checker/recorded 包：真实节点的轨迹为何不足以判定，以及磁盘如何丢失了写入。
+# checker/nodetrace 包：真实节点的轨迹为何不足以判定，以及磁盘如何丢失了写入。
 recorded.no-faults: "真实节点的轨迹不记录故障。"
 recorded.several-machines: "节点运行在多台机器上，各机器的时钟可能不一致。"
 recorded.missing.send: "记录缺失：在 {{.Time}}，{{.Node}} 收到了一条不在 {{.Sender}} 轨迹中的消息。之后的步骤未作检查。"

@@ -38,7 +38,7 @@ func newTestNode(t *testing.T, protocol string, parameters map[string]string) *t
 	if err != nil {
 		t.Fatal(err)
 	}
-	filled, err := catalog.Parameters(p, parameters)
+	filled, err := protocols.ParameterValues(p, parameters)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,7 @@ func newServiceDriver(t *testing.T) tcp.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parameters, err := catalog.Parameters(protocol, map[string]string{"containerInterval": "1", "requestBudget": protocol.ServerDefaults["requestBudget"]})
+	parameters, err := protocols.ParameterValues(protocol, map[string]string{"containerInterval": "1", "requestBudget": protocol.ServerDefaults["requestBudget"]})
 	if err != nil {
 		t.Fatal(err)
 	}

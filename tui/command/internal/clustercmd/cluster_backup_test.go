@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/recorded"
+	"quorumlab/checker/nodetrace"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -171,7 +171,7 @@ func (c *testCluster) checkComparison(t *testing.T, alike bool) {
 // checksums valid.
 func falsifyDisk(t *testing.T, data string) {
 	t.Helper()
-	codec, err := recorded.NewCodec(catalog.All())
+	codec, err := nodetrace.NewCodec(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

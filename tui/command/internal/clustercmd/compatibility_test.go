@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/checker/recorded"
+	"quorumlab/checker/nodetrace"
 	"quorumlab/protocols/catalog"
 	"quorumlab/sim/trace"
 )
@@ -75,7 +75,7 @@ func TestClusterStartsOnKeptDataFolders(t *testing.T) {
 // also covers the wire format. It does not replay the steps, because a protocol may be improved.
 func TestKeptTracesOfRealNodesAreRead(t *testing.T) {
 	t.Parallel()
-	codec, err := recorded.NewCodec(catalog.All())
+	codec, err := nodetrace.NewCodec(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func TestKeptTracesOfRealNodesAreRead(t *testing.T) {
 		data := readGzip(t, filepath.Join(keptData, protocol, "traces.jsonl.gz"))
 		reader := trace.NewReader(bytes.NewReader(data))
 		err := reader.Sections(func(header trace.Header) error {
-			if _, err := recorded.NewNode(catalog.All(), header.Live(), ""); err != nil {
+			if _, err := nodetrace.NewNode(catalog.All(), header.Live(), ""); err != nil {
 				return err
 			}
 			return reader.Skip()

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/recorded"
+	"quorumlab/checker/nodetrace"
 	"quorumlab/network/server"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
@@ -146,11 +146,11 @@ func (a *app) configuredProtocol(config *nodeconfig.Config) (protocols.Protocol,
 // in the file of --trace.
 func (a *app) traceOption(config *nodeconfig.Config, flags serveFlags) server.Option {
 	return server.WithRecorder(func(incarnation server.Incarnation) (server.Recorder, error) {
-		codec, err := recorded.NewCodec(a.Catalog)
+		codec, err := nodetrace.NewCodec(a.Catalog)
 		if err != nil {
 			return nil, cli.InternalError(err)
 		}
-		recording, err := recorded.StartRecording(flags.traceFile, codec, trace.Live{
+		recording, err := nodetrace.StartRecording(flags.traceFile, codec, trace.Live{
 			Cluster: config.Cluster, Protocol: config.Protocol, Tick: config.Tick, Self: incarnation.Self, Nodes: incarnation.Nodes,
 			Members: incarnation.Members, Machine: incarnation.Machine, Parameters: incarnation.Parameters,
 		}, flags.mutant)

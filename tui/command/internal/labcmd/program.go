@@ -19,7 +19,9 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/wasi"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
@@ -416,11 +418,12 @@ func changesClocks(run *spec.Run) bool {
 // newHost returns the runtime that executes external programs as nodes. It caches compiled
 // WebAssembly in the user's cache folder.
 func newHost() *wasi.Host {
+	builtins := []external.Builtin{realserver.Builtin()}
 	folder, err := os.UserCacheDir()
 	if err != nil {
-		return &wasi.Host{}
+		return &wasi.Host{Builtins: builtins}
 	}
-	return &wasi.Host{Cache: filepath.Join(folder, cli.ProgramName, "programs")}
+	return &wasi.Host{Builtins: builtins, Cache: filepath.Join(folder, cli.ProgramName, "programs")}
 }
 
 // testHelp is the help text of the command `test`.

@@ -24,7 +24,7 @@ import (
 	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
-	"quorumlab/checker/recorded"
+	"quorumlab/checker/nodetrace"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
@@ -235,17 +235,17 @@ func clusterTraces(dir string) []string {
 // checkNodeTraces replays the named trace files of real nodes, and checks the protocol's invariants
 // on them. It calls each of watchers with every replayed step. It may return a partial report
 // together with an error.
-func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
-	var sources []recorded.Source
+func (l *lab) checkNodeTraces(ctx context.Context, names []string, watchers ...func(*nodetrace.Run, *sim.Step)) (*nodetrace.Report, error) {
+	var sources []nodetrace.Source
 	for _, name := range names {
 		file, err := cli.OpenFile(name)
 		if err != nil {
 			return nil, err
 		}
 		defer file.Close()
-		sources = append(sources, recorded.Source{Name: name, Reader: file})
+		sources = append(sources, nodetrace.Source{Name: name, Reader: file})
 	}
-	return recorded.Check(ctx, l.Catalog, builtin.Monitors(), sources, watchers...)
+	return nodetrace.Check(ctx, l.Catalog, builtin.Monitors(), sources, watchers...)
 }
 
 // historyFileName is the name of the file that holds the history of client operations, in the
@@ -295,7 +295,7 @@ func (l *lab) replayNodes(ctx context.Context, names []string) error {
 
 // printNodesReplay prints the result of replaying real nodes' traces: a line for each period from a
 // node's start to its stop, the verdicts, and hints about what the traces cannot show.
-func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *recorded.Report) {
+func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *nodetrace.Report) {
 	for _, in := range report.Incarnations {
 		text := i18n.New("command.replay.incarnation", "Node", in.Node, "Cluster", in.Cluster, "Protocol", i18n.List(in.Protocol, in.Mutant),
 			"Started", in.Started.Format(time.RFC3339), "Steps", count("command.count.steps", in.Steps), "Duration", fromSeconds(in.Seconds), "Hash", in.Hash)
@@ -321,7 +321,7 @@ func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *rec
 // opens the debugger at that violation. The argument names lists the trace files of real nodes that
 // were checked. Nothing is printed unless that list has a single file, or all traces in one
 // cluster's folder, because `step` accepts no other selection.
-func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, checked *recorded.Report) {
+func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, checked *nodetrace.Report) {
 	argument := names[0]
 	if len(names) > 1 {
 		argument = filepath.Dir(filepath.Dir(names[0]))

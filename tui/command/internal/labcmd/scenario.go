@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
-	"quorumlab/protocols/external/realserver"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/recorded"
+	"quorumlab/checker/nodetrace"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/cluster"
 	"quorumlab/scenarios/cluster/supervisor"
@@ -120,7 +120,7 @@ func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags
 	}
 	report, runErr := plan.Play(ctx, cluster.Options{
 		Dir: flags.dir, Program: program, Namespaces: flags.netns, Hostile: flags.hostile,
-		CheckTraces: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
+		CheckTraces: func(ctx context.Context, dir string, watcher func(*nodetrace.Run, *sim.Step)) (*nodetrace.Report, error) {
 			return l.checkNodeTraces(ctx, clusterTraces(dir), watcher)
 		},
 		OnStart: func(run *spec.Run) { l.Hint("%s is played for %v", run.Name, run.Until) },

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
@@ -69,7 +68,7 @@ func (s *Settings) flags() map[string]*bool {
 // Keys returns all keys that a scenario may give together with s.Protocol: those of the fields, and
 // the names of the protocol's parameters.
 func (s *Settings) Keys() []string {
-	keys := slices.Concat([]string{protocolKey}, ordered.Keys(s.numbers()), ordered.Keys(s.flags()))
+	keys := slices.Concat([]string{protocolKey}, slices.Sorted(maps.Keys(s.numbers())), slices.Sorted(maps.Keys(s.flags())))
 	for _, parameter := range s.NewProtocol().Parameters {
 		keys = append(keys, parameter.Name)
 	}
@@ -81,7 +80,7 @@ func (s *Settings) Keys() []string {
 func ParseSettings(given map[string]string) (Settings, error) {
 	s := Settings{Protocol: ProtocolNames()[0], SegmentBytes: 4096, SnapshotEvery: 20, ValueBytes: 1000, BusySeconds: 4, Parameters: map[string]string{}}
 	numbers, flags := s.numbers(), s.flags()
-	for _, key := range ordered.Keys(given) {
+	for _, key := range slices.Sorted(maps.Keys(given)) {
 		var expected string
 		switch text := given[key]; {
 		case numbers[key] != nil:

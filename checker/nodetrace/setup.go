@@ -1,4 +1,4 @@
-package recorded
+package nodetrace
 
 import (
 	"fmt"
@@ -37,7 +37,7 @@ func newSetup(protocolCatalog catalog.Catalog, config *trace.Live, mutant string
 	if s.Protocol, err = protocolCatalog.Lookup(config.Protocol); err != nil {
 		return nil, err
 	}
-	if s.Parameters, err = catalog.Parameters(s.Protocol, config.Parameters); err != nil {
+	if s.Parameters, err = protocols.ParameterValues(s.Protocol, config.Parameters); err != nil {
 		return nil, err
 	}
 	if newMachine := s.Protocol.NewMachine; newMachine != nil {

@@ -1,4 +1,4 @@
-// Package recorded records the steps of real nodes, and checks them like a simulated run.
+// Package nodetrace records the steps of real nodes, and checks them like a simulated run.
 //
 // A [Recording] appends one incarnation of a node (its run from one start until it stops) to the
 // node's trace file: every event that the node handled, and the resulting effects. A [Run] executes
@@ -26,4 +26,4 @@
 //
 // A reply counts as received as soon as the node sends it, because a node's acknowledgement must be
 // correct whether or not it arrives.
-package recorded
+package nodetrace

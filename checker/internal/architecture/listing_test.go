@@ -1,0 +1,139 @@
+package architecture_test
+
+import (
+	"flag"
+	"fmt"
+	"go/types"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/go/packages"
+
+	"quorumlab/checker/internal/architecture"
+)
+
+var update = flag.Bool("update", false, "rewrite api.txt")
+
+const modulePrefix = "quorumlab/"
+
+// TestAPIListing compares the public API with api.txt, so that a change of it shows in a diff. The API consists
+// of the public packages, and of every type of this module that their signatures mention, directly or not.
+func TestAPIListing(t *testing.T) {
+	var patterns []string
+	for _, folder := range architecture.PublicPackages {
+		patterns = append(patterns, modulePrefix+folder)
+	}
+	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes, Dir: moduleRoot}, patterns...)
+	if err != nil || packages.PrintErrors(loaded) > 0 {
+		t.Fatal("the public packages cannot be loaded: ", err)
+	}
+	l := &listing{seen: map[string]bool{}}
+	for _, p := range loaded {
+		for _, name := range p.Types.Scope().Names() {
+			if object := p.Types.Scope().Lookup(name); object.Exported() {
+				l.addObject(object)
+			}
+		}
+	}
+	slices.Sort(l.lines)
+	file := "api.txt"
+	if *update {
+		if err := os.WriteFile(file, []byte(strings.Join(l.lines, "")), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	listed := slices.Collect(strings.Lines(string(text)))
+	for _, line := range slices.Concat(listed, l.lines) {
+		_, isListed := slices.BinarySearch(listed, line)
+		if _, exists := slices.BinarySearch(l.lines, line); exists != isListed {
+			t.Errorf("exists: %t, listed: %t; if that is meant, run .ci/update: %s", exists, isListed, line)
+		}
+	}
+}
+
+// listing collects one line for each name, field and method of the API.
+type listing struct {
+	lines []string
+	seen  map[string]bool
+}
+
+func (l *listing) addObject(object types.Object) {
+	folder, isOurs := strings.CutPrefix(object.Pkg().Path(), modulePrefix)
+	name := folder + "." + object.Name()
+	if !isOurs || l.seen[name] {
+		return
+	}
+	l.seen[name] = true
+	switch object := object.(type) {
+	case *types.Const:
+		l.addLine(name+" const", object.Type())
+	case *types.TypeName:
+		if object.IsAlias() {
+			l.addLine(name+" =", types.Unalias(object.Type()))
+		} else {
+			l.addType(name, object.Type().(*types.Named))
+		}
+	default:
+		l.addLine(name, object.Type())
+	}
+}
+
+func (l *listing) addType(name string, named *types.Named) {
+	receiver := types.Type(types.NewPointer(named))
+	switch underlying := named.Underlying().(type) {
+	case *types.Struct:
+		l.lines = append(l.lines, name+" struct\n")
+		for field := range underlying.Fields() {
+			if field.Exported() {
+				l.addLine(name+"."+field.Name(), field.Type())
+			}
+		}
+	case *types.Interface:
+		l.lines = append(l.lines, name+" interface\n")
+		receiver = named
+	default:
+		l.addLine(name+" type", underlying)
+	}
+	for method := range types.NewMethodSet(receiver).Methods() {
+		if method.Obj().Exported() && len(method.Index()) == 1 { // A promoted method is listed with its own type.
+			l.addLine(name+"."+method.Obj().Name()+" method", method.Type())
+		}
+	}
+}
+
+func (l *listing) addLine(head string, t types.Type) {
+	l.lines = append(l.lines, fmt.Sprintln(head, types.TypeString(t, (*types.Package).Name)))
+	l.addMentioned(t)
+}
+
+// addMentioned adds the named types that occur in t.
+func (l *listing) addMentioned(t types.Type) {
+	switch t := types.Unalias(t).(type) {
+	case *types.Named:
+		if t.Obj().Pkg() != nil { // The type error has no package.
+			l.addObject(t.Obj())
+		}
+		for argument := range t.TypeArgs().Types() {
+			l.addMentioned(argument)
+		}
+	case *types.Signature:
+		for _, v := range slices.Concat(slices.Collect(t.Params().Variables()), slices.Collect(t.Results().Variables())) {
+			l.addMentioned(v.Type())
+		}
+	case *types.Struct:
+		for field := range t.Fields() {
+			l.addMentioned(field.Type())
+		}
+	case *types.Map:
+		l.addMentioned(t.Key())
+		l.addMentioned(t.Elem())
+	case interface{ Elem() types.Type }:
+		l.addMentioned(t.Elem())
+	}
+}
