@@ -31,6 +31,8 @@ func CheckPossible(f sim.Fault) error {
 		return fmt.Errorf("%w: the supervisor cannot hide a rollback from a node's peers", ErrImpossible)
 	case f.Kind == sim.JumpClock && f.By < 0:
 		return fmt.Errorf("%w: a machine's monotonic clock never goes back", ErrImpossible)
+	case injectorOf(f.Kind) == nil:
+		return fmt.Errorf("%w: the supervisor cannot inject the fault %q", ErrImpossible, f.Kind)
 	}
 	return nil
 }
@@ -46,26 +48,32 @@ func (s *Supervisor) InjectFault(f sim.Fault) error {
 	if err := s.checkNodesExist(f.Node, f.Peer); err != nil {
 		return err
 	}
-	switch f.Kind {
-	case sim.CutLinks, sim.HealLinks, sim.SetLinks, sim.BreakStream:
-		return s.injectLinkFault(f)
-	case sim.CrashNode:
-		return s.signal(f.Node, syscall.SIGKILL)
-	case sim.RestartNode:
-		return s.restart(f.Node)
-	case sim.PauseNode:
-		return s.signal(f.Node, syscall.SIGSTOP)
-	case sim.ResumeNode:
-		return s.signal(f.Node, syscall.SIGCONT)
-	case sim.LoseDisk, sim.ExchangeDisks:
-		for _, p := range s.Status() {
-			if (p.ID == f.Node || p.ID == f.Peer) && p.PID != 0 {
-				return fmt.Errorf("node %d is running, and must be down to get another disk", p.ID)
-			}
-		}
-		return s.replaceDisk(f)
+	return injectorOf(f.Kind)(s, f)
+}
+
+// injectorOf returns the function that injects a kind of fault, or nil if there is none.
+func injectorOf(kind sim.FaultKind) func(*Supervisor, sim.Fault) error {
+	send := func(signal syscall.Signal) func(*Supervisor, sim.Fault) error {
+		return func(s *Supervisor, f sim.Fault) error { return s.signal(f.Node, signal) }
 	}
-	return s.injectInsideNode(f)
+	switch kind {
+	case sim.CutLinks, sim.HealLinks, sim.SetLinks, sim.BreakStream:
+		return (*Supervisor).injectLinkFault
+	case sim.CrashNode:
+		return send(syscall.SIGKILL)
+	case sim.RestartNode:
+		return func(s *Supervisor, f sim.Fault) error { return s.restart(f.Node) }
+	case sim.PauseNode:
+		return send(syscall.SIGSTOP)
+	case sim.ResumeNode:
+		return send(syscall.SIGCONT)
+	case sim.LoseDisk, sim.ExchangeDisks:
+		return (*Supervisor).replaceDisk
+	}
+	if insideNode[kind] != nil {
+		return (*Supervisor).injectInsideNode
+	}
+	return nil
 }
 
 // dataDirs returns a node's data folder, and the folder with the copy of that data that was made at
@@ -89,6 +97,11 @@ func (s *Supervisor) copyDisk(id protocols.NodeID) error {
 // empty disk, swaps disks with another node, or has its disk rolled back. A rollback always
 // restores the data from the node's last start, even if f asks for another point in time.
 func (s *Supervisor) replaceDisk(f sim.Fault) error {
+	for _, p := range s.Status() {
+		if (p.ID == f.Node || p.ID == f.Peer) && p.PID != 0 {
+			return fmt.Errorf("node %d is running, and must be down to get another disk", p.ID)
+		}
+	}
 	disk, copied := s.dataDirs(f.Node)
 	if f.Kind == sim.ExchangeDisks {
 		other, _ := s.dataDirs(f.Peer)

@@ -59,27 +59,28 @@ func (i *Injector) Follow(r io.Reader) {
 func (i *Injector) injectFault(f sim.Fault) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	switch f.Kind {
-	case sim.JumpClock:
-		i.clock.Jump(time.Since(i.startTime), f.By)
-	case sim.DriftClock:
-		i.clock.SetDrift(time.Since(i.startTime), f.Drift)
-	case sim.SlowNode:
-		i.stepDelay = f.By
-	case sim.SlowDisk:
-		i.syncDelay = f.By
-	case sim.HangDisk:
+	if inject := insideNode[f.Kind]; inject != nil {
+		inject(i, f)
+	}
+}
+
+// insideNode holds the kinds of fault that a node's process injects into itself. The caller holds Injector.mu.
+var insideNode = map[sim.FaultKind]func(i *Injector, f sim.Fault){
+	sim.JumpClock:  func(i *Injector, f sim.Fault) { i.clock.Jump(time.Since(i.startTime), f.By) },
+	sim.DriftClock: func(i *Injector, f sim.Fault) { i.clock.SetDrift(time.Since(i.startTime), f.Drift) },
+	sim.SlowNode:   func(i *Injector, f sim.Fault) { i.stepDelay = f.By },
+	sim.SlowDisk:   func(i *Injector, f sim.Fault) { i.syncDelay = f.By },
+	sim.HangDisk: func(i *Injector, f sim.Fault) {
 		i.hung = f.On
 		i.resumed.Broadcast()
-	case sim.FillDisk:
-		i.diskFull = f.On
-	case sim.FailFsync:
-		i.syncFails = true
-	case sim.CrashAtSync:
-		i.pendingCrashes = append(i.pendingCrashes, f)
-	case sim.RestartNode: // For a running node this cancels the faults that wait for an fsync.
-		i.pendingCrashes, i.syncFails = nil, false
-	}
+	},
+	sim.FillDisk:    func(i *Injector, f sim.Fault) { i.diskFull = f.On },
+	sim.FailFsync:   func(i *Injector, _ sim.Fault) { i.syncFails = true },
+	sim.CrashAtSync: func(i *Injector, f sim.Fault) { i.pendingCrashes = append(i.pendingCrashes, f) },
+	sim.RestartNode: func(i *Injector, _ sim.Fault) { // For a running node this cancels the faults that wait for an fsync.
+		i.pendingCrashes = nil
+		i.syncFails = false
+	},
 }
 
 // Clock returns the time that the node's clock shows, including jumps and drift.
