@@ -111,7 +111,8 @@ func (d *draft) blameOverrides(err error) error {
 	for i, override := range d.overrides {
 		others := slices.Delete(slices.Clone(d.overrides), i, i+1)
 		_, err := d.runner.Parse(problem.File, strings.NewReader(d.text.String()), others...)
-		if err == nil || !strings.Contains(err.Error(), problem.Message) {
+		remaining, _ := errors.AsType[spec.Problems](err)
+		if !slices.ContainsFunc(remaining, func(p *spec.Problem) bool { return *p == *problem }) {
 			culprits = append(culprits, override)
 		}
 	}
