@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/builtin"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -58,7 +59,7 @@ func TestRegressions(t *testing.T) {
 				t.Fatal(err)
 			}
 			if head["mutant"] != "" {
-				seed = findFailingSeed(t, lab, scenario, seed, head["mutant"], head["failed"])
+				seed = findFailingSeed(t, lab, scenario, runner.Options{Seed: seed, Mutant: head["mutant"]}, head["failed"])
 			}
 			for _, v := range verdictsOf(t, lab, scenario, runner.Options{Seed: seed}) {
 				// Where the mutant errs, a correct node may rightly do nothing.
@@ -74,16 +75,17 @@ func TestRegressions(t *testing.T) {
 // operations, but any new message shifts the random delays of all later ones.
 const otherSeeds = 2000
 
-// findFailingSeed returns the first seed, from the given one on, with which a mutant violates a property.
-func findFailingSeed(t *testing.T, lab *scenarios.Lab, scenario *scenarios.Scenario, first uint64, mutant, property string) uint64 {
+// findFailingSeed returns the first seed, from options.Seed on, with which options.Mutant violates a property.
+func findFailingSeed(t *testing.T, lab *scenarios.Lab, scenario *scenarios.Scenario, options runner.Options, property string) uint64 {
 	t.Helper()
-	for seed := first; seed <= first+otherSeeds; seed++ {
-		verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: seed, Mutant: mutant})
+	first := options.Seed
+	for ; options.Seed <= first+otherSeeds; options.Seed++ {
+		verdicts := verdictsOf(t, lab, scenario, options)
 		if slices.ContainsFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == property && v.Fails() }) {
-			return seed
+			return options.Seed
 		}
 	}
-	t.Fatalf("%s no longer violates %s, with seed %d or the next %d", mutant, property, first, otherSeeds)
+	t.Fatalf("%s no longer violates %s, with seed %d or the next %d", options.Mutant, property, first, otherSeeds)
 	return 0
 }
 
@@ -96,4 +98,22 @@ func verdictsOf(t *testing.T, lab *scenarios.Lab, scenario *scenarios.Scenario, 
 		t.Fatal(err)
 	}
 	return report.Verdicts
+}
+
+// A monitor that no planted bug violates might check nothing.
+func TestEveryMonitorFindsAMutant(t *testing.T) {
+	lab := newLab(t)
+	for _, monitor := range builtin.Monitors() {
+		mutant := "zab-ack-before-durable" // Mutants name the harm that they do, and not the specification.
+		for _, m := range lab.Catalog.Mutants() {
+			if m.Property == monitor.Property {
+				mutant = m.Name
+			}
+		}
+		scenario, err := lab.Load("regressions/mutants/" + mutant + ".yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		findFailingSeed(t, lab, scenario, runner.Options{Seed: 1, Mutant: mutant, Refine: true}, monitor.Property)
+	}
 }

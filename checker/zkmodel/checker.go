@@ -117,6 +117,15 @@ func (c *Checker) violate(detail i18n.Message) {
 	}
 }
 
+// giveUp ends the check without a result, because the log of a server differs from the others'.
+func (c *Checker) giveUp(s *server) {
+	if !c.stopped {
+		c.stopped = true
+		c.result.Status = verdict.Unknown
+		c.result.Detail = i18n.New("zkmodel.logs-differ", "Server", c.name(s.id), "Step", i18n.Step(c.step.Number))
+	}
+}
+
 // CheckStep checks the next step of the run.
 func (c *Checker) CheckStep(view invariant.View, step *sim.Step) {
 	if c.stopped {

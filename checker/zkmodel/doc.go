@@ -26,6 +26,6 @@
 //   - replica.go compares each server's tree, its snapshots and its backups with the model.
 //   - library.go checks the applications that use the client library, zookeeper.Session.
 //
-// If servers deliver different logs, there is no order to check against, and the checker stops. The
+// If servers deliver different logs, there is no order to check against, and the verdict is unknown. The
 // invariants of the replicating protocol report that.
 package zkmodel

@@ -113,7 +113,10 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 		}
 	case protocols.Restored:
 		count, known := c.countBySlot[note.Slot]
-		s.delivered, s.zxid, s.hasRestored, c.stopped = count, 0, true, !known
+		s.delivered, s.zxid, s.hasRestored = count, 0, true
+		if !known {
+			c.giveUp(s)
+		}
 	case protocols.Delivered:
 		var batch tree.BudgetedBatch
 		if carrier, ok := note.Value.(protocols.CommandCarrier); ok {
@@ -126,7 +129,7 @@ func (c *Checker) onNote(s *server, note *protocols.Note) {
 			c.countBySlot[note.Slot] = len(c.entries)
 		}
 		if known := c.entries[s.delivered]; known.slot != note.Slot || known.term != note.Term || known.time != batch.Time {
-			c.stopped = true
+			c.giveUp(s)
 		}
 		s.delivered++
 	default:

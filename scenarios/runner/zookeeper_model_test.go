@@ -62,3 +62,13 @@ func TestModelChecksRecipes(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 }
+
+// Two disks are rolled back unnoticed, so the logs diverge, and the model has no order to check against.
+func TestModelThatHasStoppedDoesNotHold(t *testing.T) {
+	v := checkWithModel(t, "zookeeper-fuzz", Options{Seed: 1}, "timeline=[{at: 3s, crash: [s1, s2, s3]}, "+
+		"{at: 3s, disk: s1, older: 2s, unnoticed: true}, {at: 3s, disk: s2, older: 2s, unnoticed: true}, {at: 3100ms, restart: [s1, s2]}]",
+		"parameters.fuzzFeatures=multi")
+	if v.Status != verdict.Unknown || !v.Detail.Has("zkmodel.logs-differ") {
+		t.Errorf("%+v", v)
+	}
+}

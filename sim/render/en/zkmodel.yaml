@@ -12,6 +12,7 @@ zkmodel.before-login: "The log executes \"{{.Request}}\" at zxid {{.Zxid}} for {
 zkmodel.session-reused: "A new session gets the ID {{.Session}} at zxid {{.Zxid}}, although that ID is not free."
 zkmodel.not-requested: "The log executes \"{{.Request}}\" at zxid {{.Zxid}} for session {{.Session}}, whose client has no such request outstanding."
 zkmodel.executed-out-of-order: "{{.Client}}'s next write is \"{{.Request}}\", but the log executes \"{{.Executed}}\" for it at zxid {{.Zxid}}."
+zkmodel.logs-differ: "The check ended at step {{.Step}}, because the log of {{.Server}} differs from that of another server."
 zkmodel.not-committed: "{{.Server}} answered {{.Client}}'s request \"{{.Request}}\" by itself, although the request must go through the log."
 zkmodel.response-out-of-order: "{{.Server}} answered {{.Client}}'s request {{.Xid}}, which is not the next one to answer."
 zkmodel.unanswered: "{{.Server}} has not answered {{.Client}}'s request \"{{.Request}}\", although it has the result at zxid {{.Zxid}}."

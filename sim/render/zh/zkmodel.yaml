@@ -11,6 +11,7 @@ zkmodel.before-login: "日志在 zxid {{.Zxid}} 为尚未登录的 {{.Client}} �
 zkmodel.session-reused: "新会话在 zxid {{.Zxid}} 得到了 ID {{.Session}}，但该 ID 并非空闲。"
 zkmodel.not-requested: "日志在 zxid {{.Zxid}} 为会话 {{.Session}} 执行了“{{.Request}}”，但其客户端没有这样的未完成请求。"
 zkmodel.executed-out-of-order: "{{.Client}} 的下一个写请求是“{{.Request}}”，但日志在 zxid {{.Zxid}} 为它执行了“{{.Executed}}”。"
+zkmodel.logs-differ: "检查在第 {{.Step}} 步结束，因为 {{.Server}} 的日志与另一台服务器的日志不同。"
 zkmodel.not-committed: "{{.Server}} 自行回答了 {{.Client}} 的请求“{{.Request}}”，但该请求必须经过日志。"
 zkmodel.response-out-of-order: "{{.Server}} 回答了 {{.Client}} 的请求 {{.Xid}}，但它不是下一个该回答的请求。"
 zkmodel.unanswered: "{{.Server}} 在 zxid {{.Zxid}} 已有结果，却没有回答 {{.Client}} 的请求“{{.Request}}”。"
