@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -30,7 +31,7 @@ func (r *Runner) ProtocolOf(run *spec.Run) (protocols.Protocol, bool) {
 func (r *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
 	protocol, _ := r.vocabulary.Protocol(&run)
 	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))
-	drawn := nemesis.Swarm(run, protocol, seed)
+	drawn := swarm.Draw(run, protocol, seed)
 	waiveUnderDrawnParameters(&drawn, protocol, run.Parameters)
 	FitDataLoss(&drawn, guaranteesOf(&drawn, protocol, drawn.Parameters))
 	return drawn
@@ -52,7 +53,7 @@ func (r *Runner) SwarmInEpisodes(run spec.Run, seed uint64) spec.Run {
 func (r *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 	protocol, _ := r.vocabulary.Protocol(&run)
 	hadFaults := nemesis.HasFaults(&run)
-	run, ok := nemesis.SlowSwarm(run, protocol, seed)
+	run, ok := swarm.DrawSlow(run, protocol, seed)
 	if !ok {
 		return run, false
 	}
@@ -69,7 +70,7 @@ func (r *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 	if protocol.HasLeader() {
 		properties[property.Stability] = spec.Holds
 	}
-	if nemesis.CrashesApplications(&run) {
+	if swarm.CrashesApplications(&run) {
 		properties[property.SessionExpiry] = spec.Holds
 	}
 	run.Expect.Properties = properties

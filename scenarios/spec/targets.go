@@ -153,3 +153,12 @@ func cutArrow(text string) (from, to string, isTwoWay, ok bool) {
 func (p *TargetPair) encode(e encoder) *tree {
 	return newText(p.From.encode(e).text + " -> " + p.To.encode(e).text)
 }
+
+// Targets returns a target for each of the given nodes.
+func Targets(nodes []protocols.NodeID) []Target {
+	var all []Target
+	for _, id := range nodes {
+		all = append(all, Target{Node: id})
+	}
+	return all
+}

@@ -163,7 +163,7 @@ const (
 var independence = []struct{ packages, ignorantOf string }{
 	{"network network/tcp network/wal network/wasi/... protocols/external protocols/external/adapter sim/...", allProtocols},
 	{"checker checker/record checker/invariant checker/expect checker/history/... checker/explore/...", allProtocols},
-	{"scenarios/spec scenarios/internal/nemesis", allProtocols},
+	{"scenarios/spec scenarios/internal/nemesis scenarios/internal/swarm", allProtocols},
 	{"network/server", teachingProtocols},
 }
 

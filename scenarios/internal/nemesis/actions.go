@@ -16,7 +16,7 @@ import (
 
 // perform carries out a scheduled action of the scenario that is due, such as a crash or a
 // partition. A new kind of fault needs a case here and, if it is to be generated at random, in
-// drawFault.
+// package swarm.
 func (n *Nemesis) perform(action spec.Action) error {
 	switch a := action.(type) {
 	case spec.Partition:
@@ -68,52 +68,6 @@ func LengthOf(action spec.Action) time.Duration {
 		return time.Duration(field.Int())
 	}
 	return 0
-}
-
-// drawFault adds a random fault of the given kind, which starts at time at and lasts for duration,
-// to the schedule that is being generated. It may add nothing if too many nodes are down at that
-// time.
-func (s *swarm) drawFault(kind spec.FaultKind, at, duration time.Duration) {
-	node := spec.Target{Node: s.drawNode()}
-	if kind != spec.FaultPause {
-		node.Node = s.toServer(node.Node)
-	}
-	switch kind {
-	case spec.FaultPartition:
-		s.drawPartition(at, duration)
-		s.holdAcross(node, at, duration)
-	case spec.FaultHold:
-		s.drawHoldAt(node, at, duration)
-	case spec.FaultCrash:
-		s.drawCrash(at, duration)
-	case spec.FaultPause:
-		if s.reserveDowntime(node.Node, at, duration) {
-			s.add(at, spec.Pause{Node: node, For: duration})
-			s.holdAcross(node, at, duration)
-		}
-	case spec.FaultSlow:
-		s.add(at, spec.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: duration})
-	case spec.FaultClock:
-		if s.below(2) == 0 {
-			s.add(at, spec.ClockFault{Node: node, Jump: new(s.between(0, 20*time.Second) - 10*time.Second)})
-		} else {
-			s.add(at, spec.ClockFault{Node: node, Drift: new(int64(s.below(100_001) - 50_000))})
-		}
-	case spec.FaultDisk:
-		s.drawDiskFault(node, at, duration)
-	case spec.FaultLinks:
-		// Messages in flight must arrive before the phase ends.
-		longest := s.until - at - duration
-		s.add(at, spec.LinksChange{Change: s.drawConditions(longest), Pairs: s.drawLinks(), For: duration})
-	case spec.FaultMembership:
-		s.cutLeaderLinks(at, duration)
-		s.add(at, s.drawMembershipChange())
-	case spec.FaultHandover:
-		s.cutLeaderLinks(at, duration)
-		s.add(at, spec.Handover{To: node})
-	case spec.FaultEdit:
-		s.drawEdit(node, at, duration)
-	}
 }
 
 // injectAt injects a fault at the target, which is a node or a role such as "leader". It does

@@ -59,8 +59,8 @@ func (n *Nemesis) CheckedPlayback(verdicts []verdict.Verdict) Playback {
 func (n *Nemesis) playback(isChecked bool) Playback {
 	p, s := Playback{Firings: slices.Clone(n.firings)}, n.sequence
 	if s == nil { // On real processes, narration ends where it waits for an event or makes a claim.
-		needsSimulator := func(e spec.Entry) bool { return e.On != nil || e.Claims.HasClaims() }
-		if p.ValidEntries = slices.IndexFunc(n.run.Timeline, needsSimulator); p.ValidEntries < 0 {
+		NeedsSimulator := func(e spec.Entry) bool { return e.On != nil || e.Claims.HasClaims() }
+		if p.ValidEntries = slices.IndexFunc(n.run.Timeline, NeedsSimulator); p.ValidEntries < 0 {
 			p.ValidEntries = len(n.run.Timeline)
 		}
 		return p

@@ -1,5 +1,5 @@
 // Package nemesis injects the faults of a scenario, like the nemesis of Jepsen. It is the only
-// code that interprets a timeline or draws one, so a scenario means the same in the simulator, in
+// code that interprets a timeline, so a scenario means the same in the simulator, in
 // the model checker and on real processes.
 //
 // A [Nemesis] plays a timeline. It resolves roles such as "leader" to nodes when their entry is
@@ -10,8 +10,7 @@
 // In a timeline that is anchored to events, the nemesis also watches the run. It fires each entry
 // when its event comes, checks what the narration claims, and reports both in a [Playback].
 //
-// [Swarm] and [SlowSwarm] replace the timeline of a run with random faults. [PlanSearch] divides
-// a timeline between the simulator and the model checker.
+// [PlanSearch] divides a timeline between the simulator and the model checker.
 //
 // Everything random is drawn from named streams of the run's seed. Changing the order of the
 // draws changes the run that a recorded seed produces.

@@ -186,7 +186,7 @@ func (n *Nemesis) keepOnlyCore(c spec.Core) error {
 	case len(outside) == 0:
 		return nil
 	case !c.Crash:
-		groups := [][]spec.Target{toTargets(order[:size]), toTargets(outside)}
+		groups := [][]spec.Target{spec.Targets(order[:size]), spec.Targets(outside)}
 		return n.partition(spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: groups}})
 	}
 	for _, id := range outside {

@@ -173,7 +173,7 @@ func New(config Config) (*Nemesis, error) {
 			n.unsupported = append(n.unsupported, i18n.New("timeline.skipped.needs-simulator", "Entry", entry.Notation(n.run)))
 		case entry.IsNarration():
 			n.firings[i] = Firing{HasFired: true, Time: entry.At}
-		case config.Simulator == nil && needsSimulator(entry):
+		case config.Simulator == nil && NeedsSimulator(entry):
 			n.unsupported = append(n.unsupported, i18n.New("nemesis.skipped.needs-simulator", "Entry", entry.Notation(n.run), "Time", entry.At))
 		default:
 			n.scheduleFault(i, entry.At)
@@ -212,9 +212,9 @@ func (n *Nemesis) faultTask(i int, at time.Duration) task {
 	}}
 }
 
-// needsSimulator reports whether a timeline entry controls a single message, timer
+// NeedsSimulator reports whether a timeline entry controls a single message, timer
 // or fsync, which is not possible with real processes.
-func needsSimulator(entry spec.Entry) bool {
+func NeedsSimulator(entry spec.Entry) bool {
 	switch entry.Action.(type) {
 	case spec.Deliver, spec.Fire, spec.Fsync, spec.Hold:
 		return true

@@ -137,7 +137,7 @@ func (n *Nemesis) scheduleTrigger(i int) {
 func (n *Nemesis) expiredEntries() (expired []i18n.Message) {
 	for i := range n.run.Timeline {
 		entry := &n.run.Timeline[i]
-		wasPlayed := n.config.Simulator != nil || entry.On == nil && !needsSimulator(*entry)
+		wasPlayed := n.config.Simulator != nil || entry.On == nil && !NeedsSimulator(*entry)
 		if wasPlayed && entry.Within > 0 && entry.At <= n.world.Now && !n.firings[i].HasFired {
 			expired = append(expired, i18n.New("nemesis.skipped.not-in-time", "Entry", entry.Notation(n.run), "Time", entry.At))
 		}

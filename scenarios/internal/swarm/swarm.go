@@ -1,4 +1,9 @@
-package nemesis
+// Package swarm draws random faults for a run, from the kinds that its section `swarm` allows. The result is
+// an ordinary timeline, which package nemesis plays.
+//
+// Everything is drawn from named streams of the run's seed. Changing the order of the draws changes the run that
+// a seed produces, so a failure that must last is kept as a scenario.
+package swarm
 
 import (
 	"cmp"
@@ -13,14 +18,14 @@ import (
 	"quorumlab/sim"
 )
 
-// Swarm returns a copy of run with random faults in place of its scheduled ones, for swarm testing
+// Draw returns a copy of run with random faults in place of its scheduled ones, for swarm testing
 // (Groce et al., ISSTA 2012). The cluster's size, parameters and timing may change too. The
 // draws depend on the seed and on the names of the scenario and the run.
 //
 // In the first part of the new run, faults come from a random subset of the kinds that the scenario
 // allows, and only safety is required. In the second part, a random majority is healthy and must
 // make progress, while the other nodes may stay faulty.
-func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
+func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	s := &swarm{run: &run, protocol: protocol, random: streamOf(&run, seed, "swarm"), nodes: len(run.Cluster.Nodes)}
 	s.aimedQuarters, s.transfersLeadership = []int{0, 1, 2, 4}[s.below(4)], s.oneIn(4)
 	s.extendWorkload()
@@ -175,6 +180,52 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	}
 }
 
+// drawFault adds a random fault of the given kind, which starts at time at and lasts for duration,
+// to the schedule that is being generated. It may add nothing if too many nodes are down at that
+// time.
+func (s *swarm) drawFault(kind spec.FaultKind, at, duration time.Duration) {
+	node := spec.Target{Node: s.drawNode()}
+	if kind != spec.FaultPause {
+		node.Node = s.toServer(node.Node)
+	}
+	switch kind {
+	case spec.FaultPartition:
+		s.drawPartition(at, duration)
+		s.holdAcross(node, at, duration)
+	case spec.FaultHold:
+		s.drawHoldAt(node, at, duration)
+	case spec.FaultCrash:
+		s.drawCrash(at, duration)
+	case spec.FaultPause:
+		if s.reserveDowntime(node.Node, at, duration) {
+			s.add(at, spec.Pause{Node: node, For: duration})
+			s.holdAcross(node, at, duration)
+		}
+	case spec.FaultSlow:
+		s.add(at, spec.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: duration})
+	case spec.FaultClock:
+		if s.below(2) == 0 {
+			s.add(at, spec.ClockFault{Node: node, Jump: new(s.between(0, 20*time.Second) - 10*time.Second)})
+		} else {
+			s.add(at, spec.ClockFault{Node: node, Drift: new(int64(s.below(100_001) - 50_000))})
+		}
+	case spec.FaultDisk:
+		s.drawDiskFault(node, at, duration)
+	case spec.FaultLinks:
+		// Messages in flight must arrive before the phase ends.
+		longest := s.until - at - duration
+		s.add(at, spec.LinksChange{Change: s.drawConditions(longest), Pairs: s.drawLinks(), For: duration})
+	case spec.FaultMembership:
+		s.cutLeaderLinks(at, duration)
+		s.add(at, s.drawMembershipChange())
+	case spec.FaultHandover:
+		s.cutLeaderLinks(at, duration)
+		s.add(at, spec.Handover{To: node})
+	case spec.FaultEdit:
+		s.drawEdit(node, at, duration)
+	}
+}
+
 // drawKinds returns a random subset of the given kinds of fault. The subset is not empty, unless
 // the input is.
 func (s *swarm) drawKinds(all []spec.FaultKind) []spec.FaultKind {
@@ -219,7 +270,7 @@ func (s *swarm) endFaults(at time.Duration) {
 		cut = s.below(2) == 0
 	}
 	if s.victimStaysDown || len(outside) > 0 && (cut || crash) { // The core may have to include the victim, and then restarts it.
-		end := spec.Core{Order: toTargets(order), Size: len(core), Keep: spec.KeepRandom}
+		end := spec.Core{Order: spec.Targets(order), Size: len(core), Keep: spec.KeepRandom}
 		if !cut {
 			end.Crash, end.Keep = true, s.drawKeep()
 		}
@@ -381,7 +432,7 @@ func (s *swarm) drawPartition(at, duration time.Duration) {
 		return
 	}
 	p := spec.Partition{For: duration}
-	order := toTargets(s.shuffleNodes())
+	order := spec.Targets(s.shuffleNodes())
 	half := 1 + s.below(s.nodes-1)
 	switch shape := s.below(7); {
 	case shape == 0 && s.nodes > 3:
@@ -426,15 +477,6 @@ func (s *swarm) shuffleNodes() []protocols.NodeID {
 		order[i], order[j] = order[j], order[i]
 	}
 	return order
-}
-
-// toTargets converts node IDs to the form in which a scheduled fault names the nodes that it hits.
-func toTargets(nodes []protocols.NodeID) []spec.Target {
-	var all []spec.Target
-	for _, id := range nodes {
-		all = append(all, spec.Target{Node: id})
-	}
-	return all
 }
 
 // below returns a random number from 0 to n-1.

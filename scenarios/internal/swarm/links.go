@@ -1,4 +1,4 @@
-package nemesis
+package swarm
 
 import (
 	"time"
@@ -11,7 +11,7 @@ import (
 // drawLinks chooses at random the links whose delay or loss a fault changes: those from one node,
 // those to one node, a single link, or all links (nil).
 func (s *swarm) drawLinks() []spec.TargetPair {
-	order, shape := toTargets(s.shuffleNodes()), s.below(4)
+	order, shape := spec.Targets(s.shuffleNodes()), s.below(4)
 	if shape == 0 || s.nodes < 2 {
 		return nil
 	}

@@ -1,10 +1,11 @@
-package nemesis
+package swarm
 
 import (
 	"time"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 )
 
@@ -121,7 +122,7 @@ func (s *swarm) drawUnnoticedTransfer(at time.Duration) time.Duration {
 func (s *swarm) drawInterruptedChange(at time.Duration) time.Duration {
 	election, change := s.electionTime(), s.drawMembershipChange()
 	if s.oneIn(2) {
-		change = spec.Reconfigure{Members: toTargets(s.shuffleNodes()[:1+s.below(s.nodes)]), MinMembers: 1}
+		change = spec.Reconfigure{Members: spec.Targets(s.shuffleNodes()[:1+s.below(s.nodes)]), MinMembers: 1}
 	}
 	s.addInPeriod(spec.Entry{At: at, Action: change})
 	for range s.below(3) {
@@ -177,10 +178,10 @@ func (s *swarm) addInPeriod(entry spec.Entry) {
 	if entry.Action == nil || !s.allows(entry.Action.Kind()) {
 		return
 	}
-	if entry.On == nil && NeedsLeader(entry.Action) {
+	if entry.On == nil && nemesis.NeedsLeader(entry.Action) {
 		entry.Within = max(time.Millisecond, s.run.Swarm.Length.Min)
 	}
-	if entry.At+entry.Within+LengthOf(entry.Action) < s.until {
+	if entry.At+entry.Within+nemesis.LengthOf(entry.Action) < s.until {
 		s.entries = append(s.entries, entry)
 	}
 }

@@ -1,8 +1,9 @@
-package nemesis
+package swarm
 
 import (
 	"time"
 
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 )
 
@@ -62,5 +63,5 @@ func (s *swarm) drawEpisode(from time.Duration, episodeNumber int) {
 // a swap, because a node writes its identity to its disk only when it first meets a peer.
 func isSimulatorOnly(entry spec.Entry) bool {
 	disk, _ := entry.Action.(spec.DiskFault)
-	return disk.Exchanged != spec.Target{} || needsSimulator(entry) || entry.On != nil || entry.Action.Kind() == spec.FaultEdit
+	return disk.Exchanged != spec.Target{} || nemesis.NeedsSimulator(entry) || entry.On != nil || entry.Action.Kind() == spec.FaultEdit
 }

@@ -1,4 +1,4 @@
-package nemesis
+package swarm
 
 import (
 	"slices"
@@ -34,7 +34,7 @@ func (s *swarm) drawPeriodicPartitions() {
 	at := s.between(0, min(2*settings.Interval, settings.Until/2))
 	for s.nodes > 1 && at < settings.Until {
 		p := spec.Partition{For: min(s.between(time.Millisecond, 2*settings.Interval), settings.Until-at)}
-		order, size := toTargets(s.shuffleNodes()), []int{1, s.nodes / 2, max(1, (s.nodes-1)/3), 0}[s.below(4)]
+		order, size := spec.Targets(s.shuffleNodes()), []int{1, s.nodes / 2, max(1, (s.nodes-1)/3), 0}[s.below(4)]
 		if size == 0 && s.nodes > 3 {
 			p.Shape = spec.ShapeRing
 		} else {

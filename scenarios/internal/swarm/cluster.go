@@ -1,4 +1,4 @@
-package nemesis
+package swarm
 
 import (
 	"fmt"

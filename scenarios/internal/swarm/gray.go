@@ -1,4 +1,4 @@
-package nemesis
+package swarm
 
 import (
 	"slices"
@@ -51,7 +51,7 @@ func (s *swarm) drawPermanentGrayFailure(shuffledNodes []protocols.NodeID, fault
 		return false
 	}
 	servers := slices.DeleteFunc(slices.Clone(shuffledNodes), func(id protocols.NodeID) bool { return s.toServer(id) != id })
-	affected := toTargets(servers[:1+s.below(minority)])
+	affected := spec.Targets(servers[:1+s.below(minority)])
 	if s.below(2) == 0 {
 		affected[0] = spec.Target{Role: spec.Leader}
 	}

@@ -1,4 +1,4 @@
-package nemesis
+package swarm
 
 import (
 	"maps"
@@ -33,20 +33,20 @@ const (
 	slowOperations = 40
 )
 
-// SlowSwarm returns a copy of original whose links and disks have high, random latencies, to expose
+// DrawSlow returns a copy of original whose links and disks have high, random latencies, to expose
 // code that assumes a fast network. It raises the protocol's timeouts to suit these latencies, but
 // keeps the length of a tick. The only fault is a crash halfway through the run, if the scenario
 // allows crashes.
 //
 // drawn is false for most seeds, which get no such run. It is also false if the protocol does not
 // say how its timeouts depend on latency (protocols.Timeouts.Latencies).
-func SlowSwarm(original spec.Run, protocol protocols.Protocol, seed uint64) (run spec.Run, drawn bool) {
+func DrawSlow(original spec.Run, protocol protocols.Protocol, seed uint64) (run spec.Run, drawn bool) {
 	s := &swarm{run: &original, protocol: protocol, random: streamOf(&original, seed, "slow")}
 	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil {
 		return run, false
 	}
 	mayCrash := s.allows(spec.FaultCrash)
-	run = Swarm(original, protocol, seed)
+	run = Draw(original, protocol, seed)
 	s.run = &run
 	parameters, err := protocols.ParameterValues(s.protocol, run.Parameters)
 	timeouts := s.protocol.Timeouts.Latencies(parameters)

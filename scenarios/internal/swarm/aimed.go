@@ -1,4 +1,4 @@
-package nemesis
+package swarm
 
 import (
 	"slices"
@@ -114,7 +114,7 @@ func (s *swarm) drawCutAround(node spec.Target) spec.Cut {
 		}
 		return spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{group, {{Role: spec.Rest}}}}
 	}
-	peers := slices.DeleteFunc(toTargets(s.shuffleNodes()), func(peer spec.Target) bool { return peer == node })
+	peers := slices.DeleteFunc(spec.Targets(s.shuffleNodes()), func(peer spec.Target) bool { return peer == node })
 	if s.below(2) == 0 {
 		peers = peers[:1+s.below(len(peers))]
 	}

@@ -1,4 +1,4 @@
-package nemesis
+package swarm
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 )
 
@@ -39,7 +40,7 @@ func TestSequencesUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
 			s.drawSequences()
 			for _, e := range s.entries {
 				drawn[e.Action.Kind()] = true
-				if e.At < run.Swarm.From || e.At+e.Within+LengthOf(e.Action) >= run.Swarm.Until {
+				if e.At < run.Swarm.From || e.At+e.Within+nemesis.LengthOf(e.Action) >= run.Swarm.Until {
 					t.Errorf("seed %d: %+v is outside the period of faults", seed, e)
 				}
 			}
@@ -61,8 +62,8 @@ func TestOnlyConsensusProgramsGetBursts(t *testing.T) {
 		for seed := range uint64(20) {
 			run, healthy := consensusRun(spec.FaultCrash), consensusRun()
 			run.Program.Consensus = isConsensus
-			usual := len(Swarm(healthy, protocols.Protocol{}, seed).Script)
-			hasBurst = hasBurst || len(Swarm(run, protocols.Protocol{}, seed).Script) > usual
+			usual := len(Draw(healthy, protocols.Protocol{}, seed).Script)
+			hasBurst = hasBurst || len(Draw(run, protocols.Protocol{}, seed).Script) > usual
 		}
 		if hasBurst != isConsensus {
 			t.Errorf("with consensus=%v, hasBurst=%v", isConsensus, hasBurst)

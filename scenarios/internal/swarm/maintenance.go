@@ -1,4 +1,4 @@
-package nemesis
+package swarm
 
 import (
 	"cmp"
@@ -209,7 +209,7 @@ func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	tick, tunes := s.run.Cluster.Tick, s.protocol.Lab.Applications == 0
 	edit := spec.Edit{Node: node, Newer: s.below(2) == 0}
 	if s.allows(spec.FaultPartition) && s.below(3) == 0 {
-		edit.Peers = toTargets(s.shuffleNodes()[:1+s.below(s.nodes)])
+		edit.Peers = spec.Targets(s.shuffleNodes()[:1+s.below(s.nodes)])
 	}
 	if s.below(2) == 0 && s.allows(spec.FaultEdit) {
 		edit.Tick = s.between(tick/2, 2*tick)
