@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 )
 
@@ -42,6 +43,12 @@ func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, er
 	}
 	if p.space.Shape != nil {
 		p.space.Shape(t, run)
+	}
+	if fitting := swarm.FittingPatterns(run, p.space.Protocol); len(fitting) > 0 && len(run.Swarm.Faults) > 0 {
+		// Most runs keep independent faults, and a failing one shrinks towards those.
+		if rapid.IntRange(0, 3).Draw(t, "faults") == 3 {
+			run.Swarm.Patterns = rapid.SliceOfNDistinct(rapid.SampledFrom(fitting), 1, 2, rapid.ID).Draw(t, "patterns")
+		}
 	}
 	shaped := run.Timeline
 	*run = p.lab.Swarm(*run, seed)

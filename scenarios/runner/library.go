@@ -17,6 +17,7 @@ import (
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/internal/search"
+	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/library"
 	"quorumlab/scenarios/spec"
 )
@@ -113,6 +114,7 @@ func (r *Runner) Parse(file string, reader io.Reader, overrides ...string) (*spe
 // given the known protocols.
 func vocabularyOf(known catalog.Catalog) spec.Vocabulary {
 	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), WithApplications: recipes.WithApplications, ApplicationTypes: recipes.Types()}
+	v.Patterns, v.CheckPattern = swarm.PatternNames(), swarm.CheckPattern
 	v.Builtins = []external.Builtin{realserver.Builtin()}
 	for _, d := range property.All() {
 		v.Properties = append(v.Properties, d.Name)

@@ -38,6 +38,10 @@ type Vocabulary struct {
 	// Properties are the names allowed in `expect`, besides those of the protocol's
 	// invariants.
 	Properties []string
+	// Patterns are the names allowed in `swarm.patterns`.
+	Patterns []string
+	// CheckPattern returns an error if a run of protocol lacks something that the named pattern needs.
+	CheckPattern func(name string, run *Run, protocol protocols.Protocol) error
 	// Bounds are the names of the model checker's settings that the section `check` may use.
 	Bounds []string
 }

@@ -14,6 +14,11 @@ type Swarm struct {
 	// has crash, a quarter of the seeds add edit, and a quarter add handover if the protocol
 	// supports it. If it has partition or links, half of the seeds add hold.
 	Faults []FaultKind `yaml:"faults"`
+	// Patterns replaces independent faults by sequences in which each builds on the one before:
+	// disturbed-election, absence, unnoticed-transfer, interrupted-change, membership-churn, late-messages
+	// or lost-writes. They use the kinds in `faults`, and take the longest fault in `last` for the time
+	// of an election. Default: none, but three in four seeds of a program with `consensus` draw some.
+	Patterns []string `yaml:"patterns,omitempty"`
 	// Gray lists the gray failures that may affect a minority of the servers: hung-disk, and mtu
 	// (links lose messages above 1500 bytes). If `liveness` allows at least 60 ticks, most seeds
 	// let one gray failure last until the run ends, and the other servers must make progress
@@ -83,6 +88,7 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 	if s.Interval > 0 && (s.Interval < time.Millisecond || !slices.Equal(s.Faults, []FaultKind{FaultPartition})) {
 		d.report(t.at("interval"), "`interval` must be at least 1ms, and needs `faults: [partition]`", "other faults take `every` and `last`")
 	}
+	s.validatePatterns(d, t)
 	if len(s.Gray) > 0 {
 		d.rejectDuplicates(child(t, "gray").items, "%s a second time", "each gray failure once")
 	}
@@ -96,6 +102,22 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 	}
 	if s.MaxDown > nodes {
 		d.fail(t.at("down"), plural(s.MaxDown, "node")+" down", "at most "+strconv.Itoa(nodes), "")
+	}
+}
+
+// validatePatterns reports the patterns in the section t that are unknown, or that the run cannot have.
+func (s *Swarm) validatePatterns(d *decoder, t *tree) {
+	if len(s.Patterns) > 0 && (s.Interval > 0 || len(s.Gray) > 0) {
+		d.report(t.at("patterns"), "`patterns` cannot be combined with `interval` or `gray`", "")
+	}
+	run := *d.run
+	run.Swarm = *s
+	for _, name := range s.Patterns {
+		if !slices.Contains(d.vocabulary.Patterns, name) {
+			d.failUnknown(t.at("patterns"), "pattern", name, d.vocabulary.Patterns)
+		} else if err := d.vocabulary.CheckPattern(name, &run, d.protocol); err != nil {
+			d.report(t.at("patterns"), err.Error(), "")
+		}
 	}
 }
 

@@ -6,9 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // writeSwarm writes the section `swarm`, from which the nemesis draws the faults.
@@ -63,7 +66,8 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 			return true
 		}
 	}
-	changesQuorums := d.mayChangeQuorums() && !d.hasOwnFaults() && d.oneIn(3)
+	d.choosePatterns(&before)
+	changesQuorums := d.mayChangeQuorums() && !d.hasOwnFaults() && d.oneIn(3) && before.Swarm.Patterns == nil
 	if d.hasOwnFaults() {
 		before.Swarm.Faults = nil
 	} else if !d.isFixed("swarm.faults") {
@@ -89,18 +93,40 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 		d.drawGrayNode(run)
 	case d.hasCatchUp:
 		d.drawCatchUp(run)
-	case d.specialty == membershipChurn:
-		d.drawMembershipChurn(run)
-	case d.specialty == lateDuplicates:
-		d.drawLateDuplicates(run)
-	case d.specialty == lostWrites:
-		d.drawLostWrites(run)
 	}
 	runner.FitDataLoss(run, d.guarantees)
 	d.drawSuccessors(run)
 	d.limitWaiting(run)
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 	return false
+}
+
+// One run in patternRuns has patterns in place of independent faults. Of an adapted library only the outcome
+// is seen, and no rule is checked at its steps, so a bug shows only if the run goes on to exploit it. It
+// therefore gets patterns in one run of libraryPatternRuns.
+const patternRuns, libraryPatternRuns = 6, 2
+
+// choosePatterns may give run patterns of faults. It sets their times, also if the user has chosen them.
+func (d *draft) choosePatterns(run *spec.Run) {
+	runs := uint64(patternRuns)
+	if _, isLibrary := protocols.As[protocols.OpaqueNode](d.node); isLibrary {
+		runs = libraryPatternRuns
+	}
+	settings := &run.Swarm
+	random := sim.Stream(d.seed, "patterns "+d.protocol.Name, 0)
+	if network.Below(&random, runs) == 0 && d.mayChangeQuorums() && !d.hasOwnFaults() {
+		settings.Patterns = swarm.ChoosePatterns(run, d.combined, d.seed)
+	}
+	if len(settings.Patterns) == 0 {
+		settings.Patterns = nil
+		return
+	}
+	if !d.isFixed("swarm.from", "swarm.every", "swarm.last", "swarm.down") {
+		settings.From = 2 * d.timeout
+		settings.Every.Max = max(d.timeout, settings.Every.Min)
+		settings.Length.Max = 3 * d.timeout
+		settings.MaxDown = len(run.Cluster.Nodes)
+	}
 }
 
 // drawSuccessors changes the successor in some of run's handovers. The operator then leaves the choice

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 )
 
@@ -63,7 +64,7 @@ func (d *draft) drawMinority(first spec.Target) spec.Cut {
 			minority = append(minority, other)
 		}
 	}
-	return isolate(minority...)
+	return swarm.Isolate(minority...)
 }
 
 // drawRestart adds a short outage of a random server at the given time. If mayLoseDisk is true, the

@@ -77,13 +77,12 @@ func (d *draft) drawSchedule() {
 		d.timeout = max(failure, minTimeoutTicks*tick)
 	}
 	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.isFixed("swarm.faults") && !d.oneIn(4)
-	d.drawLibrarySpecialty()
 	d.hasGrayNode = d.specialty == grayNode && d.suitsSpecialty() && d.mayLoseOneNode()
 	d.hasCatchUp = d.specialty == catchUp && d.protocol.HasLeader() && d.executesOnce() && d.mayLoseOneNode()
 	d.hasLeaseExpiry = d.specialty == leaseExpiry && d.suitsSpecialty() && d.protocol.HasLeader() && d.mayLoseOneNode()
 	d.hasRollback = d.specialty == rollback && d.suitsSpecialty() && d.mayRollBack()
 	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && !d.isFixed("liveness") && d.oneIn(5)
-	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults") &&
+	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults", "swarm.patterns") &&
 		(d.oneIn(25) && !d.hasOwnFaults() || d.specialty == grayFailures || d.hasGrayNode)
 
 	latency := d.toleratedLatency() / pick[time.Duration](d, 1, 1, 2, 4, 16)
@@ -150,7 +149,7 @@ func (d *draft) hasManyKeys() bool { return d.specialty == manyKeys || d.hasCatc
 
 // hasOwnFaults reports whether the faults of the run's specialty replace those of the nemesis.
 func (d *draft) hasOwnFaults() bool {
-	return d.hasRollback || d.hasGrayNode || d.hasCatchUp || d.hasLeaseExpiry || slices.Contains(librarySpecialties, d.specialty)
+	return d.hasRollback || d.hasGrayNode || d.hasCatchUp || d.hasLeaseExpiry
 }
 
 // toleratedLatency returns the longest commit latency for which the protocol's timeouts suffice.

@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 )
 
@@ -163,7 +164,7 @@ func (d *draft) drawIsolations(run *spec.Run, until time.Duration) {
 		if at+length >= until {
 			return
 		}
-		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.Partition{Cut: isolate(d.drawServerTarget(run)), For: length}})
+		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.Partition{Cut: swarm.Isolate(d.drawServerTarget(run)), For: length}})
 		at += length
 	}
 }
@@ -193,7 +194,7 @@ func (d *draft) drawOlderDisk(run *spec.Run) {
 		{At: d.faultsEnd, Action: spec.Heal{All: true}},
 	}
 	if d.oneIn(2) {
-		partition := spec.Partition{Cut: isolate(node), For: d.between(500*time.Millisecond, d.faultsEnd-at)}
+		partition := spec.Partition{Cut: swarm.Isolate(node), For: d.between(500*time.Millisecond, d.faultsEnd-at)}
 		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: partition})
 	}
 }

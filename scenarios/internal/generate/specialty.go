@@ -27,15 +27,6 @@ const (
 	grayNode
 	// leaseExpiry cuts off one leader after another, each of which holds a lease and has a slow clock.
 	leaseExpiry
-
-	// Only adapted libraries have the remaining specialties; see library.go.
-
-	// membershipChurn changes the voters again and again, and interrupts the changes.
-	membershipChurn
-	// lateDuplicates cuts off one leader after another, and then gives it duplicates of old messages.
-	lateDuplicates
-	// lostWrites stalls one disk after another, and crashes the node before its writes are durable.
-	lostWrites
 )
 
 // specialtyRuns is the number of runs to which the shares in specialtyShares refer.

@@ -157,6 +157,15 @@ func (s *swarm) drawTiming() {
 	s.run.Cluster.Disk.Latency = network.UniformDelay(fsync, 4*fsync)
 }
 
+// drawFastTiming makes links and disks fast in half of the runs. A new leader can then commit before the old
+// one notices.
+func (s *swarm) drawFastTiming() {
+	if s.oneIn(2) && !s.run.Swarm.FixedTiming {
+		s.run.Links.Default.Delay = network.UniformDelay(100*time.Microsecond, s.logUniform(time.Millisecond, 8*time.Millisecond))
+		s.run.Cluster.Disk.Latency = network.UniformDelay(100*time.Microsecond, s.logUniform(time.Millisecond, 4*time.Millisecond))
+	}
+}
+
 // progressesWithout reports whether the protocol guarantees progress while the given node is down.
 func (s *swarm) progressesWithout(node protocols.NodeID) bool {
 	return s.othersGuarantee(node, protocols.Protocol.GuaranteesProgress)

@@ -26,7 +26,7 @@ import (
 // allows, and only safety is required. In the second part, a random majority is healthy and must
 // make progress, while the other nodes may stay faulty.
 func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
-	s := &swarm{run: &run, protocol: protocol, random: streamOf(&run, seed, "swarm"), nodes: len(run.Cluster.Nodes)}
+	s := &swarm{run: &run, protocol: protocol, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: len(run.Cluster.Nodes)}
 	s.aimedQuarters, s.transfersLeadership = []int{0, 1, 2, 4}[s.below(4)], s.oneIn(4)
 	s.extendWorkload()
 	s.drawClusterSize()
@@ -60,6 +60,7 @@ func streamOf(run *spec.Run, seed uint64, purpose string) sim.Random {
 type swarm struct {
 	run      *spec.Run
 	protocol protocols.Protocol
+	seed     uint64
 	// nodes is the number of nodes.
 	nodes   int
 	entries []spec.Entry // the timeline so far
@@ -109,8 +110,12 @@ func (s *swarm) drawTimeline() {
 	case settings.Interval > 0:
 		s.drawPeriodicPartitions()
 		return
-	case s.isConsensusProgram() && len(settings.Faults) > 0 && !s.oneIn(4):
-		s.drawSequences()
+	case len(settings.Patterns) > 0:
+		s.drawPatterns(settings.Patterns)
+	case s.run.Program != nil && s.run.Program.Consensus && len(settings.Faults) > 0 && !s.oneIn(4):
+		// A seed of a program takes about a second, which leaves too few for independent faults.
+		s.drawFastTiming()
+		s.drawPatterns(ChoosePatterns(s.run, s.protocol, s.seed))
 	default:
 		s.drawPhases()
 	}

@@ -11,6 +11,8 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
+var withLeader = protocols.Protocol{Lab: protocols.Lab{OtherNotes: []protocols.NoteKind{protocols.Leading}}}
+
 // consensusRun returns a run of an external program with four nodes, in which the given faults are allowed.
 func consensusRun(faults ...spec.FaultKind) spec.Run {
 	var run spec.Run
@@ -28,7 +30,7 @@ func consensusRun(faults ...spec.FaultKind) spec.Run {
 	return run
 }
 
-func TestSequencesUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
+func TestPatternsUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
 	all := []spec.FaultKind{
 		spec.FaultCrash, spec.FaultPartition, spec.FaultHold, spec.FaultPause, spec.FaultDisk, spec.FaultMembership, spec.FaultHandover,
 	}
@@ -36,8 +38,8 @@ func TestSequencesUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
 		drawn := map[spec.FaultKind]bool{}
 		for seed := range uint64(100) {
 			run := consensusRun(allowed...)
-			s := &swarm{run: &run, random: streamOf(&run, seed, "swarm"), nodes: 4, downUntil: make([]time.Duration, 4)}
-			s.drawSequences()
+			s := &swarm{run: &run, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: 4, downUntil: make([]time.Duration, 4)}
+			s.drawPatterns(ChoosePatterns(&run, withLeader, seed))
 			for _, e := range s.entries {
 				drawn[e.Action.Kind()] = true
 				if e.At < run.Swarm.From || e.At+e.Within+nemesis.LengthOf(e.Action) >= run.Swarm.Until {
@@ -51,7 +53,7 @@ func TestSequencesUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
 			}
 		}
 		if got, want := slices.Sorted(maps.Keys(drawn)), slices.Sorted(slices.Values(allowed)); !slices.Equal(got, want) {
-			t.Errorf("the sequences have the faults %v, want %v", got, want)
+			t.Errorf("the patterns have the faults %v, want %v", got, want)
 		}
 	}
 }
@@ -62,11 +64,27 @@ func TestOnlyConsensusProgramsGetBursts(t *testing.T) {
 		for seed := range uint64(20) {
 			run, healthy := consensusRun(spec.FaultCrash), consensusRun()
 			run.Program.Consensus = isConsensus
-			usual := len(Draw(healthy, protocols.Protocol{}, seed).Script)
-			hasBurst = hasBurst || len(Draw(run, protocols.Protocol{}, seed).Script) > usual
+			usual := len(Draw(healthy, withLeader, seed).Script)
+			hasBurst = hasBurst || len(Draw(run, withLeader, seed).Script) > usual
 		}
 		if hasBurst != isConsensus {
 			t.Errorf("with consensus=%v, hasBurst=%v", isConsensus, hasBurst)
 		}
+	}
+}
+
+func TestNewPatternChangesOnlyTheRunsThatGetIt(t *testing.T) {
+	without, with := consensusRun(spec.FaultCrash, spec.FaultMembership), consensusRun(spec.FaultCrash, spec.FaultMembership, spec.FaultHold)
+	changed := 0
+	for seed := range uint64(200) {
+		before, after := ChoosePatterns(&without, withLeader, seed), ChoosePatterns(&with, withLeader, seed)
+		if slices.Contains(after, "late-messages") {
+			changed++
+		} else if !slices.Equal(before, after) {
+			t.Errorf("seed %d had %v, and has %v", seed, before, after)
+		}
+	}
+	if changed == 0 {
+		t.Error("no run gets the new pattern")
 	}
 }

@@ -1,53 +1,29 @@
 package swarm
 
 import (
+	"slices"
 	"time"
 
-	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 )
 
-// A seed of an external program takes about a second, and the lab sees only the outcome of a bug.
-// Independent faults rarely expose one in so few seeds. Three in four seeds of a program with
-// `consensus: true` therefore get fault sequences, in which each fault builds on the one before, and
-// bursts of requests that go with them. The sequences were written with the first findings in
-// hashicorp/raft in mind, so they may miss bugs of other kinds.
-
-// faultSequence schedules related faults from the given time on, and returns when the next may begin.
-type faultSequence func(at time.Duration) time.Duration
+// This file holds the rows of the table patterns. They were written with findings in etcd's and HashiCorp's
+// libraries in mind, so they may miss bugs of other kinds.
 
 // currentLeader is the node that leads when a fault is due.
 var currentLeader = spec.Target{Role: spec.Leader}
 
-// isConsensusProgram reports whether the nodes are an external program that reports its leaders.
-func (s *swarm) isConsensusProgram() bool { return s.run.Program != nil && s.run.Program.Consensus }
-
-// electionTime estimates how long a cluster needs to replace its leader. The lab does not know a
+// electionTime estimates how long a cluster needs to replace its leader. The lab does not know every
 // program's timeouts, so this is the length of the scenario's longest fault.
 func (s *swarm) electionTime() time.Duration { return s.run.Swarm.Length.Max }
 
-// drawSequences fills the period of faults with sequences. Each seed uses at most three kinds of them.
-func (s *swarm) drawSequences() {
-	settings := &s.run.Swarm
-	s.from, s.until, s.kinds = settings.From, settings.Until, settings.Faults
-	if s.oneIn(2) { // In a fast cluster, a new leader can commit before the old one notices.
-		s.run.Links.Default.Delay = network.UniformDelay(100*time.Microsecond, s.logUniform(time.Millisecond, 8*time.Millisecond))
-		s.run.Cluster.Disk.Latency = network.UniformDelay(100*time.Microsecond, s.logUniform(time.Millisecond, 4*time.Millisecond))
-	}
-	all := []faultSequence{s.drawDisturbedElection, s.drawAbsence}
-	if s.allows(spec.FaultHandover) {
-		all = append(all, s.drawUnnoticedTransfer)
-	}
-	if s.allows(spec.FaultMembership) {
-		all = append(all, s.drawInterruptedChange)
-	}
-	chosen := []faultSequence{all[s.below(len(all))], all[s.below(len(all))], all[s.below(len(all))]}
-	for at := s.from; at < s.until; at += s.drawGap(1) {
-		at = chosen[s.below(len(chosen))](at)
-	}
-}
+// timeoutsPerElection is the assumed length of an election, in failure timeouts.
+const timeoutsPerElection = 3
+
+// failureTimeout estimates how long a node waits for a silent peer.
+func (s *swarm) failureTimeout() time.Duration { return s.electionTime() / timeoutsPerElection }
 
 // drawDisturbedElection causes an election, and injects faults at the nodes that write their term or
 // vote in it.
@@ -72,7 +48,7 @@ func (s *swarm) drawDisturbedElection(at time.Duration) time.Duration {
 // whose last entries are then never committed. When it returns, it may be disturbed while it catches
 // up, and may be made the leader, which then has to bring a new member up to date.
 func (s *swarm) drawAbsence(at time.Duration) time.Duration {
-	election, node := s.electionTime(), spec.Target{Node: s.drawNode()}
+	election, node := s.electionTime(), s.drawServer()
 	if !s.oneIn(4) {
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: node}})
 		at += election / 3
@@ -102,7 +78,7 @@ func (s *swarm) drawUnnoticedTransfer(at time.Duration) time.Duration {
 	transfer := at + election/16
 	s.addBurst(transfer, election/3)
 	if s.oneIn(2) {
-		for id := range protocols.NodeID(s.nodes) {
+		for id := range protocols.NodeID(s.servers()) {
 			link := spec.Cut{Shape: spec.ShapePairs, Pairs: []spec.TargetPair{{From: spec.Target{Node: id + 1}, To: currentLeader}}}
 			from := transfer - s.logUniform(100*time.Microsecond, election/16)
 			s.addInPeriod(spec.Entry{At: from, Action: spec.Hold{Links: link, For: s.between(election/8, election/3)}})
@@ -122,13 +98,109 @@ func (s *swarm) drawUnnoticedTransfer(at time.Duration) time.Duration {
 func (s *swarm) drawInterruptedChange(at time.Duration) time.Duration {
 	election, change := s.electionTime(), s.drawMembershipChange()
 	if s.oneIn(2) {
-		change = spec.Reconfigure{Members: spec.Targets(s.shuffleNodes()[:1+s.below(s.nodes)]), MinMembers: 1}
+		change = s.drawMembers(1 + s.below(s.servers()))
 	}
 	s.addInPeriod(spec.Entry{At: at, Action: change})
 	for range s.below(3) {
 		s.addFaultAfter(&spec.Event{Fsync: spec.AnyName, Count: 1 + s.below(12)}, at, election/2)
 	}
 	return at + s.between(0, election/2)
+}
+
+// drawMembershipChurn requests a rapid sequence of changes to arbitrary sets of voters, and interrupts many of them.
+func (s *swarm) drawMembershipChurn(at time.Duration) time.Duration {
+	timeout := s.failureTimeout()
+	for range 1 + s.below(8) {
+		s.addInPeriod(spec.Entry{At: at, Action: s.drawMembers([]int{1, 2, 3, 3, 3, 4, 5}[s.below(7)])})
+		length := s.between(timeout/4, 4*timeout)
+		for range []int{0, 1, 1, 1, 2}[s.below(5)] {
+			s.interruptChange(at+s.logUniform(timeout/100, timeout), length)
+		}
+		if s.oneIn(2) {
+			length = s.between(timeout/8, timeout)
+		}
+		at += length
+	}
+	return at
+}
+
+// interruptChange adds a fault of the given length at the leader or a random server.
+func (s *swarm) interruptChange(at, length time.Duration) {
+	node, timeout := s.drawServer(), s.failureTimeout()
+	if s.oneIn(2) {
+		node = currentLeader
+	}
+	entry := spec.Entry{At: at}
+	switch kind := s.below(5); {
+	case kind < 2:
+		entry.Action = spec.Partition{Cut: Isolate(node), For: length}
+	case kind == 2:
+		entry.Action = spec.Handover{To: node}
+	case kind == 3:
+		entry.Action = spec.DiskFault{Node: node, Slow: new(s.between(timeout/8, 2*timeout)), For: length}
+	case s.reserveDowntime(s.drawNode(), at, length):
+		entry.Action = spec.Crash{Node: node, Keep: spec.KeepNone, For: length}
+	}
+	s.addInPeriod(entry)
+}
+
+// drawLateMessages cuts off the leader. When its links return, it first receives old messages, which it may
+// take for proof that it still leads. It may also have been paused, so that it has not noticed the time that
+// has passed. A stream duplicates nothing and loses its messages in a partition, so there they are only held.
+func (s *swarm) drawLateMessages(at time.Duration) time.Duration {
+	timeout := s.failureTimeout()
+	copying, absence := s.between(timeout/2, 2*timeout), s.between(2*timeout, 5*timeout)
+	add := func(at time.Duration, action spec.Action) {
+		s.addInPeriod(spec.Entry{At: at, Within: time.Microsecond, Action: action})
+	}
+	if s.run.Links.Kind == protocols.Datagram {
+		add(at, spec.Hold{Links: Isolate(currentLeader), Copy: true, For: copying + absence + time.Microsecond})
+		at += copying
+		add(at, spec.Partition{Cut: Isolate(currentLeader), For: absence})
+	} else {
+		add(at, spec.Hold{Links: Isolate(currentLeader), For: absence})
+	}
+	if s.oneIn(2) && s.reserveDowntime(s.drawNode(), at, absence) {
+		add(at, spec.Pause{Node: currentLeader, For: absence})
+	}
+	return at + absence
+}
+
+// drawLostWrites tests whether a node acts on writes that are not durable yet. The disk of one voter
+// stalls, usually during an election, and the node then crashes and loses all that it has written
+// meanwhile. It reaches one bare majority before the crash and another one afterwards, so no other node
+// can remind it of what it has promised.
+func (s *swarm) drawLostWrites(at time.Duration) time.Duration {
+	timeout, initial := s.failureTimeout(), votersOf(s.run, s.protocol)
+	stall, aftermath := s.between(timeout, 3*timeout), s.between(2*timeout, 4*timeout)
+	voters := spec.Targets(slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return !slices.Contains(initial, id) }))
+	node, minority := voters[0], (len(voters)-1)/2
+	s.addInPeriod(spec.Entry{At: at, Action: spec.DiskFault{Node: node, Hung: true, For: stall}})
+	if downtime := s.between(timeout/100, timeout/4); !s.oneIn(4) && s.reserveDowntime(s.drawNode(), at, downtime) {
+		s.addInPeriod(spec.Entry{At: at, Within: time.Microsecond, Action: spec.Crash{Node: currentLeader, Keep: spec.KeepAll, For: downtime}})
+	}
+	before := spec.Partition{Cut: Isolate(voters[1 : 1+minority]...), For: stall}
+	if s.oneIn(2) { // All voters then take part in the election, but only some hear from its winner.
+		before.For = min(stall, s.between(timeout/2, 2*timeout))
+		s.addInPeriod(spec.Entry{At: at, On: s.newLeaderEvent(), Within: stall, Action: before})
+	} else {
+		s.addInPeriod(spec.Entry{At: at, Action: before})
+	}
+	crashAt := at + stall - time.Microsecond
+	if downtime := s.between(timeout/100, timeout/4); s.reserveDowntime(node.Node, crashAt, downtime) {
+		s.addInPeriod(spec.Entry{At: crashAt, Action: spec.Crash{Node: node, Keep: spec.KeepNone, Power: true, For: downtime}})
+	}
+	s.addInPeriod(spec.Entry{At: crashAt, Action: spec.Partition{Cut: Isolate(voters[len(voters)-minority:]...), For: aftermath}})
+	return at + stall + aftermath
+}
+
+// newLeaderEvent returns the earliest event that shows that a node has won an election. A node may report
+// protocols.Leading only once its term is durable, which a stalled disk prevents.
+func (s *swarm) newLeaderEvent() *spec.Event {
+	if slices.Contains(s.protocol.Notes(), protocols.Role) && s.oneIn(2) {
+		return &spec.Event{Note: string(protocols.Role), Text: "leader"}
+	}
+	return &spec.Event{Note: string(protocols.Leading)}
 }
 
 // addOutage cuts off, crashes or pauses a node, as far as the scenario allows that.
@@ -153,7 +225,23 @@ func (s *swarm) drawMinorityWith(node spec.Target) spec.Cut {
 	if other := (spec.Target{Node: s.drawNode()}); s.nodes > 3 && other != node && s.oneIn(2) {
 		group = append(group, other)
 	}
-	return spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{group, {{Role: spec.Rest}}}}
+	return Isolate(group...)
+}
+
+// Isolate returns the cut between the given nodes and all others.
+func Isolate(nodes ...spec.Target) spec.Cut {
+	return spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{nodes, {{Role: spec.Rest}}}}
+}
+
+// servers returns the number of nodes that are no applications. They have the lowest IDs.
+func (s *swarm) servers() int { return s.nodes - s.protocol.Lab.Applications }
+
+func (s *swarm) drawServer() spec.Target { return spec.Target{Node: s.toServer(s.drawNode())} }
+
+// drawMembers returns a change to a random set of at most count servers.
+func (s *swarm) drawMembers(count int) spec.Reconfigure {
+	servers := slices.DeleteFunc(s.shuffleNodes(), func(id protocols.NodeID) bool { return int(id) > s.servers() })
+	return spec.Reconfigure{Members: spec.Targets(servers[:min(count, len(servers))]), MinMembers: 1}
 }
 
 // addFaultAfter schedules a random fault for the node at which the event happens, if it happens
@@ -178,7 +266,7 @@ func (s *swarm) addInPeriod(entry spec.Entry) {
 	if entry.Action == nil || !s.allows(entry.Action.Kind()) {
 		return
 	}
-	if entry.On == nil && nemesis.NeedsLeader(entry.Action) {
+	if entry.On == nil && entry.Within == 0 && nemesis.NeedsLeader(entry.Action) {
 		entry.Within = max(time.Millisecond, s.run.Swarm.Length.Min)
 	}
 	if entry.At+entry.Within+nemesis.LengthOf(entry.Action) < s.until {

@@ -1,0 +1,113 @@
+package swarm
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// Independent faults rarely expose a bug that shows only if the run goes on to exploit it. A pattern is a
+// sequence of faults in which each builds on the one before. It states what it needs, not whom it is for, so
+// our own protocols, adapted libraries and external programs get the same ones.
+
+// pattern is a row of the table patterns.
+type pattern struct {
+	name string
+	// kinds lists the kinds of fault that the run must allow. The pattern also uses others, if they are allowed.
+	kinds     []spec.FaultKind
+	votersMin int
+	// weight is how often the pattern is chosen, compared with the others.
+	weight int
+	// draw schedules the faults from the given time on, and returns when the next sequence may begin.
+	draw func(s *swarm, at time.Duration) time.Duration
+}
+
+// patterns lists all patterns. Each needs a protocol with a leader.
+var patterns = []pattern{
+	{name: "disturbed-election", votersMin: 1, weight: 1, draw: (*swarm).drawDisturbedElection},
+	{name: "absence", votersMin: 1, weight: 1, draw: (*swarm).drawAbsence},
+	{name: "unnoticed-transfer", kinds: []spec.FaultKind{spec.FaultHandover}, votersMin: 1, weight: 1, draw: (*swarm).drawUnnoticedTransfer},
+	{name: "interrupted-change", kinds: []spec.FaultKind{spec.FaultMembership}, votersMin: 1, weight: 1, draw: (*swarm).drawInterruptedChange},
+	{name: "membership-churn", kinds: []spec.FaultKind{spec.FaultMembership}, votersMin: 1, weight: 4, draw: (*swarm).drawMembershipChurn},
+	{name: "late-messages", kinds: []spec.FaultKind{spec.FaultHold}, votersMin: 2, weight: 2, draw: (*swarm).drawLateMessages},
+	{name: "lost-writes", kinds: []spec.FaultKind{spec.FaultDisk, spec.FaultCrash, spec.FaultPartition}, votersMin: 3, weight: 2, draw: (*swarm).drawLostWrites},
+}
+
+// PatternNames returns the names of all patterns.
+func PatternNames() (names []string) {
+	for _, p := range patterns {
+		names = append(names, p.name)
+	}
+	return names
+}
+
+func patternNamed(name string) *pattern { return &patterns[slices.Index(PatternNames(), name)] }
+
+// CheckPattern returns an error if a run of protocol lacks something that the named pattern needs. The name
+// must be one of PatternNames.
+func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error {
+	p := patternNamed(name)
+	missing := slices.IndexFunc(p.kinds, func(kind spec.FaultKind) bool { return !slices.Contains(run.Swarm.Faults, kind) })
+	switch {
+	case !protocol.HasLeader():
+		return fmt.Errorf("the pattern %s needs a protocol with a leader", name)
+	case missing >= 0:
+		return fmt.Errorf("the pattern %s needs %s among the `faults`", name, p.kinds[missing])
+	case len(votersOf(run, protocol)) < p.votersMin:
+		return fmt.Errorf("the pattern %s needs at least %d voters", name, p.votersMin)
+	}
+	return nil
+}
+
+// FittingPatterns returns the names of the patterns whose needs a run of protocol meets.
+func FittingPatterns(run *spec.Run, protocol protocols.Protocol) []string {
+	return slices.DeleteFunc(PatternNames(), func(name string) bool { return CheckPattern(name, run, protocol) != nil })
+}
+
+// ChoosePatterns returns up to three of the FittingPatterns for a seed. Each pattern draws its own lots, and
+// the lowest win, so a new pattern changes only the runs that get it (rendezvous hashing).
+func ChoosePatterns(run *spec.Run, protocol protocols.Protocol, seed uint64) []string {
+	lots := map[string]uint64{}
+	names := FittingPatterns(run, protocol)
+	for _, name := range names {
+		random := streamOf(run, seed, "lot of "+name)
+		lots[name] = random.Uint64()
+		for range patternNamed(name).weight - 1 {
+			lots[name] = min(lots[name], random.Uint64())
+		}
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(lots[a], lots[b]) })
+	random := streamOf(run, seed, "number of patterns")
+	count := []int{1, 1, 2, 3}[network.Below(&random, 4)]
+	return names[:min(count, len(names))]
+}
+
+// drawPatterns fills the period of faults with the named patterns. Each draws from a stream of its own.
+func (s *swarm) drawPatterns(names []string) {
+	settings := &s.run.Swarm
+	s.from, s.until, s.kinds = settings.From, settings.Until, settings.Faults
+	streams := make([]sim.Random, len(names))
+	for i, name := range names {
+		streams[i] = streamOf(s.run, s.seed, name)
+	}
+	for at := s.from; at < s.until; at += s.drawGap(1) {
+		i := s.below(len(names))
+		shared := s.random
+		s.random = streams[i]
+		at = patternNamed(names[i]).draw(s, at)
+		streams[i] = s.random
+		s.random = shared
+	}
+}
+
+// votersOf returns the servers that vote at first.
+func votersOf(run *spec.Run, protocol protocols.Protocol) []protocols.NodeID {
+	servers := len(run.Cluster.Nodes) - protocol.Lab.Applications
+	return slices.DeleteFunc(slices.Clone(run.Cluster.Voters()), func(id protocols.NodeID) bool { return int(id) > servers })
+}
