@@ -75,6 +75,9 @@ type MutantNode struct {
 // a certain history, such as a lagging follower, it starts from the state that a scripted
 // simulation (a scenario) has reached.
 type MutantCheck struct {
+	// DefaultModel names one of the protocol's CheckModels that finds the bug without the help of the other
+	// fields. It is "" if the bug is beyond the default check, or nobody has tried.
+	DefaultModel string
 	// Bounds overrides the model checker's default limits for the protocol, such as the number of
 	// crashes. Fewer faults give a shorter counterexample.
 	Bounds map[string]string

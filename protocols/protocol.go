@@ -166,6 +166,10 @@ type CheckModel struct {
 	Name string
 	// Bounds holds the limits and parameters that differ from Lab.CheckBounds, as in "crashes=0 timers=2".
 	Bounds string
+	// Situations lists what the model exists for, by the names that `check --coverage` prints, such as the
+	// note "leading". The result is undecided unless each occurs in the search. Whatever happens before the
+	// search starts does not count, so after start=leader that note means a second leader.
+	Situations []string
 }
 
 // Variant is one configuration of a protocol that the command `quorumlab report` includes in its

@@ -12,6 +12,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/modeldef"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -29,6 +30,8 @@ type CheckOptions struct {
 	// Settings overrides the model's parameters, or the search bounds in the scenario file's section
 	// `check`. An entry such as "crashes": "1" allows at most one crash.
 	Settings map[string]string
+	// Situations lists what must occur in the search for it to be conclusive; see protocols.CheckModel.
+	Situations []string
 	// Search sets the number of workers, the reductions, and the limits on states and memory.
 	// Search.Checkpoint is ignored; use SaveCheckpoint.
 	Search explore.Options
@@ -113,8 +116,15 @@ func (l *Lab) check(ctx context.Context, definition *modeldef.Definition, run *s
 		return nil, err
 	}
 	r := &CheckResult{Name: definition.Name, Run: run, Mutant: options.Mutant, Settings: settings, Model: model}
+	before := countSituations(model, options.Situations)
 	if err := r.search(ctx, options); err != nil {
 		return nil, &SearchError{err}
+	}
+	// A resumed search has forgotten what occurred, and an incomplete one is undecided anyway.
+	for i, count := range countSituations(model, options.Situations) {
+		if count == before[i] && options.Resume == nil && r.Search.IsComplete() && !r.Search.HasFailure() {
+			r.MissedSituations = append(r.MissedSituations, options.Situations[i])
+		}
 	}
 	if err := runner.ReplayFindings(model, r.Search); err != nil {
 		return nil, err
@@ -127,6 +137,19 @@ func (l *Lab) check(ctx context.Context, definition *modeldef.Definition, run *s
 		return r, ctx.Err()
 	}
 	return r, nil
+}
+
+// countSituations returns how often each of the named situations has occurred in model so far.
+func countSituations(model explore.Model, names []string) []uint64 {
+	counts := make([]uint64, len(names))
+	if cluster, ok := model.(*nodes.Model); ok && len(names) > 0 {
+		for _, branch := range cluster.Coverage() {
+			if i := slices.Index(names, branch.Name); i >= 0 {
+				counts[i] += branch.Taken
+			}
+		}
+	}
+	return counts
 }
 
 // search explores r.Model with the kind of search that options selects, and sets r.Search and

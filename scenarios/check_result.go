@@ -42,6 +42,8 @@ type CheckResult struct {
 	Bounds []i18n.Message
 	// Unexplored lists the kinds of event and the message types that never occurred in the search.
 	Unexplored []nodes.Gap
+	// MissedSituations lists those of CheckOptions.Situations that never occurred in a complete search.
+	MissedSituations []string
 	// OmittedFaults describes the faults of Run that the search did not inject.
 	OmittedFaults []i18n.Message
 	// Unchecked lists the expectations of Run that the model checker cannot check, with reasons.
@@ -96,9 +98,9 @@ type PropertyResult struct {
 // If a scenario was checked, Violated means that a result contradicts the scenario's expectations.
 // Unknown means that an expectation is undecided, or that the search left out one of the scenario's
 // faults. If a model was checked without a scenario, Violated means that a property fails, and
-// Unknown that the search is incomplete.
+// Unknown that the search is incomplete or has missed a situation.
 func (r *CheckResult) Status() verdict.Status {
-	failed, undecided := r.Search.HasFailure(), !r.Search.IsComplete()
+	failed, undecided := r.Search.HasFailure(), !r.Search.IsComplete() || len(r.MissedSituations) > 0
 	if r.Run != nil {
 		report := runner.Report{Verdicts: r.Verdicts}
 		failed, undecided = !report.Passed(), report.Inconclusive() || len(r.OmittedFaults) > 0

@@ -22,7 +22,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "an acceptor promises a ballot that is not on its disk, and forgets it in a crash",
 		Source:   "Chandra, Griesemer, Redstone: Paxos Made Live (PODC 2007), section 5.1 (disks that forget)",
 		Scenario: "paxos-rough-links", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2, Bounds: protocols.ParseSettings("crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "growth", Violates: "force-order", Steps: 2, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.Around(forgetPromises),
 	},
 	{
@@ -31,7 +31,7 @@ var mutants = []protocols.Mutant{
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2; missing in many descriptions of the accept step",
 		Scenario: "paxos-late-ballots", Seeds: 1000,
 		TortureScenario: "paxos-lost-prepares",
-		Check:           protocols.MutantCheck{Violates: "promise", Steps: 12, Bounds: protocols.ParseSettings("losses=0")},
+		Check:           protocols.MutantCheck{DefaultModel: "restarting-acceptors", Violates: "promise", Steps: 12, Bounds: protocols.ParseSettings("losses=0")},
 		Rule:            mutant.Around(acceptWithoutPromising),
 	},
 	{
@@ -59,7 +59,7 @@ check: {from: 6s, crashes: 0}
 		Scenario: "paxos-lost-disk", Seeds: 1000,
 		TortureScenario: "paxos-lost-disk",
 		// n1 and n3 have chosen a value of which n2 never heard, and n1 is down.
-		Check: protocols.MutantCheck{Violates: "durability", Steps: 7, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "durability", Steps: 7, Scenario: `
 parameters: {proposers: all}
 links: {kind: stream}
 workload: {script: [{at: 3s, client: c1, write: x, value: a}, {at: 9s, client: c2, write: x, value: b}]}
@@ -78,7 +78,7 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Source:   "ailidani/paxi: HandleP1a answers with the slots that are not executed",
 		Scenario: "isolated-voter", Seeds: 1000,
 		TortureScenario: "paxos-returning-leader",
-		Check:           protocols.MutantCheck{Violates: "durability", Steps: 11, Bounds: protocols.ParseSettings("crashes=0")},
+		Check:           protocols.MutantCheck{DefaultModel: "reads", Violates: "durability", Steps: 11, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:            mutant.AlterSent(func(p *Promise) { p.Chosen = 0 }),
 	},
 	{
@@ -86,7 +86,7 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Bug:      "a learner that lacks a slot continues with the next",
 		Source:   "van Renesse, Altinbuken: Paxos Made Moderately Complex (2015), section 2.1: slot_out forbids this",
 		Scenario: "paxos-rough-links", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 14, Bounds: protocols.ParseSettings("contacts=all losses=0")},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 14, Bounds: protocols.ParseSettings("contacts=all losses=0")},
 		Rule:  mutant.Before(fillHoles),
 	},
 
@@ -96,7 +96,7 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Bug:      "a candidate proposes its own value, ignoring what the promises report",
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2: invariant P2c forbids this",
 		Scenario: "paxos-rough-links", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "p2c", Steps: 8, Bounds: protocols.ParseSettings("crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "p2c", Steps: 8, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.AlterReceived(func(p *Promise) { p.Accepted = nil }),
 	},
 	{
@@ -123,7 +123,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Bug:      "a quorum is any set of nodes with twice its size at least n-1",
 		Source:   "a classic of student solutions: 2*acks >= n-1",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "p2c", Steps: 1, Bounds: protocols.ParseSettings("crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "leases", Violates: "p2c", Steps: 1, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.AlterState(shrinkQuorums),
 	},
 	{
@@ -131,7 +131,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Bug:      "a ballot is a number without the node that made it",
 		Source:   "Lamport: The Part-Time Parliament (TOCS 1998), condition B1",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "one-value-a-ballot", Steps: 6, Bounds: protocols.ParseSettings("crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "competing-proposers", Violates: "one-value-a-ballot", Steps: 6, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.Around(shareBallots),
 	},
 	{
@@ -140,7 +140,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Source:   "Ongaro: bug in single-server membership changes (raft-dev, 2015): a change before an entry of the leader's own term is committed",
 		Scenario: "paxos-reconfigure", Seeds: 1000,
 		TortureScenario: "paxos-reconfigure",
-		Check:           protocols.MutantCheck{Violates: "p2c", Steps: 2, Bounds: protocols.ParseSettings("members=1 changes=1 alpha=1 clients=1 crashes=0")},
+		Check:           protocols.MutantCheck{DefaultModel: "growth", Violates: "p2c", Steps: 2, Bounds: protocols.ParseSettings("members=1 changes=1 alpha=1 clients=1 crashes=0")},
 		Rule:            mutant.After(assumePromises),
 	},
 
@@ -152,7 +152,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Scenario: "paxos-leader-lease-skew", Seeds: 1000,
 		TortureScenario: "paxos-drifting-clocks",
 		// The clocks are no worse than the lease allows for.
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=0 ticks=2 skew=1%")},
+		Check: protocols.MutantCheck{DefaultModel: "leases", Violates: "linearizable", Steps: 10, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=0 ticks=2 skew=1%")},
 		Rule:  mutant.AlterState(func(n *Node) { n.Options.HolderLease = n.Options.GranterLease }),
 	},
 	{
@@ -161,7 +161,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: after a crash the longest lease is waited for",
 		Scenario: "paxos-restarts", Seeds: 1000,
 		TortureScenario: "paxos-restarts",
-		Check:           protocols.MutantCheck{Violates: "linearizable", Steps: 12, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=2 losses=0 timers=1")},
+		Check:           protocols.MutantCheck{DefaultModel: "leases-and-crashes", Violates: "linearizable", Steps: 12, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=2 losses=0 timers=1")},
 		Rule:            mutant.After(forgetGrants),
 	},
 	{
@@ -187,7 +187,7 @@ check: {from: 5100ms, clients: 2, timers: 1}
 		Source:   "etcd #20418: a read index reused across retries",
 		Scenario: "paxos-reads", Seeds: 1000,
 		TortureScenario: "paxos-slow-replica",
-		Check:           protocols.MutantCheck{Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("proposers=leader start=leader asks=parts operations=2 expirations=1 crashes=0")},
+		Check:           protocols.MutantCheck{DefaultModel: "late-reads", Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("proposers=leader start=leader asks=parts operations=2 expirations=1 crashes=0")},
 		Rule:            mutant.Before(reuseIndex),
 	},
 	{
@@ -195,7 +195,7 @@ check: {from: 5100ms, clients: 2, timers: 1}
 		Bug:      "a leader, deposed or not, ends sessions on its own instead of through the log",
 		Source:   "etcd #12528, #15247: a deposed leader still revokes leases",
 		Scenario: "paxos-reads", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 14, Bounds: protocols.ParseSettings("proposers=leader start=leader asks=swaps contacts=back clients=1 operations=1 expirations=2 timers=1 crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "retries", Violates: "linearizable", Steps: 14, Bounds: protocols.ParseSettings("proposers=leader start=leader asks=swaps contacts=back clients=1 operations=1 expirations=2 timers=1 crashes=0")},
 		Rule:  mutant.After(endSession),
 	},
 	{

@@ -83,14 +83,27 @@ func Protocol() protocols.Protocol {
 
 // checkModels lists the small models that `check paxos` explores.
 func checkModels() []protocols.CheckModel {
+	const noFaults = " crashes=0 losses=0 edits=0"
+	const leases = "reads=lease start=leader asks=parts contacts=back "
+	newLeader := []string{string(protocols.Leading)}
 	return []protocols.CheckModel{
-		{Name: "competing-proposers", Bounds: "crashes=0 losses=0 edits=0"},
-		{Name: "crashes", Bounds: "proposers=leader start=leader clients=1 operations=2 contacts=all timers=1 losses=0 edits=0"},
-		{Name: "lost-disks", Bounds: "clients=1 operations=2"},
-		{Name: "reads", Bounds: "proposers=leader start=leader asks=sides timers=2 crashes=0 losses=0 edits=0"},
-		{Name: "reordering", Bounds: "clients=1 links=datagram duplicates=1 crashes=0 losses=0 edits=0"},
-		{Name: "membership", Bounds: "proposers=leader start=leader clients=1 changes=1 alpha=1 timers=1 crashes=0 losses=0 edits=0"},
+		{Name: "competing-proposers", Bounds: noFaults, Situations: []string{"proposed " + textReproposed}},
+		{
+			Name:       "crashes",
+			Bounds:     "proposers=leader start=leader clients=1 operations=1 contacts=all electionTimeout=2 idle=5 timers=1 losses=0 edits=0",
+			Situations: []string{string(protocols.Leading), "proposed " + textReproposed},
+		},
+		{Name: "lost-disks", Bounds: "clients=1 operations=2", Situations: []string{string(protocols.VotesLost)}},
+		{Name: "reads", Bounds: "start=leader asks=parts contacts=back timers=1" + noFaults, Situations: newLeader},
+		{Name: "late-reads", Bounds: "proposers=leader start=leader asks=parts operations=2 expirations=1" + noFaults, Situations: []string{"received paxos.ReadIndexReply"}},
+		{Name: "retries", Bounds: "proposers=leader start=leader asks=swaps contacts=back clients=1 expirations=2 timers=1" + noFaults},
+		{Name: "leases", Bounds: leases + "ticks=2 skew=1%" + noFaults, Situations: newLeader},
+		{Name: "leases-and-crashes", Bounds: leases + "crashes=2 timers=1 losses=0 edits=0"},
+		{Name: "reordering", Bounds: "clients=1 links=datagram duplicates=1" + noFaults},
+		{Name: "membership", Bounds: "proposers=leader start=leader clients=1 changes=1 alpha=1 timers=1" + noFaults, Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "growth", Bounds: "members=1 clients=1 changes=1 alpha=1" + noFaults, Situations: []string{string(protocols.MembershipChanged)}},
 		{Name: "snapshots", Bounds: "proposers=leader start=leader clients=1 operations=2 snapshot=1 retain=0 disks=any idle=1 losses=0 edits=0"},
+		{Name: "restarting-acceptors", Bounds: "start=leader losses=0 edits=0", Situations: newLeader},
 	}
 }
 

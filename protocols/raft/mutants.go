@@ -69,7 +69,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a vote is kept in memory only, so a server that restarts may vote twice in a term",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
 		Scenario: "raft-leader-crash", Seeds: 10,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "snapshots", Violates: "force-order", Steps: 2, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
 		Rule: mutant.After(func(_ *Node, _ protocols.Event, out *protocols.Effects) {
 			mutant.RewriteMeta(*out, func(m *Meta) { m.VotedFor = Server{} })
 		}),
@@ -79,7 +79,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a follower acknowledges entries before they are on its disk",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
 		Scenario: "raft-leader-crash", Seeds: 10,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "snapshots", Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
 		Rule: mutant.SkipFsync(func(m *protocols.MutantNode, writes []protocols.Write) bool {
 			n, ok := m.Inner.(*Node)
 			return ok && n.Role == Follower && slices.ContainsFunc(writes, mutant.IsAppend)
@@ -90,7 +90,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a server votes without comparing the candidate's log with its own",
 		Source:   "Ongaro: Consensus (2014), section 3.6.1",
 		Scenario: "raft-leader-crash", Seeds: 100,
-		Check: protocols.MutantCheck{Violates: "leader-completeness", Steps: 6, Bounds: protocols.ParseSettings("operations=1 crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "reads", Violates: "leader-completeness", Steps: 6, Bounds: protocols.ParseSettings("operations=1 crashes=0")},
 		Rule:  mutant.AlterReceived(func(m *RequestVote) { m.Last.Term = math.MaxUint64 }),
 	},
 	{
@@ -98,7 +98,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a leader relies on its lease for a whole election timeout, ignoring clock drift",
 		Source:   "Ongaro: Consensus (2014), section 6.4.1",
 		Scenario: "raft-leases", Seeds: 100,
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9, Bounds: protocols.ParseSettings(
+		Check: protocols.MutantCheck{DefaultModel: "leases", Violates: "linearizable", Steps: 9, Bounds: protocols.ParseSettings(
 			"reads=lease electionTimeout=2 asks=parts clients=2 operations=1 contacts=back crashes=0 ticks=2 skew=1%")},
 		Rule: mutant.AlterState(func(n *Node) {
 			if n.Options.Lease > 0 {
@@ -111,7 +111,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a node that has lost its disk votes as if it were starting for the first time",
 		Source:   "Ongaro: Consensus (2014), section 3.8; ZOOKEEPER-261",
 		Scenario: "raft-lost-disk", Seeds: 10,
-		Check: protocols.MutantCheck{Violates: "election-safety", Steps: 6, Bounds: protocols.ParseSettings("operations=1")},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "election-safety", Steps: 6, Bounds: protocols.ParseSettings("operations=1")},
 		Rule:  mutant.IgnoreDiskLoss,
 	},
 	{

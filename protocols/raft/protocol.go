@@ -79,13 +79,19 @@ func Protocol() protocols.Protocol {
 
 // checkModels lists the small models that `check raft` explores.
 func checkModels() []protocols.CheckModel {
+	newLeader := []string{string(protocols.Leading)}
 	return []protocols.CheckModel{
-		{Name: "crashes", Bounds: "losses=0 edits=0"},
-		{Name: "lost-disks", Bounds: "operations=1 edits=0"},
-		{Name: "elections", Bounds: "start=rest operations=1 asks=writes contacts=own timers=2 crashes=0 losses=0 edits=0 prevote=on"},
-		{Name: "reads", Bounds: "clients=2 operations=1 asks=sides contacts=own crashes=0 losses=0 edits=0"},
-		{Name: "membership", Bounds: "operations=1 contacts=own changes=1 crashes=0 losses=0 edits=0"},
-		{Name: "snapshots", Bounds: "asks=writes snapshot=1 retain=0 disks=any timers=0 losses=0 edits=1"},
+		{Name: "crashes", Bounds: "losses=0 edits=0", Situations: newLeader},
+		{Name: "lost-disks", Bounds: "operations=1 edits=0", Situations: newLeader},
+		{Name: "elections", Bounds: "start=rest operations=1 asks=writes contacts=own timers=2 crashes=0 losses=0 edits=0 prevote=on", Situations: newLeader},
+		{Name: "reads", Bounds: "clients=2 operations=1 asks=sides contacts=own crashes=0 losses=0 edits=0", Situations: newLeader},
+		{
+			Name:       "leases",
+			Bounds:     "reads=lease electionTimeout=2 clients=2 operations=1 asks=parts contacts=back ticks=2 skew=1% crashes=0 losses=0 edits=0",
+			Situations: newLeader,
+		},
+		{Name: "membership", Bounds: "operations=1 contacts=own changes=1 crashes=0 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "snapshots", Bounds: "asks=writes snapshot=1 retain=0 disks=any timers=0 losses=0 edits=1", Situations: []string{string(protocols.Restored)}},
 	}
 }
 

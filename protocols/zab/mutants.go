@@ -24,7 +24,7 @@ var diskMutants = []protocols.Mutant{
 		Bug:      "a follower acknowledges transactions before they are on its disk",
 		Source:   "Apache ZooKeeper with forceSync=no, or a write cache that lies about fsync",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3},
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "force-order", Steps: 3},
 		Rule:  mutant.SkipFsync(isFollowerAppend),
 	},
 	{
@@ -32,7 +32,7 @@ var diskMutants = []protocols.Mutant{
 		Bug:      "a follower writes the leader's epoch as its current one before the leader's history",
 		Source:   "ZOOKEEPER-4643, ZOOKEEPER-4785",
 		Scenario: "zab-leader-crash", Seeds: 2000,
-		Check: protocols.MutantCheck{Violates: "durability", Steps: 22, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "durability", Steps: 22, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}]}
 timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n3}, {at: 8050ms, restart: n1}, {at: 8100ms, fire: [n1, n2], timer: finalize}]
@@ -45,7 +45,7 @@ check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 		Bug:      "a TRUNC is applied in memory but not on disk",
 		Source:   "ZOOKEEPER-5094",
 		Scenario: "zab-sync-modes", Seeds: 2000,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
 		Rule:  mutant.After(truncateOnlyInMemory),
 	},
 	{
@@ -53,7 +53,7 @@ check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 		Bug:      "the log writer keeps running in the next role, and writes after TRUNC",
 		Source:   "ZOOKEEPER-4712",
 		Scenario: "zab-sync-modes", Seeds: 2000,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
 		Rule:  mutant.Around(writeAfterTruncating),
 	},
 	{
@@ -61,7 +61,7 @@ check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 		Bug:      "a follower adopts a snapshot that it was sent, but does not write it to disk",
 		Source:   "ZOOKEEPER-3642",
 		Scenario: "zab-observer", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 11, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "snapshots", Violates: "force-order", Steps: 11, Scenario: `
 parameters: {snapCount: 1, commitLogCount: 0}
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}]}
@@ -96,7 +96,7 @@ check: {from: 10500ms}
 		Scenario: "zab-leader-crash", Seeds: 1000,
 		// The check covers the first election. Votes arrive in any order, to get a run with the
 		// fewest of them, and twice a node stops waiting for the vote of a node that is down.
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 6, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "force-order", Steps: 6, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
 		Rule:  mutant.After(forgetAcceptedEpoch),
 	},
 	{
@@ -105,7 +105,7 @@ check: {from: 10500ms}
 		Source:   "ZOOKEEPER-261",
 		Scenario: "zab-lost-disk", Seeds: 1000,
 		TortureScenario: "zab-lost-disk",
-		Check:           protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
+		Check:           protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
 		Rule:            mutant.IgnoreDiskLoss,
 	},
 	{
@@ -113,7 +113,7 @@ check: {from: 10500ms}
 		Bug:      "a node does not notice that its disk is an older copy, and votes with it",
 		Source:   "snapshots of virtual machines; Matetic et al.: ROTE, rollback protection (USENIX Security 2017)",
 		Scenario: "zab-observer", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
 		Rule:  mutant.Before(ignoreRollback),
 	},
 }
@@ -220,7 +220,7 @@ var learnerMutants = []protocols.Mutant{
 		Bug:      "a follower acknowledges NEWLEADER before the history is on its disk",
 		Source:   "ZOOKEEPER-3911, ZOOKEEPER-4646",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 12, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "crashes", Violates: "force-order", Steps: 12, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}]}
 timeline: [{at: 5s, crash: n1}]
@@ -233,7 +233,7 @@ check: {from: 7s, disks: any}
 		Bug:      "a follower promises an epoch, and so votes for its leader, before that is on its disk",
 		Source:   "Medeiros (2012), section 3: acceptedEpoch is written before ACKEPOCH",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 8, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "force-order", Steps: 8, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
 		Rule:  mutant.After(ackEpochEarly),
 	},
 	{
@@ -243,7 +243,7 @@ check: {from: 7s, disks: any}
 		Scenario: "zab-leader-crash", Seeds: 1000,
 		// Only progress suffers: the leader rejects the early ACK, and the follower starts a new
 		// attempt again and again. So only the refinement check finds the bug.
-		Check: protocols.MutantCheck{Violates: "refines-zab-spec", Steps: 11, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "refines-zab-spec", Steps: 11, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 9s, write: x, value: b}]}
 timeline: [{at: 5s, crash: n1}]
@@ -256,7 +256,7 @@ check: {from: 7s, refine: "on"}
 		Bug:      "a follower serves as soon as UPTODATE arrives, before it has applied what is committed",
 		Source:   "ZOOKEEPER-3023",
 		Scenario: "zab-sync-modes", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 18, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "linearizable", Steps: 18, Scenario: `
 workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
 timeline: [{at: 5s, crash: n2}]
 check: {from: 7s}
@@ -268,7 +268,7 @@ check: {from: 7s}
 		Bug:      "a follower treats what is committed between NEWLEADER and UPTODATE as applied without applying it",
 		Source:   "ZOOKEEPER-4394",
 		Scenario: "zab-sync-modes", Seeds: 2000,
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 22, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "reads", Violates: "linearizable", Steps: 22, Scenario: `
 links: {client-delay: 0s}
 workload: {script: [{at: 6050ms, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
 timeline: [{at: 5s, crash: n2}, {at: 6050ms, deliver: n1 -> n3}]
@@ -281,7 +281,7 @@ check: {from: 6050ms}
 		Bug:      "a node keeps its state across an election, and does not apply the end of its log",
 		Source:   "ZOOKEEPER-2845",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 16, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "prefix", Steps: 16, Scenario: `
 links: {client-delay: 0s}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
 workload: {script: [{at: 5050ms, client: c1, write: x, value: a}, {at: 5050ms, client: c2, write: x, value: b}]}

@@ -15,7 +15,7 @@ var leaderMutants = []protocols.Mutant{
 		Bug:      "a leader sends DIFF to a follower whose log ends with a transaction that the leader does not have",
 		Source:   "ZOOKEEPER-1154, ZOOKEEPER-2832",
 		Scenario: "zab-sync-modes", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 14, Scenario: orphanScenario + "0}"},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 14, Scenario: orphanScenario + "0}"},
 		Rule:  mutant.After(sendDiffInsteadOfTrunc),
 	},
 	{
@@ -23,7 +23,7 @@ var leaderMutants = []protocols.Mutant{
 		Bug:      "a leader leaves out one of the committed transactions that a follower lacks",
 		Source:   "ZOOKEEPER-4925",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "prefix", Steps: 17, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 17, Scenario: `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 13s, write: x, value: c}]}
 timeline: [{at: 5s, crash: n1}, {at: 8s, crash: n3}, {at: 9s, restart: n3}]
@@ -36,7 +36,7 @@ check: {from: 12s}
 		Bug:      "a leader announces everything it has proposed as committed, with COMMIT and UPTODATE",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: COMMIT-LD; two readings of the paper",
 		Scenario: "zab-leader-crash", Seeds: 2000,
-		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "durability", Steps: 15, Scenario: `
 links: {client-delay: 0s}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
 workload: {script: [{at: 6100ms, client: c1, write: x, value: a}, {at: 6100ms, client: c2, write: x, value: b}]}
@@ -57,7 +57,7 @@ check: {from: 6100ms, crashes: 2, fires: finalize, timers: 2}
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: who is in Q; two readings of the paper",
 		Scenario: "zab-leader-crash", Seeds: 1000,
 		// Within these bounds clients see no anomaly, so only the refinement check finds the bug.
-		Check: protocols.MutantCheck{Violates: "refines-zab-spec", Steps: 9, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "refines-zab-spec", Steps: 9, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 5s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 9s, write: x, value: c}]}
 timeline: [{at: 6s, crash: n1}]
@@ -72,7 +72,7 @@ check: {from: 8s, refine: "on"}
 		Scenario: "zab-rollover", Seeds: 1000,
 		TortureScenario: "zab-rollover",
 		// The second write belongs to the next epoch, and is broadcast before the first is delivered.
-		Check: protocols.MutantCheck{Violates: "primary-integrity", Steps: 4, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "primary-integrity", Steps: 4, Scenario: `
 parameters: {counterMax: 1}
 clients: [{at: n3}, {at: n3}]
 workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
@@ -85,7 +85,7 @@ check: {from: 4s}
 		Bug:      "a leader records the position of a snapshot before it takes it, and omits what comes in between",
 		Source:   "ZOOKEEPER-3104",
 		Scenario: "zab-observer", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "snapshot", Steps: 14, Scenario: `
+		Check: protocols.MutantCheck{DefaultModel: "snapshots", Violates: "snapshot", Steps: 14, Scenario: `
 parameters: {snapCount: 2, commitLogCount: 0}
 clients: [{retry: all}, {retry: all}]
 workload:

@@ -61,14 +61,16 @@ func Protocol() protocols.Protocol {
 
 // checkModels lists the small models that `check zab` explores.
 func checkModels() []protocols.CheckModel {
+	newLeader := []string{string(protocols.Leading)}
 	return []protocols.CheckModel{
-		{Name: "crashes", Bounds: "breaks=0 losses=0 edits=0"},
-		{Name: "broken-connections", Bounds: "operations=1 losses=0 edits=0"},
-		{Name: "lost-disks", Bounds: "operations=1 breaks=0"},
-		{Name: "elections", Bounds: "start=boot hints=any clients=0 idle=0 fires=finalize timers=2 crashes=0 breaks=0 losses=0 edits=0"},
-		{Name: "reads", Bounds: "asks=sides clients=2 operations=1 crashes=0 losses=0 edits=0"},
-		{Name: "membership", Bounds: "operations=1 changes=1 crashes=0 losses=0 edits=0"},
-		{Name: "snapshots", Bounds: "snapCount=1 commitLogCount=1 breaks=0 losses=0 edits=0"},
+		{Name: "crashes", Bounds: "disks=any breaks=0 losses=0 edits=0", Situations: newLeader},
+		{Name: "broken-connections", Bounds: "operations=1 losses=0 edits=0", Situations: []string{"stream broke", "leading"}},
+		{Name: "lost-disks", Bounds: "operations=1 breaks=0", Situations: []string{string(protocols.VotesLost)}},
+		{Name: "elections", Bounds: "start=boot hints=any clients=0 idle=0 fires=finalize timers=2 crashes=0 breaks=0 losses=0 edits=0", Situations: newLeader},
+		{Name: "reads", Bounds: "asks=sides clients=2 operations=1 crashes=0 losses=0 edits=0", Situations: []string{"received zab.ReadIndexReply"}},
+		{Name: "membership", Bounds: "operations=1 changes=1 crashes=0 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "snapshots", Bounds: "snapCount=1 commitLogCount=1 breaks=0 losses=0 edits=0", Situations: []string{"received zab.Snap"}},
+		{Name: "rollover", Bounds: "counterMax=1 clients=2 operations=1 crashes=0 breaks=0 losses=0 edits=0", Situations: newLeader},
 	}
 }
 

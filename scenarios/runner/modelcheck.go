@@ -44,6 +44,25 @@ func (r *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 	return entries, nil
 }
 
+// ColdModel returns the model of a protocol with a known bug planted in all nodes, and nothing else changed: it
+// has none of the bounds or the start state that were made for that bug. It shows what a search would find
+// if nobody knew of the bug. mutant may be "".
+func (r *Runner) ColdModel(name, mutant string) (*modeldef.Definition, error) {
+	protocol, err := r.Catalog.Lookup(name)
+	if err != nil {
+		return nil, err
+	}
+	var m protocols.Mutant
+	if m.Wrap, err = r.mutantWrapper(mutant, name); err != nil {
+		return nil, err
+	}
+	if m.Wrap != nil {
+		known, _ := r.findMutant(mutant) // mutantWrapper has found it.
+		m.Name, m.SkipConfigCheck = known.Name, known.SkipConfigCheck
+	}
+	return r.protocolModel(protocol, m)
+}
+
 // protocolModel returns the model with which the model checker explores a protocol. m is a known
 // bug to plant in the nodes, or the zero value for none. If m is one of this protocol's own bugs,
 // the model uses the scenario or the search bounds that are known to expose it. m.Wrap is the

@@ -34,6 +34,11 @@ type MutantCheck struct {
 	Generated uint64 `json:"generated,omitempty"`
 	// Seconds is the wall-clock duration of the search.
 	Seconds float64 `json:"seconds,omitempty"`
+	// DefaultModel names the model of the protocol's default check that should find the bug from a cold
+	// start, or is "" if none is known to.
+	DefaultModel string `json:"default_model,omitempty"`
+	// IsFoundByDefault is true if that model has found it.
+	IsFoundByDefault bool `json:"found_by_default"`
 	// Control is the result of the same search without the bug.
 	Control *ControlCheck `json:"control,omitempty"`
 }
@@ -58,9 +63,13 @@ type ControlCheck struct {
 // Verdict says whether the model checker passed the test of finding a deliberately planted bug. It
 // returns Holds if the search found the bug, and the same search without the bug found no
 // violation. It returns Unknown if a limit ended the search before it found the bug, and Violated
-// otherwise.
+// otherwise, also if DefaultModel has missed it.
 func (c *MutantCheck) Verdict() verdict.Status {
 	switch {
+	case c.DefaultModel != "" && !c.IsFoundByDefault && c.Bound == "":
+		return verdict.Violated
+	case c.DefaultModel != "" && !c.IsFoundByDefault:
+		return verdict.Unknown
 	case c.Violates != "" && len(c.Control.Violated) == 0:
 		return verdict.Holds
 	case c.Bound == "" || len(c.Control.Violated) > 0:
@@ -125,6 +134,9 @@ func (r *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options e
 	if err := ReplayFindings(model, result); err != nil {
 		return nil, err
 	}
+	if err := r.searchDefaultModel(ctx, m, options, e); err != nil {
+		return nil, err
+	}
 	key := fmt.Sprint(m.CheckedProtocol(), m.Check.Bounds, m.Check.Scenario)
 	if e.Control = controlCache[key]; e.Control != nil {
 		return e, nil
@@ -143,6 +155,34 @@ func (r *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options e
 	}
 	controlCache[key] = e.Control
 	return e, nil
+}
+
+// searchDefaultModel plants m in the model that m.Check.DefaultModel names, if any, and adds the result to e.
+func (r *Runner) searchDefaultModel(ctx context.Context, m *protocols.Mutant, options explore.Options, e *MutantCheck) error {
+	if e.DefaultModel = m.Check.DefaultModel; e.DefaultModel == "" {
+		return nil
+	}
+	protocol, _ := r.Catalog.Lookup(e.Protocol) // searchMutant has found it.
+	at := slices.IndexFunc(protocol.Lab.CheckModels, func(model protocols.CheckModel) bool { return model.Name == e.DefaultModel })
+	if at < 0 {
+		return fmt.Errorf("mutant %s: %s has no model %q", m.Name, e.Protocol, e.DefaultModel)
+	}
+	definition, err := r.ColdModel(e.Protocol, m.Name)
+	if err != nil {
+		return err
+	}
+	model, _, err := definition.Build(protocols.ParseSettings(protocol.Lab.CheckModels[at].Bounds))
+	if err != nil {
+		return err
+	}
+	result, err := explore.Run(ctx, model, options)
+	if err != nil || result.Bound == explore.Interrupted {
+		return cmp.Or(err, ctx.Err())
+	}
+	if e.IsFoundByDefault = result.HasFailure(); !e.IsFoundByDefault {
+		e.Bound = cmp.Or(e.Bound, string(result.Bound))
+	}
+	return ReplayFindings(model, result)
 }
 
 // searchMutant runs the model checker with the search bounds that expose the known bug m. The bug

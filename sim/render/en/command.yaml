@@ -162,6 +162,9 @@ command.mutants.control-failure: "{{.Mutant}}: the scenario also fails without t
 command.mutants.nothing: "nothing"
 command.mutants.nothing-yet: "nothing yet ({{.Limit}})"
 command.mutants.control-violates: "violates {{.Properties}}"
+command.column.default: "found by the default check in"
+command.mutants.default-misses: "not in {{.Model}}, although it should be"
+command.mutants.beyond-default: "no known model"
 command.mutants.control-complete: "passes in all {{.States}}"
 command.mutants.control-partial: "passes in the first {{.States}} (depth {{.Depth}})"
 command.mutants.all-detected:
@@ -203,6 +206,7 @@ command.check.same-counterexample: "The counterexample is the one shown for {{.P
 command.check.outline: "Counterexample in outline:"
 command.check.outline-only: "Counterexample in outline (--verbose shows every step):"
 command.check.loop: "The steps from {{.Step}} on repeat forever."
+command.check.missed-situations: "The result is undecided: this model exists for situations that never occurred ({{.Names}}). --coverage shows what did."
 command.check.omitted-faults: "Not explored: {{.Faults}}. `quorumlab run` injects these faults."
 command.check.unexplored: "Not explored: {{.Gaps}}."
 command.check.gap: "add --set {{.Setting}} to explore {{.Text}}"

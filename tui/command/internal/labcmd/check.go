@@ -57,7 +57,9 @@ const checkHelp = "Check explores every state of a model that is reachable withi
 	"Given a protocol, check explores several small models that differ in kind, such as one with\n" +
 	"crashes and one with membership changes, and stops at the first that has a violation. --run\n" +
 	"selects one of them. Without --run, the flags --set, --mutant, --walk, --coverage, --checkpoint\n" +
-	"and --continue apply to one larger model that combines several kinds of fault.\n\n" +
+	"and --continue apply to one larger model that combines several kinds of fault. --mutant alone\n" +
+	"searches where that bug is known to show; with --run it searches exactly that model. A model exists\n" +
+	"for certain situations, such as a second leader, and is undecided if one of them never occurs.\n\n" +
 	"Given a scenario, check simulates it up to the first fault (or to --set from=TIME). From that\n" +
 	"state it tries the scenario's faults at any time and at any node, and the clients' first\n" +
 	"operations in every order. --set changes the bounds or the scenario. The verdicts are compared\n" +
@@ -68,7 +70,8 @@ const checkHelp = "Check explores every state of a model that is reachable withi
 	"batches, so that its result is the same for any number of workers. It therefore exceeds the limit\n" +
 	"by the new successors of at most one batch, usually some thousand states. --dfs stops at the limit.\n\n" +
 	"With --mutant all it checks that each known bug is found, or each bug of the named protocols.\n" +
-	"As a control, it also searches the same bounds without the bug.\n\n" + cli.ExitCodesHelp
+	"As a control, it also searches the same bounds without the bug. Those bounds were made for the bug,\n" +
+	"so the last column says which model of the default check finds it without them.\n\n" + cli.ExitCodesHelp
 
 // newCheck returns the command `check`, which runs the model checker.
 func newCheck(l *lab) *cobra.Command {
@@ -96,7 +99,7 @@ func newCheck(l *lab) *cobra.Command {
 	f := cmd.Flags()
 	f.StringArrayVar(&flags.sets, "set", nil, "set a `parameter=value` of the model, or a path=value of the scenario")
 	f.StringVar(&flags.run, "run", "", "check the scenario's run, or the protocol's small model, with this `name`")
-	f.StringVar(&flags.mutant, "mutant", "", "plant the known bug with this `name`, and use bounds that reveal it; all: each in turn")
+	f.StringVar(&flags.mutant, "mutant", "", "plant the known bug with this `name`, and without --run use bounds that reveal it; all: each in turn")
 	f.BoolVar(&flags.Symmetry, "symmetry", false, "treat states that differ only by swapping equivalent parts as one (symmetry reduction)")
 	f.StringVar(&flags.por, "por", "", "use partial-order reduction with the `method` persistent, sleep or both; counterexamples may not be the shortest")
 	f.Lookup("por").NoOptDefVal = porBoth
@@ -138,7 +141,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	if !l.isModelName(name) {
 		scenario, err = l.loadCheckedScenario(name, &flags, options.Settings)
 	} else if model, err = l.findModel(name, flags.mutant); err == nil && flags.run != "" {
-		options.Settings, err = l.settingsOfSmallModel(name, flags.run, options.Settings)
+		model, err = l.selectSmallModel(name, &options)
 	}
 	if err != nil {
 		return err
@@ -147,7 +150,8 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	options.Search.Progress = func(p explore.Progress) { l.updateProgress(exploreProgress(p, time.Since(started))) }
 	if models := l.smallModels(name); model != nil && len(models) > 0 && !flags.describesOneSearch() {
 		return l.checkSmallModels(models, flags, func(i int) (*scenarios.CheckResult, error) {
-			started, options.Settings = time.Now(), protocols.ParseSettings(models[i].Bounds)
+			started = time.Now()
+			options.Settings, options.Situations = protocols.ParseSettings(models[i].Bounds), models[i].Situations
 			options.Search.Progress = func(p explore.Progress) {
 				l.updateProgress(i18n.New("command.progress.model", "Name", models[i].Name, "Index", i+1, "Total", len(models), "Progress", exploreProgress(p, time.Since(started))))
 			}

@@ -106,10 +106,10 @@ func (l *lab) smallModels(name string) []protocols.CheckModel {
 	return nil
 }
 
-// settingsOfSmallModel returns the settings of the protocol's small model that --run names, with
-// the values of --set, which are in overrides, laid over them.
-func (l *lab) settingsOfSmallModel(protocol, run string, overrides map[string]string) (map[string]string, error) {
-	models := l.smallModels(protocol)
+// selectSmallModel returns the model of a protocol, with options.Mutant planted. It gives options the situations
+// and the settings of the small model that options.Run names, with the values of --set laid over them.
+func (l *lab) selectSmallModel(protocol string, options *scenarios.CheckOptions) (*modeldef.Definition, error) {
+	models, run := l.smallModels(protocol), options.Run
 	if len(models) == 0 {
 		return nil, cli.UsageError("", "--run %s: %s is not a scenario, and has no small models to choose from", run, protocol)
 	}
@@ -119,8 +119,9 @@ func (l *lab) settingsOfSmallModel(protocol, run string, overrides map[string]st
 		return nil, cli.UsageError(hint.For(run, names), "--run %s: %s has no model with that name", run, protocol)
 	}
 	settings := protocols.ParseSettings(models[at].Bounds)
-	maps.Copy(settings, overrides)
-	return settings, nil
+	maps.Copy(settings, options.Settings)
+	options.Settings, options.Situations = settings, models[at].Situations
+	return l.ColdModel(protocol, options.Mutant)
 }
 
 // describesOneSearch reports whether a flag is set that makes sense only for a single model.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"quorumlab/checker/explore"
@@ -75,6 +76,8 @@ func (c *checkPrinter) print(report *checkReport) {
 	if c.result.Run != nil {
 		l.printHiddenCount(hidden, len(c.result.Verdicts))
 		l.printOutcome(c.result.Verdicts)
+	} else if len(report.MissedSituations) > 0 {
+		l.printConclusion(verdict.Unknown, i18n.New("command.check.missed-situations", "Names", i18n.List(cli.Map(report.MissedSituations, strconv.Quote)...)))
 	} else {
 		status := c.result.Status()
 		l.printConclusion(status, i18n.New("command.check.outcome."+string(status)))

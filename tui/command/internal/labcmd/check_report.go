@@ -46,6 +46,8 @@ type checkReport struct {
 	Branches   []explain.Branch           `json:"branches,omitempty"`
 	// Simulated names the properties that were checked by simulating the rest of the scenario.
 	Simulated []string `json:"checked_by_simulation,omitempty"`
+	// MissedSituations lists what the model exists for, but what never occurred.
+	MissedSituations []string `json:"missed_situations,omitempty"`
 	// OmittedFaults describes the faults of the scenario that the search did not inject.
 	OmittedFaults []i18n.Message `json:"omitted_faults,omitempty"`
 	// Unchecked lists the scenario's expectations that the model checker cannot check, with reasons.
@@ -76,6 +78,7 @@ func newCheckReport(result *scenarios.CheckResult, flags checkFlags) *checkRepor
 		Search: "breadth", Walk: flags.scheduler, Complete: r.IsComplete(), Seed: flags.Seed,
 		Properties: append([]scenarios.PropertyResult{}, result.Properties...),
 		Simulated:  result.Simulated, OmittedFaults: result.OmittedFaults, Unchecked: result.Unchecked,
+		MissedSituations: result.MissedSituations,
 	}
 	if r.Distinct > 0 { // Random walks store no states.
 		report.BytesPerState = float64(r.Bytes) / float64(r.Distinct)

@@ -160,7 +160,7 @@ func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags
 
 // printCheckedMutants prints a table of which deliberate bugs (mutants) the model checker found.
 func (l *lab) printCheckedMutants(mutants []*runner.MutantCheck) {
-	rows := [][]i18n.Message{tableHeader("mutant", "property", "steps", "states", "time", "control")}
+	rows := [][]i18n.Message{tableHeader("mutant", "property", "steps", "states", "time", "control", "default")}
 	for _, m := range mutants {
 		property, length := i18n.Plain(m.Violates), strconv.Itoa(m.Length)
 		if m.Bound != "" {
@@ -170,11 +170,22 @@ func (l *lab) printCheckedMutants(mutants []*runner.MutantCheck) {
 		}
 		rows = append(rows, []i18n.Message{
 			i18n.Plain(m.Mutant), property, i18n.Plain(length), i18n.Plain(cli.GroupDigits(m.Distinct)),
-			i18n.Plain(render.Duration(fromSeconds(m.Seconds))), describeControl(m.Control),
+			i18n.Plain(render.Duration(fromSeconds(m.Seconds))), describeControl(m.Control), describeDefaultModel(m),
 		})
 	}
 	l.printTable(rows)
 	l.printMutationOutcome(cli.Map(mutants, (*runner.MutantCheck).Verdict))
+}
+
+// describeDefaultModel says whether the protocol's default check finds a mutant without help.
+func describeDefaultModel(m *runner.MutantCheck) i18n.Message {
+	switch {
+	case m.IsFoundByDefault:
+		return i18n.Plain(m.DefaultModel)
+	case m.DefaultModel != "":
+		return i18n.New("command.mutants.default-misses", "Model", m.DefaultModel)
+	}
+	return i18n.New("command.mutants.beyond-default")
 }
 
 // describeControl describes the control experiment of a mutation test: the same model-checking

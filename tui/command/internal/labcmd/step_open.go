@@ -146,8 +146,8 @@ func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err
 	var entry *modeldef.Definition
 	if document := t.Parameters["scenario"]; document != "" {
 		entry, err = l.ParseScenarioModel(document, t.Parameters["run"], t.Mutant)
-	} else {
-		entry, err = l.findModel(t.Model, t.Mutant)
+	} else if entry, err = l.findModel(t.Model, t.Mutant); err == nil && t.Mutant != "" && t.Property != "" {
+		entry, err = l.ColdModel(t.Model, t.Mutant) // A counterexample has all its settings, and no other start.
 	}
 	if err == nil {
 		model, t.Parameters, err = entry.Build(t.Parameters)
