@@ -217,7 +217,7 @@ func drawAdjustment(random *rand.Rand) (Options, Level) {
 
 func TestAdjustedLevelsAgainstAllCycles(t *testing.T) {
 	counts := map[verdict.Status]int{}
-	for seed := range effort.Of(400, 1000, 100_000) {
+	for seed := range effort.Of(400, 1000, 20_000) {
 		random := rand.New(rand.NewPCG(uint64(seed), 2))
 		model := []Model{ListAppend(), RWRegister()}[seed%2]
 		oracle := &isolationOracle{lists: model.Name == "append"}

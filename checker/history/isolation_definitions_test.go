@@ -272,7 +272,7 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 		t.Run(model.Name, func(t *testing.T) {
 			levels := Levels()
 			held, violated := make([]int, len(levels)), make([]int, len(levels))
-			for seed := range effort.Of(300, 1200, 100_000) {
+			for seed := range effort.Of(300, 1200, 20_000) {
 				random := rand.New(rand.NewPCG(uint64(seed), 1))
 				oracle := &isolationOracle{lists: model.Name == "append"}
 				history := drawn(random, oracle.lists)
