@@ -120,9 +120,9 @@ func (l *Lab) check(ctx context.Context, definition *modeldef.Definition, run *s
 	if err := r.search(ctx, options); err != nil {
 		return nil, &SearchError{err}
 	}
-	// A resumed search has forgotten what occurred, and an incomplete one is undecided anyway.
+	// A checkpoint lacks these counts, so a resumed search must meet each situation again.
 	for i, count := range countSituations(model, options.Situations) {
-		if count == before[i] && options.Resume == nil && r.Search.IsComplete() && !r.Search.HasFailure() {
+		if count == before[i] && r.Search.IsComplete() && !r.Search.HasFailure() {
 			r.MissedSituations = append(r.MissedSituations, options.Situations[i])
 		}
 	}

@@ -103,6 +103,8 @@ func NewPlan(r *runner.Runner, scenario *spec.Scenario, s Selection) (*Plan, err
 		case s.Run != "" && s.Run != run.Name, !slices.Contains(playable, run.Protocol):
 		case s.Mode == sweep.Swarm && !run.HasSwarm():
 			lacksSwarm = true
+		case s.drawsFaults(&run) && len(run.Swarm.Patterns) > 0:
+			return nil, fmt.Errorf("the run %s has `swarm.patterns`, which only the simulator can play\n  hint: remove that key, or use sweep", run.Name)
 		default:
 			p.addRun(run)
 		}
@@ -131,6 +133,11 @@ func playableProtocols(known catalog.Catalog, mutant string) ([]string, error) {
 	return slices.DeleteFunc(known.ServableNames(), func(name string) bool { return m.Protocol != "" && name != m.Protocol }), nil
 }
 
+// drawsFaults reports whether run gets random faults in place of its own.
+func (s *Selection) drawsFaults(run *spec.Run) bool {
+	return s.Mode == sweep.Swarm || s.Mode == "" && run.HasSwarm() && !runner.HasFaults(run)
+}
+
 // addRun adds one of a scenario's runs to those that will be played on real processes. It first
 // applies the user's options (p.selection), which may change the run's duration and add random
 // faults.
@@ -139,7 +146,7 @@ func (p *Plan) addRun(run spec.Run) {
 	if s.Duration > 0 {
 		run = runner.WithDuration(run, s.Duration)
 	}
-	if s.Mode == sweep.Swarm || s.Mode == "" && run.HasSwarm() && !runner.HasFaults(&run) {
+	if s.drawsFaults(&run) {
 		original := run.Parameters
 		run = p.runner.SwarmInEpisodes(run, s.Seed)
 		for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {

@@ -39,6 +39,8 @@ type MutantCheck struct {
 	DefaultModel string `json:"default_model,omitempty"`
 	// IsFoundByDefault is true if that model has found it.
 	IsFoundByDefault bool `json:"found_by_default"`
+	// DefaultBound names the limit that ended the search of that model before it found the bug, or is "".
+	DefaultBound string `json:"default_bound,omitempty"`
 	// Control is the result of the same search without the bug.
 	Control *ControlCheck `json:"control,omitempty"`
 }
@@ -65,15 +67,12 @@ type ControlCheck struct {
 // violation. It returns Unknown if a limit ended the search before it found the bug, and Violated
 // otherwise, also if DefaultModel has missed it.
 func (c *MutantCheck) Verdict() verdict.Status {
+	isMissedByDefault := c.DefaultModel != "" && !c.IsFoundByDefault
 	switch {
-	case c.DefaultModel != "" && !c.IsFoundByDefault && c.Bound == "":
+	case len(c.Control.Violated) > 0, c.Violates == "" && c.Bound == "", isMissedByDefault && c.DefaultBound == "":
 		return verdict.Violated
-	case c.DefaultModel != "" && !c.IsFoundByDefault:
-		return verdict.Unknown
-	case c.Violates != "" && len(c.Control.Violated) == 0:
+	case c.Violates != "" && !isMissedByDefault:
 		return verdict.Holds
-	case c.Bound == "" || len(c.Control.Violated) > 0:
-		return verdict.Violated
 	}
 	return verdict.Unknown
 }
@@ -180,7 +179,7 @@ func (r *Runner) searchDefaultModel(ctx context.Context, m *protocols.Mutant, op
 		return cmp.Or(err, ctx.Err())
 	}
 	if e.IsFoundByDefault = result.HasFailure(); !e.IsFoundByDefault {
-		e.Bound = cmp.Or(e.Bound, string(result.Bound))
+		e.DefaultBound = string(result.Bound)
 	}
 	return ReplayFindings(model, result)
 }

@@ -20,18 +20,23 @@ import (
 type pattern struct {
 	name string
 	// kinds lists the kinds of fault that the run must allow. The pattern also uses others, if they are allowed.
-	kinds     []spec.FaultKind
-	votersMin int
+	kinds []spec.FaultKind
+	// needsOutage is true if the run must also allow one of outageKinds.
+	needsOutage bool
+	votersMin   int
 	// weight is how often the pattern is chosen, compared with the others.
 	weight int
 	// draw schedules the faults from the given time on, and returns when the next sequence may begin.
 	draw func(s *swarm, at time.Duration) time.Duration
 }
 
+// outageKinds lists the kinds of fault that take a node out.
+var outageKinds = []spec.FaultKind{spec.FaultPartition, spec.FaultCrash, spec.FaultPause}
+
 // patterns lists all patterns. Each needs a protocol with a leader.
 var patterns = []pattern{
-	{name: "disturbed-election", votersMin: 1, weight: 1, draw: (*swarm).drawDisturbedElection},
-	{name: "absence", votersMin: 1, weight: 1, draw: (*swarm).drawAbsence},
+	{name: "disturbed-election", needsOutage: true, votersMin: 1, weight: 1, draw: (*swarm).drawDisturbedElection},
+	{name: "absence", needsOutage: true, votersMin: 1, weight: 1, draw: (*swarm).drawAbsence},
 	{name: "unnoticed-transfer", kinds: []spec.FaultKind{spec.FaultHandover}, votersMin: 1, weight: 1, draw: (*swarm).drawUnnoticedTransfer},
 	{name: "interrupted-change", kinds: []spec.FaultKind{spec.FaultMembership}, votersMin: 1, weight: 1, draw: (*swarm).drawInterruptedChange},
 	{name: "membership-churn", kinds: []spec.FaultKind{spec.FaultMembership}, votersMin: 1, weight: 4, draw: (*swarm).drawMembershipChurn},
@@ -53,12 +58,15 @@ func patternNamed(name string) *pattern { return &patterns[slices.Index(PatternN
 // must be one of PatternNames.
 func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error {
 	p := patternNamed(name)
-	missing := slices.IndexFunc(p.kinds, func(kind spec.FaultKind) bool { return !slices.Contains(run.Swarm.Faults, kind) })
+	isAllowed := func(kind spec.FaultKind) bool { return slices.Contains(run.Swarm.Faults, kind) }
+	missing := slices.IndexFunc(p.kinds, func(kind spec.FaultKind) bool { return !isAllowed(kind) })
 	switch {
 	case !protocol.HasLeader():
 		return fmt.Errorf("the pattern %s needs a protocol with a leader", name)
 	case missing >= 0:
 		return fmt.Errorf("the pattern %s needs %s among the `faults`", name, p.kinds[missing])
+	case p.needsOutage && !slices.ContainsFunc(outageKinds, isAllowed):
+		return fmt.Errorf("the pattern %s needs partition, crash or pause among the `faults`", name)
 	case len(votersOf(run, protocol)) < p.votersMin:
 		return fmt.Errorf("the pattern %s needs at least %d voters", name, p.votersMin)
 	}

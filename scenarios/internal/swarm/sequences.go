@@ -80,7 +80,7 @@ func (s *swarm) drawUnnoticedTransfer(at time.Duration) time.Duration {
 	if s.oneIn(2) {
 		for id := range protocols.NodeID(s.servers()) {
 			link := spec.Cut{Shape: spec.ShapePairs, Pairs: []spec.TargetPair{{From: spec.Target{Node: id + 1}, To: currentLeader}}}
-			from := transfer - s.logUniform(100*time.Microsecond, election/16)
+			from := max(at, transfer-s.logUniform(100*time.Microsecond, election/16))
 			s.addInPeriod(spec.Entry{At: from, Action: spec.Hold{Links: link, For: s.between(election/8, election/3)}})
 		}
 	} else {

@@ -247,6 +247,9 @@ func (l *lab) showCheck(result *scenarios.CheckResult, flags checkFlags) error {
 	for _, timer := range result.UnknownTimers {
 		l.Hint("fires=%s: no timer with that name was set; %s", timer, hint.For(timer, result.Model.(*nodes.Model).TimerNames()))
 	}
+	if len(result.MissedSituations) > 0 && flags.resume != "" {
+		l.Hint("only what occurred after --continue counts; search in one go to be sure")
+	}
 	// Write the trace first: the reader of our output may exit, which ends this process.
 	written, err := l.writeCounterexample(result, flags.trace)
 	printer := &checkPrinter{lab: l, result: result, flags: flags}

@@ -45,7 +45,7 @@ func (f *checkFlags) validateArgs(cmd *cobra.Command, args []string) error {
 	others := cli.OneArg("a model")(cmd, args)
 	if f.mutant == allMutants {
 		others = cli.RejectTogether(cmd, "mutant all", ": every mutant has its own bounds",
-			"set", "symmetry", "por", "stop", "dfs", "audit", "max-depth", "trace", "walk", "coverage", "checkpoint", "continue")
+			"run", "set", "symmetry", "por", "stop", "dfs", "audit", "max-depth", "trace", "walk", "coverage", "checkpoint", "continue")
 	}
 	return cmp.Or(
 		cli.RequireFlag(cmd, "walk", "walks", "walk-steps", "walk-depth"), cli.RequireFlag(cmd, "checkpoint", "every"),

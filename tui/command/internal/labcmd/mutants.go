@@ -182,6 +182,8 @@ func describeDefaultModel(m *runner.MutantCheck) i18n.Message {
 	switch {
 	case m.IsFoundByDefault:
 		return i18n.Plain(m.DefaultModel)
+	case m.DefaultBound != "":
+		return i18n.New("command.mutants.nothing-yet", "Limit", describeLimit(m.DefaultBound))
 	case m.DefaultModel != "":
 		return i18n.New("command.mutants.default-misses", "Model", m.DefaultModel)
 	}

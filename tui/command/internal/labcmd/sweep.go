@@ -268,6 +268,9 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		}
 	}
 	invocation := scenarios.SweepInvocation{Flags: l.runFlags(), Arguments: arguments}
+	if flags.program.bin != "" && l.ChangedFlags("nemesis") == nil { // The default of `run` and `step` is another.
+		invocation.Flags = append(invocation.Flags, "--nemesis", string(spec.FaultPartition))
+	}
 	if l.JSON || flags.results != "" {
 		invocation.Build = buildID() // The executable may be replaced while the sweep runs.
 	}
