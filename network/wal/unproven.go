@@ -15,7 +15,7 @@ import (
 // client's imitation in place of the lost part, so they cannot always be believed. Such a frame is unproven.
 //
 // An unproven record is reported as damaged, and the protocol gets it from a peer. The log keeps it, so that
-// an operator can still accept it if no peer has it. Only the conversion judges the frames. It
+// an operator can still accept it if no peer has it. Only the conversion checks the frames. It
 // puts the number of the first unproven one into the label, as Store.firstKeyedSegment, and consent raises that.
 
 const (
