@@ -27,8 +27,8 @@ type Nonce uint64
 type NoteKind string
 
 // These are the kinds of event that the nodes of a replicated log report to the built-in invariant
-// checks. Term, Slot, Value and Text below are fields of the reported Note. Package notes has the
-// kinds for Paxos, atomic commit and coordination, and a protocol may define its own.
+// checks. Term, Slot, Value and Text below are fields of the reported Note. Paxos, atomic commit
+// and coordination have further kinds, and a protocol may define its own.
 const (
 	// Role reports that the node takes the role named in Text.
 	Role NoteKind = "role"

@@ -8,7 +8,6 @@ import (
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -54,7 +53,7 @@ type ac3Monitor struct{ baseMonitor }
 // onDecision reports a violation if a node commits a transaction on which some participant has
 // voted NO or has not voted.
 func (m *ac3Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew bool) {
-	if !isNew || d.outcome != notes.Commit || !m.beginCheck() {
+	if !isNew || d.outcome != protocols.Commit || !m.beginCheck() {
 		return
 	}
 	if !t.started {
@@ -67,7 +66,7 @@ func (m *ac3Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew 
 			m.violate(s, i18n.New("invariant.ac3.missing-vote",
 				"Node", s.nodeName(d.node), "Txn", transactionName(t), "Participant", s.nodeName(node)))
 			return
-		case b.vote == notes.VoteNo:
+		case b.vote == protocols.VoteNo:
 			m.violate(s, i18n.New("invariant.ac3.voted-no",
 				"Node", s.nodeName(d.node), "Txn", transactionName(t), "Participant", s.nodeName(node), "Step", i18n.Step(b.step)))
 			return
@@ -87,11 +86,11 @@ func (m *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, isNew 
 		return
 	}
 	for _, node := range t.participants {
-		if b := t.voteOf(node); b == nil || b.vote == notes.VoteNo {
+		if b := t.voteOf(node); b == nil || b.vote == protocols.VoteNo {
 			return
 		}
 	}
-	if m.beginCheck() && d.outcome == notes.Abort {
+	if m.beginCheck() && d.outcome == protocols.Abort {
 		m.violate(s, i18n.New("invariant.ac4.needless-abort",
 			"Node", s.nodeName(d.node), "Txn", transactionName(t), "Participants", s.describeNodes(t.participants)))
 	}
@@ -134,7 +133,7 @@ func (m *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
 		for i := range t.votes {
 			b := &t.votes[i]
 			switch {
-			case b.vote != notes.VoteYes:
+			case b.vote != protocols.VoteYes:
 			case b.decided:
 				f.Exercised++
 			case settled:

@@ -11,7 +11,6 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -54,25 +53,25 @@ func bootsParticipant(node protocols.NodeID) testStep {
 // decidesHeuristically returns a step in which a participant decides without the coordinator.
 func decidesHeuristically(node protocols.NodeID, number uint64, text string) testStep {
 	a := decides(node, number, text)
-	a.effects = slices.Insert(a.effects, 0, protocols.Effect(protocols.Note{Kind: notes.Heuristic, Slot: number, Text: text}))
+	a.effects = slices.Insert(a.effects, 0, protocols.Effect(protocols.Note{Kind: protocols.Heuristic, Slot: number, Text: text}))
 	return a
 }
 
 // reportsDamage returns a step in which a node reports that a heuristic decision was wrong.
 func reportsDamage(node protocols.NodeID, number uint64, text string) testStep {
-	return does(node, protocols.Note{Kind: notes.HeuristicDamage, Slot: number, Text: text})
+	return does(node, protocols.Note{Kind: protocols.HeuristicDamage, Slot: number, Text: text})
 }
 
 func startsTxn(node protocols.NodeID, number uint64, participants ...protocols.NodeID) testStep {
 	return does(node, protocols.Note{
-		Kind: notes.TxnStarted, Slot: number, Value: notes.TxnInfo{Client: 1, Request: 1, Participants: participants},
+		Kind: protocols.TxnStarted, Slot: number, Value: protocols.TxnInfo{Client: 1, Request: 1, Participants: participants},
 	})
 }
 
 // votes returns a step in which a participant votes, holding the given number of locks for a
 // transfer of the given amount.
 func votes(node protocols.NodeID, number uint64, vote string, locks int, amount int64) testStep {
-	a := does(node, protocols.Note{Kind: notes.Voted, Slot: number, Text: vote})
+	a := does(node, protocols.Note{Kind: protocols.Voted, Slot: number, Text: vote})
 	a.event = protocols.Persisted{}
 	return withParticipant(node, a, func(v *fakeParticipant) {
 		if locks > 0 {
@@ -86,7 +85,7 @@ func votes(node protocols.NodeID, number uint64, vote string, locks int, amount 
 func decides(node protocols.NodeID, number uint64, decision string) testStep {
 	a := announces(node, number, decision)
 	return withParticipant(node, a, func(v *fakeParticipant) {
-		if decision == notes.Commit {
+		if decision == protocols.Commit {
 			v.balance += v.pending[number]
 		}
 		delete(v.locks, number)
@@ -96,7 +95,7 @@ func decides(node protocols.NodeID, number uint64, decision string) testStep {
 
 // announces returns a step in which a coordinator decides without touching any locks or balances.
 func announces(node protocols.NodeID, number uint64, decision string) testStep {
-	a := does(node, protocols.Note{Kind: notes.Decided, Slot: number, Text: decision})
+	a := does(node, protocols.Note{Kind: protocols.Decided, Slot: number, Text: decision})
 	a.event = protocols.Received{}
 	return a
 }
@@ -126,8 +125,8 @@ type transferCommand struct{}
 func (transferCommand) PreservesBalance() bool { return true }
 
 const (
-	yes, no, reads    = notes.VoteYes, notes.VoteNo, notes.VoteReadOnly
-	commitText, abort = notes.Commit, notes.Abort
+	yes, no, reads    = protocols.VoteYes, protocols.VoteNo, protocols.VoteReadOnly
+	commitText, abort = protocols.Commit, protocols.Abort
 	tx1               = 1<<48 | 1
 )
 

@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 )
 
 // ballotLog records the proposals, promises, votes and configurations that Paxos nodes have
@@ -117,23 +116,23 @@ func (l *ballotLog) slot(number uint64) *slotState {
 func (l *ballotLog) record(s *Set, node protocols.NodeID, note *protocols.Note) {
 	proposal := ballotValue{note.Term, note.Value}
 	switch note.Kind {
-	case notes.Proposed:
+	case protocols.Proposed:
 		if d := l.slot(note.Slot); !slices.ContainsFunc(d.proposals, func(p ballotValue) bool { return p.ballot == note.Term }) {
 			d.proposals = append(d.proposals, proposal)
 		}
-	case notes.Accepted:
+	case protocols.Accepted:
 		d, acceptorID := l.slot(note.Slot), acceptor{node, l.diskLosses[node]}
 		if !slices.ContainsFunc(d.votes, func(v ballotVote) bool { return v.acceptor == acceptorID && v.ballot == note.Term }) {
 			d.votes = append(d.votes, ballotVote{proposal, acceptorID})
 		}
 		allSlots := acceptorSlot{acceptorID, 0}
 		l.highestBallot[allSlots] = max(l.highestBallot[allSlots], note.Term)
-	case notes.Promised:
+	case protocols.Promised:
 		l.promisesPerSlot = l.promisesPerSlot || note.Slot != 0
 		within := acceptorSlot{acceptor{node, l.diskLosses[node]}, note.Slot}
 		l.promises[promise{within.acceptor, note.Term, within.slot}] = true
 		l.highestBallot[within] = max(l.highestBallot[within], note.Term)
-	case notes.Chosen:
+	case protocols.Chosen:
 		l.maxChosenSlot = max(l.maxChosenSlot, note.Slot)
 		if d := l.slot(note.Slot); d.chosen == nil {
 			d.chosen = &chosenValue{proposal, node, s.step.Number}

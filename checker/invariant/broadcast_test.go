@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim/render"
 )
 
@@ -352,7 +351,7 @@ func TestDurabilityChecksOnlyLaterLeaders(t *testing.T) {
 		t.Errorf("a leader of a later term was not checked: %+v", f)
 	}
 	// A leader may get a value chosen and reply before it reports that it leads.
-	acts = []testStep{broadcasts(1, r), emitsNote(1, notes.Chosen, 5, 1, "x"), delivers(1, r), acknowledges(1, 1, command{"x"}), leads(2, 4)}
+	acts = []testStep{broadcasts(1, r), emitsNote(1, protocols.Chosen, 5, 1, "x"), delivers(1, r), acknowledges(1, 1, command{"x"}), leads(2, 4)}
 	if f := checkRun(t, acts)["durability"]; f.Status != verdict.Holds {
 		t.Errorf("a leader with a lower term than the reply was checked: %+v", f)
 	}

@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -53,7 +52,7 @@ type distributedTxn struct {
 // txnVote is one participant's vote on a distributed transaction.
 type txnVote struct {
 	node protocols.NodeID
-	// vote is notes.VoteYes, notes.VoteNo or notes.VoteReadOnly.
+	// vote is protocols.VoteYes, protocols.VoteNo or protocols.VoteReadOnly.
 	vote string
 	step uint64
 	// locks is the number of locks that the participant held for the transaction when it voted.
@@ -69,7 +68,7 @@ type txnVote struct {
 // simulator step.
 type txnDecision struct {
 	node protocols.NodeID
-	// outcome is notes.Commit or notes.Abort.
+	// outcome is protocols.Commit or protocols.Abort.
 	outcome string
 	step    uint64
 }
@@ -180,15 +179,15 @@ func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
 func (c *commitTracker) recordNote(s *Set, note *protocols.Note) {
 	c.stepIsRelevant = c.stepIsRelevant || note.Kind != protocols.Halted
 	switch note.Kind {
-	case notes.TxnStarted:
+	case protocols.TxnStarted:
 		t := c.transaction(note.Slot)
-		if u, ok := note.Value.(notes.TxnInfo); ok && !t.started {
+		if u, ok := note.Value.(protocols.TxnInfo); ok && !t.started {
 			t.started, t.participants, t.startTime = true, u.Participants, s.step.Time
 			t.votes, t.decisions = slices.Grow(t.votes, len(t.participants)), slices.Grow(t.decisions, len(t.participants))
 		}
-	case notes.Voted:
+	case protocols.Voted:
 		c.recordVote(s, c.transaction(note.Slot), note.Text)
-	case notes.Decided:
+	case protocols.Decided:
 		c.recordDecision(s, c.transaction(note.Slot), note.Text)
 	case protocols.Halted:
 		c.halted[s.step.Node] = true
@@ -242,7 +241,7 @@ func (s *Set) YesVotes() (votes []YesVote) {
 	}
 	for _, t := range s.commits.transactions {
 		for _, b := range t.votes {
-			if b.vote == notes.VoteYes {
+			if b.vote == protocols.VoteYes {
 				votes = append(votes, b.asYesVote(t))
 			}
 		}
@@ -271,18 +270,18 @@ func (s *Set) CommittedTxns() (numbers []uint64) {
 
 // isCommitted reports whether some node has decided to commit the transaction.
 func (t *distributedTxn) isCommitted() bool {
-	return slices.ContainsFunc(t.decisions, func(d txnDecision) bool { return d.outcome == notes.Commit })
+	return slices.ContainsFunc(t.decisions, func(d txnDecision) bool { return d.outcome == protocols.Commit })
 }
 
 // isInDoubt reports whether the participant has voted YES and has not yet decided.
-func (v *txnVote) isInDoubt() bool { return v.vote == notes.VoteYes && !v.decided }
+func (v *txnVote) isInDoubt() bool { return v.vote == protocols.VoteYes && !v.decided }
 
 // recordVote records a vote on a distributed transaction by the node whose step is being checked. A
 // node's first vote stands, except that a later vote replaces a NO.
 func (c *commitTracker) recordVote(s *Set, t *distributedTxn, vote string) {
 	node := s.step.Node
 	if b := t.voteOf(node); b != nil {
-		if b.vote != notes.VoteNo || vote == notes.VoteNo {
+		if b.vote != protocols.VoteNo || vote == protocols.VoteNo {
 			return // The node has voted before.
 		}
 		// The earlier NO was lost in a crash or never arrived, so it does not bind the node.

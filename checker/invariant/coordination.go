@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 )
 
 // lockHolder identifies the holder of a lock, and the step at which it acquired the lock. The
@@ -34,9 +33,9 @@ func (m *lockMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note
 	earlier, taken := m.holders[note.Text]
 	same := taken && earlier.node == own.node && earlier.session == own.session
 	switch {
-	case note.Kind == notes.LockReleased && same:
+	case note.Kind == protocols.LockReleased && same:
 		delete(m.holders, note.Text)
-	case note.Kind != notes.LockAcquired || !m.beginCheck():
+	case note.Kind != protocols.LockAcquired || !m.beginCheck():
 	case taken && !same:
 		m.violate(s, i18n.New("invariant.lock.two-holders", "Holder", s.describeHolder(own), "Lock", describeObject("lock", note.Text),
 			"Earlier", s.describeHolder(earlier), "Step", i18n.Step(earlier.step)))
@@ -99,7 +98,7 @@ type fencingMonitor struct {
 // onNote checks and records the fencing token when a node reports that it has acquired a lock, or
 // that a resource has accepted a token.
 func (m *fencingMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind == notes.LockAcquired && note.Term != 0 && m.beginCheck() {
+	if note.Kind == protocols.LockAcquired && note.Term != 0 && m.beginCheck() {
 		own, token := lockHolder{node, note.Slot, s.step.Number}, lockToken{note.Text, note.Term}
 		earlier, known := m.holders[token]
 		if !known {
@@ -109,7 +108,7 @@ func (m *fencingMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.N
 				"Token", note.Term, "Earlier", s.describeHolder(earlier), "Step", i18n.Step(earlier.step)))
 		}
 	}
-	if note.Kind != notes.TokenAccepted || !m.beginCheck() {
+	if note.Kind != protocols.TokenAccepted || !m.beginCheck() {
 		return
 	}
 	if before := m.highest[note.Text]; note.Term < before.token {
@@ -155,7 +154,7 @@ type jobMonitor struct {
 // onNote records a node's report that a scheduled run of a job is due or done. It reports a
 // violation if the same run is done twice.
 func (m *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.JobDue && note.Kind != notes.JobDone {
+	if note.Kind != protocols.JobDue && note.Kind != protocols.JobDone {
 		return
 	}
 	o := jobRunID{note.Text, note.Slot}
@@ -166,7 +165,7 @@ func (m *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note)
 		m.runs = append(m.runs, jobRun{jobRunID: o, firstNoteTime: s.step.Time})
 	}
 	job := &m.runs[at]
-	if note.Kind == notes.JobDue {
+	if note.Kind == protocols.JobDue {
 		job.due = true
 		return
 	}

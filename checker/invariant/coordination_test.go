@@ -8,28 +8,27 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
 func acquires(node protocols.NodeID, session, token uint64) testStep {
-	return does(node, protocols.Note{Kind: notes.LockAcquired, Slot: session, Term: token, Text: "l"})
+	return does(node, protocols.Note{Kind: protocols.LockAcquired, Slot: session, Term: token, Text: "l"})
 }
 
 func releases(node protocols.NodeID, session uint64) testStep {
-	return does(node, protocols.Note{Kind: notes.LockReleased, Slot: session, Text: "l"})
+	return does(node, protocols.Note{Kind: protocols.LockReleased, Slot: session, Text: "l"})
 }
 
 func acceptsToken(node protocols.NodeID, token uint64) testStep {
-	return does(node, protocols.Note{Kind: notes.TokenAccepted, Term: token, Text: "r"})
+	return does(node, protocols.Note{Kind: protocols.TokenAccepted, Term: token, Text: "r"})
 }
 
 func due(instant uint64) testStep {
-	return does(1, protocols.Note{Kind: notes.JobDue, Slot: instant, Text: "backup"})
+	return does(1, protocols.Note{Kind: protocols.JobDue, Slot: instant, Text: "backup"})
 }
 
 func performs(node protocols.NodeID, instant uint64) testStep {
-	return does(node, protocols.Note{Kind: notes.JobDone, Slot: instant, Text: "backup"})
+	return does(node, protocols.Note{Kind: protocols.JobDone, Slot: instant, Text: "backup"})
 }
 
 // withAllNodesUp returns a step before which all nodes are running and the time is set to now.

@@ -4,7 +4,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 )
 
 // durabilityMonitor checks "durability": once a write has been acknowledged to a client, every
@@ -143,7 +142,7 @@ func (m *durabilityMonitor) isWrite(s *Set, command protocols.Command) bool {
 // announcements is not enough, because a Paxos leader may reply to clients before it has finished
 // recovery and announced itself.
 func (m *durabilityMonitor) onBallotNote(_ *Set, _ protocols.NodeID, note *protocols.Note) {
-	if note.Kind == notes.Chosen {
+	if note.Kind == protocols.Chosen {
 		m.maxTerm = max(m.maxTerm, note.Term)
 	}
 }

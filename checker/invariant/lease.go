@@ -7,7 +7,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 )
 
 // leaseMonitor checks "lease": no two nodes hold a lease at the same real time. A node holds a
@@ -30,9 +29,9 @@ type leaseHolder struct {
 // onBallotNote records that a node has acquired, renewed or given up a lease.
 func (m *leaseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
-	case notes.LeaseExpired:
+	case protocols.LeaseExpired:
 		m.removeHolder(node)
-	case notes.LeaseAcquired:
+	case protocols.LeaseAcquired:
 		until, ok := note.Value.(int64)
 		if !ok || !m.beginCheck() {
 			return

@@ -7,7 +7,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 )
 
 // This file holds the invariants of Paxos in all its forms: single-decree Paxos, Multi-Paxos, and
@@ -31,9 +30,9 @@ type agreementMonitor struct{ baseMonitor }
 // It acts when a node reports a value as chosen, or casts the vote that completes a quorum.
 func (m *agreementMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
-	case notes.Chosen:
+	case protocols.Chosen:
 		m.checkChosen(s, chosenValue{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
-	case notes.Accepted:
+	case protocols.Accepted:
 		members := s.members(note.Slot)
 		voters := s.voters(note.Slot, note.Term, note.Value)
 		if !slices.Contains(members, node) || slices.Contains(voters, node) {
@@ -67,7 +66,7 @@ type validityMonitor struct{ baseMonitor }
 // onBallotNote reports a violation if a node announces as chosen a value that was never proposed,
 // or a request that its client never sent.
 func (m *validityMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Chosen || !m.beginCheck() {
+	if note.Kind != protocols.Chosen || !m.beginCheck() {
 		return
 	}
 	q := requestOf(note.Value)
@@ -90,7 +89,7 @@ type oneValueMonitor struct{ baseMonitor }
 // onBallotNote compares a proposal or vote with the earlier proposals and votes for the same slot
 // and ballot.
 func (m *oneValueMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Proposed && note.Kind != notes.Accepted || !m.beginCheck() {
+	if note.Kind != protocols.Proposed && note.Kind != protocols.Accepted || !m.beginCheck() {
 		return
 	}
 	d := s.ballots.slot(note.Slot)
@@ -117,7 +116,7 @@ type p2cMonitor struct{ baseMonitor }
 // onBallotNote checks condition P2c of "Paxos Made Simple" when a node reports a new proposal. The
 // proposed value must be allowed by the promises and earlier votes of the slot's acceptors.
 func (m *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Proposed || note.Term == 0 || !m.beginCheck() {
+	if note.Kind != protocols.Proposed || note.Term == 0 || !m.beginCheck() {
 		return
 	}
 	d := s.ballots.slot(note.Slot)
@@ -180,16 +179,16 @@ type promiseMonitor struct{ baseMonitor }
 // onBallotNote reports a violation if an acceptor promises or votes in a ballot below its highest
 // promise.
 func (m *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Promised && note.Kind != notes.Accepted || !m.beginCheck() {
+	if note.Kind != protocols.Promised && note.Kind != protocols.Accepted || !m.beginCheck() {
 		return
 	}
-	if _, isBoot := s.step.Event.(protocols.Recovered); isBoot && note.Kind == notes.Accepted {
+	if _, isBoot := s.step.Event.(protocols.Recovered); isBoot && note.Kind == protocols.Accepted {
 		return // The acceptor is reporting a vote that it read from its disk.
 	}
 	highest := s.ballots.minAllowedBallot(node, note.Slot)
 	switch {
 	case note.Term >= highest:
-	case note.Kind == notes.Promised:
+	case note.Kind == protocols.Promised:
 		m.violate(s, i18n.New("invariant.promise.promised-lower",
 			"Node", s.nodeName(node), "Ballot", display.Term(note.Term), "Promised", display.Term(highest)))
 	default:
@@ -206,7 +205,7 @@ type configurationMonitor struct{ baseMonitor }
 // onBallotNote checks a node's report that a value was chosen or that the membership has changed.
 func (m *configurationMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
-	case notes.Chosen:
+	case protocols.Chosen:
 		m.checkChosen(s, node, note)
 	case protocols.MembershipChanged:
 		m.checkMembershipChange(s, node, note)

@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -21,7 +20,7 @@ func emitsNote(node protocols.NodeID, kind protocols.NoteKind, ballot, slot uint
 func promises(ballot uint64, nodes ...protocols.NodeID) []testStep {
 	var acts []testStep
 	for _, node := range nodes {
-		acts = append(acts, emitsNote(node, notes.Promised, ballot, 0, nil))
+		acts = append(acts, emitsNote(node, protocols.Promised, ballot, 0, nil))
 	}
 	return acts
 }
@@ -29,17 +28,17 @@ func promises(ballot uint64, nodes ...protocols.NodeID) []testStep {
 func accepts(ballot, slot uint64, value any, nodes ...protocols.NodeID) []testStep {
 	var acts []testStep
 	for _, node := range nodes {
-		acts = append(acts, emitsNote(node, notes.Accepted, ballot, slot, value))
+		acts = append(acts, emitsNote(node, protocols.Accepted, ballot, slot, value))
 	}
 	return acts
 }
 
 func proposes(node protocols.NodeID, ballot, slot uint64, value any) []testStep {
-	return []testStep{emitsNote(node, notes.Proposed, ballot, slot, value)}
+	return []testStep{emitsNote(node, protocols.Proposed, ballot, slot, value)}
 }
 
 func chooses(node protocols.NodeID, ballot, slot uint64, value any) []testStep {
-	return []testStep{emitsNote(node, notes.Chosen, ballot, slot, value)}
+	return []testStep{emitsNote(node, protocols.Chosen, ballot, slot, value)}
 }
 
 func configures(node protocols.NodeID, decided, from uint64, members ...protocols.NodeID) []testStep {
@@ -49,11 +48,11 @@ func configures(node protocols.NodeID, decided, from uint64, members ...protocol
 // leases returns a step in which a node acquires the lease until its clock reads until
 // milliseconds. Step i of a run happens at i milliseconds.
 func leases(node protocols.NodeID, ballot uint64, until time.Duration) []testStep {
-	return []testStep{emitsNote(node, notes.LeaseAcquired, ballot, 0, int64(until*time.Millisecond))}
+	return []testStep{emitsNote(node, protocols.LeaseAcquired, ballot, 0, int64(until*time.Millisecond))}
 }
 
 func lapses(node protocols.NodeID) []testStep {
-	return []testStep{emitsNote(node, notes.LeaseExpired, 0, 0, nil)}
+	return []testStep{emitsNote(node, protocols.LeaseExpired, 0, 0, nil)}
 }
 
 func loses(node protocols.NodeID) []testStep {
@@ -228,7 +227,7 @@ func setsParameter(name, value string) []testStep {
 func promisesIn(ballot, slot uint64, nodes ...protocols.NodeID) []testStep {
 	var acts []testStep
 	for _, node := range nodes {
-		acts = append(acts, emitsNote(node, notes.Promised, ballot, slot, nil))
+		acts = append(acts, emitsNote(node, protocols.Promised, ballot, slot, nil))
 	}
 	return acts
 }
@@ -298,7 +297,7 @@ func TestLeaseSeesFaultsAndCrashes(t *testing.T) {
 	note := func(number uint64, node protocols.NodeID, until time.Duration) sim.Step {
 		return sim.Step{
 			Number: number, Time: time.Duration(number) * time.Second, Node: node, Event: protocols.TimerFired{},
-			Effects: protocols.Effects{protocols.Note{Kind: notes.LeaseAcquired, Term: number, Value: int64(until)}},
+			Effects: protocols.Effects{protocols.Note{Kind: protocols.LeaseAcquired, Term: number, Value: int64(until)}},
 		}
 	}
 	steps := []sim.Step{
@@ -419,7 +418,7 @@ func (s *synod) accept(n protocols.NodeID, ballot, slot uint64) {
 // chosen returns a slot with the value chosen in it.
 func (s *synod) chosen() (slot uint64, value any, ok bool) {
 	for _, a := range s.acts {
-		if n := a.effects[0].(protocols.Note); n.Kind == notes.Chosen {
+		if n := a.effects[0].(protocols.Note); n.Kind == protocols.Chosen {
 			return n.Slot, n.Value, true
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -223,12 +222,12 @@ func topicOf(kind protocols.NoteKind) (t topic, known bool) {
 		return topicDeliveries, true
 	case protocols.Leading:
 		return topicLeaders, true
-	case notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, protocols.VotesLost,
-		protocols.MembershipChanged, notes.LeaseAcquired, notes.LeaseExpired:
+	case protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, protocols.VotesLost,
+		protocols.MembershipChanged, protocols.LeaseAcquired, protocols.LeaseExpired:
 		return topicBallots, true
-	case notes.TxnStarted, notes.Voted, notes.Decided, protocols.Halted:
+	case protocols.TxnStarted, protocols.Voted, protocols.Decided, protocols.Halted:
 		return topicTransactions, true
-	case notes.LockAcquired, notes.LockReleased, notes.TokenAccepted, notes.JobDue, notes.JobDone:
+	case protocols.LockAcquired, protocols.LockReleased, protocols.TokenAccepted, protocols.JobDue, protocols.JobDone:
 		return topicCoordination, true
 	}
 	return 0, false

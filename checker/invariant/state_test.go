@@ -6,8 +6,8 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/invariant"
+	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/notes"
 )
 
 // stateOf returns the canonical encoding of a set's state.
@@ -32,13 +32,13 @@ func setAfter(t rapid.TB, acts []testStep) *invariant.Set {
 func TestStateIgnoresOrderOfIndependentSteps(t *testing.T) {
 	before := run([]testStep{boots(1), boots(2), boots(3)}, proposes(1, 0, 1, "x"), []testStep{broadcasts(1, a), startsTxn(1, tx1, 1, 2)})
 	one := []testStep{
-		leads(1, 1), leads(1, 2), delivers(1, a), restores(1, 0), emitsNote(1, notes.Promised, 2, 0, nil),
-		emitsNote(1, notes.Accepted, 0, 1, "x"), emitsNote(1, notes.Accepted, 1, 2, "y"), emitsNote(1, notes.Chosen, 0, 1, "x"),
+		leads(1, 1), leads(1, 2), delivers(1, a), restores(1, 0), emitsNote(1, protocols.Promised, 2, 0, nil),
+		emitsNote(1, protocols.Accepted, 0, 1, "x"), emitsNote(1, protocols.Accepted, 1, 2, "y"), emitsNote(1, protocols.Chosen, 0, 1, "x"),
 		votes(1, tx1, yes, 0, 0), decides(1, tx1, abort), acquires(1, 7, 1), acceptsToken(1, 3), performs(1, 1),
 	}
 	other := []testStep{
-		leads(2, 1), leads(2, 3), delivers(2, a), restores(2, 0), emitsNote(2, notes.Promised, 1, 0, nil),
-		emitsNote(2, notes.Accepted, 0, 1, "x"), emitsNote(2, notes.Accepted, 1, 2, "z"), emitsNote(2, notes.Chosen, 0, 1, "x"),
+		leads(2, 1), leads(2, 3), delivers(2, a), restores(2, 0), emitsNote(2, protocols.Promised, 1, 0, nil),
+		emitsNote(2, protocols.Accepted, 0, 1, "x"), emitsNote(2, protocols.Accepted, 1, 2, "z"), emitsNote(2, protocols.Chosen, 0, 1, "x"),
 		votes(2, tx1, no, 0, 0), decides(2, tx1, abort), acceptsToken(2, 3), performs(2, 2),
 	}
 	for i, first := range one {

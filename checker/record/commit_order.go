@@ -5,7 +5,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -58,19 +57,19 @@ func (o *commitOrder) observeNote(note *protocols.Note) {
 			client, request := delivered.Origin()
 			o.add(requestID{client, request}, -1)
 		}
-	case notes.TxnStarted:
-		if info, ok := note.Value.(notes.TxnInfo); ok {
+	case protocols.TxnStarted:
+		if info, ok := note.Value.(protocols.TxnInfo); ok {
 			o.undecided[note.Slot] = undecidedTxn{requestID{info.Client, info.Request}, -1}
 		}
-	case notes.Voted:
+	case protocols.Voted:
 		// A reader releases its locks when it votes, so a later transaction may commit first.
-		if t, ok := o.undecided[note.Slot]; ok && note.Text == notes.VoteReadOnly && t.place < 0 {
+		if t, ok := o.undecided[note.Slot]; ok && note.Text == protocols.VoteReadOnly && t.place < 0 {
 			o.undecided[note.Slot], o.ids = undecidedTxn{t.requestID, len(o.ids)}, append(o.ids, 0)
 		}
-	case notes.Decided:
+	case protocols.Decided:
 		if t, ok := o.undecided[note.Slot]; ok {
 			delete(o.undecided, note.Slot)
-			if note.Text == notes.Commit {
+			if note.Text == protocols.Commit {
 				o.add(t.requestID, t.place)
 			}
 		}

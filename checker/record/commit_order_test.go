@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -21,14 +20,14 @@ func TestCommitOrder(t *testing.T) {
 	}
 	o := newCommitOrder([]sim.Client{client}, len(client.Script))
 	for request := uint64(1); request <= 3; request++ {
-		o.observeNote(&protocols.Note{Kind: notes.TxnStarted, Slot: request, Value: notes.TxnInfo{Client: 1, Request: request}})
+		o.observeNote(&protocols.Note{Kind: protocols.TxnStarted, Slot: request, Value: protocols.TxnInfo{Client: 1, Request: request}})
 	}
 	for _, note := range []protocols.Note{
-		{Kind: notes.Voted, Slot: 3, Text: notes.VoteReadOnly},
-		{Kind: notes.Voted, Slot: 1, Text: notes.VoteReadOnly},
-		{Kind: notes.Decided, Slot: 2, Text: notes.Commit},
-		{Kind: notes.Decided, Slot: 1, Text: notes.Commit}, // Its place is that of its vote.
-		{Kind: notes.Decided, Slot: 3, Text: notes.Abort},
+		{Kind: protocols.Voted, Slot: 3, Text: protocols.VoteReadOnly},
+		{Kind: protocols.Voted, Slot: 1, Text: protocols.VoteReadOnly},
+		{Kind: protocols.Decided, Slot: 2, Text: protocols.Commit},
+		{Kind: protocols.Decided, Slot: 1, Text: protocols.Commit}, // Its place is that of its vote.
+		{Kind: protocols.Decided, Slot: 3, Text: protocols.Abort},
 		{Kind: protocols.Delivered, Value: protocols.Requested{Client: 1, Request: 4}},
 		{Kind: protocols.Delivered, Value: protocols.Requested{Client: 1, Request: 4}},
 		{Kind: protocols.Delivered, Value: protocols.Requested{Client: 9, Request: 1}},

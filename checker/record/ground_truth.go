@@ -8,7 +8,6 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -92,8 +91,8 @@ func (t *truthRecorder) observe(w *sim.World, step *sim.Step) {
 			}
 		case protocols.Note:
 			mayHaveChanged = true
-			if e.Kind == notes.Decided || e.Kind == notes.Heuristic {
-				t.truth.Decisions = append(t.truth.Decisions, measure.Decision{Transaction: e.Slot, Commit: e.Text == notes.Commit})
+			if e.Kind == protocols.Decided || e.Kind == protocols.Heuristic {
+				t.truth.Decisions = append(t.truth.Decisions, measure.Decision{Transaction: e.Slot, Commit: e.Text == protocols.Commit})
 			}
 		}
 	}

@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -90,18 +89,18 @@ func newInDoubtMeter() inDoubtMeter {
 func (m *inDoubtMeter) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	b := branch{step.Node, note.Slot}
 	switch note.Kind {
-	case notes.Voted:
-		if _, isOpen := m.open[b]; !isOpen && note.Text == notes.VoteYes {
+	case protocols.Voted:
+		if _, isOpen := m.open[b]; !isOpen && note.Text == protocols.VoteYes {
 			m.open[b] = yesVote{step.Time, countLocks(w, b)}
 			m.branches++
 		}
-	case notes.Decided:
+	case protocols.Decided:
 		// A coordinator that is also a participant stays in doubt until it has released its locks.
 		if vote, isOpen := m.open[b]; isOpen && countLocks(w, b) == 0 {
 			m.addInterval(vote, step.Time)
 			delete(m.open, b)
 		}
-	case notes.Blocked:
+	case protocols.Blocked:
 		if blocked, ok := note.Value.(protocols.ClientRequest); ok {
 			client, request := blocked.Origin()
 			m.bystanders[requestID{client, request}] = true

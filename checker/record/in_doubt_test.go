@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -31,9 +30,9 @@ func TestInDoubt(t *testing.T) {
 		w.Nodes[node-1].Node.(*fakeParticipant).locks = locks
 		d.observeNote(w, &sim.Step{Node: node, Time: at * time.Second}, &note)
 	}
-	voted := protocols.Note{Kind: notes.Voted, Text: notes.VoteYes, Slot: 7}
-	decided := protocols.Note{Kind: notes.Decided, Text: notes.Commit, Slot: 7}
-	blocked := protocols.Note{Kind: notes.Blocked, Slot: 7, Value: notes.BlockedRequest{Client: 1, Request: 2}}
+	voted := protocols.Note{Kind: protocols.Voted, Text: protocols.VoteYes, Slot: 7}
+	decided := protocols.Note{Kind: protocols.Decided, Text: protocols.Commit, Slot: 7}
+	blocked := protocols.Note{Kind: protocols.Blocked, Slot: 7, Value: protocols.BlockedRequest{Client: 1, Request: 2}}
 	if d.measure("main", 0) != nil {
 		t.Error("nothing was in doubt")
 	}
@@ -41,7 +40,7 @@ func TestInDoubt(t *testing.T) {
 	emit(1, 2, 1, voted)
 	emit(2, 1, 2, voted)   // it repeats itself
 	emit(3, 1, 2, decided) // as coordinator
-	emit(4, 3, 2, protocols.Note{Kind: notes.Voted, Text: notes.VoteNo, Slot: 7})
+	emit(4, 3, 2, protocols.Note{Kind: protocols.Voted, Text: protocols.VoteNo, Slot: 7})
 	emit(4, 2, 1, blocked)
 	emit(4, 2, 1, blocked)
 	emit(5, 1, 0, decided)

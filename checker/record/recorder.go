@@ -12,7 +12,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -279,8 +278,8 @@ type lockTracker struct {
 // observeNote updates the list of lock holders when a node reports that it has acquired or released
 // the distributed lock.
 func (t *lockTracker) observeNote(step *sim.Step, note *protocols.Note) {
-	if note.Kind == notes.LockAcquired || note.Kind == notes.LockReleased {
-		t.set(step.Time, step.Node, note.Kind == notes.LockAcquired)
+	if note.Kind == protocols.LockAcquired || note.Kind == protocols.LockReleased {
+		t.set(step.Time, step.Node, note.Kind == protocols.LockAcquired)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -102,9 +101,9 @@ func (c *stabilityChecker) observeNote(view invariant.View, step *sim.Step, note
 	case note.Kind == protocols.TransferringLeadership, note.Kind == protocols.MembershipChanged && note.Term != 0:
 		c.until = min(c.until, step.Time)
 	case c.leader == 0 || !c.shouldCheck(step):
-	case note.Kind == notes.Suspended:
+	case note.Kind == protocols.Suspended:
 		c.recordViolation(step, i18n.New("check.stability.disconnected", "Node", view.Setup().Name(step.Node), "At", step.Time))
-	case note.Kind == notes.ExpiryLearned:
+	case note.Kind == protocols.ExpiryLearned:
 		c.recordViolation(step, i18n.New("check.stability.session-lost", "Node", view.Setup().Name(step.Node), "At", step.Time))
 	}
 }

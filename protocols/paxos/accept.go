@@ -8,7 +8,6 @@ import (
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 // Phase 2 must let a value be chosen only if a quorum of the slot's configuration has it on disk in
@@ -119,7 +118,7 @@ func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *prot
 	for i, value := range values {
 		slot := first + uint64(i)
 		out.Note(protocols.Note{
-			Kind: notes.Proposed, Term: uint64(proposer.Ballot), Slot: slot, Value: value, Text: proposer.proposalReason(value),
+			Kind: protocols.Proposed, Term: uint64(proposer.Ballot), Slot: slot, Value: value, Text: proposer.proposalReason(value),
 		})
 		out.Note(protocols.Note{Kind: protocols.Broadcast, Slot: slot, Value: value})
 		n.appendVote(slot, proposer.Ballot, value)
@@ -213,13 +212,13 @@ func (n *Node) sendWhenDurable(to int, message protocols.Message, values []proto
 func (n *Node) noteDurable(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	switch m := message.(type) {
 	case PromisePart:
-		out.Note(protocols.Note{Kind: notes.Promised, Term: uint64(m.Ballot)})
+		out.Note(protocols.Note{Kind: protocols.Promised, Term: uint64(m.Ballot)})
 	case Promise:
-		out.Note(protocols.Note{Kind: notes.Promised, Term: uint64(m.Ballot)})
+		out.Note(protocols.Note{Kind: protocols.Promised, Term: uint64(m.Ballot)})
 	case Accepted:
 		for i, value := range values {
 			out.Note(protocols.Note{
-				Kind: notes.Accepted, Term: uint64(m.Ballot), Slot: m.First + uint64(i), Value: value,
+				Kind: protocols.Accepted, Term: uint64(m.Ballot), Slot: m.First + uint64(i), Value: value,
 			})
 		}
 	}
@@ -290,7 +289,7 @@ func (m Accepted) handle(n *Node, now time.Duration, from int, out *protocols.Ef
 		if bits.OnesCount64(open.Votes&c.Voters) >= n.phase2Quorum(c) {
 			open.Chosen = true
 			out.Note(protocols.Note{
-				Kind: notes.Chosen, Term: uint64(proposer.Ballot), Slot: slot, Value: n.Log.entryAt(slot).Value,
+				Kind: protocols.Chosen, Term: uint64(proposer.Ballot), Slot: slot, Value: n.Log.entryAt(slot).Value,
 			})
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 )
 
 // An election must end; it decides nothing: safety rests on ballots alone. Three things
@@ -63,7 +62,7 @@ func (n *Node) stepDown(reason string, out *protocols.Effects) {
 	if proposer.Stage >= Recovering {
 		out.Note(protocols.Note{Kind: protocols.Role, Text: "following"})
 		if proposer.LeaseExpiry != 0 { // The lease is given up before it expires.
-			out.Note(protocols.Note{Kind: notes.LeaseExpired, Term: uint64(proposer.Ballot)})
+			out.Note(protocols.Note{Kind: protocols.LeaseExpired, Term: uint64(proposer.Ballot)})
 		}
 	}
 	if n.Leader == n.Self {

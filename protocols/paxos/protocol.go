@@ -11,7 +11,6 @@ import (
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/steprule"
 )
 
@@ -113,10 +112,10 @@ func checkModels() []protocols.CheckModel {
 // learns that a value was chosen in a higher ballot.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
-		protocols.Milestones(notes.Promised), protocols.Role.Milestones("leading", "following"), notes.Proposed.Milestones(textReproposed, textNoop),
-		protocols.Milestones(protocols.Leading, notes.Accepted, notes.Chosen, protocols.Delivered),
+		protocols.Milestones(protocols.Promised), protocols.Role.Milestones("leading", "following"), protocols.Proposed.Milestones(textReproposed, textNoop),
+		protocols.Milestones(protocols.Leading, protocols.Accepted, protocols.Chosen, protocols.Delivered),
 		protocols.Synchronized.Milestones(textFromLog, textFromSnapshot),
-		protocols.Milestones(protocols.Restored, protocols.VotesLost, protocols.MembershipChanged, notes.LeaseAcquired, notes.LeaseExpired),
+		protocols.Milestones(protocols.Restored, protocols.VotesLost, protocols.MembershipChanged, protocols.LeaseAcquired, protocols.LeaseExpired),
 		Deposed.Milestones("heard another leader", "was rejected", "promised a higher ballot", "no quorum answered in time",
 			"no contact with a quorum", "is no longer a member"),
 	)

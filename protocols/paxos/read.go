@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/queue"
-	"quorumlab/protocols/notes"
 )
 
 // A read must see every write that was acknowledged before the read began. The leader records its
@@ -410,6 +409,6 @@ func (n *Node) renewLease(out *protocols.Effects) {
 	}
 	if until := n.quorumLeaseExpiry(); until > proposer.LeaseExpiry {
 		proposer.LeaseExpiry = until
-		out.Note(protocols.Note{Kind: notes.LeaseAcquired, Term: uint64(proposer.Ballot), Value: int64(until)})
+		out.Note(protocols.Note{Kind: protocols.LeaseAcquired, Term: uint64(proposer.Ballot), Value: int64(until)})
 	}
 }

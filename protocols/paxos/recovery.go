@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 )
 
 // Recovery must load every promise and vote that the disk kept, and must know what the node
@@ -148,7 +147,7 @@ func (n *Node) noteVotes(out *protocols.Effects) {
 	for i, e := range n.Log.Entries {
 		if e.Ballot != 0 {
 			out.Note(protocols.Note{
-				Kind: notes.Accepted, Term: uint64(e.Ballot), Slot: n.Log.First + uint64(i), Value: e.Value,
+				Kind: protocols.Accepted, Term: uint64(e.Ballot), Slot: n.Log.First + uint64(i), Value: e.Value,
 			})
 		}
 	}

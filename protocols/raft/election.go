@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 )
 
 // An election (section 3.4) must yield at most one leader per term, and only one that has
@@ -20,7 +19,7 @@ import (
 func (n *Node) becomeRole(role Role, out *protocols.Effects) {
 	if n.Role == Leader {
 		if n.Leadership.Lease != 0 {
-			out.Note(protocols.Note{Kind: notes.LeaseExpired, Term: n.Meta.Term})
+			out.Note(protocols.Note{Kind: protocols.LeaseExpired, Term: n.Meta.Term})
 		}
 		out.CancelTimer(heartbeatTimer)
 		n.resetElectionTimer(out)

@@ -8,7 +8,6 @@ import (
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/steprule"
 )
 
@@ -58,7 +57,7 @@ func Protocol() protocols.Protocol {
 			Milestones: slices.Concat(
 				protocols.Role.Milestones(Follower.String(), PreCandidate.String(), Candidate.String(), Leader.String()),
 				protocols.Milestones(Elected, Appended, Committed, protocols.Leading, protocols.Broadcast, protocols.Delivered),
-				protocols.Milestones(protocols.Restored, protocols.MembershipChanged, protocols.VotesLost, notes.LeaseAcquired, notes.LeaseExpired),
+				protocols.Milestones(protocols.Restored, protocols.MembershipChanged, protocols.VotesLost, protocols.LeaseAcquired, protocols.LeaseExpired),
 				protocols.Synchronized.Milestones(syncedBySnapshot, syncedByRepair), SteppedDown.Milestones(reasonNoQuorum, reasonTransfer),
 			),
 			OtherNotes: []protocols.NoteKind{protocols.Halted, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},

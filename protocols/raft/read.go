@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/queue"
-	"quorumlab/protocols/notes"
 )
 
 // A read must see every write that was acknowledged before it began (section 6.4). Any node
@@ -110,7 +109,7 @@ func (n *Node) confirmReads(out *protocols.Effects) {
 	l, own := &n.Leadership, n.progressOf(n.Self.Node)
 	if lease := quorumValue(n, l.Lease, func(p *Progress) time.Duration { return p.Lease }); lease > l.Lease {
 		l.Lease = lease
-		out.Note(protocols.Note{Kind: notes.LeaseAcquired, Term: n.Meta.Term, Value: int64(lease)})
+		out.Note(protocols.Note{Kind: protocols.LeaseAcquired, Term: n.Meta.Term, Value: int64(lease)})
 	}
 	for len(l.Reads) > 0 {
 		switch read := l.Reads[0]; {

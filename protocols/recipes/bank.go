@@ -12,7 +12,6 @@ import (
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 // Bank is a node that stores some accounts on its own disk, and takes part in no distributed
@@ -288,14 +287,14 @@ func (b *Bank) onPersisted(out *protocols.Effects) {
 // commit: a yes vote if the amount is reserved, a commit if it is applied, and an abort if it is
 // cancelled.
 func notePosting(p Posting, out *protocols.Effects) {
-	n := protocols.Note{Kind: notes.Decided, Slot: uint64(p.Transfer), Text: notes.Commit, Value: p}
+	n := protocols.Note{Kind: protocols.Decided, Slot: uint64(p.Transfer), Text: protocols.Commit, Value: p}
 	switch p.State {
 	case Reserved:
-		n.Kind, n.Text = notes.Voted, notes.VoteYes
+		n.Kind, n.Text = protocols.Voted, protocols.VoteYes
 	case Delivered:
 		return
 	case Cancelled:
-		n.Text = notes.Abort
+		n.Text = protocols.Abort
 	}
 	out.Note(n)
 }
@@ -396,7 +395,7 @@ func bankRecipe() Recipe {
 			"recipes.SettlementWatcher": (*SettlementWatcher)(nil),
 		},
 		Invariants: append(protocols.StandardInvariants("ac1", "conservation"), transferInvariants()...),
-		Notes:      []protocols.NoteKind{notes.Voted, notes.Decided},
+		Notes:      []protocols.NoteKind{protocols.Voted, protocols.Decided},
 		New: func(p *Environment) protocols.Node {
 			banks, balances := p.accounts()
 			maps.DeleteFunc(balances, func(account string, _ int64) bool { return banks[account] != p.Self })

@@ -11,7 +11,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -178,7 +177,7 @@ type ConfigClient struct {
 	// ChangesLeft is the number of versions that a publisher has yet to create.
 	ChangesLeft uint64
 	// NoteKind selects the client's role, and is the kind of event that it reports to the checkers.
-	// It is notes.ConfigPublished for a publisher and notes.ConfigLearned for a subscriber. It is
+	// It is protocols.ConfigPublished for a publisher and protocols.ConfigLearned for a subscriber. It is
 	// "" for the client that a ConfigCache uses to refresh its copy.
 	NoteKind protocols.NoteKind
 	// MaxStaleness is the promised delay, in milliseconds, within which a subscriber learns of a
@@ -199,11 +198,11 @@ func (c *ConfigClient) Step(now time.Duration, event protocols.Event, out *proto
 	if hasVersion {
 		c.Version, c.ChangesLeft = version, max(c.ChangesLeft, 1)-1
 	}
-	if c.NoteKind != "" && (hasVersion || boots && c.NoteKind == notes.ConfigLearned) {
+	if c.NoteKind != "" && (hasVersion || boots && c.NoteKind == protocols.ConfigLearned) {
 		out.Note(protocols.Note{Kind: c.NoteKind, Slot: c.Version, Term: c.MaxStaleness})
 	}
 	fired, _ := event.(protocols.TimerFired)
-	looks, publishes := fired.Timer == timerPoll, c.NoteKind == notes.ConfigPublished
+	looks, publishes := fired.Timer == timerPoll, c.NoteKind == protocols.ConfigPublished
 	if !looks && !boots || publishes && c.ChangesLeft == 0 {
 		return
 	}
@@ -304,16 +303,16 @@ func configRecipes() (dump, publisher, subscriber Recipe) {
 	}
 	publisher = Recipe{
 		Name: "publisher", Summary: "changes the configuration a few times", Parameters: []protocols.Parameter{every, changes, versions}, Types: types,
-		Notes: []protocols.NoteKind{notes.ConfigPublished},
+		Notes: []protocols.NoteKind{protocols.ConfigPublished},
 		New: func(p *Environment) protocols.Node {
-			return &ConfigClient{Source: p.newConfigSource(), Interval: p.Ticks("publish", 1), ChangesLeft: p.Number("changes", 1), NoteKind: notes.ConfigPublished}
+			return &ConfigClient{Source: p.newConfigSource(), Interval: p.Ticks("publish", 1), ChangesLeft: p.Number("changes", 1), NoteKind: protocols.ConfigPublished}
 		},
 	}
 	subscriber = Recipe{
 		Name: "subscriber", Summary: "uses the configuration, and follows its changes", Parameters: []protocols.Parameter{poll, versions}, Types: types,
-		SummaryFields: []string{"version=Version"}, Notes: []protocols.NoteKind{notes.ConfigLearned}, Invariants: subscriberInvariants(),
+		SummaryFields: []string{"version=Version"}, Notes: []protocols.NoteKind{protocols.ConfigLearned}, Invariants: subscriberInvariants(),
 		New: func(p *Environment) protocols.Node {
-			f := &ConfigClient{Source: p.newConfigSource(), Interval: p.Ticks("poll", 1), NoteKind: notes.ConfigLearned}
+			f := &ConfigClient{Source: p.newConfigSource(), Interval: p.Ticks("poll", 1), NoteKind: protocols.ConfigLearned}
 			if key, polls := f.Source.(*KeySource); polls && len(p.Applications["dump"]) > 0 {
 				key.Client.Servers = p.Applications["dump"]
 				if hold := p.Ticks("long_poll", 0); hold != 0 {
@@ -339,7 +338,7 @@ const (
 // configuration: it never goes back to an older one, misses none, and never lags too far behind.
 // Few designs satisfy all of them.
 func subscriberInvariants() []protocols.Invariant {
-	notes := []protocols.NoteKind{notes.ConfigPublished, notes.ConfigLearned}
+	notes := []protocols.NoteKind{protocols.ConfigPublished, protocols.ConfigLearned}
 	wanted := func(name, sentence, source string) protocols.Invariant {
 		return protocols.Invariant{Name: name, Statement: sentence, Source: source, Notes: notes, NewWatcher: func() protocols.Watcher { return &VersionWatcher{Invariant: name} }, Timed: name == versionsFresh}
 	}
@@ -356,7 +355,7 @@ func subscriberInvariants() []protocols.Invariant {
 func latestVersionInvariant() protocols.Invariant {
 	return protocols.Invariant{
 		Name: "versions-latest", Statement: "Once all faults are repaired, each subscriber learns the latest version of the configuration.",
-		Source: "the need for a configuration centre", Notes: []protocols.NoteKind{notes.ConfigPublished, notes.ConfigLearned}, NewWatcher: func() protocols.Watcher { return &LatestVersionWatcher{} },
+		Source: "the need for a configuration centre", Notes: []protocols.NoteKind{protocols.ConfigPublished, protocols.ConfigLearned}, NewWatcher: func() protocols.Watcher { return &LatestVersionWatcher{} },
 	}
 }
 
@@ -377,7 +376,7 @@ type VersionWatcher struct {
 // the one that this subscriber had before. exercised is true if there was something to check.
 // violation is empty unless the check failed.
 func (v *VersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	if note.Kind == notes.ConfigPublished {
+	if note.Kind == protocols.ConfigPublished {
 		if v.Invariant == versionsFresh {
 			put(&v.PublishedAt, note.Slot, note.Time)
 		}
@@ -419,7 +418,7 @@ type LatestVersionWatcher struct {
 // subscriber has learned a version. It never returns a violation. Subscribers that lag behind are
 // reported by the method Pending instead.
 func (l *LatestVersionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	if note.Kind == notes.ConfigPublished {
+	if note.Kind == protocols.ConfigPublished {
 		if note.Slot > l.Version {
 			l.Version, l.Since = note.Slot, note.Time
 		}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -57,11 +56,11 @@ func (d *ServiceDiscovery) Step(now time.Duration, event protocols.Event, out *p
 			switch d.Xid, d.UpToDate, d.RootExists = 0, d.RootExists, true; {
 			case d.UpToDate && !isProxy:
 				if t.Result.Code == tree.OK { // Otherwise the znode already existed.
-					out.Note(protocols.Note{Kind: notes.ConfigPublished, Slot: uint64(t.Zxid)})
+					out.Note(protocols.Note{Kind: protocols.ConfigPublished, Slot: uint64(t.Zxid)})
 				}
 			case d.UpToDate:
 				instances := parseInstances(t.Result.Children)
-				out.Note(protocols.Note{Kind: notes.ConfigLearned, Slot: uint64(t.Zxid)})
+				out.Note(protocols.Note{Kind: protocols.ConfigLearned, Slot: uint64(t.Zxid)})
 				out.Note(protocols.Note{Kind: Discovered, Slot: uint64(len(instances)), Text: fmt.Sprint(len(instances))})
 				if len(instances) > 0 || !d.KeepLastList {
 					proxy.Backends = instances

@@ -18,7 +18,7 @@
 //
 // # Notes
 //
-// Applications report what they do with the kinds of note in package notes, such as LockAcquired,
+// Applications report what they do with standard kinds of note, such as protocols.LockAcquired,
 // so the same invariants check them on any service.
 //
 // # Invariants

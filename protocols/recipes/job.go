@@ -11,7 +11,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 // A job must run once at each instant of a schedule. Cron runs it on one machine, which nothing
@@ -467,7 +466,7 @@ func (t *JobTarget) Step(now time.Duration, event protocols.Event, out *protocol
 		if due := next - time.Duration(t.Interval); due > t.Instant {
 			t.Instant = due
 			for shard := range t.Shards {
-				out.Note(protocols.Note{Kind: notes.JobDue, Text: shardName(shard), Slot: uint64(due.Milliseconds())})
+				out.Note(protocols.Note{Kind: protocols.JobDue, Text: shardName(shard), Slot: uint64(due.Milliseconds())})
 			}
 		}
 		next = t.Interval.Next(max(now, t.Instant)) - now
@@ -482,7 +481,7 @@ func (t *JobTarget) Step(now time.Duration, event protocols.Event, out *protocol
 		if !tried && t.FailEvery != 0 && uint64(do.Instant/time.Duration(t.Interval))%t.FailEvery == 0 {
 			failure = "the job failed"
 		} else if !t.Idempotent || !done {
-			out.Note(protocols.Note{Kind: notes.JobDone, Text: shardName(do.Shard), Slot: uint64(do.Instant.Milliseconds())})
+			out.Note(protocols.Note{Kind: protocols.JobDone, Text: shardName(do.Shard), Slot: uint64(do.Instant.Milliseconds())})
 		}
 		put(&t.Attempts, do, failure == "")
 		out.Send(e.From, RunResult{do, failure})
@@ -542,7 +541,7 @@ func jobTargetRecipe() Recipe {
 	return Recipe{
 		Name: "outside", Summary: "is the external system on which jobs take effect", Parameters: parameters,
 		SummaryFields: []string{"last due=Instant"},
-		Types:         protocols.Types{"recipes.JobTarget": (*JobTarget)(nil)}, Notes: []protocols.NoteKind{notes.JobDue, notes.JobDone},
+		Types:         protocols.Types{"recipes.JobTarget": (*JobTarget)(nil)}, Notes: []protocols.NoteKind{protocols.JobDue, protocols.JobDone},
 		New: func(p *Environment) protocols.Node {
 			return &JobTarget{Interval: FixedInterval(p.Ticks("every", 1)), Shards: int(p.Between("shards", 1, 100)), Idempotent: p.Parameters["once"] == "on", FailEvery: p.Number("fails", 0)}
 		},

@@ -10,7 +10,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -88,12 +87,12 @@ func (c *LockClient) Step(now time.Duration, event protocols.Event, out *protoco
 		return
 	}
 	if c.HasLock {
-		out.Note(protocols.Note{Kind: notes.LockReleased, Text: lockName})
+		out.Note(protocols.Note{Kind: protocols.LockReleased, Text: lockName})
 		out.CancelTimer(timerWork)
 		out.SetTimer(timerHold, c.RestTime, c.RestTime)
 	}
 	if c.HasLock, c.Token = holds, token; holds {
-		out.Note(protocols.Note{Kind: notes.LockAcquired, Text: lockName, Term: token})
+		out.Note(protocols.Note{Kind: protocols.LockAcquired, Text: lockName, Term: token})
 		if c.HoldTime != 0 {
 			out.SetTimer(timerHold, c.HoldTime, c.HoldTime)
 		}
@@ -452,7 +451,7 @@ func lockRecipe() Recipe {
 			"recipes.Mutex":      (*Mutex)(nil),
 			"recipes.Write":      Write{},
 		},
-		Invariants: protocols.StandardInvariants("lock", "fencing"), Notes: []protocols.NoteKind{notes.LockAcquired, notes.LockReleased},
+		Invariants: protocols.StandardInvariants("lock", "fencing"), Notes: []protocols.NoteKind{protocols.LockAcquired, protocols.LockReleased},
 		New: func(p *Environment) protocols.Node {
 			return &LockClient{Lock: p.newLock(), Resources: p.Applications["resource"], HoldTime: p.Ticks("hold", 0), RestTime: p.Ticks("rest", 1), Tick: p.Tick}
 		},

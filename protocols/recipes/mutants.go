@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 )
 
@@ -145,7 +144,7 @@ check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 		Rule: mutant.Before(func(f *ConfigClient, event protocols.Event) protocols.Event {
 			key, reads := f.Source.(*KeySource)
 			fired, _ := event.(protocols.TimerFired)
-			if reads && key.KeepsEveryVersion && f.NoteKind == notes.ConfigLearned && key.Client.InFlight && fired.Timer == timerRetry {
+			if reads && key.KeepsEveryVersion && f.NoteKind == protocols.ConfigLearned && key.Client.InFlight && fired.Timer == timerRetry {
 				key.Version++
 				key.Client.InFlight = false
 				key.Request(false, 0, new(protocols.Effects))
@@ -166,6 +165,6 @@ func forgetCancel(m *protocols.MutantNode, now time.Duration, event protocols.Ev
 		m.Inner.Step(now, event, out)
 		return
 	}
-	out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(order.Transfer), Text: notes.Abort, Value: order.Posting})
+	out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(order.Transfer), Text: protocols.Abort, Value: order.Posting})
 	out.Send(received.From, PostingResponse{Transfer: order.Transfer, Account: order.Account, State: order.State})
 }

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 // Proxy is a stateless load balancer. It forwards clients' requests to its backends and returns the
@@ -100,7 +99,7 @@ func balancerRecipe() Recipe {
 	}, registryParameter}
 	return Recipe{
 		Name: "balancer", Standalone: true, Summary: "distributes users over the web servers, always sending each to the same one", Parameters: parameters,
-		Types: protocols.Types{"recipes.Proxy": (*Proxy)(nil), "recipes.ServiceDiscovery": (*ServiceDiscovery)(nil)}, Notes: []protocols.NoteKind{Discovered, notes.ConfigLearned}, Invariants: []protocols.Invariant{latestVersionInvariant()},
+		Types: protocols.Types{"recipes.Proxy": (*Proxy)(nil), "recipes.ServiceDiscovery": (*ServiceDiscovery)(nil)}, Notes: []protocols.NoteKind{Discovered, protocols.ConfigLearned}, Invariants: []protocols.Invariant{latestVersionInvariant()},
 		New: func(p *Environment) protocols.Node {
 			proxy := p.newProxy(p.Applications["web"])
 			if proxy.Rehash = p.Parameters["list"] == "removed"; len(proxy.Backends) == 0 {

@@ -7,7 +7,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 // sent returns the only message among effects.
@@ -91,7 +90,7 @@ func TestResourceForgetsNoToken(t *testing.T) {
 	if got := noted(write(4)); len(got) != 1 || got[0] != TokenRejected {
 		t.Errorf("after a crash an older token: %v", got)
 	}
-	if got := noted(write(5)); len(got) != 1 || got[0] != notes.TokenAccepted {
+	if got := noted(write(5)); len(got) != 1 || got[0] != protocols.TokenAccepted {
 		t.Errorf("after a crash the same token: %v", got)
 	}
 	r = Resource{Fenced: true}
@@ -101,7 +100,7 @@ func TestResourceForgetsNoToken(t *testing.T) {
 	}
 	r = Resource{}
 	write(5)
-	if got := noted(write(4)); len(got) != 1 || got[0] != notes.TokenAccepted || r.HighestToken != 5 {
+	if got := noted(write(4)); len(got) != 1 || got[0] != protocols.TokenAccepted || r.HighestToken != 5 {
 		t.Errorf("without fencing an older token gives %v, and the highest is %d", got, r.HighestToken)
 	}
 }

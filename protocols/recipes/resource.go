@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 )
 
 // Write is the message by which a lock holder writes to a Resource.
@@ -84,7 +83,7 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 // accept reports to the invariant checkers that this lock-protected resource has accepted a write
 // with the given fencing token.
 func (r *Resource) accept(token uint64, out *protocols.Effects) {
-	out.Note(protocols.Note{Kind: notes.TokenAccepted, Text: resourceName, Term: token})
+	out.Note(protocols.Note{Kind: protocols.TokenAccepted, Text: resourceName, Term: token})
 }
 
 // resourceRecipe defines the kind of simulated node that scenarios call "resource". Such a node
@@ -95,7 +94,7 @@ func resourceRecipe() Recipe {
 		Name: "resource", Standalone: true, Summary: "is what a lock protects, outside the service",
 		Parameters:    []protocols.Parameter{{Name: "fence", Default: "on", Choices: []string{"on", "off"}, Help: "whether resources refuse tokens below the highest they have accepted"}},
 		SummaryFields: []string{"highest token=HighestToken"},
-		Types:         protocols.Types{"recipes.Resource": (*Resource)(nil), "recipes.Fence": Fence{}}, Notes: []protocols.NoteKind{notes.TokenAccepted, TokenRejected},
+		Types:         protocols.Types{"recipes.Resource": (*Resource)(nil), "recipes.Fence": Fence{}}, Notes: []protocols.NoteKind{protocols.TokenAccepted, TokenRejected},
 		New: func(p *Environment) protocols.Node { return &Resource{Fenced: p.Parameters["fence"] == "on"} },
 	}
 }

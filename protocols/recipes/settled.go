@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 )
 
 // transferInvariants returns the two invariants that money transfers between banks must satisfy
@@ -20,13 +19,13 @@ func transferInvariants() []protocols.Invariant {
 		Name:       "booked-once",
 		Statement:  "A transfer changes an account by its amount or not at all, and never after it was cancelled, however often and however late it is requested.",
 		Source:     source,
-		Notes:      []protocols.NoteKind{notes.Decided, notes.Voted},
+		Notes:      []protocols.NoteKind{protocols.Decided, protocols.Voted},
 		NewWatcher: func() protocols.Watcher { return &BookedOnceWatcher{} },
 	}, {
 		Name:       "settled",
 		Statement:  "Once all faults have been repaired for long enough, a transfer has changed both accounts or neither, and no amount is still reserved.",
 		Source:     source,
-		Notes:      []protocols.NoteKind{notes.Decided, notes.Voted},
+		Notes:      []protocols.NoteKind{protocols.Decided, protocols.Voted},
 		NewWatcher: func() protocols.Watcher { return &SettlementWatcher{} },
 	}}
 }

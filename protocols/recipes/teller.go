@@ -7,7 +7,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 // Teller is a node that executes clients' transfers between accounts at different banks, without a
@@ -182,12 +181,12 @@ func (t *Teller) proceed(id TransferID, out *protocols.Effects) {
 	case Unknown:
 		banks := []protocols.NodeID{x.Legs[0].Bank, x.Legs[1].Bank}
 		slices.Sort(banks)
-		out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: notes.TxnInfo{Client: x.Client, Request: x.Request, Participants: slices.Compact(banks)}})
+		out.Note(protocols.Note{Kind: protocols.TxnStarted, Slot: uint64(id), Value: protocols.TxnInfo{Client: x.Client, Request: x.Request, Participants: slices.Compact(banks)}})
 	case Cancelled:
-		out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(id), Text: notes.Abort})
+		out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(id), Text: protocols.Abort})
 		out.Refuse(x.Client, x.Request, protocols.Aborted)
 	default:
-		out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(id), Text: notes.Commit})
+		out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(id), Text: protocols.Commit})
 		out.Reply(x.Client, x.Request, kv.TransactionResult{Results: []kv.Result{{Swapped: true}, {Swapped: true}}})
 	}
 	if x.Outcome == Cancelled && !t.Strategy.Durable || x.Outcome == Booked && !t.Strategy.Reserves {
@@ -305,8 +304,8 @@ func tellerRecipe() Recipe {
 		Types: protocols.Types{
 			"recipes.Teller":       (*Teller)(nil),
 			"recipes.TellerRecord": TellerRecord{},
-			"notes.TxnInfo":        notes.TxnInfo{},
-		}, Notes: []protocols.NoteKind{notes.TxnStarted},
+			"protocols.TxnInfo":    protocols.TxnInfo{},
+		}, Notes: []protocols.NoteKind{protocols.TxnStarted},
 		New: func(p *Environment) protocols.Node {
 			banks, _ := p.accounts()
 			how := p.Parameters["transfers"]

@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 )
 
@@ -76,7 +75,7 @@ func webRecipe() Recipe {
 			"recipes.Proxy":            (*Proxy)(nil),
 			"recipes.Throttle":         (*Throttle)(nil),
 			"recipes.ServiceDiscovery": (*ServiceDiscovery)(nil),
-		}, Notes: []protocols.NoteKind{Copied, Degraded, notes.ConfigPublished},
+		}, Notes: []protocols.NoteKind{Copied, Degraded, protocols.ConfigPublished},
 		New: func(p *Environment) protocols.Node {
 			memory := p.Machine
 			if p.IsZooKeeper {

@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -39,9 +38,9 @@ const (
 	// the session timeout in milliseconds.
 	Connected protocols.NoteKind = "connected"
 	// Suspended is the event that a client has lost its connection, like Curator's state SUSPENDED.
-	Suspended = notes.Suspended
+	Suspended = protocols.Suspended
 	// ExpiryLearned is the event that a server has told a client that its session has expired.
-	ExpiryLearned = notes.ExpiryLearned
+	ExpiryLearned = protocols.ExpiryLearned
 	// LockOwnerFound is the event that a client has seen which session owns a lock. Its Term field
 	// holds the owner's session ID, and Text the lock's path.
 	LockOwnerFound protocols.NoteKind = "lock-owner-found"

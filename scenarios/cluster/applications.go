@@ -18,7 +18,6 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -105,12 +104,12 @@ func (b *backend) readApplicationNotes(node protocols.NodeID, output io.Reader) 
 			break
 		}
 		record(n)
-		if locks[n.Text] = n.Kind == notes.LockAcquired; !locks[n.Text] {
+		if locks[n.Text] = n.Kind == protocols.LockAcquired; !locks[n.Text] {
 			delete(locks, n.Text)
 		}
 	}
 	for lock := range locks {
-		record(applicationNote{At: time.Now(), Kind: notes.LockReleased, Text: lock})
+		record(applicationNote{At: time.Now(), Kind: protocols.LockReleased, Text: lock})
 	}
 }
 
@@ -192,7 +191,7 @@ func sortSteps(steps []sim.Step) []sim.Step {
 	var indexes []int
 	var accepted []sim.Step
 	for i, step := range steps {
-		if kind, _ := firstNote(step); kind == notes.TokenAccepted {
+		if kind, _ := firstNote(step); kind == protocols.TokenAccepted {
 			indexes, accepted = append(indexes, i), append(accepted, step)
 		}
 	}

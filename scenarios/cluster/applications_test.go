@@ -10,7 +10,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -31,14 +30,14 @@ func TestLockInvariants(t *testing.T) {
 		violated []string
 	}{
 		"by turns": {[]sim.Step{
-			note(1, ann, notes.LockAcquired, 5, 0), note(4, ann, notes.LockReleased, 0, 0), note(5, bob, notes.LockAcquired, 7, 0),
-			note(7, ann, notes.TokenAccepted, 5, 1), note(6, bob, notes.TokenAccepted, 7, 2), // ann heard of it late
+			note(1, ann, protocols.LockAcquired, 5, 0), note(4, ann, protocols.LockReleased, 0, 0), note(5, bob, protocols.LockAcquired, 7, 0),
+			note(7, ann, protocols.TokenAccepted, 5, 1), note(6, bob, protocols.TokenAccepted, 7, 2), // ann heard of it late
 		}, nil},
-		"two holders": {[]sim.Step{note(1, ann, notes.LockAcquired, 5, 0), note(2, bob, notes.LockAcquired, 7, 0)}, []string{"lock"}},
+		"two holders": {[]sim.Step{note(1, ann, protocols.LockAcquired, 5, 0), note(2, bob, protocols.LockAcquired, 7, 0)}, []string{"lock"}},
 		"one token": {[]sim.Step{
-			note(1, ann, notes.LockAcquired, 5, 0), note(2, ann, notes.LockReleased, 0, 0), note(3, bob, notes.LockAcquired, 5, 0),
+			note(1, ann, protocols.LockAcquired, 5, 0), note(2, ann, protocols.LockReleased, 0, 0), note(3, bob, protocols.LockAcquired, 5, 0),
 		}, []string{"fencing"}},
-		"an older token": {[]sim.Step{note(1, ann, notes.TokenAccepted, 7, 1), note(2, bob, notes.TokenAccepted, 5, 2)}, []string{"fencing"}},
+		"an older token": {[]sim.Step{note(1, ann, protocols.TokenAccepted, 7, 1), note(2, bob, protocols.TokenAccepted, 5, 2)}, []string{"fencing"}},
 	} {
 		protocol, err := catalog.All().Lookup("zookeeper")
 		if err != nil {

@@ -14,7 +14,6 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -79,12 +78,12 @@ func RunLockApplication(ctx context.Context, servers []string, holdTime, restTim
 	lock := &recipes.ZnodeLock{Session: zkclient.NewSession(len(servers), sessionTimeout), Path: lockPath, Kind: "lock"}
 	app, stopWriting := zkclient.NewApplication(&recipes.LockClient{Lock: lock, HoldTime: holdTime, RestTime: restTime}, servers), func() {}
 	app.OnNote = func(note protocols.Note) {
-		if note.Kind != notes.LockAcquired && note.Kind != notes.LockReleased {
+		if note.Kind != protocols.LockAcquired && note.Kind != protocols.LockReleased {
 			return
 		}
 		stopWriting()
 		a.report(note.Kind, lockPath, note.Term, 0)
-		if note.Kind == notes.LockAcquired {
+		if note.Kind == protocols.LockAcquired {
 			var holdCtx context.Context
 			holdCtx, stopWriting = context.WithCancel(ctx)
 			go func() {
@@ -139,7 +138,7 @@ func (a *lockApplication) writeFenced(token uint64) error {
 			if resource.Code == tree.OK {
 				version = uint64(resource.Stat.Version) + 1
 			}
-			a.report(notes.TokenAccepted, "/"+fencedKey, token, version)
+			a.report(protocols.TokenAccepted, "/"+fencedKey, token, version)
 			return nil
 		}
 	}

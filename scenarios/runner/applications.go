@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/recipes"
 	"quorumlab/sim"
 )
@@ -86,14 +85,14 @@ func (m *applicationMeter) Observe(w *sim.World, step *sim.Step) {
 func (m *applicationMeter) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	_, isRecovering := step.Event.(protocols.Recovered) // A bank that restarts repeats its last booking's note.
 	switch posting, _ := note.Value.(recipes.Posting); {
-	case note.Kind == notes.LockAcquired || note.Kind == notes.LockReleased:
-		m.lock.set(step.Time, step.Node, recipes.RunRequest{}, note.Kind == notes.LockAcquired)
-	case note.Kind == notes.ConfigLearned && w.Setup().Protocol.HasInvariant("versions-all"):
+	case note.Kind == protocols.LockAcquired || note.Kind == protocols.LockReleased:
+		m.lock.set(step.Time, step.Node, recipes.RunRequest{}, note.Kind == protocols.LockAcquired)
+	case note.Kind == protocols.ConfigLearned && w.Setup().Protocol.HasInvariant("versions-all"):
 		if previous := m.versions[step.Node]; previous > 0 && note.Slot > previous {
 			m.skippedVersions += note.Slot - previous - 1
 		}
 		m.versions[step.Node] = note.Slot
-	case note.Kind == notes.Decided && posting.State == recipes.Booked && !isRecovering:
+	case note.Kind == protocols.Decided && posting.State == recipes.Booked && !isRecovering:
 		m.firstBookings[posting.Transfer] = cmp.Or(m.firstBookings[posting.Transfer], step.Time)
 		m.maxBookingDelay = max(m.maxBookingDelay, step.Time-m.firstBookings[posting.Transfer])
 	}

@@ -8,7 +8,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
@@ -98,7 +97,7 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 		if w.Setup().Protocol.Lab.Applications == 0 { // Otherwise the run is about the applications, not the servers.
 			l.addOncePerFault(step, note.Kind, brief(0))
 		}
-	case notes.LockAcquired, notes.LockReleased:
+	case protocols.LockAcquired, protocols.LockReleased:
 		l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: brief(0), isLockHandoff: true})
 	case protocols.Leading:
 		event := Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: brief(note.Term), isElection: true}
@@ -108,7 +107,7 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 		l.events = append(l.events, event)
 	case protocols.Halted:
 		l.add(step, NoteEvent, brief(0))
-	case notes.Heuristic, notes.HeuristicDamage:
+	case protocols.Heuristic, protocols.HeuristicDamage:
 		text := l.narrator.NodeNote(step.Node, note)
 		if e, ok := step.Event.(protocols.Received); ok { // A coordinator gets one such message from each participant.
 			text = i18n.New("run.event.with-sender", "Event", text, "Sender", l.narrator.NodeName(e.From))

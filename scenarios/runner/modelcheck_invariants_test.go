@@ -19,7 +19,6 @@ import (
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/scenarios/internal/search"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
@@ -53,9 +52,9 @@ func TestSearchChecksOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, never := range []string{"", notes.Commit} {
+	for _, never := range []string{"", protocols.Commit} {
 		p.Lab.Invariants = append(p.Lab.Invariants, protocols.Invariant{
-			Name: "never " + never, Statement: "In one place there is one thing.", Notes: []protocols.NoteKind{notes.Decided},
+			Name: "never " + never, Statement: "In one place there is one thing.", Notes: []protocols.NoteKind{protocols.Decided},
 			NewWatcher: func() protocols.Watcher { return &OneValuePerSlot{map[uint64]protocols.NoteEvent{}, never} },
 		})
 	}

@@ -19,7 +19,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
-	"quorumlab/protocols/notes"
 	"quorumlab/scenarios/internal/search"
 	"quorumlab/sim"
 )
@@ -117,8 +116,8 @@ type FalseAborter struct{ Inner protocols.Node }
 func (n *FalseAborter) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Inner.Step(now, event, out)
 	for i, effect := range *out {
-		if note, ok := effect.(protocols.Note); ok && note.Kind == notes.Decided && note.Text == notes.Commit {
-			note.Text = notes.Abort
+		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Decided && note.Text == protocols.Commit {
+			note.Text = protocols.Abort
 			(*out)[i] = note
 		}
 	}

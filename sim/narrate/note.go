@@ -9,7 +9,6 @@ import (
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 )
 
 // noteMessageIDs gives the translatable description for each common kind of note. A note is a
@@ -26,25 +25,25 @@ var noteMessageIDs = map[protocols.NoteKind]string{
 	protocols.Halted:            "narrate.note.halted",
 	protocols.VotesLost:         "narrate.note.votes-lost",
 	protocols.MembershipChanged: "narrate.note.membership-changed",
-	notes.TxnStarted:            "narrate.note.txn-started",
-	notes.Voted:                 "narrate.note.voted",
-	notes.Decided:               "narrate.note.decided",
-	notes.Blocked:               "narrate.note.blocked",
-	notes.Heuristic:             "narrate.note.heuristic",
-	notes.HeuristicDamage:       "narrate.note.heuristic-damage",
-	notes.Proposed:              "narrate.note.proposed",
-	notes.Accepted:              "narrate.note.accepted",
-	notes.Chosen:                "narrate.note.chosen",
-	notes.Promised:              "narrate.note.promised",
-	notes.LeaseAcquired:         "narrate.note.lease-acquired",
-	notes.LeaseExpired:          "narrate.note.lease-expired",
-	notes.LockAcquired:          "narrate.note.lock-acquired",
-	notes.LockReleased:          "narrate.note.lock-released",
-	notes.TokenAccepted:         "narrate.note.token-accepted",
-	notes.ConfigPublished:       "narrate.note.config-published",
-	notes.ConfigLearned:         "narrate.note.config-learned",
-	notes.JobDue:                "narrate.note.job-due",
-	notes.JobDone:               "narrate.note.job-done",
+	protocols.TxnStarted:        "narrate.note.txn-started",
+	protocols.Voted:             "narrate.note.voted",
+	protocols.Decided:           "narrate.note.decided",
+	protocols.Blocked:           "narrate.note.blocked",
+	protocols.Heuristic:         "narrate.note.heuristic",
+	protocols.HeuristicDamage:   "narrate.note.heuristic-damage",
+	protocols.Proposed:          "narrate.note.proposed",
+	protocols.Accepted:          "narrate.note.accepted",
+	protocols.Chosen:            "narrate.note.chosen",
+	protocols.Promised:          "narrate.note.promised",
+	protocols.LeaseAcquired:     "narrate.note.lease-acquired",
+	protocols.LeaseExpired:      "narrate.note.lease-expired",
+	protocols.LockAcquired:      "narrate.note.lock-acquired",
+	protocols.LockReleased:      "narrate.note.lock-released",
+	protocols.TokenAccepted:     "narrate.note.token-accepted",
+	protocols.ConfigPublished:   "narrate.note.config-published",
+	protocols.ConfigLearned:     "narrate.note.config-learned",
+	protocols.JobDue:            "narrate.note.job-due",
+	protocols.JobDone:           "narrate.note.job-done",
 	grayfailure.DiskStalled:     "narrate.note.disk-stalled",
 	grayfailure.DiskRecovered:   "narrate.note.disk-recovered",
 	grayfailure.GivingWay:       "narrate.note.giving-way",
@@ -75,9 +74,9 @@ func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 		action = i18n.New(id, "Text", Phrase(note.Text))
 	}
 	switch note.Kind {
-	case notes.JobDue, notes.JobDone:
+	case protocols.JobDue, protocols.JobDone:
 		return i18n.New("narrate.note.with-due-time", "Action", action, "Time", time.Duration(note.Slot)*time.Millisecond)
-	case notes.ConfigPublished, notes.ConfigLearned:
+	case protocols.ConfigPublished, protocols.ConfigLearned:
 		return i18n.New("narrate.note.with-version", "Action", action, "Version", note.Slot)
 	}
 	action = withSlot(n.withTerm(action, note), note)
@@ -97,7 +96,7 @@ func (n *Narrator) withTerm(action i18n.Message, note *protocols.Note) i18n.Mess
 	switch {
 	case note.Term == 0:
 		return action
-	case note.Kind == notes.LockAcquired || note.Kind == notes.TokenAccepted:
+	case note.Kind == protocols.LockAcquired || note.Kind == protocols.TokenAccepted:
 		return i18n.New("narrate.note.with-token", "Action", action, "Token", note.Term)
 	}
 	return i18n.New("narrate.note.with-term", "Action", action, "Name", display.Word(n.termName(note)), "Term", display.Term(note.Term))
@@ -122,7 +121,7 @@ func (n *Narrator) termName(note *protocols.Note) string {
 // note.Slot is shown as a transaction's number instead.
 func withSlot(action i18n.Message, note *protocols.Note) i18n.Message {
 	switch note.Kind {
-	case notes.TxnStarted, notes.Voted, notes.Decided, notes.Heuristic, notes.HeuristicDamage:
+	case protocols.TxnStarted, protocols.Voted, protocols.Decided, protocols.Heuristic, protocols.HeuristicDamage:
 		return i18n.New("narrate.note.with-transaction", "Action", action, "Transaction", display.Slot(note.Slot))
 	}
 	if note.Slot == 0 {

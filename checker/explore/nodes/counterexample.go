@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -126,7 +125,7 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []OutlineLin
 
 // outlineNotes lists the kinds of note that the summary of a counterexample always shows, whichever
 // property is violated. A note is a milestone that a node reports, such as becoming leader.
-var outlineNotes = []protocols.NoteKind{protocols.Leading, notes.Decided, notes.LockAcquired, notes.LockReleased}
+var outlineNotes = []protocols.NoteKind{protocols.Leading, protocols.Decided, protocols.LockAcquired, protocols.LockReleased}
 
 // Events replays the counterexample path, and describes the events that its summary should
 // show. These are the returns of client operations, and the important events that nodes report,
@@ -147,7 +146,7 @@ func (m *Model) Events(path *explore.Path, property string) ([][]i18n.Message, e
 		_, boots := step.Event.(protocols.Recovered) // A booting node only repeats what is on its disk.
 		for _, effect := range step.Effects {
 			note, ok := effect.(protocols.Note)
-			if !ok || note.Kind == notes.TxnStarted {
+			if !ok || note.Kind == protocols.TxnStarted {
 				continue
 			}
 			if set.UsesNote(note.Kind) || step.Number > 0 && !boots && slices.Contains(outlineNotes, note.Kind) {

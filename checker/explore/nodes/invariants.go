@@ -12,7 +12,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -337,7 +336,7 @@ func (m *Model) addViolation(monitorID uint32, violatedBits uint64, violation i1
 // observeCrash tells the invariant checkers that a node has crashed, so that they no longer count
 // it as the holder of a distributed lock. It does nothing if no invariant tracks such locks.
 func (s *mutableState) observeCrash(node protocols.NodeID) {
-	if !s.skipChecks && s.m.emptySet.UsesNote(notes.LockAcquired) {
+	if !s.skipChecks && s.m.emptySet.UsesNote(protocols.LockAcquired) {
 		*s.monitor() = s.m.advanceMonitor(*s.monitor(), s.m.internObservation(&observation{Stopped: node}))
 	}
 }
@@ -459,7 +458,7 @@ func (m *Model) newNodeView(node protocols.Node, emitted []protocols.Note) (h no
 	if participant, ok := protocols.As[commit.Participant](node); ok && m.isCommitProtocol {
 		owned := participant.Resource()
 		for _, note := range emitted {
-			if owned != nil && (note.Kind == notes.Voted || note.Kind == notes.Decided) {
+			if owned != nil && (note.Kind == protocols.Voted || note.Kind == protocols.Decided) {
 				h.Locks = append(h.Locks, lockCount{note.Slot, owned.Locked(note.Slot)})
 			}
 		}

@@ -7,7 +7,6 @@ import (
 	"quorumlab/checker/explore/intern"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -404,7 +403,7 @@ func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emi
 		case protocols.Note:
 			emitted = append(emitted, e)
 			o.becameLeader = o.becameLeader || e.Kind == protocols.Leading
-			o.committed = o.committed || e.Kind == notes.Decided && e.Text == notes.Commit
+			o.committed = o.committed || e.Kind == protocols.Decided && e.Text == protocols.Commit
 		}
 	}
 	m.checkRefinement(c, event, effects, o)

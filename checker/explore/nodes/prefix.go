@@ -11,7 +11,6 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -238,7 +237,7 @@ func (p *prefixImporter) observeStep(w *sim.World, step *sim.Step) {
 	if id := step.Stopped; id != 0 {
 		p.tracked[id-1].Spec = nil
 		delete(p.pendingCrashes, id)
-		if p.emptySet.UsesNote(notes.LockAcquired) {
+		if p.emptySet.UsesNote(protocols.LockAcquired) {
 			p.prefixObservations = append(p.prefixObservations, &observation{Stopped: id})
 		}
 	}

@@ -27,7 +27,7 @@ var PublicPackages = []string{
 
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
-var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/notes", "protocols/display", "protocols/steprule", "protocols/internal/ordered", "protocols/internal/queue"}
+var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/display", "protocols/steprule", "protocols/internal/ordered", "protocols/internal/queue"}
 
 // table says what each package may import. Imports run one way: protocols, network (the virtual
 // links), sim, checker, scenarios, reports, tui.
@@ -48,7 +48,6 @@ protocols pure: protocols/box io/fs
 protocols/box pure: unsafe
 protocols/i18n pure:
 protocols/hint pure:
-protocols/notes pure:
 protocols/display pure:
 protocols/steprule pure:
 protocols/grayfailure pure:

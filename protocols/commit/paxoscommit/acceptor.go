@@ -6,7 +6,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/notes"
 )
 
 // This file holds the acceptor. It batches all instances of a transaction, so that a promise or an
@@ -169,9 +168,9 @@ func (n *Node) onAcceptorRecordForced(a *Acceptor, out *protocols.Effects) {
 // There is one report for each participant that writes, because each has its own instance of Paxos.
 func (a *Acceptor) emitNotes(ballot Ballot, values []Value, out *protocols.Effects) {
 	for i, manager := range a.Managers {
-		note := protocols.Note{Kind: notes.Promised, Term: uint64(ballot), Slot: instanceSlot(a.Transaction, manager)}
+		note := protocols.Note{Kind: protocols.Promised, Term: uint64(ballot), Slot: instanceSlot(a.Transaction, manager)}
 		if values != nil {
-			note.Kind, note.Value = notes.Accepted, values[i]
+			note.Kind, note.Value = protocols.Accepted, values[i]
 		}
 		out.Note(note)
 	}

@@ -6,7 +6,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/steprule"
 )
 
@@ -64,7 +63,7 @@ func (o *observer) Observe(s *steprule.Step) {
 		}
 	}
 	for _, effect := range s.Effects {
-		if note, ok := effect.(protocols.Note); ok && note.Kind == notes.Chosen {
+		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Chosen {
 			o.checkChosen(s, n, transactionOf(note.Slot), Ballot(note.Term))
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/steprule"
 )
 
@@ -64,7 +63,7 @@ func Protocol() protocols.Protocol {
 			OtherNotes:    []protocols.NoteKind{protocols.Halted},
 			SummaryFields: []string{"leads=Leaders", "undecided=Processes", "locks=Store.Locks"},
 			Milestones: append(txnmanager.Milestones(), protocols.Milestones(
-				notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, Recovering)...),
+				protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, Recovering)...),
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
 			CheckModels: []protocols.CheckModel{
 				{Name: "crashes", Bounds: "losses=0 edits=0"},

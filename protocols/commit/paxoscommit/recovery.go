@@ -6,7 +6,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/notes"
 )
 
 // A transaction whose coordinator is silent is finished by Paxos. The leader of a higher ballot
@@ -155,7 +154,7 @@ func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effect
 	}
 	for i, manager := range l.Managers {
 		out.Note(protocols.Note{
-			Kind: notes.Proposed, Term: uint64(l.Ballot), Slot: instanceSlot(l.Transaction, manager), Value: l.Values[i],
+			Kind: protocols.Proposed, Term: uint64(l.Ballot), Slot: instanceSlot(l.Transaction, manager), Value: l.Values[i],
 		})
 	}
 	n.enterPhase(l, Accepting, n.Settings.acceptors(l.Transaction), out)
@@ -193,7 +192,7 @@ func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effect
 func (n *Node) learnChosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
 	for i, manager := range managers {
 		out.Note(protocols.Note{
-			Kind: notes.Chosen, Term: uint64(m.Ballot), Slot: instanceSlot(id, manager), Value: m.Values[i],
+			Kind: protocols.Chosen, Term: uint64(m.Ballot), Slot: instanceSlot(id, manager), Value: m.Values[i],
 		})
 	}
 	if slices.Contains(m.Values, Aborted) {

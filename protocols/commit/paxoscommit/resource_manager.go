@@ -6,7 +6,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/notes"
 )
 
 // This file holds the resource manager. It either proposes Prepared in ballot 0 of its own
@@ -105,7 +104,7 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.An
 // record is durable.
 func (n *Node) onPreparedForced(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
 	txnmanager.NoteVote(p.Transaction, resource.Yes, out)
-	out.Note(protocols.Note{Kind: notes.Proposed, Slot: instanceSlot(p.Transaction, n.Self), Value: Prepared})
+	out.Note(protocols.Note{Kind: protocols.Proposed, Slot: instanceSlot(p.Transaction, n.Self), Value: Prepared})
 	n.proposePrepared(p, acceptors, out)
 }
 

@@ -7,7 +7,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/notes"
 )
 
 // This file holds the coordinator. It must not announce a decision before the decision is durable,
@@ -268,7 +267,7 @@ func (n *Node) needsDecision(p *ParticipantStatus) bool {
 // acknowledgement is needed.
 func (n *Node) announce(t *Transaction, out *protocols.Effects) {
 	t.Stage = StageAnnouncing
-	txnmanager.Note(notes.Decided, t.ID, string(t.Decision), out)
+	txnmanager.Note(protocols.Decided, t.ID, string(t.Decision), out)
 	if t.Decision == resource.Commit {
 		if result := t.ClientRequest.Result(); result != nil {
 			n.Replies.Remember(t.ClientRequest.Client, t.ClientRequest.Request, result)
@@ -313,7 +312,7 @@ func (n *Node) replyToClient(t *Transaction, decision resource.Decision, out *pr
 // acknowledgement the coordinator logs that the transaction has ended, and forgets it.
 func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 	if m.Global != resource.Undecided && m.Global != m.Decision {
-		txnmanager.Note(notes.HeuristicDamage, m.Transaction, string(m.Global), out)
+		txnmanager.Note(protocols.HeuristicDamage, m.Transaction, string(m.Global), out)
 	}
 	t, p := n.findParticipant(m.Transaction, from)
 	if p == nil || t.Stage != StageAnnouncing || p.Acked {

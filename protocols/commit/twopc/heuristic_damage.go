@@ -9,7 +9,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 )
 
 // heuristicDamageInvariant returns the invariant about heuristic damage, a participant's unilateral
@@ -20,7 +19,7 @@ func heuristicDamageInvariant() protocols.Invariant {
 		Name:       "heuristic-damage",
 		Statement:  "Once all faults are repaired, a participant reports any heuristic decision that contradicts the coordinator's. No node reports damage that did not happen.",
 		Source:     "X/Open: Distributed Transaction Processing: The XA Specification, 1991 (heuristic completion); Mohan, Lindsay, Obermarck: Transaction Management in the R* Distributed Database Management System, TODS 1986",
-		Notes:      []protocols.NoteKind{notes.TxnStarted, notes.Decided, notes.Heuristic, notes.HeuristicDamage},
+		Notes:      []protocols.NoteKind{protocols.TxnStarted, protocols.Decided, protocols.Heuristic, protocols.HeuristicDamage},
 		NewWatcher: func() protocols.Watcher { return &DamageWatcher{map[uint64]TransactionReports{}} },
 	}
 }
@@ -56,7 +55,7 @@ type ReportSet []Report
 type Report struct {
 	// Node is the name of the node.
 	Node string
-	// Decision is notes.Commit or notes.Abort.
+	// Decision is protocols.Commit or protocols.Abort.
 	Decision string
 	// Step is the number of the simulation step in which the node first made this report.
 	Step uint64
@@ -100,11 +99,11 @@ func (d *DamageWatcher) Observe(note protocols.NoteEvent) (tested bool, violatio
 	defer func() { d.Transactions[note.Slot] = f }()
 	s := Report{note.Name, note.Text, note.Step}
 	switch note.Kind {
-	case notes.Decided:
+	case protocols.Decided:
 		f.Decisions.add(s)
-	case notes.Heuristic:
+	case protocols.Heuristic:
 		f.Heuristics.add(s)
-	case notes.HeuristicDamage:
+	case protocols.HeuristicDamage:
 		violation = f.checkDamageReport(note.Slot, s)
 		f.Damage.add(s)
 		return true, violation
@@ -128,9 +127,9 @@ func (t *TransactionReports) checkDamageReport(id uint64, report Report) i18n.Me
 	return i18n.Message{}
 }
 
-// decisionName returns the translatable word for the decision notes.Commit or notes.Abort.
+// decisionName returns the translatable word for the decision protocols.Commit or protocols.Abort.
 func decisionName(decision string) i18n.Message {
-	if decision == notes.Commit {
+	if decision == protocols.Commit {
 		return i18n.New("commit.decision.commit")
 	}
 	return i18n.New("commit.decision.abort")

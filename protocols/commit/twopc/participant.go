@@ -7,7 +7,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
-	"quorumlab/protocols/notes"
 )
 
 // This file holds the participant. It must force everything that it needs to commit before it votes
@@ -199,7 +198,7 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 // the requests that waited for its locks.
 func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	if _, executed := n.Store.Branches[id]; executed {
-		txnmanager.Note(notes.Decided, id, string(decision), out)
+		txnmanager.Note(protocols.Decided, id, string(decision), out)
 	}
 	delete(n.LockWaiters, id)
 	delete(n.InDoubt, id)

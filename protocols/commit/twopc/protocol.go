@@ -9,7 +9,6 @@ import (
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/steprule"
 )
 
@@ -67,9 +66,9 @@ func Protocol() protocols.Protocol {
 			),
 			SummaryFields: []string{"coordinates=Transactions", "in doubt=InDoubt", "locks=Store.Locks"},
 			Milestones: slices.Concat(
-				protocols.Milestones(notes.TxnStarted), notes.Voted.Milestones(notes.VoteYes, notes.VoteReadOnly),
-				protocols.Milestones(notes.Heuristic, notes.HeuristicDamage, protocols.Halted), notes.Voted.Milestones(notes.VoteNo),
-				notes.Decided.Milestones(notes.Commit, notes.Abort), notes.Blocked.Milestones("waits", "refused"),
+				protocols.Milestones(protocols.TxnStarted), protocols.Voted.Milestones(protocols.VoteYes, protocols.VoteReadOnly),
+				protocols.Milestones(protocols.Heuristic, protocols.HeuristicDamage, protocols.Halted), protocols.Voted.Milestones(protocols.VoteNo),
+				protocols.Decided.Milestones(protocols.Commit, protocols.Abort), protocols.Blocked.Milestones("waits", "refused"),
 			),
 			CheckBounds: protocols.ParseSettings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
 			CheckModels: []protocols.CheckModel{

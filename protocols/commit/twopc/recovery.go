@@ -8,7 +8,6 @@ import (
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 // Recovery restores each branch in doubt with its locks, and each decision that a participant may
@@ -231,7 +230,7 @@ func (n *Node) onHeuristicTimeout(id resource.ID, out *protocols.Effects) {
 // decision, to find out whether the two agree.
 func (n *Node) onHeuristicForced(id resource.ID, out *protocols.Effects) {
 	decision := n.Settings.Heuristic
-	txnmanager.Note(notes.Heuristic, id, string(decision), out)
+	txnmanager.Note(protocols.Heuristic, id, string(decision), out)
 	n.Heuristics[id] = Heuristic{Transaction: id, Local: decision}
 	n.resolve(id, decision, out)
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
@@ -262,7 +261,7 @@ func (n *Node) onHeuristicResolvedForced(id resource.ID, out *protocols.Effects)
 	h := n.Heuristics[id]
 	out.CancelTimer(txnmanager.TimerOf(timerDoubt, id))
 	if h.isDamaged() {
-		txnmanager.Note(notes.HeuristicDamage, id, string(h.Global), out)
+		txnmanager.Note(protocols.HeuristicDamage, id, string(h.Global), out)
 	}
 	n.ackHeuristic(&h, out)
 }
@@ -298,7 +297,7 @@ func (n *Node) recoverHeuristics(found resource.Recovered, checkpoint Checkpoint
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
 		if h := n.Heuristics[id]; h.Global == resource.Undecided {
-			txnmanager.Note(notes.Heuristic, id, string(h.Local), out)
+			txnmanager.Note(protocols.Heuristic, id, string(h.Local), out)
 			txnmanager.NoteDecision(id, h.Local, out)
 			n.setTimer(timerDoubt, id, n.Settings.Retry, out)
 		} else {

@@ -12,7 +12,6 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 func membersNote(slot uint64, members ...protocols.NodeID) protocols.Note {
@@ -30,8 +29,8 @@ func TestStatusFollowsTheNodesNotes(t *testing.T) {
 			{membersNote(1, 1, 2), `"leading":true,"epoch":1,"members":[1,2]`},
 			{protocols.Note{Kind: protocols.Role, Text: "looking"}, `"role":"looking","leading":false,"epoch":1,`},
 			{protocols.Note{Kind: protocols.Synchronized, Term: 2}, `"epoch":2,`},
-			{protocols.Note{Kind: notes.Promised, Term: 3}, `"epoch":3,`},
-			{protocols.Note{Kind: notes.LeaseExpired, Term: 7}, `"epoch":7,`},
+			{protocols.Note{Kind: protocols.Promised, Term: 3}, `"epoch":3,`},
+			{protocols.Note{Kind: protocols.LeaseExpired, Term: 7}, `"epoch":7,`},
 		} {
 			f.emit(step.note)
 			f.send("GET /v1/status", "").want(200, step.want)

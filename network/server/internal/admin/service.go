@@ -21,7 +21,6 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
-	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -188,7 +187,7 @@ func (s *Service) Observe(step tcp.Step) {
 			s.metrics.pendingPersists = append(s.metrics.pendingPersists, pendingPersist{e.Mark, time.Now()})
 		case protocols.Note:
 			switch e.Kind {
-			case protocols.Role, protocols.Leading, protocols.Synchronized, notes.Promised, notes.LeaseExpired:
+			case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.LeaseExpired:
 				s.trackRole(e)
 			case protocols.Restored:
 				fromSnapshot = true

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/protocols/notes"
 )
 
 // ID identifies a transaction. The upper 16 bits hold the coordinator and the lower 48 a sequence
@@ -44,11 +43,11 @@ type Vote string
 // These are the possible votes.
 const (
 	// Yes is the vote of a participant that is prepared to commit.
-	Yes Vote = notes.VoteYes
+	Yes Vote = protocols.VoteYes
 	// No is the vote of a participant that cannot commit, which aborts the transaction.
-	No Vote = notes.VoteNo
+	No Vote = protocols.VoteNo
 	// ReadOnly is the vote of a participant that has changed nothing, and so needs no decision.
-	ReadOnly Vote = notes.VoteReadOnly
+	ReadOnly Vote = protocols.VoteReadOnly
 )
 
 // Decision is the outcome of a transaction: commit or abort.
@@ -57,8 +56,8 @@ type Decision string
 // The possible decisions. Undecided means that the outcome is not known.
 const (
 	Undecided Decision = ""
-	Commit    Decision = notes.Commit
-	Abort     Decision = notes.Abort
+	Commit    Decision = protocols.Commit
+	Abort     Decision = protocols.Abort
 )
 
 // Request describes the part of a transaction that a coordinator asks one participant to execute.
@@ -242,12 +241,12 @@ type Snapshot struct {
 // appear in traces.
 func Types() protocols.Types {
 	return kv.Types().With(protocols.Types{
-		"resource.Prepared":    Prepared{},
-		"resource.Resolved":    Resolved{},
-		"resource.OnePhase":    OnePhase{},
-		"resource.Reservation": Reservation{},
-		"resource.Snapshot":    Snapshot{},
-		"notes.TxnInfo":        notes.TxnInfo{},
-		"notes.BlockedRequest": notes.BlockedRequest{},
+		"resource.Prepared":        Prepared{},
+		"resource.Resolved":        Resolved{},
+		"resource.OnePhase":        OnePhase{},
+		"resource.Reservation":     Reservation{},
+		"resource.Snapshot":        Snapshot{},
+		"protocols.TxnInfo":        protocols.TxnInfo{},
+		"protocols.BlockedRequest": protocols.BlockedRequest{},
 	})
 }

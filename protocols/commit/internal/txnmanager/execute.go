@@ -4,7 +4,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/i18n"
-	"quorumlab/protocols/notes"
 )
 
 // This file holds the execute phase, with which all three protocols begin. A transaction with one
@@ -69,8 +68,8 @@ func NewResponse(id resource.ID, r resource.ExecResult) Response {
 // NoteStarted reports to the trace and the checkers that a coordinator has begun a transaction for
 // a client's request.
 func NoteStarted(id resource.ID, request *ClientRequest, out *protocols.Effects) {
-	info := notes.TxnInfo{Client: request.Client, Request: request.Request, Participants: resource.Nodes(request.Parts)}
-	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: info})
+	info := protocols.TxnInfo{Client: request.Client, Request: request.Request, Participants: resource.Nodes(request.Parts)}
+	out.Note(protocols.Note{Kind: protocols.TxnStarted, Slot: uint64(id), Value: info})
 }
 
 // ExecutePhase returns the coordinator's first phase for a transaction that does not begin with a

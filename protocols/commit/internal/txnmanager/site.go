@@ -7,7 +7,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/resource"
-	"quorumlab/protocols/notes"
 )
 
 // Site is the state that a node has under every commit protocol: its keys, its log, its
@@ -73,9 +72,9 @@ func Parameters() []protocols.Parameter {
 // votes, decisions and requests blocked on locks. Tests count them to measure their coverage.
 func Milestones() []protocols.Milestone {
 	return slices.Concat(
-		protocols.Milestones(notes.TxnStarted),
-		notes.Voted.Milestones(notes.VoteYes, notes.VoteReadOnly, notes.VoteNo),
-		notes.Decided.Milestones(notes.Commit, notes.Abort), notes.Blocked.Milestones("waits", "refused"),
+		protocols.Milestones(protocols.TxnStarted),
+		protocols.Voted.Milestones(protocols.VoteYes, protocols.VoteReadOnly, protocols.VoteNo),
+		protocols.Decided.Milestones(protocols.Commit, protocols.Abort), protocols.Blocked.Milestones("waits", "refused"),
 	)
 }
 
@@ -239,13 +238,13 @@ func Note(kind protocols.NoteKind, id resource.ID, text string, out *protocols.E
 
 // NoteVote reports to the trace and the checkers that this node has voted on a transaction.
 func NoteVote(id resource.ID, vote resource.Vote, out *protocols.Effects) {
-	Note(notes.Voted, id, string(vote), out)
+	Note(protocols.Voted, id, string(vote), out)
 }
 
 // NoteDecision reports to the trace and the checkers that this node knows the decision on a
 // transaction.
 func NoteDecision(id resource.ID, decision resource.Decision, out *protocols.Effects) {
-	Note(notes.Decided, id, string(decision), out)
+	Note(protocols.Decided, id, string(decision), out)
 }
 
 // NoteBlocked reports in the trace that the request r needs a lock that an in-doubt transaction
@@ -260,7 +259,7 @@ func NoteBlocked(r *resource.Request, outcome resource.ExecResult, out *protocol
 		text = "refused"
 	}
 	out.Note(protocols.Note{
-		Kind: notes.Blocked, Slot: uint64(outcome.Blocker), Text: text,
-		Value: notes.BlockedRequest{Client: r.Client, Request: r.RequestNumber},
+		Kind: protocols.Blocked, Slot: uint64(outcome.Blocker), Text: text,
+		Value: protocols.BlockedRequest{Client: r.Client, Request: r.RequestNumber},
 	})
 }

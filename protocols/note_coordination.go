@@ -1,15 +1,13 @@
-package notes
-
-import "quorumlab/protocols"
+package protocols
 
 // These are the kinds of note, a milestone that a node reports to the checkers, for leader leases.
 // The note's Term is the ballot or epoch of the leader.
 const (
 	// LeaseAcquired reports that the node holds the lease until its own clock reads Value, an int64
 	// in nanoseconds.
-	LeaseAcquired protocols.NoteKind = "leased"
+	LeaseAcquired NoteKind = "leased"
 	// LeaseExpired reports that the node no longer holds the lease.
-	LeaseExpired protocols.NoteKind = "lapsed"
+	LeaseExpired NoteKind = "lapsed"
 )
 
 // These are the kinds of note, a milestone that a node reports to the checkers, for locks and
@@ -17,16 +15,16 @@ const (
 const (
 	// LockAcquired reports that the session whose ID is in Slot now holds the lock. Slot is 0 if
 	// the node itself holds it. Term is the fencing token, or 0 if there is none.
-	LockAcquired protocols.NoteKind = "acquired"
+	LockAcquired NoteKind = "acquired"
 	// LockReleased reports that the session in Slot no longer holds the lock.
-	LockReleased protocols.NoteKind = "released"
+	LockReleased NoteKind = "released"
 	// TokenAccepted reports that the protected resource accepts a request with the fencing token in
 	// Term.
-	TokenAccepted protocols.NoteKind = "admitted"
+	TokenAccepted NoteKind = "admitted"
 	// JobDue reports that the job must run for the scheduled time in Slot, in milliseconds.
-	JobDue protocols.NoteKind = "due"
+	JobDue NoteKind = "due"
 	// JobDone reports that the job's run for the scheduled time in Slot has taken effect.
-	JobDone protocols.NoteKind = "performed"
+	JobDone NoteKind = "performed"
 )
 
 // These are the kinds of event (Note) that simulated applications report to the checkers when they
@@ -35,17 +33,17 @@ const (
 const (
 	// ConfigPublished reports that a new version of a shared configuration is now the current one.
 	// The note's Slot holds the version.
-	ConfigPublished protocols.NoteKind = "published"
+	ConfigPublished NoteKind = "published"
 	// ConfigLearned reports that a subscriber now uses the configuration version in the note's
 	// Slot, which is 0 just after a restart. The note's Term bounds how stale the subscriber may
 	// be, in milliseconds, or is 0 if there is no bound.
-	ConfigLearned protocols.NoteKind = "learned"
+	ConfigLearned NoteKind = "learned"
 )
 
 // The notes of the clients of a service with sessions. Term is the ID of the session.
 const (
 	// Suspended is the event that a client has lost its connection.
-	Suspended protocols.NoteKind = "suspended"
+	Suspended NoteKind = "suspended"
 	// ExpiryLearned is the event that a client has been told that its session has expired.
-	ExpiryLearned protocols.NoteKind = "expiry-learned"
+	ExpiryLearned NoteKind = "expiry-learned"
 )
