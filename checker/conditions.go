@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
+	"quorumlab/sim"
 )
 
 // checkConditions checks the scenario's expectations on how often events occur, such as "at least
@@ -90,7 +91,7 @@ func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyIm
 	case condition.Operation != "":
 		count = c.countOperations(condition)
 	case condition.Fault != "":
-		return c.run.CountFaults(record.FaultKind(condition.Fault)), i18n.Message{}
+		return c.run.CountFaults(sim.FaultClass(condition.Fault)), i18n.Message{}
 	default:
 		return c.countLostWrites()
 	}

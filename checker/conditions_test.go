@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/sim"
 )
 
 func TestConditionsCountEvents(t *testing.T) {
@@ -21,7 +22,7 @@ func TestConditionsCountEvents(t *testing.T) {
 	deletion := newOperation("B", history.Write, 6000, 1, history.Fail)
 	deletion.In = history.Value{}
 	recording := newRecording(t, []record.FaultSpan{
-		{Kind: record.Partition, From: 5 * time.Second, To: 7 * time.Second}, {Kind: record.Clock, From: 9 * time.Second, To: 9 * time.Second},
+		{Kind: sim.FaultPartition, From: 5 * time.Second, To: 7 * time.Second}, {Kind: sim.FaultClock, From: 9 * time.Second, To: 9 * time.Second},
 	}, history.History{read, newOperation("A", history.Read, 5500, 5, history.Fail), newOperation("A", history.Write, 5600, 5, history.OK), cas, deletion})
 	recording.Notes = []record.Note{
 		{At: 6 * time.Second, Node: "n1", Note: protocols.Note{Kind: protocols.Leading}},

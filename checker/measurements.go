@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/sim"
 )
 
 // checkMeasurements measures the run's availability, and compares measurements with the ranges that
@@ -149,11 +150,11 @@ func withFaultPeriod(run *Recording, clientGroup string, text i18n.Message) i18n
 	switch {
 	case !run.HasLastingFault():
 		return i18n.New("check.period.after-first-fault", "Text", text)
-	case isMixed, first.Kind != record.Crash && first.Kind != record.Partition:
+	case isMixed, first.Kind != sim.FaultCrash && first.Kind != sim.FaultPartition:
 		return i18n.New("check.period.faults", "Text", text)
-	case first.Kind == record.Crash && first.Node == clientGroup:
+	case first.Kind == sim.FaultCrash && first.Node == clientGroup:
 		return i18n.New("check.period.own-crash", "Text", text)
-	case first.Kind == record.Crash:
+	case first.Kind == sim.FaultCrash:
 		return i18n.New("check.period.crash", "Text", text, "Node", first.Node)
 	case slices.ContainsFunc(run.Faults, func(f record.FaultSpan) bool { return !isCutOff(run, clientGroup, f.Groups) }):
 		return i18n.New("check.period.partition", "Text", text)

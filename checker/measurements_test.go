@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/kv"
+	"quorumlab/sim"
 	"quorumlab/sim/render"
 )
 
@@ -67,8 +68,8 @@ func TestAvailability(t *testing.T) {
 }
 
 func TestAvailabilityVerdicts(t *testing.T) {
-	partition := []record.FaultSpan{{Kind: record.Partition, From: 2 * time.Second, To: 5 * time.Second}}
-	crash := []record.FaultSpan{{Kind: record.Crash, Node: "n2", From: 2 * time.Second, To: 5 * time.Second}}
+	partition := []record.FaultSpan{{Kind: sim.FaultPartition, From: 2 * time.Second, To: 5 * time.Second}}
+	crash := []record.FaultSpan{{Kind: sim.FaultCrash, Node: "n2", From: 2 * time.Second, To: 5 * time.Second}}
 	none, all, most := share(expect.Equal, 0), share(expect.Equal, expect.FullShare), share(expect.AtLeast, 950_000)
 	for i, test := range []struct {
 		faults          []record.FaultSpan

@@ -175,7 +175,7 @@ func scheduledOperations(result *runner.Result) []measure.Operation {
 }
 
 // splitsCluster reports whether a fault is a partition that left the nodes in separate groups.
-func splitsCluster(f record.FaultSpan) bool { return f.Kind == record.Partition && len(f.Groups) > 1 }
+func splitsCluster(f record.FaultSpan) bool { return f.Kind == sim.FaultPartition && len(f.Groups) > 1 }
 
 // availabilityWindows returns the time intervals over which a run's availability is measured: first
 // the intervals of its partitions, and then those of all its faults. Partitions are listed
@@ -202,7 +202,7 @@ func clientSide(result *runner.Result, session int, t time.Duration) string {
 		faults = result.Faults[:min(1, len(result.Faults))]
 	}
 	partition := slices.IndexFunc(faults, splitsCluster)
-	stopsNode := []record.FaultKind{record.Crash, record.Pause, record.Disk} // These take precedence over a partition.
+	stopsNode := []sim.FaultClass{sim.FaultCrash, sim.FaultPause, sim.FaultDisk} // These take precedence over a partition.
 	isNodeFaulty := slices.ContainsFunc(faults, func(f record.FaultSpan) bool {
 		return f.Node == node && (partition < 0 || slices.Contains(stopsNode, f.Kind))
 	})
@@ -276,7 +276,7 @@ func (s *sample) measureHistory(ops []measure.Operation, deadline int64) {
 	if len(s.faults) == 0 {
 		return
 	}
-	s.hasOutage = slices.ContainsFunc(s.faults, func(f record.FaultSpan) bool { return f.Kind == record.Partition || f.Kind == record.Crash })
+	s.hasOutage = slices.ContainsFunc(s.faults, func(f record.FaultSpan) bool { return f.Kind == sim.FaultPartition || f.Kind == sim.FaultCrash })
 	if s.hasOutage {
 		s.failoverMillis = optionalMillis(measure.FailoverTime(ops, s.during, func(op *measure.Operation) bool {
 			return op.Kind != history.Read && op.Kind != history.Txn && op.Side != sideMinority && op.Side != sideFaultyNode

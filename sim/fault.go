@@ -148,11 +148,49 @@ const (
 	EditConfig FaultKind = "edit"
 )
 
+// FaultClass is the name by which scenarios and reports allow, require and count faults. A class
+// comprises several kinds, such as all that can go wrong with a disk.
+type FaultClass string
+
+// These are the classes of fault.
+const (
+	// FaultPartition cuts links.
+	FaultPartition FaultClass = "partition"
+	// FaultCrash stops a node and restarts it.
+	FaultCrash FaultClass = "crash"
+	// FaultPause keeps a node from running for a while.
+	FaultPause FaultClass = "pause"
+	// FaultSlow makes a node run more slowly.
+	FaultSlow FaultClass = "slow"
+	// FaultClock makes a clock jump or drift.
+	FaultClock FaultClass = "clock"
+	// FaultDisk makes a disk slow, hang, fail or lose data.
+	FaultDisk FaultClass = "disk"
+	// FaultLinks changes the delay, the loss or the MTU of links.
+	FaultLinks FaultClass = "links"
+	// FaultHold keeps messages in flight, to arrive later.
+	FaultHold FaultClass = "hold"
+	// FaultEdit changes a node's configuration from its next start on.
+	FaultEdit FaultClass = "edit"
+	// FaultMembership is an operator's request to change the members. It has no FaultKind.
+	FaultMembership FaultClass = "membership"
+	// FaultHandover is an operator's request to transfer the leadership. It has no FaultKind.
+	FaultHandover FaultClass = "handover"
+)
+
+// FaultClasses lists all classes of fault.
+func FaultClasses() []FaultClass {
+	return []FaultClass{
+		FaultPartition, FaultCrash, FaultPause, FaultSlow, FaultClock, FaultDisk, FaultLinks, FaultHold,
+		FaultMembership, FaultEdit, FaultHandover,
+	}
+}
+
 // FaultTraits holds the properties of a kind of fault, such as whether it affects links or loses
 // data. Code outside the simulator consults them, and so needs no list of the kinds.
 type FaultTraits struct {
-	// Class is the name under which scenarios and reports count the fault, such as "disk".
-	Class string
+	// Class is the name under which scenarios and reports count the fault.
+	Class FaultClass
 	// IsOnLinks is true if the fault affects network links, and false if it affects a node.
 	IsOnLinks bool
 	// IsInterval is true if the fault stays in effect until it is explicitly ended, as a partition
@@ -170,30 +208,30 @@ type FaultTraits struct {
 // faultTraits gives the properties of every kind of fault, such as whether it affects links or
 // loses data.
 var faultTraits = map[FaultKind]FaultTraits{
-	CutLinks:        {Class: "partition", IsOnLinks: true, IsManual: true},
-	HealLinks:       {Class: "partition", IsOnLinks: true, IsManual: true},
-	SetLinks:        {Class: "links", IsOnLinks: true},
-	HoldLinks:       {Class: "hold", IsOnLinks: true},
-	ReleaseLinks:    {Class: "hold", IsOnLinks: true},
-	BreakStream:     {Class: "links", IsOnLinks: true, IsManual: true},
-	CrashNode:       {Class: "crash", IsManual: true},
-	CrashAtSync:     {Class: "crash"},
-	RestartNode:     {Class: "crash", IsManual: true},
-	PauseNode:       {Class: "pause", IsManual: true},
-	ResumeNode:      {Class: "pause", IsManual: true},
-	SlowNode:        {Class: "slow", IsInterval: true, OutlastsRestart: true, IsManual: true},
-	JumpClock:       {Class: "clock", IsManual: true},
-	DriftClock:      {Class: "clock", OutlastsRestart: true},
-	SlowDisk:        {Class: "disk", IsInterval: true, OutlastsRestart: true, IsManual: true},
-	HangDisk:        {Class: "disk", IsInterval: true, OutlastsRestart: true, IsManual: true},
-	FillDisk:        {Class: "disk", IsInterval: true, OutlastsRestart: true, IsManual: true},
-	FailFsync:       {Class: "disk", IsManual: true},
-	CorruptRecord:   {Class: "disk", LosesData: true, IsManual: true},
-	CorruptMeta:     {Class: "disk", LosesData: true, IsManual: true},
-	CorruptSnapshot: {Class: "disk", LosesData: true, IsManual: true},
-	LoseDisk:        {Class: "disk", LosesData: true},
-	ExchangeDisks:   {Class: "disk"},
-	EditConfig:      {Class: "edit"},
+	CutLinks:        {Class: FaultPartition, IsOnLinks: true, IsManual: true},
+	HealLinks:       {Class: FaultPartition, IsOnLinks: true, IsManual: true},
+	SetLinks:        {Class: FaultLinks, IsOnLinks: true},
+	HoldLinks:       {Class: FaultHold, IsOnLinks: true},
+	ReleaseLinks:    {Class: FaultHold, IsOnLinks: true},
+	BreakStream:     {Class: FaultLinks, IsOnLinks: true, IsManual: true},
+	CrashNode:       {Class: FaultCrash, IsManual: true},
+	CrashAtSync:     {Class: FaultCrash},
+	RestartNode:     {Class: FaultCrash, IsManual: true},
+	PauseNode:       {Class: FaultPause, IsManual: true},
+	ResumeNode:      {Class: FaultPause, IsManual: true},
+	SlowNode:        {Class: FaultSlow, IsInterval: true, OutlastsRestart: true, IsManual: true},
+	JumpClock:       {Class: FaultClock, IsManual: true},
+	DriftClock:      {Class: FaultClock, OutlastsRestart: true},
+	SlowDisk:        {Class: FaultDisk, IsInterval: true, OutlastsRestart: true, IsManual: true},
+	HangDisk:        {Class: FaultDisk, IsInterval: true, OutlastsRestart: true, IsManual: true},
+	FillDisk:        {Class: FaultDisk, IsInterval: true, OutlastsRestart: true, IsManual: true},
+	FailFsync:       {Class: FaultDisk, IsManual: true},
+	CorruptRecord:   {Class: FaultDisk, LosesData: true, IsManual: true},
+	CorruptMeta:     {Class: FaultDisk, LosesData: true, IsManual: true},
+	CorruptSnapshot: {Class: FaultDisk, LosesData: true, IsManual: true},
+	LoseDisk:        {Class: FaultDisk, LosesData: true},
+	ExchangeDisks:   {Class: FaultDisk},
+	EditConfig:      {Class: FaultEdit},
 }
 
 // Traits returns the properties of a kind of fault, such as whether it affects links or loses data.

@@ -37,7 +37,7 @@ type FaultTracker struct {
 
 // span is an interval in which a fault was active. Its end is sim.Forever while the fault lasts.
 type span struct {
-	kind     FaultKind
+	kind     sim.FaultClass
 	target   target
 	from, to time.Duration
 }
@@ -68,7 +68,7 @@ func (t *FaultTracker) NeedsRepair(node protocols.NodeID, at time.Duration) bool
 
 // RecordInstant records a fault that has no duration and does not appear in the simulator's steps,
 // such as an operator's request.
-func (t *FaultTracker) RecordInstant(kind FaultKind, at time.Duration) {
+func (t *FaultTracker) RecordInstant(kind sim.FaultClass, at time.Duration) {
 	t.addInstant(kind, target{}, at)
 }
 
@@ -81,11 +81,11 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 		t.observeFault(w, step.Fault, now)
 	case step.Stopped != 0:
 		t.end(target{fault: sim.PauseNode, node: step.Stopped}, now) // A crash ends a pause.
-		t.begin(Crash, target{fault: sim.CrashNode, node: step.Stopped}, now)
+		t.begin(sim.FaultCrash, target{fault: sim.CrashNode, node: step.Stopped}, now)
 	case step.Choice.Kind == sim.Restart:
 		t.end(target{fault: sim.CrashNode, node: step.Choice.Node}, now)
 	case step.Choice.Kind == sim.Pause:
-		t.begin(Pause, target{fault: sim.PauseNode, node: step.Choice.Node}, now)
+		t.begin(sim.FaultPause, target{fault: sim.PauseNode, node: step.Choice.Node}, now)
 	case step.Choice.Kind == sim.Resume:
 		t.end(target{fault: sim.PauseNode, node: step.Choice.Node}, now)
 	}
@@ -119,7 +119,7 @@ func (l *DiskLoss) update(w *sim.World, now time.Duration) {
 // it is restarted, because a real process would have exited.
 func (t *FaultTracker) observeNote(step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Halted {
-		t.begin(Crash, target{fault: sim.CrashNode, node: step.Node}, step.Time)
+		t.begin(sim.FaultCrash, target{fault: sim.CrashNode, node: step.Node}, step.Time)
 	}
 }
 
@@ -132,19 +132,19 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 			t.cuts = map[string][]network.Pair{}
 		}
 		t.cuts[f.Cut] = slices.Clone(f.Pairs)
-		t.begin(Partition, target{fault: sim.CutLinks, cut: f.Cut}, now)
+		t.begin(sim.FaultPartition, target{fault: sim.CutLinks, cut: f.Cut}, now)
 	case sim.HealLinks:
 		t.endHealedPartitions(&w.Network, now)
 	case sim.SetLinks:
 		t.updateDegraded(f)
 		t.updateMTUs(f, now)
-		t.setActive(len(t.degraded)+len(t.faultyMTUs) > 0, Links, affected, now)
+		t.setActive(len(t.degraded)+len(t.faultyMTUs) > 0, sim.FaultLinks, affected, now)
 	case sim.HoldLinks:
 		if t.heldLinks == nil {
 			t.heldLinks = map[string]int{}
 		}
 		t.heldLinks[f.Cut] += len(f.Pairs)
-		t.begin(Hold, target{fault: sim.HoldLinks, cut: f.Cut}, now)
+		t.begin(sim.FaultHold, target{fault: sim.HoldLinks, cut: f.Cut}, now)
 	case sim.ReleaseLinks:
 		if remaining := t.heldLinks[f.Cut] - len(f.Pairs); remaining > 0 {
 			t.heldLinks[f.Cut] = remaining
@@ -160,21 +160,21 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 			t.diskLosses = append(t.diskLosses, DiskLoss{Node: f.Node, RepairedAt: sim.Forever})
 		}
 		if traits.IsInterval {
-			t.setActive(f.Starts(), FaultKind(traits.Class), affected, now)
+			t.setActive(f.Starts(), traits.Class, affected, now)
 		} else {
-			t.addInstant(FaultKind(traits.Class), affected, now)
+			t.addInstant(traits.Class, affected, now)
 		}
 	}
 }
 
 // addInstant records a fault that has no duration, such as a jump of a clock.
-func (t *FaultTracker) addInstant(kind FaultKind, affected target, now time.Duration) {
+func (t *FaultTracker) addInstant(kind sim.FaultClass, affected target, now time.Duration) {
 	t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: now})
 }
 
 // setActive records that a fault of the given kind starts now if active is true, and that it ends
 // now otherwise. The argument `affected` identifies the fault by what it acts on, such as a node.
-func (t *FaultTracker) setActive(active bool, kind FaultKind, affected target, now time.Duration) {
+func (t *FaultTracker) setActive(active bool, kind sim.FaultClass, affected target, now time.Duration) {
 	if active {
 		t.begin(kind, affected, now)
 	} else {
@@ -184,7 +184,7 @@ func (t *FaultTracker) setActive(active bool, kind FaultKind, affected target, n
 
 // begin records that a fault starts now, unless the same fault is already active. The argument
 // `affected` identifies what the fault hits, such as a node.
-func (t *FaultTracker) begin(kind FaultKind, affected target, now time.Duration) {
+func (t *FaultTracker) begin(kind sim.FaultClass, affected target, now time.Duration) {
 	if t.activeSpan(affected) < 0 {
 		t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: sim.Forever})
 	}

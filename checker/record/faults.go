@@ -14,33 +14,10 @@ import (
 	"quorumlab/sim"
 )
 
-// FaultKind is the name that scenarios and reports use for a class of faults.
-type FaultKind string
-
-// The kinds of fault that are recognized in the simulator's steps. Callers of
-// FaultTracker.RecordInstant may add others.
-const (
-	Partition FaultKind = "partition"
-	Crash     FaultKind = "crash"
-	Pause     FaultKind = "pause"
-	// Slow means that a node runs more slowly than normal.
-	Slow FaultKind = "slow"
-	// Clock is a fault of a node's clock, such as a jump or drift.
-	Clock FaultKind = "clock"
-	// Disk is a fault of a node's disk, such as a hang or a loss of data.
-	Disk FaultKind = "disk"
-	// Links is a change to the delay, loss rate or MTU of network links.
-	Links FaultKind = "links"
-	// Hold means that messages on some links are kept in flight, to arrive later.
-	Hold FaultKind = "hold"
-	// Edit is a change to a node's configuration, which applies from its next start.
-	Edit FaultKind = "edit"
-)
-
 // FaultSpan is a fault that took effect, with the interval in which it was active.
 type FaultSpan struct {
 	// Kind is the class of the fault.
-	Kind FaultKind
+	Kind sim.FaultClass
 	// Node is the name of the affected node, or "" if the fault is not in one node.
 	Node string
 	// Groups lists the groups of nodes that a partition leaves connected, the largest first.
@@ -179,7 +156,7 @@ func (r *Recording) IsImpaired(node protocols.NodeID) bool {
 }
 
 // CountFaults returns how many faults of a kind took effect. A hold does so by keeping back a message.
-func (r *Recording) CountFaults(kind FaultKind) (count int64) {
+func (r *Recording) CountFaults(kind sim.FaultClass) (count int64) {
 	for i := range r.Faults {
 		if r.Faults[i].Kind == kind && !r.Faults[i].isIdle {
 			count++
@@ -203,7 +180,9 @@ func (r *Recording) InPhase(phase expect.Phase, at time.Duration) bool {
 	case expect.AfterFaults:
 		return hasFaults && at > to
 	}
-	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Kind == FaultKind(phase) && f.From <= at && (f.Open || at <= f.To) })
+	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool {
+		return f.Kind == sim.FaultClass(phase) && f.From <= at && (f.Open || at <= f.To)
+	})
 }
 
 // HadPhase reports whether the run had the given period, such as the time during the faults or
@@ -218,5 +197,5 @@ func (r *Recording) HadPhase(phase expect.Phase) bool {
 	case expect.AfterFaults:
 		return hasFaults && to != sim.Forever
 	}
-	return phase == expect.Always || slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Kind == FaultKind(phase) })
+	return phase == expect.Always || slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Kind == sim.FaultClass(phase) })
 }

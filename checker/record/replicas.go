@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/sim"
 )
 
 // Replica is a node that is running at the end of a run, with its state machine.
@@ -27,7 +28,7 @@ func (r *Recording) Replicas() []Replica {
 	for i := range r.World.Nodes {
 		machine := &r.World.Nodes[i]
 		name := r.World.Setup().Name(machine.ID)
-		isDown := slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Open && f.Kind == Crash && f.Node == name })
+		isDown := slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Open && f.Kind == sim.FaultCrash && f.Node == name })
 		if node, ok := protocols.As[protocols.Replica](machine.Node); ok && node.StateMachine() != nil && !isDown {
 			shard, _ := protocols.As[protocols.ShardReplica](node)
 			replicas = append(replicas, Replica{ID: machine.ID, Name: name, Machine: node.StateMachine(), Shard: shard})

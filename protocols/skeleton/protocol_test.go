@@ -5,7 +5,7 @@ import (
 
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 	"quorumlab/sim/simtest"
 )
 
@@ -24,7 +24,7 @@ func TestGeneratedRuns(t *testing.T) {
 
 // TestRandom draws clusters, clients and faults with rapid, which shrinks a failure.
 func TestRandom(t *testing.T) {
-	labtest.Check(t, labtest.Space{Protocol: skeleton.Protocol(), Nodes: []int{3, 5}, Faults: spec.FaultKinds()})
+	labtest.Check(t, labtest.Space{Protocol: skeleton.Protocol(), Nodes: []int{3, 5}, Faults: sim.FaultClasses()})
 }
 
 // TestExplore visits every state within the protocol's default bounds.

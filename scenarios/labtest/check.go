@@ -16,6 +16,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 	"quorumlab/sim/render"
 )
 
@@ -31,7 +32,7 @@ type Space struct {
 	Nodes []int
 	// Faults lists the kinds of fault to inject. If it is nil, they are crashes and partitions. An
 	// empty slice that is not nil means no faults.
-	Faults []spec.FaultKind
+	Faults []sim.FaultClass
 	// Liveness is the time after the last repair within which some operation must succeed. If it is
 	// 0, progress is not required.
 	Liveness time.Duration
@@ -59,7 +60,7 @@ func Check(t rapid.TB, space Space) {
 		space.Nodes = []int{3}
 	}
 	if space.Faults == nil {
-		space.Faults = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}
+		space.Faults = []sim.FaultClass{sim.FaultCrash, sim.FaultPartition}
 	}
 	p := &propertyTest{lab: newLab(t, space.Protocol), space: &space, folder: failureFolder("rapid", t.Name())}
 	defer func() {

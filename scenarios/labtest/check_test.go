@@ -19,6 +19,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // fakeTest records its log and its failure without failing the enclosing test.
@@ -67,7 +68,7 @@ func runCheck(t *testing.T, checks int, space Space) *fakeTest {
 func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	fake := runCheck(t, 10_000, Space{
 		Protocol: zab.Protocol(), Nodes: []int{3}, Mutant: "zab-ack-before-durable",
-		Faults: []spec.FaultKind{spec.FaultCrash},
+		Faults: []sim.FaultClass{sim.FaultCrash},
 		Expect: map[string]spec.Verdict{"force-order": spec.Any},
 	})
 	if !fake.failed {
@@ -134,12 +135,12 @@ func TestEmptyChecksFail(t *testing.T) {
 	fake := runCheck(t, 20, Space{
 		Protocol: zab.Protocol(), Nodes: []int{2}, Mutant: "canary-1-percent",
 		Expect: map[string]spec.Verdict{property.Linearizable: spec.Any},
-		Faults: []spec.FaultKind{},
+		Faults: []sim.FaultClass{},
 	})
 	if fake.failed {
 		t.Errorf("a space without faults fails: %q", fake.log)
 	}
-	c := propertyTest{space: &Space{Faults: spec.FaultKinds()}}
+	c := propertyTest{space: &Space{Faults: sim.FaultClasses()}}
 	if !c.isVacuous() {
 		t.Error("a test without a successful operation is not vacuous")
 	}
@@ -178,12 +179,12 @@ func TestMembershipsAreDrawn(t *testing.T) {
 	space := Space{
 		Protocol: paxos.Protocol(), Parameters: map[string][]string{"alpha": {"5"}}, Nodes: []int{4},
 		Mutant: "paxos-reconfigure-unprepared",
-		Faults: []spec.FaultKind{spec.FaultMembership, spec.FaultCrash, spec.FaultPartition},
+		Faults: []sim.FaultClass{sim.FaultMembership, sim.FaultCrash, sim.FaultPartition},
 	}
 	if fake := runCheck(t, 10_000, space); !fake.failed {
 		t.Errorf("the mutant was not found: %q", fake.log)
 	}
-	space.Faults = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}
+	space.Faults = []sim.FaultClass{sim.FaultCrash, sim.FaultPartition}
 	if fake := runCheck(t, 100, space); fake.failed {
 		t.Errorf("without a change it was: %q", fake.log)
 	}

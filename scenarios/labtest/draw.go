@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // The schedule of a randomly generated run. The cluster starts, then faults are injected, and
@@ -34,10 +35,10 @@ func (p *propertyTest) drawScenario(t *rapid.T, seed uint64) (*spec.Scenario, er
 	run := &scenario.Runs[0]
 	run.Expect.Properties = maps.Clone(p.space.Expect)
 	// The limit on progress depends on the tick, so configuration edits are left out.
-	run.Swarm.Faults = slices.DeleteFunc(slices.Clone(p.space.Faults), func(kind spec.FaultKind) bool {
-		return kind == spec.FaultEdit || (kind == spec.FaultMembership || kind == spec.FaultHandover) && !p.space.Protocol.SupportsReconfigure
+	run.Swarm.Faults = slices.DeleteFunc(slices.Clone(p.space.Faults), func(kind sim.FaultClass) bool {
+		return kind == sim.FaultEdit || (kind == sim.FaultMembership || kind == sim.FaultHandover) && !p.space.Protocol.SupportsReconfigure
 	})
-	if p.space.Protocol.SupportsLearners && slices.Contains(run.Swarm.Faults, spec.FaultMembership) {
+	if p.space.Protocol.SupportsLearners && slices.Contains(run.Swarm.Faults, sim.FaultMembership) {
 		node := rapid.Map(rapid.SampledFrom(run.Cluster.Nodes), func(n spec.Node) protocols.NodeID { return n.ID })
 		run.Cluster.Members = rapid.SliceOfNDistinct(node, 1, len(run.Cluster.Nodes), rapid.ID).Draw(t, "members")
 	}

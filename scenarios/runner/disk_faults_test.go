@@ -36,7 +36,7 @@ func TestDiskCorruption(t *testing.T) {
 	if got := strings.Join(faults, ", "); got != "disk-rot-meta, the metadata is damaged" {
 		t.Errorf("injected faults: %s", got)
 	}
-	if s.recording().CountFaults(record.Disk) != 1 || !s.recorder.Faults.NeedsRepair(1, s.run.Until) || s.recorder.Faults.NeedsRepair(2, 0) {
+	if s.recording().CountFaults(sim.FaultDisk) != 1 || !s.recorder.Faults.NeedsRepair(1, s.run.Until) || s.recorder.Faults.NeedsRepair(2, 0) {
 		t.Errorf("%+v", s.recording().Health)
 	}
 	if r := s.recording(); !r.IsImpaired(1) || r.IsImpaired(2) || r.IsImpaired(3) {
@@ -90,7 +90,7 @@ func TestRepairedNodesCount(t *testing.T) {
 			"{at: 2s, disk: n1, lost: true, if-recoverable: true}, "+also+"{at: 3s, restart: n1}, "+
 			"{at: 6s, disk: n2, lost: true, if-recoverable: true}, {at: 6s, disk: n3, rot: 1, if-recoverable: true}]}", Options{})
 		s.play()
-		if s.recorder.Faults.NeedsRepair(1, 6*time.Second) || !s.recorder.Faults.NeedsRepair(2, s.run.Until) || s.recording().CountFaults(record.Disk) != 2 {
+		if s.recorder.Faults.NeedsRepair(1, 6*time.Second) || !s.recorder.Faults.NeedsRepair(2, s.run.Until) || s.recording().CountFaults(sim.FaultDisk) != 2 {
 			t.Errorf("%s: %+v", protocol, s.recording().Health)
 		}
 		r := s.recording()

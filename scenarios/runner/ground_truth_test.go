@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"quorumlab/checker/measure"
-	"quorumlab/checker/record"
 	"quorumlab/protocols/catalog"
+	"quorumlab/sim"
 )
 
 // truthScenario loses one write when the isolated primary A is rolled back, and ends with C down.
@@ -70,11 +70,11 @@ func TestGroundTruth(t *testing.T) {
 		t.Fatalf("faults are %+v, want two", result.Faults)
 	}
 	cut, crash := result.Faults[0], result.Faults[1]
-	if cut.Kind != record.Partition || cut.Open || cut.From != 2*time.Second || cut.To != 6*time.Second ||
+	if cut.Kind != sim.FaultPartition || cut.Open || cut.From != 2*time.Second || cut.To != 6*time.Second ||
 		len(cut.Groups) != 2 || !slices.Equal(cut.Groups[0], []string{"B", "C"}) || !slices.Equal(cut.Groups[1], []string{"A"}) {
 		t.Errorf("the cut is %+v", cut)
 	}
-	if crash.Kind != record.Crash || crash.Node != "C" || !crash.Open || crash.To != 12*time.Second {
+	if crash.Kind != sim.FaultCrash || crash.Node != "C" || !crash.Open || crash.To != 12*time.Second {
 		t.Errorf("the crash is %+v", crash)
 	}
 }

@@ -112,8 +112,8 @@ type faultLog struct{ *record.FaultTracker }
 
 // RecordAdminRequest adds a membership change or a leadership transfer to the run's record of
 // faults. It appears there as a fault that happens at the given time and has no duration.
-func (f faultLog) RecordAdminRequest(kind spec.FaultKind, at time.Duration) {
-	f.RecordInstant(record.FaultKind(kind), at)
+func (f faultLog) RecordAdminRequest(kind sim.FaultClass, at time.Duration) {
+	f.RecordInstant(kind, at)
 }
 
 // HasFaults reports whether a run has any scheduled fault.

@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // swarmRuns returns all built-in runs, and some more with extreme cluster sizes and limits.
@@ -41,8 +42,8 @@ func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 			runs = append(runs, scenario.Runs...)
 		}
 	}
-	for _, kind := range spec.FaultKinds() {
-		if kind == spec.FaultMembership {
+	for _, kind := range sim.FaultClasses() {
+		if kind == sim.FaultMembership {
 			continue // not with Zab: see TestSwarmsChangeMembers
 		}
 		scenario, err := lab.Parse("one.yaml", strings.NewReader(scenarioHead("zab", 5)+"swarm: {faults: ["+string(kind)+"]}}"))
@@ -115,7 +116,7 @@ func checkSwarmLimits(t *rapid.T, limits, run spec.Run) {
 	}
 	var parts [][]spec.Target // the groups of the final partition
 	// Rot and edits show when a node boots.
-	restarts := slices.Contains(s.Faults, spec.FaultDisk) || slices.Contains(s.Faults, spec.FaultEdit)
+	restarts := slices.Contains(s.Faults, sim.FaultDisk) || slices.Contains(s.Faults, sim.FaultEdit)
 	for _, entry := range run.Timeline {
 		if gray, lasts, is := asGrayFailure(entry.Action); is { // It stops no node, and may last to the end.
 			if !slices.Contains(s.Gray, gray) || entry.At > s.Until || lasts > 0 && entry.At+lasts >= s.Until {
@@ -124,11 +125,11 @@ func checkSwarmLimits(t *rapid.T, limits, run spec.Run) {
 			continue
 		}
 		if kind := entry.Action.Kind(); kind != "" && !slices.Contains(s.Faults, kind) &&
-			!(kind == spec.FaultHold && (slices.Contains(s.Faults, spec.FaultPartition) || slices.Contains(s.Faults, spec.FaultLinks))) &&
-			!(kind == spec.FaultCrash && restarts) && !((kind == spec.FaultEdit || kind == spec.FaultHandover) && slices.Contains(s.Faults, spec.FaultCrash)) {
+			!(kind == sim.FaultHold && (slices.Contains(s.Faults, sim.FaultPartition) || slices.Contains(s.Faults, sim.FaultLinks))) &&
+			!(kind == sim.FaultCrash && restarts) && !((kind == sim.FaultEdit || kind == sim.FaultHandover) && slices.Contains(s.Faults, sim.FaultCrash)) {
 			t.Fatalf("%+v is not allowed", entry)
 		}
-		if entry.Action.Kind() == spec.FaultHandover && entry.At <= s.Until+5*run.Cluster.Tick {
+		if entry.Action.Kind() == sim.FaultHandover && entry.At <= s.Until+5*run.Cluster.Tick {
 			continue
 		}
 		if entry.At > s.Until {

@@ -10,9 +10,9 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
+	"quorumlab/sim"
 )
 
 // The recording assigns each time to the right phases when faults overlap.
@@ -48,7 +48,7 @@ func TestPhases(t *testing.T) {
 			}
 		}
 	}
-	counts := map[record.FaultKind]int64{"partition": 2, "crash": 3, "pause": 1, "clock": 1, "slow": 0, "disk": 0, "links": 0}
+	counts := map[sim.FaultClass]int64{"partition": 2, "crash": 3, "pause": 1, "clock": 1, "slow": 0, "disk": 0, "links": 0}
 	for kind, want := range counts {
 		if got := r.CountFaults(kind); got != want {
 			t.Errorf("%d faults of kind %s, want %d", got, kind, want)

@@ -15,6 +15,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // expectingEverything sets every field of spec.Expectation; TestNoExpectationIsDroppedSilently
@@ -155,7 +156,7 @@ func TestDrawnParametersMayGiveUpProgress(t *testing.T) {
 
 // A Maelstrom program's partitions only drop messages. A program with streams also gets held ones.
 func TestOnlyProgramsWithStreamsGetHeldMessages(t *testing.T) {
-	isHold := func(e spec.Entry) bool { return e.Action.Kind() == spec.FaultHold }
+	isHold := func(e spec.Entry) bool { return e.Action.Kind() == sim.FaultHold }
 	for _, hasStreams := range []bool{false, true} {
 		lab, scenario := parseExpecting(t, fmt.Sprintf("{name: held, protocol: {program: node.wasm, streams: %t}, swarm: {faults: [partition]}}", hasStreams))
 		hasHold := false

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/sim"
 )
 
 // Verdict is the expected result of checking a property.
@@ -107,7 +108,7 @@ type Condition struct {
 	// Operation matches the operations of this kind, or all operations if it is AnyOperation.
 	Operation OperationKind
 	// Fault matches the faults of this kind that took effect.
-	Fault FaultKind
+	Fault sim.FaultClass
 	// Lost matches acknowledged writes that are missing at the end although nothing overwrote them.
 	Lost bool
 	// Text is a substring that a note's text must contain.
@@ -178,7 +179,7 @@ type outcomeForm struct {
 type faultForm struct {
 	conditionBase
 	// Fault is the kind of fault.
-	Fault FaultKind `yaml:"fault" jsonschema:"required"`
+	Fault sim.FaultClass `yaml:"fault" jsonschema:"required"`
 }
 
 // lostForm holds the YAML keys with which a scenario says how many acknowledged writes it expects

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/sim"
 )
 
 // numberSyntax describes how one kind of number, such as a duration or a percentage, is written in
@@ -216,8 +217,11 @@ type enumeration interface{ choices() []string }
 // enumeration. Otherwise they come from the argument `syntax`, a struct tag such as "before|after".
 // For a bool, the first word means false and the second true.
 func allowedWords(target any, syntax string) []string {
-	if c, ok := target.(enumeration); ok {
-		return c.choices()
+	switch target := target.(type) {
+	case enumeration:
+		return target.choices()
+	case *sim.FaultClass:
+		return toStrings(sim.FaultClasses()...)
 	}
 	if strings.Contains(syntax, "|") {
 		return strings.Split(syntax, "|")

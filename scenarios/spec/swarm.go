@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"quorumlab/sim"
 )
 
 // Swarm describes the random faults that may be injected when a scenario is repeated with many
@@ -13,7 +15,7 @@ type Swarm struct {
 	// Faults lists the kinds of fault that may occur. Each seed uses a random subset. If the list
 	// has crash, a quarter of the seeds add edit, and a quarter add handover if the protocol
 	// supports it. If it has partition or links, half of the seeds add hold.
-	Faults []FaultKind `yaml:"faults"`
+	Faults []sim.FaultClass `yaml:"faults"`
 	// Patterns replaces independent faults by sequences in which each builds on the one before:
 	// disturbed-election, absence, unnoticed-transfer, interrupted-change, membership-churn, late-messages
 	// or lost-writes. They use the kinds in `faults`, and take the longest fault in `last` for the time
@@ -71,21 +73,21 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 		return
 	}
 	if len(s.Faults) == 0 {
-		d.fail(t.position, "no `faults`", "a list of kinds of fault: "+joinNames(toStrings(FaultKinds()...)), "")
+		d.fail(t.position, "no `faults`", "a list of kinds of fault: "+joinNames(toStrings(sim.FaultClasses()...)), "")
 	} else {
 		items := child(t, "faults").items
 		d.rejectDuplicates(items, "%s a second time", "each kind once")
-		if at := slices.Index(s.Faults, FaultDisk); at >= 0 && d.run.Program != nil && !d.run.Program.Disk {
+		if at := slices.Index(s.Faults, sim.FaultDisk); at >= 0 && d.run.Program != nil && !d.run.Program.Disk {
 			d.report(items[at].position, "the program has no disk", needsDisk)
 		}
-		if at := slices.Index(s.Faults, FaultMembership); at >= 0 {
+		if at := slices.Index(s.Faults, sim.FaultMembership); at >= 0 {
 			d.requireReconfigure(items[at].position, "membership changes")
 		}
-		if at := slices.Index(s.Faults, FaultHandover); at >= 0 {
+		if at := slices.Index(s.Faults, sim.FaultHandover); at >= 0 {
 			d.requireReconfigure(items[at].position, "leadership transfers")
 		}
 	}
-	if s.Interval > 0 && (s.Interval < time.Millisecond || !slices.Equal(s.Faults, []FaultKind{FaultPartition})) {
+	if s.Interval > 0 && (s.Interval < time.Millisecond || !slices.Equal(s.Faults, []sim.FaultClass{sim.FaultPartition})) {
 		d.report(t.at("interval"), "`interval` must be at least 1ms, and needs `faults: [partition]`", "other faults take `every` and `last`")
 	}
 	s.validatePatterns(d, t)

@@ -3,6 +3,8 @@ package spec
 import (
 	"slices"
 	"time"
+
+	"quorumlab/sim"
 )
 
 // Entry is one item of a scenario's timeline, its schedule of faults and commentary. It holds an
@@ -36,7 +38,7 @@ func (e *Entry) writesKey(key string) bool { return key != "at" || !e.FollowsPre
 // implement it.
 type Action interface {
 	// Kind returns the action's kind of fault, or "" if the action is not a fault.
-	Kind() FaultKind
+	Kind() sim.FaultClass
 }
 
 // Say is a scheduled action in a scenario that shows the reader a line of commentary on the run.
@@ -276,100 +278,70 @@ type LinksChange struct {
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// FaultKind names a kind of fault, such as a partition or a crash. Scenarios use it to say which
-// random faults are allowed and which must occur, and reports use it to count faults.
-type FaultKind string
-
-// The kinds of fault.
-const (
-	FaultPartition  FaultKind = "partition"
-	FaultCrash      FaultKind = "crash"
-	FaultPause      FaultKind = "pause"
-	FaultSlow       FaultKind = "slow"
-	FaultClock      FaultKind = "clock"
-	FaultDisk       FaultKind = "disk"
-	FaultMembership FaultKind = "membership"
-	FaultLinks      FaultKind = "links"
-	FaultHold       FaultKind = "hold"
-	FaultEdit       FaultKind = "edit"
-	FaultHandover   FaultKind = "handover"
-)
-
-// FaultKinds lists all kinds of fault.
-func FaultKinds() []FaultKind {
-	return []FaultKind{
-		FaultPartition, FaultCrash, FaultPause, FaultSlow, FaultClock, FaultDisk, FaultLinks, FaultHold,
-		FaultMembership, FaultEdit, FaultHandover,
-	}
-}
-
-// choices returns the names of the kinds of fault that a scenario file may use.
-func (k FaultKind) choices() []string { return toStrings(FaultKinds()...) }
-
 // Kind returns "", because a line of commentary is not a fault.
-func (Say) Kind() FaultKind { return "" }
+func (Say) Kind() sim.FaultClass { return "" }
 
 // Kind returns the kind of fault that this action of a scenario injects. That is "", because Ask
 // only puts a quiz question to the user.
-func (Ask) Kind() FaultKind { return "" }
+func (Ask) Kind() sim.FaultClass { return "" }
 
 // Kind returns "", because ending a network partition is not a fault.
-func (Heal) Kind() FaultKind { return "" }
+func (Heal) Kind() sim.FaultClass { return "" }
 
 // Kind returns "", because restarting a node is not a fault.
-func (Restart) Kind() FaultKind { return "" }
+func (Restart) Kind() sim.FaultClass { return "" }
 
 // Kind returns "", because delivering a message early is not a fault.
-func (Deliver) Kind() FaultKind { return "" }
+func (Deliver) Kind() sim.FaultClass { return "" }
 
 // Kind returns "", because firing a timer early is not a fault.
-func (Fire) Kind() FaultKind { return "" }
+func (Fire) Kind() sim.FaultClass { return "" }
 
 // Kind returns "", because completing an fsync early is not a fault.
-func (Fsync) Kind() FaultKind { return "" }
+func (Fsync) Kind() sim.FaultClass { return "" }
 
 // Kind returns FaultPartition. It implements Action.
-func (Partition) Kind() FaultKind { return FaultPartition }
+func (Partition) Kind() sim.FaultClass { return sim.FaultPartition }
 
 // Kind returns FaultHold. It implements Action.
-func (Hold) Kind() FaultKind { return FaultHold }
+func (Hold) Kind() sim.FaultClass { return sim.FaultHold }
 
 // Kind returns FaultCrash. It implements Action.
-func (Crash) Kind() FaultKind { return FaultCrash }
+func (Crash) Kind() sim.FaultClass { return sim.FaultCrash }
 
 // Kind returns FaultPause. It implements Action.
-func (Pause) Kind() FaultKind { return FaultPause }
+func (Pause) Kind() sim.FaultClass { return sim.FaultPause }
 
 // Kind returns FaultSlow. It implements Action.
-func (Slow) Kind() FaultKind { return FaultSlow }
+func (Slow) Kind() sim.FaultClass { return sim.FaultSlow }
 
 // Kind returns FaultClock. It implements Action.
-func (ClockFault) Kind() FaultKind { return FaultClock }
+func (ClockFault) Kind() sim.FaultClass { return sim.FaultClock }
 
 // Kind returns FaultDisk. It implements Action.
-func (DiskFault) Kind() FaultKind { return FaultDisk }
+func (DiskFault) Kind() sim.FaultClass { return sim.FaultDisk }
 
 // Kind returns FaultLinks. It implements Action.
-func (LinksChange) Kind() FaultKind { return FaultLinks }
+func (LinksChange) Kind() sim.FaultClass { return sim.FaultLinks }
 
 // Kind returns FaultEdit, the kind of fault that changes a node's configuration file. It implements
 // Action.
-func (Edit) Kind() FaultKind { return FaultEdit }
+func (Edit) Kind() sim.FaultClass { return sim.FaultEdit }
 
 // Kind returns FaultMembership, because scenarios count a membership change as a fault.
-func (Reconfigure) Kind() FaultKind { return FaultMembership }
+func (Reconfigure) Kind() sim.FaultClass { return sim.FaultMembership }
 
 // Kind returns FaultHandover, because scenarios count a leadership transfer as a fault.
-func (Handover) Kind() FaultKind { return FaultHandover }
+func (Handover) Kind() sim.FaultClass { return sim.FaultHandover }
 
 // Kind implements Action. A Core is a fault that keeps a majority of the nodes healthy and disables
 // the rest. Kind returns FaultCrash if the rest are crashed, and FaultPartition if they are cut
 // off.
-func (c Core) Kind() FaultKind {
+func (c Core) Kind() sim.FaultClass {
 	if c.Crash {
-		return FaultCrash
+		return sim.FaultCrash
 	}
-	return FaultPartition
+	return sim.FaultPartition
 }
 
 // entryForms lists each kind of action that a scenario can schedule, such as a crash, with the YAML

@@ -5,14 +5,14 @@ import (
 
 	"quorumlab/protocols/commit/twopc"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // TestRandomBanks runs bank transfers under random faults. All invariants must hold, the history
 // must be linearizable, and every transaction must be decided after the last fault (ac5).
 func TestRandomBanks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: twopc.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: spec.FaultKinds(),
+		Protocol: twopc.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: sim.FaultClasses(),
 		Parameters: map[string][]string{
 			"presume": {"abort", "commit", "nothing"}, "inquiry": {"coordinator", "cooperative"},
 			"vote_timeout": {"1", "2", "4", "8"}, "doubt_after": {"1", "3", "6"}, "retry": {"1", "2", "4"},

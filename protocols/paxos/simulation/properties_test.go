@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols/paxos"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // parameters returns the parameter values that the property tests draw from.
@@ -22,9 +23,9 @@ func parameters() map[string][]string {
 }
 
 // otherFaults returns all kinds of fault except membership changes.
-func otherFaults() []spec.FaultKind {
-	return slices.DeleteFunc(spec.FaultKinds(), func(kind spec.FaultKind) bool {
-		return kind == spec.FaultMembership
+func otherFaults() []sim.FaultClass {
+	return slices.DeleteFunc(sim.FaultClasses(), func(kind sim.FaultClass) bool {
+		return kind == sim.FaultMembership
 	})
 }
 
@@ -40,7 +41,7 @@ func TestProperties(t *testing.T) {
 // TestPropertiesOfMembers checks the properties of TestProperties while the members change.
 func TestPropertiesOfMembers(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 2}, Faults: spec.FaultKinds(),
+		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 2}, Faults: sim.FaultClasses(),
 		Liveness: 14 * time.Second,
 	})
 }
@@ -50,7 +51,7 @@ func TestPropertiesOfMembers(t *testing.T) {
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4}, Liveness: 14 * time.Second,
-		Faults: []spec.FaultKind{spec.FaultDisk, spec.FaultMembership},
+		Faults: []sim.FaultClass{sim.FaultDisk, sim.FaultMembership},
 	})
 }
 
@@ -60,8 +61,8 @@ func TestPropertiesOfLeases(t *testing.T) {
 	parameters := parameters()
 	parameters["reads"] = []string{"lease"}
 	parameters["lease"], parameters["drift"] = []string{"2", "1", "8"}, []string{"10%"}
-	faults := slices.DeleteFunc(spec.FaultKinds(), func(kind spec.FaultKind) bool {
-		return kind == spec.FaultClock
+	faults := slices.DeleteFunc(sim.FaultClasses(), func(kind sim.FaultClass) bool {
+		return kind == sim.FaultClock
 	})
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(), Parameters: parameters, Nodes: []int{3, 5, 4, 2}, Faults: faults,
@@ -96,8 +97,8 @@ func TestPropertiesOfFlexibleQuorums(t *testing.T) {
 			parameters := parameters()
 			parameters["q1"], parameters["q2"] = quorums[:1], quorums[1:]
 			parameters["reads"] = []string{"index", "lease"}
-			faults := slices.DeleteFunc(otherFaults(), func(kind spec.FaultKind) bool {
-				return kind == spec.FaultClock // a clock that is set breaks leases
+			faults := slices.DeleteFunc(otherFaults(), func(kind sim.FaultClass) bool {
+				return kind == sim.FaultClock // a clock that is set breaks leases
 			})
 			labtest.Check(t, labtest.Space{Protocol: paxos.Protocol(), Parameters: parameters, Nodes: []int{5}, Faults: faults})
 		})
@@ -113,6 +114,6 @@ func TestPropertiesOfTheSynod(t *testing.T) {
 			"proposers": {"all"}, "backoff": {"on", "off"}, "slots": {"0", "1", "20"}, "alpha": {"64", "2"},
 		},
 		Nodes:  []int{3, 2, 5},
-		Faults: spec.FaultKinds(),
+		Faults: sim.FaultClasses(),
 	})
 }

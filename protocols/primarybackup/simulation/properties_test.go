@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols/primarybackup"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // TestPropertiesWithoutTakeover checks that without takeover confirmed reads are linearizable under
@@ -17,7 +18,7 @@ func TestPropertiesWithoutTakeover(t *testing.T) {
 		Protocol:   primarybackup.Protocol(),
 		Parameters: map[string][]string{"replication": {"sync", "async"}, "snapshot_every": {"1000", "3", "0"}},
 		Nodes:      []int{2, 3, 1},
-		Faults:     spec.FaultKinds(),
+		Faults:     sim.FaultClasses(),
 		Liveness:   12 * time.Second,
 	})
 }
@@ -32,7 +33,7 @@ func TestPropertiesWithTakeover(t *testing.T) {
 			"takeover": {"timeout"}, "takeover_after": {"10", "2"}, "snapshot_every": {"1000", "3", "0"},
 		},
 		Nodes:  []int{2, 3, 4},
-		Faults: spec.FaultKinds(),
+		Faults: sim.FaultClasses(),
 		Expect: map[string]spec.Verdict{property.Linearizable: spec.Any},
 	})
 }
@@ -47,7 +48,7 @@ func TestPropertiesOfWaitingForAll(t *testing.T) {
 // is replaced by an empty disk or an older copy.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	space := waitingForAll()
-	space.Faults = []spec.FaultKind{spec.FaultDisk}
+	space.Faults = []sim.FaultClass{sim.FaultDisk}
 	labtest.Check(t, space)
 }
 
@@ -59,6 +60,6 @@ func waitingForAll() labtest.Space {
 			"snapshot_every": {"1000", "3", "0"},
 		},
 		Nodes:  []int{2, 3, 4},
-		Faults: spec.FaultKinds(),
+		Faults: sim.FaultClasses(),
 	}
 }

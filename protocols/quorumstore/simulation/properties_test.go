@@ -10,22 +10,23 @@ import (
 	"quorumlab/protocols/quorumstore"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // TestPropertiesOfTheRegister checks that with write-back, intersecting quorums and no retries at
 // other nodes, every key is linearizable under random faults, and the nodes serve again after
 // repair.
 func TestPropertiesOfTheRegister(t *testing.T) {
-	labtest.Check(t, register(spec.FaultKinds()...))
+	labtest.Check(t, register(sim.FaultClasses()...))
 }
 
 // TestPropertiesOfLostDisks checks the properties of TestPropertiesOfTheRegister while one disk is
 // replaced by an empty disk or an older copy.
 func TestPropertiesOfLostDisks(t *testing.T) {
-	labtest.Check(t, register(spec.FaultDisk))
+	labtest.Check(t, register(sim.FaultDisk))
 }
 
-func register(faults ...spec.FaultKind) labtest.Space {
+func register(faults ...sim.FaultClass) labtest.Space {
 	return labtest.Space{
 		Protocol: quorumstore.Protocol(),
 		Parameters: map[string][]string{
@@ -54,7 +55,7 @@ func TestPropertiesOfOtherModes(t *testing.T) {
 			"r": {"1", "2"}, "w": {"1", "2"}, "sync_every": {"20", "5"}, "snapshot_every": {"1000", "3"},
 		},
 		Nodes:    []int{3, 5, 4},
-		Faults:   spec.FaultKinds(),
+		Faults:   sim.FaultClasses(),
 		Liveness: 12 * time.Second,
 		Expect:   map[string]spec.Verdict{property.Linearizable: spec.Any},
 	})

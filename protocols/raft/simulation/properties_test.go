@@ -7,7 +7,7 @@ import (
 
 	"quorumlab/protocols/raft"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 func parameters(reads string) map[string][]string {
@@ -17,17 +17,17 @@ func parameters(reads string) map[string][]string {
 	}
 }
 
-func faultsBut(kind spec.FaultKind) []spec.FaultKind {
-	return slices.DeleteFunc(spec.FaultKinds(), func(k spec.FaultKind) bool { return k == kind })
+func faultsBut(kind sim.FaultClass) []sim.FaultClass {
+	return slices.DeleteFunc(sim.FaultClasses(), func(k sim.FaultClass) bool { return k == kind })
 }
 
 // TestProperties checks that Raft is linearizable and keeps its invariants under random faults, and
 // that it serves again once the faults end.
 func TestProperties(t *testing.T) {
 	for name, space := range map[string]labtest.Space{
-		"all faults": {Parameters: parameters("index"), Nodes: []int{3, 5, 4, 1, 2}, Faults: spec.FaultKinds()},
-		"lost disks": {Parameters: parameters("index"), Nodes: []int{3, 5, 4}, Faults: []spec.FaultKind{spec.FaultDisk}},
-		"leases":     {Parameters: parameters("lease"), Nodes: []int{3, 5, 2}, Faults: faultsBut(spec.FaultClock)},
+		"all faults": {Parameters: parameters("index"), Nodes: []int{3, 5, 4, 1, 2}, Faults: sim.FaultClasses()},
+		"lost disks": {Parameters: parameters("index"), Nodes: []int{3, 5, 4}, Faults: []sim.FaultClass{sim.FaultDisk}},
+		"leases":     {Parameters: parameters("lease"), Nodes: []int{3, 5, 2}, Faults: faultsBut(sim.FaultClock)},
 	} {
 		space.Protocol, space.Liveness = raft.Protocol(), 14*time.Second
 		t.Run(name, func(t *testing.T) { labtest.Check(t, space) })

@@ -6,14 +6,14 @@ import (
 
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // TestProperties checks that Zab is linearizable and keeps its invariants under all kinds of fault,
 // and that it serves again once the faults end.
 func TestProperties(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: spec.FaultKinds(),
+		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: sim.FaultClasses(),
 		Liveness: 12 * time.Second,
 	})
 }
@@ -23,7 +23,7 @@ func TestProperties(t *testing.T) {
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4},
-		Faults: []spec.FaultKind{spec.FaultDisk}, Liveness: 14 * time.Second,
+		Faults: []sim.FaultClass{sim.FaultDisk}, Liveness: 14 * time.Second,
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // configuration describes the cluster of a run, and what it promises.
@@ -171,7 +172,7 @@ func (d *draft) writeCluster() {
 	}
 	d.writeLine("cluster: {nodes: %d%s, tick: %v, disk: {latency: %s}}", len(d.config.Nodes), members, d.config.Tick, d.drawLatency(d.fsyncMax))
 	d.writeLine("links:\n  delay: %s\n  stream-timeout: %v", d.drawLatency(d.delayMax), pick(d, d.timeout/2, d.timeout, 4*d.timeout))
-	if d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(spec.FaultLinks)) {
+	if d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(sim.FaultLinks)) {
 		return
 	}
 	if d.protocol.Links == protocols.Datagram && d.oneIn(2) {

@@ -17,7 +17,7 @@ import (
 // writeSwarm writes the section `swarm`, from which the nemesis draws the faults.
 func (d *draft) writeSwarm() {
 	var kinds []string
-	for _, kind := range spec.FaultKinds() {
+	for _, kind := range sim.FaultClasses() {
 		if d.allows(kind) {
 			kinds = append(kinds, string(kind))
 		}
@@ -33,15 +33,15 @@ func (d *draft) writeSwarm() {
 }
 
 // allows reports whether the nemesis may draw faults of the given kind.
-func (d *draft) allows(kind spec.FaultKind) bool {
+func (d *draft) allows(kind sim.FaultClass) bool {
 	switch {
 	case d.isRestricted && !slices.Contains(d.guarantees.ToleratedFaults, string(kind)):
 		return false
-	case kind == spec.FaultMembership || kind == spec.FaultHandover:
+	case kind == sim.FaultMembership || kind == sim.FaultHandover:
 		return d.protocol.SupportsReconfigure
-	case kind == spec.FaultClock:
+	case kind == sim.FaultClock:
 		return !d.guarantees.NeedsClocks
-	case kind == spec.FaultEdit: // Crashes bring edits too, but only this kind changes the tick.
+	case kind == sim.FaultEdit: // Crashes bring edits too, but only this kind changes the tick.
 		return d.isOverloaded
 	}
 	return true
@@ -55,7 +55,7 @@ const slowRuns = 16
 // leader.
 func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	before := *run
-	allowsDrift := !d.isFixed("swarm.faults") || slices.Contains(before.Swarm.Faults, spec.FaultClock)
+	allowsDrift := !d.isFixed("swarm.faults") || slices.Contains(before.Swarm.Faults, sim.FaultClock)
 	d.fitSwarm(&before.Swarm)
 	// A snapshot of many keys takes more round trips than a slow run lasts.
 	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() && !d.hasManyKeys() {
@@ -142,14 +142,14 @@ func (d *draft) drawSuccessors(run *spec.Run) {
 // weighFaults returns the list from which the nemesis draws the kinds of fault, given the allowed
 // ones. The kinds that make nodes lose messages or state expose most bugs, and are listed twice. If
 // the run has changing quorums, only the kinds that go with them are listed.
-func weighFaults(allowed []spec.FaultKind, changesQuorums bool) (kinds []spec.FaultKind) {
+func weighFaults(allowed []sim.FaultClass, changesQuorums bool) (kinds []sim.FaultClass) {
 	for _, kind := range allowed {
 		if changesQuorums && !slices.Contains(changingQuorumFaults, kind) {
 			continue
 		}
 		kinds = append(kinds, kind)
 		switch kind {
-		case spec.FaultPartition, spec.FaultHold, spec.FaultCrash, spec.FaultDisk, spec.FaultMembership:
+		case sim.FaultPartition, sim.FaultHold, sim.FaultCrash, sim.FaultDisk, sim.FaultMembership:
 			kinds = append(kinds, kind)
 		}
 	}

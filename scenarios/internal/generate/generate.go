@@ -98,7 +98,7 @@ type Run struct {
 	// empty, because it is expensive; runner.SingleRun fills it in.
 	Scenario *spec.Scenario
 	// FaultKinds lists the kinds of fault from which the run's faults were drawn.
-	FaultKinds []spec.FaultKind
+	FaultKinds []sim.FaultClass
 	// earlyLiveness is the time after the faults within which a cluster usually serves again.
 	earlyLiveness time.Duration
 	// earlyEnd is the time by which a cluster has usually converged, or 0 if the run cannot be

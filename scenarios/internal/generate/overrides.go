@@ -32,7 +32,7 @@ func (g *Generator) SafetyOnlyOverride() string {
 	}
 	for _, override := range g.overrides {
 		// An edit may give a node a tick that does not suit the timeouts of the others.
-		hasEdits := setsAny(override, "swarm.faults") && strings.Contains(override, string(spec.FaultEdit))
+		hasEdits := setsAny(override, "swarm.faults") && strings.Contains(override, string(sim.FaultEdit))
 		if hasEdits || setsAny(override, latencyPaths...) || setsAny(override, recoveryPaths...) || g.maySlowServer(override) {
 			return override
 		}
@@ -130,7 +130,7 @@ const maxOverlappingFaults = 8
 // fitSwarm adapts the settings of the nemesis to the overrides.
 func (d *draft) fitSwarm(swarm *spec.Swarm) {
 	if d.guarantees.NeedsClocks { // The nemesis would let clocks jump; see drawDrift for what is safe.
-		swarm.Faults = slices.DeleteFunc(slices.Clone(swarm.Faults), func(kind spec.FaultKind) bool { return kind == spec.FaultClock })
+		swarm.Faults = slices.DeleteFunc(slices.Clone(swarm.Faults), func(kind sim.FaultClass) bool { return kind == sim.FaultClock })
 	}
 	if d.isFixed("swarm.every") && !d.isFixed("swarm.last") {
 		swarm.Length.Max = min(swarm.Length.Max, maxOverlappingFaults*swarm.Every.Max)

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // A replicated protocol is safe because any two quorums share a node that remembers. Independent
@@ -16,7 +17,7 @@ import (
 
 // changingQuorumFaults lists the kinds of fault that the nemesis adds to changing quorums. None of
 // them stops a node, so the nemesis need not know which nodes are down.
-var changingQuorumFaults = []spec.FaultKind{spec.FaultHold, spec.FaultLinks, spec.FaultSlow, spec.FaultMembership, spec.FaultHandover}
+var changingQuorumFaults = []sim.FaultClass{sim.FaultHold, sim.FaultLinks, sim.FaultSlow, sim.FaultMembership, sim.FaultHandover}
 
 // mayChangeQuorums reports whether the run may have partitions and crashes besides those that the
 // nemesis draws.

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // recipeFaults says which faults a run about a recipe has. They last from a fraction of the
 // schedule's timeout, which here is that of the applications, to three times as long.
 type recipeFaults struct {
 	// kinds lists the kinds of fault. A kind that is listed twice is drawn twice as often.
-	kinds []spec.FaultKind
+	kinds []sim.FaultClass
 	// faultsStart is the earliest time of a fault.
 	faultsStart time.Duration
 	// targets lists the applications that may fail, likewise with repetitions.
@@ -71,13 +71,13 @@ func (r *recipeRun) serverNames() (names []string) {
 // drawFault returns a fault of the named node that will last for length, in the scenario language.
 func (r *recipeRun) drawFault(node string, length time.Duration) string {
 	switch pick(r.draft, r.kinds...) {
-	case spec.FaultCrash:
+	case sim.FaultCrash:
 		return fmt.Sprintf("crash: %s, keep: %s, power: %t", node, pick(r.draft, "none", "1", "1", "all"), r.oneIn(2))
-	case spec.FaultPause:
+	case sim.FaultPause:
 		return "pause: " + node
-	case spec.FaultPartition:
+	case sim.FaultPartition:
 		return "partition: {isolate: " + node + "}"
-	case spec.FaultLinks: // Some messages are overtaken by those sent after a timeout.
+	case sim.FaultLinks: // Some messages are overtaken by those sent after a timeout.
 		return fmt.Sprintf("links: {delay: {uniform: [1ms, %v]}}", length)
 	}
 	// The node's requests are late, or the responses to them.

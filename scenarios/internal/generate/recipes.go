@@ -83,7 +83,7 @@ func (r *recipeRun) draw() (*Run, error) {
 	r.applications, r.parameters = spec.Applications{}, map[string]string{}
 	r.servers, r.faultsStart, r.faultsEnd = pick(r.draft, 1, 3, 3), 10*recipeTick, 150*recipeTick
 	r.delayMax, r.fsyncMax = recipeTick/pick[time.Duration](r.draft, 10, 50), recipeTick/pick[time.Duration](r.draft, 20, 100)
-	r.kinds = []spec.FaultKind{spec.FaultCrash, spec.FaultPause, spec.FaultPartition, spec.FaultHold}
+	r.kinds = []sim.FaultClass{sim.FaultCrash, sim.FaultPause, sim.FaultPartition, sim.FaultHold}
 	for _, name := range r.guarantees.Extra {
 		r.expected[name] = spec.Holds
 	}
@@ -145,11 +145,11 @@ func (r *recipeRun) drawLock() {
 			r.parameters["lock"] = "once"
 			r.drawTicks("hold", 2, 5, 25) // A holder that never renews must release the lock by itself.
 		}
-		r.kinds = append(r.kinds, spec.FaultPause, spec.FaultPause, spec.FaultHold)
+		r.kinds = append(r.kinds, sim.FaultPause, sim.FaultPause, sim.FaultHold)
 	case r.isCoordination: // A session counts from the arrival of a response, so that must not be held.
-		r.kinds = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}
+		r.kinds = []sim.FaultClass{sim.FaultCrash, sim.FaultPartition}
 	default:
-		r.kinds = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition, spec.FaultPartition, spec.FaultHold, spec.FaultHold}
+		r.kinds = []sim.FaultClass{sim.FaultCrash, sim.FaultPartition, sim.FaultPartition, sim.FaultHold, sim.FaultHold}
 		r.drifting = holders
 	}
 }
@@ -206,7 +206,7 @@ func (r *recipeRun) drawTransfers() {
 	r.servers, r.faultsEnd = 1, 100*recipeTick
 	r.targets = slices.Concat(r.add("teller", 1), r.add("bank", 2+r.below(2)))
 	r.timeout, r.events = 3*recipeTick, []string{"receive: PostingRequest", "receive: PostingRequest", "send: PostingRequest", "send: PostingResponse"}
-	r.kinds = append(r.kinds, spec.FaultCrash, spec.FaultCrash, spec.FaultCrash, spec.FaultLinks)
+	r.kinds = append(r.kinds, sim.FaultCrash, sim.FaultCrash, sim.FaultCrash, sim.FaultLinks)
 	r.expected[property.Linearizable] = spec.Any
 	strategy := pick(r.draft, "tcc", "tcc", "tcc", "outbox", "outbox", "outbox", "saga", "steps")
 	if r.parameters["transfers"] = strategy; strategy != "tcc" {

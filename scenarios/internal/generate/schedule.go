@@ -9,6 +9,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // schedule holds the latencies of a run and the times at which its periods end.
@@ -215,6 +216,6 @@ func (d *draft) expect(run *spec.Run) {
 }
 
 // toleratesAll reports whether the conditional guarantees hold under all the given kinds of fault.
-func (d *draft) toleratesAll(kinds []spec.FaultKind) bool {
-	return !slices.ContainsFunc(kinds, func(kind spec.FaultKind) bool { return !slices.Contains(d.guarantees.ToleratedFaults, string(kind)) })
+func (d *draft) toleratesAll(kinds []sim.FaultClass) bool {
+	return !slices.ContainsFunc(kinds, func(kind sim.FaultClass) bool { return !slices.Contains(d.guarantees.ToleratedFaults, string(kind)) })
 }

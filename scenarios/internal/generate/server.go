@@ -11,6 +11,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // This file draws the runs of the real server, which runs as a program (package realserver). Such a
@@ -99,10 +100,10 @@ func (d *draft) drawServerRun() (*Run, error) {
 	if replacesDisk && d.seed/uint64(len(serverShapes))%2 == 0 {
 		d.drawOlderDisk(&run)
 	} else {
-		if slices.Contains(before.Swarm.Faults, spec.FaultCrash) {
+		if slices.Contains(before.Swarm.Faults, sim.FaultCrash) {
 			d.drawCrashLoops(&run, before.Swarm.Until)
 		}
-		if slices.Contains(before.Swarm.Faults, spec.FaultPartition) && len(run.Cluster.Nodes) > 1 {
+		if slices.Contains(before.Swarm.Faults, sim.FaultPartition) && len(run.Cluster.Nodes) > 1 {
 			d.drawIsolations(&run, before.Swarm.Until)
 		}
 		if replacesDisk {

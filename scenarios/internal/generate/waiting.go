@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // limitWaiting limits how long each fault of run waits for a leader, so that it is over when the
@@ -22,7 +23,7 @@ func (d *draft) limitWaiting(run *spec.Run) {
 		}
 		kind, length := entry.Action.Kind(), nemesis.LengthOf(entry.Action)
 		latest := d.faultsEnd - length
-		if entry.At >= d.faultsEnd || length == 0 && (kind == spec.FaultDisk || kind == spec.FaultLinks) {
+		if entry.At >= d.faultsEnd || length == 0 && (kind == sim.FaultDisk || kind == sim.FaultLinks) {
 			latest = d.probesEnd
 		}
 		entry.Within = max(latest-entry.At, time.Microsecond)

@@ -44,7 +44,7 @@ type FaultLog interface {
 	NeedsRepair(node protocols.NodeID, at time.Duration) bool
 	// RecordAdminRequest records a membership change or a leadership transfer, which count as
 	// faults although they are not sim.Fault values.
-	RecordAdminRequest(kind spec.FaultKind, at time.Duration)
+	RecordAdminRequest(kind sim.FaultClass, at time.Duration)
 }
 
 // Event is a line that the fault injector adds to the event log of a run, about a membership change

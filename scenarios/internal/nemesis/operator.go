@@ -79,7 +79,7 @@ func (o *operator) transferLeadership(successor spec.Target) {
 		to, text = 0, i18n.New("nemesis.transfer.requested-any", "Leader", n.world.Setup().Name(leader))
 	}
 	o.transferInFlight = true
-	n.config.Faults.RecordAdminRequest(spec.FaultHandover, n.world.Now)
+	n.config.Faults.RecordAdminRequest(sim.FaultHandover, n.world.Now)
 	o.logRequest(text)
 	n.backend.SendAdminRequest(o.client+1, []protocols.NodeID{leader}, o.nextOperationNumber(), protocols.TransferLeadership{To: to})
 }

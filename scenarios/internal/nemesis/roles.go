@@ -7,12 +7,13 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // NeedsLeader reports whether a scheduled action of a scenario, such as crashing the leader, can
 // only be performed while the cluster has a leader.
 func NeedsLeader(action spec.Action) bool {
-	return action.Kind() == spec.FaultHandover || mentionsLeader(reflect.ValueOf(action))
+	return action.Kind() == sim.FaultHandover || mentionsLeader(reflect.ValueOf(action))
 }
 
 // mentionsLeader reports whether a value contains a spec.Target with the role "leader", in any

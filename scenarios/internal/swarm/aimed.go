@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // Most bugs need a fault at one node within a millisecond of some step of the protocol, which a
@@ -64,7 +65,7 @@ func (s *swarm) drawEvent() *spec.Event {
 	switch kind := s.below(12); {
 	case kind < 2 && s.protocol.HasLeader():
 		return &spec.Event{Note: string(protocols.Leading)}
-	case kind == 2 && slices.Contains(s.kinds, spec.FaultMembership) && slices.Contains(s.protocol.Notes(), protocols.MembershipChanged):
+	case kind == 2 && slices.Contains(s.kinds, sim.FaultMembership) && slices.Contains(s.protocol.Notes(), protocols.MembershipChanged):
 		return &spec.Event{Note: string(protocols.MembershipChanged), Count: 1 + s.below(s.nodes)}
 	case kind == 3 && hasTypes:
 		return &spec.Event{Snapshot: spec.AnyName}
@@ -85,19 +86,19 @@ func (s *swarm) drawAimedAction(entry *spec.Entry, node spec.Target, length time
 	// The affected node is not known yet, so any node stands in for it in the count of those down.
 	mayStop := func() bool { return s.reserveDowntime(s.drawNode(), entry.At, entry.Within+length) }
 	switch kind := s.kinds[s.below(len(s.kinds))]; {
-	case kind == spec.FaultCrash && mayStop():
+	case kind == sim.FaultCrash && mayStop():
 		return spec.Crash{Node: node, Keep: s.drawKeep(), Torn: s.below(2) == 0, Power: s.below(2) == 0, For: length}
-	case kind == spec.FaultPause && mayStop():
+	case kind == sim.FaultPause && mayStop():
 		return spec.Pause{Node: node, For: length}
-	case kind == spec.FaultPartition && s.nodes > 1:
+	case kind == sim.FaultPartition && s.nodes > 1:
 		return spec.Partition{Cut: s.drawCutAround(node), For: length}
-	case kind == spec.FaultHold && s.nodes > 1:
+	case kind == sim.FaultHold && s.nodes > 1:
 		return s.drawHold(entry, node, length)
-	case kind == spec.FaultDisk:
+	case kind == sim.FaultDisk:
 		return spec.DiskFault{Node: node, Slow: new(s.between(10*time.Millisecond, 300*time.Millisecond)), For: length}
-	case kind == spec.FaultMembership:
+	case kind == sim.FaultMembership:
 		return s.drawMembershipChange()
-	case kind == spec.FaultHandover:
+	case kind == sim.FaultHandover:
 		return spec.Handover{To: spec.Target{Node: s.toServer(s.drawNode())}}
 	}
 	return nil
@@ -162,14 +163,14 @@ func (s *swarm) drawHold(entry *spec.Entry, node spec.Target, length time.Durati
 	// Unless the link keeps working, a long hold only leaves a node out for the rest of the run.
 	if isDatagram && s.below(3) != 0 {
 		h.First = 1 << s.below(6)
-		h.Copy = s.below(2) == 0 && (s.allows(spec.FaultLinks) || s.allows(spec.FaultHold))
+		h.Copy = s.below(2) == 0 && (s.allows(sim.FaultLinks) || s.allows(sim.FaultHold))
 	} else {
 		longest = min(longest, 2*s.run.Swarm.Length.Max)
 	}
 	switch end := s.below(4); {
 	case end == 0 && s.protocol.HasLeader():
 		h.For, h.Until = longest, &spec.Event{Note: string(protocols.Leading), Count: 1 + s.below(2)}
-	case end == 1 && slices.Contains(s.kinds, spec.FaultCrash):
+	case end == 1 && slices.Contains(s.kinds, sim.FaultCrash):
 		h.For, h.Until = longest, &spec.Event{Restart: spec.AnyName, Count: 1 + s.below(2)}
 	case end == 2 || h.First > 0:
 		h.For = s.between(length, longest)
@@ -181,7 +182,7 @@ func (s *swarm) drawHold(entry *spec.Entry, node spec.Target, length time.Durati
 // or a partition, until shortly after it. The fault starts at time at and lasts for duration. The
 // node and its peers then receive messages from before the fault, when they have moved on.
 func (s *swarm) holdAcross(node spec.Target, at, duration time.Duration) {
-	if !slices.Contains(s.kinds, spec.FaultHold) || s.nodes < 2 || s.below(3) != 0 {
+	if !slices.Contains(s.kinds, sim.FaultHold) || s.nodes < 2 || s.below(3) != 0 {
 		return
 	}
 	margin := max(time.Millisecond, s.run.Swarm.Length.Min)

@@ -9,6 +9,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // Before any fault, a swarm draws the workload, the number of nodes, the protocol's parameters, and
@@ -147,7 +148,7 @@ func (s *swarm) drawTiming() {
 		delay = network.LogNormalDelay(low, uint32(200+s.below(800)))
 	}
 	s.run.Links.Default.Delay = delay
-	if s.run.Links.Kind == protocols.Datagram && s.run.Program == nil && s.allows(spec.FaultLinks) && s.oneIn(2) {
+	if s.run.Links.Kind == protocols.Datagram && s.run.Program == nil && s.allows(sim.FaultLinks) && s.oneIn(2) {
 		s.run.Links.Default.Duplicate = 300_000
 	}
 	if s.below(2) == 0 && s.run.Program == nil { // A program's clients do not retry their final requests.

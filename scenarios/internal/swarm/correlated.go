@@ -7,6 +7,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // Some bugs need two faults at the same node within one round trip, which independent draws almost
@@ -20,7 +21,7 @@ func (s *swarm) oneIn(times int) bool { return s.below(times) == 0 }
 // at. With some probability it also schedules a cut of some or all outgoing links of the leader,
 // which lasts for duration. Then only some nodes learn of the change, or the leader has to undo it.
 func (s *swarm) cutLeaderLinks(at, duration time.Duration) {
-	if !s.allows(spec.FaultPartition) || !s.oneIn(2) {
+	if !s.allows(sim.FaultPartition) || !s.oneIn(2) {
 		return
 	}
 	cut, all := spec.Cut{Shape: spec.ShapePairs}, s.oneIn(3)
@@ -40,7 +41,7 @@ func (s *swarm) cutLeaderLinks(at, duration time.Duration) {
 func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Duration) {
 	delay := duration + min(duration+100*time.Millisecond, s.run.Swarm.Length.Max)
 	from := at - (delay - duration)
-	if !s.allows(spec.FaultLinks) || from < s.run.Swarm.From || from+2*delay >= s.until || !s.oneIn(4) {
+	if !s.allows(sim.FaultLinks) || from < s.run.Swarm.From || from+2*delay >= s.until || !s.oneIn(4) {
 		return
 	}
 	slow := network.UniformDelay(delay, delay)
@@ -58,7 +59,7 @@ func (s *swarm) delayPastRestart(node protocols.NodeID, at, duration time.Durati
 // finish, which exposes a leader that waits for it forever. Nothing is scheduled unless leadership
 // transfers are among the kinds of fault enabled for this run.
 func (s *swarm) transferToLostNode(node protocols.NodeID, failureTime time.Duration) {
-	if slices.Contains(s.kinds, spec.FaultHandover) {
+	if slices.Contains(s.kinds, sim.FaultHandover) {
 		later := s.between(0, maxTransferDelayTicks*s.run.Cluster.Tick)
 		s.add(min(failureTime+later, s.run.Until), spec.Handover{To: spec.Target{Node: node}})
 	}

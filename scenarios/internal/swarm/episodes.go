@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // A simulation can afford seeds whose faults never pause, because the next seed takes only
@@ -63,5 +64,5 @@ func (s *swarm) drawEpisode(from time.Duration, episodeNumber int) {
 // a swap, because a node writes its identity to its disk only when it first meets a peer.
 func isSimulatorOnly(entry spec.Entry) bool {
 	disk, _ := entry.Action.(spec.DiskFault)
-	return disk.Exchanged != spec.Target{} || nemesis.NeedsSimulator(entry) || entry.On != nil || entry.Action.Kind() == spec.FaultEdit
+	return disk.Exchanged != spec.Target{} || nemesis.NeedsSimulator(entry) || entry.On != nil || entry.Action.Kind() == sim.FaultEdit
 }

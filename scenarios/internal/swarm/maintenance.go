@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // A swarm that runs for minutes with the same kinds of fault at the same pace finds little after
@@ -85,21 +86,21 @@ type maintenanceJob func(at, duration time.Duration) bool
 // may simulate, given the kinds of fault that the scenario allows. Restoring a disk from a backup
 // and the rolling restart come first in the list, because they need all nodes to be up.
 func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
-	if s.allows(spec.FaultDisk) && s.progressesWithout(s.victim) {
+	if s.allows(sim.FaultDisk) && s.progressesWithout(s.victim) {
 		all = append(all, func(at, duration time.Duration) bool {
 			return at > time.Second && s.replaceDisk(at, duration, s.logUniform(time.Millisecond, at))
 		})
 	}
-	if s.allows(spec.FaultCrash) {
+	if s.allows(sim.FaultCrash) {
 		all = append(all, s.restartAll)
 	}
-	if s.allows(spec.FaultCrash) && s.protocol.SupportsReconfigure {
+	if s.allows(sim.FaultCrash) && s.protocol.SupportsReconfigure {
 		all = append(all, func(at, _ time.Duration) bool {
 			s.add(at, spec.Handover{To: spec.Target{Role: spec.Follower}})
 			return true
 		})
 	}
-	if s.allows(spec.FaultMembership) {
+	if s.allows(sim.FaultMembership) {
 		all = append(all, func(at, _ time.Duration) bool {
 			change := s.drawMembershipChange()
 			change.Remove, change.Add = []spec.Target{{Role: spec.AnyNode}}, []spec.Target{{Role: spec.Spare}}
@@ -107,10 +108,10 @@ func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 			return true
 		})
 	}
-	if s.allows(spec.FaultDisk) && s.progressesWithout(s.victim) {
+	if s.allows(sim.FaultDisk) && s.progressesWithout(s.victim) {
 		all = append(all, func(at, duration time.Duration) bool { return s.replaceDisk(at, duration, 0) })
 	}
-	if s.allows(spec.FaultDisk) && s.run.Swarm.MaxDown > 1 {
+	if s.allows(sim.FaultDisk) && s.run.Swarm.MaxDown > 1 {
 		all = append(all, s.drawSwap)
 	}
 	return all
@@ -208,10 +209,10 @@ func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	}
 	tick, tunes := s.run.Cluster.Tick, s.protocol.Lab.Applications == 0
 	edit := spec.Edit{Node: node, Newer: s.below(2) == 0}
-	if s.allows(spec.FaultPartition) && s.below(3) == 0 {
+	if s.allows(sim.FaultPartition) && s.below(3) == 0 {
 		edit.Peers = spec.Targets(s.shuffleNodes()[:1+s.below(s.nodes)])
 	}
-	if s.below(2) == 0 && s.allows(spec.FaultEdit) {
+	if s.below(2) == 0 && s.allows(sim.FaultEdit) {
 		edit.Tick = s.between(tick/2, 2*tick)
 	}
 	edited := map[string]string{}

@@ -20,7 +20,7 @@ import (
 type pattern struct {
 	name string
 	// kinds lists the kinds of fault that the run must allow. The pattern also uses others, if they are allowed.
-	kinds []spec.FaultKind
+	kinds []sim.FaultClass
 	// needsOutage is true if the run must also allow one of outageKinds.
 	needsOutage bool
 	votersMin   int
@@ -31,17 +31,17 @@ type pattern struct {
 }
 
 // outageKinds lists the kinds of fault that take a node out.
-var outageKinds = []spec.FaultKind{spec.FaultPartition, spec.FaultCrash, spec.FaultPause}
+var outageKinds = []sim.FaultClass{sim.FaultPartition, sim.FaultCrash, sim.FaultPause}
 
 // patterns lists all patterns. Each needs a protocol with a leader.
 var patterns = []pattern{
 	{name: "disturbed-election", needsOutage: true, votersMin: 1, weight: 1, draw: (*swarm).drawDisturbedElection},
 	{name: "absence", needsOutage: true, votersMin: 1, weight: 1, draw: (*swarm).drawAbsence},
-	{name: "unnoticed-transfer", kinds: []spec.FaultKind{spec.FaultHandover}, votersMin: 1, weight: 1, draw: (*swarm).drawUnnoticedTransfer},
-	{name: "interrupted-change", kinds: []spec.FaultKind{spec.FaultMembership}, votersMin: 1, weight: 1, draw: (*swarm).drawInterruptedChange},
-	{name: "membership-churn", kinds: []spec.FaultKind{spec.FaultMembership}, votersMin: 1, weight: 4, draw: (*swarm).drawMembershipChurn},
-	{name: "late-messages", kinds: []spec.FaultKind{spec.FaultHold}, votersMin: 2, weight: 2, draw: (*swarm).drawLateMessages},
-	{name: "lost-writes", kinds: []spec.FaultKind{spec.FaultDisk, spec.FaultCrash, spec.FaultPartition}, votersMin: 3, weight: 2, draw: (*swarm).drawLostWrites},
+	{name: "unnoticed-transfer", kinds: []sim.FaultClass{sim.FaultHandover}, votersMin: 1, weight: 1, draw: (*swarm).drawUnnoticedTransfer},
+	{name: "interrupted-change", kinds: []sim.FaultClass{sim.FaultMembership}, votersMin: 1, weight: 1, draw: (*swarm).drawInterruptedChange},
+	{name: "membership-churn", kinds: []sim.FaultClass{sim.FaultMembership}, votersMin: 1, weight: 4, draw: (*swarm).drawMembershipChurn},
+	{name: "late-messages", kinds: []sim.FaultClass{sim.FaultHold}, votersMin: 2, weight: 2, draw: (*swarm).drawLateMessages},
+	{name: "lost-writes", kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash, sim.FaultPartition}, votersMin: 3, weight: 2, draw: (*swarm).drawLostWrites},
 }
 
 // PatternNames returns the names of all patterns.
@@ -58,8 +58,8 @@ func patternNamed(name string) *pattern { return &patterns[slices.Index(PatternN
 // must be one of PatternNames.
 func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error {
 	p := patternNamed(name)
-	isAllowed := func(kind spec.FaultKind) bool { return slices.Contains(run.Swarm.Faults, kind) }
-	missing := slices.IndexFunc(p.kinds, func(kind spec.FaultKind) bool { return !isAllowed(kind) })
+	isAllowed := func(kind sim.FaultClass) bool { return slices.Contains(run.Swarm.Faults, kind) }
+	missing := slices.IndexFunc(p.kinds, func(kind sim.FaultClass) bool { return !isAllowed(kind) })
 	switch {
 	case !protocol.HasLeader():
 		return fmt.Errorf("the pattern %s needs a protocol with a leader", name)

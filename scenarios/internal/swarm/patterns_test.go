@@ -9,12 +9,13 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 var withLeader = protocols.Protocol{Lab: protocols.Lab{OtherNotes: []protocols.NoteKind{protocols.Leading}}}
 
 // consensusRun returns a run of an external program with four nodes, in which the given faults are allowed.
-func consensusRun(faults ...spec.FaultKind) spec.Run {
+func consensusRun(faults ...sim.FaultClass) spec.Run {
 	var run spec.Run
 	run.Program = &spec.Program{Workload: "lin-kv", Disk: true, Streams: true, Consensus: true, Reconfigure: true}
 	run.Cluster.Nodes = []spec.Node{{ID: 1, Name: "n1"}, {ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}, {ID: 4, Name: "n4"}}
@@ -31,11 +32,11 @@ func consensusRun(faults ...spec.FaultKind) spec.Run {
 }
 
 func TestPatternsUseExactlyTheAllowedFaultsAndEndInTime(t *testing.T) {
-	all := []spec.FaultKind{
-		spec.FaultCrash, spec.FaultPartition, spec.FaultHold, spec.FaultPause, spec.FaultDisk, spec.FaultMembership, spec.FaultHandover,
+	all := []sim.FaultClass{
+		sim.FaultCrash, sim.FaultPartition, sim.FaultHold, sim.FaultPause, sim.FaultDisk, sim.FaultMembership, sim.FaultHandover,
 	}
-	for _, allowed := range [][]spec.FaultKind{{spec.FaultCrash}, {spec.FaultPartition, spec.FaultHandover}, all} {
-		drawn := map[spec.FaultKind]bool{}
+	for _, allowed := range [][]sim.FaultClass{{sim.FaultCrash}, {sim.FaultPartition, sim.FaultHandover}, all} {
+		drawn := map[sim.FaultClass]bool{}
 		for seed := range uint64(100) {
 			run := consensusRun(allowed...)
 			s := &swarm{run: &run, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: 4, downUntil: make([]time.Duration, 4)}
@@ -62,7 +63,7 @@ func TestOnlyConsensusProgramsGetBursts(t *testing.T) {
 	for _, isConsensus := range []bool{true, false} {
 		hasBurst := false
 		for seed := range uint64(20) {
-			run, healthy := consensusRun(spec.FaultCrash), consensusRun()
+			run, healthy := consensusRun(sim.FaultCrash), consensusRun()
 			run.Program.Consensus = isConsensus
 			usual := len(Draw(healthy, withLeader, seed).Script)
 			hasBurst = hasBurst || len(Draw(run, withLeader, seed).Script) > usual
@@ -74,7 +75,7 @@ func TestOnlyConsensusProgramsGetBursts(t *testing.T) {
 }
 
 func TestNewPatternChangesOnlyTheRunsThatGetIt(t *testing.T) {
-	without, with := consensusRun(spec.FaultCrash, spec.FaultMembership), consensusRun(spec.FaultCrash, spec.FaultMembership, spec.FaultHold)
+	without, with := consensusRun(sim.FaultCrash, sim.FaultMembership), consensusRun(sim.FaultCrash, sim.FaultMembership, sim.FaultHold)
 	changed := 0
 	for seed := range uint64(200) {
 		before, after := ChoosePatterns(&without, withLeader, seed), ChoosePatterns(&with, withLeader, seed)

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // This file holds the rows of the table patterns. They were written with findings in etcd's and HashiCorp's
@@ -29,7 +30,7 @@ func (s *swarm) failureTimeout() time.Duration { return s.electionTime() / timeo
 // vote in it.
 func (s *swarm) drawDisturbedElection(at time.Duration) time.Duration {
 	election := s.electionTime()
-	if s.allows(spec.FaultHandover) && s.oneIn(2) {
+	if s.allows(sim.FaultHandover) && s.oneIn(2) {
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: spec.Target{Role: spec.Follower}}})
 	} else {
 		s.addOutage(currentLeader, at, s.between(election/4, election))
@@ -207,13 +208,13 @@ func (s *swarm) newLeaderEvent() *spec.Event {
 func (s *swarm) addOutage(node spec.Target, at, length time.Duration) {
 	entry := spec.Entry{At: at}
 	switch {
-	case s.allows(spec.FaultPartition) && !s.oneIn(3):
+	case s.allows(sim.FaultPartition) && !s.oneIn(3):
 		entry.Action = spec.Partition{Cut: s.drawMinorityWith(node), For: length}
 	case !s.reserveDowntime(s.drawNode(), at, length): // Any node stands in for one that is not known yet.
 		return // Too many nodes would be down.
-	case s.allows(spec.FaultPause) && s.oneIn(3):
+	case s.allows(sim.FaultPause) && s.oneIn(3):
 		entry.Action = spec.Pause{Node: node, For: length}
-	case s.allows(spec.FaultCrash):
+	case s.allows(sim.FaultCrash):
 		entry.Action = spec.Crash{Node: node, Keep: s.drawKeep(), For: length}
 	}
 	s.addInPeriod(entry)
@@ -252,7 +253,7 @@ func (s *swarm) addFaultAfter(event *spec.Event, at, within time.Duration) {
 	if s.oneIn(2) {
 		length = s.between(longest/4, longest)
 	}
-	if s.allows(spec.FaultDisk) && s.oneIn(4) { // The others go on, perhaps in a later term, during one fsync.
+	if s.allows(sim.FaultDisk) && s.oneIn(4) { // The others go on, perhaps in a later term, during one fsync.
 		entry.Action = spec.DiskFault{Node: thatNode, Slow: new(s.between(longest/8, longest)), For: length}
 	} else {
 		entry.Action = s.drawAimedAction(&entry, thatNode, length)

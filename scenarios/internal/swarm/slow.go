@@ -9,6 +9,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // A cluster whose servers are far apart or have slow disks is still healthy, and must keep its
@@ -45,7 +46,7 @@ func DrawSlow(original spec.Run, protocol protocols.Protocol, seed uint64) (run 
 	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil {
 		return run, false
 	}
-	mayCrash := s.allows(spec.FaultCrash)
+	mayCrash := s.allows(sim.FaultCrash)
 	run = Draw(original, protocol, seed)
 	s.run = &run
 	parameters, err := protocols.ParameterValues(s.protocol, run.Parameters)

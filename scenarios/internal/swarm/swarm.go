@@ -82,7 +82,7 @@ type swarm struct {
 
 	from  time.Duration    // the start of the period whose faults are being generated
 	until time.Duration    // the end of that period
-	kinds []spec.FaultKind // the kinds of fault in that period
+	kinds []sim.FaultClass // the kinds of fault in that period
 	// downUntil[i] is the time until which node i+1 is down or paused.
 	downUntil []time.Duration
 	// victim is the only node that may lose data or stay down for good in the current period of
@@ -144,19 +144,19 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 	s.from, s.victim = at, s.toServer(s.drawNode())
 	s.kinds = s.drawKinds(settings.Faults)
 	// A scenario that allows restarts also allows an edit or an upgrade during a restart.
-	if s.run.Program == nil && s.allows(spec.FaultCrash) && s.oneIn(4) {
-		s.kinds = append(s.kinds, spec.FaultEdit)
+	if s.run.Program == nil && s.allows(sim.FaultCrash) && s.oneIn(4) {
+		s.kinds = append(s.kinds, sim.FaultEdit)
 	}
 	// A leader that shuts down cleanly transfers leadership first. In a long swarm, a maintenance
 	// job does that.
-	if s.protocol.SupportsReconfigure && s.allows(spec.FaultCrash) && s.transfersLeadership && !isLong {
-		s.kinds = append(s.kinds, spec.FaultHandover)
+	if s.protocol.SupportsReconfigure && s.allows(sim.FaultCrash) && s.transfersLeadership && !isLong {
+		s.kinds = append(s.kinds, sim.FaultHandover)
 	}
 	// A network that can lose or delay messages can also deliver them much later. The faults of a
 	// Maelstrom program mean what they mean in Maelstrom, where a partition only drops messages.
 	isMaelstrom := s.run.Program != nil && !s.run.Program.Streams
-	if (s.allows(spec.FaultPartition) || s.allows(spec.FaultLinks)) && !isMaelstrom && !s.allows(spec.FaultHold) && s.oneIn(2) {
-		s.kinds = append(s.kinds, spec.FaultHold)
+	if (s.allows(sim.FaultPartition) || s.allows(sim.FaultLinks)) && !isMaelstrom && !s.allows(sim.FaultHold) && s.oneIn(2) {
+		s.kinds = append(s.kinds, sim.FaultHold)
 	}
 	pace := time.Duration(1 << s.below(4)) // Rare bugs need many faults in quick succession.
 	var jobs []maintenanceJob
@@ -188,53 +188,53 @@ func (s *swarm) drawPhase(at time.Duration, isLong bool) {
 // drawFault adds a random fault of the given kind, which starts at time at and lasts for duration,
 // to the schedule that is being generated. It may add nothing if too many nodes are down at that
 // time.
-func (s *swarm) drawFault(kind spec.FaultKind, at, duration time.Duration) {
+func (s *swarm) drawFault(kind sim.FaultClass, at, duration time.Duration) {
 	node := spec.Target{Node: s.drawNode()}
-	if kind != spec.FaultPause {
+	if kind != sim.FaultPause {
 		node.Node = s.toServer(node.Node)
 	}
 	switch kind {
-	case spec.FaultPartition:
+	case sim.FaultPartition:
 		s.drawPartition(at, duration)
 		s.holdAcross(node, at, duration)
-	case spec.FaultHold:
+	case sim.FaultHold:
 		s.drawHoldAt(node, at, duration)
-	case spec.FaultCrash:
+	case sim.FaultCrash:
 		s.drawCrash(at, duration)
-	case spec.FaultPause:
+	case sim.FaultPause:
 		if s.reserveDowntime(node.Node, at, duration) {
 			s.add(at, spec.Pause{Node: node, For: duration})
 			s.holdAcross(node, at, duration)
 		}
-	case spec.FaultSlow:
+	case sim.FaultSlow:
 		s.add(at, spec.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: duration})
-	case spec.FaultClock:
+	case sim.FaultClock:
 		if s.below(2) == 0 {
 			s.add(at, spec.ClockFault{Node: node, Jump: new(s.between(0, 20*time.Second) - 10*time.Second)})
 		} else {
 			s.add(at, spec.ClockFault{Node: node, Drift: new(int64(s.below(100_001) - 50_000))})
 		}
-	case spec.FaultDisk:
+	case sim.FaultDisk:
 		s.drawDiskFault(node, at, duration)
-	case spec.FaultLinks:
+	case sim.FaultLinks:
 		// Messages in flight must arrive before the phase ends.
 		longest := s.until - at - duration
 		s.add(at, spec.LinksChange{Change: s.drawConditions(longest), Pairs: s.drawLinks(), For: duration})
-	case spec.FaultMembership:
+	case sim.FaultMembership:
 		s.cutLeaderLinks(at, duration)
 		s.add(at, s.drawMembershipChange())
-	case spec.FaultHandover:
+	case sim.FaultHandover:
 		s.cutLeaderLinks(at, duration)
 		s.add(at, spec.Handover{To: node})
-	case spec.FaultEdit:
+	case sim.FaultEdit:
 		s.drawEdit(node, at, duration)
 	}
 }
 
 // drawKinds returns a random subset of the given kinds of fault. The subset is not empty, unless
 // the input is.
-func (s *swarm) drawKinds(all []spec.FaultKind) []spec.FaultKind {
-	var chosen []spec.FaultKind
+func (s *swarm) drawKinds(all []sim.FaultClass) []sim.FaultClass {
+	var chosen []sim.FaultClass
 	for _, kind := range all {
 		if s.below(2) == 0 {
 			chosen = append(chosen, kind)
@@ -269,8 +269,8 @@ func (s *swarm) endFaults(at time.Duration) {
 		return
 	}
 	outside := order[len(core):]
-	cut := s.allows(spec.FaultPartition)
-	crash := s.allows(spec.FaultCrash) && len(outside) <= s.run.Swarm.MaxDown
+	cut := s.allows(sim.FaultPartition)
+	crash := s.allows(sim.FaultCrash) && len(outside) <= s.run.Swarm.MaxDown
 	if cut && crash {
 		cut = s.below(2) == 0
 	}
@@ -285,7 +285,7 @@ func (s *swarm) endFaults(at time.Duration) {
 }
 
 // allows reports whether the scenario permits random faults of the given kind.
-func (s *swarm) allows(kind spec.FaultKind) bool {
+func (s *swarm) allows(kind sim.FaultClass) bool {
 	return slices.Contains(s.run.Swarm.Faults, kind)
 }
 
@@ -293,7 +293,7 @@ func (s *swarm) allows(kind spec.FaultKind) bool {
 // duration. Occasionally it schedules a power failure of all nodes instead, or a crash without a
 // restart.
 func (s *swarm) drawCrash(at, duration time.Duration) {
-	if s.below(4) == 0 && slices.Contains(s.kinds, spec.FaultDisk) {
+	if s.below(4) == 0 && slices.Contains(s.kinds, sim.FaultDisk) {
 		s.drawPowerFailure(at, duration)
 		return
 	}
@@ -329,7 +329,7 @@ func (s *swarm) drawCrash(at, duration time.Duration) {
 		s.delayPastRestart(down[0], at, duration)
 		s.holdAcross(spec.Target{Node: down[0]}, at, duration)
 	}
-	if len(down) > 1 && slices.Contains(s.kinds, spec.FaultDisk) && s.oneIn(2) {
+	if len(down) > 1 && slices.Contains(s.kinds, sim.FaultDisk) && s.oneIn(2) {
 		s.swapDisks(down[0], down[1], at, duration)
 	}
 }

@@ -82,7 +82,7 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 
 // addCoverage counts what occurred in a generated run: a successful operation, a successful read, each
 // of the given kinds of fault, and each of the protocol's types of message.
-func (r *Report) addCoverage(result *runner.Result, kinds []spec.FaultKind, sent sentMessages) {
+func (r *Report) addCoverage(result *runner.Result, kinds []sim.FaultClass, sent sentMessages) {
 	prefix := result.Run.Protocol + ": "
 	succeeded := slices.ContainsFunc(result.History, func(op history.Operation) bool { return op.Outcome == history.OK })
 	if len(result.Schedule) == 0 { // Only applications send requests, and the history lacks those.

@@ -13,6 +13,7 @@ import (
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // catalogRunner returns a runner for the built-in protocols.
@@ -231,7 +232,7 @@ func TestGeneratedFaultsDoNotWaitPastTheRepairs(t *testing.T) {
 			}
 			checked++
 			length := nemesis.LengthOf(entry.Action)
-			hasEnd := length > 0 || entry.Action.Kind() == spec.FaultMembership || entry.Action.Kind() == spec.FaultHandover
+			hasEnd := length > 0 || entry.Action.Kind() == sim.FaultMembership || entry.Action.Kind() == sim.FaultHandover
 			if entry.Within == 0 || hasEnd && entry.At+entry.Within+length > timeline[heal].At {
 				t.Errorf("seed %d: %+v may outlast the repairs at %v", seed+1, entry, timeline[heal].At)
 			}

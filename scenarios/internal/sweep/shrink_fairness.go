@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/record"
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim"
 )
 
 // A liveness property holds only in a fair run: one in which the faults are repaired and clients keep
@@ -58,7 +59,7 @@ func hasNewOpenFault(faults, original []record.FaultSpan) bool {
 		}
 		i := slices.IndexFunc(unmatched, func(other record.FaultSpan) bool {
 			hasSameNodes := other.Node == f.Node && other.FormatGroups() == f.FormatGroups()
-			return other.Open && other.Kind == f.Kind && (hasSameNodes || f.Kind != record.Crash && f.Kind != record.Partition)
+			return other.Open && other.Kind == f.Kind && (hasSameNodes || f.Kind != sim.FaultCrash && f.Kind != sim.FaultPartition)
 		})
 		if i < 0 {
 			return true

@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // round tries each way of making the run smaller once, from large changes to small ones. allowance
@@ -109,7 +110,7 @@ func (s *shrinker) closeGaps(seeds int) {
 // operations of one client or on one key.
 func (s *shrinker) removeKinds(allowance uint64) {
 	const usualCandidates = 8
-	for _, kind := range spec.FaultKinds() {
+	for _, kind := range sim.FaultClasses() {
 		candidate := withoutEntries(s.run, func(i int) bool { return s.run.Timeline[i].Action.Kind() == kind })
 		if len(candidate.Timeline) < len(s.run.Timeline)-1 {
 			s.try(candidate, s.seedsFor(allowance, usualCandidates))

@@ -9,13 +9,14 @@ import (
 	"quorumlab/protocols/commit/paxoscommit"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // TestRandomBanks runs bank transfers under random faults. All invariants must hold, the history
 // must be linearizable, and every transaction must be decided after the last fault (ac5).
 func TestRandomBanks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: paxoscommit.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: spec.FaultKinds(),
+		Protocol: paxoscommit.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: sim.FaultClasses(),
 		Parameters: map[string][]string{
 			"faults": {"0"}, "variant": {"plain", "faster"}, "timeout": {"2", "3", "4", "5"},
 			"snapshot_every": {"0", "1", "5", "50"},

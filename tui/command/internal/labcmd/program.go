@@ -26,6 +26,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -315,7 +316,7 @@ func (f *programFlags) faultKinds() []string {
 
 // hasOnlyPartitions reports whether --nemesis asks for Maelstrom's own nemesis.
 func (f *programFlags) hasOnlyPartitions() bool {
-	return slices.Equal(f.faultKinds(), []string{string(spec.FaultPartition)})
+	return slices.Equal(f.faultKinds(), []string{string(sim.FaultPartition)})
 }
 
 // scenarioYAML generates a scenario file from the flags of cmd, for testing the program that --bin
@@ -411,8 +412,8 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 
 // changesClocks reports whether a node's clock may be wrong in a run.
 func changesClocks(run *spec.Run) bool {
-	return len(run.Cluster.Clocks) > 0 || slices.Contains(run.Swarm.Faults, spec.FaultClock) ||
-		slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() == spec.FaultClock })
+	return len(run.Cluster.Clocks) > 0 || slices.Contains(run.Swarm.Faults, sim.FaultClock) ||
+		slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() == sim.FaultClock })
 }
 
 // newHost returns the runtime that executes external programs as nodes. It caches compiled

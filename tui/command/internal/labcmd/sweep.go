@@ -20,6 +20,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/scheduler"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -138,7 +139,7 @@ func newSweep(l *lab) *cobra.Command {
 	f.BoolVar(&flags.reachAll, "reach-all", false, "exit with 3 if an event never occurred or a check was never exercised")
 	addSchedulerFlags(cmd, &flags)
 	l.addSweepOutputFlags(cmd)
-	flags.program.register(cmd, string(spec.FaultPartition))
+	flags.program.register(cmd, string(sim.FaultPartition))
 	flags.register(l, cmd)
 	cmd.ValidArgsFunction = cli.CompleteFrom(func() []string {
 		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.BuiltinNames(), l.Catalog.Names(), []string{realserver.Name}))))
@@ -269,7 +270,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	}
 	invocation := scenarios.SweepInvocation{Flags: l.runFlags(), Arguments: arguments}
 	if flags.program.bin != "" && l.ChangedFlags("nemesis") == nil { // The default of `run` and `step` is another.
-		invocation.Flags = append(invocation.Flags, "--nemesis", string(spec.FaultPartition))
+		invocation.Flags = append(invocation.Flags, "--nemesis", string(sim.FaultPartition))
 	}
 	if l.JSON || flags.results != "" {
 		invocation.Build = buildID() // The executable may be replaced while the sweep runs.
