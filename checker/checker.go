@@ -7,8 +7,8 @@
 // real processes and continuations of model-checked paths all go through Check, and no caller
 // changes a verdict afterwards.
 //
-// [CheckHistory] checks a history for which there is no recording. [CheckFindings] and
-// [CheckPath] give verdicts on the results of the model checker.
+// [CheckHistory] checks a history for which there is no recording. Package explore/nodes
+// gives the verdicts on the results of the model checker.
 //
 // # Nothing passes because nothing ran
 //
@@ -27,10 +27,8 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
-	"quorumlab/sim"
 )
 
 // Verdict says whether one property, such as linearizability, held in one run, and whether the
@@ -40,31 +38,6 @@ type Verdict = verdict.Verdict
 // Expectations lists what a run must satisfy: properties such as linearizability, and ranges for
 // measurements such as latency.
 type Expectations = expect.Expectations
-
-// Recorder observes each event of a simulated run, and collects the data that is needed to check
-// the run, such as the client history and the faults.
-type Recorder = record.Recorder
-
-// Monitor is a check that watches the steps of a run, such as the protocol's invariants or a comparison
-// with its specification.
-type Monitor = record.Monitor
-
-// MonitorDefinition says what evidence a Monitor needs and to which runs it applies, and creates it.
-type MonitorDefinition = record.MonitorDefinition
-
-// RecorderConfig describes the run to be recorded, and selects the optional checks that are made
-// while it executes.
-type RecorderConfig = record.Config
-
-// Recording holds the data of a finished run that is needed to check it: the client history, the
-// faults, the final state of the cluster and the results of the invariants.
-type Recording = record.Recording
-
-// NewRecorder returns a recorder for a run, given the initial state w of the simulated cluster. It
-// returns an error if the protocol declares an invalid invariant.
-func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
-	return record.NewRecorder(w, config)
-}
 
 // Assessment is the result of checking a recorded run.
 type Assessment struct {
@@ -132,7 +105,7 @@ func Check(ctx context.Context, recording *Recording, expectations Expectations)
 	c.addUnchecked()
 	c.checkMeasurements()
 	c.checkProgramStats()
-	c.Verdicts = append(c.Verdicts, checkNotIdle(&recording.Plan, c.expect, len(recording.History) > 0, c.Verdicts)...)
+	c.Verdicts = append(c.Verdicts, CheckNotIdle(&recording.Plan, c.expect, len(recording.History) > 0, c.Verdicts)...)
 	c.checkConditions()
 	if recording.Real {
 		c.checkWork()
@@ -244,11 +217,11 @@ func (c *runChecker) checkNodeFailure() {
 	c.add(v)
 }
 
-// checkNotIdle keeps a run from passing merely because nothing happened in it. It returns a single
+// CheckNotIdle keeps a run from passing merely because nothing happened in it. It returns a single
 // verdict "unknown" if the scenario states no expected results and nothing in the run could have
 // violated a property: there were no client operations, and no activity of simulated applications
 // such as lock users. Otherwise it returns nil.
-func checkNotIdle(plan *record.Plan, expectations *Expectations, hasOperations bool, verdicts []Verdict) []Verdict {
+func CheckNotIdle(plan *Plan, expectations *Expectations, hasOperations bool, verdicts []Verdict) []Verdict {
 	for _, expected := range expectations.Properties {
 		if expected != expect.Any {
 			return nil

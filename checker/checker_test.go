@@ -8,7 +8,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
@@ -18,7 +17,7 @@ import (
 
 // newRecording returns the recording of a run that never took place. The run lasts 12 s and has a
 // deadline of 1 s. Its three Zab nodes are down; side A is at n1 and side B at n2.
-func newRecording(t *testing.T, faults []record.FaultSpan, ops history.History) *Recording {
+func newRecording(t *testing.T, faults []FaultSpan, ops history.History) *Recording {
 	t.Helper()
 	clients := []sim.Client{
 		{ID: 1, Name: "c1", Side: "A", Place: 1, Contacts: []protocols.NodeID{1}, Timeout: time.Second},
@@ -37,12 +36,12 @@ func newRecording(t *testing.T, faults []record.FaultSpan, ops history.History) 
 		t.Fatal(err)
 	}
 	r := &Recording{
-		Plan:     record.Plan{Name: "main", Until: 12 * time.Second, Deadline: time.Second, Clients: clients},
-		Duration: 12 * time.Second, World: w, Faults: faults, History: slices.Clone(ops), OperationSteps: make([]record.StepRange, len(ops)),
+		Plan:     Plan{Name: "main", Until: 12 * time.Second, Deadline: time.Second, Clients: clients},
+		Duration: 12 * time.Second, World: w, Faults: faults, History: slices.Clone(ops), OperationSteps: make([]StepRange, len(ops)),
 	}
 	for i, op := range ops {
 		r.History[i].ID = i + 1
-		r.Schedule = append(r.Schedule, record.ScheduledOperation{At: time.Duration(op.Invoke), Client: protocols.ClientID(op.Session)})
+		r.Schedule = append(r.Schedule, ScheduledOperation{At: time.Duration(op.Invoke), Client: protocols.ClientID(op.Session)})
 	}
 	return r
 }

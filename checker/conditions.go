@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
@@ -125,7 +124,7 @@ func (c *runChecker) countNotes(condition expect.Condition) (count int64) {
 func (c *runChecker) countOperations(condition expect.Condition) (count int64) {
 	for i := range c.run.History {
 		op := &c.run.History[i]
-		if (condition.Operation == expect.AnyOperation || condition.Operation == record.KindOf(op)) &&
+		if (condition.Operation == expect.AnyOperation || condition.Operation == KindOf(op)) &&
 			(condition.Side == "" || condition.Side == op.Side) &&
 			(condition.Client == "" || condition.Client == op.Client) &&
 			(condition.Outcome == "" || condition.Outcome == op.Outcome) &&

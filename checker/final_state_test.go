@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -82,7 +81,7 @@ func TestTransferReplaces(t *testing.T) {
 	write.ID, move.ID = 1, 2
 	move.In, move.Key, move.To, move.Amount = history.Value{}, "other", write.Key, 5
 	for _, move.Swapped = range []bool{true, false} {
-		if last := record.IndexWrites(history.History{write, move}).IsLast(&write); last == move.Swapped {
+		if last := IndexWrites(history.History{write, move}).IsLast(&write); last == move.Swapped {
 			t.Errorf("swapped %v: the write is the last: %v", move.Swapped, last)
 		}
 	}
@@ -94,7 +93,7 @@ func newReplicatedRecording(t *testing.T, values ...string) *Recording {
 	t.Helper()
 	r := newRecording(t, nil, history.History{newOperation("A", history.Write, 1000, 1, history.OK)})
 	voters := []protocols.NodeID{1, 2, 3}
-	r.Membership = record.Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}}
+	r.Membership = Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}}
 	var err error
 	if r.World.Setup().Codec, err = codec.NewCodec(kv.Types()); err != nil {
 		t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -146,7 +145,7 @@ func withFaultPeriod(run *Recording, clientGroup string, text i18n.Message) i18n
 		return text
 	}
 	first := run.Faults[0]
-	isMixed := slices.ContainsFunc(run.Faults, func(f record.FaultSpan) bool { return f.Kind != first.Kind || f.Node != first.Node })
+	isMixed := slices.ContainsFunc(run.Faults, func(f FaultSpan) bool { return f.Kind != first.Kind || f.Node != first.Node })
 	switch {
 	case !run.HasLastingFault():
 		return i18n.New("check.period.after-first-fault", "Text", text)
@@ -156,7 +155,7 @@ func withFaultPeriod(run *Recording, clientGroup string, text i18n.Message) i18n
 		return i18n.New("check.period.own-crash", "Text", text)
 	case first.Kind == sim.FaultCrash:
 		return i18n.New("check.period.crash", "Text", text, "Node", first.Node)
-	case slices.ContainsFunc(run.Faults, func(f record.FaultSpan) bool { return !isCutOff(run, clientGroup, f.Groups) }):
+	case slices.ContainsFunc(run.Faults, func(f FaultSpan) bool { return !isCutOff(run, clientGroup, f.Groups) }):
 		return i18n.New("check.period.partition", "Text", text)
 	}
 	return i18n.New("check.period.cut-off", "Text", text)
@@ -218,7 +217,7 @@ func (c *runChecker) latencies(clientGroup string, kind history.Kind) (latencies
 // it. Updates are numbered, and a node that receives a later update counts as having the earlier
 // ones. An update that never arrives is timed to the end of the run.
 func (c *runChecker) propagationTimes(startKind, arrivalKind protocols.NoteKind) (times []time.Duration) {
-	arrivalsByNode := map[string][]record.Note{}
+	arrivalsByNode := map[string][]Note{}
 	for _, note := range c.run.Notes {
 		if note.Kind == arrivalKind {
 			arrivalsByNode[note.Node] = append(arrivalsByNode[note.Node], note)
@@ -232,7 +231,7 @@ func (c *runChecker) propagationTimes(startKind, arrivalKind protocols.NoteKind)
 		isStarted[start.Slot] = true
 		for _, arrivals := range arrivalsByNode {
 			end := c.run.Duration
-			if i := slices.IndexFunc(arrivals, func(n record.Note) bool { return n.Slot >= start.Slot }); i >= 0 {
+			if i := slices.IndexFunc(arrivals, func(n Note) bool { return n.Slot >= start.Slot }); i >= 0 {
 				end = max(arrivals[i].At, start.At) // A subscriber may learn of an update before its publisher gets the reply.
 			}
 			times = append(times, end-start.At)

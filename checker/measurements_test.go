@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
@@ -20,7 +19,7 @@ func TestAvailability(t *testing.T) {
 	const r, w = history.Read, history.Write
 	deletion := newOperation("B", w, 6000, 1, history.OK)
 	deletion.In = history.Value{}
-	recording := newRecording(t, []record.FaultSpan{{From: 2 * time.Second, To: 3 * time.Second}, {From: 5 * time.Second, To: 10 * time.Second}}, history.History{
+	recording := newRecording(t, []FaultSpan{{From: 2 * time.Second, To: 3 * time.Second}, {From: 5 * time.Second, To: 10 * time.Second}}, history.History{
 		newOperation("A", r, 1999, 1, history.OK),      // before the faults
 		newOperation("A", r, 2000, 1000, history.OK),   // just in time
 		newOperation("A", r, 3000, 1001, history.OK),   // too late
@@ -40,7 +39,7 @@ func TestAvailability(t *testing.T) {
 		{Side: "A", Kind: w, Bound: share(expect.Below, 500_000)},
 		{Side: "B", Bound: share(expect.AtLeast, 666_666)},
 	}})
-	want := []measure.SideShare{sideShare("A", r, 1, 2), sideShare("A", w, 0, 1), sideShare("B", record.Delete, 1, 1), sideShare("B", r, 1, 2)}
+	want := []measure.SideShare{sideShare("A", r, 1, 2), sideShare("A", w, 0, 1), sideShare("B", Delete, 1, 1), sideShare("B", r, 1, 2)}
 	if !slices.Equal(got.Availability, want) {
 		t.Errorf("%+v, want %+v", got.Availability, want)
 	}
@@ -68,11 +67,11 @@ func TestAvailability(t *testing.T) {
 }
 
 func TestAvailabilityVerdicts(t *testing.T) {
-	partition := []record.FaultSpan{{Kind: sim.FaultPartition, From: 2 * time.Second, To: 5 * time.Second}}
-	crash := []record.FaultSpan{{Kind: sim.FaultCrash, Node: "n2", From: 2 * time.Second, To: 5 * time.Second}}
+	partition := []FaultSpan{{Kind: sim.FaultPartition, From: 2 * time.Second, To: 5 * time.Second}}
+	crash := []FaultSpan{{Kind: sim.FaultCrash, Node: "n2", From: 2 * time.Second, To: 5 * time.Second}}
 	none, all, most := share(expect.Equal, 0), share(expect.Equal, expect.FullShare), share(expect.AtLeast, 950_000)
 	for i, test := range []struct {
-		faults          []record.FaultSpan
+		faults          []FaultSpan
 		answered, total int
 		bound           expect.Bound
 		status          verdict.Status
@@ -142,14 +141,14 @@ func TestRequiredWork(t *testing.T) {
 		{"scripted faults", false, nil, 1000, 20},
 		{"scripted faults, with a bound on availability", false, []expect.Availability{{Bound: share(expect.Equal, 0)}}, 1000, 0},
 	} {
-		r := newRecording(t, []record.FaultSpan{{From: time.Second, To: 11 * time.Second}}, history.History{
+		r := newRecording(t, []FaultSpan{{From: time.Second, To: 11 * time.Second}}, history.History{
 			newOperation("A", history.Read, 2000, 1000, history.OK),
 			newOperation("A", history.Read, 2000, 10_000, history.OK), // The faults have ended by then.
 			newOperation("A", history.Read, 2000, 1000, history.Info),
 		})
 		r.Real, r.Episodic = true, test.episodic
 		for len(r.Schedule) < test.due {
-			r.Schedule = append(r.Schedule, record.ScheduledOperation{At: 2 * time.Second, Client: 1, Command: kv.Command{Op: kv.Get}})
+			r.Schedule = append(r.Schedule, ScheduledOperation{At: 2 * time.Second, Client: 1, Command: kv.Command{Op: kv.Get}})
 		}
 		work := Check(t.Context(), r, Expectations{Availability: test.availability}).Work
 		if work.Due != test.due || work.Acknowledged != 1 || work.Needed != test.needed {

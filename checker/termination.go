@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -30,7 +29,7 @@ func (c *runChecker) termination() (verdict.Status, i18n.Message) {
 	unrepaired := slices.IndexFunc(quorum, func(id protocols.NodeID) bool {
 		// A repaired node briefly counts as unrepaired whenever it is added to the members again, which
 		// applications may do until the end. That is excused in the second half of the time limit.
-		return slices.ContainsFunc(health.DiskLosses, func(l record.DiskLoss) bool {
+		return slices.ContainsFunc(health.DiskLosses, func(l DiskLoss) bool {
 			return l.Node == id && l.RepairedAt > due && l.RelapsedAt < from+c.expect.Liveness/2
 		})
 	})
@@ -221,7 +220,7 @@ func (c *runChecker) canRepair(nodes, intact []protocols.NodeID, voterSets [][]p
 // names the node's disk, so a node whose disk was replaced may be unable to vote once it is added.
 func (c *runChecker) withoutReplacedJoiners(nodes []protocols.NodeID) []protocols.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool {
-		lostDisk := slices.ContainsFunc(c.run.Health.DiskLosses, func(l record.DiskLoss) bool { return l.Node == id })
+		lostDisk := slices.ContainsFunc(c.run.Health.DiskLosses, func(l DiskLoss) bool { return l.Node == id })
 		return lostDisk && !slices.Contains(c.run.Membership.Latest, id)
 	})
 }

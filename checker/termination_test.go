@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/sim"
 )
@@ -15,16 +14,16 @@ import (
 func TestRepairIsDueUnlessTheNodeRelapsesLate(t *testing.T) {
 	for _, test := range []struct {
 		name string
-		loss record.DiskLoss
+		loss DiskLoss
 		want verdict.Status
 	}{
-		{"repaired in time", record.DiskLoss{Node: 3, RepairedAt: 9 * time.Second}, verdict.Holds},
-		{"never repaired", record.DiskLoss{Node: 3, RepairedAt: sim.Forever}, verdict.Violated},
-		{"early relapse", record.DiskLoss{Node: 3, RepairedAt: sim.Forever, RelapsedAt: 4 * time.Second}, verdict.Violated},
-		{"late relapse", record.DiskLoss{Node: 3, RepairedAt: sim.Forever, RelapsedAt: 6 * time.Second}, verdict.Holds},
+		{"repaired in time", DiskLoss{Node: 3, RepairedAt: 9 * time.Second}, verdict.Holds},
+		{"never repaired", DiskLoss{Node: 3, RepairedAt: sim.Forever}, verdict.Violated},
+		{"early relapse", DiskLoss{Node: 3, RepairedAt: sim.Forever, RelapsedAt: 4 * time.Second}, verdict.Violated},
+		{"late relapse", DiskLoss{Node: 3, RepairedAt: sim.Forever, RelapsedAt: 6 * time.Second}, verdict.Holds},
 	} {
 		c := &runChecker{run: newReplicatedRecording(t, "v", "v", "v"), expect: &Expectations{Liveness: 10 * time.Second}}
-		c.run.Health.DiskLosses = []record.DiskLoss{test.loss}
+		c.run.Health.DiskLosses = []DiskLoss{test.loss}
 		if status, detail := c.termination(); status != test.want {
 			t.Errorf("%s: termination is %s (%s), want %s", test.name, status, detail.ID, test.want)
 		}

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
@@ -170,7 +170,7 @@ func (w *rowWriter) repeatRun(ctx context.Context, c *Counterexample) (*stepper.
 // returns the path of the page for preferredKey, or of the first page if that key has none.
 func (w *rowWriter) writeHistoryPages(ctx context.Context, pathPrefix, preferredKey string, result *runner.Result) (page string, err error) {
 	single, _ := result.History.SplitTransactions()
-	remaining := append(record.InitialWrites(result.Run.Initial), single...)
+	remaining := append(checker.InitialWrites(result.Run.Initial), single...)
 	translate := func(m i18n.Message) string { return render.In(w.lang, m) }
 	for ctx.Err() == nil {
 		violation, err := history.Check(ctx, remaining, history.KV(), history.Options{MaxSteps: maxLinearizableSteps})

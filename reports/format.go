@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 )
@@ -198,7 +198,7 @@ func (v *VerdictReport) describeViolatingRuns() i18n.Message {
 }
 
 // describeFaults lists the distinct faults of a run.
-func describeFaults(faults []record.FaultSpan) i18n.Message {
+func describeFaults(faults []checker.FaultSpan) i18n.Message {
 	var phrases []i18n.Message
 	for _, f := range faults {
 		phrase := i18n.Lookup("report.fault-kind."+string(f.Kind), string(f.Kind))

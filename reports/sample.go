@@ -11,7 +11,6 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -40,7 +39,7 @@ type sample struct {
 	seed  uint64
 	steps uint64
 	// faults lists the faults that took effect.
-	faults []record.FaultSpan
+	faults []checker.FaultSpan
 	// hasOutage is true if there was a partition or a crash, which may require a failover.
 	hasOutage bool
 	// before spans the workload before the first fault, and during spans the time from the start of
@@ -84,7 +83,7 @@ type sample struct {
 	// maxDivergence is the largest number of distinct values of one key during the fault, minus one.
 	maxDivergence *float64
 	lostWrites    LostWritesReport
-	inDoubt       *record.InDoubt
+	inDoubt       *checker.InDoubt
 	// decidedTxns counts the transactions that some node committed or aborted, and mixedTxns those
 	// that one node committed and another aborted.
 	decidedTxns, mixedTxns int
@@ -135,7 +134,7 @@ func measureRun(ctx context.Context, result *runner.Result, seed uint64, models 
 	single, transactions := result.History.SplitTransactions()
 	h := checker.MixedHistory{
 		KVHistory: checker.KVHistory{
-			History: single, Initial: record.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds},
+			History: single, Initial: checker.InitialValues(result.Run.Initial), Search: history.Options{Clock: history.Nanoseconds},
 			SettleTime: int64(result.SettleTime()), FaultsEnd: result.FaultsEnd(),
 		},
 		Transactions: transactions, TxnModel: history.ListAppend(),
@@ -175,7 +174,9 @@ func scheduledOperations(result *runner.Result) []measure.Operation {
 }
 
 // splitsCluster reports whether a fault is a partition that left the nodes in separate groups.
-func splitsCluster(f record.FaultSpan) bool { return f.Kind == sim.FaultPartition && len(f.Groups) > 1 }
+func splitsCluster(f checker.FaultSpan) bool {
+	return f.Kind == sim.FaultPartition && len(f.Groups) > 1
+}
 
 // availabilityWindows returns the time intervals over which a run's availability is measured: first
 // the intervals of its partitions, and then those of all its faults. Partitions are listed
@@ -183,7 +184,7 @@ func splitsCluster(f record.FaultSpan) bool { return f.Kind == sim.FaultPartitio
 // during it, even if another fault is still active.
 func availabilityWindows(result *runner.Result) []measure.Window {
 	partitions := *result
-	partitions.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return !splitsCluster(f) || f.To == f.From })
+	partitions.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f checker.FaultSpan) bool { return !splitsCluster(f) || f.To == f.From })
 	if len(partitions.Faults) == 0 {
 		return result.FaultWindows()
 	}
@@ -197,13 +198,13 @@ func availabilityWindows(result *runner.Result) []measure.Window {
 func clientSide(result *runner.Result, session int, t time.Duration) string {
 	run, client := &result.Run, &result.Run.Clients[session-1]
 	node := run.Cluster.Nodes[client.Nodes[0]-1].Name
-	faults := slices.DeleteFunc(slices.Clone(result.Faults), func(f record.FaultSpan) bool { return t < f.From || t > f.To })
+	faults := slices.DeleteFunc(slices.Clone(result.Faults), func(f checker.FaultSpan) bool { return t < f.From || t > f.To })
 	if len(faults) == 0 {
 		faults = result.Faults[:min(1, len(result.Faults))]
 	}
 	partition := slices.IndexFunc(faults, splitsCluster)
 	stopsNode := []sim.FaultClass{sim.FaultCrash, sim.FaultPause, sim.FaultDisk} // These take precedence over a partition.
-	isNodeFaulty := slices.ContainsFunc(faults, func(f record.FaultSpan) bool {
+	isNodeFaulty := slices.ContainsFunc(faults, func(f checker.FaultSpan) bool {
 		return f.Node == node && (partition < 0 || slices.Contains(stopsNode, f.Kind))
 	})
 	switch {
@@ -218,7 +219,7 @@ func clientSide(result *runner.Result, session int, t time.Duration) string {
 		return client.Side
 	case isNodeFaulty:
 		return sideFaultyNode
-	case slices.ContainsFunc(faults, func(f record.FaultSpan) bool { return f.Node != "" }):
+	case slices.ContainsFunc(faults, func(f checker.FaultSpan) bool { return f.Node != "" }):
 		return sideOtherNodes
 	}
 	return sideAll
@@ -276,7 +277,7 @@ func (s *sample) measureHistory(ops []measure.Operation, deadline int64) {
 	if len(s.faults) == 0 {
 		return
 	}
-	s.hasOutage = slices.ContainsFunc(s.faults, func(f record.FaultSpan) bool { return f.Kind == sim.FaultPartition || f.Kind == sim.FaultCrash })
+	s.hasOutage = slices.ContainsFunc(s.faults, func(f checker.FaultSpan) bool { return f.Kind == sim.FaultPartition || f.Kind == sim.FaultCrash })
 	if s.hasOutage {
 		s.failoverMillis = optionalMillis(measure.FailoverTime(ops, s.during, func(op *measure.Operation) bool {
 			return op.Kind != history.Read && op.Kind != history.Txn && op.Side != sideMinority && op.Side != sideFaultyNode

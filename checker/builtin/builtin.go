@@ -5,11 +5,11 @@ package builtin
 import (
 	"slices"
 
+	"quorumlab/checker"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/nodetrace"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/zkmodel"
 	"quorumlab/protocols"
@@ -19,8 +19,8 @@ import (
 )
 
 // Monitors returns the definitions of all monitors besides the protocols' invariants.
-func Monitors() []record.MonitorDefinition {
-	return []record.MonitorDefinition{refine.Specification(), zkmodel.Model(), record.Stability(), zkmodel.SessionExpiry()}
+func Monitors() []checker.MonitorDefinition {
+	return []checker.MonitorDefinition{refine.Specification(), zkmodel.Model(), checker.Stability(), zkmodel.SessionExpiry()}
 }
 
 // ApplicationProperties returns the names of the properties that simulated applications can violate
@@ -89,7 +89,7 @@ func WhyUnchecked(known catalog.Catalog, name string) Reasons {
 }
 
 // whyUnmonitored returns the zero Message if m can work without the missing evidence.
-func whyUnmonitored(m record.MonitorDefinition, missing invariant.MissingEvidence) i18n.Message {
+func whyUnmonitored(m checker.MonitorDefinition, missing invariant.MissingEvidence) i18n.Message {
 	if m.Suffices(missing) {
 		return i18n.Message{}
 	}

@@ -1,8 +1,8 @@
 package refine
 
 import (
+	"quorumlab/checker"
 	"quorumlab/checker/invariant"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -31,10 +31,10 @@ func Description() invariant.Description {
 func HasSpec(protocol string) bool { return protocol == "zab" || protocol == "zookeeper" }
 
 // Specification defines the monitor of Property, which watches the runs of Zab that ask for refinement.
-func Specification() record.MonitorDefinition {
-	return record.MonitorDefinition{
-		Property: Property, Rank: record.RankSpecification,
-		New: func(run record.MonitoredRun) record.Monitor {
+func Specification() checker.MonitorDefinition {
+	return checker.MonitorDefinition{
+		Property: Property, Rank: checker.RankSpecification,
+		New: func(run checker.MonitoredRun) checker.Monitor {
 			if !run.Refine || !HasSpec(run.Setup.Protocol.Name) {
 				return nil
 			}
@@ -44,7 +44,7 @@ func Specification() record.MonitorDefinition {
 }
 
 // Checker checks that everything the Zab nodes do in a run, simulated or recorded, is allowed by
-// the TLA+ specification Zab.tla. It implements record.MilestoneReporter.
+// the TLA+ specification Zab.tla. It implements checker.MilestoneReporter.
 type Checker struct {
 	// options holds the names of the nodes, and a callback that counts the Zab.tla actions that
 	// they perform.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -16,7 +16,7 @@ import (
 	"quorumlab/sim"
 )
 
-// Checker compares one simulated run with the model. It implements record.Monitor.
+// Checker compares one simulated run with the model. It implements checker.Monitor.
 type Checker struct {
 	setup  *sim.Setup
 	result verdict.Verdict
@@ -57,10 +57,10 @@ type server struct {
 
 // Model defines the monitor of property.ZooKeeperModel. It watches the runs of the coordination service that
 // have a fuzzer or expect that property.
-func Model() record.MonitorDefinition {
-	return record.MonitorDefinition{
-		Property: property.ZooKeeperModel, Rank: record.RankInvariant, Needs: simulatorEvidence(),
-		New: func(run record.MonitoredRun) record.Monitor {
+func Model() checker.MonitorDefinition {
+	return checker.MonitorDefinition{
+		Property: property.ZooKeeperModel, Rank: checker.RankInvariant, Needs: simulatorEvidence(),
+		New: func(run checker.MonitoredRun) checker.Monitor {
 			if !run.Expect.Names(property.ZooKeeperModel) && !hasFuzzer(&run.Setup.Protocol) {
 				return nil
 			}
@@ -81,7 +81,7 @@ func hasFuzzer(protocol *protocols.Protocol) bool {
 
 // newChecker returns a checker for a run with the given setup, or nil if the setup's servers are not
 // those of the coordination service.
-func newChecker(setup *sim.Setup) record.Monitor {
+func newChecker(setup *sim.Setup) checker.Monitor {
 	if setup.NewStateMachine == nil {
 		return nil
 	}

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -29,7 +29,7 @@ const (
 // A session ends when the leader commits its expiry. Another server may learn of that much later, for
 // example if it is receiving a snapshot.
 type expiryChecker struct {
-	faults *record.FaultTracker
+	faults *checker.FaultTracker
 	// leader is the server that has most recently become the leader, or 0.
 	leader protocols.NodeID
 	// lastCommit is when a leader last applied a log entry.
@@ -48,10 +48,10 @@ type expiryChecker struct {
 }
 
 // SessionExpiry defines the monitor of property.SessionExpiry, which watches the runs that expect that property.
-func SessionExpiry() record.MonitorDefinition {
-	return record.MonitorDefinition{
-		Property: property.SessionExpiry, Rank: record.RankTiming, Needs: simulatorEvidence(),
-		New: func(run record.MonitoredRun) record.Monitor {
+func SessionExpiry() checker.MonitorDefinition {
+	return checker.MonitorDefinition{
+		Property: property.SessionExpiry, Rank: checker.RankTiming, Needs: simulatorEvidence(),
+		New: func(run checker.MonitoredRun) checker.Monitor {
 			if !run.Expect.Names(property.SessionExpiry) {
 				return nil
 			}
@@ -60,7 +60,7 @@ func SessionExpiry() record.MonitorDefinition {
 	}
 }
 
-// CheckStep implements record.Monitor.
+// CheckStep implements checker.Monitor.
 func (c *expiryChecker) CheckStep(view invariant.View, step *sim.Step) {
 	for _, effect := range step.Effects {
 		if note, ok := effect.(protocols.Note); ok {
@@ -158,7 +158,7 @@ func (c *expiryChecker) check(view invariant.View, step *sim.Step, orphan orphan
 	if !c.violation.IsZero() || c.faults.HasAffectedServers(view.Setup().Servers()) {
 		return true
 	}
-	if c.leader == 0 || record.LeaderOf(view, c.leader) != c.leader {
+	if c.leader == 0 || checker.LeaderOf(view, c.leader) != c.leader {
 		return false
 	}
 	if _, open := sessionAt(view, c.leader, orphan.id); !open {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/nodetrace"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/network/server/adminapi"
@@ -209,7 +209,7 @@ func (b *backend) initialize(ctx context.Context, addresses []string) error {
 		}
 	}
 	client := b.connect(ctx, addresses, adminapi.RetryOptions{})
-	for _, write := range record.InitialWrites(run.Initial) {
+	for _, write := range checker.InitialWrites(run.Initial) {
 		if _, err := client.Do(ctx, kv.Command{Op: kv.Put, Key: write.Key, Value: write.In.Text}); err != nil {
 			return fmt.Errorf("%s cannot be written before the run: %w", write.Key, err)
 		}

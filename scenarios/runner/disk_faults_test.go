@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/sim"
@@ -101,7 +100,7 @@ func TestRepairedNodesCount(t *testing.T) {
 			t.Errorf("%s: %+v", protocol, v)
 		}
 		r.World.Nodes[1].Up = true // Pretend that n2 restarted at once, but recovered nothing.
-		r.Faults = slices.DeleteFunc(r.Faults, func(f record.FaultSpan) bool { return f.Open && f.Node == "n2" })
+		r.Faults = slices.DeleteFunc(r.Faults, func(f checker.FaultSpan) bool { return f.Open && f.Node == "n2" })
 		if v := termination(); v.Status != verdict.Violated || !v.Detail.Has("check.termination.not-repaired") {
 			t.Errorf("%s: with n2 up: %+v", protocol, v)
 		}

@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/builtin"
 	"quorumlab/checker/measure/cost"
-	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
@@ -159,8 +158,8 @@ func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.No
 
 // planOf returns the settings of run that the property checker needs before the run starts, such as
 // its length and the keys' initial values. The caller must fill in the clients.
-func planOf(run *spec.Run) record.Plan {
-	plan := record.Plan{
+func planOf(run *spec.Run) checker.Plan {
+	plan := checker.Plan{
 		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,
 		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic,
 	}
@@ -219,7 +218,7 @@ func (x *Execution) Execute(ctx context.Context) error {
 // verdicts to its trace. It returns an error if ctx has ended or the trace cannot be written.
 func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	recording := x.recorder.Finish(x.stepCount(), x.failure)
-	recording.Membership = record.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}
+	recording.Membership = checker.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}
 	recording.Invariants = append(recording.Invariants, x.backendReport.Verdicts...)
 	recording.SkippedOperations = x.backendReport.SkippedOperations
 	if x.programs != nil {

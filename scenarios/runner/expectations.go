@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/expect"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
 	"quorumlab/scenarios/spec"
 )
@@ -42,8 +43,8 @@ func Expectations(run *spec.Run) checker.Expectations {
 // Exploration describes the given run for the checker that turns model-checking results into
 // verdicts. The description holds the run's name, its latency limit for operations, its expected
 // results, and whether it has faults.
-func Exploration(run *spec.Run) checker.Exploration {
-	return checker.Exploration{Plan: planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
+func Exploration(run *spec.Run) nodes.Exploration {
+	return nodes.Exploration{Plan: planOf(run), Expect: Expectations(run), HasFaults: HasFaults(run)}
 }
 
 // convertBound converts b, a scenario's limit on a measurement, to the checker's type. unit is the

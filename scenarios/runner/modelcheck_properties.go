@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -29,13 +28,13 @@ func historyChecks(run *spec.Run) *nodes.HistoryChecks {
 			models = nil
 		}
 	}
-	checks := &nodes.HistoryChecks{Initial: record.InitialValues(run.Initial)}
+	checks := &nodes.HistoryChecks{Initial: checker.InitialValues(run.Initial)}
 	for _, name := range slices.Concat(models, levels) {
 		checks.Properties = append(checks.Properties, findProperty(property.All(), name))
 	}
 	checks.Record = func(op *history.Operation, command protocols.Command, result protocols.Result) {
-		if record.SetRequest(op, command); result != nil {
-			record.SetResponse(op, result)
+		if checker.SetRequest(op, command); result != nil {
+			checker.SetResponse(op, result)
 		}
 	}
 	checks.Check = func(ops history.History) (results []nodes.HistoryVerdict) {
@@ -82,7 +81,7 @@ func (r *Runner) suffixProperties(run *spec.Run) (properties []explore.Property)
 // expected property that the search could not check, and another if the search exercised no
 // property.
 func (r *Runner) CheckFindings(run *spec.Run, findings []explore.Finding) []verdict.Verdict {
-	return checker.CheckFindings(Exploration(run), findings, func(name string) i18n.Message { return r.whyNotSearched(run, name) })
+	return nodes.CheckFindings(Exploration(run), findings, func(name string) i18n.Message { return r.whyNotSearched(run, name) })
 }
 
 // whyNotSearched explains why the model checker has no result for the named property of a run. It

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/swarm"
@@ -108,7 +108,7 @@ func (x *Execution) logNemesisEvent(e nemesis.Event) {
 
 // faultLog gives the fault injector access to the checker's record of the faults that took effect.
 // It implements nemesis.FaultLog.
-type faultLog struct{ *record.FaultTracker }
+type faultLog struct{ *checker.FaultTracker }
 
 // RecordAdminRequest adds a membership change or a leadership transfer to the run's record of
 // faults. It appears there as a fault that happens at the given time and has no duration.

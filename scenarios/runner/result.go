@@ -14,7 +14,6 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/nemesis"
@@ -79,7 +78,7 @@ func (r *Result) WriteHistory(createFile func(file string, write func(io.Writer)
 	}
 	single, transactions := r.History.SplitTransactions()
 	err := createFile(file, func(w io.Writer) error {
-		return historyfile.Encode(w, append(record.InitialWrites(r.Initial), single...), r.HistoryFaults()...)
+		return historyfile.Encode(w, append(checker.InitialWrites(r.Initial), single...), r.HistoryFaults()...)
 	})
 	if err != nil || len(transactions) == 0 {
 		return err
@@ -115,7 +114,7 @@ type Report struct {
 	// and kind of operation.
 	Availability []Availability `json:"availability"`
 	// InDoubt has an entry for each run in which a transaction was in doubt.
-	InDoubt []record.InDoubt `json:"in_doubt,omitempty"`
+	InDoubt []checker.InDoubt `json:"in_doubt,omitempty"`
 	// Cost has an entry for each run if Options.Cost was set.
 	Cost []RunCost `json:"cost,omitempty"`
 	// Stats has Maelstrom's measurements of each run whose nodes are an external program.

@@ -12,7 +12,6 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/history"
-	"quorumlab/checker/record"
 	"quorumlab/network"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -101,14 +100,14 @@ func (c *ModelRun) execute(b *Branch) (*Branch, error) {
 func (c *ModelRun) check(b *Branch) {
 	b.result = &runner.Result{}
 	b.result.Steps = uint64(b.Len())
-	path := checker.Path{Model: c.model, Path: b.path, StepNumbers: b.simSteps}
+	path := nodes.Path{Model: c.model, Path: b.path, StepNumbers: b.simSteps}
 	if c.trace.Parameters["scenario"] == "" { // A scenario may expect violations, but a model alone does not.
 		path.Expected = string(spec.Holds)
 	}
 	if c.nodes != nil {
 		path.History = c.recordHistory(b)
 	}
-	b.result.Verdicts = checker.CheckPath(path)
+	b.result.Verdicts = nodes.CheckPath(path)
 }
 
 // recordHistory collects the client operations of run b, which the model checker found, and stores
@@ -120,7 +119,7 @@ func (c *ModelRun) recordHistory(b *Branch) history.History {
 		// A model step may consist of several simulator steps. An operation is invoked in the first
 		// of them and returns in the last.
 		step := int(op.Invoke / history.TicksPerStep)
-		steps := record.StepRange{Invoke: uint64(b.simSteps[max(step, 1)-1] + min(step, 1))}
+		steps := checker.StepRange{Invoke: uint64(b.simSteps[max(step, 1)-1] + min(step, 1))}
 		if op.Return != history.Never {
 			steps.Return = uint64(max(1, b.simSteps[op.Return/history.TicksPerStep]))
 		}

@@ -9,8 +9,8 @@ import (
 	"time"
 	"unicode"
 
+	"quorumlab/checker"
 	"quorumlab/checker/history"
-	"quorumlab/checker/record"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/scenarios/spec"
@@ -171,14 +171,14 @@ func (r *eventRecorder) recordClient(c *sim.ClientStep) {
 		return
 	}
 	var op history.Operation
-	record.SetRequest(&op, c.Command)
+	checker.SetRequest(&op, c.Command)
 	client := r.narrator.ClientName(c.Client)
-	fields := eventFields{operation: string(record.KindOf(&op)), value: op.In.Text}
+	fields := eventFields{operation: string(checker.KindOf(&op)), value: op.In.Text}
 	if c.Invoked {
 		r.add(spec.EventInvoke, client, fields)
 	}
 	if c.Returned {
-		if c.Outcome == sim.OK && record.SetResponse(&op, c.Result) && op.Out.Present {
+		if c.Outcome == sim.OK && checker.SetResponse(&op, c.Result) && op.Out.Present {
 			fields.value = op.Out.Text
 		}
 		fields.outcome = string(c.Outcome)

@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"slices"
 
+	"quorumlab/checker"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/generate"
@@ -94,7 +94,7 @@ func (r *Report) addCoverage(result *runner.Result, kinds []sim.FaultClass, sent
 		countIf(r.Reached, prefix+readSuccessKey, slices.ContainsFunc(result.History, isGoodRead))
 	}
 	for _, kind := range kinds {
-		countIf(r.Reached, prefix+"fault "+string(kind), slices.ContainsFunc(result.Faults, func(f record.FaultSpan) bool { return string(f.Kind) == string(kind) }))
+		countIf(r.Reached, prefix+"fault "+string(kind), slices.ContainsFunc(result.Faults, func(f checker.FaultSpan) bool { return string(f.Kind) == string(kind) }))
 	}
 	for _, message := range result.World.Setup().Protocol.Lab.Messages {
 		countIf(r.Reached, prefix+"message "+protocols.MessageType(message), slices.Contains(sent, typeOf(message)))

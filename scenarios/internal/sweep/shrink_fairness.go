@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/property"
-	"quorumlab/checker/record"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
@@ -51,13 +51,13 @@ func (s *shrinker) lacksRepair(result *runner.Result) bool {
 // hasNewOpenFault reports whether one of the faults lasts until the end of its run, although no such
 // fault among the original ones does. Only a crash or a partition must affect the same nodes. Any
 // other fault is not ended by a repair, but may follow the leader to another node.
-func hasNewOpenFault(faults, original []record.FaultSpan) bool {
+func hasNewOpenFault(faults, original []checker.FaultSpan) bool {
 	unmatched := slices.Clone(original)
 	for _, f := range faults {
 		if !f.Open {
 			continue
 		}
-		i := slices.IndexFunc(unmatched, func(other record.FaultSpan) bool {
+		i := slices.IndexFunc(unmatched, func(other checker.FaultSpan) bool {
 			hasSameNodes := other.Node == f.Node && other.FormatGroups() == f.FormatGroups()
 			return other.Open && other.Kind == f.Kind && (hasSameNodes || f.Kind != sim.FaultCrash && f.Kind != sim.FaultPartition)
 		})

@@ -1,4 +1,4 @@
-# Packages checker and checker/record: verdicts on a whole run, and what the run gave up.
+# Package checker: verdicts on a whole run, and what the run gave up.
 check.not-exercised: "Nothing in the run could have violated it."
 check.not-applicable: "The run contains nothing that this property applies to."
 check.ended-early: "A node failure ended the run early."

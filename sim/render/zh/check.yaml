@@ -1,4 +1,4 @@
-# Packages checker and checker/record: verdicts on a whole run, and what the run gave up.
+# Package checker: verdicts on a whole run, and what the run gave up.
 check.not-exercised: "本次运行中没有任何情况可能违反它。"
 check.not-applicable: "本次运行中没有适用于该性质的内容。"
 check.ended-early: "节点出错，运行提前结束。"

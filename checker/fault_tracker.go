@@ -1,4 +1,4 @@
-package record
+package checker
 
 import (
 	"slices"
@@ -31,7 +31,7 @@ type FaultTracker struct {
 	cuts map[string][]network.Pair
 	// heldLinks counts the links on which each hold is still in effect, by the hold's name.
 	heldLinks map[string]int
-	// hasHeldMessage is Config.HasHeldMessage.
+	// hasHeldMessage is RecorderConfig.HasHeldMessage.
 	hasHeldMessage func(name string) bool
 }
 

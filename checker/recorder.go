@@ -1,4 +1,4 @@
-package record
+package checker
 
 import (
 	"fmt"
@@ -15,9 +15,9 @@ import (
 	"quorumlab/sim"
 )
 
-// Config describes the run to be recorded, and selects the optional checks that a Recorder makes
+// RecorderConfig describes the run to be recorded, and selects the optional checks that a Recorder makes
 // while the run executes.
-type Config struct {
+type RecorderConfig struct {
 	Plan
 	// Expect holds the expectations that the recording will be checked against. They determine
 	// which of the events that nodes report are kept, and some of the monitors.
@@ -51,7 +51,7 @@ type Recorder struct {
 	// run.
 	Faults FaultTracker
 
-	config Config
+	config RecorderConfig
 	world  *sim.World
 	// schedule holds the planned operations of all clients. Operation n is at index n-1.
 	schedule []ScheduledOperation
@@ -63,7 +63,7 @@ type Recorder struct {
 	lock       lockTracker
 	monitors   *Monitors
 	// truth collects facts that clients cannot observe, such as each replica's values. It is nil
-	// unless Config.GroundTruth is set.
+	// unless RecorderConfig.GroundTruth is set.
 	truth *truthRecorder
 	// noteKinds selects which kinds of note the recording keeps. A note is an event that a node
 	// reports, such as winning an election.
@@ -84,7 +84,7 @@ type Recorder struct {
 
 // NewRecorder returns a recorder for a run, given the initial state w of the simulated cluster. It
 // returns an error if the protocol declares an invalid invariant.
-func NewRecorder(w *sim.World, config Config) (*Recorder, error) {
+func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 	protocol := &w.Setup().Protocol
 	if config.Links == nil {
 		config.Links = func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{} }

@@ -1,7 +1,4 @@
-// Package record observes the steps of a run and keeps what package checker needs afterwards:
-// the client history, the faults that took effect, selected notes, and the results of the checks
-// that must see every step. It works for any backend that reports steps to a [sim.Observer].
-package record
+package checker
 
 import (
 	"iter"
@@ -73,7 +70,7 @@ type Recording struct {
 	// Timing holds the verdicts of the monitors with RankTiming.
 	Timing []verdict.Verdict
 	// GroundTruth holds facts that clients cannot observe, such as each replica's values over time.
-	// It is nil unless Config.GroundTruth was set.
+	// It is nil unless RecorderConfig.GroundTruth was set.
 	GroundTruth *GroundTruth
 	// SkippedOperations counts the overdue operations that the clients of a real cluster left out.
 	SkippedOperations int

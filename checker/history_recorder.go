@@ -1,4 +1,4 @@
-package record
+package checker
 
 import (
 	"fmt"
@@ -140,7 +140,7 @@ func setRegisterRequest(op *history.Operation, command kv.Command) {
 			op.Expected = history.Some(command.Expect)
 		}
 	default:
-		panic("record: unknown operation " + string(command.Op))
+		panic("checker: unknown operation " + string(command.Op))
 	}
 }
 
@@ -160,7 +160,7 @@ func setTransferRequest(op *history.Operation, t kv.Transaction) {
 		rebuilt = rebuilt.WithRead(op.ReadKey)
 	}
 	if err != nil || !slices.Equal(t.Commands, rebuilt.Commands) {
-		panic(fmt.Sprintf("record: not a transfer: %+v", t))
+		panic(fmt.Sprintf("checker: not a transfer: %+v", t))
 	}
 }
 
@@ -174,7 +174,7 @@ func microOpsOf(t kv.Transaction) []history.MicroOp {
 		case kv.Append:
 			ops[i].In = c.Value
 		default:
-			panic(fmt.Sprintf("record: not a list-append transaction: %+v", t))
+			panic(fmt.Sprintf("checker: not a list-append transaction: %+v", t))
 		}
 	}
 	return ops
