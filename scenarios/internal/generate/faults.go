@@ -84,15 +84,10 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && allowsDrift {
 		d.drawDrift(run)
 	}
-	switch {
-	case changesQuorums:
+	if changesQuorums {
 		d.drawChangingQuorums(run)
-	case d.hasRollback:
-		d.drawRollback(run)
-	case d.hasGrayNode:
-		d.drawGrayNode(run)
-	case d.hasCatchUp:
-		d.drawCatchUp(run)
+	} else if draw := specialties[d.ownFaults].draw; draw != nil {
+		draw(d, run)
 	}
 	runner.FitDataLoss(run, d.guarantees)
 	d.drawSuccessors(run)
@@ -209,7 +204,7 @@ func (d *draft) drawDrift(run *spec.Run) {
 		if isWorst {
 			set(at, spec.Target{Role: spec.Leader}, -fast)
 		}
-		if isWorst && d.hasLeaseExpiry && at > 0 && at+2*d.timeout+period < end {
+		if isWorst && d.ownFaults == leaseExpiry && at > 0 && at+2*d.timeout+period < end {
 			cut := d.drawMinority(spec.Target{Role: spec.Leader})
 			run.Timeline = append(run.Timeline, spec.Entry{At: at, Within: 2 * d.timeout, Action: spec.Partition{Cut: cut, For: period}})
 			period += 2 * d.timeout

@@ -28,8 +28,6 @@ type schedule struct {
 	quietEnd time.Duration
 	// liveness is the time after faultsEnd within which the cluster must serve again.
 	liveness time.Duration
-	// isLong is true if the faults last longFactor times as long as usual.
-	isLong bool
 	// isOverloaded is true if links and disks are too slow for the timeouts, so that only safety is
 	// required.
 	isOverloaded bool
@@ -38,15 +36,8 @@ type schedule struct {
 	isRestricted bool
 	// hasGrayFailures is true if disks may hang and links may lose large messages.
 	hasGrayFailures bool
-	// hasRollback is true if the only fault is an unnoticed rollback of disks, so that safety is not
-	// required.
-	hasRollback bool
-	// hasGrayNode is true if the only fault is a permanent gray failure of one node.
-	hasGrayNode bool
-	// hasCatchUp is true if the only fault is the absence of a node, and its return under heavy load.
-	hasCatchUp bool
-	// hasLeaseExpiry is true if the only faults are drifting clocks and partitions around the leader.
-	hasLeaseExpiry bool
+	// ownFaults is the specialty whose faults replace those of the nemesis, or noSpecialty.
+	ownFaults specialty
 }
 
 // These constants set the lengths of a run's periods.
@@ -78,17 +69,14 @@ func (d *draft) drawSchedule() {
 		d.timeout = max(failure, minTimeoutTicks*tick)
 	}
 	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.isFixed("swarm.faults") && !d.oneIn(4)
-	d.hasGrayNode = d.specialty == grayNode && d.suitsSpecialty() && d.mayLoseOneNode()
-	d.hasCatchUp = d.specialty == catchUp && d.protocol.HasLeader() && d.executesOnce() && d.mayLoseOneNode()
-	d.hasLeaseExpiry = d.specialty == leaseExpiry && d.suitsSpecialty() && d.protocol.HasLeader() && d.mayLoseOneNode()
-	d.hasRollback = d.specialty == rollback && d.suitsSpecialty() && d.mayRollBack()
+	d.chooseOwnFaults()
 	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && !d.isFixed("liveness") && d.oneIn(5)
 	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults", "swarm.patterns") &&
-		(d.oneIn(25) && !d.hasOwnFaults() || d.specialty == grayFailures || d.hasGrayNode)
+		(d.oneIn(25) && !d.hasOwnFaults() || d.specialty == grayFailures || d.ownFaults == grayNode)
 
 	latency := d.toleratedLatency() / pick[time.Duration](d, 1, 1, 2, 4, 16)
 	// A snapshot of many keys takes over a hundred round trips, and a slow election outlasts any lease.
-	if d.hasManyKeys() || d.hasLeaseExpiry {
+	if d.hasManyKeys() || d.ownFaults == leaseExpiry {
 		latency = d.toleratedLatency() / 16
 	}
 	if d.isOverloaded {
@@ -99,17 +87,10 @@ func (d *draft) drawSchedule() {
 
 	d.faultsEnd = d.timeout * pick[time.Duration](d, 8, 12, 16, 24, 32)
 	if d.oneIn(longRuns) {
-		d.faultsEnd, d.isLong = d.faultsEnd*longFactor, true
+		d.faultsEnd *= longFactor
 	}
-	switch {
-	case d.hasRollback:
-		d.faultsEnd = rollbackTimeouts * d.timeout
-	case d.hasLeaseExpiry:
-		d.faultsEnd, d.isLong = leaseExpiryTimeouts*d.timeout, false
-	case d.hasGrayNode:
-		d.faultsEnd, d.isLong = grayNodeTimeouts*d.timeout, false
-	case d.hasCatchUp:
-		d.faultsEnd, d.isLong = catchUpTimeouts*d.timeout, false
+	if d.hasOwnFaults() {
+		d.faultsEnd = specialties[d.ownFaults].timeouts * d.timeout
 	}
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil && until > d.timeout {
 		d.faultsEnd = until
@@ -146,12 +127,7 @@ func (d *draft) drawLongerTick() {
 }
 
 // hasManyKeys reports whether the run starts with so many keys that a snapshot has many parts.
-func (d *draft) hasManyKeys() bool { return d.specialty == manyKeys || d.hasCatchUp }
-
-// hasOwnFaults reports whether the faults of the run's specialty replace those of the nemesis.
-func (d *draft) hasOwnFaults() bool {
-	return d.hasRollback || d.hasGrayNode || d.hasCatchUp || d.hasLeaseExpiry
-}
+func (d *draft) hasManyKeys() bool { return d.specialty == manyKeys || d.ownFaults == catchUp }
 
 // toleratedLatency returns the longest commit latency for which the protocol's timeouts suffice.
 func (d *draft) toleratedLatency() time.Duration {
@@ -184,13 +160,13 @@ func (d *draft) expect(run *spec.Run) {
 	if d.SafetyOnlyOverride() != "" {
 		waived = slices.Concat(waived, d.progressProperties())
 	}
-	if d.isOverloaded || d.hasRollback && !d.guarantees.DetectsDivergence {
+	if d.isOverloaded || d.ownFaults == rollback && !d.guarantees.DetectsDivergence {
 		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
 	}
 	if d.hasGrayFailures { // Clients write until the early end of such a run, which leaves no time to converge.
 		waived = slices.Concat(waived, []string{property.Convergence})
 	}
-	if d.hasRollback {
+	if d.ownFaults == rollback {
 		waived = slices.Concat(waived, d.safetyProperties())
 	}
 	if _, hasClients := d.applications[clientApplication]; len(d.applications) > 1 || d.applications != nil && !hasClients {

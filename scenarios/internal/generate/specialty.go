@@ -1,7 +1,10 @@
 package generate
 
 import (
+	"time"
+
 	"quorumlab/network"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -29,19 +32,44 @@ const (
 	leaseExpiry
 )
 
-// specialtyRuns is the number of runs to which the shares in specialtyShares refer.
+// specialtyRuns is the number of runs to which specialtyRules.runs refers.
 const specialtyRuns = 64
 
-// specialtyShares says how many of specialtyRuns runs have each specialty. The cheaper its runs are,
-// the more it gets.
-var specialtyShares = [...]int{hugeValues: 2, manyKeys: 2, catchUp: 1, rollback: 2, grayFailures: 2, grayNode: 5, leaseExpiry: 3}
+// specialtyRules says which runs have a specialty, and which faults it brings.
+type specialtyRules struct {
+	// runs is how many of specialtyRuns runs have the specialty. The cheaper they are, the more it gets.
+	runs int
+	// suits reports whether the drawn configuration promises what the specialty tests. If it is nil, all do.
+	suits func(*draft) bool
+
+	// The remaining fields are for a specialty whose faults replace those of the nemesis. Those take a
+	// node away, so it needs three voters.
+
+	// allows reports whether the drawn cluster can have those faults.
+	allows func(*draft) bool
+	// timeouts is the length of the period of faults, in failure timeouts.
+	timeouts time.Duration
+	// draw adds the faults to a run.
+	draw func(*draft, *spec.Run)
+}
+
+// specialties holds the rules of each specialty.
+var specialties = [...]specialtyRules{
+	hugeValues:   {runs: 2},
+	manyKeys:     {runs: 2},
+	catchUp:      {runs: 1, allows: (*draft).mayCatchUp, timeouts: catchUpTimeouts, draw: (*draft).drawCatchUp},
+	rollback:     {runs: 2, suits: (*draft).noticesDivergence, allows: (*draft).mayRollBack, timeouts: rollbackTimeouts, draw: (*draft).drawRollback},
+	grayFailures: {runs: 2, suits: (*draft).toleratesGrayFailures},
+	grayNode:     {runs: 5, suits: (*draft).toleratesGrayFailures, allows: (*draft).mayLoseOneNode, timeouts: grayNodeTimeouts, draw: (*draft).drawGrayNode},
+	leaseExpiry:  {runs: 3, suits: (*draft).hasDriftingLeases, allows: (*draft).mayLoseLeader, timeouts: leaseExpiryTimeouts}, // See drawDrift.
+}
 
 // drawSpecialty draws the specialty of the run.
 func (d *draft) drawSpecialty() {
 	random := sim.Stream(d.seed, "specialty "+d.protocol.Name, 0)
 	drawn := int(network.Below(&random, specialtyRuns))
-	for kind, share := range specialtyShares {
-		if drawn -= share; drawn < 0 {
+	for kind := range specialties {
+		if drawn -= specialties[kind].runs; drawn < 0 {
 			d.specialty = specialty(kind)
 			return
 		}
@@ -49,24 +77,39 @@ func (d *draft) drawSpecialty() {
 	d.specialty = noSpecialty
 }
 
+// suitsSpecialty reports whether the drawn configuration promises what the run's specialty tests.
+func (d *draft) suitsSpecialty() bool {
+	suits := specialties[d.specialty].suits
+	return suits == nil || suits(d)
+}
+
+// chooseOwnFaults decides whether the faults of the run's specialty replace those of the nemesis.
+func (d *draft) chooseOwnFaults() {
+	if allows := specialties[d.specialty].allows; allows != nil && d.suitsSpecialty() && allows(d) {
+		d.ownFaults = d.specialty
+	}
+}
+
+// hasOwnFaults reports whether chooseOwnFaults has decided that they do.
+func (d *draft) hasOwnFaults() bool { return d.ownFaults != noSpecialty }
+
+// needsThreeVoters reports whether a majority must remain when the specialty takes one node away.
+func (s specialty) needsThreeVoters() bool { return specialties[s].allows != nil }
+
+func (d *draft) noticesDivergence() bool {
+	return d.guarantees.DetectsDivergence || d.guarantees.HaltsOnDivergence
+}
+
+func (d *draft) toleratesGrayFailures() bool { return d.guarantees.ToleratesGrayFailures }
+
+func (d *draft) mayLoseLeader() bool { return d.protocol.HasLeader() && d.mayLoseOneNode() }
+
+func (d *draft) mayCatchUp() bool { return d.executesOnce() && d.mayLoseLeader() }
+
 // largeDriftPercent is the least drift of clocks at which a run is about leases. With less, a lease
 // that is too long overlaps the next one only for an instant.
 const largeDriftPercent = 10
 
-// suitsSpecialty reports whether the drawn configuration promises what the run's specialty tests.
-func (d *draft) suitsSpecialty() bool {
-	switch d.specialty {
-	case rollback:
-		return d.guarantees.DetectsDivergence || d.guarantees.HaltsOnDivergence
-	case grayFailures, grayNode:
-		return d.guarantees.ToleratesGrayFailures
-	case leaseExpiry:
-		return d.guarantees.NeedsClocks && d.guarantees.DriftMax >= largeDriftPercent
-	}
-	return true
-}
-
-// needsThreeVoters reports whether a majority must remain when the specialty takes one node away.
-func (s specialty) needsThreeVoters() bool {
-	return s == catchUp || s == rollback || s == grayNode || s == leaseExpiry
+func (d *draft) hasDriftingLeases() bool {
+	return d.guarantees.NeedsClocks && d.guarantees.DriftMax >= largeDriftPercent
 }

@@ -63,7 +63,7 @@ func (d *draft) writeWorkload() {
 
 // drawLoaderCount returns the number of clients that load the cluster.
 func (d *draft) drawLoaderCount() int {
-	if d.hasCatchUp {
+	if d.ownFaults == catchUp {
 		return catchUpClients
 	}
 	return pick(d, 2, 3, 3, 4, 5, 6, 8)
@@ -122,12 +122,12 @@ func (d *draft) writeOperations(loaders, probes []string) {
 	case d.applications != nil || writers == 0:
 	case d.specialty == hugeValues:
 		write(loaders, 0, d.faultsEnd-d.timeout, d.faultsEnd*writers/hugeValueCount, "[huge1, huge2]", fmt.Sprintf("{write: 1}, size: %d", hugeValueBytes))
-	case d.hasCatchUp:
+	case d.ownFaults == catchUp:
 		from, length := catchUpLoadStart*d.timeout, catchUpLoadTimeouts*d.timeout
 		for _, client := range loaders { // Writes to different keys are cheap to check.
 			write([]string{client}, from, from+length, length*writers/catchUpWrites, "[of-"+client+"]", "{write: 1}")
 		}
-	case d.hasGrayNode && d.oneIn(2): // If this client is at the leader, no follower notices that large writes get lost.
+	case d.ownFaults == grayNode && d.oneIn(2): // If this client is at the leader, no follower notices that large writes get lost.
 		write(loaders[:1], 0, d.faultsEnd-d.timeout, d.timeout, "[large]", fmt.Sprintf("{write: 1}, size: %d", largeValueBytes))
 		hasLargeProbes = false
 	case d.specialty == grayFailures && d.hasGrayFailures:
@@ -137,7 +137,7 @@ func (d *draft) writeOperations(loaders, probes []string) {
 	probeKeys, probeMix := "[probe]", pick(d, "{write: 1}", "{write: 1}", "{read: 1}")
 	if hasLargeProbes {
 		probeMix = fmt.Sprintf("{write: 1}, size: %d", largeValueBytes)
-	} else if d.hasGrayFailures || d.hasRollback { // Reads need no disk, and nodes compare their logs only as these grow.
+	} else if d.hasGrayFailures || d.ownFaults == rollback { // Reads need no disk, and nodes compare their logs only as these grow.
 		probeMix = "{write: 1}"
 	} else if probeMix == "{read: 1}" && !strings.Contains(mix, "transaction") {
 		probeKeys = keys
@@ -176,7 +176,7 @@ func (d *draft) drawMix() (keys, mix string) {
 	if d.hasManyKeys() && d.applications == nil {
 		var entries []string
 		value := strings.Repeat("x", 100)
-		if d.hasCatchUp { // The transfer of a snapshot must outlast the heavy load.
+		if d.ownFaults == catchUp { // The transfer of a snapshot must outlast the heavy load.
 			value = strings.Repeat(value, 3)
 		}
 		for i := range manyKeyCount {
