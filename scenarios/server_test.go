@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
+	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
 	"quorumlab/network/server/nodeconfig"
@@ -16,7 +17,6 @@ import (
 	"quorumlab/network/wasi"
 	"quorumlab/protocols/external"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/spec"
 )
 
 // serverLab returns a lab that compiles the real server once, when it first runs it.
@@ -113,7 +113,7 @@ func TestRealServerRunsFitParameters(t *testing.T) {
 			t.Fatal(err)
 		}
 		run := scenario.Runs[0]
-		isLive, isLinearizable := run.Liveness > 0, run.Expect.Properties[property.Linearizable] != spec.Any
+		isLive, isLinearizable := run.Liveness > 0, run.Expect.Properties[property.Linearizable] != expect.Any
 		if isLive != test.isLive || isLinearizable != test.isLinearizable || run.MaxSteps == 0 {
 			t.Errorf("%s: the run has the liveness limit %v and %d steps, and expects %v", test.override, run.Liveness, run.MaxSteps, run.Expect.Properties)
 		}

@@ -1,6 +1,6 @@
 // Package expect defines what a run is expected to show: which properties hold, and which bounds
 // its measurements satisfy. Package checker compares a recorded run with these expectations.
-// They mirror the `expect` section of a scenario, but do not depend on the scenario language.
+// The `expect` section of a scenario is decoded into these types.
 package expect
 
 import (

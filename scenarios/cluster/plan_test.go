@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // TestPlanWithoutSwarm: what has neither faults nor a swarm is played as it is, and held
@@ -22,7 +23,7 @@ func TestPlanWithoutSwarm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if runs := plan.Scenario.Runs; len(runs) != 1 || !runs[0].Expect.HasMeasurements() {
+	if runs := plan.Scenario.Runs; len(runs) != 1 || !new(runner.Expectations(&runs[0])).HasBounds() {
 		t.Errorf("%+v", runs)
 	}
 }

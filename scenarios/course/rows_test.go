@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
+	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
@@ -54,7 +55,7 @@ func TestRowsExplored(t *testing.T) {
 		}
 		run := &scenario.Runs[slices.IndexFunc(scenario.Runs, func(r spec.Run) bool { return r.Name == row.Run })]
 		violated := slices.DeleteFunc(slices.Sorted(maps.Keys(run.Expect.Properties)), func(property string) bool {
-			return run.Expect.Properties[property] != spec.Violated
+			return run.Expect.Properties[property] != expect.Violated
 		})
 		if explored[[2]string{row.Scenario, row.Run}] || len(violated) == 0 {
 			continue

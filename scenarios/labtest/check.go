@@ -37,7 +37,7 @@ type Space struct {
 	// 0, progress is not required.
 	Liveness time.Duration
 	// Expect overrides the expected result of properties, which otherwise must hold.
-	Expect map[string]spec.Verdict
+	Expect map[string]string
 	// Mutant is the name of a known bug to plant in all nodes, or "" for none.
 	Mutant string
 	// Bank makes the clients transfer money between keys, and extends the run so that every

@@ -12,13 +12,13 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -69,7 +69,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	fake := runCheck(t, 10_000, Space{
 		Protocol: zab.Protocol(), Nodes: []int{3}, Mutant: "zab-ack-before-durable",
 		Faults: []sim.FaultClass{sim.FaultCrash},
-		Expect: map[string]spec.Verdict{"force-order": spec.Any},
+		Expect: map[string]string{"force-order": expect.Any},
 	})
 	if !fake.failed {
 		t.Fatalf("the mutant was not found: %q", fake.log)
@@ -134,7 +134,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 func TestEmptyChecksFail(t *testing.T) {
 	fake := runCheck(t, 20, Space{
 		Protocol: zab.Protocol(), Nodes: []int{2}, Mutant: "canary-1-percent",
-		Expect: map[string]spec.Verdict{property.Linearizable: spec.Any},
+		Expect: map[string]string{property.Linearizable: expect.Any},
 		Faults: []sim.FaultClass{},
 	})
 	if fake.failed {

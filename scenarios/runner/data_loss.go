@@ -3,6 +3,7 @@ package runner
 import (
 	"slices"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -42,11 +43,11 @@ func FitDataLoss(run *spec.Run, guarantees protocols.Guarantees) {
 		return i18n.Message{}
 	})
 	if run.Expect.Properties == nil {
-		run.Expect.Properties = map[string]spec.Verdict{}
+		run.Expect.Properties = map[string]string{}
 	}
 	for _, name := range waived { // These may be expected to hold although the scenario does not name them.
 		if run.Expect.Properties[name] == "" {
-			run.Expect.Properties[name] = spec.Any
+			run.Expect.Properties[name] = expect.Any
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/expect"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 )
@@ -40,7 +41,7 @@ func TestSwarmWaivesWhatADataLossMayViolate(t *testing.T) {
 				isExcused = isExcused || test.excuses(fault)
 				hasRollback = hasRollback || rollsBack(fault)
 			}
-			if isWaived := run.Expect.Properties[test.property] == spec.Any; isWaived != isExcused {
+			if isWaived := run.Expect.Properties[test.property] == expect.Any; isWaived != isExcused {
 				t.Errorf("%q, seed %d: %s is waived: %v, want %v", test.protocol, seed, test.property, isWaived, isExcused)
 			}
 		}

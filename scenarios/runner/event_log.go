@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/expect"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
@@ -215,5 +216,5 @@ func SortEvents(run *spec.Run, events []Event) {
 // mentions the given kind of note. A note is a milestone that a node reports, such as winning an
 // election.
 func (x *Execution) expectsNote(kind protocols.NoteKind) bool {
-	return slices.ContainsFunc(x.run.Expect.Happens, func(c spec.Condition) bool { return c.Note == kind })
+	return slices.ContainsFunc(x.run.Expect.Happens, func(c expect.Condition) bool { return c.Note == kind })
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/checker"
+	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/history"
@@ -65,7 +66,7 @@ func (r *Runner) suffixProperties(run *spec.Run) (properties []explore.Property)
 	descriptions := append(invariant.All(protocol), property.All()...)
 	for _, name := range slices.Sorted(maps.Keys(run.Expect.Properties)) {
 		at := protocols.IndexOfInvariant(protocol.Lab.Invariants, name)
-		if run.Expect.Properties[name] != spec.Any && (property.NeedsEnd(name) || at >= 0 && invariant.IsCheckedAtEnd(protocol.Lab.Invariants[at])) {
+		if run.Expect.Properties[name] != expect.Any && (property.NeedsEnd(name) || at >= 0 && invariant.IsCheckedAtEnd(protocol.Lab.Invariants[at])) {
 			properties = append(properties, findProperty(descriptions, name))
 		}
 	}

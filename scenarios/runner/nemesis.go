@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/checker"
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
@@ -61,17 +62,17 @@ func (r *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 	run.Required = nil
 	waiveUnderDrawnFaults(&run, hadFaults)
 	run.Unchecked = nil
-	properties := map[string]spec.Verdict{}
+	properties := map[string]string{}
 	for name, expected := range run.Expect.Properties {
 		if !property.NeedsEnd(name) && name != property.SessionExpiry {
 			properties[name] = expected
 		}
 	}
 	if protocol.HasLeader() {
-		properties[property.Stability] = spec.Holds
+		properties[property.Stability] = expect.Holds
 	}
 	if swarm.CrashesApplications(&run) {
-		properties[property.SessionExpiry] = spec.Holds
+		properties[property.SessionExpiry] = expect.Holds
 	}
 	run.Expect.Properties = properties
 	return run, true

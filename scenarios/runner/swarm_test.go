@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -432,10 +433,10 @@ func TestSwarmWaivesExpectedViolations(t *testing.T) {
 	s := newTestRun(t, scenarioHead("zab", 3)+"swarm: {faults: [crash]}, expect: {all: {linearizable: violated, durability: holds, prefix: any, "+
 		"happens: [{note: leading}], availability: {n1: 100%}}}}", Options{})
 	before := s.scenario.Runs[0].Expect.Properties[property.Linearizable]
-	expect := s.lab.Swarm(s.scenario.Runs[0], 1).Expect
-	want := map[string]spec.Verdict{property.Linearizable: spec.Any, "durability": spec.Holds, "prefix": spec.Any}
-	if !reflect.DeepEqual(expect, spec.Expectation{Properties: want}) {
-		t.Errorf("%+v", expect)
+	got := s.lab.Swarm(s.scenario.Runs[0], 1).Expect
+	want := map[string]string{property.Linearizable: expect.Any, "durability": expect.Holds, "prefix": expect.Any}
+	if !reflect.DeepEqual(got, spec.Expectation{Properties: want}) {
+		t.Errorf("%+v", got)
 	}
 	if s.scenario.Runs[0].Expect.Properties[property.Linearizable] != before {
 		t.Error("the scenario itself was changed")

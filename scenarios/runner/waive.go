@@ -33,7 +33,7 @@ type expectationItem struct {
 	// description is text as a message that can be translated, or empty if there is no such message.
 	description i18n.Message
 	// verdict is the expected result if the item is a property, and "" otherwise.
-	verdict spec.Verdict
+	verdict string
 	// boundName is the name under which the item's verdict is reported if the item limits a
 	// measurement, and "" otherwise.
 	boundName string
@@ -68,37 +68,29 @@ func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 	e := &run.Expect
 	e.Properties = maps.Clone(e.Properties)
 	for _, name := range slices.Sorted(maps.Keys(e.Properties)) {
-		if v := e.Properties[name]; v != spec.Any && !keeps(expectationItem{key: name, text: name + " " + string(v), verdict: v}) {
-			e.Properties[name] = spec.Any
+		if v := e.Properties[name]; v != expect.Any && !keeps(expectationItem{key: name, text: name + " " + v, verdict: v}) {
+			e.Properties[name] = expect.Any
 		}
 	}
-	e.Availability = filter(e.Availability, func(written spec.AvailabilityExpectation) bool {
-		a := convertAvailability(written)
+	e.Availability = filter(e.Availability, func(a expect.Availability) bool {
 		return keepsBound(property.Availability, a.Subject(), a.Describe(), a.Bound)
 	})
-	e.Waits = filter(e.Waits, func(written spec.WaitExpectation) bool {
-		w := convertWait(written)
+	e.Waits = filter(e.Waits, func(w expect.Wait) bool {
 		return keepsBound(property.Waits, w.Subject(), w.Describe(), w.Bound)
 	})
-	for _, field := range inDoubtFields(&e.InDoubt) {
-		measurement := expect.InDoubt{Measure: field.measure}.Describe()
-		if *field.bound != nil && !keepsBound(property.InDoubt, string(field.measure), measurement, convertBound(**field.bound, field.unit)) {
-			*field.bound = nil
-		}
-	}
-	for _, field := range statFields(&e.Stats) {
-		if *field.bound != nil && !keepsBound(property.Stats, string(field.name), i18n.Plain(string(field.name)), convertBound(**field.bound, field.unit)) {
-			*field.bound = nil
-		}
-	}
-	e.Happens = filter(e.Happens, func(written spec.Condition) bool {
-		c := convertCondition(run, written)
+	e.InDoubt = filter(e.InDoubt, func(d expect.InDoubt) bool {
+		return keepsBound(property.InDoubt, string(d.Measure), d.Describe(), d.Bound)
+	})
+	e.Stats = filter(e.Stats, func(s expect.Stat) bool {
+		return keepsBound(property.Stats, string(s.Name), i18n.Plain(string(s.Name)), s.Bound)
+	})
+	e.Happens = filter(e.Happens, func(c expect.Condition) bool {
 		kept := keeps(expectationItem{
 			key: property.Happens, text: fmt.Sprintf("%s (count %s)", c.Subject(), c.Count), condition: &c,
 			description: i18n.New("run.expectation.count", "Event", expect.DescribePhrase(c.Subject()), "Bound", c.Count),
 		})
 		if !kept {
-			run.Sometimes = append(slices.Clip(run.Sometimes), written)
+			run.Sometimes = append(slices.Clip(run.Sometimes), c)
 		}
 		return kept
 	})
@@ -215,7 +207,7 @@ func AllUnchecked(run spec.Run, reason i18n.Message) []spec.Unchecked {
 // hadFaults says whether the run had any scripted fault.
 func waiveUnderDrawnFaults(run *spec.Run, hadFaults bool) {
 	waive(run, func(item expectationItem) i18n.Message {
-		isGeneral := item.key == livenessKey || item.key == property.Stats || item.verdict == spec.Holds
+		isGeneral := item.key == livenessKey || item.key == property.Stats || item.verdict == expect.Holds
 		isMinimumWork := run.Episodic && !hadFaults && item.condition != nil && item.condition.RequiresProgress()
 		if item.required || isGeneral || isMinimumWork {
 			return i18n.Message{}

@@ -31,7 +31,7 @@ expect:
     linearizable: violated
     availability: {n1: 100%}
     waits: [{longest: "< 1s"}]
-    in-doubt: {longest: "< 1s", lock-time: "< 2s", bystanders: 0}
+    in-doubt: {longest: "< 1s"}
     happens: [{operation: write, count: ">= 500"}]
 `
 
@@ -48,28 +48,12 @@ func parseExpecting(t *testing.T, text string, overrides ...string) (*Runner, *s
 	return lab, scenario
 }
 
-// leafFields returns the index paths of a struct's fields, descending into those that are structs.
-func leafFields(of reflect.Type) (paths [][]int) {
-	for field := range of.Fields() {
-		if field.Type.Kind() != reflect.Struct {
-			paths = append(paths, field.Index)
-			continue
-		}
-		for _, inner := range leafFields(field.Type) {
-			paths = append(paths, slices.Concat(field.Index, inner))
-		}
-	}
-	return paths
-}
-
 func TestNoExpectationIsDroppedSilently(t *testing.T) {
 	lab, scenario := parseExpecting(t, expectingEverything)
-	for _, field := range statFields(&scenario.Runs[0].Expect.Stats) { // Only the scenario of a program may have these.
-		*field.bound = &scenario.Runs[0].Expect.Availability[0].Bound
-	}
-	for _, path := range leafFields(reflect.TypeFor[spec.Expectation]()) {
-		name := reflect.TypeFor[spec.Expectation]().FieldByIndex(path).Name
-		value := reflect.ValueOf(scenario.Runs[0].Expect).FieldByIndex(path)
+	section := &scenario.Runs[0].Expect
+	section.Stats = []expect.Stat{{Name: expect.OKFraction, Bound: section.Availability[0].Bound}} // Only the scenario of a program may have these.
+	for field, value := range reflect.ValueOf(*section).Fields() {
+		name, path := field.Name, field.Index
 		if value.IsZero() {
 			t.Errorf("%s: add it to expectingEverything, and to waive", name)
 			continue
@@ -124,11 +108,11 @@ func TestSectionsOfExpectHideOnlyWhatTheyReplace(t *testing.T) {
 		main: {linearizable: violated, availability: {n1: {read: 0%}}},
 		all: {linearizable: holds, availability: {n1: {read: 100%, write: 100%}}}}}`
 	_, scenario := parseExpecting(t, strings.ReplaceAll(text, "\n\t\t", " "))
-	if e := scenario.Runs[0].Expect; e.Properties[property.Linearizable] != spec.Violated || len(e.Availability) != 2 {
+	if e := scenario.Runs[0].Expect; e.Properties[property.Linearizable] != expect.Violated || len(e.Availability) != 2 {
 		t.Errorf("the run expects %+v", e)
 	}
 	_, scenario = parseExpecting(t, strings.ReplaceAll(text, "\n\t\t", " "), "expect.all={linearizable: holds}")
-	if e := scenario.Runs[0].Expect; e.Properties[property.Linearizable] != spec.Holds {
+	if e := scenario.Runs[0].Expect; e.Properties[property.Linearizable] != expect.Holds {
 		t.Errorf("the run's own section hides --set: %+v", e)
 	}
 }

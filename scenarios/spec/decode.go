@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/expect"
 	"quorumlab/network"
 	"quorumlab/protocols"
 )
@@ -187,8 +188,18 @@ func (d *decoder) decodeCustom(t *tree, target any, syntax string) bool {
 		*target = d.targets(t, syntax == asSeveral, syntax != asName)
 	case *[]TargetPair:
 		*target = d.pairs(t, false)
-	case *Bound:
+	case *expect.Bound:
 		*target = d.bound(t, syntax)
+	case *[]expect.Availability:
+		*target = d.availability(t)
+	case *expect.Wait:
+		*target = d.wait(t)
+	case *[]expect.InDoubt:
+		*target = d.inDoubt(t)
+	case *[]expect.Stat:
+		*target = d.stats(t)
+	case *expect.Condition:
+		*target = d.condition(t)
 	case *network.Distribution:
 		*target = d.distribution(t)
 	default:
@@ -284,9 +295,15 @@ func (d *decoder) decodeVariant(t *tree, forms []form, target any) string {
 	if !ok {
 		return ""
 	}
-	written := f.new()
-	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inForm.Set(inTarget) }) // Copy the defaults.
-	d.decodeStructs(t, target, written)
-	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inTarget.Set(inForm) })
+	d.decodeForm(t, f.new(), target)
 	return f.key
+}
+
+// decodeForm fills the struct that target points to from the YAML mapping t, whose keys are those of
+// target and of the struct that form points to. Its result is that of decodeStructs.
+func (d *decoder) decodeForm(t *tree, form, target any) bool {
+	forEachFormField(form, target, assign) // Copy the defaults.
+	goesOn := d.decodeStructs(t, target, form)
+	forEachFormField(form, target, func(inForm, inTarget reflect.Value) { assign(inTarget, inForm) })
+	return goesOn
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"quorumlab/checker/expect"
 	"quorumlab/network"
 	"quorumlab/protocols"
 )
@@ -31,15 +32,15 @@ func (s *Scenario) YAML() string {
 // toTree returns the YAML mapping that describes s.
 func (s *Scenario) toTree() *tree {
 	root := encoder{}.encodeStructs(&s.Heading)
-	runs, expect := newMapping(), newMapping()
+	runs, expected := newMapping(), newMapping()
 	for i := range s.Runs {
 		run := &s.Runs[i]
 		e := encoder{run}
 		runs.put(run.Name, e.encodeStructs(run))
-		expect.put(run.Name, run.Expect.encode(e))
+		expected.put(run.Name, run.Expect.encode(e))
 	}
 	root.put("runs", runs)
-	root.put("expect", expect)
+	root.put("expect", expected)
 	return root
 }
 
@@ -158,8 +159,18 @@ func (e encoder) encodeValue(v reflect.Value, syntax string) *tree {
 		return newText(e.run.Cluster.Nodes[*value-1].Name)
 	case *protocols.ClientID:
 		return newText(e.run.Clients[*value-1].Name)
-	case *Bound:
-		return value.encode(syntax)
+	case *expect.Bound:
+		return encodeBound(*value, syntax)
+	case *[]expect.Availability:
+		return encodeAvailability(*value)
+	case *expect.Wait:
+		return e.encodeForm(&waitForm{}, value)
+	case *[]expect.InDoubt:
+		return encodeInDoubt(*value)
+	case *[]expect.Stat:
+		return encodeStats(*value)
+	case *expect.Condition:
+		return e.condition(value)
 	case *network.Distribution:
 		return e.distribution(*value)
 	}
@@ -219,9 +230,13 @@ func (e encoder) encodeScalar(v reflect.Value, syntax string) *tree {
 // shapes, such as an operation that is a read or a write. The parameter forms lists the shapes, key
 // selects one of them, and target points to the struct.
 func (e encoder) encodeVariant(key string, forms []form, target any) *tree {
-	written := forms[slices.IndexFunc(forms, func(f form) bool { return f.key == key })].new()
-	forEachFormField(written, target, func(inForm, inTarget reflect.Value) { inForm.Set(inTarget) })
-	return e.encodeStructs(target, written)
+	return e.encodeForm(forms[slices.IndexFunc(forms, func(f form) bool { return f.key == key })].new(), target)
+}
+
+// encodeForm is the inverse of decoder.decodeForm.
+func (e encoder) encodeForm(form, target any) *tree {
+	forEachFormField(form, target, assign)
+	return e.encodeStructs(target, form)
 }
 
 // render returns this YAML node as JSON on one line.

@@ -1,73 +1,42 @@
 package spec
 
 import (
-	"cmp"
-	"iter"
 	"maps"
 	"reflect"
 	"slices"
 
+	"quorumlab/checker/expect"
+	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
 
-// Verdict is the expected result of checking a property.
-type Verdict string
-
-// The verdicts a scenario may expect.
-const (
-	Holds    Verdict = "holds"
-	Violated Verdict = "violated"
-	Any      Verdict = "any" // checked and shown, but either result is accepted
-)
-
-// choices returns the verdicts that a scenario file may expect for a property.
-func (v Verdict) choices() []string { return toStrings(Holds, Violated, Any) }
+// verdictWords lists the verdicts that a scenario file may expect for a property.
+var verdictWords = []string{expect.Holds, expect.Violated, expect.Any}
 
 // Expectation holds the expected results of a run. The protocol's invariants are expected to hold
 // unless Properties says otherwise.
 type Expectation struct {
 	// Properties holds the expected verdicts by property name. In a file these names are keys of
 	// the same mapping as the keys below.
-	Properties map[string]Verdict
+	Properties map[string]string
 	// Availability bounds, for each side, the share of operations that succeeded within the
 	// deadline during faults. A bound is 100%, ">= 99%" or "97% ± 0.5%", or one per kind, such as
 	// {read: 100%, write: 0%}.
-	Availability availabilityBounds `yaml:"availability"`
+	Availability []expect.Availability `yaml:"availability"`
 	// Waits bounds the longest latency of operations, or the time that an update takes to reach
 	// other nodes.
-	Waits []WaitExpectation `yaml:"waits"`
+	Waits []expect.Wait `yaml:"waits"`
 	// InDoubt bounds the cost of in-doubt transactions in atomic commitment protocols.
-	InDoubt InDoubtExpectation `yaml:"in-doubt,omitempty"`
+	InDoubt []expect.InDoubt `yaml:"in-doubt,omitempty"`
 	// Stats bounds what Maelstrom measures, such as messages per operation. It needs a program.
-	Stats StatsExpectation `yaml:"stats,omitempty"`
+	Stats []expect.Stat `yaml:"stats,omitempty"`
 	// Happens lists events that must occur, so that the run cannot pass vacuously.
-	Happens []Condition `yaml:"happens"`
+	Happens []expect.Condition `yaml:"happens"`
 }
 
-// HasMeasurements reports whether e expects anything besides verdicts on properties: a bound on
-// availability, on latency, on the cost of in-doubt transactions, or on how often an event occurs.
-func (e *Expectation) HasMeasurements() bool {
-	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != InDoubtExpectation{} || e.Stats != StatsExpectation{}
-}
-
-// AvailabilityExpectation is a scenario's limit on the share of operations that succeeded within
-// the run's deadline. It counts the operations that were due during faults or, if all faults were
-// instantaneous, from the first fault on.
-type AvailabilityExpectation struct {
-	// Side names the group of clients (Client.Side) whose operations are counted.
-	Side string
-	// Kind selects the operations. The empty kind selects all operations together.
-	Kind OperationKind
-	// Bound limits the share, in parts per million.
-	Bound Bound
-}
-
-// WaitExpectation is a scenario's limit on the latency of successful operations, measured from
-// their scheduled start. If Since and Until are set, it instead limits how long an update takes to
-// spread: from the time when one node reports the milestone Since, such as "published", until the
-// others report Until, such as "learned".
-type WaitExpectation struct {
+// waitForm holds the YAML keys of an expect.Wait.
+type waitForm struct {
 	// Side selects the clients by their side. Default: all sides.
 	Side string `yaml:"side,omitempty"`
 	// Kind selects the kind of operation. Default: all kinds.
@@ -78,55 +47,22 @@ type WaitExpectation struct {
 	// Until is the kind of note that ends the measured time on each node, such as learned. The
 	// first such note with the same or a later slot counts.
 	Until protocols.NoteKind `yaml:"until,omitempty" as:"name"`
-	// Of is the percentile to bound, such as 99%. Default 100%.
-	Of int64 `yaml:"of,omitempty" as:"share"`
+	// Percentile is the percentile to bound, such as 99%. Default 100%.
+	Percentile int64 `yaml:"of,omitempty" as:"share"`
 	// Bound limits the longest time, such as ">= 4s".
-	Bound Bound `yaml:"longest" jsonschema:"required" as:"duration"`
+	Bound expect.Bound `yaml:"longest" jsonschema:"required" as:"duration"`
 }
 
-// InDoubtExpectation bounds the cost of in-doubt transactions. A participant is in doubt from its
-// YES vote until it learns the decision.
-type InDoubtExpectation struct {
+// inDoubtForm holds the YAML keys that bound the cost of in-doubt transactions. Each key is the name
+// of an expect.InDoubtMeasure.
+type inDoubtForm struct {
 	// Longest bounds the longest time for which a participant was in doubt, such as ">= 5s".
-	Longest *Bound `yaml:"longest,omitempty" as:"duration"`
+	Longest *expect.Bound `yaml:"longest,omitempty" as:"duration"`
 	// LockTime bounds the sum of all in-doubt times, each multiplied by the number of locks held.
-	LockTime *Bound `yaml:"lock-time,omitempty" as:"duration"`
+	LockTime *expect.Bound `yaml:"lock-time,omitempty" as:"duration"`
 	// Bystanders bounds the number of other requests that hit a lock of an in-doubt transaction,
 	// such as ">= 1".
-	Bystanders *Bound `yaml:"bystanders,omitempty" as:"whole"`
-}
-
-// Condition describes an event that a scenario requires to occur in a run, so that the run cannot
-// pass vacuously. Exactly one of the fields Note, Operation, Fault and Lost is set, and says what
-// kind of event is meant. The other fields, where not zero, restrict which events match. The number
-// of matching events must satisfy Count.
-type Condition struct {
-	// Phrase describes the condition in reports. It may be empty.
-	Phrase string
-	// Note matches the milestones of this kind that nodes report, such as becoming the leader.
-	Note protocols.NoteKind
-	// Operation matches the operations of this kind, or all operations if it is AnyOperation.
-	Operation OperationKind
-	// Fault matches the faults of this kind that took effect.
-	Fault sim.FaultClass
-	// Lost matches acknowledged writes that are missing at the end although nothing overwrote them.
-	Lost bool
-	// Text is a substring that a note's text must contain.
-	Text string
-	// Node is the node that must emit the note.
-	Node protocols.NodeID
-	// Side names the group of clients (Client.Side) that must issue the operation.
-	Side string
-	// Client is the operation's client.
-	Client protocols.ClientID
-	// Outcome is the operation's outcome: "ok", "fail" or "info".
-	Outcome string
-	// Value is the value that the operation read or wrote.
-	Value *string
-	// During is the phase in which the note was emitted or the operation began.
-	During Phase
-	// Count bounds the number of matching events.
-	Count Bound
+	Bystanders *expect.Bound `yaml:"bystanders,omitempty" as:"whole"`
 }
 
 // conditionForms lists the kinds of event that a scenario can require to happen, each with its YAML
@@ -139,7 +75,7 @@ type conditionBase struct {
 	// Phrase describes the condition in reports.
 	Phrase string `yaml:"phrase,omitempty"`
 	// Count bounds the number of occurrences, such as 3, ">= 2" or "100 ± 5". Default ">= 1".
-	Count Bound `yaml:"count" as:"whole"`
+	Count expect.Bound `yaml:"count" as:"whole"`
 }
 
 // noteForm holds the YAML keys with which a scenario requires a note to occur. A note is a
@@ -151,9 +87,9 @@ type noteForm struct {
 	// Text is a substring that the note's text must contain.
 	Text string `yaml:"text,omitempty"`
 	// Node is the node that emits the note. Default: any node.
-	Node protocols.NodeID `yaml:"node,omitempty"`
+	Node string `yaml:"node,omitempty" as:"name"`
 	// During is the phase of the run in which the note is emitted.
-	During Phase `yaml:"during,omitempty"`
+	During expect.Phase `yaml:"during,omitempty"`
 }
 
 // outcomeForm holds the YAML keys with which a scenario requires certain client operations to
@@ -165,13 +101,13 @@ type outcomeForm struct {
 	// Side is the side of the operation's client.
 	Side string `yaml:"side,omitempty"`
 	// Client is the name of the operation's client.
-	Client protocols.ClientID `yaml:"client,omitempty"`
+	Client string `yaml:"client,omitempty" as:"name"`
 	// Outcome is ok, fail (certainly not executed) or info (unknown).
 	Outcome string `yaml:"outcome,omitempty" as:"ok|fail|info"`
 	// Value is the value that the operation read or wrote.
 	Value *string `yaml:"value,omitempty"`
 	// During is the phase of the run in which the operation began.
-	During Phase `yaml:"during,omitempty"`
+	During expect.Phase `yaml:"during,omitempty"`
 }
 
 // faultForm is the struct into which a scenario's expectation is decoded from YAML, if it requires
@@ -189,30 +125,12 @@ type lostForm struct {
 	Phrase string `yaml:"phrase,omitempty"`
 	// Count bounds the number of acknowledged writes that are missing at the end, such as 0 or ">=
 	// 1".
-	Count Bound `yaml:"lost" jsonschema:"required" as:"whole"`
+	Count expect.Bound `yaml:"lost" jsonschema:"required" as:"whole"`
 }
 
-// Phase is a period of a run, defined by the faults in effect, such as before the first fault or
-// during a partition.
-type Phase string
-
-// These are the periods of a run to which an expected event can be restricted. A period during
-// which one kind of fault is in effect is named after that kind.
-const (
-	Always          Phase = ""
-	BeforeFaults    Phase = "before"    // before the first fault
-	DuringFaults    Phase = "faults"    // from the first fault to the end of the last
-	AfterFaults     Phase = "after"     // after the end of the last fault
-	DuringPartition Phase = "partition" // while some link is cut
-	DuringCrash     Phase = "crash"     // while some node is down
-	DuringPause     Phase = "pause"     // while some node is paused
-)
-
-// choices returns the names by which a scenario file can refer to periods of a run, such as
-// "before" or "partition".
-func (p Phase) choices() []string {
-	return toStrings(BeforeFaults, DuringFaults, AfterFaults, DuringPartition, DuringCrash, DuringPause)
-}
+// phaseWords lists the periods of a run to which a scenario file can restrict an expected event. A
+// period during which one kind of fault is in effect is named after that kind.
+var phaseWords = toStrings(expect.BeforeFaults, expect.DuringFaults, expect.AfterFaults, "partition", "crash", "pause")
 
 // decode reads one run's expected results from the YAML mapping t, whose keys are names of
 // properties, with their expected verdicts, and kinds of measurement, with their bounds.
@@ -233,8 +151,11 @@ func (e *Expectation) decode(d *decoder, t *tree) {
 		}
 	}
 	d.validateKeys(t, "property", append(propertyNames, keys...))
-	if d.decodeStructs(known, e) {
-		d.decodeInto(properties, &e.Properties)
+	if d.decodeStructs(known, e) && len(properties.entries) > 0 {
+		e.Properties = map[string]string{}
+		for _, entry := range properties.entries {
+			e.Properties[entry.key] = d.word(entry.value, verdictWords)
+		}
 	}
 	if d.resolving && d.run.Program == nil && t.entry("stats") != nil {
 		d.report(t.at("stats"), "`stats` applies only to an external program", "use `availability` or `waits`")
@@ -266,70 +187,64 @@ func (e *Expectation) merge(override Expectation) {
 		e.Properties = override.Properties
 	}
 	maps.Copy(e.Properties, override.Properties)
-	e.Availability = slices.DeleteFunc(e.Availability, func(old AvailabilityExpectation) bool {
-		return slices.ContainsFunc(override.Availability, func(a AvailabilityExpectation) bool {
+	e.Availability = slices.DeleteFunc(e.Availability, func(old expect.Availability) bool {
+		return slices.ContainsFunc(override.Availability, func(a expect.Availability) bool {
 			return a.Side == old.Side && (a.Kind == old.Kind || a.Kind == "" || old.Kind == "")
 		})
 	})
 	e.Availability = append(e.Availability, override.Availability...)
 	e.Waits = append(e.Waits, override.Waits...)
-	old, new := e.InDoubt, override.InDoubt
-	e.InDoubt = InDoubtExpectation{cmp.Or(new.Longest, old.Longest), cmp.Or(new.LockTime, old.LockTime), cmp.Or(new.Bystanders, old.Bystanders)}
-	e.Stats.merge(override.Stats)
+	e.InDoubt = mergeBounds(e.InDoubt, override.InDoubt, keysOf(&inDoubtForm{}), func(d expect.InDoubt) string { return string(d.Measure) })
+	e.Stats = mergeBounds(e.Stats, override.Stats, keysOf(&statsForm{}), func(s expect.Stat) string { return string(s.Name) })
 	e.Happens = append(e.Happens, override.Happens...)
 }
 
-// availabilityBounds holds a scenario's expected shares of successful operations, from the key
-// `availability`. For each group of clients, a file gives one bound for all operations or one bound
-// per kind of operation.
-type availabilityBounds []AvailabilityExpectation
-
-// decode reads the expected availability from the YAML mapping t. Each key names a group of
+// availability reads the expected availability from the YAML mapping t. Each key names a group of
 // clients, and its value is one bound, or one bound per kind of operation.
-func (a *availabilityBounds) decode(d *decoder, t *tree) {
+func (d *decoder) availability(t *tree) (all []expect.Availability) {
 	if !d.requireMapping(t) {
-		return
+		return nil
 	}
 	for _, side := range t.entries {
 		if d.resolving {
 			d.validateSide(side.key, side.position)
 		}
 		if side.value.kind != kindMapping {
-			*a = append(*a, AvailabilityExpectation{Side: side.key, Bound: d.bound(side.value, "share")})
+			all = append(all, expect.Availability{Side: side.key, Bound: d.bound(side.value, "share")})
 			continue
 		}
 		d.validateKeys(side.value, "operation", operationKinds())
 		for _, kind := range side.value.entries {
-			*a = append(*a, AvailabilityExpectation{side.key, OperationKind(kind.key), d.bound(kind.value, "share")})
+			all = append(all, expect.Availability{Side: side.key, Kind: history.Kind(kind.key), Bound: d.bound(kind.value, "share")})
 		}
 	}
+	return all
 }
 
-// encode returns, as YAML, the share of operations that a scenario expects to succeed. The YAML
-// maps each group of clients either to one bound on that share, or to a bound for each kind of
-// operation.
-func (a *availabilityBounds) encode(encoder) *tree {
+// encodeAvailability returns a YAML mapping from each group of clients either to one bound on the
+// share of operations that succeed, or to a bound for each kind of operation.
+func encodeAvailability(all []expect.Availability) *tree {
 	t := newMapping()
-	for _, e := range *a {
+	for _, e := range all {
 		if e.Kind == "" {
-			t.put(e.Side, e.Bound.encode("share"))
+			t.put(e.Side, encodeBound(e.Bound, "share"))
 			continue
 		}
 		if t.entry(e.Side) == nil {
 			t.put(e.Side, newMapping())
 		}
-		t.entry(e.Side).value.put(string(e.Kind), e.Bound.encode("share"))
+		t.entry(e.Side).value.put(string(e.Kind), encodeBound(e.Bound, "share"))
 	}
 	return t
 }
 
-// decode reads a scenario's limit on latency from the YAML node t. It reports an error if the limit
+// wait reads a scenario's limit on latency from the YAML node t. It reports an error if the limit
 // names an unknown group of clients, or an event that the protocol never reports.
-func (w *WaitExpectation) decode(d *decoder, t *tree) {
-	if !d.decodeStructs(t, w) {
-		return
+func (d *decoder) wait(t *tree) (w expect.Wait) {
+	if !d.decodeForm(t, &waitForm{}, &w) {
+		return w
 	}
-	if w.Kind == AnyOperation {
+	if w.Kind == expect.AnyOperation {
 		w.Kind = ""
 	}
 	if t.entry("side") != nil {
@@ -340,6 +255,7 @@ func (w *WaitExpectation) decode(d *decoder, t *tree) {
 	}
 	d.validateNoteKind(t, "since", w.Since)
 	d.validateNoteKind(t, "until", w.Until)
+	return w
 }
 
 // validateNoteKind reports an error if the protocol never emits a note of the given kind. A note is
@@ -351,34 +267,46 @@ func (d *decoder) validateNoteKind(t *tree, key string, kind protocols.NoteKind)
 	}
 }
 
-// All yields the YAML key and the value of each limit that the scenario puts on the cost of
-// in-doubt transactions.
-func (d *InDoubtExpectation) All() iter.Seq2[string, Bound] {
-	return func(yield func(string, Bound) bool) {
-		for i, bound := range []*Bound{d.Longest, d.LockTime, d.Bystanders} {
-			if bound != nil && !yield([]string{"longest", "lock-time", "bystanders"}[i], *bound) {
-				return
-			}
-		}
+// inDoubt reads the bounds on the cost of in-doubt transactions from the YAML mapping t.
+func (d *decoder) inDoubt(t *tree) (all []expect.InDoubt) {
+	for key, bound := range d.decodeBounds(t, &inDoubtForm{}) {
+		all = append(all, expect.InDoubt{Measure: expect.InDoubtMeasure(key), Bound: bound})
 	}
+	return all
 }
 
-// decode reads an event that the scenario requires to happen from the YAML node t. By default the
-// event must occur at least once.
-func (c *Condition) decode(d *decoder, t *tree) {
-	c.Count = Bound{Relation: AtLeast, Value: 1}
-	c.Lost = d.decodeVariant(t, conditionForms, c) == "lost"
+// encodeInDoubt is the inverse of decoder.inDoubt.
+func encodeInDoubt(all []expect.InDoubt) *tree {
+	t := newMapping()
+	for _, d := range all {
+		t.putBound(&inDoubtForm{}, string(d.Measure), d.Bound)
+	}
+	return t
+}
+
+// condition reads an event that the scenario requires to happen from the YAML node t. By default
+// the event must occur at least once.
+func (d *decoder) condition(t *tree) (c expect.Condition) {
+	c.Count = expect.Bound{Relation: expect.AtLeast, Value: 1}
+	c.Lost = d.decodeVariant(t, conditionForms, &c) == "lost"
 	if !d.resolving {
-		return
+		return c
+	}
+	if c.Node != "" {
+		d.node(child(t, "node"))
+	}
+	if c.Client != "" {
+		d.client(child(t, "client"))
 	}
 	d.validateNoteKind(t, "note", c.Note)
 	if t.entry("side") != nil {
 		d.validateSide(c.Side, t.at("side"))
 	}
+	return c
 }
 
-// encode returns an event that the scenario requires to happen as a YAML mapping.
-func (c *Condition) encode(e encoder) *tree {
+// condition returns an event that the scenario requires to happen as a YAML mapping.
+func (e encoder) condition(c *expect.Condition) *tree {
 	key := "lost"
 	switch {
 	case c.Note != "":
@@ -391,28 +319,36 @@ func (c *Condition) encode(e encoder) *tree {
 	return e.encodeVariant(key, conditionForms, c)
 }
 
-// StatsExpectation bounds what Maelstrom measures in a run of an external program. The bounds cover
-// the whole run, and also apply under random faults.
-type StatsExpectation struct {
+// statsForm holds the YAML keys that bound what Maelstrom measures in a run of an external program.
+// Each key is an expect.StatName. The bounds cover the whole run, and also apply under random faults.
+type statsForm struct {
 	// OKFraction bounds the share of all operations that succeed, such as 100% or ">= 90%".
-	OKFraction *Bound `yaml:"ok-fraction,omitempty" as:"share"`
+	OKFraction *expect.Bound `yaml:"ok-fraction,omitempty" as:"share"`
 	// MessagesPerOperation bounds the messages between servers per operation, such as "< 30".
-	MessagesPerOperation *Bound `yaml:"msgs-per-op,omitempty" as:"whole"`
+	MessagesPerOperation *expect.Bound `yaml:"msgs-per-op,omitempty" as:"whole"`
 	// MedianLatency bounds the median stable latency of broadcast or g-set, such as "< 400ms".
-	MedianLatency *Bound `yaml:"median-latency,omitempty" as:"duration"`
+	MedianLatency *expect.Bound `yaml:"median-latency,omitempty" as:"duration"`
 	// P95Latency bounds the quantile 0.95 of the stable latencies.
-	P95Latency *Bound `yaml:"p95-latency,omitempty" as:"duration"`
+	P95Latency *expect.Bound `yaml:"p95-latency,omitempty" as:"duration"`
 	// P99Latency bounds the quantile 0.99 of the stable latencies.
-	P99Latency *Bound `yaml:"p99-latency,omitempty" as:"duration"`
+	P99Latency *expect.Bound `yaml:"p99-latency,omitempty" as:"duration"`
 	// MaxLatency bounds the longest stable latency.
-	MaxLatency *Bound `yaml:"max-latency,omitempty" as:"duration"`
+	MaxLatency *expect.Bound `yaml:"max-latency,omitempty" as:"duration"`
 }
 
-// merge replaces the bounds of s by those that override has.
-func (s *StatsExpectation) merge(override StatsExpectation) {
-	*s = StatsExpectation{
-		cmp.Or(override.OKFraction, s.OKFraction), cmp.Or(override.MessagesPerOperation, s.MessagesPerOperation),
-		cmp.Or(override.MedianLatency, s.MedianLatency), cmp.Or(override.P95Latency, s.P95Latency),
-		cmp.Or(override.P99Latency, s.P99Latency), cmp.Or(override.MaxLatency, s.MaxLatency),
+// stats reads the bounds on Maelstrom's measurements from the YAML mapping t.
+func (d *decoder) stats(t *tree) (all []expect.Stat) {
+	for key, bound := range d.decodeBounds(t, &statsForm{}) {
+		all = append(all, expect.Stat{Name: expect.StatName(key), Bound: bound})
 	}
+	return all
+}
+
+// encodeStats is the inverse of decoder.stats.
+func encodeStats(all []expect.Stat) *tree {
+	t := newMapping()
+	for _, s := range all {
+		t.putBound(&statsForm{}, string(s.Name), s.Bound)
+	}
+	return t
 }

@@ -40,7 +40,7 @@ func TestEveryFieldHasAnExplicitKey(t *testing.T) {
 			}
 		}
 	}
-	for _, value := range []any{document{}, clientForm{}, pairForm{}, cutForm{}, distributionForm{}} {
+	for _, value := range []any{document{}, clientForm{}, pairForm{}, cutForm{}, distributionForm{}, waitForm{}, inDoubtForm{}, statsForm{}} {
 		check(reflect.TypeOf(value))
 	}
 	for _, f := range slices.Concat(entryForms, operationForms, listStepForms, conditionForms) {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"quorumlab/checker/expect"
 )
 
 const twoRuns = `
@@ -46,12 +48,12 @@ func TestOverrides(t *testing.T) {
 			return plain(s).Timeline[0].At == 3*time.Second && own(s).Timeline[0].At == 3*time.Second &&
 				own(s).Timeline[0].Action == Say{"own"}
 		},
-		"expect.own.linearizable=holds": func(s *Scenario) bool { return own(s).Expect.Properties["linearizable"] == Holds },
+		"expect.own.linearizable=holds": func(s *Scenario) bool { return own(s).Expect.Properties["linearizable"] == expect.Holds },
 		"expect.all.linearizable=any": func(s *Scenario) bool {
-			return plain(s).Expect.Properties["linearizable"] == Any && own(s).Expect.Properties["linearizable"] == Any
+			return plain(s).Expect.Properties["linearizable"] == expect.Any && own(s).Expect.Properties["linearizable"] == expect.Any
 		},
 		"expect.plain.availability.n2=>= 99%": func(s *Scenario) bool {
-			return plain(s).Expect.Availability[0] == AvailabilityExpectation{Side: "n2", Bound: Bound{AtLeast, 990_000, 0}}
+			return plain(s).Expect.Availability[0] == expect.Availability{Side: "n2", Bound: shareBound(expect.AtLeast, 990_000, 0)}
 		},
 		"timeline=[]":                            func(s *Scenario) bool { return len(plain(s).Timeline)+len(own(s).Timeline) == 0 },
 		`title="a: b"`:                           func(s *Scenario) bool { return s.Title == "a: b" },

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/expect"
+	"quorumlab/checker/history"
 	"quorumlab/network"
 	"quorumlab/protocols"
 )
@@ -228,10 +230,10 @@ func TestEverything(t *testing.T) {
 	if calm.Title != "nothing happens" || len(calm.Timeline) != 0 || calm.Links.Default.Loss != 0 || calm.Links.Default.Corrupt != 100 {
 		t.Errorf("calm: %+v", calm)
 	}
-	if calm.Expect.Properties["linearizable"] != Any || len(calm.Expect.Happens) != 1 {
+	if calm.Expect.Properties["linearizable"] != expect.Any || len(calm.Expect.Happens) != 1 {
 		t.Errorf("calm expects %+v", calm.Expect)
 	}
-	if wild.Expect.Properties["linearizable"] != Violated || len(wild.Expect.Happens) != 5 || wild.Links.Default.Loss != 10_000 {
+	if wild.Expect.Properties["linearizable"] != expect.Violated || len(wild.Expect.Happens) != 5 || wild.Links.Default.Loss != 10_000 {
 		t.Errorf("wild: %+v", wild)
 	}
 	if of := wild.Links.ConditionsOf(2, 1); of.Delay.Min != 50*time.Millisecond || of.Loss != 10_000 || of.Bandwidth != 10_000_000 {
@@ -253,7 +255,7 @@ func TestEverything(t *testing.T) {
 	if len(wild.Timeline) != 41 || wild.Timeline[0].At != 0 || wild.Timeline[40].At != 10*time.Second {
 		t.Errorf("timeline of %d: %+v", len(wild.Timeline), wild.Timeline)
 	}
-	if a := wild.Expect.Availability; len(a) != 3 || a[0].Bound != (Bound{AtLeast, 995_000, 0}) || a[2].Kind != Write {
+	if a := wild.Expect.Availability; len(a) != 3 || a[0].Bound != shareBound(expect.AtLeast, 995_000, 0) || a[2].Kind != history.Write {
 		t.Errorf("availability %+v", a)
 	}
 	lists := []ListStep{{"l", "one"}, {Key: "l"}, {"m", "one"}}
@@ -302,12 +304,12 @@ func (iotestError) Read([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
 // TestBound checks every relation.
 func TestBound(t *testing.T) {
-	for relation, met := range map[Relation][3]bool{ // for 1, 2 and 3 against 2
-		Equal: {false, true, false}, AtLeast: {false, true, true}, AtMost: {true, true, false},
-		Above: {false, false, true}, Below: {true, false, false},
+	for relation, met := range map[expect.Relation][3]bool{ // for 1, 2 and 3 against 2
+		expect.Equal: {false, true, false}, expect.AtLeast: {false, true, true}, expect.AtMost: {true, true, false},
+		expect.Above: {false, false, true}, expect.Below: {true, false, false},
 	} {
 		for i, want := range met {
-			if got := (Bound{relation, 2, 0}).IsMetBy(int64(i + 1)); got != want {
+			if got := (expect.Bound{Relation: relation, Value: 2}).Allows(int64(i + 1)); got != want {
 				t.Errorf("%d %s 2 is %v", i+1, relation, got)
 			}
 		}
@@ -316,16 +318,16 @@ func TestBound(t *testing.T) {
 
 // TestTolerance checks that a bound with a tolerance is met on both sides of its value, and no further.
 func TestTolerance(t *testing.T) {
-	for text, want := range map[string]Bound{"97% ± 0.5%": {Equal, 970_000, 5_000}, "97%+-1%": {Equal, 970_000, 10_000}, ">= 97% ± 1%": {}, "97% ± -1%": {}, "97% ±": {}} {
+	for text, want := range map[string]expect.Bound{"97% ± 0.5%": shareBound(expect.Equal, 970_000, 5_000), "97%+-1%": shareBound(expect.Equal, 970_000, 10_000), ">= 97% ± 1%": {}, "97% ± -1%": {}, "97% ±": {}} {
 		s, err := Parse("test.yaml", []byte(`{name: t, protocol: zab, expect: {all: {availability: {n1: "`+text+`"}}}}`), testVocabulary())
-		if (err != nil) != (want == Bound{}) {
+		if (err != nil) != (want == expect.Bound{}) {
 			t.Errorf("%s: %v", text, err)
 		}
 		if err != nil {
 			continue
 		}
 		b, edge := s.Runs[0].Expect.Availability[0].Bound, want.Tolerance
-		if b != want || !b.IsMetBy(b.Value-edge) || !b.IsMetBy(b.Value+edge) || b.IsMetBy(b.Value-edge-1) || b.IsMetBy(b.Value+edge+1) {
+		if b != want || !b.Allows(b.Value-edge) || !b.Allows(b.Value+edge) || b.Allows(b.Value-edge-1) || b.Allows(b.Value+edge+1) {
 			t.Errorf("%s is read as %+v", text, b)
 		}
 	}
@@ -333,3 +335,7 @@ func TestTolerance(t *testing.T) {
 
 // NewLeader is the only message of the protocol zab in testVocabulary.
 type NewLeader struct{ Epoch uint64 }
+
+func shareBound(relation expect.Relation, value, tolerance int64) expect.Bound {
+	return expect.Bound{Relation: relation, Value: value, Tolerance: tolerance, Unit: expect.Millionths}
+}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/expect"
 	"quorumlab/network"
 	"quorumlab/sim"
 )
@@ -222,6 +223,8 @@ func allowedWords(target any, syntax string) []string {
 		return target.choices()
 	case *sim.FaultClass:
 		return toStrings(sim.FaultClasses()...)
+	case *expect.Phase:
+		return phaseWords
 	}
 	if strings.Contains(syntax, "|") {
 		return strings.Split(syntax, "|")

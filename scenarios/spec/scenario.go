@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/expect"
 	"quorumlab/protocols/i18n"
 )
 
@@ -117,7 +118,7 @@ type Run struct {
 	Expect Expectation
 	// Sometimes holds events that need not occur in this run, but should occur with some seed when
 	// the run is repeated with random faults. The field has no YAML key of its own.
-	Sometimes []Condition
+	Sometimes []expect.Condition
 	// Required describes the expected results that the user gave on the command line. They are
 	// enforced even under random faults. A scenario file cannot set this field.
 	Required []string

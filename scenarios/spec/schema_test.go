@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/expect"
 	"quorumlab/network"
 	"quorumlab/protocols"
 
@@ -95,7 +96,10 @@ func (m *schemaMaker) structure(parts ...any) *jsonschema.Schema {
 
 // ref returns a reference to the definition of a mapping, named after the last part.
 func (m *schemaMaker) ref(parts ...any) *jsonschema.Schema {
-	name := reflect.TypeOf(parts[len(parts)-1]).Name()
+	return m.namedRef(reflect.TypeOf(parts[len(parts)-1]).Name(), parts...)
+}
+
+func (m *schemaMaker) namedRef(name string, parts ...any) *jsonschema.Schema {
 	if m.defs[name] == nil {
 		m.defs[name] = &jsonschema.Schema{}
 		*m.defs[name] = *m.structure(parts...)
@@ -152,7 +156,7 @@ func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 		return anyOf(time, m.ref(distributionForm{}))
 	case Span:
 		return anyOf(time, arrayOf(time))
-	case Bound:
+	case expect.Bound:
 		return m.scalar(syntax + "Bound")
 	case []Node, []protocols.NodeID:
 		return anyOf(integer, arrayOf(name))
@@ -203,19 +207,25 @@ func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 		return m.forms(listStepForms)
 	case Entry:
 		return m.forms(entryForms, Entry{})
-	case Condition:
+	case expect.Wait:
+		return m.namedRef("WaitExpectation", waitForm{})
+	case []expect.InDoubt:
+		return m.namedRef("InDoubtExpectation", inDoubtForm{})
+	case []expect.Stat:
+		return m.namedRef("StatsExpectation", statsForm{})
+	case expect.Condition:
 		return m.forms(conditionForms)
 	case Cut:
 		one := uint64(1)
 		long := m.ref(cutForm{})
 		m.defs["cutForm"].MinProperties, m.defs["cutForm"].MaxProperties = &one, &one
 		return anyOf(arrayOf(arrayOf(name)), enumerated([]string{"ring"}), long)
-	case availabilityBounds:
+	case []expect.Availability:
 		bound := m.scalar("shareBound")
 		return &jsonschema.Schema{Type: "object", AdditionalProperties: anyOf(bound, &jsonschema.Schema{Type: "object", AdditionalProperties: bound})}
 	case Expectation:
 		s := m.ref(Expectation{})
-		m.defs["Expectation"].AdditionalProperties = enumerated(Verdict("").choices())
+		m.defs["Expectation"].AdditionalProperties = enumerated(verdictWords)
 		return s
 	}
 	return nil

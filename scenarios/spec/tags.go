@@ -127,3 +127,13 @@ func matchFields(formStruct, target reflect.Value, visit func(inForm, inTarget r
 		}
 	}
 }
+
+// assign sets to to the value of from. Two strings may differ in type, because the type of a form's
+// field says which words a file may give.
+func assign(to, from reflect.Value) {
+	if to.Kind() == reflect.String {
+		to.SetString(from.String())
+	} else {
+		to.Set(from)
+	}
+}

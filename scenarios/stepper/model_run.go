@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"quorumlab/checker"
+	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/tracefile"
@@ -102,7 +103,7 @@ func (c *ModelRun) check(b *Branch) {
 	b.result.Steps = uint64(b.Len())
 	path := nodes.Path{Model: c.model, Path: b.path, StepNumbers: b.simSteps}
 	if c.trace.Parameters["scenario"] == "" { // A scenario may expect violations, but a model alone does not.
-		path.Expected = string(spec.Holds)
+		path.Expected = expect.Holds
 	}
 	if c.nodes != nil {
 		path.History = c.recordHistory(b)

@@ -133,7 +133,8 @@ checker/builtin: protocols/... checker checker/...
 checker/... pure: protocols/... network sim sim/narrate sim/trace checker/...
 
 # Scenarios: the language, the simulated backend and the real one.
-scenarios/spec: protocols/codec protocols/kv protocols/external/... network sim checker/history/workloads checker/property github.com/goccy/go-yaml
+scenarios/spec: protocols/codec protocols/kv protocols/external/... network sim checker/expect checker/history checker/history/workloads checker/property
+	github.com/goccy/go-yaml
 scenarios/labtest/... tests: protocols/... network sim/... checker/... scenarios/... pgregory.net/rapid
 scenarios/cluster/...: protocols/... network/... sim sim/narrate sim/trace checker/... scenarios/...
 	github.com/prometheus/procfs github.com/goccy/go-yaml

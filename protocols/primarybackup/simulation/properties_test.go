@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols/primarybackup"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -34,7 +34,7 @@ func TestPropertiesWithTakeover(t *testing.T) {
 		},
 		Nodes:  []int{2, 3, 4},
 		Faults: sim.FaultClasses(),
-		Expect: map[string]spec.Verdict{property.Linearizable: spec.Any},
+		Expect: map[string]string{property.Linearizable: expect.Any},
 	})
 }
 

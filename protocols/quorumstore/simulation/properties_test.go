@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols/quorumstore"
 	"quorumlab/scenarios/labtest"
@@ -57,6 +58,6 @@ func TestPropertiesOfOtherModes(t *testing.T) {
 		Nodes:    []int{3, 5, 4},
 		Faults:   sim.FaultClasses(),
 		Liveness: 12 * time.Second,
-		Expect:   map[string]spec.Verdict{property.Linearizable: spec.Any},
+		Expect:   map[string]string{property.Linearizable: expect.Any},
 	})
 }

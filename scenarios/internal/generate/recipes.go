@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -44,13 +45,13 @@ type recipeRun struct {
 	// servers is the number of servers.
 	servers int
 	// expected holds the verdicts that differ from the default, by property.
-	expected map[string]spec.Verdict
+	expected map[string]string
 }
 
 // newRecipeRun returns nil unless the seed's run is about a recipe. The recipes need a store that
 // executes each command once, or the coordination service. Overrides are meant for the usual runs.
 func (d *draft) newRecipeRun() *recipeRun {
-	r := &recipeRun{draft: d, isCoordination: d.protocol.Lab.SweepApplications != nil, expected: map[string]spec.Verdict{}}
+	r := &recipeRun{draft: d, isCoordination: d.protocol.Lab.SweepApplications != nil, expected: map[string]string{}}
 	share, random := uint64(storeRecipeRuns), sim.Stream(d.seed, "recipe "+d.protocol.Name, 0)
 	if r.isCoordination {
 		share = coordinationRecipeRuns
@@ -85,7 +86,7 @@ func (r *recipeRun) draw() (*Run, error) {
 	r.delayMax, r.fsyncMax = recipeTick/pick[time.Duration](r.draft, 10, 50), recipeTick/pick[time.Duration](r.draft, 20, 100)
 	r.kinds = []sim.FaultClass{sim.FaultCrash, sim.FaultPause, sim.FaultPartition, sim.FaultHold}
 	for _, name := range r.guarantees.Extra {
-		r.expected[name] = spec.Holds
+		r.expected[name] = expect.Holds
 	}
 	if r.isCoordination {
 		pick(r.draft, r.drawLock, r.drawLock, r.drawJob, r.drawSubscribers, r.drawRegistry, r.drawMassExpiry, r.drawDistantServers)()
@@ -137,10 +138,10 @@ func (r *recipeRun) drawLock() {
 	r.drawTicks("rest", 1, 3, 3, 8)
 	r.events = []string{"note: acquired", "send: Write", "note: released"}
 	r.faultsEnd = 25 * r.timeout
-	r.expected[property.LockAvailable] = spec.Holds
+	r.expected[property.LockAvailable] = expect.Holds
 	switch {
 	case r.oneIn(2):
-		r.expected["lock"] = spec.Any
+		r.expected["lock"] = expect.Any
 		if !r.isCoordination && r.oneIn(2) {
 			r.parameters["lock"] = "once"
 			r.drawTicks("hold", 2, 5, 25) // A holder that never renews must release the lock by itself.
@@ -180,17 +181,17 @@ func (r *recipeRun) drawSubscribers() {
 	r.timeout, r.events = 20*recipeTick, []string{"note: published", "note: learned"}
 	r.parameters["changes"] = strconv.Itoa(int(r.faultsEnd / r.drawTicks("publish", 2, 5, 20) / pick[time.Duration](r.draft, 1, 2)))
 	r.drawTicks("poll", 2, 5)
-	r.expected["versions-all"] = spec.Any
+	r.expected["versions-all"] = expect.Any
 	switch {
 	case r.isCoordination:
 	case r.oneIn(3):
 		r.targets = append(r.targets, r.add("dump", 1+r.below(2))...)
-		r.expected["versions-fresh"] = spec.Any // A cache that is cut off keeps answering.
+		r.expected["versions-fresh"] = expect.Any // A cache that is cut off keeps answering.
 		if r.drawTicks("long_poll", 0, 10) == 0 {
-			r.expected["versions-monotone"] = spec.Any // One cache may be behind another, or have restarted.
+			r.expected["versions-monotone"] = expect.Any // One cache may be behind another, or have restarted.
 		}
 	case !r.oneIn(4):
-		r.parameters["versions"], r.expected["versions-all"] = "each", spec.Holds
+		r.parameters["versions"], r.expected["versions-all"] = "each", expect.Holds
 	}
 }
 
@@ -207,13 +208,13 @@ func (r *recipeRun) drawTransfers() {
 	r.targets = slices.Concat(r.add("teller", 1), r.add("bank", 2+r.below(2)))
 	r.timeout, r.events = 3*recipeTick, []string{"receive: PostingRequest", "receive: PostingRequest", "send: PostingRequest", "send: PostingResponse"}
 	r.kinds = append(r.kinds, sim.FaultCrash, sim.FaultCrash, sim.FaultCrash, sim.FaultLinks)
-	r.expected[property.Linearizable] = spec.Any
+	r.expected[property.Linearizable] = expect.Any
 	strategy := pick(r.draft, "tcc", "tcc", "tcc", "outbox", "outbox", "outbox", "saga", "steps")
 	if r.parameters["transfers"] = strategy; strategy != "tcc" {
-		r.expected["conservation"] = spec.Any // The money is in neither account between the debit and the credit.
+		r.expected["conservation"] = expect.Any // The money is in neither account between the debit and the credit.
 	}
 	if strategy == "saga" {
-		r.expected["ac1"] = spec.Any // A compensation aborts what a bank has committed.
+		r.expected["ac1"] = expect.Any // A compensation aborts what a bank has committed.
 	}
 	if strategy == "steps" {
 		r.targets = append(r.targets, r.add("auditor", 1)...)
@@ -233,7 +234,7 @@ func (r *recipeRun) drawMassExpiry() {
 	r.drawTicks("ttl", 10, 20, 20)
 	r.parameters["operationsPerEntry"] = pick(r.draft, "1", "1", "2", "1000")
 	r.kinds, r.faultsEnd, r.crashed = nil, r.between(20*recipeTick, 40*recipeTick), users[r.below(3):]
-	r.expected[property.SessionExpiry] = spec.Holds
+	r.expected[property.SessionExpiry] = expect.Holds
 }
 
 // drawDistantServers draws a cluster without faults whose round trips take several ticks, and timeouts
@@ -252,5 +253,5 @@ func (r *recipeRun) drawDistantServers() {
 		// The time is rounded up, and a timer that counts ticks may fire up to a tick early.
 		r.parameters[name] = strconv.Itoa(max(given, int(time.Duration(minimums[name])*r.commitLatency()/recipeTick)+3))
 	}
-	r.expected[property.Stability] = spec.Holds
+	r.expected[property.Stability] = expect.Holds
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
@@ -153,7 +154,7 @@ func (d *draft) isChecked(name string) bool {
 
 // expect makes run expect what its configuration promises, except where an override says otherwise.
 func (d *draft) expect(run *spec.Run) {
-	expected, waived := map[string]spec.Verdict{}, d.guarantees.Waived
+	expected, waived := map[string]string{}, d.guarantees.Waived
 	if !d.isRestricted && !d.isFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) || d.isFixed(latencyPaths...) {
 		waived = slices.Concat(waived, d.guarantees.Conditional)
 	}
@@ -174,14 +175,14 @@ func (d *draft) expect(run *spec.Run) {
 	}
 	_, isReplica := protocols.As[protocols.Replica](d.node)
 	if isReplica && !d.protocol.Sharded && !slices.Contains(waived, property.Convergence) {
-		expected[property.Convergence] = spec.Holds
+		expected[property.Convergence] = expect.Holds
 	}
 	for _, name := range d.guarantees.Extra {
-		expected[name] = spec.Holds
+		expected[name] = expect.Holds
 	}
 	for _, name := range waived {
 		if d.isChecked(name) {
-			expected[name] = spec.Any
+			expected[name] = expect.Any
 		}
 	}
 	maps.Copy(expected, run.Expect.Properties)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/scenarios/runner"
@@ -68,7 +69,7 @@ func waiveServerProperties(run *spec.Run) {
 	settings, _ := realserver.ParseSettings(run.Program.Settings) // The parser of scenarios has validated them.
 	guarantees := settings.NewProtocol().Lab.Guarantees(settings.Config(run.Cluster.IDs()))
 	if slices.Contains(guarantees.Waived, property.Linearizable) {
-		expected := map[string]spec.Verdict{property.Linearizable: spec.Any}
+		expected := map[string]string{property.Linearizable: expect.Any}
 		maps.Copy(expected, run.Expect.Properties)
 		run.Expect.Properties = expected
 	}

@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"quorumlab/checker"
+	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -43,7 +43,7 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	}
 	options, sent := s.options.runOptions(seed), sentMessages{}
 	options.MaxSearchSteps = generatedSearchSteps
-	if drawn.Scenario.Runs[0].Expect.Properties[property.Linearizable] == spec.Any {
+	if drawn.Scenario.Runs[0].Expect.Properties[property.Linearizable] == expect.Any {
 		options.MaxSearchSteps = quickSearchSteps
 	}
 	var result *runner.Result

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
@@ -86,11 +87,11 @@ func isRollback(e spec.Entry) bool {
 
 func TestOverridesDecideWhatIsExpected(t *testing.T) {
 	r := catalogRunner(t)
-	for reads, want := range map[string]spec.Verdict{"local": spec.Any, "lease": ""} {
+	for reads, want := range map[string]string{"local": expect.Any, "lease": ""} {
 		for _, scenario := range drawRuns(t, r, "raft", 20, "parameters.reads="+reads, "parameters.drift=1%", "cluster.nodes=4") {
 			run, want := &scenario.Runs[0], want
 			if slices.ContainsFunc(run.Timeline, isRollback) { // No configuration is safe then.
-				want = spec.Any
+				want = expect.Any
 			}
 			if got := run.Expect.Properties[property.Linearizable]; got != want || run.Parameters["reads"] != reads || len(run.Cluster.Nodes) != 4 {
 				t.Errorf("reads=%s: linearizable is %q with %v and %d nodes", reads, got, run.Parameters, len(run.Cluster.Nodes))
@@ -124,7 +125,7 @@ func TestGeneratedRunsExpectNoWriteToOutliveItsCopies(t *testing.T) {
 					losesLastCopy = losesLastCopy || w == "1" || !disk.IfRecoverable
 				}
 			}
-			isWaived := run.Expect.Properties[property.Linearizable] == spec.Any
+			isWaived := run.Expect.Properties[property.Linearizable] == expect.Any
 			if isWaived != losesLastCopy || isWaived && w == "2" {
 				t.Errorf("w=%s, seed %d: may lose the last copy: %v; linearizability is waived: %v", w, i+1, losesLastCopy, isWaived)
 			}
@@ -278,8 +279,8 @@ func TestGeneratedRunsLeaveTimeToCatchUp(t *testing.T) {
 func TestDataLossWaivesNoOverride(t *testing.T) {
 	overrides := []string{"cluster.nodes=3", "parameters.w=1", "swarm.faults=[disk]", "expect.all.linearizable=holds"}
 	for i, scenario := range drawRuns(t, catalogRunner(t), "quorumstore", 20, overrides...) {
-		if got := scenario.Runs[0].Expect.Properties[property.Linearizable]; got != spec.Holds {
-			t.Errorf("seed %d: the run expects %q of linearizability, want %q", i+1, got, spec.Holds)
+		if got := scenario.Runs[0].Expect.Properties[property.Linearizable]; got != expect.Holds {
+			t.Errorf("seed %d: the run expects %q of linearizability, want %q", i+1, got, expect.Holds)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/generate"
@@ -18,12 +19,12 @@ func TestFixedTimingRequiresOnlySafety(t *testing.T) {
 	r := catalogRunner(t)
 	for _, override := range []string{"links.delay=300ms", "cluster.disk.latency=500ms", "links.loss=50%", "cluster.tick=1ms", "swarm.faults=[edit]"} {
 		for _, scenario := range drawRuns(t, r, "raft", 5, override) {
-			if run := &scenario.Runs[0]; run.Liveness != 0 || run.Expect.Properties[property.Convergence] == spec.Holds {
+			if run := &scenario.Runs[0]; run.Liveness != 0 || run.Expect.Properties[property.Convergence] == expect.Holds {
 				t.Errorf("%s: the run expects %v, and progress within %v", override, run.Expect.Properties, run.Liveness)
 			}
 		}
 	}
-	if expected := drawRuns(t, r, "paxoscommit", 1, "links.delay=300ms")[0].Runs[0].Expect.Properties; expected["ac5"] != spec.Any || expected["ac1"] == spec.Any {
+	if expected := drawRuns(t, r, "paxoscommit", 1, "links.delay=300ms")[0].Runs[0].Expect.Properties; expected["ac5"] != expect.Any || expected["ac1"] == expect.Any {
 		t.Errorf("a slow run of a commit protocol expects %v", expected)
 	}
 	for _, protocol := range []string{"raft", "bootstrap"} {

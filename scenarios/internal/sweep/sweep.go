@@ -381,7 +381,7 @@ func executeVariants(ctx context.Context, r *runner.Runner, scenario *spec.Scena
 	for i := range scenario.Runs {
 		for _, v := range variantsOf(r, scenario.Runs[i], mode, options.Seed) {
 			options := options
-			if v.run.Expect.Properties[property.Linearizable] == spec.Any {
+			if v.run.Expect.Properties[property.Linearizable] == expect.Any {
 				options.MaxSearchSteps = quickSearchSteps
 			}
 			result, err := r.Execute(ctx, scenario, &v.run, options)

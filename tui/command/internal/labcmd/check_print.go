@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/explain"
 	"quorumlab/checker/explore/randomwalk"
@@ -15,7 +16,6 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/scenarios/spec"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -269,7 +269,7 @@ func (c *checkPrinter) describeStatus(report *checkReport, index int) i18n.Messa
 		return i18n.New("verdict.as-expected", "Text", text)
 	case compared.Expected == string(verdict.Violated):
 		return i18n.New("command.check.violation-expected", "Text", text)
-	case compared.Expected == string(spec.Any) && compared.Status == verdict.Violated:
+	case compared.Expected == expect.Any && compared.Status == verdict.Violated:
 		return i18n.New("verdict.not-required", "Text", text)
 	}
 	return text

@@ -10,12 +10,12 @@ import (
 	"path/filepath"
 	"slices"
 
+	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/tracefile"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios/course"
-	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -174,7 +174,7 @@ func (s *openedSource) selectRuns(name string, start int) (first int, all []int,
 		return 0, nil, cli.UsageError("", "%s has no run %q; %s", s.Scenario.Name, name, hint.For(name, names))
 	}
 	violated := slices.IndexFunc(all, func(i int) bool {
-		return start == stepper.AtViolation && slices.Contains(slices.Collect(maps.Values(s.Scenario.Runs[i].Expect.Properties)), spec.Violated)
+		return start == stepper.AtViolation && slices.Contains(slices.Collect(maps.Values(s.Scenario.Runs[i].Expect.Properties)), expect.Violated)
 	})
 	return all[max(violated, 0)], all, nil
 }
