@@ -23,10 +23,22 @@ func Render(s *Scenario) string { return s.toTree().render() }
 
 // YAML returns the same document as Render, but laid out for people to edit: with indentation, one
 // line for each fault or operation, and quotes only where they may be needed.
-func (s *Scenario) YAML() string {
-	var text strings.Builder
-	s.toTree().writeBlock(&text, "")
-	return text.String()
+func (s *Scenario) YAML() string { return s.toTree().block() }
+
+// Mapping is a YAML mapping for code that builds a scenario document and leaves the defaults to the
+// decoder. Keys and values alternate. A value is a string, a bool, an int, a time.Duration, a Mapping,
+// or a slice of one of these.
+type Mapping []any
+
+// YAML returns m as a document for Parse.
+func (m Mapping) YAML() string { return m.encode(encoder{}).block() }
+
+func (m Mapping) encode(e encoder) *tree {
+	t := newMapping()
+	for pair := range slices.Chunk(m, 2) {
+		t.put(pair[0].(string), e.encodeValue(reflect.ValueOf(pointerTo(pair[1])).Elem(), ""))
+	}
+	return t
 }
 
 // toTree returns the YAML mapping that describes s.
@@ -271,6 +283,13 @@ func renderText(text string) string {
 
 // lineWidth is the length up to which writeBlock keeps a key and its whole value on one line.
 const lineWidth = 100
+
+// block returns the YAML mapping t as a document that is laid out for people.
+func (t *tree) block() string {
+	var text strings.Builder
+	t.writeBlock(&text, "")
+	return text.String()
+}
 
 // writeBlock writes the YAML mapping t with one key on each line, after indent. A mapping that is
 // too long for its line is written likewise. Each mapping in a list gets a line of its own.

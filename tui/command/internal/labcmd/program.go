@@ -1,15 +1,12 @@
 package labcmd
 
 import (
-	"bufio"
 	"cmp"
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -22,8 +19,9 @@ import (
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/network/wasi"
 	"quorumlab/protocols/external"
-	"quorumlab/protocols/external/maelstrom"
+	wire "quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -49,12 +47,8 @@ const wasiBuildHelp = "A program that is compiled to WASI runs in virtual time, 
 // flags for that test's workload, cluster and faults. They have the names, units and defaults of
 // Maelstrom's options, and take the place of a scenario file.
 type programFlags struct {
-	bin, workload, concurrency, topology, latencyDist, availability string
-	nodeCount, latency, keyCount, maxTxnLength, maxWritesPerKey     int
-	rate                                                            float64
-	timeLimit, nemesisInterval                                      seconds
-	nodes, nemesis, consistencyModels                               []string
-	disk, streams                                                   bool
+	bin string
+	maelstrom.Options
 }
 
 // programFlagNames lists the flags that describe a test whose nodes are an external program.
@@ -77,20 +71,8 @@ var unsupportedFlags = [][2]string{
 	{"strict-host-key-checking", "the nodes run without SSH"},
 }
 
-const (
-	// noFaults is the value of --nemesis that injects no faults.
-	noFaults = "none"
-	// maxProgramNodes is the largest number of nodes that the flags can ask for.
-	maxProgramNodes = 99
-	// minLatency replaces a latency of 0. Computation takes no virtual time, so a node that polls a
-	// service would otherwise keep time from advancing.
-	minLatency = 500 * time.Microsecond
-)
-
-// faultNames returns the values that --nemesis accepts.
-func faultNames() []string {
-	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash", "disk"}
-}
+// maxProgramNodes is the largest number of nodes that the flags can ask for.
+const maxProgramNodes = 99
 
 // seconds is the value of a flag that takes a number of seconds, as in Maelstrom, or a duration.
 type seconds time.Duration
@@ -108,9 +90,7 @@ func (s *seconds) Set(text string) error {
 }
 
 // String implements pflag.Value.
-func (s *seconds) String() string {
-	return strconv.FormatFloat(time.Duration(*s).Seconds(), 'f', -1, 64)
-}
+func (s *seconds) String() string { return maelstrom.FormatSeconds(time.Duration(*s)) }
 
 // Type implements pflag.Value.
 func (*seconds) Type() string { return "seconds" }
@@ -119,29 +99,29 @@ func (*seconds) Type() string { return "seconds" }
 // the default value of --nemesis.
 func (f *programFlags) register(cmd *cobra.Command, defaultFaults string) {
 	set := cmd.Flags()
-	f.timeLimit, f.nemesisInterval = seconds(time.Minute), seconds(10*time.Second)
+	f.TimeLimit, f.NemesisInterval = time.Minute, 10*time.Second
 	set.StringVar(&f.bin, "bin", "", "run a `program` that speaks Maelstrom's protocol as the nodes; see \"help test\"")
-	set.StringVarP(&f.workload, "workload", "w", workloads.Registers, "with --bin: the `name` of the workload")
-	cli.CountFlag(cmd, &f.nodeCount, "node-count", 5, 1, maxProgramNodes, "with --bin: how many nodes there are, named n0, n1, …")
-	set.StringSliceVar(&f.nodes, "nodes", nil, "with --bin: the `names` of the nodes, in place of --node-count")
-	set.StringVar(&f.concurrency, "concurrency", "1n", "with --bin: the `number` of clients; 2n means two for each node")
-	set.Float64Var(&f.rate, "rate", 5, "with --bin: requests per second, of all clients together")
-	set.Var(&f.timeLimit, "time-limit", "with --bin: how long requests and faults go on")
-	cli.CountFlag(cmd, &f.latency, "latency", 0, 0, 60_000, "with --bin: the mean delay between nodes in `milliseconds`; 0 stands for 0.5")
-	set.StringVar(&f.latencyDist, "latency-dist", "constant", "with --bin: the `distribution` of that delay: constant, uniform or exponential")
-	set.StringVar(&f.topology, "topology", "grid", "with --bin: the `name` of the topology of broadcast: "+strings.Join(maelstrom.Topologies(), ", "))
-	set.StringSliceVar(&f.nemesis, "nemesis", []string{defaultFaults}, "with --bin: the `kinds` of random fault: "+strings.Join(faultNames(), ", "))
-	set.Var(&f.nemesisInterval, "nemesis-interval", "with --nemesis partition: the mean time until a partition begins or heals")
-	set.StringVar(&f.availability, "availability", "", "with --bin: the `fraction` of requests that must succeed, from 0 to 1, or total")
-	set.StringSliceVar(&f.consistencyModels, "consistency-models", []string{property.StrictestIsolation()}, "with --bin: the isolation `levels` that transactions must satisfy")
-	cli.CountFlag(cmd, &f.keyCount, "key-count", 3, 1, 10_000, "with --bin: how many keys are in use at a time")
-	cli.CountFlag(cmd, &f.maxTxnLength, "max-txn-length", workloads.DefaultMaxTxnLength, 1, 1000, "with --bin: the most reads and writes in a transaction")
-	cli.CountFlag(cmd, &f.maxWritesPerKey, "max-writes-per-key", workloads.DefaultMaxWritesPerKey, 1, 1_000_000, "with --bin: how often transactions write a key")
-	set.BoolVar(&f.disk, "disk", false, "with --bin: give each node the folder /data on a simulated disk")
-	set.BoolVar(&f.streams, "streams", false, "with --bin: let the nodes open connections to each other")
+	set.StringVarP(&f.Workload, "workload", "w", workloads.Registers, "with --bin: the `name` of the workload")
+	cli.CountFlag(cmd, &f.NodeCount, "node-count", 5, 1, maxProgramNodes, "with --bin: how many nodes there are, named n0, n1, …")
+	set.StringSliceVar(&f.Nodes, "nodes", nil, "with --bin: the `names` of the nodes, in place of --node-count")
+	set.StringVar(&f.Concurrency, "concurrency", "1n", "with --bin: the `number` of clients; 2n means two for each node")
+	set.Float64Var(&f.Rate, "rate", 5, "with --bin: requests per second, of all clients together")
+	set.Var((*seconds)(&f.TimeLimit), "time-limit", "with --bin: how long requests and faults go on")
+	cli.CountFlag(cmd, &f.Latency, "latency", 0, 0, 60_000, "with --bin: the mean delay between nodes in `milliseconds`; 0 stands for 0.5")
+	set.StringVar(&f.LatencyDist, "latency-dist", "constant", "with --bin: the `distribution` of that delay: constant, uniform or exponential")
+	set.StringVar(&f.Topology, "topology", "grid", "with --bin: the `name` of the topology of broadcast: "+strings.Join(wire.Topologies(), ", "))
+	set.StringSliceVar(&f.Nemesis, "nemesis", []string{defaultFaults}, "with --bin: the `kinds` of random fault: "+strings.Join(maelstrom.FaultNames(), ", "))
+	set.Var((*seconds)(&f.NemesisInterval), "nemesis-interval", "with --nemesis partition: the mean time until a partition begins or heals")
+	set.StringVar(&f.Availability, "availability", "", "with --bin: the `fraction` of requests that must succeed, from 0 to 1, or total")
+	set.StringSliceVar(&f.ConsistencyModels, "consistency-models", []string{property.StrictestIsolation()}, "with --bin: the isolation `levels` that transactions must satisfy")
+	cli.CountFlag(cmd, &f.KeyCount, "key-count", 3, 1, 10_000, "with --bin: how many keys are in use at a time")
+	cli.CountFlag(cmd, &f.MaxTxnLength, "max-txn-length", workloads.DefaultMaxTxnLength, 1, 1000, "with --bin: the most reads and writes in a transaction")
+	cli.CountFlag(cmd, &f.MaxWritesPerKey, "max-writes-per-key", workloads.DefaultMaxWritesPerKey, 1, 1_000_000, "with --bin: how often transactions write a key")
+	set.BoolVar(&f.Disk, "disk", false, "with --bin: give each node the folder /data on a simulated disk")
+	set.BoolVar(&f.Streams, "streams", false, "with --bin: let the nodes open connections to each other")
 	cli.RestrictFlag(cmd, "workload", "workload", workloads.Names)
-	cli.RestrictFlag(cmd, "nemesis", "kind", faultNames)
-	cli.RestrictFlag(cmd, "topology", "topology", maelstrom.Topologies)
+	cli.RestrictFlag(cmd, "nemesis", "kind", maelstrom.FaultNames)
+	cli.RestrictFlag(cmd, "topology", "topology", wire.Topologies)
 	cli.RestrictFlag(cmd, "latency-dist", "distribution", func() []string { return []string{"constant", "uniform", "exponential"} })
 	cli.RestrictFlag(cmd, "consistency-models", "isolation level", levelNames)
 	for _, flag := range unsupportedFlags {
@@ -164,96 +144,20 @@ func (f *programFlags) validateArgs(withoutBin cobra.PositionalArgs) cobra.Posit
 			return cli.UsageError("a scenario names its program as `protocol: {program: node.wasm}`, and --set protocol.program=FILE replaces it",
 				"--bin takes the place of a scenario, and its program gets no arguments, but found %q", args[0])
 		}
-		return cmp.Or(f.validateValues(), f.validateCombination(cmd))
-	}
-}
-
-// validateValues returns a usage error for a flag whose value is out of range.
-func (f *programFlags) validateValues() error {
-	limit := time.Duration(f.timeLimit)
-	_, isFraction := f.okFraction()
-	switch {
-	case limit < time.Second || limit > time.Hour:
-		return cli.UsageError("", "--time-limit %v: expected 1 to 3600 seconds", &f.timeLimit)
-	case f.nemesisInterval < seconds(10*time.Millisecond) || f.nemesisInterval > seconds(time.Hour):
-		return cli.UsageError("", "--nemesis-interval %v: expected 0.01 to 3600 seconds", &f.nemesisInterval)
-	case !(f.rate == 0 || f.rate >= 0.1 && f.rate*limit.Seconds() <= 200_000):
-		return cli.UsageError("", "--rate %v: expected 0, or from 0.1 up to 200000 requests within --time-limit", f.rate)
-	case slices.ContainsFunc(f.nodes, func(name string) bool { return strings.Trim(name, "0123456789") == "" }):
-		return cli.UsageError("--node-count takes a number", "--nodes %s: expected names, such as n1,n2", strings.Join(f.nodes, ","))
-	case f.clientCount() < 1 || f.clientCount() > 2000:
-		return cli.UsageError("", "--concurrency %s: expected 1 to 2000 clients, as a number such as 10 or a multiple of the nodes such as 2n", f.concurrency)
-	case f.availability != "" && !isFraction:
-		return cli.UsageError("", "--availability %s: expected total, or a number from 0 to 1", f.availability)
-	case len(f.consistencyModels) == 0:
-		return cli.UsageError("", "--consistency-models is empty")
-	}
-	return nil
-}
-
-// validateCombination returns a usage error for a flag that would have no effect.
-func (f *programFlags) validateCombination(cmd *cobra.Command) error {
-	w, given := workloads.ByName(f.workload), cmd.Flags().Changed
-	for _, name := range []string{"consistency-models", "max-txn-length", "max-writes-per-key"} {
-		if given(name) && w.Model == nil {
-			return cli.UsageError("leave it out", "--%s applies to txn-list-append and txn-rw-register, not to %s", name, w.Name)
+		if err := f.Validate(cmd.Flags().Changed); err != nil {
+			return cli.UsageError("", "%w", err)
 		}
-	}
-	switch {
-	case given("key-count") && w.Model == nil && w.Name != workloads.Registers && w.Name != "kafka":
-		return cli.UsageError("leave it out", "--key-count: the workload %s has no keys", w.Name)
-	case given("refine"):
-		return cli.UsageError("leave it out", "--refine compares Zab with its specification, and does not apply to --bin")
-	case given("nodes") && given("node-count"):
-		return cli.UsageError("leave one out", "--nodes cannot be combined with --node-count")
-	case given("topology") && w.Name != workloads.Broadcast:
-		return cli.UsageError("leave it out", "--topology applies to broadcast, not to %s", w.Name)
-	case given("latency-dist") && f.latencyDist != "constant" && f.latency == 0:
-		return cli.UsageError("add --latency", "--latency-dist %s needs a mean latency", f.latencyDist)
-	case given("nemesis-interval") && !f.hasOnlyPartitions():
-		return cli.UsageError("for other faults, use --set swarm.every=10s", "--nemesis-interval needs --nemesis partition")
-	case slices.Contains(f.nemesis, "disk") && !f.disk:
-		return cli.UsageError("add --disk", "--nemesis disk: the program has no disk")
-	}
-	return nil
-}
-
-// remarks returns a sentence for each flag that has little or no effect on a single node. Maelstrom
-// accepts these flags, so they are not refused.
-func (f *programFlags) remarks(cmd *cobra.Command) (remarks []string) {
-	if f.bin == "" || len(f.nodeNames()) > 1 {
 		return nil
 	}
-	for _, kind := range f.faultKinds() {
-		if cmd.Flags().Changed("nemesis") && (kind == "partition" || kind == "links") {
-			remarks = append(remarks, "--nemesis "+kind+" has no effect on a single node, because it never affects clients or services")
-		}
-	}
-	if f.latency > 0 {
-		remarks = append(remarks, "with a single node, --latency delays only messages to and from services such as lin-kv")
-	}
-	if cmd.Flags().Changed("topology") {
-		remarks = append(remarks, "--topology has no effect on a single node, which has no neighbours")
-	}
-	return remarks
 }
 
 // remarkOnMissingFaults names the kinds of fault that --nemesis asks for, but that never happened in a
-// run that passed. It leaves out those that have a remark because there is only one node.
+// run that passed.
 func (l *lab) remarkOnMissingFaults(f *programFlags, report *runner.Report) {
 	if f.bin == "" || len(report.Runs) != 1 || !report.Passed() {
 		return
 	}
-	result := &report.Runs[0]
-	missing := slices.DeleteFunc(f.faultKinds(), func(kind string) bool {
-		for i, entry := range result.Run.Timeline {
-			if string(entry.Action.Kind()) == kind && result.Playback.Firings[i].HasFired {
-				return true
-			}
-		}
-		return len(f.nodeNames()) == 1 && (kind == "partition" || kind == "links")
-	})
-	if len(missing) > 0 {
+	if missing := f.MissingFaults(&report.Runs[0]); len(missing) > 0 {
 		l.Hint("note: this run had no fault of the kind %s, although --nemesis asks for it; each seed draws\n"+
 			"its own faults, so try more seeds or a longer --time-limit", strings.Join(missing, " or "))
 	}
@@ -276,111 +180,6 @@ func (l *lab) parseTypographicFlags(cmd *cobra.Command, args []string) ([]string
 		return nil, cmd.FlagErrorFunc()(cmd, err)
 	}
 	return cmd.Flags().Args(), nil
-}
-
-// nodeNames returns the names of the nodes.
-func (f *programFlags) nodeNames() []string {
-	if len(f.nodes) > 0 {
-		return f.nodes
-	}
-	names := make([]string, f.nodeCount)
-	for i := range names {
-		names[i] = "n" + strconv.Itoa(i)
-	}
-	return names
-}
-
-// clientCount returns the number of clients that --concurrency asks for, or 0 if it is malformed.
-func (f *programFlags) clientCount() int {
-	digits, isPerNode := strings.CutSuffix(f.concurrency, "n")
-	count, _ := strconv.ParseUint(digits, 10, 16)
-	if isPerNode {
-		return int(count) * len(f.nodeNames())
-	}
-	return int(count)
-}
-
-// okFraction returns the fraction that --availability asks for, and whether it is valid.
-func (f *programFlags) okFraction() (float64, bool) {
-	if f.availability == "total" {
-		return 1, true
-	}
-	fraction, err := strconv.ParseFloat(f.availability, 64)
-	return fraction, err == nil && fraction >= 0 && fraction <= 1
-}
-
-// faultKinds returns the kinds of fault that --nemesis asks for, sorted and without repetitions.
-func (f *programFlags) faultKinds() []string {
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(f.nemesis))), func(kind string) bool { return kind == noFaults })
-}
-
-// hasOnlyPartitions reports whether --nemesis asks for Maelstrom's own nemesis.
-func (f *programFlags) hasOnlyPartitions() bool {
-	return slices.Equal(f.faultKinds(), []string{string(sim.FaultPartition)})
-}
-
-// scenarioYAML generates a scenario file from the flags of cmd, for testing the program that --bin
-// names.
-func (f *programFlags) scenarioYAML(cmd *cobra.Command) string {
-	w, names, limit := workloads.ByName(f.workload), f.nodeNames(), time.Duration(f.timeLimit)
-	timeout, mix := 5*time.Second, "read: 1, write: 1"
-	if w.Name == workloads.Registers {
-		timeout, mix = max(time.Second, 10*time.Duration(f.latency)*time.Millisecond), "read: 2, write: 1, cas: 1"
-	}
-	until := limit + timeout + time.Second // The last request may take its whole timeout.
-	if w.FinalRequests != nil {
-		program := spec.Program{TimeLimit: limit}
-		until = limit + 11*time.Second + program.FinalRequestLead() // The nodes get 10 s to converge, as in Maelstrom.
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "name: %s\ntitle: %q\n", w.Name, filepath.Base(f.bin)+" on "+cli.Plural(len(names), "node"))
-	fmt.Fprintf(&b, "protocol: {program: %q, workload: %s, topology: %s, time-limit: %v, max-txn-length: %d, max-writes-per-key: %d, disk: %t, streams: %t, log: %t}\n",
-		f.bin, w.Name, f.topology, limit, f.maxTxnLength, f.maxWritesPerKey, f.disk, f.streams, cmd.Name() == "step")
-	fmt.Fprintf(&b, "cluster: {nodes: %s}\nlinks: {delay: %s}\n", maelstrom.MustMarshal(names), f.delayYAML())
-	fmt.Fprintf(&b, "clients: [{count: %d, timeout: %v}]\nuntil: %v\n", f.clientCount(), timeout, until)
-	if f.rate == 0 {
-		b.WriteString("workload: {script: []}\n")
-	} else {
-		interval := time.Duration(float64(f.clientCount()) * float64(time.Second) / f.rate)
-		fmt.Fprintf(&b, "workload: {random: {rate: 1/%v, until: %v, keys: %d, mix: {%s}}}\n", interval, limit, f.keyCount, mix)
-	}
-	if kinds := f.faultKinds(); f.hasOnlyPartitions() {
-		fmt.Fprintf(&b, "swarm: {faults: [partition], from: 0s, until: %v, interval: %v, fixed-timing: true}\n", limit, time.Duration(f.nemesisInterval))
-	} else if len(kinds) > 0 {
-		down := max(1, (len(names)-1)/2) // One or two nodes have no minority, but must have crashes and pauses too.
-		fmt.Fprintf(&b, "swarm: {faults: [%s], from: %v, until: %v, down: %d, fixed-timing: %t}\n",
-			strings.Join(kinds, ", "), min(time.Second, limit/2), limit, down, f.latency > 0)
-	}
-	if expected := f.expectations(); len(expected) > 0 {
-		fmt.Fprintf(&b, "expect: {all: {%s}}\n", strings.Join(expected, ", "))
-	}
-	return b.String()
-}
-
-// delayYAML returns the distribution of the delay between nodes, as a scenario writes it.
-func (f *programFlags) delayYAML() string {
-	mean := max(minLatency, time.Duration(f.latency)*time.Millisecond)
-	if f.latencyDist == "uniform" {
-		return fmt.Sprintf("{uniform: [0s, %v]}", 2*mean)
-	}
-	return fmt.Sprintf("{%s: %v}", f.latencyDist, mean)
-}
-
-// expectations returns the entries of the scenario's section `expect.all`.
-func (f *programFlags) expectations() (entries []string) {
-	if strictest := property.StrictestIsolation(); !slices.Equal(f.consistencyModels, []string{strictest}) {
-		for _, level := range levelNames() {
-			if slices.Contains(f.consistencyModels, level) {
-				entries = append(entries, level+": holds")
-			} else if level == strictest {
-				entries = append(entries, level+": any")
-			}
-		}
-	}
-	if fraction, isGiven := f.okFraction(); isGiven {
-		entries = append(entries, fmt.Sprintf(`stats: {ok-fraction: ">= %.4f%%"}`, 100*fraction))
-	}
-	return entries
 }
 
 // openPrograms loads the external programs that a scenario runs as its nodes, and says so if one is a
@@ -517,118 +316,4 @@ func (l *lab) printRunOrTest(scenario *spec.Scenario, report *runner.Report, log
 	if len(events) > maxListedEvents {
 		l.printParagraph(i18n.New("stats.more-events", "Count", len(events)-maxListedEvents))
 	}
-}
-
-// messageLogBytesMax limits the size of the file messages.log.
-const messageLogBytesMax = 32 << 20
-
-// nodeLogs receives the standard error and the messages of the nodes of an external program.
-type nodeLogs struct {
-	// folder holds the file NODE.log for each node. It is "" if no files are written.
-	folder string
-	files  []*os.File
-	// buffers holds the writer of each of the files.
-	buffers []*bufio.Writer
-	// writers holds the writer of each node's file, by the name of the node.
-	writers map[string]*bufio.Writer
-	// messages is nil if no files are written.
-	messages *maelstrom.Log
-	// echo gets the lines that echoFlags asks for.
-	echo io.Writer
-	echoFlags
-}
-
-// echoFlags holds Maelstrom's flags that print a program's logs while it runs.
-type echoFlags struct {
-	// logStderr asks for the standard error of the nodes.
-	logStderr bool
-	// logNetSend and logNetRecv ask for each message when it is sent and when it is received.
-	logNetSend, logNetRecv bool
-}
-
-// openNodeLogs creates the log files if --bin names a program, and removes those of an earlier test.
-// saveFolder is where --save puts the run's files.
-func (l *lab) openNodeLogs(scenario *spec.Scenario, flags *runFlags, saveFolder string) (*nodeLogs, error) {
-	logs := &nodeLogs{writers: map[string]*bufio.Writer{}, echo: l.Err, echoFlags: flags.echoFlags}
-	hasProgram := slices.ContainsFunc(scenario.Runs, func(r spec.Run) bool { return r.Program != nil })
-	for _, name := range []string{"log-stderr", "log-net-send", "log-net-recv"} {
-		if !hasProgram && l.Command.Flags().Changed(name) {
-			return nil, cli.UsageError("", "--%s needs nodes that are a program", name)
-		}
-	}
-	if flags.program.bin == "" {
-		return logs, nil
-	}
-	if logs.folder = filepath.Join(filepath.Dir(saveFolder), "node-logs"); flags.save {
-		logs.folder = filepath.Join(saveFolder, "node-logs")
-	}
-	if err := os.MkdirAll(logs.folder, 0o777); err != nil {
-		return nil, cli.FileError(logs.folder, err)
-	}
-	earlier, _ := filepath.Glob(filepath.Join(logs.folder, "*.log")) // The pattern is valid.
-	for _, name := range earlier {
-		os.Remove(name) // If this fails for a node of this test, Create reports the error.
-	}
-	for _, node := range scenario.Runs[0].Cluster.Names() {
-		w, err := logs.create(filepath.Join(logs.folder, node+".log"))
-		if err != nil {
-			return nil, err
-		}
-		logs.writers[node] = w
-	}
-	w, err := logs.create(logs.messageFile())
-	if err != nil {
-		return nil, err
-	}
-	logs.messages = &maelstrom.Log{Out: w, BytesMax: messageLogBytesMax}
-	return logs, nil
-}
-
-// messageFile returns the name of the log of messages.
-func (logs *nodeLogs) messageFile() string {
-	return filepath.Join(filepath.Dir(logs.folder), "messages.log")
-}
-
-// create creates a log file. If that fails, it closes the others.
-func (logs *nodeLogs) create(name string) (*bufio.Writer, error) {
-	file, err := os.Create(name)
-	if err != nil {
-		return nil, cmp.Or(cli.FileError(name, err), logs.close())
-	}
-	w := bufio.NewWriterSize(file, 64<<10)
-	logs.files, logs.buffers = append(logs.files, file), append(logs.buffers, w)
-	return w, nil
-}
-
-// writeMessage records that a message was sent, received or dropped.
-func (logs *nodeLogs) writeMessage(e *maelstrom.Event) {
-	if logs.messages != nil {
-		logs.messages.Add(e)
-	}
-	if logs.logNetSend && e.Kind == maelstrom.Sent || logs.logNetRecv && e.Kind == maelstrom.Received {
-		fmt.Fprint(logs.echo, e.Line(math.MaxInt))
-	}
-}
-
-// write records text that a node has written on standard error.
-func (logs *nodeLogs) write(node, text string) {
-	if w := logs.writers[node]; w != nil {
-		w.WriteString(text) // The writer keeps an error for close.
-	}
-	if logs.logStderr {
-		for line := range strings.Lines(text) {
-			fmt.Fprintf(logs.echo, "%s: %s\n", node, strings.TrimSuffix(line, "\n"))
-		}
-	}
-}
-
-// close completes the files, and returns the first error in writing them.
-func (logs *nodeLogs) close() (err error) {
-	for _, w := range logs.buffers {
-		err = cmp.Or(err, w.Flush())
-	}
-	for _, file := range logs.files {
-		err = cmp.Or(err, file.Close())
-	}
-	return cli.FileError(logs.folder, err)
 }

@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
+	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -63,7 +64,7 @@ func newRun(l *lab) *cobra.Command {
 func (flags *runFlags) registerAll(l *lab, cmd *cobra.Command) {
 	flags.registerWithSeed(l, cmd)
 	l.addRunOutputFlags(cmd)
-	flags.program.register(cmd, noFaults)
+	flags.program.register(cmd, maelstrom.NoFaults)
 	f := cmd.Flags()
 	f.BoolVar(&flags.refine, "refine", true, refineHelp)
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")

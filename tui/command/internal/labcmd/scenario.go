@@ -114,8 +114,10 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 	if err != nil {
 		return nil, err
 	}
-	for _, remark := range p.program.remarks(l.Command) {
-		l.Hint("note: %s", remark)
+	if p.program.bin != "" {
+		for _, remark := range p.program.Remarks(l.Command.Flags().Changed) {
+			l.Hint("note: %s", remark)
+		}
 	}
 	l.markRequiredExpectations(scenario, p)
 	mode := scenarios.Scripted
@@ -133,7 +135,7 @@ func (l *lab) loadScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario,
 // scenario is generated from the flags instead. A protocol stands for the run that --seed generates.
 func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
 	if p.program.bin != "" {
-		return l.Parse("--bin", strings.NewReader(p.program.scenarioYAML(l.Command)), p.sets...)
+		return p.program.Scenario(l.Runner, p.program.bin, l.Command.Name() == "step", p.sets...)
 	}
 	if protocol, ok := l.generatedProtocol(nameOrPath); ok && l.Command.Flag("seed") != nil {
 		return l.Generate(protocol, p.seed, p.sets...)

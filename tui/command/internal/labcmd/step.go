@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -60,7 +61,7 @@ func newStep(l *lab) *cobra.Command {
 	flags.registerMode(cmd)
 	l.AddLanguageFlag(cmd)
 	l.AddVerboseFlag(cmd, "a lesson's ticks, heartbeats and fsyncs, and a program's idle timers, when the steps are printed")
-	flags.program.register(cmd, noFaults)
+	flags.program.register(cmd, maelstrom.NoFaults)
 	f := cmd.Flags()
 	f.BoolVar(&flags.refine, "refine", true, refineHelp+"; in a built-in scenario, only if the flag is given")
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")

@@ -1,0 +1,115 @@
+package maelstrom
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/history"
+	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/property"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+)
+
+// minLatency replaces a latency of 0. Computation takes no virtual time, so a node that polls a
+// service would otherwise keep time from advancing.
+const minLatency = 500 * time.Microsecond
+
+// Scenario returns the scenario that tests the program in the file bin. o must be valid. log is as in
+// spec.Program, and each override has the form path=value.
+func (o *Options) Scenario(r *runner.Runner, bin string, log bool, overrides ...string) (*spec.Scenario, error) {
+	return r.Parse("--bin", strings.NewReader(o.document(bin, log).YAML()), overrides...)
+}
+
+// document has only the keys that the options determine. The decoder derives the rest, such as the
+// node of each client, after the overrides have been applied.
+func (o *Options) document(bin string, log bool) spec.Mapping {
+	w, names, limit := workloads.ByName(o.Workload), o.nodeNames(), o.TimeLimit
+	timeout, mix := 5*time.Second, spec.Mapping{"read", 1, "write", 1}
+	if w.Name == workloads.Registers {
+		timeout, mix = max(time.Second, 10*time.Duration(o.Latency)*time.Millisecond), spec.Mapping{"read", 2, "write", 1, "cas", 1}
+	}
+	until := limit + timeout + time.Second // The last request may take its whole timeout.
+	if w.FinalRequests != nil {
+		program := spec.Program{TimeLimit: limit}
+		until = limit + 11*time.Second + program.FinalRequestLead() // The nodes get 10 s to converge, as in Maelstrom.
+	}
+	title := fmt.Sprintf("%s on %d node", filepath.Base(bin), len(names))
+	if len(names) > 1 {
+		title += "s"
+	}
+	document := spec.Mapping{
+		"name", w.Name,
+		"title", title,
+		"protocol",
+		spec.Mapping{
+			"program", bin, "workload", w.Name, "topology", o.Topology, "time-limit", limit,
+			"max-txn-length", o.MaxTxnLength, "max-writes-per-key", o.MaxWritesPerKey,
+			"disk", o.Disk, "streams", o.Streams, "log", log,
+		},
+		"cluster",
+		spec.Mapping{"nodes", names},
+		"links",
+		spec.Mapping{"delay", o.delay()},
+		"clients",
+		[]spec.Mapping{{"count", o.clientCount(), "timeout", timeout}},
+		"until", until,
+		"workload", o.requests(mix),
+	}
+	if len(o.faultKinds()) > 0 {
+		document = append(document, "swarm", o.swarm())
+	}
+	if expected := o.expectations(); len(expected) > 0 {
+		document = append(document, "expect", spec.Mapping{"all", expected})
+	}
+	return document
+}
+
+// delay returns the distribution of the delay between nodes.
+func (o *Options) delay() spec.Mapping {
+	mean := max(minLatency, time.Duration(o.Latency)*time.Millisecond)
+	if o.LatencyDist == "uniform" {
+		return spec.Mapping{"uniform", []time.Duration{0, 2 * mean}}
+	}
+	return spec.Mapping{o.LatencyDist, mean}
+}
+
+// requests returns the section `workload`.
+func (o *Options) requests(mix spec.Mapping) spec.Mapping {
+	if o.Rate == 0 {
+		return spec.Mapping{"script", []spec.Mapping{}}
+	}
+	interval := time.Duration(float64(o.clientCount()) * float64(time.Second) / o.Rate)
+	return spec.Mapping{"random", spec.Mapping{"rate", "1/" + interval.String(), "until", o.TimeLimit, "keys", o.KeyCount, "mix", mix}}
+}
+
+// swarm returns the section `swarm`.
+func (o *Options) swarm() spec.Mapping {
+	kinds, limit := o.faultKinds(), o.TimeLimit
+	if o.hasOnlyPartitions() {
+		return spec.Mapping{"faults", kinds, "from", time.Duration(0), "until", limit, "interval", o.NemesisInterval, "fixed-timing", true}
+	}
+	down := max(1, (len(o.nodeNames())-1)/2) // One or two nodes have no minority, but must have crashes and pauses too.
+	return spec.Mapping{"faults", kinds, "from", min(time.Second, limit/2), "until", limit, "down", down, "fixed-timing", o.Latency > 0}
+}
+
+// expectations returns the section `expect.all`.
+func (o *Options) expectations() (entries spec.Mapping) {
+	if strictest := property.StrictestIsolation(); !slices.Equal(o.ConsistencyModels, []string{strictest}) {
+		for _, level := range history.Levels() {
+			if slices.Contains(o.ConsistencyModels, level.Name) {
+				entries = append(entries, level.Name, expect.Holds)
+			} else if level.Name == strictest {
+				entries = append(entries, level.Name, expect.Any)
+			}
+		}
+	}
+	if fraction, isGiven := o.okFraction(); isGiven {
+		entries = append(entries, "stats", spec.Mapping{string(expect.OKFraction), fmt.Sprintf(">= %.4f%%", 100*fraction)})
+	}
+	return entries
+}

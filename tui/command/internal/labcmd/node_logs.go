@@ -1,0 +1,131 @@
+package labcmd
+
+import (
+	"bufio"
+	"cmp"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/scenarios/spec"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// messageLogBytesMax limits the size of the file messages.log.
+const messageLogBytesMax = 32 << 20
+
+// nodeLogs receives the standard error and the messages of the nodes of an external program.
+type nodeLogs struct {
+	// folder holds the file NODE.log for each node. It is "" if no files are written.
+	folder string
+	files  []*os.File
+	// buffers holds the writer of each of the files.
+	buffers []*bufio.Writer
+	// writers holds the writer of each node's file, by the name of the node.
+	writers map[string]*bufio.Writer
+	// messages is nil if no files are written.
+	messages *maelstrom.Log
+	// echo gets the lines that echoFlags asks for.
+	echo io.Writer
+	echoFlags
+}
+
+// echoFlags holds Maelstrom's flags that print a program's logs while it runs.
+type echoFlags struct {
+	// logStderr asks for the standard error of the nodes.
+	logStderr bool
+	// logNetSend and logNetRecv ask for each message when it is sent and when it is received.
+	logNetSend, logNetRecv bool
+}
+
+// openNodeLogs creates the log files if --bin names a program, and removes those of an earlier test.
+// saveFolder is where --save puts the run's files.
+func (l *lab) openNodeLogs(scenario *spec.Scenario, flags *runFlags, saveFolder string) (*nodeLogs, error) {
+	logs := &nodeLogs{writers: map[string]*bufio.Writer{}, echo: l.Err, echoFlags: flags.echoFlags}
+	hasProgram := slices.ContainsFunc(scenario.Runs, func(r spec.Run) bool { return r.Program != nil })
+	for _, name := range []string{"log-stderr", "log-net-send", "log-net-recv"} {
+		if !hasProgram && l.Command.Flags().Changed(name) {
+			return nil, cli.UsageError("", "--%s needs nodes that are a program", name)
+		}
+	}
+	if flags.program.bin == "" {
+		return logs, nil
+	}
+	if logs.folder = filepath.Join(filepath.Dir(saveFolder), "node-logs"); flags.save {
+		logs.folder = filepath.Join(saveFolder, "node-logs")
+	}
+	if err := os.MkdirAll(logs.folder, 0o777); err != nil {
+		return nil, cli.FileError(logs.folder, err)
+	}
+	earlier, _ := filepath.Glob(filepath.Join(logs.folder, "*.log")) // The pattern is valid.
+	for _, name := range earlier {
+		os.Remove(name) // If this fails for a node of this test, Create reports the error.
+	}
+	for _, node := range scenario.Runs[0].Cluster.Names() {
+		w, err := logs.create(filepath.Join(logs.folder, node+".log"))
+		if err != nil {
+			return nil, err
+		}
+		logs.writers[node] = w
+	}
+	w, err := logs.create(logs.messageFile())
+	if err != nil {
+		return nil, err
+	}
+	logs.messages = &maelstrom.Log{Out: w, BytesMax: messageLogBytesMax}
+	return logs, nil
+}
+
+// messageFile returns the name of the log of messages.
+func (logs *nodeLogs) messageFile() string {
+	return filepath.Join(filepath.Dir(logs.folder), "messages.log")
+}
+
+// create creates a log file. If that fails, it closes the others.
+func (logs *nodeLogs) create(name string) (*bufio.Writer, error) {
+	file, err := os.Create(name)
+	if err != nil {
+		return nil, cmp.Or(cli.FileError(name, err), logs.close())
+	}
+	w := bufio.NewWriterSize(file, 64<<10)
+	logs.files, logs.buffers = append(logs.files, file), append(logs.buffers, w)
+	return w, nil
+}
+
+// writeMessage records that a message was sent, received or dropped.
+func (logs *nodeLogs) writeMessage(e *maelstrom.Event) {
+	if logs.messages != nil {
+		logs.messages.Add(e)
+	}
+	if logs.logNetSend && e.Kind == maelstrom.Sent || logs.logNetRecv && e.Kind == maelstrom.Received {
+		fmt.Fprint(logs.echo, e.Line(math.MaxInt))
+	}
+}
+
+// write records text that a node has written on standard error.
+func (logs *nodeLogs) write(node, text string) {
+	if w := logs.writers[node]; w != nil {
+		w.WriteString(text) // The writer keeps an error for close.
+	}
+	if logs.logStderr {
+		for line := range strings.Lines(text) {
+			fmt.Fprintf(logs.echo, "%s: %s\n", node, strings.TrimSuffix(line, "\n"))
+		}
+	}
+}
+
+// close completes the files, and returns the first error in writing them.
+func (logs *nodeLogs) close() (err error) {
+	for _, w := range logs.buffers {
+		err = cmp.Or(err, w.Flush())
+	}
+	for _, file := range logs.files {
+		err = cmp.Or(err, file.Close())
+	}
+	return cli.FileError(logs.folder, err)
+}
