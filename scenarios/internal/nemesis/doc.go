@@ -8,7 +8,7 @@
 // transfers.
 //
 // In a timeline that is anchored to events, the nemesis also watches the run. It fires each entry
-// when its event comes, checks what the narration claims, and reports both in a [Playback].
+// when its event comes, has package claims check the narration, and reports both in a [Playback].
 //
 // [PlanSearch] divides a timeline between the simulator and the model checker.
 //

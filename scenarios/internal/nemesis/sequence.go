@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/claims"
+	"quorumlab/scenarios/internal/events"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -32,23 +33,19 @@ type Firing struct {
 // entry, and then for an event such as the arrival of a message. Then the entry fires: commentary
 // in the simulator step of the event, and a fault right after that step.
 type sequence struct {
-	*eventRecorder
+	*events.Recorder
 	nemesis *Nemesis
 	entries []spec.Entry
+	claims  *claims.Checker
 	// waits holds the entries whose predecessor has fired, and whose event has not come yet.
 	waits []wait
 	// dueFaults holds the indexes of the faults to inject before the run takes another step.
 	dueFaults []int
 	// isCancelled[i] is true if a user has cancelled entry i. The entry then fires without effect.
 	isCancelled []bool
-	// stateChecks[i] records whether the nodes were in the state that entry i claims with its YAML
-	// key `state`. The results are ordered by step.
-	stateChecks [][]stateCheck
 	// violationWaits holds the indexes of the entries that wait for a violation. These entries, and
 	// those that follow them, fire only once the run has been checked.
 	violationWaits []int
-	// violations holds the violated properties as events, once the run has been checked.
-	violations []event
 }
 
 // wait tracks an entry of the scenario's timeline, such as a fault, that is waiting for an event,
@@ -62,23 +59,14 @@ type wait struct {
 	missing int
 }
 
-// stateCheck records whether, at one simulator step, the nodes were in the state that the
-// scenario's commentary claims. The result also holds for later steps, up to the next stateCheck of
-// the same claim.
-type stateCheck struct {
-	step uint64
-	// failure says how the state differs from the claim. It is zero if the claim is true.
-	failure i18n.Message
-}
-
 // newSequence returns a sequence that plays n's timeline, the scenario's list of faults and
 // commentary. It activates the first entry, and every entry that does not have to wait for the one
 // before it.
 func newSequence(n *Nemesis) *sequence {
-	count := len(n.run.Timeline)
+	recorder := events.NewRecorder(n.run, n.world.Setup())
 	s := &sequence{
-		eventRecorder: newEventRecorder(n.run, n.world.Setup()), nemesis: n, entries: n.run.Timeline,
-		isCancelled: make([]bool, count), stateChecks: make([][]stateCheck, count),
+		Recorder: recorder, nemesis: n, entries: n.run.Timeline, claims: claims.NewChecker(n.run, n.world, recorder),
+		isCancelled: make([]bool, len(n.run.Timeline)),
 	}
 	for i := range s.entries {
 		if i == 0 || !s.followsPrevious(i) {
@@ -102,7 +90,7 @@ func (s *sequence) followsPrevious(i int) bool {
 
 // begin activates entry i of the scenario's timeline, its list of faults and commentary. The entry
 // takes place now, is scheduled for its time, or starts to wait for a triggering event, such as the
-// arrival of a message. Only events in s.events[firstEvent:] can trigger it. The parameter `step`
+// arrival of a message. Only events in s.Events[firstEvent:] can trigger it. The parameter `step`
 // is the number of the simulator step after which the previous entry took place.
 func (s *sequence) begin(i int, step uint64, firstEvent int) {
 	n, entry := s.nemesis, &s.entries[i]
@@ -117,7 +105,7 @@ func (s *sequence) begin(i int, step uint64, firstEvent int) {
 	case entry.IsNarration() && entry.At-1 > n.world.Now:
 		// Narration comes before the events of its instant, so that the next entry can wait for them.
 		n.schedule(task{at: entry.At - 1, do: func() error {
-			s.fire(i, s.lastStep(), len(s.events))
+			s.fire(i, s.LastStep(), len(s.Events))
 			return nil
 		}})
 	default:
@@ -128,17 +116,17 @@ func (s *sequence) begin(i int, step uint64, firstEvent int) {
 // fire triggers entry i of the scenario's timeline after the given simulator step. If the entry is
 // a fault, it is queued in s.dueFaults. If it is commentary (text for the user), it counts as shown
 // at once. Entry i+1 may then begin to wait for the event that triggers it, ignoring the events
-// before s.events[firstEvent].
+// before s.Events[firstEvent].
 func (s *sequence) fire(i int, step uint64, firstEvent int) {
 	entry := &s.entries[i]
 	if !entry.IsNarration() {
 		s.dueFaults = append(s.dueFaults, i)
 		return
 	}
-	at := max(entry.At, s.stepTimes[step])
+	at := max(entry.At, s.StepTimes[step])
 	s.nemesis.firings[i] = Firing{HasFired: true, Step: step, Time: at}
-	if s.stateChecks[i] == nil {
-		s.checkState(i)
+	if !s.claims.HasCheckedState(i) {
+		s.claims.CheckState(i)
 	}
 	if s.followsPrevious(i + 1) {
 		s.begin(i+1, step, firstEvent)
@@ -152,14 +140,14 @@ func (s *sequence) fire(i int, step uint64, firstEvent int) {
 func (s *sequence) injectFault(i int, inject func() error) (err error) {
 	follows := s.followsPrevious(i + 1)
 	if follows && s.entries[i+1].On != nil {
-		s.begin(i+1, s.lastStep(), len(s.events))
+		s.begin(i+1, s.LastStep(), len(s.Events))
 	}
-	firstEvent := len(s.events)
+	firstEvent := len(s.Events)
 	if !s.isCancelled[i] {
 		err = inject()
 	}
 	if follows && s.entries[i+1].On == nil {
-		s.begin(i+1, s.lastStep(), firstEvent)
+		s.begin(i+1, s.LastStep(), firstEvent)
 		s.matchEvents()
 	}
 	return err
@@ -190,7 +178,7 @@ func (s *sequence) cancel(i int) bool {
 // then triggers the faults and commentary of the scenario's timeline that were waiting for those
 // events.
 func (s *sequence) Observe(w *sim.World, step *sim.Step) {
-	s.recordStep(w, step)
+	s.RecordStep(w, step)
 	s.checkStatesAfterViolations()
 	s.matchEvents()
 }
@@ -202,8 +190,8 @@ func (s *sequence) matchEvents() {
 	for i := 0; i < len(s.waits); {
 		w := &s.waits[i]
 		entry := &s.entries[w.entry]
-		for ; w.next < len(s.events) && w.missing > 0; w.next++ {
-			if e := &s.events[w.next]; !e.isUsed && s.stepTimes[e.step] >= entry.At && s.isMatch(e, entry.On) {
+		for ; w.next < len(s.Events) && w.missing > 0; w.next++ {
+			if e := &s.Events[w.next]; !e.IsUsed && s.StepTimes[e.Step] >= entry.At && s.IsMatch(e, entry.On) {
 				w.missing--
 			}
 		}
@@ -211,7 +199,7 @@ func (s *sequence) matchEvents() {
 			i++
 			continue
 		}
-		index, step := w.entry, s.events[w.next-1].step
+		index, step := w.entry, s.Events[w.next-1].Step
 		s.waits = slices.Delete(s.waits, i, i+1)
 		s.fire(index, step, s.markUsed(step, entry.On))
 	}
@@ -220,25 +208,15 @@ func (s *sequence) matchEvents() {
 // markUsed consumes the events that have just triggered an entry of the timeline, so that they
 // cannot trigger a later entry too. These are all events of the given step that match pattern, such
 // as every send of one broadcast, and the message, timer or fsync that caused the step. markUsed
-// returns the index in s.events of the step's first event.
+// returns the index in s.Events of the step's first event.
 func (s *sequence) markUsed(step uint64, pattern *spec.Event) (first int) {
-	first = s.firstEventOf(step)
-	for k := first; k < len(s.events) && s.events[k].step == step; k++ {
-		e := &s.events[k]
-		isCause := e.kind == spec.EventReceive || e.kind == spec.EventTimer || e.kind == spec.EventFsync
-		e.isUsed = e.isUsed || isCause || s.isMatch(e, pattern)
+	first = s.FirstEventOf(step)
+	for k := first; k < len(s.Events) && s.Events[k].Step == step; k++ {
+		e := &s.Events[k]
+		isCause := e.Kind == spec.EventReceive || e.Kind == spec.EventTimer || e.Kind == spec.EventFsync
+		e.IsUsed = e.IsUsed || isCause || s.IsMatch(e, pattern)
 	}
 	return first
-}
-
-// checkState compares the nodes as they are now with what entry i of the timeline asserts about
-// them under the YAML key `state`, such as their roles. It records the result, unless that equals
-// the entry's previous result.
-func (s *sequence) checkState(i int) {
-	check := stateCheck{s.lastStep(), s.compareState(s.entries[i].Claims.State)}
-	if checks := s.stateChecks[i]; checks == nil || !checks[len(checks)-1].failure.Equal(check.failure) {
-		s.stateChecks[i] = append(checks, check)
-	}
 }
 
 // checkStatesAfterViolations checks what the scenario's commentary claims about the nodes' state
@@ -248,25 +226,25 @@ func (s *sequence) checkState(i int) {
 func (s *sequence) checkStatesAfterViolations() {
 	for _, first := range s.violationWaits {
 		for i := first; i == first || s.followsPrevious(i); i++ {
-			s.checkState(i)
+			s.claims.CheckState(i)
 		}
 	}
 }
 
 // fireAtViolations triggers those entries of a scenario's timeline (its list of faults and
 // commentary) that wait for a property violation, and the commentary that follows them. It is
-// called after the run has been checked, when s.violations lists all violations.
+// called after the run has been checked, when s.Violations lists all violations.
 func (s *sequence) fireAtViolations() {
 	for len(s.violationWaits) > 0 {
 		i := s.violationWaits[0]
 		entry, from := &s.entries[i], s.stepBefore(i)
-		matching := slices.DeleteFunc(slices.Clone(s.violations), func(e event) bool {
-			return e.step < from || s.stepTimes[e.step] < entry.At || !s.isMatch(&e, entry.On)
+		matching := slices.DeleteFunc(slices.Clone(s.Violations), func(e events.Event) bool {
+			return e.Step < from || s.StepTimes[e.Step] < entry.At || !s.IsMatch(&e, entry.On)
 		})
 		s.violationWaits = s.violationWaits[1:]
 		if count := max(entry.On.Count, 1); len(matching) >= count {
-			step := matching[count-1].step
-			s.fire(i, step, s.firstEventOf(step))
+			step := matching[count-1].Step
+			s.fire(i, step, s.FirstEventOf(step))
 			s.matchEvents()
 		}
 	}

@@ -6,9 +6,9 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/events"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
-	"quorumlab/sim/narrate"
 )
 
 // trigger waits for an event for a limited time, independently of the other entries of the
@@ -38,7 +38,7 @@ type cause struct {
 type triggerSet struct {
 	nemesis *Nemesis
 	// recorder holds the events of the current step only.
-	recorder *eventRecorder
+	recorder *events.Recorder
 	waiting  []trigger
 	// hasFired is set when a trigger fires. It interrupts the running simulation.
 	hasFired bool
@@ -54,12 +54,11 @@ func needsTrigger(entry spec.Entry) bool {
 // add makes t wait for its event from now on.
 func (s *triggerSet) add(t trigger) {
 	if s.recorder == nil {
-		s.recorder = &eventRecorder{narrator: narrate.Of(s.nemesis.world.Setup()), keepsOnlyMatches: true}
-		s.recorder.narrator.MaxValueLength = 0
+		s.recorder = events.NewFilter(s.nemesis.world.Setup())
 	}
 	t.missing = max(t.pattern.Count, 1)
 	s.waiting = append(s.waiting, t)
-	s.recorder.addPattern(t.pattern)
+	s.recorder.AddPattern(t.pattern)
 }
 
 // Observe schedules the tasks of the triggers whose events happen in the given step, and discards
@@ -70,14 +69,14 @@ func (s *triggerSet) Observe(w *sim.World, step *sim.Step) {
 	}
 	s.remove(func(t *trigger) bool { return t.deadline < w.Now })
 	r := s.recorder
-	r.events, r.stepTimes = r.events[:0], r.stepTimes[:0]
-	r.recordStep(w, step)
-	for k := range r.events {
+	r.Events, r.StepTimes = r.Events[:0], r.StepTimes[:0]
+	r.RecordStep(w, step)
+	for k := range r.Events {
 		for i := range s.waiting {
-			s.count(&s.waiting[i], &r.events[k])
+			s.count(&s.waiting[i], &r.Events[k])
 		}
 	}
-	if len(r.events) > 0 {
+	if len(r.Events) > 0 {
 		s.remove(func(t *trigger) bool { return t.missing == 0 })
 	}
 }
@@ -85,23 +84,23 @@ func (s *triggerSet) Observe(w *sim.World, step *sim.Step) {
 // remove deletes the triggers for which isOver is true, and their patterns from the recorder.
 func (s *triggerSet) remove(isOver func(*trigger) bool) {
 	for i := len(s.waiting) - 1; i >= 0; i-- {
-		if r := s.recorder; isOver(&s.waiting[i]) {
+		if isOver(&s.waiting[i]) {
 			s.waiting = slices.Delete(s.waiting, i, i+1)
-			r.subjects = slices.Delete(r.subjects, i, i+1)
+			s.recorder.RemovePattern(i)
 		}
 	}
 }
 
 // count counts the event e if t waits for it, and fires t if that was the last one.
-func (s *triggerSet) count(t *trigger, e *event) {
-	if t.missing == 0 || !s.recorder.isMatch(e, t.pattern) || slices.Contains(t.names, e.name) {
+func (s *triggerSet) count(t *trigger, e *events.Event) {
+	if t.missing == 0 || !s.recorder.IsMatch(e, t.pattern) || slices.Contains(t.names, e.Name) {
 		return
 	}
 	if t.pattern.Distinct {
-		t.names = append(t.names, e.name)
+		t.names = append(t.names, e.Name)
 	}
 	if t.missing--; t.missing == 0 {
-		s.nemesis.schedule(t.newTask(cause{e.node, e.name}))
+		s.nemesis.schedule(t.newTask(cause{e.Node, e.Name}))
 		s.hasFired = true
 	}
 }

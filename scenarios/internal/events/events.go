@@ -1,4 +1,6 @@
-package nemesis
+// Package events records what happens in a simulated run, such as the arrival of a message, and matches
+// it with the patterns that a timeline waits for or makes claims about.
+package events
 
 import (
 	"cmp"
@@ -11,6 +13,7 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/history"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/scenarios/spec"
@@ -18,22 +21,24 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// event is one thing that happened in a simulated run, such as the arrival of a message. The
+// Event is one thing that happened in a simulated run, such as the arrival of a message. The
 // entries of a scenario's timeline can wait for events, which they describe by patterns
 // (spec.Event).
-type event struct {
-	kind spec.EventKind
-	// name is the message type, note kind, timer, node, client or property that the event is about.
-	name string
-	step uint64
-	// node is the node at which the event happened. For an event of a client, it is the node
+type Event struct {
+	// Kind says what happened, such as a send or a crash.
+	Kind spec.EventKind
+	// Name is the message type, note kind, timer, node, client or property that the event is about.
+	Name string
+	// Step is the number of the simulator step in which it happened.
+	Step uint64
+	// Node is the node at which the event happened. For an event of a client, it is the node
 	// that the client contacted last.
-	node protocols.NodeID
+	Node protocols.NodeID
 	// fields holds the details of the event. It is nil unless the timeline mentions an event of the
 	// same kind and name.
 	fields *eventFields
-	// isUsed is true once no further entry may wait for this event.
-	isUsed bool
+	// IsUsed is true once no further entry may wait for this event.
+	IsUsed bool
 }
 
 // eventFields holds the details of something that happened in a run, such as the sender of a
@@ -58,21 +63,24 @@ type sentMessage struct {
 	message protocols.Message
 }
 
-// eventRecorder turns the steps of a simulated run into a list of events, such as a message sent or
+// Recorder turns the steps of a simulated run into a list of events, such as a message sent or
 // a crash. It keeps the details of those events that one of the scenario's patterns may match.
-type eventRecorder struct {
-	narrator *narrate.Narrator
+type Recorder struct {
+	// Narrator names nodes and formats values, without abbreviating them.
+	Narrator *narrate.Narrator
 	// subjects holds the kinds and names of the events that the scenario's timeline waits for, or
 	// asserts to happen or not to happen.
 	subjects []subject
-	// events holds the events so far, in order. A step's trigger, such as the arrival of a message,
+	// Events holds the events so far, in order. A step's trigger, such as the arrival of a message,
 	// comes before the step's other events.
-	events []event
-	// stepTimes[i] is the time of step i. Step 0 is the start of the run.
-	stepTimes []time.Duration
+	Events []Event
+	// Violations holds the violated properties as events, once the run has been checked.
+	Violations []Event
+	// StepTimes[i] is the time of step i. Step 0 is the start of the run.
+	StepTimes []time.Duration
 	inFlight  []sentMessage
-	// timerNames holds the names of the timers that nodes have set so far.
-	timerNames []string
+	// TimerNames holds the names of the timers that nodes have set so far.
+	TimerNames []string
 	// keepsOnlyMatches is true if events that match no pattern are not needed, because no claim is
 	// checked.
 	keepsOnlyMatches bool
@@ -87,50 +95,60 @@ type subject struct {
 	name string
 }
 
-// newEventRecorder returns a recorder for the events that a run's timeline mentions.
-func newEventRecorder(run *spec.Run, setup *sim.Setup) *eventRecorder {
-	r := &eventRecorder{narrator: narrate.Of(setup), stepTimes: []time.Duration{0}}
-	r.narrator.MaxValueLength = 0
+// NewRecorder returns a recorder for the events that a run's timeline mentions.
+func NewRecorder(run *spec.Run, setup *sim.Setup) *Recorder {
+	r := &Recorder{Narrator: narrate.Of(setup), StepTimes: []time.Duration{0}}
+	r.Narrator.MaxValueLength = 0
 	for i := range run.Timeline {
 		entry := &run.Timeline[i]
 		if entry.On != nil {
-			r.addPattern(entry.On)
+			r.AddPattern(entry.On)
 		}
 		for _, claimed := range [][]spec.Event{entry.Claims.Shows, entry.Claims.Never} {
 			for k := range claimed {
-				r.addPattern(&claimed[k])
+				r.AddPattern(&claimed[k])
 			}
 		}
 	}
 	return r
 }
 
-// addPattern makes r look for the events that pattern describes.
-func (r *eventRecorder) addPattern(pattern *spec.Event) {
+// NewFilter returns a recorder that keeps only the events that its patterns mention.
+func NewFilter(setup *sim.Setup) *Recorder {
+	r := &Recorder{Narrator: narrate.Of(setup), keepsOnlyMatches: true}
+	r.Narrator.MaxValueLength = 0
+	return r
+}
+
+// AddPattern makes r look for the events that pattern describes.
+func (r *Recorder) AddPattern(pattern *spec.Event) {
 	kind, name := pattern.Subject()
 	r.subjects = append(r.subjects, subject{kind, name})
 }
 
+// RemovePattern removes one of r's patterns, which are numbered from 0 in the order of their addition.
+func (r *Recorder) RemovePattern(i int) { r.subjects = slices.Delete(r.subjects, i, i+1) }
+
 // needs reports whether r records any events of the given kind. Callers use it to avoid the cost of
 // naming an event.
-func (r *eventRecorder) needs(kind spec.EventKind) bool {
+func (r *Recorder) needs(kind spec.EventKind) bool {
 	return !r.keepsOnlyMatches || slices.ContainsFunc(r.subjects, func(s subject) bool { return s.kind == kind })
 }
 
-// lastStep returns the number of the latest simulator step that r has recorded.
-func (r *eventRecorder) lastStep() uint64 { return uint64(len(r.stepTimes) - 1) }
+// LastStep returns the number of the latest simulator step that r has recorded.
+func (r *Recorder) LastStep() uint64 { return uint64(len(r.StepTimes) - 1) }
 
-// firstEventOf returns the index in r.events of the first event that happened at or after the given
+// FirstEventOf returns the index in r.Events of the first event that happened at or after the given
 // simulator step.
-func (r *eventRecorder) firstEventOf(step uint64) int {
-	i, _ := slices.BinarySearchFunc(r.events, step, func(e event, step uint64) int { return cmp.Compare(e.step, step) })
+func (r *Recorder) FirstEventOf(step uint64) int {
+	i, _ := slices.BinarySearchFunc(r.Events, step, func(e Event, step uint64) int { return cmp.Compare(e.Step, step) })
 	return i
 }
 
-// recordStep adds to r's list the events of the simulator step that has just happened, such as a
+// RecordStep adds to r's list the events of the simulator step that has just happened, such as a
 // message being received or a crash.
-func (r *eventRecorder) recordStep(w *sim.World, step *sim.Step) {
-	r.stepTimes = append(r.stepTimes, step.Time)
+func (r *Recorder) RecordStep(w *sim.World, step *sim.Step) {
+	r.StepTimes = append(r.StepTimes, step.Time)
 	node := step.Node
 	r.node = cmp.Or(node, step.Stopped, step.Client.Node)
 	switch e := step.Event.(type) {
@@ -142,14 +160,14 @@ func (r *eventRecorder) recordStep(w *sim.World, step *sim.Step) {
 	case protocols.TimerFired:
 		r.add(spec.EventTimer, e.Timer.Name, eventFields{node: node})
 	case protocols.Persisted:
-		r.add(spec.EventFsync, r.narrator.NodeName(node), eventFields{})
+		r.add(spec.EventFsync, r.Narrator.NodeName(node), eventFields{})
 	case protocols.Recovered:
 		if step.Number > uint64(len(w.Nodes)) { // The first steps boot the nodes.
-			r.add(spec.EventRestart, r.narrator.NodeName(node), eventFields{})
+			r.add(spec.EventRestart, r.Narrator.NodeName(node), eventFields{})
 		}
 	}
 	if step.Stopped != 0 && step.Refusal == "" {
-		r.add(spec.EventCrash, r.narrator.NodeName(step.Stopped), eventFields{})
+		r.add(spec.EventCrash, r.Narrator.NodeName(step.Stopped), eventFields{})
 	}
 	if r.needs(spec.EventInvoke) || r.needs(spec.EventReturn) {
 		r.recordClient(&step.Client)
@@ -164,15 +182,27 @@ func (r *eventRecorder) recordStep(w *sim.World, step *sim.Step) {
 	})
 }
 
+// RecordViolations replaces r.Violations by the violations among the verdicts on a finished run.
+func (r *Recorder) RecordViolations(verdicts []verdict.Verdict) {
+	r.Violations = nil
+	for _, v := range verdicts {
+		if v.Status == verdict.Violated && v.Measured.IsZero() {
+			step := min(cmp.Or(v.Step, r.LastStep()), r.LastStep())
+			r.Violations = append(r.Violations, r.newEvent(spec.EventViolation, v.Property, step, eventFields{}))
+		}
+	}
+	slices.SortStableFunc(r.Violations, func(a, b Event) int { return cmp.Compare(a.Step, b.Step) })
+}
+
 // recordClient appends the events for the start and the end of a client's operation.
-func (r *eventRecorder) recordClient(c *sim.ClientStep) {
+func (r *Recorder) recordClient(c *sim.ClientStep) {
 	switch c.Command.(type) {
 	case nil, protocols.Reconfigure, protocols.TransferLeadership: // The last two come from the operator.
 		return
 	}
 	var op history.Operation
 	checker.SetRequest(&op, c.Command)
-	client := r.narrator.ClientName(c.Client)
+	client := r.Narrator.ClientName(c.Client)
 	fields := eventFields{operation: string(checker.KindOf(&op)), value: op.In.Text}
 	if c.Invoked {
 		r.add(spec.EventInvoke, client, fields)
@@ -189,7 +219,7 @@ func (r *eventRecorder) recordClient(c *sim.ClientStep) {
 // recordEffects records an event for each message that a node sent in a simulator step, each
 // milestone that it reported (protocols.Note), each truncation of its log and each snapshot. A
 // message that never entered the network is also recorded as lost.
-func (r *eventRecorder) recordEffects(step *sim.Step) {
+func (r *Recorder) recordEffects(step *sim.Step) {
 	needsSends := r.needs(spec.EventSend) || r.needs(spec.EventLose)
 	packets := append(make([]sim.PacketRef, 0, 8), step.Sent...) // With a constant capacity, the slice needs no allocation.
 	for _, effect := range step.Effects {
@@ -212,8 +242,8 @@ func (r *eventRecorder) recordEffects(step *sim.Step) {
 				r.inFlight = append(r.inFlight, sent)
 			}
 		case protocols.SetTimer:
-			if !slices.Contains(r.timerNames, e.Timer.Name) {
-				r.timerNames = append(r.timerNames, e.Timer.Name)
+			if !slices.Contains(r.TimerNames, e.Timer.Name) {
+				r.TimerNames = append(r.TimerNames, e.Timer.Name)
 			}
 		case protocols.Note:
 			fields := eventFields{node: step.Node}
@@ -223,46 +253,46 @@ func (r *eventRecorder) recordEffects(step *sim.Step) {
 			r.add(spec.EventNote, string(e.Kind), fields)
 		case protocols.Persist:
 			if slices.ContainsFunc(e.Writes, func(w protocols.Write) bool { _, is := w.(protocols.Truncate); return is }) {
-				r.add(spec.EventTruncate, r.narrator.NodeName(step.Node), eventFields{})
+				r.add(spec.EventTruncate, r.Narrator.NodeName(step.Node), eventFields{})
 			}
 			if slices.ContainsFunc(e.Writes, func(w protocols.Write) bool { _, is := w.(protocols.SaveSnapshot); return is }) {
-				r.add(spec.EventSnapshot, r.narrator.NodeName(step.Node), eventFields{})
+				r.add(spec.EventSnapshot, r.Narrator.NodeName(step.Node), eventFields{})
 			}
 		}
 	}
 }
 
 // addLoss appends the event that the network has lost the message m.
-func (r *eventRecorder) addLoss(m sentMessage) {
+func (r *Recorder) addLoss(m sentMessage) {
 	r.add(spec.EventLose, narrate.TypeName(m.message), eventFields{node: m.To, from: m.From, to: m.To, message: m.message})
 }
 
 // add records an event as part of the latest simulator step. name says which message type, timer or
 // the like the event is about.
-func (r *eventRecorder) add(kind spec.EventKind, name string, fields eventFields) {
+func (r *Recorder) add(kind spec.EventKind, name string, fields eventFields) {
 	if !r.keepsOnlyMatches || r.isMentioned(kind, name) {
-		r.events = append(r.events, r.newEvent(kind, name, r.lastStep(), fields))
+		r.Events = append(r.Events, r.newEvent(kind, name, r.LastStep(), fields))
 	}
 }
 
 // newEvent builds the record of something that happened in the given simulator step.
-func (r *eventRecorder) newEvent(kind spec.EventKind, name string, step uint64, fields eventFields) event {
-	e := event{kind: kind, name: name, step: step, node: cmp.Or(fields.node, r.node)}
+func (r *Recorder) newEvent(kind spec.EventKind, name string, step uint64, fields eventFields) Event {
+	e := Event{Kind: kind, Name: name, Step: step, Node: cmp.Or(fields.node, r.node)}
 	if r.isMentioned(kind, name) {
 		e.fields = new(fields)
 	}
 	return e
 }
 
-// isMatch reports whether e is an event that pattern describes. r must have been looking for the
+// IsMatch reports whether e is an event that pattern describes. r must have been looking for the
 // pattern when e happened. Events are compared only on demand, because that may format a message.
-func (r *eventRecorder) isMatch(e *event, pattern *spec.Event) bool {
-	return e.fields != nil && hasSubject(pattern, e.kind, e.name) && r.matches(pattern, e.fields)
+func (r *Recorder) IsMatch(e *Event, pattern *spec.Event) bool {
+	return e.fields != nil && HasSubject(pattern, e.Kind, e.Name) && r.matches(pattern, e.fields)
 }
 
 // isMentioned reports whether the scenario waits for, or asserts anything about, events of the
 // given kind and name.
-func (r *eventRecorder) isMentioned(kind spec.EventKind, name string) bool {
+func (r *Recorder) isMentioned(kind spec.EventKind, name string) bool {
 	return slices.ContainsFunc(r.subjects, func(s subject) bool { return s.covers(kind, name) })
 }
 
@@ -271,10 +301,10 @@ func (s subject) covers(kind spec.EventKind, name string) bool {
 	return s.kind == kind && (s.name == name || s.name == spec.AnyName)
 }
 
-// hasSubject reports whether pattern, a scenario's description of an event to watch for, asks for
+// HasSubject reports whether pattern, a scenario's description of an event to watch for, asks for
 // events of the given kind and name. A pattern may accept any name. Its other restrictions, such as
 // the node, are not checked.
-func hasSubject(pattern *spec.Event, kind spec.EventKind, name string) bool {
+func HasSubject(pattern *spec.Event, kind spec.EventKind, name string) bool {
 	wantedKind, wantedName := pattern.Subject()
 	return subject{wantedKind, wantedName}.covers(kind, name)
 }
@@ -282,18 +312,18 @@ func hasSubject(pattern *spec.Event, kind spec.EventKind, name string) bool {
 // matches reports whether an event that occurred in a run, with the details f, fits p, a scenario's
 // description of an event to watch for. It checks each restriction that p sets, such as the node,
 // sender, receiver or value, but not the event's kind and name.
-func (r *eventRecorder) matches(p *spec.Event, f *eventFields) bool {
+func (r *Recorder) matches(p *spec.Event, f *eventFields) bool {
 	if !isZeroOr(p.Node, f.node) {
 		return false
 	}
 	for path, want := range p.With {
-		if !containsWords(r.fieldText(f.message, path), want) {
+		if !ContainsWords(r.fieldText(f.message, path), want) {
 			return false
 		}
 	}
 	if note := f.note; note != nil {
 		return strings.Contains(note.Text, p.Text) && isZeroOr(p.Term, display.Term(note.Term)) &&
-			isZeroOr(p.Slot, display.Slot(note.Slot)) && (p.Value == nil || containsWords(r.valueOf(f), *p.Value))
+			isZeroOr(p.Slot, display.Slot(note.Slot)) && (p.Value == nil || ContainsWords(r.valueOf(f), *p.Value))
 	}
 	return isZeroOr(p.From, f.from) && isZeroOr(p.To, f.to) && isZeroOr(p.Outcome, f.outcome) &&
 		(p.Operation == spec.AnyOperation || isZeroOr(string(p.Operation), f.operation)) && (p.Value == nil || *p.Value == f.value)
@@ -301,9 +331,9 @@ func (r *eventRecorder) matches(p *spec.Event, f *eventFields) bool {
 
 // valueOf returns the value that an event's note carries, or that its operation reads or writes. A
 // note's value is formatted only now, because that is slow and rarely needed.
-func (r *eventRecorder) valueOf(f *eventFields) string {
+func (r *Recorder) valueOf(f *eventFields) string {
 	if f.note != nil && f.note.Value != nil {
-		return r.narrator.Value(f.note.Value)
+		return r.Narrator.Value(f.note.Value)
 	}
 	return f.value
 }
@@ -317,7 +347,7 @@ func isZeroOr[T comparable](want, got T) bool {
 
 // fieldText formats the field of a message that a path such as "Vote.Ballot" names. It returns ""
 // if the message has no such field.
-func (r *eventRecorder) fieldText(message protocols.Message, path string) string {
+func (r *Recorder) fieldText(message protocols.Message, path string) string {
 	if opaque, ok := message.(protocols.OpaqueMessage); ok {
 		return opaque.Describe()
 	}
@@ -330,12 +360,12 @@ func (r *eventRecorder) fieldText(message protocols.Message, path string) string
 			return ""
 		}
 	}
-	return r.narrator.Value(v.Interface())
+	return r.Narrator.Value(v.Interface())
 }
 
-// containsWords reports whether text equals want, or contains it as whole words. For example,
+// ContainsWords reports whether text equals want, or contains it as whole words. For example,
 // "write x=A" contains "A" and "x=A", but "1.12" does not contain "1.1" or "1".
-func containsWords(text, want string) bool {
+func ContainsWords(text, want string) bool {
 	if text == want {
 		return true
 	}
@@ -347,13 +377,14 @@ func containsWords(text, want string) bool {
 	return strings.TrimSpace(wanted) != "" && strings.Contains(words(text), wanted)
 }
 
-// describe formats an event of a run for an error message, in the YAML notation with which a
+// Describe formats an event of a run for an error message, in the YAML notation with which a
 // scenario file refers to events.
-func (r *eventRecorder) describe(kind spec.EventKind, name string, f *eventFields) string {
-	text, nodeName := fmt.Sprintf("%s: %s", kind, name), r.narrator.NodeName
+func (r *Recorder) Describe(e *Event) string {
+	kind, name, f := e.Kind, e.Name, e.fields
+	text, nodeName := fmt.Sprintf("%s: %s", kind, name), r.Narrator.NodeName
 	switch {
 	case f.message != nil:
-		text = fmt.Sprintf("%s: %s, from: %s, to: %s", kind, r.narrator.Value(f.message), nodeName(f.from), nodeName(f.to))
+		text = fmt.Sprintf("%s: %s, from: %s, to: %s", kind, r.Narrator.Value(f.message), nodeName(f.from), nodeName(f.to))
 	case f.node != 0:
 		text += ", node: " + nodeName(f.node)
 	}

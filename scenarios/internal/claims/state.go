@@ -1,4 +1,4 @@
-package nemesis
+package claims
 
 import (
 	"cmp"
@@ -11,28 +11,51 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/events"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
 
+// stateCheck records whether, at one simulator step, the nodes were in the state that the
+// scenario's commentary claims. The result also holds for later steps, up to the next stateCheck of
+// the same claim.
+type stateCheck struct {
+	step uint64
+	// failure says how the state differs from the claim. It is zero if the claim is true.
+	failure i18n.Message
+}
+
+// CheckState compares the nodes as they are now with what entry i of the timeline asserts about
+// them under the YAML key `state`, such as their roles. It records the result, unless that equals
+// the entry's previous result.
+func (c *Checker) CheckState(i int) {
+	check := stateCheck{c.LastStep(), c.compareState(c.run.Timeline[i].Claims.State)}
+	if checks := c.stateChecks[i]; checks == nil || !checks[len(checks)-1].failure.Equal(check.failure) {
+		c.stateChecks[i] = append(checks, check)
+	}
+}
+
+// HasCheckedState reports whether CheckState has been called for entry i.
+func (c *Checker) HasCheckedState(i int) bool { return c.stateChecks[i] != nil }
+
 // compareState describes the first way in which the nodes now differ from the claimed states, which
 // are given by node name. It returns the zero Message if they do not differ.
-func (s *sequence) compareState(claimed map[string]spec.NodeState) i18n.Message {
-	w := s.nemesis.world
+func (c *Checker) compareState(claimed map[string]spec.NodeState) i18n.Message {
+	w := c.world
 	for i := range w.Nodes {
 		id := protocols.NodeID(i + 1)
-		name := s.narrator.NodeName(id)
+		name := c.Narrator.NodeName(id)
 		claim, isClaimed := claimed[name]
 		if !isClaimed {
 			continue
 		}
-		node := s.narrator.DescribeNode(w, id)
+		node := c.Narrator.DescribeNode(w, id)
 		if key, want, got := compareNode(&claim, &node, statusOf(&w.Nodes[i])); key != "" {
 			return i18n.New("timeline.difference", "Node", name, "Key", key, "Claimed", want, "Found", got)
 		}
 		for _, key := range slices.Sorted(maps.Keys(claim.Data)) {
-			want, got := cmp.Or(claim.Data[key], narrate.None), s.narrator.StoredValue(w.Nodes[i].Node, key)
+			want, got := cmp.Or(claim.Data[key], narrate.None), c.Narrator.StoredValue(w.Nodes[i].Node, key)
 			if got.Text != want && got.Text != strconv.Quote(want) {
 				return i18n.New("timeline.difference", "Node", name, "Key", key, "Claimed", want, "Found", i18n.First(got, i18n.New("timeline.no-store")))
 			}
@@ -66,16 +89,17 @@ func compareNode(claim *spec.NodeState, node *display.Node, status string) (key,
 		}
 	}
 	list := func(items []string) string { return "[" + strings.Join(items, ", ") + "]" }
+	differs := func(claimed, found string) bool { return claimed != "" && claimed != found }
 	switch {
-	case !isZeroOr(claim.Status, status):
+	case differs(claim.Status, status):
 		return "status", claim.Status, i18n.Plain(status)
-	case !isZeroOr(claim.Role, node.Role):
+	case differs(claim.Role, node.Role):
 		return "role", claim.Role, i18n.Plain(strconv.Quote(node.Role))
-	case !isZeroOr(claim.Term, display.Term(node.Term)):
+	case differs(claim.Term, display.Term(node.Term)):
 		return "term", claim.Term, i18n.Plain(display.Term(node.Term))
-	case !isZeroOr(claim.State, node.State.Text):
+	case differs(claim.State, node.State.Text):
 		return "state", claim.State, node.State
-	case claim.Log != nil && !slices.EqualFunc(texts, claim.Log, containsWords):
+	case claim.Log != nil && !slices.EqualFunc(texts, claim.Log, events.ContainsWords):
 		return "log", list(claim.Log), i18n.Plain(list(texts))
 	case claim.Terms != nil && !slices.Equal(terms, claim.Terms):
 		return "terms", list(claim.Terms), i18n.Plain(list(terms))
