@@ -135,7 +135,7 @@ func openFile(t testing.TB, file []byte) *stepper.Tree {
 	if err != nil {
 		t.Fatal(err)
 	}
-	source, _, err := stepper.NewTraceSource(lab, bytes.NewReader(file))
+	source, err := stepper.NewTraceSource(lab, file)
 	if err != nil {
 		t.Fatal(err)
 	}

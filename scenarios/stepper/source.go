@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 
+	"quorumlab/checker/expect"
+	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/internal/nemesis"
@@ -36,6 +39,12 @@ type Source struct {
 	Model *ModelRun
 	// Recorded is the run of real nodes, or nil.
 	Recorded *RecordedRun
+	// TracedRuns names the runs that a trace of the simulator contains. If it is nil, all of the
+	// scenario's runs are available.
+	TracedRuns []string
+	// Verify replays the trace, and returns an error if a step differs from the recording. It is nil
+	// unless the source is a trace of the simulator.
+	Verify func(context.Context) error
 
 	title i18n.Message // title replaces the title of a placeholder Scenario.
 }
@@ -164,35 +173,61 @@ func (s *Source) Save(ctx context.Context, b *Branch, w io.Writer) error {
 	return err
 }
 
-// NewTraceSource prepares a trace of the simulator for viewing in the interactive debugger, and
-// also returns the names of the runs in the trace. It returns an error unless these are different
-// runs of one scenario with one seed.
-func NewTraceSource(lab *scenarios.Lab, r io.Reader) (*Source, []string, error) {
+// SelectRuns chooses the runs of a scenario or trace that the debugger offers. It returns the run
+// to open first, and the list of all offered runs, as indices into s.Scenario.Runs. If name is not
+// "", only the run with that name is offered. start is the step to open at; if it is
+// AtViolation, a run that expects a violation is opened by preference.
+func (s *Source) SelectRuns(name string, start int) (first int, all []int, err error) {
+	var names []string
+	for i, run := range s.Scenario.Runs {
+		if s.TracedRuns != nil && !slices.Contains(s.TracedRuns, run.Name) {
+			continue
+		}
+		if name == run.Name {
+			return i, []int{i}, nil
+		}
+		names, all = append(names, run.Name), append(all, i)
+	}
+	if name != "" {
+		return 0, nil, fmt.Errorf("%s has no run %q; %s", s.Scenario.Name, name, hint.For(name, names))
+	}
+	violated := slices.IndexFunc(all, func(i int) bool {
+		return start == AtViolation && slices.Contains(slices.Collect(maps.Values(s.Scenario.Runs[i].Expect.Properties)), expect.Violated)
+	})
+	return all[max(violated, 0)], all, nil
+}
+
+// NewTraceSource prepares a trace of the simulator for viewing in the interactive debugger. It
+// returns an error unless the trace holds different runs of one scenario with one seed.
+func NewTraceSource(lab *scenarios.Lab, data []byte) (*Source, error) {
 	var headers []trace.Header
-	reader := trace.NewReader(r)
+	reader := trace.NewReader(bytes.NewReader(data))
 	err := reader.Sections(func(h trace.Header) error {
 		headers = append(headers, h)
 		return reader.Skip()
 	})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	first := headers[0]
 	scenario, err := lab.Parse("the trace's scenario", bytes.NewReader(first.Document))
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	s := &Source{Lab: lab, Scenario: scenario, Seed: first.Seed, Mutant: first.Mutant, Refine: first.Refine, Interventions: map[string][]trace.Intervention{}}
-	var runs []string
+	s.Verify = func(ctx context.Context) error {
+		_, err := lab.Replay(ctx, bytes.NewReader(data))
+		return err
+	}
 	for i, h := range headers {
-		if h.Seed != s.Seed || h.Mutant != s.Mutant || string(h.Document) != string(first.Document) || slices.Contains(runs, h.Run) {
-			return nil, nil, fmt.Errorf("section %d of the trace is not another run of scenario %s with seed %d", i+1, scenario.Name, s.Seed)
+		if h.Seed != s.Seed || h.Mutant != s.Mutant || string(h.Document) != string(first.Document) || slices.Contains(s.TracedRuns, h.Run) {
+			return nil, fmt.Errorf("section %d of the trace is not another run of scenario %s with seed %d", i+1, scenario.Name, s.Seed)
 		}
 		if !slices.ContainsFunc(scenario.Runs, func(r spec.Run) bool { return r.Name == h.Run }) {
-			return nil, nil, fmt.Errorf("section %d of the trace is of run %q, which its scenario does not have", i+1, h.Run)
+			return nil, fmt.Errorf("section %d of the trace is of run %q, which its scenario does not have", i+1, h.Run)
 		}
-		runs = append(runs, h.Run)
+		s.TracedRuns = append(s.TracedRuns, h.Run)
 		s.Interventions[h.Run] = h.Interventions
 	}
-	return s, runs, nil
+	return s, nil
 }

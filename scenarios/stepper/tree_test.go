@@ -229,9 +229,9 @@ func TestSaveReplays(t *testing.T) {
 	if _, err := tree.Lab.Replay(context.Background(), bytes.NewReader(file.Bytes())); err != nil {
 		t.Fatal(err)
 	}
-	source, runs, err := stepper.NewTraceSource(tree.Lab, bytes.NewReader(file.Bytes()))
-	if err != nil || !slices.Equal(runs, []string{"no-answer"}) {
-		t.Fatalf("found %v, %v", runs, err)
+	source, err := stepper.NewTraceSource(tree.Lab, file.Bytes())
+	if err != nil || !slices.Equal(source.TracedRuns, []string{"no-answer"}) {
+		t.Fatalf("found %+v, %v", source, err)
 	}
 	again, err := stepper.NewTree(context.Background(), source, 2)
 	if err != nil {
@@ -256,7 +256,7 @@ func TestRefinedTrace(t *testing.T) {
 	if _, err := lab.Run(context.Background(), scenario, options); err != nil {
 		t.Fatal(err)
 	}
-	source, _, err := stepper.NewTraceSource(lab, bytes.NewReader(file.Bytes()))
+	source, err := stepper.NewTraceSource(lab, file.Bytes())
 	if err != nil {
 		t.Fatal(err)
 	}

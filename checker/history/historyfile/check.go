@@ -119,6 +119,23 @@ func (r *FileResult) CheckedHistory() history.History {
 	return slices.Concat(r.InitialWrites, r.History)
 }
 
+// IsDecisive reports whether an isolation level was requested and gave the file its verdict. A set can
+// lose an element although the requested level holds.
+func (r *FileResult) IsDecisive(level *history.LevelResult) bool {
+	return level.Requested && level.Status == r.Status
+}
+
+// CounterexampleLines returns the sorted numbers of the file's lines that hold the counterexample.
+func (r *FileResult) CounterexampleLines() []int {
+	var lines []int
+	for _, id := range r.Counterexample.IDs() {
+		if place, isKnown := r.Report.Places.Of(id); isKnown {
+			lines = append(lines, int(place.Line))
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(lines)))
+}
+
 // checkLevels checks ops for each of the comma-separated levels in options.Level. It returns the
 // first violation, or else the first undecided result. If all hold, the result marks them all as requested.
 func checkLevels(ctx context.Context, ops history.History, model history.Model, options history.Options) (history.Result, error) {

@@ -181,6 +181,13 @@ func copyExecutable(from, to string) error {
 // that it handles. It is written only if Options.Trace is set.
 const TraceFileName = "trace.jsonl"
 
+// TraceFiles returns the sorted names of the nodes' trace files in a cluster's folder. It returns
+// nil if dir is not such a folder.
+func TraceFiles(dir string) []string {
+	names, _ := filepath.Glob(filepath.Join(dir, "n*", TraceFileName))
+	return names
+}
+
 // stateAfter returns the state of a node's process that has just received the given signal: Killed
 // after SIGKILL, Paused after SIGSTOP, and otherwise Running.
 func stateAfter(signal syscall.Signal) string {

@@ -73,7 +73,7 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 	if err != nil {
 		return err
 	}
-	first, all, err := opened.selectRuns(flags.run, stepper.AtViolation)
+	first, all, err := opened.SelectRuns(flags.run, stepper.AtViolation)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 	// The output is built in memory first, so that a failure leaves no file.
 	var content bytes.Buffer
 	flags.Lang = l.Lang
-	t, err := stepper.NewCheckedTree(ctx, opened.Source, first)
+	t, err := stepper.NewCheckedTree(ctx, opened, first)
 	if err == nil {
 		err = site.Formats()[slices.Index(FormatNames(), flags.format)].Write(t, flags.ExportOptions, &content)
 	}
@@ -132,15 +132,15 @@ func (l *lab) animate(ctx context.Context, name string, flags *scenarioFlags) er
 	if err != nil {
 		return err
 	}
-	opened := openedSource{Source: &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: flags.seed, Mutant: flags.mutant}}
-	first, all, err := opened.selectRuns(flags.run, 0)
+	opened := &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: flags.seed, Mutant: flags.mutant}
+	first, all, err := opened.SelectRuns(flags.run, 0)
 	if err != nil {
 		return err
 	}
 	if len(all) > 1 {
 		l.Hint("animating the run %q; use --run to choose among %s", scenario.Runs[first].Name, strings.Join(cli.Map(runNames(scenario), strconv.Quote), ", "))
 	}
-	t, err := stepper.NewCheckedTree(ctx, opened.Source, first)
+	t, err := stepper.NewCheckedTree(ctx, opened, first)
 	if err == nil {
 		err = animation.Write(l.Out, t, l.Lang)
 	}

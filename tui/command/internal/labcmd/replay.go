@@ -53,7 +53,7 @@ func newReplay(l *lab) *cobra.Command {
 			"  quorumlab replay /tmp/cluster",
 		Args: cli.MinArgs(1, "a trace"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if traces := clusterTraces(args[0]); len(args) == 1 && traces != nil {
+			if traces := supervisor.TraceFiles(args[0]); len(args) == 1 && traces != nil {
 				args = traces
 			}
 			if len(args) > 1 {
@@ -225,13 +225,6 @@ type incarnation struct {
 	Unfinished bool `json:"unfinished"`
 }
 
-// clusterTraces returns the sorted names of the nodes' trace files in a cluster's folder. It returns
-// nil if dir is not such a folder.
-func clusterTraces(dir string) []string {
-	names, _ := filepath.Glob(filepath.Join(dir, "n*", supervisor.TraceFileName))
-	return names
-}
-
 // checkNodeTraces replays the named trace files of real nodes, and checks the protocol's invariants
 // on them. It calls each of watchers with every replayed step. It may return a partial report
 // together with an error.
@@ -325,7 +318,7 @@ func (l *lab) printStepCommands(names []string, verdicts []verdict.Verdict, chec
 	argument := names[0]
 	if len(names) > 1 {
 		argument = filepath.Dir(filepath.Dir(names[0]))
-		if !slices.Equal(names, clusterTraces(argument)) {
+		if !slices.Equal(names, supervisor.TraceFiles(argument)) {
 			return
 		}
 	}

@@ -104,20 +104,20 @@ func (l *lab) step(ctx context.Context, target string, flags *stepFlags) error {
 	if err != nil {
 		return err
 	}
-	first, all, err := opened.selectRuns(flags.run, start)
+	first, all, err := opened.SelectRuns(flags.run, start)
 	if flags.at != "" { // A step belongs to one run.
 		all = []int{first}
 	}
 	if err == nil && flags.branch != "" {
-		all, err = []int{first}, applyBranchFlag(opened.Source, first, flags.branch)
+		all, err = []int{first}, applyBranchFlag(opened, first, flags.branch)
 	}
 	switch {
 	case err != nil:
 		return err
 	case onScreen:
-		return l.showScreen(ctx, target, flags, tui.Options{Source: opened.Source, Run: first, Step: start, Verify: opened.verify})
+		return l.showScreen(ctx, target, flags, tui.Options{Source: opened, Run: first, Step: start, Verify: opened.Verify})
 	}
-	return l.printRunSteps(ctx, opened.Source, all, start)
+	return l.printRunSteps(ctx, opened, all, start)
 }
 
 // showScreen runs the full-screen interactive debugger on the terminal. target is the scenario,

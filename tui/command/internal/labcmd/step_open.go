@@ -1,46 +1,30 @@
 package labcmd
 
 import (
-	"bytes"
 	"cmp"
-	"context"
 	"fmt"
 	"io"
-	"maps"
 	"path/filepath"
 	"slices"
 
-	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/tracefile"
-	"quorumlab/protocols/hint"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// openedSource is a scenario, trace or model that has been opened for stepping through or for
-// export, with the names of the runs that it contains.
-type openedSource struct {
-	*stepper.Source
-	// runs names the scenario's runs that an opened trace file contains. If it is nil, all of the
-	// scenario's runs are available.
-	runs []string
-	// verify replays the opened trace file, and returns an error if a step differs from the
-	// recording. It is nil unless the source is a trace of the simulator.
-	verify func(context.Context) error
-}
-
 // openSource loads what the user wants to see in the interactive debugger. target names a real
 // cluster's folder, a trace file, a scenario or, if no scenario has that name, one of the model
 // checker's models.
-func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err error) {
+func (l *lab) openSource(target string, p *scenarioFlags) (s *stepper.Source, err error) {
 	file, err := l.openTrace(target)
 	if err == nil {
 		defer file.Close()
 	}
-	traces, hasTraceExtension := clusterTraces(target), filepath.Ext(target) == ".jsonl"
+	traces, hasTraceExtension := supervisor.TraceFiles(target), filepath.Ext(target) == ".jsonl"
 	switch isTrace := err == nil && file.kind != unknownTrace; {
 	case (isTrace || traces != nil) && slices.ContainsFunc([]string{"seed", "set", "mutant", "mode", "refine"}, l.Command.Flags().Changed):
 		return s, cli.UsageError("leave out --seed, --set, --mutant, --mode and --refine", "%s is a trace: it has its own parameters, seed and mutant", target)
@@ -71,13 +55,13 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s openedSource, err e
 	}
 	// The lessons are about the effects of a bug, not about its first deviation from the specification.
 	refine := p.refine && (l.Command.Flags().Changed("refine") || p.mode != "" || !slices.Contains(l.BuiltinNames(), target))
-	s.Source = &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant, Refine: refine}
+	s = &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant, Refine: refine}
 	return s, l.checkRefineFlag(p.refine, scenario)
 }
 
 // openTraceSource loads a trace file for the interactive debugger or for export. The trace may come
 // from the simulator, the model checker or a real node.
-func (l *lab) openTraceSource(file *traceFile) (s openedSource, err error) {
+func (l *lab) openTraceSource(file *traceFile) (s *stepper.Source, err error) {
 	if file.kind == counterexampleTrace {
 		t, err := tracefile.Read(file)
 		if err != nil {
@@ -90,15 +74,10 @@ func (l *lab) openTraceSource(file *traceFile) (s openedSource, err error) {
 		return s, cli.FileError(file.name, err)
 	}
 	if file.kind == nodeTrace {
-		s.Source, err = stepper.NewRecordedSource(l.Lab, []stepper.TraceFile{{Name: file.name, Data: data}})
-		return s, err
+		return stepper.NewRecordedSource(l.Lab, []stepper.TraceFile{{Name: file.name, Data: data}})
 	}
-	if s.Source, s.runs, err = stepper.NewTraceSource(l.Lab, bytes.NewReader(data)); err != nil {
+	if s, err = stepper.NewTraceSource(l.Lab, data); err != nil {
 		return s, cli.WithFileName(file.name, err)
-	}
-	s.verify = func(ctx context.Context) error {
-		_, err := l.Replay(ctx, bytes.NewReader(data))
-		return err
 	}
 	s.Scenario, err = course.Translate(s.Scenario, l.Lang)
 	return s, err
@@ -117,7 +96,7 @@ func readTraceIntoMemory(r io.Reader) ([]byte, error) {
 
 // openRecordedSource loads the trace files of the nodes of one real cluster, for the interactive
 // debugger or for export.
-func (l *lab) openRecordedSource(traces []string) (s openedSource, err error) {
+func (l *lab) openRecordedSource(traces []string) (s *stepper.Source, err error) {
 	files := make([]stepper.TraceFile, len(traces))
 	for i, name := range traces {
 		files[i].Name = name
@@ -125,18 +104,17 @@ func (l *lab) openRecordedSource(traces []string) (s openedSource, err error) {
 			return s, err
 		}
 	}
-	s.Source, err = stepper.NewRecordedSource(l.Lab, files)
-	return s, err
+	return stepper.NewRecordedSource(l.Lab, files)
 }
 
 // openModelSource opens t, a path through one of the model checker's models, for the interactive
 // debugger. name identifies the file or model in errors.
-func (l *lab) openModelSource(name string, t *tracefile.Trace) (s openedSource, err error) {
+func (l *lab) openModelSource(name string, t *tracefile.Trace) (s *stepper.Source, err error) {
 	model, err := l.modelOf(name, t)
 	if err != nil {
 		return s, err
 	}
-	s.Source, err = stepper.NewModelSource(l.Lab, model, t)
+	s, err = stepper.NewModelSource(l.Lab, model, t)
 	return s, cli.InternalError(cli.WithFileName(name, err))
 }
 
@@ -153,28 +131,4 @@ func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err
 		model, t.Parameters, err = entry.Build(t.Parameters)
 	}
 	return model, cli.WithFileName(name, explainParameterError("", err))
-}
-
-// selectRuns chooses the runs of a scenario or trace that the debugger offers. It returns the run
-// to open first, and the list of all offered runs, as indices into s.Scenario.Runs. If name is not
-// "", only the run with that name is offered. start is the step to open at; if it is
-// stepper.AtViolation, a run that expects a violation is opened by preference.
-func (s *openedSource) selectRuns(name string, start int) (first int, all []int, err error) {
-	var names []string
-	for i, run := range s.Scenario.Runs {
-		if s.runs != nil && !slices.Contains(s.runs, run.Name) {
-			continue
-		}
-		if name == run.Name {
-			return i, []int{i}, nil
-		}
-		names, all = append(names, run.Name), append(all, i)
-	}
-	if name != "" {
-		return 0, nil, cli.UsageError("", "%s has no run %q; %s", s.Scenario.Name, name, hint.For(name, names))
-	}
-	violated := slices.IndexFunc(all, func(i int) bool {
-		return start == stepper.AtViolation && slices.Contains(slices.Collect(maps.Values(s.Scenario.Runs[i].Expect.Properties)), expect.Violated)
-	})
-	return all[max(violated, 0)], all, nil
 }

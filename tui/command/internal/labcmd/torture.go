@@ -121,7 +121,7 @@ func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags
 	report, runErr := plan.Play(ctx, cluster.Options{
 		Dir: flags.dir, Program: program, Namespaces: flags.netns, Hostile: flags.hostile,
 		CheckTraces: func(ctx context.Context, dir string, watcher func(*nodetrace.Run, *sim.Step)) (*nodetrace.Report, error) {
-			return l.checkNodeTraces(ctx, clusterTraces(dir), watcher)
+			return l.checkNodeTraces(ctx, supervisor.TraceFiles(dir), watcher)
 		},
 		OnStart: func(run *spec.Run) { l.Hint("%s is played for %v", run.Name, run.Until) },
 	})
