@@ -7,7 +7,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/internal/queue"
-	"quorumlab/protocols/kv"
 )
 
 // Phase 2 must let a value be chosen only if a quorum of the slot's configuration has it on disk in
@@ -17,6 +16,9 @@ import (
 //
 // Commands travel in batches, up to MaxBatchesInFlight at a time. Below that limit a command is
 // sent at once; at the limit it waits for the next batch.
+//
+// This file follows "Paxos Made Simple": takeBatch and sendAccept are phase 2(a) of section 2.2,
+// Accept.handle is phase 2(b), and Accepted.handle is the distinguished learner of section 2.3.
 
 // propose sends Accept messages for all slots that the leader may propose now. It reports whether
 // it sent any.
@@ -64,8 +66,8 @@ func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 		case len(proposer.Inherited) > 0 && proposer.Inherited[0].Slot == slot:
 			values = append(values, proposer.Inherited[0].Value)
 			proposer.Inherited = queue.DropFirst(proposer.Inherited)
-		case len(proposer.Inherited) > 0 && slot <= proposer.MaxVoteChosen:
-			return values // The chosen value of this slot is on no intact disk, and no other value may replace it.
+		case len(proposer.Inherited) > 0 && proposer.isChosenValueLost(slot):
+			return values
 		case len(proposer.Inherited) > 0:
 			values = append(values, Noop{})
 		case proposer.Stage != Established:
@@ -73,9 +75,7 @@ func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 		case len(proposer.Queue) > 0 && (len(values) > 0 || len(proposer.Batches) < n.Options.MaxBatchesInFlight):
 			values = append(values, proposer.Queue[0])
 			proposer.Queue = queue.DropFirst(proposer.Queue)
-		case len(proposer.Queue) == 0 && (slot <= n.latestConfiguration().From && n.latestConfiguration().DecidedIn > 0 || slot <= proposer.FillUpTo && n.Options.MaxSlot == 0):
-			// No-ops bring a new configuration into force, or close the slots in which a node has
-			// lost votes.
+		case len(proposer.Queue) == 0 && (n.delaysConfiguration(slot) || n.mustCloseSlot(slot)):
 			values = append(values, Noop{})
 		default:
 			return values
@@ -83,18 +83,6 @@ func (n *Node) takeBatch(lastSlot uint64) []protocols.Record {
 		bytes += sizeOf(values[len(values)-1])
 	}
 	return values
-}
-
-// maxBatchBytes is the total size of commands at which a message takes no more of them, so that it
-// fits in a transport frame.
-const maxBatchBytes = 256 << 10
-
-// sizeOf returns the approximate size of a value in bytes.
-func sizeOf(value protocols.Record) int {
-	if carrier, ok := value.(protocols.CommandCarrier); ok {
-		return kv.SizeOf(carrier.ClientCommand())
-	}
-	return 0
 }
 
 // proposalReason returns the text that explains in the trace why value is proposed: it is a no-op,
@@ -169,109 +157,6 @@ func (m Accept) handle(n *Node, _ time.Duration, from int, out *protocols.Effect
 	}
 }
 
-// rejectIfStale reports whether the given ballot is lower than the one that this node has promised.
-// If so, it sends Reject to n.Nodes[from].
-func (n *Node) rejectIfStale(from int, ballot Ballot, out *protocols.Effects) bool {
-	n.observeBallot(ballot)
-	if ballot >= n.Promised {
-		return false
-	}
-	out.Send(n.Nodes[from], Reject{Ballot: ballot, Promised: n.Promised})
-	return true
-}
-
-// raisePromise promises the given ballot if it is higher than the current promise, and queues the
-// new promise for the disk. Accepting a value in a ballot also promises that ballot.
-func (n *Node) raisePromise(ballot Ballot) {
-	n.observeBallot(ballot)
-	if ballot > n.Promised {
-		n.Promised = ballot
-		n.writeMeta()
-	}
-}
-
-// observeBallot records that the node has seen the given ballot, so that the next ballot it starts
-// is higher.
-func (n *Node) observeBallot(ballot Ballot) { n.HighestSeen = max(n.HighestSeen, ballot) }
-
-// sendWhenDurable sends a Promise or Accepted message to the node n.Nodes[to] as soon as all writes
-// queued so far are on disk. For an Accepted, the parameter values holds the accepted values, which
-// are reported in the trace.
-func (n *Node) sendWhenDurable(to int, message protocols.Message, values []protocols.Record, out *protocols.Effects) {
-	if n.Storage.Durable < n.Storage.Queued {
-		n.deferMessage(to, message, values)
-		return
-	}
-	n.noteDurable(message, values, out)
-	out.Send(n.Nodes[to], message)
-}
-
-// noteDurable reports to the trace and the checkers that an acceptor's promise or vote has reached
-// its disk. The argument `message` is the Promise, PromisePart or Accepted that is about to
-// announce it. For an Accepted, the argument `values` holds the accepted values.
-func (n *Node) noteDurable(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
-	switch m := message.(type) {
-	case PromisePart:
-		out.Note(protocols.Note{Kind: protocols.Promised, Term: uint64(m.Ballot)})
-	case Promise:
-		out.Note(protocols.Note{Kind: protocols.Promised, Term: uint64(m.Ballot)})
-	case Accepted:
-		for i, value := range values {
-			out.Note(protocols.Note{
-				Kind: protocols.Accepted, Term: uint64(m.Ballot), Slot: m.First + uint64(i), Value: value,
-			})
-		}
-	}
-}
-
-// onPersisted handles the completion of the disk write with sequence number mark, and sends the
-// messages that were waiting for it.
-func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
-	s := &n.Storage
-	if !s.Done(mark) {
-		return
-	}
-	n.DiskHealth.OnPersisted(out)
-	for len(s.Deferred) > 0 && s.Deferred[0].Write <= s.Durable {
-		held := s.Deferred[0]
-		s.Deferred = queue.DropFirst(s.Deferred)
-		n.noteDurable(held.Message, held.Values, out)
-		held.Message = n.coalesceAccepted(held, out)
-		if m, ok := held.Message.(Prepare); ok && m.Ballot != n.Proposer.Ballot {
-			continue // The node has abandoned that ballot meanwhile.
-		}
-		if held.To == n.Position {
-			held.Message.(message).handle(n, now, held.To, out)
-		} else {
-			out.Send(n.Nodes[held.To], held.Message)
-		}
-	}
-}
-
-// coalesceAccepted merges acknowledgements, so that one fsync leads to one Accepted message instead
-// of many. The argument `held` is an outgoing message whose disk write has just completed. If it is
-// an Accepted, coalesceAccepted removes from the queue the Accepted messages for the following
-// slots that are ready for the same node, and returns one message for all these slots. Any other
-// message is returned unchanged.
-func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) protocols.Message {
-	accepted, ok := held.Message.(Accepted)
-	if !ok {
-		return held.Message
-	}
-	s := &n.Storage
-	for len(s.Deferred) > 0 && s.Deferred[0].Write <= s.Durable && s.Deferred[0].To == held.To {
-		next, ok := s.Deferred[0].Message.(Accepted)
-		if !ok || next.Ballot != accepted.Ballot || next.First != accepted.Last+1 {
-			break
-		}
-		n.noteDurable(next, s.Deferred[0].Values, out)
-		accepted.Last = next.Last
-		s.Deferred = queue.DropFirst(s.Deferred)
-		held.Message = accepted
-	}
-	return held.Message
-}
-
 // handle runs on the leader n when an Accepted message (phase 2b) arrives. It counts the sender's
 // votes, and applies the values that are now chosen to the state machine.
 func (m Accepted) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
@@ -327,33 +212,6 @@ func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 	n.establish(now, out)
 }
 
-// informLearners sends the chosen values from firstSlot on to the non-voting nodes, which receive
-// no proposals.
-func (n *Node) informLearners(firstSlot uint64, out *protocols.Effects) {
-	if learners := (bit(len(n.Nodes)) - 1) &^ n.configurationAt(firstSlot).Voters &^ bit(n.Position); learners != 0 {
-		n.broadcast(learners, n.newLearn(firstSlot), out)
-	}
-}
-
-// broadcastCommit tells the voters how far the log is chosen. It is not needed after an Accept,
-// which carries the same information.
-func (n *Node) broadcastCommit(out *protocols.Effects) {
-	n.broadcast(n.openSlotVoters(), Commit{Ballot: n.Proposer.Ballot, Chosen: n.Chosen, Lineage: n.Lineage}, out)
-}
-
-// allNodes is the bit set that contains every node. Bit i stands for Node.Nodes[i].
-const allNodes = ^uint64(0)
-
-// broadcast sends message to each node in receivers except this node. receivers is a bit set in
-// which bit i stands for n.Nodes[i].
-func (n *Node) broadcast(receivers uint64, message protocols.Message, out *protocols.Effects) {
-	for p, id := range n.Nodes {
-		if p != n.Position && receivers&bit(p) != 0 {
-			out.Send(id, message)
-		}
-	}
-}
-
 // resendAccepts proposes the undecided slots again to the acceptors that have not voted for them
 // within a heartbeat interval (half a tick).
 func (n *Node) resendAccepts(out *protocols.Effects) {
@@ -387,72 +245,4 @@ func (n *Node) resendAccepts(out *protocols.Effects) {
 func (n *Node) needsResend(position int, proposal *OpenSlot, slot uint64) bool {
 	return proposal.Age > 1 && !proposal.Chosen && proposal.Votes&bit(position) == 0 && n.configurationAt(slot).Voters&bit(position) != 0 &&
 		proposal.Age%resendInterval(sizeOf(n.Log.entryAt(slot).Value)) == 0
-}
-
-// A few large commands can keep links and disks busy for seconds. If they were resent as
-// often as small ones during that time, nothing else would get done, and the overload would
-// persist after the clients are gone (Bronson, Aghayev, Charapko, Zhu, "Metastable failures
-// in distributed systems", HotOS 2021). So large commands are resent less often; few are in
-// flight at a time, or the heartbeats behind them would be late; and an attempt to lead is
-// given the time it needs.
-
-// These constants limit how much data a leader has in flight, and scale its timeouts to that
-// amount.
-const (
-	// maxOpenBytes limits the total size of the values that are proposed but not yet applied. At
-	// this size the leader stops proposing.
-	maxOpenBytes = 16 << 20
-	// minBytesPerHalfTick is the throughput, in bytes per heartbeat interval, that disks and links
-	// are assumed to reach in the worst case.
-	minBytesPerHalfTick = 64 << 10
-)
-
-// resendInterval returns the number of heartbeat intervals between retransmissions of a value that
-// is bytes long.
-func resendInterval(bytes int) uint64 { return 1 + uint64(bytes/maxBatchBytes) }
-
-// shouldForward reports whether a client's pending write should be forwarded to the leader now, for
-// the first time or as a retransmission. A command without a session is never retransmitted,
-// because every copy would be executed.
-func (n *Node) shouldForward(w *PendingWrite) bool {
-	if !w.Submitted {
-		return true
-	}
-	if n.starvedBytes() > 0 {
-		return false // On a stream the command would block the report of its loss.
-	}
-	pause := resendInterval(kv.SizeOf(w.Command))
-	return w.Client != 0 && (w.Age%pause == 0 || pause > 1 && w.ForwardedTo != n.Leader)
-}
-
-// openBytes returns the total size of the values that this node has accepted but not yet applied.
-func (n *Node) openBytes() (bytes int) {
-	for slot := max(n.Chosen+1, n.Log.First); slot < n.Log.nextSlot(); slot++ {
-		if e := n.Log.entryAt(slot); e != nil {
-			bytes += sizeOf(e.Value)
-		}
-	}
-	return bytes
-}
-
-// stageTimeout returns how many heartbeat intervals a candidate may spend on one stage of becoming
-// the leader (pre-vote, phase 1, or finishing earlier leaders' slots). The timeout grows with the
-// size of the values that are accepted but not yet applied.
-func (n *Node) stageTimeout() uint64 {
-	return n.Proposer.Timeout + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
-}
-
-// onValueApplied updates the leader's bookkeeping after a value has been applied. It subtracts the
-// value's size from the count of bytes that are proposed but not yet applied.
-//
-// If the value is large, it also restarts the timeout within which a new leader must finish the
-// slots that earlier leaders left undecided. Large values are slow to replicate, and must not make
-// a working leader time out.
-func (n *Node) onValueApplied(value protocols.Record) {
-	proposer := &n.Proposer
-	bytes := sizeOf(value)
-	proposer.OpenBytes -= bytes
-	if bytes >= minBytesPerHalfTick {
-		proposer.Age = 0
-	}
 }

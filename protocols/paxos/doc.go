@@ -18,9 +18,11 @@
 //     to which slot the acceptor knows the log to be chosen, and lists its later votes.
 //     The candidate learns the chosen values, proposes again the vote of the highest ballot
 //     in each open slot, and fills holes with no-ops. When it has applied all those slots, it
-//     is established as leader. Votes that do not fit into one message are sent in parts.
+//     is established as leader. Votes that do not fit into one message are sent in parts
+//     (promise_parts.go).
 //   - Phase 2 (accept.go): Accept → Accepted. In steady state a batch of commands costs only
-//     these two message delays and one fsync per acceptor.
+//     these two message delays and one fsync per acceptor. Large commands get more time
+//     (large_values.go).
 //   - Learning (learn.go): the leader announces how far the log is chosen. A node that
 //     voted in the leader's ballot knows the values. Other nodes request them, and nodes that
 //     are far behind fetch a snapshot in parts (storage.go).
@@ -32,8 +34,8 @@
 //     effect from slot i+alpha on. Other nodes follow as learners.
 //   - Gray failures (gray_failure.go): a node whose disk has stalled is silent, and a leader
 //     that is heard but gets no value chosen steps down.
-//   - Recovery (recovery.go): a node continues with the contents of its disk. With another
-//     disk, even an older copy of its own, it comes back as a new acceptor, without a
+//   - Recovery (recovery.go, lost_disks.go): a node continues with the contents of its disk. With
+//     another disk, even an older copy of its own, it comes back as a new acceptor, without a
 //     vote until a readmission has gone through the log. If its votes are damaged, it
 //     reports within which slots and ballots they were; it counts again once others have
 //     votes there in ballots at least as high. If most disks have damaged votes that no other

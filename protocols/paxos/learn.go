@@ -21,6 +21,20 @@ type CatchUp struct {
 	Age uint64
 }
 
+// informLearners sends the chosen values from firstSlot on to the non-voting nodes, which receive
+// no proposals.
+func (n *Node) informLearners(firstSlot uint64, out *protocols.Effects) {
+	if learners := (bit(len(n.Nodes)) - 1) &^ n.configurationAt(firstSlot).Voters &^ bit(n.Position); learners != 0 {
+		n.broadcast(learners, n.newLearn(firstSlot), out)
+	}
+}
+
+// broadcastCommit tells the voters how far the log is chosen. It is not needed after an Accept,
+// which carries the same information.
+func (n *Node) broadcastCommit(out *protocols.Effects) {
+	n.broadcast(n.openSlotVoters(), Commit{Ballot: n.Proposer.Ballot, Chosen: n.Chosen, Lineage: n.Lineage}, out)
+}
+
 // handle processes the leader's announcement that slots are chosen: node n applies those slots to
 // its state machine, unless the leader's ballot is stale.
 func (m Commit) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {

@@ -203,6 +203,12 @@ func (n *Node) votersOrHalt(members []protocols.NodeID, out *protocols.Effects) 
 // c.
 func (n *Node) hasReached(c *Configuration) bool { return c.DecidedIn == 0 || n.Chosen+1 >= c.From }
 
+// delaysConfiguration reports whether slot must be chosen before the latest change of members is complete.
+func (n *Node) delaysConfiguration(slot uint64) bool {
+	latest := n.latestConfiguration()
+	return latest.DecidedIn > 0 && slot <= latest.From
+}
+
 // noteConfiguration reports to the trace and the checkers that c is a configuration of the cluster,
 // with its members and its first slot.
 func (n *Node) noteConfiguration(c *Configuration, out *protocols.Effects) {

@@ -96,3 +96,16 @@ func (n *Node) setTickTimer(out *protocols.Effects) {
 	half := n.Options.Tick / 2
 	out.SetTimer(protocols.Timer{Name: timerTick}, half, half)
 }
+
+// allNodes is the bit set that contains every node. Bit i stands for Node.Nodes[i].
+const allNodes = ^uint64(0)
+
+// broadcast sends message to each node in receivers except this node. receivers is a bit set in
+// which bit i stands for n.Nodes[i].
+func (n *Node) broadcast(receivers uint64, message protocols.Message, out *protocols.Effects) {
+	for p, id := range n.Nodes {
+		if p != n.Position && receivers&bit(p) != 0 {
+			out.Send(id, message)
+		}
+	}
+}

@@ -323,15 +323,14 @@ type Proposer struct {
 	Reads []UnconfirmedRead
 }
 
-// PartialPromise is a candidate's progress in receiving one acceptor's multipart promise.
-type PartialPromise struct {
-	// Disk is the serial number of the disk of the acceptor that sent the parts.
-	Disk uint64
-	// Next is the first slot whose votes have not arrived, or 0 if no part has arrived.
-	Next uint64
-	// Age counts the half ticks (heartbeat intervals) since the candidate requested the next part
-	// of the promise.
-	Age uint64
+// newProposer returns the state of a candidate that starts phase 1 of ballot.
+func (n *Node) newProposer(now time.Duration, ballot Ballot) Proposer {
+	return Proposer{
+		Stage: Preparing, Ballot: ballot, Nonce: protocols.Nonce(now), Disks: make([]uint64, len(n.Nodes)), LostVotes: make([]VoteBound, len(n.Nodes)),
+		FillUpTo:   n.openLostVotes().Slot,
+		AckedRound: make([]uint64, len(n.Nodes)), AckedDisk: make([]uint64, len(n.Nodes)), Silence: make([]uint64, len(n.Nodes)),
+		Pending: map[protocols.ClientID]uint64{}, OpenBytes: n.openBytes(), Timeout: n.attemptTimeout(),
+	}
 }
 
 // OpenSlot is a slot that the leader has proposed and not yet applied.

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/compaction"
+	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/kv"
 )
 
@@ -117,6 +118,84 @@ func (n *Node) appendVote(slot uint64, ballot Ballot, value protocols.Record) {
 // are reported in the trace.
 func (n *Node) deferMessage(to int, message protocols.Message, values []protocols.Record) {
 	n.Storage.Deferred = append(n.Storage.Deferred, DeferredMessage{Write: n.Storage.Queued, To: to, Message: message, Values: values})
+}
+
+// sendWhenDurable sends a Promise or Accepted message to the node n.Nodes[to] as soon as all writes
+// queued so far are on disk. For an Accepted, the parameter values holds the accepted values, which
+// are reported in the trace.
+func (n *Node) sendWhenDurable(to int, message protocols.Message, values []protocols.Record, out *protocols.Effects) {
+	if n.Storage.Durable < n.Storage.Queued {
+		n.deferMessage(to, message, values)
+		return
+	}
+	n.noteDurable(message, values, out)
+	out.Send(n.Nodes[to], message)
+}
+
+// noteDurable reports to the trace and the checkers that an acceptor's promise or vote has reached
+// its disk. The argument `message` is the Promise, PromisePart or Accepted that is about to
+// announce it. For an Accepted, the argument `values` holds the accepted values.
+func (n *Node) noteDurable(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
+	switch m := message.(type) {
+	case PromisePart:
+		out.Note(protocols.Note{Kind: protocols.Promised, Term: uint64(m.Ballot)})
+	case Promise:
+		out.Note(protocols.Note{Kind: protocols.Promised, Term: uint64(m.Ballot)})
+	case Accepted:
+		for i, value := range values {
+			out.Note(protocols.Note{
+				Kind: protocols.Accepted, Term: uint64(m.Ballot), Slot: m.First + uint64(i), Value: value,
+			})
+		}
+	}
+}
+
+// onPersisted handles the completion of the disk write with sequence number mark, and sends the
+// messages that were waiting for it.
+func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
+	s := &n.Storage
+	if !s.Done(mark) {
+		return
+	}
+	n.DiskHealth.OnPersisted(out)
+	for len(s.Deferred) > 0 && s.Deferred[0].Write <= s.Durable {
+		held := s.Deferred[0]
+		s.Deferred = queue.DropFirst(s.Deferred)
+		n.noteDurable(held.Message, held.Values, out)
+		held.Message = n.coalesceAccepted(held, out)
+		if m, ok := held.Message.(Prepare); ok && m.Ballot != n.Proposer.Ballot {
+			continue // The node has abandoned that ballot meanwhile.
+		}
+		if held.To == n.Position {
+			held.Message.(message).handle(n, now, held.To, out)
+		} else {
+			out.Send(n.Nodes[held.To], held.Message)
+		}
+	}
+}
+
+// coalesceAccepted merges acknowledgements, so that one fsync leads to one Accepted message instead
+// of many. The argument `held` is an outgoing message whose disk write has just completed. If it is
+// an Accepted, coalesceAccepted removes from the queue the Accepted messages for the following
+// slots that are ready for the same node, and returns one message for all these slots. Any other
+// message is returned unchanged.
+func (n *Node) coalesceAccepted(held DeferredMessage, out *protocols.Effects) protocols.Message {
+	accepted, ok := held.Message.(Accepted)
+	if !ok {
+		return held.Message
+	}
+	s := &n.Storage
+	for len(s.Deferred) > 0 && s.Deferred[0].Write <= s.Durable && s.Deferred[0].To == held.To {
+		next, ok := s.Deferred[0].Message.(Accepted)
+		if !ok || next.Ballot != accepted.Ballot || next.First != accepted.Last+1 {
+			break
+		}
+		n.noteDurable(next, s.Deferred[0].Values, out)
+		accepted.Last = next.Last
+		s.Deferred = queue.DropFirst(s.Deferred)
+		held.Message = accepted
+	}
+	return held.Message
 }
 
 // flush starts one disk write for all queued changes, unless a write is already in flight.
