@@ -137,13 +137,12 @@ func (m Learn) handle(n *Node, now time.Duration, from int, out *protocols.Effec
 	if len(m.Values) == 0 || last <= n.Chosen || n.detectDivergence(from, m.First-1, m.Lineage, out) {
 		return
 	}
-	if proposer := &n.Proposer; proposer.Stage >= Recovering {
-		// An established leader has everything chosen below its ballot: a node with a
-		// higher ballot has chosen more.
-		if slices.Max(m.Ballots) <= proposer.Ballot {
-			return
-		}
+	switch proposer := &n.Proposer; {
+	case proposer.Stage >= Preparing && slices.Max(m.Ballots) > proposer.Ballot:
+		// Learning the value promises its ballot, so the node may no longer vote in its own.
 		n.stepDown("a value was chosen in a higher ballot", out)
+	case proposer.Stage >= Recovering:
+		return // A leader has everything that was chosen below its ballot.
 	}
 	out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: last, Text: textFromLog})
 	for slot := n.Chosen + 1; slot <= last; slot++ {
