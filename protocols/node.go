@@ -40,6 +40,21 @@ type ContractError string
 // Error implements error.
 func (e ContractError) Error() string { return string(e) }
 
+// AssertionError is the panic value of a failed Assert. Its text is the invariant that does not hold.
+type AssertionError string
+
+// Error implements error.
+func (e AssertionError) Error() string { return "assertion failed: " + string(e) }
+
+// Assert panics with an AssertionError unless holds is true. The driver then stops the node, and performs
+// no effect of the current step. An assertion is about the node's own state: whatever a client or a peer
+// sends must be validated before it can reach one.
+func Assert(holds bool, invariant string) {
+	if !holds {
+		panic(AssertionError(invariant))
+	}
+}
+
 // NondeterminismError is the panic value of a node that has found that the same input gave it two
 // different results. Its text describes both.
 type NondeterminismError string

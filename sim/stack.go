@@ -26,15 +26,16 @@ const maxStackFrames = 64
 
 // PanicStack returns the calls that led to the current panic, innermost first. It must be called
 // from a deferred function, with the result of recover. It leaves out the Go runtime, and ends where
-// this package called the node. For a protocols.ContractError it begins at the caller of the package
-// that panicked, because the mistake is there.
+// this package called the node. For a protocols.ContractError or protocols.AssertionError it begins at
+// the caller of the package that panicked, because the mistake is there.
 func PanicStack(recovered any) []StackFrame {
 	stack := nodeStack()
-	if _, isMisuse := recovered.(protocols.ContractError); !isMisuse {
-		return stack
+	switch recovered.(type) {
+	case protocols.ContractError, protocols.AssertionError:
+		caller := slices.IndexFunc(stack, func(f StackFrame) bool { return packageOf(f.Function) != packageOf(stack[0].Function) })
+		return stack[max(0, caller):]
 	}
-	caller := slices.IndexFunc(stack, func(f StackFrame) bool { return packageOf(f.Function) != packageOf(stack[0].Function) })
-	return stack[max(0, caller):]
+	return stack
 }
 
 // packageOf returns the import path in the qualified name of a function.

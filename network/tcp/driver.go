@@ -234,6 +234,7 @@ func (d *Driver) Inspect(ctx context.Context, inspect func(node protocols.Node, 
 // until the driver stops, and then shuts the driver down.
 func (d *Driver) run(content protocols.Disk) {
 	defer d.shutDown()
+	defer d.haltOnFailedAssertion()
 	d.goroutines.Go(func() { d.acceptor.run(d.ctx) })
 	if d.bootstrap != nil {
 		if d.probeUntilIDIsFree(); d.ctx.Err() != nil {
@@ -246,6 +247,18 @@ func (d *Driver) run(content protocols.Disk) {
 	d.flushQueues()
 	d.loop()
 	d.saveLabelBeforeStop()
+}
+
+// haltOnFailedAssertion, when deferred, makes a failed protocols.Assert the reason why the driver stops.
+// Any other panic goes on.
+func (d *Driver) haltOnFailedAssertion() {
+	switch r := recover().(type) {
+	case nil:
+	case protocols.AssertionError:
+		d.err = &HaltedError{Reason: r.Error()}
+	default:
+		panic(r)
+	}
 }
 
 // shutDown closes the listener, all connections and the disk, and waits for the driver's

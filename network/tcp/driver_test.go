@@ -274,6 +274,27 @@ func TestHaltedNodeStopsTheDriver(t *testing.T) {
 	}
 }
 
+// assertingNode is a node that replies to a request, and then fails an assertion.
+type assertingNode struct{}
+
+func (*assertingNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+	if e, ok := event.(protocols.Requested); ok {
+		out.Reply(e.Client, e.Request, nil)
+		protocols.Assert(false, "the term never decreases")
+	}
+}
+
+func TestFailedAssertionStopsTheDriver(t *testing.T) {
+	d := startSingleNode(t, &assertingNode{}, &disk{}, nil)
+	if response := requestEffects(d, 1); response.Err == nil {
+		t.Error("the failed step's reply was sent")
+	}
+	<-d.Done()
+	if halted, ok := errors.AsType[*tcp.HaltedError](d.Close()); !ok || halted.Reason != "assertion failed: the term never decreases" {
+		t.Errorf("stopped because of %v", d.Close())
+	}
+}
+
 // silentNode is a node that refuses the command "refuse" and never answers any other.
 type silentNode struct{}
 
