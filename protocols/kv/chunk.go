@@ -3,6 +3,7 @@ package kv
 import (
 	"fmt"
 	"hash/fnv"
+	"reflect"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -188,9 +189,17 @@ func (s *Sessions) Join(a Assembly) (protocols.Record, error) {
 		return nil, fmt.Errorf("kv: %d of %d chunks of a snapshot", len(a.Parts), a.Total)
 	}
 	if whole, ok := a.Parts[0].(sessionsSnapshot); ok && len(a.Parts) == 1 {
-		return whole, nil
+		return whole, s.checkMachine(whole.Machine)
 	}
 	return s.joinParts(a.Parts)
+}
+
+// checkMachine returns an error unless snapshot, which a peer has sent, is of this kind of state machine.
+func (s *Sessions) checkMachine(snapshot protocols.Record) error {
+	if reflect.TypeOf(snapshot) != reflect.TypeOf(s.Initial) {
+		return fmt.Errorf("kv: the snapshot of the state machine is a %T, not a %T", snapshot, s.Initial)
+	}
+	return nil
 }
 
 // joinParts rebuilds a snapshot from the contents of its chunks: first those with client sessions,
@@ -214,7 +223,7 @@ func (s *Sessions) joinParts(parts []protocols.Record) (whole sessionsSnapshot, 
 		return whole, fmt.Errorf("kv: %d parts of a snapshot that cannot be cut", len(parts))
 	}
 	whole.Machine = parts[0]
-	return whole, nil
+	return whole, s.checkMachine(whole.Machine)
 }
 
 // SizeOf returns the approximate size in bytes of a command, result or snapshot. It returns 0 for a

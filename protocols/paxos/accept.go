@@ -103,13 +103,16 @@ func (proposer *Proposer) proposalReason(value protocols.Record) string {
 func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *protocols.Effects) {
 	proposer := &n.Proposer
 	first := proposer.Next
+	protocols.Assert(proposer.Stage >= Recovering, "phase 2 begins only after phase 1")
+	protocols.Assert(first > proposer.MaxPromiseChosen, "a leader proposes nothing in a slot that a promise has reported as chosen")
+	protocols.Assert(first+uint64(len(values)) <= n.Chosen+1+n.Options.Alpha, "a leader proposes only in slots whose configuration it knows")
 	for i, value := range values {
 		slot := first + uint64(i)
 		out.Note(protocols.Note{
 			Kind: protocols.Proposed, Term: uint64(proposer.Ballot), Slot: slot, Value: value, Text: proposer.proposalReason(value),
 		})
 		out.Note(protocols.Note{Kind: protocols.Broadcast, Slot: slot, Value: value})
-		n.appendVote(slot, proposer.Ballot, value)
+		n.accept(slot, proposer.Ballot, value)
 		proposer.Open = append(proposer.Open, OpenSlot{})
 		proposer.OpenBytes += sizeOf(value)
 	}
@@ -150,11 +153,20 @@ func (m Accept) handle(n *Node, _ time.Duration, from int, out *protocols.Effect
 			slot := m.First + uint64(i)
 			// A slot that was compacted is covered by the snapshot.
 			if e := n.Log.entryAt(slot); slot >= min(n.Log.First, n.Chosen+1) && (e == nil || e.Ballot < m.Ballot) {
-				n.appendVote(slot, m.Ballot, value)
+				n.accept(slot, m.Ballot, value)
 			}
 		}
 		n.sendWhenDurable(from, Accepted{Ballot: m.Ballot, Disk: n.Incarnation.Disk, First: m.First, Last: last}, m.Values, out)
 	}
+}
+
+// accept casts this node's vote for value in a slot and ballot.
+func (n *Node) accept(slot uint64, ballot Ballot, value protocols.Record) {
+	earlier := n.Log.entryAt(slot)
+	protocols.Assert(ballot >= n.Promised, "an acceptor accepts nothing below the ballot that it has promised")
+	protocols.Assert(ballot <= n.Promised, "accepting a value promises its ballot")
+	protocols.Assert(earlier == nil || earlier.Ballot < ballot, "a vote is replaced only by one in a higher ballot")
+	n.appendVote(slot, ballot, value)
 }
 
 // handle runs on the leader n when an Accepted message (phase 2b) arrives. It counts the sender's
@@ -172,6 +184,7 @@ func (m Accepted) handle(n *Node, now time.Duration, from int, out *protocols.Ef
 		}
 		open.Votes |= bit(from)
 		if bits.OnesCount64(open.Votes&c.Voters) >= n.phase2Quorum(c) {
+			protocols.Assert(n.Log.entryAt(slot).Ballot == proposer.Ballot, "the value that a leader finds chosen is the one that it has proposed")
 			open.Chosen = true
 			out.Note(protocols.Note{
 				Kind: protocols.Chosen, Term: uint64(proposer.Ballot), Slot: slot, Value: n.Log.entryAt(slot).Value,

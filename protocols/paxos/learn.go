@@ -167,6 +167,7 @@ func (m Learn) handle(n *Node, now time.Duration, from int, out *protocols.Effec
 func (n *Node) applyNext(out *protocols.Effects) {
 	n.Chosen++
 	entry := n.Log.entryAt(n.Chosen)
+	protocols.Assert(entry != nil, "slots are applied in order, without holes")
 	value := entry.Value
 	out.Note(protocols.Note{Kind: protocols.Delivered, Slot: n.Chosen, Value: value})
 	switch v := value.(type) {

@@ -37,10 +37,11 @@ const (
 // node's reactions to out. Timeouts are counted in timer ticks. The current time is used only for
 // leases, to give each ballot a unique nonce, and to detect a stalled disk or leader.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	promised, chosen, hadDiverged := n.Promised, n.Chosen, n.DivergedFrom != 0
 	switch e := event.(type) {
 	case protocols.Received:
 		position, known := n.positionOf(e.From)
-		if m, ok := e.Message.(message); ok && known && e.From != n.Self && n.shouldHandle(e) && !n.DiskHealth.Stalled {
+		if m, ok := e.Message.(message); ok && known && e.From != n.Self && n.shouldHandle(e) && !n.DiskHealth.Stalled && n.isWellFormed(e.Message) {
 			m.handle(n, now, position, out)
 		}
 	case protocols.Persisted:
@@ -62,6 +63,24 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 	n.flush(out)
 	n.checkHealth(now, out)
+	protocols.Assert(n.Promised >= promised, "the promised ballot never decreases")
+	protocols.Assert(n.Chosen >= chosen || hadDiverged, "a chosen slot stays chosen")
+	n.assertProposer()
+}
+
+// assertProposer asserts what holds for a candidate or leader between any two steps.
+func (n *Node) assertProposer() {
+	proposer := &n.Proposer
+	if proposer.Stage < Preparing {
+		return
+	}
+	protocols.Assert(proposer.Ballot == n.Promised, "a proposer has promised its own ballot, and no higher one")
+	protocols.Assert(n.DivergedFrom == 0, "a node whose log has diverged does not lead")
+	if proposer.Stage == Preparing {
+		return
+	}
+	protocols.Assert(proposer.Next == n.Chosen+1+uint64(len(proposer.Open)), "a leader's open slots follow the chosen ones without a gap")
+	protocols.Assert(len(proposer.Inherited) == 0 || proposer.Inherited[0].Slot >= proposer.Next, "a leader skips no value that a promise has reported")
 }
 
 // message is implemented by every message between Paxos nodes.

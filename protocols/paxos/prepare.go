@@ -29,12 +29,14 @@ import (
 // granted another node a lease that is still valid, it may not promise even its own ballot, so it
 // only schedules a later attempt.
 func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
-	if n.leaseForbids(now, n.Self) {
+	highest := max(n.HighestSeen, n.Promised)
+	ballot := highest.After(n.Self)
+	if n.leaseForbids(now, n.Self) || ballot < highest { // In the second case, the ballots are used up.
 		n.Proposer = Proposer{}
 		n.scheduleElection(now, out)
 		return
 	}
-	ballot := protocols.NewBallot(max(n.HighestSeen, n.Promised).Count()+1, n.Self)
+	protocols.Assert(ballot > n.Promised, "a node never starts a ballot twice")
 	n.Proposer = n.newProposer(now, ballot)
 	n.Leader = 0
 	n.raisePromise(ballot)
@@ -90,6 +92,7 @@ func (n *Node) tryPromise(now time.Duration, from int, ballot Ballot, out *proto
 // newPromise returns the Promise that answers m, with all of the node's votes from the slot m.From
 // on.
 func (n *Node) newPromise(m Prepare) Promise {
+	protocols.Assert(m.Ballot == n.Promised, "an acceptor reports its votes only for the ballot that it has promised last")
 	p := Promise{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes()}
 	p.Accepted, _ = n.votesFrom(m.From, math.MaxInt, 0)
 	return p
@@ -252,6 +255,7 @@ func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 			return
 		}
 	}
+	protocols.Assert(len(proposer.Open) == 0, "a leader serves clients only after it has applied all inherited values")
 	proposer.Stage = Established
 	n.FailedAttempts, n.QuorumLossReported, n.IgnoredPromisers = 0, false, 0
 	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(proposer.Ballot)})

@@ -57,6 +57,7 @@ func (n *Node) promiseOrFirstPart(m Prepare) protocols.Message {
 // part holds this acceptor's votes (accepted values), starting at the slot m.From. Votes in the
 // promised ballot are omitted, because the candidate itself proposed those values.
 func (n *Node) newPromisePart(m ContinuePrepare) PromisePart {
+	protocols.Assert(m.Ballot == n.Promised, "an acceptor continues only its latest promise")
 	p := PromisePart{Ballot: m.Ballot, Disk: n.Incarnation.Disk, Chosen: n.Chosen, LostVotes: n.openLostVotes(), First: m.From}
 	p.Accepted, p.Next = n.votesFrom(m.From, maxBatchBytes, m.Ballot)
 	return p

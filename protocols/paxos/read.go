@@ -161,6 +161,7 @@ func (n *Node) intersectionSize(c *Configuration) int { return len(c.Members) - 
 // sendReadIndex delivers a confirmed read index to the requesting node, which may be the leader
 // itself.
 func (n *Node) sendReadIndex(r UnconfirmedRead, out *protocols.Effects) {
+	protocols.Assert(n.isLeader(), "only an established leader gives out a read index")
 	reply := ReadIndexReply{Incarnation: r.Incarnation, Number: r.Number, Index: r.Index}
 	if r.From == n.Position {
 		n.assignReadIndex(reply, out)

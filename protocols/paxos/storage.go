@@ -107,6 +107,7 @@ func (n *Node) writeMeta() {
 // in-memory log. It also queues a Vote record with that value for the disk. The caller ensures that
 // the slot has not been compacted and is not too far beyond the end of the log.
 func (n *Node) appendVote(slot uint64, ballot Ballot, value protocols.Record) {
+	protocols.Assert(ballot != 0, "a vote has a ballot")
 	n.Log.put(slot, Entry{Ballot: ballot, Value: value, Index: n.Storage.Next})
 	n.Storage.Queue(protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: value, Chosen: n.Chosen, EarlierVotes: n.VoteLimit}})
 	n.Storage.Next++
@@ -307,6 +308,7 @@ func (n *Node) takeSnapshot() Snapshot {
 // redundant is true if the log on disk already holds the chosen values that s covers, so that s may
 // be written in the background.
 func (n *Node) saveSnapshot(s Snapshot, firstKept uint64, redundant bool) {
+	protocols.Assert(s.Slot == n.Chosen && firstKept <= s.Slot+1, "a snapshot replaces only votes for chosen slots")
 	n.Snapshot = s
 	n.Log.Compaction.Reset(s.Sessions)
 	n.VoteLimit.Slot = max(n.VoteLimit.Slot, s.Slot)
@@ -427,6 +429,7 @@ func (n *Node) isFetchingSnapshot() bool { return n.Incoming.Slot > n.Chosen }
 // installSnapshot replaces the node's state with a received snapshot, saves the snapshot, and
 // answers the clients that were waiting for its slots.
 func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
+	protocols.Assert(n.Proposer.Stage < Recovering, "a leader never replaces its log by a snapshot")
 	out.Note(protocols.Note{Kind: protocols.Synchronized, Slot: s.Slot, Text: textFromSnapshot})
 	n.restoreSnapshot(s, out)
 	if n.DivergedFrom != 0 {

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -78,7 +79,8 @@ func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// isEligible reports whether the node may be a candidate: it must be a voter with an undamaged log.
+// isEligible reports whether the node may be a candidate: it must be a voter with an undamaged log,
+// and there must be a next term.
 //
 // Two other servers may have the only log that can win, and are therefore eligible too. One is being
 // removed, and the removal is not committed (Raft thesis, section 4.2.2). The other was being added by
@@ -86,7 +88,7 @@ func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 // Neither counts its own vote, and if elected it soon hands over to a voter.
 func (n *Node) isEligible() bool {
 	isVoter := slices.ContainsFunc(n.Configurations, func(c Configuration) bool { return c.hasVoter(n.Self) })
-	return (isVoter || n.BlocksCandidate) && !n.isDamaged()
+	return (isVoter || n.BlocksCandidate) && !n.isDamaged() && n.Meta.Term < math.MaxUint64
 }
 
 // isNewVoter reports whether a node votes in the latest configuration, but not in the committed one.
@@ -115,8 +117,8 @@ func (n *Node) onPreVote(now time.Duration, from protocols.NodeID, m PreVote, ou
 // like any other. isTransfer is true if the leader has asked for this election in order to transfer
 // leadership.
 func (n *Node) campaign(isTransfer bool, out *protocols.Effects) {
-	n.Meta.Term, n.Meta.VotedFor = n.Meta.Term+1, n.Self
-	n.saveMeta(out)
+	protocols.Assert(!n.isDamaged(), "a candidate has every entry that it has acknowledged")
+	n.saveVote(n.Meta.Term+1, n.Self, out)
 	n.becomeRole(Candidate, out)
 	n.resetElectionTimer(out)
 	for id := range n.otherNodes {
@@ -124,6 +126,13 @@ func (n *Node) campaign(isTransfer bool, out *protocols.Effects) {
 		n.sendWhenDurable(id, request, out)
 	}
 	n.sendWhenDurable(n.Self.Node, Vote{Term: n.Meta.Term, Disk: n.Self.Disk, For: n.Self}, out)
+}
+
+// saveVote sets the node's term and its vote in that term, which may be none, and starts writing them.
+func (n *Node) saveVote(term uint64, candidate Server, out *protocols.Effects) {
+	protocols.Assert(term > n.Meta.Term || n.Meta.VotedFor.Node == 0, "a server votes at most once in a term")
+	n.Meta.Term, n.Meta.VotedFor = term, candidate
+	n.saveMeta(out)
 }
 
 // onRequestVote votes for the sender if this node has not voted in the term and the sender's log is
@@ -134,8 +143,7 @@ func (n *Node) onRequestVote(from protocols.NodeID, m RequestVote, out *protocol
 	}
 	candidate := Server{from, m.Disk}
 	if n.Meta.VotedFor.Node == 0 && n.isUpToDate(m.Last) {
-		n.Meta.VotedFor = candidate
-		n.saveMeta(out)
+		n.saveVote(n.Meta.Term, candidate, out)
 		n.resetElectionTimer(out)
 	}
 	if n.Meta.VotedFor == candidate || n.Meta.Disk != n.Self.Disk {
@@ -165,6 +173,8 @@ func (n *Node) tallyVote(now time.Duration, role Role, voter Server, granted boo
 // commits the entries of earlier terms, and so tells the leader how much of its log is committed
 // (Raft thesis, section 6.4).
 func (n *Node) becomeLeader(now time.Duration, out *protocols.Effects) {
+	protocols.Assert(n.Role == Candidate, "only a candidate becomes the leader")
+	protocols.Assert(n.Log.last().Term < n.Meta.Term, "a new leader's log has no entry of its term")
 	n.becomeRole(Leader, out)
 	last := n.Log.last()
 	out.Note(protocols.Note{Kind: Elected, Term: n.Meta.Term, Value: last})
@@ -184,6 +194,7 @@ func (n *Node) becomeLeader(now time.Duration, out *protocols.Effects) {
 // election timeout steps down instead, so that its clients look elsewhere and its followers
 // are free to vote (check-quorum, section 6.2).
 func (n *Node) onHeartbeatTimeout(now time.Duration, out *protocols.Effects) {
+	protocols.Assert(n.Role == Leader, "only a leader sends heartbeats")
 	if !n.hasQuorum(n.configuration(), n.isResponsive) {
 		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: reasonNoQuorum})
 		n.recordLostQuorum(out)

@@ -126,6 +126,8 @@ func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 	n.discardDamage(out)
 	writes := make([]protocols.Write, 0, len(entries))
 	if first := entries[0].At.Index; first <= n.Log.last().Index {
+		protocols.Assert(first > n.CommitIndex, "a committed entry is never truncated")
+		protocols.Assert(n.Role != Leader, "a leader only appends to its log")
 		writes = append(writes, protocols.Truncate{From: n.Storage.recordNumber(first)})
 		// Clipped, because messages in flight may share the entries that are cut.
 		n.Log.Entries = slices.Clip(n.Log.Entries[:first-n.Log.Base.Index-1])
@@ -136,6 +138,8 @@ func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 		writes = append(writes, protocols.SetMeta{Meta: n.Meta})
 	}
 	for _, e := range entries {
+		protocols.Assert(e.previous() == n.Log.last(), "an entry follows the end of the log")
+		protocols.Assert(e.PrevTerm <= e.At.Term, "the terms in the log never decrease")
 		n.appendInMemory(e)
 		writes = append(writes, protocols.Append{Record: e})
 		out.Note(protocols.Note{Kind: Appended, Value: e})
@@ -155,9 +159,11 @@ func (n *Node) appendInMemory(e Entry) {
 // commitTo advances the commit index to the given index, applies the newly committed entries, and
 // takes a snapshot if one is due.
 func (n *Node) commitTo(index uint64, out *protocols.Effects) {
+	protocols.Assert(index <= n.Log.last().Index, "only entries in the log are committed")
 	for n.CommitIndex < index {
 		e := n.Log.entriesAfter(n.CommitIndex)[0]
 		n.CommitIndex++
+		protocols.Assert(e.At.Index == n.CommitIndex, "entries are applied in order, without gaps")
 		out.Note(protocols.Note{Kind: protocols.Delivered, Term: e.At.Term, Slot: e.At.Index, Value: e.Value})
 		switch value := e.Value.(type) {
 		case Command:

@@ -145,6 +145,7 @@ func (n *Node) reconfigure(request Command, ids []protocols.NodeID, out *protoco
 // proposeConfiguration makes the leader propose next.Voters as the new voters, by way of joint
 // consensus if necessary. It returns false if too few of next.Voters respond to form a quorum.
 func (n *Node) proposeConfiguration(next Configuration, out *protocols.Effects) bool {
+	protocols.Assert(n.canChangeMembers(), "a change of members follows a committed configuration and an entry of the leader's term")
 	current := n.configuration()
 	if !n.hasQuorum(&next, n.isResponsive) {
 		return false
@@ -192,6 +193,7 @@ func (n *Node) hasReplacement(voter Server) bool {
 // term and index of its log entry. Unless c is the intermediate configuration of joint consensus,
 // this completes the client's request to change the members.
 func (n *Node) applyConfiguration(position Position, c Configuration, out *protocols.Effects) {
+	protocols.Assert(n.Configurations[1].Index == position.Index, "configurations are committed in the order of the log")
 	n.Configurations = slices.Delete(n.Configurations, 0, 1)
 	if c.isJoint() {
 		return

@@ -27,11 +27,12 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	if n.Halted {
 		return
 	}
+	term, commitIndex := n.Meta.Term, n.CommitIndex
 	switch e := event.(type) {
 	case protocols.Recovered:
 		n.onRecovered(now, e.Disk, out)
 	case protocols.Received:
-		if !n.DiskHealth.Stalled {
+		if !n.DiskHealth.Stalled && isWellFormed(e.Message) {
 			n.receive(now, e.From, e.Message, out)
 		}
 	case protocols.Persisted:
@@ -60,6 +61,20 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 	n.checkHealth(now, out)
 	n.serveClients(out)
+	protocols.Assert(n.Meta.Term >= term, "the term never decreases")
+	protocols.Assert(n.CommitIndex >= commitIndex, "the commit index never decreases")
+	n.assertState()
+}
+
+// assertState asserts what holds between any two steps.
+func (n *Node) assertState() {
+	last := n.Log.last()
+	protocols.Assert(n.Log.Base.Index <= n.CommitIndex, "only committed entries are compacted")
+	protocols.Assert(n.CommitIndex <= last.Index, "the log reaches the commit index")
+	protocols.Assert(last.Term <= n.Meta.Term, "the log has no entry of a future term")
+	protocols.Assert(n.Configurations[0].Index <= n.CommitIndex, "the oldest configuration is committed")
+	protocols.Assert(n.Role < Candidate || n.Meta.VotedFor == n.Self, "a candidate or leader has voted for itself")
+	protocols.Assert(n.Role != Leader || last.Term == n.Meta.Term, "a leader's log ends with an entry of its term")
 }
 
 // receive checks the term of a message and dispatches the message to its handler.
@@ -108,8 +123,7 @@ func (n *Node) checkTerm(now time.Duration, from protocols.NodeID, m termMessage
 		return false
 	}
 	if m.term() > n.Meta.Term {
-		n.Meta.Term, n.Meta.VotedFor = m.term(), Server{}
-		n.saveMeta(out)
+		n.saveVote(m.term(), Server{}, out)
 		n.becomeRole(Follower, out)
 	}
 	if m.term() == n.Meta.Term {

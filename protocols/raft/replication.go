@@ -23,9 +23,13 @@ const maxBatchBytes = 256 << 10
 // speed of the network.
 const maxProbes = 8
 
+// reasonContradiction is why a follower halts if its leader lacks an entry that the follower has applied.
+const reasonContradiction = "the leader's log contradicts a committed entry: a disk was rolled back unnoticed"
+
 // propose appends an entry to the leader's log. The leader acknowledges it to itself, like
 // a follower, once it is on disk.
 func (n *Node) propose(value protocols.Record, out *protocols.Effects) {
+	protocols.Assert(n.Role == Leader, "only a leader creates entries")
 	last := n.Log.last()
 	at := Position{n.Meta.Term, last.Index + 1}
 	out.Note(protocols.Note{Kind: protocols.Broadcast, Term: at.Term, Slot: at.Index, Value: value})
@@ -71,6 +75,7 @@ func (n *Node) nextBatch(firstIndex uint64) []Entry {
 // sendAppend sends entries to the server p in an AppendEntries message. prevIndex is the log index
 // just before entries. Without entries the message is a heartbeat.
 func (n *Node) sendAppend(p *Progress, prevIndex uint64, entries []Entry, out *protocols.Effects) {
+	protocols.Assert(prevIndex <= n.Log.last().Index, "a follower's next index is within the leader's log")
 	own := n.progressOf(n.Self.Node)
 	p.SentCommit = max(p.SentCommit, min(n.CommitIndex, p.Match))
 	out.Send(p.Server.Node, AppendEntries{
@@ -91,7 +96,7 @@ func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
 	}
 	switch matches := n.Log.matches(reply.Match); {
 	case !matches && reply.Match.Index <= n.CommitIndex, len(entries) > 0 && entries[0].At.Index <= n.CommitIndex:
-		n.halt("the leader's log contradicts a committed entry: a disk was rolled back unnoticed", out)
+		n.halt(reasonContradiction, out)
 		return
 	case !matches:
 		reply.Rejected = m.Prev.Index
@@ -113,7 +118,7 @@ func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
 // leader tries an earlier index, or sends a snapshot if its log no longer reaches back far enough.
 func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocols.Effects) {
 	p := n.progressOf(from)
-	if n.Role != Leader || p == nil {
+	if n.Role != Leader || p == nil || m.Rejected == 0 && m.Match.Index > n.Log.last().Index {
 		return
 	}
 	if p.Server.Disk != m.Disk { // With a new disk the node is a different server.

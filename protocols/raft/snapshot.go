@@ -128,6 +128,10 @@ func (n *Node) onSnapshotReply(from protocols.NodeID, m SnapshotReply, out *prot
 // the next chunk or, if this was the last, installs the snapshot.
 func (n *Node) onInstallSnapshot(m InstallSnapshot, out *protocols.Effects) {
 	if !n.Log.matches(m.Last) { // A matching log must stay: later entries may have been acknowledged.
+		if m.Last.Index <= n.CommitIndex {
+			n.halt(reasonContradiction, out)
+			return
+		}
 		if complete, _ := n.IncomingSnapshot.Add(m.Chunk); !complete {
 			reply := SnapshotReply{Term: m.Term, Last: m.Last, Next: 1}
 			if n.IncomingSnapshot.Series == m.Chunk.Series {
@@ -150,6 +154,8 @@ func (n *Node) onInstallSnapshot(m InstallSnapshot, out *protocols.Effects) {
 // installSnapshot replaces the node's state and entire log by the leader's snapshot s, in one
 // write.
 func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
+	protocols.Assert(n.Role == Follower, "only a follower replaces its log by a snapshot")
+	protocols.Assert(s.Last.Index > n.CommitIndex, "a snapshot never undoes a committed entry")
 	n.discardDamage(out)
 	end := n.Storage.recordNumber(n.Log.last().Index + 1)
 	n.saveSnapshot(s, end, false, out)

@@ -21,6 +21,8 @@ func (n *Node) broadcast(
 	if n.isHandingOver() {
 		return false
 	}
+	protocols.Assert(n.Role == LeadingFollowers && n.Phase == Broadcast, "only an established leader broadcasts")
+	protocols.Assert(leading.Epoch == n.AcceptedEpoch, "a leader broadcasts only while it has accepted no later epoch")
 	leading.Counter++
 	zxid := makeZxid(leading.Epoch, leading.Counter)
 	made := Transaction{Zxid: zxid, Nonce: leading.Nonce, Client: client, Request: request, Command: command}
@@ -111,6 +113,7 @@ func (n *Node) commit(out *protocols.Effects) {
 		zxid = n.lastCommittable() // Later transactions need only a quorum of the new members.
 	}
 	if zxid > leading.Committed {
+		protocols.Assert(zxid <= n.History.Last(), "a leader commits only what it has proposed")
 		leading.Committed, leading.Progress = zxid, grayfailure.Watchdog{}
 		n.announceCommit(false, out)
 		n.deliver(zxid, out)
@@ -212,6 +215,7 @@ func (m Commit) handleAtLearner(n *Node, out *protocols.Effects) {
 // deliver applies all transactions up to zxid, which must be committed, and answers the clients
 // that wait for them at this node.
 func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
+	protocols.Assert(zxid <= n.History.Last(), "only transactions in the log are delivered")
 	h := &n.History
 	if n.IsSealed() {
 		zxid = min(zxid, n.Seal.Zxid)

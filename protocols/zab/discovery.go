@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"math"
 	"slices"
 
 	"quorumlab/protocols"
@@ -113,12 +114,15 @@ func (n *Node) chooseEpoch(out *protocols.Effects) {
 		// A disk that hangs would collect one epoch for each attempt. When it recovers, an epoch
 		// above that of the working leader would depose it.
 		return
+	case leading.MaxAcceptedEpoch == math.MaxUint32:
+		return // The epochs are used up.
 	case n.hasQuorum(func(p int) bool { return leading.Learners[p].ReportedEpoch }):
 		leading.Epoch = leading.MaxAcceptedEpoch + 1
 	default:
 		return
 	}
 	leading.PhaseStartTick = leading.HalfTicks / 2
+	protocols.Assert(leading.Epoch > n.AcceptedEpoch, "a new epoch is higher than every accepted one")
 	n.AcceptedEpoch = leading.Epoch
 	n.writeMeta()
 	leading.EpochWrite = n.Storage.MetaWrite
@@ -232,6 +236,7 @@ func (n *Node) finishDiscoveryIfQuorum(out *protocols.Effects) {
 	if n.Phase != Discovery || !n.hasQuorum(func(p int) bool { return leading.Learners[p].AckedEpoch }) {
 		return
 	}
+	protocols.Assert(leading.AcceptedEpochDurable, "a leader's epoch is on its disk before discovery ends")
 	n.Phase = Synchronization
 	leading.PhaseStartTick = leading.HalfTicks / 2
 	leading.HistoryWrite = n.Storage.LogWrite

@@ -172,6 +172,9 @@ func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 // one first adopts the sender's membership configuration if that is newer, and then considers the
 // vote.
 func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
+	if !m.Configuration.isWellFormed() {
+		return
+	}
 	if m.Vote.Leader != 0 && m.Vote.Leader <= protocols.MaxNodeID {
 		n.addNode(m.Vote.Leader) // The candidate may have joined by a change that this node has missed.
 	}

@@ -166,19 +166,20 @@ func (h *History) entriesBetween(after, to Zxid) []Entry {
 // appendLog adds transaction to the log in memory and queues its write to disk. record must be the
 // same transaction as an interface value; passing both saves an allocation.
 func (n *Node) appendLog(transaction *Transaction, record protocols.Record, out *protocols.Effects) {
+	protocols.Assert(transaction.Zxid.follows(n.History.Last()), "the zxids in the log increase without gaps")
+	protocols.Assert(transaction.Zxid.Epoch() <= n.AcceptedEpoch, "the log has no transaction beyond the accepted epoch")
+	protocols.Assert(n.DamagedTail.Records == nil, "nothing is appended behind a damaged record")
 	n.History.Entries = append(n.History.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})
 	n.trackConfiguration(transaction.Zxid, transaction, out)
 	n.Storage.LogWrite = n.Storage.Queue(protocols.Append{Record: record})
 }
 
 // truncateLog keeps the first count entries of n.History.Entries and removes the rest, in memory
-// and on disk. It panics if that would remove a delivered transaction, which no correct leader
-// requests.
+// and on disk.
 func (n *Node) truncateLog(count int) {
 	from := n.History.First + uint64(count)
-	if n.History.Applied >= from {
-		panic("zab: a delivered transaction is to be cut from the log")
-	}
+	protocols.Assert(from > n.History.Applied, "a delivered transaction is never truncated")
+	protocols.Assert(n.isLearner(), "a leader only appends to its log")
 	clear(n.History.Entries[count:])
 	n.History.Entries = n.History.Entries[:count]
 	n.dropPendingAfter(n.History.Last())
@@ -337,6 +338,7 @@ const (
 // installSnapshot replaces the node's state and entire log with a leader's snapshot. The snapshot
 // is written before the log is truncated, so a crash in between loses nothing.
 func (n *Node) installSnapshot(s Snapshot, out *protocols.Effects) {
+	protocols.Assert(s.Zxid > n.History.Last() || n.Diverged, "a snapshot replaces only a log that is shorter or has diverged")
 	n.discardDamagedTail()
 	n.Diverged = false
 	n.SavedSnapshot = s

@@ -432,6 +432,7 @@ func (n *Node) isPendingRequest(w Write) bool {
 // commitPending makes the leader commit all transactions up to and including the proposed
 // membership change, which thereby takes effect.
 func (n *Node) commitPending(out *protocols.Effects) {
+	protocols.Assert(n.PendingConfig.Configuration.Version > n.Leading.Committed, "the committed zxid never decreases")
 	leading := &n.Leading
 	leading.Committed = n.PendingConfig.Configuration.Version
 	for p := range leading.Learners {

@@ -66,7 +66,7 @@ check: {from: 8s, refine: "on"}
 		Rule: mutant.Around(proposeEarly),
 	},
 	{
-		Name: "zab-counter-runs-over", Property: "zab-total-order",
+		Name: "zab-counter-runs-over", Property: "no-failure", // The leader's next append fails an assertion.
 		Bug:      "a leader whose counter is used up continues into the next epoch's numbers",
 		Source:   "ZOOKEEPER-1277",
 		Scenario: "zab-rollover", Seeds: 1000,

@@ -36,6 +36,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	if n.Halted {
 		return
 	}
+	accepted, current := n.AcceptedEpoch, n.CurrentEpoch
 	switch e := event.(type) {
 	case protocols.Received:
 		n.receive(e.From, e.Message, out)
@@ -56,7 +57,19 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	if !n.Halted {
 		n.flush(out)
 		n.checkHealth(now, out)
+		protocols.Assert(n.AcceptedEpoch >= accepted, "the accepted epoch never decreases")
+		protocols.Assert(n.CurrentEpoch >= current, "the current epoch never decreases")
+		n.assertState()
 	}
+}
+
+// assertState asserts what holds between any two steps.
+func (n *Node) assertState() {
+	h := &n.History
+	protocols.Assert(n.CurrentEpoch <= n.AcceptedEpoch, "the current epoch has been accepted")
+	protocols.Assert(h.First <= h.Applied+1, "only delivered transactions are compacted")
+	protocols.Assert(h.Applied < h.nextIndex(), "the log reaches the last delivered transaction")
+	protocols.Assert(n.Storage.DurableIndex < h.nextIndex(), "only transactions in the log count as durable")
 }
 
 // These are the three interfaces through which messages handle their own arrival. Messages between
@@ -130,15 +143,15 @@ func (n *Node) expectsFromLeader(message leaderMessage) (ok bool, reason string)
 	case Trunc:
 		return f.Stage == AwaitingSyncMode, "unexpected TRUNC"
 	case Snap:
-		return f.Stage == AwaitingSyncMode && (m.Zxid > last || n.Diverged), "unexpected SNAP"
+		return f.Stage == AwaitingSyncMode && (m.Zxid > last || n.Diverged) && m.Zxid.Epoch() <= m.Epoch && m.Configuration.isWellFormed(), "unexpected SNAP"
 	case NewLeader:
 		return f.Stage == ReceivingHistory && m.Zxid == last, "unexpected NEWLEADER"
 	case UpToDate:
 		return f.Stage == NewLeaderAcked && n.Phase == Synchronization && m.Committed <= last, "unexpected UPTODATE"
 	case Propose:
-		return f.Stage >= ReceivingHistory && zxidOfRecord(m.Transaction).follows(last), "unexpected PROPOSAL"
+		return f.Stage >= ReceivingHistory && canFollow(m.Transaction, last, m.Epoch), "unexpected PROPOSAL"
 	case Inform:
-		return f.Stage >= PersistingHistory && zxidOfRecord(m.Transaction).follows(last), "unexpected INFORM"
+		return f.Stage >= PersistingHistory && canFollow(m.Transaction, last, m.Epoch), "unexpected INFORM"
 	case InformAndActivate:
 		return n.expectsFromLeader(Inform(m))
 	case Commit:
@@ -165,7 +178,7 @@ func (n *Node) expectsFromLearner(l *Learner, message learnerMessage) bool {
 	case SnapNext:
 		return l.Stage == SendingSnapshot
 	case AckNewLeader:
-		return l.Stage == NewLeaderSent
+		return l.Stage == NewLeaderSent && m.Zxid <= n.History.Last()
 	case Pong:
 		return l.Stage >= NewLeaderSent && l.AnsweredRound < m.Round && m.Round <= n.Leading.Round
 	}

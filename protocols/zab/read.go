@@ -93,6 +93,7 @@ func (m ReadIndex) handleAtLeader(n *Node, position int, out *protocols.Effects)
 // n.Nodes[position] is the node that the client contacted, and readNumber is that node's sequence
 // number for the read.
 func (n *Node) queueRead(position int, readNumber uint64, out *protocols.Effects) {
+	protocols.Assert(n.Phase == Broadcast, "only an established leader confirms reads")
 	leading := &n.Leading
 	leading.Reads = append(leading.Reads, UnconfirmedRead{
 		From: position, Number: readNumber, Zxid: leading.Committed, Round: leading.Round + 1,

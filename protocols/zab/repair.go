@@ -150,11 +150,11 @@ func (n *Node) requestLogTail(position int, vote Vote, out *protocols.Effects) {
 func (n *Node) appendLogTail(records []protocols.Record, out *protocols.Effects) {
 	taken := false
 	for _, record := range records {
-		transaction, ok := record.(Transaction)
+		transaction, _ := record.(Transaction)
 		last := n.History.Last()
 		nonce, _ := n.History.findNonce(last)
 		another := last.Epoch() == n.CurrentEpoch && transaction.Nonce != nonce
-		if !ok || transaction.Zxid.Epoch() != n.CurrentEpoch || !transaction.Zxid.follows(last) || another {
+		if transaction.Zxid.Epoch() != n.CurrentEpoch || !canFollow(record, last, n.AcceptedEpoch) || another {
 			break
 		}
 		n.appendLog(&transaction, record, out)
@@ -174,10 +174,14 @@ func (m RepairReply) handle(n *Node, _ int, out *protocols.Effects) {
 		return
 	}
 	from, to, before := n.firstGap()
-	if from == to || m.Before != before || len(m.Transactions) != to-from || n.Role != Looking {
+	if from == to || before == 0 || m.Before != before || len(m.Transactions) != to-from || n.Role != Looking {
 		return
 	}
-	copy(n.DamagedTail.Records[from:], m.Transactions)
+	repaired := slices.Concat(n.DamagedTail.Records[:from], m.Transactions, n.DamagedTail.Records[to:])
+	if !n.continuesLog(repaired) {
+		return
+	}
+	n.DamagedTail.Records = repaired
 	if slices.Contains(n.DamagedTail.Records, nil) {
 		n.requestRepair(out)
 		return

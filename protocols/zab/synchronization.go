@@ -42,6 +42,7 @@ const (
 // transactions that it lacks, and NEWLEADER. Later proposals follow on the same stream, so the
 // receiver misses none.
 func (n *Node) synchronize(position int, out *protocols.Effects) {
+	protocols.Assert(n.Phase >= Synchronization, "a leader sends its history only after a quorum has accepted its epoch")
 	leading := &n.Leading
 	l := &leading.Learners[position]
 	id := n.Nodes[position]
@@ -67,6 +68,7 @@ func (n *Node) synchronize(position int, out *protocols.Effects) {
 // or observer n.Nodes[position]. lastShared is the last zxid that the receiver already has in
 // common with the leader.
 func (n *Node) sendHistory(position int, lastShared Zxid, out *protocols.Effects) {
+	protocols.Assert(lastShared >= n.History.Base, "the history that a learner gets has no gap")
 	leading := &n.Leading
 	l := &leading.Learners[position]
 	id := n.Nodes[position]
@@ -212,9 +214,8 @@ func (n *Node) beginHistory(mode string) {
 // acknowledges it once that history and the new currentEpoch are on disk.
 func (m NewLeader) handleAtLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if _, found := n.History.findNonce(n.PendingConfig.Configuration.Version); n.PendingConfig.Quorum > 0 && !found {
-		panic("zab: the pending configuration is not in the synchronized log")
-	}
+	_, found := n.History.findNonce(n.PendingConfig.Configuration.Version)
+	protocols.Assert(n.PendingConfig.Quorum == 0 || found, "the pending configuration is in the synchronized log")
 	f.Stage = PersistingHistory
 	f.AwaitedWrite = n.Storage.LogWrite
 	n.advanceFollowerSync(out)
@@ -240,6 +241,7 @@ func (n *Node) advanceFollowerSync(out *protocols.Effects) {
 // history for that epoch must already be on disk. That history makes up for any earlier damage to
 // this node's log, so the log no longer counts as damaged.
 func (n *Node) setCurrentEpoch(epoch Epoch) {
+	protocols.Assert(epoch == n.AcceptedEpoch, "a node adopts only the history of the epoch that it has accepted last")
 	if n.CurrentEpoch < epoch || n.LastZxidBeforeDamage != 0 {
 		n.CurrentEpoch, n.LastZxidBeforeDamage = epoch, 0
 		n.updateOwnDisk()
@@ -299,6 +301,7 @@ func (n *Node) establishEpochIfQuorum(out *protocols.Effects) {
 	leading.Committed, leading.Progress = n.History.Last(), grayfailure.Watchdog{}
 	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(leading.Epoch)})
 	n.deliver(leading.Committed, out)
+	protocols.Assert(n.History.Committed() == n.History.Last(), "a leader delivers its initial history before it broadcasts")
 	for p := range leading.Learners {
 		if leading.Learners[p].Stage == Serving {
 			n.sendUpToDate(p, out)

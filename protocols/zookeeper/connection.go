@@ -199,6 +199,7 @@ func (s *Server) IsExpensive(op tree.Op, path string) bool {
 // enqueue queues a client's request for replication. It gives the request the connection's next
 // sequence number, by which the replicated state machine detects duplicates and gaps.
 func (s *Server) enqueue(c *Connection, request *PendingRequest) {
+	protocols.Assert(c.Session != 0, "a client's request is replicated only within a session")
 	c.Number++
 	request.Number = c.Number
 	s.Queue = append(s.Queue, tree.Entry{
@@ -213,6 +214,8 @@ func (s *Server) respondToCommitted(client protocols.NodeID, outcome *tree.Outco
 	if c.Attachment != outcome.Attachment || len(c.Pending) == 0 || c.Pending[0].Number != outcome.Number {
 		return
 	}
+	protocols.Assert(c.Session == outcome.Session, "a result goes only to its own session")
+	protocols.Assert(outcome.Zxid <= s.tree().Zxid, "a client sees no zxid that its server has not applied")
 	request := c.popPending()
 	c.Number = max(c.Number, outcome.Number)
 	if request.Operation.Op == tree.Authenticate && outcome.Result.Code == tree.OK {
@@ -306,6 +309,8 @@ func (s *Server) respondToHeartbeats(client protocols.NodeID, c *Connection, out
 // respondLocally executes a read or a watch request on this server, without the log, and responds
 // to it. It returns the work of a read.
 func (s *Server) respondLocally(client protocols.NodeID, c *Connection, request *Request, out *protocols.Effects) (work tree.Work) {
+	protocols.Assert(!IsWrite(request.Operation.Op), "a write is answered only after it is committed")
+	protocols.Assert(len(c.Pending) == 0 || request.Operation.Op == Ping, "only a ping overtakes a client's earlier requests")
 	var result tree.Result
 	if isServerOp(request.Operation.Op) {
 		result = s.processWatchRequest(client, request, out)

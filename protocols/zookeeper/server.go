@@ -279,6 +279,7 @@ func (s *Server) submittedCount() (count int) {
 // nothing while there is no leader, or while the operations should wait for the batches in flight.
 func (s *Server) submitQueue(now time.Duration, out *protocols.Effects) {
 	submitted := s.submittedCount()
+	protocols.Assert(submitted <= len(s.Queue), "an operation stays in the queue until it is applied")
 	waiting := s.Queue[submitted:]
 	if len(waiting) == 0 || s.Leader == 0 || submitted > 0 && !s.shouldPipeline(submitted) {
 		return

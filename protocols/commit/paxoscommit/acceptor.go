@@ -76,6 +76,7 @@ func (n *Node) onProposePrepared(from protocols.NodeID, m ProposePrepared, out *
 		return
 	}
 	slices.SortFunc(a.Proposals, func(x, y Proposal) int { return int(x.Manager) - int(y.Manager) })
+	protocols.Assert(a.Values == nil && a.Promised == 0, "ballot 0 is accepted only before any other ballot")
 	a.Values = slices.Repeat([]Value{Prepared}, len(a.Managers))
 	n.forceAcceptorRecord(a, Accepted{Transaction: id, Managers: a.Managers, Values: a.Values}, reasonAccepted, out)
 	n.sendPhase2b(a, out)
@@ -128,12 +129,13 @@ func (n *Node) onPhase1a(from protocols.NodeID, m Phase1a, out *protocols.Effect
 func (n *Node) onPhase2a(from protocols.NodeID, m Phase2a, out *protocols.Effects) {
 	a := n.acceptorFor(m.Transaction, m.Managers, out)
 	switch {
-	case a == nil:
+	case a == nil || len(m.Values) != len(a.Managers):
 		return
 	case m.Ballot < a.minBallot():
 		n.SendWhenDurable(&a.Outbox, from, a.nack(), out)
 		return
 	case a.Values == nil || a.Ballot < m.Ballot:
+		protocols.Assert(m.Ballot >= a.Promised, "an acceptor accepts nothing below the ballot that it has promised")
 		a.Promised, a.Ballot, a.Values = m.Ballot, m.Ballot, m.Values
 		record := Accepted{Transaction: m.Transaction, Managers: a.Managers, Ballot: m.Ballot, Values: m.Values}
 		n.forceAcceptorRecord(a, record, reasonAccepted, out)
@@ -145,6 +147,7 @@ func (n *Node) onPhase2a(from protocols.NodeID, m Phase2a, out *protocols.Effect
 // promise or an acceptance, and the argument `reason` says which: reasonPromised or reasonAccepted.
 // Once the record is durable, the node reports it in the trace.
 func (n *Node) forceAcceptorRecord(a *Acceptor, record protocols.Record, reason string, out *protocols.Effects) {
+	protocols.Assert(a.Ballot <= a.Promised, "accepting a value promises its ballot")
 	n.Force(&a.Outbox, a.Transaction, record, reason, out)
 	u := AcceptorWrite{Ballot: a.Promised, Mark: a.Mark}
 	if reason == reasonAccepted {

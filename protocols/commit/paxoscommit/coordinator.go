@@ -167,6 +167,8 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 // coordinator then waits for acknowledgements. A node that has taken over as the transaction's
 // leader does not wait: it also informs the original coordinator, and is then done.
 func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Effects) {
+	protocols.Assert(decision.IsFinal(), "a leader announces only commit or abort")
+	protocols.Assert(l.Decision == resource.Undecided, "a leader's decision never changes")
 	id := l.Transaction
 	l.Decision = decision
 	recipients := l.Managers

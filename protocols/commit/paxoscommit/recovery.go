@@ -138,7 +138,7 @@ func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
 // participant that writes.
 func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
-	if l == nil || l.Phase != Promising || m.Ballot != l.Ballot || !l.MarkAnswered(from) {
+	if l == nil || l.Phase != Promising || m.Ballot != l.Ballot || m.Values != nil && len(m.Values) != len(l.Managers) || !l.MarkAnswered(from) {
 		n.onLateAnswer(m.Transaction, m.Ballot)
 		return
 	}
@@ -169,6 +169,9 @@ func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effect
 	}
 	if l == nil {
 		n.learnFromAcceptors(from, m, out)
+		return
+	}
+	if len(m.Values) != len(l.Managers) || len(m.Answers) > len(l.Managers) {
 		return
 	}
 	for i := range m.Answers {
@@ -206,7 +209,7 @@ func (n *Node) learnChosen(id resource.ID, managers []protocols.NodeID, m Phase2
 // them.
 func (n *Node) learnFromAcceptors(from protocols.NodeID, m Phase2b, out *protocols.Effects) {
 	p := n.Processes.Find(m.Transaction)
-	if p == nil || p.State != StatePrepared || m.Ballot != 0 || slices.Contains(p.AcceptedBy, from) {
+	if p == nil || p.State != StatePrepared || m.Ballot != 0 || len(m.Values) != len(p.Managers) || slices.Contains(p.AcceptedBy, from) {
 		return
 	}
 	p.AcceptedBy = append(p.AcceptedBy, from)

@@ -111,6 +111,7 @@ func (n *Node) onPreparedForced(p *Process, acceptors []protocols.NodeID, out *p
 // proposePrepared sends this participant's YES vote to the given acceptors, as a Paxos proposal in
 // ballot 0.
 func (n *Node) proposePrepared(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
+	protocols.Assert(p.State == StatePrepared, "a resource manager proposes Prepared only when it is prepared")
 	for _, acceptor := range acceptors {
 		n.Send(acceptor, ProposePrepared{
 			Transaction: p.Transaction, Managers: p.Managers, Watermark: p.Watermark, FirstSeq: p.FirstSeq,

@@ -104,11 +104,14 @@ const (
 	Aborted Value = "aborted"
 )
 
+// maxSeq is the highest sequence number of a transaction that instanceSlot has room for.
+const maxSeq = 1<<40 - 1
+
 // instanceSlot returns the number that identifies, in the trace, the instance of Paxos that chooses
 // one resource manager's vote on a transaction. It packs the coordinator and the manager into 12
 // bits each and the sequence number into 40, and panics if one does not fit.
 func instanceSlot(id resource.ID, manager protocols.NodeID) uint64 {
-	if id.Seq() >= 1<<40 || id.Coordinator() >= 1<<12 || manager >= 1<<12 {
+	if id.Seq() > maxSeq || id.Coordinator() >= 1<<12 || manager >= 1<<12 {
 		panic(fmt.Sprintf("paxoscommit: no instance for %v and %d", id, manager))
 	}
 	return uint64(id.Coordinator())<<52 | uint64(manager)<<40 | id.Seq()
@@ -326,6 +329,9 @@ func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 
 // Receive passes a message to its handler. It implements txnmanager.Protocol.
 func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
+	if !n.isWellFormed(message) {
+		return
+	}
 	switch m := message.(type) {
 	case txnmanager.Perform:
 		n.participant().OnPerform(from, m, out)

@@ -218,9 +218,7 @@ func (n *Node) decide(l *Leader, decision resource.Decision, out *protocols.Effe
 // forceAbortWithoutVote force-writes (fsyncs) the decision of a coordinator that has not voted YES
 // itself. It panics unless the decision is Abort.
 func (n *Node) forceAbortWithoutVote(id resource.ID, decision resource.Decision, out *protocols.Effects) {
-	if decision != resource.Abort {
-		panic("threepc: a coordinator commits without having voted YES")
-	}
+	protocols.Assert(decision == resource.Abort, "a coordinator commits only after it has voted YES")
 	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, txnmanager.ReasonResolved, out)
 }
 

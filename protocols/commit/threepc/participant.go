@@ -27,7 +27,7 @@ func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Ef
 		return
 	}
 	p.Task, p.Cohort = txnmanager.TaskVote, m.Cohort
-	if len(m.Request.Commands) == 0 {
+	if _, executed := n.Store.Branches[m.Request.Transaction]; len(m.Request.Commands) == 0 && !executed {
 		n.voteYes(p, true, out)
 		return
 	}
@@ -79,6 +79,7 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.An
 // voteYes writes this node's YES vote on p's transaction to disk, and sends it once it is durable.
 // noWrites is true for a coordinator that changes no keys itself, and so has no data to prepare.
 func (n *Node) voteYes(p *Process, noWrites bool, out *protocols.Effects) {
+	protocols.Assert(p.State == Working, "a process votes once")
 	id := p.Transaction
 	p.State, p.NoWrites, p.LastElected, p.Up = Waiting, noWrites, firstBallot(id), p.Cohort
 	n.ResetTimeout(p, out)
@@ -136,6 +137,7 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	}
 	n.ResetTimeout(p, out)
 	if n.shouldPredecide(p, ballot, target, up) {
+		protocols.Assert(ballot >= p.LastElected, "a process obeys no leader below the ballot that it has joined")
 		p.LastElected, p.LastAttempt, p.State = ballot, ballot, target
 		if up != nil {
 			p.Up = up
@@ -198,6 +200,8 @@ func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resour
 		n.participant().AbortUnprepared(id, out)
 		n.onDecisionWithoutProcess(from, id, decision, needsDone, out)
 		return
+	case p.State == Working:
+		return // No correct peer commits before this process has voted.
 	case !p.State.IsDecided():
 		n.Decide(&p.ParticipantState, decision, out)
 	case p.State.Decision() != decision:

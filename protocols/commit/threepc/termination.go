@@ -89,6 +89,7 @@ func (n *Node) onPoll(from protocols.NodeID, m Poll, out *protocols.Effects) {
 // participant ignores lower ballots, and abandons any lower ballot that it leads itself. In
 // enhanced three-phase commit (E3PC) it also writes the ballot to disk.
 func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, out *protocols.Effects) {
+	protocols.Assert(ballot > p.LastElected, "a process joins only higher ballots")
 	p.LastElected = ballot
 	n.ResetTimeout(p, out)
 	if n.Settings.Termination == terminationE3PC {
@@ -127,6 +128,7 @@ func (n *Node) reportWithoutProcess(to protocols.NodeID, m Poll, out *protocols.
 func (n *Node) onReport(from protocols.NodeID, m Report, out *protocols.Effects) {
 	if p := n.Processes.Find(m.Transaction); m.State.IsDecided() && p != nil {
 		switch {
+		case p.State == Working: // Only a process that has voted polls.
 		case !p.State.IsDecided():
 			n.Decide(&p.ParticipantState, m.State.Decision(), out)
 		case p.State != m.State:

@@ -158,7 +158,7 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	case m.Vote == resource.No && (!m.Answer.Duplicate || t.ClientRequest.NeedsExecuteRound()):
 		n.abortOnRefusal(t, p, m.Answer, out)
 		return
-	case t.Stage == StageExecuting:
+	case t.Stage == StageExecuting, m.Vote != resource.Yes && m.Vote != resource.No && m.Vote != resource.ReadOnly:
 		return
 	}
 	p.Vote = m.Vote
@@ -226,10 +226,12 @@ func (s *Settings) mustLog(decision resource.Decision) bool {
 // needs to be told. A commit is logged even in the variant presumed commit, because recovery would
 // otherwise find only the list of participants, and abort.
 func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
+	protocols.Assert(t.Decision == resource.Undecided, "a coordinator's decision never changes")
 	t.Decision, t.Stage = decision, StageDeciding
 	var recipients []protocols.NodeID
 	for i := range t.Participants {
 		p := &t.Participants[i]
+		protocols.Assert(decision == resource.Abort || p.Vote == resource.Yes || p.Vote == resource.ReadOnly, "a transaction commits only if all participants have agreed")
 		if p.NeedsDecision = n.needsDecision(p); p.NeedsDecision {
 			recipients = append(recipients, p.Node)
 		}
@@ -266,6 +268,7 @@ func (n *Node) needsDecision(p *ParticipantStatus) bool {
 // announce sends the decision to the client and the participants, and forgets the transaction if no
 // acknowledgement is needed.
 func (n *Node) announce(t *Transaction, out *protocols.Effects) {
+	protocols.Assert(t.Decision.IsFinal(), "a coordinator decides before it announces")
 	t.Stage = StageAnnouncing
 	txnmanager.Note(protocols.Decided, t.ID, string(t.Decision), out)
 	if t.Decision == resource.Commit {

@@ -132,6 +132,8 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 // repeated Prepare, which is safe because the coordinator counts only the first vote that it
 // receives.
 func (n *Node) voteNo(to protocols.NodeID, id resource.ID, answer txnmanager.Answer, out *protocols.Effects) {
+	_, isInDoubt := n.InDoubt[id]
+	protocols.Assert(!isInDoubt, "a participant that has voted YES never votes NO")
 	n.Rejected[id] = true
 	txnmanager.NoteVote(id, resource.No, out)
 	n.Send(to, Vote{Transaction: id, Vote: resource.No, Answer: answer}, out)
@@ -152,6 +154,7 @@ func (n *Node) onPreparedForced(id resource.ID, out *protocols.Effects) {
 // voteYes sends a YES vote to the coordinator. It reports the vote in the trace only the first
 // time.
 func (n *Node) voteYes(id resource.ID, out *protocols.Effects) {
+	protocols.Assert(n.Store.Branches[id].Prepared, "a participant votes YES only when it is prepared")
 	if !n.InDoubt[id].YesSent {
 		txnmanager.NoteVote(id, resource.Yes, out)
 		n.InDoubt[id] = Doubt{YesSent: true}
@@ -168,6 +171,8 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	decision, finished := n.Store.IsFinished(id)
 	h, isHeuristic := n.Heuristics[id]
 	switch {
+	case !m.Decision.IsFinal() || n.isForcing(id, reasonOnePhase):
+		return // No correct peer sends this.
 	case n.isForcing(id, reasonHeuristic):
 		return // The coordinator will repeat the decision, or this node will inquire.
 	case isHeuristic:

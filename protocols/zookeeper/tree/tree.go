@@ -188,12 +188,15 @@ func (c *txn) execute(e *Entry) (outcome Outcome, executed bool) {
 		}
 		outcome.Result = c.executeClientOp(e.Operation)
 		if c.exceedsAllowance() {
+			_, open = t.Sessions[e.Session]
+			protocols.Assert(open, "a deferred operation has not ended its session")
 			t.Zxid--
 			session.Number--
 			t.Sessions[e.Session] = session
 			return c.deferral(e), true
 		}
 	}
+	protocols.Assert(len(c.changes) == 0 || !outcome.Result.Failed(), "an operation that fails changes no znode")
 	c.commit()
 	outcome.Work = c.work
 	outcome.Result.Op = e.Operation.Op
@@ -218,7 +221,9 @@ func (c *txn) executeClientOp(o Operation) Result {
 		c.closeSession(c.session)
 		return Result{}
 	}
-	return c.read(o)
+	result := c.read(o)
+	protocols.Assert(len(c.changes) == 0, "a read changes no znode")
+	return result
 }
 
 // executeServerOp executes an operation that a server has proposed on its own, outside any session.

@@ -1,4 +1,4 @@
-# failed: zab-total-order
+# failed: no-failure
 # mutant: zab-counter-runs-over
 # seed: 55
 # To repeat the failure, run this file with --seed 55 --mutant zab-counter-runs-over.

@@ -184,9 +184,7 @@ func valueIn(values map[string]string, key string) Value {
 // disk before the participant votes YES. It panics if the transaction has not been executed here.
 func (s *Store) Prepare(id ID) Prepared {
 	branch, executed := s.Branches[id]
-	if !executed {
-		panic(fmt.Sprintf("resource: transaction %v is prepared without being executed", id))
-	}
+	protocols.Assert(executed, "a transaction is executed before it is prepared")
 	branch.Prepared = true
 	s.Branches[id] = branch
 	return Prepared{Branch: branch}
@@ -211,9 +209,7 @@ func RefuseOnePhase(r *Request, refusal string) OnePhase {
 // that should be executed again, in order of arrival. The decision is remembered even if the
 // transaction never ran here, so that a late request cannot start it.
 func (s *Store) Resolve(id ID, decision Decision) []Request {
-	if decision != Commit && decision != Abort {
-		panic(fmt.Sprintf("resource: transaction %v is resolved to %q", id, decision))
-	}
+	protocols.Assert(decision.IsFinal(), "a transaction either commits or aborts")
 	if branch, executed := s.Branches[id]; executed && decision == Commit {
 		s.commitBranch(&branch)
 	}

@@ -60,6 +60,9 @@ const (
 	Abort     Decision = protocols.Abort
 )
 
+// IsFinal reports whether d is Commit or Abort.
+func (d Decision) IsFinal() bool { return d == Commit || d == Abort }
+
 // Request describes the part of a transaction that a coordinator asks one participant to execute.
 type Request struct {
 	// Transaction identifies the transaction.

@@ -122,7 +122,12 @@ func (c *ClientRequest) Result() protocols.Result {
 
 // hasAllResults reports whether the results of all participants are known.
 func (c *ClientRequest) hasAllResults() bool {
-	return len(c.Parts) > 0 && len(c.Results) == len(c.Parts) && !slices.ContainsFunc(c.Results, func(r []kv.Result) bool { return r == nil })
+	return len(c.Parts) > 0 && slices.EqualFunc(c.Parts, c.Results, areResultsOf)
+}
+
+// areResultsOf reports whether results has a result for each command of part.
+func areResultsOf(part resource.Part, results []kv.Result) bool {
+	return results != nil && len(results) >= len(part.Commands)
 }
 
 // ReplyOnePhase replies to the client of a transaction that has only one participant, and so needs
@@ -133,7 +138,7 @@ func (c *ClientRequest) ReplyOnePhase(answer Answer, out *protocols.Effects) {
 	case answer.Superseded:
 	case answer.Refusal != "":
 		out.Refuse(c.Client, c.Request, answer.Refusal)
-	default:
+	case areResultsOf(c.Parts[0], answer.Results):
 		out.Reply(c.Client, c.Request, resource.Join(c.Parts, c.Conditional, [][]kv.Result{answer.Results}))
 	}
 }

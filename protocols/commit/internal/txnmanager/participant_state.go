@@ -180,9 +180,10 @@ func (s *Site) Force(outbox *Outbox, id resource.ID, record protocols.Record, re
 // Decide marks this participant's part of a transaction as committed or aborted, and starts to
 // write and fsync that decision. It panics if the participant has not voted.
 func (s *Site) Decide(state *ParticipantState, decision resource.Decision, out *protocols.Effects) {
-	if state.State == Working {
-		panic("txnmanager: a participant decides before it has voted")
-	}
+	protocols.Assert(state.State != Working, "a participant votes before it decides")
+	protocols.Assert(!state.State.IsDecided(), "a participant's decision never changes")
+	branch := s.Store.Branches[state.Transaction]
+	protocols.Assert(decision == resource.Abort || branch.Prepared || len(branch.Images) == 0, "writes are prepared before they are committed")
 	state.State = FinalState(decision)
 	s.Force(&state.Outbox, state.Transaction, resource.Resolved{Transaction: state.Transaction, Decision: decision}, ReasonResolved, out)
 }
@@ -238,7 +239,8 @@ func (s Table[T]) Search(id resource.ID) (at int, found bool) {
 
 // Add inserts an entry for a transaction that has none yet, and returns a pointer to it.
 func (s *Table[T]) Add(t T) *T {
-	at, _ := s.Search(t.TransactionID())
+	at, found := s.Search(t.TransactionID())
+	protocols.Assert(!found, "a node has one state for each transaction and role")
 	*s = slices.Insert(*s, at, t)
 	return &(*s)[at]
 }
