@@ -304,7 +304,7 @@ func tellerRecipe() Recipe {
 		Types: protocols.Types{
 			"recipes.Teller":       (*Teller)(nil),
 			"recipes.TellerRecord": TellerRecord{},
-			"protocols.TxnInfo":    protocols.TxnInfo{},
+			"notes.TxnInfo":        protocols.TxnInfo{},
 		}, Notes: []protocols.NoteKind{protocols.TxnStarted},
 		New: func(p *Environment) protocols.Node {
 			banks, _ := p.accounts()

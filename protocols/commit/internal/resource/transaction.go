@@ -244,12 +244,12 @@ type Snapshot struct {
 // appear in traces.
 func Types() protocols.Types {
 	return kv.Types().With(protocols.Types{
-		"resource.Prepared":        Prepared{},
-		"resource.Resolved":        Resolved{},
-		"resource.OnePhase":        OnePhase{},
-		"resource.Reservation":     Reservation{},
-		"resource.Snapshot":        Snapshot{},
-		"protocols.TxnInfo":        protocols.TxnInfo{},
-		"protocols.BlockedRequest": protocols.BlockedRequest{},
+		"resource.Prepared":    Prepared{},
+		"resource.Resolved":    Resolved{},
+		"resource.OnePhase":    OnePhase{},
+		"resource.Reservation": Reservation{},
+		"resource.Snapshot":    Snapshot{},
+		"notes.TxnInfo":        protocols.TxnInfo{},
+		"notes.BlockedRequest": protocols.BlockedRequest{},
 	})
 }
