@@ -11,9 +11,7 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -40,7 +38,7 @@ type CheckOptions struct {
 	DepthFirst bool
 	// Walk selects random walks instead of an exhaustive search, unless Walk.Scheduler is empty.
 	// Its fields Seed, StopAtViolation and MaxMemory are taken from Search.
-	Walk randomwalk.Options
+	Walk explore.WalkOptions
 	// SaveCheckpoint, if not nil, stores the state of a breadth-first search. It must call write
 	// with the destination, and should replace the previous checkpoint atomically. It is called
 	// periodically, and when the search stops at a limit or is interrupted.
@@ -103,14 +101,14 @@ func (l *Lab) Check(ctx context.Context, scenario *Scenario, options CheckOption
 // or from package checker/explore/reference, for published specifications. If a bug was planted in
 // the model, options.Mutant must name it. CheckModel returns the same errors as Lab.Check, but has
 // no default limit on the number of states.
-func (l *Lab) CheckModel(ctx context.Context, definition *modeldef.Definition, options CheckOptions) (*CheckResult, error) {
+func (l *Lab) CheckModel(ctx context.Context, definition *explore.Definition, options CheckOptions) (*CheckResult, error) {
 	return l.check(ctx, definition, nil, options)
 }
 
 // check runs the model checker on the model that the given definition describes, and replays each
 // counterexample in the simulator. If the model was derived from a scenario, the argument run is
 // the scenario's run; otherwise it is nil.
-func (l *Lab) check(ctx context.Context, definition *modeldef.Definition, run *spec.Run, options CheckOptions) (*CheckResult, error) {
+func (l *Lab) check(ctx context.Context, definition *explore.Definition, run *spec.Run, options CheckOptions) (*CheckResult, error) {
 	model, settings, err := definition.Build(options.Settings)
 	if err != nil {
 		return nil, err
@@ -162,7 +160,7 @@ func (r *CheckResult) search(ctx context.Context, options CheckOptions) (err err
 	switch {
 	case walk.Scheduler != "":
 		walk.Seed, walk.StopAtViolation, walk.MaxMemory = search.Seed, search.StopAtViolation, search.MaxMemory
-		r.Search, err = randomwalk.Run(ctx, r.Model, walk)
+		r.Search, err = explore.Walk(ctx, r.Model, walk)
 	case options.DepthFirst:
 		r.Workers = 1
 		r.Search, err = explore.RunDepthFirst(ctx, r.Model, search)

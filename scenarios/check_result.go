@@ -6,10 +6,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/explain"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
@@ -29,7 +26,7 @@ type CheckResult struct {
 	// Mutant is the name of the bug that was planted in all nodes, or "".
 	Mutant string
 	// Settings holds the values of all the model's parameters, including the defaults.
-	Settings modeldef.Values
+	Settings explore.Values
 	// Properties holds the result for each property, with its counterexample. It begins with one
 	// element for each of Search.Findings. Any further elements are expectations of the scenario that
 	// the search could not decide.
@@ -61,7 +58,7 @@ type CheckResult struct {
 	Workers int
 	// Search holds the number of states, and the path to each violation.
 	Search *explore.Result
-	// Model is the model that was searched. Package checker/explore/explain can describe its paths
+	// Model is the model that was searched. Package checker/explore can describe its paths
 	// and its coverage. It is a *nodes.Model unless it is a published specification.
 	Model explore.Model
 }
@@ -85,7 +82,7 @@ type PropertyResult struct {
 	Detail i18n.Message `json:"detail,omitzero"`
 	// Run is the counterexample or example: the steps to a state that violates the property or, for
 	// a reachability goal, satisfies it.
-	Run []explain.Step `json:"run,omitempty"`
+	Run []explore.DescribedStep `json:"run,omitempty"`
 	// Outline holds the events of Run that matter to the property.
 	Outline []nodes.OutlineLine `json:"outline,omitempty"`
 	// Stack holds the calls that led to the panic of a node, innermost first.
@@ -116,10 +113,10 @@ func (r *CheckResult) Status() verdict.Status {
 
 // Counterexample returns the path to the first violated property, as a trace that the commands
 // `replay` and `step` can read. It returns nil if no property is violated.
-func (r *CheckResult) Counterexample() *tracefile.Trace {
+func (r *CheckResult) Counterexample() *explore.Trace {
 	for _, f := range r.Search.Findings {
 		if f.Verdict == verdict.Violated {
-			return tracefile.New(r.Name, r.Model, r.Settings, r.Mutant, f.Property.Name, f.Path)
+			return explore.NewTrace(r.Name, r.Model, r.Settings, r.Mutant, f.Property.Name, f.Path)
 		}
 	}
 	return nil
@@ -192,7 +189,7 @@ func describeFinding(model explore.Model, f explore.Finding) PropertyResult {
 	if f.Path == nil {
 		return p
 	}
-	p.Run = explain.Path(model, f.Path)
+	p.Run = explore.DescribePath(model, f.Path)
 	p.Length = len(p.Run)
 	if isCluster && f.Verdict == verdict.Violated {
 		p.Detail, p.Outline = cluster.DescribeViolation(f.Path, f.Property.Name), cluster.Outline(f.Path, f.Property.Name)

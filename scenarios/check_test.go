@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/checker/property"
@@ -43,9 +42,9 @@ func ExampleLab_Check() {
 }
 
 // twoPhaseModel returns the published specification of two-phase commit.
-func twoPhaseModel() *modeldef.Definition {
+func twoPhaseModel() *explore.Definition {
 	all := reference.All()
-	return &all[slices.IndexFunc(all, func(d modeldef.Definition) bool { return d.Name == "twophase" })]
+	return &all[slices.IndexFunc(all, func(d explore.Definition) bool { return d.Name == "twophase" })]
 }
 
 func ExampleLab_CheckModel() {
@@ -169,7 +168,7 @@ func TestTemplateBoundsLetTimersFire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, _, err := entries[slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == "skeleton" })].Build(nil)
+	model, _, err := entries[slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == "skeleton" })].Build(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,15 +9,15 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/reference"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/stepper"
 )
 
 // brokenRegister is a counterexample for a register of which each server keeps its own copy.
-var brokenRegister = tracefile.Trace{
-	Version: tracefile.Version, Model: "register-single", Property: "linearizable", Steps: []string{
+var brokenRegister = explore.Trace{
+	Version: explore.TraceVersion, Model: "register-single", Property: "linearizable", Steps: []string{
 		"client 3 → server 1: Put(3, B)", "server 1 → client 3: PutOk(3)",
 		"client 3 → server 0: Get(6)", "server 0 → client 3: GetOk(6, nothing)",
 	},
@@ -76,7 +76,7 @@ func TestModelWithoutNodes(t *testing.T) {
 	s.press("esc", "e", "1").overlay.(*prompt).input.SetValue(file)
 	s.press("enter").says(`<terminal.export.written>`)
 	data, err := os.ReadFile(file)
-	if err != nil || !tracefile.HasHeader(string(data)) {
+	if err != nil || !explore.HasTraceHeader(string(data)) {
 		t.Errorf("saved: %v", err)
 	}
 	if s.press("q"); s.exitText != "again check 2" {

@@ -3,7 +3,9 @@
 //
 // A state is a short vector of words. A model interns anything larger, such as the state of a node
 // or the messages in flight, with package intern, and stores the resulting number in the state.
-// [Run] searches breadth first, and [RunDepthFirst] depth first.
+// [Run] searches breadth first, and [RunDepthFirst] depth first. [Walk] samples a model that is too
+// large to search. A [Definition] builds a model from a user's parameters. [DescribePath] puts a path
+// into words, and a [Trace] saves it.
 //
 // # Memory
 //
@@ -54,6 +56,5 @@
 // # Related packages
 //
 // Package nodes turns real protocol nodes into a Model, and package reference has models whose state
-// counts are known from other checkers. Package explain describes paths and coverage, tracefile
-// saves and replays paths, and randomwalk samples models that are too large to search.
+// counts are known from other checkers.
 package explore

@@ -146,7 +146,7 @@ type Result struct {
 	// Elapsed is the wall-clock time of the search, including the time before a checkpoint from
 	// which it resumed.
 	Elapsed time.Duration `json:"-"`
-	// Walks is the number of random walks. Only package randomwalk sets it.
+	// Walks is the number of random walks. Only Walk sets it.
 	Walks int `json:"walks,omitempty"`
 	// Actors is the largest number of processes that got a priority in one random walk under
 	// probabilistic concurrency testing (PCT).

@@ -11,11 +11,8 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/explain"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/reference"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 )
@@ -25,7 +22,7 @@ import (
 var maxSoundnessStates = flag.Uint64("soundness-states", 2000, "skip soundness tests of models with more distinct states than this")
 
 // protocolModels returns the definitions of the models of all built-in protocols.
-var protocolModels = sync.OnceValues(func() ([]modeldef.Definition, error) {
+var protocolModels = sync.OnceValues(func() ([]explore.Definition, error) {
 	lab, err := scenarios.NewLab()
 	if err != nil {
 		return nil, err
@@ -91,7 +88,7 @@ const unsimplified = " start=boot disks=any hints=any calls=any effectless=deliv
 // clients' operations decides whether the history is linearizable.
 const asyncReplicas = "primarybackup nodes=2 clients=2 operations=2 reads=local replication=async" + unsimplified
 
-func allDefinitions(t *testing.T) []modeldef.Definition {
+func allDefinitions(t *testing.T) []explore.Definition {
 	t.Helper()
 	all, err := protocolModels()
 	if err != nil {
@@ -106,7 +103,7 @@ func makeModel(t *testing.T, modelText string) explore.Model {
 	t.Helper()
 	fields := strings.Fields(modelText)
 	all := allDefinitions(t)
-	at := slices.IndexFunc(all, func(e modeldef.Definition) bool { return e.Name == fields[0] })
+	at := slices.IndexFunc(all, func(e explore.Definition) bool { return e.Name == fields[0] })
 	if at < 0 {
 		t.Fatalf("no model %s", fields[0])
 	}
@@ -219,7 +216,7 @@ func checkReplay(t *testing.T, m explore.Model, f explore.Finding) {
 	if f.Path == nil {
 		return
 	}
-	path, err := tracefile.Replay(m, tracefile.New("", m, nil, "", f.Property.Name, f.Path))
+	path, err := explore.ReplayTrace(m, explore.NewTrace("", m, nil, "", f.Property.Name, f.Path))
 	if err != nil {
 		t.Errorf("%s: %v", f.Property.Name, err)
 		return
@@ -237,7 +234,7 @@ func checkReplay(t *testing.T, m explore.Model, f explore.Finding) {
 // collectLocalStates returns a function for Options.Visit that adds the local states and histories
 // of each visited state to parts.
 func collectLocalStates(m explore.Model, parts map[string]bool) func([]uint32) {
-	if m, ok := m.(explain.StateDescriber); ok {
+	if m, ok := m.(explore.StateDescriber); ok {
 		return func(state []uint32) {
 			for _, line := range m.DescribeState(state) {
 				if !strings.HasPrefix(line, "in flight") && !strings.HasPrefix(line, "msgs") {

@@ -5,20 +5,19 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/checker/verdict"
 )
 
 // TestWalk checks that random walks are valid paths, are reproducible, and never prove a property.
 func TestWalk(t *testing.T) {
 	m := explore.NewClocks(3, 4)
-	for _, scheduler := range randomwalk.Schedulers() {
-		o := randomwalk.Options{Scheduler: randomwalk.Scheduler(scheduler), Depth: 2, Walks: 50, MaxSteps: 40, Seed: 3}
-		r, err := randomwalk.Run(context.Background(), m, o)
+	for _, scheduler := range explore.Schedulers() {
+		o := explore.WalkOptions{Scheduler: explore.Scheduler(scheduler), Depth: 2, Walks: 50, MaxSteps: 40, Seed: 3}
+		r, err := explore.Walk(context.Background(), m, o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		again, err := randomwalk.Run(context.Background(), m, o)
+		again, err := explore.Walk(context.Background(), m, o)
 		if err != nil || again.Generated != r.Generated {
 			t.Errorf("%s: the same walks again: %v, %d states and %d", scheduler, err, again.Generated, r.Generated)
 		}
@@ -35,8 +34,8 @@ func TestWalk(t *testing.T) {
 			t.Errorf("%s: half is reached in %d steps, want 6", scheduler, n)
 		}
 	}
-	for _, o := range []randomwalk.Options{{Scheduler: randomwalk.Uniform, Walks: 1, MaxSteps: 1}, {Scheduler: randomwalk.Uniform, Depth: 1, MaxSteps: 1}} {
-		if _, err := randomwalk.Run(context.Background(), m, o); err == nil {
+	for _, o := range []explore.WalkOptions{{Scheduler: explore.Uniform, Walks: 1, MaxSteps: 1}, {Scheduler: explore.Uniform, Depth: 1, MaxSteps: 1}} {
+		if _, err := explore.Walk(context.Background(), m, o); err == nil {
 			t.Errorf("%+v: no error", o)
 		}
 	}
@@ -45,7 +44,7 @@ func TestWalk(t *testing.T) {
 // TestDelay checks that the delay-bounding scheduler is round robin between delays.
 func TestDelay(t *testing.T) {
 	m := explore.NewClocks(3, 2)
-	r, err := randomwalk.Run(context.Background(), m, randomwalk.Options{Scheduler: randomwalk.Delay, Depth: 1, Walks: 20, MaxSteps: 1000, Seed: 1})
+	r, err := explore.Walk(context.Background(), m, explore.WalkOptions{Scheduler: explore.Delay, Depth: 1, Walks: 20, MaxSteps: 1000, Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

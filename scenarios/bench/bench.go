@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/sweep"
@@ -230,7 +229,7 @@ func (b *session) measureModelChecker() {
 func (b *session) measureModel(title string, repetitions int) {
 	name, set, _ := strings.Cut(title, " ")
 	all := reference.All()
-	entry := all[slices.IndexFunc(all, func(d modeldef.Definition) bool { return d.Name == name })]
+	entry := all[slices.IndexFunc(all, func(d explore.Definition) bool { return d.Name == name })]
 	model := func() (explore.Model, error) {
 		model, _, err := entry.Build(protocols.ParseSettings(set))
 		return model, err

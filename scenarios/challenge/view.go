@@ -7,7 +7,7 @@ import (
 	"sort"
 	"strconv"
 
-	"quorumlab/checker/explore/tracefile"
+	"quorumlab/checker/explore"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
@@ -72,7 +72,7 @@ type PlayedMove struct {
 // far. It returns an error if those moves cannot be replayed in the simulator.
 func (g *Game) View(ctx context.Context) (*View, error) {
 	m, c := g.model, g.Challenge
-	source, err := stepper.NewModelSource(g.lab, m.nodes, tracefile.New(c.Name, m.nodes, m.settings, c.Mutant, c.Violate, &g.path))
+	source, err := stepper.NewModelSource(g.lab, m.nodes, explore.NewTrace(c.Name, m.nodes, m.settings, c.Mutant, c.Violate, &g.path))
 	if err != nil {
 		return nil, err
 	}

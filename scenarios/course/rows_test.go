@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
@@ -82,7 +81,7 @@ func TestRowsExplored(t *testing.T) {
 // findMissedViolations explores at most the given number of states. It returns those of the given
 // properties for which there is neither a violation nor an explanation, and whether the search was
 // complete.
-func findMissedViolations(t *testing.T, lab *scenarios.Lab, entry *modeldef.Definition, run *spec.Run, properties []string, states int) (missed []string, complete bool) {
+func findMissedViolations(t *testing.T, lab *scenarios.Lab, entry *explore.Definition, run *spec.Run, properties []string, states int) (missed []string, complete bool) {
 	model, _, err := entry.Build(nil)
 	if err != nil {
 		t.Fatal(err)

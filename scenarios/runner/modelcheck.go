@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
@@ -25,7 +24,7 @@ import (
 // ProtocolModels returns the model checker's model of each protocol, for `quorumlab check
 // PROTOCOL`. If mutant is not "", it names a known bug to plant in all nodes, and the model of the
 // bug's protocol gets the search bounds that expose it.
-func (r *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
+func (r *Runner) ProtocolModels(mutant string) ([]explore.Definition, error) {
 	var m protocols.Mutant
 	if mutant != "" {
 		var err error
@@ -33,7 +32,7 @@ func (r *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 			return nil, err
 		}
 	}
-	var entries []modeldef.Definition
+	var entries []explore.Definition
 	for _, protocol := range r.Catalog {
 		entry, err := r.protocolModel(protocol, m)
 		if err != nil {
@@ -47,7 +46,7 @@ func (r *Runner) ProtocolModels(mutant string) ([]modeldef.Definition, error) {
 // ColdModel returns the model of a protocol with a known bug planted in all nodes, and nothing else changed: it
 // has none of the bounds or the start state that were made for that bug. It shows what a search would find
 // if nobody knew of the bug. mutant may be "".
-func (r *Runner) ColdModel(name, mutant string) (*modeldef.Definition, error) {
+func (r *Runner) ColdModel(name, mutant string) (*explore.Definition, error) {
 	protocol, err := r.Catalog.Lookup(name)
 	if err != nil {
 		return nil, err
@@ -68,7 +67,7 @@ func (r *Runner) ColdModel(name, mutant string) (*modeldef.Definition, error) {
 // the model uses the scenario or the search bounds that are known to expose it. m.Wrap is the
 // function that plants the bug. If it is nil, the model has those same bounds but correct nodes,
 // and serves as a control.
-func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*modeldef.Definition, error) {
+func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*explore.Definition, error) {
 	if m.Check.Scenario == "" || m.CheckedProtocol() != protocol.Name {
 		codec, err := r.modelCodec()
 		if err != nil {
@@ -94,7 +93,7 @@ func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) 
 // SCENARIO`. The run is first simulated with seed 1 up to the time that the setting "from" gives,
 // and the search starts from the resulting state. If mutant is not "", it names a known bug to
 // plant in all nodes.
-func (r *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*modeldef.Definition, error) {
+func (r *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant string) (*explore.Definition, error) {
 	if run.Program != nil {
 		return nil, errProgram
 	}
@@ -123,7 +122,7 @@ func (r *Runner) ScenarioModel(scenario *spec.Scenario, run *spec.Run, mutant st
 // ParseScenarioModel returns the model checker's model of one run of a scenario. It takes the
 // scenario's YAML text and the names of the run and of any planted bug, as a trace file records
 // them.
-func (r *Runner) ParseScenarioModel(document, run, mutant string) (*modeldef.Definition, error) {
+func (r *Runner) ParseScenarioModel(document, run, mutant string) (*explore.Definition, error) {
 	scenario, err := r.Parse("scenario", strings.NewReader(document))
 	if err != nil {
 		return nil, err
@@ -226,7 +225,7 @@ func (x *Execution) takeExploredSteps(takeSteps nodes.StepTaker) (stepErr error)
 // occurred. The parameter gap names that kind, and settings holds the values that the search used.
 // The result is a new setting, such as "crashes=1". It is "" if no setting controls that kind of
 // event, or if the value needed exceeds the setting's maximum.
-func SettingToInclude(gap nodes.Gap, settings modeldef.Values) string {
+func SettingToInclude(gap nodes.Gap, settings explore.Values) string {
 	current, exists := settings[gap.Budget]
 	if !exists {
 		return ""
@@ -239,7 +238,7 @@ func SettingToInclude(gap nodes.Gap, settings modeldef.Values) string {
 	if err != nil {
 		wanted = count + 1
 	}
-	if slices.ContainsFunc(search.ScenarioSettings(), func(p modeldef.Parameter) bool { return p.Name == gap.Budget && wanted > p.Max }) {
+	if slices.ContainsFunc(search.ScenarioSettings(), func(p explore.Parameter) bool { return p.Name == gap.Budget && wanted > p.Max }) {
 		return ""
 	}
 	return gap.Budget + "=" + strconv.Itoa(wanted)

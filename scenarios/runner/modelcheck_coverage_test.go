@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/explain"
 )
 
 // TestSettingsEnableSteps checks that certain kinds of step occur only when the matching setting
@@ -76,7 +75,7 @@ func countSteps(t *testing.T, protocol, kind string, set map[string]string) uint
 // same time.
 func TestCoverageOfWorkers(t *testing.T) {
 	states := uint64(effort.Of(10_000, 30_000, 100_000))
-	covered := func(workers int) []explain.Branch {
+	covered := func(workers int) []explore.Branch {
 		model := defaultModel(t, "zab", nil)
 		if _, err := explore.Run(context.Background(), model, explore.Options{Workers: workers, MaxStates: states}); err != nil {
 			t.Fatal(err)

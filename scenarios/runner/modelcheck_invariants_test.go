@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
@@ -66,7 +65,7 @@ func TestSearchChecksOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, values, err := entries[slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == "twopc" })].Build(map[string]string{"nodes": "2"})
+	_, values, err := entries[slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == "twopc" })].Build(map[string]string{"nodes": "2"})
 	if err != nil {
 		t.Fatal(err)
 	}

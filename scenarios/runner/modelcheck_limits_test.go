@@ -9,7 +9,6 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -140,7 +139,7 @@ func TestDefaultModels(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == test.protocol })
+		at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == test.protocol })
 		model, _, err := entries[at].Build(test.set)
 		if err != nil {
 			t.Fatal(err)

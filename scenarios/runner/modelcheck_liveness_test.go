@@ -11,9 +11,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -52,7 +50,7 @@ func TestModelLiveness(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == test.protocol })
+		at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == test.protocol })
 		model, values, err := entries[at].Build(set)
 		if err != nil {
 			t.Fatal(err)
@@ -79,7 +77,7 @@ func TestModelLiveness(t *testing.T) {
 
 // replayLiveness repeats a counterexample with a loop in the simulator, and checks that its trace
 // can be written and read back.
-func replayLiveness(t *testing.T, protocol string, model explore.Model, values modeldef.Values, f explore.Finding) {
+func replayLiveness(t *testing.T, protocol string, model explore.Model, values explore.Values, f explore.Finding) {
 	t.Helper()
 	if f.Path.Loop == 0 {
 		t.Errorf("%s: the run has no loop", protocol)
@@ -88,14 +86,14 @@ func replayLiveness(t *testing.T, protocol string, model explore.Model, values m
 		t.Errorf("%s: %v", protocol, err)
 	}
 	var file bytes.Buffer
-	if err := tracefile.New(protocol, model, values, "", f.Property.Name, f.Path).Write(&file); err != nil {
+	if err := explore.NewTrace(protocol, model, values, "", f.Property.Name, f.Path).Write(&file); err != nil {
 		t.Fatal(err)
 	}
-	kept, err := tracefile.Read(&file)
+	kept, err := explore.ReadTrace(&file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	path, err := tracefile.Replay(model, kept)
+	path, err := explore.ReplayTrace(model, kept)
 	if err != nil {
 		t.Fatalf("%s: %v", protocol, err)
 	}
@@ -155,7 +153,7 @@ func TestAbortNeedsAReason(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == protocol })
+			at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == protocol })
 			_, values, err := entries[at].Build(test.set)
 			if err != nil {
 				t.Fatal(err)

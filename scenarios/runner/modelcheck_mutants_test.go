@@ -7,7 +7,6 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -101,7 +100,7 @@ func TestSearchChecksLocks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == "twopc" })
+		at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == "twopc" })
 		model, _, err := entries[at].Build(nil)
 		if err != nil {
 			t.Fatal(err)

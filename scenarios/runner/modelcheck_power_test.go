@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/explain"
 )
 
 // TestPowerLossDropsSentMessages checks that a leader can sync a proposal that never left its
@@ -24,7 +23,7 @@ func TestPowerLossDropsSentMessages(t *testing.T) {
 				t.Errorf("power=%s: %s %s", power, f.Property.Name, f.Verdict)
 			}
 		}
-		truncated := slices.ContainsFunc(model.Coverage(), func(b explain.Branch) bool {
+		truncated := slices.ContainsFunc(model.Coverage(), func(b explore.Branch) bool {
 			return b.Category == "milestone" && b.Name == "synchronized TRUNC" && b.Taken > 0
 		})
 		if truncated != want {

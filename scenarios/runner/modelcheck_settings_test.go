@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 )
@@ -70,7 +69,7 @@ func defaultModel(t *testing.T, protocol string, set map[string]string) *nodes.M
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == protocol })
+	at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == protocol })
 	model, _, err := entries[at].Build(set)
 	if err != nil {
 		t.Fatal(err)
@@ -95,7 +94,7 @@ func TestInvalidSettings(t *testing.T) {
 		{"zab", map[string]string{"changes": "1", "eventually": "on"}, "set changes=0 or eventually=off"},
 		{"twopc", map[string]string{"changes": "1"}, `found the unknown parameter "changes"`},
 	} {
-		at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == test.protocol })
+		at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == test.protocol })
 		if _, _, err := entries[at].Build(test.set); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s %v: %v, want %q", test.protocol, test.set, err, test.want)
 		}

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
@@ -24,7 +23,7 @@ func unlimitedModel(t *testing.T, protocol, mutant string, set map[string]string
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == protocol })
+	at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == protocol })
 	all := map[string]string{} // Override the defaults of check, so that no limit applies.
 	p, err := catalog.All().Lookup(protocol)
 	if err != nil {
@@ -155,7 +154,7 @@ func TestReplyCountsForTheNewTerm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(entries, func(e modeldef.Definition) bool { return e.Name == "paxos" })
+	at := slices.IndexFunc(entries, func(e explore.Definition) bool { return e.Name == "paxos" })
 	model, _, err := entries[at].Build(map[string]string{"contacts": "all"})
 	if err != nil {
 		t.Fatal(err)

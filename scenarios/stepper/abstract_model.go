@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/explain"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
@@ -38,7 +37,7 @@ func (c *ModelRun) initialWorld() (*sim.World, error) {
 	if err != nil {
 		return nil, err
 	}
-	w, err := sim.NewWorld(&sim.Setup{Names: c.model.(explain.StateDescriber).Processes(), Codec: codec, Protocol: protocols.Protocol{
+	w, err := sim.NewWorld(&sim.Setup{Names: c.model.(explore.StateDescriber).Processes(), Codec: codec, Protocol: protocols.Protocol{
 		Name: c.trace.Model, Links: protocols.Datagram,
 		New: func(protocols.Config) (protocols.Node, error) { return &abstractState{}, nil },
 	}})
@@ -57,7 +56,7 @@ func (c *ModelRun) initialWorld() (*sim.World, error) {
 // nodes.
 func (c *ModelRun) setAbstractState(w *sim.World, encodedState []uint32) {
 	all := map[string]string{}
-	for _, line := range c.model.(explain.StateDescriber).DescribeState(encodedState) {
+	for _, line := range c.model.(explore.StateDescriber).DescribeState(encodedState) {
 		place, value, _ := strings.Cut(line, ": ")
 		all[place] = value
 	}

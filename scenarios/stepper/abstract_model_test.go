@@ -8,18 +8,16 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/reference"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
 )
 
 // findTrace returns a reference model and the trace that violates or reaches one of its properties.
-func findTrace(t *testing.T, name string, set map[string]string, property string) (explore.Model, *tracefile.Trace) {
+func findTrace(t *testing.T, name string, set map[string]string, property string) (explore.Model, *explore.Trace) {
 	t.Helper()
 	all := reference.All()
-	entry := &all[slices.IndexFunc(all, func(e modeldef.Definition) bool { return e.Name == name })]
+	entry := &all[slices.IndexFunc(all, func(e explore.Definition) bool { return e.Name == name })]
 	model, values, err := entry.Build(set)
 	if err != nil {
 		t.Fatal(err)
@@ -32,10 +30,10 @@ func findTrace(t *testing.T, name string, set map[string]string, property string
 	if at < 0 || result.Findings[at].Path == nil {
 		t.Fatalf("%s: no run shows %s", name, property)
 	}
-	return model, tracefile.New(name, model, values, "", property, result.Findings[at].Path)
+	return model, explore.NewTrace(name, model, values, "", property, result.Findings[at].Path)
 }
 
-func openModel(t *testing.T, model explore.Model, trace *tracefile.Trace) *stepper.Tree {
+func openModel(t *testing.T, model explore.Model, trace *explore.Trace) *stepper.Tree {
 	t.Helper()
 	source, err := stepper.NewModelSource(nil, model, trace)
 	if err != nil {
@@ -109,7 +107,7 @@ func tryNext(t *testing.T, tree *stepper.Tree, model explore.Model) {
 		if err := tree.Save(context.Background(), tree.Branch(), &file); err != nil {
 			t.Fatal(err)
 		}
-		read, err := tracefile.Read(&file)
+		read, err := explore.ReadTrace(&file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -127,11 +125,11 @@ func tryNext(t *testing.T, tree *stepper.Tree, model explore.Model) {
 // names the step.
 func TestInvalidTraceIsRejected(t *testing.T) {
 	model, read := findTrace(t, "twophase", nil, "commit")
-	for _, change := range []func(*tracefile.Trace){
-		func(t *tracefile.Trace) { t.Steps[1] = "TMCommit" },
-		func(t *tracefile.Trace) { t.Loop = 1 },
-		func(t *tracefile.Trace) { t.Loop = 99 },
-		func(t *tracefile.Trace) { t.Loop = -1 },
+	for _, change := range []func(*explore.Trace){
+		func(t *explore.Trace) { t.Steps[1] = "TMCommit" },
+		func(t *explore.Trace) { t.Loop = 1 },
+		func(t *explore.Trace) { t.Loop = 99 },
+		func(t *explore.Trace) { t.Loop = -1 },
 	} {
 		other := *read
 		other.Steps = slices.Clone(read.Steps)

@@ -11,7 +11,6 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/history"
 	"quorumlab/network"
 	"quorumlab/protocols/i18n"
@@ -28,17 +27,17 @@ import (
 type ModelRun struct {
 	model explore.Model
 	nodes *nodes.Model // the same as model if that consists of real protocol nodes, and otherwise nil
-	trace tracefile.Trace
+	trace explore.Trace
 	path  *explore.Path
 }
 
 // NewModelSource prepares a trace of the model checker for viewing in the interactive debugger. It
 // returns an error if the trace is not a run of the model, or if the simulator executes it
 // differently.
-func NewModelSource(lab *scenarios.Lab, model explore.Model, t *tracefile.Trace) (*Source, error) {
+func NewModelSource(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Source, error) {
 	c := &ModelRun{model: model, trace: *t}
 	var err error
-	if c.path, err = tracefile.Replay(model, t); err != nil {
+	if c.path, err = explore.ReplayTrace(model, t); err != nil {
 		return nil, err
 	}
 	if c.nodes, _ = model.(*nodes.Model); c.nodes != nil {
@@ -206,7 +205,7 @@ func samePairs(a, b []network.Pair) bool {
 // checker's trace format.
 func (c *ModelRun) save(b *Branch, w io.Writer) error {
 	t := &c.trace
-	return tracefile.New(t.Model, c.model, t.Parameters, t.Mutant, t.Property, b.path).Write(w)
+	return explore.NewTrace(t.Model, c.model, t.Parameters, t.Mutant, t.Property, b.path).Write(w)
 }
 
 // describeParameters lists, as name=value, the parameters of the model-checker model that is open

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/stepper"
@@ -42,7 +41,7 @@ func openCounterexample(t *testing.T, prompt string) (*nodes.Model, *stepper.Tre
 		}
 		for _, f := range result.Findings {
 			if f.Verdict == verdict.Violated {
-				found := tracefile.New(entry.Name, model, values, "", f.Property.Name, f.Path)
+				found := explore.NewTrace(entry.Name, model, values, "", f.Property.Name, f.Path)
 				source, err := stepper.NewModelSource(nil, model.(*nodes.Model), found)
 				if err != nil {
 					t.Fatal(err)
@@ -120,11 +119,11 @@ func testModelRun(t *testing.T, prompt string) {
 	if err := tree.Save(context.Background(), tree.Branch(), &file); err != nil {
 		t.Fatal(err)
 	}
-	again, err := tracefile.Read(&file)
+	again, err := explore.ReadTrace(&file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	path, err := tracefile.Replay(model, again)
+	path, err := explore.ReplayTrace(model, again)
 	if err != nil || len(path.Steps) > tree.Branch().Len() || prompt == "any" && len(path.Steps) < tree.Branch().Len() || acts == 0 {
 		t.Errorf("saved and read again: %v, %d acts", err, acts)
 	}

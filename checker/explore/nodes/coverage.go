@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/explain"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
@@ -194,7 +193,7 @@ func typeName(value any) string {
 // counts each kind of note, a milestone that a node reports, such as winning an election. Finally
 // it lists the protocol's types that were never sent or written to disk. Call it only while no
 // search worker is running.
-func (m *Model) Coverage() []explain.Branch {
+func (m *Model) Coverage() []explore.Branch {
 	c := &m.coverage
 	all := map[branch]uint64{}
 	for _, event := range []protocols.Event{
@@ -227,11 +226,11 @@ func (m *Model) Coverage() []explain.Branch {
 		}
 	}
 	maps.Copy(all, c.taken)
-	var branches []explain.Branch
+	var branches []explore.Branch
 	for b, taken := range all {
-		branches = append(branches, explain.Branch{Category: b.category, Name: strings.TrimSpace(b.action + " " + b.name), Taken: taken})
+		branches = append(branches, explore.Branch{Category: b.category, Name: strings.TrimSpace(b.action + " " + b.name), Taken: taken})
 	}
-	slices.SortFunc(branches, func(a, b explain.Branch) int {
+	slices.SortFunc(branches, func(a, b explore.Branch) int {
 		return cmp.Or(cmp.Compare(a.Category, b.Category), cmp.Compare(a.Name, b.Name))
 	})
 	return branches

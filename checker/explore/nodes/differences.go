@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"quorumlab/checker/explore/explain"
+	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -29,9 +29,9 @@ func (m *Model) listViolations(monitorID uint32) i18n.Message {
 
 // Differences lists what changed between two states: the fields of nodes and disks, the packets in
 // flight, the clients' operations and the violated properties.
-func (m *Model) Differences(before, after []uint32) []explain.Change {
+func (m *Model) Differences(before, after []uint32) []explore.Change {
 	was, is := &mutableState{m: m, words: before}, &mutableState{m: m, words: after}
-	var changes []explain.Change
+	var changes []explore.Change
 	for i, id := range m.ids {
 		if was.nodeWord(id) != is.nodeWord(id) {
 			changes = append(changes, m.nodeDifferences(m.nodeOf(was.nodeWord(id)), m.nodeOf(is.nodeWord(id)))...)
@@ -45,7 +45,7 @@ func (m *Model) Differences(before, after []uint32) []explain.Change {
 		changes = append(changes, m.historyDifferences(*was.history(), *is.history())...)
 	}
 	if had, has := m.listViolations(*was.monitor()), m.listViolations(*is.monitor()); !has.Equal(had) {
-		changes = append(changes, explain.Change{After: i18n.New("explore.change.violated", "Properties", has)})
+		changes = append(changes, explore.Change{After: i18n.New("explore.change.violated", "Properties", has)})
 	}
 	return changes
 }
@@ -53,7 +53,7 @@ func (m *Model) Differences(before, after []uint32) []explain.Change {
 // historyDifferences compares two histories of client operations, and lists the invocations and
 // responses that only the later one has. The arguments are the IDs under which m.histories stores
 // the two.
-func (m *Model) historyDifferences(before, after uint32) (changes []explain.Change) {
+func (m *Model) historyDifferences(before, after uint32) (changes []explore.Change) {
 	was := m.operations(m.histories.At(before).entries)
 	seen := map[uint64][]history.Operation{} // the operations of each session that are in the earlier history
 	for _, op := range was {
@@ -62,12 +62,12 @@ func (m *Model) historyDifferences(before, after uint32) (changes []explain.Chan
 	for _, op := range m.operations(m.histories.At(after).entries) {
 		earlier := seen[op.Session]
 		if len(earlier) == 0 {
-			changes = append(changes, explain.Change{After: i18n.New("explore.change.invoked", "Client", op.Client, "Request", op.DescribeRequest())})
+			changes = append(changes, explore.Change{After: i18n.New("explore.change.invoked", "Client", op.Client, "Request", op.DescribeRequest())})
 		} else {
 			seen[op.Session] = earlier[1:]
 		}
 		if op.Return != history.Never && (len(earlier) == 0 || earlier[0].Return == history.Never) {
-			changes = append(changes, explain.Change{After: i18n.New("explore.change.returned", "Client", op.Client, "Response", op.DescribeResponse())})
+			changes = append(changes, explore.Change{After: i18n.New("explore.change.returned", "Client", op.Client, "Response", op.DescribeResponse())})
 		}
 	}
 	return changes
@@ -75,17 +75,17 @@ func (m *Model) historyDifferences(before, after uint32) (changes []explain.Chan
 
 // nodeDifferences lists the changes to a node's status, clock, fields and disk from oldState to
 // newState.
-func (m *Model) nodeDifferences(oldState, newState *nodeState) []explain.Change {
-	var changes []explain.Change
+func (m *Model) nodeDifferences(oldState, newState *nodeState) []explore.Change {
+	var changes []explore.Change
 	if oldState.Up != newState.Up {
 		before, after := i18n.New("explore.change.down", "Node", m.name(newState.ID)), i18n.New("explore.change.up", "Node", m.name(newState.ID))
 		if oldState.Up {
 			before, after = after, before
 		}
-		changes = append(changes, explain.Change{Before: before, After: after})
+		changes = append(changes, explore.Change{Before: before, After: after})
 	}
 	if m.clock(oldState) != m.clock(newState) {
-		changes = append(changes, explain.Change{
+		changes = append(changes, explore.Change{
 			Before: i18n.New("explore.change.clock", "Node", m.name(newState.ID), "Time", fmt.Sprint(m.clock(oldState))),
 			After:  i18n.New("explore.change.clock", "Node", m.name(newState.ID), "Time", fmt.Sprint(m.clock(newState))),
 		})
@@ -98,7 +98,7 @@ func (m *Model) nodeDifferences(oldState, newState *nodeState) []explain.Change 
 	}
 	add := func(describe func(path, value string) i18n.Message, diffs []codec.Change) {
 		for _, d := range diffs {
-			c := explain.Change{}
+			c := explore.Change{}
 			if d.Before != "" {
 				c.Before = describe(d.Path, narrate.FormatJSON(d.Before))
 			}
@@ -117,7 +117,7 @@ func (m *Model) nodeDifferences(oldState, newState *nodeState) []explain.Change 
 	}
 	add(diskField, codec.Diff(oldState.Disk.Durable, newState.Disk.Durable))
 	if before, after := oldState.Disk.Unsynced(), newState.Disk.Unsynced(); before != after {
-		changes = append(changes, explain.Change{
+		changes = append(changes, explore.Change{
 			Before: diskField("Unsynced", fmt.Sprint(before)), After: diskField("Unsynced", fmt.Sprint(after)),
 		})
 	}
@@ -126,7 +126,7 @@ func (m *Model) nodeDifferences(oldState, newState *nodeState) []explain.Change 
 
 // linkDifferences compares two states of the network link between the nodes a and b. It lists the
 // packets that have been sent in between, and those that are no longer in flight.
-func (m *Model) linkDifferences(before, after *linkState, a, b protocols.NodeID) (changes []explain.Change) {
+func (m *Model) linkDifferences(before, after *linkState, a, b protocols.NodeID) (changes []explore.Change) {
 	for direction, from := range []protocols.NodeID{a, b} {
 		describe := func(item uint32) i18n.Message {
 			what := i18n.New("explore.change.connection-broke")
@@ -140,11 +140,11 @@ func (m *Model) linkDifferences(before, after *linkState, a, b protocols.NodeID)
 			if len(left) > 0 && left[0] == item {
 				left = left[1:]
 			} else {
-				changes = append(changes, explain.Change{Before: describe(item)})
+				changes = append(changes, explore.Change{Before: describe(item)})
 			}
 		}
 		for _, item := range left {
-			changes = append(changes, explain.Change{After: describe(item)})
+			changes = append(changes, explore.Change{After: describe(item)})
 		}
 	}
 	return changes

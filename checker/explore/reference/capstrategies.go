@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/protocols/i18n"
 )
 
@@ -62,7 +61,7 @@ var capTable = [capSituations]capSituation{
 
 // newCapStrategies returns the model that enumerates all strategies of the two nodes in the CAP
 // proof. It has no parameters.
-func newCapStrategies(modeldef.Values) (explore.Model, error) {
+func newCapStrategies(explore.Values) (explore.Model, error) {
 	return &CapStrategies{packedModel{width: capSituations}}, nil
 }
 

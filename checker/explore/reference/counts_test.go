@@ -9,13 +9,12 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/verdict"
 )
 
 func mustExplore(t testing.TB, name string, set map[string]string, o explore.Options) *explore.Result {
 	t.Helper()
-	at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == name })
+	at := slices.IndexFunc(All(), func(e explore.Definition) bool { return e.Name == name })
 	if at < 0 {
 		t.Fatalf("no model %q", name)
 	}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 )
 
 // TestCoverage checks that a search counts exactly the steps out of reachable states, and no step
@@ -30,7 +29,7 @@ func TestCoverage(t *testing.T) {
 		tests = append(tests, test{entry.Name, small})
 	}
 	for _, test := range tests {
-		at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == test.name })
+		at := slices.IndexFunc(All(), func(e explore.Definition) bool { return e.Name == test.name })
 		model, _, err := All()[at].Build(test.set)
 		if err != nil {
 			t.Fatal(err)

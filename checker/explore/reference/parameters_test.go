@@ -9,7 +9,6 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 )
 
 // TestParameters checks that every model rejects invalid values with the parameter's name and a
@@ -29,7 +28,7 @@ func TestParameters(t *testing.T) {
 			for _, value := range odd {
 				set := map[string]string{p.Name: value}
 				_, _, err := e.Build(set)
-				if wrong, ok := errors.AsType[*modeldef.ParameterError](err); !ok || !strings.Contains(err.Error(), p.Name+"="+value) || wrong.Hint == "" {
+				if wrong, ok := errors.AsType[*explore.ParameterError](err); !ok || !strings.Contains(err.Error(), p.Name+"="+value) || wrong.Hint == "" {
 					t.Errorf("%s %s=%q: %v", e.Name, p.Name, value, err)
 				}
 			}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 )
 
 // paxosInstance is one instance of single-decree Paxos, as in the TLA+ specifications Paxos and
@@ -94,7 +93,7 @@ func splitPaxosLabel(label explore.Label) (instance, ballot, acceptorOrValue int
 // its acceptors, ballots and quorums, and the second argument names the values that can be
 // proposed. The caller must still set where the instance's variables lie in the encoded state, and
 // which process numbers it uses.
-func newPaxosInstance(p modeldef.Values, values []string) paxosInstance {
+func newPaxosInstance(p explore.Values, values []string) paxosInstance {
 	acceptors := p.Int("acceptors")
 	return paxosInstance{acceptors: acceptors, ballots: p.Int("ballots"), values: values, quorums: quorums(acceptors, p["quorums"] == "minimal")}
 }
@@ -340,8 +339,8 @@ var quorumNames = []string{"majorities", "minimal"}
 
 // quorumParameter returns the model parameter that chooses whether all majorities of the acceptors
 // are quorums, or only the minimal ones.
-func quorumParameter(defaultValue string) modeldef.Parameter {
-	return modeldef.Parameter{
+func quorumParameter(defaultValue string) explore.Parameter {
+	return explore.Parameter{
 		Name: "quorums", Default: defaultValue, Choices: quorumNames,
 		Help: "all majorities, or only the minimal ones: each satisfied quorum generates a state",
 	}

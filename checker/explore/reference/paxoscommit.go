@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/protocols/i18n"
 )
 
@@ -62,7 +61,7 @@ var paxosCommitKinds = slices.Concat(paxosActions, []string{
 
 // newPaxosCommit returns the model of Paxos Commit with the numbers of resource managers, acceptors
 // and ballots that p specifies.
-func newPaxosCommit(p modeldef.Values) (explore.Model, error) {
+func newPaxosCommit(p explore.Values) (explore.Model, error) {
 	s := newPaxosInstance(p, []string{pcPrepared: "prepared", pcAborted: "aborted"})
 	m := &PaxosCommit{rms: p.Int("rms"), acceptors: s.acceptors, ballots: s.ballots}
 	s.instanceCount, s.learners, s.isPaxosCommit = m.rms, 1<<m.decideActor(), true

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/protocols/i18n"
 )
 
@@ -29,7 +28,7 @@ const (
 
 // newPaxosSpec returns the model of single-decree Paxos with the numbers of acceptors, ballots and
 // values that p specifies.
-func newPaxosSpec(p modeldef.Values) (explore.Model, error) {
+func newPaxosSpec(p explore.Values) (explore.Model, error) {
 	s := newPaxosInstance(p, numberedNames("v", p.Int("values")))
 	s.instanceCount, s.leadersWord, s.leaderActorBase = 1, s.acceptors, s.acceptors
 	return &PaxosSpec{packedModel{s.acceptors + 1, paxosActions}, s, permutations(len(s.values))}, nil

@@ -7,11 +7,10 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 )
 
 func TestPartialOrderSupport(t *testing.T) {
-	at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == "cap-strategies" })
+	at := slices.IndexFunc(All(), func(e explore.Definition) bool { return e.Name == "cap-strategies" })
 	model, _, err := All()[at].Build(nil)
 	if err != nil {
 		t.Fatal(err)

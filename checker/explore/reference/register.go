@@ -6,7 +6,6 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/intern"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/protocols/i18n"
 )
 
@@ -111,7 +110,7 @@ type outgoing struct{ to, envelope uint32 }
 
 // newRegister returns a model of a read/write register whose servers run the given protocol. The
 // parameters p give the numbers of servers and clients, and the kind of network.
-func newRegister(p modeldef.Values, protocol protocol) *Register {
+func newRegister(p explore.Values, protocol protocol) *Register {
 	network := networkKind(slices.Index(networkNames, p["network"]))
 	return &Register{protocol: protocol, servers: p.Int("servers"), clients: p.Int("clients"), network: network}
 }

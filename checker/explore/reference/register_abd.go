@@ -5,7 +5,6 @@ import (
 	"math/bits"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 )
 
 // abd is the multi-writer register of Attiya, Bar-Noy and Dolev ("Sharing memory robustly in
@@ -15,7 +14,7 @@ type abd struct{ servers int }
 
 // newABD returns the model of a register that is replicated with the algorithm of Attiya, Bar-Noy
 // and Dolev.
-func newABD(p modeldef.Values) (explore.Model, error) {
+func newABD(p explore.Values) (explore.Model, error) {
 	return newRegister(p, abd{p.Int("servers")}), nil
 }
 

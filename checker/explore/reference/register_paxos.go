@@ -5,7 +5,6 @@ import (
 	"math/bits"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 )
 
 // paxos implements the register with single-decree Paxos, as the example paxos.rs of the Stateright
@@ -15,7 +14,7 @@ type paxos struct{ servers int }
 
 // newPaxos returns the model of a write-once register whose value is decided by single-decree
 // Paxos.
-func newPaxos(p modeldef.Values) (explore.Model, error) {
+func newPaxos(p explore.Values) (explore.Model, error) {
 	return newRegister(p, paxos{p.Int("servers")}), nil
 }
 

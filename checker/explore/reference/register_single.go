@@ -2,7 +2,6 @@ package reference
 
 import (
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 )
 
 // singleCopy is a register protocol without replication, in which each server answers from its own
@@ -11,7 +10,7 @@ type singleCopy struct{}
 
 // newSingle returns the model of a register without replication, in which each server keeps its own
 // copy.
-func newSingle(p modeldef.Values) (explore.Model, error) { return newRegister(p, singleCopy{}), nil }
+func newSingle(p explore.Values) (explore.Model, error) { return newRegister(p, singleCopy{}), nil }
 
 // start returns the initial state of a server, whose copy of the register is empty.
 func (singleCopy) start(int) actorState { return actorState{} }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 )
 
 // TestCanonical checks Canonical in every state of small models. It must be idempotent, and
@@ -26,7 +25,7 @@ func TestCanonical(t *testing.T) {
 		{"zab-spec", nil},
 		{"zab-spec", map[string]string{"servers": "2", "txns": "2", "timeouts": "1", "restarts": "1"}},
 	} {
-		at := slices.IndexFunc(All(), func(e modeldef.Definition) bool { return e.Name == test.name })
+		at := slices.IndexFunc(All(), func(e explore.Definition) bool { return e.Name == test.name })
 		model, _, err := All()[at].Build(test.set)
 		if err != nil {
 			t.Fatal(err)

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/protocols/i18n"
 )
 
@@ -34,7 +33,7 @@ const maxTCommitRMs = 16
 
 // newTCommit returns the model of transaction commit with the number of resource managers that p
 // specifies.
-func newTCommit(p modeldef.Values) (explore.Model, error) {
+func newTCommit(p explore.Values) (explore.Model, error) {
 	return &TCommit{packedModel{1, tcommitKinds}, p.Int("rms")}, nil
 }
 

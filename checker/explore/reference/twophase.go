@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/protocols/i18n"
 )
 
@@ -72,7 +71,7 @@ var twoPhaseKinds = []string{
 
 // newTwoPhase returns the model of two-phase commit with the number of resource managers that p
 // specifies.
-func newTwoPhase(p modeldef.Values) (explore.Model, error) {
+func newTwoPhase(p explore.Values) (explore.Model, error) {
 	return &TwoPhase{packedModel{2, twoPhaseKinds}, p.Int("rms")}, nil
 }
 

@@ -5,7 +5,6 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/intern"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/protocols/i18n"
 )
 
@@ -74,7 +73,7 @@ var zabEditions = []string{"protocol-spec", "high-level-spec"}
 
 // newZabSpec returns the model of Zab's TLA+ specification, with the number of servers and the
 // bounds that p specifies.
-func newZabSpec(p modeldef.Values) (explore.Model, error) {
+func newZabSpec(p explore.Values) (explore.Model, error) {
 	m := &ZabSpec{
 		n: p.Int("servers"), maxTransactionNum: uint8(p.Int("txns")), maxTimeoutFailures: uint8(p.Int("timeouts")),
 		maxRestarts: uint8(p.Int("restarts")), maxEpoch: uint8(p.Int("epochs")),

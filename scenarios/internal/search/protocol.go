@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -56,7 +55,7 @@ func (s *Subject) mutantDefaults() map[string]string {
 // with generated clients. The protocol supplies the default limits of the search, such as the
 // number of crashes. If s plants a deliberate bug in the protocol, the limits that are known to
 // expose the bug apply as well.
-func ProtocolModel(s Subject) *modeldef.Definition {
+func ProtocolModel(s Subject) *explore.Definition {
 	name := s.Protocol.Name
 	if s.Protocol.NewMachine != nil { // A coordination service does nothing unless applications use it.
 		s.Protocol = recipes.WithApplications(s.Protocol, map[string]int{"lock": 2})
@@ -67,9 +66,9 @@ func ProtocolModel(s Subject) *modeldef.Definition {
 		// Edits double the number of states, and few bugs need them.
 		defaults = append(defaults, map[string]string{"edits": "0"}, s.mutantDefaults(), s.Mutant.Check.Bounds)
 	}
-	return &modeldef.Definition{
+	return &explore.Definition{
 		Name: name, Summary: s.Protocol.Summary, Parameters: withDefaults(AllSettings(s.Protocol), defaults...),
-		New: func(values modeldef.Values) (explore.Model, error) { return newClusterModel(s.config(), values) },
+		New: func(values explore.Values) (explore.Model, error) { return newClusterModel(s.config(), values) },
 	}
 }
 
@@ -80,7 +79,7 @@ var starts = map[string]nodes.Start{"boot": nodes.StartAtBoot, "rest": nodes.Sta
 // newClusterModel returns a model of a cluster and its clients for the model checker to explore.
 // values holds the model's settings, such as the numbers of nodes and clients. They are used to
 // fill in the rest of config.
-func newClusterModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
+func newClusterModel(config nodes.Config, values explore.Values) (explore.Model, error) {
 	protocol, nodeCount, given := config.Protocol, values.Int("nodes"), map[string]string{}
 	for _, p := range protocolSettings(protocol) {
 		given[p.Name] = values[p.Name]
@@ -140,7 +139,7 @@ func keyName(i int) string { return "k" + strconv.Itoa(i+1) }
 // newClient returns the client with index i, counted from 0, for a model-checked cluster. The
 // second argument holds the model's settings, which determine which nodes the client contacts and
 // which operations it issues.
-func newClient(i int, values modeldef.Values) nodes.Client {
+func newClient(i int, values explore.Values) nodes.Client {
 	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Int("nodes")
 	for n := range nodeCount {
 		if n == 0 || values["contacts"] != "own" {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -54,7 +53,7 @@ type Scenario struct {
 // run is first simulated up to a start time, which the user may set with the model's parameter
 // "from". From that state on, the model checker tries every order of events, and may inject each of
 // the scenario's later faults at any time and at any node.
-func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
+func ScenarioModel(subject Subject, s Scenario) *explore.Definition {
 	run, protocol := s.Run, &subject.Protocol
 	protocol.Links = run.Links.Kind
 	if len(run.Applications) > 0 {
@@ -64,16 +63,16 @@ func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 	if given, err := time.ParseDuration(run.Check["from"]); err == nil {
 		from = given
 	}
-	overridden := slices.DeleteFunc(protocolSettings(*protocol), func(p modeldef.Parameter) bool { return run.Check[p.Name] == "" })
-	settings := slices.Concat([]modeldef.Parameter{
+	overridden := slices.DeleteFunc(protocolSettings(*protocol), func(p explore.Parameter) bool { return run.Check[p.Name] == "" })
+	settings := slices.Concat([]explore.Parameter{
 		{Name: "scenario", IsFreeForm: true, Default: s.Scenario.Canonical, Help: "the scenario, which is given in place of a model"},
 		{Name: "run", IsFreeForm: true, Default: run.Name, Help: "the run of the scenario, which --run selects"},
 	}, scenarioSettings(from), boundSettings(*protocol), overridden)
-	return &modeldef.Definition{
+	return &explore.Definition{
 		Name: s.Scenario.Name, Summary: cmp.Or(run.Title, s.Scenario.Title),
 		Parameters: withDefaults(settings, defaultLimits, map[string]string{"idle": "1", "endings": strconv.Itoa(defaultSuffixCount(run))},
 			protocol.Lab.CheckBounds, subject.mutantDefaults(), timelineDefaults(run, from), run.Check),
-		New: func(values modeldef.Values) (explore.Model, error) {
+		New: func(values explore.Values) (explore.Model, error) {
 			if values["scenario"] != s.Scenario.Canonical || values["run"] != run.Name {
 				return nil, errors.New("to check another scenario or run, name it instead of using --set")
 			}
@@ -90,7 +89,7 @@ func ScenarioModel(subject Subject, s Scenario) *modeldef.Definition {
 // newModel builds a model for the model checker from the scenario's run s.Run and the model
 // parameters in values. It fills in the rest of config: the scenario's cluster, and functions that
 // use the simulator to reach the search's initial state and to continue from explored states.
-func (s *Scenario) newModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
+func (s *Scenario) newModel(config nodes.Config, values explore.Values) (explore.Model, error) {
 	from, err := time.ParseDuration(values["from"])
 	if err != nil || from < 0 || from > s.Run.Until {
 		return nil, &protocols.ParameterError{Name: "from", Value: values["from"], Must: "a time in the run, from 0s to " + s.Run.Until.String()}

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
@@ -40,44 +39,44 @@ var defaultLimits = map[string]string{
 
 // clusterSettings returns the settings that describe the cluster and the clients when a protocol is
 // model-checked without a scenario.
-func clusterSettings(protocol protocols.Protocol) []modeldef.Parameter {
+func clusterSettings(protocol protocols.Protocol) []explore.Parameter {
 	linkKinds := []string{string(protocols.Datagram), string(protocols.Stream)}
 	if protocol.Links == protocols.Stream { // A protocol that needs streams cannot run on datagrams.
 		linkKinds = linkKinds[1:]
 	}
-	settings := []modeldef.Parameter{
-		modeldef.IntParameter("nodes", 3, 1, maxNodes, "number of nodes"),
-		modeldef.IntParameter("clients", 1, 0, maxClients, "number of clients; client i contacts node i first"),
-		modeldef.IntParameter("operations", 1, 1, maxOperations, "operations per client, all on one key; for commit protocols, transactions that write to all nodes"),
+	settings := []explore.Parameter{
+		explore.IntParameter("nodes", 3, 1, maxNodes, "number of nodes"),
+		explore.IntParameter("clients", 1, 0, maxClients, "number of clients; client i contacts node i first"),
+		explore.IntParameter("operations", 1, 1, maxOperations, "operations per client, all on one key; for commit protocols, transactions that write to all nodes"),
 		{Name: "asks", Default: "turns", Choices: []string{"turns", "writes", "sides", "parts", "swaps"}, Help: "the workload; turns: each client alternates writes and reads, and even clients read first; writes: only writes; sides: odd clients write once, even clients read; parts: odd clients write, even clients read; swaps: write if the key is absent"},
 		{Name: "contacts", Default: "all", Choices: []string{"all", "back", "own"}, Help: "the nodes that a client tries; all: each in turn until one accepts; back: the same in reverse order; own: only its first node"},
 		{Name: "start", Default: "boot", Choices: []string{"boot", "rest", "leader"}, Help: "where the search starts; boot: before any message arrives; rest: after the messages of the boot have arrived in one order; leader: after a leader has also been elected"},
 		{Name: "links", Default: string(protocol.Links), Choices: linkKinds, Help: "datagram: messages arrive in any order; stream: in the order sent"},
 	}
 	if protocol.SupportsLearners {
-		settings = append(settings, modeldef.IntParameter("members", 0, 0, maxNodes, "number of initial voters, which are the first nodes; 0: all nodes"))
+		settings = append(settings, explore.IntParameter("members", 0, 0, maxNodes, "number of initial voters, which are the first nodes; 0: all nodes"))
 	}
 	return settings
 }
 
 // scenarioSettings returns the model checker's settings that select the part of a scenario to
 // explore. from is the default virtual time at which the search starts.
-func scenarioSettings(from time.Duration) []modeldef.Parameter {
-	return []modeldef.Parameter{
+func scenarioSettings(from time.Duration) []explore.Parameter {
+	return []explore.Parameter{
 		{Name: "from", IsFreeForm: true, Default: from.String(), Help: "the time up to which the scenario is simulated; the search starts from the state at that time"},
-		modeldef.IntParameter("clients", 2, 0, maxClients, "how many clients invoke further operations; the first ones that have any are taken"),
-		modeldef.IntParameter("operations", 1, 0, maxOperations, "how many further operations each of these clients invokes"),
-		modeldef.IntParameter("endings", 0, 0, maxSuffixes, "from how many quiet states, nearest first, the rest of the scenario is simulated to check properties that need real time"),
+		explore.IntParameter("clients", 2, 0, maxClients, "how many clients invoke further operations; the first ones that have any are taken"),
+		explore.IntParameter("operations", 1, 0, maxOperations, "how many further operations each of these clients invokes"),
+		explore.IntParameter("endings", 0, 0, maxSuffixes, "from how many quiet states, nearest first, the rest of the scenario is simulated to check properties that need real time"),
 	}
 }
 
 // boundSettings returns the settings that bound every model check of a protocol: how many faults of
 // each kind may occur, and which orders of events are left out.
-func boundSettings(protocol protocols.Protocol) []modeldef.Parameter {
-	budget := func(name, help string) modeldef.Parameter {
-		return modeldef.IntParameter(name, 0, 0, nodes.MaxBudget, help)
+func boundSettings(protocol protocols.Protocol) []explore.Parameter {
+	budget := func(name, help string) explore.Parameter {
+		return explore.IntParameter(name, 0, 0, nodes.MaxBudget, help)
 	}
-	settings := []modeldef.Parameter{
+	settings := []explore.Parameter{
 		{Name: "disks", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: a node handles no event during its fsync"},
 		{Name: "hints", Default: "any", Choices: []string{"any", "prompt", "all"}, Help: "prompt: messages that do not affect safety (votes in an election) arrive before all others, in one order; all: every message does, so only timers and faults are explored"},
 		{Name: "calls", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: client requests and replies arrive at once, which hides no violation of linearizability"},
@@ -90,10 +89,10 @@ func boundSettings(protocol protocols.Protocol) []modeldef.Parameter {
 		{Name: "power", Default: "on", Choices: []string{"on", "off"}, Help: "on: a crash may lose the last messages that the node sent on a stream; off: they all arrive"},
 		{Name: "restarts", Default: "any", Choices: []string{"any", "never"}, Help: "whether a crashed node restarts at any time, or never"},
 		{Name: "eventually", Default: "off", Choices: []string{"off", "on", "turns"}, Help: "on: also check liveness in infinite fair runs, namely that participants in doubt decide (ac5) or that clients are served; any number of timers fire while nothing is in flight, clients of replication protocols keep retrying, and idle and effectless are ignored; turns: the same, but the nodes' clocks tick in turn and timer durations count"},
-		modeldef.IntParameter("ticks", 0, 0, nodes.MaxTicks, "how many ticks may pass on the nodes' clocks, for protocols that read them (reads=lease, conflicts=lww); timers have their own budgets"),
+		explore.IntParameter("ticks", 0, 0, nodes.MaxTicks, "how many ticks may pass on the nodes' clocks, for protocols that read them (reads=lease, conflicts=lww); timers have their own budgets"),
 		{Name: "skew", Default: "0%", IsFreeForm: true, Help: "the largest error in a clock's rate, such as 2% or 500ppm; in each tick one clock may fall behind by as much as two such clocks can diverge"},
 		budget("cuts", "how many times one node may be cut off from all others"),
-		modeldef.IntParameter("expirations", 0, 0, nodes.MaxClientTimeouts, "how many times a client may time out"),
+		explore.IntParameter("expirations", 0, 0, nodes.MaxClientTimeouts, "how many times a client may time out"),
 		budget("breaks", "how many times a stream may break, losing any number of its last messages"),
 		{Name: "effectless", Default: "delivered", Choices: []string{"delivered", "skipped"}, Help: "skipped: a datagram stays in flight for as long as its delivery would change nothing"},
 		budget("drops", "how many datagrams may be lost"),
@@ -103,7 +102,7 @@ func boundSettings(protocol protocols.Protocol) []modeldef.Parameter {
 		settings = append(settings, budget("changes", "how many times an operator may add or remove one member"))
 	}
 	if protocol.Name == "zab" { // The models of zookeeper explore the service, not Zab.
-		settings = append(settings, modeldef.Parameter{
+		settings = append(settings, explore.Parameter{
 			Name: "refine", Default: "on", Choices: []string{"on", "off"},
 			Help: "on: check every step of a node against the specification zab-spec; off by default for mutants, so that the counterexample shows the effect of the bug rather than its first deviation",
 		})
@@ -114,9 +113,9 @@ func boundSettings(protocol protocols.Protocol) []modeldef.Parameter {
 // protocolSettings converts a protocol's parameters to settings that a user can give to the model
 // checker. It leaves out any parameter that has the same name as one of the model checker's own
 // settings.
-func protocolSettings(protocol protocols.Protocol) []modeldef.Parameter {
+func protocolSettings(protocol protocols.Protocol) []explore.Parameter {
 	taken := slices.Concat(clusterSettings(protocol), boundSettings(protocol))
-	var settings []modeldef.Parameter
+	var settings []explore.Parameter
 	for _, p := range protocol.Parameters {
 		if hasSetting(taken, p.Name) {
 			continue
@@ -124,7 +123,7 @@ func protocolSettings(protocol protocols.Protocol) []modeldef.Parameter {
 		if p.Name == "ranges" {
 			p.Help += "; " + onePerNode + ": node i owns the key ki"
 		}
-		settings = append(settings, modeldef.Parameter{Name: p.Name, Default: p.Default, Help: p.Help, Choices: p.Choices, IsFreeForm: p.Choices == nil})
+		settings = append(settings, explore.Parameter{Name: p.Name, Default: p.Default, Help: p.Help, Choices: p.Choices, IsFreeForm: p.Choices == nil})
 	}
 	return settings
 }
@@ -132,19 +131,19 @@ func protocolSettings(protocol protocols.Protocol) []modeldef.Parameter {
 // AllSettings returns all settings that a user can give when model-checking protocol without a
 // scenario, including the protocol's own parameters. With their default values, no faults are
 // injected and every order of events is explored.
-func AllSettings(protocol protocols.Protocol) []modeldef.Parameter {
+func AllSettings(protocol protocols.Protocol) []explore.Parameter {
 	return slices.Concat(clusterSettings(protocol), boundSettings(protocol), protocolSettings(protocol))
 }
 
 // ScenarioSettings returns all settings that the `check` section of a scenario may have with any
 // protocol, apart from the protocol's own parameters.
-func ScenarioSettings() []modeldef.Parameter {
+func ScenarioSettings() []explore.Parameter {
 	return append(scenarioSettings(0), boundSettings(protocols.Protocol{Name: "zab", SupportsReconfigure: true})...)
 }
 
 // hasSetting reports whether settings contains a model-checker setting called name.
-func hasSetting(settings []modeldef.Parameter, name string) bool {
-	return slices.ContainsFunc(settings, func(p modeldef.Parameter) bool { return p.Name == name })
+func hasSetting(settings []explore.Parameter, name string) bool {
+	return slices.ContainsFunc(settings, func(p explore.Parameter) bool { return p.Name == name })
 }
 
 // ValidateCheckBounds checks the default limits for model checking that the given protocol
@@ -170,7 +169,7 @@ func ValidateCheckBounds(protocol protocols.Protocol) error {
 // withDefaults overwrites the default values in settings, and returns the same slice. Each map in
 // defaults goes from a setting's name to its new default. If several maps name one setting, the
 // last map wins.
-func withDefaults(settings []modeldef.Parameter, defaults ...map[string]string) []modeldef.Parameter {
+func withDefaults(settings []explore.Parameter, defaults ...map[string]string) []explore.Parameter {
 	for i := range settings {
 		for _, values := range defaults {
 			if value, ok := values[settings[i].Name]; ok {
@@ -183,7 +182,7 @@ func withDefaults(settings []modeldef.Parameter, defaults ...map[string]string) 
 
 // newBoundedModel adds the search bounds from the settings in values, such as the number of
 // crashes, to config, and returns the model checker's model for that configuration.
-func newBoundedModel(config nodes.Config, values modeldef.Values) (explore.Model, error) {
+func newBoundedModel(config nodes.Config, values explore.Values) (explore.Model, error) {
 	config.Budgets = nodes.Budgets{
 		Timers: values.Int("timers"), IdleTimers: values.Int("idle"), Ticks: values.Int("ticks"), ClientTimeouts: values.Int("expirations"),
 		Crashes: values.Int("crashes"), DiskLosses: values.Int("losses"), Edits: values.Int("edits"),

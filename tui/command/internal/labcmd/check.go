@@ -13,9 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
@@ -29,7 +27,7 @@ import (
 // checkFlags holds the flags of `check`, the command that runs the model checker.
 type checkFlags struct {
 	explore.Options
-	walk randomwalk.Options
+	walk explore.WalkOptions
 	// sets holds the arguments of --set, each of which overrides a setting of the model or the
 	// scenario.
 	sets []string
@@ -115,7 +113,7 @@ func newCheck(l *lab) *cobra.Command {
 	l.AddVerboseFlag(cmd, "the search's speed and memory, all settings and, for a scenario, every property and every step")
 	l.AddLanguageFlag(cmd)
 	f.BoolVar(&flags.coverage, "coverage", false, "report how often each kind of step was taken")
-	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(randomwalk.Schedulers(), ", "))
+	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(explore.Schedulers(), ", "))
 	cli.CountFlag(cmd, &flags.walk.Walks, "walks", 1000, 1, math.MaxInt, "number of walks")
 	cli.CountFlag(cmd, &flags.walk.MaxSteps, "walk-steps", 200, 1, math.MaxInt, "maximum number of steps in a walk")
 	cli.CountFlag(cmd, &flags.walk.Depth, "walk-depth", 3, 1, math.MaxInt, "depth of the bugs that pct looks for, or number of delays for delay")
@@ -125,7 +123,7 @@ func newCheck(l *lab) *cobra.Command {
 	f.StringVar(&flags.resume, "continue", "", "continue a search that --checkpoint saved in a `file`")
 	cli.RestrictFlag(cmd, "por", "method", porMethods)
 	cli.CompleteFlag(cmd, "mutant", l.mutantNames)
-	cli.RestrictFlag(cmd, "walk", "scheduler", randomwalk.Schedulers)
+	cli.RestrictFlag(cmd, "walk", "scheduler", explore.Schedulers)
 	return l.WithJSONFlag(cmd)
 }
 
@@ -137,7 +135,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 		return err
 	}
 	var scenario *spec.Scenario
-	var model *modeldef.Definition
+	var model *explore.Definition
 	if !l.isModelName(name) {
 		scenario, err = l.loadCheckedScenario(name, &flags, options.Settings)
 	} else if model, err = l.findModel(name, flags.mutant); err == nil && flags.run != "" {

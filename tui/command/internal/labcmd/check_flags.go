@@ -15,8 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/explore/modeldef"
-	"quorumlab/checker/explore/randomwalk"
+	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
@@ -61,7 +60,7 @@ func porMethods() []string { return []string{porBoth, porPersistent, porSleep} }
 
 // allModels returns the models that the model checker knows by name: one for each protocol
 // implementation, and the built-in transcriptions of published specifications.
-func (l *lab) allModels() ([]modeldef.Definition, error) {
+func (l *lab) allModels() ([]explore.Definition, error) {
 	protocolModels, err := l.ProtocolModels("")
 	return append(protocolModels, reference.All()...), err
 }
@@ -69,18 +68,18 @@ func (l *lab) allModels() ([]modeldef.Definition, error) {
 // modelNames returns the names of all models that the model checker can be run on.
 func (l *lab) modelNames() []string {
 	all, _ := l.allModels() // findModel reports the error.
-	return cli.Map(all, func(e modeldef.Definition) string { return e.Name })
+	return cli.Map(all, func(e explore.Definition) string { return e.Name })
 }
 
 // findModel returns the model checker's model with the given name. If mutant is not "", it names a
 // deliberate bug to switch on in all nodes. findModel returns a usage error if there is no such
 // model, or if the bug does not apply to it.
-func (l *lab) findModel(name, mutant string) (*modeldef.Definition, error) {
+func (l *lab) findModel(name, mutant string) (*explore.Definition, error) {
 	all, err := l.allModels()
 	if mutant != "" {
 		all, err = l.ProtocolModels(mutant)
 	}
-	at := slices.IndexFunc(all, func(e modeldef.Definition) bool { return e.Name == name })
+	at := slices.IndexFunc(all, func(e explore.Definition) bool { return e.Name == name })
 	switch m, _ := l.Catalog.Mutant(mutant); {
 	case err != nil:
 		return nil, err
@@ -108,7 +107,7 @@ func (l *lab) smallModels(name string) []protocols.CheckModel {
 
 // selectSmallModel returns the model of a protocol, with options.Mutant planted. It gives options the situations
 // and the settings of the small model that options.Run names, with the values of --set laid over them.
-func (l *lab) selectSmallModel(protocol string, options *scenarios.CheckOptions) (*modeldef.Definition, error) {
+func (l *lab) selectSmallModel(protocol string, options *scenarios.CheckOptions) (*explore.Definition, error) {
 	models, run := l.smallModels(protocol), options.Run
 	if len(models) == 0 {
 		return nil, cli.UsageError("", "--run %s: %s is not a scenario, and has no small models to choose from", run, protocol)
@@ -129,11 +128,11 @@ func (f *checkFlags) describesOneSearch() bool {
 	return len(f.sets) > 0 || f.coverage || cmp.Or(f.run, f.mutant, f.scheduler, f.checkpoint, f.resume) != ""
 }
 
-// explainParameterError turns a *modeldef.ParameterError, which reports an invalid setting of a
+// explainParameterError turns a *explore.ParameterError, which reports an invalid setting of a
 // model, into a usage error that says what is allowed. The message begins with prefix, such as
 // "--set ". Any other error is returned unchanged.
 func explainParameterError(prefix string, err error) error {
-	if wrong, ok := errors.AsType[*modeldef.ParameterError](err); ok {
+	if wrong, ok := errors.AsType[*explore.ParameterError](err); ok {
 		return cli.UsageError(wrong.Hint, "%s%s=%s: found %s, expected %s", prefix, wrong.Name, wrong.Value, wrong.Found, wrong.Expected)
 	}
 	return err
@@ -151,7 +150,7 @@ const (
 // an error if a flag is invalid or an output file cannot be written.
 func (f *checkFlags) options() (scenarios.CheckOptions, error) {
 	f.PartialOrder, f.NoSleepSets, f.NoPersistentSets = f.por != "", f.por == porPersistent, f.por == porSleep
-	f.walk.Scheduler = randomwalk.Scheduler(f.scheduler)
+	f.walk.Scheduler = explore.Scheduler(f.scheduler)
 	settings, err := parseSettings(f.sets)
 	err = cmp.Or(err, f.limitMemory(), cli.CheckWritable(f.trace), cli.CheckWritable(f.checkpoint))
 	options := scenarios.CheckOptions{

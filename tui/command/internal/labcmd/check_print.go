@@ -10,8 +10,6 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/explain"
-	"quorumlab/checker/explore/randomwalk"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -138,7 +136,7 @@ func describeLimit(bound string) i18n.Message { return i18n.Lookup("command.limi
 func (c *checkPrinter) printWalks(r *explore.Result) {
 	l, options := c.lab, &c.flags.walk
 	scheduler := i18n.Plain(c.flags.scheduler)
-	if c.flags.scheduler != string(randomwalk.Uniform) {
+	if c.flags.scheduler != string(explore.Uniform) {
 		scheduler = i18n.New("command.check.scheduler", "Name", scheduler, "Depth", options.Depth)
 	}
 	l.printParagraph(i18n.New("command.check.walks", "Walks", count("command.count.walks", r.Walks),
@@ -312,7 +310,7 @@ func (c *checkPrinter) printFinding(report *checkReport, index int) {
 // printSteps prints each step of a counterexample with the changes that it makes to the state. If
 // the counterexample ends in a cycle, loop is the number of the cycle's first step; otherwise loop
 // is 0.
-func (l *lab) printSteps(steps []explain.Step, loop int) {
+func (l *lab) printSteps(steps []explore.DescribedStep, loop int) {
 	for i, step := range steps {
 		fmt.Fprintf(l.Out, "    %3d  %s\n", i+1, tui.Clip(l.Text(step.Description), maxStepColumns))
 		for _, change := range step.Changes {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/explain"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -42,8 +41,8 @@ type checkReport struct {
 	Complete   bool                       `json:"complete"`
 	Seed       uint64                     `json:"seed"`
 	Properties []scenarios.PropertyResult `json:"verdicts"`
-	Coverage   []explain.KindCount        `json:"coverage"`
-	Branches   []explain.Branch           `json:"branches,omitempty"`
+	Coverage   []explore.KindCount        `json:"coverage"`
+	Branches   []explore.Branch           `json:"branches,omitempty"`
 	// Simulated names the properties that were checked by simulating the rest of the scenario.
 	Simulated []string `json:"checked_by_simulation,omitempty"`
 	// MissedSituations lists what the model exists for, but what never occurred.
@@ -92,7 +91,7 @@ func newCheckReport(result *scenarios.CheckResult, flags checkFlags) *checkRepor
 	for _, gap := range result.Unexplored {
 		report.Unexplored = append(report.Unexplored, checkGap{gap.Kind, gap.Text, runner.SettingToInclude(gap, result.Settings)})
 	}
-	report.Coverage, report.Branches, report.NeverTaken = explain.Coverage(r, result.Model)
+	report.Coverage, report.Branches, report.NeverTaken = explore.Coverage(r, result.Model)
 	return report
 }
 

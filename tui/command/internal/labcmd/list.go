@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/builtin"
-	"quorumlab/checker/explore/modeldef"
+	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
@@ -163,7 +163,7 @@ func (l *lab) scenarioEntries() (entries []listEntry, err error) {
 
 // modelEntry returns the item that the command `list` shows for one of the model checker's models,
 // with the defaults of its parameters.
-func modelEntry(entry modeldef.Definition) listEntry {
+func modelEntry(entry explore.Definition) listEntry {
 	text, parameters := entry.Summary+" (check", []protocols.Parameter{}
 	for _, p := range entry.Parameters {
 		if p.Choices == nil && !p.IsFreeForm {

@@ -19,9 +19,7 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/builtin"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/explain"
 	"quorumlab/checker/explore/nodes"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
 	"quorumlab/checker/nodetrace"
@@ -131,7 +129,7 @@ func (l *lab) openTrace(name string) (*traceFile, error) {
 	buffered, kind := bufio.NewReaderSize(file, 64<<10), unknownTrace // A node's header is much shorter than the buffer.
 	beginning, _ := buffered.Peek(buffered.Size())
 	switch header, err := trace.NewReader(bytes.NewReader(beginning)).Next(); {
-	case tracefile.HasHeader(string(beginning)):
+	case explore.HasTraceHeader(string(beginning)):
 		kind = counterexampleTrace
 	case err == nil && header.Live() != nil:
 		kind = nodeTrace
@@ -150,15 +148,15 @@ type counterexampleReplay struct {
 	Mutant     string            `json:"mutant,omitempty"`
 	Property   string            `json:"property"`
 	// Violated is true if the replayed counterexample still violates Property.
-	Violated bool           `json:"violated"`
-	Run      []explain.Step `json:"run"`
+	Violated bool                    `json:"violated"`
+	Run      []explore.DescribedStep `json:"run"`
 }
 
 // replayCounterexample replays a counterexample that the model checker saved, and prints its steps.
 // If the model consists of a protocol's real nodes, it also replays the steps in the simulator. It
 // is an internal error if the violation does not recur.
 func (l *lab) replayCounterexample(file *traceFile) error {
-	t, err := tracefile.Read(file)
+	t, err := explore.ReadTrace(file)
 	if err != nil {
 		return cli.WithFileName(file.name, err)
 	}
@@ -167,7 +165,7 @@ func (l *lab) replayCounterexample(file *traceFile) error {
 		return err
 	}
 	cluster, isCluster := model.(*nodes.Model)
-	path, err := tracefile.Replay(model, t)
+	path, err := explore.ReplayTrace(model, t)
 	if isCluster && err == nil {
 		err = cluster.Replay(path)
 	}
@@ -179,7 +177,7 @@ func (l *lab) replayCounterexample(file *traceFile) error {
 		names := cli.Map(model.Properties(), func(p explore.Property) string { return p.Name })
 		return cli.UsageError("", "%s: %s has no property %q; %s", file.name, t.Model, t.Property, hint.For(t.Property, names))
 	}
-	violated, steps := explore.Demonstrates(model, path, property), explain.Path(model, path)
+	violated, steps := explore.Demonstrates(model, path, property), explore.DescribePath(model, path)
 	l.PrintResult(counterexampleReplay{1, t.Model, t.Parameters, t.Mutant, t.Property, violated, steps}, func() {
 		fmt.Fprintln(l.Out, l.title(t.Model, l.Text(i18n.New("command.replay.counterexample", "Steps", count("command.count.steps", len(steps))))))
 		l.printSteps(steps, path.Loop)

@@ -8,8 +8,6 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
-	"quorumlab/checker/explore/tracefile"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
@@ -43,7 +41,7 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s *stepper.Source, er
 				return s, cli.UsageError("leave out --"+flag, "%s is a model, and --%s applies to simulated runs", target, flag)
 			}
 		}
-		t := &tracefile.Trace{Version: tracefile.Version, Model: target, Mutant: p.mutant, Steps: []string{}}
+		t := &explore.Trace{Version: explore.TraceVersion, Model: target, Mutant: p.mutant, Steps: []string{}}
 		if t.Parameters, err = parseSettings(p.sets); err != nil {
 			return s, err
 		}
@@ -63,7 +61,7 @@ func (l *lab) openSource(target string, p *scenarioFlags) (s *stepper.Source, er
 // from the simulator, the model checker or a real node.
 func (l *lab) openTraceSource(file *traceFile) (s *stepper.Source, err error) {
 	if file.kind == counterexampleTrace {
-		t, err := tracefile.Read(file)
+		t, err := explore.ReadTrace(file)
 		if err != nil {
 			return s, cli.WithFileName(file.name, err)
 		}
@@ -109,7 +107,7 @@ func (l *lab) openRecordedSource(traces []string) (s *stepper.Source, err error)
 
 // openModelSource opens t, a path through one of the model checker's models, for the interactive
 // debugger. name identifies the file or model in errors.
-func (l *lab) openModelSource(name string, t *tracefile.Trace) (s *stepper.Source, err error) {
+func (l *lab) openModelSource(name string, t *explore.Trace) (s *stepper.Source, err error) {
 	model, err := l.modelOf(name, t)
 	if err != nil {
 		return s, err
@@ -120,8 +118,8 @@ func (l *lab) openModelSource(name string, t *tracefile.Trace) (s *stepper.Sourc
 
 // modelOf builds the model in which the saved counterexample t was found. It also adds to t the
 // model parameters that were left at their defaults. The name identifies the file in errors.
-func (l *lab) modelOf(name string, t *tracefile.Trace) (model explore.Model, err error) {
-	var entry *modeldef.Definition
+func (l *lab) modelOf(name string, t *explore.Trace) (model explore.Model, err error) {
+	var entry *explore.Definition
 	if document := t.Parameters["scenario"]; document != "" {
 		entry, err = l.ParseScenarioModel(document, t.Parameters["run"], t.Mutant)
 	} else if entry, err = l.findModel(t.Model, t.Mutant); err == nil && t.Mutant != "" && t.Property != "" {

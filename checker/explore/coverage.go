@@ -1,11 +1,9 @@
-package explain
-
-import "quorumlab/checker/explore"
+package explore
 
 // BranchReporter is a model that counts which cases of its logic a search exercised, such as a
 // node's handling of each message type. This is finer coverage than the count of each kind of step.
 type BranchReporter interface {
-	explore.Model
+	Model
 	// Coverage lists the known cases with their counts, including those that never occurred. Call
 	// it only while no worker is running.
 	Coverage() []Branch
@@ -36,7 +34,7 @@ type KindCount struct {
 // kinds counts the steps of each kind, such as deliveries or crashes. branches counts finer cases,
 // such as each message type, if m is a BranchReporter. neverTaken names the kinds and cases that
 // never occurred.
-func Coverage(r *explore.Result, m explore.Model) (kinds []KindCount, branches []Branch, neverTaken []string) {
+func Coverage(r *Result, m Model) (kinds []KindCount, branches []Branch, neverTaken []string) {
 	kinds, neverTaken = []KindCount{}, []string{}
 	for kind, name := range m.Kinds() {
 		kinds = append(kinds, KindCount{Kind: name, Steps: r.StepsByKind[kind]})

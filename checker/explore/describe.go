@@ -1,24 +1,21 @@
-// Package explain turns the results of the model checker into material for reports: the steps of a
-// path with their changes, and the coverage of a search.
-package explain
+package explore
 
 import (
-	"quorumlab/checker/explore"
 	"quorumlab/protocols/i18n"
 )
 
-// Step describes, for people, one step of a counterexample or example that the model checker found.
-type Step struct {
+// DescribedStep describes, for people, one step of a counterexample or example that the model checker found.
+type DescribedStep struct {
 	// Description says what happened.
 	Description i18n.Message `json:"step"`
 	// Changes lists the parts of the state that the step changed.
 	Changes []Change `json:"changes"`
 }
 
-// Path describes, for people, each step of a counterexample or example. It also lists what each
+// DescribePath describes, for people, each step of a counterexample or example. It also lists what each
 // step changed, if the model can describe its states or the differences between them.
-func Path(m explore.Model, path *explore.Path) []Step {
-	steps := []Step{}
+func DescribePath(m Model, path *Path) []DescribedStep {
+	steps := []DescribedStep{}
 	for i, label := range path.Steps {
 		changes := []Change{}
 		switch m := m.(type) {
@@ -32,7 +29,7 @@ func Path(m explore.Model, path *explore.Path) []Step {
 				}
 			}
 		}
-		steps = append(steps, Step{m.DescribeStep(label), changes})
+		steps = append(steps, DescribedStep{m.DescribeStep(label), changes})
 	}
 	return steps
 }
@@ -48,7 +45,7 @@ type Change struct {
 // Differ is implemented by a model whose states are too big to print in full. For each step of a
 // counterexample, the model lists only what changed.
 type Differ interface {
-	explore.Model
+	Model
 	// Differences lists the parts that differ between two states.
 	Differences(before, after []uint32) []Change
 }
@@ -56,7 +53,7 @@ type Differ interface {
 // StateDescriber is implemented by a model that can print its states in full, so that a
 // counterexample can show what each step changed.
 type StateDescriber interface {
-	explore.Model
+	Model
 	// Processes returns the names of the model's processes, such as its servers, indexed by process
 	// number.
 	Processes() []string

@@ -1,6 +1,4 @@
-// Package tracefile saves a path that the model checker has found as a JSON file, and replays such
-// a file on a newly built model.
-package tracefile
+package explore
 
 import (
 	"bytes"
@@ -10,9 +8,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-
-	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/modeldef"
 )
 
 // Trace is a counterexample or example from the model checker, in a form that can be saved as JSON
@@ -37,19 +32,19 @@ type Trace struct {
 	Loop int `json:"loop,omitempty"`
 }
 
-// Version is the version of the JSON format in which this package saves the paths that the model
+// TraceVersion is the version of the JSON format in which this package saves the paths that the model
 // checker finds.
-const Version = 2
+const TraceVersion = 2
 
-// header is the text with which every JSON file that holds a path found by the model checker
+// traceHeader is the text with which every JSON file that holds a path found by the model checker
 // begins, ignoring white space.
-const header = `{"check":`
+const traceHeader = `{"check":`
 
-// HasHeader reports whether a file that starts with the given text looks like a saved path of the
+// HasTraceHeader reports whether a file that starts with the given text looks like a saved path of the
 // model checker, even if a JSON tool has reformatted it.
-func HasHeader(beginning string) bool {
+func HasTraceHeader(beginning string) bool {
 	beginning = beginning[:min(len(beginning), 100)]
-	return strings.HasPrefix(strings.Join(strings.Fields(beginning), ""), header)
+	return strings.HasPrefix(strings.Join(strings.Fields(beginning), ""), traceHeader)
 }
 
 // Write writes the trace to w as indented JSON.
@@ -60,9 +55,9 @@ func (t *Trace) Write(w io.Writer) error {
 	return encoder.Encode(t)
 }
 
-// Read parses a trace that Trace.Write has written. An error gives the line and column of the
+// ReadTrace parses a trace that Trace.Write has written. An error gives the line and column of the
 // problem, if they are known.
-func Read(r io.Reader) (*Trace, error) {
+func ReadTrace(r io.Reader) (*Trace, error) {
 	data, err := io.ReadAll(r)
 	if err != nil {
 		return nil, err
@@ -71,11 +66,11 @@ func Read(r io.Reader) (*Trace, error) {
 	decoder.DisallowUnknownFields()
 	var t Trace
 	err = decoder.Decode(&t)
-	if err != nil && t.Version <= Version { // a later version may well have other fields
+	if err != nil && t.Version <= TraceVersion { // a later version may well have other fields
 		return nil, fmt.Errorf("%sthe counterexample file is damaged: %w", errorPosition(data, err), err)
 	}
-	if t.Version != Version {
-		return nil, fmt.Errorf("the counterexample file has version %d, this program reads %d", t.Version, Version)
+	if t.Version != TraceVersion {
+		return nil, fmt.Errorf("the counterexample file has version %d, this program reads %d", t.Version, TraceVersion)
 	}
 	if rest := bytes.TrimLeft(data[decoder.InputOffset():], " \t\r\n"); len(rest) > 0 {
 		return nil, fmt.Errorf("%sthe counterexample file is damaged: unexpected data follows its end", formatPosition(data, len(data)-len(rest)))
@@ -103,12 +98,12 @@ func formatPosition(data []byte, at int) string {
 	return fmt.Sprintf("line %d, column %d: ", bytes.Count(before, []byte("\n"))+1, len(before)-bytes.LastIndexByte(before, '\n'))
 }
 
-// New converts a counterexample or example of the named property into a form that can be saved as
+// NewTrace converts a counterexample or example of the named property into a form that can be saved as
 // JSON. It also records how to build m again: the model's name, its parameter values, and the
 // deliberate bug (mutant) that was switched on, if any.
-func New(name string, m explore.Model, values modeldef.Values, mutant, property string, path *explore.Path) *Trace {
+func NewTrace(name string, m Model, values Values, mutant, property string, path *Path) *Trace {
 	t := &Trace{
-		Version: Version, Model: name, Parameters: values, Mutant: mutant, Property: property,
+		Version: TraceVersion, Model: name, Parameters: values, Mutant: mutant, Property: property,
 		Steps: []string{}, Loop: path.Loop,
 	}
 	for _, label := range path.Steps {
@@ -117,15 +112,15 @@ func New(name string, m explore.Model, values modeldef.Values, mutant, property 
 	return t
 }
 
-// Replay takes the saved steps of a trace from the model's first initial state, and returns the
+// ReplayTrace takes the saved steps of a trace from the model's first initial state, and returns the
 // path. It returns an error if a step is not enabled, or if a path that should end in a cycle does
 // not return to the cycle's first state.
-func Replay(m explore.Model, t *Trace) (*explore.Path, error) {
-	s := explore.NewStepper(m)
-	path := &explore.Path{States: s.Initial()[:1]}
+func ReplayTrace(m Model, t *Trace) (*Path, error) {
+	s := NewStepper(m)
+	path := &Path{States: s.Initial()[:1]}
 	for i, words := range t.Steps {
 		states, labels := s.Successors(path.States[i])
-		at := slices.IndexFunc(labels, func(l explore.Label) bool { return m.DescribeStep(l).String() == words })
+		at := slices.IndexFunc(labels, func(l Label) bool { return m.DescribeStep(l).String() == words })
 		if at < 0 {
 			return nil, fmt.Errorf("step %d is not possible: %s", i+1, words)
 		}

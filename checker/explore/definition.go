@@ -1,6 +1,4 @@
-// Package modeldef describes models by name and parameters, and builds a model from the parameter
-// values that a user has given as text.
-package modeldef
+package explore
 
 import (
 	"errors"
@@ -10,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"quorumlab/checker/explore"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 )
@@ -24,7 +21,7 @@ type Definition struct {
 	// Parameters lists the parameters that the model accepts.
 	Parameters []Parameter
 	// New builds the model from validated values for all parameters.
-	New func(Values) (explore.Model, error)
+	New func(Values) (Model, error)
 }
 
 // Parameter describes one parameter of a model. Its value is an integer from Min to Max, one of
@@ -66,7 +63,7 @@ func IntParameter(name string, defaultValue, minValue, maxValue int, help string
 
 // Build returns the model for the given parameter values, and the values of all parameters
 // including defaults. It returns a *ParameterError if a name is unknown or a value is invalid.
-func (e *Definition) Build(given map[string]string) (explore.Model, Values, error) {
+func (e *Definition) Build(given map[string]string) (Model, Values, error) {
 	values, about := Values{}, map[string]Parameter{}
 	var names []string
 	for _, p := range e.Parameters {

@@ -1,6 +1,4 @@
-// Package randomwalk looks for violations by taking random walks through a model that is too large
-// to explore completely.
-package randomwalk
+package explore
 
 import (
 	"context"
@@ -9,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/internal/fingerprint"
 	"quorumlab/checker/verdict"
 )
@@ -36,8 +33,8 @@ const (
 // Schedulers returns the names of all strategies for choosing the next step of a random walk.
 func Schedulers() []string { return []string{string(Uniform), string(PCT), string(Delay)} }
 
-// Options configures a series of random walks.
-type Options struct {
+// WalkOptions configures a series of random walks.
+type WalkOptions struct {
 	// Scheduler chooses the steps.
 	Scheduler Scheduler
 	// Depth is the parameter of the scheduler, and must be at least 1. For PCT (probabilistic
@@ -59,20 +56,20 @@ type Options struct {
 	Progress func(walks int, steps uint64)
 }
 
-// Run takes random walks through a model's state space. Walks can find violations but prove
+// Walk takes random walks through a model's state space. Walks can find violations but prove
 // nothing, so a property for which no walk finds a counterexample or example is Unknown.
 // Result.Distinct is 0, because no states are stored.
-func Run(ctx context.Context, model explore.Model, o Options) (*explore.Result, error) {
+func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
 	started := time.Now()
-	w := walker{options: o, model: model, stepper: explore.NewStepper(model), expander: model.Expander()}
+	w := walker{options: o, model: model, stepper: NewStepper(model), expander: model.Expander()}
 	if o.Walks < 1 || o.MaxSteps < 1 || o.Depth < 1 {
-		return nil, fmt.Errorf("randomwalk: walks (%d), steps (%d) and depth (%d) must all be at least 1", o.Walks, o.MaxSteps, o.Depth)
+		return nil, fmt.Errorf("explore: walks (%d), steps (%d) and depth (%d) must all be at least 1", o.Walks, o.MaxSteps, o.Depth)
 	}
-	r := &explore.Result{Bound: explore.StatesBound, StepsByKind: make([]uint64, len(model.Kinds()))}
+	r := &Result{Bound: StatesBound, StepsByKind: make([]uint64, len(model.Kinds()))}
 	for _, p := range model.Properties() {
-		r.Findings = append(r.Findings, explore.Finding{Property: p, Verdict: verdict.Unknown})
+		r.Findings = append(r.Findings, Finding{Property: p, Verdict: verdict.Unknown})
 	}
-	for r.Bound == explore.StatesBound && r.Walks < o.Walks {
+	for r.Bound == StatesBound && r.Walks < o.Walks {
 		w.random = fingerprint.Mix(o.Seed) + fingerprint.Mix(uint64(r.Walks)+fingerprint.KeyA)
 		w.walk(r)
 		r.Walks++
@@ -80,11 +77,11 @@ func Run(ctx context.Context, model explore.Model, o Options) (*explore.Result, 
 		r.Bytes = model.Bytes()
 		switch {
 		case ctx.Err() != nil:
-			r.Bound = explore.Interrupted
+			r.Bound = Interrupted
 		case o.StopAtViolation && r.HasFailure():
-			r.Bound = explore.StoppedAtViolation
+			r.Bound = StoppedAtViolation
 		case o.MaxMemory > 0 && r.Bytes > o.MaxMemory:
-			r.Bound = explore.MemoryBound
+			r.Bound = MemoryBound
 		}
 		if o.Progress != nil {
 			o.Progress(r.Walks, r.Generated)
@@ -97,10 +94,10 @@ func Run(ctx context.Context, model explore.Model, o Options) (*explore.Result, 
 // walker takes random walks through a model's state space. It holds the random generator, and the
 // priorities and positions by which the current walk chooses its next transition.
 type walker struct {
-	options  Options
-	stepper  *explore.Stepper
-	expander explore.Expander
-	model    explore.Model
+	options  WalkOptions
+	stepper  *Stepper
+	expander Expander
+	model    Model
 	// random is the state of the pseudorandom generator.
 	random uint64
 
@@ -125,9 +122,9 @@ func (w *walker) randomInt(n int) int {
 
 // walk takes one random walk from an initial state. It adds the number of steps, and any
 // counterexamples or examples that it finds, to r.
-func (w *walker) walk(r *explore.Result) {
+func (w *walker) walk(r *Result) {
 	initial := w.stepper.Initial()
-	path := &explore.Path{States: initial[w.randomInt(len(initial)):][:1]}
+	path := &Path{States: initial[w.randomInt(len(initial)):][:1]}
 	w.priorities, w.lowest, w.nextActor, w.changePoints = nil, 0, 0, map[int]bool{}
 	places := w.options.Depth
 	if w.options.Scheduler == PCT {
@@ -159,15 +156,15 @@ func (w *walker) walk(r *explore.Result) {
 // If that state violates an invariant, the path is stored in r as a counterexample. If it satisfies
 // a reachability property, the path is stored as an example. An earlier path for the same property
 // is kept if it is at least as short.
-func (w *walker) checkState(r *explore.Result, path *explore.Path, lastState []uint32) {
+func (w *walker) checkState(r *Result, path *Path, lastState []uint32) {
 	hits := w.expander.Matches(lastState)
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		if hits>>i&1 == 0 || f.Property.Expectation == explore.Eventually || f.Path != nil && len(f.Path.Steps) <= len(path.Steps) {
+		if hits>>i&1 == 0 || f.Property.Expectation == Eventually || f.Path != nil && len(f.Path.Steps) <= len(path.Steps) {
 			continue
 		}
 		f.Verdict = f.Property.Expectation.StatusOnMatch()
-		f.Path = &explore.Path{States: slices.Clone(path.States), Steps: slices.Clone(path.Steps)}
+		f.Path = &Path{States: slices.Clone(path.States), Steps: slices.Clone(path.Steps)}
 	}
 }
 
@@ -175,7 +172,7 @@ func (w *walker) checkState(r *explore.Result, path *explore.Path, lastState []u
 // index in enabledSteps. Some strategies keep running one process until they are told to switch. If
 // demote is true, they switch now: the process that would have run gets the lowest priority, or is
 // skipped.
-func (w *walker) pickStep(enabledSteps []explore.Label, demote bool) int {
+func (w *walker) pickStep(enabledSteps []Label, demote bool) int {
 	if w.options.Scheduler == Uniform {
 		return w.randomInt(len(enabledSteps))
 	}
@@ -200,7 +197,7 @@ func (w *walker) pickStep(enabledSteps []explore.Label, demote bool) int {
 
 // topActor returns the process with the highest scheduling priority among those that take one of
 // the given enabled steps.
-func (w *walker) topActor(enabledSteps []explore.Label) int {
+func (w *walker) topActor(enabledSteps []Label) int {
 	first, highest := -1, math.MinInt
 	for _, label := range enabledSteps {
 		actor := w.model.Actor(label)
