@@ -33,6 +33,8 @@ type Codec struct {
 	// anonymous makes the codec register an unknown type when it first meets it, always under the
 	// same CBOR tag. The encoding then does not depend on the names of Go types.
 	anonymous bool
+	// acceptsUnexported is true for a codec from WithUnexported.
+	acceptsUnexported bool
 }
 
 // NewCodec returns a codec for the given types. They must be plain data, without functions,
@@ -53,6 +55,22 @@ func NewCodec(types ...protocols.Types) (_ *Codec, err error) {
 		}
 	}
 	return c, nil
+}
+
+// WithUnexported returns a codec that knows the types of c and the given ones. The latter may have
+// unexported fields, and fields with the tag `codec:"-"`, which are left out. Only the same
+// build of the program can read such an encoding.
+func (c *Codec) WithUnexported(types protocols.Types) (_ *Codec, err error) {
+	defer recoverFailure(&err)
+	extended := newCodec()
+	extended.acceptsUnexported = true
+	for _, tag := range slices.Sorted(maps.Keys(c.byTag)) {
+		extended.register(c.byTag[tag].name, c.byTag[tag].typ)
+	}
+	for _, name := range slices.Sorted(maps.Keys(types)) {
+		extended.register(name, reflect.TypeOf(types[name]))
+	}
+	return extended, nil
 }
 
 // ByGoName names the types of the given values after their Go identifiers, such as

@@ -239,3 +239,26 @@ func TestNewCodecRefusesConflictingNames(t *testing.T) {
 		}
 	}
 }
+
+type private struct {
+	scratch *int `codec:"-"`
+	counts  []uint64
+	event   protocols.Event
+}
+
+func TestWithUnexported(t *testing.T) {
+	plain, err := codec.NewCodec()
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := plain.WithUnexported(codec.ByGoName(&private{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := private{counts: []uint64{1, 2}, event: protocols.Persisted{Mark: 3}}
+	given := want
+	given.scratch = new(4)
+	if got, err := c.Decode(c.Canonical(&given)); err != nil || !reflect.DeepEqual(got, &want) {
+		t.Errorf("decoded %+v, %v; want %+v", got, err, want)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"math"
 	"reflect"
 	"unicode/utf8"
+	"unsafe"
 )
 
 // maxGrowth is the largest factor by which a struct's encoding may grow as later versions of the
@@ -420,6 +421,9 @@ func (d *decoder) fields(s *shape, v reflect.Value, depth int) {
 			continue
 		}
 		part := v.Field(i)
+		if d.codec.acceptsUnexported { // Reflection refuses to set such a field, and the codec may have left out others.
+			part = f.at(unsafe.Add(v.Addr().UnsafePointer(), s.fields[i].offset))
+		}
 		if uint64(i) < n {
 			d.value(f, part, depth)
 			continue

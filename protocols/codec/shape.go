@@ -145,7 +145,10 @@ func (s *shape) addFields(path string) {
 	s.kind, s.minSize = structKind, headSize(uint64(s.typ.NumField()))
 	names := map[string]string{}
 	for f := range s.typ.Fields() {
-		if !f.IsExported() {
+		if s.codec.acceptsUnexported && f.Tag.Get("codec") == "-" {
+			continue
+		}
+		if !f.IsExported() && !s.codec.acceptsUnexported {
 			refuse("%s.%s is not exported", path, f.Name)
 		}
 		name := cmp.Or(f.Tag.Get("trace"), jsonName(f.Name))
