@@ -26,7 +26,7 @@ type Invariant struct {
 	// there is no global clock, as in the model checker.
 	Timed bool
 	// IsStepRule is true if the invariant is a rule that the protocol checks at each step of a node.
-	// Package steprule creates such invariants, and only the simulator checks them.
+	// Package steprule creates such invariants, and the simulator and the model checker check them.
 	IsStepRule bool
 }
 

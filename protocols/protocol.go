@@ -75,6 +75,8 @@ type Lab struct {
 	// model with all of CheckBounds, whose size is the product of theirs. Together they should
 	// take less than a minute.
 	CheckModels []CheckModel
+	// DeepCheckModels are larger models, which `check PROTOCOL --deep` explores after CheckModels.
+	DeepCheckModels []CheckModel
 	// Variants are the configurations that `report` compares with other protocols. If it is
 	// nil, the report uses the default parameters.
 	Variants []Variant
@@ -160,7 +162,10 @@ type Guarantees struct {
 	WaivedAfterRollback []string
 }
 
-// CheckModel is one of the small models that the model checker explores for a protocol by default.
+// AllCheckModels returns l.CheckModels, followed by l.DeepCheckModels.
+func (l *Lab) AllCheckModels() []CheckModel { return slices.Concat(l.CheckModels, l.DeepCheckModels) }
+
+// CheckModel is one of the models that the model checker explores for a protocol.
 type CheckModel struct {
 	// Name says what the model is about, such as "crashes". `check --run` selects a model by it.
 	Name string

@@ -16,8 +16,8 @@ import (
 // observer checks the steps of one incarnation of a node.
 type observer struct {
 	// n and s are the node and the step that are being checked.
-	n *Node
-	s *steprule.Step
+	n *Node          `codec:"-"`
+	s *steprule.Step `codec:"-"`
 	// timers holds the node's running timers.
 	timers steprule.Timers
 	// before is the state of the node before the step.

@@ -11,8 +11,8 @@
 // the node has sent and received, counts quorums itself, and compares the result with the node's
 // state. It sees one node only, so no rule depends on what other nodes or the network do.
 //
-// Only the simulator checks step rules. Their history would multiply the model checker's states,
-// and the trace of a real node that was killed lacks its last steps.
+// The simulator checks step rules, and so does the model checker with rules=on. The trace of a real
+// node that was killed lacks its last steps, so it is not checked.
 package steprule
 
 import (
@@ -125,8 +125,8 @@ type Observable interface {
 	NewObserver() Observer
 }
 
-// Observer checks the steps of one incarnation of a node. It is not part of the node's state, and
-// need not be plain data.
+// Observer checks the steps of one incarnation of a node. The model checker can run it only if
+// it is plain data, apart from unexported names and from fields with the tag `codec:"-"`.
 type Observer interface {
 	// Observe checks a step that the node has just taken. It must not change the node, and should
 	// not allocate, because it is called at every step.

@@ -104,7 +104,7 @@ func isClean(f explore.Finding) bool {
 func TestModelsMatchTheSimulator(t *testing.T) {
 	for _, protocol := range catalog.All() {
 		set := map[string]string{
-			"nodes": "3", "clients": "2", "operations": "2", "timers": "15", "crashes": "3", "losses": "2", "edits": "2", "expirations": "2", "cuts": "3",
+			"nodes": "3", "clients": "2", "operations": "2", "timers": "15", "crashes": "3", "losses": "2", "damage": "2", "edits": "2", "expirations": "2", "cuts": "3",
 			"ticks": "15", "skew": "30%",
 		}
 		if protocol.SupportsReconfigure {

@@ -11,6 +11,9 @@ import (
 // Bounds describes which runs a search of the model explores. A verdict holds only within these bounds.
 func (m *Model) Bounds() []i18n.Message {
 	bounds := slices.Concat(m.describeCluster(), m.describeFaultBudgets(), m.describeTime(), m.describeStart(), m.describeLimits())
+	if names := m.UncheckedStepRules(); names != nil {
+		bounds = append(bounds, i18n.New("model.bound.no-step-rules", "Names", i18n.List(names...)))
+	}
 	for _, i := range m.config.Protocol.Lab.Invariants {
 		if why, _ := invariant.WhyUnknown(i, MissingEvidence()); !why.IsZero() && !i.IsStepRule && !m.config.CheckLiveness && !m.isCheckedOnSuffixes(i.Name) {
 			descriptions := invariant.All(m.config.Protocol)
@@ -62,6 +65,7 @@ func (m *Model) describeFaultBudgets() (bounds []i18n.Message) {
 	default:
 		bounds = append(bounds, i18n.New("model.bound.restarts"))
 		add(b.DiskLosses, "model.bound.disk-losses")
+		add(b.DamagedRecords, "model.bound.damaged-records")
 		add(b.Edits, "model.bound.edits")
 	}
 	add(b.Breaks, "model.bound.breaks")

@@ -37,6 +37,8 @@ type Config struct {
 	// NewSpec, if not nil, creates the abstract specification against which a node's steps are
 	// checked. It is called whenever a node boots.
 	NewSpec func(protocols.NodeID) Spec
+	// CheckStepRules runs the observers that check each step of a node (package steprule).
+	CheckStepRules bool
 	// Codec encodes and copies states. It must know the Go types of the protocol, the state
 	// machine, the specifications and the simulator, and those that this package's function Types
 	// returns.
@@ -119,6 +121,8 @@ type Budgets struct {
 	Crashes int
 	// DiskLosses is the number of restarts with an empty disk or with an older copy of the disk.
 	DiskLosses int
+	// DamagedRecords is the number of restarts at which a node cannot read one record of its log.
+	DamagedRecords int
 	// Edits is the number of nodes that are upgraded: restarted with a newer software version and a
 	// changed configuration.
 	Edits int
@@ -177,7 +181,7 @@ const (
 // network fault does not suit the protocol's links (streams or datagrams).
 func (c *Config) validate() error {
 	b := &c.Budgets
-	for _, budget := range []int{b.Timers, b.IdleTimers, b.Crashes, b.DiskLosses, b.Edits, b.Drops, b.Duplicates, b.Breaks, b.ClientTimeouts, b.Partitions, b.MembershipChanges} {
+	for _, budget := range []int{b.Timers, b.IdleTimers, b.Crashes, b.DiskLosses, b.DamagedRecords, b.Edits, b.Drops, b.Duplicates, b.Breaks, b.ClientTimeouts, b.Partitions, b.MembershipChanges} {
 		if budget < 0 || budget > MaxBudget {
 			return fmt.Errorf("a budget is %d, but must be between 0 and %d", budget, MaxBudget)
 		}

@@ -31,7 +31,7 @@ func (m *Model) DescribeViolation(path *explore.Path, property string) i18n.Mess
 	reason, bits := m.monitors.At(last[len(last)-2]).violation, stepViolationBits
 	if at := protocols.IndexOfInvariant(m.config.Protocol.Lab.Invariants, property); at >= 0 {
 		reason = m.describeInvariantViolation(path, m.config.Protocol.Lab.Invariants[at])
-		bits = cmp.Or(directChecks[property], bitFirstInvariant<<max(0, protocols.IndexOfInvariant(m.invariants, property)))
+		bits = cmp.Or(directChecks[property], m.stepRuleBit(property), bitFirstInvariant<<max(0, protocols.IndexOfInvariant(m.invariants, property)))
 	} else if failure := m.Failure(path); failure != nil && property == noFailure {
 		reason, bits = i18n.New("model.violation.panic", "Node", failure.Node, "Value", failure.WithLocation()), bitPanic
 	}

@@ -293,6 +293,7 @@ func (m *Model) Unexplored(r *explore.Result) (gaps []Gap) {
 		{config.Prefix == nil && never(kindInvoke) && never(kindRequest), m.clientCount(), "request", "clients"},
 		{never(kindCrash), b.Crashes, "crash", "crashes"},
 		{canRestart && b.DiskLosses == 0, b.DiskLosses, "disk-loss", "losses"},
+		{canRestart && b.DamagedRecords == 0, b.DamagedRecords, "damage", "damage"},
 		{canRestart && b.Edits == 0, b.Edits, "upgrade", "edits"},
 		{m.nodeCount > 1 && never(kindCut) && never(kindHeal), b.Partitions, "partition", "cuts"},
 		{m.nodeCount > 1 && streams && never(kindBreak), b.Breaks, "break", "breaks"},
@@ -348,12 +349,12 @@ func (m *Model) scriptGaps() (gaps []Gap) {
 	return []Gap{gap}
 }
 
-// ineffectiveBudgetGaps returns a warning if the user allowed the model checker to lose disks or to
-// edit nodes' configurations, but the search never did so. r is the result of the search. Both
+// ineffectiveBudgetGaps returns a warning if the user allowed the model checker to lose disks, damage
+// records or edit configurations, but the search never did so. r is the result of the search. These
 // faults happen at a restart, so they need crashes and restarts to be allowed too.
 func (m *Model) ineffectiveBudgetGaps(r *explore.Result) (gaps []Gap) {
 	b := &m.config.Budgets
-	if b.DiskLosses+b.Edits > 0 && r.StepsByKind[kindRestart] == 0 {
+	if b.DiskLosses+b.DamagedRecords+b.Edits > 0 && r.StepsByKind[kindRestart] == 0 {
 		gap := Gap{Kind: "restart", Text: i18n.New("model.gap.needs-restart")}
 		switch {
 		case m.config.Limits.NoRestarts:

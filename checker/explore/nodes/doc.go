@@ -13,22 +13,24 @@
 //
 // The search covers every order of deliveries, fsyncs, requests and replies. Within the [Budgets] it
 // also covers timers, client timeouts, crashes that lose any suffix of the unsynced writes, lost and
-// duplicated datagrams, broken streams, partitions that isolate one node, lost disks, membership
-// changes and upgrades. A crashed node may restart, and a partition may heal, at any time. A stream
-// never loses a single message: when it breaks, it loses a suffix in each direction, and both ends
-// are notified. [Limits] leave out some orders to make the search smaller.
+// duplicated datagrams, broken streams, partitions that isolate one node, lost disks, damaged
+// log records, membership changes and upgrades. A crashed node may restart, and a partition may
+// heal, at any time. A stream never loses a single message: when it breaks, it loses a suffix in each
+// direction, and both ends are notified. [Limits] leave out some orders to make the search smaller.
 //
 // The search starts at boot, after a fault-free warm-up ([Start]), or in the state that the simulator
 // has reached in a scenario ([Prefix]).
 //
-// Invariants and the client history are checked in every state. Liveness is checked on infinite
+// Invariants and the client history are checked in every state, and with [Config].CheckStepRules the
+// rules of package steprule in every step. Liveness is checked on infinite
 // runs if [Config].CheckLiveness is set. Properties that need real time are checked by simulating
 // the rest of a scenario from the explored states ([Suffixes]).
 //
 // # What is not explored
 //
 // The model has no other partitions, and never cuts off a client. It has no clock jumps, torn writes
-// (they count as not written), disk corruption, full or hung disks, or links that lose large
-// messages. A pause needs no step of its own, since any delay is explored anyway.
+// (they count as not written), damaged metadata or snapshots, full or hung disks, or links that
+// lose large messages. A pause needs no step of its own, since any delay is explored anyway. Nor
+// does a failed fsync, which stops the node as a crash during the fsync does.
 // [Model.Unexplored] lists what a particular search never encountered.
 package nodes

@@ -1,6 +1,8 @@
 package nodes
 
 import (
+	"slices"
+
 	"quorumlab/checker/explore"
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -190,6 +192,8 @@ type expander struct {
 	advisoryFirst bool
 	// hasRoutineStep is true if the state allows a step other than a fault, a restart or a timer.
 	hasRoutineStep bool
+	// variants is scratch space for the ways in which a node can restart.
+	variants []int
 }
 
 // Matches evaluates the model's properties in a state, and returns a bit mask. Bit i is set if
@@ -333,21 +337,7 @@ func (x *expander) expandPartitions() {
 func (x *expander) expandNode(id protocols.NodeID) {
 	word := x.current[id-1]
 	if word&nodeUp == 0 {
-		if x.config.Limits.NoRestarts && !x.inWarmUp {
-			return
-		}
-		x.restart(id, restartIntact)
-		c := x.node(id)
-		losses, edits := x.countMaintenance()
-		if !x.inWarmUp && losses < x.budgets.DiskLosses {
-			x.restart(id, restartEmptyDisk)
-			if c.OlderDisk != 0 && !x.disks.At(c.OlderDisk-1).IsEmpty() {
-				x.restart(id, restartOlderDisk)
-			}
-		}
-		if !x.inWarmUp && edits < x.budgets.Edits && !c.Edited && int(id) <= x.serverCount() {
-			x.restart(id, restartUpgraded)
-		}
+		x.expandRestarts(id)
 		return
 	}
 	if word&nodeSyncing != 0 && !x.advisoryFirst {
@@ -365,27 +355,40 @@ func (x *expander) expandNode(id protocols.NodeID) {
 	}
 }
 
-// restart adds the successor state in which the crashed node with the given ID has restarted. The
-// argument `variant` says how: unchanged (restartIntact), with an empty disk (restartEmptyDisk),
-// with its disk rolled back to an earlier state (restartOlderDisk), or with an edited configuration
-// (restartUpgraded).
-func (x *expander) restart(id protocols.NodeID, variant int) {
-	s := x.beginStep()
-	s.apply(id, s.transitionOf(id, input{kind: inputRestart, variant: variant}))
-	x.finishStep(kindRestart, int(id), variant, 0)
-}
-
-// countMaintenance returns how many disks have been replaced, and how many nodes have had their
-// configuration edited, on the way to the state that is being expanded.
-func (x *expander) countMaintenance() (losses, edits int) {
-	for _, id := range x.ids {
-		c := x.node(id)
-		losses += x.diskLosses(c)
-		if c.Edited {
-			edits++
+// expandRestarts adds a successor state for each way in which the crashed node with the given ID can restart.
+func (x *expander) expandRestarts(id protocols.NodeID) {
+	if x.config.Limits.NoRestarts && !x.inWarmUp {
+		return
+	}
+	c, used := x.node(id), x.countRestartFaults()
+	x.variants = appendRestarts(x.variants[:0], c, allowedRestarts{
+		isEdited: used.Edits < x.budgets.Edits && int(id) <= x.serverCount(), isDamaged: used.DamagedRecords < x.budgets.DamagedRecords,
+	})
+	if used.DiskLosses < x.budgets.DiskLosses {
+		x.variants = slices.Insert(x.variants, 1, restartEmptyDisk)
+		if c.OlderDisk != 0 && !x.disks.At(c.OlderDisk-1).IsEmpty() {
+			x.variants = slices.Insert(x.variants, 2, restartOlderDisk)
 		}
 	}
-	return losses, edits
+	for _, variant := range x.variants {
+		s := x.beginStep()
+		s.apply(id, s.transitionOf(id, input{kind: inputRestart, variant: variant}))
+		x.finishStep(kindRestart, int(id), variant, 0)
+	}
+}
+
+// countRestartFaults returns how many disks have been replaced, records damaged and configurations
+// edited on the way to the state that is being expanded.
+func (x *expander) countRestartFaults() (used Budgets) {
+	for _, id := range x.ids {
+		c := x.node(id)
+		used.DiskLosses += x.diskLosses(c)
+		used.DamagedRecords += int(c.DamagedRecords)
+		if c.Edited {
+			used.Edits++
+		}
+	}
+	return used
 }
 
 // expandLink adds a successor state for each possible delivery and network fault on the link

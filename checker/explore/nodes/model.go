@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/steprule"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
@@ -23,7 +25,7 @@ import (
 // node deviated from its formal specification; the total of all account balances changed; the
 // invariant on the locks of in-doubt transactions failed; no transaction is in doubt; and the
 // clients have been served. From bitFirstInvariant on follow the protocol's invariants, and then
-// the consistency models of the client history.
+// the consistency models of the client history. The highest bits stand for the step rules.
 const (
 	bitFsyncOrder uint64 = 1 << iota
 	bitPanic
@@ -34,8 +36,9 @@ const (
 	bitNoneInDoubt
 	bitServed
 	bitFirstInvariant
+	bitFirstRule uint64 = 1 << (64 - steprule.RuleCount)
 	// stepViolationBits are the properties that a single step of a node can violate.
-	stepViolationBits = bitFsyncOrder | bitPanic | bitRefinement
+	stepViolationBits = bitFsyncOrder | bitPanic | bitRefinement | ^(bitFirstRule - 1)
 )
 
 // directChecks lists the invariants for which the model checker has its own implementation, instead
@@ -98,6 +101,9 @@ type Model struct {
 	// emptySet holds the checkers for the protocol's invariants in their initial state, before any
 	// step.
 	emptySet *invariant.Set
+	// ruleBits has a bit for each step rule that is checked, and ruleCodec encodes a ruleState.
+	ruleBits  uint64
+	ruleCodec *codec.Codec
 	// exercised is a bit set of the properties that the search has really tested, in that it
 	// reached a state that could have violated them.
 	exercised atomic.Uint64
@@ -170,7 +176,7 @@ func New(config Config) (*Model, error) {
 			return nil, err
 		}
 	}
-	if err := m.prepareInvariants(); err != nil {
+	if err := cmp.Or(m.prepareInvariants(), m.prepareStepRules()); err != nil {
 		return nil, err
 	}
 	if err := m.computeStart(); err != nil {
@@ -273,7 +279,7 @@ func (m *Model) checkedProperties() (all []checkedProperty) {
 	}
 	for _, d := range invariant.All(m.config.Protocol) {
 		at := protocols.IndexOfInvariant(m.invariants, d.Name)
-		bit := directChecks[d.Name]
+		bit := directChecks[d.Name] | m.stepRuleBit(d.Name)
 		if at >= 0 {
 			bit = bitFirstInvariant << at
 		}

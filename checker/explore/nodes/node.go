@@ -2,11 +2,13 @@ package nodes
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 
 	"quorumlab/checker/explore/intern"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/steprule"
 	"quorumlab/sim"
 )
 
@@ -24,6 +26,8 @@ type nodeState struct {
 	// checked. It is nil while the node is down, if there is no specification, and after the node
 	// has deviated from it.
 	Spec Spec
+	// Rules is 1 plus the ID in Model.values of the node's encoded ruleState, or 0 if it has none.
+	Rules uint32
 	// Ticks counts the ticks of this node's clock since the start of the search.
 	Ticks uint32
 	// SlowTicks counts the ticks during which this node's clock ran slow.
@@ -31,6 +35,8 @@ type nodeState struct {
 	// OlderDisk is 1 plus the ID of the disk's contents before the last fsync, to which a fault may
 	// roll the disk back. It is 0 if the disk cannot be rolled back.
 	OlderDisk uint32
+	// DamagedRecords counts the records of the node's log that the search has made unreadable.
+	DamagedRecords uint8
 	// Edited is true if a fault has changed the node's configuration and upgraded the node to a
 	// newer version of the software.
 	Edited bool
@@ -285,17 +291,14 @@ func (m *Model) computeTransition(before *nodeState, a input) *transition {
 		client := &m.config.Clients[a.client-1]
 		event = protocols.Requested{Client: client.id, Request: client.requestNumber(int(a.request)), Command: m.command(a)}
 	case inputRestart:
-		if a.variant == restartUpgraded {
-			c.Edited = true
-		} else if a.variant != restartIntact {
-			c.Disk.Replace(m.replacementDisk(c, a.variant))
-			c.OlderDisk = 0
-		}
+		m.prepareRestart(c, a.variant)
 		c.Up, c.Node = true, m.newNode(c)
 		event = protocols.Recovered{Disk: c.Disk.Image()}
 	case inputCrash:
+		m.rememberCrashedNode(c)
 		c.Disk.Crash(a.variant&^snapshotLost, a.variant&snapshotLost == 0)
 		c.Up, c.Node, c.Timers, c.TimerTicks, c.Spec = false, nil, nil, nil, nil
+		m.forgetCrashedNode(c)
 		return &transition{node: m.internNode(c)}
 	}
 	o := &transition{rareEffects: &rareEffects{}}
@@ -343,7 +346,43 @@ const (
 	restartEmptyDisk        // The node finds an empty disk.
 	restartOlderDisk        // The node finds its disk as it was before the last fsync.
 	restartUpgraded         // The node runs a newer version with an edited configuration.
+	restartDamaged          // The node cannot read the first record of its log. Higher numbers stand for later records.
 )
+
+// maxDamagedPosition is the last position in a log at which a step can name a damaged record.
+const maxDamagedPosition = 0xff - restartDamaged
+
+// allowedRestarts says which faults may accompany a restart with the same disk.
+type allowedRestarts struct{ isEdited, isDamaged bool }
+
+// appendRestarts appends the ways in which the crashed node c can restart with its own disk.
+func appendRestarts(variants []int, c *nodeState, allowed allowedRestarts) []int {
+	variants = append(variants, restartIntact)
+	if allowed.isEdited && !c.Edited {
+		variants = append(variants, restartUpgraded)
+	}
+	disk := &c.Disk.Durable
+	for position := 0; allowed.isDamaged && position < len(disk.Log) && position <= maxDamagedPosition; position++ {
+		if !slices.Contains(disk.Damaged, disk.First+uint64(position)) {
+			variants = append(variants, restartDamaged+position)
+		}
+	}
+	return variants
+}
+
+// prepareRestart applies the fault that accompanies a restart, if any, to the crashed node c.
+func (m *Model) prepareRestart(c *nodeState, variant int) {
+	switch {
+	case variant >= restartDamaged:
+		c.Disk.CorruptRecord(uint64(variant - restartDamaged))
+		c.DamagedRecords++
+	case variant == restartUpgraded:
+		c.Edited = true
+	case variant != restartIntact:
+		c.Disk.Replace(m.replacementDisk(c, variant))
+		c.OlderDisk = 0
+	}
+}
 
 // replacementDisk returns the contents of the disk with which node c restarts after losing its own.
 // If variant is restartOlderDisk, that is the old disk as it was before the last fsync. Otherwise
@@ -407,6 +446,7 @@ func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emi
 		}
 	}
 	m.checkRefinement(c, event, effects, o)
+	m.checkStepRules(c, &steprule.Step{Clock: m.clock(c), Event: event, Effects: effects}, o)
 	return emitted
 }
 

@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/steprule"
 	"quorumlab/sim"
 )
 
@@ -175,8 +176,8 @@ func (m *Model) finishPrefix(w *sim.World, apply func(sim.Choice, *sim.Fault)) {
 // state lacks.
 type prefixImporter struct {
 	*Model
-	// tracked[i] holds two things about node i+1: the corresponding state of the protocol's formal
-	// specification, and the node's disk contents before its last fsync.
+	// tracked[i] holds three things about node i+1: the corresponding state of the protocol's formal
+	// specification, that of its step rules, and the node's disk contents before its last fsync.
 	tracked []nodeState
 	// lastDurable[i] holds the disk contents of node i+1 after its latest fsync, boot or crash.
 	lastDurable []protocols.Disk
@@ -236,6 +237,7 @@ func (p *prefixImporter) observeStep(w *sim.World, step *sim.Step) {
 	}
 	if id := step.Stopped; id != 0 {
 		p.tracked[id-1].Spec = nil
+		p.rememberCrashedNode(&p.tracked[id-1])
 		delete(p.pendingCrashes, id)
 		if p.emptySet.UsesNote(protocols.LockAcquired) {
 			p.prefixObservations = append(p.prefixObservations, &observation{Stopped: id})
@@ -303,6 +305,7 @@ func (p *prefixImporter) observeNode(machine *sim.Machine, step *sim.Step) {
 		}
 	}
 	p.checkRefinement(c, step.Event, step.Effects, &p.violations)
+	p.checkStepRules(c, &steprule.Step{Clock: step.Clock, Event: step.Event, Effects: step.Effects}, &p.violations)
 	if o := p.newObservation(c, step.Event, emitted, replies); o != nil {
 		p.prefixObservations = append(p.prefixObservations, p.codec.Clone(o).(*observation))
 	}
@@ -344,7 +347,7 @@ func (p *prefixImporter) importNodes(w *sim.World, s *mutableState) (err error) 
 	for i, id := range p.ids {
 		cell := &w.Nodes[i]
 		p.origins[i] = nodeOrigin{clock: cell.Clock.Read(w.Now), diskSerial: int(cell.Disk.Durable.Serial)}
-		c := &nodeState{ID: id, Up: cell.Up, Node: cell.Node, Disk: cell.Disk, Spec: p.tracked[i].Spec, OlderDisk: p.tracked[i].OlderDisk}
+		c := &nodeState{ID: id, Up: cell.Up, Node: cell.Node, Disk: cell.Disk, Spec: p.tracked[i].Spec, Rules: p.tracked[i].Rules, OlderDisk: p.tracked[i].OlderDisk}
 		for _, armed := range cell.Timers {
 			elapsed := p.origins[i].clock - armed.Set
 			p.setTimer(c, &protocols.SetTimer{Timer: armed.Timer, Min: armed.Min - elapsed, Max: armed.Max - elapsed})

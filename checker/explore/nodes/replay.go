@@ -169,6 +169,8 @@ func (m *Model) replayMainPart(w *sim.World, label explore.Label, stateBefore []
 		node, how, _ := operands(label)
 		if id := protocols.NodeID(node); how == restartUpgraded {
 			apply(sim.Choice{}, &sim.Fault{Kind: sim.EditConfig, Node: id, Edit: m.configEdit(id)})
+		} else if how >= restartDamaged {
+			apply(sim.Choice{}, &sim.Fault{Kind: sim.CorruptRecord, Node: id, Count: uint64(how - restartDamaged)})
 		} else if how != restartIntact {
 			apply(sim.Choice{}, &sim.Fault{Kind: sim.LoseDisk, Node: id, Disk: m.replacementDisk(m.nodeOf(stateBefore[id-1]), how)})
 		}
@@ -358,6 +360,7 @@ func (m *Model) compareWithWorld(w *sim.World, state []uint32) error {
 		slices.SortFunc(c.Timers, compareTimers)
 		is := m.nodeOf(s.nodeWord(id))
 		c.Spec, c.TimerTicks, c.Ticks, c.SlowTicks, c.OlderDisk = is.Spec, is.TimerTicks, is.Ticks, is.SlowTicks, is.OlderDisk // The simulator has no counterpart of these fields.
+		c.Rules, c.DamagedRecords = is.Rules, is.DamagedRecords
 		if read := cell.Clock.Read(w.Now); read != m.clock(is) {
 			return fmt.Errorf("the clock of %s reads %v, and not %v", m.name(id), read, m.clock(is))
 		}

@@ -106,8 +106,8 @@ type Action struct {
 	// LostPackets is the number of packets that a crashing node has sent, but that never arrive.
 	LostPackets int
 	// IsVariant is true for the less common forms of a fault: a crash that keeps unsynced writes, a
-	// broken connection on which packets still arrive, and a restart with another disk or a newer
-	// version.
+	// broken connection on which packets still arrive, and a restart with another disk, a damaged
+	// record or a newer version.
 	IsVariant bool
 }
 
@@ -203,6 +203,9 @@ func (m *Model) DescribeStep(label explore.Label) i18n.Message {
 		}
 		return i18n.Clauses(crash, m.describeLostPackets(lostPackets(c)))
 	case kindRestart:
+		if b >= restartDamaged {
+			return i18n.New("model.step.restart.damaged", "Node", node, "Position", 1+b-restartDamaged)
+		}
 		variants := [...]string{restartIntact: "intact", restartEmptyDisk: "empty-disk", restartOlderDisk: "older-disk", restartUpgraded: "upgraded"}
 		return i18n.New("model.step.restart."+variants[b], "Node", node)
 	case kindCut:

@@ -85,6 +85,7 @@ func boundSettings(protocol protocols.Protocol) []explore.Parameter {
 		{Name: "fires", IsFreeForm: true, Help: "the names of the timers that may fire, separated by commas, such as finalize (the end of a zab election); default: all"},
 		budget("crashes", "how many times a node may crash"),
 		budget("losses", "how many times a node may restart with an empty disk, or with a copy from before its last fsync"),
+		budget("damage", "how many times a node may restart with one unreadable record in its log"),
 		budget("edits", "how many nodes may restart with a newer version, and with other values for the parameters that may differ between nodes"),
 		{Name: "power", Default: "on", Choices: []string{"on", "off"}, Help: "on: a crash may lose the last messages that the node sent on a stream; off: they all arrive"},
 		{Name: "restarts", Default: "any", Choices: []string{"any", "never"}, Help: "whether a crashed node restarts at any time, or never"},
@@ -97,6 +98,7 @@ func boundSettings(protocol protocols.Protocol) []explore.Parameter {
 		{Name: "effectless", Default: "delivered", Choices: []string{"delivered", "skipped"}, Help: "skipped: a datagram stays in flight for as long as its delivery would change nothing"},
 		budget("drops", "how many datagrams may be lost"),
 		budget("duplicates", "how many datagrams may be duplicated"),
+		{Name: "rules", Default: "off", Choices: []string{"off", "on"}, Help: "on: also check the protocol's step rules; what they remember adds states"},
 	}
 	if protocol.SupportsReconfigure {
 		settings = append(settings, budget("changes", "how many times an operator may add or remove one member"))
@@ -155,7 +157,7 @@ func ValidateCheckBounds(protocol protocols.Protocol) error {
 		names = append(names, p.Name)
 	}
 	used := slices.Sorted(maps.Keys(protocol.Lab.CheckBounds))
-	for _, model := range protocol.Lab.CheckModels {
+	for _, model := range protocol.Lab.AllCheckModels() {
 		used = append(used, slices.Sorted(maps.Keys(protocols.ParseSettings(model.Bounds)))...)
 	}
 	for _, name := range used {
@@ -185,7 +187,7 @@ func withDefaults(settings []explore.Parameter, defaults ...map[string]string) [
 func newBoundedModel(config nodes.Config, values explore.Values) (explore.Model, error) {
 	config.Budgets = nodes.Budgets{
 		Timers: values.Int("timers"), IdleTimers: values.Int("idle"), Ticks: values.Int("ticks"), ClientTimeouts: values.Int("expirations"),
-		Crashes: values.Int("crashes"), DiskLosses: values.Int("losses"), Edits: values.Int("edits"),
+		Crashes: values.Int("crashes"), DiskLosses: values.Int("losses"), DamagedRecords: values.Int("damage"), Edits: values.Int("edits"),
 		Partitions: values.Int("cuts"), Breaks: values.Int("breaks"), Drops: values.Int("drops"), Duplicates: values.Int("duplicates"),
 	}
 	if config.Protocol.SupportsReconfigure {
@@ -196,6 +198,7 @@ func newBoundedModel(config nodes.Config, values explore.Values) (explore.Model,
 		return nil, &protocols.ParameterError{Name: "skew", Value: values["skew"], Must: "a share from 0% to 100%, such as 2% or 500ppm"}
 	}
 	config.CheckLiveness, config.RoundRobinClocks = values["eventually"] != "off", values["eventually"] == "turns"
+	config.CheckStepRules = values["rules"] == "on"
 	if values["refine"] == "on" {
 		config.NewSpec = func(id protocols.NodeID) nodes.Spec { return refine.NewServer(id, len(config.Names), config.Members) }
 	}
