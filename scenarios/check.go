@@ -36,7 +36,8 @@ type CheckOptions struct {
 	// DepthFirst selects a depth-first search. It needs less memory, but uses one worker, and its
 	// counterexamples are not the shortest.
 	DepthFirst bool
-	// Walk selects random walks instead of an exhaustive search, unless Walk.Scheduler is empty.
+	// Walk selects random walks instead of an exhaustive search, unless Walk.Scheduler is empty. In
+	// that case, Walk.Walks walks follow a search that ends at its limit on states or memory.
 	// Its fields Seed, StopAtViolation and MaxMemory are taken from Search.
 	Walk explore.WalkOptions
 	// SaveCheckpoint, if not nil, stores the state of a breadth-first search. It must call write
@@ -157,9 +158,9 @@ func (r *CheckResult) search(ctx context.Context, options CheckOptions) (err err
 	search.Workers = cmp.Or(search.Workers, runtime.GOMAXPROCS(0))
 	search.Checkpoint = r.checkpointOptions(options)
 	r.Workers = search.Workers
+	walk.Seed, walk.StopAtViolation, walk.MaxMemory = search.Seed, search.StopAtViolation, search.MaxMemory
 	switch {
 	case walk.Scheduler != "":
-		walk.Seed, walk.StopAtViolation, walk.MaxMemory = search.Seed, search.StopAtViolation, search.MaxMemory
 		r.Search, err = explore.Walk(ctx, r.Model, walk)
 	case options.DepthFirst:
 		r.Workers = 1
@@ -169,7 +170,11 @@ func (r *CheckResult) search(ctx context.Context, options CheckOptions) (err err
 	default:
 		r.Search, err = explore.Run(ctx, r.Model, search)
 	}
-	return err
+	if err != nil || walk.Scheduler != "" || walk.Walks == 0 {
+		return err
+	}
+	walk.Scheduler = explore.Mixed
+	return r.Search.ContinueWithWalks(ctx, r.Model, walk)
 }
 
 // checkpointOptions returns the model checker's options for saving or resuming a search of r.Model,

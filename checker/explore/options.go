@@ -146,8 +146,10 @@ type Result struct {
 	// Elapsed is the wall-clock time of the search, including the time before a checkpoint from
 	// which it resumed.
 	Elapsed time.Duration `json:"-"`
-	// Walks is the number of random walks. Only Walk sets it.
+	// Walks is the number of random walks. Only Walk and ContinueWithWalks set it.
 	Walks int `json:"walks,omitempty"`
+	// WalkBound is the reason why the walks of ContinueWithWalks ended. StatesBound means that all were taken.
+	WalkBound Bound `json:"-"`
 	// Actors is the largest number of processes that got a priority in one random walk under
 	// probabilistic concurrency testing (PCT).
 	Actors int `json:"-"`

@@ -28,10 +28,14 @@ const (
 	// Delay is delay bounding (Emmi, Qadeer and Rakamaric, POPL 2011). The processes run round
 	// robin. At a few random steps, as many as the option Depth says, the next process is skipped.
 	Delay Scheduler = "delay"
+	// Mixed uses the other three in turn, one for each walk.
+	Mixed Scheduler = "mixed"
 )
 
 // Schedulers returns the names of all strategies for choosing the next step of a random walk.
-func Schedulers() []string { return []string{string(Uniform), string(PCT), string(Delay)} }
+func Schedulers() []string {
+	return []string{string(Uniform), string(PCT), string(Delay), string(Mixed)}
+}
 
 // WalkOptions configures a series of random walks.
 type WalkOptions struct {
@@ -71,6 +75,9 @@ func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
 	}
 	for r.Bound == StatesBound && r.Walks < o.Walks {
 		w.random = fingerprint.Mix(o.Seed) + fingerprint.Mix(uint64(r.Walks)+fingerprint.KeyA)
+		if o.Scheduler == Mixed {
+			w.options.Scheduler = [...]Scheduler{Uniform, PCT, Delay}[r.Walks%3]
+		}
 		w.walk(r)
 		r.Walks++
 		r.Actors = max(r.Actors, len(w.priorities))
@@ -89,6 +96,29 @@ func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
 	}
 	r.Elapsed = time.Since(started)
 	return r, nil
+}
+
+// ContinueWithWalks takes random walks if r, the result of a search of model, has ended at its limit on
+// states or memory without a violation. A search sees only short paths before such a limit, and walks
+// reach the deep states. r gets the counterexamples and examples that they find, and stays incomplete.
+func (r *Result) ContinueWithWalks(ctx context.Context, model Model, o WalkOptions) error {
+	if r.Bound != StatesBound && r.Bound != MemoryBound || r.HasFailure() {
+		return nil
+	}
+	walks, err := Walk(ctx, model, o)
+	if err != nil {
+		return err
+	}
+	r.Walks, r.WalkBound = walks.Walks, walks.Bound
+	if walks.Bound == Interrupted {
+		r.Bound = Interrupted
+	}
+	for i, f := range walks.Findings {
+		if f.Path != nil && r.Findings[i].Path == nil {
+			r.Findings[i] = f
+		}
+	}
+	return nil
 }
 
 // walker takes random walks through a model's state space. It holds the random generator, and the

@@ -41,6 +41,24 @@ func TestWalk(t *testing.T) {
 	}
 }
 
+// TestContinueWithWalks checks that walks find what lies beyond a search's limit, and prove nothing.
+func TestContinueWithWalks(t *testing.T) {
+	m := explore.NewClocks(3, 40)
+	r, err := explore.Run(context.Background(), m, explore.Options{Workers: 1, MaxStates: 10})
+	if err != nil || r.HasFailure() {
+		t.Fatalf("before the walks: %v, violated: %v", err, r.FailedProperties())
+	}
+	if err := r.ContinueWithWalks(context.Background(), m, explore.WalkOptions{Scheduler: explore.Mixed, Depth: 1, Walks: 3, MaxSteps: 200}); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []verdict.Status{verdict.Violated, verdict.Reachable, verdict.Unknown, verdict.Unknown} {
+		if f := r.Findings[i]; f.Verdict != want || r.IsComplete() {
+			t.Errorf("%s is %s, want %s; complete: %t", f.Property.Name, f.Verdict, want, r.IsComplete())
+		}
+		explore.CheckPath(t, m, r.Findings[i].Path)
+	}
+}
+
 // TestDelay checks that the delay-bounding scheduler is round robin between delays.
 func TestDelay(t *testing.T) {
 	m := explore.NewClocks(3, 2)
