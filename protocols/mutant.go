@@ -71,12 +71,12 @@ type MutantNode struct {
 }
 
 // MutantCheck says how the model checker (`check --mutant`) finds a bug that was planted for
-// mutation testing. The search normally starts from the protocol's initial state. If the bug needs
-// a certain history, such as a lagging follower, it starts from the state that a scripted
-// simulation (a scenario) has reached.
+// mutation testing. A bug that the default check finds needs only DefaultModel. Any other one
+// has bounds of its own. If it needs a certain history, such as a lagging follower, the search
+// starts from the state that a scripted simulation (a scenario) has reached.
 type MutantCheck struct {
-	// DefaultModel names one of the protocol's CheckModels that finds the bug without the help of the other
-	// fields. It is "" if the bug is beyond the default check, or nobody has tried.
+	// DefaultModel names one of the protocol's CheckModels that finds the bug. The other fields are
+	// then empty. It is "" if the bug is beyond the default check, or nobody has tried.
 	DefaultModel string
 	// Bounds overrides the model checker's default limits for the protocol, such as the number of
 	// crashes. Fewer faults give a shorter counterexample.

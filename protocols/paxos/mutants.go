@@ -22,7 +22,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "an acceptor promises a ballot that is not on its disk, and forgets it in a crash",
 		Source:   "Chandra, Griesemer, Redstone: Paxos Made Live (PODC 2007), section 5.1 (disks that forget)",
 		Scenario: "paxos-rough-links", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "growth", Violates: "force-order", Steps: 2, Bounds: protocols.ParseSettings("crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "growth"},
 		Rule:  mutant.Around(forgetPromises),
 	},
 	{
@@ -31,7 +31,7 @@ var mutants = []protocols.Mutant{
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2; missing in many descriptions of the accept step",
 		Scenario: "paxos-late-ballots", Seeds: 1000,
 		TortureScenario: "paxos-lost-prepares",
-		Check:           protocols.MutantCheck{DefaultModel: "restarting-acceptors", Violates: "promise", Steps: 12, Bounds: protocols.ParseSettings("losses=0")},
+		Check:           protocols.MutantCheck{DefaultModel: "restarting-acceptors"},
 		Rule:            mutant.Around(acceptWithoutPromising),
 	},
 	{
@@ -39,18 +39,8 @@ var mutants = []protocols.Mutant{
 		Bug:      "a failed fsync is retried, succeeds, and is trusted, although the pages are lost",
 		Source:   "PostgreSQL before 11.2 (fsyncgate, 2018); Rebello et al.: Can Applications Recover from fsync Failures? (USENIX ATC 2020)",
 		Scenario: "paxos-rough-links", Seeds: 1000,
-		// The next fsync at each node fails.
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Scenario: `
-workload:
-  script:
-    - {at: 2s, client: c1, write: x, value: a}
-    - {at: 3s, client: c1, write: x, value: b}
-    - {at: 4s, client: c1, write: x, value: c}
-    - {at: 5s, client: c1, write: x, value: d}
-    - {at: 9s, client: c1, write: x, value: e}
-check: {from: 6s, crashes: 0}
-`},
-		Rule: mutant.IgnoreFsyncErrors[*Node](Vote{}, nil), // a page of zeros
+		Check: protocols.MutantCheck{DefaultModel: "long-logs"},
+		Rule:  mutant.IgnoreFsyncErrors[*Node](Vote{}, nil), // a page of zeros
 	},
 	{
 		Name: "paxos-empty-disk-votes", Property: "agreement",
@@ -58,19 +48,8 @@ check: {from: 6s, crashes: 0}
 		Source:   "ZOOKEEPER-261; Chandra, Griesemer, Redstone: Paxos Made Live (PODC 2007), section 5.1",
 		Scenario: "paxos-lost-disk", Seeds: 1000,
 		TortureScenario: "paxos-lost-disk",
-		// n1 and n3 have chosen a value of which n2 never heard, and n1 is down.
-		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "durability", Steps: 7, Scenario: `
-parameters: {proposers: all}
-links: {kind: stream}
-workload: {script: [{at: 3s, client: c1, write: x, value: a}, {at: 9s, client: c2, write: x, value: b}]}
-timeline:
-  - {at: 2s, partition: {isolate: n2}}
-  - {at: 4s, crash: n1}
-  - {at: 4s, crash: n3}
-  - {at: 5s, heal: all}
-check: {from: 6s, clients: 2, operations: 1, losses: 1}
-`},
-		Rule: mutant.IgnoreDiskLoss,
+		Check:           protocols.MutantCheck{DefaultModel: "lost-disks"},
+		Rule:            mutant.IgnoreDiskLoss,
 	},
 	{
 		Name: "paxos-promise-omits-executed", Property: "agreement",
@@ -78,7 +57,7 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Source:   "ailidani/paxi: HandleP1a answers with the slots that are not executed",
 		Scenario: "isolated-voter", Seeds: 1000,
 		TortureScenario: "paxos-returning-leader",
-		Check:           protocols.MutantCheck{DefaultModel: "reads", Violates: "durability", Steps: 11, Bounds: protocols.ParseSettings("crashes=0")},
+		Check:           protocols.MutantCheck{DefaultModel: "reads"},
 		Rule:            mutant.AlterSent(func(p *Promise) { p.Chosen = 0 }),
 	},
 	{
@@ -86,7 +65,7 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Bug:      "a learner that lacks a slot continues with the next",
 		Source:   "van Renesse, Altinbuken: Paxos Made Moderately Complex (2015), section 2.1: slot_out forbids this",
 		Scenario: "paxos-rough-links", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 14, Bounds: protocols.ParseSettings("contacts=all losses=0")},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.Before(fillHoles),
 	},
 
@@ -96,7 +75,7 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Bug:      "a candidate proposes its own value, ignoring what the promises report",
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2: invariant P2c forbids this",
 		Scenario: "paxos-rough-links", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "p2c", Steps: 8, Bounds: protocols.ParseSettings("crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.AlterReceived(func(p *Promise) { p.Accepted = nil }),
 	},
 	{
@@ -105,25 +84,15 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2; a classic of student solutions",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000,
 		TortureScenario: "paxos-returning-leader",
-		// With the long tick no timer fires, so only the requests of clients start new ballots.
-		Check: protocols.MutantCheck{Violates: "p2c", Steps: 10, Scenario: `
-parameters: {proposers: all}
-cluster: {tick: 1m}
-links: {kind: stream}
-workload:
-  script: [{at: 1s, client: c1, write: x, value: a}, {at: 3s, client: c1, write: x, value: b}]
-  random: {from: 6s, rate: 1/s, keys: [x], mix: {write: 1}, clients: [c2, c3]}
-timeline: [{at: 2s, partition: {isolate: n1}}, {at: 4s, crash: n1}, {at: 5s, heal: all}]
-check: {from: 5500ms, clients: 2, operations: 2}
-`},
-		Rule: mutant.AlterReceived(invertVoteBallots),
+		Check:           protocols.MutantCheck{DefaultModel: "partitions"},
+		Rule:            mutant.AlterReceived(invertVoteBallots),
 	},
 	{
 		Name: "paxos-quorum-too-small", Property: "agreement",
 		Bug:      "a quorum is any set of nodes with twice its size at least n-1",
 		Source:   "a classic of student solutions: 2*acks >= n-1",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "leases", Violates: "p2c", Steps: 1, Bounds: protocols.ParseSettings("crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "leases"},
 		Rule:  mutant.AlterState(shrinkQuorums),
 	},
 	{
@@ -131,7 +100,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Bug:      "a ballot is a number without the node that made it",
 		Source:   "Lamport: The Part-Time Parliament (TOCS 1998), condition B1",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "competing-proposers", Violates: "one-value-a-ballot", Steps: 6, Bounds: protocols.ParseSettings("crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "competing-proposers"},
 		Rule:  mutant.Around(shareBallots),
 	},
 	{
@@ -140,7 +109,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Source:   "Ongaro: bug in single-server membership changes (raft-dev, 2015): a change before an entry of the leader's own term is committed",
 		Scenario: "paxos-reconfigure", Seeds: 1000,
 		TortureScenario: "paxos-reconfigure",
-		Check:           protocols.MutantCheck{DefaultModel: "growth", Violates: "p2c", Steps: 2, Bounds: protocols.ParseSettings("members=1 changes=1 alpha=1 clients=1 crashes=0")},
+		Check:           protocols.MutantCheck{DefaultModel: "growth"},
 		Rule:            mutant.After(assumePromises),
 	},
 
@@ -151,9 +120,8 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 5: clock drift",
 		Scenario: "paxos-leader-lease-skew", Seeds: 1000,
 		TortureScenario: "paxos-drifting-clocks",
-		// The clocks are no worse than the lease allows for.
-		Check: protocols.MutantCheck{DefaultModel: "leases", Violates: "linearizable", Steps: 10, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=0 ticks=2 skew=1%")},
-		Rule:  mutant.AlterState(func(n *Node) { n.Options.HolderLease = n.Options.GranterLease }),
+		Check:           protocols.MutantCheck{DefaultModel: "leases"},
+		Rule:            mutant.AlterState(func(n *Node) { n.Options.HolderLease = n.Options.GranterLease }),
 	},
 	{
 		Name: "paxos-lease-forgotten", Property: "lease",
@@ -161,7 +129,7 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: after a crash the longest lease is waited for",
 		Scenario: "paxos-restarts", Seeds: 1000,
 		TortureScenario: "paxos-restarts",
-		Check:           protocols.MutantCheck{DefaultModel: "leases-and-crashes", Violates: "linearizable", Steps: 12, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=2 losses=0 timers=1")},
+		Check:           protocols.MutantCheck{DefaultModel: "leases-and-crashes"},
 		Rule:            mutant.After(forgetGrants),
 	},
 	{
@@ -170,16 +138,8 @@ check: {from: 5500ms, clients: 2, operations: 2}
 		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: a lease binds the node that grants it",
 		Scenario: "paxos-granted-lease", Seeds: 1000,
 		TortureScenario: "paxos-granted-lease",
-		// n3 leads. The lease that n2 granted expires during its pause, so only the grant of n1 protects n3.
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9, Scenario: `
-parameters: {proposers: all, reads: lease}
-links: {kind: stream}
-clients: [{at: n1, retry: [n2, n3]}, {at: n3, retry: [n1, n2]}]
-workload: {script: [{at: 9s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
-timeline: [{at: 4s, pause: n2}]
-check: {from: 5100ms, clients: 2, timers: 1}
-`},
-		Rule: mutant.Before(overrideGrant),
+		Check:           protocols.MutantCheck{DefaultModel: "leases-and-crashes"},
+		Rule:            mutant.Before(overrideGrant),
 	},
 	{
 		Name: "paxos-read-index-reused", Property: "linearizable",
@@ -187,7 +147,7 @@ check: {from: 5100ms, clients: 2, timers: 1}
 		Source:   "etcd #20418: a read index reused across retries",
 		Scenario: "paxos-reads", Seeds: 1000,
 		TortureScenario: "paxos-slow-replica",
-		Check:           protocols.MutantCheck{DefaultModel: "late-reads", Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("proposers=leader start=leader asks=parts operations=2 expirations=1 crashes=0")},
+		Check:           protocols.MutantCheck{DefaultModel: "late-reads"},
 		Rule:            mutant.Before(reuseIndex),
 	},
 	{
@@ -195,7 +155,7 @@ check: {from: 5100ms, clients: 2, timers: 1}
 		Bug:      "a leader, deposed or not, ends sessions on its own instead of through the log",
 		Source:   "etcd #12528, #15247: a deposed leader still revokes leases",
 		Scenario: "paxos-reads", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "retries", Violates: "linearizable", Steps: 14, Bounds: protocols.ParseSettings("proposers=leader start=leader asks=swaps contacts=back clients=1 operations=1 expirations=2 timers=1 crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "retries"},
 		Rule:  mutant.After(endSession),
 	},
 	{

@@ -66,12 +66,13 @@ func Protocol() protocols.Protocol {
 			SummaryFields: []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
 			Milestones:    milestones(),
 			// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
-			CheckBounds: protocols.ParseSettings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
-			CheckModels: checkModels(),
-			SweepValues: sweepValues(),
-			Guarantees:  guarantees,
-			Messages:    messages(),
-			Mutants:     mutant.Of[mutantList](),
+			CheckBounds:     protocols.ParseSettings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
+			CheckModels:     checkModels(),
+			DeepCheckModels: deepCheckModels(),
+			SweepValues:     sweepValues(),
+			Guarantees:      guarantees,
+			Messages:        messages(),
+			Mutants:         mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "paxos", Title: "Multi-Paxos",
 				Description: "Reads are confirmed by a round of heartbeats (read index).",
@@ -80,29 +81,43 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// checkModels lists the small models that `check paxos` explores.
+// checkModels lists the small models that `check paxos` explores. Those without rules=on have competing
+// ballots in any order, and what the observers remember of them would more than double the states.
 func checkModels() []protocols.CheckModel {
 	const noFaults = " crashes=0 losses=0 edits=0"
-	const leases = "reads=lease start=leader asks=parts contacts=back "
+	const leases = "rules=on reads=lease start=leader asks=parts contacts=back "
 	newLeader := []string{string(protocols.Leading)}
 	return []protocols.CheckModel{
 		{Name: "competing-proposers", Bounds: noFaults, Situations: []string{"proposed " + textReproposed}},
 		{
 			Name:       "crashes",
-			Bounds:     "proposers=leader start=leader clients=1 operations=1 contacts=all electionTimeout=2 idle=5 timers=1 losses=0 edits=0",
+			Bounds:     "rules=on proposers=leader start=leader clients=1 operations=1 contacts=all electionTimeout=2 idle=5 timers=1 losses=0 edits=0",
 			Situations: []string{string(protocols.Leading), "proposed " + textReproposed},
 		},
-		{Name: "lost-disks", Bounds: "clients=1 operations=2", Situations: []string{string(protocols.VotesLost)}},
-		{Name: "reads", Bounds: "start=leader asks=parts contacts=back timers=1" + noFaults, Situations: newLeader},
-		{Name: "late-reads", Bounds: "proposers=leader start=leader asks=parts operations=2 expirations=1" + noFaults, Situations: []string{"received paxos.ReadIndexReply"}},
-		{Name: "retries", Bounds: "proposers=leader start=leader asks=swaps contacts=back clients=1 expirations=2 timers=1" + noFaults},
+		{Name: "lost-disks", Bounds: "rules=on clients=1 operations=2", Situations: []string{string(protocols.VotesLost)}},
+		{Name: "reads", Bounds: "rules=on start=leader asks=parts contacts=back timers=1" + noFaults, Situations: newLeader},
+		{Name: "late-reads", Bounds: "rules=on proposers=leader start=leader asks=parts operations=2 expirations=1" + noFaults, Situations: []string{"received paxos.ReadIndexReply"}},
+		{Name: "retries", Bounds: "rules=on proposers=leader start=leader asks=swaps contacts=back clients=1 expirations=2 timers=1" + noFaults},
 		{Name: "leases", Bounds: leases + "ticks=2 skew=1%" + noFaults, Situations: newLeader},
 		{Name: "leases-and-crashes", Bounds: leases + "crashes=2 timers=1 losses=0 edits=0"},
-		{Name: "reordering", Bounds: "clients=1 links=datagram duplicates=1" + noFaults},
-		{Name: "membership", Bounds: "proposers=leader start=leader clients=1 changes=1 alpha=1 timers=1" + noFaults, Situations: []string{string(protocols.MembershipChanged)}},
-		{Name: "growth", Bounds: "members=1 clients=1 changes=1 alpha=1" + noFaults, Situations: []string{string(protocols.MembershipChanged)}},
-		{Name: "snapshots", Bounds: "proposers=leader start=leader clients=1 operations=2 snapshot=1 retain=0 disks=any idle=1 losses=0 edits=0"},
+		{Name: "reordering", Bounds: "rules=on clients=1 links=datagram duplicates=1" + noFaults},
+		{Name: "membership", Bounds: "rules=on proposers=leader start=leader clients=1 changes=1 alpha=1 timers=1" + noFaults, Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "growth", Bounds: "rules=on members=1 clients=1 changes=1 alpha=1" + noFaults, Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "snapshots", Bounds: "rules=on proposers=leader start=leader clients=1 operations=2 snapshot=1 retain=0 disks=any idle=1 losses=0 edits=0"},
 		{Name: "restarting-acceptors", Bounds: "start=leader losses=0 edits=0", Situations: newLeader},
+		{Name: "partitions", Bounds: "rules=on start=leader clients=3 hints=all cuts=2" + noFaults, Situations: []string{"proposed " + textReproposed}},
+		{Name: "damaged-logs", Bounds: "rules=on clients=1 operations=2 damage=1 losses=0 edits=0", Situations: newLeader},
+		{Name: "long-logs", Bounds: "rules=on proposers=leader start=leader clients=1 contacts=all operations=8 hints=all losses=0 edits=0"},
+	}
+}
+
+// deepCheckModels lists the larger models that `check paxos --deep` adds.
+func deepCheckModels() []protocols.CheckModel {
+	reproposed := []string{"proposed " + textReproposed}
+	return []protocols.CheckModel{
+		{Name: "two-crashes", Bounds: "rules=on clients=1 operations=2 crashes=2 losses=0 edits=0", Situations: reproposed},
+		{Name: "three-proposers", Bounds: "start=leader clients=3 slots=1 crashes=0 losses=0 edits=0", Situations: reproposed},
+		{Name: "competing-proposers-and-lost-disks", Bounds: "edits=0", Situations: append(reproposed, string(protocols.VotesLost))},
 	}
 }
 

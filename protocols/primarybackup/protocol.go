@@ -73,9 +73,9 @@ func Protocol() protocols.Protocol {
 			)...),
 			CheckBounds: protocols.ParseSettings("clients=2 operations=2 crashes=1 breaks=1 losses=1 edits=1"),
 			CheckModels: []protocols.CheckModel{
-				{Name: "crashes", Bounds: "losses=0 edits=0"},
-				{Name: "lost-disks", Bounds: "clients=1"},
-				{Name: "snapshots", Bounds: "clients=1 snapshot_every=1 disks=any idle=1 losses=0 edits=0"},
+				{Name: "crashes", Bounds: "rules=on losses=0 edits=0"},
+				{Name: "lost-disks", Bounds: "rules=on clients=1"},
+				{Name: "snapshots", Bounds: "rules=on clients=1 snapshot_every=1 disks=any idle=1 losses=0 edits=0"},
 			},
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,

@@ -64,9 +64,9 @@ func Protocol() protocols.Protocol {
 			// writeback=off the second read can return an older value than the first.
 			CheckBounds: protocols.ParseSettings("asks=sides contacts=own clients=2 operations=2 read_repair=off"),
 			CheckModels: []protocols.CheckModel{
-				{Name: "concurrent-reads"},
-				{Name: "crashes", Bounds: "operations=1 crashes=1"},
-				{Name: "read-repair", Bounds: "clients=1 asks=turns read_repair=on crashes=1 disks=any"},
+				{Name: "concurrent-reads", Bounds: "rules=on"},
+				{Name: "crashes", Bounds: "rules=on operations=1 crashes=1"},
+				{Name: "read-repair", Bounds: "rules=on clients=1 asks=turns read_repair=on crashes=1 disks=any"},
 			},
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,

@@ -25,31 +25,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a leader commits an entry of an earlier term as soon as a majority has it",
 		Source:   "Ongaro, Ousterhout: In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), figure 8",
 		Scenario: "raft-figure-8", Seeds: 10,
-		// n1 and n3 each have an entry at index 2 that no other node has, and n1 is a candidate for term 3.
-		// With the long tick, timers fire only when the timeline says so.
-		Check: protocols.MutantCheck{Violates: "leader-completeness", Steps: 12, Scenario: `
-parameters: {prevote: off, batch: 1, pipeline: 1}
-cluster: {tick: 1m}
-workload: {script: [{at: 2100ms, client: c1, write: x, value: a}]}
-timeline:
-  - {at: 1s, fire: n1, timer: election}
-  - {at: 2s, partition: {isolate: n1}}
-  - {at: 2200ms, fire: n3, timer: election}
-  - {at: 2200ms, fsync: n3}
-  - {at: 2200ms, deliver: n3 -> n2}
-  - {at: 2200ms, fsync: n2}
-  - {at: 2200ms, fsync: n2}
-  - {at: 2200ms, deliver: n2 -> n3}
-  - {at: 2200ms, fsync: n3}
-  - {at: 2200ms, heal: all}
-  - {at: 2200ms, partition: {isolate: n3}}
-  - {at: 2300ms, fire: n1, timer: heartbeat}
-  - {at: 2400ms, crash: n3}
-  - {at: 2400ms, heal: all}
-  - {at: 2400ms, restart: n3}
-  - {at: 2500ms, fire: n1, timer: election}
-check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
-`},
+		Check: protocols.MutantCheck{DefaultModel: "small-batches"},
 		Rule: mutant.After(func(n *Node, _ protocols.Event, out *protocols.Effects) {
 			if index := n.quorumMatchIndex(); n.Role == Leader && index > n.CommitIndex {
 				n.commitAsLeader(index, out)
@@ -61,7 +37,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a leader adds or removes a server before it has committed an entry of its own term",
 		Source:   "Ongaro: Bug in single-server membership changes (raft-dev mailing list, 2015)",
 		Scenario: "raft-competing-changes", Seeds: 10,
-		Check: protocols.MutantCheck{SkipReason: "two changes of members, the crashes between them and three elections are too many steps together"},
+		Check: protocols.MutantCheck{DefaultModel: "single-server-changes"},
 		Rule:  mutant.After(changeMembersEarly),
 	},
 	{
@@ -69,7 +45,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a vote is kept in memory only, so a server that restarts may vote twice in a term",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
 		Scenario: "raft-leader-crash", Seeds: 10,
-		Check: protocols.MutantCheck{DefaultModel: "snapshots", Violates: "force-order", Steps: 2, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "snapshots"},
 		Rule: mutant.After(func(_ *Node, _ protocols.Event, out *protocols.Effects) {
 			mutant.RewriteMeta(*out, func(m *Meta) { m.VotedFor = Server{} })
 		}),
@@ -79,7 +55,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a follower acknowledges entries before they are on its disk",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
 		Scenario: "raft-leader-crash", Seeds: 10,
-		Check: protocols.MutantCheck{DefaultModel: "snapshots", Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "snapshots"},
 		Rule: mutant.SkipFsync(func(m *protocols.MutantNode, writes []protocols.Write) bool {
 			n, ok := m.Inner.(*Node)
 			return ok && n.Role == Follower && slices.ContainsFunc(writes, mutant.IsAppend)
@@ -90,7 +66,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a server votes without comparing the candidate's log with its own",
 		Source:   "Ongaro: Consensus (2014), section 3.6.1",
 		Scenario: "raft-leader-crash", Seeds: 100,
-		Check: protocols.MutantCheck{DefaultModel: "reads", Violates: "leader-completeness", Steps: 6, Bounds: protocols.ParseSettings("operations=1 crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "reads"},
 		Rule:  mutant.AlterReceived(func(m *RequestVote) { m.Last.Term = math.MaxUint64 }),
 	},
 	{
@@ -98,8 +74,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a leader relies on its lease for a whole election timeout, ignoring clock drift",
 		Source:   "Ongaro: Consensus (2014), section 6.4.1",
 		Scenario: "raft-leases", Seeds: 100,
-		Check: protocols.MutantCheck{DefaultModel: "leases", Violates: "linearizable", Steps: 9, Bounds: protocols.ParseSettings(
-			"reads=lease electionTimeout=2 asks=parts clients=2 operations=1 contacts=back crashes=0 ticks=2 skew=1%")},
+		Check: protocols.MutantCheck{DefaultModel: "leases"},
 		Rule: mutant.AlterState(func(n *Node) {
 			if n.Options.Lease > 0 {
 				n.Options.Lease = n.Options.electionTimeout()
@@ -111,7 +86,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a node that has lost its disk votes as if it were starting for the first time",
 		Source:   "Ongaro: Consensus (2014), section 3.8; ZOOKEEPER-261",
 		Scenario: "raft-lost-disk", Seeds: 10,
-		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "election-safety", Steps: 6, Bounds: protocols.ParseSettings("operations=1")},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.IgnoreDiskLoss,
 	},
 	{
@@ -119,7 +94,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Bug:      "a server cuts its log at a damaged entry, and votes as if it had never had the rest",
 		Source:   "Alagappan et al.: Protocol-Aware Recovery for Consensus-Based Storage (FAST 2018), section 2.3",
 		Scenario: "raft-lost-disk", Seeds: 100,
-		Check: protocols.MutantCheck{SkipReason: "exploration does not damage records"},
+		Check: protocols.MutantCheck{DefaultModel: "damaged-logs"},
 		Rule:  mutant.AlterState(func(n *Node) { n.Meta.LastBeforeDamage = Position{} }),
 	},
 	{

@@ -63,12 +63,13 @@ func Protocol() protocols.Protocol {
 			OtherNotes: []protocols.NoteKind{protocols.Halted, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			// The general model covers a write and a read in a cluster with a leader, an election
 			// at any moment, and a crash that may lose the disk.
-			CheckBounds: protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
-			CheckModels: checkModels(),
-			SweepValues: sweepValues(),
-			Guarantees:  guarantees,
-			Messages:    messages(),
-			Mutants:     mutant.Of[mutantList](),
+			CheckBounds:     protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
+			CheckModels:     checkModels(),
+			DeepCheckModels: deepCheckModels(),
+			SweepValues:     sweepValues(),
+			Guarantees:      guarantees,
+			Messages:        messages(),
+			Mutants:         mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "raft", Title: "Raft", Description: "Reads are confirmed by a round of heartbeats (read index).",
 			}},
@@ -80,17 +81,35 @@ func Protocol() protocols.Protocol {
 func checkModels() []protocols.CheckModel {
 	newLeader := []string{string(protocols.Leading)}
 	return []protocols.CheckModel{
-		{Name: "crashes", Bounds: "losses=0 edits=0", Situations: newLeader},
-		{Name: "lost-disks", Bounds: "operations=1 edits=0", Situations: newLeader},
-		{Name: "elections", Bounds: "start=rest operations=1 asks=writes contacts=own timers=2 crashes=0 losses=0 edits=0 prevote=on", Situations: newLeader},
-		{Name: "reads", Bounds: "clients=2 operations=1 asks=sides contacts=own crashes=0 losses=0 edits=0", Situations: newLeader},
+		{Name: "crashes", Bounds: "rules=on losses=0 edits=0", Situations: newLeader},
+		{Name: "lost-disks", Bounds: "rules=on operations=1 edits=0", Situations: newLeader},
+		{Name: "elections", Bounds: "rules=on start=rest operations=1 asks=writes contacts=own timers=2 crashes=0 losses=0 edits=0 prevote=on", Situations: newLeader},
+		{Name: "reads", Bounds: "rules=on clients=2 operations=1 asks=sides contacts=own crashes=0 losses=0 edits=0", Situations: newLeader},
 		{
 			Name:       "leases",
-			Bounds:     "reads=lease electionTimeout=2 clients=2 operations=1 asks=parts contacts=back ticks=2 skew=1% crashes=0 losses=0 edits=0",
+			Bounds:     "rules=on reads=lease electionTimeout=2 clients=2 operations=1 asks=parts contacts=back ticks=2 skew=1% crashes=0 losses=0 edits=0",
 			Situations: newLeader,
 		},
-		{Name: "membership", Bounds: "operations=1 contacts=own changes=1 crashes=0 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged)}},
-		{Name: "snapshots", Bounds: "asks=writes snapshot=1 retain=0 disks=any timers=0 losses=0 edits=1", Situations: []string{string(protocols.Restored)}},
+		{Name: "membership", Bounds: "rules=on operations=1 contacts=own changes=1 crashes=0 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "snapshots", Bounds: "rules=on asks=writes snapshot=1 retain=0 disks=any timers=0 losses=0 edits=1", Situations: []string{string(protocols.Restored)}},
+		{Name: "small-batches", Bounds: "rules=on operations=1 batch=1 pipeline=1 timers=2 crashes=0 losses=0 edits=0", Situations: newLeader},
+		{
+			Name:       "single-server-changes",
+			Bounds:     "rules=on start=rest membership=single clients=0 changes=2 crashes=0 losses=0 edits=0",
+			Situations: []string{string(protocols.MembershipChanged)},
+		},
+		{Name: "damaged-logs", Bounds: "rules=on operations=1 damage=1 timers=0 idle=1 losses=0 edits=0", Situations: newLeader},
+		{Name: "long-logs", Bounds: "rules=on asks=writes operations=8 hints=all timers=0 idle=1 losses=0 edits=0", Situations: newLeader},
+	}
+}
+
+// deepCheckModels lists the larger models that `check raft --deep` adds.
+func deepCheckModels() []protocols.CheckModel {
+	newLeader := []string{string(protocols.Leading)}
+	return []protocols.CheckModel{
+		{Name: "three-elections", Bounds: "rules=on operations=1 batch=1 pipeline=1 timers=3 crashes=0 losses=0 edits=0", Situations: newLeader},
+		{Name: "two-crashes", Bounds: "rules=on operations=1 crashes=2 losses=0 edits=0", Situations: newLeader},
+		{Name: "membership-and-crashes", Bounds: "rules=on clients=0 changes=1 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged), "leading"}},
 	}
 }
 

@@ -24,7 +24,7 @@ var diskMutants = []protocols.Mutant{
 		Bug:      "a follower acknowledges transactions before they are on its disk",
 		Source:   "Apache ZooKeeper with forceSync=no, or a write cache that lies about fsync",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "force-order", Steps: 3},
+		Check: protocols.MutantCheck{DefaultModel: "rollover"},
 		Rule:  mutant.SkipFsync(isFollowerAppend),
 	},
 	{
@@ -32,20 +32,15 @@ var diskMutants = []protocols.Mutant{
 		Bug:      "a follower writes the leader's epoch as its current one before the leader's history",
 		Source:   "ZOOKEEPER-4643, ZOOKEEPER-4785",
 		Scenario: "zab-leader-crash", Seeds: 2000,
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "durability", Steps: 22, Scenario: `
-clients: [{retry: all}]
-workload: {script: [{at: 6s, write: x, value: a}]}
-timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n3}, {at: 8050ms, restart: n1}, {at: 8100ms, fire: [n1, n2], timer: finalize}]
-check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
-`},
-		Rule: mutant.After(writeEpochBeforeHistory),
+		Check: protocols.MutantCheck{DefaultModel: "rollover"},
+		Rule:  mutant.After(writeEpochBeforeHistory),
 	},
 	{
 		Name: "zab-trunc-in-memory", Property: "prefix",
 		Bug:      "a TRUNC is applied in memory but not on disk",
 		Source:   "ZOOKEEPER-5094",
 		Scenario: "zab-sync-modes", Seeds: 2000,
-		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.After(truncateOnlyInMemory),
 	},
 	{
@@ -53,7 +48,7 @@ check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 		Bug:      "the log writer keeps running in the next role, and writes after TRUNC",
 		Source:   "ZOOKEEPER-4712",
 		Scenario: "zab-sync-modes", Seeds: 2000,
-		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 29, Scenario: orphanScenario + "1}"},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.Around(writeAfterTruncating),
 	},
 	{
@@ -61,42 +56,23 @@ check: {from: 8100ms, crashes: 2, fires: finalize, timers: 2}
 		Bug:      "a follower adopts a snapshot that it was sent, but does not write it to disk",
 		Source:   "ZOOKEEPER-3642",
 		Scenario: "zab-observer", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "snapshots", Violates: "force-order", Steps: 11, Scenario: `
-parameters: {snapCount: 1, commitLogCount: 0}
-clients: [{retry: all}]
-workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}]}
-timeline: [{at: 5s, crash: n1}]
-check: {from: 8s}
-`},
-		Rule: mutant.After(keepSnapInMemory),
+		Check: protocols.MutantCheck{DefaultModel: "snapshots"},
+		Rule:  mutant.After(keepSnapInMemory),
 	},
 	{
 		Name: "zab-fsync-error-ignored", Property: "force-order",
 		Bug:      "a node goes on after a failed fsync, with transactions in memory that its log has lost",
 		Source:   "ZOOKEEPER-4882",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Scenario: `
-clients: [{retry: all}]
-workload:
-  script: [{at: 5s, write: x, value: a},
-    {at: 6s, write: x, value: b},
-    {at: 7s, write: x, value: c},
-    {at: 8s, write: x, value: d},
-    {at: 9s, write: x, value: e},
-    {at: 10s, write: x, value: f},
-    {at: 11s, write: x, value: g}]
-check: {from: 10500ms}
-`},
-		Rule: mutant.IgnoreFsyncErrors[*Node](nil, mutant.IsAppend),
+		Check: protocols.MutantCheck{DefaultModel: "long-logs"},
+		Rule:  mutant.IgnoreFsyncErrors[*Node](nil, mutant.IsAppend),
 	},
 	{
 		Name: "zab-accepted-epoch-forgotten", Property: "force-order",
 		Bug:      "the accepted epoch, which is the vote for a leader, is never written to disk",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: f.p and f.a are kept on stable storage",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		// The check covers the first election. Votes arrive in any order, to get a run with the
-		// fewest of them, and twice a node stops waiting for the vote of a node that is down.
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "force-order", Steps: 6, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
+		Check: protocols.MutantCheck{DefaultModel: "rollover"},
 		Rule:  mutant.After(forgetAcceptedEpoch),
 	},
 	{
@@ -105,7 +81,7 @@ check: {from: 10500ms}
 		Source:   "ZOOKEEPER-261",
 		Scenario: "zab-lost-disk", Seeds: 1000,
 		TortureScenario: "zab-lost-disk",
-		Check:           protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
+		Check:           protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:            mutant.IgnoreDiskLoss,
 	},
 	{
@@ -113,7 +89,7 @@ check: {from: 10500ms}
 		Bug:      "a node does not notice that its disk is an older copy, and votes with it",
 		Source:   "snapshots of virtual machines; Matetic et al.: ROTE, rollback protection (USENIX Security 2017)",
 		Scenario: "zab-observer", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "durability", Steps: 15, Scenario: missedWriteScenario},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.Before(ignoreRollback),
 	},
 }
@@ -193,26 +169,6 @@ func forgetAcceptedEpoch(_ *Node, _ protocols.Event, effects *protocols.Effects)
 	mutant.RewriteMeta(*effects, func(meta *Meta) { meta.AcceptedEpoch = meta.CurrentEpoch })
 }
 
-// orphanScenario is an unfinished YAML scenario that sets up the model checker's start state for
-// finding some planted bugs. In that state the former leader n3 is down, and its log has a
-// transaction that the next leader lacks. Callers append the number of further crashes to explore
-// and a closing brace.
-const orphanScenario = `
-clients: [{at: n3, retry: [n2, n1]}]
-workload: {script: [{at: 6s, write: x, value: a}, {at: 11s, write: x, value: b}]}
-timeline: [{at: 5s, partition: {isolate: n3}}, {at: 7s, crash: n3}, {at: 8s, heal: all}]
-check: {from: 12s, crashes: `
-
-// missedWriteScenario is the YAML of a simulation that leads to the state from which the model
-// checker searches for some planted bugs. In that state node n1 has missed a write and all nodes
-// are down. The search may then make a node lose its disk.
-const missedWriteScenario = `
-clients: [{at: n3, retry: all}]
-workload: {script: [{at: 6s, write: x, value: a}]}
-timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n2}, {at: 8s, crash: n3}]
-check: {from: 9s, losses: 1, idle: 2, fires: finalize}
-`
-
 // learnerMutants are deliberately planted bugs in the behaviour of a Zab follower or observer.
 var learnerMutants = []protocols.Mutant{
 	{
@@ -220,20 +176,15 @@ var learnerMutants = []protocols.Mutant{
 		Bug:      "a follower acknowledges NEWLEADER before the history is on its disk",
 		Source:   "ZOOKEEPER-3911, ZOOKEEPER-4646",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "crashes", Violates: "force-order", Steps: 12, Scenario: `
-clients: [{retry: all}]
-workload: {script: [{at: 6s, write: x, value: a}]}
-timeline: [{at: 5s, crash: n1}]
-check: {from: 7s, disks: any}
-`},
-		Rule: mutant.After(ackNewLeaderEarly),
+		Check: protocols.MutantCheck{DefaultModel: "crashes"},
+		Rule:  mutant.After(ackNewLeaderEarly),
 	},
 	{
 		Name: "zab-ackepoch-before-durable", Property: "force-order",
 		Bug:      "a follower promises an epoch, and so votes for its leader, before that is on its disk",
 		Source:   "Medeiros (2012), section 3: acceptedEpoch is written before ACKEPOCH",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "force-order", Steps: 8, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
+		Check: protocols.MutantCheck{DefaultModel: "rollover"},
 		Rule:  mutant.After(ackEpochEarly),
 	},
 	{
@@ -241,61 +192,39 @@ check: {from: 7s, disks: any}
 		Bug:      "a follower acknowledges the proposals of its history before NEWLEADER",
 		Source:   "ZOOKEEPER-4685",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		// Only progress suffers: the leader rejects the early ACK, and the follower starts a new
-		// attempt again and again. So only the refinement check finds the bug.
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "refines-zab-spec", Steps: 11, Scenario: `
-clients: [{retry: all}]
-workload: {script: [{at: 6s, write: x, value: a}, {at: 9s, write: x, value: b}]}
-timeline: [{at: 5s, crash: n1}]
-check: {from: 7s, refine: "on"}
-`},
-		Rule: mutant.After(ackProposalEarly),
+		Check: protocols.MutantCheck{DefaultModel: "rollover"},
+		Rule:  mutant.After(ackProposalEarly),
 	},
 	{
 		Name: "zab-uptodate-before-applied", Property: "linearizable",
 		Bug:      "a follower serves as soon as UPTODATE arrives, before it has applied what is committed",
 		Source:   "ZOOKEEPER-3023",
 		Scenario: "zab-sync-modes", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "linearizable", Steps: 18, Scenario: `
-workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
-timeline: [{at: 5s, crash: n2}]
-check: {from: 7s}
-`},
-		Rule: mutant.Around(serveBeforeApplying),
+		Check: protocols.MutantCheck{DefaultModel: "rollover"},
+		Rule:  mutant.Around(serveBeforeApplying),
 	},
 	{
 		Name: "zab-commit-unmatched", Property: "linearizable",
 		Bug:      "a follower treats what is committed between NEWLEADER and UPTODATE as applied without applying it",
 		Source:   "ZOOKEEPER-4394",
 		Scenario: "zab-sync-modes", Seeds: 2000,
-		Check: protocols.MutantCheck{DefaultModel: "reads", Violates: "linearizable", Steps: 22, Scenario: `
-links: {client-delay: 0s}
-workload: {script: [{at: 6050ms, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
-timeline: [{at: 5s, crash: n2}, {at: 6050ms, deliver: n1 -> n3}]
-check: {from: 6050ms}
-`},
-		Rule: mutant.Around(skipEarlyCommits),
+		Check: protocols.MutantCheck{DefaultModel: "reads"},
+		Rule:  mutant.Around(skipEarlyCommits),
 	},
 	{
 		Name: "zab-memory-kept", Property: "prefix",
 		Bug:      "a node keeps its state across an election, and does not apply the end of its log",
 		Source:   "ZOOKEEPER-2845",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "prefix", Steps: 16, Scenario: `
-links: {client-delay: 0s}
-clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
-workload: {script: [{at: 5050ms, client: c1, write: x, value: a}, {at: 5050ms, client: c2, write: x, value: b}]}
-timeline: [{at: 5050ms, deliver: [n1 -> n3, n3 -> n2]}]
-check: {from: 5050ms, breaks: 1}
-`},
-		Rule: mutant.Around(treatLogAsApplied),
+		Check: protocols.MutantCheck{DefaultModel: "rollover"},
+		Rule:  mutant.Around(treatLogAsApplied),
 	},
 	{
 		Name: "zab-snapshot-without-members", Property: "linearizable",
 		Bug:      "a node that receives a snapshot keeps the members it knew before",
 		Source:   "Shraer, Reed, Malkhi and Junqueira, Dynamic Reconfiguration of Primary/Backup Clusters (2012), section 3.3",
 		Scenario: "zab-replaced-members", Seeds: 100,
-		Check: protocols.MutantCheck{SkipReason: "a change of members, a snapshot and an election are too many steps together"},
+		Check: protocols.MutantCheck{DefaultModel: "membership-and-snapshots"},
 		Rule:  mutant.AlterReceived(func(s *Snap) { s.Configuration = Configuration{} }),
 	},
 }

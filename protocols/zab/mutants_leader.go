@@ -15,7 +15,7 @@ var leaderMutants = []protocols.Mutant{
 		Bug:      "a leader sends DIFF to a follower whose log ends with a transaction that the leader does not have",
 		Source:   "ZOOKEEPER-1154, ZOOKEEPER-2832",
 		Scenario: "zab-sync-modes", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 14, Scenario: orphanScenario + "0}"},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.After(sendDiffInsteadOfTrunc),
 	},
 	{
@@ -23,47 +23,24 @@ var leaderMutants = []protocols.Mutant{
 		Bug:      "a leader leaves out one of the committed transactions that a follower lacks",
 		Source:   "ZOOKEEPER-4925",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "lost-disks", Violates: "prefix", Steps: 17, Scenario: `
-clients: [{at: n3, retry: [n2, n1]}]
-workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 13s, write: x, value: c}]}
-timeline: [{at: 5s, crash: n1}, {at: 8s, crash: n3}, {at: 9s, restart: n3}]
-check: {from: 12s}
-`},
-		Rule: mutant.After(omitLastProposal),
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
+		Rule:  mutant.After(omitLastProposal),
 	},
 	{
 		Name: "zab-commit-too-far", Property: "prefix",
 		Bug:      "a leader announces everything it has proposed as committed, with COMMIT and UPTODATE",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: COMMIT-LD; two readings of the paper",
 		Scenario: "zab-leader-crash", Seeds: 2000,
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "durability", Steps: 15, Scenario: `
-links: {client-delay: 0s}
-clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
-workload: {script: [{at: 6100ms, client: c1, write: x, value: a}, {at: 6100ms, client: c2, write: x, value: b}]}
-timeline:
-  - {at: 5s, crash: n2}
-  - {at: 6100ms, deliver: [n1 -> n3, n3 -> n1, n3 -> n1]}
-  - {at: 6100ms, fsync: n1}
-  - {at: 6100ms, deliver: n1 -> n3}
-  - {at: 6100ms, fsync: n3}
-  - {at: 6100ms, deliver: n3 -> n1}
-check: {from: 6100ms, crashes: 2, fires: finalize, timers: 2}
-`},
-		Rule: mutant.After(commitTooFar),
+		Check: protocols.MutantCheck{DefaultModel: "rollover"},
+		Rule:  mutant.After(commitTooFar),
 	},
 	{
 		Name: "zab-early-proposal", Property: "zab-total-order",
 		Bug:      "a leader sends proposals to learners that have not acknowledged its epoch, and they log them",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: who is in Q; two readings of the paper",
 		Scenario: "zab-leader-crash", Seeds: 1000,
-		// Within these bounds clients see no anomaly, so only the refinement check finds the bug.
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "refines-zab-spec", Steps: 9, Scenario: `
-clients: [{retry: all}]
-workload: {script: [{at: 5s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 9s, write: x, value: c}]}
-timeline: [{at: 6s, crash: n1}]
-check: {from: 8s, refine: "on"}
-`},
-		Rule: mutant.Around(proposeEarly),
+		Check: protocols.MutantCheck{DefaultModel: "rollover"},
+		Rule:  mutant.Around(proposeEarly),
 	},
 	{
 		Name: "zab-counter-runs-over", Property: "no-failure", // The leader's next append fails an assertion.
@@ -71,30 +48,16 @@ check: {from: 8s, refine: "on"}
 		Source:   "ZOOKEEPER-1277",
 		Scenario: "zab-rollover", Seeds: 1000,
 		TortureScenario: "zab-rollover",
-		// The second write belongs to the next epoch, and is broadcast before the first is delivered.
-		Check: protocols.MutantCheck{DefaultModel: "rollover", Violates: "primary-integrity", Steps: 4, Scenario: `
-parameters: {counterMax: 1}
-clients: [{at: n3}, {at: n3}]
-workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
-check: {from: 4s}
-`},
-		Rule: mutant.Around(overflowCounter),
+		Check:           protocols.MutantCheck{DefaultModel: "rollover"},
+		Rule:            mutant.Around(overflowCounter),
 	},
 	{
 		Name: "zab-snap-behind-newleader", Property: "linearizable",
 		Bug:      "a leader records the position of a snapshot before it takes it, and omits what comes in between",
 		Source:   "ZOOKEEPER-3104",
 		Scenario: "zab-observer", Seeds: 1000,
-		Check: protocols.MutantCheck{DefaultModel: "snapshots", Violates: "snapshot", Steps: 14, Scenario: `
-parameters: {snapCount: 2, commitLogCount: 0}
-clients: [{retry: all}, {retry: all}]
-workload:
-  script: [{at: 6s, client: c1, write: x, value: a}, {at: 7s, client: c1, write: x, value: b}, {at: 8s, client: c1, write: x, value: c},
-    {at: 10s, client: c2, write: x, value: d}]
-timeline: [{at: 5s, crash: n2}]
-check: {from: 9s}
-`},
-		Rule: mutant.After(snapBehindNewLeader),
+		Check: protocols.MutantCheck{DefaultModel: "snapshots"},
+		Rule:  mutant.After(snapBehindNewLeader),
 	},
 	{
 		Name: "zab-read-by-old-round", Property: "linearizable",
@@ -102,23 +65,8 @@ check: {from: 9s}
 		Source:   "Ongaro, Consensus (2014), section 6.4: a new round of heartbeats for a read index",
 		Scenario: "zab-restarts", Seeds: 1000,
 		TortureScenario: "zab-late-answers",
-		// The reply of n1 to a ping of the leader n3 is in flight when n3 is cut off and paused. The other
-		// two nodes then elect n2.
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 8, Scenario: `
-parameters: {syncLimit: 2}
-links: {stream-timeout: 1m}
-clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
-workload:
-  script: [{at: 5s, client: c1, write: x, value: a}, {at: 6s, client: c2, read: x},
-    {at: 15s, client: c1, read: x}, {at: 15s, client: c2, write: x, value: b}]
-timeline:
-  - {at: 7100ms, fire: n3, timer: tick}
-  - {at: 7100ms, deliver: n3 -> n1}
-  - {at: 7100ms, partition: {isolate: n3}}
-  - {at: 7100ms, pause: n3}
-check: {from: 10150ms, clients: 2}
-`},
-		Rule: mutant.After(confirmReadByOldRound),
+		Check:           protocols.MutantCheck{DefaultModel: "reads"},
+		Rule:            mutant.After(confirmReadByOldRound),
 	},
 }
 

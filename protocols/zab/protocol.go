@@ -45,12 +45,13 @@ func Protocol() protocols.Protocol {
 			// The general model covers two transactions, a crash with its restart, and a broken
 			// connection. Two timers let an election end without the crashed node, whose log may
 			// then end with a transaction that the others never had (TRUNC).
-			CheckBounds: protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
-			CheckModels: checkModels(),
-			SweepValues: sweepValues(),
-			Guarantees:  guarantees,
-			Messages:    messages(),
-			Mutants:     mutant.Of[mutantList](),
+			CheckBounds:     protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
+			CheckModels:     checkModels(),
+			DeepCheckModels: deepCheckModels(),
+			SweepValues:     sweepValues(),
+			Guarantees:      guarantees,
+			Messages:        messages(),
+			Mutants:         mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "zab", Title: "Zab",
 				Description: "A quorum confirms each read (sync). ZooKeeper's own sync asks no quorum, so a read after it may be stale (ZOOKEEPER-1675).",
@@ -63,14 +64,28 @@ func Protocol() protocols.Protocol {
 func checkModels() []protocols.CheckModel {
 	newLeader := []string{string(protocols.Leading)}
 	return []protocols.CheckModel{
-		{Name: "crashes", Bounds: "disks=any breaks=0 losses=0 edits=0", Situations: newLeader},
-		{Name: "broken-connections", Bounds: "operations=1 losses=0 edits=0", Situations: []string{"stream broke", "leading"}},
-		{Name: "lost-disks", Bounds: "operations=1 breaks=0", Situations: []string{string(protocols.VotesLost)}},
+		{Name: "crashes", Bounds: "rules=on disks=any breaks=0 losses=0 edits=0", Situations: newLeader},
+		{Name: "broken-connections", Bounds: "rules=on operations=1 losses=0 edits=0", Situations: []string{"stream broke", "leading"}},
+		{Name: "lost-disks", Bounds: "rules=on operations=1 breaks=0", Situations: []string{string(protocols.VotesLost)}},
+		// The observer remembers the order in which votes arrived, which would multiply the states.
 		{Name: "elections", Bounds: "start=boot hints=any clients=0 idle=0 fires=finalize timers=2 crashes=0 breaks=0 losses=0 edits=0", Situations: newLeader},
-		{Name: "reads", Bounds: "asks=sides clients=2 operations=1 crashes=0 losses=0 edits=0", Situations: []string{"received zab.ReadIndexReply"}},
-		{Name: "membership", Bounds: "operations=1 changes=1 crashes=0 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged)}},
-		{Name: "snapshots", Bounds: "snapCount=1 commitLogCount=1 breaks=0 losses=0 edits=0", Situations: []string{"received zab.Snap"}},
-		{Name: "rollover", Bounds: "counterMax=1 clients=2 operations=1 crashes=0 breaks=0 losses=0 edits=0", Situations: newLeader},
+		{Name: "reads", Bounds: "rules=on asks=sides clients=2 operations=1 crashes=0 losses=0 edits=0", Situations: []string{"received zab.ReadIndexReply"}},
+		{Name: "membership", Bounds: "rules=on operations=1 changes=1 crashes=0 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "snapshots", Bounds: "rules=on snapCount=1 commitLogCount=1 breaks=0 losses=0 edits=0", Situations: []string{"received zab.Snap"}},
+		{Name: "rollover", Bounds: "rules=on counterMax=1 clients=2 operations=1 crashes=0 breaks=0 losses=0 edits=0", Situations: newLeader},
+		{Name: "membership-and-snapshots", Bounds: "rules=on operations=1 changes=1 snapCount=1 commitLogCount=0 crashes=0 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged), "received zab.Snap"}},
+		{Name: "damaged-logs", Bounds: "rules=on operations=1 damage=1 breaks=0 losses=0 edits=0", Situations: newLeader},
+		{Name: "long-logs", Bounds: "rules=on operations=8 hints=all breaks=0 losses=0 edits=0", Situations: newLeader},
+	}
+}
+
+// deepCheckModels lists the larger models that `check zab --deep` adds.
+func deepCheckModels() []protocols.CheckModel {
+	newLeader := []string{string(protocols.Leading)}
+	return []protocols.CheckModel{
+		{Name: "membership-and-crashes", Bounds: "rules=on operations=1 changes=1 breaks=0 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged), "leading"}},
+		{Name: "two-crashes", Bounds: "rules=on crashes=2 breaks=0 losses=0 edits=0", Situations: newLeader},
+		{Name: "mixed-faults", Bounds: "rules=on", Situations: []string{"stream broke", string(protocols.VotesLost)}},
 	}
 }
 

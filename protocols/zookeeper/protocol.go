@@ -21,7 +21,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	// The default model has one server and two applications that take a lock with ephemeral znodes
 	// and watches. Any of the three may crash.
 	p.Lab.CheckBounds = protocols.ParseSettings("clients=0 timers=3 crashes=1")
-	p.Lab.CheckModels = []protocols.CheckModel{{Name: "crashes", Bounds: "timers=2"}, {Name: "broken-connections", Bounds: "crashes=0 breaks=1"}}
+	p.Lab.CheckModels = []protocols.CheckModel{{Name: "crashes", Bounds: "rules=on timers=2"}, {Name: "broken-connections", Bounds: "rules=on crashes=0 breaks=1"}}
 	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios = nil, nil, nil
 	if name == "zookeeper" { // The mutants' scenarios run the service on Zab.
 		p.Lab.Mutants = mutant.Of[mutantSet]()

@@ -64,10 +64,17 @@ func (r *Runner) ColdModel(name, mutant string) (*explore.Definition, error) {
 
 // protocolModel returns the model with which the model checker explores a protocol. m is a known
 // bug to plant in the nodes, or the zero value for none. If m is one of this protocol's own bugs,
-// the model uses the scenario or the search bounds that are known to expose it. m.Wrap is the
+// the model uses the default model, the scenario or the search bounds that are known to expose it. m.Wrap is the
 // function that plants the bug. If it is nil, the model has those same bounds but correct nodes,
 // and serves as a control.
 func (r *Runner) protocolModel(protocol protocols.Protocol, m protocols.Mutant) (*explore.Definition, error) {
+	if name := m.Check.DefaultModel; name != "" && m.CheckedProtocol() == protocol.Name {
+		at := slices.IndexFunc(protocol.Lab.CheckModels, func(model protocols.CheckModel) bool { return model.Name == name })
+		if at < 0 {
+			return nil, fmt.Errorf("mutant %s: %s has no model %q", m.Name, protocol.Name, name)
+		}
+		m.Check.Bounds = protocols.ParseSettings(protocol.Lab.CheckModels[at].Bounds)
+	}
 	if m.Check.Scenario == "" || m.CheckedProtocol() != protocol.Name {
 		codec, err := r.modelCodec()
 		if err != nil {

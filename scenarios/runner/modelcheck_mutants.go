@@ -34,13 +34,9 @@ type MutantCheck struct {
 	Generated uint64 `json:"generated,omitempty"`
 	// Seconds is the wall-clock duration of the search.
 	Seconds float64 `json:"seconds,omitempty"`
-	// DefaultModel names the model of the protocol's default check that should find the bug from a cold
-	// start, or is "" if none is known to.
+	// DefaultModel names the model of the protocol's default check that was searched. It is "" if the bug is
+	// beyond the default check, and the search had bounds or a start state of its own.
 	DefaultModel string `json:"default_model,omitempty"`
-	// IsFoundByDefault is true if that model has found it.
-	IsFoundByDefault bool `json:"found_by_default"`
-	// DefaultBound names the limit that ended the search of that model before it found the bug, or is "".
-	DefaultBound string `json:"default_bound,omitempty"`
 	// Control is the result of the same search without the bug.
 	Control *ControlCheck `json:"control,omitempty"`
 }
@@ -65,13 +61,12 @@ type ControlCheck struct {
 // Verdict says whether the model checker passed the test of finding a deliberately planted bug. It
 // returns Holds if the search found the bug, and the same search without the bug found no
 // violation. It returns Unknown if a limit ended the search before it found the bug, and Violated
-// otherwise, also if DefaultModel has missed it.
+// otherwise.
 func (c *MutantCheck) Verdict() verdict.Status {
-	isMissedByDefault := c.DefaultModel != "" && !c.IsFoundByDefault
 	switch {
-	case len(c.Control.Violated) > 0, c.Violates == "" && c.Bound == "", isMissedByDefault && c.DefaultBound == "":
+	case len(c.Control.Violated) > 0, c.Violates == "" && c.Bound == "":
 		return verdict.Violated
-	case c.Violates != "" && !isMissedByDefault:
+	case c.Violates != "":
 		return verdict.Holds
 	}
 	return verdict.Unknown
@@ -82,11 +77,11 @@ func (c *MutantCheck) Verdict() verdict.Status {
 // bug, to show that the correct protocol passes.
 const maxControlStates = 5_000_000
 
-// CheckableMutants returns the known bugs (mutants) that the model checker should find in the named
-// protocols, or in all protocols if none is named.
-func (r *Runner) CheckableMutants(names ...string) []protocols.Mutant {
+// MutantsOf returns the known bugs (mutants) of the named protocols, or of all protocols if none is
+// named. The model checker should find those without a Check.SkipReason.
+func (r *Runner) MutantsOf(names ...string) []protocols.Mutant {
 	return slices.DeleteFunc(r.Catalog.Mutants(), func(m protocols.Mutant) bool {
-		return m.Check.SkipReason != "" || len(names) > 0 && !slices.Contains(names, m.CheckedProtocol())
+		return len(names) > 0 && !slices.Contains(names, m.CheckedProtocol())
 	})
 }
 
@@ -115,7 +110,7 @@ func (r *Runner) CheckMutants(ctx context.Context, mutants []protocols.Mutant, o
 // such searches, so that bugs with equal search bounds share one. checkMutant returns an error if
 // ctx ends, or if the simulator cannot repeat a counterexample.
 func (r *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options explore.Options, controlCache map[string]*ControlCheck) (*MutantCheck, error) {
-	e := &MutantCheck{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds}
+	e := &MutantCheck{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds, DefaultModel: m.Check.DefaultModel}
 	options.StopAtViolation = true
 	model, result, err := r.searchMutant(ctx, *m, options)
 	if err != nil {
@@ -133,10 +128,10 @@ func (r *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options e
 	if err := ReplayFindings(model, result); err != nil {
 		return nil, err
 	}
-	if err := r.searchDefaultModel(ctx, m, options, e); err != nil {
-		return nil, err
+	if e.DefaultModel != "" { // The default check covers the rest of that model.
+		options.MaxDepth = e.Length + 1
 	}
-	key := fmt.Sprint(m.CheckedProtocol(), m.Check.Bounds, m.Check.Scenario)
+	key := fmt.Sprint(m.CheckedProtocol(), m.Check.Bounds, m.Check.Scenario, e.DefaultModel, options.MaxDepth)
 	if e.Control = controlCache[key]; e.Control != nil {
 		return e, nil
 	}
@@ -154,34 +149,6 @@ func (r *Runner) checkMutant(ctx context.Context, m *protocols.Mutant, options e
 	}
 	controlCache[key] = e.Control
 	return e, nil
-}
-
-// searchDefaultModel plants m in the model that m.Check.DefaultModel names, if any, and adds the result to e.
-func (r *Runner) searchDefaultModel(ctx context.Context, m *protocols.Mutant, options explore.Options, e *MutantCheck) error {
-	if e.DefaultModel = m.Check.DefaultModel; e.DefaultModel == "" {
-		return nil
-	}
-	protocol, _ := r.Catalog.Lookup(e.Protocol) // searchMutant has found it.
-	at := slices.IndexFunc(protocol.Lab.CheckModels, func(model protocols.CheckModel) bool { return model.Name == e.DefaultModel })
-	if at < 0 {
-		return fmt.Errorf("mutant %s: %s has no model %q", m.Name, e.Protocol, e.DefaultModel)
-	}
-	definition, err := r.ColdModel(e.Protocol, m.Name)
-	if err != nil {
-		return err
-	}
-	model, _, err := definition.Build(protocols.ParseSettings(protocol.Lab.CheckModels[at].Bounds))
-	if err != nil {
-		return err
-	}
-	result, err := explore.Run(ctx, model, options)
-	if err != nil || result.Bound == explore.Interrupted {
-		return cmp.Or(err, ctx.Err())
-	}
-	if e.IsFoundByDefault = result.HasFailure(); !e.IsFoundByDefault {
-		e.DefaultBound = string(result.Bound)
-	}
-	return ReplayFindings(model, result)
 }
 
 // searchMutant runs the model checker with the search bounds that expose the known bug m. The bug

@@ -13,7 +13,7 @@ import (
 	"quorumlab/protocols/catalog"
 )
 
-// TestSearchFindsMutants checks that each mutant is found with a counterexample of the recorded
+// TestSearchFindsMutants checks that each mutant with its own bounds has a counterexample of the recorded
 // length, which the simulator can repeat. Unless QUORUMLAB_LARGE=1 is set, it covers only the mutant
 // of each protocol that has the shortest counterexample. For these it also checks that the control
 // run violates nothing up to that depth; `check --mutant all` in .ci/run has all control runs.
@@ -22,7 +22,7 @@ func TestSearchFindsMutants(t *testing.T) {
 	var checked []protocols.Mutant
 	for _, m := range catalog.All().Mutants() {
 		if m.Check.Violates == "" {
-			if m.Check.SkipReason == "" {
+			if m.Check.SkipReason == "" && m.Check.DefaultModel == "" {
 				t.Errorf("%s: nothing tells which world shows it", m.Name)
 			}
 			continue

@@ -62,10 +62,10 @@ func Protocol() protocols.Protocol {
 			// than forty.
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
 			CheckModels: []protocols.CheckModel{
-				{Name: "crashes", Bounds: "cuts=0 crashes=1 idle=3"},
-				{Name: "quorum-termination", Bounds: "termination=quorum idle=4"},
-				{Name: "e3pc", Bounds: "termination=e3pc cuts=0 timers=2 idle=0"},
-				{Name: "partition"}, // It comes last, because it finds the known violation of ac1.
+				{Name: "crashes", Bounds: "rules=on cuts=0 crashes=1 idle=3"},
+				{Name: "quorum-termination", Bounds: "rules=on termination=quorum idle=4"},
+				{Name: "e3pc", Bounds: "rules=on termination=e3pc cuts=0 timers=2 idle=0"},
+				{Name: "partition", Bounds: "rules=on"}, // It comes last, because it finds the known violation of ac1.
 			},
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,

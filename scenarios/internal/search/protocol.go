@@ -63,8 +63,11 @@ func ProtocolModel(s Subject) *explore.Definition {
 	}
 	defaults := []map[string]string{defaultLimits, s.Protocol.Lab.CheckBounds}
 	if s.Mutant.CheckedProtocol() == name {
-		// Edits double the number of states, and few bugs need them.
-		defaults = append(defaults, map[string]string{"edits": "0"}, s.mutantDefaults(), s.Mutant.Check.Bounds)
+		if s.Mutant.Check.DefaultModel == "" {
+			// Edits double the number of states, and few bugs need them.
+			defaults = append(defaults, map[string]string{"edits": "0"}, s.mutantDefaults())
+		}
+		defaults = append(defaults, s.Mutant.Check.Bounds)
 	}
 	return &explore.Definition{
 		Name: name, Summary: s.Protocol.Summary, Parameters: withDefaults(AllSettings(s.Protocol), defaults...),

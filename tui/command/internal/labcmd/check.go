@@ -32,6 +32,7 @@ type checkFlags struct {
 	// scenario.
 	sets []string
 	run  string
+	deep bool // Whether a protocol's larger models follow its small ones.
 	// mutant names a known bug to plant in the protocol.
 	mutant    string
 	por       string // The method of partial-order reduction, or "" for none.
@@ -57,7 +58,9 @@ const checkHelp = "Check explores every state of a model that is reachable withi
 	"selects one of them. Without --run, the flags --set, --mutant, --walk, --coverage, --checkpoint\n" +
 	"and --continue apply to one larger model that combines several kinds of fault. --mutant alone\n" +
 	"searches where that bug is known to show; with --run it searches exactly that model. A model exists\n" +
-	"for certain situations, such as a second leader, and is undecided if one of them never occurs.\n\n" +
+	"for certain situations, such as a second leader, and is undecided if one of them never occurs.\n" +
+	"--deep adds larger models. Most models also check each step of a node against the protocol's step\n" +
+	"rules (rules=on); the output names those that do not.\n\n" +
 	"Given a scenario, check simulates it up to the first fault (or to --set from=TIME). From that\n" +
 	"state it tries the scenario's faults at any time and at any node, and the clients' first\n" +
 	"operations in every order. --set changes the bounds or the scenario. The verdicts are compared\n" +
@@ -66,10 +69,12 @@ const checkHelp = "Check explores every state of a model that is reachable withi
 	"A counterexample is summarized; --verbose shows every step.\n\n" +
 	"The search expands up to 3,072 states at a time, and tests --max-states only between these\n" +
 	"batches, so that its result is the same for any number of workers. It therefore exceeds the limit\n" +
-	"by the new successors of at most one batch, usually some thousand states. --dfs stops at the limit.\n\n" +
+	"by the new successors of at most one batch, usually some thousand states. --dfs stops at the limit.\n" +
+	"A search that reaches --max-states or --memory without a violation goes on with random walks, unless\n" +
+	"--walks is 0. If they find none either, the result is undecided.\n\n" +
 	"With --mutant all it checks that each known bug is found, or each bug of the named protocols.\n" +
-	"As a control, it also searches the same bounds without the bug. Those bounds were made for the bug,\n" +
-	"so the last column says which model of the default check finds it without them.\n\n" + cli.ExitCodesHelp
+	"The last column names the model of the default check that was searched. A bug without one has bounds\n" +
+	"that were made for it. As a control, the search is repeated without the bug.\n\n" + cli.ExitCodesHelp
 
 // newCheck returns the command `check`, which runs the model checker.
 func newCheck(l *lab) *cobra.Command {
@@ -80,6 +85,7 @@ func newCheck(l *lab) *cobra.Command {
 		Long:  checkHelp,
 		Example: "  quorumlab check raft\n" +
 			"  quorumlab check raft --run membership --set crashes=1\n" +
+			"  quorumlab check zab --deep --memory 8GB\n" +
 			"  quorumlab check twophase --set rms=7\n" +
 			"  quorumlab check cap-partition --run stale-answer\n" +
 			"  quorumlab check register-paxos --set clients=3 --workers 2 --json\n" +
@@ -97,6 +103,7 @@ func newCheck(l *lab) *cobra.Command {
 	f := cmd.Flags()
 	f.StringArrayVar(&flags.sets, "set", nil, "set a `parameter=value` of the model, or a path=value of the scenario")
 	f.StringVar(&flags.run, "run", "", "check the scenario's run, or the protocol's small model, with this `name`")
+	f.BoolVar(&flags.deep, "deep", false, "after a protocol's small models, check its larger ones, which may take many minutes and gigabytes")
 	f.StringVar(&flags.mutant, "mutant", "", "plant the known bug with this `name`, and without --run use bounds that reveal it; all: each in turn")
 	f.BoolVar(&flags.Symmetry, "symmetry", false, "treat states that differ only by swapping equivalent parts as one (symmetry reduction)")
 	f.StringVar(&flags.por, "por", "", "use partial-order reduction with the `method` persistent, sleep or both; counterexamples may not be the shortest")
@@ -108,13 +115,13 @@ func newCheck(l *lab) *cobra.Command {
 	cli.CountFlag(cmd, &flags.Workers, "workers", runtime.GOMAXPROCS(0), 1, maxJobs, "number of cores to use")
 	f.Uint64Var(&flags.MaxStates, "max-states", 0, "stop at about this many states: it may be exceeded by the successors of 3,072 states (see above); 0: unlimited")
 	cli.CountFlag(cmd, &flags.MaxDepth, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
-	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
+	f.StringVar(&flags.memory, "memory", "", "maximum resident memory of the process, a `size` such as 512MB or 4GB; without it, what is free")
 	f.Uint64Var(&flags.Seed, "seed", 0, "selects the fingerprint function")
 	l.AddVerboseFlag(cmd, "the search's speed and memory, all settings and, for a scenario, every property and every step")
 	l.AddLanguageFlag(cmd)
 	f.BoolVar(&flags.coverage, "coverage", false, "report how often each kind of step was taken")
 	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(explore.Schedulers(), ", "))
-	cli.CountFlag(cmd, &flags.walk.Walks, "walks", 1000, 1, math.MaxInt, "number of walks")
+	cli.CountFlag(cmd, &flags.walk.Walks, "walks", 1000, 0, math.MaxInt, "number of walks, with --walk or after a search that reaches its limit on states or memory")
 	cli.CountFlag(cmd, &flags.walk.MaxSteps, "walk-steps", 200, 1, math.MaxInt, "maximum number of steps in a walk")
 	cli.CountFlag(cmd, &flags.walk.Depth, "walk-depth", 3, 1, math.MaxInt, "depth of the bugs that pct looks for, or number of delays for delay")
 	f.StringVar(&flags.trace, "trace", "", "write the first counterexample to a `file`, for replay and step")
@@ -134,19 +141,26 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	if err != nil {
 		return err
 	}
+	models, err := l.selectModels(name, flags.deep)
+	if err != nil {
+		return err
+	}
 	var scenario *spec.Scenario
 	var model *explore.Definition
 	if !l.isModelName(name) {
 		scenario, err = l.loadCheckedScenario(name, &flags, options.Settings)
 	} else if model, err = l.findModel(name, flags.mutant); err == nil && flags.run != "" {
-		model, err = l.selectSmallModel(name, &options)
+		model, err = l.selectModel(name, &options)
 	}
 	if err != nil {
 		return err
 	}
 	var started time.Time
 	options.Search.Progress = func(p explore.Progress) { l.updateProgress(exploreProgress(p, time.Since(started))) }
-	if models := l.smallModels(name); model != nil && len(models) > 0 && !flags.describesOneSearch() {
+	options.Walk.Progress = func(walks int, steps uint64) {
+		l.updateProgress(i18n.List(count("command.count.walks", walks), count("command.count.steps", steps)))
+	}
+	if len(models) > 0 && !flags.describesOneSearch() {
 		return l.checkSmallModels(models, flags, func(i int) (*scenarios.CheckResult, error) {
 			started = time.Now()
 			options.Settings, options.Situations = protocols.ParseSettings(models[i].Bounds), models[i].Situations
@@ -165,9 +179,6 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 		options.Resume = file
 	}
 	started = time.Now()
-	options.Walk.Progress = func(walks int, steps uint64) {
-		l.updateProgress(i18n.List(count("command.count.walks", walks), count("command.count.steps", steps)))
-	}
 	var result *scenarios.CheckResult
 	if scenario != nil {
 		result, err = l.Check(ctx, scenario, options)

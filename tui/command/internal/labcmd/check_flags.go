@@ -38,16 +38,19 @@ func (f *checkFlags) validateArgs(cmd *cobra.Command, args []string) error {
 		return cli.UsageError("", "--trace %s: that file holds the saved search", f.trace)
 	case f.checkpoint != "" && !cli.IsRegularFile(f.checkpoint):
 		return cli.UsageError("", "--checkpoint %s: expected a file that can be replaced", f.checkpoint)
+	case f.scheduler != "" && f.walk.Walks == 0:
+		return cli.UsageError("", "--walks 0: --walk needs at least one")
 	case f.every <= 0:
 		return cli.UsageError("", "--every %s: expected a time greater than 0, as 60s", f.every)
 	}
 	others := cli.OneArg("a model")(cmd, args)
 	if f.mutant == allMutants {
 		others = cli.RejectTogether(cmd, "mutant all", ": every mutant has its own bounds",
-			"run", "set", "symmetry", "por", "stop", "dfs", "audit", "max-depth", "trace", "walk", "coverage", "checkpoint", "continue")
+			"run", "set", "symmetry", "por", "stop", "dfs", "audit", "max-depth", "trace", "walk", "walks", "walk-steps", "walk-depth", "coverage", "checkpoint", "continue")
 	}
 	return cmp.Or(
-		cli.RequireFlag(cmd, "walk", "walks", "walk-steps", "walk-depth"), cli.RequireFlag(cmd, "checkpoint", "every"),
+		cli.RequireFlag(cmd, "checkpoint", "every"),
+		cli.RejectTogether(cmd, "deep", ": select one model with --run instead", "run", "set", "mutant", "walk", "coverage", "checkpoint", "continue"),
 		cli.RejectTogether(cmd, "walk", ": limit it with --walks and --walk-steps", "max-states", "max-depth"),
 		cli.RejectTogether(cmd, "walk", "", "symmetry", "wide", "audit", "dfs", "por", "checkpoint", "continue"),
 		cli.RejectTogether(cmd, "dfs", "", "audit", "por", "checkpoint", "continue"), cli.RejectTogether(cmd, "audit", "", "checkpoint", "continue"),
@@ -94,21 +97,24 @@ func (l *lab) findModel(name, mutant string) (*explore.Definition, error) {
 	return nil, cli.UsageError("see `quorumlab list models`", "no model %q; %s", name, hint.For(name, l.modelNames()))
 }
 
-// smallModels returns the small models of the protocol with the given name, or nil if there is no
-// such protocol or it has none.
-func (l *lab) smallModels(name string) []protocols.CheckModel {
-	for _, protocol := range l.Catalog {
-		if protocol.Name == name {
-			return protocol.Lab.CheckModels
-		}
+// selectModels returns the models that `check` explores for the protocol with the given name, or nil if
+// there is no such protocol or it has none. isDeep adds the larger ones, and is refused if there are none.
+func (l *lab) selectModels(name string, isDeep bool) ([]protocols.CheckModel, error) {
+	protocol, _ := l.Catalog.Lookup(name) // The name may be that of a scenario or a specification.
+	switch {
+	case !isDeep:
+		return protocol.Lab.CheckModels, nil
+	case len(protocol.Lab.DeepCheckModels) == 0:
+		return nil, cli.UsageError("raise its bounds with --set", "--deep: %s has no larger models", name)
 	}
-	return nil
+	return protocol.Lab.AllCheckModels(), nil
 }
 
-// selectSmallModel returns the model of a protocol, with options.Mutant planted. It gives options the situations
-// and the settings of the small model that options.Run names, with the values of --set laid over them.
-func (l *lab) selectSmallModel(protocol string, options *scenarios.CheckOptions) (*explore.Definition, error) {
-	models, run := l.smallModels(protocol), options.Run
+// selectModel returns the model of a protocol, with options.Mutant planted. It gives options the situations
+// and the settings of the model that options.Run names, with the values of --set laid over them.
+func (l *lab) selectModel(protocol string, options *scenarios.CheckOptions) (*explore.Definition, error) {
+	found, _ := l.Catalog.Lookup(protocol) // The name may be that of a specification.
+	models, run := found.Lab.AllCheckModels(), options.Run
 	if len(models) == 0 {
 		return nil, cli.UsageError("", "--run %s: %s is not a scenario, and has no small models to choose from", run, protocol)
 	}
@@ -221,15 +227,36 @@ func parseSettings(sets []string) (map[string]string, error) {
 	return set, nil
 }
 
-// limitMemory limits the model checker's memory to the value of --memory, or by default to three
-// quarters of the free memory. It sets Go's soft memory limit a third higher than that, because a
-// search makes little garbage and collecting more often would only cost time.
+// The memory that `check` needs apart from the tables of a search, in bytes, as measured on Linux.
+const (
+	// programMemory is the resident part of the executable, which the Go runtime does not count.
+	programMemory = 48e6
+	// baseMemory also includes the runtime's own data, the catalogue and the translations.
+	baseMemory = 72e6
+)
+
+// limitMemory keeps the process within the value of --memory, or by default within the free memory. Of
+// what the program does not need itself, the search's tables get two thirds. The rest is for
+// fragmentation, for the copy of a table that grows, and for garbage, which Go's soft limit bounds.
 func (f *checkFlags) limitMemory() (err error) {
-	f.MaxMemory, err = parseMemoryFlag(f.memory)
-	if f.MaxMemory > 0 && os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(int64(f.MaxMemory + f.MaxMemory/3))
+	limit := freeMemory()
+	if f.memory != "" {
+		if limit, err = parseSize(f.memory); err != nil {
+			return err
+		}
+		if limit <= baseMemory {
+			return cli.UsageError("", "--memory %s: expected more than the %.0fMB that the program needs without a search", f.memory, baseMemory/1e6)
+		}
 	}
-	return err
+	if limit == 0 {
+		return nil
+	}
+	limit = max(limit, baseMemory)
+	f.MaxMemory = 1 + (limit-baseMemory)/3*2
+	if f.memory != "" || os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(limit - programMemory))
+	}
+	return nil
 }
 
 // parseMemoryFlag returns the number of bytes that the flag --memory allows. Without the flag, that

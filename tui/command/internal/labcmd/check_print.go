@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
@@ -93,7 +94,11 @@ func (c *checkPrinter) printSmallModel(report *checkReport, isFirst bool) {
 	if isFirst {
 		l.printLine(i18n.New("command.check.small-models", "Protocol", report.Model))
 	}
-	l.printWithSymbol(verdict.SymbolHolds, i18n.Plain(report.Run), count("command.count.distinct-states", report.Distinct))
+	size := count("command.count.distinct-states", report.Distinct)
+	if cluster, ok := c.result.Model.(*nodes.Model); ok && len(cluster.UncheckedStepRules()) > 0 {
+		size = i18n.New("command.check.without-step-rules", "States", size)
+	}
+	l.printWithSymbol(verdict.SymbolHolds, i18n.Plain(report.Run), size)
 	if l.Verbose {
 		l.printDetail(i18n.Plain(c.result.FormatSettings()))
 		l.printDetail(i18n.New("command.check.bounds", "Bounds", i18n.Clauses(report.Bounds...)))
@@ -144,7 +149,7 @@ func (c *checkPrinter) printWalks(r *explore.Result) {
 	if r.Walks < options.Walks {
 		l.printParagraph(i18n.New("command.check.walks-stopped", "Limit", describeLimit(string(r.Bound))))
 	}
-	if r.Actors > 0 { // This is the guarantee of PCT (Burckhardt et al., 2010).
+	if options.Scheduler == explore.PCT { // This is the guarantee of PCT (Burckhardt et al., 2010).
 		walks := uint64(min(1e18, float64(r.Actors)*math.Pow(float64(options.MaxSteps), float64(options.Depth-1))))
 		l.printParagraph(i18n.New("command.check.pct-guarantee", "Depth", options.Depth, "Walks", count("command.count.walks", walks), "Actors", r.Actors))
 	}
@@ -162,6 +167,7 @@ func (c *checkPrinter) printSearch(report *checkReport) {
 		l.printParagraph(i18n.New("command.check.incomplete", "Limit", describeLimit(string(r.Bound)), "States", distinct,
 			"Generated", generated, "Depth", r.Depth, "Frontier", cli.GroupDigits(r.Frontier)))
 		c.printHigherLimit(r)
+		c.printLaterWalks(r)
 	}
 	if l.Verbose {
 		l.printParagraph(i18n.New("command.check.cost", "Duration", r.Elapsed, "Rate", cli.GroupDigits(uint64(report.PerSecond)),
@@ -183,6 +189,21 @@ func (c *checkPrinter) printSearch(report *checkReport) {
 	}
 }
 
+// printLaterWalks prints how many random walks followed a search that reached its limit, if any did.
+func (c *checkPrinter) printLaterWalks(r *explore.Result) {
+	if r.Walks == 0 {
+		return
+	}
+	text := i18n.New("command.check.later-walks", "Walks", count("command.count.walks", r.Walks),
+		"Steps", count("command.count.steps", c.flags.walk.MaxSteps), "Seed", c.flags.Seed)
+	if r.HasFailure() {
+		text = i18n.Sentences(text, i18n.New("command.check.found-by-walk"))
+	} else if r.Walks < c.flags.walk.Walks {
+		text = i18n.Sentences(text, i18n.New("command.check.walks-stopped", "Limit", describeLimit(string(r.WalkBound))))
+	}
+	c.lab.printParagraph(text)
+}
+
 // printHigherLimit tells the user which command-line flag to raise if the model checker stopped at
 // its limit on states, depth or memory. r is the result of the search.
 func (c *checkPrinter) printHigherLimit(r *explore.Result) {
@@ -196,7 +217,7 @@ func (c *checkPrinter) printHigherLimit(r *explore.Result) {
 	case explore.DepthBound:
 		flag = fmt.Sprint("--max-depth ", 2*c.flags.MaxDepth)
 	case explore.MemoryBound:
-		flag = fmt.Sprintf("--memory %dMB", 2*r.Bytes/1e6+1)
+		flag = fmt.Sprintf("--memory %dMB", (baseMemory+3*r.Bytes)/1e6+1) // The tables get twice as much.
 	default:
 		return
 	}

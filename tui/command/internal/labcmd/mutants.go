@@ -117,6 +117,8 @@ func (l *lab) printSweptMutants(report *scenarios.MutationReport) {
 type mutantChecks struct {
 	Schema  int                   `json:"schema"`
 	Mutants []*runner.MutantCheck `json:"mutants"`
+	// Skipped names the bugs that are beyond the model checker.
+	Skipped []string `json:"skipped,omitempty"`
 	// Found counts the bugs that were detected, and for which the same search without the bug found
 	// no violation.
 	Found int `json:"found"`
@@ -134,7 +136,15 @@ func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags
 			return cli.UsageError("see `quorumlab list mutants`", "%s has no mutants", name)
 		}
 	}
-	wanted := l.CheckableMutants(names...)
+	var wanted []protocols.Mutant
+	var skipped []string
+	for _, m := range l.MutantsOf(names...) {
+		if m.Check.SkipReason == "" {
+			wanted = append(wanted, m)
+		} else {
+			skipped = append(skipped, m.Name)
+		}
+	}
 	if err := flags.limitMemory(); err != nil {
 		return err
 	}
@@ -144,13 +154,13 @@ func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags
 	if err != nil && (ctx.Err() == nil || len(results) == 0) {
 		return cmp.Or(ctx.Err(), cli.InternalError(err))
 	}
-	report := mutantChecks{Schema: 1, Mutants: results}
+	report := mutantChecks{Schema: 1, Mutants: results, Skipped: skipped}
 	for _, result := range results {
 		if result.Verdict() == verdict.Holds {
 			report.Found++
 		}
 	}
-	l.PrintResult(report, func() { l.printCheckedMutants(report.Mutants) })
+	l.PrintResult(report, func() { l.printCheckedMutants(report) })
 	if len(report.Mutants) < len(wanted) {
 		l.Hint("interrupted after %d of %d mutants", len(report.Mutants), len(wanted))
 		return ctx.Err()
@@ -159,9 +169,9 @@ func (l *lab) checkMutants(ctx context.Context, names []string, flags checkFlags
 }
 
 // printCheckedMutants prints a table of which deliberate bugs (mutants) the model checker found.
-func (l *lab) printCheckedMutants(mutants []*runner.MutantCheck) {
+func (l *lab) printCheckedMutants(report mutantChecks) {
 	rows := [][]i18n.Message{tableHeader("mutant", "property", "steps", "states", "time", "control", "default")}
-	for _, m := range mutants {
+	for _, m := range report.Mutants {
 		property, length := i18n.Plain(m.Violates), strconv.Itoa(m.Length)
 		if m.Bound != "" {
 			property, length = i18n.New("command.mutants.nothing-yet", "Limit", describeLimit(m.Bound)), ""
@@ -170,24 +180,15 @@ func (l *lab) printCheckedMutants(mutants []*runner.MutantCheck) {
 		}
 		rows = append(rows, []i18n.Message{
 			i18n.Plain(m.Mutant), property, i18n.Plain(length), i18n.Plain(cli.GroupDigits(m.Distinct)),
-			i18n.Plain(render.Duration(fromSeconds(m.Seconds))), describeControl(m.Control), describeDefaultModel(m),
+			i18n.Plain(render.Duration(fromSeconds(m.Seconds))), describeControl(m.Control),
+			i18n.First(i18n.Plain(m.DefaultModel), i18n.New("command.mutants.beyond-default")),
 		})
 	}
 	l.printTable(rows)
-	l.printMutationOutcome(cli.Map(mutants, (*runner.MutantCheck).Verdict))
-}
-
-// describeDefaultModel says whether the protocol's default check finds a mutant without help.
-func describeDefaultModel(m *runner.MutantCheck) i18n.Message {
-	switch {
-	case m.IsFoundByDefault:
-		return i18n.Plain(m.DefaultModel)
-	case m.DefaultBound != "":
-		return i18n.New("command.mutants.nothing-yet", "Limit", describeLimit(m.DefaultBound))
-	case m.DefaultModel != "":
-		return i18n.New("command.mutants.default-misses", "Model", m.DefaultModel)
+	if len(report.Skipped) > 0 {
+		l.printParagraph(i18n.New("command.mutants.skipped", "Names", i18n.List(report.Skipped...)))
 	}
-	return i18n.New("command.mutants.beyond-default")
+	l.printMutationOutcome(cli.Map(report.Mutants, (*runner.MutantCheck).Verdict))
 }
 
 // describeControl describes the control experiment of a mutation test: the same model-checking
