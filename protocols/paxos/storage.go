@@ -245,6 +245,10 @@ type OutgoingSnapshot struct {
 	// Idle counts the half ticks (heartbeat intervals) since another node last requested a part of
 	// this snapshot.
 	Idle uint64
+	// Furthest is the index of the last chunk that any node has requested so far.
+	Furthest uint32
+	// Stalled counts the heartbeat intervals since the transfer began or Furthest last rose.
+	Stalled uint64
 }
 
 // IncomingSnapshot is a snapshot that this node is fetching from another node.
@@ -273,7 +277,13 @@ func (n *Node) compact() {
 	if !n.Log.Compaction.Due(n.Chosen >= last.Slot+n.Options.SnapshotInterval) {
 		return
 	}
-	n.saveSnapshot(n.takeSnapshot(), n.firstRetainedSlot(), !n.DiskDamaged)
+	first := n.firstRetainedSlot()
+	// A node that is fetching a snapshot will need the slots after it. Without them it would fetch one
+	// snapshot after another for as long as clients write. A transfer that stalls must not hold the log.
+	if v := &n.Outgoing; v.Slot != 0 && v.Stalled <= n.transferTimeout() {
+		first = min(first, v.Slot+1)
+	}
+	n.saveSnapshot(n.takeSnapshot(), first, !n.DiskDamaged)
 }
 
 // firstRetainedSlot returns the first slot that compaction keeps in the log for lagging nodes.
@@ -360,6 +370,9 @@ func (n *Node) sendPart(peer int, part uint32, out *protocols.Effects) {
 		return
 	}
 	v.Idle = 0
+	if part > v.Furthest {
+		v.Furthest, v.Stalled = part, 0
+	}
 	m := SnapshotPart{Slot: v.Slot, Lineage: v.Lineage, Chunk: v.Chunks[part]}
 	if int(part) == len(v.Chunks)-1 {
 		m.Configurations, m.Disks = v.Configurations, v.Disks
@@ -483,6 +496,7 @@ func (n *Node) snapshotsOnTick(out *protocols.Effects) {
 		}
 	}
 	if v := &n.Outgoing; v.Slot != 0 {
+		v.Stalled = min(v.Stalled, n.transferTimeout()) + 1
 		if v.Idle++; v.Idle > n.transferTimeout() {
 			*v = OutgoingSnapshot{}
 		}
