@@ -68,7 +68,8 @@ func (m Decide) CheckDurable(durable protocols.Disk) i18n.Message {
 type Ack struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
-	// Decision is the decision that the participant applied.
+	// Decision is the decision that the participant applied, or Undecided if it has forgotten the
+	// transaction at the coordinator's request.
 	Decision resource.Decision
 	// Global is the coordinator's decision if the participant decided unilaterally (heuristically),
 	// and Undecided otherwise. If Global is set and differs from Decision, the unilateral decision
@@ -79,6 +80,9 @@ type Ack struct {
 // CheckDurable verifies that durable, the fsynced part of the sender's disk, holds the decision
 // that m acknowledges. It returns a description of what is missing, or an empty text.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
+	if m.Decision == resource.Undecided {
+		return i18n.Message{}
+	}
 	return txnmanager.CheckResolved(durable, m.Transaction, m.Decision)
 }
 

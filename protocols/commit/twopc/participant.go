@@ -181,8 +181,9 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	case finished:
 		// Repeat the acknowledgement if the decision is durable. A different decision is ignored:
 		// it is the presumed answer to a late inquiry, sent after the coordinator had forgotten the
-		// transaction.
-		if decision == m.Decision && n.Settings.mustLog(decision) && !n.isForcing(id, reasonResolved) {
+		// transaction. If this node has forgotten it instead, it has acknowledged it before, and the
+		// coordinator has lost its end record in a crash.
+		if (decision == m.Decision || decision == resource.Undecided) && n.Settings.mustLog(m.Decision) && !n.isForcing(id, reasonResolved) {
 			n.Send(id.Coordinator(), Ack{Transaction: id, Decision: decision}, out)
 		}
 		return
