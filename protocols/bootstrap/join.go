@@ -60,7 +60,8 @@ func (n *Node) chooseCluster() []InitialDisk {
 func (n *Node) askSilentPeersAgain() {
 	for i := range n.configuredPeers() {
 		if p := &n.Peers[i]; p.Hello.Round == 0 {
-			p.NeedsContact, p.WasUnreachable = true, false
+			// The Hello is sent again, because a peer that has lost power leaves its connections half open.
+			p.NeedsContact, p.WasUnreachable, p.SentRound = true, false, 0
 		}
 	}
 }
