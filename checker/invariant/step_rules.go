@@ -87,6 +87,9 @@ func (c *stepRuleChecker) checkStep(s *Set, id protocols.NodeID) {
 	step.Node, step.Clock, step.Event, step.Effects = node, s.step.Clock, s.step.Event, s.step.Effects
 	step.Synced, step.Boot, step.Withheld = n.issued == n.durable, n.boot, false
 	if n.boot != nil {
+		if previous, ok := n.boot.Previous.(steprule.Voter); ok && previous.VotingIdentity() != node.(steprule.Voter).VotingIdentity() {
+			n.boot.Previous = nil
+		}
 		n.observer, n.boot = node.NewObserver(), nil
 		_, n.hasFilter = protocols.As[steprule.Filter](outer)
 	}
@@ -112,7 +115,7 @@ func (c *stepRuleChecker) checkStep(s *Set, id protocols.NodeID) {
 func (n *observedNode) trackDisk(s *Set) {
 	switch e := s.step.Event.(type) {
 	case protocols.Recovered:
-		if e.Disk.Serial != n.serial {
+		if _, isVoter := n.synced.(steprule.Voter); e.Disk.Serial != n.serial && !isVoter {
 			n.synced = nil
 		}
 		*n = observedNode{boot: &steprule.Boot{Disk: e.Disk, Previous: n.synced}, serial: e.Disk.Serial, synced: n.synced}

@@ -2,6 +2,7 @@ package paxos
 
 import (
 	"math/bits"
+	"reflect"
 	"slices"
 	"time"
 
@@ -171,6 +172,21 @@ func requiredOf(c *Configuration, configured int) int {
 // self returns the acceptor that the observed node is.
 func (o *observer) self() Member { return Member{o.n.Self, o.n.Incarnation.Disk} }
 
+// VotingIdentity implements steprule.Voter.
+func (n *Node) VotingIdentity() uint64 { return n.Incarnation.Disk }
+
+// changedByRestart lists the fields that need not have the same value after a restart.
+var changedByRestart = []string{
+	// These come from the settings.
+	"Nodes", "Position", "Options",
+	// These are volatile.
+	"HighestSeen", "Storage", "CatchUp", "Outgoing", "Incoming", "Leader", "Silence", "ElectionTimerSet", "FailedAttempts", "Proposer", "Lease", "Writes", "Reads", "LastRead", "RequestedRead",
+	// These describe the health of one process.
+	"DivergedFrom", "QuorumLossReported", "DiskHealth", "Candidacy", "Starvation", "IgnoredPromisers",
+	// These come from the disk, but may lag or advance. checkRecovery says how.
+	"Promised", "LastDamagedSlot", "Incarnation.Boots", "Log", "Chosen", "Lineage", "DurableChosen", "Configurations", "Disks", "Sessions", "Snapshot",
+}
+
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
 func (o *observer) checkRecovery(boot *steprule.Boot) {
 	n, s := o.n, o.s
@@ -187,7 +203,14 @@ func (o *observer) checkRecovery(boot *steprule.Boot) {
 		o.requireRecovered(previous.Promised, previous.Incarnation.Boots, previous.LostVotes)
 		isDamaged := boot.Disk.DescribeDamage() != ""
 		for i, e := range previous.Log.Entries {
-			o.requireVote(previous.Log.First+uint64(i), e.Ballot, isDamaged)
+			slot := previous.Log.First + uint64(i)
+			o.requireVote(slot, e.Ballot, isDamaged)
+			if kept := n.Log.entryAt(slot); kept != nil && kept.Ballot == e.Ballot {
+				steprule.RequireKeptEntry(s, reflect.DeepEqual(kept.Value, e.Value), slot)
+			}
+		}
+		if !isDamaged && !previous.DiskDamaged {
+			steprule.RequireKept(s, previous, changedByRestart...)
 		}
 		if !isDamaged && previous.Log.First > 0 {
 			compacted := min(previous.Log.First-1, previous.Chosen)

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"reflect"
 	"slices"
 	"time"
 
@@ -233,6 +234,21 @@ func isQuorum(c *Configuration, holds func(Server) bool) bool {
 	return true
 }
 
+// VotingIdentity implements steprule.Voter.
+func (n *Node) VotingIdentity() uint64 { return n.Self.Disk }
+
+// changedByRestart lists the fields that need not have the same value after a restart.
+var changedByRestart = []string{
+	// These come from the settings.
+	"Nodes", "Options",
+	// These are volatile.
+	"Role", "Leader", "LeaderLeaseEnd", "BlocksCandidate", "Peers", "Leadership", "Clients", "Storage", "Compaction", "IncomingSnapshot",
+	// These describe the health of one process.
+	"QuorumLossReported", "DiskHealth", "Candidacy", "Starvation",
+	// These come from the disk, but may lag or advance. checkRecovery says how.
+	"Meta.Term", "Meta.VotedFor", "Meta.Incarnation", "Meta.LogTerm", "Meta.LastSnapshot", "Log", "CommitIndex", "Sessions", "Configurations",
+}
+
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
 func (o *observer) checkRecovery(boot *steprule.Boot) {
 	n, s := o.n, o.s
@@ -249,6 +265,13 @@ func (o *observer) checkRecovery(boot *steprule.Boot) {
 	steprule.RequireRecovered(s, n.CommitIndex >= snapshot.Last.Index, "CommitIndex", n.CommitIndex, snapshot.Last.Index)
 	if previous, ok := steprule.PreviousNode[*Node](s); ok && !previous.Halted {
 		o.requireRecovered(&previous.Meta, lastOf(&previous.Log), intact)
+		if intact && !previous.Storage.Damaged {
+			steprule.RequireKept(s, previous, changedByRestart...)
+			for _, e := range previous.Log.entriesAfter(min(max(previous.Log.Base.Index, n.Log.Base.Index), previous.Log.last().Index)) {
+				isKept := e.At.Index <= n.Log.last().Index && reflect.DeepEqual(e, n.Log.entriesAfter(e.At.Index - 1)[0])
+				steprule.RequireKeptEntry(s, isKept, e.At.Index)
+			}
+		}
 		if intact {
 			index, expected := n.Configurations[len(n.Configurations)-1].Index, previous.Configurations[len(previous.Configurations)-1].Index
 			steprule.RequireRecovered(s, index == expected, "Configuration.Index", index, expected)

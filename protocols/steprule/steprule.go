@@ -16,6 +16,9 @@
 package steprule
 
 import (
+	"fmt"
+	"reflect"
+	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -125,6 +128,14 @@ type Observable interface {
 	NewObserver() Observer
 }
 
+// Voter is an Observable whose votes count under an identity that it takes from its disk. It must remember
+// all that it has promised for as long as it keeps that identity, whichever disk it starts with.
+type Voter interface {
+	Observable
+	// VotingIdentity returns the number by which peers tell this node from one with another disk.
+	VotingIdentity() uint64
+}
+
 // Observer checks the steps of one incarnation of a node. The model checker can run it only if
 // it is plain data, apart from unexported names and from fields with the tag `codec:"-"`.
 type Observer interface {
@@ -172,7 +183,8 @@ type Boot struct {
 	// Disk is what the node read from its disk.
 	Disk protocols.Disk
 	// Previous is the state in which the node crashed. It is nil unless all writes of that
-	// incarnation were durable and the node still has the same disk, possibly damaged.
+	// incarnation were durable, and the node still has the same disk, possibly damaged. For a Voter the
+	// simulator goes by the identity, and not by the disk.
 	Previous Observable
 }
 
@@ -222,6 +234,42 @@ func RequireField[T any](s *Step, rule Rule, ok bool, messageID, field string, a
 // whether the field's value, actual, preserves what the node knew before, expected.
 func RequireRecovered[T any](s *Step, ok bool, field string, actual, expected T) {
 	RequireField(s, Recovery, ok, "steprule.forgotten", field, actual, expected)
+}
+
+// RequireKept checks the rule Recovery for all the state of a node that has just started with an intact disk.
+// Each field must have the value that it had in previous, unless exempt names it, as in "Role" or
+// "Meta.Incarnation". A new field is thus taken to be durable until somebody says otherwise. The node must
+// be a pointer to a struct. RequireKept panics if exempt names a field that it does not have.
+func RequireKept(s *Step, previous Observable, exempt ...string) {
+	after, before := reflect.ValueOf(s.Node).Elem(), reflect.ValueOf(previous).Elem()
+	if found := requireFieldsKept(s, "", after, before, exempt); found != len(exempt) {
+		panic(fmt.Sprintf("steprule: %v has only %d of the fields %v", after.Type(), found, exempt))
+	}
+}
+
+// requireFieldsKept compares two structs, whose fields have names that begin with prefix. It returns the
+// number of exempt fields that it has come across.
+func requireFieldsKept(s *Step, prefix string, after, before reflect.Value, exempt []string) (found int) {
+	for i := range after.NumField() {
+		name, a, b := prefix+after.Type().Field(i).Name, after.Field(i), before.Field(i)
+		switch {
+		case slices.Contains(exempt, name):
+			found++
+		case a.Kind() == reflect.Struct:
+			found += requireFieldsKept(s, name+".", a, b, exempt)
+		case reflect.DeepEqual(a.Interface(), b.Interface()):
+			s.Exercised[Recovery]++
+		default:
+			RequireRecovered(s, false, name, fmt.Sprint(a), fmt.Sprint(b))
+		}
+	}
+	return found
+}
+
+// RequireKeptEntry checks the rule Recovery for the entry at one position of the log. ok says whether a node
+// that has just started has the entry that it had before.
+func RequireKeptEntry[P any](s *Step, ok bool, position P) {
+	Require(s, Recovery, ok, "steprule.changed-entry", position, 0)
 }
 
 // RequireWritten checks the rule Recovery for one field of a node whose writes are all durable: a

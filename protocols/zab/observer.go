@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"reflect"
 	"slices"
 
 	"quorumlab/protocols"
@@ -176,6 +177,21 @@ func checkNewConnection(s *steprule.Step, n *Node) {
 	requireReset("Leading.Reads", !slices.ContainsFunc(n.Leading.Reads, func(r UnconfirmedRead) bool { return r.From == p }))
 }
 
+// VotingIdentity implements steprule.Voter.
+func (n *Node) VotingIdentity() uint64 { return uint64(n.DiskSerial) }
+
+// changedByRestart lists the fields that need not have the same value after a restart.
+var changedByRestart = []string{
+	// These come from the settings.
+	"Nodes", "Position", "Options",
+	// These are volatile.
+	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Reads", "ReadCount", "TouchedClients",
+	// These describe the health of one process.
+	"Diverged", "QuorumLossReported", "DiskHealth", "Candidacy", "BackingOff", "Starvation",
+	// These come from the disk, but may lag or advance. checkRecovery says how.
+	"AcceptedEpoch", "Seal", "Incarnation", "History", "SavedSnapshot", "Sessions", "ActiveConfig", "PendingConfig",
+}
+
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
 func checkRecovery(s *steprule.Step, n *Node) {
 	disk := &s.Boot.Disk
@@ -195,6 +211,8 @@ func checkRecovery(s *steprule.Step, n *Node) {
 			isInLog := expected <= last // A configuration that the node has only heard of in an election is not written.
 			steprule.RequireRecovered(s, version == expected || !isInLog, "Configuration.Version", version, expected)
 			steprule.RequireRecovered(s, n.History.Last() == last, "History.Last", n.History.Last(), last)
+			steprule.RequireKept(s, previous, changedByRestart...)
+			checkHistoryKept(s, &n.History, &previous.History)
 		}
 	}
 	steprule.RequireRecovered(s, n.AcceptedEpoch >= meta.AcceptedEpoch, "AcceptedEpoch", uint64(n.AcceptedEpoch), uint64(meta.AcceptedEpoch))
@@ -206,6 +224,13 @@ func checkRecovery(s *steprule.Step, n *Node) {
 	end := max(n.History.Last(), n.LastZxidBeforeDamage)
 	steprule.RequireRecovered(s, end >= last, "max(History.Last, LastZxidBeforeDamage)", end, last)
 	steprule.RequireRecovered(s, n.LastZxidBeforeDamage != 0 || end >= meta.LastZxidBeforeDamage, "LastZxidBeforeDamage", n.LastZxidBeforeDamage, meta.LastZxidBeforeDamage)
+}
+
+// checkHistoryKept checks that a restart has changed no transaction that is in memory before and after it.
+func checkHistoryKept(s *steprule.Step, after, before *History) {
+	for i, j := len(after.Entries)-1, len(before.Entries)-1; i >= 0 && j >= 0; i, j = i-1, j-1 {
+		steprule.RequireKeptEntry(s, reflect.DeepEqual(after.Entries[i].Transaction, before.Entries[j].Transaction), before.Entries[j].Zxid)
+	}
 }
 
 // checkMessage records what a learner confirms to the leader, and checks that a message of an

@@ -39,6 +39,7 @@ steprule.read.index: "A read was served at index {{.Actual}}, but must see the l
 steprule.read.echo: "The follower confirmed round {{.Actual}} of heartbeats, but has received only round {{.Expected}}."
 steprule.read.incarnation: "The node requested a read index as incarnation {{.Actual}} while its disk had {{.Expected}}, so it could reuse the request's ID after a crash."
 steprule.forgotten-vote: "After the restart the acceptor does not know that it accepted a value for slot {{.Actual}} in ballot {{.Expected}}."
+steprule.changed-entry: "After the restart the log has another entry at {{.Actual}} than before the crash."
 steprule.forgotten-key: "After the restart the node lacks what it had stored for key {{.Actual}}."
 steprule.stale-reply: "The node acknowledged a message of ballot {{.Actual}}, although it had promised {{.Expected}}."
 steprule.election.old-ballot: "The node began ballot {{.Actual}}, although it had already promised {{.Expected}}."

@@ -39,6 +39,7 @@ steprule.read.index: "一次读在索引 {{.Actual}} 处得到回答，但它必
 steprule.read.echo: "跟随者确认了第 {{.Actual}} 轮心跳，但它只收到第 {{.Expected}} 轮。"
 steprule.read.incarnation: "节点以第 {{.Actual}} 次启动的身份请求读索引，而磁盘上记录的是 {{.Expected}}，崩溃后可能重用该请求的 ID。"
 steprule.forgotten-vote: "重启后，接受者不知道自己曾在提案编号 {{.Expected}} 为槽位 {{.Actual}} 接受过一个值。"
+steprule.changed-entry: "重启后，日志在 {{.Actual}} 处的条目与崩溃前不同。"
 steprule.forgotten-key: "重启后，节点缺少它曾为键 {{.Actual}} 存储的内容。"
 steprule.stale-reply: "节点确认了提案编号 {{.Actual}} 的消息，但它已承诺了 {{.Expected}}。"
 steprule.election.old-ballot: "节点发起了提案编号 {{.Actual}}，但它已承诺了 {{.Expected}}。"
