@@ -202,6 +202,9 @@ func (c *runChecker) checkAtEnd(name string, check func() (verdict.Status, i18n.
 	if v.Status != verdict.Unknown {
 		v.Exercised = 1
 	}
+	if expected, isNamed := c.expect.Properties[name]; name == property.Termination && v.Status == verdict.Violated && (!isNamed || expected == expect.Holds) && !c.expect.Waived {
+		v.Detail = i18n.Sentences(v.Detail, c.run.describeNodes())
+	}
 	c.add(v)
 }
 

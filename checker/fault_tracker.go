@@ -33,6 +33,8 @@ type FaultTracker struct {
 	heldLinks map[string]int
 	// hasHeldMessage is RecorderConfig.HasHeldMessage.
 	hasHeldMessage func(name string) bool
+	// changedAt is the last time at which a fault began or ended.
+	changedAt time.Duration
 }
 
 // span is an interval in which a fault was active. Its end is sim.Forever while the fault lasts.
@@ -79,6 +81,7 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 	switch {
 	case step.Fault != nil:
 		t.observeFault(w, step.Fault, now)
+		t.changedAt = now
 	case step.Stopped != 0:
 		t.end(target{fault: sim.PauseNode, node: step.Stopped}, now) // A crash ends a pause.
 		t.begin(sim.FaultCrash, target{fault: sim.CrashNode, node: step.Stopped}, now)
@@ -170,6 +173,7 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 // addInstant records a fault that has no duration, such as a jump of a clock.
 func (t *FaultTracker) addInstant(kind sim.FaultClass, affected target, now time.Duration) {
 	t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: now})
+	t.changedAt = now
 }
 
 // setActive records that a fault of the given kind starts now if active is true, and that it ends
@@ -187,6 +191,7 @@ func (t *FaultTracker) setActive(active bool, kind sim.FaultClass, affected targ
 func (t *FaultTracker) begin(kind sim.FaultClass, affected target, now time.Duration) {
 	if t.activeSpan(affected) < 0 {
 		t.spans = append(t.spans, span{kind: kind, target: affected, from: now, to: sim.Forever})
+		t.changedAt = now
 	}
 }
 
@@ -195,6 +200,7 @@ func (t *FaultTracker) begin(kind sim.FaultClass, affected target, now time.Dura
 func (t *FaultTracker) end(affected target, now time.Duration) {
 	if i := t.activeSpan(affected); i >= 0 {
 		t.spans[i].to = now
+		t.changedAt = now
 	}
 }
 

@@ -49,7 +49,7 @@ func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 func (c *runChecker) whyReplicasMayLag(replicas []protocols.NodeID) i18n.Message {
 	from := c.run.LastFaultChange()
 	switch {
-	case c.run.World.Setup().Protocol.HasLeader() && len(c.requiredNodes(from)) == 0: // Only a leader brings replicas up to date.
+	case c.run.World.Setup().Protocol.HasLeader() && len(c.run.requiredNodes(from)) == 0: // Only a leader brings replicas up to date.
 		return i18n.New("check.termination.no-quorum", "From", from)
 	case c.run.HasApplications && c.run.LastDelivery > max(0, c.run.Duration-c.run.SettleTime()):
 		// An application may go on retrying a request long after its client has given up.
@@ -88,8 +88,8 @@ func (c *runChecker) healthyNodes() []protocols.NodeID {
 		if !cell.Up {
 			continue
 		}
-		if c.run.IsImpaired(cell.ID) || !c.isConnectedToAll(cell.ID, running) {
-			return c.requiredNodes(c.run.LastFaultChange())
+		if c.run.IsImpaired(cell.ID) || !c.run.isConnectedToAll(cell.ID, running) {
+			return c.run.requiredNodes(c.run.LastFaultChange())
 		}
 		running = append(running, cell.ID)
 	}
@@ -152,7 +152,7 @@ func (c *runChecker) countLostWrites() (count int64, whyUnknown i18n.Message) {
 		case !isLost(op, writes, replicas):
 		case c.isShardDown():
 			return count, i18n.New("check.lost.shard-down")
-		case c.run.LeaderCrashed && len(c.requiredNodes(c.run.LastFaultChange())) == 0:
+		case c.run.LeaderCrashed && len(c.run.requiredNodes(c.run.LastFaultChange())) == 0:
 			return count, i18n.New("check.lost.no-leader") // Without a leader, nodes do not apply their logs.
 		default:
 			count++

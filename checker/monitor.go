@@ -68,6 +68,16 @@ type MonitoredRun struct {
 	Faults *FaultTracker
 	// FirstFault is the planned time of the first fault, or sim.Forever.
 	FirstFault time.Duration
+	// Until is the planned end of the run.
+	Until time.Duration
+	// State returns a recording that holds only the plan, the cluster, its members and its faults, as they are
+	// now. It is nil without the evidence invariant.Faults.
+	State func() *Recording
+}
+
+// failureTimeout returns the unit of the monitors' time limits.
+func (r *MonitoredRun) failureTimeout() time.Duration {
+	return r.Setup.Protocol.Timeouts.Unit(r.Setup.Parameters, r.Setup.Tick)
 }
 
 // Monitors holds the monitors of one run by their Rank. It is itself a Monitor.

@@ -30,6 +30,8 @@ type RecorderConfig struct {
 	// HasHeldMessage reports whether the hold with the given name has kept back a message. If it is
 	// nil, every hold is taken to have done so.
 	HasHeldMessage func(name string) bool
+	// Membership returns the sets of voters that may be in force now. If it is nil, they are the initial voters.
+	Membership func() Membership
 	// FirstFault is the planned time of the first fault, or sim.Forever if none is planned. If the
 	// scenario expects a stable leader, that is checked only up to this time.
 	FirstFault time.Duration
@@ -108,7 +110,10 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 	if err != nil {
 		return nil, fmt.Errorf("protocol %s: %w", protocol.Name, err)
 	}
-	run := MonitoredRun{Setup: w.Setup(), Expect: config.Expect, Refine: config.Refine, Faults: &r.Faults, FirstFault: config.FirstFault}
+	run := MonitoredRun{
+		Setup: w.Setup(), Expect: config.Expect, Refine: config.Refine, Faults: &r.Faults, FirstFault: config.FirstFault,
+		Until: config.Until, State: r.state,
+	}
 	r.monitors = StartMonitors(set, config.Monitors, run, missing)
 	return r, nil
 }
@@ -197,21 +202,31 @@ func (r *Recorder) MarkExplored(stepsBefore uint64) {
 	r.explored = true
 }
 
-// Finish returns the recording of a run that has ended after the given number of steps. failure is
-// nil unless a node ended the run, for example by panicking. The recording's Membership is set to
-// the initial voters; a caller that changes the membership during the run must replace it.
-func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
+// state returns a recording that holds only the plan, the cluster, its members and its faults.
+func (r *Recorder) state() *Recording {
 	w := r.world
+	recording := &Recording{Plan: r.config.Plan, Duration: w.Now, World: w, Faults: r.Faults.faultSpans(w), Health: r.Faults.health(len(w.Nodes))}
+	if r.config.Membership != nil {
+		recording.Membership = r.config.Membership()
+		return recording
+	}
 	voters := w.Setup().Members
 	for id := 1; w.Setup().Members == nil && id <= w.Setup().Servers(); id++ {
 		voters = append(voters, protocols.NodeID(id))
 	}
+	recording.Membership = Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}}
+	return recording
+}
+
+// Finish returns the recording of a run that has ended after the given number of steps. failure is
+// nil unless a node ended the run, for example by panicking.
+func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
+	w, state := r.world, r.state()
 	recording := &Recording{
 		Plan: r.config.Plan, Steps: steps, Duration: w.Now, Failure: failure, World: w, Explored: r.explored,
 		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps,
 		LostCalls: r.clients.lostCalls, EarlierNodes: r.clients.earlierNodes, CommitOrder: r.commits.operations(),
-		Faults: r.Faults.faultSpans(w), Health: r.Faults.health(len(w.Nodes)),
-		Membership:    Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}},
+		Faults: state.Faults, Health: state.Health, Membership: state.Membership,
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
 		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
 		LockLastHeld: r.lock.lastHeld(w.Now), LastDelivery: r.lastDelivery,

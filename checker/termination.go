@@ -7,7 +7,6 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
-	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
@@ -24,7 +23,7 @@ func (c *runChecker) termination() (verdict.Status, i18n.Message) {
 	}
 	health, from := &c.run.Health, c.run.LastFaultChange()
 	due := from + c.expect.Liveness
-	quorum := c.requiredNodes(from)
+	quorum := c.run.requiredNodes(from)
 	progress := c.observeProgress(from, quorum)
 	unrepaired := slices.IndexFunc(quorum, func(id protocols.NodeID) bool {
 		// A repaired node briefly counts as unrepaired whenever it is added to the members again, which
@@ -149,104 +148,6 @@ func (c *runChecker) areHealthy(names []string, healthy []protocols.NodeID) bool
 	return !slices.ContainsFunc(names, func(name string) bool {
 		server := slices.Index(setup.Names[:setup.Servers()], name)
 		return server >= 0 && !slices.Contains(healthy, protocols.NodeID(server+1))
-	})
-}
-
-// requiredNodes returns the nodes that must make progress from startTime on: those that belong to
-// every working quorum. It returns none if no quorum works. A quorum works if its members are up,
-// run at normal speed, can all reach each other, and have or can recover all their data.
-//
-// Several quorums may work. For example, if only the link between A and B is cut, either {A, C} or
-// {B, C} may proceed, so only C is required. requiredNodes tries to build one quorum around each
-// node. This finds all of them if the network is split into disjoint groups.
-func (c *runChecker) requiredNodes(startTime time.Duration) (required []protocols.NodeID) {
-	if c.run.World.Setup().Protocol.Lab.NeedsLearners && !c.areAllNodesConnected() {
-		return nil
-	}
-	members := &c.run.Membership
-	foundQuorum := false
-	for first := range c.run.World.Nodes {
-		group := c.connectedMembers(first)
-		intact := slices.DeleteFunc(slices.Clone(group), func(id protocols.NodeID) bool { return c.run.Health.NeedsRepair(id, startTime) })
-		if len(intact) < len(group) && c.canRepair(group, intact, members.Possible) && c.canRepair(group, c.withoutReplacedJoiners(intact), members.Requested) {
-			intact = group
-		}
-		if !c.canProgress(intact, members.Possible) || !c.canProgress(c.withoutReplacedJoiners(intact), members.Requested) {
-			continue
-		}
-		if !foundQuorum {
-			foundQuorum, required = true, intact
-		}
-		required = slices.DeleteFunc(required, func(id protocols.NodeID) bool { return !slices.Contains(intact, id) })
-	}
-	return required
-}
-
-// areAllNodesConnected reports whether all nodes are up, run at normal speed and reach each other.
-func (c *runChecker) areAllNodesConnected() bool {
-	var group []protocols.NodeID
-	for i := range c.run.World.Nodes {
-		cell := &c.run.World.Nodes[i]
-		if !cell.Up || c.run.IsImpaired(cell.ID) || !c.isConnectedToAll(cell.ID, group) {
-			return false
-		}
-		group = append(group, cell.ID)
-	}
-	return true
-}
-
-// canProgress reports whether the protocol guarantees progress if only the given nodes take part.
-// That must be so under every membership in voterSets, which lists the sets of voters that may be
-// in force.
-func (c *runChecker) canProgress(nodes []protocols.NodeID, voterSets [][]protocols.NodeID) bool {
-	setup := c.run.World.Setup()
-	return !slices.ContainsFunc(voterSets, func(voters []protocols.NodeID) bool {
-		return !setup.Protocol.GuaranteesProgress(setup.Parameters, voters, nodes)
-	})
-}
-
-// canRepair reports whether the protocol guarantees that the given nodes recover data that some of
-// them have lost from their disks. intact lists the nodes that lost nothing. voterSets lists the
-// sets of voters that may be in effect, and the guarantee must hold for each.
-func (c *runChecker) canRepair(nodes, intact []protocols.NodeID, voterSets [][]protocols.NodeID) bool {
-	setup := c.run.World.Setup()
-	return !slices.ContainsFunc(voterSets, func(voters []protocols.NodeID) bool {
-		return !setup.Protocol.GuaranteesRepair(setup.Parameters, voters, nodes, intact)
-	})
-}
-
-// withoutReplacedJoiners filters nodes for the check of whether a quorum can make progress. It
-// leaves out each node that is not a member yet and has lost its disk. A request to add a member
-// names the node's disk, so a node whose disk was replaced may be unable to vote once it is added.
-func (c *runChecker) withoutReplacedJoiners(nodes []protocols.NodeID) []protocols.NodeID {
-	return slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool {
-		lostDisk := slices.ContainsFunc(c.run.Health.DiskLosses, func(l DiskLoss) bool { return l.Node == id })
-		return lostDisk && !slices.Contains(c.run.Membership.Latest, id)
-	})
-}
-
-// connectedMembers returns a candidate for a quorum: nodes that are up, run at normal speed and can
-// all reach each other. Only nodes that vote, or will vote after a pending membership change, are
-// included. It picks them greedily, starting at the node with index firstIndex and wrapping around.
-func (c *runChecker) connectedMembers(firstIndex int) (group []protocols.NodeID) {
-	nodes := c.run.World.Nodes
-	for i := range nodes {
-		cell := &nodes[(firstIndex+i)%len(nodes)]
-		isMember := slices.ContainsFunc(c.run.Membership.Possible, func(voters []protocols.NodeID) bool { return slices.Contains(voters, cell.ID) })
-		if cell.Up && isMember && !c.run.IsImpaired(cell.ID) && c.isConnectedToAll(cell.ID, group) {
-			group = append(group, cell.ID)
-		}
-	}
-	return group
-}
-
-// isConnectedToAll reports whether messages of any size get through, in both directions, between a
-// node and each node of a group.
-func (c *runChecker) isConnectedToAll(node protocols.NodeID, group []protocols.NodeID) bool {
-	limited := c.run.Health.LinksWithMTU
-	return !slices.ContainsFunc(group, func(peer protocols.NodeID) bool {
-		return !reachEachOther(c.run.World, node, peer) ||
-			slices.Contains(limited, network.Pair{From: node, To: peer}) || slices.Contains(limited, network.Pair{From: peer, To: node})
 	})
 }
 

@@ -152,6 +152,14 @@ type Advisory interface {
 	IsAdvisory()
 }
 
+// Handshake is a Message with which an application asks a server for a connection, or with which the server
+// accepts or finally refuses it. A healthy server must answer some of those that it gets (the property
+// "progress").
+type Handshake interface {
+	// IsHandshake is a marker method and is never called.
+	IsHandshake()
+}
+
 // Sized is a Command that can estimate its size. Protocols use the size to limit batches, and
 // treat other commands as small.
 type Sized interface {

@@ -120,6 +120,17 @@ type Lab struct {
 	// reports the types that no run has sent. Unless it is empty, a scenario without applications may
 	// name no others.
 	Messages []Message
+	// SweepRollouts draw the parameters that differ between nodes and must fit each other. A few generated
+	// runs have one. A function that is listed twice is drawn twice as often.
+	SweepRollouts []DrawRollout
+	// NeverGenerated says why no generated run has something that the protocol declares. A key is the name of a
+	// milestone, or has the form "message Name", "note kind" or "parameter name=value". A sweep reports whatever
+	// else it misses.
+	NeverGenerated map[string]string
+	// WantedVoters, if not nil, returns the voters that the nodes' own parameters call for, or nil if they call
+	// for none. nodes holds all servers, with nil for those that are down. healthy lists those that are connected
+	// to a healthy quorum of the current voters.
+	WantedVoters func(nodes []Node, healthy, voters []NodeID) []NodeID
 	// ActiveSteps, if not nil, returns the steps that nodes are taking at this moment, so that the lab
 	// can report one that blocks. Any goroutine may call it. A step has the same comparable value for as
 	// long as it lasts, and its String method says which call it is and where that call is now.
@@ -160,7 +171,27 @@ type Guarantees struct {
 	// WaivedAfterRollback lists the properties that are not promised once a disk has been replaced by
 	// an older copy, because the nodes may fail to notice that.
 	WaivedAfterRollback []string
+	// LengthsMax is for a protocol that lists "bounded-cost" in Extra. It says how long the settings let some
+	// lists and maps of a node grow, such as a log between two snapshots. A key has the form Type.Field, and
+	// "Disk.Log" stands for the records on disk. Any other list must not grow with the length of a run.
+	LengthsMax map[string]int
 }
+
+// Rollout describes how an operator changes the nodes' parameters, one node after another.
+type Rollout struct {
+	// Shared holds the parameters that every node has unless its own differ.
+	Shared map[string]string
+	// Versions holds the successive versions of the nodes' own parameters, each in the order of Config.Nodes.
+	// The nodes first start with version 0, which may be nil.
+	Versions [][]map[string]string
+	// Replaced is a node that the rollout does without, so that it may fail for good, or 0.
+	Replaced NodeID
+	// Waived lists the properties that are not promised during the rollout.
+	Waived []string
+}
+
+// DrawRollout returns a random Rollout for a cluster. below returns a random number from 0 to n-1.
+type DrawRollout func(config Config, below func(n int) int) Rollout
 
 // AllCheckModels returns l.CheckModels, followed by l.DeepCheckModels.
 func (l *Lab) AllCheckModels() []CheckModel { return slices.Concat(l.CheckModels, l.DeepCheckModels) }

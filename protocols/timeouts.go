@@ -45,3 +45,20 @@ func (t Timeouts) Durations(parameters map[string]string, tick time.Duration) (f
 	}
 	return duration(t.Failure), duration(t.Join)
 }
+
+// These constants set the result of Timeouts.Unit, in ticks.
+const (
+	// defaultUnitTicks is the assumed failure timeout of a protocol that names none.
+	defaultUnitTicks = 5
+	// minUnitTicks is the least unit, since recovery takes some ticks whatever the timeout.
+	minUnitTicks = 3
+)
+
+// Unit returns the unit in which the lab plans and checks a run. It is the time for which a node waits for a
+// silent peer, but at least three ticks, and five if t names no parameters.
+func (t Timeouts) Unit(parameters map[string]string, tick time.Duration) time.Duration {
+	if failure, _ := t.Durations(parameters, tick); failure > 0 {
+		return max(failure, minUnitTicks*tick)
+	}
+	return defaultUnitTicks * tick
+}

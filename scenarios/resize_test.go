@@ -1,7 +1,6 @@
 package scenarios_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +9,6 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/scenarios"
@@ -18,9 +16,6 @@ import (
 
 // These tests sweep and explore the rule by which ZooKeeper's servers resize their ensemble. A scenario
 // gives all nodes the same parameters, so a wrapper plays the operator who edits each server's file.
-
-// fileRead is the note with which a server reports the participants in its file, when it starts.
-const fileRead protocols.NoteKind = "file-read"
 
 // editPeriod is the time between two edits of a file.
 const editPeriod = 6 * time.Second
@@ -46,40 +41,10 @@ func (e *editedServer) Step(now time.Duration, event protocols.Event, out *proto
 		for _, id := range s.Servers {
 			s.Options.Specs = append(s.Options.Specs, zookeeper.ServerSpec{ID: id, Address: "h:1:2", Observer: !slices.Contains(participants, id)})
 		}
-		out.Note(protocols.Note{Kind: fileRead, Value: protocols.Reconfigure{Members: participants}})
+		out.Note(protocols.Note{Kind: zookeeper.FileRead, Value: zookeeper.Resize{Participants: participants}})
 	}
 	s.Options.Resizes, s.Options.ResizeTicks = now >= e.ResizesFrom, 1
 	s.Step(now, event, out)
-}
-
-// agreementWatcher checks that the voters change only to a list that a majority of them, and all new
-// voters, have read from their files.
-type agreementWatcher struct {
-	Voters []protocols.NodeID
-	// Slot is the position in the log at which Voters were decided.
-	Slot uint64
-	// Read holds a key for each server and each list that it has read.
-	Read map[string]bool
-}
-
-func (w *agreementWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	list := note.Value.(protocols.Reconfigure).Members
-	if note.Kind == fileRead {
-		w.Read[fmt.Sprint(note.Node, list)] = true
-	}
-	if note.Kind == fileRead || note.Slot <= w.Slot {
-		return false, violation
-	}
-	before := w.Voters
-	if w.Voters, w.Slot = list, note.Slot; slices.Equal(list, before) {
-		return false, violation
-	}
-	disagrees := func(id protocols.NodeID) bool { return !w.Read[fmt.Sprint(id, list)] }
-	isUnwilling := func(id protocols.NodeID) bool { return !slices.Contains(before, id) && disagrees(id) }
-	if agreeing := slices.DeleteFunc(slices.Clone(before), disagrees); len(agreeing) <= len(before)/2 || slices.ContainsFunc(list, isUnwilling) {
-		violation = i18n.Plain(fmt.Sprintf("the voters have changed from %v to %v without agreement", before, list))
-	}
-	return true, violation
 }
 
 // loadEdited returns a lab and a scenario in which the servers' files go through the given versions.
@@ -91,12 +56,6 @@ func loadEdited(t *testing.T, scenario string, resizesFrom time.Duration, versio
 		return &editedServer{Inner: server, Versions: versions, ResizesFrom: resizesFrom}, err
 	}
 	p.Types = p.Types.With(protocols.Types{"test.EditedServer": (*editedServer)(nil)})
-	p.Lab.OtherNotes = append(p.Lab.OtherNotes, fileRead)
-	p.Lab.Invariants = append(p.Lab.Invariants, protocols.Invariant{
-		Name: "files-agree", Statement: "The voters change only as the files say.", Source: "protocols/zookeeper/resize.go",
-		Notes:      []protocols.NoteKind{fileRead, protocols.MembershipChanged},
-		NewWatcher: func() protocols.Watcher { return &agreementWatcher{Voters: versions[0], Read: map[string]bool{}} },
-	})
 	lab, err := scenarios.NewLab(p)
 	if err != nil {
 		t.Fatal(err)

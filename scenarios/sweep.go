@@ -3,11 +3,13 @@ package scenarios
 import (
 	"context"
 	"io"
+	"slices"
 
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/internal/sweep"
 	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
 )
 
 // SweepOptions configures a sweep, which executes scenarios with many random seeds. It says which
@@ -82,7 +84,26 @@ func (l *Lab) Variant(scenario *Scenario, mode Mode, seed uint64) (*Scenario, er
 // been, it returns their results together with the error. Runs that do not stop after the end of ctx
 // or of the budget are listed in SweepReport.Stuck, and their goroutines are left behind.
 func (l *Lab) Sweep(ctx context.Context, options SweepOptions) (*SweepReport, error) {
+	if options.Library == nil {
+		options.Library = l.builtinScenariosOf
+	}
 	return sweep.Run(ctx, l.Runner, options)
+}
+
+// builtinScenariosOf returns the built-in scenarios that have runs of a protocol, with only those runs.
+func (l *Lab) builtinScenariosOf(protocol string) (found []*Scenario) {
+	for _, name := range l.BuiltinNames() {
+		scenario, err := l.LoadBuiltin(name)
+		if err != nil {
+			continue // The lab's catalog lacks the scenario's protocol.
+		}
+		own := *scenario
+		own.Runs = slices.DeleteFunc(slices.Clone(own.Runs), func(run spec.Run) bool { return run.Protocol != protocol })
+		if len(own.Runs) > 0 {
+			found = append(found, &own)
+		}
+	}
+	return found
 }
 
 // ValidateSweep returns the error with which Sweep would refuse options or fail to set up the runs of

@@ -156,17 +156,24 @@ func (w *World) machine(id protocols.NodeID) *Machine { return &w.Nodes[id-1] }
 // client returns the simulated client with the given ID.
 func (w *World) client(id protocols.ClientID) *Client { return &w.Clients[id-1] }
 
+// ParametersWith returns the parameters of a node that has the given ones of its own. The caller must not
+// change the result.
+func (s *Setup) ParametersWith(own map[string]string) map[string]string {
+	if own == nil {
+		return s.Parameters
+	}
+	parameters := map[string]string{}
+	maps.Copy(parameters, s.Parameters)
+	maps.Copy(parameters, own)
+	return parameters
+}
+
 // NewNode creates a node in its initial state, as happens at every start, with the given changes to
 // its configuration. It returns an error if a parameter is invalid, or if the changes affect a
 // setting on which all nodes must agree.
 func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) {
 	config := protocols.Config{
-		Self: id, Members: slices.Clone(s.Members), Tick: cmp.Or(edit.Tick, s.Tick), Parameters: s.Parameters,
-	}
-	if edit.Parameters != nil {
-		config.Parameters = map[string]string{}
-		maps.Copy(config.Parameters, s.Parameters)
-		maps.Copy(config.Parameters, edit.Parameters)
+		Self: id, Members: slices.Clone(s.Members), Tick: cmp.Or(edit.Tick, s.Tick), Parameters: s.ParametersWith(edit.Parameters),
 	}
 	switch {
 	case s.SkipConfigCheck && edit.Peers != nil:

@@ -18,6 +18,8 @@ const (
 	Eventual       = "eventual"
 	Convergence    = "convergence"
 	Termination    = "termination"
+	Progress       = "progress"
+	BoundedCost    = "bounded-cost"
 	LockAvailable  = "lock-available"
 	Stability      = "stability"
 	SessionExpiry  = "session-expiry"
@@ -62,7 +64,7 @@ func StrictestIsolation() string {
 // NeedsEnd reports whether the named property can be decided only once a run has ended. The model
 // checker cannot check such a property by looking at a single state.
 func NeedsEnd(name string) bool {
-	return name == Termination || name == Convergence || name == Eventual || name == LockAvailable
+	return name == Termination || name == Progress || name == Convergence || name == Eventual || name == LockAvailable
 }
 
 // All returns the definitions of the session guarantees, the isolation levels and the other
@@ -121,6 +123,16 @@ func otherProperties() []invariant.Description {
 			Name:      Termination,
 			Statement: "Once the last fault is over and a quorum is up, some operation succeeds within the scenario's time limit.",
 			Source:    "without a bound and a majority it is impossible: Fischer, Lynch, Paterson: Impossibility of distributed consensus with one faulty process, JACM 1985",
+		},
+		{
+			Name:      Progress,
+			Statement: "While no fault begins or ends, each node that is connected to a healthy quorum finds the leader, catches up, serves each kind of request, finishes changes of the members, and falls quiet when it has no work.",
+			Source:    "Dwork, Lynch, Stockmeyer: Consensus in the presence of partial synchrony, JACM 1988; TigerBeetle: Simulation Testing for Liveness, 2023",
+		},
+		{
+			Name:      BoundedCost,
+			Statement: "Neither a list or map of a node, nor its log on disk, nor its rate of messages grows steadily with the length of the run.",
+			Source:    "Ongaro: Consensus: Bridging Theory and Practice, 2014, chapter 5",
 		},
 		{
 			Name:      LockAvailable,

@@ -106,18 +106,26 @@ func (servers configuration) change(request *zookeeper.ReconfigRequest) bool {
 
 // decideReconfig returns the configuration that a client's request leads to in this state, or the
 // reason for refusing the request.
-func (s *state) decideReconfig(sessionID int64, request *zookeeper.ReconfigRequest) (configuration, tree.Code) {
+func (s *state) decideReconfig(sessionID int64, request *zookeeper.ReconfigRequest, votersMin int) (configuration, tree.Code) {
 	n, client := s.get(configPath), s.session(sessionID)
 	servers, ok := parseConfiguration(cmp.Or(request.Members, n.data))
 	switch {
 	case request.FromVersion != -1 && request.FromVersion != n.stat.Mzxid:
 		return nil, tree.BadVersion
-	case !ok || request.Members == "" && !servers.change(request) || len(servers.voters()) < 2:
+	case !ok || request.Members == "" && !servers.change(request) || len(servers.voters()) < votersMin:
 		return nil, tree.BadArguments
 	case client == nil || !permits(n.acl, tree.Write, client.identities):
 		return nil, tree.NoAuth
 	}
 	return servers, tree.OK
+}
+
+// votersMin returns the lowest number of voters that a client may leave.
+func (c *Checker) votersMin() int {
+	if c.setup.Parameters["minVoters"] == "1" {
+		return 1
+	}
+	return 2
 }
 
 // checkReconfigDone checks a client's change of members that is being committed with the given list
@@ -126,7 +134,7 @@ func (s *state) decideReconfig(sessionID int64, request *zookeeper.ReconfigReque
 func (c *Checker) checkReconfigDone(t *transaction, conn *connection, r *request, servers string) {
 	var want string
 	for zxid := min(max(r.oldestZxid, c.lastReconfig), c.lastZxid()); zxid <= c.lastZxid(); zxid++ {
-		next, code := c.stateAt(zxid).decideReconfig(conn.session, &r.Reconfig)
+		next, code := c.stateAt(zxid).decideReconfig(conn.session, &r.Reconfig, c.votersMin())
 		if want = describeCode(code); code == tree.OK {
 			want = next.String()
 		}
@@ -156,7 +164,7 @@ func (c *Checker) reconfigRefusal(s *server, conn *connection, r *request, got t
 	}
 	for zxid := r.oldestZxid; zxid <= c.lastZxid(); zxid++ {
 		var next configuration
-		if next, want = c.stateAt(zxid).decideReconfig(conn.session, &r.Reconfig); want == tree.OK {
+		if next, want = c.stateAt(zxid).decideReconfig(conn.session, &r.Reconfig, c.votersMin()); want == tree.OK {
 			want = c.protocolRefusal(s, zxid, next.voters(), got)
 		}
 		if want == got && want != tree.OK {

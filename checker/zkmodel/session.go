@@ -2,6 +2,7 @@ package zkmodel
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -156,6 +157,9 @@ func (c *Checker) checkCloseReason(s *server, conn *connection, reason zookeeper
 		isTrue = isTrue || hasMoved || c.dueCloseReason(s, conn) == zookeeper.ReasonSessionExpired
 	case zookeeper.ReasonClientAhead:
 		isTrue = conn.session == 0 && conn.hello.LastZxid > s.zxid
+	case zookeeper.ReasonSessionRefused: // No session begins while a copy of another ensemble's data may yet be loaded.
+		hasData := func(offer zookeeper.TakeoverOffer) bool { return offer.HasData }
+		isTrue = isTrue || conn.session == 0 && slices.ContainsFunc(slices.Collect(maps.Values(s.node.Offers)), hasData)
 	case zookeeper.ReasonLeaderChanged:
 		isTrue = s.leader != s.node.Leader
 	case zookeeper.ReasonReadOnlyTimeout:

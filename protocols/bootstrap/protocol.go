@@ -39,6 +39,7 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 		p.Lab.Messages = append(slices.Clone(inner.Lab.Messages), Hello{}, Progress{})
 	}
 	p.Lab.OtherNotes = append(inner.Notes(), OtherMembers, OtherCluster, Disputed, Unreachable)
+	p.Lab.NeverGenerated = neverGenerated()
 	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios = mutant.Of[mutantList](), nil, nil
 	// A node that stays down from the beginning prevents the bootstrap, so a majority is not enough.
 	p.Lab.NeedsLearners = true
@@ -73,6 +74,18 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 		{Name: "second-cluster", Bounds: secondClusterBounds},
 	}
 	return p
+}
+
+// neverGenerated says why generated runs lack some of what the protocol declares.
+func neverGenerated() map[string]string {
+	const (
+		noGrayFailures = "no disk hangs, because the first start needs every member"
+		oneCluster     = "too few disks are lost for a second cluster to form; a model of `check` has one"
+	)
+	return map[string]string{
+		"note disk-stalled": noGrayFailures, "note disk-recovered": noGrayFailures,
+		"note " + string(OtherCluster): oneCluster, "note " + string(Disputed): oneCluster,
+	}
 }
 
 // These are the bounds of two models in which a cluster of one is moving to two new nodes. In the first,

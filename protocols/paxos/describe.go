@@ -131,3 +131,32 @@ func (HeartbeatReply) IsRoutine() bool { return true }
 // IsRoutine marks LearnRequest as background traffic, because a node without a leader sends one at
 // every tick. Diagrams of a simulation show the request only if another node replies to it.
 func (LearnRequest) IsRoutine() bool { return true }
+
+// ReportStatus returns the node's acceptors and what it waits for. It implements display.StatusReporter.
+func (n *Node) ReportStatus() display.Status {
+	current, latest := configurationOf(n.Configurations, n.Chosen+1), n.latestConfiguration()
+	nodesIn := func(set uint64) (ids []protocols.NodeID) {
+		for position, id := range n.Nodes {
+			if set>>position&1 != 0 {
+				ids = append(ids, id)
+			}
+		}
+		return ids
+	}
+	s, p := display.Status{Voters: nodesIn(current.Voters)}, &n.Proposer
+	if latest.From != current.From {
+		s.NextVoters = nodesIn(latest.Voters)
+	}
+	s.AddWait(n.DiskHealth.Stalled, display.AwaitsDisk)
+	s.AddWait(!n.Repaired(), display.AwaitsRepair)
+	s.AddWait(n.Leader == 0 && p.Stage == 0, display.AwaitsLeader)
+	s.AddWait(p.Stage == PreVoting || p.Stage == Preparing, display.AwaitsVotes, nodesIn(current.Voters&^p.Responders)...)
+	s.AddWait(p.Ahead != 0, display.AwaitsSynchronization, nodesIn(p.Ahead)...)
+	if len(p.Open) > 0 {
+		s.AddWait(true, display.AwaitsAcknowledgments, nodesIn(current.Voters&^p.Open[0].Votes)...)
+	}
+	s.AddWait(n.Incoming.Slot > n.Chosen, display.AwaitsSnapshot, n.Nodes[n.Incoming.From])
+	s.AddWait(len(n.Reads) > 0, display.AwaitsReadIndex, n.Leader)
+	s.AddWait(len(n.Writes) > 0, display.AwaitsCommit)
+	return s
+}

@@ -168,6 +168,14 @@ var mutants = []protocols.Mutant{
 			n.Candidacy, n.Starvation, n.Proposer.Progress = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
 		}),
 	},
+	{
+		Name: "paxos-read-index-not-repeated", Property: "progress",
+		Bug:      "a follower does not repeat a lost request for a read index, so all its later reads starve",
+		Source:   "TiKV, pull request 6348",
+		Scenario: "paxos-lost-read-request", Seeds: 5,
+		Check: protocols.MutantCheck{SkipReason: "the bug is a failure to act in time, and models have no time"},
+		Rule:  mutant.Around(askOnceForReadIndex),
+	},
 }
 
 // forgetPromises is a planted bug that writes only the node's own ballots to disk, and not its
@@ -307,4 +315,19 @@ func endSession(n *Node, event protocols.Event, _ *protocols.Effects) {
 	if e, _ := event.(protocols.TimerFired); e.Timer.Name == timerTick && n.isLeader() && len(n.Sessions.Open) > 0 {
 		n.Sessions.Open = n.Sessions.Open[1:]
 	}
+}
+
+// askOnceForReadIndex is a planted bug in which a follower waits for ever for the answer to a ReadIndex.
+func askOnceForReadIndex(n *Node, s mutant.Step) {
+	requested := n.RequestedRead
+	s.Run()
+	if _, isTimer := s.Event.(protocols.TimerFired); !isTimer || requested == 0 || n.isLeader() {
+		return
+	}
+	n.RequestedRead = requested
+	*s.Out = slices.DeleteFunc(*s.Out, func(effect protocols.Effect) bool {
+		send, _ := effect.(protocols.Send)
+		_, isRequest := send.Message.(ReadIndex)
+		return isRequest
+	})
 }

@@ -72,6 +72,7 @@ func Protocol() protocols.Protocol {
 			SweepValues:     sweepValues(),
 			Guarantees:      guarantees,
 			Messages:        messages(),
+			NeverGenerated:  map[string]string{"note halted": "every node knows the addresses of all others"},
 			Mutants:         mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "paxos", Title: "Multi-Paxos",

@@ -2,6 +2,7 @@ package primarybackup
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
 )
 
 // This file guides the runs that `sweep` generates: which configurations they have, what each of
@@ -19,14 +20,25 @@ func sweepValues() map[string]string {
 	}
 }
 
+// neverGenerated says why generated runs lack some of what the protocol declares.
+func neverGenerated() map[string]string {
+	const needsTakeover = "a disk loses data only where the protocol promises to repair it, which needs a takeover"
+	return map[string]string{
+		"halted":                   needsTakeover,
+		"role halted":              needsTakeover,
+		"parameter empty_disk=new": "it is a mistake that loses acknowledged writes, and exists so that a scenario can show that",
+	}
+}
+
 // guarantees returns what primary-backup promises with the given configuration. The package comment
 // gives the reasons.
-func guarantees(config protocols.Config) (g protocols.Guarantees) {
+func guarantees(config protocols.Config) protocols.Guarantees {
+	g := compaction.Guarantees(config, "Node.Log")
 	value := config.Parameters
 	waitsForAll := value["replication"] == replicationSync && value["wait"] == waitAll
 	switch {
 	case value["replication"] == replicationNone:
-		g.Waived = []string{"linearizable", "strict-serializable", "convergence"}
+		g.Waived = []string{"linearizable", "strict-serializable", "convergence", "progress"}
 	case value["reads"] == readsLocal, value["takeover"] == takeoverTimeout && !waitsForAll, value["empty_disk"] == emptyNew:
 		g.Waived = []string{"linearizable", "strict-serializable"}
 	}

@@ -2,6 +2,7 @@ package quorumstore
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/compaction"
 )
 
 // This file guides the runs that `sweep` generates: which configurations they have, what each of
@@ -27,7 +28,8 @@ func sweepValues() map[string]string {
 
 // guarantees returns what the quorum store promises with the given configuration. It is
 // linearizable only if it is the ABD register.
-func guarantees(config protocols.Config) (g protocols.Guarantees) {
+func guarantees(config protocols.Config) protocols.Guarantees {
+	g := compaction.Guarantees(config)
 	s := readSettings(config.ReadParameters(nil), config.Voters())
 	g.CopiesMin = s.W
 	if s.Conflicts != conflictsLogical || !s.WriteBack || s.Sloppy || s.R+s.W <= s.N {

@@ -55,8 +55,6 @@ func Protocol() protocols.Protocol {
 			Invariants: append(steprule.Invariants(
 				steprule.Recovery, steprule.CommitQuorum, steprule.CommitProgress, steprule.ReadQuorum,
 			), protocols.StandardInvariants("force-order")...),
-			// Halted is not a milestone, because no sweep has reached it yet.
-			OtherNotes:    []protocols.NoteKind{protocols.Halted},
 			SummaryFields: []string{"coordinates=Operations", "hints=Hints"},
 			Milestones: append(protocols.Milestones(HintStored, HintDelivered, ReadRepaired, SiblingsRead, protocols.VotesLost),
 				protocols.Synchronized.Milestones(textAntiEntropy, textDataRestored)...),

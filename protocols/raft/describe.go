@@ -98,3 +98,34 @@ func (AppendReply) IsResponse() {}
 // AppendEntries without entries, because it is a heartbeat. The marker makes them show one that the
 // leader sends in answer to a follower's rejection.
 func (AppendEntries) IsResponse() {}
+
+// ReportStatus returns the server's voters and what it waits for. It implements display.StatusReporter.
+func (n *Node) ReportStatus() display.Status {
+	c := n.configuration()
+	s := display.Status{Voters: reconfigureCommand(c.Voters).Members}
+	if c.isJoint() {
+		s.Voters, s.NextVoters = reconfigureCommand(c.OldVoters).Members, s.Voters
+	}
+	peersWith := func(has func(*Progress) bool) (ids []protocols.NodeID) {
+		for i := range n.Peers {
+			if p := &n.Peers[i]; p.Server != n.Self && has(p) {
+				ids = append(ids, p.Server.Node)
+			}
+		}
+		return ids
+	}
+	receivers := peersWith(func(p *Progress) bool { return len(p.PendingSnapshot.Chunks) > 0 })
+	s.AddWait(n.DiskHealth.Stalled, display.AwaitsDisk)
+	s.AddWait(!n.Repaired(), display.AwaitsRepair)
+	s.AddWait(n.Role == Follower && n.Leader == 0, display.AwaitsLeader)
+	s.AddWait(n.Role == PreCandidate || n.Role == Candidate, display.AwaitsVotes,
+		peersWith(func(p *Progress) bool { return c.hasVoter(p.Server) && !p.VoteGranted })...)
+	s.AddWait(n.Role == Leader && n.CommitIndex < n.Log.last().Index, display.AwaitsAcknowledgments,
+		peersWith(func(p *Progress) bool { return c.hasVoter(p.Server) && p.Match <= n.CommitIndex })...)
+	s.AddWait(receivers != nil, display.AwaitsSnapshot, receivers...)
+	s.AddWait(n.IncomingSnapshot.Next() > 1, display.AwaitsSnapshot, n.Leader)
+	s.AddWait(n.Leadership.Transferee != 0, display.AwaitsSuccessor, n.Leadership.Transferee)
+	s.AddWait(len(n.Clients.Reads) > 0, display.AwaitsReadIndex, n.Leader)
+	s.AddWait(len(n.Clients.Writes) > 0, display.AwaitsCommit)
+	return s
+}

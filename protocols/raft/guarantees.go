@@ -25,7 +25,10 @@ func sweepValues() map[string]string {
 
 // guarantees returns what Raft promises with the given configuration.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := protocols.Guarantees{ToleratesGrayFailures: true, HaltsOnDivergence: true}
+	g := protocols.Guarantees{ToleratesGrayFailures: true, HaltsOnDivergence: true, Extra: []string{"bounded-cost"}}
+	r := config.ReadParameters(nil)
+	entries := int(r.Number("snapshot", 1))
+	g.LengthsMax = map[string]int{"Log.Entries": entries + int(r.Number("retain", 0)), "Disk.Log": entries}
 	switch config.Parameters["reads"] {
 	case "local":
 		g.Waived = append(g.Waived, "linearizable")

@@ -107,6 +107,18 @@ var mutants = []protocols.Mutant{
 			n.Candidacy, n.Starvation, n.Leadership.CommitWatchdog = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
 		}),
 	},
+	{
+		Name: "raft-keeps-log-for-absent-follower", Property: "bounded-cost",
+		Bug:      "a leader keeps all entries that a follower lacks, however long that follower is down",
+		Source:   "TiKV, issue 14929; etcd, issue 7162",
+		Scenario: "raft-long-outage", Seeds: 5,
+		Check: protocols.MutantCheck{SkipReason: "a leak shows only in runs that are much longer than a model's"},
+		Rule: mutant.AlterState(func(n *Node) {
+			for i := range n.Peers {
+				n.Peers[i].LagMax = math.MaxUint64
+			}
+		}),
+	},
 }
 
 // changeMembersEarly is a planted bug. It makes a new leader propose the waiting changes of members

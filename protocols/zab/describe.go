@@ -141,3 +141,32 @@ func (*Node) TermName(kind protocols.NoteKind) string {
 	}
 	return ""
 }
+
+// ReportStatus returns the node's voters and what it waits for. It implements display.StatusReporter.
+func (n *Node) ReportStatus() display.Status {
+	s := display.Status{Voters: n.ActiveConfig.Configuration.Members, NextVoters: n.PendingConfig.Configuration.Members}
+	learnersWith := func(has func(position int, l *Learner) bool) (ids []protocols.NodeID) {
+		for position := range n.Leading.Learners {
+			if position != n.Position && has(position, &n.Leading.Learners[position]) {
+				ids = append(ids, n.Nodes[position])
+			}
+		}
+		return ids
+	}
+	receivers := learnersWith(func(_ int, l *Learner) bool { return l.Stage == SendingSnapshot })
+	leads, isReceiving := n.Role == LeadingFollowers, n.Following.Stage == ReceivingSnapshot
+	s.AddWait(n.DiskHealth.Stalled, display.AwaitsDisk)
+	s.AddWait(!n.Repaired(), display.AwaitsRepair)
+	s.AddWait(n.Role == Looking, display.AwaitsVotes)
+	s.AddWait(n.isLearner() && !n.isServing() && !isReceiving, display.AwaitsSynchronization, n.Following.Leader)
+	s.AddWait(isReceiving, display.AwaitsSnapshot, n.Following.Leader)
+	s.AddWait(receivers != nil, display.AwaitsSnapshot, receivers...)
+	s.AddWait(leads && !n.isServing(), display.AwaitsSynchronization,
+		learnersWith(func(position int, l *Learner) bool { return n.isMember(position) && l.Stage != Serving })...)
+	s.AddWait(leads && n.isServing() && n.History.Committed() < n.History.Last(), display.AwaitsAcknowledgments,
+		learnersWith(func(_ int, l *Learner) bool { return l.Acked <= n.History.Committed() })...)
+	s.AddWait(n.Leading.Successor != 0, display.AwaitsSuccessor, n.Leading.Successor)
+	s.AddWait(len(n.Reads) > 0, display.AwaitsReadIndex, n.Following.Leader)
+	s.AddWait(len(n.Writes) > 0, display.AwaitsCommit)
+	return s
+}

@@ -1,6 +1,8 @@
 package zab
 
 import (
+	"math"
+
 	"quorumlab/protocols"
 )
 
@@ -24,7 +26,13 @@ func sweepValues() map[string]string {
 
 // guarantees returns what Zab promises with the given configuration.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := protocols.Guarantees{ToleratesGrayFailures: true, DetectsDivergence: true}
+	g := protocols.Guarantees{ToleratesGrayFailures: true, DetectsDivergence: true, Extra: []string{"bounded-cost"}}
+	r := config.ReadParameters(nil)
+	retained, between := int(r.Number("commitLogCount", 0)), int(r.Number("snapCount", 0))
+	if between == 0 {
+		retained = math.MaxInt32
+	}
+	g.LengthsMax = map[string]int{"History.Entries": retained, "Disk.Log": retained + between}
 	if config.Parameters["reads"] == "local" {
 		g.Waived = []string{"linearizable"}
 	}

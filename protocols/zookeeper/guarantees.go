@@ -22,6 +22,7 @@ func sweepValues(replicator protocols.Protocol) map[string]string {
 		"enforceQuota":      "no yes yes",
 		"readOnly":          "no yes yes",
 		"reconfigure":       "no yes yes",
+		"minVoters":         "1 2 2",
 		"servers":           sweepServers(),
 		"fuzzRate":          "1 2 4 8",
 		// With random, each fuzzer draws its own features. The lists let all work on one topic.
@@ -74,5 +75,38 @@ func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.
 		g.Conditional = append(g.Conditional, "lock")
 		g.ToleratedFaults = []string{"crash", "partition", "slow", "disk", "links", "membership", "handover"}
 		return g
+	}
+}
+
+// neverGenerated says why generated runs lack some of what the service and its consensus protocol declare.
+func neverGenerated(replicator protocols.Protocol) map[string]string {
+	reasons := map[string]string{
+		"message Touch":                  "Zab sends it for its own clients' sessions, and the service has TouchSessions instead",
+		"note " + string(WatchMissed):    "only a violation of an invariant has it",
+		"note " + string(AddressDiffers): "simulated servers have no addresses, so all files agree on them",
+	}
+	maps.Copy(reasons, replicator.Lab.NeverGenerated)
+	return reasons
+}
+
+// messages returns a value of each type of message that the service adds to those of its consensus protocol.
+func messages() []protocols.Message {
+	return []protocols.Message{
+		ConnectRequest{},
+		ConnectResponse{},
+		Request{},
+		Response{},
+		WatchEvent{},
+		CloseConnection{},
+		Backlogged{},
+		TouchSessions{},
+		ForwardEntries{},
+		ForwardReconfig{},
+		ReconfigRejected{},
+		StaticConfig{},
+		TakeoverOffer{},
+		AcceptsBudget{},
+		RenewSession{},
+		SessionRenewed{},
 	}
 }

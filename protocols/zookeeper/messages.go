@@ -142,3 +142,9 @@ type CloseConnection struct {
 // client's pings wait behind those requests, so the code that reads the client's socket sends this
 // message in their place to keep the session alive. It has no response.
 type Backlogged struct{}
+
+// IsHandshake implements protocols.Handshake.
+func (ConnectRequest) IsHandshake() {}
+
+// IsHandshake implements protocols.Handshake.
+func (ConnectResponse) IsHandshake() {}

@@ -39,9 +39,12 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		}
 		return t
 	}
-	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), invariants()...)
-	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverRefused, TakeoverMissed)
+	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), slices.Concat(invariants(), operationInvariants())...)
+	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), ResponseReceived, WatchTriggered, WatchMissed, RecursiveWatchSet, VersionRead, SequentialCreated, Connected, Suspended, ExpiryLearned, LockOwnerFound, SessionExpired, VotersDiffer, AddressDiffers, TakeoverChosen, TakeoverRefused, TakeoverMissed, FileRead, ResizeRequested, CopyOffered)
 	p.Lab.SweepValues, p.Lab.SweepApplications, p.Lab.Guarantees = sweepValues(replicator), sweepApplications(), guarantees(replicator)
+	p.Lab.SweepRollouts, p.Lab.WantedVoters = sweepRollouts(replicator), wantedVoters
+	p.Lab.NeverGenerated = neverGenerated(replicator)
+	p.Lab.Messages = slices.Concat(replicator.Lab.Messages, messages())
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		options, err := parseOptions(config)
@@ -110,6 +113,7 @@ func serviceTypes() protocols.Types {
 		"zookeeper.ForwardReconfig":  ForwardReconfig{},
 		"zookeeper.ReconfigRejected": ReconfigRejected{},
 		"zookeeper.StaticConfig":     StaticConfig{},
+		"zookeeper.Resize":           Resize{},
 		"zookeeper.TakeoverOffer":    TakeoverOffer{},
 		"zookeeper.AcceptsBudget":    AcceptsBudget{},
 		"zookeeper.RenewSession":     RenewSession{},

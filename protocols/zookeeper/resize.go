@@ -29,6 +29,22 @@ const resizeTicks = 20
 // Value is a protocols.Reconfigure with those voters.
 const VotersDiffer protocols.NoteKind = "voters-differ"
 
+// These are the notes from which the invariant files-agree follows a resize. Their Value is a Resize.
+const (
+	// FileRead is the note of a server that starts with a file which the voters are to follow.
+	FileRead protocols.NoteKind = "file-read"
+	// ResizeRequested is the note of a leader that asks its consensus protocol to change the voters.
+	ResizeRequested protocols.NoteKind = "resize-requested"
+)
+
+// Resize describes a change of the voters that a file calls for.
+type Resize struct {
+	// Voters holds the current voters, as far as the server knows them.
+	Voters []protocols.NodeID
+	// Participants holds the servers that are to vote.
+	Participants []protocols.NodeID
+}
+
 // differenceNoteTicks is the interval at which VotersDiffer is repeated. The first note comes after a
 // tenth of it, when the server has caught up and a finished edit has taken effect.
 const differenceNoteTicks = 600
@@ -52,6 +68,13 @@ func (s *Server) staticConfig() StaticConfig {
 
 // followsFile reports whether this server has a file that the voters are to follow.
 func (s *Server) followsFile() bool { return s.Options.Resizes && len(s.Options.Specs) > 0 }
+
+// noteFile reports the participants in this server's file, if the voters are to follow it.
+func (s *Server) noteFile(out *protocols.Effects) {
+	if s.followsFile() {
+		out.Note(protocols.Note{Kind: FileRead, Value: Resize{Voters: s.Members, Participants: votersOf(s.Options.Specs)}})
+	}
+}
 
 // resize is called at every tick while there is a leader. The leader changes the voters if the files have
 // agreed on others for Options.ResizeTicks, and tries again after as many if the consensus protocol refuses.
@@ -102,6 +125,7 @@ func (s *Server) onStaticConfig(now time.Duration, from protocols.NodeID, config
 // requestVoters asks the consensus protocol to change the voters.
 func (s *Server) requestVoters(now time.Duration, voters []protocols.NodeID, out *protocols.Effects) {
 	s.AgreedTicks = 0
+	out.Note(protocols.Note{Kind: ResizeRequested, Value: Resize{Voters: s.Members, Participants: voters}})
 	s.stepReplicator(now, protocols.Requested{Request: s.nextRequestID(), Command: protocols.Reconfigure{Members: voters}}, out)
 }
 

@@ -23,6 +23,8 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 			s.LeaderLostAt = now
 		}
 		out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
+		s.noteFile(out)
+		s.noteCopy(out)
 		s.offerData(out) // The offer precedes the election, so that a server without data accepts no client.
 		s.stepReplicator(now, event, out)
 		s.recoverSealedLog()

@@ -37,6 +37,23 @@ const TakeoverRefused protocols.NoteKind = "takeover-refused"
 // use with other data, or with an earlier state of the same.
 const TakeoverMissed protocols.NoteKind = "takeover-missed"
 
+// CopyOffered is the note of a server that starts with a copy. Its Slot is the copy's last zxid, and its Text is
+// offeredByVoter unless the server is an observer.
+const CopyOffered protocols.NoteKind = "copy-offered"
+
+const offeredByVoter = "voter"
+
+// noteCopy reports this server's copy, if it has one.
+func (s *Server) noteCopy(out *protocols.Effects) {
+	note := protocols.Note{Kind: CopyOffered, Slot: uint64(s.Options.Offer.Zxid)}
+	if slices.Contains(s.Members, s.Self) {
+		note.Text = offeredByVoter
+	}
+	if s.Options.Offer.HasData {
+		out.Note(note)
+	}
+}
+
 // offerData sends the description of this server's copy to all others, if it has one that may still be needed.
 func (s *Server) offerData(out *protocols.Effects) {
 	if !s.Options.Offer.HasData || !s.tree().CanTakeOver() {

@@ -124,7 +124,7 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 	plan.Clients, plan.Real = clients, options.NewBackend != nil
 	config := checker.RecorderConfig{
 		Plan: plan, Expect: x.expect, Monitors: builtin.Monitors(), Links: initialLinks(x.run), FirstFault: firstFaultTime(x.run),
-		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote,
+		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote, Membership: x.membership,
 	}
 	if x.sim != nil {
 		config.HasHeldMessage = x.sim.HasHeldMessage
@@ -142,6 +142,11 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 		x.Watch(x.applications)
 	}
 	return nil
+}
+
+// membership returns the sets of voters that may be in force now.
+func (x *Execution) membership() checker.Membership {
+	return checker.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}
 }
 
 // observeNote passes a note, a milestone that a node reports, such as winning an election, to the
@@ -218,7 +223,6 @@ func (x *Execution) Execute(ctx context.Context) error {
 // verdicts to its trace. It returns an error if ctx has ended or the trace cannot be written.
 func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	recording := x.recorder.Finish(x.stepCount(), x.failure)
-	recording.Membership = checker.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}
 	recording.Invariants = append(recording.Invariants, x.backendReport.Verdicts...)
 	recording.SkippedOperations = x.backendReport.SkippedOperations
 	if x.programs != nil {

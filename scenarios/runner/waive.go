@@ -302,8 +302,9 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 // transactions, and events that must occur. They are kept only if failedProperty is one of them.
 func ExpectOnly(run spec.Run, failedProperty string) spec.Run {
 	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failedProperty)
+	hasTimeLimit := failedProperty == property.Termination || failedProperty == property.Progress
 	waive(&run, func(item expectationItem) i18n.Message {
-		if item.verdict != "" || item.key == livenessKey && failedProperty == property.Termination || item.key != livenessKey && item.key != property.Timeline && boundFailed {
+		if item.verdict != "" || item.key == livenessKey && hasTimeLimit || item.key != livenessKey && item.key != property.Timeline && boundFailed {
 			return i18n.Message{}
 		}
 		return i18n.New("run.unchecked.shrunk")

@@ -212,7 +212,8 @@ func (f DiskFault) CorruptsData() bool { return f.Rot != Rot{} }
 // without settings undoes them.
 type Edit struct {
 	// Node selects the nodes whose configuration is edited: a name, a list or a role. The edit
-	// takes effect at the next restart.
+	// takes effect at the next restart. Edits that open a timeline at 0s precede the first start,
+	// unless the timeline waits for events.
 	Node Target `yaml:"edit" jsonschema:"required" as:"each"`
 	// Tick is the node's new tick. Default: the cluster's tick.
 	Tick time.Duration `yaml:"tick,omitempty" above0:"a length"`

@@ -61,8 +61,8 @@ protocols/internal/compaction pure: protocols/kv
 protocols/kv pure: protocols/codec protocols/internal/pages
 
 # The protocols. None imports another; only the catalog knows them all.
-protocols/primarybackup pure: protocols/codec protocols/kv protocols/mutant
-protocols/quorumstore pure: protocols/codec protocols/kv protocols/mutant
+protocols/primarybackup pure: protocols/codec protocols/kv protocols/mutant protocols/internal/compaction
+protocols/quorumstore pure: protocols/codec protocols/kv protocols/mutant protocols/internal/compaction
 protocols/paxos pure: protocols/codec protocols/kv protocols/mutant protocols/grayfailure protocols/internal/compaction
 protocols/raft pure: protocols/codec protocols/kv protocols/mutant protocols/grayfailure protocols/internal/compaction
 protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/grayfailure protocols/internal/compaction
@@ -72,6 +72,7 @@ protocols/paxos/simulation tests:
 protocols/raft/simulation tests:
 protocols/zab/simulation tests:
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
+	protocols/internal/compaction
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/bootstrap pure: protocols/mutant
 protocols/external/adapter pure reflection: protocols/codec protocols/kv runtime sync sync/atomic
@@ -127,7 +128,7 @@ checker/history/linearizability: checker/history checker/verdict github.com/anis
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict
-checker pure ranges: protocols/... network sim sim/narrate checker/...
+checker pure ranges reflection: protocols/... network sim sim/narrate checker/...
 checker/nodetrace: protocols/... network network/privatefile sim sim/trace checker/... github.com/cespare/xxhash/v2
 checker/builtin: protocols/... checker checker/...
 checker/... pure: protocols/... network sim sim/narrate sim/trace checker/...

@@ -2,6 +2,7 @@ package paxoscommit
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/txnmanager"
 )
 
 // This file guides the runs that `sweep` generates: which configurations they have, what each of
@@ -16,6 +17,9 @@ func sweepValues() map[string]string {
 		"snapshot_every": "0 1 2 5 20 1000",
 	}
 }
+
+// guarantees returns what Paxos Commit promises with the given configuration.
+func guarantees(config protocols.Config) protocols.Guarantees { return txnmanager.Guarantees(config) }
 
 // messages returns a value of each type of message.
 func messages() []protocols.Message {

@@ -72,6 +72,7 @@ func Protocol() protocols.Protocol {
 				{Name: "faster", Bounds: "variant=faster losses=0 edits=0"},
 			},
 			SweepValues: sweepValues(),
+			Guarantees:  guarantees,
 			Messages:    messages(),
 			Mutants:     mutant.Of[mutantSet](),
 			Variants: []protocols.Variant{{

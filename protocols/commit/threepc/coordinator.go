@@ -2,6 +2,7 @@ package threepc
 
 import (
 	"cmp"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
@@ -23,6 +24,16 @@ func (n *Node) watermark() uint64 {
 		return n.Leaders[at].Transaction.Seq()
 	}
 	return n.IDs.Next
+}
+
+// CountOverdue implements txnmanager.Protocol.
+func (n *Node) CountOverdue(node protocols.NodeID, now time.Duration) (count int) {
+	for i := range n.Leaders {
+		if l := &n.Leaders[i]; n.Coordinates(l.Transaction) && l.IsOverdue(node, now, n.Settings.Timing) {
+			count++
+		}
+	}
+	return count
 }
 
 // Begin starts coordinating a transaction. It implements txnmanager.Protocol.

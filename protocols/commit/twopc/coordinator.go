@@ -40,6 +40,19 @@ func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bo
 	return answered
 }
 
+// CountOverdue implements txnmanager.Protocol.
+func (n *Node) CountOverdue(node protocols.NodeID, now time.Duration) (count int) {
+	owesAck := func(p ParticipantStatus) bool { return p.Node == node && p.NeedsDecision && !p.Acked }
+	for i := range n.Transactions {
+		t := &n.Transactions[i]
+		isAwaited := t.Stage == StagePerforming && t.ClientRequest.Parts[0].Node == node || slices.ContainsFunc(t.Participants, owesAck)
+		if isAwaited && now-t.ClientRequest.StartTime > n.Settings.VoteTimeout {
+			count++
+		}
+	}
+	return count
+}
+
 // Begin starts coordinating a transaction. Under presumed commit it first force-writes (fsyncs) the
 // list of participants. It implements txnmanager.Protocol.
 func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *protocols.Effects) {

@@ -3,6 +3,7 @@ package compaction
 
 import (
 	"cmp"
+	"math"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
@@ -23,6 +24,17 @@ const (
 	// replayDivisor is about how much faster a snapshot is written than commands of its size are executed.
 	replayDivisor = 16
 )
+
+// Guarantees returns what a node promises that takes a snapshot after as many records as its parameter
+// snapshot_every says, or never if that is 0. lists names the fields that hold those records in memory.
+func Guarantees(config protocols.Config, lists ...string) protocols.Guarantees {
+	records := cmp.Or(int(config.ReadParameters(nil).Number("snapshot_every", 0)), math.MaxInt32)
+	g := protocols.Guarantees{Extra: []string{"bounded-cost"}, LengthsMax: map[string]int{"Disk.Log": records}}
+	for _, name := range lists {
+		g.LengthsMax[name] = records
+	}
+	return g
+}
 
 // Trigger decides when a node should take a snapshot and compact its log. It counts the bytes of
 // the commands applied since the last snapshot, because a limit on their number alone would let a

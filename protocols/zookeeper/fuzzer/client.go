@@ -37,6 +37,9 @@ type Client struct {
 	Features []Feature
 	// IsHostile is true if the client also makes small versions of the Attacks.
 	IsHostile bool
+	// IsRestricted is true if the client takes only the actions whose numbers are in Selected, which is sorted.
+	IsRestricted bool
+	Selected     []uint64
 
 	// Seed determines all random choices. It is 0 until the first timer has fired.
 	Seed uint64
@@ -167,7 +170,7 @@ func (c *Client) act(now time.Duration, out *protocols.Effects) {
 		out.Send(c.Server, zookeeper.CloseConnection{})
 		c.connect(now, out)
 	case !c.Connected:
-	case now < c.IdleUntil, len(c.Pending) >= pendingMax:
+	case now < c.IdleUntil, len(c.Pending) >= pendingMax, !c.isSelected(c.Actions):
 		c.keepAlive(now, out)
 	case c.NeedsLogin:
 		c.actBeforeLogin(now, out)
@@ -267,7 +270,7 @@ func (c *Client) connect(now time.Duration, out *protocols.Effects) {
 		c.NeedsLogin = false
 		c.send(now, c.drawLogin(), out)
 	}
-	if c.uses(pipelining, 3) { // A client need not wait for the response.
+	if c.uses(pipelining, 3) && c.isSelected(c.Actions) { // A client need not wait for the response.
 		c.sendSome(now, out)
 	}
 	if c.FormerServer != 0 && c.FormerServer != c.Server {

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper/fuzzer"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -28,6 +29,8 @@ type configuration struct {
 	// combined is the protocol together with those applications.
 	combined   protocols.Protocol
 	guarantees protocols.Guarantees
+	// rollout is the zero value unless the run has that specialty.
+	rollout protocols.Rollout
 }
 
 // maxConfigurationDraws is the number of configurations that a protocol may reject in a row before
@@ -45,6 +48,7 @@ func (d *draft) drawConfiguration() (err error) {
 	for attempt := range maxConfigurationDraws {
 		d.drawNodes()
 		d.drawParameters()
+		d.chooseRollout()
 		if d.config.Parameters, err = protocols.ParameterValues(d.combined, d.parameters); err != nil {
 			return err
 		}
@@ -129,13 +133,13 @@ func (d *draft) fixedNumber(path string, drawn int) int {
 func (d *draft) drawParameters() {
 	d.parameters = map[string]string{}
 	for _, p := range d.combined.Parameters {
-		values := strings.Fields(d.protocol.Lab.SweepValues[p.Name])
-		if len(values) == 0 {
-			values = append([]string{p.Default}, p.SwarmValues...)
-		}
+		values := ValuesOf(d.protocol, p)
 		keepsDefault := d.specialty == hugeValues && d.applications == nil // In tiny parts, a snapshot would outlast the run.
 		if keepsDefault {
 			values = []string{p.Default}
+		}
+		if (d.isLong() || d.specialty == rollout) && p.Name == fuzzer.RateParameter { // Such a run is not about the requests.
+			values = []string{"1"}
 		}
 		fixed, isFixed := d.fixed["parameters."+p.Name]
 		value := cmp.Or(fixed, pick(d, values...))

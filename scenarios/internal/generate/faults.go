@@ -58,7 +58,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	allowsDrift := !d.isFixed("swarm.faults") || slices.Contains(before.Swarm.Faults, sim.FaultClock)
 	d.fitSwarm(&before.Swarm)
 	// A snapshot of many keys takes more round trips than a slow run lasts.
-	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() && !d.hasManyKeys() {
+	if d.oneIn(slowRuns) && len(d.overrides) == 0 && run.Liveness > 0 && !d.isRestricted && !d.hasOwnFaults() && !d.hasManyKeys() && !d.isLong() && d.specialty != rollout {
 		short := before
 		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
 		if slow, ok := d.runner.SlowSwarm(short, d.seed); ok {
@@ -89,11 +89,21 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	} else if draw := specialties[d.ownFaults].draw; draw != nil {
 		draw(d, run)
 	}
+	d.drawRollout(run)
+	d.drawTuning(run)
 	runner.FitDataLoss(run, d.guarantees)
 	d.drawSuccessors(run)
 	d.limitWaiting(run)
-	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(sortKey(a), sortKey(b)) })
 	return false
+}
+
+// sortKey returns the time by which an entry is sorted. An edit at time 0 comes first, to precede the first start.
+func sortKey(entry spec.Entry) time.Duration {
+	if entry.At == 0 && entry.Action.Kind() == sim.FaultEdit {
+		return -1
+	}
+	return entry.At
 }
 
 // One run in patternRuns has patterns in place of independent faults. Of an adapted library only the outcome

@@ -176,6 +176,9 @@ func (d *draft) drawRun() (*Run, error) {
 		if d.hasGrayFailures {
 			run.earlyLiveness = grayLivenessTimeouts * d.timeout
 			run.earlyEnd = d.quietEnd + run.earlyLiveness
+		} else if tick := d.config.Tick; d.specialty == rollout {
+			run.earlyLiveness = max(run.earlyLiveness, rolloutRecoveryTicks*tick)
+			run.earlyEnd = max(run.earlyEnd, d.faultsEnd+rolloutSettleTicks*tick)
 		}
 	}
 	if !d.isFixed("max-steps") {

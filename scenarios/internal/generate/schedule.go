@@ -37,25 +37,24 @@ type schedule struct {
 	isRestricted bool
 	// hasGrayFailures is true if disks may hang and links may lose large messages.
 	hasGrayFailures bool
+	// isSteady is true if the load goes on after the faults, so that nodes must recover while clients write.
+	isSteady bool
 	// ownFaults is the specialty whose faults replace those of the nemesis, or noSpecialty.
 	ownFaults specialty
 }
 
 // These constants set the lengths of a run's periods.
 const (
-	// defaultTimeoutTicks is the assumed failure timeout of a protocol that names none.
-	defaultTimeoutTicks = 5
-	// minTimeoutTicks is the least unit of a run's times, since recovery takes some ticks whatever
-	// the timeout.
-	minTimeoutTicks = 3
 	// livenessTimeouts is the number of failure timeouts within which a cluster must recover.
 	livenessTimeouts = 120
 	// grayLivenessTimeouts is the number of failure timeouts within which a cluster usually overcomes
 	// a gray failure. It takes longer if a healthy node must first catch up.
 	grayLivenessTimeouts = 40
-	// One run in longRuns has faults for longFactor times as long. The long runs therefore take
-	// about a tenth of the time.
-	longRuns, longFactor = 64, 10
+	// One run in steadyRuns has load until its end.
+	steadyRuns = 5
+	// rolloutRecoveryTicks is the time within which a rollout usually takes effect, and rolloutSettleTicks that
+	// after which the liveness invariants are decided.
+	rolloutRecoveryTicks, rolloutSettleTicks = 40, 55
 )
 
 // commitLatency returns the longest time that a round trip and two fsyncs take without faults.
@@ -64,14 +63,10 @@ func (s *schedule) commitLatency() time.Duration { return 2 * (s.delayMax + s.fs
 // drawSchedule draws the latencies, and the lengths of the run's periods.
 func (d *draft) drawSchedule() {
 	d.drawLongerTick()
-	tick := d.config.Tick
-	d.timeout = defaultTimeoutTicks * tick
-	if failure, _ := d.protocol.Timeouts.Durations(d.config.Parameters, tick); failure > 0 {
-		d.timeout = max(failure, minTimeoutTicks*tick)
-	}
+	d.timeout = d.protocol.Timeouts.Unit(d.config.Parameters, d.config.Tick)
 	d.isRestricted = slices.ContainsFunc(d.guarantees.Conditional, d.isChecked) && !d.isFixed("swarm.faults") && !d.oneIn(4)
 	d.chooseOwnFaults()
-	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && !d.isFixed("liveness") && d.oneIn(5)
+	d.isOverloaded = !d.isRestricted && !d.hasOwnFaults() && !d.isLong() && !d.isFixed("liveness") && d.oneIn(5)
 	d.hasGrayFailures = d.guarantees.ToleratesGrayFailures && !d.isRestricted && !d.isOverloaded && !d.isFixed("swarm.faults", "swarm.patterns") &&
 		(d.oneIn(25) && !d.hasOwnFaults() || d.specialty == grayFailures || d.ownFaults == grayNode)
 
@@ -87,12 +82,12 @@ func (d *draft) drawSchedule() {
 	d.fsyncMax = max(latency/2-d.delayMax, 50*time.Microsecond)
 
 	d.faultsEnd = d.timeout * pick[time.Duration](d, 8, 12, 16, 24, 32)
-	if d.oneIn(longRuns) {
-		d.faultsEnd *= longFactor
-	}
-	if d.hasOwnFaults() {
+	if d.isLong() {
+		d.faultsEnd = d.drawLongPeriod()
+	} else if d.hasOwnFaults() {
 		d.faultsEnd = specialties[d.ownFaults].timeouts * d.timeout
 	}
+	d.isSteady = (d.hasManyKeys() || d.oneIn(steadyRuns)) && !d.isOverloaded && !d.hasGrayFailures && d.ownFaults != rollback
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil && until > d.timeout {
 		d.faultsEnd = until
 	}
@@ -154,7 +149,7 @@ func (d *draft) isChecked(name string) bool {
 
 // expect makes run expect what its configuration promises, except where an override says otherwise.
 func (d *draft) expect(run *spec.Run) {
-	expected, waived := map[string]string{}, d.guarantees.Waived
+	expected, waived := map[string]string{}, slices.Concat(d.guarantees.Waived, d.rollout.Waived)
 	if !d.isRestricted && !d.isFixed("swarm.faults") || !d.toleratesAll(run.Swarm.Faults) || d.isFixed(latencyPaths...) {
 		waived = slices.Concat(waived, d.guarantees.Conditional)
 	}
@@ -164,7 +159,7 @@ func (d *draft) expect(run *spec.Run) {
 	if d.isOverloaded || d.ownFaults == rollback && !d.guarantees.DetectsDivergence {
 		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
 	}
-	if d.hasGrayFailures { // Clients write until the early end of such a run, which leaves no time to converge.
+	if d.hasGrayFailures || d.isSteady { // Clients write until the early end of such a run, which leaves no time to converge.
 		waived = slices.Concat(waived, []string{property.Convergence})
 	}
 	if d.ownFaults == rollback {
@@ -179,6 +174,12 @@ func (d *draft) expect(run *spec.Run) {
 	}
 	for _, name := range d.guarantees.Extra {
 		expected[name] = expect.Holds
+	}
+	if d.isOverloaded || d.SafetyOnlyOverride() != "" || slices.Contains(waived, property.Termination) { // Requests may then pile up.
+		delete(expected, property.BoundedCost)
+	}
+	if (run.Liveness > 0 || !slices.Contains(waived, property.Termination)) && !slices.Contains(waived, property.Progress) {
+		expected[property.Progress] = expect.Holds
 	}
 	for _, name := range waived {
 		if d.isChecked(name) {

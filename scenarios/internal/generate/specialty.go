@@ -30,6 +30,12 @@ const (
 	grayNode
 	// leaseExpiry cuts off one leader after another, each of which holds a lease and has a slow clock.
 	leaseExpiry
+	// manyFaults has the usual faults for a long time.
+	manyFaults
+	// longFault has one very long fault and no other.
+	longFault
+	// rollout changes the nodes' parameters as the protocol says (protocols.Rollout), with or without other faults.
+	rollout
 )
 
 // specialtyRuns is the number of runs to which specialtyRules.runs refers.
@@ -47,7 +53,7 @@ type specialtyRules struct {
 
 	// allows reports whether the drawn cluster can have those faults.
 	allows func(*draft) bool
-	// timeouts is the length of the period of faults, in failure timeouts.
+	// timeouts is the length of the period of faults, in failure timeouts, unless the run is long.
 	timeouts time.Duration
 	// draw adds the faults to a run.
 	draw func(*draft, *spec.Run)
@@ -62,6 +68,9 @@ var specialties = [...]specialtyRules{
 	grayFailures: {runs: 2, suits: (*draft).toleratesGrayFailures},
 	grayNode:     {runs: 5, suits: (*draft).toleratesGrayFailures, allows: (*draft).mayLoseOneNode, timeouts: grayNodeTimeouts, draw: (*draft).drawGrayNode},
 	leaseExpiry:  {runs: 3, suits: (*draft).hasDriftingLeases, allows: (*draft).mayLoseLeader, timeouts: leaseExpiryTimeouts}, // See drawDrift.
+	manyFaults:   {runs: 1, suits: (*draft).hasShortLogs},
+	longFault:    {runs: 3, suits: (*draft).hasShortLogs, allows: (*draft).mayHaveLongFault, draw: (*draft).drawLongFault},
+	rollout:      {runs: 10, allows: func(d *draft) bool { return d.oneIn(2) }, timeouts: rolloutTimeouts},
 }
 
 // drawSpecialty draws the specialty of the run.
@@ -71,10 +80,12 @@ func (d *draft) drawSpecialty() {
 	for kind := range specialties {
 		if drawn -= specialties[kind].runs; drawn < 0 {
 			d.specialty = specialty(kind)
-			return
+			break
 		}
 	}
-	d.specialty = noSpecialty
+	if d.specialty == rollout && (d.protocol.Lab.SweepRollouts == nil || len(d.overrides) > 0) { // Overrides are meant for the usual runs.
+		d.specialty = noSpecialty
+	}
 }
 
 // suitsSpecialty reports whether the drawn configuration promises what the run's specialty tests.

@@ -111,11 +111,17 @@ func (d *draft) writeOperations(loaders, probes []string) {
 	}
 	// The interval gives the cluster from 2 to 24 operations in each timeout, if its latency allows.
 	interval := max(d.timeout*time.Duration(max(1, len(loaders)))/pick[time.Duration](d, 2, 4, 8, 8, 16, 24), d.commitLatency())
+	if d.isLong() { // A leak needs time more than load.
+		interval = max(interval, d.steadyInterval(len(loaders)))
+	}
 	write(loaders, 0, d.faultsEnd-d.timeout, interval, keys, mix)
 	d.allowForBacklog(len(loaders) * int(d.faultsEnd/interval))
 	for range pick(d, 0, 0, 1, 3) { // In a burst all clients have a request in flight, which fills batches and pipelines.
 		from := d.faultsEnd * time.Duration(d.below(90)) / 100
 		write(loaders, from, from+interval/2, interval/8, keys, mix)
+	}
+	if d.isSteady {
+		write(loaders, d.faultsEnd-d.timeout, d.faultsEnd+d.liveness*3/2, d.steadyInterval(len(loaders)), keys, mix)
 	}
 	hasLargeProbes := d.hasGrayFailures
 	switch writers := time.Duration(len(loaders)); {
@@ -134,7 +140,7 @@ func (d *draft) writeOperations(loaders, probes []string) {
 		write(loaders, 0, d.faultsEnd-d.timeout, writers*d.timeout, "[large]", fmt.Sprintf("{write: 1}, size: %d", largeValueBytes))
 	}
 	// One success shows progress, so the probes are of one kind: reads must not hide that writes fail.
-	probeKeys, probeMix := "[probe]", pick(d, "{write: 1}", "{write: 1}", "{read: 1}")
+	probeKeys, probeMix := "[probe]", pick(d, "{write: 1}", "{write: 1}", "{write: 1}", "{read: 1}", "{read: 1}")
 	if hasLargeProbes {
 		probeMix = fmt.Sprintf("{write: 1}, size: %d", largeValueBytes)
 	} else if d.hasGrayFailures || d.ownFaults == rollback { // Reads need no disk, and nodes compare their logs only as these grow.
@@ -142,12 +148,18 @@ func (d *draft) writeOperations(loaders, probes []string) {
 	} else if probeMix == "{read: 1}" && !strings.Contains(mix, "transaction") {
 		probeKeys = keys
 	}
-	write(probes, d.faultsEnd, d.probesEnd, 2*d.timeout, probeKeys, probeMix)
+	write(probes, d.faultsEnd, d.probesEnd, d.timeout*3/2, probeKeys, probeMix)
 	lateInterval := 4 * d.timeout
 	if !d.hasGrayFailures { // Only late probes show that a gray failure was overcome, also if the run ends early.
 		lateInterval = max(lateInterval, d.liveness/lateProbesMax)
 	}
 	write(probes, d.quietEnd, d.faultsEnd+d.liveness, lateInterval, probeKeys, probeMix)
+}
+
+// steadyInterval returns the time between two operations of each of so many clients, at which a node that
+// takes a round trip for each entry still gains on the leader.
+func (d *draft) steadyInterval(clients int) time.Duration {
+	return time.Duration(max(1, clients)) * max(d.timeout/6, 2*d.commitLatency())
 }
 
 // drawMix returns the keys of the workload and the weights of its kinds of operation, in the scenario

@@ -323,11 +323,27 @@ func (n *Nemesis) bootNodes() error {
 		return nil
 	}
 	n.hasBooted = true
+	if err := n.editInitialConfigs(); err != nil {
+		return err
+	}
 	for i := range n.world.Nodes {
 		if err := n.applyInterventions(); err != nil {
 			return err
 		}
 		if err := n.backend.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: protocols.NodeID(i + 1)}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// editInitialConfigs makes the edits with which the timeline begins at time 0, so that the nodes first start with them.
+func (n *Nemesis) editInitialConfigs() error {
+	for len(n.tasks) > 0 && n.tasks[0].at == 0 && n.tasks[0].entry > 0 && !n.tasks[0].needsLeader {
+		if n.run.Timeline[n.tasks[0].entry-1].Action.Kind() != sim.FaultEdit {
+			break
+		}
+		if err := n.takeTask(0).do(); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -54,11 +55,11 @@ func (s *sweeper) startSeed() (next *target, i uint64) {
 	_, count := s.options.seeds()
 	least := math.Inf(1)
 	for _, t := range s.targets {
-		if share := t.committedSeconds(); t.started < count && share < least {
+		if share := t.weightedSeconds(); t.started < count && share < least {
 			next, least = t, share
 		}
 	}
-	if next == nil {
+	if !slices.ContainsFunc(s.targets, func(t *target) bool { return !t.isLibrary && t.started < count }) {
 		return nil, 0
 	}
 	next.started++
@@ -83,6 +84,14 @@ func (s *sweeper) abandonSeed(t *target, i uint64, elapsed time.Duration) {
 	if elapsed >= max(minAbandonedTime, min(longAbandonedTime, s.options.Budget/4)) {
 		s.report.Abandoned = append(s.report.Abandoned, AbandonedSeed{Name: t.name, Seed: s.options.seedAt(i), Seconds: elapsed.Seconds()})
 	}
+}
+
+// weightedSeconds returns the value by which targets take turns.
+func (t *target) weightedSeconds() float64 {
+	if t.isLibrary {
+		return libraryDelay.Seconds() + libraryFactor*t.committedSeconds()
+	}
+	return t.committedSeconds()
 }
 
 // committedSeconds estimates the CPU time that t will have had when its seeds in flight have ended.

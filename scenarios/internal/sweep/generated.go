@@ -41,7 +41,7 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	if err != nil {
 		return err
 	}
-	options, sent := s.options.runOptions(seed), sentMessages{}
+	options, seen := s.options.runOptions(seed), outputs{}
 	options.MaxSearchSteps = generatedSearchSteps
 	if drawn.Scenario.Runs[0].Expect.Properties[property.Linearizable] == expect.Any {
 		options.MaxSearchSteps = quickSearchSteps
@@ -52,7 +52,7 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 		if err != nil {
 			return err
 		}
-		execution.Watch(&sent)
+		execution.Watch(&seen)
 		if err := execution.Execute(ctx); err != nil {
 			return err
 		}
@@ -71,7 +71,10 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	if len(report.Failed) > failedBefore {
 		report.Failed[failedBefore].Protocol = result.Run.Protocol
 	}
-	report.addCoverage(result, drawn.FaultKinds, sent)
+	report.addCoverage(result, drawn.FaultKinds)
+	if protocol, err := s.runner.Catalog.Lookup(result.Run.Protocol); err == nil { // The real server is in no catalog.
+		report.addDeclared(protocol, result.World.Setup().Parameters, &seen)
+	}
 	if generator.RequiresTermination() {
 		countIf(report.Reached, result.Run.Protocol+": "+terminationKey, slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
 			return v.Property == property.Termination && v.Status != verdict.Unknown
@@ -80,9 +83,9 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	return nil
 }
 
-// addCoverage counts what occurred in a generated run: a successful operation, a successful read, each
-// of the given kinds of fault, and each of the protocol's types of message.
-func (r *Report) addCoverage(result *runner.Result, kinds []sim.FaultClass, sent sentMessages) {
+// addCoverage counts what occurred in a generated run: a successful operation, a successful read, and
+// each of the given kinds of fault.
+func (r *Report) addCoverage(result *runner.Result, kinds []sim.FaultClass) {
 	prefix := result.Run.Protocol + ": "
 	succeeded := slices.ContainsFunc(result.History, func(op history.Operation) bool { return op.Outcome == history.OK })
 	if len(result.Schedule) == 0 { // Only applications send requests, and the history lacks those.
@@ -96,13 +99,42 @@ func (r *Report) addCoverage(result *runner.Result, kinds []sim.FaultClass, sent
 	for _, kind := range kinds {
 		countIf(r.Reached, prefix+"fault "+string(kind), slices.ContainsFunc(result.Faults, func(f checker.FaultSpan) bool { return string(f.Kind) == string(kind) }))
 	}
-	for _, message := range result.World.Setup().Protocol.Lab.Messages {
-		countIf(r.Reached, prefix+"message "+protocols.MessageType(message), slices.Contains(sent, typeOf(message)))
+}
+
+// addDeclared counts the protocol's types of message, kinds of note and values of parameters that occurred in a
+// generated run. It leaves out those of which the protocol says why they never do.
+func (r *Report) addDeclared(protocol protocols.Protocol, parameters map[string]string, seen *outputs) {
+	lab := &protocol.Lab
+	count := func(key string, occurred bool) {
+		countIf(r.Reached, protocol.Name+": "+key, occurred)
+	}
+	for _, message := range lab.Messages {
+		count("message "+protocols.MessageType(message), slices.Contains(seen.messages, typeOf(message)))
+	}
+	for _, kind := range lab.OtherNotes { // The other kinds are milestones, which every sweep counts.
+		count("note "+string(kind), slices.Contains(seen.notes, kind))
+	}
+	for _, p := range protocol.Parameters {
+		values := slices.Concat(p.Choices, p.SwarmValues)
+		slices.Sort(values)
+		for _, value := range slices.Compact(values) {
+			isOwn := func(own map[string]string) bool { return own[p.Name] == value }
+			count("parameter "+p.Name+"="+value, parameters[p.Name] == value || slices.ContainsFunc(seen.edits, isOwn))
+		}
+	}
+	for key := range lab.NeverGenerated {
+		if key = protocol.Name + ": " + key; r.Reached[key] == 0 {
+			delete(r.Reached, key)
+		}
 	}
 }
 
-// sentMessages lists the types of the messages that the nodes have sent in a run.
-type sentMessages []messageType
+// outputs holds what the nodes have emitted in a run, and the parameters that some of them were given.
+type outputs struct {
+	messages []messageType
+	notes    []protocols.NoteKind
+	edits    []map[string]string
+}
 
 // messageType identifies a type of message. It is cheaper to compute than the name of a Go type.
 type messageType struct {
@@ -119,18 +151,28 @@ func typeOf(message protocols.Message) messageType {
 	return messageType{goType: reflect.TypeOf(message)}
 }
 
-// Observe adds the types of the messages that a node sent in step. It implements sim.Observer.
-func (s *sentMessages) Observe(_ *sim.World, step *sim.Step) {
+// Observe implements sim.Observer.
+func (o *outputs) Observe(_ *sim.World, step *sim.Step) {
+	if step.Fault != nil && step.Fault.Kind == sim.EditConfig {
+		o.edits = append(o.edits, step.Fault.Edit.Parameters)
+	}
 	for _, effect := range step.Effects {
-		send, ok := effect.(protocols.Send)
-		if !ok {
-			continue
-		}
-		switch i := slices.Index(*s, typeOf(send.Message)); {
-		case i < 0:
-			*s = append(*s, typeOf(send.Message))
-		case i > 0: // Frequent types move to the front, where they are found sooner.
-			(*s)[i-1], (*s)[i] = (*s)[i], (*s)[i-1]
+		switch e := effect.(type) {
+		case protocols.Send:
+			o.messages = addOnce(o.messages, typeOf(e.Message))
+		case protocols.Note:
+			o.notes = addOnce(o.notes, e.Kind)
 		}
 	}
+}
+
+// addOnce adds value to set unless it is there. Frequent values move to the front, where they are found sooner.
+func addOnce[T comparable](set []T, value T) []T {
+	switch i := slices.Index(set, value); {
+	case i < 0:
+		return append(set, value)
+	case i > 0:
+		set[i-1], set[i] = set[i], set[i-1]
+	}
+	return set
 }

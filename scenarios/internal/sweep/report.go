@@ -200,8 +200,8 @@ type Report struct {
 	NeverReached []string `json:"never_reached"`
 	// Reached counts the runs in which each event of interest occurred. These are the events that
 	// the scenarios require, named "scenario/run: phrase", and the milestones that the protocols
-	// declare, named "protocol: event". Generated runs add "protocol: message Name" and "protocol:
-	// fault kind".
+	// declare, named "protocol: event". Generated runs add "protocol: message Name", "protocol:
+	// note kind", "protocol: parameter name=value" and "protocol: fault kind".
 	Reached map[string]uint64 `json:"reached"`
 	// NeverTested lists the keys of Tested whose count is 0.
 	NeverTested []string `json:"never_exercised"`

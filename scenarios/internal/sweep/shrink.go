@@ -31,7 +31,7 @@ type ShrinkResult struct {
 	// FaultsBefore is the original number of scheduled faults and actions. Scheduled commentary for
 	// the reader does not count.
 	FaultsBefore int `json:"faults_before"`
-	// Operations is the number of client operations that remain.
+	// Operations is the number of client operations that remain, including the actions of fuzzers.
 	Operations int `json:"operations"`
 	// OperationsBefore is the original number of client operations.
 	OperationsBefore int `json:"operations_before"`
@@ -80,6 +80,7 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 	if !s.start(run) {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("seed %d of %s/%s does not fail in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property))
 	}
+	result.OperationsBefore += len(fuzzerActions(s.result))
 	s.search()
 	result.Minimal = s.finish()
 	for extensions := 0; extensions < extensionsMax && s.deservesMoreWork(); extensions++ {
@@ -87,7 +88,7 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 		s.search()
 		result.Minimal = s.finish()
 	}
-	result.Tests, result.Faults, result.Operations = s.tests, len(s.run.Timeline), len(s.run.Script)
+	result.Tests, result.Faults, result.Operations = s.tests, len(s.run.Timeline), len(s.run.Script)+len(fuzzerActions(s.result))
 	s.expectInvariant()
 	s.dropUndecidedExpectations()
 	f := &result.Failure
@@ -175,6 +176,7 @@ func (s *shrinker) finish() (isMinimal bool) {
 		before = s.changes
 		s.removeEntries(s.size(), 1, func(spec.Entry) bool { return true })
 		s.removeOperations(s.size(), 1)
+		s.removeFuzzerActions()
 	}
 	return !s.isExhausted()
 }

@@ -1,13 +1,17 @@
 package sweep
 
 import (
+	"cmp"
+	"maps"
 	"reflect"
 	"slices"
 	"time"
 
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/fuzzer"
 	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -40,7 +44,7 @@ func (s *shrinker) round(allowance uint64) (isComplete bool) {
 // endEarlier ends the run soon after the violation, which it finds by bisection. A property such as
 // convergence would fail in any run that is cut short, so it keeps its quiet time instead.
 func (s *shrinker) endEarlier() {
-	if property.NeedsEnd(s.failure.Property) && s.failure.Property != property.Termination {
+	if property.NeedsEnd(s.failure.Property) && s.failure.Property != property.Termination && s.failure.Property != property.Progress {
 		if end := lastActivity(&s.run) + s.quietTime; end < s.run.Until {
 			s.try(endingAt(s.run, end), 1)
 		}
@@ -159,6 +163,34 @@ func (s *shrinker) removeOperations(parts, seeds int) {
 		candidate.Script = slices.Concat(s.run.Script[:from], s.run.Script[to:])
 		s.try(candidate, seeds)
 	})
+}
+
+// fuzzerActions returns the actions of the fuzzers in a run that has ended, roughly in the order of time.
+func fuzzerActions(result *runner.Result) (actions fuzzer.Selection) {
+	for i := range result.World.Nodes {
+		if client, ok := protocols.As[*fuzzer.Client](result.World.Nodes[i].Node); ok {
+			actions = append(actions, client.Taken()...)
+		}
+	}
+	slices.SortStableFunc(actions, func(a, b fuzzer.Action) int { return cmp.Compare(a.Number, b.Number) })
+	return actions
+}
+
+// removeFuzzerActions removes ever smaller parts of the fuzzers' actions, down to single ones.
+func (s *shrinker) removeFuzzerActions() {
+	actions := fuzzerActions(s.result)
+	for length := len(actions); length > 0 && !s.isExhausted(); length /= 2 {
+		forEachPart(len(actions), len(actions)/length, func(from, to int) {
+			rest, candidate := slices.Concat(actions[:from], actions[to:]), s.run
+			candidate.Parameters = map[string]string{}
+			maps.Copy(candidate.Parameters, s.run.Parameters)
+			candidate.Parameters[fuzzer.ActionsParameter] = rest.String()
+			if s.try(candidate, 1) {
+				actions = rest
+			}
+		})
+		length = min(length, 2*len(actions))
+	}
 }
 
 // forEachPart divides the indexes below n into at most the given number of ranges. It visits the

@@ -65,6 +65,9 @@ type Options struct {
 	// Budget, if not 0, ends the sweep after that much wall-clock time, or at the first failure.
 	// The scenarios and protocols get equal shares of the CPU time, so cheap ones run more seeds.
 	Budget time.Duration
+	// Library, if not nil, returns hand-written scenarios whose runs are of the given protocol. With a Budget
+	// and without Overrides, they get a small part of each protocol's time, and only their failures are reported.
+	Library func(protocol string) []*spec.Scenario
 	// KeepGoing makes a sweep with a Budget continue after a failure.
 	KeepGoing bool
 	// From is the first seed.
@@ -200,6 +203,8 @@ type target struct {
 	name string
 	// runSeed executes the target's runs with one seed, and adds them to report.
 	runSeed func(ctx context.Context, seed uint64, report *Report) error
+	// isLibrary is true for the scenarios of Options.Library.
+	isLibrary bool
 	// started is the number of seeds that have begun. Only a sweep with a budget counts them.
 	started uint64
 	// finished is the number of those seeds that have ended.
@@ -225,6 +230,9 @@ func (s *sweeper) addTargets() error {
 		s.targets = append(s.targets, &target{name: "generated:" + name, runSeed: func(ctx context.Context, seed uint64, report *Report) error {
 			return s.runGenerated(ctx, generator, seed, report)
 		}})
+		if s.options.Budget > 0 && s.options.Library != nil && len(s.options.Overrides) == 0 {
+			s.targets = append(s.targets, s.newLibraryTarget(name))
+		}
 	}
 	return nil
 }
@@ -247,7 +255,9 @@ func (s *sweeper) runSeed(ctx context.Context, i uint64, targets ...*target) err
 			return s.nameSeed(err, t, seed)
 		}
 	}
-	seedReport.Done = 1
+	if !targets[0].isLibrary {
+		seedReport.Done = 1
+	}
 	if len(seedReport.Failed) > 0 && s.options.Budget > 0 {
 		seedReport.FirstFailure = &FirstFailure{Seed: seed, Seconds: time.Since(s.started).Seconds()}
 	}
@@ -338,19 +348,8 @@ func (o *Options) runOptions(seed uint64) runner.Options {
 
 // runScenario executes all runs of a scenario with one seed, and adds them to report.
 func (s *sweeper) runScenario(ctx context.Context, scenario *spec.Scenario, seed uint64, report *Report) error {
-	options, runOptions := s.options, s.options.runOptions(seed)
-	executed := 0
-	hadSwarm := map[string]bool{} // The slow variant of a run follows the one with random faults.
-	err := executeVariants(ctx, s.runner, scenario, options.Mode, runOptions, func(result *runner.Result, mode Mode) {
-		executed++
-		failedBefore := len(report.Failed)
-		report.addResult(scenario, result, mode, runOptions)
-		if len(report.Failed) > failedBefore {
-			report.Failed[failedBefore].IsSlow = mode == Swarm && hadSwarm[result.Run.Name]
-		}
-		hadSwarm[result.Run.Name] = mode == Swarm
-	})
-	if err != nil {
+	options, runsBefore := s.options, report.Runs
+	if err := s.addVariants(ctx, scenario, options.Mode, seed, report); err != nil {
 		return err
 	}
 	for _, run := range scenario.Runs {
@@ -358,7 +357,7 @@ func (s *sweeper) runScenario(ctx context.Context, scenario *spec.Scenario, seed
 			report.addUnchecked(scenario.Name+"/", runner.AllUnchecked(run, i18n.New("run.unchecked.no-swarm")))
 		}
 	}
-	if executed == 0 {
+	if report.Runs == runsBefore {
 		report.Undecided = append(report.Undecided, Failure{
 			Scenario: scenario.Name, Seed: seed, Mode: options.Mode,
 			Verdict: verdict.Verdict{
@@ -368,6 +367,20 @@ func (s *sweeper) runScenario(ctx context.Context, scenario *spec.Scenario, seed
 		})
 	}
 	return nil
+}
+
+// addVariants executes the runs of a scenario in the given mode, and adds them to report.
+func (s *sweeper) addVariants(ctx context.Context, scenario *spec.Scenario, mode Mode, seed uint64, report *Report) error {
+	options := s.options.runOptions(seed)
+	hadSwarm := map[string]bool{} // The slow variant of a run follows the one with random faults.
+	return executeVariants(ctx, s.runner, scenario, mode, options, func(result *runner.Result, mode Mode) {
+		failedBefore := len(report.Failed)
+		report.addResult(scenario, result, mode, options)
+		if len(report.Failed) > failedBefore {
+			report.Failed[failedBefore].IsSlow = mode == Swarm && hadSwarm[result.Run.Name]
+		}
+		hadSwarm[result.Run.Name] = mode == Swarm
+	})
 }
 
 // quickSearchSteps is the reduced step limit of the linearizability checker, for runs whose

@@ -6,3 +6,6 @@ zookeeper.extra-event: "{{.Client}} got another watch event for {{.Path}}, altho
 zookeeper.version-mismatch: "{{.Client}} read version {{.Version}} of {{.Path}}, but its watch events imply version {{.Expected}} (-1 means that the znode does not exist)."
 zookeeper.sequence-out-of-order: "{{.Client}} got sequence number {{.Number}} below {{.Path}} at zxid {{.Zxid}}, although number {{.OtherNumber}} was assigned at zxid {{.OtherZxid}}."
 zookeeper.ephemeral-survived: "{{.Client}} found an ephemeral znode of its expired session {{.Session}} below {{.Path}}."
+zookeeper.files-disagree: "{{.Node}} changes the voters from {{.Voters}} to {{.Participants}}, although only the servers {{.Readers}} have read that list."
+zookeeper.older-copy: "{{.Node}} is to load its copy, which ends at zxid {{.Zxid}}, although a voter's ends at {{.Newest}}."
+zookeeper.takeover-undecided: "{{.Node}} has offered a copy of ZooKeeper's data, but no server has chosen or refused one."

@@ -6,3 +6,6 @@ zookeeper.extra-event: "{{.Client}} 在 {{.Path}} 上的一次性 watch 已经�
 zookeeper.version-mismatch: "{{.Client}} 读到 {{.Path}} 的版本是 {{.Version}}，但按它收到的 watch 事件应为 {{.Expected}}（-1 表示 znode 不存在）。"
 zookeeper.sequence-out-of-order: "{{.Client}} 在 zxid {{.Zxid}} 得到 {{.Path}} 下的序号 {{.Number}}，而序号 {{.OtherNumber}} 是在 zxid {{.OtherZxid}} 分配的。"
 zookeeper.ephemeral-survived: "{{.Client}} 在 {{.Path}} 下发现了属于其已过期会话 {{.Session}} 的临时 znode。"
+zookeeper.files-disagree: "{{.Node}} 把投票者从 {{.Voters}} 改为 {{.Participants}}，但只有服务器 {{.Readers}} 读到过这份名单。"
+zookeeper.older-copy: "{{.Node}} 将加载它止于 zxid {{.Zxid}} 的副本，而某个投票者的副本止于 {{.Newest}}。"
+zookeeper.takeover-undecided: "{{.Node}} 提供了一份 ZooKeeper 数据的副本，但没有服务器选定或拒绝任何副本。"

@@ -62,6 +62,11 @@ func (l *LeaderState) CountRetry(timing Timing) bool {
 	return l.Retries >= limit
 }
 
+// IsOverdue reports whether the transaction has outlasted the timeout, and waits for the given node.
+func (l *LeaderState) IsOverdue(node protocols.NodeID, now time.Duration, timing Timing) bool {
+	return now-l.ClientRequest.StartTime > timing.Timeout() && slices.Contains(l.Unanswered, node)
+}
+
 // MarkAnswered records that a node has replied in the current phase of a transaction's commit
 // protocol. It reports whether the coordinator, or the participant that took over from it, was
 // still waiting for that reply.

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/internal/compaction"
 )
 
 // Site is the state that a node has under every commit protocol: its keys, its log, its
@@ -48,6 +49,9 @@ type Protocol interface {
 	HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool
 	// Begin starts coordinating a new transaction for a client's request.
 	Begin(id resource.ID, request ClientRequest, out *protocols.Effects)
+	// CountOverdue returns the number of transactions that this node coordinates, that have outlasted
+	// the protocol's timeout, and that wait for an answer from the given node.
+	CountOverdue(node protocols.NodeID, now time.Duration) int
 	// Receive handles a message from another node or from the node itself.
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
 	// OnForced continues transaction id after one of its log records has been fsynced. reason is
@@ -177,6 +181,11 @@ func (s *Site) onPersisted(p Protocol, now time.Duration, mark uint64, out *prot
 	}
 }
 
+// overdueMax is the number of overdue transactions with one participant at which a coordinator begins no
+// more with it. Each of them repeats its messages until that participant answers, so without a limit the
+// coordinator's memory and traffic would grow for as long as the participant is away.
+const overdueMax = 4
+
 // onRequested begins a distributed transaction for a client's request, with this node as the
 // coordinator. It divides the request's commands among the participants that store their keys. A
 // duplicate or invalid request starts no transaction. If the node cannot assign a transaction ID
@@ -188,6 +197,10 @@ func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested,
 	parts, conditional, err := s.Ownership.Split(r.Command)
 	if err != nil {
 		out.Reply(r.Client, r.Request, resource.ErrorResult(r.Command, err))
+		return
+	}
+	if slices.ContainsFunc(parts, func(part resource.Part) bool { return p.CountOverdue(part.Node, now) >= overdueMax }) {
+		out.Refuse(r.Client, r.Request, protocols.Aborted)
 		return
 	}
 	id, ok := s.IDs.Allocate(s.Self)
@@ -262,4 +275,12 @@ func NoteBlocked(r *resource.Request, outcome resource.ExecResult, out *protocol
 		Kind: protocols.Blocked, Slot: uint64(outcome.Blocker), Text: text,
 		Value: protocols.BlockedRequest{Client: r.Client, Request: r.RequestNumber},
 	})
+}
+
+// Guarantees returns what all commit protocols promise. A participant remembers a decision until the
+// coordinator's watermark passes it, which it cannot while another participant is away.
+func Guarantees(config protocols.Config) protocols.Guarantees {
+	g := compaction.Guarantees(config)
+	g.LengthsMax["Store.Finished"] = 0
+	return g
 }

@@ -64,7 +64,8 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"If --set fixes links, disks, clocks, the tick, the load or the length of a run, progress may be\n" +
 	"impossible. The runs then check only safety, unless liveness.within is set too.\n\n" +
 	"With --for it runs seeds until the time is up or a run fails. All protocols and scenarios get\n" +
-	"the same share of the CPU time.\n\n" +
+	"the same share of the CPU time. Without --set, a protocol's built-in scenarios get a tenth as\n" +
+	"much, of which only the failures are reported.\n\n" +
 	"Given scenarios, it simulates them with many seeds, in two modes: with the faults written in the\n" +
 	"scenario (scripted), and with random faults (swarm). It counts the events that never occurred\n" +
 	"and the checks that no run exercised.\n\n" +
@@ -377,7 +378,11 @@ func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) 
 	if f.Trace != "" {
 		return cli.CommandLine("replay", f.Trace), nil
 	}
-	seed, argument := fmt.Sprint(f.Seed), report.Arguments[f.Scenario]
+	seed := fmt.Sprint(f.Seed)
+	argument, isNamed := report.Arguments[f.Scenario]
+	if !isNamed { // It is one of the built-in scenarios of a protocol.
+		argument = f.Scenario
+	}
 	var arguments []string
 	switch {
 	case f.Protocol != "":
@@ -392,6 +397,9 @@ func (l *lab) reproduction(report *scenarios.SweepReport, f *scenarios.Failure) 
 	stepArguments = arguments
 	if f.Protocol == "" {
 		stepArguments = slices.Concat(arguments, []string{"--run", f.Run})
+	}
+	if !isNamed { // The scenario's other runs may be of other protocols.
+		arguments = stepArguments
 	}
 	return cli.CommandLine(slices.Concat([]string{"run"}, arguments, l.ChangedFlags(outputFlagNames...))...), stepArguments
 }

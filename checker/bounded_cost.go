@@ -1,0 +1,316 @@
+package checker
+
+import (
+	"math"
+	"reflect"
+	"slices"
+	"time"
+
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim"
+)
+
+// A queue may be long for a while, and a log grows until it is compacted. A leak differs from both in that
+// it never shrinks. The monitor of bounded cost therefore measures each list and map of each node, and the
+// node's rate of messages, once in every failure timeout. It keeps the least value in each period, and
+// reports a value for which that rises from period to period.
+
+// These constants set the limits of the property bounded-cost.
+const (
+	// samplesPerPeriod is the length of a period, in failure timeouts.
+	samplesPerPeriod = 16
+	// risesMin is the number of periods in which a value must rise, without a fall in between.
+	risesMin = 4
+	// growthMin is the least amount by which it must grow after the first of them.
+	growthMin = 8
+	// lengthPerPeer is the number of elements that a list may have for each node and each client.
+	lengthPerPeer = 2
+	// snapshotsBehindMax is the number of snapshots by which the log on a simulated disk may lag behind its
+	// node, because snapshots are written in the background.
+	snapshotsBehindMax = 4
+)
+
+// These name the two values that are no field of a node. The first is a key of Guarantees.LengthsMax.
+const (
+	diskLogGauge  = "Disk.Log"
+	messagesGauge = "messages"
+)
+
+// gauge follows one value of one node.
+type gauge struct {
+	name string
+	// sample is the value in the current sample, and floor the least in the current period.
+	sample, floor int
+	// previous is the floor of the previous period.
+	previous int
+	// rises counts the periods in which the floor has risen since it last fell. first is the floor after the
+	// first of them, at the time firstAt.
+	rises, first int
+	firstAt      time.Duration
+}
+
+// endPeriod compares the floor of the period that ends now with that of the one before.
+func (g *gauge) endPeriod(now time.Duration) {
+	switch {
+	case g.floor < g.previous:
+		g.rises = 0
+	case g.floor > g.previous:
+		if g.rises++; g.rises == 1 {
+			g.first, g.firstAt = g.floor, now
+		}
+	}
+	g.previous = g.floor
+}
+
+// nodeCost holds the gauges of one incarnation of a server.
+type nodeCost struct {
+	gauges []gauge
+	// indexes maps the name of a gauge to its index in gauges.
+	indexes map[string]int
+	samples int
+	// sent counts the messages to other servers since the last sample.
+	sent int
+	// hasStalled is true while the node reports that its disk hangs.
+	hasStalled bool
+}
+
+// record raises the current sample of the named gauge to value.
+func (n *nodeCost) record(name string, value int) {
+	i, ok := n.indexes[name]
+	if !ok {
+		i = len(n.gauges)
+		n.indexes[name] = i
+		n.gauges = append(n.gauges, gauge{name: name})
+	}
+	n.gauges[i].sample = max(n.gauges[i].sample, value)
+}
+
+// costMonitor checks property.BoundedCost.
+type costMonitor struct {
+	setup   *sim.Setup
+	state   func() *Recording
+	timeout time.Duration
+	// isTooShort is true if the run ends before any verdict is possible.
+	isTooShort bool
+	sampledAt  time.Duration
+	// events counts the requests and the applied entries since then.
+	events int
+	// nodes holds server i at index i-1.
+	nodes []nodeCost
+	// lengthsMax is Guarantees.LengthsMax.
+	lengthsMax map[string]int
+	// fields caches the result of fieldsOf.
+	fields map[reflect.Type][]measuredField
+	result Verdict
+}
+
+// BoundedCost defines the monitor of property.BoundedCost, which watches the runs that expect that property.
+func BoundedCost() MonitorDefinition {
+	return MonitorDefinition{
+		Property: property.BoundedCost, Rank: RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Disks, invariant.History},
+		New: func(run MonitoredRun) Monitor {
+			if !run.Expect.Names(property.BoundedCost) {
+				return nil
+			}
+			setup := run.Setup
+			m := &costMonitor{
+				setup: setup, state: run.State, timeout: run.failureTimeout(), nodes: make([]nodeCost, setup.Servers()),
+				fields: map[reflect.Type][]measuredField{}, result: Verdict{Property: property.BoundedCost, Status: verdict.Holds},
+			}
+			m.isTooShort = run.Until < m.timeNeeded()
+			m.allowLengths(nil)
+			return m
+		},
+	}
+}
+
+// timeNeeded returns how long a node must run before a leak can show.
+func (m *costMonitor) timeNeeded() time.Duration {
+	return (risesMin + 1) * samplesPerPeriod * m.timeout
+}
+
+// allowLengths raises the limits on lengths to those of a node that has the given parameters of its own.
+func (m *costMonitor) allowLengths(own map[string]string) {
+	guarantees := m.setup.Protocol.Lab.Guarantees
+	if guarantees == nil {
+		return
+	}
+	lengths := map[string]int{}
+	for _, limits := range []map[string]int{m.lengthsMax, guarantees(serverConfig(m.setup, own)).LengthsMax} {
+		for name, length := range limits {
+			lengths[name] = max(lengths[name], length)
+		}
+	}
+	m.lengthsMax = lengths
+}
+
+// serverConfig returns the configuration of the first server, if it has the given parameters of its own.
+func serverConfig(setup *sim.Setup, own map[string]string) protocols.Config {
+	config := protocols.Config{Self: 1, Tick: setup.Tick, Members: setup.Members, Parameters: setup.ParametersWith(own)}
+	for id := range protocols.NodeID(len(setup.Names)) {
+		config.Nodes = append(config.Nodes, id+1)
+	}
+	return config
+}
+
+// CheckStep implements Monitor.
+func (m *costMonitor) CheckStep(view invariant.View, step *sim.Step) {
+	if m.isTooShort || m.result.Status == verdict.Violated {
+		return
+	}
+	if step.Fault != nil && step.Fault.Kind == sim.EditConfig {
+		m.allowLengths(step.Fault.Edit.Parameters)
+	}
+	if step.Node != 0 && int(step.Node) <= len(m.nodes) {
+		n := &m.nodes[step.Node-1]
+		m.events += countWork(step, len(m.nodes))
+		if _, starts := step.Event.(protocols.Recovered); starts {
+			*n = nodeCost{indexes: map[string]int{}}
+		}
+		for _, effect := range step.Effects {
+			switch e := effect.(type) {
+			case protocols.Send:
+				if int(e.To) <= len(m.nodes) {
+					n.sent++
+				}
+			case protocols.Note:
+				n.hasStalled = e.Kind == grayfailure.DiskStalled || n.hasStalled && e.Kind != grayfailure.DiskRecovered
+			}
+		}
+	}
+	if step.Time-m.sampledAt < m.timeout {
+		return
+	}
+	m.sampledAt = step.Time
+	for i := range m.nodes {
+		if id := protocols.NodeID(i + 1); view.Node(id) != nil {
+			m.sample(view, id, step)
+		}
+	}
+	m.events = 0
+}
+
+// sample measures a running server, and checks it if that ends a period.
+func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim.Step) {
+	n := &m.nodes[id-1]
+	m.measure(n, reflect.ValueOf(view.Node(id)))
+	n.record(diskLogGauge, len(view.Durable(id).Log))
+	n.record(messagesGauge, n.sent-messagesPerEvent*m.events*(len(m.nodes)-1))
+	n.sent = 0
+	for i := range n.gauges {
+		g := &n.gauges[i]
+		if n.samples%samplesPerPeriod == 0 || g.sample < g.floor {
+			g.floor = g.sample
+		}
+		g.sample = 0
+	}
+	if n.samples++; n.samples%samplesPerPeriod != 0 {
+		return
+	}
+	if n.samples >= risesMin*samplesPerPeriod {
+		m.result.Exercised++
+	}
+	state := m.state()
+	isConnected := slices.Contains(state.nodesThatMustProgress(step.Time), id)
+	for i := range n.gauges {
+		g := &n.gauges[i]
+		// A log holds what the node has voted for, and only a quorum can tell it what has become of that.
+		// Work may also pile up at a node that is slow or whose disk hangs, until it has noticed that.
+		if _, isLog := m.lengthsMax[g.name]; isLog && !isConnected || state.IsImpaired(id) && !n.hasStalled {
+			g.rises = 0
+		}
+		if g.endPeriod(step.Time); m.leaks(g) && m.result.Status != verdict.Violated {
+			messageID := "check.bounded-cost.length"
+			if g.name == messagesGauge {
+				messageID = "check.bounded-cost.messages"
+			}
+			m.result.Status, m.result.Step = verdict.Violated, step.Number
+			m.result.Detail = i18n.New(messageID, "Node", m.setup.Name(id), "Field", g.name, "Timeout", m.timeout,
+				"Before", g.first, "From", roundTime(g.firstAt), "After", g.floor, "To", roundTime(step.Time))
+		}
+	}
+}
+
+// leaks reports whether a gauge has grown steadily, and beyond what the cluster's size and settings explain.
+func (m *costMonitor) leaks(g *gauge) bool {
+	if g.rises < risesMin || g.floor < g.first+growthMin {
+		return false
+	}
+	if g.name == messagesGauge { // The load varies, so a small rise may be chance.
+		return g.floor > 2*g.first && g.floor > idleMessagesMax(m.setup, m.timeout)*(len(m.nodes)-1)
+	}
+	length := m.lengthsMax[g.name]
+	if g.name == diskLogGauge {
+		length = min(length, math.MaxInt32/snapshotsBehindMax) * snapshotsBehindMax
+	}
+	return g.floor-lengthPerPeer*(len(m.setup.Names)+len(m.setup.Clients)) > length
+}
+
+// measuredField is a field of a struct that is or may contain a list or a map.
+type measuredField struct {
+	index int
+	// name has the form Type.Field.
+	name string
+}
+
+// fieldsOf returns the measured fields of a struct type.
+func (m *costMonitor) fieldsOf(t reflect.Type) []measuredField {
+	fields, ok := m.fields[t]
+	if ok {
+		return fields
+	}
+	for i := range t.NumField() {
+		switch f := t.Field(i); {
+		case !f.IsExported():
+		case f.Type.Kind() == reflect.Slice, f.Type.Kind() == reflect.Map, f.Type.Kind() == reflect.Struct && m.fieldsOf(f.Type) != nil,
+			f.Type.Kind() == reflect.Interface && f.Type.Implements(reflect.TypeFor[protocols.Node]()):
+			fields = append(fields, measuredField{i, t.Name() + "." + f.Name})
+		}
+	}
+	m.fields[t] = fields
+	return fields
+}
+
+// measure records the length of each list and map in v, a node or a part of one. Where a field occurs many
+// times, such as once for each peer, the longest counts. It leaves out the state machine, whose size the
+// clients decide, and the commands and messages, which never change.
+func (m *costMonitor) measure(n *nodeCost, v reflect.Value) {
+	for v.Kind() == reflect.Interface || v.Kind() == reflect.Pointer {
+		v = v.Elem()
+	}
+	if v.Kind() != reflect.Struct {
+		return
+	}
+	for _, f := range m.fieldsOf(v.Type()) {
+		field := v.Field(f.index)
+		if field.Kind() != reflect.Slice && field.Kind() != reflect.Map {
+			m.measure(n, field)
+			continue
+		}
+		n.record(f.name, field.Len())
+		switch element := field.Type().Elem(); {
+		case field.Kind() == reflect.Map && (element.Kind() == reflect.Slice || element.Kind() == reflect.Map):
+			for iterator := field.MapRange(); iterator.Next(); {
+				n.record(f.name, iterator.Value().Len())
+			}
+		case element.Kind() == reflect.Struct && m.fieldsOf(element) != nil:
+			for _, value := range field.Seq2() {
+				m.measure(n, value)
+			}
+		}
+	}
+}
+
+// Verdicts implements Monitor. The verdict is unknown unless some node has run for long enough.
+func (m *costMonitor) Verdicts() []Verdict {
+	v := m.result
+	if v.Exercised == 0 {
+		v.Status, v.Detail = verdict.Unknown, i18n.New("check.bounded-cost.too-short", "For", m.timeNeeded())
+	}
+	return []Verdict{v}
+}

@@ -1,0 +1,389 @@
+package checker
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
+	"quorumlab/sim"
+)
+
+// Termination asks for one success after the last fault. Progress asks more, and of each node: in every
+// period in which no fault begins or ends, a node that is connected to a healthy quorum must find the
+// leader, catch up, serve each kind of request, and fall quiet when there is no work. The time limit is the
+// scenario's limit on recovery, because elections are random and snapshots take long.
+
+// These constants set the limits of the property progress. Times are in failure timeouts.
+const (
+	// servingTimeouts is the time within which a node must serve a request once it follows a leader and has
+	// caught up.
+	servingTimeouts = 16
+	// floodTimeouts is the time for which a node without a healthy quorum may be busy.
+	floodTimeouts = 48
+	// A node has failed to serve once attemptsMin requests have failed, and one more for every
+	// timeoutsPerAttempt of the time limit, up to attemptsMax. Fewer may fail by chance.
+	attemptsMin, timeoutsPerAttempt, attemptsMax = 2, 4, 10
+)
+
+// requestKind distinguishes the requests that take different paths through a node, so that the success of
+// one says nothing about another.
+type requestKind int
+
+const (
+	readRequest requestKind = iota
+	writeRequest
+	connectRequest
+	requestKinds
+)
+
+// unservedMessageIDs holds, by requestKind, the message that says that a node has served no such request.
+var unservedMessageIDs = [requestKinds]string{"check.progress.no-read", "check.progress.no-write", "check.progress.no-connection"}
+
+// attempts describes the requests of one kind since the last that succeeded.
+type attempts struct {
+	count       int
+	first, last time.Duration
+}
+
+// add records a further request.
+func (a *attempts) add(now time.Duration) {
+	if a.count == 0 {
+		a.first = now
+	}
+	a.count++
+	a.last = now
+}
+
+// nodeProgress is what the monitor knows of one server.
+type nodeProgress struct {
+	// applied is the last slot that the node has delivered or restored.
+	applied uint64
+	// target is the last slot that any node had applied at the time behindSince.
+	target      uint64
+	behindSince time.Duration
+	// leader is the node's leader at the last check, and hadLeaderAt the last time at which it had one.
+	leader      protocols.NodeID
+	hadLeaderAt time.Duration
+	// readySince is the time from which the node has had that leader, and has kept up with the log.
+	readySince time.Duration
+	// requests holds the unserved requests by their kind, and those of them since readySince.
+	requests, readyRequests [requestKinds]attempts
+	// sent counts, by the ID of the receiver less one, the messages since the last check.
+	sent []int
+	// quietAt is the last time at which the node was not busy.
+	quietAt time.Duration
+}
+
+// restartClocks forgets what the node has owed so far.
+func (n *nodeProgress) restartClocks(now time.Duration) {
+	*n = nodeProgress{applied: n.applied, sent: n.sent, behindSince: now, hadLeaderAt: now, readySince: now, quietAt: now}
+}
+
+// progressMonitor checks property.Progress.
+type progressMonitor struct {
+	run MonitoredRun
+	// timeout is the failure timeout, and the time between two checks.
+	timeout time.Duration
+	// limit is the time within which a node must do what it owes.
+	limit time.Duration
+	// calmSince is the last time at which a fault began or ended.
+	calmSince time.Duration
+	// checkedAt is the time of the last check.
+	checkedAt time.Duration
+	// nodes holds server i at index i-1.
+	nodes []nodeProgress
+	// commands holds the latest command of each client.
+	commands map[protocols.ClientID]protocols.Command
+	// changes holds the requests to change the members, and wanted the members that the last one names.
+	changes attempts
+	wanted  []protocols.NodeID
+	// events counts the requests and the applied entries since the last check.
+	events int
+	result Verdict
+}
+
+// Progress defines the monitor of property.Progress, which watches the runs that expect that property and
+// limit the time for recovery.
+func Progress() MonitorDefinition {
+	return MonitorDefinition{
+		Property: property.Progress, Rank: RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults, invariant.History},
+		New: func(run MonitoredRun) Monitor {
+			if !run.Expect.Names(property.Progress) {
+				return nil
+			}
+			m := &progressMonitor{
+				run: run, timeout: run.failureTimeout(), limit: run.Expect.Liveness, nodes: make([]nodeProgress, run.Setup.Servers()),
+				commands: map[protocols.ClientID]protocols.Command{}, result: Verdict{Property: property.Progress, Status: verdict.Holds},
+			}
+			for i := range m.nodes {
+				m.nodes[i].sent = make([]int, len(m.nodes))
+			}
+			return m
+		},
+	}
+}
+
+// CheckStep implements Monitor.
+func (m *progressMonitor) CheckStep(view invariant.View, step *sim.Step) {
+	if m.limit == 0 || m.result.Status == verdict.Violated {
+		return
+	}
+	if changedAt := m.run.Faults.changedAt; changedAt > m.calmSince {
+		m.calmSince, m.changes = changedAt, attempts{}
+		for i := range m.nodes {
+			m.nodes[i].restartClocks(changedAt)
+		}
+	}
+	if step.Node != 0 && int(step.Node) <= len(m.nodes) {
+		m.events += countWork(step, len(m.nodes))
+		m.observeEvent(step)
+		m.observeEffects(step)
+	}
+	if step.Time-m.checkedAt >= m.timeout {
+		m.sample(view, step.Time)
+		if detail := m.check(step.Time); !detail.IsZero() {
+			m.result.Status, m.result.Detail, m.result.Step = verdict.Violated, detail, step.Number
+			m.result.Exercised++
+		}
+	}
+}
+
+// observeEvent records a request that a server receives.
+func (m *progressMonitor) observeEvent(step *sim.Step) {
+	kind := connectRequest
+	switch e := step.Event.(type) {
+	case protocols.Requested:
+		m.commands[e.Client] = e.Command
+		if change, ok := e.Command.(protocols.Reconfigure); ok {
+			m.wanted = change.Members
+			m.changes.add(step.Time)
+		}
+		var isData bool
+		if kind, isData = kindOfCommand(e.Command); !isData {
+			return
+		}
+	case protocols.Received:
+		if int(e.From) <= len(m.nodes) {
+			return
+		}
+		if _, ok := e.Message.(protocols.Handshake); !ok {
+			return
+		}
+	default:
+		return
+	}
+	n := &m.nodes[step.Node-1]
+	n.requests[kind].add(step.Time)
+	n.readyRequests[kind].add(step.Time)
+}
+
+// kindOfCommand returns the kind of a client's command. isData is false for the commands of an operator.
+func kindOfCommand(command protocols.Command) (kind requestKind, isData bool) {
+	switch c := command.(type) {
+	case protocols.Reconfigure, protocols.TransferLeadership:
+		return 0, false
+	case kv.Command:
+		if c.Op == kv.Get {
+			return readRequest, true
+		}
+	}
+	return writeRequest, true
+}
+
+// observeEffects records what a server has applied, sent and served.
+func (m *progressMonitor) observeEffects(step *sim.Step) {
+	n := &m.nodes[step.Node-1]
+	serve := func(kind requestKind) { n.requests[kind], n.readyRequests[kind] = attempts{}, attempts{} }
+	for _, effect := range step.Effects {
+		switch e := effect.(type) {
+		case protocols.Send:
+			if int(e.To) <= len(n.sent) {
+				n.sent[e.To-1]++
+			} else if _, ok := e.Message.(protocols.Handshake); ok {
+				serve(connectRequest)
+			}
+		case protocols.Note:
+			if e.Kind == protocols.Delivered || e.Kind == protocols.Restored {
+				n.applied = e.Slot
+			}
+		case protocols.Reply:
+			command := m.commands[e.Client]
+			if _, isChange := command.(protocols.Reconfigure); isChange && (isFinal(e) || e.Refusal == protocols.Aborted) {
+				m.changes = attempts{} // Aborted says that the protocol's settings do not allow these members.
+			} else if kind, isData := kindOfCommand(command); isData && (isFinal(e) || e.Refusal == protocols.NotLeader) {
+				serve(kind) // A protocol need not forward requests.
+			}
+		}
+	}
+}
+
+// isFinal reports whether a reply is all that a healthy cluster could give.
+func isFinal(reply protocols.Reply) bool {
+	return reply.Refusal == "" || reply.Refusal == protocols.Declined || reply.Refusal == protocols.Unsupported
+}
+
+// sample notes which nodes have a leader, keep up with the log, and are quiet.
+func (m *progressMonitor) sample(view invariant.View, now time.Duration) {
+	var newest uint64
+	for i := range m.nodes {
+		newest = max(newest, m.nodes[i].applied)
+	}
+	usual := idleMessagesMax(m.run.Setup, now-m.checkedAt) + messagesPerEvent*m.events
+	for i := range m.nodes {
+		n, leader := &m.nodes[i], protocols.NodeID(i+1)
+		if replicator, ok := protocols.As[protocols.Replicator](view.Node(leader)); ok && m.run.Setup.Protocol.HasLeader() {
+			leader = replicator.CurrentLeader()
+		}
+		if leader == 0 || leader != n.leader || n.applied < n.target {
+			n.readySince, n.readyRequests = now, [requestKinds]attempts{}
+		}
+		if n.leader = leader; leader != 0 {
+			n.hadLeaderAt = now
+		}
+		if n.applied >= n.target {
+			n.target, n.behindSince = newest, now
+		}
+		if slices.Max(n.sent) <= usual {
+			n.quietAt = now
+		}
+		clear(n.sent)
+	}
+	m.checkedAt, m.events = now, 0
+}
+
+// check describes what a healthy node has owed for too long, or returns the zero Message.
+func (m *progressMonitor) check(now time.Duration) i18n.Message {
+	if now-m.calmSince < min(m.limit, servingTimeouts*m.timeout) {
+		return i18n.Message{}
+	}
+	state := m.run.State()
+	healthy := state.nodesThatMustProgress(m.calmSince)
+	var newest uint64
+	for _, id := range healthy {
+		newest = max(newest, m.nodes[id-1].applied)
+	}
+	var debt i18n.Message
+	for i := range m.nodes {
+		n, id := &m.nodes[i], protocols.NodeID(i+1)
+		if quietAt := n.quietAt; !slices.Contains(healthy, id) { // Such a node owes nothing, except that it must not flood its peers.
+			n.restartClocks(now)
+			if n.quietAt = quietAt; now-quietAt >= floodTimeouts*m.timeout {
+				return i18n.Sentences(m.describeFlood(n, m.run.Setup.Name(id), now), state.describeNodes())
+			}
+			continue
+		}
+		n.target = min(n.target, newest) // A node that is cut off may have applied what the others have given up.
+		debt = i18n.First(debt, m.describeDebt(n, m.run.Setup.Name(id), now))
+	}
+	if len(healthy) > 0 && now-m.calmSince >= m.limit {
+		m.result.Exercised++
+		debt = i18n.First(debt, m.describeUnfinishedChange(state, healthy, now))
+	}
+	if debt.IsZero() {
+		return debt
+	}
+	return i18n.Sentences(debt, i18n.New("check.progress.calm", "Since", roundTime(m.calmSince)), state.describeNodes())
+}
+
+// describeDebt describes what a healthy node has failed to do in time, or returns the zero Message.
+func (m *progressMonitor) describeDebt(n *nodeProgress, name string, now time.Duration) i18n.Message {
+	switch {
+	case now-n.hadLeaderAt >= m.limit:
+		return i18n.New("check.progress.no-leader", "Node", name, "For", roundTime(now-n.hadLeaderAt))
+	case n.applied < n.target && now-n.behindSince >= m.limit:
+		return i18n.New("check.progress.behind", "Node", name, "For", roundTime(now-n.behindSince))
+	case now-n.quietAt >= m.limit:
+		return m.describeFlood(n, name, now)
+	}
+	for kind, id := range unservedMessageIDs {
+		unserved := n.requests[kind]
+		// Transactions over several nodes may abort each other for a while, so they get the whole time limit.
+		isSlow := !m.run.Setup.Protocol.Sharded && m.haveFailed(n.readyRequests[kind], servingTimeouts*m.timeout, now)
+		if isSlow || m.haveFailed(unserved, m.limit, now) {
+			return i18n.New(id, "Node", name, "Count", unserved.count, "For", roundTime(now-unserved.first))
+		}
+	}
+	return i18n.Message{}
+}
+
+// describeFlood says that a node has been sending too many messages.
+func (m *progressMonitor) describeFlood(n *nodeProgress, name string, now time.Duration) i18n.Message {
+	return i18n.New("check.progress.busy", "Node", name, "For", roundTime(now-n.quietAt), "Count", idleMessagesMax(m.run.Setup, m.run.Setup.Tick))
+}
+
+// haveFailed reports whether enough requests have failed, over enough of the given time limit, to rule out
+// chance. The last of them may still succeed.
+func (m *progressMonitor) haveFailed(a attempts, limit, now time.Duration) bool {
+	enough := min(attemptsMin+int(limit/m.timeout)/timeoutsPerAttempt, attemptsMax)
+	return a.count >= enough && now-a.first >= limit && a.last-a.first >= limit/2
+}
+
+// describeUnfinishedChange describes a change that the healthy nodes could have made within the time limit
+// and have not, or returns the zero Message.
+func (m *progressMonitor) describeUnfinishedChange(state *Recording, healthy []protocols.NodeID, now time.Duration) i18n.Message {
+	isUnhealthy := func(id protocols.NodeID) bool { return !slices.Contains(healthy, id) }
+	if m.haveFailed(m.changes, m.limit, now) && !slices.ContainsFunc(m.wanted, isUnhealthy) {
+		return i18n.New("check.progress.no-change", "Members", nameNodes(m.run.Setup, m.wanted), "For", roundTime(now-m.changes.first))
+	}
+	wantedVoters := m.run.Setup.Protocol.Lab.WantedVoters
+	if wantedVoters == nil {
+		return i18n.Message{}
+	}
+	nodes := make([]protocols.Node, len(m.nodes))
+	for i := range nodes {
+		nodes[i] = state.World.Nodes[i].Node
+	}
+	wanted := wantedVoters(nodes, healthy, state.Membership.Latest)
+	if wanted != nil && !slices.Equal(wanted, state.Membership.Latest) && acceptsVoters(m.run.Setup, wanted) {
+		return i18n.New("check.progress.no-change", "Members", nameNodes(m.run.Setup, wanted), "For", roundTime(now-m.calmSince))
+	}
+	return i18n.Message{}
+}
+
+// acceptsVoters reports whether the protocol's parameters, such as the sizes of quorums, fit the given voters.
+func acceptsVoters(setup *sim.Setup, voters []protocols.NodeID) bool {
+	config := serverConfig(setup, nil)
+	config.Members = voters
+	_, err := setup.Protocol.New(config)
+	return err == nil
+}
+
+// Verdicts implements Monitor. The verdict is unknown unless some node was healthy for the whole time limit.
+func (m *progressMonitor) Verdicts() []Verdict {
+	v := m.result
+	switch {
+	case m.limit == 0:
+		v.Status, v.Detail = verdict.Unknown, i18n.New("check.termination.no-limit")
+	case v.Exercised == 0:
+		v.Status, v.Detail = verdict.Unknown, i18n.New("check.progress.never-calm", "For", m.limit)
+	}
+	return []Verdict{v}
+}
+
+// nodesThatMustProgress returns the servers that requiredNodes names, and the healthy learners that reach
+// all nodes that those reach. It returns none while links are degraded or lose large messages.
+func (r *Recording) nodesThatMustProgress(since time.Duration) []protocols.NodeID {
+	if r.Health.LinksDegraded || len(r.Health.FaultyMTUs) > 0 {
+		return nil
+	}
+	servers := protocols.NodeID(r.World.Setup().Servers())
+	healthy := slices.DeleteFunc(r.requiredNodes(since), func(id protocols.NodeID) bool { return id > servers })
+	var reached []protocols.NodeID
+	for id := protocols.NodeID(1); id <= servers; id++ {
+		if slices.ContainsFunc(healthy, func(other protocols.NodeID) bool { return other == id || reachEachOther(r.World, id, other) }) {
+			reached = append(reached, id)
+		}
+	}
+	for i, id := range reached {
+		others := slices.Delete(slices.Clone(reached), i, i+1)
+		if !r.mayVote(id) && r.World.Nodes[id-1].Up && !r.IsImpaired(id) && r.isConnectedToAll(id, others) {
+			healthy = append(healthy, id)
+		}
+	}
+	return healthy
+}

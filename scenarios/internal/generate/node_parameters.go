@@ -1,0 +1,117 @@
+package generate
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// The nodes of a real cluster have files of their own, which differ while an operator changes them. Some runs
+// therefore give each node other values for the parameters that only tune it. Others have a rollout, whose
+// values the protocol draws, because they must fit each other.
+
+// One run in tunedRuns has nodes with different parameters.
+const tunedRuns = 5
+
+// rolloutTimeouts is the length of the period of faults in a run that has only a rollout, in failure timeouts.
+const rolloutTimeouts = 24
+
+// drawTuning may give each server values of its own from the start, and others from a later restart on.
+func (d *draft) drawTuning(run *spec.Run) {
+	if !d.oneIn(tunedRuns) || d.specialty != noSpecialty || d.isFixed("swarm") || !d.allows(sim.FaultCrash) {
+		return
+	}
+	for _, id := range d.config.Nodes {
+		for _, at := range []time.Duration{0, d.between(0, d.faultsEnd)} {
+			if own := d.drawOwnParameters(); own != nil {
+				run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.Edit{Node: spec.Target{Node: id}, Parameters: own}})
+			}
+		}
+	}
+}
+
+// drawOwnParameters returns other values for some of the parameters that tune a node. It returns nil if it
+// has drawn none, or if they would change what the cluster promises.
+func (d *draft) drawOwnParameters() (own map[string]string) {
+	config := d.config
+	config.Parameters = maps.Clone(config.Parameters)
+	for _, p := range d.protocol.Parameters {
+		if len(p.SwarmValues) == 0 || p.Fixed || d.isFixed("parameters."+p.Name) || d.oneIn(2) {
+			continue
+		}
+		if own == nil {
+			own = map[string]string{}
+		}
+		own[p.Name] = pick(d, ValuesOf(d.protocol, p)...)
+		config.Parameters[p.Name] = own[p.Name]
+	}
+	if _, err := d.protocol.New(config); err != nil {
+		return nil
+	}
+	if guaranteesOf := d.protocol.Lab.Guarantees; guaranteesOf != nil {
+		guarantees := guaranteesOf(config)
+		if guarantees.LengthsMax = d.guarantees.LengthsMax; !reflect.DeepEqual(guarantees, d.guarantees) {
+			return nil
+		}
+	}
+	return own
+}
+
+// ValuesOf returns the values from which generated runs draw a parameter, with repetitions.
+func ValuesOf(protocol protocols.Protocol, p protocols.Parameter) []string {
+	if values := strings.Fields(protocol.Lab.SweepValues[p.Name]); len(values) > 0 {
+		return values
+	}
+	return append([]string{p.Default}, p.SwarmValues...)
+}
+
+// chooseRollout draws the rollout of a run with that specialty, and sets the parameters that all nodes share in it.
+func (d *draft) chooseRollout() {
+	if d.specialty != rollout {
+		return
+	}
+	d.rollout = pick(d, d.protocol.Lab.SweepRollouts...)(d.config, d.below)
+	maps.Copy(d.parameters, d.rollout.Shared)
+}
+
+// drawRollout adds the operator's edits and restarts to run. The operator may overlook a server, and may be
+// replacing one that has failed for good.
+func (d *draft) drawRollout(run *spec.Run) {
+	if d.specialty != rollout {
+		return
+	}
+	add := func(at time.Duration, action spec.Action) {
+		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: action})
+	}
+	// Another edit would undo the operator's, and so might another change of the members.
+	run.Timeline = slices.DeleteFunc(run.Timeline, func(e spec.Entry) bool {
+		return e.Action.Kind() == sim.FaultEdit || e.Action.Kind() == sim.FaultMembership
+	})
+	versions, failed := d.rollout.Versions, spec.Target{}
+	if d.rollout.Replaced != 0 && d.hasOwnFaults() {
+		failed.Node = d.rollout.Replaced
+		add(d.between(0, d.faultsEnd/2), spec.Crash{Node: failed, Keep: spec.KeepAll})
+	}
+	turn := d.faultsEnd / time.Duration(max(1, len(versions)*len(d.config.Nodes)))
+	for number, version := range versions {
+		first := d.below(len(d.config.Nodes))
+		for i := range version {
+			index := (first + i) % len(version)
+			node := spec.Target{Node: d.config.Nodes[index]}
+			edit := spec.Edit{Node: node, Parameters: version[index]}
+			if number == 0 {
+				add(0, edit)
+			} else if node != failed && !d.oneIn(12) {
+				at := (time.Duration(number*len(version)+i) * turn).Truncate(time.Microsecond)
+				add(at, edit)
+				add(at, spec.Crash{Node: node, Keep: spec.KeepAll, For: d.between(turn/20, turn/2)})
+			}
+		}
+	}
+}

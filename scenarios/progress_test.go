@@ -1,0 +1,133 @@
+package scenarios_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/raft"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
+	"quorumlab/sim/render"
+)
+
+// flawedNode is a Raft server with one flaw, which no property of safety notices.
+type flawedNode struct {
+	Inner protocols.Node
+	Flaw  string
+	// Seen grows with the flaw "leak".
+	Seen []uint64
+}
+
+func (f *flawedNode) Unwrap() protocols.Node { return f.Inner }
+
+func (f *flawedNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if f.withholds(event, out) {
+		return
+	}
+	f.Inner.Step(now, event, out)
+	copies := map[string]int{"chatter": 30, "crescendo": int(now / time.Second)}[f.Flaw]
+	for _, effect := range *out {
+		send, _ := effect.(protocols.Send)
+		if m, ok := send.Message.(raft.AppendEntries); ok && len(m.Entries) == 0 {
+			for range copies {
+				out.Send(send.To, m)
+			}
+		}
+	}
+}
+
+// withholds reports whether the flaw keeps an event from the server.
+func (f *flawedNode) withholds(event protocols.Event, out *protocols.Effects) bool {
+	n := f.Inner.(*raft.Node)
+	isVictim := n.Self.Node == 4 // It never votes, so the others make progress.
+	switch e := event.(type) {
+	case protocols.Received:
+		m, isAppend := e.Message.(raft.AppendEntries)
+		return isVictim && (f.Flaw == "deaf" || f.Flaw == "lag" && isAppend && len(m.Entries) > 0)
+	case protocols.Requested:
+		if _, isChange := e.Command.(protocols.Reconfigure); isChange && f.Flaw == "conflict" {
+			out.Refuse(e.Client, e.Request, protocols.Conflict)
+			return true
+		}
+		if f.Flaw == "leak" {
+			f.Seen = append(f.Seen, e.Request)
+		}
+		command, isData := e.Command.(kv.Command)
+		return isVictim && isData && (f.Flaw == "no-reads" && command.Op == kv.Get || f.Flaw == "no-writes" && command.Op != kv.Get)
+	}
+	return false
+}
+
+// verdictWithFlaw returns the verdict on a property after a run without faults, which has the given length.
+func verdictWithFlaw(t *testing.T, flaw, name string, until time.Duration) verdict.Verdict {
+	p := raft.Protocol()
+	newServer := p.New
+	p.Name, p.Types = "flawed", p.Types.With(protocols.Types{"test.FlawedNode": (*flawedNode)(nil)})
+	p.Lab.Mutants = nil
+	p.New = func(config protocols.Config) (protocols.Node, error) {
+		server, err := newServer(config)
+		return &flawedNode{Inner: server, Flaw: flaw}, err
+	}
+	lab, err := scenarios.NewLab(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Parse("flawed", strings.NewReader(`
+name: flawed
+protocol: flawed
+cluster: {nodes: 4, members: [n1, n2, n3]}
+clients: [{name: c1, at: n1, timeout: 400ms}, {name: c4, at: n4, timeout: 400ms}]
+workload: {random: {from: 2s, until: `+until.String()+`, rate: 2/s, keys: [x], mix: {read: 1, write: 1}}}
+timeline: [{at: 3s, reconfigure: {members: [n1, n2]}}]
+until: `+until.String()+`
+liveness: {within: 10s}
+expect: {all: {progress: holds, bounded-cost: holds}}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: 1})
+	return verdicts[slices.IndexFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == name })]
+}
+
+func TestProgressAndCostOfEachNode(t *testing.T) {
+	for _, test := range []struct{ flaw, property, want string }{
+		{"deaf", property.Progress, "check.progress.no-leader"},
+		{"lag", property.Progress, "check.progress.behind"},
+		{"no-reads", property.Progress, "check.progress.no-read"},
+		{"no-writes", property.Progress, "check.progress.no-write"},
+		{"conflict", property.Progress, "check.progress.no-change"},
+		{"chatter", property.Progress, "check.progress.busy"},
+		{"leak", property.BoundedCost, "check.bounded-cost.length"},
+		{"crescendo", property.BoundedCost, "check.bounded-cost.messages"},
+	} {
+		if v := verdictWithFlaw(t, test.flaw, test.property, 45*time.Second); v.Status != verdict.Violated || !v.Detail.Has(test.want) {
+			t.Errorf("%s: %s is %v, want %s: %s", test.flaw, test.property, v.Status, test.want, render.English(v.Detail))
+		}
+	}
+}
+
+func TestProgressAndCostHoldOnlyAfterEnoughTime(t *testing.T) {
+	for until, want := range map[time.Duration]verdict.Status{8 * time.Second: verdict.Unknown, 45 * time.Second: verdict.Holds} {
+		for _, name := range []string{property.Progress, property.BoundedCost} {
+			if v := verdictWithFlaw(t, "", name, until); v.Status != want {
+				t.Errorf("after %v, %s is %v, want %v: %s", until, name, v.Status, want, render.English(v.Detail))
+			}
+		}
+	}
+}
+
+func TestLivenessFailureDescribesEachNode(t *testing.T) {
+	text := render.English(verdictWithFlaw(t, "deaf", property.Progress, 20*time.Second).Detail)
+	for _, want := range []string{"n1: ", "n4: ", "leader; term", "its voters are n1 and n2"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the failure does not say %q: %s", want, text)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+package scenarios_test
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
+)
+
+// The page "What verified means" has its figures between these two lines.
+const (
+	verifiedPage = "../checker/verified.md"
+	figuresBegin = "<!-- The test TestVerifiedPage writes what follows. -->\n"
+	figuresEnd   = "<!-- The test TestVerifiedPage has written what precedes. -->\n"
+)
+
+func TestVerifiedPage(t *testing.T) {
+	page, err := os.ReadFile(verifiedPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, rest, hasBegin := strings.Cut(string(page), figuresBegin)
+	_, after, hasEnd := strings.Cut(rest, figuresEnd)
+	if !hasBegin || !hasEnd {
+		t.Fatalf("%s lacks the lines that enclose its figures", verifiedPage)
+	}
+	want := before + figuresBegin + describeProtocols(t, newLab(t)) + figuresEnd + after
+	if *update {
+		if err := os.WriteFile(verifiedPage, []byte(want), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	} else if string(page) != want {
+		t.Errorf("%s is out of date; run this test with -update", verifiedPage)
+	}
+}
+
+// describeProtocols returns a table of all protocols, followed by the details of each.
+func describeProtocols(t *testing.T, lab *scenarios.Lab) string {
+	var table, details strings.Builder
+	table.WriteString("\n| Protocol | Models | Planted bugs | Found by the default `check` | With bounds of their own | Only by sweeps |\n|---|--:|--:|--:|--:|--:|\n")
+	for _, protocol := range lab.Catalog {
+		plan, err := lab.CheckPlan(protocol.Name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var withOwnBounds, skipped []string
+		for _, m := range plan.Mutants {
+			if m.Check.SkipReason != "" {
+				skipped = append(skipped, m.Name)
+			} else if m.Check.DefaultModel == "" {
+				withOwnBounds = append(withOwnBounds, m.Name)
+			}
+		}
+		fmt.Fprintf(&table, "| %s | %d | %d | %d | %d | %d |\n", protocol.Name, len(plan.Models), len(plan.Mutants),
+			len(plan.Mutants)-len(withOwnBounds)-len(skipped), len(withOwnBounds), len(skipped))
+		searched, swept := propertiesOf(t, lab, protocol, plan)
+		fmt.Fprintf(&details, "\n<details><summary>%s</summary>\n\n", protocol.Name)
+		writeNames(&details, "Searched in some model", searched)
+		writeNames(&details, "Left to sweeps", swept)
+		writeNames(&details, "Bugs that need bounds of their own", withOwnBounds)
+		writeNames(&details, "Bugs that only sweeps find", skipped)
+		details.WriteString("\n| Model | Bounds |\n|---|---|\n")
+		for _, model := range plan.Models {
+			fmt.Fprintf(&details, "| %s | %s |\n", model.Name, describeBounds(protocol, model))
+		}
+		details.WriteString("\n</details>\n")
+	}
+	return table.String() + details.String() + "\n"
+}
+
+// propertiesOf returns the properties that the default check has in some model, and the others that generated runs have.
+func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol, plan *runner.CheckPlan) (searched, swept []string) {
+	for _, model := range plan.Models {
+		for _, p := range model.Properties {
+			searched = append(searched, p.Name)
+		}
+	}
+	for _, invariant := range protocol.Lab.Invariants {
+		swept = append(swept, invariant.Name)
+	}
+	const seeds = 8
+	for seed := range uint64(seeds) {
+		scenario, err := lab.Generate(protocol.Name, 1+seed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for name, expected := range scenario.Runs[0].Expect.Properties {
+			if expected == "holds" && len(scenario.Runs[0].Applications) == 0 {
+				swept = append(swept, name)
+			}
+		}
+	}
+	return searched, slices.DeleteFunc(swept, func(name string) bool { return slices.Contains(searched, name) })
+}
+
+// writeNames writes an item of a list, unless there are no names.
+func writeNames(w *strings.Builder, title string, names []string) {
+	if len(names) > 0 {
+		fmt.Fprintf(w, "- %s: %s.\n", title, strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", "))
+	}
+}
+
+// describeBounds returns the size of a model, its budgets, and the settings that it or its protocol changes.
+func describeBounds(protocol protocols.Protocol, model runner.PlannedModel) string {
+	budgets := strings.Fields("nodes clients operations timers idle ticks crashes losses damage edits cuts breaks drops duplicates changes expirations")
+	own := protocols.ParseSettings(model.Bounds)
+	maps.Copy(own, protocol.Lab.CheckBounds)
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(own)), func(name string) bool { return slices.Contains(budgets, name) })
+	var words []string
+	for _, name := range slices.Concat(budgets, others) {
+		if value := model.Settings[name]; value != "" && (value != "0" || !slices.Contains(budgets, name)) {
+			words = append(words, name+"="+value)
+		}
+	}
+	return "`" + strings.Join(words, " ") + "`"
+}
