@@ -67,6 +67,9 @@ func (g *gauge) endPeriod(now time.Duration) {
 	g.previous = g.floor
 }
 
+// isGrowing reports whether the value has grown steadily.
+func (g *gauge) isGrowing() bool { return g.rises >= risesMin && g.previous >= g.first+growthMin }
+
 // nodeCost holds the gauges of one incarnation of a server.
 type nodeCost struct {
 	gauges []gauge
@@ -102,8 +105,8 @@ type costMonitor struct {
 	events int
 	// nodes holds server i at index i-1.
 	nodes []nodeCost
-	// lengthsMax is Guarantees.LengthsMax.
-	lengthsMax map[string]int
+	// lengthsMax holds the Guarantees.LengthsMax of server i at index i-1.
+	lengthsMax []map[string]int
 	// fields caches the result of fieldsOf.
 	fields map[reflect.Type][]measuredField
 	result Verdict
@@ -123,7 +126,10 @@ func BoundedCost() MonitorDefinition {
 				fields: map[reflect.Type][]measuredField{}, result: Verdict{Property: property.BoundedCost, Status: verdict.Holds},
 			}
 			m.isTooShort = run.Until < m.timeNeeded()
-			m.allowLengths(nil)
+			m.lengthsMax = make([]map[string]int, len(m.nodes))
+			for i := range m.nodes {
+				m.allowLengths(protocols.NodeID(i+1), nil)
+			}
 			return m
 		},
 	}
@@ -134,19 +140,19 @@ func (m *costMonitor) timeNeeded() time.Duration {
 	return (risesMin + 1) * samplesPerPeriod * m.timeout
 }
 
-// allowLengths raises the limits on lengths to those of a node that has the given parameters of its own.
-func (m *costMonitor) allowLengths(own map[string]string) {
+// allowLengths raises a server's limits on lengths to those that follow from the given parameters of its own.
+func (m *costMonitor) allowLengths(id protocols.NodeID, own map[string]string) {
 	guarantees := m.setup.Protocol.Lab.Guarantees
 	if guarantees == nil {
 		return
 	}
 	lengths := map[string]int{}
-	for _, limits := range []map[string]int{m.lengthsMax, guarantees(serverConfig(m.setup, own)).LengthsMax} {
+	for _, limits := range []map[string]int{m.lengthsMax[id-1], guarantees(serverConfig(m.setup, own)).LengthsMax} {
 		for name, length := range limits {
 			lengths[name] = max(lengths[name], length)
 		}
 	}
-	m.lengthsMax = lengths
+	m.lengthsMax[id-1] = lengths
 }
 
 // serverConfig returns the configuration of the first server, if it has the given parameters of its own.
@@ -163,8 +169,8 @@ func (m *costMonitor) CheckStep(view invariant.View, step *sim.Step) {
 	if m.isTooShort || m.result.Status == verdict.Violated {
 		return
 	}
-	if step.Fault != nil && step.Fault.Kind == sim.EditConfig {
-		m.allowLengths(step.Fault.Edit.Parameters)
+	if step.Fault != nil && step.Fault.Kind == sim.EditConfig && int(step.Fault.Node) <= len(m.nodes) {
+		m.allowLengths(step.Fault.Node, step.Fault.Edit.Parameters)
 	}
 	if step.Node != 0 && int(step.Node) <= len(m.nodes) {
 		n := &m.nodes[step.Node-1]
@@ -212,7 +218,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	if n.samples++; n.samples%samplesPerPeriod != 0 {
 		return
 	}
-	if n.samples >= risesMin*samplesPerPeriod {
+	if n.samples > risesMin*samplesPerPeriod {
 		m.result.Exercised++
 	}
 	state := m.state()
@@ -221,10 +227,10 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		g := &n.gauges[i]
 		// A log holds what the node has voted for, and only a quorum can tell it what has become of that.
 		// Work may also pile up at a node that is slow or whose disk hangs, until it has noticed that.
-		if _, isLog := m.lengthsMax[g.name]; isLog && !isConnected || state.IsImpaired(id) && !n.hasStalled {
+		if _, isLog := m.lengthsMax[id-1][g.name]; isLog && !isConnected || state.IsImpaired(id) && !n.hasStalled {
 			g.rises = 0
 		}
-		if g.endPeriod(step.Time); m.leaks(g) && m.result.Status != verdict.Violated {
+		if g.endPeriod(step.Time); m.leaks(id, g) && m.result.Status != verdict.Violated {
 			messageID := "check.bounded-cost.length"
 			if g.name == messagesGauge {
 				messageID = "check.bounded-cost.messages"
@@ -237,14 +243,14 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 }
 
 // leaks reports whether a gauge has grown steadily, and beyond what the cluster's size and settings explain.
-func (m *costMonitor) leaks(g *gauge) bool {
-	if g.rises < risesMin || g.floor < g.first+growthMin {
+func (m *costMonitor) leaks(id protocols.NodeID, g *gauge) bool {
+	if !g.isGrowing() {
 		return false
 	}
 	if g.name == messagesGauge { // The load varies, so a small rise may be chance.
 		return g.floor > 2*g.first && g.floor > idleMessagesMax(m.setup, m.timeout)*(len(m.nodes)-1)
 	}
-	length := m.lengthsMax[g.name]
+	length := m.lengthsMax[id-1][g.name]
 	if g.name == diskLogGauge {
 		length = min(length, math.MaxInt32/snapshotsBehindMax) * snapshotsBehindMax
 	}
@@ -266,7 +272,7 @@ func (m *costMonitor) fieldsOf(t reflect.Type) []measuredField {
 	}
 	for i := range t.NumField() {
 		switch f := t.Field(i); {
-		case !f.IsExported():
+		case !f.IsExported(), f.Tag.Get("cost") == "data":
 		case f.Type.Kind() == reflect.Slice, f.Type.Kind() == reflect.Map, f.Type.Kind() == reflect.Struct && m.fieldsOf(f.Type) != nil,
 			f.Type.Kind() == reflect.Interface && f.Type.Implements(reflect.TypeFor[protocols.Node]()):
 			fields = append(fields, measuredField{i, t.Name() + "." + f.Name})
@@ -277,8 +283,8 @@ func (m *costMonitor) fieldsOf(t reflect.Type) []measuredField {
 }
 
 // measure records the length of each list and map in v, a node or a part of one. Where a field occurs many
-// times, such as once for each peer, the longest counts. It leaves out the state machine, whose size the
-// clients decide, and the commands and messages, which never change.
+// times, such as once for each peer, the longest counts. It leaves out the commands and messages, which
+// never change, and what the clients decide the size of: the state machine, and fields with the tag `cost:"data"`.
 func (m *costMonitor) measure(n *nodeCost, v reflect.Value) {
 	for v.Kind() == reflect.Interface || v.Kind() == reflect.Pointer {
 		v = v.Elem()
@@ -306,11 +312,20 @@ func (m *costMonitor) measure(n *nodeCost, v reflect.Value) {
 	}
 }
 
-// Verdicts implements Monitor. The verdict is unknown unless some node has run for long enough.
+// Verdicts implements Monitor. The verdict is unknown unless some node has run for long enough. So it is if a
+// list is still growing, because it has not reached the length at which the settings make a node shorten it.
 func (m *costMonitor) Verdicts() []Verdict {
 	v := m.result
 	if v.Exercised == 0 {
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.bounded-cost.too-short", "For", m.timeNeeded())
+	}
+	for i := range m.nodes {
+		for _, g := range m.nodes[i].gauges {
+			if v.Status == verdict.Holds && g.name != messagesGauge && g.isGrowing() {
+				v.Status, v.Exercised = verdict.Unknown, 0
+				v.Detail = i18n.New("check.bounded-cost.still-growing", "Node", m.setup.Name(protocols.NodeID(i+1)), "Field", g.name)
+			}
+		}
 	}
 	return []Verdict{v}
 }

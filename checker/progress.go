@@ -104,7 +104,9 @@ type progressMonitor struct {
 	wanted  []protocols.NodeID
 	// events counts the requests and the applied entries since the last check.
 	events int
-	result Verdict
+	// isAnySupported and isAnyUnsupported say whether a server has known, and has not known, a client's command.
+	isAnySupported, isAnyUnsupported bool
+	result                           Verdict
 }
 
 // Progress defines the monitor of property.Progress, which watches the runs that expect that property and
@@ -212,6 +214,11 @@ func (m *progressMonitor) observeEffects(step *sim.Step) {
 				n.applied = e.Slot
 			}
 		case protocols.Reply:
+			if e.Refusal == protocols.Unsupported {
+				m.isAnyUnsupported = true
+			} else {
+				m.isAnySupported = true
+			}
 			command := m.commands[e.Client]
 			if _, isChange := command.(protocols.Reconfigure); isChange && (isFinal(e) || e.Refusal == protocols.Aborted) {
 				m.changes = attempts{} // Aborted says that the protocol's settings do not allow these members.
@@ -359,6 +366,8 @@ func (m *progressMonitor) Verdicts() []Verdict {
 	switch {
 	case m.limit == 0:
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.termination.no-limit")
+	case v.Status == verdict.Holds && m.isAnyUnsupported && !m.isAnySupported:
+		v.Status, v.Exercised, v.Detail = verdict.Unknown, 0, i18n.New("check.progress.unsupported")
 	case v.Exercised == 0:
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.progress.never-calm", "For", m.limit)
 	}

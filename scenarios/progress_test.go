@@ -65,7 +65,7 @@ func (f *flawedNode) withholds(event protocols.Event, out *protocols.Effects) bo
 }
 
 // verdictWithFlaw returns the verdict on a property after a run without faults, which has the given length.
-func verdictWithFlaw(t *testing.T, flaw, name string, until time.Duration) verdict.Verdict {
+func verdictWithFlaw(t *testing.T, flaw, name string, until time.Duration, overrides ...string) verdict.Verdict {
 	p := raft.Protocol()
 	newServer := p.New
 	p.Name, p.Types = "flawed", p.Types.With(protocols.Types{"test.FlawedNode": (*flawedNode)(nil)})
@@ -81,6 +81,7 @@ func verdictWithFlaw(t *testing.T, flaw, name string, until time.Duration) verdi
 	scenario, err := lab.Parse("flawed", strings.NewReader(`
 name: flawed
 protocol: flawed
+parameters: {snapshot: 5, retain: 2}
 cluster: {nodes: 4, members: [n1, n2, n3]}
 clients: [{name: c1, at: n1, timeout: 400ms}, {name: c4, at: n4, timeout: 400ms}]
 workload: {random: {from: 2s, until: `+until.String()+`, rate: 2/s, keys: [x], mix: {read: 1, write: 1}}}
@@ -88,7 +89,7 @@ timeline: [{at: 3s, reconfigure: {members: [n1, n2]}}]
 until: `+until.String()+`
 liveness: {within: 10s}
 expect: {all: {progress: holds, bounded-cost: holds}}
-`))
+`), overrides...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,19 +108,31 @@ func TestProgressAndCostOfEachNode(t *testing.T) {
 		{"leak", property.BoundedCost, "check.bounded-cost.length"},
 		{"crescendo", property.BoundedCost, "check.bounded-cost.messages"},
 	} {
-		if v := verdictWithFlaw(t, test.flaw, test.property, 45*time.Second); v.Status != verdict.Violated || !v.Detail.Has(test.want) {
+		var overrides []string
+		if test.flaw == "lag" { // The victim's client would notice first.
+			overrides = []string{"clients=[{name: c1, at: n1}]"}
+		}
+		if v := verdictWithFlaw(t, test.flaw, test.property, 90*time.Second, overrides...); v.Status != verdict.Violated || !v.Detail.Has(test.want) {
 			t.Errorf("%s: %s is %v, want %s: %s", test.flaw, test.property, v.Status, test.want, render.English(v.Detail))
 		}
 	}
 }
 
 func TestProgressAndCostHoldOnlyAfterEnoughTime(t *testing.T) {
-	for until, want := range map[time.Duration]verdict.Status{8 * time.Second: verdict.Unknown, 45 * time.Second: verdict.Holds} {
+	for until, want := range map[time.Duration]verdict.Status{8 * time.Second: verdict.Unknown, 90 * time.Second: verdict.Holds} {
 		for _, name := range []string{property.Progress, property.BoundedCost} {
 			if v := verdictWithFlaw(t, "", name, until); v.Status != want {
 				t.Errorf("after %v, %s is %v, want %v: %s", until, name, v.Status, want, render.English(v.Detail))
 			}
 		}
+	}
+}
+
+// A log that the settings never let a node compact says nothing about leaks.
+func TestCostIsUnknownWithoutCompaction(t *testing.T) {
+	v := verdictWithFlaw(t, "", property.BoundedCost, 90*time.Second, "parameters.snapshot=10000")
+	if v.Status != verdict.Unknown || !v.Detail.Has("check.bounded-cost.still-growing") {
+		t.Errorf("it is %v: %s", v.Status, render.English(v.Detail))
 	}
 }
 

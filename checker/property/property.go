@@ -4,6 +4,7 @@
 package property
 
 import (
+	"slices"
 	"strings"
 
 	"quorumlab/checker/history"
@@ -93,6 +94,11 @@ func isolationLevels() []invariant.Description {
 // otherProperties returns the definitions of the properties that are neither session guarantees nor
 // isolation levels, such as linearizability, convergence and termination.
 func otherProperties() []invariant.Description {
+	return slices.Concat(consistencyModels(), propertiesOfTime(), propertiesOfWholeRuns())
+}
+
+// consistencyModels returns the definitions of the properties that say which results clients may see.
+func consistencyModels() []invariant.Description {
 	return []invariant.Description{
 		{
 			Name:      Linearizable,
@@ -119,6 +125,12 @@ func otherProperties() []invariant.Description {
 			Statement: "At the end of the run, when all is quiet, all nodes that are up and connected hold the same data.",
 			Source:    "Terry et al.: Managing update conflicts in Bayou, SOSP 1995; Vogels: Eventually consistent, 2008",
 		},
+	}
+}
+
+// propertiesOfTime returns the definitions of the properties that limit the time and the resources that nodes need.
+func propertiesOfTime() []invariant.Description {
+	return []invariant.Description{
 		{
 			Name:      Termination,
 			Statement: "Once the last fault is over and a quorum is up, some operation succeeds within the scenario's time limit.",
@@ -134,6 +146,12 @@ func otherProperties() []invariant.Description {
 			Statement: "Neither a list or map of a node, nor its log on disk, nor its rate of messages grows steadily with the length of the run.",
 			Source:    "Ongaro: Consensus: Bridging Theory and Practice, 2014, chapter 5",
 		},
+	}
+}
+
+// propertiesOfWholeRuns returns the definitions of the remaining properties.
+func propertiesOfWholeRuns() []invariant.Description {
+	return []invariant.Description{
 		{
 			Name:      LockAvailable,
 			Statement: "Once the last fault is over, some application holds the lock again: it is not stuck with an owner that has crashed.",

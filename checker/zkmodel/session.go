@@ -2,10 +2,10 @@ package zkmodel
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -158,8 +158,8 @@ func (c *Checker) checkCloseReason(s *server, conn *connection, reason zookeeper
 	case zookeeper.ReasonClientAhead:
 		isTrue = conn.session == 0 && conn.hello.LastZxid > s.zxid
 	case zookeeper.ReasonSessionRefused: // No session begins while a copy of another ensemble's data may yet be loaded.
-		hasData := func(offer zookeeper.TakeoverOffer) bool { return offer.HasData }
-		isTrue = isTrue || conn.session == 0 && slices.ContainsFunc(slices.Collect(maps.Values(s.node.Offers)), hasData)
+		hasData := func(id protocols.NodeID) bool { return s.node.Offers[id].HasData }
+		isTrue = isTrue || conn.session == 0 && slices.ContainsFunc(s.node.Servers, hasData)
 	case zookeeper.ReasonLeaderChanged:
 		isTrue = s.leader != s.node.Leader
 	case zookeeper.ReasonReadOnlyTimeout:

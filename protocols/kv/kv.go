@@ -79,7 +79,7 @@ func (r Result) Size() int { return len(r.Value) + len(r.Error) }
 // KV is a state machine that maps string keys to string values. The zero value is an empty store.
 type KV struct {
 	// Values holds the value of every key that exists.
-	Values map[string]string
+	Values map[string]string `cost:"data"`
 }
 
 // kvSnapshot is the record that KV.Snapshot returns.

@@ -17,10 +17,10 @@ type Node struct {
 	Initial map[string]string
 
 	// Cells holds the durable versions of each key for which this node is a replica.
-	Cells map[string]Cell
+	Cells map[string]Cell `cost:"data"`
 	// Hints holds the durable writes that the node keeps on behalf of unreachable replicas, until
 	// it can deliver them (hinted handoff).
-	Hints []Hint
+	Hints []Hint `cost:"data"`
 
 	// DiskFirst is the index of the first record in the log on disk.
 	DiskFirst uint64

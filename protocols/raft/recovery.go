@@ -64,9 +64,10 @@ func (n *Node) loadLog(disk protocols.Disk) {
 		switch e, intact := record.(Entry); {
 		case !intact:
 			s.Damaged, end = true, Position{max(n.Meta.LogTerm, end.Term), end.Index + 1}
-		case s.Damaged:
+		case disk.Salvaged && e.At.Index <= n.Log.Base.Index: // A salvage may pair a snapshot with an older log.
+		case s.Damaged, disk.Salvaged && e.previous() != n.Log.last():
 			s.salvage(e)
-			end = e.At
+			s.Damaged, end = true, e.At
 		default:
 			n.appendInMemory(e)
 			end = e.At

@@ -49,8 +49,9 @@ func newFuzzer(env *Environment) protocols.Node {
 	}
 	if text := env.Parameters[fuzzer.ActionsParameter]; text != "all" {
 		selection, ok := fuzzer.ParseSelection(text)
-		if !ok {
-			env.Fail(fuzzer.ActionsParameter, `all, none, or a list of node:number such as "4:17 5:9"`)
+		fuzzers := env.Applications["fuzzer"]
+		if !ok || slices.ContainsFunc(selection, func(a fuzzer.Action) bool { return !slices.Contains(fuzzers, a.Client) }) {
+			env.Fail(fuzzer.ActionsParameter, fmt.Sprintf("all, none, or a list of node:number, with nodes among the fuzzers %v and numbers from 1", fuzzers))
 		}
 		c.Select(selection)
 	}

@@ -85,8 +85,9 @@ func (w *CopyWatcher) Observe(note protocols.NoteEvent) (exercised bool, violati
 
 // DecisionWatcher checks the invariant takeover-decided.
 type DecisionWatcher struct {
-	// Offerer is the name of the last server that has offered a copy, or "". OfferedAt is when it did.
-	Offerer   string
+	// Offerer is the name of the last server that has offered a copy, or "".
+	Offerer string
+	// OfferedAt is when it did.
 	OfferedAt time.Duration
 	// IsDecided is true once any server has reported a decision.
 	IsDecided bool

@@ -125,7 +125,7 @@ func waiveUnderDrawnParameters(run *spec.Run, protocol protocols.Protocol, writt
 		return
 	}
 	waive(run, func(item expectationItem) i18n.Message {
-		if item.key == livenessKey && !item.required {
+		if (item.key == livenessKey || item.key == property.Progress || item.key == property.BoundedCost) && !item.required {
 			return i18n.New("run.unchecked.random-parameters")
 		}
 		return i18n.Message{}
@@ -298,7 +298,7 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 // ExpectOnly returns a copy of run with fewer expectations, so that unrelated ones do not interfere
 // while a violation of failedProperty is shrunk. The expected verdicts (holds or violated) are
 // always kept. The time limit for recovering from faults is kept only if failedProperty is
-// termination. The other expectations are bounds on availability, latency and in-doubt
+// termination or progress. The other expectations are bounds on availability, latency and in-doubt
 // transactions, and events that must occur. They are kept only if failedProperty is one of them.
 func ExpectOnly(run spec.Run, failedProperty string) spec.Run {
 	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failedProperty)

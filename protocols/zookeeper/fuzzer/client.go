@@ -37,9 +37,10 @@ type Client struct {
 	Features []Feature
 	// IsHostile is true if the client also makes small versions of the Attacks.
 	IsHostile bool
-	// IsRestricted is true if the client takes only the actions whose numbers are in Selected, which is sorted.
+	// IsRestricted is true if the client takes only the actions in Selected.
 	IsRestricted bool
-	Selected     []uint64
+	// Selected holds the numbers of those actions, in increasing order.
+	Selected []uint64
 
 	// Seed determines all random choices. It is 0 until the first timer has fired.
 	Seed uint64

@@ -48,7 +48,7 @@ func ParseSelection(text string) (s Selection, ok bool) {
 		before, after, _ := strings.Cut(word, ":")
 		client, clientErr := strconv.ParseUint(before, 10, 16)
 		number, numberErr := strconv.ParseUint(after, 10, 64)
-		if clientErr != nil || numberErr != nil {
+		if clientErr != nil || numberErr != nil || number == 0 {
 			return nil, false
 		}
 		s = append(s, Action{protocols.NodeID(client), number})

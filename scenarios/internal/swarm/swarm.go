@@ -43,11 +43,20 @@ func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	if run.Program != nil {
 		s.adaptToProgram(run.Program)
 	}
-	if run.Timeline = s.entries; run.Episodic {
+	if run.Timeline = slices.Concat(initialEdits(&run), s.entries); run.Episodic {
 		run.Timeline = slices.DeleteFunc(run.Timeline, isSimulatorOnly)
 	}
 	run.Swarm = spec.Swarm{}
 	return run
+}
+
+// initialEdits returns the entries of a timeline that give nodes parameters of their own before they first start.
+// Those describe the cluster, so random faults do not replace them.
+func initialEdits(run *spec.Run) []spec.Entry {
+	return slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool {
+		edit, isEdit := e.Action.(spec.Edit)
+		return !isEdit || e.At != 0 || e.On != nil || edit.Node.Node == 0 || int(edit.Node.Node) > len(run.Cluster.Nodes)
+	})
 }
 
 // streamOf returns the random numbers with the given purpose for one seed of a run. Other runs and
