@@ -49,7 +49,7 @@ func (f *flawedNode) withholds(event protocols.Event, out *protocols.Effects) bo
 	switch e := event.(type) {
 	case protocols.Received:
 		m, isAppend := e.Message.(raft.AppendEntries)
-		return isVictim && (f.Flaw == "deaf" || f.Flaw == "lag" && isAppend && len(m.Entries) > 0)
+		return isVictim && (f.Flaw == "deaf" || f.Flaw == "lag" && (!isAppend || len(m.Entries) > 0))
 	case protocols.Requested:
 		if _, isChange := e.Command.(protocols.Reconfigure); isChange && f.Flaw == "conflict" {
 			out.Refuse(e.Client, e.Request, protocols.Conflict)
