@@ -75,7 +75,7 @@ func (c *stepRuleChecker) checkStep(s *Set, id protocols.NodeID) {
 		return // The node runs an application.
 	}
 	n, outer := &c.nodes[id-1], s.view.Node(id)
-	n.trackDisk(s)
+	n.trackDisk(s, outer)
 	node, ok := outer.(steprule.Observable) // This is several times faster than As.
 	if !ok {
 		node, ok = protocols.As[steprule.Observable](outer)
@@ -111,11 +111,13 @@ func (c *stepRuleChecker) checkStep(s *Set, id protocols.NodeID) {
 	step.Violations = step.Violations[:0]
 }
 
-// trackDisk records the starts of the node, and which of its writes are durable.
-func (n *observedNode) trackDisk(s *Set) {
+// trackDisk records the starts of the node, and which of its writes are durable. outer is the node with its wrappers.
+func (n *observedNode) trackDisk(s *Set, outer protocols.Node) {
 	switch e := s.step.Event.(type) {
 	case protocols.Recovered:
-		if _, isVoter := n.synced.(steprule.Voter); e.Disk.Serial != n.serial && !isVoter {
+		_, isVoter := n.synced.(steprule.Voter)
+		_, hasFilter := protocols.As[steprule.Filter](outer) // A filter may choose the identity, and has invariants for that.
+		if e.Disk.Serial != n.serial && (!isVoter || hasFilter) {
 			n.synced = nil
 		}
 		*n = observedNode{boot: &steprule.Boot{Disk: e.Disk, Previous: n.synced}, serial: e.Disk.Serial, synced: n.synced}

@@ -87,8 +87,14 @@ func Check(ctx context.Context, protocolCatalog catalog.Catalog, monitors []chec
 		return nil, err
 	}
 	checks := checker.StartMonitors(set, monitors, checker.MonitoredRun{Setup: run.setup, Refine: true}, run.MissingEvidence())
+	noted := map[protocols.NoteKind]bool{}
 	err = run.forEachStep(ctx, func(step *sim.Step) {
 		checks.CheckStep(run, step)
+		for _, effect := range step.Effects {
+			if note, ok := effect.(protocols.Note); ok {
+				noted[note.Kind] = true
+			}
+		}
 		for _, watch := range watchers {
 			watch(run, step)
 		}
@@ -96,7 +102,12 @@ func Check(ctx context.Context, protocolCatalog catalog.Catalog, monitors []chec
 	if report.MissingRecords = run.MissingRecords(); err != nil {
 		report.MissingRecords = i18n.Plain(err.Error())
 	}
-	report.Verdicts = checks.Verdicts()
+	// Traces cannot decide every invariant. That does not matter for one whose subject has never come up.
+	report.Verdicts = slices.DeleteFunc(checks.Verdicts(), func(v verdict.Verdict) bool {
+		at := protocols.IndexOfInvariant(invariants, v.Property)
+		return v.Status == verdict.Unknown && at >= 0 && invariants[at].NewWatcher != nil &&
+			!slices.ContainsFunc(invariants[at].Notes, func(kind protocols.NoteKind) bool { return noted[kind] })
+	})
 	for i := range report.Verdicts {
 		f := &report.Verdicts[i]
 		if !report.MissingRecords.IsZero() && f.Status == verdict.Holds {

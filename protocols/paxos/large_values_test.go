@@ -132,7 +132,11 @@ func TestOutdatedSnapshotIsReleased(t *testing.T) {
 		if len(c.queue) == 0 {
 			return 0
 		}
-		return c.queue[0].event.(protocols.Received).Message.(SnapshotPart).Slot
+		message := c.queue[0].event.(protocols.Received).Message
+		if learn, isRetained := message.(Learn); isRetained { // The slots that follow a fresh transfer are kept.
+			return learn.Chosen
+		}
+		return message.(SnapshotPart).Slot
 	}
 	for slot := uint64(1); slot <= 3; slot++ {
 		c.step(1, protocols.Requested{Client: 1, Request: slot, Command: kv.Command{Op: kv.Put, Key: "k"}})

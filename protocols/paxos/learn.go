@@ -101,7 +101,11 @@ func (m LearnRequest) handle(n *Node, _ time.Duration, from int, out *protocols.
 		n.offerSnapshot(from, 0, out)
 	case m.From > n.Chosen:
 	case m.From >= n.Log.First:
-		out.Send(n.Nodes[from], n.newLearn(m.From))
+		learn := n.newLearn(m.From)
+		out.Send(n.Nodes[from], learn)
+		if m.From+uint64(len(learn.Values)) > n.Chosen {
+			n.endTransfer()
+		}
 	default:
 		n.offerSnapshot(from, m.From, out)
 	}

@@ -362,6 +362,14 @@ func (n *Node) offerSnapshot(peer int, firstMissing uint64, out *protocols.Effec
 	}
 }
 
+// endTransfer is called when a lagging node has been sent all chosen values. If n.Outgoing has been sent in
+// full too, that was probably its receiver, so the slots after it need no longer be kept.
+func (n *Node) endTransfer() {
+	if v := &n.Outgoing; v.Slot != 0 && int(v.Furthest) == len(v.Chunks)-1 {
+		v.Stalled = n.transferTimeout() + 1
+	}
+}
+
 // sendPart sends one chunk of the snapshot n.Outgoing to the node n.Nodes[peer]. The argument
 // `part` is the index of the chunk, starting at 0.
 func (n *Node) sendPart(peer int, part uint32, out *protocols.Effects) {

@@ -78,7 +78,7 @@ func (n *Node) loadLog(disk protocols.Disk) {
 		m.LastBeforeDamage = maxPosition(m.LastBeforeDamage, end)
 	}
 	// This changes something only if the metadata was lost.
-	m.Term, m.LogTerm, m.LastSnapshot = max(m.Term, end.Term), max(m.LogTerm, end.Term), maxPosition(m.LastSnapshot, n.Log.Base)
+	m.Term, m.LogTerm, m.LastSnapshot = max(m.Term, end.Term, n.Log.Base.Term), max(m.LogTerm, end.Term), maxPosition(m.LastSnapshot, n.Log.Base)
 }
 
 // salvage keeps the intact entry e, which follows a damaged record on disk, so that the log can be

@@ -19,4 +19,7 @@ liveness: {within: 15s}
 swarm: {faults: [links, partition, crash], from: 3s, until: 6s}
 
 expect:
-  all: {linearizable: holds, progress: holds}
+  all:
+    linearizable: holds
+    progress: holds
+    happens: [{operation: read, outcome: ok, count: ">= 50", phrase: reads are answered}]

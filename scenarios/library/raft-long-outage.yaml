@@ -18,4 +18,8 @@ until: 100s
 liveness: {within: 10s}
 
 expect:
-  all: {linearizable: holds, progress: holds, bounded-cost: holds}
+  all:
+    linearizable: holds
+    progress: holds
+    bounded-cost: holds
+    happens: [{operation: write, outcome: ok, count: ">= 40", phrase: clients write while the follower is down}]

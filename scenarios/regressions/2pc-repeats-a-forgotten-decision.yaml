@@ -8,7 +8,7 @@ name: 2pc-repeats-a-forgotten-decision
 title: A coordinator repeats a decision that the participants have forgotten
 about: A participant must acknowledge the decision on a transaction that it has forgotten.
 protocol: twopc
-parameters: {ranges: "h,p", vote_timeout: 2}
+parameters: {ranges: "h,p", vote_timeout: 2, snapshot_every: 40}
 cluster: {nodes: 3, tick: 50ms}
 links: {delay: 5ms}
 clients: [{name: a, at: n1}]
