@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -355,9 +356,10 @@ func (m *progressMonitor) describeUnfinishedChange(state *Recording, healthy []p
 // acceptsVoters reports whether the protocol's parameters, such as the sizes of quorums, fit the given voters.
 func acceptsVoters(setup *sim.Setup, voters []protocols.NodeID) bool {
 	config := serverConfig(setup, nil)
-	config.Members = voters
+	config.Members, config.Machine = voters, setup.NewStateMachine()
 	_, err := setup.Protocol.New(config)
-	return err == nil
+	_, isMisfit := errors.AsType[*protocols.ParameterError](err)
+	return !isMisfit
 }
 
 // Verdicts implements Monitor. The verdict is unknown unless some node was healthy for the whole time limit.

@@ -73,7 +73,7 @@ type forger struct {
 	// In half of the walks, all messages of buggyType are changed alike, as by one bug in every sender. bug
 	// is the seed of that change.
 	buggyType reflect.Type
-	bug uint64
+	bug       uint64
 	// recent holds the forgeries of the current walk, and forged counts all of them.
 	recent []protocols.Event
 	forged int

@@ -70,6 +70,11 @@ func verdictWithFlaw(t *testing.T, flaw, name string, until time.Duration, overr
 	newServer := p.New
 	p.Name, p.Types = "flawed", p.Types.With(protocols.Types{"test.FlawedNode": (*flawedNode)(nil)})
 	p.Lab.Mutants = nil
+	if flaw == "ignored-file" {
+		p.Lab.WantedVoters = func([]protocols.Node, []protocols.NodeID, []protocols.NodeID) []protocols.NodeID {
+			return []protocols.NodeID{1}
+		}
+	}
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		server, err := newServer(config)
 		return &flawedNode{Inner: server, Flaw: flaw}, err
@@ -104,6 +109,7 @@ func TestProgressAndCostOfEachNode(t *testing.T) {
 		{"no-reads", property.Progress, "check.progress.no-read"},
 		{"no-writes", property.Progress, "check.progress.no-write"},
 		{"conflict", property.Progress, "check.progress.no-change"},
+		{"ignored-file", property.Progress, "check.progress.no-change"},
 		{"chatter", property.Progress, "check.progress.busy"},
 		{"leak", property.BoundedCost, "check.bounded-cost.length"},
 		{"crescendo", property.BoundedCost, "check.bounded-cost.messages"},
