@@ -52,6 +52,8 @@ type gauge struct {
 	// first of them, at the time firstAt.
 	rises, first int
 	firstAt      time.Duration
+	// isLevel is true if the floor was the same in the last two periods.
+	isLevel bool
 }
 
 // endPeriod compares the floor of the period that ends now with that of the one before.
@@ -64,7 +66,7 @@ func (g *gauge) endPeriod(now time.Duration) {
 			g.first, g.firstAt = g.floor, now
 		}
 	}
-	g.previous = g.floor
+	g.isLevel, g.previous = g.floor == g.previous, g.floor
 }
 
 // isGrowing reports whether the value has grown steadily.
@@ -321,7 +323,7 @@ func (m *costMonitor) Verdicts() []Verdict {
 	}
 	for i := range m.nodes {
 		for _, g := range m.nodes[i].gauges {
-			if v.Status == verdict.Holds && g.name != messagesGauge && g.isGrowing() {
+			if v.Status == verdict.Holds && g.name != messagesGauge && g.isGrowing() && !g.isLevel {
 				v.Status, v.Exercised = verdict.Unknown, 0
 				v.Detail = i18n.New("check.bounded-cost.still-growing", "Node", m.setup.Name(protocols.NodeID(i+1)), "Field", g.name)
 			}

@@ -104,7 +104,7 @@ func (m LearnRequest) handle(n *Node, _ time.Duration, from int, out *protocols.
 		learn := n.newLearn(m.From)
 		out.Send(n.Nodes[from], learn)
 		if m.From+uint64(len(learn.Values)) > n.Chosen {
-			n.endTransfer()
+			n.Outgoing.Receivers &^= bit(from) // It has caught up, so no slots need be kept for it.
 		}
 	default:
 		n.offerSnapshot(from, m.From, out)

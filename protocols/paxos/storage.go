@@ -245,9 +245,11 @@ type OutgoingSnapshot struct {
 	// Idle counts the half ticks (heartbeat intervals) since another node last requested a part of
 	// this snapshot.
 	Idle uint64
-	// Furthest is the index of the last chunk that any node has requested so far.
+	// Receivers has a bit for each node that has been sent a chunk, and has not caught up since.
+	Receivers uint64
+	// Furthest is the index of the last chunk that has been sent since the latest receiver began.
 	Furthest uint32
-	// Stalled counts the heartbeat intervals since the transfer began or Furthest last rose.
+	// Stalled counts the heartbeat intervals since then, or since Furthest last rose.
 	Stalled uint64
 }
 
@@ -280,7 +282,7 @@ func (n *Node) compact() {
 	first := n.firstRetainedSlot()
 	// A node that is fetching a snapshot will need the slots after it. Without them it would fetch one
 	// snapshot after another for as long as clients write. A transfer that stalls must not hold the log.
-	if v := &n.Outgoing; v.Slot != 0 && v.Stalled <= n.transferTimeout() {
+	if v := &n.Outgoing; v.Receivers != 0 && v.Stalled <= n.transferTimeout() {
 		first = min(first, v.Slot+1)
 	}
 	n.saveSnapshot(n.takeSnapshot(), first, !n.DiskDamaged)
@@ -362,14 +364,6 @@ func (n *Node) offerSnapshot(peer int, firstMissing uint64, out *protocols.Effec
 	}
 }
 
-// endTransfer is called when a lagging node has been sent all chosen values. If n.Outgoing has been sent in
-// full too, that was probably its receiver, so the slots after it need no longer be kept.
-func (n *Node) endTransfer() {
-	if v := &n.Outgoing; v.Slot != 0 && int(v.Furthest) == len(v.Chunks)-1 {
-		v.Stalled = n.transferTimeout() + 1
-	}
-}
-
 // sendPart sends one chunk of the snapshot n.Outgoing to the node n.Nodes[peer]. The argument
 // `part` is the index of the chunk, starting at 0.
 func (n *Node) sendPart(peer int, part uint32, out *protocols.Effects) {
@@ -378,8 +372,8 @@ func (n *Node) sendPart(peer int, part uint32, out *protocols.Effects) {
 		return
 	}
 	v.Idle = 0
-	if part > v.Furthest {
-		v.Furthest, v.Stalled = part, 0
+	if part > v.Furthest || v.Receivers&bit(peer) == 0 {
+		v.Receivers, v.Furthest, v.Stalled = v.Receivers|bit(peer), part, 0
 	}
 	m := SnapshotPart{Slot: v.Slot, Lineage: v.Lineage, Chunk: v.Chunks[part]}
 	if int(part) == len(v.Chunks)-1 {

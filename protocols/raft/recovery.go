@@ -65,7 +65,10 @@ func (n *Node) loadLog(disk protocols.Disk) {
 		case !intact:
 			s.Damaged, end = true, Position{max(n.Meta.LogTerm, end.Term), end.Index + 1}
 		case disk.Salvaged && e.At.Index <= n.Log.Base.Index: // A salvage may pair a snapshot with an older log.
-		case s.Damaged, disk.Salvaged && e.previous() != n.Log.last():
+		case disk.Salvaged && !disk.SnapshotDamaged && e.previous() == n.Log.last(): // The snapshot covers any damage so far.
+			n.appendInMemory(e)
+			end = e.At
+		case s.Damaged, disk.Salvaged:
 			s.salvage(e)
 			s.Damaged, end = true, e.At
 		default:

@@ -29,6 +29,7 @@ func TestSalvageOfSnapshotWithOlderLog(t *testing.T) {
 		for index := range uint64(5) {
 			disk.Log = append(disk.Log, Entry{At: Position{1, index + 1}, PrevTerm: min(index, 1), Value: Command{}})
 		}
+		disk.Log[1] = nil // Each snapshot covers this damaged record.
 		n.Step(0, protocols.Recovered{Disk: disk}, new(protocols.Effects))
 		if got := len(n.Log.Entries); got != test.want {
 			t.Errorf("%d entries follow the snapshot at %v, want %d", got, test.snapshot, test.want)
