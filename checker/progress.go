@@ -70,10 +70,12 @@ type nodeProgress struct {
 	// leader is the node's leader at the last check, and hadLeaderAt the last time at which it had one.
 	leader      protocols.NodeID
 	hadLeaderAt time.Duration
-	// readySince is the time from which the node has had that leader, and has kept up with the log.
-	readySince time.Duration
-	// requests holds the unserved requests by their kind, and those of them since readySince.
+	// requests holds the unserved requests by their kind. readyRequests holds those of them since which the
+	// node has had that leader, and has kept up with the log.
 	requests, readyRequests [requestKinds]attempts
+	// surplus holds, by their kind, how many more entries the node has applied since the first of readyRequests
+	// than the cluster has received requests. If it is positive, the cluster is working off a backlog.
+	surplus [requestKinds]int
 	// sent counts, by the ID of the receiver less one, the messages since the last check.
 	sent []int
 	// quietAt is the last time at which the node was not busy.
@@ -82,7 +84,14 @@ type nodeProgress struct {
 
 // restartClocks forgets what the node has owed so far.
 func (n *nodeProgress) restartClocks(now time.Duration) {
-	*n = nodeProgress{applied: n.applied, sent: n.sent, behindSince: now, hadLeaderAt: now, readySince: now, quietAt: now}
+	*n = nodeProgress{applied: n.applied, sent: n.sent, behindSince: now, hadLeaderAt: now, quietAt: now}
+}
+
+// addSurplus counts an applied entry as 1, or a request as -1.
+func (n *nodeProgress) addSurplus(change int) {
+	for kind := range n.surplus {
+		n.surplus[kind] += change
+	}
 }
 
 // progressMonitor checks property.Progress.
@@ -181,6 +190,12 @@ func (m *progressMonitor) observeEvent(step *sim.Step) {
 		return
 	}
 	n := &m.nodes[step.Node-1]
+	if n.readyRequests[kind].count == 0 {
+		n.surplus[kind] = 0
+	}
+	for i := range m.nodes {
+		m.nodes[i].addSurplus(-1)
+	}
 	n.requests[kind].add(step.Time)
 	n.readyRequests[kind].add(step.Time)
 }
@@ -213,6 +228,7 @@ func (m *progressMonitor) observeEffects(step *sim.Step) {
 		case protocols.Note:
 			if e.Kind == protocols.Delivered || e.Kind == protocols.Restored {
 				n.applied = e.Slot
+				n.addSurplus(1)
 			}
 		case protocols.Reply:
 			if e.Refusal == protocols.Unsupported {
@@ -248,7 +264,7 @@ func (m *progressMonitor) sample(view invariant.View, now time.Duration) {
 			leader = replicator.CurrentLeader()
 		}
 		if leader == 0 || leader != n.leader || n.applied < n.target {
-			n.readySince, n.readyRequests = now, [requestKinds]attempts{}
+			n.readyRequests = [requestKinds]attempts{}
 		}
 		if n.leader = leader; leader != 0 {
 			n.hadLeaderAt = now
@@ -310,8 +326,9 @@ func (m *progressMonitor) describeDebt(n *nodeProgress, name string, now time.Du
 	}
 	for kind, id := range unservedMessageIDs {
 		unserved := n.requests[kind]
-		// Transactions over several nodes may abort each other for a while, so they get the whole time limit.
-		isSlow := !m.run.Setup.Protocol.Sharded && m.haveFailed(n.readyRequests[kind], servingTimeouts*m.timeout, now)
+		// Requests get the whole time limit if they wait behind a backlog, or are transactions over several
+		// nodes, which may abort each other for a while.
+		isSlow := n.surplus[kind] <= 0 && !m.run.Setup.Protocol.Sharded && m.haveFailed(n.readyRequests[kind], servingTimeouts*m.timeout, now)
 		if isSlow || m.haveFailed(unserved, m.limit, now) {
 			return i18n.New(id, "Node", name, "Count", unserved.count, "For", roundTime(now-unserved.first))
 		}
