@@ -401,6 +401,9 @@ func (r *Recording) nodesThatMustProgress(since time.Duration) []protocols.NodeI
 	}
 	servers := protocols.NodeID(r.World.Setup().Servers())
 	healthy := slices.DeleteFunc(r.requiredNodes(since), func(id protocols.NodeID) bool { return id > servers })
+	if r.World.Setup().Protocol.Lab.MayDropNonVoters {
+		return slices.DeleteFunc(healthy, func(id protocols.NodeID) bool { return !slices.Contains(r.Membership.Latest, id) })
+	}
 	var reached []protocols.NodeID
 	for id := protocols.NodeID(1); id <= servers; id++ {
 		if slices.ContainsFunc(healthy, func(other protocols.NodeID) bool { return other == id || reachEachOther(r.World, id, other) }) {

@@ -126,6 +126,7 @@ func Protocol(p protocols.Protocol, library Library) protocols.Protocol {
 	shared.hasher.ignored = library.IgnoredFields
 	p.Links = cmp.Or(p.Links, protocols.Datagram)
 	p.Types = types.With(p.Types)
+	p.Lab.MayDropNonVoters = true // Many libraries send nothing to a server that has been removed.
 	p.LabOnly = "an adapted library keeps all its inputs in memory"
 	p.New = func(config protocols.Config) (protocols.Node, error) { return shared.newNode(&p, config) }
 
