@@ -189,7 +189,7 @@ var changedByRestart = []string{
 	// These describe the health of one process.
 	"Diverged", "QuorumLossReported", "DiskHealth", "Candidacy", "BackingOff", "Starvation",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
-	"AcceptedEpoch", "Seal", "Incarnation", "History", "SavedSnapshot", "Sessions", "ActiveConfig", "PendingConfig",
+	"AcceptedEpoch", "LastZxidBeforeDamage", "Seal", "Incarnation", "History", "SavedSnapshot", "Sessions", "ActiveConfig", "PendingConfig",
 }
 
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
