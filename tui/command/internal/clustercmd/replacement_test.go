@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -22,8 +23,9 @@ import (
 // under 500 writes a second. None fails, and none is lost or done twice.
 //
 // The long run also checks that nobody waits long, and that only a write which reaches a node as it
-// shuts down has an unknown outcome. Both depend on the machine: a busy one falls behind the rate,
-// and causes elections of its own.
+// shuts down has an unknown outcome. Both depend on the machine: a busy one causes elections of its own.
+// The wait counts from when a write is sent, not from when it was due. A busy machine falls behind the
+// rate, which says nothing about the replacement, whereas a stall delays the writes that are in flight.
 func TestRollingReplacement(t *testing.T) {
 	for _, protocol := range protocolsToTest("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
@@ -45,6 +47,7 @@ func TestRollingReplacement(t *testing.T) {
 			}
 			sessions := make([]session, clients)
 			var answered, unknown atomic.Uint64
+			longestWaits := make([]time.Duration, clients)
 			ctx, stop := context.WithCancel(t.Context())
 			results := make(chan *load.Result, 1)
 			go func() {
@@ -53,7 +56,9 @@ func TestRollingReplacement(t *testing.T) {
 					if now := addresses.Load(); s.addresses != now {
 						*s = session{adminapi.NewCommandClient(rotate(client, *now), adminapi.RetryOptions{AttemptTimeout: time.Second}), now}
 					}
+					sentAt := time.Now()
 					_, err := s.client.Do(t.Context(), kv.Command{Op: kv.Add, Key: "sum", Value: "1"})
+					longestWaits[client] = max(longestWaits[client], time.Since(sentAt))
 					if err == nil {
 						answered.Add(1)
 					} else if errors.Is(err, tcp.ErrUnknown) {
@@ -74,7 +79,7 @@ func TestRollingReplacement(t *testing.T) {
 			if err != nil || result.Failed > 0 || sum < answered.Load() || sum > answered.Load()+unknown.Load() {
 				t.Errorf("%d writes are answered and %d fail (%v), and the sum is %d", answered.Load(), result.Failed, result.FirstError, sum)
 			}
-			longest := result.Percentile(100)
+			longest := slices.Max(longestWaits)
 			t.Logf("%d writes, %.0f a second; the longest takes %v", result.Done, result.PerSecond(), longest)
 			if effort.Long() && (longest > 5*time.Second || unknown.Load() > 3*clients) {
 				t.Errorf("a write takes %v, and %d have an unknown outcome", longest, unknown.Load())
