@@ -18,7 +18,6 @@ import (
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/raft"
 	"quorumlab/protocols/zab"
-	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
@@ -242,8 +241,6 @@ func (f *forger) mutated(value any) any {
 // mutate changes one part of v, and leaves the memory to which v refers unchanged.
 func (f *forger) mutate(v reflect.Value) {
 	switch kind := v.Kind(); {
-	case v.Type() == reflect.TypeFor[tree.Snapshot]() || v.Type() == reflect.TypeFor[tree.SnapshotPart]():
-		// A server trusts the znodes in a peer's snapshot.
 	case kind == reflect.Struct && v.NumField() > 0:
 		f.mutate(v.Field(f.random.IntN(v.NumField())))
 	case f.random.IntN(6) == 0:

@@ -94,6 +94,12 @@ func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 	return chunks
 }
 
+// SnapshotValidator is a state machine whose snapshots can be malformed although they have the right type.
+type SnapshotValidator interface {
+	// ValidateSnapshot returns an error if the state machine could fail after restoring the snapshot.
+	ValidateSnapshot(snapshot protocols.Record) error
+}
+
 // maxDigestedBytes is the size of the largest snapshot whose whole content is hashed to identify it
 // during a transfer. Hashing a million keys would stall the node for a quarter of a second.
 const maxDigestedBytes = 1 << 20
@@ -152,7 +158,7 @@ type Assembly struct {
 	// Total is the number of chunks in the snapshot, or 0 if none has arrived.
 	Total uint32
 	// Parts holds the data of the chunks that have been received, in order.
-	Parts []protocols.Record
+	Parts []protocols.Record `cost:"data"`
 }
 
 // Next returns the number, from 1, of the snapshot chunk that is needed next. It exceeds Total when
@@ -194,10 +200,14 @@ func (s *Sessions) Join(a Assembly) (protocols.Record, error) {
 	return s.joinParts(a.Parts)
 }
 
-// checkMachine returns an error unless snapshot, which a peer has sent, is of this kind of state machine.
+// checkMachine returns an error unless snapshot, which a peer has sent, is a valid one of this kind of
+// state machine.
 func (s *Sessions) checkMachine(snapshot protocols.Record) error {
 	if reflect.TypeOf(snapshot) != reflect.TypeOf(s.Initial) {
 		return fmt.Errorf("kv: the snapshot of the state machine is a %T, not a %T", snapshot, s.Initial)
+	}
+	if machine, ok := s.Machine.(SnapshotValidator); ok {
+		return machine.ValidateSnapshot(snapshot)
 	}
 	return nil
 }
@@ -216,13 +226,14 @@ func (s *Sessions) joinParts(parts []protocols.Record) (whole sessionsSnapshot, 
 		parts = parts[1:]
 	}
 	if machine, divisible := s.Machine.(SnapshotSplitter); divisible {
-		whole.Machine, err = machine.JoinSnapshot(parts)
-		return whole, err
-	}
-	if len(parts) != 1 {
+		if whole.Machine, err = machine.JoinSnapshot(parts); err != nil {
+			return whole, err
+		}
+	} else if len(parts) == 1 {
+		whole.Machine = parts[0]
+	} else {
 		return whole, fmt.Errorf("kv: %d parts of a snapshot that cannot be cut", len(parts))
 	}
-	whole.Machine = parts[0]
 	return whole, s.checkMachine(whole.Machine)
 }
 

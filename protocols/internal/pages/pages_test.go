@@ -142,6 +142,9 @@ func hasKey(m map[string]string, key string) bool {
 
 func checkPages(t *rapid.T, p *Map, want map[string]string) {
 	t.Helper()
+	if err := p.Validate(func([]byte, string) bool { return true }); err != nil {
+		t.Fatal(err)
+	}
 	var last string
 	count := 0
 	for i, page := range slices.Concat(p.Groups...) {

@@ -3,6 +3,8 @@ package tree
 import (
 	"encoding/binary"
 	"strings"
+
+	"quorumlab/protocols/internal/pages"
 )
 
 // node is a znode in unpacked form. The tree stores it packed into a string, which takes about 20
@@ -154,6 +156,20 @@ func unpack(packed string) (n node) {
 	}
 	n.Data = string(d)
 	return n
+}
+
+// canUnpack reports whether packed is the encoding of a znode.
+func canUnpack(packed string) bool {
+	scanner := pages.Scanner{Rest: packed}
+	for range numberCount {
+		scanner.Number()
+	}
+	for entries := scanner.Number() >> 1; entries > 0 && !scanner.Failed; entries-- {
+		scanner.Number()
+		scanner.Text()
+		scanner.Text()
+	}
+	return !scanner.Failed
 }
 
 // splitPath splits a path into the parent's path, which is "" for the root, and the znode's name.

@@ -123,7 +123,7 @@ const maxNameBlockBytes = 16 << 10
 // there are. The names share blocks of memory, because allocating each one would take most of the
 // time. fits is false if they have more than maxBytes.
 func (t *Tree) children(path string, childCount, maxBytes int) (names []string, fits bool) {
-	names = slices.Grow(names, childCount)
+	names = slices.Grow(names, max(0, min(childCount, maxBytes))) // The count may come from a peer's snapshot.
 	var block strings.Builder
 	bytes := 0
 	for name := range t.Nodes.Suffixes(childPrefix(path)) {

@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -169,6 +170,19 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 	full.Nodes.Groups, errNodes = pages.Join(nodes)
 	full.Owned.Groups, errOwned = pages.Join(owned)
 	return full, errors.Join(errNodes, errOwned)
+}
+
+// ValidateSnapshot returns an error if the packed znodes or their index cannot be decoded. It implements
+// kv.SnapshotValidator.
+func (*Tree) ValidateSnapshot(snapshot protocols.Record) error {
+	s, ok := snapshot.(Snapshot)
+	if !ok {
+		return fmt.Errorf("tree: the snapshot is a %T", snapshot)
+	}
+	return errors.Join(
+		s.Nodes.Validate(func(_ []byte, packed string) bool { return canUnpack(packed) }),
+		s.Owned.Validate(func(key []byte, _ string) bool { return bytes.LastIndexByte(key, '/') >= ownerBytes }),
+	)
 }
 
 // Size returns the approximate size in bytes of the snapshot's znodes and sessions.
