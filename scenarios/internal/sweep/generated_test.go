@@ -167,6 +167,21 @@ func TestBudgetIsSharedByTime(t *testing.T) {
 	}
 }
 
+func TestScenariosGetASmallShareOfAProtocolsBudget(t *testing.T) {
+	generated, library := &target{}, &target{isLibrary: true}
+	s := &sweeper{options: &Options{From: 1, To: 1000, Shard: Shard{1, 1}}, report: newReport(), targets: []*target{generated, library}}
+	for range 600 {
+		next, _ := s.startSeed()
+		if next == library && generated.spent < libraryDelay {
+			t.Fatalf("a scenario runs after only %v", generated.spent)
+		}
+		s.finishSeed(next, 100*time.Millisecond)
+	}
+	if library.spent < 5*time.Second || library.spent > 6*time.Second {
+		t.Errorf("the scenarios had %v of a minute", library.spent)
+	}
+}
+
 func TestSeedsInFlightShareTheCPUTime(t *testing.T) {
 	used := time.Hour
 	meter := &cpuMeter{read: func() time.Duration { return used }}

@@ -15,6 +15,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper/fuzzer"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
@@ -311,6 +312,23 @@ func TestShrinkOfASwarm(t *testing.T) {
 	first.Document = parseScenario(t, lab, first.Document.Canonical)[0]
 	if _, err := first.Save(context.Background(), lab, "", func(_ string, write func(io.Writer) error) error { return write(io.Discard) }); err != nil {
 		t.Error(err)
+	}
+}
+
+// The requests of ZooKeeper's fuzzers are in no script, and shrink all the same.
+func TestShrinkOfAFuzzersRequests(t *testing.T) {
+	r := catalogRunner(t)
+	report := mustSweep(t, r, Options{Protocols: []string{"zookeeper"}, From: 1, To: 50, Budget: time.Hour, Mutant: "zookeeper-multi-in-parts"})
+	if len(report.Failed) == 0 {
+		t.Fatal("no run fails")
+	}
+	shrunk, err := Shrink(t.Context(), r, report.Failed[0], nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := shrunk.Failure.Document.Runs[0].Parameters[fuzzer.ActionsParameter]
+	if actions, ok := fuzzer.ParseSelection(text); !ok || len(actions) == 0 || len(actions) > 5 {
+		t.Errorf("the fuzzers' actions are %q", text)
 	}
 }
 
