@@ -10,7 +10,6 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
@@ -80,8 +79,6 @@ type nodeCost struct {
 	samples int
 	// sent counts the messages to other servers since the last sample.
 	sent int
-	// hasStalled is true while the node reports that its disk hangs.
-	hasStalled bool
 }
 
 // record raises the current sample of the named gauge to value.
@@ -102,7 +99,9 @@ type costMonitor struct {
 	timeout time.Duration
 	// isTooShort is true if the run ends before any verdict is possible.
 	isTooShort bool
-	sampledAt  time.Duration
+	// toleratesHungDisks is true if a node must notice that its disk hangs, and stop taking on work.
+	toleratesHungDisks bool
+	sampledAt          time.Duration
 	// events counts the requests and the applied entries since then.
 	events int
 	// nodes holds server i at index i-1.
@@ -128,6 +127,9 @@ func BoundedCost() MonitorDefinition {
 				fields: map[reflect.Type][]measuredField{}, result: Verdict{Property: property.BoundedCost, Status: verdict.Holds},
 			}
 			m.isTooShort = run.Until < m.timeNeeded()
+			if guarantees := setup.Protocol.Lab.Guarantees; guarantees != nil {
+				m.toleratesHungDisks = guarantees(serverConfig(setup, nil)).ToleratesGrayFailures
+			}
 			m.lengthsMax = make([]map[string]int, len(m.nodes))
 			for i := range m.nodes {
 				m.allowLengths(protocols.NodeID(i+1), nil)
@@ -181,13 +183,8 @@ func (m *costMonitor) CheckStep(view invariant.View, step *sim.Step) {
 			*n = nodeCost{indexes: map[string]int{}}
 		}
 		for _, effect := range step.Effects {
-			switch e := effect.(type) {
-			case protocols.Send:
-				if int(e.To) <= len(m.nodes) {
-					n.sent++
-				}
-			case protocols.Note:
-				n.hasStalled = e.Kind == grayfailure.DiskStalled || n.hasStalled && e.Kind != grayfailure.DiskRecovered
+			if send, ok := effect.(protocols.Send); ok && int(send.To) <= len(m.nodes) {
+				n.sent++
 			}
 		}
 	}
@@ -224,12 +221,14 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		m.result.Exercised++
 	}
 	state := m.state()
-	isConnected := slices.Contains(state.nodesThatMustProgress(step.Time), id)
+	isConnected := !state.Health.LinksDegraded && slices.Contains(state.healthyNodes(step.Time), id)
+	isExcused := state.IsImpaired(id) && !(m.toleratesHungDisks && slices.Contains(state.Health.HungDisks, id))
 	for i := range n.gauges {
 		g := &n.gauges[i]
-		// A log holds what the node has voted for, and only a quorum can tell it what has become of that.
-		// Work may also pile up at a node that is slow or whose disk hangs, until it has noticed that.
-		if _, isLog := m.lengthsMax[id-1][g.name]; isLog && !isConnected || state.IsImpaired(id) && !n.hasStalled {
+		// A log holds what the node has voted for, and only a quorum can tell it what has become of that. It also
+		// holds what follows a snapshot, for as long as degraded links take to transfer that.
+		// Work may also pile up at a node that is slow.
+		if _, isLog := m.lengthsMax[id-1][g.name]; isLog && !isConnected || isExcused {
 			g.rises = 0
 		}
 		if g.endPeriod(step.Time); m.leaks(id, g) && m.result.Status != verdict.Violated {
@@ -238,6 +237,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 				messageID = "check.bounded-cost.messages"
 			}
 			m.result.Status, m.result.Step = verdict.Violated, step.Number
+			m.result.Exercised++
 			m.result.Detail = i18n.New(messageID, "Node", m.setup.Name(id), "Field", g.name, "Timeout", m.timeout,
 				"Before", g.first, "From", roundTime(g.firstAt), "After", g.floor, "To", roundTime(step.Time))
 		}
@@ -318,7 +318,7 @@ func (m *costMonitor) measure(n *nodeCost, v reflect.Value) {
 // list is still growing, because it has not reached the length at which the settings make a node shorten it.
 func (m *costMonitor) Verdicts() []Verdict {
 	v := m.result
-	if v.Exercised == 0 {
+	if v.Status == verdict.Holds && v.Exercised == 0 {
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.bounded-cost.too-short", "For", m.timeNeeded())
 	}
 	for i := range m.nodes {

@@ -18,7 +18,7 @@ type FaultTracker struct {
 	// spans holds the interval of each fault so far, ordered by start.
 	spans []span
 	// degraded lists the links that are now slower or less reliable than normal.
-	degraded []network.Pair
+	degraded []degradedLink
 	// currentMTUs holds the MTU, or 0 for none, of each link whose settings a fault has changed.
 	currentMTUs map[network.Pair]uint64
 	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
@@ -35,6 +35,13 @@ type FaultTracker struct {
 	hasHeldMessage func(name string) bool
 	// changedAt is the last time at which a fault began or ended.
 	changedAt time.Duration
+}
+
+// degradedLink is a link that a fault has made slower or less reliable.
+type degradedLink struct {
+	pair network.Pair
+	// delayMax is as in Health.DelayMax.
+	delayMax time.Duration
 }
 
 // span is an interval in which a fault was active. Its end is sim.Forever while the fault lasts.
@@ -210,11 +217,6 @@ func (t *FaultTracker) activeSpan(affected target) int {
 	return slices.IndexFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target == affected })
 }
 
-// isActive reports whether a fault of the given kind has begun and not ended.
-func (t *FaultTracker) isActive(kind sim.FaultKind) bool {
-	return slices.ContainsFunc(t.spans, func(s span) bool { return s.to == sim.Forever && s.target.fault == kind })
-}
-
 // endHealedPartitions records the end of each active partition that no longer cuts any link.
 func (t *FaultTracker) endHealedPartitions(n *network.Network, now time.Duration) {
 	for i := range t.spans {
@@ -230,14 +232,22 @@ func (t *FaultTracker) endHealedPartitions(n *network.Network, now time.Duration
 // fault has changed the settings of some links.
 func (t *FaultTracker) updateDegraded(f *sim.Fault) {
 	for _, pair := range f.Pairs {
-		i := slices.Index(t.degraded, pair)
-		switch degraded := isDegraded(f.Conditions, t.normal(pair.From, pair.To)); {
-		case degraded && i < 0:
-			t.degraded = append(t.degraded, pair)
-		case !degraded && i >= 0:
-			t.degraded = slices.Delete(t.degraded, i, i+1)
+		t.degraded = slices.DeleteFunc(t.degraded, func(l degradedLink) bool { return l.pair == pair })
+		if normal := t.normal(pair.From, pair.To); isDegraded(f.Conditions, normal) {
+			t.degraded = append(t.degraded, degradedLink{pair, longestDelay(f.Conditions, normal)})
 		}
 	}
+}
+
+// longestDelay returns the longest delay on a link that differs from normal only in its delay. It returns
+// sim.Forever for any other link, and if the delay has no limit.
+func longestDelay(current, normal network.Conditions) time.Duration {
+	delay := current.Delay
+	current.Delay = normal.Delay
+	if isDegraded(current, normal) || delay.Kind == network.Exponential || delay.Kind == network.LogNormal {
+		return sim.Forever
+	}
+	return max(delay.Min, delay.Max) + delay.Spike.Max
 }
 
 // isDegraded reports whether a link's current conditions are slower or less reliable than its
@@ -294,9 +304,19 @@ func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 // health summarizes which links are degraded, and which disks hang or have lost data, in a cluster
 // of nodeCount nodes.
 func (t *FaultTracker) health(nodeCount int) Health {
-	h := Health{
-		LinksDegraded: len(t.degraded) > 0 || t.isActive(sim.HoldLinks), FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses,
-		DiskHangs: t.isActive(sim.HangDisk),
+	h := Health{FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses}
+	for _, link := range t.degraded {
+		h.DegradedLinks = append(h.DegradedLinks, link.pair)
+		h.LinksDegraded, h.DelayMax = true, max(h.DelayMax, link.delayMax)
+	}
+	for i := range t.spans {
+		switch s := &t.spans[i]; {
+		case s.to != sim.Forever:
+		case s.target.fault == sim.HoldLinks:
+			h.LinksDegraded, h.DelayMax = true, sim.Forever
+		case s.target.fault == sim.HangDisk:
+			h.HungDisks = append(h.HungDisks, s.target.node)
+		}
 	}
 	for from := protocols.NodeID(1); int(from) <= nodeCount; from++ {
 		for to := protocols.NodeID(1); int(to) <= nodeCount; to++ {
@@ -311,6 +331,16 @@ func (t *FaultTracker) health(nodeCount int) Health {
 		}
 	}
 	return h
+}
+
+// activeFaults returns the faults of single nodes that have begun and not ended.
+func (t *FaultTracker) activeFaults(w *sim.World) (faults []FaultSpan) {
+	for i := range t.spans {
+		if s := &t.spans[i]; s.to == sim.Forever && s.target.node != 0 {
+			faults = append(faults, FaultSpan{Kind: s.kind, Node: w.Setup().Name(s.target.node), From: s.from, To: w.Now, Open: true})
+		}
+	}
+	return faults
 }
 
 // faultSpans returns the faults of a finished run with their start and end times, given the final

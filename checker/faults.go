@@ -48,6 +48,11 @@ type Health struct {
 	// LinksDegraded is true if some link is still slower or less reliable than at the start, or
 	// still holds messages.
 	LinksDegraded bool
+	// DegradedLinks lists the links that are slower or less reliable than at the start.
+	DegradedLinks []network.Pair
+	// DelayMax is the longest delay on a degraded link. It is sim.Forever if such a link does more than delay
+	// messages, if its delay has no limit, or if any link holds messages.
+	DelayMax time.Duration
 	// LinksWithMTU lists the links that drop large messages, whether normally or because of a fault.
 	LinksWithMTU []network.Pair
 	// FaultyMTUs holds the MTU, in bytes, of each link that has one because of a fault.
@@ -55,8 +60,8 @@ type Health struct {
 	// MTUsChangedAt is the last time at which a fault set or removed an MTU, or changed any link
 	// while such an MTU was in force.
 	MTUsChangedAt time.Duration
-	// DiskHangs is true if some node's disk still hangs.
-	DiskHangs bool
+	// HungDisks lists the nodes whose disks still hang.
+	HungDisks []protocols.NodeID
 	// DiskLosses lists the nodes whose disks were lost or damaged during the run.
 	DiskLosses []DiskLoss
 }
@@ -73,7 +78,7 @@ type DiskLoss struct {
 }
 
 // HasGrayFailure reports whether a disk still hangs or a fault still makes a link drop large messages.
-func (h *Health) HasGrayFailure() bool { return h.DiskHangs || len(h.FaultyMTUs) > 0 }
+func (h *Health) HasGrayFailure() bool { return len(h.HungDisks) > 0 || len(h.FaultyMTUs) > 0 }
 
 // NeedsRepair reports whether, at the given time, a node had yet to recover data that its disk lost.
 func (h *Health) NeedsRepair(node protocols.NodeID, at time.Duration) bool {

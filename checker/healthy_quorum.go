@@ -109,3 +109,37 @@ func (r *Recording) isConnectedToAll(node protocols.NodeID, group []protocols.No
 func (r *Recording) mayVote(id protocols.NodeID) bool {
 	return slices.ContainsFunc(r.Membership.Possible, func(voters []protocols.NodeID) bool { return slices.Contains(voters, id) })
 }
+
+// healthyNodes returns the servers that requiredNodes names, and the healthy learners that reach all nodes
+// that those reach.
+func (r *Recording) healthyNodes(since time.Duration) []protocols.NodeID {
+	servers := protocols.NodeID(r.World.Setup().Servers())
+	healthy := slices.DeleteFunc(r.requiredNodes(since), func(id protocols.NodeID) bool { return id > servers })
+	if r.World.Setup().Protocol.Lab.MayDropNonVoters {
+		return slices.DeleteFunc(healthy, func(id protocols.NodeID) bool { return !slices.Contains(r.Membership.Latest, id) })
+	}
+	var reached []protocols.NodeID
+	for id := protocols.NodeID(1); id <= servers; id++ {
+		if slices.ContainsFunc(healthy, func(other protocols.NodeID) bool { return other == id || reachEachOther(r.World, id, other) }) {
+			reached = append(reached, id)
+		}
+	}
+	for i, id := range reached {
+		others := slices.Delete(slices.Clone(reached), i, i+1)
+		if !r.mayVote(id) && r.World.Nodes[id-1].Up && !r.IsImpaired(id) && r.isConnectedToAll(id, others) {
+			healthy = append(healthy, id)
+		}
+	}
+	return healthy
+}
+
+// A degraded link is merely slow if delaysPerTimeout of its longest delays fit into a failure timeout.
+const delaysPerTimeout = 8
+
+// areLinksMerelySlow reports whether all degraded links are merely slow, and a quorum works without them from
+// the given time on. timeout is the failure timeout.
+func (r *Recording) areLinksMerelySlow(since, timeout time.Duration) bool {
+	without := *r
+	without.Health.LinksWithMTU = slices.Concat(r.Health.LinksWithMTU, r.Health.DegradedLinks) // No quorum relies on these.
+	return r.Health.DelayMax <= timeout/delaysPerTimeout && len(without.requiredNodes(since)) > 0
+}

@@ -70,8 +70,8 @@ type MonitoredRun struct {
 	FirstFault time.Duration
 	// Until is the planned end of the run.
 	Until time.Duration
-	// State returns a recording that holds only the plan, the cluster, its members and its faults, as they are
-	// now. It is nil without the evidence invariant.Faults.
+	// State returns a recording that holds only the plan, the cluster, its members and the current faults
+	// of its nodes. It is nil without the evidence invariant.Faults.
 	State func() *Recording
 }
 

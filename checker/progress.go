@@ -18,6 +18,9 @@ import (
 // period in which no fault begins or ends, a node that is connected to a healthy quorum must find the
 // leader, catch up, serve each kind of request, and fall quiet when there is no work. The time limit is the
 // scenario's limit on recovery, because elections are random and snapshots take long.
+//
+// While some links are slow, a node may lack the throughput to catch up or to serve in time. It must still find
+// the leader, and apply some of what it lacks.
 
 // These constants set the limits of the property progress. Times are in failure timeouts.
 const (
@@ -64,6 +67,8 @@ func (a *attempts) add(now time.Duration) {
 type nodeProgress struct {
 	// applied is the last slot that the node has delivered or restored.
 	applied uint64
+	// appliedAt is when it did so.
+	appliedAt time.Duration
 	// target is the last slot that any node had applied at the time behindSince.
 	target      uint64
 	behindSince time.Duration
@@ -85,6 +90,13 @@ type nodeProgress struct {
 // restartClocks forgets what the node has owed so far.
 func (n *nodeProgress) restartClocks(now time.Duration) {
 	*n = nodeProgress{applied: n.applied, sent: n.sent, behindSince: now, hadLeaderAt: now, quietAt: now}
+}
+
+// excuseSlowness forgives the node all that slow links may explain.
+func (n *nodeProgress) excuseSlowness(now time.Duration) {
+	n.behindSince = max(n.behindSince, n.appliedAt)
+	n.requests, n.readyRequests = [requestKinds]attempts{}, [requestKinds]attempts{}
+	n.quietAt = now
 }
 
 // addSurplus counts an applied entry as 1, or a request as -1.
@@ -227,7 +239,7 @@ func (m *progressMonitor) observeEffects(step *sim.Step) {
 			}
 		case protocols.Note:
 			if e.Kind == protocols.Delivered || e.Kind == protocols.Restored {
-				n.applied = e.Slot
+				n.applied, n.appliedAt = e.Slot, step.Time
 				n.addSurplus(1)
 			}
 		case protocols.Reply:
@@ -286,7 +298,11 @@ func (m *progressMonitor) check(now time.Duration) i18n.Message {
 		return i18n.Message{}
 	}
 	state := m.run.State()
-	healthy := state.nodesThatMustProgress(m.calmSince)
+	var healthy []protocols.NodeID
+	// Termination checks that the nodes work around links that lose large messages.
+	if h := &state.Health; len(h.FaultyMTUs) == 0 && (!h.LinksDegraded || state.areLinksMerelySlow(m.calmSince, m.timeout)) {
+		healthy = state.healthyNodes(m.calmSince)
+	}
 	var newest uint64
 	for _, id := range healthy {
 		newest = max(newest, m.nodes[id-1].applied)
@@ -302,9 +318,12 @@ func (m *progressMonitor) check(now time.Duration) i18n.Message {
 			continue
 		}
 		n.target = min(n.target, newest) // A node that is cut off may have applied what the others have given up.
+		if state.Health.LinksDegraded {
+			n.excuseSlowness(now)
+		}
 		debt = i18n.First(debt, m.describeDebt(n, m.run.Setup.Name(id), now))
 	}
-	if len(healthy) > 0 && now-m.calmSince >= m.limit {
+	if len(healthy) > 0 && !state.Health.LinksDegraded && now-m.calmSince >= m.limit {
 		m.result.Exercised++
 		debt = i18n.First(debt, m.describeUnfinishedChange(state, healthy, now))
 	}
@@ -391,30 +410,4 @@ func (m *progressMonitor) Verdicts() []Verdict {
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.progress.never-calm", "For", m.limit)
 	}
 	return []Verdict{v}
-}
-
-// nodesThatMustProgress returns the servers that requiredNodes names, and the healthy learners that reach
-// all nodes that those reach. It returns none while links are degraded or lose large messages.
-func (r *Recording) nodesThatMustProgress(since time.Duration) []protocols.NodeID {
-	if r.Health.LinksDegraded || len(r.Health.FaultyMTUs) > 0 {
-		return nil
-	}
-	servers := protocols.NodeID(r.World.Setup().Servers())
-	healthy := slices.DeleteFunc(r.requiredNodes(since), func(id protocols.NodeID) bool { return id > servers })
-	if r.World.Setup().Protocol.Lab.MayDropNonVoters {
-		return slices.DeleteFunc(healthy, func(id protocols.NodeID) bool { return !slices.Contains(r.Membership.Latest, id) })
-	}
-	var reached []protocols.NodeID
-	for id := protocols.NodeID(1); id <= servers; id++ {
-		if slices.ContainsFunc(healthy, func(other protocols.NodeID) bool { return other == id || reachEachOther(r.World, id, other) }) {
-			reached = append(reached, id)
-		}
-	}
-	for i, id := range reached {
-		others := slices.Delete(slices.Clone(reached), i, i+1)
-		if !r.mayVote(id) && r.World.Nodes[id-1].Up && !r.IsImpaired(id) && r.isConnectedToAll(id, others) {
-			healthy = append(healthy, id)
-		}
-	}
-	return healthy
 }

@@ -202,10 +202,10 @@ func (r *Recorder) MarkExplored(stepsBefore uint64) {
 	r.explored = true
 }
 
-// state returns a recording that holds only the plan, the cluster, its members and its faults.
+// state returns a recording that holds only the plan, the cluster, its members and the current faults of its nodes.
 func (r *Recorder) state() *Recording {
 	w := r.world
-	recording := &Recording{Plan: r.config.Plan, Duration: w.Now, World: w, Faults: r.Faults.faultSpans(w), Health: r.Faults.health(len(w.Nodes))}
+	recording := &Recording{Plan: r.config.Plan, Duration: w.Now, World: w, Faults: r.Faults.activeFaults(w), Health: r.Faults.health(len(w.Nodes))}
 	if r.config.Membership != nil {
 		recording.Membership = r.config.Membership()
 		return recording
@@ -226,7 +226,7 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 		Plan: r.config.Plan, Steps: steps, Duration: w.Now, Failure: failure, World: w, Explored: r.explored,
 		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps,
 		LostCalls: r.clients.lostCalls, EarlierNodes: r.clients.earlierNodes, CommitOrder: r.commits.operations(),
-		Faults: state.Faults, Health: state.Health, Membership: state.Membership,
+		Faults: r.Faults.faultSpans(w), Health: state.Health, Membership: state.Membership,
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
 		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
 		LockLastHeld: r.lock.lastHeld(w.Now), LastDelivery: r.lastDelivery,

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/sim"
 )
 
@@ -43,7 +44,7 @@ func TestSlowWriteShowsProgressDuringAGrayFailure(t *testing.T) {
 		{"after the limit", 11 * time.Second, verdict.Violated},
 	} {
 		c := &runChecker{run: newReplicatedRecording(t, "v", "v", "v"), expect: &Expectations{Liveness: 10 * time.Second}}
-		c.run.Health.DiskHangs = true
+		c.run.Health.HungDisks = []protocols.NodeID{1}
 		c.run.History[0].Return = int64(test.returned)
 		c.run.History = append(c.run.History, newOperation("A", history.Write, 7000, 1000, history.Info))
 		if status, detail := c.termination(); status != test.want {
@@ -56,7 +57,7 @@ func TestSlowWriteShowsProgressDuringAGrayFailure(t *testing.T) {
 func TestRetryFromTheFaultyNodeShowsNoStall(t *testing.T) {
 	for first, want := range []verdict.Status{verdict.Violated, verdict.Violated, verdict.Unknown} {
 		c := &runChecker{run: newReplicatedRecording(t, "v", "v", "v"), expect: &Expectations{Liveness: 10 * time.Second}}
-		c.run.Health.DiskHangs = true
+		c.run.Health.HungDisks = []protocols.NodeID{1}
 		c.run.World.Nodes[2].Up = false
 		late := newOperation("A", history.Write, 7000, 4000, history.OK)
 		late.ID = 2

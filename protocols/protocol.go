@@ -111,6 +111,9 @@ type Lab struct {
 	// Guarantees, and need not fit each other: a combination that New rejects is drawn again. Any
 	// other parameter has its default or one of its SwarmValues.
 	SweepValues map[string]string
+	// SweepTransferValues replaces some of those lists in the runs that send a snapshot over slow links. Its
+	// values should make the transfer take a round trip for every key or two, and let nothing interrupt it.
+	SweepTransferValues map[string]string
 	// SweepApplications lists the sets of applications that generated runs draw from, if clients
 	// reach the protocol only through applications. A set maps each kind of application to its
 	// largest number of nodes. The clients use the applications of the kind "web".

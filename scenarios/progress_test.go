@@ -124,6 +124,24 @@ func TestProgressAndCostOfEachNode(t *testing.T) {
 	}
 }
 
+// A node behind slow links must still catch up, but the verdict is not "holds", since its clients are excused.
+func TestProgressBehindSlowLinks(t *testing.T) {
+	for _, test := range []struct {
+		flaw, delay string
+		want        verdict.Status
+	}{
+		{"lag", "20ms", verdict.Violated},
+		{"lag", "2s", verdict.Unknown},
+		{"no-writes", "20ms", verdict.Unknown},
+		{"", "20ms", verdict.Unknown},
+	} {
+		timeline := "timeline=[{at: 1s, between: [n4 <-> n1, n4 <-> n2, n4 <-> n3], links: {delay: " + test.delay + "}}]"
+		if v := verdictWithFlaw(t, test.flaw, property.Progress, 40*time.Second, timeline); v.Status != test.want {
+			t.Errorf("%+v: it is %v: %s", test, v.Status, render.English(v.Detail))
+		}
+	}
+}
+
 func TestProgressAndCostHoldOnlyAfterEnoughTime(t *testing.T) {
 	for until, want := range map[time.Duration]verdict.Status{8 * time.Second: verdict.Unknown, 90 * time.Second: verdict.Holds} {
 		for _, name := range []string{property.Progress, property.BoundedCost} {
@@ -131,6 +149,14 @@ func TestProgressAndCostHoldOnlyAfterEnoughTime(t *testing.T) {
 				t.Errorf("after %v, %s is %v, want %v: %s", until, name, v.Status, want, render.English(v.Detail))
 			}
 		}
+	}
+}
+
+// A leak can show one period before the run is long enough for "holds".
+func TestEarliestLeakIsAViolation(t *testing.T) {
+	v := verdictWithFlaw(t, "leak", property.BoundedCost, 90*time.Second, "workload.random.from=0s", "workload.random.rate=10/s")
+	if v.Status != verdict.Violated {
+		t.Errorf("it is %v: %s", v.Status, render.English(v.Detail))
 	}
 }
 

@@ -63,13 +63,14 @@ func Protocol() protocols.Protocol {
 			OtherNotes: []protocols.NoteKind{protocols.Halted, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			// The general model covers a write and a read in a cluster with a leader, an election
 			// at any moment, and a crash that may lose the disk.
-			CheckBounds:     protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
-			CheckModels:     checkModels(),
-			DeepCheckModels: deepCheckModels(),
-			SweepValues:     sweepValues(),
-			Guarantees:      guarantees,
-			Messages:        messages(),
-			Mutants:         mutant.Of[mutantList](),
+			CheckBounds:         protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
+			CheckModels:         checkModels(),
+			DeepCheckModels:     deepCheckModels(),
+			SweepValues:         sweepValues(),
+			SweepTransferValues: map[string]string{"chunk": "100"},
+			Guarantees:          guarantees,
+			Messages:            messages(),
+			Mutants:             mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "raft", Title: "Raft", Description: "Reads are confirmed by a round of heartbeats (read index).",
 			}},

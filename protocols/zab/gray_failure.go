@@ -61,10 +61,13 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 			n.stepDownAndBackOff(grayfailure.CannotCommit, out)
 		}
 	}
-	// A learner that is being synchronized may have a large snapshot to write. Its leader
-	// decides how long that may take.
-	synchronizing := n.isLearner() && n.Phase == Synchronization
-	if n.DiskHealth.Check(now, n.Storage.Writing && !synchronizing, grayfailure.StallTimeout(n.Options.syncTimeout()), out) {
+	// A learner that is being synchronized may have a large snapshot to write. Its leader decides how long
+	// that may take. The time counts all the same, so that the learner does not join again, and queue ever
+	// more proposals, while the same fsync hangs.
+	timeout := grayfailure.StallTimeout(n.Options.syncTimeout())
+	if n.isLearner() && n.Phase == Synchronization {
+		n.DiskHealth.Fsync.Check(now, n.Storage.Writing, timeout)
+	} else if n.DiskHealth.Check(now, n.Storage.Writing, timeout, out) {
 		n.rejectEarlyFollowers(out)
 		n.startLooking("an fsync has not returned within syncLimit", out)
 	}

@@ -45,13 +45,14 @@ func Protocol() protocols.Protocol {
 			// The general model covers two transactions, a crash with its restart, and a broken
 			// connection. Two timers let an election end without the crashed node, whose log may
 			// then end with a transaction that the others never had (TRUNC).
-			CheckBounds:     protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
-			CheckModels:     checkModels(),
-			DeepCheckModels: deepCheckModels(),
-			SweepValues:     sweepValues(),
-			Guarantees:      guarantees,
-			Messages:        messages(),
-			Mutants:         mutant.Of[mutantList](),
+			CheckBounds:         protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
+			CheckModels:         checkModels(),
+			DeepCheckModels:     deepCheckModels(),
+			SweepValues:         sweepValues(),
+			SweepTransferValues: map[string]string{"snapChunk": "128", "snapWindow": "1 2", "counterMax": "4294967295"},
+			Guarantees:          guarantees,
+			Messages:            messages(),
+			Mutants:             mutant.Of[mutantList](),
 			Variants: []protocols.Variant{{
 				ID: "zab", Title: "Zab",
 				Description: "A quorum confirms each read (sync). ZooKeeper's own sync asks no quorum, so a read after it may be stale (ZOOKEEPER-1675).",
@@ -162,6 +163,7 @@ func parameters() []protocols.Parameter {
 		{Name: "commitLogCount", Default: "500", SwarmValues: []string{"1"}, Help: "transactions before a snapshot that the log keeps for nodes that lag behind"},
 		{Name: "sessionTimeout", Default: "600", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
 		{Name: "snapChunk", Default: "65536", SwarmValues: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
+		{Name: "snapWindow", Default: "32", Help: "maximum number of unacknowledged parts of a snapshot; must be the same on all nodes"},
 	}
 }
 
@@ -203,7 +205,7 @@ func parseOptions(r *protocols.ParameterReader) Options {
 		SnapCount:      r.Between("snapCount", 0, maxValue),
 		CommitLogCount: r.Between("commitLogCount", 0, maxValue),
 		SnapChunk:      int(r.Between("snapChunk", 128, maxValue)),
-		SnapWindow:     defaultSnapWindow,
+		SnapWindow:     uint32(r.Between("snapWindow", 1, maxValue)),
 		SessionTimeout: r.Between("sessionTimeout", 0, maxValue),
 	}
 	if wait := r.Parameters["finalizeWait"]; wait != "tick" {

@@ -176,7 +176,7 @@ type Options struct {
 	CommitLogCount uint64
 	// SnapChunk is the size in bytes of the parts in which a snapshot is sent.
 	SnapChunk int
-	// SnapWindow is the maximum number of unacknowledged parts of a snapshot.
+	// SnapWindow is the maximum number of unacknowledged parts of a snapshot. By default, 2 MiB are in flight.
 	SnapWindow uint32
 	// SessionTimeout is the number of ticks after which a leader expires the session of a silent
 	// client. Zero disables expiry.

@@ -81,10 +81,6 @@ func (n *Node) sendHistory(position int, lastShared Zxid, out *protocols.Effects
 	l.LastSent = h.Last()
 }
 
-// defaultSnapWindow is the maximum number of unacknowledged parts of a snapshot that a leader
-// sends. With parts of 64 KiB, 2 MiB are in flight.
-const defaultSnapWindow = 32
-
 // sendSnapshot takes a snapshot of the leader's state and starts to send it to the follower or
 // observer n.Nodes[position]. It sends the message SNAP, followed by as many parts of the snapshot
 // as flow control allows (Options.SnapWindow).

@@ -60,7 +60,7 @@ func (s *Server) reportBudget(now time.Duration, out *protocols.Effects) {
 // agreeOnBudget puts the budget in force if no server's report is missing. An empty batch tells the others.
 func (s *Server) agreeOnBudget(now time.Duration, out *protocols.Effects) {
 	isMissing := func(id protocols.NodeID) bool { return id != s.Self && !s.BudgetReports[id] }
-	if slices.ContainsFunc(s.currentServers(), isMissing) {
+	if slices.ContainsFunc(s.Members, isMissing) || slices.ContainsFunc(s.currentServers(), isMissing) { // The first is cheap.
 		return
 	}
 	s.IsBudgetAgreed = true
@@ -73,8 +73,7 @@ func (s *Server) agreeOnBudget(now time.Duration, out *protocols.Effects) {
 // servers, some more than once. s.Servers also has those that have left for good, and will never report.
 func (s *Server) currentServers() []protocols.NodeID {
 	servers := slices.Concat(s.Members, ordered.Keys(s.BudgetReports))
-	specs, _ := parseSpecs(s.wantedConfig())
-	for _, spec := range specs {
+	for _, spec := range s.wantedConfig() {
 		isInFile := slices.ContainsFunc(s.Options.Specs, func(own ServerSpec) bool { return own.ID == spec.ID })
 		if isInFile || s.Options.AddsServers {
 			servers = append(servers, spec.ID)

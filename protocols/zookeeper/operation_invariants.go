@@ -89,23 +89,26 @@ type DecisionWatcher struct {
 	Offerer string
 	// OfferedAt is when it did.
 	OfferedAt time.Duration
-	// IsDecided is true once any server has reported a decision.
-	IsDecided bool
+	// Deciders holds the servers that have reported a decision since they last started, in increasing order.
+	// One that restarts before its copy is loaded must decide again.
+	Deciders []protocols.NodeID
 }
 
 // Observe implements protocols.Watcher.
 func (w *DecisionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	w.Deciders = slices.DeleteFunc(slices.Clone(w.Deciders), func(id protocols.NodeID) bool { return id == note.Node })
 	if note.Kind == CopyOffered {
 		w.Offerer, w.OfferedAt = note.Name, note.Time
 	} else {
-		w.IsDecided = true
+		w.Deciders = append(w.Deciders, note.Node)
+		slices.Sort(w.Deciders)
 	}
 	return true, violation
 }
 
 // Pending implements protocols.LivenessWatcher.
 func (w *DecisionWatcher) Pending() (missing i18n.Message, since time.Duration) {
-	if w.Offerer == "" || w.IsDecided {
+	if w.Offerer == "" || len(w.Deciders) > 0 {
 		return missing, 0
 	}
 	return i18n.New("zookeeper.takeover-undecided", "Node", w.Offerer), w.OfferedAt

@@ -123,7 +123,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 	var specs []ServerSpec
 	code := tree.OK
 	switch {
-	case s.isChangingConfig(now), s.wantedConfig() != text: // The request would build on an outdated text.
+	case s.isChangingConfig(now), formatSpecs(s.wantedConfig()) != text: // The request would build on an outdated text.
 		code = tree.ReconfigInProgress
 	case m.Change.FromVersion != -1 && m.Change.FromVersion != version:
 		code = tree.BadVersion
@@ -275,7 +275,7 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 	if len(s.Options.Specs) == 0 && !hasShrunk || s.isChangingConfig(now) || s.ConfigWrittenAt != 0 && now-s.ConfigWrittenAt <= retryTicks*s.Options.Tick {
 		return
 	}
-	if wanted := s.wantedConfig(); wanted != text {
+	if wanted := formatSpecs(s.wantedConfig()); wanted != text {
 		s.ConfigWrittenAt = now
 		s.proposeBatch(now, []tree.Entry{{Operation: tree.Operation{Op: tree.Reconfigure, Data: wanted}}}, out)
 	}
@@ -285,7 +285,7 @@ func (s *Server) writeConfig(now time.Duration, out *protocols.Effects) {
 // If the voters follow the configuration files, the leader's file also decides the addresses and the
 // observers. Otherwise the znode does, since clients may have changed them there, unless it has yet to
 // get a client's change that the consensus protocol has committed.
-func (s *Server) wantedConfig() string {
+func (s *Server) wantedConfig() []ServerSpec {
 	text, version := s.tree().Configuration()
 	if changed, isUnwritten := strings.CutPrefix(s.MembersContext, changeContext(version, "")); isUnwritten {
 		text = changed
@@ -309,7 +309,7 @@ func (s *Server) wantedConfig() string {
 		}
 	}
 	slices.SortFunc(next, func(a, b ServerSpec) int { return int(a.ID) - int(b.ID) })
-	return formatSpecs(next)
+	return next
 }
 
 // VotersToConfigure returns, in increasing order, the servers whose configuration files must all name

@@ -53,7 +53,7 @@ func (n *Node) setForgetTimer(id resource.ID, out *protocols.Effects) {
 // unless it has promised a higher ballot.
 func (n *Node) onProposePrepared(from protocols.NodeID, m ProposePrepared, out *protocols.Effects) {
 	id := m.Transaction
-	n.forgetBelow(id.Coordinator(), m.Watermark, m.FirstSeq, out)
+	n.forgetBelow(id.Coordinator(), resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark}, m.FirstSeq, out)
 	if n.Coordinates(id) {
 		// The coordinator accepts only for transactions it is still waiting for, so that a
 		// late vote cannot commit one it has aborted.
@@ -190,17 +190,18 @@ func (a *Acceptor) emitRecoveredNotes(out *protocols.Effects) {
 	}
 }
 
-// forgetBelow makes the acceptor discard its state for the given coordinator's transactions with
-// sequence numbers in the range [firstSeq, watermark). The caller must know that each of those
-// transactions has finished at every participant at which it changes data.
-func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, firstSeq uint64, out *protocols.Effects) {
-	from, _ := n.Acceptors.Search(resource.NewID(coordinator, max(firstSeq, 1)))
-	to, _ := n.Acceptors.Search(resource.NewID(coordinator, max(watermark, 1)))
-	for i := from; i < to; i++ {
-		n.forget(&n.Acceptors[i], out)
-	}
-	if from < to {
-		n.Acceptors = slices.Delete(n.Acceptors, from, to)
+// forgetBelow makes the acceptor discard its state for those of the given coordinator's transactions
+// from firstSeq on that watermark covers. The caller must know that each of them has finished at every
+// participant at which it changes data.
+func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark resource.Watermark, firstSeq uint64, out *protocols.Effects) {
+	at, _ := n.Acceptors.Search(resource.NewID(coordinator, max(firstSeq, 1)))
+	for at < len(n.Acceptors) && n.Acceptors[at].Transaction.Coordinator() == coordinator {
+		if a := &n.Acceptors[at]; watermark.Covers(a.Transaction.Seq()) {
+			n.forget(a, out)
+			n.Acceptors = slices.Delete(n.Acceptors, at, at+1)
+		} else {
+			at++
+		}
 	}
 }
 

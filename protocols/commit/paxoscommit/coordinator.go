@@ -13,17 +13,16 @@ import (
 // This file holds the coordinator. It asks all resource managers to propose, and learns from the
 // acceptors what was chosen. It logs nothing, because the acceptors hold the decision.
 
-// watermark returns the sequence number of the oldest unfinished transaction that this coordinator
-// has begun since its latest restart. If there is none, it returns the next unused number. The
-// coordinator sends the number to other nodes, so that they can forget its finished transactions.
-func (n *Node) watermark() uint64 {
-	at, _ := n.Leaders.Search(resource.NewID(n.Self, 1))
-	for ; at < len(n.Leaders) && n.Coordinates(n.Leaders[at].Transaction); at++ {
-		if count := n.Leaders[at].Transaction.Seq(); count >= n.FirstSeq {
-			return count
+// watermark covers all of this coordinator's transactions but the unfinished ones that it has begun since
+// its latest restart. The coordinator sends it to other nodes, so that they can forget the others.
+func (n *Node) watermark() resource.Watermark {
+	var open []uint64
+	for i := range n.Leaders {
+		if id := n.Leaders[i].Transaction; n.Coordinates(id) && id.Seq() >= n.FirstSeq {
+			open = append(open, id.Seq())
 		}
 	}
-	return n.IDs.Next
+	return resource.NewWatermark(n.IDs.Next, open)
 }
 
 // CountOverdue implements txnmanager.Protocol.
@@ -79,8 +78,9 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 	case Performing, Executing:
 		n.Send(to, l.ExecuteMessage(to, n.watermark()), out)
 	case Releasing, Preparing:
+		watermark := n.watermark()
 		n.Send(to, Prepare{
-			Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark(), FirstSeq: n.FirstSeq,
+			Request: l.ClientRequest.RequestFor(id, to), Watermark: watermark.Below, AboveWatermark: watermark.Above, FirstSeq: n.FirstSeq,
 			Managers: l.Managers, Executed: l.ClientRequest.NeedsExecuteRound(),
 		}, out)
 	case Promising:

@@ -2,7 +2,7 @@ package paxoscommit
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/txnmanager"
+	"quorumlab/protocols/internal/compaction"
 )
 
 // This file guides the runs that `sweep` generates: which configurations they have, what each of
@@ -19,7 +19,7 @@ func sweepValues() map[string]string {
 }
 
 // guarantees returns what Paxos Commit promises with the given configuration.
-func guarantees(config protocols.Config) protocols.Guarantees { return txnmanager.Guarantees(config) }
+func guarantees(config protocols.Config) protocols.Guarantees { return compaction.Guarantees(config) }
 
 // messages returns a value of each type of message.
 func messages() []protocols.Message {

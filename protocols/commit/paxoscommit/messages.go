@@ -24,6 +24,8 @@ type Prepare struct {
 	// Executed is true if the participant has already reported that it executed its commands and
 	// holds their locks. If it has lost them since, it must vote NO.
 	Executed bool
+	// AboveWatermark holds the later transactions that have finished too (see resource.Watermark).
+	AboveWatermark []resource.Range
 }
 
 // Vote carries a NO or a read-only vote to the coordinator. A YES goes to the acceptors instead, as
@@ -57,6 +59,8 @@ type ProposePrepared struct {
 	// FirstSeq is the sequence number of the coordinator's first transaction since its latest
 	// restart. The acceptor may forget the transactions from there up to Watermark.
 	FirstSeq uint64
+	// AboveWatermark holds the later transactions that have finished too (see resource.Watermark).
+	AboveWatermark []resource.Range
 }
 
 // Phase1a asks an acceptor to promise a ballot in all of a transaction's Paxos instances (there is

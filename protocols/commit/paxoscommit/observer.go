@@ -123,6 +123,7 @@ func checkRecovery(s *steprule.Step, n, previous *Node) {
 // the node sends its votes to itself too.
 func isBelowWatermark(n *Node, id resource.ID) bool {
 	return slices.ContainsFunc(n.Processes, func(p Process) bool {
-		return p.Transaction.Coordinator() == id.Coordinator() && p.FirstSeq <= id.Seq() && id.Seq() < p.Watermark
+		watermark := resource.Watermark{Below: p.Watermark, Above: p.AboveWatermark}
+		return p.Transaction.Coordinator() == id.Coordinator() && p.FirstSeq <= id.Seq() && watermark.Covers(id.Seq())
 	})
 }

@@ -21,16 +21,18 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 // onPrepare handles the coordinator's request for this participant's vote. It executes the
 // participant's commands of the transaction, unless that has been done, and votes.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
-	n.forgetBelow(from, m.Watermark, m.FirstSeq, out)
+	n.forgetBelow(from, resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark}, m.FirstSeq, out)
 	participant := n.participant()
 	if !slices.Contains(m.Managers, n.Self) {
 		participant.Voter = reader{n}
 	}
-	p := participant.Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
+	request := txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark, AboveWatermark: m.AboveWatermark}
+	p := participant.Join(from, txnmanager.TaskVote, request, m.Executed, out)
 	if p == nil {
 		return
 	}
-	p.Task, p.Managers, p.Watermark, p.FirstSeq = txnmanager.TaskVote, m.Managers, m.Watermark, m.FirstSeq
+	p.Task, p.Managers = txnmanager.TaskVote, m.Managers
+	p.Watermark, p.AboveWatermark, p.FirstSeq = m.Watermark, m.AboveWatermark, m.FirstSeq
 	n.participant().Execute(m.Request, out)
 }
 
@@ -114,7 +116,7 @@ func (n *Node) proposePrepared(p *Process, acceptors []protocols.NodeID, out *pr
 	protocols.Assert(p.State == StatePrepared, "a resource manager proposes Prepared only when it is prepared")
 	for _, acceptor := range acceptors {
 		n.Send(acceptor, ProposePrepared{
-			Transaction: p.Transaction, Managers: p.Managers, Watermark: p.Watermark, FirstSeq: p.FirstSeq,
+			Transaction: p.Transaction, Managers: p.Managers, Watermark: p.Watermark, AboveWatermark: p.AboveWatermark, FirstSeq: p.FirstSeq,
 			Answer: txnmanager.Answer{Results: n.Store.Branches[p.Transaction].Results},
 		}, out)
 	}

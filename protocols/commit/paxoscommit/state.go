@@ -147,6 +147,8 @@ type Process struct {
 	VotingNo bool
 	// AcceptedBy lists the acceptors whose Phase2b for ballot 0 has arrived (Faster Paxos Commit).
 	AcceptedBy []protocols.NodeID
+	// AboveWatermark holds the later transactions that have finished too (see resource.Watermark).
+	AboveWatermark []resource.Range
 }
 
 // Acceptor is a node's state as a Paxos acceptor for one transaction. Each participant that writes

@@ -12,18 +12,19 @@ import (
 // This file holds the coordinator. It collects the votes, tells all processes that all have voted
 // YES, and only then commits, which takes three round trips.
 
-// watermark returns the sequence number of the oldest transaction that this node still coordinates,
-// or the next unused number if there is none. Participants may forget this coordinator's
-// transactions below that number.
+// watermark covers the transactions that this node has begun and no longer coordinates. Participants may
+// forget them.
 //
 // Forgetting is safe even for a transaction that the coordinator lost in a crash. The coordinator's
 // own YES vote was then not on disk, so no participant can have precommitted.
-func (n *Node) watermark() uint64 {
-	at, _ := n.Leaders.Search(resource.NewID(n.Self, 1))
-	if at < len(n.Leaders) && n.Coordinates(n.Leaders[at].Transaction) {
-		return n.Leaders[at].Transaction.Seq()
+func (n *Node) watermark() resource.Watermark {
+	var open []uint64
+	for i := range n.Leaders {
+		if id := n.Leaders[i].Transaction; n.Coordinates(id) {
+			open = append(open, id.Seq())
+		}
 	}
-	return n.IDs.Next
+	return resource.NewWatermark(n.IDs.Next, open)
 }
 
 // CountOverdue implements txnmanager.Protocol.
@@ -84,9 +85,10 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 	case Performing, Executing:
 		n.Send(to, l.ExecuteMessage(to, n.watermark()), out)
 	case Voting:
+		watermark := n.watermark()
 		executed := l.ClientRequest.NeedsExecuteRound() && l.ClientRequest.PartIndex(to) >= 0
 		n.Send(to, CanCommit{
-			Request: l.ClientRequest.RequestFor(id, to), Watermark: n.watermark(), Cohort: l.Cohort, Executed: executed,
+			Request: l.ClientRequest.RequestFor(id, to), Watermark: watermark.Below, AboveWatermark: watermark.Above, Cohort: l.Cohort, Executed: executed,
 		}, out)
 	case Polling:
 		n.Send(to, Poll{Transaction: id, Ballot: l.Ballot}, out)

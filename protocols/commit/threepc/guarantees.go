@@ -2,7 +2,7 @@ package threepc
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/txnmanager"
+	"quorumlab/protocols/internal/compaction"
 )
 
 // This file guides the runs that `sweep` generates: which configurations they have, what each of
@@ -21,7 +21,7 @@ func sweepValues() map[string]string {
 // guarantees returns what three-phase commit promises with the given configuration. With
 // termination=simple, the decisions agree only if every silent node has crashed.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := txnmanager.Guarantees(config)
+	g := compaction.Guarantees(config)
 	if config.Parameters["termination"] == terminationSimple {
 		g.Conditional = []string{"linearizable", "strict-serializable", "ac1", "conservation"}
 		g.ToleratedFaults = []string{"crash"}

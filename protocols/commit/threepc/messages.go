@@ -21,6 +21,8 @@ type CanCommit struct {
 	// Executed is true if the participant has already reported that it executed its commands and
 	// holds their locks. If it has lost them since, it must vote NO.
 	Executed bool
+	// AboveWatermark holds the later transactions that have finished too (see resource.Watermark).
+	AboveWatermark []resource.Range
 }
 
 // Vote is a participant's response to CanCommit.

@@ -22,7 +22,8 @@ func (n *Node) participant() txnmanager.Participant[Process] {
 // onCanCommit handles the coordinator's request for this participant's vote. It executes the
 // participant's commands of the transaction, unless that has been done, and votes.
 func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Effects) {
-	p := n.participant().Join(from, txnmanager.TaskVote, txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
+	request := txnmanager.ExecuteRequest{Request: m.Request, Watermark: m.Watermark, AboveWatermark: m.AboveWatermark}
+	p := n.participant().Join(from, txnmanager.TaskVote, request, m.Executed, out)
 	if p == nil {
 		return
 	}

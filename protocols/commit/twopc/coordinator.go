@@ -89,14 +89,15 @@ func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
 // sendRequests sends Execute or Prepare, depending on how far transaction t has got, to the
 // participants that have not yet answered that message. It also sets the retry timer.
 func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
+	watermark := n.watermark()
 	executed := t.ClientRequest.NeedsExecuteRound()
 	for i := range t.Participants {
 		p := &t.Participants[i]
 		switch {
 		case t.Stage == StageExecuting && !p.Executed:
-			n.Send(p.Node, txnmanager.Execute{Request: t.requestFor(p.Node), Watermark: n.watermark()}, out)
+			n.Send(p.Node, txnmanager.Execute{Request: t.requestFor(p.Node), Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
 		case t.Stage == StageVoting && p.Vote == "":
-			n.Send(p.Node, Prepare{Request: t.requestFor(p.Node), Executed: executed, Watermark: n.watermark()}, out)
+			n.Send(p.Node, Prepare{Request: t.requestFor(p.Node), Executed: executed, Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
 		}
 	}
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
@@ -111,13 +112,13 @@ func (t *Transaction) requestFor(node protocols.NodeID) resource.Request {
 	return r
 }
 
-// watermark returns the lowest sequence number among the transactions that this coordinator still
-// tracks. Participants may forget all of its transactions below that number.
-func (n *Node) watermark() uint64 {
-	if len(n.Transactions) == 0 {
-		return n.IDs.Next
+// watermark covers the transactions that this coordinator no longer tracks. Participants may forget them.
+func (n *Node) watermark() resource.Watermark {
+	var open []uint64
+	for i := range n.Transactions {
+		open = append(open, n.Transactions[i].ID.Seq())
 	}
-	return n.Transactions[0].ID.Seq()
+	return resource.NewWatermark(n.IDs.Next, open)
 }
 
 // setTimer sets the timer called name for transaction id. It fires after a random delay between

@@ -2,7 +2,7 @@ package twopc
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/commit/internal/txnmanager"
+	"quorumlab/protocols/internal/compaction"
 )
 
 // This file guides the runs that `sweep` generates: which configurations they have, what each of
@@ -25,7 +25,7 @@ func sweepValues() map[string]string {
 // guarantees returns what two-phase commit promises with the given configuration. A heuristic
 // decision may contradict the coordinator's, and then breaks the transaction's atomicity.
 func guarantees(config protocols.Config) protocols.Guarantees {
-	g := txnmanager.Guarantees(config)
+	g := compaction.Guarantees(config)
 	if config.Parameters["heuristic"] != heuristicOff {
 		g.Waived = []string{"linearizable", "strict-serializable", "ac1", "ac2", "ac3", "conservation"}
 	}

@@ -22,6 +22,8 @@ type Prepare struct {
 	// Watermark is a sequence number below which the coordinator has forgotten all its
 	// transactions, so that the participant can forget them too.
 	Watermark uint64
+	// AboveWatermark holds the later transactions that have finished too (see resource.Watermark).
+	AboveWatermark []resource.Range
 }
 
 // Vote is a participant's response to Prepare.

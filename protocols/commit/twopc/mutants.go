@@ -149,7 +149,7 @@ func voteBeforeLocks(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)
 		if m, ok := send.Message.(txnmanager.Execute); ok {
-			(*effects)[i] = protocols.Send{To: send.To, Message: Prepare{Request: m.Request, Watermark: m.Watermark}}
+			(*effects)[i] = protocols.Send{To: send.To, Message: Prepare{Request: m.Request, Watermark: m.Watermark, AboveWatermark: m.AboveWatermark}}
 		}
 	}
 	for i := range n.Transactions {

@@ -41,12 +41,11 @@ func (n *Node) resume(requests []resource.Request) {
 }
 
 // advanceWatermark discards this participant's state for old transactions. The given coordinator
-// has forgotten all of its transactions whose sequence numbers are below watermark, so the
-// participant can forget them too. A unilateral (heuristic) decision is kept until the real
-// decision is durable.
-func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark uint64) {
+// has forgotten the transactions that watermark covers, so the participant can forget them too. A
+// unilateral (heuristic) decision is kept until the real decision is durable.
+func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark resource.Watermark) {
 	n.Store.AdvanceWatermark(coordinator, watermark)
-	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && id.Seq() < watermark }
+	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && watermark.Covers(id.Seq()) }
 	maps.DeleteFunc(n.Rejected, func(id resource.ID, _ bool) bool { return forgotten(id) })
 	maps.DeleteFunc(n.Heuristics, func(id resource.ID, h Heuristic) bool {
 		return forgotten(id) && h.Global != resource.Undecided && !n.isForcing(id, reasonHeuristicResolved)
@@ -63,7 +62,7 @@ func (n *Node) cancelWait(id resource.ID) {
 // coordinator. The participant keeps its locks and does not vote yet.
 func (n *Node) onExecute(from protocols.NodeID, m txnmanager.Execute, out *protocols.Effects) {
 	id := m.Request.Transaction
-	n.advanceWatermark(id.Coordinator(), m.Watermark)
+	n.advanceWatermark(id.Coordinator(), resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark})
 	if _, finished := n.Store.IsFinished(id); finished || n.Rejected[id] {
 		n.cancelWait(id)
 		return // The coordinator will decide without this response.
@@ -92,7 +91,7 @@ func (n *Node) onUnpreparedTimeout(id resource.ID) {
 // force-writes (fsyncs) the prepared record before a YES. A repeated Prepare gets the same vote.
 func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effects) {
 	id := m.Request.Transaction
-	n.advanceWatermark(id.Coordinator(), m.Watermark)
+	n.advanceWatermark(id.Coordinator(), resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark})
 	branch, executed := n.Store.Branches[id]
 	decision, finished := n.Store.IsFinished(id)
 	switch {
@@ -251,7 +250,8 @@ func (n *Node) sendPerform(t *Transaction, out *protocols.Effects) {
 	node := t.ClientRequest.Parts[0].Node
 	request := t.ClientRequest.RequestFor(t.ID, node)
 	request.Writers = request.Participants
-	n.Send(node, txnmanager.Perform{Request: request, Watermark: n.watermark()}, out)
+	watermark := n.watermark()
+	n.Send(node, txnmanager.Perform{Request: request, Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
 	if node != n.Self { // A message to the node itself cannot be lost.
 		n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 	}
@@ -277,7 +277,7 @@ func (n *Node) onPerformed(m txnmanager.Performed, out *protocols.Effects) {
 // onPerform force-writes (fsyncs) its commit or refusal before responding.
 func (n *Node) onPerform(from protocols.NodeID, m txnmanager.Perform, out *protocols.Effects) {
 	id := m.Request.Transaction
-	n.advanceWatermark(id.Coordinator(), m.Watermark)
+	n.advanceWatermark(id.Coordinator(), resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark})
 	_, executed := n.Store.Branches[id]
 	if _, finishing := n.OnePhase[id]; executed || finishing {
 		return // The transaction's record is being forced.

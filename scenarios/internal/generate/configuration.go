@@ -96,6 +96,9 @@ func (d *draft) drawNodes() {
 	}
 	if d.protocol.SupportsLearners {
 		spares = pick(d, 0, 0, 0, 1, 1, 2)
+		if d.specialty == longFault && d.oneIn(3) { // Two that cannot lead may keep each other busy while there is no leader.
+			spares = 2
+		}
 	}
 	voters = d.fixedNumber("cluster.members", voters)
 	nodes := d.fixedNumber("cluster.nodes", voters+spares)
@@ -134,6 +137,9 @@ func (d *draft) drawParameters() {
 	d.parameters = map[string]string{}
 	for _, p := range d.combined.Parameters {
 		values := ValuesOf(d.protocol, p)
+		if own := d.protocol.Lab.SweepTransferValues[p.Name]; own != "" && d.specialty == distantNode {
+			values = strings.Fields(own)
+		}
 		keepsDefault := d.specialty == hugeValues && d.applications == nil // In tiny parts, a snapshot would outlast the run.
 		if keepsDefault {
 			values = []string{p.Default}

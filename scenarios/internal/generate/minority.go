@@ -8,7 +8,7 @@ import (
 )
 
 // Some mechanisms act only when one node has been in trouble for a long time, while the others are
-// healthy. Random faults are too short for that, and too often hit the others as well. Two
+// healthy. Random faults are too short for that, and too often hit the others as well. Some
 // specialties therefore have a single fault.
 
 // These constants describe a run with a gray node.
@@ -80,6 +80,19 @@ func (d *draft) drawCatchUp(run *spec.Run) {
 		at := stopAt + absence + d.between(2*d.timeout, 6*d.timeout)
 		run.Timeline = append(run.Timeline, spec.Entry{At: at, Action: spec.Crash{Node: next, Keep: spec.KeepAll, For: d.faultsEnd - at}})
 	}
+}
+
+// drawDistantNode stops a node for so long that it needs a snapshot, and restarts it with links that stay
+// slow. Its clients may wait, but it must get that snapshot although the others keep compacting their logs.
+func (d *draft) drawDistantNode(run *spec.Run) {
+	node, stopAt, absence := d.drawServer(), catchUpLoadStart*d.timeout, d.between(12*d.timeout, 18*d.timeout)
+	outgoing, incoming := d.linksOf(node)
+	delay := d.between(d.timeout/12, d.timeout/8)
+	slow := spec.ConditionsChange{Delay: new(network.UniformDelay(delay*9/10, delay))}
+	run.Timeline = append(run.Timeline,
+		spec.Entry{At: stopAt, Action: spec.Crash{Node: node, Keep: spec.KeepAll, For: absence}},
+		spec.Entry{At: stopAt, Action: spec.LinksChange{Pairs: slices.Concat(outgoing, incoming), Change: slow}},
+	)
 }
 
 // linksOf returns the links from a node to all other servers, and those in the opposite direction.

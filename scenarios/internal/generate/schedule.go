@@ -48,7 +48,7 @@ const (
 	// livenessTimeouts is the number of failure timeouts within which a cluster must recover.
 	livenessTimeouts = 120
 	// grayLivenessTimeouts is the number of failure timeouts within which a cluster usually overcomes
-	// a gray failure. It takes longer if a healthy node must first catch up.
+	// a gray failure, and sends a snapshot to a distant node. It takes longer if it must do both.
 	grayLivenessTimeouts = 40
 	// One run in steadyRuns has load until its end.
 	steadyRuns = 5
@@ -123,7 +123,9 @@ func (d *draft) drawLongerTick() {
 }
 
 // hasManyKeys reports whether the run starts with so many keys that a snapshot has many parts.
-func (d *draft) hasManyKeys() bool { return d.specialty == manyKeys || d.ownFaults == catchUp }
+func (d *draft) hasManyKeys() bool {
+	return d.specialty == manyKeys || d.ownFaults == catchUp || d.ownFaults == distantNode
+}
 
 // toleratedLatency returns the longest commit latency for which the protocol's timeouts suffice.
 func (d *draft) toleratedLatency() time.Duration {

@@ -36,6 +36,8 @@ const (
 	longFault
 	// rollout changes the nodes' parameters as the protocol says (protocols.Rollout), with or without other faults.
 	rollout
+	// distantNode lets a node that needs a snapshot return over links that stay slow, while clients keep writing.
+	distantNode
 )
 
 // specialtyRuns is the number of runs to which specialtyRules.runs refers.
@@ -71,6 +73,7 @@ var specialties = [...]specialtyRules{
 	manyFaults:   {runs: 1, suits: (*draft).hasShortLogs},
 	longFault:    {runs: 3, suits: (*draft).hasShortLogs, allows: (*draft).mayHaveLongFault, draw: (*draft).drawLongFault},
 	rollout:      {runs: 10, allows: func(d *draft) bool { return d.oneIn(2) }, timeouts: rolloutTimeouts},
+	distantNode:  {runs: 1, suits: (*draft).hasShortLogs, allows: (*draft).mayCatchUp, timeouts: catchUpTimeouts, draw: (*draft).drawDistantNode},
 }
 
 // drawSpecialty draws the specialty of the run.

@@ -187,16 +187,21 @@ func (d *draft) drawMix() (keys, mix string) {
 	}
 	if d.hasManyKeys() && d.applications == nil {
 		var entries []string
-		value := strings.Repeat("x", 100)
+		count, value := manyKeyCount, strings.Repeat("x", 100)
 		if d.ownFaults == catchUp { // The transfer of a snapshot must outlast the heavy load.
 			value = strings.Repeat(value, 3)
+		} else if d.ownFaults == distantNode { // The transfer must end well within the time for recovery.
+			count /= 2
 		}
-		for i := range manyKeyCount {
+		for i := range count {
 			entries = append(entries, fmt.Sprintf("old%d: %s", i+1, value))
 		}
 		d.writeLine("initial: {%s}", strings.Join(entries, ", "))
 	} else if d.oneIn(4) {
 		d.writeLine("initial: {k1: first}")
+	}
+	if d.ownFaults == distantNode { // Only writes make the others compact their logs.
+		return "12", "{write: 1}"
 	}
 	return pick(d, "1", "1", "1", "2", "3", "12"), pick(d,
 		"{read: 1, write: 1}", "{read: 1, write: 1}", "{read: 3, write: 1}", "{read: 1, write: 3}", "{read: 3, write: 2, cas: 2, delete: 1}")

@@ -208,7 +208,13 @@ func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 		return
 	}
 	tick, tunes := s.run.Cluster.Tick, s.protocol.Lab.Applications == 0
-	edit := spec.Edit{Node: node, Newer: s.below(2) == 0}
+	initial := spec.Edit{Node: node}
+	for _, entry := range initialEdits(s.run) {
+		if own := entry.Action.(spec.Edit); own.Node == node {
+			initial = own
+		}
+	}
+	edit := spec.Edit{Node: node, Tick: initial.Tick, Parameters: maps.Clone(initial.Parameters), Newer: s.below(2) == 0}
 	if s.allows(sim.FaultPartition) && s.below(3) == 0 {
 		edit.Peers = spec.Targets(s.shuffleNodes()[:1+s.below(s.nodes)])
 	}
@@ -217,6 +223,7 @@ func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	}
 	edited := map[string]string{}
 	maps.Copy(edited, s.run.Parameters)
+	maps.Copy(edited, initial.Parameters)
 	for _, p := range s.protocol.Parameters {
 		if _, set := edited[p.Name]; tunes && !set && len(p.SwarmValues) > 0 && s.below(3) == 0 {
 			if edit.Parameters == nil {
@@ -230,7 +237,7 @@ func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll})
 	s.add(at+duration/2, spec.Restart{Node: node})
 	if edit.Peers != nil || s.protocol.FixedSettings(cmp.Or(edit.Tick, tick), edited) != s.protocol.FixedSettings(tick, s.run.Parameters) {
-		s.add(at+duration, spec.Edit{Node: node})
+		s.add(at+duration, initial)
 		s.add(at+duration, spec.Restart{Node: node})
 	}
 }

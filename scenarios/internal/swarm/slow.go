@@ -40,10 +40,11 @@ const (
 // allows crashes.
 //
 // drawn is false for most seeds, which get no such run. It is also false if the protocol does not
-// say how its timeouts depend on latency (protocols.Timeouts.Latencies).
+// say how its timeouts depend on latency (protocols.Timeouts.Latencies), or if nodes have
+// parameters of their own, which may be such timeouts.
 func DrawSlow(original spec.Run, protocol protocols.Protocol, seed uint64) (run spec.Run, drawn bool) {
 	s := &swarm{run: &original, protocol: protocol, random: streamOf(&original, seed, "slow")}
-	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil {
+	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil || len(initialEdits(&original)) > 0 {
 		return run, false
 	}
 	mayCrash := s.allows(sim.FaultCrash)

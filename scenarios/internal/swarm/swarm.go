@@ -51,7 +51,7 @@ func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 }
 
 // initialEdits returns the entries of a timeline that give nodes parameters of their own before they first start.
-// Those describe the cluster, so they stay. A random edit may replace those parameters later.
+// Those describe the cluster, so they stay.
 func initialEdits(run *spec.Run) []spec.Entry {
 	return slices.DeleteFunc(slices.Clone(run.Timeline), func(e spec.Entry) bool {
 		edit, isEdit := e.Action.(spec.Edit)

@@ -57,7 +57,9 @@ func (s *Store) restore(snapshot Snapshot) {
 	s.Committed.Values = maps.Clone(snapshot.Values)
 	s.Sessions, s.Finished = maps.Clone(snapshot.Sessions), maps.Clone(snapshot.Finished)
 	s.ExpiredSessions, s.MaxForgottenClient = slices.Clone(snapshot.ExpiredSessions), snapshot.MaxForgottenClient
-	s.Watermarks = maps.Clone(snapshot.Watermarks)
+	for _, coordinator := range slices.Sorted(maps.Keys(snapshot.Watermarks)) {
+		s.Watermarks[coordinator] = snapshot.watermarkOf(coordinator)
+	}
 	for i := range snapshot.Branches {
 		s.Branches[snapshot.Branches[i].Transaction] = snapshot.Branches[i]
 	}
@@ -88,12 +90,25 @@ func (s *Store) replay(record protocols.Record, recovered *Recovered) {
 // reserved is an exclusive upper bound on the transaction sequence numbers that the node may have
 // used. checkpoint is the commit protocol's own state.
 func (s *Store) Snapshot(through, reserved uint64, checkpoint protocols.Record) Snapshot {
-	return Snapshot{
+	snapshot := Snapshot{
 		Through: through, Values: maps.Clone(s.Committed.Values), Sessions: maps.Clone(s.Sessions),
 		ExpiredSessions: slices.Clone(s.ExpiredSessions), MaxForgottenClient: s.MaxForgottenClient,
-		Branches: s.PreparedBranches(), Finished: maps.Clone(s.Finished), Watermarks: maps.Clone(s.Watermarks),
-		Reserved: reserved, Checkpoint: checkpoint,
+		Branches: s.PreparedBranches(), Finished: maps.Clone(s.Finished), Watermarks: map[protocols.NodeID]uint64{},
+		Reserved: reserved, Checkpoint: checkpoint, AboveWatermarks: map[protocols.NodeID][]Range{},
 	}
+	for _, coordinator := range slices.Sorted(maps.Keys(s.Watermarks)) {
+		watermark := s.Watermarks[coordinator]
+		snapshot.Watermarks[coordinator] = watermark.Below
+		if len(watermark.Above) > 0 {
+			snapshot.AboveWatermarks[coordinator] = watermark.Above
+		}
+	}
+	return snapshot
+}
+
+// watermarkOf returns the watermark that the snapshot holds for a coordinator.
+func (s *Snapshot) watermarkOf(coordinator protocols.NodeID) Watermark {
+	return Watermark{Below: s.Watermarks[coordinator], Above: s.AboveWatermarks[coordinator]}
 }
 
 // IsPrepared reports whether the disk shows that the transaction is prepared, or has already
@@ -136,7 +151,7 @@ func hasPreparedBranch(disk protocols.Disk, id ID) bool {
 // how, the result is true for both Commit and Abort.
 func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 	snapshot, saved := disk.Snapshot.(Snapshot)
-	return saved && (snapshot.Finished[id] == decision || id.Seq() < snapshot.Watermarks[id.Coordinator()]) ||
+	return saved && (snapshot.Finished[id] == decision || snapshot.watermarkOf(id.Coordinator()).Covers(id.Seq())) ||
 		LogContains(disk, func(r Resolved) bool { return r.Transaction == id && r.Decision == decision }) ||
 		LogContains(disk, func(r OnePhase) bool { return r.Branch.Transaction == id && (r.Refusal == "") == (decision == Commit) })
 }

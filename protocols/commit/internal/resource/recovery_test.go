@@ -236,7 +236,7 @@ func TestSessionsAndWatermarksAreRecovered(t *testing.T) {
 	s.Execute(first)
 	refused := request(3, 8, alone, add("a", "x"))
 	s.Resolve(first.Transaction, resource.Commit)
-	s.AdvanceWatermark(2, 1)
+	s.AdvanceWatermark(2, resource.NewWatermark(5, []uint64{1}))
 	disk.Pending = []protocols.Persist{{Mark: 1, Writes: []protocols.Write{
 		protocols.SaveSnapshot{Snapshot: s.Snapshot(0, 99, "coordinator")},
 		protocols.Append{Record: resource.RefuseOnePhase(&refused, protocols.Aborted)},
@@ -250,7 +250,7 @@ func TestSessionsAndWatermarksAreRecovered(t *testing.T) {
 		!slices.Equal(found.Records, []protocols.Record{"a record of the protocol"}) {
 		t.Errorf("%+v, %v", found, err)
 	}
-	if !maps.Equal(back.Committed.Values, map[string]string{"a": "1"}) || back.Watermarks[2] != 1 ||
+	if !maps.Equal(back.Committed.Values, map[string]string{"a": "1"}) || back.Watermarks[2].Below != 1 || !back.Watermarks[2].Covers(4) ||
 		back.Sessions[7].RequestNumber != 1 || back.Sessions[8].Refusal != protocols.Aborted {
 		t.Errorf("%+v", back)
 	}

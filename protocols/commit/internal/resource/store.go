@@ -37,10 +37,9 @@ type Store struct {
 	// Finished holds the decision on each transaction that has finished here, until its coordinator
 	// reports that it may be forgotten. The decision is Undecided if the node only read.
 	Finished map[ID]Decision
-	// Watermarks holds, for each coordinator, the sequence number below which that coordinator has
-	// reported its transactions as finished. This node treats them as finished too, except for
-	// those that are still in progress here.
-	Watermarks map[protocols.NodeID]uint64
+	// Watermarks holds, for each coordinator, the transactions that it has reported as finished. This
+	// node treats them as finished too, except for those that are still in progress here.
+	Watermarks map[protocols.NodeID]Watermark
 }
 
 // Lock lists the transactions that have locked one key. At most one of its fields is set.
@@ -60,7 +59,7 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 	}
 	s := Store{
 		Committed: *kv.NewKV(), Locks: map[string]Lock{}, Branches: map[ID]Branch{},
-		Sessions: map[protocols.ClientID]Session{}, Finished: map[ID]Decision{}, Watermarks: map[protocols.NodeID]uint64{},
+		Sessions: map[protocols.ClientID]Session{}, Finished: map[ID]Decision{}, Watermarks: map[protocols.NodeID]Watermark{},
 	}
 	for _, key := range slices.Sorted(maps.Keys(store.Values)) {
 		if ownership.Owner(key) == self {
@@ -271,7 +270,7 @@ func (s *Store) ReleaseReadOnly(id ID) []Request { return s.finish(id, Undecided
 // the requests of other transactions that were waiting for locks and should now be executed again.
 func (s *Store) finish(id ID, decision Decision) []Request {
 	s.CancelWait(id)
-	if id.Seq() >= s.Watermarks[id.Coordinator()] {
+	if !s.Watermarks[id.Coordinator()].Covers(id.Seq()) {
 		s.Finished[id] = decision
 	}
 	return s.Release(id)
@@ -284,19 +283,16 @@ func (s *Store) IsFinished(id ID) (Decision, bool) {
 		return Undecided, false
 	}
 	decision, known := s.Finished[id]
-	return decision, known || id.Seq() < s.Watermarks[id.Coordinator()]
+	return decision, known || s.Watermarks[id.Coordinator()].Covers(id.Seq())
 }
 
 // AdvanceWatermark lets this participant forget old decisions. The given coordinator has finished
-// all of its transactions whose sequence numbers are below watermark, so their decisions are
-// dropped. Transactions that are still in progress at this participant are not affected.
-func (s *Store) AdvanceWatermark(coordinator protocols.NodeID, watermark uint64) {
-	if watermark <= s.Watermarks[coordinator] {
-		return
-	}
-	s.Watermarks[coordinator] = watermark
+// the transactions that watermark covers, so their decisions are dropped. Transactions that are still
+// in progress at this participant are not affected.
+func (s *Store) AdvanceWatermark(coordinator protocols.NodeID, watermark Watermark) {
+	s.Watermarks[coordinator] = s.Watermarks[coordinator].Union(watermark)
 	maps.DeleteFunc(s.Finished, func(id ID, _ Decision) bool {
-		return id.Coordinator() == coordinator && id.Seq() < watermark
+		return id.Coordinator() == coordinator && watermark.Covers(id.Seq())
 	})
 }
 

@@ -202,9 +202,9 @@ func TestWatermarkDropsOldDecisions(t *testing.T) {
 	open := request(2, 1, both, put("a", "1"))
 	open.Transaction = resource.NewID(4, 1)
 	s.Execute(open)
-	s.AdvanceWatermark(2, 3)
-	s.AdvanceWatermark(2, 2) // an old message
-	s.AdvanceWatermark(4, 9)
+	s.AdvanceWatermark(2, resource.Watermark{Below: 3})
+	s.AdvanceWatermark(2, resource.Watermark{Below: 2}) // an old message
+	s.AdvanceWatermark(4, resource.Watermark{Below: 9})
 	if len(s.Finished) != 2 {
 		t.Errorf("finished: %v", s.Finished)
 	}

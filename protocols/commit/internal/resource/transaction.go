@@ -237,6 +237,8 @@ type Snapshot struct {
 	Reserved uint64
 	// Checkpoint holds the commit protocol's own durable state.
 	Checkpoint protocols.Record
+	// AboveWatermarks holds, for each coordinator that has any, the later transactions that have finished too.
+	AboveWatermarks map[protocols.NodeID][]Range
 }
 
 // Types returns the types that the commit protocols share, keyed by their names on the wire and on

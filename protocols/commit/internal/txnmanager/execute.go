@@ -88,10 +88,9 @@ func (l *LeaderState) ExecutePhase() (Phase, bool) {
 }
 
 // ExecuteMessage returns the message that asks participant to execute its commands: Perform for a
-// one-phase commit, and Execute otherwise. watermark is the sequence number below which all of this
-// coordinator's transactions have finished.
-func (l *LeaderState) ExecuteMessage(participant protocols.NodeID, watermark uint64) protocols.Message {
-	m := ExecuteRequest{Request: l.ClientRequest.RequestFor(l.Transaction, participant), Watermark: watermark}
+// one-phase commit, and Execute otherwise. watermark covers this coordinator's finished transactions.
+func (l *LeaderState) ExecuteMessage(participant protocols.NodeID, watermark resource.Watermark) protocols.Message {
+	m := ExecuteRequest{Request: l.ClientRequest.RequestFor(l.Transaction, participant), Watermark: watermark.Below, AboveWatermark: watermark.Above}
 	if l.Phase == Performing {
 		return Perform(m)
 	}

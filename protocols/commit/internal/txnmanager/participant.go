@@ -87,7 +87,7 @@ func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protoco
 // vote. The parameter executed is true if the coordinator believes that this participant has
 // already executed its part of the transaction.
 func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest, executed bool, out *protocols.Effects) *P {
-	n.Store.AdvanceWatermark(from, m.Watermark)
+	n.Store.AdvanceWatermark(from, resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark})
 	id := m.Request.Transaction
 	p := n.Processes.Find(id)
 	switch decision, finished := n.Store.IsFinished(id); {

@@ -136,6 +136,8 @@ type ExecuteRequest struct {
 	// Watermark is a sequence number below which all of the coordinator's transactions have
 	// finished, so that the participant can forget their decisions.
 	Watermark uint64
+	// AboveWatermark holds the later transactions that have finished too (see resource.Watermark).
+	AboveWatermark []resource.Range
 }
 
 // Response is a participant's response to an ExecuteRequest, or to a request for its vote.

@@ -7,7 +7,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/resource"
-	"quorumlab/protocols/internal/compaction"
 )
 
 // Site is the state that a node has under every commit protocol: its keys, its log, its
@@ -275,12 +274,4 @@ func NoteBlocked(r *resource.Request, outcome resource.ExecResult, out *protocol
 		Kind: protocols.Blocked, Slot: uint64(outcome.Blocker), Text: text,
 		Value: protocols.BlockedRequest{Client: r.Client, Request: r.RequestNumber},
 	})
-}
-
-// Guarantees returns what all commit protocols promise. A participant remembers a decision until the
-// coordinator's watermark passes it, which it cannot while another participant is away.
-func Guarantees(config protocols.Config) protocols.Guarantees {
-	g := compaction.Guarantees(config)
-	g.LengthsMax["Store.Finished"] = 0
-	return g
 }

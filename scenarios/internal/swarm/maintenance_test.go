@@ -1,0 +1,32 @@
+package swarm
+
+import (
+	"testing"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+func TestRandomEditsKeepANodesOwnParameters(t *testing.T) {
+	protocol := withLeader
+	protocol.Parameters = []protocols.Parameter{{Name: "batch", Default: "64", SwarmValues: []string{"1"}}}
+	node, edits := spec.Target{Node: 2}, 0
+	for seed := range uint64(40) {
+		run := consensusRun(sim.FaultEdit, sim.FaultPartition)
+		run.Program = nil
+		run.Timeline = []spec.Entry{{Action: spec.Edit{Node: node, Parameters: map[string]string{"batch": "7"}}}}
+		run.Swarm.FixedTiming = true
+		for _, entry := range Draw(run, protocol, seed).Timeline {
+			if edit, ok := entry.Action.(spec.Edit); ok && edit.Node == node && entry.At > 0 {
+				edits++
+				if edit.Parameters["batch"] != "7" {
+					t.Errorf("seed %d: the edit at %v sets %v", seed, entry.At, edit.Parameters)
+				}
+			}
+		}
+	}
+	if edits == 0 {
+		t.Error("no run edits the node's configuration")
+	}
+}
