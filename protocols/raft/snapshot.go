@@ -34,6 +34,8 @@ type SnapshotTransfer struct {
 	Next uint32
 	// LastSent is the number of the chunk that the leader sent most recently.
 	LastSent uint32
+	// SilentTicks counts the ticks in a row at which the follower was not responsive.
+	SilentTicks uint64
 }
 
 // takeSnapshot returns a snapshot of the state as of the commit index.
@@ -100,6 +102,23 @@ func (n *Node) sendSnapshot(p *Progress, out *protocols.Effects) {
 func (n *Node) endSnapshotTransfer(p *Progress) {
 	if len(p.PendingSnapshot.Chunks) > 0 {
 		p.PendingSnapshot, p.LagMax = SnapshotTransfer{}, 2*(n.Log.last().Index-p.Match)
+	}
+}
+
+// transferPatience is the number of further election timeouts for which a leader waits for a follower that has
+// gone silent during the transfer of a snapshot. A long transfer would not end if a few lost replies undid it.
+const transferPatience = 3
+
+// releaseLogIfSilent runs at each tick, and stops keeping entries for the follower p if it is not responsive.
+func (n *Node) releaseLogIfSilent(p *Progress) {
+	s := &p.PendingSnapshot
+	switch {
+	case n.isResponsive(p):
+		s.SilentTicks = 0
+	case len(s.Chunks) > 0 && s.SilentTicks < transferPatience*n.Options.ElectionTicks:
+		s.SilentTicks++
+	default:
+		p.PendingSnapshot, p.LagMax = SnapshotTransfer{}, 0
 	}
 }
 
