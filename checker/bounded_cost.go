@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
@@ -55,8 +56,9 @@ type gauge struct {
 	isLevel bool
 }
 
-// endPeriod compares the floor of the period that ends now with that of the one before.
-func (g *gauge) endPeriod(now time.Duration) {
+// endPeriod compares the floor of the period that ends now with that of the one before. A value that stays
+// the same without any work has not shown that it has reached its limit.
+func (g *gauge) endPeriod(now time.Duration, hadWork bool) {
 	switch {
 	case g.floor < g.previous:
 		g.rises = 0
@@ -65,7 +67,8 @@ func (g *gauge) endPeriod(now time.Duration) {
 			g.first, g.firstAt = g.floor, now
 		}
 	}
-	g.isLevel, g.previous = g.floor == g.previous, g.floor
+	g.isLevel = g.floor == g.previous && (hadWork || g.isLevel)
+	g.previous = g.floor
 }
 
 // isGrowing reports whether the value has grown steadily.
@@ -77,6 +80,10 @@ type nodeCost struct {
 	// indexes maps the name of a gauge to its index in gauges.
 	indexes map[string]int
 	samples int
+	// events is the sum of costMonitor.events over the current period.
+	events int
+	// periodsChecked counts the periods in a row at whose end no gauge was excused.
+	periodsChecked int
 	// sent counts the messages to other servers since the last sample.
 	sent int
 }
@@ -207,6 +214,10 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	n.record(diskLogGauge, len(view.Durable(id).Log))
 	n.record(messagesGauge, n.sent-messagesPerEvent*m.events*(len(m.nodes)-1))
 	n.sent = 0
+	if n.samples%samplesPerPeriod == 0 {
+		n.events = 0
+	}
+	n.events += m.events
 	for i := range n.gauges {
 		g := &n.gauges[i]
 		if n.samples%samplesPerPeriod == 0 || g.sample < g.floor {
@@ -217,21 +228,23 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	if n.samples++; n.samples%samplesPerPeriod != 0 {
 		return
 	}
-	if n.samples > risesMin*samplesPerPeriod {
+	state := m.state()
+	isConnected := m.setup.Protocol.Sharded || !state.Health.LinksDegraded && slices.Contains(state.healthyNodes(step.Time), id)
+	isExcused := state.IsImpaired(id) && !m.mustHaveNoticedHungDisk(state, id)
+	if n.periodsChecked++; isExcused || !isConnected {
+		n.periodsChecked = 0
+	} else if n.periodsChecked > risesMin {
 		m.result.Exercised++
 	}
-	state := m.state()
-	isConnected := !state.Health.LinksDegraded && slices.Contains(state.healthyNodes(step.Time), id)
-	isExcused := state.IsImpaired(id) && !(m.toleratesHungDisks && slices.Contains(state.Health.HungDisks, id))
 	for i := range n.gauges {
 		g := &n.gauges[i]
 		// A log holds what the node has voted for, and only a quorum can tell it what has become of that. It also
-		// holds what follows a snapshot, for as long as degraded links take to transfer that.
+		// holds what follows a snapshot, for as long as degraded links take to transfer that. A shard's log is its own.
 		// Work may also pile up at a node that is slow.
 		if _, isLog := m.lengthsMax[id-1][g.name]; isLog && !isConnected || isExcused {
 			g.rises = 0
 		}
-		if g.endPeriod(step.Time); m.leaks(id, g) && m.result.Status != verdict.Violated {
+		if g.endPeriod(step.Time, n.events > 0); m.leaks(id, g) && m.result.Status != verdict.Violated {
 			messageID := "check.bounded-cost.length"
 			if g.name == messagesGauge {
 				messageID = "check.bounded-cost.messages"
@@ -242,6 +255,14 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 				"Before", g.first, "From", roundTime(g.firstAt), "After", g.floor, "To", roundTime(step.Time))
 		}
 	}
+}
+
+// mustHaveNoticedHungDisk reports whether a node's disk has hung for so long that it must have stopped taking on work.
+func (m *costMonitor) mustHaveNoticedHungDisk(state *Recording, id protocols.NodeID) bool {
+	isRecent := func(f FaultSpan) bool {
+		return f.Node == m.setup.Name(id) && f.To-f.From <= grayfailure.StallTimeout(m.timeout)
+	}
+	return m.toleratesHungDisks && slices.Contains(state.Health.HungDisks, id) && !slices.ContainsFunc(state.Faults, isRecent)
 }
 
 // leaks reports whether a gauge has grown steadily, and beyond what the cluster's size and settings explain.

@@ -93,10 +93,9 @@ func (n *nodeProgress) restartClocks(now time.Duration) {
 }
 
 // excuseSlowness forgives the node all that slow links may explain.
-func (n *nodeProgress) excuseSlowness(now time.Duration) {
+func (n *nodeProgress) excuseSlowness() {
 	n.behindSince = max(n.behindSince, n.appliedAt)
 	n.requests, n.readyRequests = [requestKinds]attempts{}, [requestKinds]attempts{}
-	n.quietAt = now
 }
 
 // addSurplus counts an applied entry as 1, or a request as -1.
@@ -128,7 +127,9 @@ type progressMonitor struct {
 	events int
 	// isAnySupported and isAnyUnsupported say whether a server has known, and has not known, a client's command.
 	isAnySupported, isAnyUnsupported bool
-	result                           Verdict
+	// doubt describes requests that were overdue at the last check, but too few to rule out chance.
+	doubt  i18n.Message
+	result Verdict
 }
 
 // Progress defines the monitor of property.Progress, which watches the runs that expect that property and
@@ -270,6 +271,9 @@ func (m *progressMonitor) sample(view invariant.View, now time.Duration) {
 		newest = max(newest, m.nodes[i].applied)
 	}
 	usual := idleMessagesMax(m.run.Setup, now-m.checkedAt) + messagesPerEvent*m.events
+	if len(m.run.Faults.faultyMTUs) > 0 {
+		usual *= resendFactor
+	}
 	for i := range m.nodes {
 		n, leader := &m.nodes[i], protocols.NodeID(i+1)
 		if replicator, ok := protocols.As[protocols.Replicator](view.Node(leader)); ok && m.run.Setup.Protocol.HasLeader() {
@@ -308,6 +312,7 @@ func (m *progressMonitor) check(now time.Duration) i18n.Message {
 		newest = max(newest, m.nodes[id-1].applied)
 	}
 	var debt i18n.Message
+	m.doubt = i18n.Message{}
 	for i := range m.nodes {
 		n, id := &m.nodes[i], protocols.NodeID(i+1)
 		if quietAt := n.quietAt; !slices.Contains(healthy, id) { // Such a node owes nothing, except that it must not flood its peers.
@@ -319,7 +324,7 @@ func (m *progressMonitor) check(now time.Duration) i18n.Message {
 		}
 		n.target = min(n.target, newest) // A node that is cut off may have applied what the others have given up.
 		if state.Health.LinksDegraded {
-			n.excuseSlowness(now)
+			n.excuseSlowness()
 		}
 		debt = i18n.First(debt, m.describeDebt(n, m.run.Setup.Name(id), now))
 	}
@@ -348,8 +353,14 @@ func (m *progressMonitor) describeDebt(n *nodeProgress, name string, now time.Du
 		// Requests get the whole time limit if they wait behind a backlog, or are transactions over several
 		// nodes, which may abort each other for a while.
 		isSlow := n.surplus[kind] <= 0 && !m.run.Setup.Protocol.Sharded && m.haveFailed(n.readyRequests[kind], servingTimeouts*m.timeout, now)
-		if isSlow || m.haveFailed(unserved, m.limit, now) {
+		describe := func() i18n.Message {
 			return i18n.New(id, "Node", name, "Count", unserved.count, "For", roundTime(now-unserved.first))
+		}
+		if isSlow || m.haveFailed(unserved, m.limit, now) {
+			return describe()
+		}
+		if unserved.count >= attemptsMin && now-unserved.first >= m.limit {
+			m.doubt = describe()
 		}
 	}
 	return i18n.Message{}
@@ -406,6 +417,8 @@ func (m *progressMonitor) Verdicts() []Verdict {
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.termination.no-limit")
 	case v.Status == verdict.Holds && m.isAnyUnsupported && !m.isAnySupported:
 		v.Status, v.Exercised, v.Detail = verdict.Unknown, 0, i18n.New("check.progress.unsupported")
+	case v.Status == verdict.Holds && !m.doubt.IsZero():
+		v.Status, v.Exercised, v.Detail = verdict.Unknown, 0, i18n.Sentences(m.doubt, i18n.New("check.progress.too-few"))
 	case v.Exercised == 0:
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.progress.never-calm", "For", m.limit)
 	}

@@ -168,6 +168,17 @@ func TestCostIsUnknownWithoutCompaction(t *testing.T) {
 	}
 }
 
+func TestNothingHoldsWithoutEvidence(t *testing.T) {
+	for what, test := range map[string]struct{ flaw, property, override string }{
+		"a leak at slow nodes": {"leak", property.BoundedCost, "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
+		"a few unserved reads": {"no-reads", property.Progress, "workload={script: [{at: 5s, client: c4, read: x}, {at: 9s, client: c4, read: x}]}"},
+	} {
+		if v := verdictWithFlaw(t, test.flaw, test.property, 90*time.Second, test.override); v.Status != verdict.Unknown {
+			t.Errorf("%s: it is %v: %s", what, v.Status, render.English(v.Detail))
+		}
+	}
+}
+
 func TestLivenessFailureDescribesEachNode(t *testing.T) {
 	text := render.English(verdictWithFlaw(t, "deaf", property.Progress, 20*time.Second).Detail)
 	for _, want := range []string{"n1: ", "n4: ", "leader; term", "its voters are n1 and n2"} {

@@ -126,10 +126,10 @@ func (w *simView) Clock(id protocols.NodeID, at time.Duration) time.Duration {
 	return w.Nodes[id-1].Clock.Read(at)
 }
 
-// IsHealthy reports whether all nodes are running, not paused, and able to reach each other.
+// IsHealthy reports whether all nodes are running, not paused, and able to reach each other, and no disk hangs.
 func (w *simView) IsHealthy() bool {
 	for i := range w.Nodes {
-		if !w.Nodes[i].Up || w.Nodes[i].Paused {
+		if !w.Nodes[i].Up || w.Nodes[i].Paused || w.Nodes[i].Disk.Hung {
 			return false
 		}
 		for k := range w.Nodes {

@@ -138,6 +138,12 @@ func (j *Journal) SplitSnapshot(snapshot protocols.Record, size int) []protocols
 	return parts
 }
 
+// ValidateSnapshot implements SnapshotValidator.
+func (*Journal) ValidateSnapshot(snapshot protocols.Record) error {
+	whole, _ := snapshot.(journalSnapshot)
+	return whole.Values.Validate(func([]byte, string) bool { return true })
+}
+
 // JoinSnapshot rebuilds a snapshot from the chunks that SplitSnapshot returned, given in order. It
 // returns an error if they are malformed.
 func (j *Journal) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) {

@@ -241,7 +241,7 @@ type OutgoingSnapshot struct {
 	Snapshot
 	// Chunks holds the encoded state machine and sessions, split into pieces that each fit in one
 	// message.
-	Chunks []kv.Chunk
+	Chunks []kv.Chunk `cost:"data"`
 	// Idle counts the half ticks (heartbeat intervals) since another node last requested a part of
 	// this snapshot.
 	Idle uint64

@@ -88,12 +88,27 @@ func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 
 // serveOrDefer reports whether this node can serve m now. m is a client's write or read that a
 // backup, the node sender, has forwarded. Only the primary can serve it. A new primary that is
-// still applying the entries of earlier terms queues m for later, and returns false.
+// still applying the entries of earlier terms queues m for later, and returns false. It keeps only
+// the client's latest request from each backup, because the recovery lasts for as long as a backup is away.
 func (n *Node) serveOrDefer(sender protocols.NodeID, m message) bool {
 	if n.Role == RoleRecovering {
+		n.Deferred = slices.DeleteFunc(n.Deferred, func(earlier protocols.Received) bool {
+			return earlier.From == sender && clientOf(m) != 0 && clientOf(earlier.Message) == clientOf(m)
+		})
 		n.Deferred = append(n.Deferred, protocols.Received{From: sender, Message: m})
 	}
 	return n.Role == RolePrimary
+}
+
+// clientOf returns the client whose request a message forwards, or 0.
+func clientOf(m protocols.Message) protocols.ClientID {
+	switch m := m.(type) {
+	case Forward:
+		return m.Client
+	case ReadIndexRequest:
+		return m.Client
+	}
+	return 0
 }
 
 // handle appends a forwarded write to the primary's log.

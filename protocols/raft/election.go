@@ -207,7 +207,7 @@ func (n *Node) onHeartbeatTimeout(now time.Duration, out *protocols.Effects) {
 	for id := range n.otherNodes {
 		p := n.progressOf(id)
 		p.MissedHeartbeats, p.Probes = min(p.MissedHeartbeats+1, n.Options.ElectionTicks), 0
-		n.releaseLogIfSilent(p)
+		n.releaseLogIfStalled(p)
 		n.sendChunk(p, out)
 		n.sendAppend(p, p.Next-1, nil, out) // The follower rejects this if a batch was lost.
 	}

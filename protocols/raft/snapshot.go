@@ -29,13 +29,13 @@ type SnapshotTransfer struct {
 	// Configuration is the cluster membership as of the snapshot's last entry.
 	Configuration Configuration
 	// Chunks holds the entire snapshot, split up for sending.
-	Chunks []kv.Chunk
+	Chunks []kv.Chunk `cost:"data"`
 	// Next is the number of the chunk that the follower needs next, counted from 1.
 	Next uint32
 	// LastSent is the number of the chunk that the leader sent most recently.
 	LastSent uint32
-	// SilentTicks counts the ticks in a row at which the follower was not responsive.
-	SilentTicks uint64
+	// StalledTicks counts the ticks since the follower last asked for another chunk.
+	StalledTicks uint64
 }
 
 // takeSnapshot returns a snapshot of the state as of the commit index.
@@ -105,20 +105,19 @@ func (n *Node) endSnapshotTransfer(p *Progress) {
 	}
 }
 
-// transferPatience is the number of further election timeouts for which a leader waits for a follower that has
-// gone silent during the transfer of a snapshot. A long transfer would not end if a few lost replies undid it.
-const transferPatience = 3
+// transferPatience is the number of election timeouts for which a leader waits for the transfer of a snapshot
+// to advance. A long transfer would not end if a few lost replies undid it.
+const transferPatience = 4
 
-// releaseLogIfSilent runs at each tick, and stops keeping entries for the follower p if it is not responsive.
-func (n *Node) releaseLogIfSilent(p *Progress) {
-	s := &p.PendingSnapshot
-	switch {
-	case n.isResponsive(p):
-		s.SilentTicks = 0
-	case len(s.Chunks) > 0 && s.SilentTicks < transferPatience*n.Options.ElectionTicks:
-		s.SilentTicks++
-	default:
-		p.PendingSnapshot, p.LagMax = SnapshotTransfer{}, 0
+// releaseLogIfStalled runs at each tick, and stops keeping entries for the follower p if it gets nowhere. Replies
+// to heartbeats do not prolong a transfer, because the link may lose only the chunks.
+func (n *Node) releaseLogIfStalled(p *Progress) {
+	if s := &p.PendingSnapshot; len(s.Chunks) > 0 {
+		if s.StalledTicks++; s.StalledTicks > transferPatience*n.Options.ElectionTicks {
+			p.PendingSnapshot, p.LagMax = SnapshotTransfer{}, 0
+		}
+	} else if !n.isResponsive(p) {
+		p.LagMax = 0
 	}
 }
 
@@ -135,7 +134,7 @@ func (n *Node) sendChunk(p *Progress, out *protocols.Effects) {
 // each answer to those would start another stream of duplicate chunks (RFC 1123, section 4.2.3.1).
 func (n *Node) onSnapshotReply(from protocols.NodeID, m SnapshotReply, out *protocols.Effects) {
 	if p := n.progressOf(from); p != nil && p.PendingSnapshot.Last == m.Last && p.PendingSnapshot.Next != m.Next {
-		p.PendingSnapshot.Next = m.Next
+		p.PendingSnapshot.Next, p.PendingSnapshot.StalledTicks = m.Next, 0
 		n.resetCommitWatchdog(p)
 		if m.Next > p.PendingSnapshot.LastSent {
 			n.sendChunk(p, out)

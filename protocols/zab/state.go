@@ -360,7 +360,7 @@ type Learner struct {
 	SnapshotZxid Zxid
 	// Chunks holds the unsent parts of the snapshot that is being sent to this follower or
 	// observer.
-	Chunks []kv.Chunk
+	Chunks []kv.Chunk `cost:"data"`
 	// SnapshotProgressed is true once this follower or observer has acknowledged parts of the
 	// snapshot that is being sent to it.
 	SnapshotProgressed bool

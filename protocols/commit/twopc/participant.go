@@ -46,6 +46,11 @@ func (n *Node) resume(requests []resource.Request) {
 func (n *Node) advanceWatermark(coordinator protocols.NodeID, watermark resource.Watermark) {
 	n.Store.AdvanceWatermark(coordinator, watermark)
 	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && watermark.Covers(id.Seq()) }
+	for _, id := range slices.Sorted(maps.Keys(n.LockWaiters)) {
+		if forgotten(id) { // Nobody waits for the answer.
+			n.cancelWait(id)
+		}
+	}
 	maps.DeleteFunc(n.Rejected, func(id resource.ID, _ bool) bool { return forgotten(id) })
 	maps.DeleteFunc(n.Heuristics, func(id resource.ID, h Heuristic) bool {
 		return forgotten(id) && h.Global != resource.Undecided && !n.isForcing(id, reasonHeuristicResolved)
