@@ -83,6 +83,7 @@ func neverGenerated() map[string]string {
 		oneCluster     = "too few disks are lost for a second cluster to form; a model of `check` has one"
 	)
 	return map[string]string{
+		"note diverged":     "the bootstrap node usually notices an older disk first",
 		"note disk-stalled": noGrayFailures, "note disk-recovered": noGrayFailures,
 		"note " + string(OtherCluster): oneCluster, "note " + string(Disputed): oneCluster,
 	}

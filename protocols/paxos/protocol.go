@@ -62,7 +62,7 @@ func Protocol() protocols.Protocol {
 				"prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 				"snapshot", "exactly-once",
 			)...),
-			OtherNotes:    []protocols.NoteKind{protocols.Broadcast, protocols.Halted, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+			OtherNotes:    []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Diverged, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			SummaryFields: []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
 			Milestones:    milestones(),
 			// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.

@@ -31,7 +31,7 @@ func Protocol() protocols.Protocol {
 		// death of a leader's process is noticed at once, whatever the limit.
 		ServerDefaults: protocols.ParseSettings("syncLimit=20 initLimit=40"),
 		Lab: protocols.Lab{
-			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, LogRepaired, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, LogRepaired, protocols.Diverged, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			SummaryFields: []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
 			Milestones:    milestones(),
 			Invariants: append(steprule.Invariants(

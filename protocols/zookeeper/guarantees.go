@@ -81,6 +81,7 @@ func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.
 // neverGenerated says why generated runs lack some of what the service and its consensus protocol declare.
 func neverGenerated(replicator protocols.Protocol) map[string]string {
 	reasons := map[string]string{
+		"note diverged":                  "a run with applications rolls back no disk unnoticed",
 		"message Touch":                  "Zab sends it for its own clients' sessions, and the service has TouchSessions instead",
 		"note " + string(WatchMissed):    "only a violation of an invariant has it",
 		"note " + string(AddressDiffers): "simulated servers have no addresses, so all files agree on them",
