@@ -1,6 +1,8 @@
 package zab
 
 import (
+	"strconv"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
@@ -169,4 +171,17 @@ func (n *Node) ReportStatus() display.Status {
 	s.AddWait(len(n.Reads) > 0, display.AwaitsReadIndex, n.Following.Leader)
 	s.AddWait(len(n.Writes) > 0, display.AwaitsCommit)
 	return s
+}
+
+// String returns the disk's serial number, or "none", "damaged" or "unknown" for the special IDs.
+func (d DiskID) String() string {
+	switch d {
+	case noDisk:
+		return "none"
+	case damagedDisk:
+		return "damaged"
+	case unknownDisk:
+		return "unknown"
+	}
+	return strconv.FormatUint(uint64(d), 10)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strconv"
 
 	"quorumlab/protocols"
 )
@@ -72,19 +71,6 @@ const (
 // Damaged reports whether d is the special ID that a node reports when its log is damaged and it
 // cannot tell how long that log was.
 func (d DiskID) Damaged() bool { return d == damagedDisk }
-
-// String returns the disk's serial number, or "none", "damaged" or "unknown" for the special IDs.
-func (d DiskID) String() string {
-	switch d {
-	case noDisk:
-		return "none"
-	case damagedDisk:
-		return "damaged"
-	case unknownDisk:
-		return "unknown"
-	}
-	return strconv.FormatUint(uint64(d), 10)
-}
 
 // addNode returns the position of a node, and first appends the node to n.Nodes if it is not there.
 // The new entries are those of a node from which nothing has been heard. So a node that learns of a
