@@ -105,15 +105,15 @@ func (n *Node) endSnapshotTransfer(p *Progress) {
 	}
 }
 
-// transferPatience is the number of election timeouts for which a leader waits for the transfer of a snapshot
+// transferTimeouts is the number of election timeouts for which a leader waits for the transfer of a snapshot
 // to advance. A long transfer would not end if a few lost replies undid it.
-const transferPatience = 4
+const transferTimeouts = 4
 
 // releaseLogIfStalled runs at each tick, and stops keeping entries for the follower p if it gets nowhere. Replies
 // to heartbeats do not prolong a transfer, because the link may lose only the chunks.
 func (n *Node) releaseLogIfStalled(p *Progress) {
 	if s := &p.PendingSnapshot; len(s.Chunks) > 0 {
-		if s.StalledTicks++; s.StalledTicks > transferPatience*n.Options.ElectionTicks {
+		if s.StalledTicks++; s.StalledTicks > transferTimeouts*n.Options.ElectionTicks {
 			p.PendingSnapshot, p.LagMax = SnapshotTransfer{}, 0
 		}
 	} else if !n.isResponsive(p) {
