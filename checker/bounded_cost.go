@@ -1,7 +1,6 @@
 package checker
 
 import (
-	"math"
 	"reflect"
 	"slices"
 	"time"
@@ -30,9 +29,6 @@ const (
 	growthMin = 8
 	// lengthPerPeer is the number of elements that a list may have for each node and each client.
 	lengthPerPeer = 2
-	// snapshotsBehindMax is the number of snapshots by which the log on a simulated disk may lag behind its
-	// node, because snapshots are written in the background.
-	snapshotsBehindMax = 4
 )
 
 // These name the two values that are no field of a node. The first is a key of Guarantees.LengthsMax.
@@ -82,10 +78,41 @@ type nodeCost struct {
 	samples int
 	// events is the sum of costMonitor.events over the current period.
 	events int
-	// periodsChecked counts the periods in a row at whose end no gauge was excused.
+	// periodsChecked counts the periods with work since the last at whose end a gauge was excused.
 	periodsChecked int
 	// sent counts the messages to other servers since the last sample.
 	sent int
+	// firstKept is the first record of the log on disk that the node's latest snapshot does not replace. The disk
+	// holds earlier ones until that snapshot has been written in the background.
+	firstKept uint64
+	// applied is the last slot that the node has delivered or restored, and appliedAt is when it did so.
+	applied   uint64
+	appliedAt time.Duration
+}
+
+// restart forgets the gauges of a node that starts with the given disk.
+func (n *nodeCost) restart(disk protocols.Disk) {
+	*n = nodeCost{indexes: map[string]int{}, firstKept: min(n.firstKept, disk.NextIndex())}
+}
+
+// observeEffect records an applied entry, a snapshot, or a message to one of the given number of servers.
+func (n *nodeCost) observeEffect(effect protocols.Effect, servers int, now time.Duration) {
+	switch e := effect.(type) {
+	case protocols.Note:
+		if e.Kind == protocols.Delivered || e.Kind == protocols.Restored {
+			n.applied, n.appliedAt = e.Slot, now
+		}
+	case protocols.Send:
+		if int(e.To) <= servers {
+			n.sent++
+		}
+	case protocols.Persist:
+		for _, write := range e.Writes {
+			if save, ok := write.(protocols.SaveSnapshot); ok {
+				n.firstKept = save.Before
+			}
+		}
+	}
 }
 
 // record raises the current sample of the named gauge to value.
@@ -186,13 +213,11 @@ func (m *costMonitor) CheckStep(view invariant.View, step *sim.Step) {
 	if step.Node != 0 && int(step.Node) <= len(m.nodes) {
 		n := &m.nodes[step.Node-1]
 		m.events += countWork(step, len(m.nodes))
-		if _, starts := step.Event.(protocols.Recovered); starts {
-			*n = nodeCost{indexes: map[string]int{}}
+		if boot, starts := step.Event.(protocols.Recovered); starts {
+			n.restart(boot.Disk)
 		}
 		for _, effect := range step.Effects {
-			if send, ok := effect.(protocols.Send); ok && int(send.To) <= len(m.nodes) {
-				n.sent++
-			}
+			n.observeEffect(effect, len(m.nodes), step.Time)
 		}
 	}
 	if step.Time-m.sampledAt < m.timeout {
@@ -211,7 +236,8 @@ func (m *costMonitor) CheckStep(view invariant.View, step *sim.Step) {
 func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim.Step) {
 	n := &m.nodes[id-1]
 	m.measure(n, reflect.ValueOf(view.Node(id)))
-	n.record(diskLogGauge, len(view.Durable(id).Log))
+	disk := view.Durable(id)
+	n.record(diskLogGauge, min(len(disk.Log), int(disk.NextIndex()-min(n.firstKept, disk.NextIndex()))))
 	n.record(messagesGauge, n.sent-messagesPerEvent*m.events*(len(m.nodes)-1))
 	n.sent = 0
 	if n.samples%samplesPerPeriod == 0 {
@@ -229,19 +255,18 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		return
 	}
 	state := m.state()
-	isConnected := m.setup.Protocol.Sharded || !state.Health.LinksDegraded && slices.Contains(state.healthyNodes(step.Time), id)
-	isExcused := state.IsImpaired(id) && !m.mustHaveNoticedHungDisk(state, id)
-	if n.periodsChecked++; isExcused || !isConnected {
+	isLogBounded := m.isLogBounded(state, id, step.Time)
+	isExcused := state.IsImpaired(id) && !m.mustHaveNoticedHungDisk(state, id) // Work may pile up at a node that is slow.
+	if isExcused || !isLogBounded {
 		n.periodsChecked = 0
-	} else if n.periodsChecked > risesMin {
-		m.result.Exercised++
+	} else if n.events > 0 {
+		if n.periodsChecked++; n.periodsChecked > risesMin {
+			m.result.Exercised++
+		}
 	}
 	for i := range n.gauges {
 		g := &n.gauges[i]
-		// A log holds what the node has voted for, and only a quorum can tell it what has become of that. It also
-		// holds what follows a snapshot, for as long as degraded links take to transfer that. A shard's log is its own.
-		// Work may also pile up at a node that is slow.
-		if _, isLog := m.lengthsMax[id-1][g.name]; isLog && !isConnected || isExcused {
+		if _, isLog := m.lengthsMax[id-1][g.name]; isLog && !isLogBounded || isExcused {
 			g.rises = 0
 		}
 		if g.endPeriod(step.Time, n.events > 0); m.leaks(id, g) && m.result.Status != verdict.Violated {
@@ -255,6 +280,21 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 				"Before", g.first, "From", roundTime(g.firstAt), "After", g.floor, "To", roundTime(step.Time))
 		}
 	}
+}
+
+// isLogBounded reports whether a node must keep its log short now. A log holds what the node has voted for, and only
+// a quorum can tell it what has become of that. It also holds what follows a snapshot, for as long as the transfer
+// takes; progress limits that time. A shard's log is its own.
+func (m *costMonitor) isLogBounded(state *Recording, id protocols.NodeID, now time.Duration) bool {
+	if m.setup.Protocol.Sharded {
+		return true
+	}
+	healthy := state.healthyNodes(now)
+	mayFetchSnapshot := func(other protocols.NodeID) bool {
+		n := &m.nodes[other-1]
+		return n.applied < m.nodes[id-1].applied && now-n.appliedAt >= samplesPerPeriod*m.timeout
+	}
+	return !state.Health.LinksDegraded && slices.Contains(healthy, id) && !slices.ContainsFunc(healthy, mayFetchSnapshot)
 }
 
 // mustHaveNoticedHungDisk reports whether a node's disk has hung for so long that it must have stopped taking on work.
@@ -273,11 +313,7 @@ func (m *costMonitor) leaks(id protocols.NodeID, g *gauge) bool {
 	if g.name == messagesGauge { // The load varies, so a small rise may be chance.
 		return g.floor > 2*g.first && g.floor > idleMessagesMax(m.setup, m.timeout)*(len(m.nodes)-1)
 	}
-	length := m.lengthsMax[id-1][g.name]
-	if g.name == diskLogGauge {
-		length = min(length, math.MaxInt32/snapshotsBehindMax) * snapshotsBehindMax
-	}
-	return g.floor-lengthPerPeer*(len(m.setup.Names)+len(m.setup.Clients)) > length
+	return g.floor-lengthPerPeer*(len(m.setup.Names)+len(m.setup.Clients)) > m.lengthsMax[id-1][g.name]
 }
 
 // measuredField is a field of a struct that is or may contain a list or a map.

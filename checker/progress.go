@@ -27,6 +27,8 @@ const (
 	// servingTimeouts is the time within which a node must serve a request once it follows a leader and has
 	// caught up.
 	servingTimeouts = 16
+	// shortTransferTimeouts is the time within which a snapshot must arrive to bring a node up to date.
+	shortTransferTimeouts = 4
 	// floodTimeouts is the time for which a node without a healthy quorum may be busy.
 	floodTimeouts = 48
 	// A node has failed to serve once attemptsMin requests have failed, and one more for every
@@ -69,8 +71,12 @@ type nodeProgress struct {
 	applied uint64
 	// appliedAt is when it did so.
 	appliedAt time.Duration
-	// target is the last slot that any node had applied at the time behindSince.
+	// restoredAt is when it last restored a snapshot.
+	restoredAt time.Duration
+	// target is the last slot that any node had applied at the time targetSetAt.
 	target      uint64
+	targetSetAt time.Duration
+	// behindSince is the last time at which the node counted as having caught up.
 	behindSince time.Duration
 	// leader is the node's leader at the last check, and hadLeaderAt the last time at which it had one.
 	leader      protocols.NodeID
@@ -89,7 +95,16 @@ type nodeProgress struct {
 
 // restartClocks forgets what the node has owed so far.
 func (n *nodeProgress) restartClocks(now time.Duration) {
-	*n = nodeProgress{applied: n.applied, sent: n.sent, behindSince: now, hadLeaderAt: now, quietAt: now}
+	*n = nodeProgress{applied: n.applied, sent: n.sent, targetSetAt: now, behindSince: now, hadLeaderAt: now, quietAt: now}
+}
+
+// renewTarget sets a new target for a node that has reached the old one. A snapshot that took long to arrive is
+// out of date, so a node that gets nothing but such snapshots never catches up.
+func (n *nodeProgress) renewTarget(target uint64, now, timeout time.Duration) {
+	if n.restoredAt <= n.targetSetAt || now-n.targetSetAt <= shortTransferTimeouts*timeout || n.applied == target {
+		n.behindSince = now
+	}
+	n.target, n.targetSetAt = target, now
 }
 
 // excuseSlowness forgives the node all that slow links may explain.
@@ -116,6 +131,8 @@ type progressMonitor struct {
 	calmSince time.Duration
 	// checkedAt is the time of the last check.
 	checkedAt time.Duration
+	// newest is the last slot that any node had applied by then.
+	newest uint64
 	// nodes holds server i at index i-1.
 	nodes []nodeProgress
 	// commands holds the latest command of each client.
@@ -243,6 +260,9 @@ func (m *progressMonitor) observeEffects(step *sim.Step) {
 				n.applied, n.appliedAt = e.Slot, step.Time
 				n.addSurplus(1)
 			}
+			if e.Kind == protocols.Restored {
+				n.restoredAt = step.Time
+			}
 		case protocols.Reply:
 			if e.Refusal == protocols.Unsupported {
 				m.isAnyUnsupported = true
@@ -274,6 +294,7 @@ func (m *progressMonitor) sample(view invariant.View, now time.Duration) {
 	if len(m.run.Faults.faultyMTUs) > 0 {
 		usual *= resendFactor
 	}
+	isAnyCatchingUp := false
 	for i := range m.nodes {
 		n, leader := &m.nodes[i], protocols.NodeID(i+1)
 		if replicator, ok := protocols.As[protocols.Replicator](view.Node(leader)); ok && m.run.Setup.Protocol.HasLeader() {
@@ -285,15 +306,23 @@ func (m *progressMonitor) sample(view invariant.View, now time.Duration) {
 		if n.leader = leader; leader != 0 {
 			n.hadLeaderAt = now
 		}
-		if n.applied >= n.target {
-			n.target, n.behindSince = newest, now
+		if n.applied < n.target {
+			isAnyCatchingUp = isAnyCatchingUp || leader != 0 && view.Node(protocols.NodeID(i+1)) != nil
+		} else {
+			n.renewTarget(newest, now, m.timeout)
 		}
 		if slices.Max(n.sent) <= usual {
 			n.quietAt = now
 		}
 		clear(n.sent)
 	}
-	m.checkedAt, m.events = now, 0
+	// If nothing is committed while a node catches up, the quorum may need that node. Requests then get the whole time limit.
+	if isAnyCatchingUp && newest == m.newest {
+		for i := range m.nodes {
+			m.nodes[i].readyRequests = [requestKinds]attempts{}
+		}
+	}
+	m.checkedAt, m.events, m.newest = now, 0, newest
 }
 
 // check describes what a healthy node has owed for too long, or returns the zero Message.
