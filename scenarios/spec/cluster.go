@@ -258,6 +258,11 @@ func (d *decoder) validateProtocolConfig() {
 		d.validateBuiltinSettings(d.builtin())
 		return
 	}
+	d.validateConfig(d.protocol, d.protocolConfig(nil), child(d.document, "parameters"))
+}
+
+// protocolConfig returns the configuration of a node of the run that has the given parameters of its own.
+func (d *decoder) protocolConfig(own map[string]string) protocols.Config {
 	config := protocols.Config{
 		Nodes: d.run.Cluster.IDs(), Members: d.run.Cluster.Members, Tick: d.run.Cluster.Tick, Parameters: map[string]string{},
 	}
@@ -265,23 +270,31 @@ func (d *decoder) validateProtocolConfig() {
 		config.Parameters[p.Name] = p.Default
 	}
 	maps.Copy(config.Parameters, d.run.Parameters)
-	d.validateConfig(d.protocol, config, child(d.document, "parameters"))
+	maps.Copy(config.Parameters, own)
+	return config
 }
 
 // validateConfig constructs every node once and reports the first error that the protocol returns,
 // such as a parameter that is out of range or conflicts with another. given is the YAML mapping with
 // the parameters that the document sets, or nil.
 func (d *decoder) validateConfig(protocol protocols.Protocol, config protocols.Config, given *tree) {
+	if err := d.tryConfig(protocol, config); err != nil {
+		d.reportConfigError(protocol, err, given)
+	}
+}
+
+// tryConfig constructs every node once and returns the first error. It does nothing after an earlier problem.
+func (d *decoder) tryConfig(protocol protocols.Protocol, config protocols.Config) error {
 	if len(d.problems) > 0 || protocol.New == nil {
-		return
+		return nil
 	}
 	for _, id := range config.Nodes {
 		config.Self, config.Machine = id, kv.Factory(protocol, nil)()
 		if _, err := protocol.New(config); err != nil {
-			d.reportConfigError(protocol, err, given)
-			return
+			return err
 		}
 	}
+	return nil
 }
 
 // reportConfigError reports an error from the protocol's constructor, at the position of the

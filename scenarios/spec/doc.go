@@ -52,8 +52,14 @@
 //
 // All other properties are checked only if `expect` lists them: sequential, causal, eventual,
 // the session guarantees (read-your-writes, monotonic-reads, monotonic-writes and
-// writes-follow-reads), the isolation levels, convergence, termination, availability, waits,
-// in-doubt and happens. The key `liveness` also turns on the check of termination.
+// writes-follow-reads), the isolation levels, convergence, termination, progress, bounded-cost,
+// availability, waits, in-doubt and happens. The key `liveness` also turns on the check of termination,
+// which asks for one success after the last fault.
+//
+// progress asks more: whenever no fault has begun or ended for `liveness.within`, each node that is
+// connected to a healthy quorum must have found the leader, caught up and served its clients. bounded-cost
+// asks that no node's state or traffic grows steadily. It needs clients for about 80 election timeouts, and
+// parameters with which the nodes compact their logs in that time.
 //
 // # Faults
 //
@@ -78,6 +84,9 @@
 // simulated operator sends the request to one node after another until it gets a reply. With
 // `{at: …, lead: n2}` the operator requests a leadership transfer to n2. `core` ends a period of
 // faults by keeping a majority of the members healthy for the rest of the run.
+//
+// `{at: …, edit: n2, parameters: {electionTimeout: 3}}` changes one node's configuration from its next
+// start on; see [Edit]. A node does not start if the edit changes a setting on which all must agree.
 //
 // `deliver`, `fire` and `fsync` override the seeded scheduler. They deliver a message, fire a
 // timer or complete an fsync at the given time.

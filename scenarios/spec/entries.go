@@ -2,9 +2,12 @@ package spec
 
 import (
 	"cmp"
+	"errors"
 	"reflect"
 	"slices"
 	"strconv"
+
+	"quorumlab/protocols"
 )
 
 // actionForm is implemented by helper structs into which the YAML of a scheduled action, such as a
@@ -247,7 +250,18 @@ func (f *DiskFault) validate(d *decoder, t *tree) {
 
 // validate checks the `edit` entry in the YAML node t, which changes a node's configuration file.
 // The entry may set only parameters that the protocol has, to allowed values.
-func (*Edit) validate(d *decoder, t *tree) { d.validateParameters(child(t, "parameters")) }
+func (e *Edit) validate(d *decoder, t *tree) {
+	given := child(t, "parameters")
+	d.validateParameters(given)
+	if given == nil {
+		return
+	}
+	// Values that only contradict each other are a mistake that a run may be about. The node then does not start.
+	err := d.tryConfig(d.protocol, d.protocolConfig(e.Parameters))
+	if wrong, ok := errors.AsType[*protocols.ParameterError](err); ok && wrong.With == nil && given.entry(wrong.Name) != nil {
+		d.reportConfigError(d.protocol, err, given)
+	}
+}
 
 // validate checks that the `links` entry in the YAML node t changes at least one network condition,
 // and only conditions that the kind of link can have.
