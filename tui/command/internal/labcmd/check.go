@@ -220,6 +220,9 @@ func (l *lab) checkSmallModels(models []protocols.CheckModel, flags checkFlags, 
 		if written && writeErr == nil {
 			l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
 		}
+		if rest := cli.Map(models[i+1:], func(m protocols.CheckModel) string { return m.Name }); len(rest) > 0 {
+			l.Hint("%s", l.Text(i18n.New("command.check.models-left", "Names", i18n.List(rest...))))
+		}
 		l.Hint("%s", l.Text(i18n.New("command.check.one-model", "Command", cli.CommandLine("check", result.Name, "--run", model.Name))))
 		return cmp.Or(writeErr, err, cli.ExitWith(cli.WorstExitCode([]verdict.Status{report.Status})))
 	}

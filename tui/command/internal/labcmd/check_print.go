@@ -43,6 +43,9 @@ func (c *checkPrinter) print(report *checkReport) {
 		description = c.result.FormatSettings()
 	}
 	cli.PrintParagraph(l.Out, "", continuationIndent, l.title(c.result.Name, description))
+	if c.flags.mutant != "" {
+		l.printLine(i18n.New("command.mutant-planted", "Mutant", c.flags.mutant))
+	}
 	var hidden []verdict.Verdict
 	for i, v := range report.Properties {
 		switch {
