@@ -55,3 +55,15 @@ func TestCopyAfterItsSessionIsGone(t *testing.T) {
 		t.Fatalf("still waiting: %v", n.Writes)
 	}
 }
+
+// A recovery lasts for as long as a backup is away, and clients repeat their requests meanwhile.
+func TestRecoveringPrimaryKeepsOneRequestOfEachClient(t *testing.T) {
+	n := &Node{Role: RoleRecovering}
+	for request := range uint64(10) {
+		n.serveOrDefer(2, ReadIndexRequest{Client: 5, Request: request})
+		n.serveOrDefer(2, ReadIndexRequest{Client: 6, Request: request})
+	}
+	if len(n.Deferred) != 2 || n.Deferred[0].Message != (ReadIndexRequest{Client: 5, Request: 9}) {
+		t.Errorf("it has deferred %v", n.Deferred)
+	}
+}
