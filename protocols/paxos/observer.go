@@ -180,7 +180,7 @@ var changedByRestart = []string{
 	// These come from the settings.
 	"Nodes", "Position", "Options",
 	// These are volatile.
-	"HighestSeen", "Storage", "CatchUp", "Outgoing", "Incoming", "Leader", "Silence", "ElectionTimerSet", "FailedAttempts", "Proposer", "Lease", "Writes", "Reads", "LastRead", "RequestedRead",
+	"HighestSeen", "Storage", "CatchUp", "Outgoing", "Receivers", "Incoming", "Leader", "Silence", "ElectionTimerSet", "FailedAttempts", "Proposer", "Lease", "Writes", "Reads", "LastRead", "RequestedRead",
 	// These describe the health of one process.
 	"DivergedFrom", "QuorumLossReported", "DiskHealth", "Candidacy", "Starvation", "IgnoredPromisers",
 	// These come from the disk, but may lag or advance. checkRecovery says how.

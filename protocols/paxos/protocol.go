@@ -70,7 +70,7 @@ func Protocol() protocols.Protocol {
 			CheckModels:         checkModels(),
 			DeepCheckModels:     deepCheckModels(),
 			SweepValues:         sweepValues(),
-			SweepTransferValues: map[string]string{"part": "300"},
+			SweepTransferValues: map[string]string{"part": "100 300"},
 			Guarantees:          guarantees,
 			Messages:            messages(),
 			NeverGenerated:      map[string]string{"note halted": "every node knows the addresses of all others"},

@@ -73,6 +73,8 @@ type Node struct {
 	Snapshot protocols.Record
 	// Outgoing is the snapshot that other nodes are fetching from this node.
 	Outgoing OutgoingSnapshot
+	// Receivers lists the nodes that have been sent a snapshot, and are still catching up.
+	Receivers []Receiver
 	// Incoming is the snapshot that this node is fetching.
 	Incoming IncomingSnapshot
 

@@ -67,7 +67,7 @@ func Protocol() protocols.Protocol {
 			CheckModels:         checkModels(),
 			DeepCheckModels:     deepCheckModels(),
 			SweepValues:         sweepValues(),
-			SweepTransferValues: map[string]string{"chunk": "300"},
+			SweepTransferValues: map[string]string{"chunk": "100 300"},
 			Guarantees:          guarantees,
 			Messages:            messages(),
 			Mutants:             mutant.Of[mutantList](),

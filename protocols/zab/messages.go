@@ -137,6 +137,9 @@ type Snap struct {
 	Nonce protocols.Nonce
 	// Configuration is the configuration that was active at Zxid.
 	Configuration Configuration
+	// Window is the number of parts that the leader sends ahead of the acknowledgements. It is 0 if the leader runs
+	// an older version.
+	Window uint32
 }
 
 // SnapPart carries one part of the snapshot that a Snap message announced.

@@ -163,7 +163,7 @@ func parameters() []protocols.Parameter {
 		{Name: "commitLogCount", Default: "500", SwarmValues: []string{"1"}, Help: "transactions before a snapshot that the log keeps for nodes that lag behind"},
 		{Name: "sessionTimeout", Default: "600", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
 		{Name: "snapChunk", Default: "65536", SwarmValues: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
-		{Name: "snapWindow", Default: "32", Help: "maximum number of unacknowledged parts of a snapshot; must be the same on all nodes"},
+		{Name: "snapWindow", Default: strconv.Itoa(defaultSnapWindow), Help: "maximum number of unacknowledged parts of a snapshot"},
 	}
 }
 

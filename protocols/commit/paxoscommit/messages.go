@@ -237,7 +237,7 @@ func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 // state as an acceptor, and the highest ballot that the node has led as a participant.
 func readDurableState(disk protocols.Disk, id resource.ID) (a Acceptor, lastLed Ballot) {
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)
-	checkpoint, _ := snapshot.Checkpoint.(Checkpoint)
+	checkpoint, _ := snapshot.OwnCheckpoint().(Checkpoint)
 	for i := range checkpoint.Acceptors {
 		if checkpoint.Acceptors[i].Transaction == id {
 			a = checkpoint.Acceptors[i]

@@ -202,7 +202,7 @@ func checkStateDurable(disk protocols.Disk, id resource.ID, state State) i18n.Me
 func readDurableState(disk protocols.Disk, id resource.ID, state State) (votedYes, reached bool, lastElected Ballot) {
 	votedYes = resource.IsPrepared(disk, id)
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)
-	checkpoint, _ := snapshot.Checkpoint.(Checkpoint)
+	checkpoint, _ := snapshot.OwnCheckpoint().(Checkpoint)
 	for i := range checkpoint.Processes {
 		if p := &checkpoint.Processes[i]; p.Transaction == id {
 			votedYes, reached, lastElected = true, p.State == state, p.LastElected

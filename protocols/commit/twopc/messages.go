@@ -158,6 +158,6 @@ type Checkpoint struct {
 func hasDecisionRecord(disk protocols.Disk, id resource.ID, decision resource.Decision) bool {
 	is := func(d Decision) bool { return d.Transaction == id && d.Decision == decision }
 	snapshot, _ := disk.Snapshot.(resource.Snapshot)
-	checkpoint, _ := snapshot.Checkpoint.(Checkpoint)
+	checkpoint, _ := snapshot.OwnCheckpoint().(Checkpoint)
 	return slices.ContainsFunc(checkpoint.Decisions, is) || resource.LogContains(disk, is)
 }

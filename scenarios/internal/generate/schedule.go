@@ -92,6 +92,9 @@ func (d *draft) drawSchedule() {
 		d.faultsEnd = until
 	}
 	d.probesEnd, d.liveness = d.faultsEnd+6*d.timeout, livenessTimeouts*d.timeout
+	if d.hasManyKeys() { // A node needs a second snapshot if the leader changes during the first.
+		d.liveness *= 2
+	}
 	if within, err := time.ParseDuration(d.fixed["liveness.within"]); err == nil {
 		d.liveness = max(d.liveness, within)
 	}

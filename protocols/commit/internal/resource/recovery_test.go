@@ -260,6 +260,17 @@ func TestSessionsAndWatermarksAreRecovered(t *testing.T) {
 	}
 }
 
+// An older version would ignore the ranges of a watermark, but stops at a type that it does not know.
+func TestSnapshotWithRangesIsGuarded(t *testing.T) {
+	for want, open := range map[bool][]uint64{true: {1}, false: nil} {
+		s := newStore(t, nil)
+		s.AdvanceWatermark(2, resource.NewWatermark(5, open))
+		if _, isGuarded := s.Snapshot(0, 0, nil).Checkpoint.(resource.GuardedCheckpoint); isGuarded != want {
+			t.Errorf("with the open transactions %v, guarded is %v", open, isGuarded)
+		}
+	}
+}
+
 func TestIsPreparedAndIsResolved(t *testing.T) {
 	s := newStore(t, nil)
 	one, two := request(1, 1, both, put("a", "1")), request(2, 2, both, put("b", "1"))

@@ -235,10 +235,27 @@ type Snapshot struct {
 	// for the transactions that it coordinates. The reservation keeps it from using a number again
 	// after a restart.
 	Reserved uint64
-	// Checkpoint holds the commit protocol's own durable state.
+	// Checkpoint holds the commit protocol's own durable state, inside a GuardedCheckpoint if AboveWatermarks has
+	// any entry. Read it with OwnCheckpoint.
 	Checkpoint protocols.Record
 	// AboveWatermarks holds, for each coordinator that has any, the later transactions that have finished too.
 	AboveWatermarks map[protocols.NodeID][]Range
+}
+
+// GuardedCheckpoint keeps a version that does not know Snapshot.AboveWatermarks from starting on a snapshot that
+// needs it, because an unknown type stops a node and an unknown field does not. That version would take the
+// transactions in those ranges as never seen, and could tell another participant to abort one that has committed.
+type GuardedCheckpoint struct {
+	// Checkpoint is the commit protocol's own durable state.
+	Checkpoint protocols.Record
+}
+
+// OwnCheckpoint returns the commit protocol's own durable state.
+func (s *Snapshot) OwnCheckpoint() protocols.Record {
+	if guarded, ok := s.Checkpoint.(GuardedCheckpoint); ok {
+		return guarded.Checkpoint
+	}
+	return s.Checkpoint
 }
 
 // Types returns the types that the commit protocols share, keyed by their names on the wire and on
@@ -246,12 +263,13 @@ type Snapshot struct {
 // appear in traces.
 func Types() protocols.Types {
 	return kv.Types().With(protocols.Types{
-		"resource.Prepared":    Prepared{},
-		"resource.Resolved":    Resolved{},
-		"resource.OnePhase":    OnePhase{},
-		"resource.Reservation": Reservation{},
-		"resource.Snapshot":    Snapshot{},
-		"notes.TxnInfo":        protocols.TxnInfo{},
-		"notes.BlockedRequest": protocols.BlockedRequest{},
+		"resource.Prepared":          Prepared{},
+		"resource.Resolved":          Resolved{},
+		"resource.OnePhase":          OnePhase{},
+		"resource.Reservation":       Reservation{},
+		"resource.Snapshot":          Snapshot{},
+		"resource.GuardedCheckpoint": GuardedCheckpoint{},
+		"notes.TxnInfo":              protocols.TxnInfo{},
+		"notes.BlockedRequest":       protocols.BlockedRequest{},
 	})
 }
