@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -57,13 +58,16 @@ func describeProtocols(t *testing.T, lab *scenarios.Lab) string {
 				withOwnBounds = append(withOwnBounds, m.Name)
 			}
 		}
-		fmt.Fprintf(&table, "| %s | %d | %d | %d | %d | %d |\n", protocol.Name, len(plan.Models), len(plan.Mutants),
-			len(plan.Mutants)-len(withOwnBounds)-len(skipped), len(withOwnBounds), len(skipped))
+		found := strconv.Itoa(len(plan.Mutants) - len(withOwnBounds) - len(skipped))
+		if found == "0" && len(plan.Mutants) > 0 {
+			found = "not tried"
+		}
+		fmt.Fprintf(&table, "| %s | %d | %d | %s | %d | %d |\n", protocol.Name, len(plan.Models), len(plan.Mutants), found, len(withOwnBounds), len(skipped))
 		searched, swept := propertiesOf(t, lab, protocol, plan)
 		fmt.Fprintf(&details, "\n<details><summary>%s</summary>\n\n", protocol.Name)
-		writeNames(&details, "Searched in some model", searched)
+		writeNames(&details, "Exercised in some model", searched)
 		writeNames(&details, "Left to sweeps", swept)
-		writeNames(&details, "Bugs that need bounds of their own", withOwnBounds)
+		writeNames(&details, "Bugs that `check --mutant` finds within bounds chosen for them", withOwnBounds)
 		writeNames(&details, "Bugs that only sweeps find", skipped)
 		details.WriteString("\n| Model | Bounds |\n|---|---|\n")
 		for _, model := range plan.Models {
@@ -71,14 +75,29 @@ func describeProtocols(t *testing.T, lab *scenarios.Lab) string {
 		}
 		details.WriteString("\n</details>\n")
 	}
-	return table.String() + details.String() + "\n"
+	var others []string
+	for _, m := range lab.Catalog.Mutants() {
+		if m.CheckedProtocol() == "" {
+			others = append(others, m.Name)
+		}
+	}
+	fmt.Fprintf(&table, "| applications of ZooKeeper | 0 | %d | 0 | 0 | %[1]d |\n", len(others))
+	details.WriteString("\n<details><summary>applications of ZooKeeper</summary>\n\n")
+	writeNames(&details, "Bugs that only sweeps find", others)
+	return table.String() + details.String() + "\n</details>\n\n"
 }
 
-// propertiesOf returns the properties that the default check has in some model, and the others that generated runs have.
+// propertiesOf returns the properties that some model of the default check exercises, and the others that generated runs have.
 func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol, plan *runner.CheckPlan) (searched, swept []string) {
+	unexercised, err := os.ReadFile("testdata/unexercised.txt") // The phase `check` of .ci/run verifies it.
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, model := range plan.Models {
 		for _, p := range model.Properties {
-			searched = append(searched, p.Name)
+			if !slices.Contains(strings.Split(string(unexercised), "\n"), protocol.Name+" "+p.Name) {
+				searched = append(searched, p.Name)
+			}
 		}
 	}
 	for _, invariant := range protocol.Lab.Invariants {
@@ -91,7 +110,7 @@ func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol,
 			t.Fatal(err)
 		}
 		for name, expected := range scenario.Runs[0].Expect.Properties {
-			if expected == "holds" && len(scenario.Runs[0].Applications) == 0 {
+			if expected == "holds" && (len(scenario.Runs[0].Applications) == 0 || protocol.Lab.Applications > 0) {
 				swept = append(swept, name)
 			}
 		}
