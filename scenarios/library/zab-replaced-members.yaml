@@ -73,6 +73,11 @@ runs:
     title: another change is requested before the first is decided
     cluster: {tick: 20ms}
     parameters: {syncLimit: 250}
+    # The timeout is 5 s, and an election after random faults may take two of them.
+    liveness: {within: 15s}
+    until: 28s
+    workload:
+      random: {from: 1s, until: 26s, rate: 8/s, keys: 2, mix: {read: 1, write: 1}}
     timeline:
       - {at: 3s, say: "n3 leads. The disks of n1 and n2 are very slow."}
       - {at: 3s, disk: [n1, n2], slow: 5s, for: 3s}
