@@ -103,7 +103,7 @@ func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol,
 	for _, invariant := range protocol.Lab.Invariants {
 		swept = append(swept, invariant.Name)
 	}
-	const seeds = 8
+	const seeds = 64
 	for seed := range uint64(seeds) {
 		scenario, err := lab.Generate(protocol.Name, 1+seed)
 		if err != nil {
