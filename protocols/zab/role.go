@@ -1,6 +1,10 @@
 package zab
 
-import "quorumlab/protocols"
+import (
+	"cmp"
+
+	"quorumlab/protocols"
+)
 
 // A change of role must leave nothing of the old one behind: both ends of every attempt
 // learn that it is over, and clients are told only about requests that certainly had no
@@ -276,6 +280,8 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 		why, successor = "the leader is no longer a member", n.bestSuccessor()
 	case leading.Successor != 0:
 		why, successor = "an operator requested it", leading.Successor
+	case leading.Probe.Round != 0: // A new epoch discards the test of this node's links, which may be about to fail.
+		successor = cmp.Or(n.bestSuccessor(), n.Self)
 	}
 	if successor == 0 {
 		n.startLooking("the leader is no longer a member", out)
