@@ -70,6 +70,9 @@ func TestOrphan(t *testing.T) {
 		w.stallLinks(leader, true)
 		w.step(leader, protocols.Requested{Client: 2, Request: 1, Command: increment{}})
 		w.run(50 * time.Millisecond)
+		for _, id := range w.ids { // A crash would lose only a random part of the messages in flight.
+			w.links[[2]protocols.NodeID{leader, id}].queue = nil
+		}
 		w.crash(leader, -1)
 		w.stallLinks(leader, false)
 		if !w.runUntil(5*time.Second, func() bool { return w.leader() != 0 }) {

@@ -207,6 +207,7 @@ func TestReadNeedsARoundBegunAfterIt(t *testing.T) {
 	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
 	p.finishWrite()
 	p.lead(1)
+	p.receive(1, Pong{Epoch: 1, Round: p.node.Leading.Round}) // No round is open now.
 	first := p.node.Leading.Round + 1
 	p.step(protocols.Requested{Client: 1, Request: 1, Command: readCount{}})
 	p.expectSent(Ping{Epoch: 1, Round: first})
