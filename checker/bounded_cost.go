@@ -27,6 +27,8 @@ const (
 	risesMin = 4
 	// growthMin is the least amount by which it must grow after the first of them.
 	growthMin = 8
+	// periodsAfterTransfer is the time for the receiver of a snapshot to catch up, and for the sender's log to shrink.
+	periodsAfterTransfer = 2
 	// lengthPerPeer is the number of elements that a list may have for each node and each client.
 	lengthPerPeer = 2
 )
@@ -37,6 +39,28 @@ const (
 	messagesGauge = "messages"
 )
 
+// trend describes how a value has risen since it last fell.
+type trend struct {
+	// rises counts the periods in which it has risen. first is the value after the first of them, at the time firstAt.
+	rises, first int
+	firstAt      time.Duration
+}
+
+// update records the change of the value from one period to the next, which ends now.
+func (t *trend) update(before, after int, now time.Duration) {
+	switch {
+	case after < before:
+		t.rises = 0
+	case after > before:
+		if t.rises++; t.rises == 1 {
+			t.first, t.firstAt = after, now
+		}
+	}
+}
+
+// isGrowing reports whether the value has grown steadily to the given one.
+func (t *trend) isGrowing(value int) bool { return t.rises >= risesMin && value >= t.first+growthMin }
+
 // gauge follows one value of one node.
 type gauge struct {
 	name string
@@ -44,10 +68,8 @@ type gauge struct {
 	sample, floor int
 	// previous is the floor of the previous period.
 	previous int
-	// rises counts the periods in which the floor has risen since it last fell. first is the floor after the
-	// first of them, at the time firstAt.
-	rises, first int
-	firstAt      time.Duration
+	// overall is the trend of the floor. unexcused is its trend since a fault last excused its growth.
+	overall, unexcused trend
 	// isLevel is true if the floor was the same in the last two periods.
 	isLevel bool
 }
@@ -55,20 +77,11 @@ type gauge struct {
 // endPeriod compares the floor of the period that ends now with that of the one before. A value that stays
 // the same without any work has not shown that it has reached its limit.
 func (g *gauge) endPeriod(now time.Duration, hadWork bool) {
-	switch {
-	case g.floor < g.previous:
-		g.rises = 0
-	case g.floor > g.previous:
-		if g.rises++; g.rises == 1 {
-			g.first, g.firstAt = g.floor, now
-		}
-	}
+	g.overall.update(g.previous, g.floor, now)
+	g.unexcused.update(g.previous, g.floor, now)
 	g.isLevel = g.floor == g.previous && (hadWork || g.isLevel)
 	g.previous = g.floor
 }
-
-// isGrowing reports whether the value has grown steadily.
-func (g *gauge) isGrowing() bool { return g.rises >= risesMin && g.previous >= g.first+growthMin }
 
 // nodeCost holds the gauges of one incarnation of a server.
 type nodeCost struct {
@@ -80,6 +93,8 @@ type nodeCost struct {
 	events int
 	// periodsChecked counts the periods with work since the last at whose end a gauge was excused.
 	periodsChecked int
+	// periodsOfGrace counts down the periods in which the log may grow for the receiver of a snapshot.
+	periodsOfGrace int
 	// sent counts the messages to other servers since the last sample.
 	sent int
 	// firstKept is the first record of the log on disk that the node's latest snapshot does not replace. The disk
@@ -91,8 +106,8 @@ type nodeCost struct {
 }
 
 // restart forgets the gauges of a node that starts with the given disk.
-func (n *nodeCost) restart(disk protocols.Disk) {
-	*n = nodeCost{indexes: map[string]int{}, firstKept: min(n.firstKept, disk.NextIndex())}
+func (n *nodeCost) restart(disk protocols.Disk, now time.Duration) {
+	*n = nodeCost{appliedAt: now, indexes: map[string]int{}, firstKept: min(n.firstKept, disk.NextIndex())}
 }
 
 // observeEffect records an applied entry, a snapshot, or a message to one of the given number of servers.
@@ -214,7 +229,7 @@ func (m *costMonitor) CheckStep(view invariant.View, step *sim.Step) {
 		n := &m.nodes[step.Node-1]
 		m.events += countWork(step, len(m.nodes))
 		if boot, starts := step.Event.(protocols.Recovered); starts {
-			n.restart(boot.Disk)
+			n.restart(boot.Disk, step.Time)
 		}
 		for _, effect := range step.Effects {
 			n.observeEffect(effect, len(m.nodes), step.Time)
@@ -255,9 +270,12 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		return
 	}
 	state := m.state()
-	isLogBounded := m.isLogBounded(state, id, step.Time)
+	isConnected := m.isConnected(state, id, step.Time)
+	if n.periodsOfGrace = max(n.periodsOfGrace-1, 0); m.maySnapshotBeInTransfer(state, step.Time) {
+		n.periodsOfGrace = periodsAfterTransfer + 1
+	}
 	isExcused := state.IsImpaired(id) && !m.mustHaveNoticedHungDisk(state, id) // Work may pile up at a node that is slow.
-	if isExcused || !isLogBounded {
+	if isExcused || !isConnected {
 		n.periodsChecked = 0
 	} else if n.events > 0 {
 		if n.periodsChecked++; n.periodsChecked > risesMin {
@@ -266,10 +284,15 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	}
 	for i := range n.gauges {
 		g := &n.gauges[i]
-		if _, isLog := m.lengthsMax[id-1][g.name]; isLog && !isLogBounded || isExcused {
-			g.rises = 0
+		_, isLog := m.lengthsMax[id-1][g.name]
+		if isLog && !isConnected || isExcused {
+			g.unexcused = trend{}
 		}
-		if g.endPeriod(step.Time, n.events > 0); m.leaks(id, g) && m.result.Status != verdict.Violated {
+		g.endPeriod(step.Time, n.events > 0)
+		if isLog && n.periodsOfGrace > 0 {
+			continue
+		}
+		if m.leaks(id, g) && m.result.Status != verdict.Violated {
 			messageID := "check.bounded-cost.length"
 			if g.name == messagesGauge {
 				messageID = "check.bounded-cost.messages"
@@ -277,41 +300,47 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 			m.result.Status, m.result.Step = verdict.Violated, step.Number
 			m.result.Exercised++
 			m.result.Detail = i18n.New(messageID, "Node", m.setup.Name(id), "Field", g.name, "Timeout", m.timeout,
-				"Before", g.first, "From", roundTime(g.firstAt), "After", g.floor, "To", roundTime(step.Time))
+				"Before", g.unexcused.first, "From", roundTime(g.unexcused.firstAt), "After", g.floor, "To", roundTime(step.Time))
 		}
 	}
 }
 
-// isLogBounded reports whether a node must keep its log short now. A log holds what the node has voted for, and only
-// a quorum can tell it what has become of that. It also holds what follows a snapshot, for as long as the transfer
-// takes; progress limits that time. A shard's log is its own.
-func (m *costMonitor) isLogBounded(state *Recording, id protocols.NodeID, now time.Duration) bool {
-	if m.setup.Protocol.Sharded {
-		return true
-	}
+// isConnected reports whether a node can keep its log short. A log holds what the node has voted for, and only a
+// quorum can tell it what has become of that. It also holds what follows a snapshot, for as long as degraded
+// links take to transfer that. A shard's log is its own.
+func (m *costMonitor) isConnected(state *Recording, id protocols.NodeID, now time.Duration) bool {
+	return m.setup.Protocol.Sharded || !state.Health.LinksDegraded && slices.Contains(state.healthyNodes(now), id)
+}
+
+// maySnapshotBeInTransfer reports whether a healthy node lags behind another, and has applied nothing for a whole
+// period. It may be fetching a large snapshot, after which it needs the log.
+func (m *costMonitor) maySnapshotBeInTransfer(state *Recording, now time.Duration) bool {
+	var newest uint64
 	healthy := state.healthyNodes(now)
-	mayFetchSnapshot := func(other protocols.NodeID) bool {
-		n := &m.nodes[other-1]
-		return n.applied < m.nodes[id-1].applied && now-n.appliedAt >= samplesPerPeriod*m.timeout
+	for _, id := range healthy {
+		newest = max(newest, m.nodes[id-1].applied)
 	}
-	return !state.Health.LinksDegraded && slices.Contains(healthy, id) && !slices.ContainsFunc(healthy, mayFetchSnapshot)
+	return !m.setup.Protocol.Sharded && slices.ContainsFunc(healthy, func(id protocols.NodeID) bool {
+		n := &m.nodes[id-1]
+		return n.applied < newest && now-n.appliedAt >= samplesPerPeriod*m.timeout
+	})
 }
 
 // mustHaveNoticedHungDisk reports whether a node's disk has hung for so long that it must have stopped taking on work.
 func (m *costMonitor) mustHaveNoticedHungDisk(state *Recording, id protocols.NodeID) bool {
 	isRecent := func(f FaultSpan) bool {
-		return f.Node == m.setup.Name(id) && f.To-f.From <= grayfailure.StallTimeout(m.timeout)
+		return f.Open && f.Node == m.setup.Name(id) && f.To-f.From <= grayfailure.StallTimeout(m.timeout)
 	}
 	return m.toleratesHungDisks && slices.Contains(state.Health.HungDisks, id) && !slices.ContainsFunc(state.Faults, isRecent)
 }
 
 // leaks reports whether a gauge has grown steadily, and beyond what the cluster's size and settings explain.
 func (m *costMonitor) leaks(id protocols.NodeID, g *gauge) bool {
-	if !g.isGrowing() {
+	if !g.unexcused.isGrowing(g.floor) {
 		return false
 	}
 	if g.name == messagesGauge { // The load varies, so a small rise may be chance.
-		return g.floor > 2*g.first && g.floor > idleMessagesMax(m.setup, m.timeout)*(len(m.nodes)-1)
+		return g.floor > 2*g.unexcused.first && g.floor > idleMessagesMax(m.setup, m.timeout)*(len(m.nodes)-1)
 	}
 	return g.floor-lengthPerPeer*(len(m.setup.Names)+len(m.setup.Clients)) > m.lengthsMax[id-1][g.name]
 }
@@ -372,7 +401,8 @@ func (m *costMonitor) measure(n *nodeCost, v reflect.Value) {
 }
 
 // Verdicts implements Monitor. The verdict is unknown unless some node has run for long enough. So it is if a
-// list is still growing, because it has not reached the length at which the settings make a node shorten it.
+// list is still growing, because a fault excuses that, or because it has not reached the length at which the
+// settings make a node shorten it.
 func (m *costMonitor) Verdicts() []Verdict {
 	v := m.result
 	if v.Status == verdict.Holds && v.Exercised == 0 {
@@ -380,7 +410,7 @@ func (m *costMonitor) Verdicts() []Verdict {
 	}
 	for i := range m.nodes {
 		for _, g := range m.nodes[i].gauges {
-			if v.Status == verdict.Holds && g.name != messagesGauge && g.isGrowing() && !g.isLevel {
+			if v.Status == verdict.Holds && g.name != messagesGauge && g.overall.isGrowing(g.previous) && !g.isLevel {
 				v.Status, v.Exercised = verdict.Unknown, 0
 				v.Detail = i18n.New("check.bounded-cost.still-growing", "Node", m.setup.Name(protocols.NodeID(i+1)), "Field", g.name)
 			}

@@ -145,8 +145,10 @@ type progressMonitor struct {
 	// isAnySupported and isAnyUnsupported say whether a server has known, and has not known, a client's command.
 	isAnySupported, isAnyUnsupported bool
 	// doubt describes requests that were overdue at the last check, but too few to rule out chance.
-	doubt  i18n.Message
-	result Verdict
+	doubt i18n.Message
+	// earlierDoubt is the first doubt that a fault has kept from being resolved.
+	earlierDoubt i18n.Message
+	result       Verdict
 }
 
 // Progress defines the monitor of property.Progress, which watches the runs that expect that property and
@@ -177,6 +179,7 @@ func (m *progressMonitor) CheckStep(view invariant.View, step *sim.Step) {
 	}
 	if changedAt := m.run.Faults.changedAt; changedAt > m.calmSince {
 		m.calmSince, m.changes = changedAt, attempts{}
+		m.earlierDoubt = i18n.First(m.earlierDoubt, m.doubt)
 		for i := range m.nodes {
 			m.nodes[i].restartClocks(changedAt)
 		}
@@ -440,14 +443,14 @@ func acceptsVoters(setup *sim.Setup, voters []protocols.NodeID) bool {
 
 // Verdicts implements Monitor. The verdict is unknown unless some node was healthy for the whole time limit.
 func (m *progressMonitor) Verdicts() []Verdict {
-	v := m.result
+	v, doubt := m.result, i18n.First(m.earlierDoubt, m.doubt)
 	switch {
 	case m.limit == 0:
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.termination.no-limit")
 	case v.Status == verdict.Holds && m.isAnyUnsupported && !m.isAnySupported:
 		v.Status, v.Exercised, v.Detail = verdict.Unknown, 0, i18n.New("check.progress.unsupported")
-	case v.Status == verdict.Holds && !m.doubt.IsZero():
-		v.Status, v.Exercised, v.Detail = verdict.Unknown, 0, i18n.Sentences(m.doubt, i18n.New("check.progress.too-few"))
+	case v.Status == verdict.Holds && !doubt.IsZero():
+		v.Status, v.Exercised, v.Detail = verdict.Unknown, 0, i18n.Sentences(doubt, i18n.New("check.progress.too-few"))
 	case v.Exercised == 0:
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.progress.never-calm", "For", m.limit)
 	}

@@ -169,11 +169,13 @@ func TestCostIsUnknownWithoutCompaction(t *testing.T) {
 }
 
 func TestNothingHoldsWithoutEvidence(t *testing.T) {
-	for what, test := range map[string]struct{ flaw, property, override string }{
-		"a leak at slow nodes": {"leak", property.BoundedCost, "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
-		"a few unserved reads": {"no-reads", property.Progress, "workload={script: [{at: 5s, client: c4, read: x}, {at: 9s, client: c4, read: x}]}"},
+	const twoReads = "workload={script: [{at: 5s, client: c4, read: x}, {at: 9s, client: c4, read: x}]}"
+	for what, test := range map[string]struct{ flaw, property, want, override string }{
+		"a leak at slow nodes":    {"leak", property.BoundedCost, "check.bounded-cost.too-short", "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
+		"a few unserved reads":    {"no-reads", property.Progress, "check.progress.too-few", twoReads},
+		"the same before a fault": {"no-reads", property.Progress, "check.progress.too-few", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
 	} {
-		if v := verdictWithFlaw(t, test.flaw, test.property, 90*time.Second, test.override); v.Status != verdict.Unknown {
+		if v := verdictWithFlaw(t, test.flaw, test.property, 90*time.Second, strings.Split(test.override, "; ")...); v.Status != verdict.Unknown || !v.Detail.Has(test.want) {
 			t.Errorf("%s: it is %v: %s", what, v.Status, render.English(v.Detail))
 		}
 	}

@@ -44,7 +44,7 @@ check.progress.calm: "从 {{.Since}} 起没有故障开始或结束，且法定�
 check.progress.never-calm: "法定人数从未在没有故障开始或结束的情况下连续健康 {{.For}}。"
 check.bounded-cost.length: "{{.Node}} 的 {{.Field}} 持续增长：{{.From}} 时有 {{.Before}} 个元素，{{.To}} 时有 {{.After}} 个。"
 check.bounded-cost.messages: "{{.Node}} 发送的、无法由请求解释的消息越来越多：每 {{.Timeout}} 在 {{.From}} 时至少 {{.Before}} 条，在 {{.To}} 时至少 {{.After}} 条。"
-check.bounded-cost.still-growing: "运行结束时 {{.Node}} 的 {{.Field}} 仍在增长，但未超出设置允许的范围。请让节点更早生成快照，或延长运行时间。"
+check.bounded-cost.still-growing: "运行结束时 {{.Node}} 的 {{.Field}} 仍在增长，但未超出设置或故障所能解释的范围。请让节点更早生成快照，或延长运行时间。"
 check.progress.unsupported: "该协议不支持客户端的任何请求。"
 check.bounded-cost.too-short: "没有节点在有客户端请求且法定多数健康时以正常速度、不重启地运行满 {{.For}}，而泄漏需要这么久才能显现。"
 check.node.status: "{{.Node}}：{{.Facts}}。"
