@@ -180,7 +180,13 @@ func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) 
 		config.Members = slices.Clone(edit.Peers)
 	case !s.SkipConfigCheck && (edit.Tick != 0 || edit.Parameters != nil):
 		own, began := s.Protocol.FixedSettings(config.Tick, config.Parameters), s.Protocol.FixedSettings(s.Tick, s.Parameters)
-		if own != began {
+		switch {
+		case own == began:
+		case began == "":
+			return nil, fmt.Errorf("its configuration says %q, but its cluster began without those settings", own)
+		case own == "":
+			return nil, fmt.Errorf("its configuration lacks %q, with which its cluster began", began)
+		default:
 			return nil, fmt.Errorf("its configuration says %q, but its cluster began with %q", own, began)
 		}
 	}

@@ -56,7 +56,7 @@
 // availability, waits, in-doubt and happens. The key `liveness` also turns on the check of termination,
 // which asks for one success after the last fault.
 //
-// progress asks more: whenever no fault has begun or ended for `liveness.within`, each node that is
+// progress asks more, and needs `liveness.within`: whenever no fault has begun or ended for that long, each node that is
 // connected to a healthy quorum must have found the leader, caught up and served its clients. bounded-cost
 // asks that no node's state or traffic grows steadily. It needs clients for about 80 election timeouts, and
 // parameters with which the nodes compact their logs in that time.
@@ -85,7 +85,9 @@
 // `{at: …, lead: n2}` the operator requests a leadership transfer to n2. `core` ends a period of
 // faults by keeping a majority of the members healthy for the rest of the run.
 //
-// `{at: …, edit: n2, parameters: {electionTimeout: 3}}` changes one node's configuration from its next
+// Sweeps add random faults only to a run with a `swarm` section, such as `swarm: {faults: [crash, partition]}`.
+//
+// `{at: …, edit: n2, parameters: {syncLimit: 3}}` changes one node's configuration from its next
 // start on; see [Edit]. A node does not start if the edit changes a setting on which all must agree.
 //
 // `deliver`, `fire` and `fsync` override the seeded scheduler. They deliver a message, fire a

@@ -90,6 +90,9 @@ func (l *lab) findModel(name, mutant string) (*explore.Definition, error) {
 		return nil, cli.UsageError("try `quorumlab check "+m.Protocol+" --mutant "+mutant+"`",
 			"mutant %s belongs to %s, but the model is %s", mutant, m.Protocol, name)
 	case at >= 0:
+		if m.Check.SkipReason != "" {
+			l.Hint("no model is known to reveal %s; `%s` finds it", mutant, cli.CommandLine("sweep", "--mutants", mutant))
+		}
 		return &all[at], nil
 	case slices.Contains(l.modelNames(), name):
 		return nil, cli.UsageError("", "%s is not a protocol, so it has no mutants", name)

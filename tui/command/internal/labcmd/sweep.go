@@ -67,8 +67,8 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"the same share of the CPU time. Without --set, a protocol's built-in scenarios get a tenth as\n" +
 	"much, of which only the failures are reported.\n\n" +
 	"Given scenarios, it simulates them with many seeds, in two modes: with the faults written in the\n" +
-	"scenario (scripted), and with random faults (swarm). It counts the events that never occurred\n" +
-	"and the checks that no run exercised.\n\n" +
+	"scenario (scripted), and with random faults (swarm), if the scenario has a `swarm` section.\n" +
+	"It counts the events that never occurred and the checks that no run exercised.\n\n" +
 	"Failures are grouped by cause: the protocol, the property and the kind of violation, or the\n" +
 	"location of a panic. With --keep it shrinks the first failure of each cause, then others up to\n" +
 	"ten in all, and saves each as a trace and as a scenario.\n\n" +
