@@ -110,7 +110,7 @@ func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol,
 			t.Fatal(err)
 		}
 		for name, expected := range scenario.Runs[0].Expect.Properties {
-			if expected == "holds" && (len(scenario.Runs[0].Applications) == 0 || protocol.Lab.Applications > 0) {
+			if expected == "holds" && (len(scenario.Runs[0].Applications) == 0 || protocol.Lab.SweepApplications != nil) {
 				swept = append(swept, name)
 			}
 		}

@@ -20,6 +20,10 @@ type Receiver struct {
 	Stalled uint64
 }
 
+// receiverTimeout returns the number of heartbeat intervals for which a receiver may make no progress. It allows
+// for the time that the receiver needs to install the snapshot.
+func (n *Node) receiverTimeout() uint64 { return 4 * n.transferTimeout() }
+
 // receiverAt returns the receiver with the given index in n.Nodes, or nil.
 func (n *Node) receiverAt(position int) *Receiver {
 	for i := range n.Receivers {
@@ -59,7 +63,7 @@ func (n *Node) recordSlotsSent(peer int, first uint64) {
 func (n *Node) firstSlotOfReceivers() uint64 {
 	first := n.Chosen + 1
 	for _, r := range n.Receivers {
-		if r.Stalled <= n.transferTimeout() && (r.LagMax == 0 || n.Chosen < r.FirstMissing+r.LagMax) {
+		if r.Stalled <= n.receiverTimeout() && (r.LagMax == 0 || n.Chosen < r.FirstMissing+r.LagMax) {
 			first = min(first, r.FirstMissing)
 		}
 	}
@@ -71,9 +75,9 @@ func (n *Node) firstSlotOfReceivers() uint64 {
 func (n *Node) receiversOnTick() {
 	for i := range n.Receivers {
 		r := &n.Receivers[i]
-		r.Stalled = min(r.Stalled, n.transferTimeout()) + 1
+		r.Stalled = min(r.Stalled, n.receiverTimeout()) + 1
 	}
 	n.Receivers = slices.DeleteFunc(n.Receivers, func(r Receiver) bool {
-		return r.Stalled > n.transferTimeout() && r.FirstMissing != n.Outgoing.Slot+1
+		return r.Stalled > n.receiverTimeout() && r.FirstMissing != n.Outgoing.Slot+1
 	})
 }
