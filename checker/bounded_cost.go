@@ -292,7 +292,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		if isLog && n.periodsOfGrace > 0 {
 			continue
 		}
-		if m.leaks(id, g) && m.result.Status != verdict.Violated {
+		if m.leaks(id, g, isLog && len(state.Health.FaultyMTUs) > 0) && m.result.Status != verdict.Violated {
 			messageID := "check.bounded-cost.length"
 			if g.name == messagesGauge {
 				messageID = "check.bounded-cost.messages"
@@ -335,14 +335,19 @@ func (m *costMonitor) mustHaveNoticedHungDisk(state *Recording, id protocols.Nod
 }
 
 // leaks reports whether a gauge has grown steadily, and beyond what the cluster's size and settings explain.
-func (m *costMonitor) leaks(id protocols.NodeID, g *gauge) bool {
+// isHeldForRetries says that it is a log, and that transfers of a snapshot may be failing and starting again.
+func (m *costMonitor) leaks(id protocols.NodeID, g *gauge, isHeldForRetries bool) bool {
 	if !g.unexcused.isGrowing(g.floor) {
 		return false
 	}
 	if g.name == messagesGauge { // The load varies, so a small rise may be chance.
 		return g.floor > 2*g.unexcused.first && g.floor > idleMessagesMax(m.setup, m.timeout)*(len(m.nodes)-1)
 	}
-	return g.floor-lengthPerPeer*(len(m.setup.Names)+len(m.setup.Clients)) > m.lengthsMax[id-1][g.name]
+	spare := lengthPerPeer * (len(m.setup.Names) + len(m.setup.Clients))
+	if isHeldForRetries { // Each attempt holds the entries of less than one period.
+		spare += m.nodes[id-1].events / len(m.nodes)
+	}
+	return g.floor-spare > m.lengthsMax[id-1][g.name]
 }
 
 // measuredField is a field of a struct that is or may contain a list or a map.
