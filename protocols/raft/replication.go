@@ -23,6 +23,10 @@ const maxBatchBytes = 256 << 10
 // speed of the network.
 const maxProbes = 8
 
+// maxResends is the lower limit for probes at an index that is known to match. They can only lead to the
+// retransmission of a whole window, which the link has just failed to deliver.
+const maxResends = 2
+
 // reasonContradiction is why a follower halts if its leader lacks an entry that the follower has applied.
 const reasonContradiction = "the leader's log contradicts a committed entry: a disk was rolled back unnoticed"
 
@@ -144,10 +148,14 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 	default:
 		// Match goes down as well if the follower's disk has lost what it acknowledged.
 		guess, inLog := n.Log.findConflictByTerm(m.Match)
+		limit := uint64(maxProbes)
+		if guess.Index == p.Match {
+			limit = maxResends
+		}
 		p.Match, p.Next, p.InFlight, p.Probing = min(p.Match, m.Match.Index), guess.Index+1, nil, true
 		if !inLog {
 			n.sendSnapshot(p, out)
-		} else if p.Probes < maxProbes { // Otherwise the next heartbeat is the probe.
+		} else if p.Probes < limit { // Otherwise the next heartbeat is the probe.
 			p.Probes++
 			n.sendAppend(p, guess.Index, nil, out)
 		}
