@@ -117,3 +117,20 @@ func TestEveryMonitorFindsAMutant(t *testing.T) {
 		findFailingSeed(t, lab, scenario, runner.Options{Seed: 1, Mutant: mutant, Refine: true}, monitor.Property)
 	}
 }
+
+// A failure can be kept only if the file that is written for it can be read again.
+func TestGeneratedRunsCanBeKept(t *testing.T) {
+	lab := newLab(t)
+	for protocol, seeds := range map[string]uint64{"raft": 30, "twopc": 30, "zookeeper": 200} { // The last has applications.
+		for seed := range seeds {
+			scenario, err := lab.Generate(protocol, 1+seed)
+			if err != nil {
+				t.Fatal(err)
+			}
+			scenario.Runs[0].Script = nil // Thousands of operations would take most of the time.
+			if _, err := lab.Parse("kept.yaml", strings.NewReader(scenario.YAML())); err != nil {
+				t.Errorf("%s, seed %d: %v", protocol, 1+seed, err)
+			}
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/scenarios/spec"
 )
@@ -88,14 +89,22 @@ func (d *draft) drawSlowReturn(run *spec.Run, node spec.Target) time.Duration {
 	return stopAt + absence + d.between(2*delay, 12*delay)
 }
 
-// drawCutWithoutQuorum returns a partition that isolates each voter. Any other nodes may stay with one of them.
+// drawCutWithoutQuorum returns a partition that isolates each voter. Any other servers may stay with the first.
+// It lists links, because groups would have to name the applications too, which stay connected.
 func (d *draft) drawCutWithoutQuorum() spec.Cut {
-	cut, voters := spec.Cut{Shape: spec.ShapeGroups}, d.config.Voters()
+	groupOf, groups := map[protocols.NodeID]int{}, 0
 	for _, id := range d.config.Nodes {
-		if slices.Contains(voters, id) || len(cut.Groups) < 2 {
-			cut.Groups = append(cut.Groups, []spec.Target{{Node: id}})
-		} else {
-			cut.Groups[0] = append(cut.Groups[0], spec.Target{Node: id})
+		if slices.Contains(d.config.Voters(), id) || groups < 2 {
+			groupOf[id] = groups
+			groups++
+		}
+	}
+	cut := spec.Cut{Shape: spec.ShapePairs}
+	for _, from := range d.config.Nodes {
+		for _, to := range d.config.Nodes {
+			if groupOf[from] != groupOf[to] {
+				cut.Pairs = append(cut.Pairs, spec.TargetPair{From: spec.Target{Node: from}, To: spec.Target{Node: to}})
+			}
 		}
 	}
 	return cut
