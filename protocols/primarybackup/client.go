@@ -11,6 +11,10 @@ import (
 // node they ask, and no answer while it is unknown. Each has one request in flight; a newer
 // one replaces the older.
 
+// earlierReadsMax limits the length of Node.EarlierReads. The oldest are kept, so some are answered however slow the
+// primary is.
+const earlierReadsMax = 8
+
 // onRequested handles a client's request r. A retry of an executed write is answered at once. So is
 // a read, if the node is configured to read from its own, possibly stale, state. Other requests are
 // passed to the primary.
@@ -32,7 +36,8 @@ func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 			out.Reply(r.Client, r.Request, result)
 		}
 	case query:
-		if earlier, open := n.Reads[r.Client]; open && r.Client == 0 && earlier.Request < r.Request && n.Following {
+		earlier, open := n.Reads[r.Client]
+		if open && r.Client == 0 && earlier.Request < r.Request && n.Following && len(n.EarlierReads) < earlierReadsMax {
 			n.EarlierReads = append(n.EarlierReads, earlier)
 		}
 		delete(n.Writes, r.Client)
@@ -93,11 +98,19 @@ func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 func (n *Node) serveOrDefer(sender protocols.NodeID, m message) bool {
 	if n.Role == RoleRecovering {
 		n.Deferred = slices.DeleteFunc(n.Deferred, func(earlier protocols.Received) bool {
-			return earlier.From == sender && clientOf(m) != 0 && clientOf(earlier.Message) == clientOf(m)
+			return earlier.From == sender && supersedes(m, earlier.Message)
 		})
 		n.Deferred = append(n.Deferred, protocols.Received{From: sender, Message: m})
 	}
 	return n.Role == RolePrimary
+}
+
+// supersedes reports whether a forwarded request makes an earlier one from the same backup unnecessary. The writes
+// of client 0 are independent of each other, but one index serves all of its reads.
+func supersedes(later, earlier protocols.Message) bool {
+	_, isLaterRead := later.(ReadIndexRequest)
+	_, isEarlierRead := earlier.(ReadIndexRequest)
+	return clientOf(later) == clientOf(earlier) && (clientOf(later) != 0 || isLaterRead && isEarlierRead)
 }
 
 // clientOf returns the client whose request a message forwards, or 0.
@@ -184,18 +197,15 @@ func (m ReadIndexReply) handle(n *Node, _ protocols.NodeID, out *protocols.Effec
 	if n.Role != RoleBackup {
 		return
 	}
-	isAwaiting := func(read PendingRead) bool { return read.Request == m.Request && !read.HasIndex }
-	if i := slices.IndexFunc(n.EarlierReads, isAwaiting); i >= 0 && m.Client == 0 {
-		n.EarlierReads[i].HasIndex, n.EarlierReads[i].Index = true, m.Index
-		n.serveReads(out)
-		return
+	for i := range n.EarlierReads { // The primary has read its index after all earlier reads began, too.
+		if earlier := &n.EarlierReads[i]; m.Client == 0 && earlier.Request <= m.Request && !earlier.HasIndex {
+			earlier.HasIndex, earlier.Index = true, m.Index
+		}
 	}
-	read, open := n.Reads[m.Client]
-	if !open || !isAwaiting(read) {
-		return
+	if read, open := n.Reads[m.Client]; open && read.Request == m.Request && !read.HasIndex {
+		read.HasIndex, read.Index = true, m.Index
+		n.Reads[m.Client] = read
 	}
-	read.HasIndex, read.Index = true, m.Index
-	n.Reads[m.Client] = read
 	n.serveReads(out)
 }
 
