@@ -250,6 +250,13 @@ func (s *Server) limitRequests(out *protocols.Effects) {
 	s.dropAbandoned()
 }
 
+// presumeBatchesLost has the operations in flight submitted again, which is safe even if they arrive twice. It leaves
+// out the abandoned ones: while nothing is committed, clients give up and connect again, each time with a new request.
+func (s *Server) presumeBatchesLost() {
+	s.InFlight = nil
+	s.dropAbandoned()
+}
+
 // dropAbandoned removes the operations of closed connections that are not in flight, as ZooKeeper drops stale
 // requests. It keeps the end of a session if that can be executed.
 func (s *Server) dropAbandoned() {
