@@ -187,7 +187,7 @@ type Connection struct {
 	// for replication.
 	Number uint64
 	// Pending holds the requests that have no response yet, in order.
-	Pending []PendingRequest
+	Pending []PendingRequest `cost:"data"`
 	// ReadOnly is true if the connection was opened in read-only mode.
 	ReadOnly bool
 	// Identities are the client's identities as of the last operation whose outcome the server has
