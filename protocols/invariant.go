@@ -73,6 +73,13 @@ type LivenessWatcher interface {
 	Pending() (missing i18n.Message, since time.Duration)
 }
 
+// StopWatcher is a Watcher that must know when a node loses its memory.
+type StopWatcher interface {
+	Watcher
+	// ObserveStop is called when a node crashes or halts.
+	ObserveStop(node NodeID)
+}
+
 // NoteEvent is a Note, a protocol event that a node reports to the checkers, together with that
 // node and the time.
 type NoteEvent struct {

@@ -62,6 +62,12 @@ func (m *customMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.No
 	}
 }
 
+func (m *customMonitor) onFault(s *Set) {
+	if w, ok := m.watcher.(protocols.StopWatcher); ok && s.step.Stopped != 0 && m.result.Status != verdict.Violated {
+		w.ObserveStop(s.step.Stopped)
+	}
+}
+
 // appendFacts appends to f the whole state of an invariant checker that the protocol itself
 // supplies. The model checker compares such lists to decide whether two states are the same.
 func (m *customMonitor) appendFacts(f *factList) {

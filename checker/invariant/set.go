@@ -160,7 +160,7 @@ func (s *Set) CheckStep(v View, step *sim.Step) {
 	}
 	s.view, s.step = v, step
 	if step.Stopped != 0 || step.Fault != nil {
-		for _, t := range []topic{topicBallots, topicCoordination} {
+		for _, t := range []topic{topicBallots, topicCoordination, topicCustom} {
 			for _, r := range s.subscribers[t] {
 				r.onFault(s)
 			}

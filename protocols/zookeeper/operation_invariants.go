@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/internal/ordered"
 )
 
 // operationInvariants returns what the servers promise an operator who resizes an ensemble or migrates one.
@@ -85,31 +86,46 @@ func (w *CopyWatcher) Observe(note protocols.NoteEvent) (exercised bool, violati
 
 // DecisionWatcher checks the invariant takeover-decided.
 type DecisionWatcher struct {
-	// Offerer is the name of the last server that has offered a copy, or "".
-	Offerer string
-	// OfferedAt is when it did.
-	OfferedAt time.Duration
-	// Deciders holds the servers that have reported a decision since they last started, in increasing order.
-	// One that restarts before its copy is loaded must decide again.
-	Deciders []protocols.NodeID
+	// Offers maps each server that has offered a copy since it last started to that offer.
+	Offers map[protocols.NodeID]PendingOffer
+	// Deciders holds the servers that have reported a decision since they last started.
+	Deciders map[protocols.NodeID]bool
+}
+
+// PendingOffer describes a server's offer of a copy.
+type PendingOffer struct {
+	// Name is the name of the server.
+	Name string
+	// At is when it made the offer.
+	At time.Duration
 }
 
 // Observe implements protocols.Watcher.
 func (w *DecisionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	w.Deciders = slices.DeleteFunc(slices.Clone(w.Deciders), func(id protocols.NodeID) bool { return id == note.Node })
 	if note.Kind == CopyOffered {
-		w.Offerer, w.OfferedAt = note.Name, note.Time
+		put(&w.Offers, note.Node, PendingOffer{Name: note.Name, At: note.Time})
 	} else {
-		w.Deciders = append(w.Deciders, note.Node)
-		slices.Sort(w.Deciders)
+		put(&w.Deciders, note.Node, true)
 	}
 	return true, violation
 }
 
+// ObserveStop implements protocols.StopWatcher. A server may start again without its copy, and must decide again
+// if it still has it.
+func (w *DecisionWatcher) ObserveStop(node protocols.NodeID) {
+	delete(w.Offers, node)
+	delete(w.Deciders, node)
+}
+
 // Pending implements protocols.LivenessWatcher.
 func (w *DecisionWatcher) Pending() (missing i18n.Message, since time.Duration) {
-	if w.Offerer == "" || len(w.Deciders) > 0 {
+	if len(w.Deciders) > 0 {
 		return missing, 0
 	}
-	return i18n.New("zookeeper.takeover-undecided", "Node", w.Offerer), w.OfferedAt
+	for _, id := range ordered.Keys(w.Offers) {
+		if offer := w.Offers[id]; offer.At >= since {
+			missing, since = i18n.New("zookeeper.takeover-undecided", "Node", offer.Name), offer.At
+		}
+	}
+	return missing, since
 }
