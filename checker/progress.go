@@ -294,9 +294,6 @@ func (m *progressMonitor) sample(view invariant.View, now time.Duration) {
 		newest = max(newest, m.nodes[i].applied)
 	}
 	usual := idleMessagesMax(m.run.Setup, now-m.checkedAt) + messagesPerEvent*m.events
-	if len(m.run.Faults.faultyMTUs) > 0 {
-		usual *= resendFactor
-	}
 	isAnyCatchingUp := false
 	for i := range m.nodes {
 		n, leader := &m.nodes[i], protocols.NodeID(i+1)

@@ -14,9 +14,6 @@ const (
 	messagesPerTick, messagesPerTickAndServer = 8, 2
 	// messagesPerEvent is for each request and each applied entry in the cluster.
 	messagesPerEvent = 4
-	// resendFactor multiplies their sum while a link loses large messages. Each heartbeat that gets through
-	// then makes the sender repeat a whole window.
-	resendFactor = 4
 )
 
 // idleMessagesMax returns how many messages a server may send to one peer in a period without requests.

@@ -24,7 +24,8 @@ const maxBatchBytes = 256 << 10
 const maxProbes = 8
 
 // maxResends is the lower limit for probes at an index that is known to match. They can only lead to the
-// retransmission of a whole window, which the link has just failed to deliver.
+// retransmission of a whole window, which the link has just failed to deliver. Once they are used up, only
+// heartbeats probe there, until an entry gets through.
 const maxResends = 2
 
 // reasonContradiction is why a follower halts if its leader lacks an entry that the follower has applied.

@@ -147,7 +147,7 @@ type Progress struct {
 	// Probing is true while the leader is still searching for the point up to which the server's
 	// log matches its own. No entries are sent until the server confirms a match.
 	Probing bool
-	// Probes counts the probes since the last heartbeat, or since Match last rose. Probes <= maxProbes.
+	// Probes counts the probes since Match last rose. A heartbeat lowers it to maxResends. Probes <= maxProbes.
 	Probes uint64
 	// PendingSnapshot is the snapshot that is being sent to the server. It has no chunks if
 	// there is none.
