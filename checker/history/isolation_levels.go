@@ -84,6 +84,9 @@ const (
 // replication with ordering guarantees", ICDE 2004).
 const SessionSerializable = "strong-session-serializable"
 
+// StrictSerializable names the strictest isolation level.
+const StrictSerializable = "strict-serializable"
+
 // Level is an isolation level, defined by the anomalies that it forbids.
 type Level struct {
 	// Name is the level's name in Elle, such as "read-committed".
@@ -148,7 +151,7 @@ func Levels() []Level {
 	add("repeatable-read PL-2.99", serial, "snapshot-isolation")
 	add("serializable PL-3 conflict-serializable", serial, "repeatable-read")
 	add(SessionSerializable, withOrderedCycles(serial, processSuffix), "serializable", sessionSnapshot)
-	add("strict-serializable strong-serializable PL-SS", withOrderedCycles(serial, realtimeSuffix), SessionSerializable, strongSnapshot)
+	add(StrictSerializable+" strong-serializable PL-SS", withOrderedCycles(serial, realtimeSuffix), SessionSerializable, strongSnapshot)
 	return levels
 }
 
@@ -170,7 +173,7 @@ func withOrderedCycles(anomalies []Anomaly, suffix Anomaly) []Anomaly {
 // ScenarioLevels returns the levels that scenarios can expect and that reports show: Adya's PL-1,
 // PL-2, PL-2+, PL-3 and PL-SS. Each implies those before it.
 func ScenarioLevels() []Level {
-	names := []string{"read-uncommitted", "read-committed", "consistent-view", "serializable", "strict-serializable"}
+	names := []string{"read-uncommitted", "read-committed", "consistent-view", "serializable", StrictSerializable}
 	return slices.DeleteFunc(Levels(), func(l Level) bool { return !slices.Contains(names, l.Name) })
 }
 

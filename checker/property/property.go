@@ -57,10 +57,7 @@ const (
 
 // StrictestIsolation returns the name of the strictest isolation level. Every run with list-append
 // transactions is checked against that level.
-func StrictestIsolation() string {
-	levels := history.ScenarioLevels()
-	return levels[len(levels)-1].Name
-}
+func StrictestIsolation() string { return history.StrictSerializable }
 
 // NeedsEnd reports whether the named property can be decided only once a run has ended. The model
 // checker cannot check such a property by looking at a single state.
