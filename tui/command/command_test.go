@@ -99,7 +99,8 @@ func buildWASI(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // field implements the script command `field FILE PATH[=JSON]...`. The file must hold one JSON object
-// in which each dotted path exists, with the given value if there is one.
+// in which each dotted path exists, with the given value if there is one. The value @OTHER stands for that
+// at the same path in the file OTHER.
 func field(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: field FILE PATH[=JSON]...")
@@ -118,7 +119,13 @@ func field(ts *testscript.TestScript, neg bool, args []string) {
 			continue
 		}
 		var wanted any
-		ts.Check(json.Unmarshal([]byte(want), &wanted))
+		if other, isFile := strings.CutPrefix(want, "@"); isFile {
+			ts.Check(json.Unmarshal([]byte(ts.ReadFile(other)), &wanted))
+			wanted, err = lookUpPath(wanted, path)
+			ts.Check(err)
+		} else {
+			ts.Check(json.Unmarshal([]byte(want), &wanted))
+		}
 		if fmt.Sprint(found) != fmt.Sprint(wanted) {
 			ts.Fatalf("%s is %v, want %v", path, found, wanted)
 		}
