@@ -172,6 +172,7 @@ func TestNothingHoldsWithoutEvidence(t *testing.T) {
 	const twoReads = "workload={script: [{at: 5s, client: c4, read: x}, {at: 9s, client: c4, read: x}]}"
 	for what, test := range map[string]struct{ flaw, property, want, override string }{
 		"a leak at slow nodes":    {"leak", property.BoundedCost, "check.bounded-cost.too-short", "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
+		"a leak at one slow node": {"leak", property.BoundedCost, "check.bounded-cost.still-growing", "clients=[{name: c4, at: n4, timeout: 400ms}]; timeline=[{at: 1s, slow: n4, by: 1us}]"},
 		"a few unserved reads":    {"no-reads", property.Progress, "check.progress.too-few", twoReads},
 		"the same before a fault": {"no-reads", property.Progress, "check.progress.too-few", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
 	} {

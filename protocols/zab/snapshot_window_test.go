@@ -94,6 +94,32 @@ func TestSnapshotFlowControl(t *testing.T) {
 	}
 }
 
+// A leader of an older version announces no window, and has the default one.
+func TestLearnerFollowsTheAnnouncedWindow(t *testing.T) {
+	for announced, want := range map[uint32]uint32{4: 2, 0: defaultSnapWindow / 2} {
+		p := newNodeDriver(t, 1, diskOf(1, 1), nil)
+		p.node.Options.SnapWindow = 8
+		p.finishWrite()
+		p.electLeader(3)
+		attempt := p.node.Following.Attempt
+		p.receive(3, LeaderInfo{Attempt: attempt, Epoch: 3})
+		p.finishWrite()
+		p.receive(3, Snap{Attempt: attempt, Epoch: 3, Zxid: makeZxid(2, 40), Window: announced})
+		snapshot, _ := chunkedSnapshot(p)
+		var received uint32
+		for _, chunk := range p.node.Sessions.Split(snapshot, 1) {
+			p.receive(3, SnapPart{Attempt: attempt, Epoch: 3, Chunk: chunk})
+			if requests := sent[SnapNext](p); len(requests) > 0 {
+				received = requests[0].Received
+				break
+			}
+		}
+		if received != want {
+			t.Errorf("with the window %d, the first acknowledgement is of %d parts, want %d", announced, received, want)
+		}
+	}
+}
+
 // TestSlowReceiver checks that a leader drops a learner that makes no progress on its snapshot
 // before the log grows without bound, but not at once if snapshots are frequent.
 func TestSlowReceiver(t *testing.T) {
