@@ -119,8 +119,8 @@ func (d *draft) blameOverrides(err error) error {
 	if culprits == nil {
 		culprits = d.overrides
 	}
-	return fmt.Errorf("--set %s: no generated run fits this: %s\n  hint: correct the value, or write a scenario to choose all values yourself",
-		strings.Join(culprits, " --set "), problem.Message)
+	return fmt.Errorf("--set %s: no generated run fits this: %s\n%s\n  hint: correct the value, or write a scenario to choose all values yourself",
+		strings.Join(culprits, " --set "), problem.Message, problem.Excerpt)
 }
 
 // maxOverlappingFaults is about the number of faults that are in effect at once if the user has made
