@@ -65,7 +65,7 @@ type specialtyRules struct {
 var specialties = [...]specialtyRules{
 	hugeValues:   {runs: 2},
 	manyKeys:     {runs: 2},
-	catchUp:      {runs: 1, allows: (*draft).mayCatchUp, timeouts: catchUpTimeouts, draw: (*draft).drawCatchUp},
+	catchUp:      {runs: 1, allows: (*draft).maySometimesCatchUp, timeouts: catchUpTimeouts, draw: (*draft).drawCatchUp},
 	rollback:     {runs: 2, suits: (*draft).noticesDivergence, allows: (*draft).mayRollBack, timeouts: rollbackTimeouts, draw: (*draft).drawRollback},
 	grayFailures: {runs: 2, suits: (*draft).toleratesGrayFailures},
 	grayNode:     {runs: 5, suits: (*draft).toleratesGrayFailures, allows: (*draft).mayLoseOneNode, timeouts: grayNodeTimeouts, draw: (*draft).drawGrayNode},
@@ -119,6 +119,9 @@ func (d *draft) toleratesGrayFailures() bool { return d.guarantees.ToleratesGray
 func (d *draft) mayLoseLeader() bool { return d.protocol.HasLeader() && d.mayLoseOneNode() }
 
 func (d *draft) mayCatchUp() bool { return d.executesOnce() && d.mayLoseLeader() }
+
+// maySometimesCatchUp halves the number of the most expensive runs, each of which costs as much as ten others.
+func (d *draft) maySometimesCatchUp() bool { return d.mayCatchUp() && d.oneIn(2) }
 
 // largeDriftPercent is the least drift of clocks at which a run is about leases. With less, a lease
 // that is too long overlaps the next one only for an instant.

@@ -177,7 +177,7 @@ func TestScenariosGetASmallShareOfAProtocolsBudget(t *testing.T) {
 		}
 		s.finishSeed(next, 100*time.Millisecond)
 	}
-	if library.spent < 5*time.Second || library.spent > 6*time.Second {
+	if library.spent < 2*time.Second || library.spent > 3*time.Second {
 		t.Errorf("the scenarios had %v of a minute", library.spent)
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 const (
 	// libraryFactor is how many times as much CPU time the generated runs get.
-	libraryFactor = 9
+	libraryFactor = 19
 	// libraryDelay is the CPU time that the generated runs get first, because they find most bugs within it.
 	libraryDelay = 3 * time.Second
 )

@@ -64,7 +64,7 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	"If --set fixes links, disks, clocks, the tick, the load or the length of a run, progress may be\n" +
 	"impossible. The runs then check only safety, unless liveness.within is set too.\n\n" +
 	"With --for it runs seeds until the time is up or a run fails. All protocols and scenarios get\n" +
-	"the same share of the CPU time. Without --set, a protocol's built-in scenarios get a tenth as\n" +
+	"the same share of the CPU time. Without --set, a protocol's built-in scenarios get 5% as\n" +
 	"much, of which only the failures are reported.\n\n" +
 	"Given scenarios, it simulates them with many seeds, in two modes: with the faults written in the\n" +
 	"scenario (scripted), and with random faults (swarm), if the scenario has a `swarm` section.\n" +
