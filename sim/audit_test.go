@@ -152,6 +152,18 @@ func TestRunEndsAtMaxSteps(t *testing.T) {
 	}
 }
 
+func TestRunEndsAtTooManyStepsInOneTick(t *testing.T) {
+	s := newScene(t, 1, protocols.Datagram)
+	s.setup.Protocol.New = func(protocols.Config) (protocols.Node, error) { return &restless{}, nil }
+	s.setup.Tick = time.Second
+	s.config.MaxSteps = 500_000
+	s.boot()
+	_, err := s.RunUntil(time.Second, nil)
+	if f := failure(t, err); !f.IsStorm || f.Step > 60_000 {
+		t.Errorf("got %+v", f)
+	}
+}
+
 func TestTimeGoesOn(t *testing.T) {
 	s := newScene(t, 1, protocols.Datagram)
 	s.setup.Protocol.New = func(protocols.Config) (protocols.Node, error) { return &restless{}, nil }

@@ -97,7 +97,8 @@ type Run struct {
 	// Until is the virtual time at which the run ends. Default 30s.
 	Until time.Duration `yaml:"until" above0:"the end of the run"`
 	// MaxSteps is the number of simulator steps at which the run fails with a message storm, which
-	// violates `no-failure`. Default: no limit.
+	// violates `no-failure`. One tick may have a hundredth of them, or 50,000 if that is more.
+	// Default: no limit.
 	MaxSteps int `yaml:"max-steps,omitempty" above0:"a number of steps"`
 	// Deadline is the latency above which an operation counts as unavailable. It does not change
 	// how long clients wait. Default 1s.
