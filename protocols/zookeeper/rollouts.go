@@ -40,6 +40,15 @@ func drawResize(config protocols.Config, below func(int) int) protocols.Rollout 
 		Shared:   map[string]string{"resize": "yes", "reconfigure": "no", "addServers": "no", "servers": formatFile(config.Nodes, config.Voters())},
 		Versions: make([][]map[string]string, 1),
 	}
+	if below(2) == 0 { // The voters' first files do not know of the servers that will join.
+		for _, self := range config.Nodes {
+			var own map[string]string
+			if slices.Contains(config.Voters(), self) {
+				own = map[string]string{"servers": formatFile(config.Voters(), config.Voters())}
+			}
+			rollout.Versions[0] = append(rollout.Versions[0], own)
+		}
+	}
 	if voters := config.Voters(); len(voters) >= 3 && below(3) != 0 {
 		rollout.Replaced = voters[below(len(voters))]
 	}
@@ -98,6 +107,8 @@ func drawTakeover(config protocols.Config, below func(int) int) protocols.Rollou
 	}
 	if isLate {
 		rollout.Versions = [][]map[string]string{nil, version}
+	} else if below(2) == 0 { // A rolling restart makes each server forget the offers that the others remember.
+		rollout.Versions = append(rollout.Versions, version)
 	}
 	return rollout
 }

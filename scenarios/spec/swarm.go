@@ -17,9 +17,9 @@ type Swarm struct {
 	// supports it. If it has partition or links, half of the seeds add hold.
 	Faults []sim.FaultClass `yaml:"faults"`
 	// Patterns replaces independent faults by sequences in which each builds on the one before:
-	// disturbed-election, absence, unnoticed-transfer, interrupted-change, membership-churn, late-messages
-	// or lost-writes. They use the kinds in `faults`, and take the longest fault in `last` for the time
-	// of an election. Default: none, but three in four seeds of a program with `consensus` draw some.
+	// disturbed-election, absence, unnoticed-transfer, interrupted-change, membership-churn, late-messages,
+	// lost-writes or rolling-replacement. They use the kinds in `faults`, and take the longest fault in `last`
+	// for the time of an election. Default: none, but three in four seeds of a program with `consensus` draw some.
 	Patterns []string `yaml:"patterns,omitempty"`
 	// Gray lists the gray failures that may affect a minority of the servers: hung-disk, and mtu
 	// (links lose messages above 1500 bytes). If `liveness` allows at least 60 ticks, most seeds

@@ -96,7 +96,7 @@ func (d *draft) drawRollout(run *spec.Run) {
 	versions, failed := d.rollout.Versions, spec.Target{}
 	if d.rollout.Replaced != 0 && d.hasOwnFaults() {
 		failed.Node = d.rollout.Replaced
-		add(d.between(0, d.faultsEnd/2), spec.Crash{Node: failed, Keep: spec.KeepAll})
+		add(d.between(0, d.faultsEnd), spec.Crash{Node: failed, Keep: spec.KeepAll})
 	}
 	turn := d.faultsEnd / time.Duration(max(1, len(versions)*len(d.config.Nodes)))
 	for number, version := range versions {

@@ -23,6 +23,8 @@ type pattern struct {
 	kinds []sim.FaultClass
 	// needsOutage is true if the run must also allow one of outageKinds.
 	needsOutage bool
+	// needsRepair is true if a node must notice that it has lost its disk, and recover from the others.
+	needsRepair bool
 	votersMin   int
 	// weight is how often the pattern is chosen, compared with the others.
 	weight int
@@ -42,6 +44,7 @@ var patterns = []pattern{
 	{name: "membership-churn", kinds: []sim.FaultClass{sim.FaultMembership}, votersMin: 1, weight: 4, draw: (*swarm).drawMembershipChurn},
 	{name: "late-messages", kinds: []sim.FaultClass{sim.FaultHold}, votersMin: 2, weight: 2, draw: (*swarm).drawLateMessages},
 	{name: "lost-writes", kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash, sim.FaultPartition}, votersMin: 3, weight: 2, draw: (*swarm).drawLostWrites},
+	{name: "rolling-replacement", kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash}, needsRepair: true, votersMin: 3, weight: 2, draw: (*swarm).drawRollingReplacement},
 }
 
 // PatternNames returns the names of all patterns.
@@ -67,6 +70,8 @@ func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error
 		return fmt.Errorf("the pattern %s needs %s among the `faults`", name, p.kinds[missing])
 	case p.needsOutage && !slices.ContainsFunc(outageKinds, isAllowed):
 		return fmt.Errorf("the pattern %s needs partition, crash or pause among the `faults`", name)
+	case p.needsRepair && !slices.Contains(protocol.Notes(), protocols.VotesLost):
+		return fmt.Errorf("the pattern %s needs a protocol that repairs lost disks", name)
 	case len(votersOf(run, protocol)) < p.votersMin:
 		return fmt.Errorf("the pattern %s needs at least %d voters", name, p.votersMin)
 	}

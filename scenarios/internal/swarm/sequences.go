@@ -195,6 +195,27 @@ func (s *swarm) drawLostWrites(at time.Duration) time.Duration {
 	return at + stall + aftermath
 }
 
+// drawRollingReplacement gives one server after another an empty disk, usually slowly enough for each to be repaired.
+// It may leave the leader for the end, so that all which that knows of the others' disks becomes outdated.
+func (s *swarm) drawRollingReplacement(at time.Duration) time.Duration {
+	timeout, order := s.failureTimeout(), s.shuffleNodes()
+	order = slices.DeleteFunc(order, func(id protocols.NodeID) bool { return int(id) > s.servers() })
+	if s.oneIn(2) {
+		s.addInPeriod(spec.Entry{At: at, Action: spec.Handover{To: spec.Target{Node: order[len(order)-1]}}})
+		at += timeout
+	}
+	for _, id := range order {
+		node, downtime := spec.Target{Node: id}, s.between(timeout/10, timeout)
+		if at+downtime+timeout >= s.until || !s.reserveDowntime(id, at, downtime) {
+			break
+		}
+		s.add(at, spec.DiskFault{Node: node, Lost: true, IfRecoverable: true})
+		s.add(at+downtime, spec.Restart{Node: node})
+		at += downtime + s.between(timeout, 4*timeout)
+	}
+	return at
+}
+
 // newLeaderEvent returns the earliest event that shows that a node has won an election. A node may report
 // protocols.Leading only once its term is durable, which a stalled disk prevents.
 func (s *swarm) newLeaderEvent() *spec.Event {
