@@ -176,9 +176,7 @@ func BoundedCost() MonitorDefinition {
 				fields: map[reflect.Type][]measuredField{}, result: Verdict{Property: property.BoundedCost, Status: verdict.Holds},
 			}
 			m.isTooShort = run.Until < m.timeNeeded()
-			if guarantees := setup.Protocol.Lab.Guarantees; guarantees != nil {
-				m.toleratesHungDisks = guarantees(serverConfig(setup, nil)).ToleratesGrayFailures
-			}
+			m.toleratesHungDisks = guaranteesOf(setup, nil).ToleratesGrayFailures
 			m.lengthsMax = make([]map[string]int, len(m.nodes))
 			for i := range m.nodes {
 				m.allowLengths(protocols.NodeID(i+1), nil)
@@ -195,17 +193,21 @@ func (m *costMonitor) timeNeeded() time.Duration {
 
 // allowLengths raises a server's limits on lengths to those that follow from the given parameters of its own.
 func (m *costMonitor) allowLengths(id protocols.NodeID, own map[string]string) {
-	guarantees := m.setup.Protocol.Lab.Guarantees
-	if guarantees == nil {
-		return
-	}
 	lengths := map[string]int{}
-	for _, limits := range []map[string]int{m.lengthsMax[id-1], guarantees(serverConfig(m.setup, own)).LengthsMax} {
+	for _, limits := range []map[string]int{m.lengthsMax[id-1], guaranteesOf(m.setup, own).LengthsMax} {
 		for name, length := range limits {
 			lengths[name] = max(lengths[name], length)
 		}
 	}
 	m.lengthsMax[id-1] = lengths
+}
+
+// guaranteesOf returns what the protocol promises of a server that has the given parameters of its own.
+func guaranteesOf(setup *sim.Setup, own map[string]string) protocols.Guarantees {
+	if setup.Protocol.Lab.Guarantees == nil {
+		return protocols.Guarantees{}
+	}
+	return setup.Protocol.Lab.Guarantees(serverConfig(setup, own))
 }
 
 // serverConfig returns the configuration of the first server, if it has the given parameters of its own.

@@ -19,6 +19,8 @@ type FaultTracker struct {
 	spans []span
 	// degraded lists the links that are now slower or less reliable than normal.
 	degraded []degradedLink
+	// draining lists the links on which a delay has ended, but may still hold messages back.
+	draining []drainingLink
 	// currentMTUs holds the MTU, or 0 for none, of each link whose settings a fault has changed.
 	currentMTUs map[network.Pair]uint64
 	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
@@ -42,6 +44,13 @@ type degradedLink struct {
 	pair network.Pair
 	// delayMax is as in Health.DelayMax.
 	delayMax time.Duration
+}
+
+// drainingLink is a link whose delay has ended. On a stream, the last delayed message blocks all later ones.
+type drainingLink struct {
+	degradedLink
+	// until is the time by which that message has arrived.
+	until time.Duration
 }
 
 // span is an interval in which a fault was active. Its end is sim.Forever while the fault lasts.
@@ -146,7 +155,7 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 	case sim.HealLinks:
 		t.endHealedPartitions(&w.Network, now)
 	case sim.SetLinks:
-		t.updateDegraded(f)
+		t.updateDegraded(f, now)
 		t.updateMTUs(f, now)
 		t.setActive(len(t.degraded)+len(t.faultyMTUs) > 0, sim.FaultLinks, affected, now)
 	case sim.HoldLinks:
@@ -230,9 +239,15 @@ func (t *FaultTracker) endHealedPartitions(n *network.Network, now time.Duration
 
 // updateDegraded updates the list of links that are slower or less reliable than normal, after a
 // fault has changed the settings of some links.
-func (t *FaultTracker) updateDegraded(f *sim.Fault) {
+func (t *FaultTracker) updateDegraded(f *sim.Fault, now time.Duration) {
+	t.draining = slices.DeleteFunc(t.draining, func(l drainingLink) bool { return l.until <= now })
 	for _, pair := range f.Pairs {
-		t.degraded = slices.DeleteFunc(t.degraded, func(l degradedLink) bool { return l.pair == pair })
+		if at := slices.IndexFunc(t.degraded, func(l degradedLink) bool { return l.pair == pair }); at >= 0 {
+			if link := t.degraded[at]; link.delayMax != sim.Forever {
+				t.draining = append(t.draining, drainingLink{link, now + link.delayMax})
+			}
+			t.degraded = slices.Delete(t.degraded, at, at+1)
+		}
 		if normal := t.normal(pair.From, pair.To); isDegraded(f.Conditions, normal) {
 			t.degraded = append(t.degraded, degradedLink{pair, longestDelay(f.Conditions, normal)})
 		}
@@ -302,10 +317,16 @@ func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 }
 
 // health summarizes which links are degraded, and which disks hang or have lost data, in a cluster
-// of nodeCount nodes.
-func (t *FaultTracker) health(nodeCount int) Health {
+// of nodeCount nodes at the time now.
+func (t *FaultTracker) health(nodeCount int, now time.Duration) Health {
 	h := Health{FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses}
-	for _, link := range t.degraded {
+	degraded := slices.Clip(t.degraded)
+	for _, link := range t.draining {
+		if now < link.until {
+			degraded = append(degraded, link.degradedLink)
+		}
+	}
+	for _, link := range degraded {
 		h.DegradedLinks = append(h.DegradedLinks, link.pair)
 		h.LinksDegraded, h.DelayMax = true, max(h.DelayMax, link.delayMax)
 	}

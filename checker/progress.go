@@ -31,6 +31,8 @@ const (
 	shortTransferTimeouts = 4
 	// floodTimeouts is the time for which a node without a healthy quorum may be busy.
 	floodTimeouts = 48
+	// A protocol without heartbeats must fall silent within the time limit divided by silenceShare.
+	silenceShare = 3
 	// A node has failed to serve once attemptsMin requests have failed, and one more for every
 	// timeoutsPerAttempt of the time limit, up to attemptsMax. Fewer may fail by chance.
 	attemptsMin, timeoutsPerAttempt, attemptsMax = 2, 4, 10
@@ -65,6 +67,15 @@ func (a *attempts) add(now time.Duration) {
 	a.last = now
 }
 
+// openRequest is a client's latest request at a server, which has not answered it.
+type openRequest struct {
+	client protocols.ClientID
+	number uint64
+	attempts
+	// isOvertaken is true once the server has served a request that came later.
+	isOvertaken bool
+}
+
 // nodeProgress is what the monitor knows of one server.
 type nodeProgress struct {
 	// applied is the last slot that the node has delivered or restored.
@@ -84,6 +95,8 @@ type nodeProgress struct {
 	// requests holds the unserved requests by their kind. readyRequests holds those of them since which the
 	// node has had that leader, and has kept up with the log.
 	requests, readyRequests [requestKinds]attempts
+	// open holds the latest of readyRequests of each client, in the order of their arrival.
+	open []openRequest
 	// surplus holds, by their kind, how many more entries the node has applied since the first of readyRequests
 	// than the cluster has received requests. If it is positive, the cluster is working off a backlog.
 	surplus [requestKinds]int
@@ -91,6 +104,8 @@ type nodeProgress struct {
 	sent []int
 	// quietAt is the last time at which the node was not busy.
 	quietAt time.Duration
+	// sentAt is the last time at which it sent a message to a server.
+	sentAt time.Duration
 }
 
 // restartClocks forgets what the node has owed so far.
@@ -110,7 +125,36 @@ func (n *nodeProgress) renewTarget(target uint64, now, timeout time.Duration) {
 // excuseSlowness forgives the node all that slow links may explain.
 func (n *nodeProgress) excuseSlowness() {
 	n.behindSince = max(n.behindSince, n.appliedAt)
-	n.requests, n.readyRequests = [requestKinds]attempts{}, [requestKinds]attempts{}
+	n.requests = [requestKinds]attempts{}
+	n.excuseReadyRequests()
+}
+
+// excuseReadyRequests gives the requests so far the whole time limit.
+func (n *nodeProgress) excuseReadyRequests() {
+	n.readyRequests, n.open = [requestKinds]attempts{}, n.open[:0]
+}
+
+// recordAttempt records that a client has sent a request, or has repeated it.
+func (n *nodeProgress) recordAttempt(e protocols.Requested, now time.Duration) {
+	at := slices.IndexFunc(n.open, func(r openRequest) bool { return r.client == e.Client })
+	if at >= 0 && n.open[at].number == e.Request {
+		n.open[at].add(now)
+		return
+	}
+	if at >= 0 {
+		n.open = slices.Delete(n.open, at, at+1)
+	}
+	n.open = append(n.open, openRequest{client: e.Client, number: e.Request, attempts: attempts{count: 1, first: now, last: now}})
+}
+
+// recordAnswer records that a request is served, ahead of those that came before it.
+func (n *nodeProgress) recordAnswer(reply protocols.Reply) {
+	if at := slices.IndexFunc(n.open, func(r openRequest) bool { return r.client == reply.Client && r.number == reply.Request }); at >= 0 {
+		for i := range at {
+			n.open[i].isOvertaken = true
+		}
+		n.open = slices.Delete(n.open, at, at+1)
+	}
 }
 
 // addSurplus counts an applied entry as 1, or a request as -1.
@@ -135,6 +179,10 @@ type progressMonitor struct {
 	newest uint64
 	// nodes holds server i at index i-1.
 	nodes []nodeProgress
+	// isSilentWhenIdle is Guarantees.IsSilentWhenIdle.
+	isSilentWhenIdle bool
+	// workedAt is the time of the last request.
+	workedAt time.Duration
 	// commands holds the latest command of each client.
 	commands map[protocols.ClientID]protocols.Command
 	// changes holds the requests to change the members, and wanted the members that the last one names.
@@ -164,6 +212,7 @@ func Progress() MonitorDefinition {
 				run: run, timeout: run.failureTimeout(), limit: run.Expect.Liveness, nodes: make([]nodeProgress, run.Setup.Servers()),
 				commands: map[protocols.ClientID]protocols.Command{}, result: Verdict{Property: property.Progress, Status: verdict.Holds},
 			}
+			m.isSilentWhenIdle = guaranteesOf(run.Setup, nil).IsSilentWhenIdle
 			for i := range m.nodes {
 				m.nodes[i].sent = make([]int, len(m.nodes))
 			}
@@ -203,7 +252,7 @@ func (m *progressMonitor) observeEvent(step *sim.Step) {
 	kind := connectRequest
 	switch e := step.Event.(type) {
 	case protocols.Requested:
-		m.commands[e.Client] = e.Command
+		m.commands[e.Client], m.workedAt = e.Command, step.Time
 		if change, ok := e.Command.(protocols.Reconfigure); ok {
 			m.wanted = change.Members
 			m.changes.add(step.Time)
@@ -212,6 +261,7 @@ func (m *progressMonitor) observeEvent(step *sim.Step) {
 		if kind, isData = kindOfCommand(e.Command); !isData {
 			return
 		}
+		m.nodes[step.Node-1].recordAttempt(e, step.Time)
 	case protocols.Received:
 		if int(e.From) <= len(m.nodes) {
 			return
@@ -255,6 +305,7 @@ func (m *progressMonitor) observeEffects(step *sim.Step) {
 		case protocols.Send:
 			if int(e.To) <= len(n.sent) {
 				n.sent[e.To-1]++
+				n.sentAt = step.Time
 			} else if _, ok := e.Message.(protocols.Handshake); ok {
 				serve(connectRequest)
 			}
@@ -277,6 +328,7 @@ func (m *progressMonitor) observeEffects(step *sim.Step) {
 				m.changes = attempts{} // Aborted says that the protocol's settings do not allow these members.
 			} else if kind, isData := kindOfCommand(command); isData && (isFinal(e) || e.Refusal == protocols.NotLeader) {
 				serve(kind) // A protocol need not forward requests.
+				n.recordAnswer(e)
 			}
 		}
 	}
@@ -301,7 +353,7 @@ func (m *progressMonitor) sample(view invariant.View, now time.Duration) {
 			leader = replicator.CurrentLeader()
 		}
 		if leader == 0 || leader != n.leader || n.applied < n.target {
-			n.readyRequests = [requestKinds]attempts{}
+			n.excuseReadyRequests()
 		}
 		if n.leader = leader; leader != 0 {
 			n.hadLeaderAt = now
@@ -319,7 +371,7 @@ func (m *progressMonitor) sample(view invariant.View, now time.Duration) {
 	// If nothing is committed while a node catches up, the quorum may need that node. Requests then get the whole time limit.
 	if isAnyCatchingUp && newest == m.newest {
 		for i := range m.nodes {
-			m.nodes[i].readyRequests = [requestKinds]attempts{}
+			m.nodes[i].excuseReadyRequests()
 		}
 	}
 	m.checkedAt, m.events, m.newest = now, 0, newest
@@ -355,11 +407,11 @@ func (m *progressMonitor) check(now time.Duration) i18n.Message {
 		if state.Health.LinksDegraded {
 			n.excuseSlowness()
 		}
-		debt = i18n.First(debt, m.describeDebt(n, m.run.Setup.Name(id), now))
+		debt = i18n.First(debt, m.describeDebt(n, m.run.Setup.Name(id), now), m.describeStarvedRequest(n, m.run.Setup.Name(id), now))
 	}
 	if len(healthy) > 0 && !state.Health.LinksDegraded && now-m.calmSince >= m.limit {
 		m.result.Exercised++
-		debt = i18n.First(debt, m.describeUnfinishedChange(state, healthy, now))
+		debt = i18n.First(debt, m.describeUnfinishedChange(state, healthy, now), m.describeEndlessExchange(healthy))
 	}
 	if debt.IsZero() {
 		return debt
@@ -390,6 +442,31 @@ func (m *progressMonitor) describeDebt(n *nodeProgress, name string, now time.Du
 		}
 		if unserved.count >= attemptsMin && now-unserved.first >= m.limit {
 			m.doubt = describe()
+		}
+	}
+	return i18n.Message{}
+}
+
+// describeStarvedRequest describes a request that its client repeats in vain while the node serves others, or returns
+// the zero Message. Transactions over several nodes are left out, because they may wait for each other's locks.
+func (m *progressMonitor) describeStarvedRequest(n *nodeProgress, name string, now time.Duration) i18n.Message {
+	for _, r := range n.open {
+		if r.isOvertaken && !m.run.Setup.Protocol.Sharded && m.haveFailed(r.attempts, min(m.limit, servingTimeouts*m.timeout), now) {
+			return i18n.New("check.progress.starved", "Node", name, "Count", r.count, "For", roundTime(now-r.first))
+		}
+	}
+	return i18n.Message{}
+}
+
+// describeEndlessExchange describes a node that still sends messages although all nodes are healthy and have had no
+// work for long, or returns the zero Message. It may be repeating one whose answer will never come.
+func (m *progressMonitor) describeEndlessExchange(healthy []protocols.NodeID) i18n.Message {
+	if !m.isSilentWhenIdle || len(healthy) < len(m.nodes) {
+		return i18n.Message{}
+	}
+	for i := range m.nodes {
+		if idle := m.nodes[i].sentAt - max(m.workedAt, m.calmSince); idle >= m.limit/silenceShare {
+			return i18n.New("check.progress.not-silent", "Node", m.run.Setup.Name(protocols.NodeID(i+1)), "For", roundTime(idle))
 		}
 	}
 	return i18n.Message{}

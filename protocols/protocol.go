@@ -164,6 +164,8 @@ type Guarantees struct {
 	// ToleratesGrayFailures is true if a majority makes progress while the other nodes have hung
 	// disks or links that lose large messages.
 	ToleratesGrayFailures bool
+	// IsSilentWhenIdle is true if healthy nodes send no messages once all requests are finished.
+	IsSilentWhenIdle bool
 	// DetectsDivergence is true if the replicas converge again after disks were rolled back without
 	// the nodes' knowledge, although acknowledged writes are then lost.
 	DetectsDivergence bool

@@ -55,6 +55,9 @@ func (f *flawedNode) withholds(event protocols.Event, out *protocols.Effects) bo
 			out.Refuse(e.Client, e.Request, protocols.Conflict)
 			return true
 		}
+		if f.Flaw == "grudge" && e.Client == 2 && e.Request == 1 {
+			return true
+		}
 		if f.Flaw == "leak" {
 			f.Seen = append(f.Seen, e.Request)
 		}
@@ -70,6 +73,9 @@ func verdictWithFlaw(t *testing.T, flaw, name string, until time.Duration, overr
 	newServer := p.New
 	p.Name, p.Types = "flawed", p.Types.With(protocols.Types{"test.FlawedNode": (*flawedNode)(nil)})
 	p.Lab.Mutants = nil
+	if flaw == "heartbeats" { // Raft's are correct, but not for a protocol that promises silence.
+		p.Lab.Guarantees = func(protocols.Config) protocols.Guarantees { return protocols.Guarantees{IsSilentWhenIdle: true} }
+	}
 	if flaw == "ignored-file" {
 		p.Lab.WantedVoters = func([]protocols.Node, []protocols.NodeID, []protocols.NodeID) []protocols.NodeID {
 			return []protocols.NodeID{1}
@@ -111,13 +117,16 @@ func TestProgressAndCostOfEachNode(t *testing.T) {
 		{"conflict", property.Progress, "check.progress.no-change"},
 		{"ignored-file", property.Progress, "check.progress.no-change"},
 		{"chatter", property.Progress, "check.progress.busy"},
+		{"grudge", property.Progress, "check.progress.starved"},
+		{"heartbeats", property.Progress, "check.progress.not-silent"},
 		{"leak", property.BoundedCost, "check.bounded-cost.length"},
 		{"crescendo", property.BoundedCost, "check.bounded-cost.messages"},
 	} {
-		var overrides []string
-		if test.flaw == "lag" { // The victim's client would notice first.
-			overrides = []string{"clients=[{name: c1, at: n1}]"}
-		}
+		overrides := map[string][]string{
+			"lag":        {"clients=[{name: c1, at: n1}]"}, // The victim's client would notice first.
+			"grudge":     {"clients=[{name: c1, at: n1}, {name: c2, at: n1, timeout: 1s, retry: [" + strings.Repeat("n1, ", 30) + "n1]}]"},
+			"heartbeats": {"workload.random.until=5s"},
+		}[test.flaw]
 		if v := verdictWithFlaw(t, test.flaw, test.property, 90*time.Second, overrides...); v.Status != verdict.Violated || !v.Detail.Has(test.want) {
 			t.Errorf("%s: %s is %v, want %s: %s", test.flaw, test.property, v.Status, test.want, render.English(v.Detail))
 		}
@@ -139,6 +148,14 @@ func TestProgressBehindSlowLinks(t *testing.T) {
 		if v := verdictWithFlaw(t, test.flaw, property.Progress, 40*time.Second, timeline); v.Status != test.want {
 			t.Errorf("%+v: it is %v: %s", test, v.Status, render.English(v.Detail))
 		}
+	}
+}
+
+// A message that a fault has delayed blocks its stream long after the fault has ended.
+func TestProgressWaitsForDelayedMessages(t *testing.T) {
+	const timeline = "timeline=[{at: 3s, between: [n4 -> n1, n4 -> n2, n4 -> n3], links: {delay: 30s}, for: 1s}]"
+	if v := verdictWithFlaw(t, "", property.Progress, 60*time.Second, "links.kind=stream", timeline); v.Status != verdict.Holds {
+		t.Errorf("it is %v: %s", v.Status, render.English(v.Detail))
 	}
 }
 

@@ -19,7 +19,11 @@ func sweepValues() map[string]string {
 }
 
 // guarantees returns what Paxos Commit promises with the given configuration.
-func guarantees(config protocols.Config) protocols.Guarantees { return compaction.Guarantees(config) }
+func guarantees(config protocols.Config) protocols.Guarantees {
+	g := compaction.Guarantees(config)
+	g.IsSilentWhenIdle = true
+	return g
+}
 
 // messages returns a value of each type of message.
 func messages() []protocols.Message {

@@ -22,6 +22,7 @@ func sweepValues() map[string]string {
 // termination=simple, the decisions agree only if every silent node has crashed.
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config)
+	g.IsSilentWhenIdle = true
 	if config.Parameters["termination"] == terminationSimple {
 		g.Conditional = []string{"linearizable", "strict-serializable", "ac1", "conservation"}
 		g.ToleratedFaults = []string{"crash"}

@@ -26,6 +26,7 @@ func sweepValues() map[string]string {
 // decision may contradict the coordinator's, and then breaks the transaction's atomicity.
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config)
+	g.IsSilentWhenIdle = true
 	if config.Parameters["heuristic"] != heuristicOff {
 		g.Waived = []string{"linearizable", "strict-serializable", "ac1", "ac2", "ac3", "conservation"}
 	}

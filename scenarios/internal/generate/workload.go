@@ -2,6 +2,7 @@ package generate
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -49,7 +50,12 @@ func (d *draft) writeWorkload() {
 	first := d.below(len(places))
 	for i := range d.drawLoaderCount() {
 		loaders = append(loaders, "c"+strconv.Itoa(i+1))
-		d.writeClient(loaders[i], places[(first+i)%len(places)], clientTimeout*pick[time.Duration](d, 1, 2, 2, 4, 12)/4)
+		place := places[(first+i)%len(places)]
+		if i >= 2 && d.mayRetry() && !d.protocol.Sharded && !d.isFixed("cluster.nodes") && d.oneIn(insistentClients) {
+			d.writeInsistentClient(loaders[i], place)
+			continue
+		}
+		d.writeClient(loaders[i], place, clientTimeout*pick[time.Duration](d, 1, 2, 2, 4, 12)/4)
 	}
 	for i, place := range places {
 		probes = append(probes, "probe"+strconv.Itoa(i+1))
@@ -73,7 +79,7 @@ func (d *draft) drawLoaderCount() int {
 // at the same one, if the protocol recognizes a request that it has executed before.
 func (d *draft) writeClient(name, place string, timeout time.Duration) {
 	retry := ""
-	if d.executesOnce() && d.applications == nil && d.oneIn(2) {
+	if d.mayRetry() && d.oneIn(2) {
 		retry = ", retry: " + d.drawRetries(place)
 	}
 	if d.isFixed("cluster.nodes") && d.applications == nil { // The nodes may have other names.
@@ -81,6 +87,19 @@ func (d *draft) writeClient(name, place string, timeout time.Duration) {
 		return
 	}
 	d.writeLine("  - {name: %s, at: %s, timeout: %v%s}", name, place, timeout, retry)
+}
+
+// mayRetry reports whether clients may repeat their requests.
+func (d *draft) mayRetry() bool { return d.executesOnce() && d.applications == nil }
+
+// Beyond the first two, which keep up the load, one client in insistentClients repeats each request insistentRetries times.
+const insistentClients, insistentRetries = 4, 30
+
+// writeInsistentClient writes a client whose retries outlast the faults. A client that gives up hides a request that
+// a node will never serve.
+func (d *draft) writeInsistentClient(name, place string) {
+	retries := strings.Join(slices.Repeat([]string{place}, insistentRetries), ", ")
+	d.writeLine("  - {name: %s, at: %s, timeout: %v, retry: [%s]}", name, place, 3*d.timeout/2, retries)
 }
 
 // drawRetries returns the nodes at which a client retries a request after its home node, in the
