@@ -196,12 +196,14 @@ func TestRecovery(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := participant{t: t, given: map[uint64]bool{}, every: uint64(rapid.SampledFrom([]int{0, 1, 3, 10}).Draw(t, "every"))}
 		p.boot()
+		recovered := 0 // A crash may lose the snapshot that was to replace these records, and so may the next.
 		for range rapid.IntRange(5, 80).Draw(t, "acts") {
 			switch rapid.IntRange(0, 9).Draw(t, "act") {
 			case 0:
 				crashes++
 				p.crash()
 				doubtful += len(p.store.Branches)
+				recovered = len(p.disk.Durable.Log)
 			case 1, 2, 3:
 				p.begin(false)
 			case 4:
@@ -211,7 +213,7 @@ func TestRecovery(t *testing.T) {
 			default:
 				p.sync()
 			}
-			if p.every > 0 && uint64(len(p.disk.Durable.Log)) > p.every+20 {
+			if p.every > 0 && len(p.disk.Durable.Log) > recovered+int(p.every)+20 {
 				t.Fatalf("the log has grown to %d records", len(p.disk.Durable.Log))
 			}
 		}
