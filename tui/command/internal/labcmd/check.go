@@ -54,8 +54,9 @@ const checkHelp = "Check explores every state of a model that is reachable withi
 	"that holds is only known to hold within the printed bounds, so check also names the kinds of\n" +
 	"event that never occurred. `list models` shows the models.\n\n" +
 	"Given a protocol, check explores several small models that differ in kind, such as one with\n" +
-	"crashes and one with membership changes, and stops at the first that has a violation. --run\n" +
-	"selects one of them. Without --run, the flags --set, --mutant, --walk, --coverage, --checkpoint\n" +
+	"crashes and one with membership changes, and stops at the first that has a violation or,\n" +
+	"without --deep, reaches a limit. --run selects one of them.\n" +
+	"Without --run, the flags --set, --mutant, --walk, --coverage, --checkpoint\n" +
 	"and --continue apply to one larger model that combines several kinds of fault. --mutant alone\n" +
 	"searches where that bug is known to show; with --run it searches exactly that model. A model exists\n" +
 	"for certain situations, such as a second leader, and is undecided if one of them never occurs.\n" +
@@ -194,7 +195,8 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 
 // checkSmallModels calls search with the index of each of a protocol's small models, and prints
 // a line for each. It ends at the first model that has a violation or is not explored completely,
-// and then prints the full report of that model.
+// and then prints the full report of that model. With --deep, where limits are the rule, only a
+// violation ends it.
 func (l *lab) checkSmallModels(models []protocols.CheckModel, flags checkFlags, search func(int) (*scenarios.CheckResult, error)) error {
 	var report smallModelsReport
 	for i, model := range models {
@@ -204,19 +206,25 @@ func (l *lab) checkSmallModels(models []protocols.CheckModel, flags checkFlags, 
 		}
 		printer := &checkPrinter{lab: l, result: result, flags: flags}
 		last := report.add(model.Name, result, flags)
-		if report.Status == verdict.Holds {
-			if !l.JSON {
-				l.Progress.Clear()
+		printFully := func() {
+			l.printWithSymbol(result.Status().Symbol(), i18n.Plain(model.Name), result.Status().Describe())
+			fmt.Fprintln(l.Out)
+			printer.print(last)
+		}
+		if status := result.Status(); status == verdict.Holds || flags.deep && status != verdict.Violated && err == nil {
+			if l.JSON {
+				continue
+			}
+			if l.Progress.Clear(); status == verdict.Holds {
 				printer.printSmallModel(last, len(report.Models) == 1)
+			} else {
+				printFully()
+				fmt.Fprintln(l.Out)
 			}
 			continue
 		}
 		written, writeErr := l.writeCounterexample(result, flags.trace)
-		l.PrintResult(report, func() {
-			l.printWithSymbol(report.Status.Symbol(), i18n.Plain(model.Name), report.Status.Describe())
-			fmt.Fprintln(l.Out)
-			printer.print(last)
-		})
+		l.PrintResult(report, printFully)
 		if written && writeErr == nil {
 			l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
 		}
@@ -230,7 +238,7 @@ func (l *lab) checkSmallModels(models []protocols.CheckModel, flags checkFlags, 
 		l.Hint("nothing is violated, so no trace is written")
 	}
 	l.PrintResult(report, func() { l.printSmallModelsSummary(&report) })
-	return nil
+	return cli.ExitWith(cli.WorstExitCode([]verdict.Status{report.Status}))
 }
 
 // explainCheckError turns an error of the model checker into one that refers to the flags of the

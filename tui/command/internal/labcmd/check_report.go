@@ -100,7 +100,7 @@ func newCheckReport(result *scenarios.CheckResult, flags checkFlags) *checkRepor
 type smallModelsReport struct {
 	Schema int    `json:"schema"`
 	Model  string `json:"model"`
-	// Status is that of the last model explored, because all earlier ones hold.
+	// Status is that of the last model that does not hold, if there is one.
 	Status verdict.Status `json:"status"`
 	// Complete is true if no search ended at a limit.
 	Complete bool `json:"complete"`
@@ -118,8 +118,13 @@ func (r *smallModelsReport) add(name string, result *scenarios.CheckResult, flag
 	model.Run = name
 	if len(r.Models) == 0 {
 		r.Schema, r.Model, r.Unexplored = model.Schema, model.Model, slices.Clone(model.Unexplored)
+		r.Status, r.Complete = verdict.Holds, true
 	}
-	r.Status, r.Complete, r.Models = result.Status(), model.Complete, append(r.Models, model)
+	if result.Status() != verdict.Holds {
+		r.Status = result.Status()
+	}
+	r.Complete = r.Complete && model.Complete
+	r.Models = append(r.Models, model)
 	r.Unexplored = slices.DeleteFunc(r.Unexplored, func(gap checkGap) bool {
 		return !slices.ContainsFunc(model.Unexplored, func(other checkGap) bool { return other.Text.Equal(gap.Text) })
 	})
@@ -128,7 +133,7 @@ func (r *smallModelsReport) add(name string, result *scenarios.CheckResult, flag
 		switch {
 		case at < 0:
 			r.Properties = append(r.Properties, p)
-		case p.Status != verdict.Vacuous:
+		case p.Status == verdict.Violated, p.Status != verdict.Vacuous && r.Properties[at].Status != verdict.Unknown:
 			r.Properties[at] = p
 		}
 	}
