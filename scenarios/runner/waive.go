@@ -124,9 +124,17 @@ func waiveUnderDrawnParameters(run *spec.Run, protocol protocols.Protocol, writt
 	if isLive(run.Parameters) || !isLive(written) {
 		return
 	}
+	var culprits []string
+	for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
+		changed := map[string]string{}
+		maps.Copy(changed, written)
+		if changed[name] = run.Parameters[name]; !isLive(changed) {
+			culprits = append(culprits, name+"="+changed[name])
+		}
+	}
 	waive(run, func(item expectationItem) i18n.Message {
 		if (item.key == livenessKey || item.key == property.Progress || item.key == property.BoundedCost) && !item.required {
-			return i18n.New("run.unchecked.random-parameters")
+			return i18n.New("run.unchecked.random-parameters", "Parameters", strings.Join(culprits, ", "))
 		}
 		return i18n.Message{}
 	})

@@ -208,6 +208,8 @@ type Report struct {
 	// Tested counts the runs that could have violated each invariant, named "protocol: invariant",
 	// and each other expectation, named "scenario/run: property".
 	Tested map[string]uint64 `json:"exercised"`
+	// Untested counts the runs of scenarios in which an expectation of Tested had nothing to examine.
+	Untested map[string]uint64 `json:"not_exercised,omitempty"`
 	// Unchecked lists the expectations that were not checked under random faults, and why.
 	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 }
@@ -239,6 +241,9 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 		}
 		if mode == Generated && v.Status == verdict.Unknown {
 			continue // Nobody promised that this run exercises the property. Tested shows if none does.
+		}
+		if !v.AsExpected && v.IsVacuous() {
+			r.addUntested(expectationKey(scenario.Name, run.Name, v.Property, v.Subject), 1)
 		}
 		if !v.AsExpected && v.Status == verdict.Unknown {
 			r.Undecided = append(r.Undecided, newFailure(scenario, result, v, mode, options))
@@ -308,6 +313,24 @@ func (r *Report) merge(other *Report) {
 	for key, count := range other.Tested {
 		r.Tested[key] += count
 	}
+	for key, count := range other.Untested {
+		r.addUntested(key, count)
+	}
+}
+
+// addUntested adds to a count in r.Untested, which is nil in the report of a shard that had none.
+func (r *Report) addUntested(key string, count uint64) {
+	if r.Untested == nil {
+		r.Untested = map[string]uint64{}
+	}
+	r.Untested[key] += count
+}
+
+// RarelyTested returns the keys of r.Tested that some runs have exercised, but fewer than half. It sorts them.
+func (r *Report) RarelyTested() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.Untested)), func(key string) bool {
+		return r.Tested[key] == 0 || r.Tested[key] >= r.Untested[key]
+	})
 }
 
 // addVirtualSeconds adds seconds to r.VirtualSeconds. It adds whole milliseconds, which is exact,

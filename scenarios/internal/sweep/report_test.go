@@ -1,6 +1,9 @@
 package sweep
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 // In floating point, 0.1 + 0.2 + 0.3 differs from 0.3 + 0.2 + 0.1.
 func TestSimulatedTimeDoesNotDependOnTheOrderOfRuns(t *testing.T) {
@@ -12,5 +15,15 @@ func TestSimulatedTimeDoesNotDependOnTheOrderOfRuns(t *testing.T) {
 		if total.VirtualSeconds != 0.6 {
 			t.Errorf("runs of %v s add up to %v s, want 0.6 s", order, total.VirtualSeconds)
 		}
+	}
+}
+
+func TestRarelyTestedExpectationsAreListed(t *testing.T) {
+	sum, part := newReport(), newReport()
+	part.Tested = map[string]uint64{"rare": 1, "usual": 5, "never": 0}
+	part.Untested = map[string]uint64{"rare": 9, "usual": 5, "never": 10}
+	sum.merge(part)
+	if got := sum.RarelyTested(); !slices.Equal(got, []string{"rare"}) {
+		t.Errorf("got %v", got)
 	}
 }

@@ -134,6 +134,7 @@ command.sweep.never-occurred:
 command.sweep.never-exercised:
   one: "1 check was not exercised in any run"
   other: "{{.Count}} checks were not exercised in any run"
+command.sweep.rarely-exercised: "{{.Name}} was exercised in only {{.Exercised}} of {{.Runs}} runs."
 command.sweep.gap-count: "{{.Text}}; see --verbose."
 command.sweep.gap-list: "{{.Text}}:"
 command.sweep.totals: "{{.Seeds}}, {{.Steps}}, {{.Hours}} h of simulated time in {{.Duration}} ({{.Rate}} seeds an hour)"

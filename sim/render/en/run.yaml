@@ -16,7 +16,7 @@ run.summary.booking-delay: "the last booking of a transfer came up to {{.Duratio
 run.summary.job-runs: "of {{.Runs}} runs, another worker repeated {{.Repeated}}; the busiest worker did {{.Most}}, the least busy {{.Fewest}}"
 run.unchecked.model-moves-requests: "the model checker lets requests overlap that the scenario keeps apart; `quorumlab run` requires it"
 run.unchecked.data-loss: "the seed draws a loss of data that the protocol does not promise to survive"
-run.unchecked.random-parameters: "the seed draws parameters with which the protocol does not promise progress"
+run.unchecked.random-parameters: "the seed draws parameters with which the protocol does not promise progress{{if .Parameters}} ({{.Parameters}}){{end}}"
 run.unchecked.random-faults: "it was written for the scenario's own faults, and the seed draws others; an expectation given with --set is checked anyway"
 run.unchecked.model-counts-nothing: "the model checker does not count events; `quorumlab run` does"
 run.unchecked.model-moves-faults: "the model checker moves the faults to any node; `quorumlab run` requires it"

@@ -14,7 +14,7 @@ run.summary.booking-delay: "一笔转账的最后一次入账比第一次最多�
 run.summary.job-runs: "{{.Runs}} 次运行中有 {{.Repeated}} 次被另一个工作者重复执行；最忙的工作者执行了 {{.Most}} 次，最闲的 {{.Fewest}} 次"
 run.unchecked.model-moves-requests: "模型检查会让场景中先后发生的请求相互重叠；`quorumlab run` 会作要求"
 run.unchecked.data-loss: "种子抽取的数据丢失超出了协议保证能承受的范围"
-run.unchecked.random-parameters: "种子抽取的参数使协议不保证进展"
+run.unchecked.random-parameters: "种子抽取的参数使协议不保证进展{{if .Parameters}}（{{.Parameters}}）{{end}}"
 run.unchecked.random-faults: "它是针对场景自带的故障写的，而种子抽取的是别的故障；用 --set 给出的预期仍会检查"
 run.unchecked.model-counts-nothing: "模型检查不统计事件次数；`quorumlab run` 会统计"
 run.unchecked.model-moves-faults: "模型检查会把故障移到任意节点；`quorumlab run` 会作要求"
