@@ -100,6 +100,8 @@ type nodeCost struct {
 	// firstKept is the first record of the log on disk that the node's latest snapshot does not replace. The disk
 	// holds earlier ones until that snapshot has been written in the background.
 	firstKept uint64
+	// grownBefore names a list that was still growing when the node restarted, until this incarnation has been checked.
+	grownBefore string
 	// applied is the last slot that the node has delivered or restored, and appliedAt is when it did so.
 	applied   uint64
 	appliedAt time.Duration
@@ -107,7 +109,17 @@ type nodeCost struct {
 
 // restart forgets the gauges of a node that starts with the given disk.
 func (n *nodeCost) restart(disk protocols.Disk, now time.Duration) {
-	*n = nodeCost{appliedAt: now, indexes: map[string]int{}, firstKept: min(n.firstKept, disk.NextIndex())}
+	*n = nodeCost{appliedAt: now, indexes: map[string]int{}, firstKept: min(n.firstKept, disk.NextIndex()), grownBefore: n.growingGauge()}
+}
+
+// growingGauge returns the name of a list that is still growing, or that was when the node restarted, or "".
+func (n *nodeCost) growingGauge() string {
+	for _, g := range n.gauges {
+		if g.name != messagesGauge && g.overall.isGrowing(g.previous) && !g.isLevel {
+			return g.name
+		}
+	}
+	return n.grownBefore
 }
 
 // observeEffect records an applied entry, a snapshot, or a message to one of the given number of servers.
@@ -282,6 +294,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	} else if n.events > 0 {
 		if n.periodsChecked++; n.periodsChecked > risesMin {
 			m.result.Exercised++
+			n.grownBefore = ""
 		}
 	}
 	for i := range n.gauges {
@@ -416,11 +429,9 @@ func (m *costMonitor) Verdicts() []Verdict {
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.bounded-cost.too-short", "For", m.timeNeeded())
 	}
 	for i := range m.nodes {
-		for _, g := range m.nodes[i].gauges {
-			if v.Status == verdict.Holds && g.name != messagesGauge && g.overall.isGrowing(g.previous) && !g.isLevel {
-				v.Status, v.Exercised = verdict.Unknown, 0
-				v.Detail = i18n.New("check.bounded-cost.still-growing", "Node", m.setup.Name(protocols.NodeID(i+1)), "Field", g.name)
-			}
+		if name := m.nodes[i].growingGauge(); v.Status == verdict.Holds && name != "" {
+			v.Status, v.Exercised = verdict.Unknown, 0
+			v.Detail = i18n.New("check.bounded-cost.still-growing", "Node", m.setup.Name(protocols.NodeID(i+1)), "Field", name)
 		}
 	}
 	return []Verdict{v}

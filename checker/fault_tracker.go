@@ -19,8 +19,10 @@ type FaultTracker struct {
 	spans []span
 	// degraded lists the links that are now slower or less reliable than normal.
 	degraded []degradedLink
-	// draining lists the links on which a delay has ended, but may still hold messages back.
+	// draining lists the links that still carry messages which an ended fault has delayed.
 	draining []drainingLink
+	// drainedAt is as in Health.DrainedAt.
+	drainedAt time.Duration
 	// currentMTUs holds the MTU, or 0 for none, of each link whose settings a fault has changed.
 	currentMTUs map[network.Pair]uint64
 	// faultyMTUs holds the MTU of each link that now has an MTU other than its normal one.
@@ -46,11 +48,11 @@ type degradedLink struct {
 	delayMax time.Duration
 }
 
-// drainingLink is a link whose delay has ended. On a stream, the last delayed message blocks all later ones.
+// drainingLink is a link whose fault has ended while messages were in flight. On a stream, the last delayed message blocks all later ones.
 type drainingLink struct {
 	degradedLink
-	// until is the time by which that message has arrived.
-	until time.Duration
+	// endedAt is when the fault ended.
+	endedAt time.Duration
 }
 
 // span is an interval in which a fault was active. Its end is sim.Forever while the fault lasts.
@@ -113,6 +115,24 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 			loss.update(w, now)
 		}
 	}
+	if len(t.draining) > 0 {
+		t.removeDrainedLinks(w, now)
+	}
+}
+
+// removeDrainedLinks forgets the links whose delayed messages have arrived, or wait only for a paused receiver.
+func (t *FaultTracker) removeDrainedLinks(w *sim.World, now time.Duration) {
+	t.draining = slices.DeleteFunc(t.draining, func(l drainingLink) bool {
+		queue := w.Network.Link(l.pair.From, l.pair.To).Queue
+		oldest := slices.IndexFunc(queue, func(p network.Packet) bool { return !p.Break })
+		if oldest >= 0 && queue[oldest].Sent < l.endedAt && !w.Nodes[l.pair.To-1].Paused {
+			return false
+		}
+		if now-l.endedAt > w.Setup().Tick { // The time limits allow for less.
+			t.drainedAt, t.changedAt = now, now
+		}
+		return true
+	})
 }
 
 // update checks whether the node whose disk was lost or damaged has recovered its data, and if so
@@ -240,12 +260,9 @@ func (t *FaultTracker) endHealedPartitions(n *network.Network, now time.Duration
 // updateDegraded updates the list of links that are slower or less reliable than normal, after a
 // fault has changed the settings of some links.
 func (t *FaultTracker) updateDegraded(f *sim.Fault, now time.Duration) {
-	t.draining = slices.DeleteFunc(t.draining, func(l drainingLink) bool { return l.until <= now })
 	for _, pair := range f.Pairs {
 		if at := slices.IndexFunc(t.degraded, func(l degradedLink) bool { return l.pair == pair }); at >= 0 {
-			if link := t.degraded[at]; link.delayMax != sim.Forever {
-				t.draining = append(t.draining, drainingLink{link, now + link.delayMax})
-			}
+			t.draining = append(t.draining, drainingLink{t.degraded[at], now})
 			t.degraded = slices.Delete(t.degraded, at, at+1)
 		}
 		if normal := t.normal(pair.From, pair.To); isDegraded(f.Conditions, normal) {
@@ -317,14 +334,12 @@ func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 }
 
 // health summarizes which links are degraded, and which disks hang or have lost data, in a cluster
-// of nodeCount nodes at the time now.
-func (t *FaultTracker) health(nodeCount int, now time.Duration) Health {
-	h := Health{FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses}
+// of nodeCount nodes.
+func (t *FaultTracker) health(nodeCount int) Health {
+	h := Health{FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses, DrainedAt: t.drainedAt}
 	degraded := slices.Clip(t.degraded)
 	for _, link := range t.draining {
-		if now < link.until {
-			degraded = append(degraded, link.degradedLink)
-		}
+		degraded = append(degraded, link.degradedLink)
 	}
 	for _, link := range degraded {
 		h.DegradedLinks = append(h.DegradedLinks, link.pair)

@@ -53,6 +53,8 @@ type Health struct {
 	// DelayMax is the longest delay on a degraded link. It is sim.Forever if such a link does more than delay
 	// messages, if its delay has no limit, or if any link holds messages.
 	DelayMax time.Duration
+	// DrainedAt is the last time at which a message arrived that a fault had delayed for over a tick beyond its own end.
+	DrainedAt time.Duration
 	// LinksWithMTU lists the links that drop large messages, whether normally or because of a fault.
 	LinksWithMTU []network.Pair
 	// FaultyMTUs holds the MTU, in bytes, of each link that has one because of a fault.
@@ -118,7 +120,7 @@ func (r *Recording) FaultsEnd() (end int64) {
 // LastFaultChange returns the last time at which a fault began or ended, or 0 if there was none.
 // From then on the set of active faults is constant, but it need not be empty.
 func (r *Recording) LastFaultChange() time.Duration {
-	last := r.Health.MTUsChangedAt
+	last := max(r.Health.MTUsChangedAt, r.Health.DrainedAt)
 	for i := range r.Faults {
 		f := &r.Faults[i]
 		if last = max(last, f.From); !f.Open {

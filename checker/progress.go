@@ -71,8 +71,9 @@ func (a *attempts) add(now time.Duration) {
 type openRequest struct {
 	client protocols.ClientID
 	number uint64
+	kind   requestKind
 	attempts
-	// isOvertaken is true once the server has served a request that came later.
+	// isOvertaken is true once the server has served a request of the same kind that came later.
 	isOvertaken bool
 }
 
@@ -135,7 +136,7 @@ func (n *nodeProgress) excuseReadyRequests() {
 }
 
 // recordAttempt records that a client has sent a request, or has repeated it.
-func (n *nodeProgress) recordAttempt(e protocols.Requested, now time.Duration) {
+func (n *nodeProgress) recordAttempt(e protocols.Requested, kind requestKind, now time.Duration) {
 	at := slices.IndexFunc(n.open, func(r openRequest) bool { return r.client == e.Client })
 	if at >= 0 && n.open[at].number == e.Request {
 		n.open[at].add(now)
@@ -144,14 +145,15 @@ func (n *nodeProgress) recordAttempt(e protocols.Requested, now time.Duration) {
 	if at >= 0 {
 		n.open = slices.Delete(n.open, at, at+1)
 	}
-	n.open = append(n.open, openRequest{client: e.Client, number: e.Request, attempts: attempts{count: 1, first: now, last: now}})
+	n.open = append(n.open, openRequest{client: e.Client, number: e.Request, kind: kind, attempts: attempts{count: 1, first: now, last: now}})
 }
 
 // recordAnswer records that a request is served, ahead of those that came before it.
 func (n *nodeProgress) recordAnswer(reply protocols.Reply) {
 	if at := slices.IndexFunc(n.open, func(r openRequest) bool { return r.client == reply.Client && r.number == reply.Request }); at >= 0 {
 		for i := range at {
-			n.open[i].isOvertaken = true
+			earlier := &n.open[i]
+			earlier.isOvertaken = earlier.isOvertaken || earlier.kind == n.open[at].kind && isFinal(reply)
 		}
 		n.open = slices.Delete(n.open, at, at+1)
 	}
@@ -173,6 +175,8 @@ type progressMonitor struct {
 	limit time.Duration
 	// calmSince is the last time at which a fault began or ended.
 	calmSince time.Duration
+	// unhealthyAt is the last check that has found degraded links, or no healthy quorum.
+	unhealthyAt time.Duration
 	// checkedAt is the time of the last check.
 	checkedAt time.Duration
 	// newest is the last slot that any node had applied by then.
@@ -181,7 +185,7 @@ type progressMonitor struct {
 	nodes []nodeProgress
 	// isSilentWhenIdle is Guarantees.IsSilentWhenIdle.
 	isSilentWhenIdle bool
-	// workedAt is the time of the last request.
+	// workedAt is the time of the last request or applied entry.
 	workedAt time.Duration
 	// commands holds the latest command of each client.
 	commands map[protocols.ClientID]protocols.Command
@@ -192,6 +196,8 @@ type progressMonitor struct {
 	events int
 	// isAnySupported and isAnyUnsupported say whether a server has known, and has not known, a client's command.
 	isAnySupported, isAnyUnsupported bool
+	// isUnchecked is true if links have been degraded for the whole time limit since the last period that was checked.
+	isUnchecked bool
 	// doubt describes requests that were overdue at the last check, but too few to rule out chance.
 	doubt i18n.Message
 	// earlierDoubt is the first doubt that a fault has kept from being resolved.
@@ -234,7 +240,10 @@ func (m *progressMonitor) CheckStep(view invariant.View, step *sim.Step) {
 		}
 	}
 	if step.Node != 0 && int(step.Node) <= len(m.nodes) {
-		m.events += countWork(step, len(m.nodes))
+		if events := countWork(step, len(m.nodes)); events > 0 {
+			m.events += events
+			m.workedAt = step.Time
+		}
 		m.observeEvent(step)
 		m.observeEffects(step)
 	}
@@ -252,7 +261,7 @@ func (m *progressMonitor) observeEvent(step *sim.Step) {
 	kind := connectRequest
 	switch e := step.Event.(type) {
 	case protocols.Requested:
-		m.commands[e.Client], m.workedAt = e.Command, step.Time
+		m.commands[e.Client] = e.Command
 		if change, ok := e.Command.(protocols.Reconfigure); ok {
 			m.wanted = change.Members
 			m.changes.add(step.Time)
@@ -261,7 +270,7 @@ func (m *progressMonitor) observeEvent(step *sim.Step) {
 		if kind, isData = kindOfCommand(e.Command); !isData {
 			return
 		}
-		m.nodes[step.Node-1].recordAttempt(e, step.Time)
+		m.nodes[step.Node-1].recordAttempt(e, kind, step.Time)
 	case protocols.Received:
 		if int(e.From) <= len(m.nodes) {
 			return
@@ -409,8 +418,15 @@ func (m *progressMonitor) check(now time.Duration) i18n.Message {
 		}
 		debt = i18n.First(debt, m.describeDebt(n, m.run.Setup.Name(id), now), m.describeStarvedRequest(n, m.run.Setup.Name(id), now))
 	}
-	if len(healthy) > 0 && !state.Health.LinksDegraded && now-m.calmSince >= m.limit {
-		m.result.Exercised++
+	switch {
+	case state.Health.LinksDegraded || len(healthy) == 0:
+		m.unhealthyAt = now
+		m.isUnchecked = m.isUnchecked || state.Health.LinksDegraded && now-m.calmSince >= m.limit
+	case now-max(m.calmSince, m.unhealthyAt) >= m.limit:
+		if m.workedAt > m.calmSince {
+			m.result.Exercised++
+			m.isUnchecked = false
+		}
 		debt = i18n.First(debt, m.describeUnfinishedChange(state, healthy, now), m.describeEndlessExchange(healthy))
 	}
 	if debt.IsZero() {
@@ -515,9 +531,24 @@ func acceptsVoters(setup *sim.Setup, voters []protocols.NodeID) bool {
 	return !isMisfit
 }
 
-// Verdicts implements Monitor. The verdict is unknown unless some node was healthy for the whole time limit.
+// hasFinishedAllWork reports whether the nodes of a protocol without heartbeats have answered all requests since the
+// last fault, and have been healthy for the whole time limit. They then take no step at which they could be checked.
+func (m *progressMonitor) hasFinishedAllWork() bool {
+	if !m.isSilentWhenIdle || m.workedAt <= m.calmSince {
+		return false
+	}
+	state := m.run.State()
+	return state.Duration-m.calmSince >= m.limit && !state.Health.LinksDegraded && len(state.healthyNodes(m.calmSince)) == len(m.nodes) &&
+		!slices.ContainsFunc(m.nodes, func(n nodeProgress) bool { return n.requests != [requestKinds]attempts{} })
+}
+
+// Verdicts implements Monitor. The verdict is unknown unless some node was healthy for the whole time limit, and had work.
 func (m *progressMonitor) Verdicts() []Verdict {
 	v, doubt := m.result, i18n.First(m.earlierDoubt, m.doubt)
+	isFinished := m.hasFinishedAllWork()
+	if isFinished {
+		v.Exercised++
+	}
 	switch {
 	case m.limit == 0:
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.termination.no-limit")
@@ -525,6 +556,8 @@ func (m *progressMonitor) Verdicts() []Verdict {
 		v.Status, v.Exercised, v.Detail = verdict.Unknown, 0, i18n.New("check.progress.unsupported")
 	case v.Status == verdict.Holds && !doubt.IsZero():
 		v.Status, v.Exercised, v.Detail = verdict.Unknown, 0, i18n.Sentences(doubt, i18n.New("check.progress.too-few"))
+	case v.Status == verdict.Holds && m.isUnchecked && !isFinished:
+		v.Status, v.Exercised, v.Detail = verdict.Unknown, 0, i18n.New("check.progress.degraded", "For", m.limit)
 	case v.Exercised == 0:
 		v.Status, v.Detail = verdict.Unknown, i18n.New("check.progress.never-calm", "For", m.limit)
 	}

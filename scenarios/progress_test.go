@@ -153,9 +153,37 @@ func TestProgressBehindSlowLinks(t *testing.T) {
 
 // A message that a fault has delayed blocks its stream long after the fault has ended.
 func TestProgressWaitsForDelayedMessages(t *testing.T) {
-	const timeline = "timeline=[{at: 3s, between: [n4 -> n1, n4 -> n2, n4 -> n3], links: {delay: 30s}, for: 1s}]"
-	if v := verdictWithFlaw(t, "", property.Progress, 60*time.Second, "links.kind=stream", timeline); v.Status != verdict.Holds {
-		t.Errorf("it is %v: %s", v.Status, render.English(v.Detail))
+	for _, delay := range []string{"30s", "{exponential: 8s}"} {
+		timeline := "timeline=[{at: 3s, between: [n4 -> n1, n4 -> n2, n4 -> n3], links: {delay: " + delay + "}, for: 2s}]"
+		for _, name := range []string{property.Progress, property.Termination} {
+			if v := verdictWithFlaw(t, "", name, 90*time.Second, "links.kind=stream", "clients=[{name: c4, at: n4, timeout: 400ms}]", timeline); v.Status != verdict.Holds {
+				t.Errorf("after the delay %s, %s is %v: %s", delay, name, v.Status, render.English(v.Detail))
+			}
+		}
+	}
+}
+
+// A commit protocol takes no step once it has finished its work, so the monitor gets no step to check.
+func TestProgressHoldsForAnIdleCommitProtocol(t *testing.T) {
+	lab := newLab(t)
+	for _, timeline := range []string{"[]", "[{at: 3s, links: {delay: 15s}, for: 2s}]"} {
+		scenario, err := lab.Parse("idle", strings.NewReader(`
+name: idle
+protocol: twopc
+workload: {random: {from: 1s, until: 5s, rate: 5/s, keys: 6}, script: [{at: 40s, client: c1, read: k1}]}
+timeline: `+timeline+`
+until: 60s
+liveness: {within: 10s}
+expect: {all: {progress: holds}}
+`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, v := range verdictsOf(t, lab, scenario, runner.Options{Seed: 1}) {
+			if v.Property == property.Progress && v.Status != verdict.Holds {
+				t.Errorf("with the faults %s it is %v: %s", timeline, v.Status, render.English(v.Detail))
+			}
+		}
 	}
 }
 
@@ -190,6 +218,9 @@ func TestNothingHoldsWithoutEvidence(t *testing.T) {
 	for what, test := range map[string]struct{ flaw, property, want, override string }{
 		"a leak at slow nodes":    {"leak", property.BoundedCost, "check.bounded-cost.too-short", "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
 		"a leak at one slow node": {"leak", property.BoundedCost, "check.bounded-cost.still-growing", "clients=[{name: c4, at: n4, timeout: 400ms}]; timeline=[{at: 1s, slow: n4, by: 1us}]"},
+		"growth before a restart": {"", property.BoundedCost, "check.bounded-cost.still-growing", "parameters.snapshot=10000; timeline=[{at: 85s, crash: all, for: 1s}]"},
+		"no request while calm":   {"", property.Progress, "check.progress.never-calm", "workload.random.until=5s; timeline=[{at: 8s, pause: n4, for: 1s}]"},
+		"lossy links at the end":  {"", property.Progress, "check.progress.degraded", "timeline=[{at: 30s, links: {loss: 1%}}]"},
 		"a few unserved reads":    {"no-reads", property.Progress, "check.progress.too-few", twoReads},
 		"the same before a fault": {"no-reads", property.Progress, "check.progress.too-few", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
 	} {

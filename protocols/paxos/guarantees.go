@@ -38,7 +38,7 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g := protocols.Guarantees{ToleratesGrayFailures: isLive, DetectsDivergence: isLive, Extra: []string{"bounded-cost"}}
 	r := config.ReadParameters(nil)
 	slots := int(r.Number("snapshot", 1)) + int(r.Number("retain", 0))
-	g.LengthsMax = map[string]int{"Log.Entries": slots, "Disk.Log": slots}
+	g.LengthsMax = map[string]int{"Log.Entries": slots, "Disk.Log": slots, "Node.Configurations": slots}
 	if !isLive {
 		g.Waived = []string{"termination", "convergence"}
 	}

@@ -28,7 +28,8 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	g := protocols.Guarantees{ToleratesGrayFailures: true, HaltsOnDivergence: true, Extra: []string{"bounded-cost"}}
 	r := config.ReadParameters(nil)
 	entries := int(r.Number("snapshot", 1))
-	g.LengthsMax = map[string]int{"Log.Entries": entries + int(r.Number("retain", 0)), "Disk.Log": entries}
+	kept := entries + int(r.Number("retain", 0))
+	g.LengthsMax = map[string]int{"Log.Entries": kept, "Node.Configurations": kept, "Disk.Log": entries}
 	switch config.Parameters["reads"] {
 	case "local":
 		g.Waived = append(g.Waived, "linearizable")

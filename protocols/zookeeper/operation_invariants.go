@@ -107,7 +107,7 @@ func (w *DecisionWatcher) Observe(note protocols.NoteEvent) (exercised bool, vio
 	} else {
 		put(&w.Deciders, note.Node, true)
 	}
-	return true, violation
+	return note.Kind != CopyOffered, violation
 }
 
 // ObserveStop implements protocols.StopWatcher. A server may start again without its copy, and must decide again

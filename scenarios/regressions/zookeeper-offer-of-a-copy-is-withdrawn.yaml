@@ -9,7 +9,7 @@ protocol: zookeeper
 applications: {web: ann}
 cluster: {nodes: [n1, n2, n3]}
 clients: [{name: a, at: ann}]
-workload: {script: [{at: 8s, client: a, write: x, value: 1}]}
+workload: {script: [{at: 8s, client: a, write: x, value: 1}, {at: 9s, client: a, read: x}]}
 timeline:
   - {at: 0s, edit: n1, parameters: {copyZxid: 7}}
   - {at: 0s, partition: {isolate: n1}, for: 2s}
@@ -17,4 +17,4 @@ timeline:
   - {at: 1s, crash: n1, for: 2s}
 until: 40s
 expect:
-  all: {takeover-decided: holds}
+  all: {linearizable: holds}
