@@ -19,7 +19,7 @@ type FaultTracker struct {
 	spans []span
 	// degraded lists the links that are now slower or less reliable than normal.
 	degraded []degradedLink
-	// draining lists the links that still carry messages which an ended fault has delayed.
+	// draining lists the links whose messages an ended fault may still delay.
 	draining []drainingLink
 	// drainedAt is as in Health.DrainedAt.
 	drainedAt time.Duration
@@ -46,13 +46,6 @@ type degradedLink struct {
 	pair network.Pair
 	// delayMax is as in Health.DelayMax.
 	delayMax time.Duration
-}
-
-// drainingLink is a link whose fault has ended while messages were in flight. On a stream, the last delayed message blocks all later ones.
-type drainingLink struct {
-	degradedLink
-	// endedAt is when the fault ended.
-	endedAt time.Duration
 }
 
 // span is an interval in which a fault was active. Its end is sim.Forever while the fault lasts.
@@ -116,23 +109,8 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 		}
 	}
 	if len(t.draining) > 0 {
-		t.removeDrainedLinks(w, now)
+		t.observeDraining(w, now)
 	}
-}
-
-// removeDrainedLinks forgets the links whose delayed messages have arrived, or wait only for a paused receiver.
-func (t *FaultTracker) removeDrainedLinks(w *sim.World, now time.Duration) {
-	t.draining = slices.DeleteFunc(t.draining, func(l drainingLink) bool {
-		queue := w.Network.Link(l.pair.From, l.pair.To).Queue
-		oldest := slices.IndexFunc(queue, func(p network.Packet) bool { return !p.Break })
-		if oldest >= 0 && queue[oldest].Sent < l.endedAt && !w.Nodes[l.pair.To-1].Paused {
-			return false
-		}
-		if now-l.endedAt > w.Setup().Tick { // The time limits allow for less.
-			t.drainedAt, t.changedAt = now, now
-		}
-		return true
-	})
 }
 
 // update checks whether the node whose disk was lost or damaged has recovered its data, and if so
@@ -262,7 +240,7 @@ func (t *FaultTracker) endHealedPartitions(n *network.Network, now time.Duration
 func (t *FaultTracker) updateDegraded(f *sim.Fault, now time.Duration) {
 	for _, pair := range f.Pairs {
 		if at := slices.IndexFunc(t.degraded, func(l degradedLink) bool { return l.pair == pair }); at >= 0 {
-			t.draining = append(t.draining, drainingLink{t.degraded[at], now})
+			t.draining = append(t.draining, drainingLink{degradedLink: t.degraded[at], endedAt: now, lateAt: sim.Forever})
 			t.degraded = slices.Delete(t.degraded, at, at+1)
 		}
 		if normal := t.normal(pair.From, pair.To); isDegraded(f.Conditions, normal) {
@@ -334,12 +312,14 @@ func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 }
 
 // health summarizes which links are degraded, and which disks hang or have lost data, in a cluster
-// of nodeCount nodes.
-func (t *FaultTracker) health(nodeCount int) Health {
+// of nodeCount nodes at the time now.
+func (t *FaultTracker) health(nodeCount int, now time.Duration) Health {
 	h := Health{FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses, DrainedAt: t.drainedAt}
 	degraded := slices.Clip(t.degraded)
 	for _, link := range t.draining {
-		degraded = append(degraded, link.degradedLink)
+		if now > link.lateAt {
+			degraded = append(degraded, link.degradedLink)
+		}
 	}
 	for _, link := range degraded {
 		h.DegradedLinks = append(h.DegradedLinks, link.pair)

@@ -185,8 +185,8 @@ type progressMonitor struct {
 	nodes []nodeProgress
 	// isSilentWhenIdle is Guarantees.IsSilentWhenIdle.
 	isSilentWhenIdle bool
-	// workedAt is the time of the last request or applied entry.
-	workedAt time.Duration
+	// requestedAt is the last time at which a server has heard from a client.
+	requestedAt time.Duration
 	// commands holds the latest command of each client.
 	commands map[protocols.ClientID]protocols.Command
 	// changes holds the requests to change the members, and wanted the members that the last one names.
@@ -240,9 +240,9 @@ func (m *progressMonitor) CheckStep(view invariant.View, step *sim.Step) {
 		}
 	}
 	if step.Node != 0 && int(step.Node) <= len(m.nodes) {
-		if events := countWork(step, len(m.nodes)); events > 0 {
-			m.events += events
-			m.workedAt = step.Time
+		m.events += countWork(step, len(m.nodes))
+		if isRequest(step.Event, len(m.nodes)) {
+			m.requestedAt = step.Time
 		}
 		m.observeEvent(step)
 		m.observeEffects(step)
@@ -423,7 +423,7 @@ func (m *progressMonitor) check(now time.Duration) i18n.Message {
 		m.unhealthyAt = now
 		m.isUnchecked = m.isUnchecked || state.Health.LinksDegraded && now-m.calmSince >= m.limit
 	case now-max(m.calmSince, m.unhealthyAt) >= m.limit:
-		if m.workedAt > m.calmSince {
+		if m.requestedAt > m.calmSince {
 			m.result.Exercised++
 			m.isUnchecked = false
 		}
@@ -481,7 +481,7 @@ func (m *progressMonitor) describeEndlessExchange(healthy []protocols.NodeID) i1
 		return i18n.Message{}
 	}
 	for i := range m.nodes {
-		if idle := m.nodes[i].sentAt - max(m.workedAt, m.calmSince); idle >= m.limit/silenceShare {
+		if idle := m.nodes[i].sentAt - max(m.requestedAt, m.calmSince); idle >= m.limit/silenceShare {
 			return i18n.New("check.progress.not-silent", "Node", m.run.Setup.Name(protocols.NodeID(i+1)), "For", roundTime(idle))
 		}
 	}
@@ -534,7 +534,7 @@ func acceptsVoters(setup *sim.Setup, voters []protocols.NodeID) bool {
 // hasFinishedAllWork reports whether the nodes of a protocol without heartbeats have answered all requests since the
 // last fault, and have been healthy for the whole time limit. They then take no step at which they could be checked.
 func (m *progressMonitor) hasFinishedAllWork() bool {
-	if !m.isSilentWhenIdle || m.workedAt <= m.calmSince {
+	if !m.isSilentWhenIdle || m.requestedAt <= m.calmSince {
 		return false
 	}
 	state := m.run.State()

@@ -205,7 +205,7 @@ func (r *Recorder) MarkExplored(stepsBefore uint64) {
 // state returns a recording that holds only the plan, the cluster, its members and the current faults of its nodes.
 func (r *Recorder) state() *Recording {
 	w := r.world
-	recording := &Recording{Plan: r.config.Plan, Duration: w.Now, World: w, Faults: r.Faults.activeFaults(w), Health: r.Faults.health(len(w.Nodes))}
+	recording := &Recording{Plan: r.config.Plan, Duration: w.Now, World: w, Faults: r.Faults.activeFaults(w), Health: r.Faults.health(len(w.Nodes), w.Now)}
 	if r.config.Membership != nil {
 		recording.Membership = r.config.Membership()
 		return recording

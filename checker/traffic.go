@@ -21,16 +21,22 @@ func idleMessagesMax(setup *sim.Setup, period time.Duration) int {
 	return (messagesPerTick + messagesPerTickAndServer*setup.Servers()) * int(period/setup.Tick)
 }
 
+// isRequest reports whether an event at a server comes from a client, or from a node that is none of the servers.
+func isRequest(event protocols.Event, servers int) bool {
+	switch e := event.(type) {
+	case protocols.Requested:
+		return true
+	case protocols.Received:
+		return int(e.From) > servers
+	}
+	return false
+}
+
 // countWork returns the number of events in a server's step that explain messages: the requests that it has
 // received and the entries that it has applied.
 func countWork(step *sim.Step, servers int) (events int) {
-	switch e := step.Event.(type) {
-	case protocols.Requested:
+	if isRequest(step.Event, servers) {
 		events++
-	case protocols.Received:
-		if int(e.From) > servers {
-			events++
-		}
 	}
 	for _, effect := range step.Effects {
 		if note, ok := effect.(protocols.Note); ok && (note.Kind == protocols.Delivered || note.Kind == protocols.Restored) {

@@ -153,11 +153,16 @@ func TestProgressBehindSlowLinks(t *testing.T) {
 
 // A message that a fault has delayed blocks its stream long after the fault has ended.
 func TestProgressWaitsForDelayedMessages(t *testing.T) {
-	for _, delay := range []string{"30s", "{exponential: 8s}"} {
-		timeline := "timeline=[{at: 3s, between: [n4 -> n1, n4 -> n2, n4 -> n3], links: {delay: " + delay + "}, for: 2s}]"
+	for _, faults := range []string{
+		"links: {delay: 30s}}",
+		"links: {delay: {exponential: 8s}}}",
+		"links: {delay: 30s}}, {at: 8s, pause: [n1, n2, n3], for: 100ms}",
+		"links: {delay: 30s}}, {at: 8s, crash: [n1, n2, n3], for: 100ms}",
+	} {
+		timeline := "timeline=[{at: 3s, for: 2s, between: [n4 -> n1, n4 -> n2, n4 -> n3], " + faults + "]"
 		for _, name := range []string{property.Progress, property.Termination} {
 			if v := verdictWithFlaw(t, "", name, 90*time.Second, "links.kind=stream", "clients=[{name: c4, at: n4, timeout: 400ms}]", timeline); v.Status != verdict.Holds {
-				t.Errorf("after the delay %s, %s is %v: %s", delay, name, v.Status, render.English(v.Detail))
+				t.Errorf("after %s, %s is %v: %s", timeline, name, v.Status, render.English(v.Detail))
 			}
 		}
 	}
@@ -219,7 +224,7 @@ func TestNothingHoldsWithoutEvidence(t *testing.T) {
 		"a leak at slow nodes":    {"leak", property.BoundedCost, "check.bounded-cost.too-short", "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
 		"a leak at one slow node": {"leak", property.BoundedCost, "check.bounded-cost.still-growing", "clients=[{name: c4, at: n4, timeout: 400ms}]; timeline=[{at: 1s, slow: n4, by: 1us}]"},
 		"growth before a restart": {"", property.BoundedCost, "check.bounded-cost.still-growing", "parameters.snapshot=10000; timeline=[{at: 85s, crash: all, for: 1s}]"},
-		"no request while calm":   {"", property.Progress, "check.progress.never-calm", "workload.random.until=5s; timeline=[{at: 8s, pause: n4, for: 1s}]"},
+		"no request while calm":   {"", property.Progress, "check.progress.never-calm", "workload.random.until=5s; timeline=[{at: 8s, crash: all, for: 1s}]"},
 		"lossy links at the end":  {"", property.Progress, "check.progress.degraded", "timeline=[{at: 30s, links: {loss: 1%}}]"},
 		"a few unserved reads":    {"no-reads", property.Progress, "check.progress.too-few", twoReads},
 		"the same before a fault": {"no-reads", property.Progress, "check.progress.too-few", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
