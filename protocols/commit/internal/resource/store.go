@@ -100,6 +100,7 @@ func (s *Store) Execute(r Request) ExecResult {
 		return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
 	}
 	if outcome, known := s.checkDuplicate(&r); known {
+		s.CancelWait(r.Transaction) // Its client may have moved on while it waited.
 		return outcome
 	}
 	shared, exclusive := keysOf(r.Commands)

@@ -221,3 +221,18 @@ func TestWatermarkDropsOldDecisions(t *testing.T) {
 		t.Errorf("remembered below the watermark: %v", s.Finished)
 	}
 }
+
+func TestSupersededRequestStopsWaiting(t *testing.T) {
+	s := newStore(t, nil)
+	holder, waiter, next := request(5, 1, both, put("a", "1")), request(6, 2, alone, put("a", "2")), request(7, 2, alone, put("b", "3"))
+	s.Execute(holder)
+	s.Execute(waiter)
+	s.Execute(next)
+	s.Resolve(next.Transaction, resource.Commit)
+	for _, r := range s.Resolve(holder.Transaction, resource.Commit) {
+		s.Execute(r)
+	}
+	if len(s.Waiting) != 0 {
+		t.Errorf("waiting: %+v", s.Waiting)
+	}
+}
