@@ -22,6 +22,8 @@ type Follow struct {
 	SnapshotIndex uint64
 	// TermEnds holds the last entry of each term in the sender's log, oldest first.
 	TermEnds []EntryID
+	// ReplacedDisk is the serial number of the sender's disk if it has forgotten which terms it led, and otherwise 0.
+	ReplacedDisk uint64
 }
 
 // Sync is the primary's reply to Follow. It tells a backup how to make its log a prefix of the

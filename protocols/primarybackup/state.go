@@ -83,6 +83,8 @@ type Node struct {
 	// That client has no session, and does not wait for one answer before it reads again. These
 	// reads are not sent again on a new connection to the primary.
 	EarlierReads []PendingRead
+	// ReplacedDisks holds the latest Follow.ReplacedDisk of each backup for which this node has begun a new term.
+	ReplacedDisks map[protocols.NodeID]uint64
 }
 
 // Settings holds a node's configuration, which does not change while the node runs.
