@@ -3,6 +3,7 @@ package checker
 import (
 	"reflect"
 	"slices"
+	"strconv"
 	"time"
 
 	"quorumlab/checker/invariant"
@@ -31,6 +32,9 @@ const (
 	periodsAfterTransfer = 2
 	// lengthPerPeer is the number of elements that a list may have for each node and each client.
 	lengthPerPeer = 2
+	// lengthPerShard is the further number that it may have for each node of a sharded protocol. Such a node goes on
+	// with a few transactions for each of those that it cannot reach.
+	lengthPerShard = 6
 )
 
 // These name the two values that are no field of a node. The first is a key of Guarantees.LengthsMax.
@@ -70,6 +74,8 @@ type gauge struct {
 	previous int
 	// overall is the trend of the floor. unexcused is its trend since a fault last excused its growth.
 	overall, unexcused trend
+	// excusedLength is the length that a log had reached with an excuse. It keeps that until it is next compacted.
+	excusedLength int
 	// isLevel is true if the floor was the same in the last two periods.
 	isLevel bool
 }
@@ -79,6 +85,9 @@ type gauge struct {
 func (g *gauge) endPeriod(now time.Duration, hadWork bool) {
 	g.overall.update(g.previous, g.floor, now)
 	g.unexcused.update(g.previous, g.floor, now)
+	if g.floor < g.previous {
+		g.excusedLength = 0
+	}
 	g.isLevel = g.floor == g.previous && (hadWork || g.isLevel)
 	g.previous = g.floor
 }
@@ -95,6 +104,8 @@ type nodeCost struct {
 	periodsChecked int
 	// periodsOfGrace counts down the periods in which the log may grow for the receiver of a snapshot.
 	periodsOfGrace int
+	// newestAtPeriodEnd is the last slot that a healthy node had applied at the end of the previous period.
+	newestAtPeriodEnd uint64
 	// sent counts the messages to other servers since the last sample.
 	sent int
 	// firstKept is the first record of the log on disk that the node's latest snapshot does not replace. The disk
@@ -285,7 +296,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	}
 	state := m.state()
 	isConnected := m.isConnected(state, id, step.Time)
-	if n.periodsOfGrace = max(n.periodsOfGrace-1, 0); m.maySnapshotBeInTransfer(state, step.Time) {
+	if n.periodsOfGrace = max(n.periodsOfGrace-1, 0); m.isAnyCatchingUp(state, n, step.Time) {
 		n.periodsOfGrace = periodsAfterTransfer + 1
 	}
 	isExcused := state.IsImpaired(id) && !m.mustHaveNoticedHungDisk(state, id) // Work may pile up at a node that is slow.
@@ -304,7 +315,8 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 			g.unexcused = trend{}
 		}
 		g.endPeriod(step.Time, n.events > 0)
-		if isLog && n.periodsOfGrace > 0 {
+		if isLog && (n.periodsOfGrace > 0 || !isConnected) {
+			g.excusedLength = g.floor
 			continue
 		}
 		if m.leaks(id, g, isLog && len(state.Health.FaultyMTUs) > 0) && m.result.Status != verdict.Violated {
@@ -327,17 +339,19 @@ func (m *costMonitor) isConnected(state *Recording, id protocols.NodeID, now tim
 	return m.setup.Protocol.Sharded || !state.Health.LinksDegraded && slices.Contains(state.healthyNodes(now), id)
 }
 
-// maySnapshotBeInTransfer reports whether a healthy node lags behind another, and has applied nothing for a whole
-// period. It may be fetching a large snapshot, after which it needs the log.
-func (m *costMonitor) maySnapshotBeInTransfer(state *Recording, now time.Duration) bool {
+// isAnyCatchingUp is called at the end of a period of the node n. It reports whether a healthy node lags behind another by
+// a whole period, or has applied nothing in it. It may be fetching a large snapshot, after which it needs the log.
+func (m *costMonitor) isAnyCatchingUp(state *Recording, n *nodeCost, now time.Duration) bool {
 	var newest uint64
 	healthy := state.healthyNodes(now)
 	for _, id := range healthy {
 		newest = max(newest, m.nodes[id-1].applied)
 	}
+	periodAgo := n.newestAtPeriodEnd
+	n.newestAtPeriodEnd = newest
 	return !m.setup.Protocol.Sharded && slices.ContainsFunc(healthy, func(id protocols.NodeID) bool {
-		n := &m.nodes[id-1]
-		return n.applied < newest && now-n.appliedAt >= samplesPerPeriod*m.timeout
+		other := &m.nodes[id-1]
+		return other.applied < min(periodAgo, newest) || other.applied < newest && now-other.appliedAt >= samplesPerPeriod*m.timeout
 	})
 }
 
@@ -359,10 +373,13 @@ func (m *costMonitor) leaks(id protocols.NodeID, g *gauge, isHeldForRetries bool
 		return g.floor > 2*g.unexcused.first && g.floor > idleMessagesMax(m.setup, m.timeout)*(len(m.nodes)-1)
 	}
 	spare := lengthPerPeer * (len(m.setup.Names) + len(m.setup.Clients))
+	if m.setup.Protocol.Sharded {
+		spare += lengthPerShard * len(m.nodes)
+	}
 	if isHeldForRetries { // Each attempt holds the entries of less than one period.
 		spare += m.nodes[id-1].events / len(m.nodes)
 	}
-	return g.floor-spare > m.lengthsMax[id-1][g.name]
+	return g.floor-g.excusedLength-spare > m.lengthsMax[id-1][g.name]
 }
 
 // measuredField is a field of a struct that is or may contain a list or a map.
@@ -370,6 +387,9 @@ type measuredField struct {
 	index int
 	// name has the form Type.Field.
 	name string
+	// capacity is the length up to which the field is not measured, if a constant limits it. It comes from a
+	// tag such as `cost:"256"`.
+	capacity int
 }
 
 // fieldsOf returns the measured fields of a struct type.
@@ -383,7 +403,8 @@ func (m *costMonitor) fieldsOf(t reflect.Type) []measuredField {
 		case !f.IsExported(), f.Tag.Get("cost") == "data":
 		case f.Type.Kind() == reflect.Slice, f.Type.Kind() == reflect.Map, f.Type.Kind() == reflect.Struct && m.fieldsOf(f.Type) != nil,
 			f.Type.Kind() == reflect.Interface && f.Type.Implements(reflect.TypeFor[protocols.Node]()):
-			fields = append(fields, measuredField{i, t.Name() + "." + f.Name})
+			capacity, _ := strconv.Atoi(f.Tag.Get("cost")) // Without a tag it is 0.
+			fields = append(fields, measuredField{i, t.Name() + "." + f.Name, capacity})
 		}
 	}
 	m.fields[t] = fields
@@ -406,7 +427,7 @@ func (m *costMonitor) measure(n *nodeCost, v reflect.Value) {
 			m.measure(n, field)
 			continue
 		}
-		n.record(f.name, field.Len())
+		n.record(f.name, field.Len()-f.capacity)
 		switch element := field.Type().Elem(); {
 		case field.Kind() == reflect.Map && (element.Kind() == reflect.Slice || element.Kind() == reflect.Map):
 			for iterator := field.MapRange(); iterator.Next(); {

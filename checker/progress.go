@@ -187,6 +187,8 @@ type progressMonitor struct {
 	isSilentWhenIdle bool
 	// requestedAt is the last time at which a server has heard from a client.
 	requestedAt time.Duration
+	// writtenAt is the last time at which a write has succeeded.
+	writtenAt time.Duration
 	// commands holds the latest command of each client.
 	commands map[protocols.ClientID]protocols.Command
 	// changes holds the requests to change the members, and wanted the members that the last one names.
@@ -338,6 +340,11 @@ func (m *progressMonitor) observeEffects(step *sim.Step) {
 			} else if kind, isData := kindOfCommand(command); isData && (isFinal(e) || e.Refusal == protocols.NotLeader) {
 				serve(kind) // A protocol need not forward requests.
 				n.recordAnswer(e)
+				if kind == writeRequest && e.Refusal == "" {
+					m.writtenAt = step.Time
+				}
+			} else if isData && e.Refusal == protocols.Conflict && m.writtenAt > max(m.calmSince, step.Time-m.timeout) {
+				serve(kind) // It has lost to a transaction that has committed, which may happen often by chance.
 			}
 		}
 	}
@@ -345,7 +352,7 @@ func (m *progressMonitor) observeEffects(step *sim.Step) {
 
 // isFinal reports whether a reply is all that a healthy cluster could give.
 func isFinal(reply protocols.Reply) bool {
-	return reply.Refusal == "" || reply.Refusal == protocols.Declined || reply.Refusal == protocols.Unsupported
+	return reply.Refusal == "" || reply.Refusal == protocols.Declined || reply.Refusal == protocols.Unsupported || reply.Refusal == protocols.SessionExpired
 }
 
 // sample notes which nodes have a leader, keep up with the log, and are quiet.

@@ -1,6 +1,7 @@
 package zkmodel
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -146,15 +147,19 @@ func (c *expiryChecker) observe(view invariant.View, step *sim.Step) {
 	for i := 0; i < len(c.orphans) && step.Node != 0; i++ {
 		c.orphans[i].followReopening(view, step.Node, step.Time)
 	}
-	c.orphans = slices.DeleteFunc(c.orphans, func(orphan orphanSession) bool {
-		return step.Time >= orphan.deadline && c.check(view, step, orphan)
-	})
+	waiting := c.orphans[:0]
+	for _, orphan := range c.orphans {
+		if step.Time < orphan.deadline || !c.check(view, step, &orphan) {
+			waiting = append(waiting, orphan)
+		}
+	}
+	c.orphans = waiting
 }
 
 // check is called once the deadline of a crashed client's session has passed. It records a violation
 // if the leader still has the session. It returns false if the session must be checked again later,
 // because there is no leader or the expiry may be waiting behind other operations.
-func (c *expiryChecker) check(view invariant.View, step *sim.Step, orphan orphanSession) (isDone bool) {
+func (c *expiryChecker) check(view invariant.View, step *sim.Step, orphan *orphanSession) (isDone bool) {
 	if !c.violation.IsZero() || c.faults.HasAffectedServers(view.Setup().Servers()) {
 		return true
 	}
@@ -165,7 +170,7 @@ func (c *expiryChecker) check(view invariant.View, step *sim.Step, orphan orphan
 		c.expired++
 		return true
 	}
-	if c.hasBacklog(view, step.Time, orphan.deadline) {
+	if c.hasBacklog(view, step.Time, orphan) {
 		return false
 	}
 	c.violation = i18n.New("check.session-expiry.late", "Client", view.Setup().Name(orphan.client), "CrashedAt", orphan.crashedAt,
@@ -175,11 +180,14 @@ func (c *expiryChecker) check(view invariant.View, step *sim.Step, orphan orphan
 }
 
 // hasBacklog reports whether the leader is still committing operations that it proposed before the
-// given deadline. The log is a queue, so an expiry cannot overtake them.
-func (c *expiryChecker) hasBacklog(view invariant.View, now, deadline time.Duration) bool {
+// orphan's deadline, or the expiries that precede the orphan's. The log is a queue, so an expiry cannot overtake them.
+func (c *expiryChecker) hasBacklog(view invariant.View, now time.Duration, orphan *orphanSession) bool {
 	server, _ := protocols.As[*zookeeper.Server](view.Node(c.leader))
+	if server.Expiring[orphan.id] && slices.Sorted(maps.Keys(server.Expiring))[0] < orphan.id {
+		orphan.deadline = now + expiryCommitTime
+	}
 	proposedAt := time.Duration(server.StateMachine().(*tree.Tree).Time) * time.Millisecond // This is a reading of the leader's clock.
-	return now-c.lastCommit < expiryCommitTime && proposedAt <= view.Clock(c.leader, deadline)
+	return now-c.lastCommit < expiryCommitTime && proposedAt <= view.Clock(c.leader, orphan.deadline)
 }
 
 // Verdicts says whether the ZooKeeper sessions of crashed clients expired in time. It is unknown if

@@ -44,7 +44,7 @@ type Peer struct {
 	// running and have checked their disks for lost writes.
 	IsOpen bool
 	// Held holds the consensus messages for the peer that wait until IsOpen is true.
-	Held []protocols.Message
+	Held []protocols.Message `cost:"256"` // This is maxHeldMessages.
 }
 
 // peer returns the state of the connection with a node. It adds an entry for a node that is not in

@@ -29,7 +29,7 @@ func operationInvariants() []protocols.Invariant {
 		Name:       "takeover-decided",
 		Statement:  "Once all servers are healthy, a copy of ZooKeeper's data is chosen, or an operator is told why none is.",
 		Source:     "this project: protocols/zookeeper/takeover.go",
-		Notes:      decisions,
+		Notes:      append(decisions, protocols.Halted, protocols.VotesLost),
 		NewWatcher: func() protocols.Watcher { return &DecisionWatcher{} },
 	}}
 }
@@ -90,6 +90,8 @@ type DecisionWatcher struct {
 	Offers map[protocols.NodeID]PendingOffer
 	// Deciders holds the servers that have reported a decision since they last started.
 	Deciders map[protocols.NodeID]bool
+	// HasLostData is true once a server has halted or lost data, which may leave the others without a quorum for good.
+	HasLostData bool
 }
 
 // PendingOffer describes a server's offer of a copy.
@@ -102,12 +104,16 @@ type PendingOffer struct {
 
 // Observe implements protocols.Watcher.
 func (w *DecisionWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	if note.Kind == CopyOffered {
+	switch note.Kind {
+	case CopyOffered:
 		put(&w.Offers, note.Node, PendingOffer{Name: note.Name, At: note.Time})
-	} else {
+	case protocols.Halted, protocols.VotesLost:
+		w.HasLostData = true
+	default:
 		put(&w.Deciders, note.Node, true)
+		exercised = true
 	}
-	return note.Kind != CopyOffered, violation
+	return exercised, violation
 }
 
 // ObserveStop implements protocols.StopWatcher. A server may start again without its copy, and must decide again
@@ -119,7 +125,7 @@ func (w *DecisionWatcher) ObserveStop(node protocols.NodeID) {
 
 // Pending implements protocols.LivenessWatcher.
 func (w *DecisionWatcher) Pending() (missing i18n.Message, since time.Duration) {
-	if len(w.Deciders) > 0 {
+	if len(w.Deciders) > 0 || w.HasLostData {
 		return missing, 0
 	}
 	for _, id := range ordered.Keys(w.Offers) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/property"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/swarm"
@@ -63,6 +64,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 		short.Until = d.quietEnd // A slow run lasts at least twice as long as this.
 		if slow, ok := d.runner.SlowSwarm(short, d.seed); ok {
 			*run = slow
+			delete(run.Expect.Properties, property.BoundedCost) // Its sessions outlive the periods in which growth is measured.
 			return true
 		}
 	}
