@@ -103,6 +103,9 @@ func Check(ctx context.Context, protocolCatalog catalog.Catalog, monitors []chec
 		report.MissingRecords = i18n.Plain(err.Error())
 	}
 	// Traces cannot decide every invariant. That does not matter for one whose subject has never come up.
+	// The notes of faults are no such subject: an invariant follows them only to excuse what they explain.
+	delete(noted, protocols.Halted)
+	delete(noted, protocols.VotesLost)
 	report.Verdicts = slices.DeleteFunc(checks.Verdicts(), func(v verdict.Verdict) bool {
 		at := protocols.IndexOfInvariant(invariants, v.Property)
 		return v.Status == verdict.Unknown && at >= 0 && invariants[at].NewWatcher != nil &&
