@@ -106,6 +106,8 @@ type nodeCost struct {
 	periodsOfGrace int
 	// newestAtPeriodEnd is the last slot that a healthy node had applied at the end of the previous period.
 	newestAtPeriodEnd uint64
+	// stalledSamples counts the samples in the current period since whose predecessor the node has applied nothing.
+	stalledSamples int
 	// sent counts the messages to other servers since the last sample.
 	sent int
 	// firstKept is the first record of the log on disk that the node's latest snapshot does not replace. The disk
@@ -168,6 +170,7 @@ func (n *nodeCost) record(name string, value int) {
 type costMonitor struct {
 	setup   *sim.Setup
 	state   func() *Recording
+	faults  *FaultTracker
 	timeout time.Duration
 	// isTooShort is true if the run ends before any verdict is possible.
 	isTooShort bool
@@ -195,7 +198,7 @@ func BoundedCost() MonitorDefinition {
 			}
 			setup := run.Setup
 			m := &costMonitor{
-				setup: setup, state: run.State, timeout: run.failureTimeout(), nodes: make([]nodeCost, setup.Servers()),
+				setup: setup, state: run.State, faults: run.Faults, timeout: run.failureTimeout(), nodes: make([]nodeCost, setup.Servers()),
 				fields: map[reflect.Type][]measuredField{}, result: Verdict{Property: property.BoundedCost, Status: verdict.Holds},
 			}
 			m.isTooShort = run.Until < m.timeNeeded()
@@ -280,6 +283,9 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	n.record(diskLogGauge, min(len(disk.Log), int(disk.NextIndex()-min(n.firstKept, disk.NextIndex()))))
 	n.record(messagesGauge, n.sent-messagesPerEvent*m.events*(len(m.nodes)-1))
 	n.sent = 0
+	if step.Time-n.appliedAt > m.timeout {
+		n.stalledSamples++
+	}
 	if n.samples%samplesPerPeriod == 0 {
 		n.events = 0
 	}
@@ -296,6 +302,9 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	}
 	state := m.state()
 	isConnected := m.isConnected(state, id, step.Time)
+	// Faults that come and go may have kept the node from learning what was committed, although none lasts now.
+	wasDisturbed := n.stalledSamples > samplesPerPeriod/2 && m.faults.changedAt > step.Time-samplesPerPeriod*m.timeout
+	n.stalledSamples = 0
 	if n.periodsOfGrace = max(n.periodsOfGrace-1, 0); m.isAnyCatchingUp(state, n, step.Time) {
 		n.periodsOfGrace = periodsAfterTransfer + 1
 	}
@@ -315,7 +324,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 			g.unexcused = trend{}
 		}
 		g.endPeriod(step.Time, n.events > 0)
-		if isLog && (n.periodsOfGrace > 0 || !isConnected) {
+		if isLog && (n.periodsOfGrace > 0 || !isConnected || wasDisturbed) {
 			g.excusedLength = g.floor
 			continue
 		}

@@ -63,6 +63,9 @@ func sweepApplications() []map[string]int {
 	return []map[string]int{fuzzers, fuzzers, fuzzers, fuzzers, {"web": 3}, {"web": 2, "lock": 3, "resource": 1}}
 }
 
+// pipelinedRequestsMax is about the most requests that the applications of a generated run leave unanswered.
+const pipelinedRequestsMax = 128
+
 // guarantees returns a function that says what the service promises with a given configuration, if
 // it runs on the given consensus protocol (replicator).
 func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.Guarantees {
@@ -71,6 +74,9 @@ func guarantees(replicator protocols.Protocol) func(protocols.Config) protocols.
 			g = replicator.Lab.Guarantees(config)
 		}
 		g.Extra = append(g.Extra, "zookeeper-model")
+		if config.Parameters["operationsPerEntry"] == "1" && config.Parameters["requestBudget"] == "20" && g.LengthsMax != nil {
+			g.LengthsMax["Server.Queue"] = pipelinedRequestsMax // With the least of both, a server falls behind its clients.
+		}
 		// An application that is paused, or whose clock is wrong, may not know that it has lost its lock.
 		g.Conditional = append(g.Conditional, "lock")
 		g.ToleratedFaults = []string{"crash", "partition", "slow", "disk", "links", "membership", "handover"}

@@ -25,7 +25,7 @@ runs:
       readOnly: yes
       reads: sync
       reconfigure: yes
-      requestBudget: "20"
+      requestBudget: "200"
       resize: no
       servers: "server.1=s1:2888:3888;s1:2181,server.2=s2:2888:3888;s2:2181,server.3=s3:2888:3888;s3:2181,server.4=s4:2888:3888;s4:2181,server.5=s5:2888:3888;s5:2181,server.6=s6:2888:3888;s6:2181,server.7=s7:2888:3888;s7:2181,server.8=s8:2888:3888;s8:2181,server.9=s9:2888:3888;s9:2181"
       snapCount: "1"
