@@ -92,14 +92,18 @@ func treeDifference(actual *tree.Tree, want *state) (d *difference) {
 // statusDifference compares what a server reports to operators with the model.
 func statusDifference(s *server, want *state) (d *difference) {
 	status, dump := s.node.Status(), s.node.Dump()
-	ephemerals := 0
+	ephemerals, staleDeadlines := 0, len(s.node.Deadlines)
 	for _, open := range want.sessions {
+		if _, isTimed := s.node.Deadlines[open.id]; isTimed {
+			staleDeadlines--
+		}
 		paths := want.ephemerals(open.id)
 		ephemerals += len(paths)
 		d = cmp.Or(d, listDifference("Dump.Ephemerals", dump.Ephemerals[zookeeper.SessionID(open.id)], paths))
 	}
 	return cmp.Or(d, differ("Status.Nodes", status.Nodes, len(want.znodes)), differ("Status.Ephemerals", status.Ephemerals, ephemerals),
-		differ("Status.Sessions", status.Sessions, len(want.sessions)), differ("Status.Watches", status.Watches, s.watchedPathCount()))
+		differ("Status.Sessions", status.Sessions, len(want.sessions)), differ("Status.Watches", status.Watches, s.watchedPathCount()),
+		differ("deadlines of ended sessions", staleDeadlines, 0))
 }
 
 // watchedPathCount returns the number of pairs of a connection and a path that it watches.

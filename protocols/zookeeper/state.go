@@ -63,7 +63,7 @@ type Server struct {
 	Watches WatchManager
 	// Deadlines maps each session to the time at which it expires unless its client is heard from.
 	// Only the leader maintains it.
-	Deadlines map[int64]time.Duration
+	Deadlines map[int64]time.Duration `cost:"data"`
 	// Members are the voters, as far as this server knows.
 	Members []protocols.NodeID
 	// Reconfig is the membership change that the leader is making for a client.
