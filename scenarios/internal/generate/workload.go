@@ -92,7 +92,8 @@ func (d *draft) writeClient(name, place string, timeout time.Duration) {
 // mayRetry reports whether clients may repeat their requests.
 func (d *draft) mayRetry() bool { return d.executesOnce() && d.applications == nil }
 
-// Beyond the first two, which keep up the load, one client in insistentClients repeats each request insistentRetries times.
+// One client in insistentClients repeats a request up to insistentRetries times. The first two clients never do,
+// so that the load goes on.
 const insistentClients, insistentRetries = 4, 30
 
 // writeInsistentClient writes a client whose retries outlast the faults. A client that gives up hides a request that

@@ -196,7 +196,7 @@ func (s *swarm) drawLostWrites(at time.Duration) time.Duration {
 }
 
 // drawRollingReplacement gives one server after another an empty disk, usually slowly enough for each to be repaired.
-// It may leave the leader for the end, so that all which that knows of the others' disks becomes outdated.
+// It may first make the last of them the leader, whose knowledge of all other disks then becomes outdated.
 func (s *swarm) drawRollingReplacement(at time.Duration) time.Duration {
 	timeout, order := s.failureTimeout(), s.shuffleNodes()
 	order = slices.DeleteFunc(order, func(id protocols.NodeID) bool { return int(id) > s.servers() })
