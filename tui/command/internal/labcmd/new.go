@@ -42,7 +42,7 @@ func newNew(l *lab) *cobra.Command {
 	}
 	protocol.Flags().StringVar(&dir, "dir", "", "the new or empty `folder` of the module (default: NAME)")
 	cli.AddSourceFlag(protocol, &checkout)
-	return cli.Group(&cobra.Command{Use: "new", Short: "Start a protocol or a course of your own"}, " of new", protocol, newCourseExample(l))
+	return cli.Group(&cobra.Command{Use: "new", Short: "Start a protocol, a node or a course of your own"}, " of new", protocol, newNodeTemplate(l), newCourseExample(l))
 }
 
 // newCourseExample returns the command `new course`, which writes a small course for a lecturer to change.

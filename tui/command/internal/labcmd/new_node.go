@@ -1,0 +1,59 @@
+package labcmd
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/scenarios/scaffold/nodetemplate"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// newNodeTemplate returns the command `new node`, which writes a small working node in a language
+// other than Go.
+func newNodeTemplate(l *lab) *cobra.Command {
+	var language string
+	choices := strings.Join(nodetemplate.Languages(), " or ")
+	cmd := &cobra.Command{
+		Use:   "node FOLDER --language LANGUAGE",
+		Short: "Write a small working node in Rust or C to start from",
+		Long: "It writes a key-value store for Maelstrom's protocol that compiles to WASI, and a scenario\n" +
+			"that it passes. The node waits for timers, retries requests and removes duplicates, but has\n" +
+			"no replication. The guide is protocols/external/languages.md.\n\n" + cli.ExitCodesHelp,
+		Example: "  quorumlab new node mine --language c && make -C mine && quorumlab sweep mine/scenario.yaml",
+		Args:    cli.OneArg("a folder"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			if language == "" {
+				return cli.UsageError("add --language "+choices, "the node needs a language")
+			}
+			return l.writeNodeTemplate(args[0], language)
+		},
+	}
+	cmd.Flags().StringVar(&language, "language", "", "the programming `language` of the node: "+choices)
+	cli.RestrictFlag(cmd, "language", "language", nodetemplate.Languages)
+	return cmd
+}
+
+// writeNodeTemplate writes the template for a language into a new or empty folder, and lists its files.
+func (l *lab) writeNodeTemplate(folder, language string) error {
+	files, err := nodetemplate.Files(language)
+	if err != nil {
+		return err
+	}
+	if entries, _ := os.ReadDir(folder); len(entries) > 0 {
+		return cli.UsageError("name a new or empty folder", "%s is not empty", folder)
+	}
+	if err := cli.WriteFiles(folder, files); err != nil {
+		return err
+	}
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		fmt.Fprintln(l.Out, filepath.Join(folder, file))
+	}
+	l.Hint("%s says how to build and test the node", filepath.Join(folder, "README.md"))
+	return nil
+}
