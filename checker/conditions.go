@@ -34,6 +34,8 @@ func (c *runChecker) checkConditions() {
 		}
 		v := conditionVerdict(condition, count)
 		switch {
+		case condition.Goal != "" && c.run.Real:
+			v = Verdict{Status: verdict.Unknown, Detail: i18n.New("state.not-on-real-nodes")}
 		case !requiresEvent && !whyImpossible.IsZero(): // The absence of an impossible event shows nothing.
 			v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.happens.impossible", "Event", describeCondition(condition), "Reason", whyImpossible)}
 		case c.run.Episodic && condition.RequiresProgress() && !v.AsExpected: // The random faults may be the cause.
@@ -89,6 +91,8 @@ func (c *runChecker) countEvents(condition expect.Condition) (count int64, whyIm
 		count = c.countNotes(condition)
 	case condition.Operation != "":
 		count = c.countOperations(condition)
+	case condition.Goal != "":
+		return c.run.countGoal(condition.Goal), i18n.Message{}
 	case condition.Fault != "":
 		return c.run.CountFaults(sim.FaultClass(condition.Fault)), i18n.Message{}
 	default:

@@ -108,7 +108,9 @@ func (c *runChecker) checkConsistency(ctx context.Context) {
 	for _, model := range models {
 		result, err := h.CheckModel(ctx, model)
 		mustBeWellFormed(err)
-		if model == property.Linearizable {
+		if setup := c.run.World.Setup(); model == property.Linearizable && setup.Protocol.Lab.Service != nil {
+			result = checkService(ctx, setup, c.run.History, h.Search)
+		} else if model == property.Linearizable {
 			isLinearizable = result.Status == verdict.Holds
 		} else if isLinearizable && model != property.Eventual && result.Status == verdict.Unknown {
 			result = history.Result{Status: verdict.Holds, Exercised: h.countObservations()} // Linearizability implies the weaker models.

@@ -106,8 +106,8 @@ func startOperation(op *history.Operation, w *sim.World, step *sim.Step) {
 	SetRequest(op, c.Command)
 }
 
-// SetRequest fills in the kind, key and arguments of op from a client's command. It panics unless
-// the command is a kv.Command, a transfer, a list-append transaction or an external.Request.
+// SetRequest fills in the kind, key and arguments of op from a client's command. A command that is neither
+// for the key-value store nor an external.Request is taken to be for the protocol's Service.
 func SetRequest(op *history.Operation, command protocols.Command) {
 	switch c := command.(type) {
 	case external.Request:
@@ -118,8 +118,10 @@ func SetRequest(op *history.Operation, command protocols.Command) {
 		} else {
 			op.Kind, op.MicroOps = history.Txn, microOpsOf(c)
 		}
+	case kv.Command:
+		setRegisterRequest(op, c)
 	default:
-		setRegisterRequest(op, command.(kv.Command))
+		op.Kind, op.In, op.Call = history.Request, history.Some(describeValue(c)), &history.Call{Request: c}
 	}
 }
 
@@ -184,6 +186,13 @@ func microOpsOf(t kv.Transaction) []history.MicroOp {
 // state machine could have given that reply. Only the parts of the reply that fit op's kind are
 // recorded, because a faulty node may send the reply to a different request.
 func SetResponse(op *history.Operation, reply protocols.Result) (ok bool) {
+	if op.Call != nil {
+		op.Call = &history.Call{Request: op.Call.Request, Result: reply} // Copies of op share the old one.
+		if reply != nil {
+			op.Out = history.Some(describeValue(reply))
+		}
+		return true
+	}
 	switch result := reply.(type) {
 	case external.Answer:
 		workloads.SetResponse(op, result)

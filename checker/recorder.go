@@ -64,6 +64,8 @@ type Recorder struct {
 	inDoubt    inDoubtMeter
 	lock       lockTracker
 	monitors   *Monitors
+	// goals is nil if the protocol has none.
+	goals *invariant.Set
 	// truth collects facts that clients cannot observe, such as each replica's values. It is nil
 	// unless RecorderConfig.GroundTruth is set.
 	truth *truthRecorder
@@ -115,6 +117,9 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 		Until: config.Until, State: r.state,
 	}
 	r.monitors = StartMonitors(set, config.Monitors, run, missing)
+	if len(protocol.Lab.Goals) > 0 {
+		r.goals = invariant.NewGoalSet(protocol.Lab.Goals...)
+	}
 	return r, nil
 }
 
@@ -156,6 +161,9 @@ func (r *Recorder) Observe(w *sim.World, step *sim.Step) {
 		r.commits.observeDisk(step)
 	}
 	r.monitors.CheckStep(invariant.ViewOf(w), step)
+	if r.goals != nil && !r.config.Real {
+		r.goals.Observe(w, step)
+	}
 	if r.truth != nil {
 		r.truth.observe(w, step)
 	}
@@ -235,6 +243,7 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 	if r.truth != nil {
 		recording.GroundTruth = r.truth.finish(recording)
 	}
+	r.recordGoals(recording)
 	for _, m := range slices.Concat(r.monitors[:]...) {
 		if reporter, ok := m.(MilestoneReporter); ok {
 			maps.Copy(recording.Milestones, reporter.Milestones())

@@ -56,6 +56,8 @@ type Recording struct {
 	// Milestones maps the name of each notable event that the protocol lists for coverage, such as
 	// an election won, to whether it occurred in the run.
 	Milestones map[string]bool
+	// Goals says for each of the protocol's goals whether and when the run reached it; see invariant.NewGoalSet.
+	Goals []verdict.Verdict
 	// InDoubt measures how long participants in an atomic commit waited for decisions after voting
 	// yes. It is nil if none ever did.
 	InDoubt *InDoubt

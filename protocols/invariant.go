@@ -9,7 +9,7 @@ import (
 )
 
 // Invariant is a property that every execution of a protocol must have. A protocol either supplies
-// its own check, in the field NewWatcher, or refers to a built-in check by name, with
+// its own check, in the field Always or NewWatcher, or refers to a built-in check by name, with
 // StandardInvariants.
 type Invariant struct {
 	// Name identifies the invariant in scenarios and verdicts, such as "log-matching".
@@ -18,6 +18,9 @@ type Invariant struct {
 	Statement string
 	// Source cites the paper or documentation that defines the property.
 	Source string
+	// Always must be true in every state of the cluster. An invariant about the order of events needs Notes and
+	// NewWatcher instead.
+	Always Predicate
 	// Notes lists the kinds of protocol event, as reported by the nodes, that the check needs to
 	// see.
 	Notes []NoteKind

@@ -57,6 +57,11 @@ type Protocol struct {
 type Lab struct {
 	// Invariants are the properties that every run of the protocol must have.
 	Invariants []Invariant
+	// Goals are states of the cluster that some runs should reach.
+	Goals []Goal
+	// Service, if not nil, replaces the key-value store as that which the clients use. Such a protocol is only
+	// simulated and model-checked.
+	Service *Service
 	// Milestones are the protocol events that must each occur at least once when a scenario is run
 	// with many random seeds. If one is missing, those runs have left a phase or a recovery path of
 	// the protocol untested.

@@ -12,6 +12,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
@@ -121,7 +122,10 @@ func (l *Lab) check(ctx context.Context, definition *explore.Definition, run *sp
 	}
 	// A checkpoint lacks these counts, so a resumed search must meet each situation again.
 	for i, count := range countSituations(model, options.Situations) {
-		if count == before[i] && r.Search.IsComplete() && !r.Search.HasFailure() {
+		isReached := func(f explore.Finding) bool {
+			return f.Property.Name == options.Situations[i] && f.Verdict == verdict.Reachable
+		}
+		if count == before[i] && !slices.ContainsFunc(r.Search.Findings, isReached) && r.Search.IsComplete() && !r.Search.HasFailure() {
 			r.MissedSituations = append(r.MissedSituations, options.Situations[i])
 		}
 	}

@@ -72,6 +72,8 @@ type PropertyResult struct {
 	// Kind is "always" for an invariant, "sometimes" for a reachability goal, and "eventually" for a
 	// liveness property.
 	Kind string `json:"kind"`
+	// IsOptional is true for one of a protocol's goals, which need not be reachable.
+	IsOptional bool `json:"optional,omitempty"`
 	// Status says whether the property holds.
 	Status verdict.Status `json:"status"`
 	// Length is the number of steps in the counterexample or example (the field Run).
@@ -182,6 +184,7 @@ var propertyKinds = [...]string{explore.Always: "always", explore.Sometimes: "so
 // PropertyResult with the steps of the counterexample and an explanation.
 func describeFinding(model explore.Model, f explore.Finding) PropertyResult {
 	p := PropertyResult{Property: f.Property.Name, Statement: f.Property.Statement, Kind: propertyKinds[f.Property.Expectation], Status: f.Verdict}
+	p.IsOptional = f.Property.IsOptional
 	cluster, isCluster := model.(*nodes.Model)
 	if isCluster && f.Verdict == verdict.Vacuous {
 		p.Detail = cluster.WhyVacuous(f.Property.Name)
@@ -196,6 +199,9 @@ func describeFinding(model explore.Model, f explore.Finding) PropertyResult {
 		if failure := cluster.Failure(f.Path); failure != nil && f.Property.Name == property.NoFailure {
 			p.Stack = failure.Stack
 		}
+	}
+	if isCluster && f.Verdict == verdict.Reachable {
+		p.Detail, _ = cluster.DescribePredicate(f.Path, f.Property.Name)
 	}
 	if f.Path.Loop > 0 {
 		p.Loop = new(f.Path.Loop - 1)

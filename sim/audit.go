@@ -1,9 +1,11 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 )
 
 // auditor checks that nodes are deterministic. For a sample of the events that nodes handle, it
@@ -70,7 +72,6 @@ func (a *auditor) after(s *Simulator) {
 	if s.step.Node != a.node {
 		return
 	}
-	codec := s.World.setup.Codec
 	var again protocols.Effects
 	event := s.step.Event
 	if _, isStart := event.(protocols.Recovered); isStart {
@@ -78,16 +79,33 @@ func (a *auditor) after(s *Simulator) {
 	}
 	s.World.setup.Protocol.Lab.Step(a.node, a.copy, s.step.Clock, event, &again)
 	s.inCallback = true // The codec refuses a type that the protocol has not declared, which is no failure of the node.
-	what := ""
-	if !codec.Equal(s.step.Effects, again) {
-		what = fmt.Sprintf("effects %s and %s", codec.AppendJSON(nil, s.step.Effects), codec.AppendJSON(nil, again))
-	} else if node := s.World.machine(a.node).Node; node != nil {
-		if !codec.Equal(node, a.copy) {
-			what = "equal effects, but different states"
-		}
-	}
-	if what != "" {
+	if what := s.World.setup.CompareSteps(s.World.machine(a.node).Node, a.copy, s.step.Effects, again); what != "" {
 		a.failure = &Failure{Step: s.step.Number, Time: s.step.Time, Node: s.World.setup.Name(a.node), What: what}
 	}
 	a.copy = nil
+}
+
+// CompareSteps describes the difference between two executions of one step, or returns "" if there is none. node has
+// produced effects, and its earlier clone has produced cloneEffects. node is nil if it has stopped.
+func (s *Setup) CompareSteps(node, clone protocols.Node, effects, cloneEffects protocols.Effects) string {
+	isSameState := node == nil || s.Codec.Equal(node, clone)
+	what := "equal effects, but different states"
+	if !s.Codec.Equal(effects, cloneEffects) {
+		what = fmt.Sprintf("effects %s and %s", s.Codec.AppendJSON(nil, effects), s.Codec.AppendJSON(nil, cloneEffects))
+	} else if isSameState {
+		return ""
+	}
+	if isSameState {
+		return what
+	}
+	changes := codec.Diff(node, clone)
+	for _, change := range changes {
+		if first, second, found := codec.FindSharing(node, change.Path); found {
+			return what + fmt.Sprintf("; the fields %s and %s share memory, which they do not in a copy of the node, so clone one of them", first, second)
+		}
+	}
+	if len(changes) > 0 {
+		what += fmt.Sprintf("; the field %s is %s and %s", changes[0].Path, cmp.Or(changes[0].Before, "missing"), cmp.Or(changes[0].After, "missing"))
+	}
+	return what
 }

@@ -34,7 +34,7 @@ const (
 
 // Condition is a scenario's expectation of how often an event occurs, such as "at least one write
 // succeeds during the partition". Without it, a scenario could pass although the situation that it
-// tests never arose. Exactly one of Note, Operation, Fault and Lost selects the kind of event. The
+// tests never arose. Exactly one of Note, Operation, Fault, Goal and Lost selects the kind of event. The
 // fields from Text to During are optional filters.
 type Condition struct {
 	// Phrase is the scenario author's own wording of this expectation, such as "nothing is lost".
@@ -49,6 +49,9 @@ type Condition struct {
 	// Fault, if set, makes the condition count the faults of this kind that took effect, such as
 	// "crash".
 	Fault string
+	// Goal, if set, makes the condition count how often the predicate of the protocol's goal with this name
+	// becomes true.
+	Goal string
 	// Lost makes the condition count lost writes: acknowledged writes that are missing at the end
 	// of the run without having been overwritten.
 	Lost bool
@@ -78,6 +81,11 @@ type Condition struct {
 // expectations.
 func (c Condition) DecidesLoss() bool { return c.Lost && !(c.Count.Allows(0) && c.Count.Allows(1)) }
 
+// RequiresGoal reports whether c demands only that a goal is reached at all, which the model checker can decide.
+func (c Condition) RequiresGoal() bool {
+	return c.Goal != "" && c.Count.Relation == AtLeast && c.Count.Value == 1
+}
+
 // RequiresProgress reports whether the condition only demands a minimum of activity over the entire
 // run, such as "at least 10 successful writes" or "a leader is elected at least once". Unlike other
 // conditions, such a demand still makes sense if random faults replace the planned ones.
@@ -101,6 +109,7 @@ func (c Condition) Subject() string {
 	add("note ", string(c.Note))
 	add("operation ", string(c.Operation))
 	add("fault ", c.Fault)
+	add("goal ", c.Goal)
 	if c.Lost {
 		add("", "acknowledged write lost")
 	}
@@ -145,6 +154,8 @@ func (c Condition) Describe() i18n.Message {
 		event = DescribeOperations("", c.Operation)
 	case c.Fault != "":
 		event = i18n.New("expect.event.faults", "Kind", c.Fault)
+	case c.Goal != "":
+		event = i18n.New("state.goal-event", "Name", c.Goal)
 	}
 	if c.Outcome != "" {
 		event = i18n.New("expect.outcome."+string(c.Outcome), "Event", event)

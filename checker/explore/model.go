@@ -90,6 +90,8 @@ type Property struct {
 	// CheckedOnSuffixes is true if the property is also checked on simulated runs that continue
 	// from explored states (see SuffixSimulator).
 	CheckedOnSuffixes bool
+	// IsOptional is true for a Sometimes property that may be unreachable without that being a failure.
+	IsOptional bool
 }
 
 // VacuityReporter is a model that can tell when an invariant held vacuously: the search never

@@ -167,7 +167,7 @@ func (r *Result) HasFailure() bool { return len(r.FailedProperties()) > 0 }
 func (r *Result) FailedProperties() []string {
 	names := []string{}
 	for _, f := range r.Findings {
-		if f.Verdict == verdict.Violated || f.Verdict == verdict.Unreachable {
+		if f.Verdict == verdict.Violated || f.Verdict == verdict.Unreachable && !f.Property.IsOptional {
 			names = append(names, f.Property.Name)
 		}
 	}

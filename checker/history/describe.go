@@ -269,7 +269,7 @@ func (o *Operation) DescribeResponse() i18n.Message {
 		return i18n.New("history.response.info", "Error", o.describeError())
 	case o.Kind == Request && len(o.Out.Text) > maxShownReplyBytes:
 		return i18n.Plain(strings.ToValidUTF8(o.Out.Text[:maxShownReplyBytes], "") + "…")
-	case o.Kind == Request:
+	case o.Kind == Request && o.Out.Present:
 		return i18n.Plain(o.Out.Text)
 	case o.IsCASOnMissingKey():
 		return i18n.New("history.response.cas-missing-key")

@@ -42,7 +42,8 @@ const (
 	Txn Kind = "transaction"
 	// Request is a raw request to an external program that speaks Maelstrom's protocol.
 	// Operation.In holds the JSON of the request, and Operation.Out that of the reply. No Model
-	// supports this kind; package workloads checks such operations.
+	// supports this kind; package workloads checks such operations. A request to a
+	// protocols.Service has this kind too, and [CheckService] checks it.
 	Request Kind = "request"
 )
 
@@ -137,6 +138,8 @@ type Operation struct {
 	// Error names the reason for the outcome Fail or Info, such as "timeout". It may be "".
 	// With the outcome OK, only [Operation.RecordMissingKey] sets it.
 	Error string
+	// Call is nil unless the operation is a Request to a protocols.Service. In and Out then only describe it.
+	Call *Call
 }
 
 // casOnMissingKey is the Error that marks a Read which was requested as a CAS.

@@ -82,6 +82,8 @@ const (
 	topicSteps
 	// topicStepRules is for the rules of package steprule, which see every step of a node.
 	topicStepRules
+	// topicStates is for predicates, which see the state of all nodes after every step.
+	topicStates
 	// topicCount is the number of groups of events that invariants can subscribe to.
 	topicCount
 )
@@ -329,7 +331,7 @@ func All(extra ...protocols.Protocol) []Description {
 	for _, p := range extra {
 		for _, i := range p.Lab.Invariants {
 			own := Description{i.Name, i.Statement, i.Source}
-			if (i.NewWatcher != nil || i.IsStepRule) && !slices.Contains(all, own) {
+			if (i.Always != nil || i.NewWatcher != nil || i.IsStepRule) && !slices.Contains(all, own) {
 				all = append(all, own)
 			}
 		}
@@ -341,6 +343,9 @@ func All(extra ...protocols.Protocol) []Description {
 // own checking code if there is any, and otherwise the standard invariant of that name. The error
 // for an unknown name suggests a similar one.
 func lookup(i protocols.Invariant) (definition, error) {
+	if i.Always != nil {
+		return predicateDefinition(i), nil
+	}
 	if i.NewWatcher != nil {
 		return customDefinition(i), nil
 	}

@@ -58,6 +58,8 @@ type monitor interface {
 	// onStepEnd is called after a node has handled an event, if it replied to a client or emitted a
 	// note. A note is a node's report of something like a delivery or a won election.
 	onStepEnd(s *Set, node protocols.NodeID)
+	// onState is called after every step, once Set.cluster holds the state of all nodes.
+	onState(s *Set)
 }
 
 // baseMonitor is embedded in every invariant checker. It holds the verdict so far, and provides
@@ -126,6 +128,8 @@ func (*baseMonitor) onSend(*Set, protocols.Send) {}
 // onStepEnd does nothing. An invariant checker overrides it to inspect a node that has just handled
 // an event.
 func (*baseMonitor) onStepEnd(*Set, protocols.NodeID) {}
+
+func (*baseMonitor) onState(*Set) {}
 
 // beginCheck counts one occasion on which the run could have violated the invariant. It reports
 // whether the check is still needed, which is false once the invariant has been violated.

@@ -48,6 +48,8 @@ type Set struct {
 	// summary records what the acting node has done so far in the simulator step being checked,
 	// such as delivering a transaction or replying to a client.
 	summary stepSummary
+	// cluster is the state of all nodes after that step. It stays empty if there is no predicate.
+	cluster protocols.Cluster
 }
 
 // stepSummary records what a node did while handling one event, such as delivering a transaction or
@@ -179,6 +181,9 @@ func (s *Set) CheckStep(v View, step *sim.Step) {
 		for _, r := range s.subscribers[topicDeliveries] {
 			r.onAcknowledged(s)
 		}
+	}
+	if s.hasSubscribers(topicStates) {
+		s.checkState()
 	}
 }
 

@@ -58,6 +58,8 @@ const (
 	// History means that a check needs every step of a node up to its crash, with the state that follows it,
 	// and keeps a record of them that is too large to be part of the model checker's states.
 	History
+	// States means that a predicate needs to see the state of all nodes at one instant.
+	States
 	// evidenceCount is the number of kinds of information, such as disk contents or real time, that
 	// an invariant can need.
 	evidenceCount

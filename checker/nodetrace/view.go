@@ -11,9 +11,12 @@ import (
 )
 
 // MissingEvidence lists the information that some invariants need but that the traces of real nodes
-// never contain, namely when faults began and ended, and the last steps before a node was killed.
+// never contain, namely when faults began and ended, the last steps before a node was killed, and which states
+// the nodes had at the same instant.
 func MissingEvidence() invariant.MissingEvidence {
-	return invariant.MissingEvidence{invariant.Faults: i18n.New("recorded.no-faults"), invariant.History: i18n.New("recorded.no-history")}
+	return invariant.MissingEvidence{
+		invariant.Faults: i18n.New("recorded.no-faults"), invariant.History: i18n.New("recorded.no-history"), invariant.States: i18n.New("state.not-on-real-nodes"),
+	}
 }
 
 // Setup returns the fixed settings of the recorded cluster, such as its protocol and node names.

@@ -5,6 +5,7 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -67,6 +68,9 @@ func (c Catalog) Validate() error {
 			return fmt.Errorf("protocol %s has no New, which makes its nodes", p.Name)
 		case p.Links != protocols.Datagram && p.Links != protocols.Stream:
 			return fmt.Errorf("protocol %s needs Links: protocols.Datagram or protocols.Stream", p.Name)
+		}
+		if err := cmp.Or(validatePredicates(&p.Lab), validateService(p.Lab.Service, p.Types)); err != nil {
+			return fmt.Errorf("protocol %s: %w", p.Name, err)
 		}
 	}
 	seen := map[string]bool{}

@@ -18,6 +18,7 @@ import (
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
+	"quorumlab/sim/watchdog"
 )
 
 // Space describes the random runs that a property-based test generates: the protocol, its
@@ -62,7 +63,7 @@ func Check(t rapid.TB, space Space) {
 	if space.Faults == nil {
 		space.Faults = []sim.FaultClass{sim.FaultCrash, sim.FaultPartition}
 	}
-	defer watchSteps(&space.Protocol)()
+	defer watchdog.InTest(&space.Protocol)()
 	p := &propertyTest{lab: newLab(t, space.Protocol), space: &space, folder: failureFolder("rapid", t.Name())}
 	defer func() {
 		if err := p.saveFailure(t.Name()); err != nil {

@@ -2,8 +2,6 @@ package labtest
 
 import (
 	"context"
-	"fmt"
-	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -15,6 +13,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim/watchdog"
 )
 
 // must stops the test if err is not nil.
@@ -35,22 +34,12 @@ func newLab(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	return &scenarios.Lab{Runner: lab}
 }
 
-// watchSteps prepares protocol with runner.Watched and reports its steps that block, until stop is called. It writes to
-// the standard error, because the log of a test appears only when the test ends. An endless step ends all tests.
-func watchSteps(protocol *protocols.Protocol) (stop func()) {
-	*protocol = runner.Watched(*protocol)
-	return runner.WatchSteps(context.Background(), []protocols.Protocol{*protocol}, runner.Watchdog{
-		Warn:   func(text string) { fmt.Fprintln(os.Stderr, text) },
-		GiveUp: func(err error) { panic(err) },
-	})
-}
-
 // Explore model-checks the protocol, like the command `check`, and fails the test if a property is
 // violated. Each of the bounds has the form name=value, such as "crashes=2", and overrides the
 // protocol's default.
 func Explore(t rapid.TB, protocol protocols.Protocol, bounds ...string) *explore.Result {
 	t.Helper()
-	defer watchSteps(&protocol)()
+	defer watchdog.InTest(&protocol)()
 	worlds, err := newLab(t, protocol).ProtocolModels("")
 	must(t, err)
 	model, _, err := worlds[len(worlds)-1].Build(protocols.ParseSettings(strings.Join(bounds, " ")))
@@ -73,7 +62,7 @@ func Mutants(t rapid.TB, protocol protocols.Protocol) {
 	if len(protocol.Lab.Mutants) == 0 {
 		t.Fatalf("%s has no mutants", protocol.Name)
 	}
-	defer watchSteps(&protocol)()
+	defer watchdog.InTest(&protocol)()
 	report, err := newLab(t, protocol).TestMutants(context.Background(), scenarios.MutationOptions{Mutants: protocol.Lab.Mutants})
 	must(t, err)
 	for i := range report.Mutants {

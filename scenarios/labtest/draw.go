@@ -86,6 +86,9 @@ func (s *Space) drawDocument(t *rapid.T) string {
 	// A node that lost its disk must be able to catch up, even one entry at a time over bad links, so the load is low.
 	work, clientsEnd := "rate: 1/s, keys: 2, mix: {read: 2, write: 2, cas: 1, delete: 1}", faultsEnd+max(s.Liveness, minRecovery)
 	until := clientsEnd + time.Second
+	if s.Protocol.Lab.Service != nil {
+		work = "rate: 1/s"
+	}
 	if s.Bank {
 		line("initial: {k1: 20, k2: 20, k3: 20, k4: 20, k5: 20, k6: 20, k7: 20, k8: 20}")
 		work, until = drawBankWorkload(t), 2*clientsEnd // This leaves time to decide every transaction.

@@ -21,6 +21,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
+	"quorumlab/sim/watchdog"
 )
 
 // seedVariable is the environment variable that makes Sweep run a single seed.
@@ -59,7 +60,7 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, options SweepOptions) {
 		}
 		options.FirstSeed, options.Seeds, options.Budget = seed, 1, 0
 	}
-	defer watchSteps(&protocol)()
+	defer watchdog.InTest(&protocol)()
 	lab := newLab(t, protocol)
 	report, err := options.run(lab, protocol.Name)
 	if report != nil && len(report.Failed) > 0 {

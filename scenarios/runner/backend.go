@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -197,12 +198,15 @@ func (x *Execution) createBackend(setup *sim.Setup, service protocols.Protocol, 
 	}
 	if options.NewBackend == nil {
 		config := simulatorConfig(x.run, options.Seed)
-		if setup.Protocol.Lab.RunStep != nil { // See Watched. An adapter checks its own replays.
+		if setup.Protocol.Lab.RunStep != nil { // See watchdog.Watched. An adapter checks its own replays.
 			config.AuditFirst = auditedSteps(options.Seed)
 		}
 		x.sim = sim.NewSimulator(world, config)
 		x.backend = simulatorBackend{x.sim, x}
 		return nil
+	}
+	if x.run.Service != nil {
+		return fmt.Errorf("the clients of a real cluster cannot send the requests of %s, which has a Service of its own", x.run.Protocol)
 	}
 	for i := range world.Clients {
 		world.Clients[i].Script = nil // The real clients keep track of their own scripts.

@@ -43,6 +43,7 @@ type Execution struct {
 	cost         *cost.Meter
 	traffic      *trafficMeter
 	replies      *ignoredReplyCounter
+	hasher       *stepHasher
 
 	departure *departure
 	changes   *changeMeter
@@ -102,6 +103,10 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 	if options.Cost {
 		x.cost = cost.NewMeter(r.codec)
 		x.Watch(x.cost)
+	}
+	if options.HashSteps && setup.Protocol.Lab.RunStep != nil || options.Repeats != nil {
+		x.hasher = &stepHasher{earlier: options.Repeats}
+		x.Watch(x.hasher)
 	}
 	if !options.SkipHash && options.NewBackend == nil {
 		if x.trace, err = trace.NewRecorder(options.Trace, r.codec, traceHeader(scenario, run, options)); err != nil {
@@ -230,6 +235,9 @@ func (x *Execution) Execute(ctx context.Context) error {
 	if failure, ok := errors.AsType[*sim.Failure](err); ok {
 		x.failure, err = failure, nil
 	}
+	if x.hasher != nil {
+		x.failure = x.hasher.failureOf(x.failure)
+	}
 	if x.programs != nil {
 		x.programs.Stop()
 	}
@@ -273,6 +281,9 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	}
 	if x.cost != nil {
 		result.Cost = new(x.cost.Cost())
+	}
+	if x.hasher != nil {
+		result.StepHashes = x.hasher.hashes
 	}
 	if x.trace == nil {
 		return result, nil

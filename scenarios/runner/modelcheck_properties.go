@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"context"
 	"maps"
 	"slices"
 
@@ -15,6 +16,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // historyChecks returns the checks, such as linearizability, that the model checker applies to the
@@ -38,8 +40,12 @@ func historyChecks(run *spec.Run) *nodes.HistoryChecks {
 			checker.SetResponse(op, result)
 		}
 	}
-	checks.Check = func(ops history.History) (results []nodes.HistoryVerdict) {
-		for _, v := range checker.CheckPrefix(ops, checks.Initial, models, levels) {
+	checks.Check = func(setup *sim.Setup, ops history.History) (results []nodes.HistoryVerdict) {
+		verdicts := checker.CheckPrefix(ops, checks.Initial, models, levels)
+		if setup.Protocol.Lab.Service != nil { // Linearizability is the first model.
+			verdicts[0] = checker.CheckService(context.Background(), setup, ops, history.Options{Clock: history.StepNumbers})
+		}
+		for _, v := range verdicts {
 			result := nodes.HistoryVerdict{Exercised: !v.IsVacuous()}
 			if v.Status == verdict.Violated {
 				result.Violation = v.Detail

@@ -30,6 +30,8 @@ type Result struct {
 	Run spec.Run
 	// Hash is the hash of the run's trace, or "" if Options.SkipHash was set.
 	Hash string
+	// StepHashes holds a hash of each step of a node; see Options.HashSteps.
+	StepHashes []uint32
 	// Cost holds the messages and fsyncs per operation. It is nil unless Options.Cost was set.
 	Cost *cost.Cost
 	// Events is the event log, ordered by time.
@@ -73,6 +75,9 @@ func (r *Result) Tradeoffs(maxSides int) []i18n.Message {
 // Maelstrom's workloads other than lin-kv are written to file in Jepsen's form: as EDN if its name
 // ends in .edn, and otherwise as JSON.
 func (r *Result) WriteHistory(createFile func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
+	if r.Run.Service != nil {
+		return fmt.Errorf("a history file cannot hold the requests of %s, which has a Service of its own\n  hint: a trace holds them", r.Run.Protocol)
+	}
 	if p := r.Run.Program; p != nil && p.Workload != workloads.Registers {
 		recording := workloads.Recording{History: r.History, FaultsEnd: time.Duration(r.FaultsEnd()), SettleTime: p.Settle}
 		return createFile(file, func(w io.Writer) error {
@@ -113,6 +118,8 @@ type Report struct {
 	VirtualSeconds float64 `json:"virtual_seconds"`
 	// Verdicts holds the verdicts of all runs, in order.
 	Verdicts []verdict.Verdict `json:"verdicts"`
+	// Goals says for each run and each of its protocol's goals whether and when the goal was reached.
+	Goals []verdict.Verdict `json:"goals,omitempty"`
 	// Availability holds the share of operations that succeeded, for each run, side of a partition
 	// and kind of operation.
 	Availability []Availability `json:"availability"`
@@ -191,6 +198,7 @@ func (r *Report) add(result Result) {
 	r.Steps += result.Steps
 	r.VirtualSeconds += result.Duration.Seconds()
 	r.Verdicts = append(r.Verdicts, result.Verdicts...)
+	r.Goals = append(r.Goals, result.Goals...)
 	for _, share := range result.Availability {
 		r.Availability = append(r.Availability, Availability{result.Run.Name, share})
 	}

@@ -88,6 +88,11 @@ type Options struct {
 	SkipHash bool
 	// SkipEvents makes the run faster by keeping no human-readable log. Result.Events is then empty.
 	SkipEvents bool
+	// HashSteps makes the runner fill in Result.StepHashes if the protocol is a user's (protocols.Lab.RunStep).
+	HashSteps bool
+	// Repeats, if not nil, holds the Result.StepHashes of an earlier execution of the same run with the same
+	// options. The first step that differs is reported as the failure of a node that is not deterministic.
+	Repeats []uint32
 	// Cost makes the runner count the messages and fsyncs of each operation; see Result.Cost.
 	Cost bool
 	// Interventions lists, in order, the manual actions of a user in the interactive stepper, such

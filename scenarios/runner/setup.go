@@ -60,6 +60,8 @@ func newClients(run *spec.Run) []sim.Client {
 	command := kvCommand
 	if run.Program != nil {
 		command = programRequest
+	} else if run.Service != nil {
+		command = func(o *spec.Operation) protocols.Command { return serviceRequest(run.Service, o) }
 	}
 	counts := make([]int, len(all))
 	for i := range run.Script {
@@ -76,6 +78,15 @@ func newClients(run *spec.Run) []sim.Client {
 		})
 	}
 	return all
+}
+
+// serviceRequest returns the command that a client sends to a protocol's own service for an operation.
+func serviceRequest(service *protocols.Service, o *spec.Operation) protocols.Command {
+	request, err := service.ParseRequest(string(o.Body))
+	if err != nil { // Scripted and random requests have both been parsed before.
+		panic("scenarios: " + err.Error())
+	}
+	return request
 }
 
 // kvCommand returns the command that a client sends to a key-value store for an operation.

@@ -211,7 +211,7 @@ func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 		switch {
 		case item.key == property.Timeline:
 			return i18n.New("timeline.unchecked.model")
-		case item.key == property.Stats, item.condition != nil && !item.condition.DecidesLoss():
+		case item.key == property.Stats, item.condition != nil && !item.condition.DecidesLoss() && !item.condition.RequiresGoal():
 			return i18n.New("run.unchecked.model-counts-nothing")
 		case item.boundName != "" && expected[item.boundName] == expect.Any && !exploration.HasFaults:
 			return i18n.New("run.unchecked.model-moves-requests")

@@ -141,6 +141,7 @@
 // With `protocol: {program: node.wasm, workload: broadcast}` the nodes run a program that speaks
 // Maelstrom's protocol (see [Program]). Random operations then come from that workload, and the
 // script may contain any request: `{at: 1s, client: a, request: {type: broadcast, message: 7}}`.
+// A protocol with a protocols.Service takes only such requests, in which `type` names one of its Go types.
 // `disk: true` gives the program files that disk faults affect, and `streams: true` connections.
 //
 // # How a document is parsed

@@ -66,8 +66,8 @@ type inDoubtForm struct {
 }
 
 // conditionForms lists the kinds of event that a scenario can require to happen, each with its YAML
-// keys: a note (a milestone that a node reports), a client operation, a fault, or a lost write.
-var conditionForms = []form{{"note", noteForm{}}, {"operation", outcomeForm{}}, {"fault", faultForm{}}, {"lost", lostForm{}}}
+// keys: a note (a milestone that a node reports), a client operation, a fault, a goal, or a lost write.
+var conditionForms = []form{{"note", noteForm{}}, {"operation", outcomeForm{}}, {"fault", faultForm{}}, {"goal", goalForm{}}, {"lost", lostForm{}}}
 
 // conditionBase holds the YAML keys that are common to a scenario's requirements that some event
 // occurs: a description and a number of occurrences. Requirements on lost writes do not use it.
@@ -116,6 +116,13 @@ type faultForm struct {
 	conditionBase
 	// Fault is the kind of fault.
 	Fault sim.FaultClass `yaml:"fault" jsonschema:"required"`
+}
+
+// goalForm holds the YAML keys with which a scenario requires the cluster to reach one of the protocol's goals.
+type goalForm struct {
+	conditionBase
+	// Goal is the name of a goal that the protocol defines. It counts whenever its predicate becomes true.
+	Goal string `yaml:"goal" jsonschema:"required" as:"name"`
 }
 
 // lostForm holds the YAML keys with which a scenario says how many acknowledged writes it expects
@@ -299,6 +306,14 @@ func (d *decoder) condition(t *tree) (c expect.Condition) {
 		d.client(child(t, "client"))
 	}
 	d.validateNoteKind(t, "note", c.Note)
+	if t.entry("goal") != nil && d.protocol.Name != "" {
+		switch known := namesOf(d.protocol.Lab.Goals, func(g protocols.Goal) string { return g.Name }); {
+		case len(known) == 0:
+			d.report(t.at("goal"), "unknown goal "+quote(c.Goal)+": "+d.protocol.Name+" has no goals", "")
+		case !slices.Contains(known, c.Goal):
+			d.failUnknown(t.at("goal"), "goal", c.Goal, known)
+		}
+	}
 	if t.entry("side") != nil {
 		d.validateSide(c.Side, t.at("side"))
 	}
@@ -315,6 +330,8 @@ func (e encoder) condition(c *expect.Condition) *tree {
 		key = "operation"
 	case c.Fault != "":
 		key = "fault"
+	case c.Goal != "":
+		key = "goal"
 	}
 	return e.encodeVariant(key, conditionForms, c)
 }

@@ -207,8 +207,13 @@ func (d *decoder) decodeRun(name string, document *tree, expectEntries []*entry)
 		d.decodeInto(until, &run.Until) // All other times are checked against the end of the run.
 	}
 	d.resolveProtocol()
+	run.Service = d.protocol.Lab.Service
 	d.decodeStructs(document, &run)
-	d.validateProgramWorkload()
+	if run.Service != nil {
+		d.validateServiceWorkload()
+	} else {
+		d.validateProgramWorkload()
+	}
 	d.addFinalReaders()
 	d.validateWorkload()
 	if check := child(document, "check"); check != nil {

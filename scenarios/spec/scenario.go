@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/checker/expect"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
 
@@ -76,6 +77,8 @@ type Run struct {
 	Protocol string `yaml:"protocol" as:"protocol"`
 	// Program describes the external program that the nodes run, or is nil.
 	Program *Program
+	// Service is the protocol's protocols.Lab.Service, or nil if the clients use a key-value store or a program.
+	Service *protocols.Service
 	// Parameters sets parameters of the protocol; see `quorumlab list protocols`. All other
 	// parameters keep their defaults.
 	Parameters map[string]string `yaml:"parameters"`

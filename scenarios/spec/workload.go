@@ -33,7 +33,7 @@ const (
 	Transfer OperationKind = "transfer"
 	// Transaction appends to lists and reads them, atomically.
 	Transaction OperationKind = "transaction"
-	// Request is any request to an external program that speaks Maelstrom's protocol.
+	// Request is any request to an external program that speaks Maelstrom's protocol, or to a protocols.Service.
 	Request OperationKind = "request"
 )
 
@@ -109,7 +109,8 @@ var operationForms = []form{
 type requestForm struct {
 	// Body is the body of a message to a program, without msg_id, such as {type: broadcast,
 	// message: 7}. A poll or commit_offsets with `keys` in place of `offsets` continues where the
-	// client's last poll ended.
+	// client's last poll ended. For a protocol with requests of its own, `type` names the Go type, and
+	// the other keys are its fields, such as {type: Lookup, key: 5}.
 	Body Body `yaml:"request" jsonschema:"required"`
 }
 
@@ -313,6 +314,9 @@ const (
 // defaults and validates them.
 func (g *Generator) decode(d *decoder, t *tree) {
 	*g = Generator{Until: d.defaultWorkloadEnd(), Keys: d.numberedKeys(3), Mix: operationMix{{Read, 1}, {Write, 1}}}
+	if d.run.Service != nil {
+		g.Keys, g.Mix = nil, operationMix{{Request, 1}}
+	}
 	if !d.decodeStructs(t, g) {
 		return
 	}

@@ -76,6 +76,11 @@ func (p *player) parseRequest(words []string) protocols.Command {
 	if words[0] == "reconfigure" {
 		return protocols.Reconfigure{Members: slices.Sorted(slices.Values(p.nodes(words[1:])))}
 	}
+	if service := p.setup.Protocol.Lab.Service; service != nil {
+		request, err := service.ParseRequest(strings.Join(words, " "))
+		must(err)
+		return request
+	}
 	if words[0] == "transfer" && len(words) == 4 {
 		return kv.Transfer(words[1], words[2], int64(parseNumber(words[3])))
 	}

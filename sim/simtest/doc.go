@@ -42,6 +42,7 @@
 //	c1 asks n1 then n2: …    retry at n2 if n1 refuses or c1 gives up
 //	c1 asks n1: put x 1; put y 2      one transaction
 //	c1 asks n1: transfer a b 10
+//	c1 asks n1: {"type": "Lookup", "Key": 5}      a request to the protocol's own Service
 //	c1 asks n1: reconfigure n1 n2 n4
 //	c1 gives up              time out the pending request
 //	each c2 to c900 asks n1: add x 1  one request per client, each followed by settle

@@ -13,6 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"quorumlab/protocols"
+	"quorumlab/sim/watchdog"
 )
 
 // update is the command-line flag that makes script tests rewrite the expected output in their
@@ -23,6 +24,7 @@ var update = flag.Bool("update", false, "rewrite the expected output of script t
 // drives a simulated cluster of the given protocol. Run fails the test if the folder has no script.
 func Run(t *testing.T, protocol protocols.Protocol, folder string) {
 	t.Helper()
+	defer watchdog.InTest(&protocol)()
 	files, err := filepath.Glob(filepath.Join(folder, "*.txtar"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no *.txtar script in %s: %v", folder, err)
@@ -49,6 +51,7 @@ func Run(t *testing.T, protocol protocols.Protocol, folder string) {
 // Output executes the content of one test script and returns its output, without comparing it with
 // the expected output in the script. The error lists the commands and expectations that failed.
 func Output(protocol protocols.Protocol, content string) (string, error) {
+	defer watchdog.InTest(&protocol)()
 	text, _, problems := executeScript(protocol, "script", []byte(content))
 	return text, errors.Join(problems...)
 }

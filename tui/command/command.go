@@ -17,6 +17,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim/watchdog"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -97,7 +98,7 @@ func execute(ctx context.Context, args []string, s cli.Streams, extraProtocols .
 	ctx, stop := cancelOnInterrupt(ctx, signalStreams)
 	defer stop()
 	if !isServe(args) {
-		extraProtocols = cli.Map(extraProtocols, runner.Watched)
+		extraProtocols = cli.Map(extraProtocols, watchdog.Watched)
 	}
 	mayExit := len(extraProtocols) > 0 && isCommand(args, "run", "sweep", "check", "step", "shrink", "replay", "report")
 	finishWatching := watchUserCode(ctx, stop, s, extraProtocols, mayExit)

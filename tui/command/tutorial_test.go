@@ -23,7 +23,7 @@ import (
 
 const (
 	tutorialFolder  = "protocols/tutorial"
-	tutorialPackage = "./abd"     // tutorialPackage is the package that the reader writes.
+	tutorialPackage = "./*/"      // tutorialPackage matches the packages that the reader writes.
 	tutorialProgram = "./abd-lab" // tutorialProgram is what `go build` makes of the reader's module.
 )
 
@@ -124,7 +124,7 @@ func (r *tutorialReader) runCommand(t *testing.T, line string) (output string, i
 		return r.repo.runCommand(t, line), false
 	}
 	args, isQuorumlab := strings.CutPrefix(strings.Replace(command, tutorialProgram+" ", "go run . ", 1), "go run . ")
-	if effort.Long() || strings.HasPrefix(command, "rm ") {
+	if effort.Long() || strings.HasPrefix(command, "rm ") || strings.HasPrefix(command, "mkdir ") {
 		if strings.HasPrefix(args, "cluster up ") { // A failure must leave no server running.
 			t.Cleanup(func() { r.shell(tutorialProgram + " cluster down").Run() })
 		}

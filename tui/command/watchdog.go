@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios/runner"
+	"quorumlab/sim/watchdog"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -24,12 +24,12 @@ const (
 // cancels the command, and the process ends if a cancelled command does not return. finish must be called with the
 // command's exit code, and returns the one to use.
 func watchUserCode(ctx context.Context, cancel func(), s cli.Streams, own []protocols.Protocol, mayExit bool) (finish func(code int) int) {
-	dog := runner.Watchdog{Warn: func(text string) { s.Hint("%s", text) }}
+	dog := watchdog.Watchdog{Warn: func(text string) { s.Hint("%s", text) }}
 	endless, returned, result := make(chan error, 1), make(chan int), make(chan int)
 	if mayExit {
 		dog.GiveUp = func(err error) { endless <- err }
 	}
-	stop := runner.WatchSteps(ctx, own, dog)
+	stop := watchdog.WatchSteps(ctx, own, dog)
 	go func() {
 		var cause error
 		var deadline <-chan time.Time
@@ -45,6 +45,9 @@ func watchUserCode(ctx context.Context, cancel func(), s cli.Streams, own []prot
 					causeCode = cli.ExitViolated
 				}
 				ended, deadline = nil, time.After(reportTimeout)
+				if errors.Is(cause, watchdog.ErrMemory) {
+					deadline = time.After(0)
+				}
 				cancel()
 			case <-deadline:
 				cli.PrintError(s, cmp.Or(cause, errors.New("the command has not stopped; SIGQUIT shows where a program hangs")))

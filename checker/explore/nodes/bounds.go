@@ -102,6 +102,7 @@ func (m *Model) describeTime() (bounds []i18n.Message) {
 	addIf(b.IdleTimers > 0 && !config.CheckLiveness, i18n.New("model.bound.idle-timers", "Count", b.IdleTimers))
 	addIf(config.CheckLiveness, i18n.New("model.bound.endless-timers"))
 	addIf(config.RoundRobinClocks, i18n.New("model.bound.round-robin"))
+	addIf(config.RoundRobinClocks && len(m.predicates) > 0, i18n.New("state.bound.whole-ticks"))
 	addIf(m.checksService, i18n.New("model.bound.endless-retries"))
 	addIf(len(config.Limits.TimerNames) > 0 && b.Timers+b.IdleTimers > 0, i18n.New("model.bound.timer-names", "Names", i18n.List(config.Limits.TimerNames...)))
 	addIf(b.Ticks > 0, i18n.New("model.bound.ticks", "Count", b.Ticks))

@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/i18n"
+	"quorumlab/sim"
 )
 
 // Config describes the cluster to explore, its clients, and the bounds of the search.
@@ -80,7 +81,7 @@ type HistoryChecks struct {
 	// Properties lists the consistency models to check. Each must be a safety property.
 	Properties []explore.Property
 	// Check returns one verdict for each element of Properties, in the same order.
-	Check func(history.History) []HistoryVerdict
+	Check func(*sim.Setup, history.History) []HistoryVerdict
 }
 
 // HistoryVerdict is the result of checking one client history against one consistency model.

@@ -22,10 +22,13 @@ func (m *Model) DescribeViolation(path *explore.Path, property string) i18n.Mess
 	if m.MaxSuffixes() > 0 && m.Expander().Matches(last)>>explore.PropertyIndex(m, property)&1 == 0 {
 		return m.describeSuffixViolation(path, property)
 	}
+	if explanation, ok := m.DescribePredicate(path, property); ok {
+		return explanation
+	}
 	if checks := m.config.History; checks != nil {
 		if at := slices.IndexFunc(checks.Properties, func(p explore.Property) bool { return p.Name == property }); at >= 0 {
 			_, ops := m.History(path)
-			return checks.Check(ops)[at].Violation
+			return checks.Check(m.setup, ops)[at].Violation
 		}
 	}
 	reason, bits := m.monitors.At(last[len(last)-2]).violation, stepViolationBits

@@ -89,6 +89,10 @@ func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocol
 	default:
 		c.taken[branch{ofEvent, "", eventName(event)}]++
 	}
+	hasService := m.config.Protocol.Lab.Service != nil // Its requests and results are among the protocol's types.
+	if e, ok := event.(protocols.Requested); ok && hasService {
+		collectTypes(reflect.ValueOf(e.Command), c.types)
+	}
 	var noted []branch // A branch counts once for each step, however many notes match it.
 	note := func(b branch) {
 		if !slices.Contains(noted, b) {
@@ -101,6 +105,10 @@ func (c *coverageCounts) count(m *Model, event protocols.Event, effects protocol
 		case protocols.Send:
 			c.types[typeName(e.Message)] = true
 			c.taken[branch{ofEvent, actionReceived, typeName(e.Message)}] += 0
+		case protocols.Reply:
+			if hasService {
+				collectTypes(reflect.ValueOf(e.Result), c.types)
+			}
 		case protocols.SetTimer:
 			c.taken[branch{ofEvent, actionFired, e.Timer.Name}] += 0
 		case protocols.Persist:

@@ -194,6 +194,8 @@ type expander struct {
 	hasRoutineStep bool
 	// variants is scratch space for the ways in which a node can restart.
 	variants []int
+	// cluster is scratch space for the argument of the predicates.
+	cluster protocols.Cluster
 }
 
 // Matches evaluates the model's properties in a state, and returns a bit mask. Bit i is set if
@@ -213,11 +215,14 @@ func (x *expander) Matches(state []uint32) uint64 {
 	if x.config.CheckLiveness {
 		found |= x.livenessHits(state)
 	}
+	var hits uint64
+	if len(x.predicates) > 0 {
+		hits = x.matchPredicates(state)
+	}
 	if found == 0 {
-		return 0
+		return hits
 	}
 	disturbed := state[n-1] != 0 // A fault has occurred or a timer has fired.
-	var hits uint64
 	for i := range x.properties {
 		if found&x.properties[i].bit != 0 && !(disturbed && x.properties[i].Name == faultFreeInvariant) {
 			hits |= 1 << i

@@ -81,7 +81,7 @@ func (m *Model) checkHistory(entries []historyEntry) *checkedHistory {
 	if m.config.History == nil {
 		return checked
 	}
-	for i, v := range m.config.History.Check(ops) {
+	for i, v := range m.config.History.Check(m.setup, ops) {
 		if v.Exercised {
 			m.exercised.Or(m.firstHistoryBit() << i)
 		}

@@ -83,7 +83,7 @@ func (m *Model) prepareInvariants() error {
 		if err != nil {
 			return err
 		}
-		if _, otherwise := directChecks[i.Name]; why.IsZero() && !otherwise {
+		if _, otherwise := directChecks[i.Name]; why.IsZero() && !otherwise && i.Always == nil {
 			m.invariants = append(m.invariants, i)
 		}
 	}
@@ -299,6 +299,9 @@ func (m *Model) internMonitor(set *invariant.Set, summary *monitor) uint32 {
 // IsVacuous reports whether the search has met no state that could have violated the property. Call
 // it after the search.
 func (m *Model) IsVacuous(property string) bool {
+	if slices.ContainsFunc(m.predicates, func(p statePredicate) bool { return p.Name == property }) {
+		return false
+	}
 	query := m.checkedProperties()
 	bit := query[slices.IndexFunc(query, func(q checkedProperty) bool { return q.Name == property })].bit
 	return bit == 0 || bit >= bitFirstInvariant && m.exercised.Load()&bit == 0

@@ -24,7 +24,8 @@ import (
 //
 // BlockOnFsync is a bound, because a node gets no input while its disk is busy. Once the crash
 // budget is used up, an fsync completes within the step that starts it. Nothing else could happen
-// at that node in between, and the steps of other nodes commute with it.
+// at that node in between, and the steps of other nodes commute with it. But a predicate
+// could see the state in between, so with one the fsync stays a step of its own.
 
 // fsyncsAreInstant reports whether an fsync completes within the step that starts it.
 func (x *expander) fsyncsAreInstant() bool {
@@ -35,7 +36,7 @@ func (x *expander) fsyncsAreInstant() bool {
 // faultCounts holds, and no other event either.
 func (m *Model) completesFsyncsAtOnce(faultCounts uint32) bool {
 	limits := &m.config.Limits
-	return limits.BlockOnFsync && (limits.Uncounted || budgetUsed(faultCounts, usedCrashes) >= m.config.Budgets.Crashes)
+	return limits.BlockOnFsync && (limits.Uncounted || len(m.predicates) == 0 && budgetUsed(faultCounts, usedCrashes) >= m.config.Budgets.Crashes)
 }
 
 // isBlocked reports whether, in the model state being expanded, the node is waiting for an fsync

@@ -98,6 +98,10 @@ type Model struct {
 	// invariants are those of the protocol's invariants that are checked step by step, with the
 	// simulator's checkers.
 	invariants []protocols.Invariant
+	// predicates are the invariants and goals that are evaluated on the nodes of each state.
+	predicates []statePredicate
+	// stepCount counts the calls of a user's Node.Step, some of which are repeated.
+	stepCount atomic.Uint64
 	// emptySet holds the checkers for the protocol's invariants in their initial state, before any
 	// step.
 	emptySet *invariant.Set
@@ -158,7 +162,7 @@ func New(config Config) (*Model, error) {
 	m := &Model{
 		config: config, codec: config.Codec, nodeCount: len(config.Names), origins: make([]nodeOrigin, len(config.Names)),
 		checksDurability: protocol.HasInvariant("durability"), isCommitProtocol: protocol.HasInvariant("ac3"), checksLocks: protocol.HasInvariant("in-doubt-locks"),
-		checksExecution: protocol.HasInvariant("snapshot") || protocol.HasInvariant("exactly-once"),
+		checksExecution: protocol.HasInvariant("snapshot") || protocol.HasInvariant("exactly-once"), predicates: predicatesOf(&protocol.Lab),
 	}
 	// Without advisory messages the limit has no effect, and partial-order reduction can ignore it.
 	m.config.Limits.AdvisoryFirst = config.Limits.FixedDeliveryOrder || config.Limits.AdvisoryFirst && slices.ContainsFunc(protocol.Types.Values(), func(value any) bool {
@@ -186,6 +190,9 @@ func New(config Config) (*Model, error) {
 		initial := explore.NewStepper(m).Initial()[0]
 		total, known := m.totalBalance(initial)
 		m.initialBalance, m.checksBalances = total, known && m.preservesBalances(initial)
+	}
+	if err := m.preparePredicates(); err != nil {
+		return nil, err
 	}
 	return m, nil
 }
@@ -256,7 +263,7 @@ func (m *Model) Bytes() uint64 {
 
 // checkedProperty is a property together with the bit that stands for it in sets of violated
 // properties. The bit is 0 if the property needs a clock, and so is checked only by running a
-// simulation onward from explored states.
+// simulation onward from explored states. It is also 0 for a predicate.
 type checkedProperty struct {
 	explore.Property
 	bit uint64
@@ -295,6 +302,9 @@ func (m *Model) checkedProperties() (all []checkedProperty) {
 	add(bitAnswered, "answered", i18n.New("explore.property.answered"), explore.Sometimes, hasRequests)
 	add(bitNoneInDoubt, "ac5", i18n.New("explore.property.ac5"), explore.Eventually, m.config.CheckLiveness && m.isCommitProtocol)
 	add(bitServed, "served", i18n.New("explore.property.served"), explore.Eventually, m.checksService)
+	for _, p := range m.predicates {
+		all = append(all, checkedProperty{Property: p.Property})
+	}
 	return all
 }
 

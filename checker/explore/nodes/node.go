@@ -399,14 +399,14 @@ func (m *Model) replacementDisk(c *nodeState, variant int) protocols.Disk {
 // reports milestones, such as winning an election, are appended to the slice emitted, and the
 // extended slice is returned.
 func (m *Model) stepNode(c *nodeState, event protocols.Event, o *transition, emitted []protocols.Note) []protocols.Note {
-	var effects, sent protocols.Effects
+	var effects protocols.Effects
 	var failure string
-	if panicked := catchPanic(func() {
-		m.setup.Protocol.Lab.Step(c.ID, c.Node, m.clock(c), event, &effects)
-		if sent = effects; c.Edited {
-			sent = m.setup.FromNewer(event, effects)
-		}
-	}); panicked != nil {
+	panicked := m.callStep(c, event, &effects)
+	sent := effects
+	if panicked == nil && c.Edited {
+		panicked = catchPanic(func() { sent = m.setup.FromNewer(event, effects) })
+	}
+	if panicked != nil {
 		failure, panicked.Node = panicked.What, m.name(c.ID)
 		if !m.nodeFailure.CompareAndSwap(nil, panicked) && !panicked.Deterministic {
 			m.nodeFailure.Store(panicked)

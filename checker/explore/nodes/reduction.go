@@ -27,6 +27,9 @@ import (
 // WhyIrreducible explains why partial-order reduction cannot skip any step of this model. It returns
 // the zero Message if the reduction can have an effect.
 func (m *Model) WhyIrreducible() i18n.Message {
+	if len(m.predicates) > 0 {
+		return i18n.New("state.irreducible")
+	}
 	if m.config.Limits.AdvisoryFirst {
 		return i18n.New("explore.irreducible.advisory-first")
 	}

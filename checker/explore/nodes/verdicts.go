@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
 
@@ -45,6 +46,11 @@ func (e *Exploration) Expected() map[string]string {
 			expected[bound.Name] = expect.Any
 		}
 	}
+	for _, c := range e.Expect.Happens {
+		if c.RequiresGoal() {
+			expected[protocols.Goal{Name: c.Goal}.String()] = expect.Holds
+		}
+	}
 	return expected
 }
 
@@ -69,10 +75,13 @@ func CheckFindings(e Exploration, findings []explore.Finding, whyUnchecked func(
 			v.Status == verdict.Vacuous && named && expected != expect.Any:
 			v.Status = verdict.Unknown
 		}
+		if f.Property.IsOptional && !named {
+			expected = expect.Any
+		}
 		v.Expect(cmp.Or(expected, expect.Holds))
 		verdicts = append(verdicts, v)
 		// A model with clients asks whether their requests can be answered.
-		hasOperations = hasOperations || f.Property.Expectation == explore.Sometimes
+		hasOperations = hasOperations || f.Property.Expectation == explore.Sometimes && !f.Property.IsOptional
 	}
 	for _, name := range slices.Sorted(maps.Keys(expectations)) {
 		if expectations[name] != expect.Any && !slices.ContainsFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == name }) {

@@ -115,7 +115,8 @@ sim/trace pure: protocols/codec network sim github.com/cespare/xxhash/v2
 sim/narrate pure reflection: protocols/grayfailure protocols/kv network sim
 sim/render: github.com/nicksnyder/go-i18n/v2 github.com/goccy/go-yaml golang.org/x/text
 sim/render/rendertest tests: sim/render github.com/goccy/go-yaml
-sim/simtest tests: protocols/codec protocols/kv network sim sim/narrate sim/render github.com/rogpeppe/go-internal
+sim/simtest tests: protocols/codec protocols/kv network sim sim/narrate sim/render sim/watchdog github.com/rogpeppe/go-internal
+sim/watchdog: protocols/external/activestep
 
 # The checkers.
 checker/verdict pure:
@@ -125,7 +126,7 @@ checker/internal/depgraph pure: checker/internal/cycles checker/verdict
 checker/internal/architecture: golang.org/x/tools/go/packages
 checker/effort tests:
 checker/history/elements pure:
-checker/history pure: checker/history/elements checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
+checker/history pure: protocols/codec checker/history/elements checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
 checker/history/linearizability: checker/history checker/verdict github.com/anishathalye/porcupine
 checker/history/historyfile pure: protocols/external/... network checker/history/... checker/verdict protocols/display/textwidth
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict

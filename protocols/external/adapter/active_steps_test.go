@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/adapter"
-	"quorumlab/scenarios/runner"
+	"quorumlab/sim/watchdog"
 )
 
 // waitInLibrary is the innermost call of a Server that blocks.
@@ -32,7 +32,7 @@ func (s *slow) Propose([]byte) error {
 func warningsOf(t *testing.T, p protocols.Protocol, run func()) (warnings []string) {
 	synctest.Test(t, func(t *testing.T) {
 		warn := func(text string) { warnings = append(warnings, text) }
-		defer runner.WatchSteps(t.Context(), []protocols.Protocol{{Name: "other"}, p}, runner.Watchdog{Warn: warn})()
+		defer watchdog.WatchSteps(t.Context(), []protocols.Protocol{{Name: "other"}, p}, watchdog.Watchdog{Warn: warn})()
 		run()
 		<-time.After(time.Minute)
 	})

@@ -126,8 +126,12 @@ func (d *draft) writeOperations(loaders, probes []string) {
 	keys, mix := d.drawMix()
 	d.writeLine("workload:\n  random:")
 	write := func(clients []string, from, until, interval time.Duration, keys, mix string) {
-		d.writeLine("    - {clients: [%s], from: %v, until: %v, rate: %d/m, keys: %s, mix: %s}",
-			strings.Join(clients, ", "), from, until, max(1, time.Minute/interval), keys, mix)
+		operations := ", keys: " + keys + ", mix: " + mix
+		if d.protocol.Lab.Service != nil { // It draws its own requests.
+			operations = ""
+		}
+		d.writeLine("    - {clients: [%s], from: %v, until: %v, rate: %d/m%s}",
+			strings.Join(clients, ", "), from, until, max(1, time.Minute/interval), operations)
 	}
 	// The interval gives the cluster from 2 to 24 operations in each timeout, if its latency allows.
 	interval := max(d.timeout*time.Duration(max(1, len(loaders)))/pick[time.Duration](d, 2, 4, 8, 8, 16, 24), d.commitLatency())
@@ -186,6 +190,9 @@ func (d *draft) steadyInterval(clients int) time.Duration {
 // language. There are few keys, so that operations conflict. It writes the keys' initial values, if
 // they need any.
 func (d *draft) drawMix() (keys, mix string) {
+	if d.protocol.Lab.Service != nil {
+		return "", ""
+	}
 	// Only an operation on several keys involves several nodes of a sharded protocol. To a replicated
 	// log it is a command like any other.
 	isMultiKey := d.protocol.Sharded && !d.oneIn(5) || d.oneIn(8)

@@ -57,7 +57,7 @@ func (s *Subject) mutantDefaults() map[string]string {
 // expose the bug apply as well.
 func ProtocolModel(s Subject) *explore.Definition {
 	name := s.Protocol.Name
-	if s.Protocol.NewMachine != nil { // A coordination service does nothing unless applications use it.
+	if s.Protocol.NewMachine != nil && s.Protocol.Lab.Service == nil { // A coordination service does nothing unless applications use it.
 		s.Protocol = recipes.WithApplications(s.Protocol, map[string]int{"lock": 2})
 		s.Protocol.Name = name
 	}
@@ -110,9 +110,9 @@ func newClusterModel(config nodes.Config, values explore.Values) (explore.Model,
 		config.Names = append(config.Names, "n"+strconv.Itoa(i+1))
 	}
 	for i := range values.Int("clients") {
-		config.Clients = append(config.Clients, newClient(i, values))
+		config.Clients = append(config.Clients, newClient(i, values, protocol.Lab.Service))
 	}
-	if protocol.HasInvariant("ac1") {
+	if protocol.HasInvariant("ac1") && protocol.Lab.Service == nil {
 		config.History = nil // The history checkers do not support these transactions.
 		for i := range config.Clients {
 			useTransactions(&config.Clients[i], keyCount)
@@ -141,8 +141,8 @@ func keyName(i int) string { return "k" + strconv.Itoa(i+1) }
 
 // newClient returns the client with index i, counted from 0, for a model-checked cluster. The
 // second argument holds the model's settings, which determine which nodes the client contacts and
-// which operations it issues.
-func newClient(i int, values explore.Values) nodes.Client {
+// which operations it issues. service is nil for a key-value store.
+func newClient(i int, values explore.Values, service *protocols.Service) nodes.Client {
 	c, nodeCount := nodes.Client{Name: "c" + strconv.Itoa(i+1)}, values.Int("nodes")
 	for n := range nodeCount {
 		if n == 0 || values["contacts"] != "own" {
@@ -157,7 +157,11 @@ func newClient(i int, values explore.Values) nodes.Client {
 		operations = 1
 	}
 	for n := range operations {
-		c.Commands = append(c.Commands, newCommand(values["asks"], i, n))
+		if service != nil {
+			c.Commands = append(c.Commands, service.Requests[(i+n)%len(service.Requests)])
+		} else {
+			c.Commands = append(c.Commands, newCommand(values["asks"], i, n))
+		}
 	}
 	return c
 }

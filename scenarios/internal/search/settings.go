@@ -53,6 +53,11 @@ func clusterSettings(protocol protocols.Protocol) []explore.Parameter {
 		{Name: "start", Default: "boot", Choices: []string{"boot", "rest", "leader"}, Help: "where the search starts; boot: before any message arrives; rest: after the messages of the boot have arrived in one order; leader: after a leader has also been elected"},
 		{Name: "links", Default: string(protocol.Links), Choices: linkKinds, Help: "datagram: messages arrive in any order; stream: in the order sent"},
 	}
+	if service := protocol.Lab.Service; service != nil {
+		settings = slices.DeleteFunc(settings, func(p explore.Parameter) bool { return p.Name == "asks" })
+		at := slices.IndexFunc(settings, func(p explore.Parameter) bool { return p.Name == "operations" })
+		settings[at] = explore.IntParameter("operations", min(len(service.Requests), maxOperations), 1, maxOperations, "operations per client, taken from Service.Requests in turn")
+	}
 	if protocol.SupportsLearners {
 		settings = append(settings, explore.IntParameter("members", 0, 0, maxNodes, "number of initial voters, which are the first nodes; 0: all nodes"))
 	}

@@ -71,6 +71,9 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	if len(report.Failed) > failedBefore {
 		report.Failed[failedBefore].Protocol = result.Run.Protocol
 	}
+	id := RunID{Scenario: drawn.Scenario.Name, Run: result.Run.Name, Protocol: result.Run.Protocol, Seed: seed, Mode: Generated}
+	report.addGoals(result, id)
+	s.planRepetition(id, drawn.Scenario, result, options)
 	for _, v := range result.Verdicts {
 		if v.Status == verdict.Unknown && !v.AsExpected && slices.Contains(drawn.Required, v.Property) {
 			report.addUndecided(drawn.Scenario, result, v, Generated, options)

@@ -32,7 +32,7 @@ func TestGeneratedRunsFindBugsOfApplications(t *testing.T) {
 			}
 			run := &drawn.Scenario.Runs[0]
 			fails := func(mutant string) bool {
-				s, report := &sweeper{runner: r, options: &Options{Mutant: mutant}}, newReport()
+				s, report := &sweeper{runner: r, options: &Options{Mutant: mutant, Shard: Shard{1, 1}}}, newReport()
 				if err := s.runGenerated(t.Context(), generator, seed, report); err != nil {
 					t.Fatal(err)
 				}

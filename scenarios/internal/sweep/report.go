@@ -204,6 +204,8 @@ type Report struct {
 	// declare, named "protocol: event". Generated runs add "protocol: message Name", "protocol:
 	// note kind", "protocol: parameter name=value" and "protocol: fault kind".
 	Reached map[string]uint64 `json:"reached"`
+	// Goals counts the runs that have reached each goal, named "protocol: goal name".
+	Goals map[string]GoalCount `json:"goals,omitempty"`
 	// NeverTested lists the keys of Tested whose count is 0.
 	NeverTested []string `json:"never_exercised"`
 	// Tested counts the runs that could have violated each invariant, named "protocol: invariant",
@@ -326,6 +328,9 @@ func (r *Report) merge(other *Report) {
 	r.addVirtualSeconds(other.VirtualSeconds)
 	for key, count := range other.Reached {
 		r.Reached[key] += count
+	}
+	for key, count := range other.Goals {
+		r.addGoalCount(key, count)
 	}
 	for key, count := range other.Tested {
 		r.Tested[key] += count

@@ -84,6 +84,9 @@ type Options struct {
 	Mutant string
 	// Refine makes the sweep compare each step with the protocol's specification, if it has one.
 	Refine bool
+	// RepeatAfter is the least wall-clock time between a run of a user's protocol and its repetition, with which a
+	// sweep ends for its first seeds. A second is enough to expose a node that reads time.Now().Unix().
+	RepeatAfter time.Duration
 	// Progress, if not nil, is called after each seed, by one goroutine at a time. It must not block.
 	Progress func(Progress)
 }
@@ -158,7 +161,12 @@ func (s *sweeper) run(ctx context.Context) (*Report, error) {
 	if s.options.Budget > 0 {
 		runSeeds = s.runWithinBudget
 	}
-	err := s.runUntilStuck(ctx, runSeeds)
+	err := s.runUntilStuck(ctx, func(ctx context.Context) error {
+		if err := runSeeds(ctx); err != nil {
+			return err
+		}
+		return s.repeatRuns(ctx)
+	})
 	report, hasLostSeed := s.takeReport()
 	if err != nil && ctx.Err() == nil && report.Done == 0 {
 		return nil, err
@@ -186,6 +194,8 @@ type sweeper struct {
 	inFlight map[targetSeed]time.Time
 	// hasLostSeed is true if a seed has ended without returning, as with runtime.Goexit.
 	hasLostSeed bool
+	// repetitions lists the runs that are executed again at the end.
+	repetitions []repetition
 }
 
 // newSweeper returns a sweeper without targets. The options must have been normalized.
@@ -343,7 +353,7 @@ func (o *Options) seeds() (first, count uint64) {
 
 // runOptions returns the options with which the runs of a seed are executed.
 func (o *Options) runOptions(seed uint64) runner.Options {
-	return runner.Options{Seed: seed, Mutant: o.Mutant, SkipHash: true, SkipEvents: true, Refine: o.Refine}
+	return runner.Options{Seed: seed, Mutant: o.Mutant, SkipHash: true, SkipEvents: true, Refine: o.Refine, HashSteps: o.repeats(seed)}
 }
 
 // runScenario executes all runs of a scenario with one seed, and adds them to report.
@@ -376,9 +386,15 @@ func (s *sweeper) addVariants(ctx context.Context, scenario *spec.Scenario, mode
 	return executeVariants(ctx, s.runner, scenario, mode, options, func(result *runner.Result, mode Mode) {
 		failedBefore := len(report.Failed)
 		report.addResult(scenario, result, mode, options)
-		if len(report.Failed) > failedBefore {
-			report.Failed[failedBefore].IsSlow = mode == Swarm && hadSwarm[result.Run.Name]
+		id := RunID{Scenario: scenario.Name, Run: result.Run.Name, Seed: seed, Mode: mode}
+		if mode == Swarm && hadSwarm[result.Run.Name] {
+			id.Mode = Slow
 		}
+		if len(report.Failed) > failedBefore {
+			report.Failed[failedBefore].IsSlow = id.Mode == Slow
+		}
+		report.addGoals(result, id)
+		s.planRepetition(id, scenario, result, options)
 		hadSwarm[result.Run.Name] = mode == Swarm
 	})
 }

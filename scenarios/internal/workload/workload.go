@@ -29,7 +29,11 @@ func Generate(run spec.Run, seed uint64) spec.Run {
 		name := fmt.Sprintf("workload %d", i)
 		for _, client := range generator.Clients {
 			random := sim.Stream(seed, name, uint64(client))
-			script = appendOperations(script, generator, client, i, &random)
+			if run.Service != nil {
+				script = appendRequests(script, generator, client, run.Service, &random)
+			} else {
+				script = appendOperations(script, generator, client, i, &random)
+			}
 		}
 	}
 	if scripted := len(run.Script); run.Program != nil {
@@ -92,9 +96,7 @@ func appendOperations(script []spec.Operation, g *spec.Generator, client protoco
 	for _, w := range g.Mix {
 		weights += w.Weight
 	}
-	at := g.From + network.Between(random, 0, g.Interval)
-	// The extra nanosecond makes time advance even if the interval is 0.
-	for ; at < g.Until; at += time.Nanosecond + network.Between(random, g.Interval/2, g.Interval+g.Interval/2) {
+	for at := drawFirstStart(g, random); at < g.Until; at += drawGap(g, random) {
 		o := spec.Operation{At: at, Client: client}
 		o.Key = g.Keys[network.Below(random, uint64(len(g.Keys)))]
 		o.Kind = kindAt(g.Mix, int(network.Below(random, uint64(weights))))
@@ -124,6 +126,30 @@ func appendOperations(script []spec.Operation, g *spec.Generator, client protoco
 		script = append(script, o)
 	}
 	return script
+}
+
+// appendRequests is like appendOperations, for a protocol that draws requests of its own.
+func appendRequests(script []spec.Operation, g *spec.Generator, client protocols.ClientID, service *protocols.Service, random network.Source) []spec.Operation {
+	below := func(n int) int { return int(network.Below(random, uint64(n))) }
+	for at := drawFirstStart(g, random); at < g.Until; at += drawGap(g, random) {
+		body, err := service.FormatRequest(service.Draw(len(script)+1, below))
+		if err != nil {
+			panic(protocols.ContractError("Service.Draw: " + err.Error()))
+		}
+		script = append(script, spec.Operation{At: at, Client: client, Kind: spec.Request, Body: spec.Body(body)})
+	}
+	return script
+}
+
+// drawFirstStart returns the time of a client's first operation.
+func drawFirstStart(g *spec.Generator, random network.Source) time.Duration {
+	return g.From + network.Between(random, 0, g.Interval)
+}
+
+// drawGap returns the time between two operations of a client. The extra nanosecond makes time advance even if the
+// interval is 0.
+func drawGap(g *spec.Generator, random network.Source) time.Duration {
+	return time.Nanosecond + network.Between(random, g.Interval/2, g.Interval+g.Interval/2)
 }
 
 // drawThirdKey returns a random element of keys other than key1 and key2.

@@ -53,6 +53,8 @@ func (c *checkPrinter) print(report *checkReport) {
 		case i >= len(report.Findings): // The scenario expects a property that the model lacks.
 			l.printWithSymbol(v.Status.Symbol(), c.describeProperty(v.Property),
 				i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Detail))
+		case v.IsOptional:
+			c.printGoal(report, i)
 		case c.isBrief() && v.Status != verdict.Violated && !report.Findings[i].Property.CheckedOnSuffixes && !c.result.Verdicts[i].Named:
 			hidden = append(hidden, c.result.Verdicts[i])
 		default:
@@ -114,7 +116,11 @@ func (c *checkPrinter) printSmallModel(report *checkReport, isFirst bool) {
 func (l *lab) printSmallModelsSummary(report *smallModelsReport) {
 	fmt.Fprintln(l.Out)
 	for _, v := range report.Properties {
-		l.printWithSymbol(v.Status.Symbol(), verdict.PropertyName(v.Property), i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Statement))
+		symbol := v.Status.Symbol()
+		if v.IsOptional {
+			symbol = goalSymbol(v.Status)
+		}
+		l.printWithSymbol(symbol, verdict.PropertyName(v.Property), i18n.New("verdict.with-detail", "Text", v.Status.Describe(), "Detail", v.Statement))
 	}
 	fmt.Fprintln(l.Out)
 	l.printUnexplored(report.Unexplored)

@@ -143,6 +143,10 @@ func (r *smallModelsReport) add(name string, result *scenarios.CheckResult, flag
 		switch {
 		case at < 0:
 			r.Properties = append(r.Properties, p)
+		case p.IsOptional: // One model that reaches a goal is enough.
+			if r.Properties[at].Status != verdict.Reachable && p.Status != verdict.Unreachable {
+				r.Properties[at] = p
+			}
 		case p.Status == verdict.Violated, p.Status != verdict.Vacuous && r.Properties[at].Status != verdict.Unknown:
 			r.Properties[at] = p
 		}

@@ -131,6 +131,7 @@ func (l *lab) printRuns(report *runner.Report, maxOperations int) {
 		if result.Failure != nil {
 			cli.PrintStack(l.Out, result.Failure.Stack)
 		}
+		l.printRunGoals(result.Goals)
 		if l.Verbose {
 			l.printMeasurements(result)
 		}

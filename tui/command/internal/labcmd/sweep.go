@@ -170,7 +170,7 @@ func (l *lab) sweepOptions(flags *sweepFlags) (scenarios.SweepOptions, error) {
 	changed := l.Command.Flags().Changed
 	sweep := scenarios.SweepOptions{
 		From: from, To: to, Shard: shard, Jobs: flags.jobs, Mode: scenarios.Mode(flags.mode), Mutant: flags.mutant, Refine: flags.refine,
-		Budget: flags.budget, KeepGoing: flags.keepGoing,
+		Budget: flags.budget, KeepGoing: flags.keepGoing, RepeatAfter: time.Second,
 	}
 	switch {
 	case changed("for") && flags.budget <= 0:

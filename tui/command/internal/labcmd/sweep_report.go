@@ -67,6 +67,7 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	if unlisted := len(report.Undecided) - maxListedUndecided; unlisted > 0 {
 		l.printParagraph(i18n.New("command.sweep.more", "Count", unlisted, "Status", verdict.Unknown.Describe()))
 	}
+	l.printSweepGoals(report)
 	l.printSweepGaps(report)
 	if report.SafetyOnlyOverride != "" {
 		l.printParagraph(i18n.New("command.sweep.safety-only", "Setting", report.SafetyOnlyOverride))

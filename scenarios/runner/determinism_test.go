@@ -1,41 +1,14 @@
 package runner
 
 import (
-	"context"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/skeleton"
+	"quorumlab/sim/watchdog"
 )
-
-// blockedNode is a node whose Step takes an hour.
-type blockedNode struct{}
-
-func (blockedNode) Step(time.Duration, protocols.Event, *protocols.Effects) { <-time.After(time.Hour) }
-
-func TestEndlessStepIsGivenUpWithItsStack(t *testing.T) {
-	for interruptAfter, want := range map[time.Duration]time.Duration{24 * time.Hour: endlessPolls * time.Second, 0: interruptedPolls * time.Second} {
-		synctest.Test(t, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), interruptAfter)
-			defer cancel()
-			p, start := Watched(skeleton.Protocol()), time.Now()
-			var after []time.Duration
-			stop := WatchSteps(ctx, []protocols.Protocol{p}, Watchdog{Warn: func(string) {}, GiveUp: func(err error) {
-				if after = append(after, time.Since(start)); !strings.Contains(err.Error(), "watchdog_test.go:") || !strings.Contains(err.Error(), "node 2") {
-					t.Errorf("the error does not name the node and the place: %v", err)
-				}
-			}})
-			p.Lab.Step(2, blockedNode{}, 0, protocols.TimerFired{}, nil)
-			if stop(); len(after) != 1 || after[0] != want {
-				t.Errorf("the watchdog gave up after %v, want once after %v", after, want)
-			}
-		})
-	}
-}
 
 // fickleNode chooses a peer by a global counter, which it reads once: at its creation,
 // or in its first step.
@@ -59,7 +32,7 @@ func TestNondeterminismOfAUsersProtocolIsFoundAtItsStep(t *testing.T) {
 			}
 			return &fickleNode{}, nil
 		}
-		r, err := New([]protocols.Protocol{Watched(p)})
+		r, err := New([]protocols.Protocol{watchdog.Watched(p)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,0 +1,13 @@
+# Predicates over the state of all nodes: the invariants and goals of a protocol's author.
+state.predicate-panics: "the predicate panics: {{.Value}}"
+state.labelled: "{{.Name}}: {{.Text}}"
+state.not-on-real-nodes: "a predicate needs the state of all nodes at one instant, which a real cluster does not show"
+state.irreducible: "a predicate sees all nodes at once, so the order of any two steps may matter"
+state.bound.whole-ticks: "predicates are not evaluated between two timers that fire in the same tick of a node"
+state.goal-event: "arrivals at the goal {{.Name}}"
+state.goal-reached: "reached at {{.Time}} (step {{.Step}}){{if .Explanation}} — {{.Explanation}}{{end}}"
+state.goal-not-reached: "not reached"
+state.goal-in-runs: "reached in {{.Reached}} of {{.Runs}}, first {{.First}}"
+state.goal-in-no-run: "not reached in {{.Runs}}"
+state.goal-unreachable: "not reachable within these bounds"
+state.goal-before-start: "It was reached before the search began."

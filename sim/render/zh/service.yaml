@@ -1,0 +1,6 @@
+service.event: "{{.Client}} {{.When}} 请求 {{.Request}} 得到 {{.Result}}"
+service.not-allowed: "{{.Event}}，但模型在此只允许 {{.Allowed}}。"
+service.no-order: "{{.Event}}，但无论此前的操作如何排序，模型都无法给出该结果以及之前的所有结果。"
+service.undecided: "对线性化顺序的搜索已被中止，或已达到 {{.Limit}} 步的上限。"
+service.model-panics: "顺序模型发生 panic，因此未检查历史：{{.Value}}"
+service.model-modified: "顺序模型把自己的状态 {{.Before}} 改成了 {{.After}}，因此未检查历史。Outcomes 必须先复制切片或映射，再修改或追加。"
