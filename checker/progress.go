@@ -9,6 +9,8 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
@@ -322,6 +324,10 @@ func kindOfCommand(command protocols.Command) (kind requestKind, isData bool) {
 		return 0, false
 	case kv.Command:
 		if c.Op == kv.Get {
+			return readRequest, true
+		}
+	case external.Request:
+		if maelstrom.ParseHeader(string(c)).Type == "read" {
 			return readRequest, true
 		}
 	}

@@ -2,6 +2,7 @@ package protocols
 
 import (
 	"reflect"
+	"time"
 
 	"quorumlab/protocols/i18n"
 )
@@ -105,6 +106,25 @@ type FileSystemNode interface {
 	// changes survive, and the others are lost or, if torn is true, partly lost. If only the process
 	// dies, all survive.
 	FilesAfterCrash(synced uint64, power bool, keep int, torn bool) Record
+}
+
+// Preemptible is a Node that runs goroutines, as an external program may.
+type Preemptible interface {
+	Node
+	// Preempt makes its goroutines pause as p says, from the next step on.
+	Preempt(p Preemption)
+}
+
+// Preemption says where and for how long goroutines pause. With the zero value they never do.
+type Preemption struct {
+	// Lines holds the only lines of source at which they may pause, separated by newlines, or is "" for all.
+	Lines string `json:"lines,omitzero"`
+	// Share is the share of those lines that the seed selects, in parts per million.
+	Share uint32 `json:"share,omitzero"`
+	// Chance is the probability that a goroutine pauses at a selected line, in parts per million.
+	Chance uint32 `json:"chance,omitzero"`
+	// Longest is the length of the longest pause.
+	Longest time.Duration `json:"longest,omitzero"`
 }
 
 // OpaqueNode is a Node that keeps part of its state behind a codec.Handle, as a library does in package

@@ -133,6 +133,15 @@ func TestProgressAndCostOfEachNode(t *testing.T) {
 	}
 }
 
+func TestCatchUp(t *testing.T) {
+	for _, test := range []struct{ flaw, want string }{{"", ""}, {"deaf", "check.catch-up.no-leader"}} {
+		v := verdictWithFlaw(t, test.flaw, property.CatchUp, 20*time.Second, "cluster={nodes: 4}", "timeline=[]", "expect.all={catch-up: holds}")
+		if test.want == "" && v.Status != verdict.Holds || test.want != "" && (v.Status != verdict.Violated || !v.Detail.Has(test.want)) {
+			t.Errorf("with the flaw %q it is %v: %s", test.flaw, v.Status, render.English(v.Detail))
+		}
+	}
+}
+
 // A node behind slow links must still catch up, but the verdict is not "holds", since its clients are excused.
 func TestProgressBehindSlowLinks(t *testing.T) {
 	for _, test := range []struct {

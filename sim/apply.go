@@ -157,6 +157,7 @@ func (w *World) restart(c Choice, step *Step) {
 	step.Done = true
 	w.Network.Restart(c.Node)
 	machine.Up, machine.Node, machine.Newer = true, node, w.edits[c.Node].Newer
+	w.preempt(machine)
 	w.handle(machine, protocols.Recovered{Disk: machine.Disk.Image()}, step)
 }
 

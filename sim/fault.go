@@ -56,6 +56,8 @@ type Fault struct {
 	Unnoticed bool `json:"unnoticed,omitzero"`
 	// Edit is the change that an EditConfig fault makes to the node's configuration.
 	Edit Edit `json:"edit,omitzero"`
+	// Preemption says how a PreemptNode fault makes goroutines pause.
+	Preemption protocols.Preemption `json:"preemption,omitzero"`
 }
 
 // Edit describes how a node's configuration differs from the one with which its cluster was
@@ -119,6 +121,9 @@ const (
 	// SlowNode makes a node take the duration Fault.By to handle each event. A duration of 0 ends
 	// the fault.
 	SlowNode FaultKind = "slow"
+	// PreemptNode makes the goroutines of a protocols.Preemptible pause as Fault.Preemption says. Its zero value
+	// ends the fault.
+	PreemptNode FaultKind = "preempt"
 	// JumpClock moves a node's clock by the duration Fault.By.
 	JumpClock FaultKind = "clock-jump"
 	// DriftClock makes a node's clock run fast or slow by Fault.Drift.
@@ -162,6 +167,8 @@ const (
 	FaultPause FaultClass = "pause"
 	// FaultSlow makes a node run more slowly.
 	FaultSlow FaultClass = "slow"
+	// FaultPreempt makes the goroutines of an external program pause.
+	FaultPreempt FaultClass = "preempt"
 	// FaultClock makes a clock jump or drift.
 	FaultClock FaultClass = "clock"
 	// FaultDisk makes a disk slow, hang, fail or lose data.
@@ -178,7 +185,7 @@ const (
 	FaultHandover FaultClass = "handover"
 )
 
-// FaultClasses lists all classes of fault.
+// FaultClasses lists the classes of fault that apply to any node, which are all but FaultPreempt.
 func FaultClasses() []FaultClass {
 	return []FaultClass{
 		FaultPartition, FaultCrash, FaultPause, FaultSlow, FaultClock, FaultDisk, FaultLinks, FaultHold,
@@ -220,6 +227,7 @@ var faultTraits = map[FaultKind]FaultTraits{
 	PauseNode:       {Class: FaultPause, IsManual: true},
 	ResumeNode:      {Class: FaultPause, IsManual: true},
 	SlowNode:        {Class: FaultSlow, IsInterval: true, OutlastsRestart: true, IsManual: true},
+	PreemptNode:     {Class: FaultPreempt, IsInterval: true, OutlastsRestart: true},
 	JumpClock:       {Class: FaultClock, IsManual: true},
 	DriftClock:      {Class: FaultClock, OutlastsRestart: true},
 	SlowDisk:        {Class: FaultDisk, IsInterval: true, OutlastsRestart: true, IsManual: true},
@@ -240,7 +248,7 @@ func (k FaultKind) Traits() FaultTraits { return faultTraits[k] }
 
 // Starts reports whether f begins a lasting condition, such as a slow node or a full disk, rather
 // than ends it. It is meaningful only for kinds of fault that are switched on and off.
-func (f *Fault) Starts() bool { return f.On || f.By > 0 }
+func (f *Fault) Starts() bool { return f.On || f.By > 0 || f.Preemption.Longest > 0 }
 
 // injectFault applies a fault to the state of the simulated network, disks, clocks or
 // configurations. Any effect of the fault on the timing of future events is left to the Simulator.
@@ -290,6 +298,21 @@ func (w *World) injectFault(f *Fault, step *Step) {
 		maps.Copy(edits, w.edits)
 		edits[f.Node] = f.Edit
 		w.edits = edits
+	case PreemptNode:
+		preemptions := map[protocols.NodeID]protocols.Preemption{}
+		maps.Copy(preemptions, w.preemptions)
+		preemptions[f.Node] = f.Preemption
+		w.preemptions = preemptions
+		w.preempt(w.machine(f.Node))
+	}
+}
+
+// preempt tells the node that runs on a machine how its goroutines are to pause.
+func (w *World) preempt(machine *Machine) {
+	if p, isSet := w.preemptions[machine.ID]; isSet {
+		if node, ok := protocols.As[protocols.Preemptible](machine.Node); ok {
+			node.Preempt(p)
+		}
 	}
 }
 

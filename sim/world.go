@@ -100,6 +100,8 @@ type World struct {
 	// edits holds the changes that faults have made to each node's configuration. Clones of the
 	// World share the map, so it is never changed in place.
 	edits map[protocols.NodeID]Edit
+	// preemptions holds the latest PreemptNode fault of each node. It is shared like edits.
+	preemptions map[protocols.NodeID]protocols.Preemption
 	// events allocates the events that nodes receive. A clone of the World has its own.
 	events eventAllocators
 }
@@ -139,7 +141,7 @@ func (w *World) Setup() *Setup { return w.setup }
 // Clone returns a deep copy of the simulated system, which shares only the fixed Setup with the
 // original.
 func (w *World) Clone() *World {
-	return &World{State: w.setup.Codec.Clone(w.State).(State), setup: w.setup, edits: w.edits}
+	return &World{State: w.setup.Codec.Clone(w.State).(State), setup: w.setup, edits: w.edits, preemptions: w.preemptions}
 }
 
 // Name returns the name of a node, or "" if there is no such node.

@@ -191,8 +191,9 @@ func (m *Model) followController() (cmd tea.Cmd) {
 		return tea.Quit
 	case t != nil && t != m.lastTree:
 		m.inboxNode = 0
-		m.setSimple(slices.ContainsFunc(t.Branch().Run.Timeline, func(e spec.Entry) bool { return e.IsNarration() }))
-		m.hidesRoutine = m.hidesRoutine || t.Branch().Run.Program != nil // Most steps of a native program are polls.
+		run := t.Branch().Run
+		m.setSimple(slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.IsNarration() }) || run.Program != nil && run.Program.Raft)
+		m.hidesRoutine = m.hidesRoutine || run.Program != nil // Most steps of a native program are polls.
 		m.focusPanel(panelDiagram)
 		cmd = m.verifyTrace()
 	}

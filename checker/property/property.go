@@ -20,6 +20,7 @@ const (
 	Convergence    = "convergence"
 	Termination    = "termination"
 	Progress       = "progress"
+	CatchUp        = "catch-up"
 	BoundedCost    = "bounded-cost"
 	LockAvailable  = "lock-available"
 	Stability      = "stability"
@@ -62,7 +63,12 @@ func StrictestIsolation() string { return history.StrictSerializable }
 // NeedsEnd reports whether the named property can be decided only once a run has ended. The model
 // checker cannot check such a property by looking at a single state.
 func NeedsEnd(name string) bool {
-	return name == Termination || name == Progress || name == Convergence || name == Eventual || name == LockAvailable
+	return HasTimeLimit(name) || name == Convergence || name == Eventual || name == LockAvailable
+}
+
+// HasTimeLimit reports whether the named property is about the scenario's time limit for recovering from faults.
+func HasTimeLimit(name string) bool {
+	return name == Termination || name == Progress || name == CatchUp
 }
 
 // All returns the definitions of the session guarantees, the isolation levels and the other
@@ -137,6 +143,11 @@ func propertiesOfTime() []invariant.Description {
 			Name:      Progress,
 			Statement: "While no fault begins or ends, each node that is connected to a healthy quorum finds the leader, catches up, serves each kind of request, finishes changes of the members, and falls quiet when it has no work.",
 			Source:    "Dwork, Lynch, Stockmeyer: Consensus in the presence of partial synchrony, JACM 1988; TigerBeetle: Simulation Testing for Liveness, 2023",
+		},
+		{
+			Name:      CatchUp,
+			Statement: "Within the scenario's time limit after the last fault, a healthy majority follows one leader in one term, and applies what that leader commits after a request. A leader without requests stays in office for two seconds.",
+			Source:    "Ongaro and Ousterhout: In Search of an Understandable Consensus Algorithm, 2014, section 5.6",
 		},
 		{
 			Name:      BoundedCost,

@@ -9,11 +9,15 @@
 // counting. The only behaviour that WebAssembly leaves to the processor is the bit pattern of a
 // NaN.
 //
+// A module from package gobuild asks the host where its goroutines are to pause (pauses.go).
+//
 // Any other executable runs as an operating system process, connected by pipes (native.go). Such a
 // process uses real time, so the run slows down to real time and is not deterministic. It gets
-// SIGSTOP while its node is paused, and its clock cannot be changed.
+// SIGSTOP while its node is paused, and its clock cannot be changed. A saved failure has an
+// external.Transcript in its place.
 //
-// Only the command line imports this package, which keeps wazero out of the browser build.
+// Only the command line and package scenarios/assignment import this package, which keeps wazero out of
+// the browser build.
 //
 // # Files and sockets
 //

@@ -143,6 +143,10 @@ func addFuelMetering(module []byte) ([]byte, error) {
 	return out, c.err
 }
 
+// bulkInstructions lists the secondary opcodes of the instructions that take a length: init, copy and fill of a
+// memory, and init, copy, grow and fill of a table.
+var bulkInstructions = []uint64{8, 10, 11, 12, 14, 15, 17}
+
 // meterFunctions reads a WebAssembly module's code section from c, and returns it with instructions
 // added at every function entry, loop header and bulk memory operation. These instructions count
 // down the program's budget of work, and trap when it runs out. fuelGlobal is the index of the
@@ -152,8 +156,8 @@ func meterFunctions(c *cursor, fuelGlobal uint64) []byte {
 	set := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x24}, global) }
 	// fuel -= 1; if fuel < 0 { unreachable }
 	turn := slices.Concat(get(fuelGlobal), []byte{0x41, 1, 0x6b}, set(fuelGlobal), get(fuelGlobal), []byte{0x41, 0, 0x48, 0x04, 0x40, 0x00, 0x0b})
-	// fuel -= length >> 5, where the length is on top of the stack and stays there
-	bulk := slices.Concat(set(fuelGlobal+1), get(fuelGlobal+1), get(fuelGlobal), get(fuelGlobal+1), []byte{0x41, 5, 0x76, 0x6b}, set(fuelGlobal))
+	// The same after fuel -= length >> 5, where the length is on top of the stack and stays there
+	bulk := slices.Concat(set(fuelGlobal+1), get(fuelGlobal+1), get(fuelGlobal), get(fuelGlobal+1), []byte{0x41, 5, 0x76, 0x6b}, set(fuelGlobal), turn)
 	count := c.number()
 	out := binary.AppendUvarint(nil, count)
 	var body []byte
@@ -168,7 +172,10 @@ func meterFunctions(c *cursor, fuelGlobal uint64) []byte {
 			if f.err != nil {
 				break
 			}
-			if opcode == 0xfc && (sub == 10 || sub == 11) { // memory.copy, memory.fill
+			if index := (cursor{rest: from[1:]}); (opcode == 0x23 || opcode == 0x24) && index.number() >= fuelGlobal {
+				f.fail(errors.New("is damaged: it uses a global variable that it does not declare")) // It could set its own fuel.
+			}
+			if opcode == 0xfc && slices.Contains(bulkInstructions, sub) {
 				body = append(body, bulk...)
 			}
 			if body = append(body, jumps.rewrite(from[:len(from)-len(f.rest)])...); opcode == 0x03 { // loop

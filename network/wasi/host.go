@@ -29,11 +29,22 @@ type Host struct {
 	// Cache is a folder in which compiled modules are kept, because compiling takes seconds. If it
 	// is "", nothing is cached on disk.
 	Cache string
+	// Nearby, if not "", is a folder in which Open looks for a file that is missing, such as that of a trace.
+	Nearby string
 	// Builtins lists the programs that are compiled from source when they are opened.
 	Builtins []external.Builtin
 
 	lock   sync.Mutex
 	opened map[string]external.Program
+}
+
+// DefaultCache returns the folder for Host.Cache in the user's cache, or "" if there is none.
+func DefaultCache() string {
+	folder, err := os.UserCacheDir()
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(folder, "quorumlab", "programs")
 }
 
 // Open returns the user's node program in the given file. The file must be a WASI module, or a
@@ -47,6 +58,16 @@ func (h *Host) Admit(file string) (isNative bool, err error) {
 	p, err := h.open(file, true)
 	_, isNative = p.(nativeProgram)
 	return isNative, err
+}
+
+// Forget releases the program in a file, none of whose processes may be running. The next call of Open reads it again.
+func (h *Host) Forget(file string) {
+	h.lock.Lock()
+	defer h.lock.Unlock()
+	if m, ok := h.opened[file].(*module); ok {
+		_ = m.runtime.Close(context.Background()) // It only frees memory.
+	}
+	delete(h.opened, file)
 }
 
 // open returns the user's node program in file, and loads it on first use. A native executable,
@@ -83,8 +104,13 @@ func (h *Host) load(file string, allowNative bool) (external.Program, error) {
 		return h.loadBuiltin(program)
 	}
 	info, err := os.Stat(file)
+	if nearby := filepath.Join(h.Nearby, filepath.Base(file)); err != nil && !allowNative && h.Nearby != "" {
+		if found, missing := os.Stat(nearby); missing == nil {
+			file, info, err = nearby, found, nil
+		}
+	}
 	if errors.Is(err, fs.ErrNotExist) && !allowNative && !filepath.IsAbs(file) { // The path probably comes from a trace.
-		return nil, errors.New("no such file\n  hint: a trace names its program as the run did: replay it in the same folder")
+		return nil, errors.New("no such file\n  hint: put the program beside the trace, or go to the folder in which the run was made")
 	}
 	if err != nil {
 		return nil, err
@@ -98,6 +124,8 @@ func (h *Host) load(file string, allowNative bool) (external.Program, error) {
 		return nil, err
 	case bytes.HasPrefix(code, []byte("\x00asm")):
 		return h.compile(code)
+	case external.IsTranscript(code):
+		return external.ParseTranscript(code)
 	case !allowNative:
 		return nil, errors.New("is not WebAssembly, so its runs cannot be repeated" + messageLogHint)
 	case info.Mode()&0o111 == 0:
@@ -121,14 +149,16 @@ func (h *Host) compile(code []byte) (external.Program, error) {
 	}
 	ctx := experimental.WithCompilationWorkers(context.Background(), runtime.GOMAXPROCS(0))
 	m := &module{runtime: wazero.NewRuntimeWithConfig(ctx, config), isGo: bytes.Contains(code, []byte("runtime.netpoll"))}
-	if err := provideWASI(ctx, m.runtime); err != nil {
+	if err := errors.Join(provideWASI(ctx, m.runtime), providePauses(ctx, m.runtime)); err != nil {
 		return nil, err
 	}
 	if m.compiled, err = m.runtime.CompileModule(ctx, code); err != nil {
 		return nil, fmt.Errorf("%w%s", err, buildHint)
 	}
 	for _, f := range m.compiled.ImportedFunctions() {
-		if from, name, _ := f.Import(); from != wasiModuleName {
+		if from, name, _ := f.Import(); from == labModuleName && name == pauseFunction {
+			m.hasPausePoints = true
+		} else if from != wasiModuleName {
 			return nil, fmt.Errorf("needs %s.%s, which WASI preview 1 does not have%s", from, name, buildHint)
 		}
 	}

@@ -1,10 +1,12 @@
 package wasi
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
@@ -30,6 +32,8 @@ type nativeProcess struct {
 	replyDeadline time.Duration
 	// nextMemoryCheck is the uptime at which the process's memory is next compared with the limit.
 	nextMemoryCheck time.Duration
+	// memoryMax is that limit in bytes.
+	memoryMax int
 	// isSuspended is true if the process has got SIGSTOP since its last step.
 	isSuspended bool
 	// wrote holds a token if the process has written to standard output since its last input.
@@ -62,7 +66,7 @@ const (
 	// stdinTimeout is how long a write to the standard input of a native process may block when the
 	// pipe is full.
 	stdinTimeout = 5 * time.Second
-	// maxResidentMemory limits the process's memory in bytes. It allows for a runtime such as the JVM.
+	// maxResidentMemory is the default limit of the process's memory in bytes. It allows for a runtime such as the JVM.
 	maxResidentMemory = 4 * external.MaxMemory
 )
 
@@ -75,12 +79,19 @@ func (w writerFunc) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// Start runs the executable in a new process group, connected by pipes. It ignores the
-// simulated machine, which a native process cannot use.
-func (n nativeProgram) Start(external.Machine) external.Process {
+// IsNative implements external.NativeProgram.
+func (nativeProgram) IsNative() {}
+
+// Start runs the executable in a new process group, connected by pipes. In place of the simulated disk, it
+// gets the machine's folder as its working directory, with a real folder "data" in it.
+func (n nativeProgram) Start(machine external.Machine) external.Process {
 	p := &nativeProcess{command: exec.Command(string(n)), started: time.Now(), wrote: make(chan struct{}, 1), exited: make(chan struct{})}
 	p.command.Stdout, p.command.Stderr, p.command.WaitDelay = writerFunc(p.print), writerFunc(p.log), time.Second
 	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // A process group lets Stop kill child processes too.
+	p.command.Dir, p.memoryMax = machine.Folder, cmp.Or(machine.MemoryMax, maxResidentMemory)
+	if machine.Folder != "" {
+		_ = os.MkdirAll(filepath.Join(machine.Folder, external.DataFolder), 0o777) // Without it, the start fails.
+	}
 	theirs, ours, err := os.Pipe()
 	if err == nil {
 		p.command.Stdin, p.stdin = theirs, ours
@@ -142,19 +153,18 @@ func (p *nativeProcess) Step(in external.Input) external.Output {
 		p.isSuspended = false
 		p.signal(syscall.SIGCONT)
 	}
-	switch {
-	case p.command.Process == nil:
-	case in.Stdin != "":
+	if p.command.Process != nil && in.Stdin != "" {
 		p.writeInput(in.Stdin)
 		if lag <= lagMax {
 			p.awaitReaction()
 		} else {
 			p.replyDeadline = in.Uptime + reactionTime
 		}
-	case in.Uptime >= p.nextMemoryCheck:
+	}
+	if p.command.Process != nil && in.Uptime >= p.nextMemoryCheck {
 		p.nextMemoryCheck = in.Uptime + memoryCheckInterval
-		if p.residentMemory() > maxResidentMemory {
-			p.fail(fmt.Sprintf("grows without bound: it holds more than %d MiB of memory", maxResidentMemory>>20))
+		if p.residentMemory() > p.memoryMax {
+			p.fail(fmt.Sprintf("grows without bound: it holds more than %d MiB of memory", p.memoryMax>>20))
 		}
 	}
 	interval := pollInterval

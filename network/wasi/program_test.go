@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
@@ -79,7 +80,7 @@ func TestBlockingReadEndsTheStep(t *testing.T) {
 	// The buffer is described at address 0; the read stores its length there for the write.
 	p := start(t, command(forever(push(0, 64), store, push(4, 1000), store, push(0, 0, 1, 4), callRead, push(1, 0, 1, 8), callWrite)))
 	for _, line := range []string{"", "one\n", "", strings.Repeat("long", 1000) + "\n"} {
-		if got := p.Step(external.Input{Stdin: line}); got != (external.Output{Stdout: line, Work: got.Work}) {
+		if got := p.Step(external.Input{Stdin: line}); !reflect.DeepEqual(got, external.Output{Stdout: line, Work: got.Work}) {
 			t.Errorf("given %.20q: %.200v", line, got)
 		}
 	}
@@ -95,7 +96,7 @@ func TestBadModulesFail(t *testing.T) {
 		"recurses":     {[]byte{0x10, 2}, "traps (stack overflow"},
 		"returns":      {nil, "exits with code 0"},
 		"traps":        {[]byte{0x00}, "traps (unreachable)"},
-		"grows":        {slices.Concat(push(5000), []byte{0x40, 0, 0x1a, 0x00}), tooMuchMemory},
+		"grows":        {slices.Concat(push(5000), []byte{0x40, 0, 0x1a, 0x00}), "more than 256 MiB of memory"},
 		"floods":       {forever(push(4, 60000), store, push(1, 0, 1, 8), callWrite), tooMuchOutput},
 		"points wrong": {slices.Concat(push(1, 65535, 1, 8), callWrite), "outside its memory"},
 	} {
@@ -113,6 +114,9 @@ func TestDamagedModulesAreRefused(t *testing.T) {
 		if _, err := open(t, whole[:cut], 0o666); err == nil {
 			t.Errorf("the first %d of %d bytes are accepted", cut, len(whole))
 		}
+	}
+	if _, err := open(t, command(forever(push(63), []byte{0x24, 0})), 0o666); err == nil {
+		t.Error("a module that sets the global of its fuel is accepted")
 	}
 	if _, err := open(t, command([]byte{0xfe, 3, 0}), 0o666); err == nil || !strings.Contains(err.Error(), "threads") {
 		t.Errorf("an atomic instruction gives %v", err)

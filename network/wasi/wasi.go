@@ -1,6 +1,7 @@
 package wasi
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -31,6 +32,8 @@ type module struct {
 	// isGo is true if the Go compiler built the module. A Go program needs a non-blocking standard
 	// input, or else a read would stop all its goroutines. Rust and C programs need a blocking one.
 	isGo bool
+	// hasPausePoints is true if package gobuild built the module.
+	hasPausePoints bool
 }
 
 // instance is a running WASI module. It implements external.Process as a coroutine that yields
@@ -58,6 +61,11 @@ type instance struct {
 	// yields counts the program's calls of the WASI function sched_yield since the simulator last
 	// resumed the program.
 	yields int
+	// input is the input of the current step. visits counts how often it has reached each pause point, and pauses
+	// lists the pauses that it has begun.
+	input  external.Input
+	visits map[string]int
+	pauses []external.Pause
 	// failure says why the program has ended or must be aborted. It is "" until then.
 	failure string
 }
@@ -83,7 +91,7 @@ const (
 const (
 	neverWaits    = "never waits for input or a timer: it is still computing after 100 million calls and loop iterations"
 	tooMuchOutput = "floods its output: it writes more than 16 MiB at once"
-	tooMuchMemory = "grows without bound: it needs more than 256 MiB of memory"
+	tooMuchMemory = "grows without bound: it needs more than %d MiB of memory"
 )
 
 // Start creates an instance of the module on a simulated machine. The program begins to run at
@@ -91,7 +99,7 @@ const (
 func (m *module) Start(machine external.Machine) external.Process {
 	var key [32]byte
 	binary.LittleEndian.PutUint64(key[:], machine.Seed)
-	p := &instance{machine: machine, random: rand.NewChaCha8(key)}
+	p := &instance{machine: machine, random: rand.NewChaCha8(key), visits: map[string]int{}}
 	p.openStandardDescriptors(m.isGo)
 	p.resume, p.stop = iter.Pull(func(yield func(time.Duration) bool) {
 		p.yield = yield
@@ -144,13 +152,15 @@ func (p *instance) recordExit(err error) {
 func (p *instance) Step(in external.Input) external.Output {
 	p.stdin = append(p.stdin, in.Stdin...)
 	p.uptime, p.skew = max(p.uptime, in.Uptime), in.Clock-in.Uptime
-	p.yields = 0
+	p.yields, p.input, p.pauses = 0, in, nil
+	clear(p.visits)
 	started := p.fuel != nil
 	if started {
 		p.fuel.Set(external.MaxWork)
 	}
 	wake, _ := p.resume()
 	out := p.takeOutput(wake, p.failure)
+	out.Pauses = p.pauses
 	if started && p.failure == "" {
 		out.Work = external.MaxWork - int(int32(p.fuel.Get()))
 	}
@@ -164,9 +174,11 @@ func (p *instance) Stop() { p.stop() }
 // wazero, calls it. If the size exceeds the memory limit, Reallocate records that the program has
 // failed, and returns nil.
 func (p *instance) Reallocate(size uint64) []byte {
-	if size > external.MaxMemory {
-		p.failure = tooMuchMemory // The program is aborted at its next call to the host.
-		return nil
+	if limit := cmp.Or(p.machine.MemoryMax, external.MaxMemory); size > uint64(limit) {
+		p.failure = fmt.Sprintf(tooMuchMemory, limit>>20) // The program is aborted at its next call to the host.
+		if p.memory != nil {                              // wazero cannot do without the initial memory, which is known to fit external.MaxMemory.
+			return nil
+		}
 	}
 	if p.memory == nil {
 		if used, ok := usedMemories.Get().(*[]byte); ok {

@@ -25,7 +25,8 @@
 //   - Nodes have the names that the scenario gives them. Clients are c1, c2, …, and c0 sends `init`.
 //     A client sends each request to one node and never retries. Any node may send the reply.
 //   - The services lin-kv, seq-kv, lww-kv and lin-tso run on an extra node, which has the highest
-//     ID. As in Maelstrom, faults never affect that node or its links.
+//     ID. As in Maelstrom, faults never affect that node or its links. With `no-services: true`, a
+//     node that sends a message to one is halted.
 //   - The scenario's `protocol.settings` arrive as the field `settings` of `init`. A message to
 //     "lab" with the body {"notes": [{"kind": "leading", "term": 2}]} reports each note to the
 //     checkers as a protocols.Note. Maelstrom has neither.
@@ -62,10 +63,28 @@
 //
 // The folder examples/hashicorpraft has a program that does all this.
 //
+// # Role, term and log
+//
+// A message to "lab" may have the field `state`, which the stepper draws. What it leaves out is unchanged.
+//
+//	{"state": {"role": "leader", "term": 2}}     a role may be any word; faults aim at "leader"
+//	{"state": {"log": [{"term": 1, "value": ANY}], "commit": 1}}   the whole log, and the last committed index
+//	{"state": {"from": 8, "log": []}}            the entries from index 8 on are replaced, here by none
+//	{"state": {"snapshot": 5}}                   the log no longer holds the entries up to index 5
+//	{"state": {"outdated": true}}                the log may change unreported, until this is false again
+//
+// With `raft: true`, the invariants election-safety, log-matching, leader-completeness, state-machine-safety and
+// commit-safety are checked on these reports. The last is violated as soon as a node without a committed entry could win an
+// election. A node must report a change of its log before it sends a message that depends on it. It may also report
+// a mistake that only it can see, which violates node-rules:
+//
+//	{"notes": [{"kind": "rule-broken", "text": "applies index 7 twice."}]}
+//
 // # The disk
 //
 // With [Cluster.Disk], each node has the folder /data (package files). An fsync takes the simulated
-// disk's time, and the faults slow, hung, full, fail-fsync, lost, older and on-fsync apply.
+// disk's time, and the faults slow, hung, full, fail-fsync, lost, older and on-fsync apply. A native
+// program instead has a real folder `data` in its working directory, which loses nothing in a crash.
 //
 //   - An fsync of a file covers its content and size, but not its name. That needs an fsync of the
 //     directory, whose own name needs one of its parent. A rename is atomic.

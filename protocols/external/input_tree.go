@@ -89,6 +89,9 @@ func (t *inputTree) step(previous *recordedStep, event machineEvent, input Input
 func (t *inputTree) execute(step *recordedStep) (Output, machineOutput) {
 	step.event.apply(t.machine)
 	output := t.process.Step(step.input)
+	if t.cluster.Transcript != nil {
+		t.cluster.Transcript.add(t.machine, step.input, output)
+	}
 	return output, t.machine.takeOutput(&t.lastSync)
 }
 
@@ -117,7 +120,10 @@ func (t *inputTree) replay(target *recordedStep, nextInput Input) {
 		path, first = append(path, root), root.input
 	}
 	// Mix in the start time, so that a restarted node draws different random numbers.
-	t.machine = Machine{Seed: splitMix64(t.seed + uint64(first.Clock))}
+	t.machine = Machine{Seed: splitMix64(t.seed + uint64(first.Clock)), RunSeed: t.cluster.Seed, MemoryMax: t.cluster.MemoryMax}
+	if t.cluster.Folder != "" {
+		t.machine.Folder = t.cluster.Folder + "/" + t.cluster.Names[t.self-1]
+	}
 	if root.files != nil {
 		t.machine.Files = root.files.AfterCrash(files.Crash{}) // This only makes a copy.
 	}
@@ -160,13 +166,16 @@ const (
 )
 
 // excerpt splits an external program's standard error output into non-empty lines, and drops the
-// middle if there are more than maxLogLines.
+// middle if there are more than maxLogLines. Of those it first drops what precedes a panic.
 func excerpt(log string) []string {
 	var lines []string
 	for line := range strings.Lines(log) {
 		if line = strings.TrimSpace(line); line != "" {
 			lines = append(lines, line)
 		}
+	}
+	if at := slices.IndexFunc(lines, isGoPanic); at > 0 && len(lines) > maxLogLines {
+		lines = lines[at:]
 	}
 	if len(lines) > maxLogLines {
 		lines = slices.Concat(lines[:maxLogLines/2], []string{"…"}, lines[len(lines)-maxLogLines/2:])
@@ -186,30 +195,4 @@ func (s *recordedStep) recentLog() (lines []string) {
 		}
 	}
 	return lines
-}
-
-// crashMessage returns the line of an external program's standard error output that best explains
-// why it ended: the message of a Go or Rust panic, or else the last line that is not part of a stack
-// trace. There must be at least one line.
-func crashMessage(log []string) string {
-	for i, line := range log {
-		switch {
-		case strings.Contains(line, "panicked at") && i+1 < len(log): // Rust has the message on the next line
-			return line + " " + log[i+1]
-		case strings.HasPrefix(line, "panic: "), strings.HasPrefix(line, "fatal error: "):
-			return line
-		}
-	}
-	for _, line := range slices.Backward(log) {
-		if !followsException(line) {
-			return line
-		}
-	}
-	return log[len(log)-1]
-}
-
-// followsException reports whether a line is of a kind that Java, Node.js or Ruby write after the
-// message of an exception.
-func followsException(line string) bool {
-	return slices.ContainsFunc([]string{"at ", "from ", "... ", "Node.js v"}, func(prefix string) bool { return strings.HasPrefix(line, prefix) })
 }

@@ -22,6 +22,12 @@ const DataFolder = "/data"
 type Machine struct {
 	// Seed determines the process's random numbers.
 	Seed uint64
+	// RunSeed is the same for all processes of a run.
+	RunSeed uint64
+	// MemoryMax is as in Cluster.
+	MemoryMax int
+	// Folder is the node's own folder below Cluster.Folder, which need not exist yet, or "".
+	Folder string
 	// Files is the file system in DataFolder, or nil if the node has no disk.
 	Files *files.FS
 	// Streams holds the process's listeners and connections, or is nil if the node has no streams.

@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external/errno"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/external/streams"
 )
 
@@ -66,6 +67,14 @@ type programNode struct {
 	Unsynced int
 	// Usage is the program's resource use in the current one-second window.
 	Usage usageWindow
+	// Preemption says how the program's goroutines pause.
+	Preemption protocols.Preemption
+	// Role is the role that the program has reported, or "".
+	Role string
+	// Term is the term that it has reported.
+	Term uint64
+	// ReportedLog is the replicated log that it has reported.
+	ReportedLog nodestate.Log
 }
 
 // usageWindow counts an external program's inputs, output lines, and executed calls and loop
@@ -246,11 +255,15 @@ func (n *programNode) run(event machineEvent, message *maelstrom.Message, out *p
 	if message != nil {
 		line = message.Line(n.Inputs)
 	}
-	p.at = p.cluster.trees[n.Self-1].step(p.at, event, Input{Clock: n.Clock + p.cluster.wallClockOffset(), Uptime: n.Uptime, Stdin: line})
+	p.at = p.cluster.trees[n.Self-1].step(p.at, event, Input{Clock: n.Clock + p.cluster.wallClockOffset(), Uptime: n.Uptime, Stdin: line, Preemption: n.Preemption})
 	n.Digest = hashAfter(n.Digest, int64(n.Clock), int64(n.Uptime), line, event.key())
 	n.Inputs, n.Position, n.Log, n.Unsynced = n.Inputs+1, codec.HandleOf(p), p.at.log, p.at.requests.unsynced
 	for i := 0; p.cluster.Logs && i < len(n.Log); i++ {
 		out.Note(protocols.Note{Kind: logNote, Text: n.Log[i]})
+	}
+	for _, pause := range p.at.output.Pauses {
+		n.Digest = hashAfter(n.Digest, pause)
+		out.Note(protocols.Note{Kind: Preempted, Value: pause})
 	}
 	// A copy of the node that repeats a recorded step must not report its messages again.
 	isReported := p.cluster.OnMessage != nil && len(previous.children) > known
@@ -317,7 +330,9 @@ func (n *programNode) continueStartup(out *protocols.Effects) {
 		n.sendTopology(out)
 	default:
 		out.CancelTimer(initTimer)
-		out.Note(protocols.Note{Kind: protocols.Role, Text: ready})
+		if n.Role == "" {
+			out.Note(protocols.Note{Kind: protocols.Role, Text: ready})
+		}
 		n.deliverQueued(out)
 	}
 }
@@ -413,7 +428,9 @@ func (n *programNode) send(m maelstrom.Message, out *protocols.Effects) {
 	n.Sent++
 	switch to := n.route(m.Dest); {
 	case m.Dest == maelstrom.LabName:
-		n.reportNotes(m.Body, out)
+		n.onReport(m.Body, out)
+	case n.cluster().NoServices && maelstrom.IsService(m.Dest):
+		n.halt(out, "sends a message to %s, but the lab's services are off: the nodes must keep the data themselves", m.Dest)
 	case to == 0 || n.route(m.Src) == 0:
 		n.halt(out, "sends %s from %s to %s, but the nodes are %s (in a scenario, `cluster: {nodes: [n0, n1, n2]}` names them)",
 			maelstrom.Abridge(m.Body, 120), strconv.Quote(maelstrom.Abridge(m.Src, 40)), strconv.Quote(maelstrom.Abridge(m.Dest, 40)), strings.Join(n.cluster().Names, ", "))

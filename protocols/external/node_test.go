@@ -121,8 +121,8 @@ func TestOutputBecomesEffects(t *testing.T) {
 
 func TestACrashQuotesWhatEarlierStepsLogged(t *testing.T) {
 	for log, want := range map[string]string{
-		"Traceback (most recent call last):\n  File \"a.py\", line 2\nKeyError: 'mesage'\n": "KeyError: 'mesage'",
-		"TypeError: no\n    at f (a.js:1:2)\n\nNode.js v20.1.0\n":                           "TypeError: no",
+		"Traceback (most recent call last):\n  File \"a.py\", line 2\nKeyError: 'mesage'\n": "KeyError: 'mesage', at a.py, line 2",
+		"TypeError: no\n    at f (a.js:1:2)\n\nNode.js v20.1.0\n":                           "TypeError: no, at f (a.js:1:2)",
 	} {
 		outputs := []Output{{Stderr: log}, {}, {Failure: "exits with code 1"}}
 		n := bootNode(&fakeProgram{does: func(given []string) Output { return outputs[len(given)-1] }})

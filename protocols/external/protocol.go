@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/files"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/external/streams"
 	"quorumlab/protocols/i18n"
 )
@@ -40,6 +41,8 @@ type Input struct {
 	Uptime time.Duration
 	// Stdin is one line with its newline, or "" if only time has passed.
 	Stdin string
+	// Preemption says where goroutines pause; see Machine.PauseLength.
+	Preemption protocols.Preemption
 }
 
 // Output is what an external program's process has produced in response to one input, up to the
@@ -54,6 +57,8 @@ type Output struct {
 	Wake time.Duration
 	// Work is the number of function calls and loop iterations executed, or 0 if it is unknown.
 	Work int
+	// Pauses lists the pauses that have begun because of Input.Preemption.
+	Pauses []Pause
 	// Failure says why the process cannot continue, or is "" if it can. The text completes the
 	// sentence "The program …", as in "exits with code 1".
 	Failure string
@@ -100,6 +105,14 @@ type Cluster struct {
 	Disk bool
 	// Streams lets the programs connect to each other. The links must then be streams.
 	Streams bool
+	// Folder is an empty folder for the files of a NativeProgram with a Disk.
+	Folder string
+	// MemoryMax limits the memory of each process in bytes, or is 0 for the default.
+	MemoryMax int
+	// NoServices halts a node that sends a message to one of Maelstrom's services.
+	NoServices bool
+	// Transcript, if not nil, records what the processes do.
+	Transcript *Transcript
 	// Seed determines the random numbers of programs and services.
 	Seed uint64
 	// StartTogether makes all nodes answer `init` and `topology` before time 0, as in Maelstrom.
@@ -128,7 +141,7 @@ func Description() protocols.Protocol {
 		Name:    "maelstrom",
 		Summary: "a program that speaks Maelstrom's protocol",
 		Links:   protocols.Datagram,
-		Types: protocols.Types{
+		Types: nodestate.Types().With(protocols.Types{
 			"external.Node":        &programNode{},
 			"external.Services":    &servicesNode{},
 			"external.Message":     maelstrom.Message{},
@@ -139,15 +152,16 @@ func Description() protocols.Protocol {
 			"external.Segment":     streams.Segment{},
 			"external.Fsync":       fsyncRecord{},
 			"external.Files":       diskImage{},
+			"external.Pause":       Pause{},
 			"external.haltWatcher": &haltWatcher{},
-		},
+		}),
 		Lab: protocols.Lab{
 			SummaryFields: []string{"phase=Phase", "inputs=Inputs", "sent=Sent"},
 			// The program's quorum size is unknown, so progress is required only if all nodes are healthy.
 			CanProgress: func(_ map[string]string, members, healthy []protocols.NodeID) bool {
 				return len(healthy) == len(members)
 			},
-			OtherNotes: []protocols.NoteKind{protocols.Role, protocols.Halted, logNote, ignoredReplyNote, EmptyDisk, ReplacedDisk},
+			OtherNotes: []protocols.NoteKind{protocols.Role, protocols.Halted, logNote, ignoredReplyNote, EmptyDisk, ReplacedDisk, Preempted, nodestate.LogChanged},
 			Invariants: []protocols.Invariant{{
 				Name:       wellBehaved,
 				Statement:  "A program answers init, keeps running, waits between events, stays within its memory, and writes only messages, in moderation.",
@@ -215,6 +229,32 @@ func (*haltWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation
 		return true, i18n.New("external.halted", "Time", note.Time, "Node", note.Name, "Reason", note.Text)
 	}
 	return true, i18n.Message{}
+}
+
+// RuleBroken is the kind of note with which a program reports that a check of its own has failed. The note's Text
+// completes a sentence about the node.
+const RuleBroken protocols.NoteKind = "rule-broken"
+
+// Compacted is the kind of note with which a program reports that it has dropped its log up to the note's Slot.
+const Compacted protocols.NoteKind = "compacted"
+
+// NodeRules returns the invariant that no node reports RuleBroken.
+func NodeRules() protocols.Invariant {
+	return protocols.Invariant{
+		Name:       "node-rules",
+		Statement:  "Each node keeps the rules that can be checked inside its process, such as applying entries in order.",
+		Source:     "Ongaro and Ousterhout: In Search of an Understandable Consensus Algorithm, 2014, figure 2",
+		Notes:      []protocols.NoteKind{RuleBroken},
+		NewWatcher: func() protocols.Watcher { return &ruleWatcher{} },
+	}
+}
+
+// ruleWatcher checks the invariant NodeRules.
+type ruleWatcher struct{}
+
+// Observe returns the program's own words as the violation.
+func (*ruleWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	return true, i18n.New("external.rule-broken", "Time", note.Time, "Node", note.Name, "Text", note.Text)
 }
 
 // splitMix64 is the output function of SplitMix64 (Steele, Lea and Flood, 2014).

@@ -233,6 +233,7 @@ func (n *programNode) adoptStartup(disk protocols.Disk) {
 		return
 	}
 	*n = c.startup.nodes[n.Self-1]
+	n.ReportedLog.Entries = slices.Clone(n.ReportedLog.Entries)
 	n.Phase, n.Clock, n.IsPrepared, n.Loopback = starting, now, true, slices.Clone(n.Loopback)
 }
 

@@ -31,6 +31,9 @@ type Outline struct {
 	Questions []string `yaml:"questions,omitempty" json:"questions"`
 	// Challenges lists the challenges.
 	Challenges []string `yaml:"challenges,omitempty" json:"challenges"`
+	// Assignments lists the programming assignments: folders within the course's folder, or built-in ones by name. A site
+	// leaves them out.
+	Assignments []string `yaml:"assignments,omitempty" json:"-"`
 	// IsPersonal makes each student solve a variant of the challenges that depends on his or her ID.
 	IsPersonal bool `yaml:"personal,omitempty" json:"personal"`
 }
@@ -94,8 +97,11 @@ func Read(folder fs.FS) (*Course, error) {
 			translated = append(translated, name)
 		}
 	}
-	if len(items) == 0 {
-		return nil, fmt.Errorf("%s lists no chapters, questions or challenges", OutlineFile)
+	if len(items)+len(c.Assignments) == 0 {
+		return nil, fmt.Errorf("%s lists no chapters, questions, challenges or assignments", OutlineFile)
+	}
+	if at := slices.IndexFunc(c.Assignments, func(item string) bool { return !fs.ValidPath(item) }); at >= 0 {
+		return nil, fmt.Errorf("%s: %s is not the name of a folder within the course's folder", OutlineFile, c.Assignments[at])
 	}
 	for _, item := range items {
 		if IsFile(item) {

@@ -37,9 +37,10 @@ type Kind string
 
 // The kinds of part.
 const (
-	Lesson    Kind = "lesson"
-	Question  Kind = "question"
-	Challenge Kind = "challenge"
+	Lesson     Kind = "lesson"
+	Question   Kind = "question"
+	Challenge  Kind = "challenge"
+	Assignment Kind = "assignment"
 )
 
 // Finding is the result of checking one part of a course.

@@ -55,6 +55,10 @@ type Options struct {
 	Disk bool
 	// Streams is as in spec.Program. Maelstrom does not have this option.
 	Streams bool
+	// NoServices is as in spec.Program. Maelstrom does not have this option.
+	NoServices bool
+	// IsPreempted adds the fault preempt to those of Nemesis.
+	IsPreempted bool
 }
 
 // NoFaults is the value of --nemesis that injects no faults.

@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // minLatency replaces a latency of 0. Computation takes no virtual time, so a node that polls a
@@ -49,7 +50,7 @@ func (o *Options) document(bin string, log bool) spec.Mapping {
 		spec.Mapping{
 			"program", bin, "workload", w.Name, "topology", o.Topology, "time-limit", limit,
 			"max-txn-length", o.MaxTxnLength, "max-writes-per-key", o.MaxWritesPerKey,
-			"disk", o.Disk, "streams", o.Streams, "log", log,
+			"disk", o.Disk, "streams", o.Streams, "no-services", o.NoServices, "log", log,
 		},
 		"cluster",
 		spec.Mapping{"nodes", names},
@@ -60,7 +61,7 @@ func (o *Options) document(bin string, log bool) spec.Mapping {
 		"until", until,
 		"workload", o.requests(mix),
 	}
-	if len(o.faultKinds()) > 0 {
+	if len(o.faultKinds()) > 0 || o.IsPreempted {
 		document = append(document, "swarm", o.swarm())
 	}
 	if expected := o.expectations(); len(expected) > 0 {
@@ -90,6 +91,12 @@ func (o *Options) requests(mix spec.Mapping) spec.Mapping {
 // swarm returns the section `swarm`.
 func (o *Options) swarm() spec.Mapping {
 	kinds, limit := o.faultKinds(), o.TimeLimit
+	if o.IsPreempted {
+		kinds = append(kinds, string(sim.FaultPreempt))
+	}
+	if len(o.faultKinds()) == 0 {
+		return spec.Mapping{"faults", kinds, "from", time.Duration(0), "until", limit, "fixed-timing", true}
+	}
 	if o.hasOnlyPartitions() {
 		return spec.Mapping{"faults", kinds, "from", time.Duration(0), "until", limit, "interval", o.NemesisInterval, "fixed-timing", true}
 	}

@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/internal/nemesis"
@@ -42,6 +43,8 @@ type Event struct {
 	// isLockHandoff is true if this line reports that a client has acquired or released a
 	// distributed lock.
 	isLockHandoff bool
+	// isPreemption is true if this line reports that goroutines may pause, or no longer do.
+	isPreemption bool
 }
 
 // EventKind classifies the lines of a run's human-readable log, for example as faults or as client
@@ -83,6 +86,7 @@ func (l *eventLog) Observe(_ *sim.World, step *sim.Step) {
 		l.add(step, FaultEvent, i18n.New("run.event.down-at-start", "Node", l.narrator.NodeName(step.Stopped)))
 	} else if step.Fault != nil || step.Stopped != 0 || kind == sim.Restart && step.Time > 0 || kind == sim.Pause || kind == sim.Resume {
 		l.add(step, FaultEvent, l.narrator.Disruption(step))
+		l.events[len(l.events)-1].isPreemption = step.Fault != nil && step.Fault.Kind == sim.PreemptNode
 	}
 }
 
@@ -106,6 +110,8 @@ func (l *eventLog) observeNote(w *sim.World, step *sim.Step, note *protocols.Not
 			event.routineNote = note.Kind
 		}
 		l.events = append(l.events, event)
+	case external.Preempted:
+		l.events = append(l.events, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: l.narrator.NodeNote(step.Node, note), routineNote: note.Kind})
 	case protocols.Halted:
 		l.add(step, NoteEvent, brief(0))
 	case protocols.Heuristic, protocols.HeuristicDamage:
@@ -160,11 +166,28 @@ func (l *eventLog) condensed(citedSteps []uint64) (events []Event) {
 	return events
 }
 
+// listedPausesMax is the most pauses of goroutines that count as main events of a run.
+const listedPausesMax = 8
+
+// listedPauses returns the pauses that may explain a run's first violation: of those that begin before it, the
+// ones that end last.
+func (r *Result) listedPauses(all []Pause) []Pause {
+	var first uint64
+	for _, v := range r.Verdicts {
+		if v.Fails() && v.Step > 0 && (first == 0 || v.Step < first) {
+			first = v.Step
+		}
+	}
+	pauses := slices.DeleteFunc(slices.Clone(all), func(p Pause) bool { return p.Step > first })
+	slices.SortStableFunc(pauses, func(a, b Pause) int { return cmp.Compare(b.At+b.Length, a.At+a.Length) })
+	return pauses[:min(len(pauses), listedPausesMax)]
+}
+
 // events returns the human-readable log of a run that has ended, ordered by SortEvents. The log
 // includes the scenario's commentary for the reader, up to the first timeline entry that did not
 // match the run; playback says which entry that is. Repetitive lines are abridged, except those of
-// citedSteps, the simulator steps that verdicts refer to.
-func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64) []Event {
+// citedSteps, the simulator steps that verdicts refer to. Of the pauses of goroutines, only the given ones are no detail.
+func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64, pauses []Pause) []Event {
 	var events []Event
 	for i, firing := range playback.Firings[:playback.ValidEntries] {
 		text, choices, ok := x.run.Timeline[i].Narration()
@@ -183,6 +206,11 @@ func (x *Execution) events(playback *nemesis.Playback, citedSteps []uint64) []Ev
 	for _, event := range x.log.condensed(citedSteps) {
 		if isNarrated && event.isElection {
 			event.routineNote = protocols.Leading
+		}
+		if event.routineNote == external.Preempted && slices.ContainsFunc(pauses, func(p Pause) bool { return p.Step == event.Step }) {
+			event.routineNote = ""
+		} else if event.isPreemption && len(pauses) > 0 {
+			event.routineNote = external.Preempted
 		}
 		event.IsDetail = event.routineNote != "" && !slices.Contains(citedSteps, event.Step) && !x.expectsNote(event.routineNote)
 		events = append(events, event)

@@ -33,6 +33,8 @@ type Execution struct {
 	nemesis *nemesis.Nemesis
 	// programs is nil unless the nodes run an external program.
 	programs *external.Cluster
+	// pauses lists the pauses of its goroutines so far.
+	pauses []Pause
 
 	members  *nemesis.Membership
 	recorder *checker.Recorder
@@ -171,6 +173,9 @@ func (x *Execution) membership() checker.Membership {
 // observers that track notes.
 func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	x.members.Heard(w, step, note)
+	if note.Kind == external.Preempted {
+		x.pauses = append(x.pauses, Pause{Pause: note.Value.(external.Pause), Node: step.Node, At: step.Time, Step: step.Number})
+	}
 	if x.log != nil {
 		x.log.observeNote(w, step, note)
 	}
@@ -239,7 +244,7 @@ func (x *Execution) Execute(ctx context.Context) error {
 		x.failure = x.hasher.failureOf(x.failure)
 	}
 	if x.programs != nil {
-		x.programs.Stop()
+		x.stopProgram()
 	}
 	var stopErr error
 	x.backendReport, stopErr = x.backend.Finish(ctx)
@@ -264,6 +269,9 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 		Recording: *recording, Assessment: checker.Check(ctx, recording, x.expect), Run: *x.run,
 		Unplayed: x.nemesis.Skipped(), Unchecked: slices.Concat(x.run.Unchecked, x.backendReport.Unchecked), Maintenance: x.backendReport.Maintenance,
 	}
+	if x.programs != nil {
+		result.Pauses, result.Transcript = x.pauses, x.programs.Transcript
+	}
 	if err := ctx.Err(); err != nil {
 		return nil, err // Some verdicts may be unknown only because their search was canceled.
 	}
@@ -277,7 +285,7 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 		result.CheckTimeline(x.run.Name, len(x.run.Timeline), result.Playback.Failure, result.Playback.FailureStep)
 	}
 	if x.log != nil {
-		result.Events = x.events(&result.Playback, result.CitedSteps())
+		result.Events = x.events(&result.Playback, result.CitedSteps(), result.listedPauses(x.pauses))
 	}
 	if x.cost != nil {
 		result.Cost = new(x.cost.Cost())

@@ -2,17 +2,22 @@ package runner
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/property"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -57,7 +62,10 @@ func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 		return nil, errProgram
 	}
 	c := &external.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Settings: run.Program.Settings, Seed: options.Seed}
-	c.Disk, c.Streams = run.Program.Disk, run.Program.Streams
+	c.Disk, c.Streams, c.NoServices, c.MemoryMax = run.Program.Disk, run.Program.Streams, run.Program.NoServices, run.Program.MemoryMiB<<20
+	if err := fitProgram(c, run); err != nil {
+		return nil, err
+	}
 	c.StartTogether, c.Stderr, c.BootClocks = run.Program.IsMaelstromNode(), options.Stderr, map[protocols.NodeID]time.Duration{}
 	for i, name := range run.Cluster.Names() {
 		c.BootClocks[protocols.NodeID(i+1)] = run.Cluster.Clocks[name].Skew
@@ -78,23 +86,89 @@ func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (
 	return c, nil
 }
 
+// fitProgram prepares a cluster for the kind of its program. It returns an error if that cannot have the run's faults.
+func fitProgram(c *external.Cluster, run *spec.Run) error {
+	isPreempt := func(e spec.Entry) bool { return e.Action.Kind() == sim.FaultPreempt }
+	if (slices.Contains(run.Swarm.Faults, sim.FaultPreempt) || slices.ContainsFunc(run.Timeline, isPreempt)) && !external.HasPausePoints(c.Program) {
+		return fmt.Errorf("the program %s cannot be preempted\n  hint: compile it with `quorumlab build`, or leave out the fault preempt", run.Program.Path)
+	}
+	if _, isNative := c.Program.(external.NativeProgram); isNative {
+		if c.Transcript = external.NewTranscript(); c.Disk {
+			c.Folder = filepath.Join(os.TempDir(), "quorumlab-"+rand.Text()) // Its first process creates it.
+		}
+		return ValidateNative(run)
+	}
+	return nil
+}
+
+// ValidateNative returns an error if a run needs what only a program under WASI can have.
+func ValidateNative(run *spec.Run) error {
+	has := func(kind sim.FaultClass) bool {
+		return slices.Contains(run.Swarm.Faults, kind) || slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() == kind })
+	}
+	problem := ""
+	switch {
+	case run.Program.Streams:
+		problem = "it cannot have simulated streams\n  hint: build it for WASI"
+	case has(sim.FaultDisk):
+		problem = "it has a real disk, which cannot fail\n  hint: build it for WASI, or leave out the disk faults"
+	case len(run.Cluster.Clocks) > 0 || has(sim.FaultClock):
+		problem = "it reads the real clock, which cannot be changed\n  hint: build it for WASI, or leave out the clock faults"
+	default:
+		return nil
+	}
+	return fmt.Errorf("%s is not WebAssembly, so %s", run.Program.Path, problem)
+}
+
+// stopProgram ends the processes of the run's program, and removes the real files of a native one.
+func (x *Execution) stopProgram() {
+	if x.programs.Stop(); x.programs.Folder != "" {
+		_ = os.RemoveAll(x.programs.Folder) // What the program has made impossible to remove is left to the system.
+	}
+}
+
+// Pause says that a goroutine of a program has been preempted.
+type Pause struct {
+	external.Pause
+	// Node is the node at which that has happened.
+	Node protocols.NodeID
+	// At is the virtual time.
+	At time.Duration
+	// Step is the number of the step.
+	Step uint64
+}
+
+// LastFaultEnd returns the time after which no fault of the run begins or ends.
+func LastFaultEnd(run *spec.Run) (last time.Duration) {
+	for _, entry := range run.Timeline {
+		last = max(last, entry.At+entry.Within+nemesis.LengthOf(entry.Action))
+	}
+	return last
+}
+
 // finalReplyInterval is the time between two checks whether the final requests have been answered.
 const finalReplyInterval = 10 * time.Millisecond
 
 // runToEnd executes the run until its last moment. A program's test with a time limit ends earlier,
 // when its clients have finished their final requests, as in Maelstrom. Later gossip would only add
-// to the messages per operation.
+// to the messages per operation. A program that is expected to catch up runs only until it has, because its steps are slow.
 func (x *Execution) runToEnd(ctx context.Context) error {
 	at := x.run.Until
+	isBusy := func() bool {
+		return slices.ContainsFunc(x.World().Clients, func(c sim.Client) bool { return c.Open || c.Next < len(c.Script) })
+	}
+	if x.programs != nil && x.expect.Names(property.CatchUp) && !x.run.IsAnchored() {
+		at = min(at, LastFaultEnd(x.run))
+		isBusy = func() bool { return !x.recorder.HasCaughtUp() }
+	}
 	if p := x.run.Program; p != nil && p.TimeLimit > 0 && workloads.ByName(p.Workload).FinalRequests != nil {
 		final := max(0, at-p.FinalRequestLead())
 		if !slices.ContainsFunc(x.run.Timeline, func(e spec.Entry) bool { return e.At >= final }) {
 			at = final
 		}
 	}
-	isBusy := func(c sim.Client) bool { return c.Open || c.Next < len(c.Script) }
 	for {
-		if err := x.nemesis.RunUntil(ctx, at); err != nil || at == x.run.Until || !slices.ContainsFunc(x.World().Clients, isBusy) {
+		if err := x.nemesis.RunUntil(ctx, at); err != nil || at == x.run.Until || !isBusy() {
 			return err
 		}
 		at = min(at+finalReplyInterval, x.run.Until)

@@ -15,6 +15,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
@@ -46,6 +47,10 @@ type Result struct {
 	Unplayed []i18n.Message
 	// Unchecked lists the expectations that were not checked, and why.
 	Unchecked []spec.Unchecked
+	// Pauses lists the pauses that the fault preempt has caused in a program's goroutines.
+	Pauses []Pause
+	// Transcript holds what the processes of a native program have done. It is nil for other nodes.
+	Transcript *external.Transcript
 	// Maintenance summarizes the maintenance jobs on a real cluster, such as rolling restarts. It
 	// is empty for a simulated run.
 	Maintenance i18n.Message

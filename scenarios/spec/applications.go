@@ -58,7 +58,7 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	at := slices.IndexFunc(v.Protocols, func(p protocols.Protocol) bool { return p.Name == run.Protocol })
 	switch {
 	case run.Program != nil:
-		return v.describeProgram(run.Program), true
+		return v.describeProgram(run.Program, &run.Cluster), true
 	case at >= 0:
 		protocol = v.Protocols[at]
 	case run.Protocol != NoProtocol || len(run.Applications) == 0:

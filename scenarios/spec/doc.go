@@ -52,14 +52,15 @@
 //
 // All other properties are checked only if `expect` lists them: sequential, causal, eventual,
 // the session guarantees (read-your-writes, monotonic-reads, monotonic-writes and
-// writes-follow-reads), the isolation levels, convergence, termination, progress, bounded-cost,
+// writes-follow-reads), the isolation levels, convergence, termination, progress, catch-up, bounded-cost,
 // availability, waits, in-doubt and happens. The key `liveness` also turns on the check of termination,
 // which asks for one success after the last fault.
 //
 // progress asks more, and needs `liveness.within`: whenever no fault has begun or ended for that long, each node that is
 // connected to a healthy quorum must have found the leader, caught up and served its clients. bounded-cost
 // asks that no node's state or traffic grows steadily. It needs clients for about 80 election timeouts, and
-// parameters with which the nodes compact their logs in that time.
+// parameters with which the nodes compact their logs in that time. catch-up is for nodes that report their role and term. It asks
+// that the healthy ones agree on a leader and apply a new entry within `liveness.within`, and a program's run ends once they have.
 //
 // # Faults
 //
@@ -143,6 +144,7 @@
 // script may contain any request: `{at: 1s, client: a, request: {type: broadcast, message: 7}}`.
 // A protocol with a protocols.Service takes only such requests, in which `type` names one of its Go types.
 // `disk: true` gives the program files that disk faults affect, and `streams: true` connections.
+// The goroutines of a program from `quorumlab build` can be preempted: `{at: 1s, preempt: n1, for: 2s}` (see [Preempt]).
 //
 // # How a document is parsed
 //

@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/external/nodestate"
 )
 
 // Program describes an external program that speaks Maelstrom's protocol, which a scenario's nodes
@@ -57,11 +58,21 @@ type Program struct {
 	// Reconfigure says that the program takes requests to change its members and to transfer
 	// leadership. It needs `consensus`. Default false.
 	Reconfigure bool `yaml:"reconfigure,omitempty"`
+	// Raft says that the program is a Raft which reports its `state`, so that Raft's own invariants are checked. It
+	// implies `consensus` and `majority`. Default false.
+	Raft bool `yaml:"raft,omitempty"`
+	// Majority says that any majority of the nodes must make progress. A swarm may then leave the others down or cut
+	// off for good. Default false: progress is required only if all nodes are healthy.
+	Majority bool `yaml:"majority,omitempty"`
+	// NoServices turns off lin-kv and the other services. A node that sends a message to one is halted. Default false.
+	NoServices bool `yaml:"no-services,omitempty"`
+	// MemoryMiB limits the memory of each process. It is at most 256. Default 256, or 1024 for a native executable.
+	MemoryMiB int `yaml:"memory-mib,omitempty" above0:"a size"`
 }
 
 // describeProgram returns the name, the kind of links and the invariants of the protocol under which the
-// program runs.
-func (v *Vocabulary) describeProgram(p *Program) protocols.Protocol {
+// program runs on a cluster.
+func (v *Vocabulary) describeProgram(p *Program, cluster *Cluster) protocols.Protocol {
 	protocol := external.Description()
 	if builtin := external.FindBuiltin(v.Builtins, p.Path); builtin != nil {
 		protocol = builtin.Description()
@@ -72,7 +83,19 @@ func (v *Vocabulary) describeProgram(p *Program) protocols.Protocol {
 	lab := &protocol.Lab
 	if p.Consensus {
 		lab.OtherNotes = append(lab.OtherNotes, protocols.Leading, protocols.Delivered, protocols.Restored)
+	}
+	switch voters := max(1, len(cluster.Nodes)); { // While a file is decoded, the cluster may be still to come.
+	case p.Raft:
+		if p.Reconfigure {
+			voters = 0
+		}
+		lab.Invariants = slices.Concat(lab.Invariants, []protocols.Invariant{nodestate.ElectionSafety(), external.NodeRules()}, nodestate.RaftInvariants(voters))
+		lab.OtherNotes = append(lab.OtherNotes, external.RuleBroken, external.Compacted)
+	case p.Consensus:
 		lab.Invariants = append(lab.Invariants, protocols.StandardInvariants("one-leader-an-epoch", "prefix")...)
+	}
+	if p.Majority {
+		lab.CanProgress = nil
 	}
 	if p.Reconfigure {
 		protocol.SupportsLearners, protocol.SupportsReconfigure = true, true
@@ -102,6 +125,12 @@ func (p *Program) EffectiveCrash(c Crash) Crash {
 
 // needsPower is the hint for a crash that should lose a program's writes, but is no power failure.
 const needsPower = "the files of a program lose writes only in a power failure: use `crash` with `power: true`"
+
+// onlyProgramsArePreempted is the problem with the fault `preempt` in a scenario of a built-in protocol.
+const onlyProgramsArePreempted = "only a program has goroutines to preempt"
+
+// maxMemoryMiB is the highest limit on a program's memory.
+const maxMemoryMiB = external.MaxMemory >> 20
 
 // needsDisk is the hint for a disk fault in a scenario whose program has no disk.
 const needsDisk = "give the program a disk with `disk: true` under `protocol`, or with --disk"
@@ -171,10 +200,16 @@ func (d *decoder) decodeProgram(t *tree) {
 		d.report(t.position, p.Path+" needs a disk, streams and the workload "+workloads.Registers,
 			"write `protocol: {program: \""+p.Path+"\", disk: true, streams: true}`")
 	}
+	if p.Raft {
+		p.Consensus, p.Majority = true, true
+	}
+	if p.MemoryMiB > maxMemoryMiB {
+		d.fail(t.at("memory-mib"), strconv.Itoa(p.MemoryMiB), "at most "+strconv.Itoa(maxMemoryMiB), "")
+	}
 	if p.Reconfigure && !p.Consensus {
 		d.report(t.at("reconfigure"), "`reconfigure` needs to know the leader", "add `consensus: true`")
 	}
-	d.protocol = d.vocabulary.describeProgram(p)
+	d.protocol = d.vocabulary.describeProgram(p, &d.run.Cluster)
 	d.run.Program, d.run.Protocol = p, d.protocol.Name
 	for _, key := range []string{"applications", "parameters", "initial"} {
 		if given := child(d.document, key); given != nil && len(given.entries) > 0 {

@@ -222,7 +222,7 @@ func allowedWords(target any, syntax string) []string {
 	case enumeration:
 		return target.choices()
 	case *sim.FaultClass:
-		return toStrings(sim.FaultClasses()...)
+		return toStrings(append(sim.FaultClasses(), sim.FaultPreempt)...)
 	case *expect.Phase:
 		return phaseWords
 	}

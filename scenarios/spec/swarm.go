@@ -14,12 +14,14 @@ import (
 type Swarm struct {
 	// Faults lists the kinds of fault that may occur. Each seed uses a random subset. If the list
 	// has crash, a quarter of the seeds add edit, and a quarter add handover if the protocol
-	// supports it. If it has partition or links, half of the seeds add hold.
+	// supports it. If it has partition or links, half of the seeds add hold. Four in five seeds have preempt,
+	// which needs a program from `quorumlab build`.
 	Faults []sim.FaultClass `yaml:"faults"`
 	// Patterns replaces independent faults by sequences in which each builds on the one before:
 	// disturbed-election, absence, unnoticed-transfer, interrupted-change, membership-churn, late-messages,
-	// lost-writes or rolling-replacement. They use the kinds in `faults`, and take the longest fault in `last`
-	// for the time of an election. Default: none, but three in four seeds of a program with `consensus` draw some.
+	// lost-writes, rolling-replacement, short-terms, unreliable-links, reelection or late-after-restart. They use the kinds in `faults`,
+	// and take the longest fault in `last` for the time of an election. Default: none, but three in four seeds of a program with
+	// `consensus` draw some of the first eight.
 	Patterns []string `yaml:"patterns,omitempty"`
 	// Gray lists the gray failures that may affect a minority of the servers: hung-disk, and mtu
 	// (links lose messages above 1500 bytes). If `liveness` allows at least 60 ticks, most seeds
@@ -39,7 +41,7 @@ type Swarm struct {
 	// shorter, or twice as long. Default [200ms, 3s].
 	Length Span `yaml:"last"`
 	// Interval replaces the swarm's faults by those of Maelstrom's nemesis: a partition begins or
-	// heals after this time on average. `faults` must be [partition]. Default: none.
+	// heals after this time on average. `faults` must be [partition], perhaps with preempt. Default: none.
 	Interval time.Duration `yaml:"interval,omitempty"`
 	// FixedTiming keeps the scenario's delays of links and disks. Default: half of the seeds draw others.
 	FixedTiming bool `yaml:"fixed-timing,omitempty"`
@@ -80,6 +82,9 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 		if at := slices.Index(s.Faults, sim.FaultDisk); at >= 0 && d.run.Program != nil && !d.run.Program.Disk {
 			d.report(items[at].position, "the program has no disk", needsDisk)
 		}
+		if at := slices.Index(s.Faults, sim.FaultPreempt); at >= 0 && d.run.Program == nil {
+			d.report(items[at].position, onlyProgramsArePreempted, "")
+		}
 		if at := slices.Index(s.Faults, sim.FaultMembership); at >= 0 {
 			d.requireReconfigure(items[at].position, "membership changes")
 		}
@@ -87,7 +92,8 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 			d.requireReconfigure(items[at].position, "leadership transfers")
 		}
 	}
-	if s.Interval > 0 && (s.Interval < time.Millisecond || !slices.Equal(s.Faults, []sim.FaultClass{sim.FaultPartition})) {
+	others := slices.DeleteFunc(slices.Clone(s.Faults), func(kind sim.FaultClass) bool { return kind == sim.FaultPreempt })
+	if s.Interval > 0 && (s.Interval < time.Millisecond || !slices.Equal(others, []sim.FaultClass{sim.FaultPartition})) {
 		d.report(t.at("interval"), "`interval` must be at least 1ms, and needs `faults: [partition]`", "other faults take `every` and `last`")
 	}
 	s.validatePatterns(d, t)

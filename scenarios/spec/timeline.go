@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network"
 	"quorumlab/sim"
 )
 
@@ -153,6 +154,23 @@ type Slow struct {
 	// By is the time that is added to every step.
 	By time.Duration `yaml:"by" jsonschema:"required"`
 	// For is how long the node stays slow. Default: until the run ends.
+	For time.Duration `yaml:"for,omitempty" above0:"a length"`
+}
+
+// Preempt is a scheduled fault that makes the goroutines of a program pause at locks, channel operations and their
+// start, while the others go on. The program must have been compiled by `quorumlab build`.
+type Preempt struct {
+	// Node selects the nodes whose goroutines pause: a name, a list or a role.
+	Node Target `yaml:"preempt" jsonschema:"required" as:"each"`
+	// Lines lists the only places to pause at, each with its last folder, as in raft/log.go:42. Default: all.
+	Lines []string `yaml:"lines,omitempty" as:"several"`
+	// Share is the share of those places that the seed selects. Default 100%.
+	Share network.Probability `yaml:"share" above0:"a share"`
+	// Chance is the probability of a pause each time that a goroutine comes to a selected place. Default 10%.
+	Chance network.Probability `yaml:"chance" above0:"a chance"`
+	// By is the length of the longest pause. The shortest is 1ms. Default 32ms.
+	By time.Duration `yaml:"by" above0:"a length"`
+	// For is how long goroutines go on pausing. Default: until the run ends.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
@@ -316,6 +334,9 @@ func (Pause) Kind() sim.FaultClass { return sim.FaultPause }
 // Kind returns FaultSlow. It implements Action.
 func (Slow) Kind() sim.FaultClass { return sim.FaultSlow }
 
+// Kind returns FaultPreempt. It implements Action.
+func (Preempt) Kind() sim.FaultClass { return sim.FaultPreempt }
+
 // Kind returns FaultClock. It implements Action.
 func (ClockFault) Kind() sim.FaultClass { return sim.FaultClock }
 
@@ -358,6 +379,7 @@ var entryForms = []form{
 	{"crash", Crash{Keep: KeepRandom}},
 	{"restart", Restart{}},
 	{"pause", Pause{}},
+	{"preempt", Preempt{Share: OneMillion, Chance: OneMillion / 10, By: 32 * time.Millisecond}},
 	{"clock", ClockFault{}},
 	{"disk", DiskFault{}},
 	{"slow", Slow{}},

@@ -246,11 +246,11 @@ func (t *Tree) startsLater(node protocols.NodeID) bool {
 }
 
 // addFacts adds to the picture of a running node the values of the first few keys in its key-value
-// store. If the node does not implement display.Describer, addFacts also adds the fields of its
+// store. If the node has given no description of itself, addFacts also adds the fields of its
 // state that its protocol lists in SummaryFields.
 func addFacts(n *SceneNode, w *sim.World, narrator *narrate.Narrator) {
 	node := w.Nodes[n.ID-1].Node
-	if _, describes := protocols.As[display.Describer](node); !describes {
+	if n.Role == "" && n.State.IsZero() && !n.HasLog && n.Facts == nil {
 		if n.Status == NodeLeader {
 			n.Role, n.Leads = string(NodeLeader), true
 		}

@@ -86,6 +86,11 @@ func (n *Narrator) Fault(f *sim.Fault) i18n.Message {
 			return i18n.New("narrate.fault.slow-node-ends", "Node", node)
 		}
 		return i18n.New("narrate.fault.slow-node", "Node", node, "Delay", f.By)
+	case sim.PreemptNode:
+		if !f.Starts() {
+			return i18n.New("narrate.fault.preempt-ends", "Node", node)
+		}
+		return i18n.New("narrate.fault.preempt", "Node", node, "Longest", f.Preemption.Longest, "Lines", strings.ReplaceAll(f.Preemption.Lines, "\n", ", "))
 	case sim.JumpClock:
 		return i18n.New("narrate.fault.clock-jump", "Node", node, "Offset", f.By)
 	case sim.DriftClock:

@@ -65,11 +65,11 @@ func (n *Narrator) NodeNote(node protocols.NodeID, note *protocols.Note) i18n.Me
 // text is just the name of the kind.
 func (n *Narrator) Note(note *protocols.Note) i18n.Message {
 	var action i18n.Message
-	if id, shared := noteMessageIDs[note.Kind]; !shared {
+	if value, ok := note.Value.(actionDescriber); ok {
+		return value.DescribeAction()
+	} else if id, shared := noteMessageIDs[note.Kind]; !shared {
 		kind := i18n.Lookup("note.kind."+string(note.Kind), string(note.Kind))
 		action = i18n.New("narrate.note.generic", "Kind", kind, "Text", Phrase(note.Text))
-	} else if value, ok := note.Value.(actionDescriber); ok {
-		return value.DescribeAction()
 	} else {
 		action = i18n.New(id, "Text", Phrase(note.Text))
 	}

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -39,6 +40,12 @@ func TestSlowScripts(t *testing.T) {
 	runScripts(t, "testdata/script/slow")
 }
 
+// goCache returns the folder of Go's build cache, so that a script does not compile the standard library again.
+var goCache = sync.OnceValue(func() string {
+	folder, _ := exec.Command("go", "env", "GOCACHE").Output() // Without Go, the script says what fails.
+	return strings.TrimSpace(string(folder))
+})
+
 // runScripts runs each script of a folder as a parallel subtest.
 func runScripts(t *testing.T, folder string) {
 	testscript.Run(t, testscript.Params{
@@ -47,6 +54,7 @@ func runScripts(t *testing.T, folder string) {
 		RequireUniqueNames:  true,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("MODULE", cli.ModulePath())
+			env.Setenv("GOCACHE", goCache())
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

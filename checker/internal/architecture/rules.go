@@ -77,7 +77,7 @@ protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protoco
 protocols/skeleton pure: protocols/kv protocols/mutant embed
 protocols/bootstrap pure: protocols/mutant
 protocols/external/activestep pure: runtime sync/atomic
-protocols/external/adapter pure reflection: protocols/external/activestep protocols/codec protocols/kv runtime sync sync/atomic
+protocols/external/adapter pure reflection: protocols/external/activestep protocols/external/nodestate protocols/codec protocols/kv runtime sync sync/atomic
 protocols/external/examples/etcdraft/...: protocols/external/adapter tui/command go.etcd.io/raft/v3 google.golang.org/protobuf
 protocols/external/examples/glomers: protocols/external/maelstrom
 protocols/external/examples/hashicorpraft/...: network/wasi/wasinet network/wasi/wasidisk
@@ -101,6 +101,7 @@ network/tcp: protocols/codec protocols/bootstrap network network/keystore networ
 	network/internal/socketio unsafe golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/privatefile network/wasi/wasidisk
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
+network/wasi/gobuild: golang.org/x/mod
 network/wasi/...:
 network/server/zkfolder: golang.org/x/sys/unix
 network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
@@ -140,6 +141,10 @@ checker/... pure: protocols/... network sim sim/narrate sim/trace checker/...
 # Scenarios: the language, the simulated backend and the real one.
 scenarios/spec: protocols/codec protocols/kv protocols/external/... network sim checker/expect checker/history checker/history/workloads checker/property
 	github.com/goccy/go-yaml
+scenarios/raftlab/harness:
+scenarios/raftlab: network/wasi/gobuild
+scenarios/assignment/reference:
+scenarios/assignment: protocols/... network/wasi network/wasi/gobuild sim/trace checker/property checker/verdict scenarios scenarios/spec scenarios/raftlab
 scenarios/labtest/... tests: protocols/... network sim/... checker/... scenarios/... pgregory.net/rapid
 scenarios/cluster/...: protocols/... network/... sim sim/narrate sim/trace checker/... scenarios/...
 	github.com/prometheus/procfs github.com/goccy/go-yaml

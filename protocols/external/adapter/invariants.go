@@ -5,19 +5,16 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/i18n"
 )
 
-// invariants returns the invariants of every adapted library. They need only what an Env reports.
-func invariants(changesVoters bool) []protocols.Invariant {
-	all := append(protocols.StandardInvariants("prefix", "durability", "snapshot", "exactly-once"), protocols.Invariant{
-		// Unlike the standard invariant "one-leader-an-epoch", this counts a leader that has committed nothing.
-		Name:       "election-safety",
-		Statement:  "At most one leader is elected in a term.",
-		Source:     "Ongaro and Ousterhout: In Search of an Understandable Consensus Algorithm, 2014, figure 3",
-		Notes:      []protocols.NoteKind{protocols.Role},
-		NewWatcher: func() protocols.Watcher { return &leadersWatcher{Leaders: map[uint64]string{}} },
-	})
+// invariants returns the invariants of an adapted library. They need only what an Env reports.
+func invariants(changesVoters, isRaft bool) []protocols.Invariant {
+	all := append(protocols.StandardInvariants("prefix", "durability", "snapshot", "exactly-once"), nodestate.ElectionSafety())
+	if isRaft { // The number of voters is not known here, and "prefix" covers what nodes apply.
+		all = append(all, slices.DeleteFunc(nodestate.RaftInvariants(0), func(i protocols.Invariant) bool { return i.Name == "state-machine-safety" })...)
+	}
 	if !changesVoters {
 		return all
 	}
@@ -28,25 +25,6 @@ func invariants(changesVoters bool) []protocols.Invariant {
 		Notes:      []protocols.NoteKind{protocols.MembershipChanged},
 		NewWatcher: func() protocols.Watcher { return &votersWatcher{Voters: map[uint64][]protocols.NodeID{}} },
 	})
-}
-
-// leadersWatcher checks the invariant "election-safety".
-type leadersWatcher struct {
-	// Leaders holds the name of the first leader of each term.
-	Leaders map[uint64]string
-}
-
-// Observe compares a new leader with the first leader of its term.
-func (w *leadersWatcher) Observe(note protocols.NoteEvent) (exercised bool, violation i18n.Message) {
-	if note.Text != Leader || note.Term == 0 {
-		return false, violation
-	}
-	if first, isKnown := w.Leaders[note.Term]; !isKnown {
-		w.Leaders[note.Term] = note.Name
-	} else if first != note.Name {
-		violation = i18n.New("adapter.second-leader", "Node", note.Name, "Term", note.Term, "First", first)
-	}
-	return true, violation
 }
 
 // votersWatcher checks the invariant "same-voters".

@@ -1,12 +1,14 @@
 package adapter
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 )
@@ -20,6 +22,9 @@ type node struct {
 	IsEstablished bool
 	// IsHalted is true if the node has refused to start.
 	IsHalted bool
+
+	// Log is the argument of the last call of Env.SetLog.
+	Log nodestate.Log
 
 	Applied  appliedState
 	Sessions kv.Sessions
@@ -100,12 +105,14 @@ func (n *node) CachedResult(client protocols.ClientID, request uint64) (result p
 }
 
 // DescribeNode implements display.Describer.
-func (n *node) DescribeNode(display.DiskLog, display.Formatter) display.Node {
-	return display.Node{
-		Role: n.Role, Leads: n.Role == Leader, Term: n.Term, State: i18n.New("display.state.term", "Term", n.Term),
-		Facts: []display.Fact{{Name: i18n.New("adapter.applied"), Value: i18n.Plain(display.Slot(n.Applied.Index))}},
-	}
+func (n *node) DescribeNode(_ display.DiskLog, f display.Formatter) display.Node {
+	picture := nodestate.Picture(n.Role, n.Term, &n.Log, f)
+	picture.Facts = []display.Fact{{Name: i18n.New("adapter.applied"), Value: i18n.Plain(display.Slot(n.Applied.Index))}}
+	return picture
 }
+
+// EntryName implements display.EntryNamer.
+func (*node) EntryName(index, term uint64) string { return fmt.Sprint(index, "@", term) }
 
 // DescribeMessage implements display.Describer. It leaves the label to the message.
 func (*node) DescribeMessage(protocols.Message, display.Formatter) i18n.Message {

@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external/activestep"
+	"quorumlab/protocols/external/nodestate"
 	"quorumlab/protocols/kv"
 )
 
@@ -86,6 +87,8 @@ type Library struct {
 	DescribeMessage func(message []byte) string
 	// DescribeRecord does the same for a record on disk.
 	DescribeRecord func(record []byte) string
+	// IsRaft adds the invariants log-matching and leader-completeness. The Server must then call Env.SetLog.
+	IsRaft bool
 	// IgnoredFields lists the fields that do not affect the library's behaviour, such as statistics, in
 	// the form "Type.field". They are left out when states are compared. An entry that names no field is
 	// refused, unless its type is unknown after Start and may appear later in an interface.
@@ -102,7 +105,8 @@ type adapted struct {
 }
 
 // types lists the plain data of an adapted node.
-var types = kv.Types().With(protocols.Types{
+var types = kv.Types().With(nodestate.Types()).With(protocols.Types{
+	"adapter.Logged":   loggedRequest(""),
 	"adapter.Node":     (*node)(nil),
 	"adapter.Message":  opaqueMessage{},
 	"adapter.Record":   opaqueRecord{},
@@ -133,10 +137,10 @@ func Protocol(p protocols.Protocol, library Library) protocols.Protocol {
 	p.New = func(config protocols.Config) (protocols.Node, error) { return shared.newNode(&p, config) }
 
 	lab := &p.Lab
-	lab.Invariants = slices.Concat(invariants(p.SupportsReconfigure), lab.Invariants)
+	lab.Invariants = slices.Concat(invariants(p.SupportsReconfigure, library.IsRaft), lab.Invariants)
 	lab.Milestones = slices.Concat(protocols.Milestones(protocols.Delivered), lab.Milestones)
 	lab.OtherNotes = slices.Concat(lab.OtherNotes,
-		[]protocols.NoteKind{protocols.Role, protocols.Leading, protocols.Restored, protocols.MembershipChanged, logNote})
+		[]protocols.NoteKind{protocols.Role, protocols.Leading, protocols.Restored, protocols.MembershipChanged, logNote, nodestate.LogChanged})
 	lab.ActiveSteps = shared.active.List
 	lab.SummaryFields = []string{"role=Role", "term=Term", "applied=Applied.Index"}
 	if lab.Variants == nil {

@@ -1,15 +1,17 @@
 package adapter
 
 import (
+	"fmt"
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external/nodestate"
 )
 
 // This file holds the replicated state machine, and reports its changes to the checkers.
 
 // Leader is the role, for Env.SetRole, of a node that has won an election.
-const Leader = "leader"
+const Leader = nodestate.Leader
 
 // appliedState describes the prefix of the log that a node has applied.
 type appliedState struct {
@@ -116,6 +118,54 @@ func (e *Env) SetRole(role string, term uint64) {
 		e.output().Note(protocols.Note{Kind: protocols.Role, Term: term, Text: role})
 		e.reportEstablishedLeader()
 	}
+}
+
+// LogEntry is an entry of a library's log.
+type LogEntry struct {
+	// Term is the term in which the entry was created.
+	Term uint64
+	// Request is as for Env.Apply.
+	Request []byte
+}
+
+// SetLog reports the node's whole log, for the stepper's picture and for Library.IsRaft. The log begins at the index
+// first, from 1, and commit is the last index that the node knows to be committed. It may be called again with the
+// same values, and must be called before a message is sent that depends on a change.
+func (e *Env) SetLog(first uint64, entries []LogEntry, commit uint64) {
+	e.mustBeInStep()
+	if first == 0 {
+		misuse("SetLog is called with the first index 0, but indexes begin at 1")
+	}
+	next := nodestate.Log{Snapshot: first - 1, Entries: make([]nodestate.Entry, len(entries)), Commit: commit}
+	for i, entry := range entries {
+		if next.Entries[i].Term = entry.Term; len(entry.Request) > 0 {
+			next.Entries[i].Value = loggedRequest(entry.Request)
+		}
+	}
+	if change, differs := e.node.Log.ChangeTo(next); differs {
+		e.node.Log.Report(change, e.output())
+	}
+}
+
+// loggedRequest is the request in a LogEntry. It is decoded only when it is shown.
+type loggedRequest string
+
+// Origin implements protocols.ClientRequest.
+func (r loggedRequest) Origin() (protocols.ClientID, uint64) {
+	decoded, _ := decodeRequest([]byte(r))
+	return decoded.Client, decoded.Request
+}
+
+// ClientCommand implements protocols.CommandCarrier.
+func (r loggedRequest) ClientCommand() protocols.Command {
+	decoded, _ := decodeRequest([]byte(r))
+	return decoded.Command
+}
+
+// Describe names the client and its number for the request.
+func (r loggedRequest) Describe() string {
+	client, number := r.Origin()
+	return fmt.Sprintf("request %d of client %d", number, client)
 }
 
 // reportEstablishedLeader reports, once, that a leader has applied an entry of its own term. It must

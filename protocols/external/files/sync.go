@@ -40,7 +40,9 @@ func (version inodes) apply(c change) {
 		copy(node.data[c.offset:], c.data)
 	case resize:
 		node.extend(c.offset)
-		node.data = node.data[:c.offset]
+		if node.data = node.data[:c.offset]; len(node.data) < cap(node.data)/4 { // Only the length counts against Capacity.
+			node.data = append([]byte(nil), node.data...)
+		}
 	case rename:
 		if c.from != (entry{}) {
 			delete(version[c.from.directory].entries, c.from.name)

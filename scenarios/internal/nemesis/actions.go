@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"quorumlab/network"
@@ -35,6 +36,9 @@ func (n *Nemesis) perform(action spec.Action) error {
 		return n.injectTemporary(a.Node, a.For, sim.Fault{Kind: sim.PauseNode}, sim.Fault{Kind: sim.ResumeNode})
 	case spec.Slow:
 		return n.injectTemporary(a.Node, a.For, sim.Fault{Kind: sim.SlowNode, By: a.By}, sim.Fault{Kind: sim.SlowNode})
+	case spec.Preempt:
+		p := protocols.Preemption{Lines: strings.Join(a.Lines, "\n"), Share: uint32(a.Share), Chance: uint32(a.Chance), Longest: a.By}
+		return n.injectTemporary(a.Node, a.For, sim.Fault{Kind: sim.PreemptNode, Preemption: p}, sim.Fault{Kind: sim.PreemptNode})
 	case spec.ClockFault:
 		if a.Jump != nil {
 			return n.injectAt(a.Node, sim.Fault{Kind: sim.JumpClock, By: *a.Jump})

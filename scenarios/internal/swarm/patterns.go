@@ -25,8 +25,10 @@ type pattern struct {
 	needsOutage bool
 	// needsRepair is true if a node must notice that it has lost its disk, and recover from the others.
 	needsRepair bool
-	votersMin   int
-	// weight is how often the pattern is chosen, compared with the others.
+	// needsDatagrams is true if the links must be able to lose and reorder messages.
+	needsDatagrams bool
+	votersMin      int
+	// weight is how often the pattern is chosen, compared with the others. With 0, it is drawn only if a scenario names it.
 	weight int
 	// draw schedules the faults from the given time on, and returns when the next sequence may begin.
 	draw func(s *swarm, at time.Duration) time.Duration
@@ -45,6 +47,13 @@ var patterns = []pattern{
 	{name: "late-messages", kinds: []sim.FaultClass{sim.FaultHold}, votersMin: 2, weight: 2, draw: (*swarm).drawLateMessages},
 	{name: "lost-writes", kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash, sim.FaultPartition}, votersMin: 3, weight: 2, draw: (*swarm).drawLostWrites},
 	{name: "rolling-replacement", kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash}, needsRepair: true, votersMin: 3, weight: 2, draw: (*swarm).drawRollingReplacement},
+	{name: "short-terms", kinds: []sim.FaultClass{sim.FaultPartition}, votersMin: 3, draw: (*swarm).drawShortTerms},
+	{name: "unreliable-links", kinds: []sim.FaultClass{sim.FaultLinks}, needsDatagrams: true, votersMin: 2, draw: (*swarm).drawUnreliableLinks},
+	{name: "reelection", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold}, needsDatagrams: true, votersMin: 3, draw: (*swarm).drawReelection},
+	{
+		name: "late-after-restart", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold, sim.FaultCrash}, needsDatagrams: true, votersMin: 3,
+		draw: (*swarm).drawLateAfterRestart,
+	},
 }
 
 // PatternNames returns the names of all patterns.
@@ -72,6 +81,8 @@ func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error
 		return fmt.Errorf("the pattern %s needs partition, crash or pause among the `faults`", name)
 	case p.needsRepair && !slices.Contains(protocol.Notes(), protocols.VotesLost):
 		return fmt.Errorf("the pattern %s needs a protocol that repairs lost disks", name)
+	case p.needsDatagrams && run.Links.Kind != protocols.Datagram:
+		return fmt.Errorf("the pattern %s needs links of the kind datagram", name)
 	case len(votersOf(run, protocol)) < p.votersMin:
 		return fmt.Errorf("the pattern %s needs at least %d voters", name, p.votersMin)
 	}
@@ -87,7 +98,7 @@ func FittingPatterns(run *spec.Run, protocol protocols.Protocol) []string {
 // the lowest win, so a new pattern changes only the runs that get it (rendezvous hashing).
 func ChoosePatterns(run *spec.Run, protocol protocols.Protocol, seed uint64) []string {
 	lots := map[string]uint64{}
-	names := FittingPatterns(run, protocol)
+	names := slices.DeleteFunc(FittingPatterns(run, protocol), func(name string) bool { return patternNamed(name).weight == 0 })
 	for _, name := range names {
 		random := streamOf(run, seed, "lot of "+name)
 		lots[name] = random.Uint64()

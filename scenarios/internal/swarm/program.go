@@ -23,6 +23,10 @@ func (s *swarm) adaptToProgram(program *spec.Program) {
 			crash.Torn = crash.Power && (crash.Torn || s.oneIn(2))
 			s.entries[i].Action = program.EffectiveCrash(crash)
 		}
+		if core, is := e.Action.(spec.Core); is && core.Crash {
+			core.Keep = program.EffectiveCrash(spec.Crash{Keep: core.Keep}).Keep
+			s.entries[i].Action = core
+		}
 	}
 }
 

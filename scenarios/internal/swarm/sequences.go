@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
@@ -165,6 +166,64 @@ func (s *swarm) drawLateMessages(at time.Duration) time.Duration {
 		add(at, spec.Pause{Node: currentLeader, For: absence})
 	}
 	return at + absence
+}
+
+// drawShortTerms cuts off one leader after another, most of them soon after their election. Each keeps entries of its
+// own term that few others have, as in figure 8 of the Raft paper.
+func (s *swarm) drawShortTerms(at time.Duration) time.Duration {
+	election := s.electionTime()
+	length := s.between(election/2, 3*election/2)
+	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: s.drawMinorityWith(currentLeader), For: length}})
+	for i := range 1 + s.below(3) {
+		entry := spec.Entry{At: at, On: &spec.Event{Note: string(protocols.Leading), Count: 1 + i}, Within: time.Duration(1+i) * election}
+		entry.Action = spec.Partition{Cut: s.drawMinorityWith(thatNode), For: s.between(election/2, 2*election)}
+		s.addInPeriod(entry)
+		length += election / 2
+	}
+	return at + length
+}
+
+// drawUnreliableLinks makes all links lose messages and delay some for up to three elections, while other patterns go on.
+// Nodes then get requests and replies that later ones have overtaken.
+func (s *swarm) drawUnreliableLinks(at time.Duration) time.Duration {
+	const percent = spec.OneMillion / 100
+	election := s.electionTime()
+	change := spec.ConditionsChange{Loss: new(network.Probability(s.below(20) * percent))}
+	change.Reorder.Chance = new(network.Probability((10 + s.below(70)) * percent))
+	longest := s.logUniform(election/8, 3*election)
+	change.Reorder.Delay = new(network.UniformDelay(0, longest))
+	if length := min(s.between(election, 3*election), s.until-at-longest); length > 0 {
+		s.addInPeriod(spec.Entry{At: at, Action: spec.LinksChange{Change: change, For: length}})
+	}
+	return at + s.between(0, election)
+}
+
+// drawReelection holds some replies to the leader, while a follower that has been cut off returns and forces an election.
+// The same node often wins it, and then gets the replies from its earlier term.
+func (s *swarm) drawReelection(at time.Duration) time.Duration {
+	election := s.electionTime()
+	absence := s.between(2*election/3, election)
+	s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: Isolate(spec.Target{Role: spec.Follower}), For: absence}})
+	hold := spec.Hold{Links: spec.Cut{Shape: spec.ShapePairs}, First: 1 + s.below(3), For: 3 * election / 2, Until: &spec.Event{Note: string(protocols.Leading)}}
+	for id := range protocols.NodeID(s.servers()) {
+		hold.Links.Pairs = append(hold.Links.Pairs, spec.TargetPair{From: spec.Target{Node: id + 1}, To: currentLeader})
+	}
+	s.addInPeriod(spec.Entry{At: at + absence - election/3, Action: hold})
+	return at + absence + election/2
+}
+
+// drawLateAfterRestart lets a node fall behind, catch up and crash. Right after its restart it gets all messages of that time again.
+func (s *swarm) drawLateAfterRestart(at time.Duration) time.Duration {
+	timeout, node := s.failureTimeout(), s.drawServer()
+	absence, downtime := s.between(timeout/2, 2*timeout), s.between(timeout/100, timeout/4)
+	crashAt := at + absence + s.between(timeout/2, 2*timeout)
+	if s.reserveDowntime(node.Node, crashAt, downtime) {
+		s.addInPeriod(spec.Entry{At: at, Action: spec.Partition{Cut: Isolate(node), For: absence}})
+		s.addInPeriod(spec.Entry{At: crashAt, Action: spec.Crash{Node: node, Keep: s.drawKeep(), For: downtime}})
+		from := at + absence + s.between(0, timeout/8)
+		s.addInPeriod(spec.Entry{At: from, Action: spec.Hold{Links: Isolate(node), Copy: true, For: crashAt + downtime + time.Microsecond - from}})
+	}
+	return crashAt + downtime
 }
 
 // drawLostWrites tests whether a node acts on writes that are not durable yet. The disk of one voter

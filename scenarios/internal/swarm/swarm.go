@@ -27,6 +27,7 @@ import (
 // make progress, while the other nodes may stay faulty.
 func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	s := &swarm{run: &run, protocol: protocol, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: len(run.Cluster.Nodes)}
+	isPreempted := takePreemption(&run)
 	s.aimedQuarters, s.transfersLeadership = []int{0, 1, 2, 4}[s.below(4)], s.oneIn(4)
 	s.extendWorkload()
 	s.drawClusterSize()
@@ -42,6 +43,9 @@ func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	run = workload.Generate(run, seed)
 	if run.Program != nil {
 		s.adaptToProgram(run.Program)
+	}
+	if isPreempted {
+		s.drawPreemption()
 	}
 	if run.Timeline = slices.Concat(initialEdits(&run), s.entries); run.Episodic {
 		run.Timeline = slices.DeleteFunc(run.Timeline, isSimulatorOnly)
@@ -271,7 +275,7 @@ func (s *swarm) endFaults(at time.Duration) {
 			s.add(at, spec.Restart{Node: spec.Target{Node: id + 1}})
 		}
 	}
-	if s.run.Program != nil {
+	if s.run.Program != nil && !s.run.Program.Majority {
 		return // As in Maelstrom, everything is healed, because the final reads go to every node.
 	}
 	if s.drawPermanentGrayFailure(order, at) {

@@ -14,6 +14,7 @@ import (
 	"quorumlab/checker/property"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -51,6 +52,8 @@ type Failure struct {
 	// Document is a scenario that contains only the failing run, with its random faults and
 	// operations written out. It is nil in Report.Undecided.
 	Document *spec.Scenario `json:"-"`
+	// transcript is as in runner.Result.
+	transcript *external.Transcript
 }
 
 // newFailure packages an unexpected verdict of a run with the scenario, seed and options that
@@ -58,7 +61,7 @@ type Failure struct {
 func newFailure(scenario *spec.Scenario, result *runner.Result, v verdict.Verdict, mode Mode, options runner.Options) Failure {
 	failure := Failure{
 		Scenario: scenario.Name, Verdict: v, Seed: options.Seed, Mode: mode, Mutant: options.Mutant, Document: runner.SingleRun(scenario, result.Run),
-		Cause: causeOf(result, v), Stack: stackOf(result, v),
+		Cause: causeOf(result, v), Stack: stackOf(result, v), transcript: result.Transcript,
 	}
 	if result.Failure != nil {
 		failure.IsNondeterministic = !result.Failure.Deterministic

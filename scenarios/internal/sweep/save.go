@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -38,7 +39,7 @@ type SaveOptions struct {
 // SaveFailures minimizes the failing runs that selectFailures chooses from failed, and saves their
 // traces and scenarios. It sets the fields Trace and ScenarioFile of each saved failure, and
 // returns the minimized runs by their index in failed. If ctx ends, it saves the remaining selected
-// runs without minimizing them.
+// runs without minimizing them. The run of a native program is never minimized, and is saved with its transcript.
 func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, options SaveOptions) (map[int]*ShrinkResult, error) {
 	if options.CreateFile == nil {
 		return nil, errors.New("cannot save failures: SaveOptions.CreateFile is nil")
@@ -46,20 +47,17 @@ func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, optio
 	results := map[int]*ShrinkResult{}
 	for _, i := range selectFailures(failed, maxSavedFailures) {
 		f := &failed[i]
-		saved := f
-		shrunk, err := shrinkUntilStuck(ctx, r, *f, func(text i18n.Message) {
-			if options.Progress != nil {
-				options.Progress(f, text)
-			}
-		})
-		switch {
-		case shrunk != nil:
+		saved, name := f, filepath.Join(options.Folder, traceName(f))
+		var err error
+		if f.transcript != nil {
+			err = f.useTranscript(strings.TrimSuffix(name, trace.Extension)+transcriptExtension, options.CreateFile)
+		} else if shrunk := options.shrink(ctx, r, f); shrunk != nil {
 			results[i], saved = shrunk, &shrunk.Failure
-		case ctx.Err() == nil && options.OnUnshrunk != nil:
-			options.OnUnshrunk(f, err)
 		}
-		name := filepath.Join(options.Folder, traceName(f))
-		if _, err := saved.Save(context.WithoutCancel(ctx), r, name, options.CreateFile); err != nil {
+		if err == nil {
+			_, err = saved.Save(context.WithoutCancel(ctx), r, name, options.CreateFile)
+		}
+		if err != nil {
 			return results, err
 		}
 		f.Trace = name
@@ -68,6 +66,32 @@ func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, optio
 		}
 	}
 	return results, nil
+}
+
+// shrink minimizes a failure, or returns nil if it cannot.
+func (o *SaveOptions) shrink(ctx context.Context, r *runner.Runner, f *Failure) *ShrinkResult {
+	shrunk, err := shrinkUntilStuck(ctx, r, *f, func(text i18n.Message) {
+		if o.Progress != nil {
+			o.Progress(f, text)
+		}
+	})
+	if shrunk == nil && ctx.Err() == nil && o.OnUnshrunk != nil {
+		o.OnUnshrunk(f, err)
+	}
+	return shrunk
+}
+
+// transcriptExtension ends the name of the transcript of a native program, which is saved beside a trace.
+const transcriptExtension = ".transcript.json"
+
+// useTranscript writes the transcript of a native program to the named file, and makes that the program of the
+// failure's run. The run can then be repeated, but not changed.
+func (f *Failure) useTranscript(name string, createFile func(string, func(io.Writer) error) error) error {
+	run := f.Document.Runs[0]
+	run.Program = new(*run.Program)
+	run.Program.Path = name
+	f.Document = runner.SingleRun(f.Document, run)
+	return createFile(name, func(w io.Writer) error { return json.NewEncoder(w).Encode(f.transcript) })
 }
 
 // selectFailures chooses the failing runs to save, and returns their indices in failed. It takes the

@@ -81,6 +81,10 @@ func Shrink(ctx context.Context, r *runner.Runner, failure Failure, progress fun
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("seed %d of %s/%s does not fail in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property))
 	}
 	result.OperationsBefore += len(fuzzerActions(s.result))
+	if run.Program != nil && slices.ContainsFunc(run.Timeline, isPreempt) { // A program gets few runs, so this comes first.
+		s.endEarlier()
+		s.shrinkPreemption()
+	}
 	s.search()
 	result.Minimal = s.finish()
 	for extensions := 0; extensions < extensionsMax && s.deservesMoreWork(); extensions++ {
@@ -172,6 +176,7 @@ func (s *shrinker) finish() (isMinimal bool) {
 	s.pinFaults()
 	s.mergeRestarts()
 	s.simplifyFaults()
+	s.shrinkPreemption()
 	for before := -1; before != s.changes; {
 		before = s.changes
 		s.removeEntries(s.size(), 1, func(spec.Entry) bool { return true })
@@ -274,7 +279,7 @@ func (s *shrinker) recoversSoon(candidate spec.Run, seed uint64) bool {
 	if s.failure.Property != property.Termination || s.lacksRepair(s.original) {
 		return false
 	}
-	end := lastFaultEnd(&candidate) + candidate.Liveness/earlyRecoveryShare
+	end := runner.LastFaultEnd(&candidate) + candidate.Liveness/earlyRecoveryShare
 	if end > candidate.Until/2 {
 		return false
 	}

@@ -44,7 +44,7 @@ func (s *shrinker) round(allowance uint64) (isComplete bool) {
 // endEarlier ends the run soon after the violation, which it finds by bisection. A property such as
 // convergence would fail in any run that is cut short, so it keeps its quiet time instead.
 func (s *shrinker) endEarlier() {
-	if property.NeedsEnd(s.failure.Property) && s.failure.Property != property.Termination && s.failure.Property != property.Progress {
+	if property.NeedsEnd(s.failure.Property) && !property.HasTimeLimit(s.failure.Property) {
 		if end := lastActivity(&s.run) + s.quietTime; end < s.run.Until {
 			s.try(endingAt(s.run, end), 1)
 		}
@@ -310,15 +310,7 @@ func lastStart(run *spec.Run) (last time.Duration) {
 
 // lastActivity returns the time after which no operation of the run begins, and no fault begins or
 // ends.
-func lastActivity(run *spec.Run) time.Duration { return max(lastStart(run), lastFaultEnd(run)) }
-
-// lastFaultEnd returns the time after which no fault of the run begins or ends.
-func lastFaultEnd(run *spec.Run) (last time.Duration) {
-	for _, entry := range run.Timeline {
-		last = max(last, entry.At+entry.Within+nemesis.LengthOf(entry.Action))
-	}
-	return last
-}
+func lastActivity(run *spec.Run) time.Duration { return max(lastStart(run), runner.LastFaultEnd(run)) }
 
 // withLength returns a copy of an action that has the key `for`, with another value for it.
 func withLength(action spec.Action, length time.Duration) spec.Action {

@@ -1,3 +1,2 @@
 adapter.applied: "applied"
 adapter.other-voters: "After entry {{.Index}}, {{.Node}} has the voters {{.Voters}}, but the first node that applied it had {{.First}}."
-adapter.second-leader: "{{.Node}} has become leader of term {{.Term}}, in which {{.First}} was elected."

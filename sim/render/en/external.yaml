@@ -1,1 +1,3 @@
 external.halted: "{{.Node}} was halted at {{.Time}}: {{.Reason}}"
+external.rule-broken: "At {{.Time}}, {{.Node}} {{.Text}}"
+external.pause: "pauses a goroutine for {{.Length}} at {{.Line}}"

@@ -1,3 +1,2 @@
 adapter.applied: "已应用"
 adapter.other-voters: "应用条目 {{.Index}} 后，{{.Node}} 的投票成员是 {{.Voters}}，而最先应用它的节点得到的是 {{.First}}。"
-adapter.second-leader: "{{.Node}} 成为了任期 {{.Term}} 的领导者，而 {{.First}} 已在该任期当选。"

@@ -28,7 +28,7 @@ var protocol = adapter.Protocol(protocols.Protocol{
 		},
 	},
 }, adapter.Library{
-	NewServer: newServer,
+	NewServer: newServer, IsRaft: true,
 	MessageTypes: strings.Fields(`MsgProp MsgApp MsgAppResp MsgVote MsgVoteResp MsgPreVote MsgPreVoteResp MsgSnap
 		MsgHeartbeat MsgHeartbeatResp MsgTransferLeader MsgTimeoutNow MsgReadIndex MsgReadIndexResp`),
 	DescribeMessage: describe,

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/adapter"
 	"slices"
@@ -59,6 +60,7 @@ func (s *server) Start(records [][]byte) {
 	s.config.Applied = s.snapshotIndex
 	s.node = must(raft.NewRawNode(&s.config))
 	s.electionTimeout = adapter.Field[int](s.node, "raft.randomizedElectionTimeout")
+	s.reportLog()
 	s.reportRole()
 	s.handleReady()
 }
@@ -122,10 +124,27 @@ func (s *server) reportRole() {
 	s.env.SetRole([]string{"follower", "candidate", adapter.Leader, "pre-candidate"}[status.RaftState], get(status.Term))
 }
 
+// reportLog reports the library's log to the lab: the stored entries, and after them those that are still being written.
+func (s *server) reportLog() {
+	entries := *adapter.Field[[]entry](s.node, "raft.raftLog.unstable.entries")
+	first := *adapter.Field[uint64](s.node, "raft.raftLog.unstable.offset")
+	if stored := must(s.storage.FirstIndex()); stored < first && *adapter.Field[*pb.Snapshot](s.node, "raft.raftLog.unstable.snapshot") == nil {
+		entries, first = slices.Concat(must(s.storage.Entries(stored, first, math.MaxUint64)), entries), stored
+	}
+	log := make([]adapter.LogEntry, len(entries))
+	for i, e := range entries {
+		if log[i].Term = get(e.Term); get(e.Type) == pb.EntryNormal {
+			log[i].Request = e.Data
+		}
+	}
+	s.env.SetLog(first, log, get(s.node.BasicStatus().Commit))
+}
+
 // handleReady handles the library's output. With synchronous writes, one Ready is handled at a time.
 func (s *server) handleReady() {
 	for (s.config.AsyncStorageWrites || len(s.writes) == 0) && s.node.HasReady() {
 		ready := s.node.Ready()
+		s.reportLog()
 		if ready.SoftState != nil || !raft.IsEmptyHardState(ready.HardState) {
 			s.reportRole()
 		}

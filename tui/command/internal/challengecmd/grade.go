@@ -25,9 +25,10 @@ import (
 // newGrade returns the command `grade`, which checks students' solutions of challenges.
 func newGrade(e *cli.Env) *cobra.Command {
 	var asCSV, matchesNames bool
+	var programs assignmentFlags
 	cmd := &cobra.Command{
 		Use:   "grade FOLDER|FILE|LINK...",
-		Short: "Check solutions of challenges, and print a table or CSV",
+		Short: "Mark solutions of challenges or assignments, and print a table or CSV",
 		Long: "Grade plays the moves of each submission again, and asks the checker whether they reach the goal.\n" +
 			"A submission is a link from the terminal or the browser, or a text file with a student's links. A\n" +
 			"folder stands for all files in it and below it, except hidden ones. Put links in quotes.\n\n" +
@@ -38,16 +39,18 @@ func newGrade(e *cli.Env) *cobra.Command {
 			"the ID, as in s1001.txt, and use --match-names. Without it, grade only warns of a shared ID.\n\n" +
 			"Hints cannot be policed. Their number is what the link reports, and anybody can edit it, or ask\n" +
 			"for all hints in one game and repeat the moves in another. Do not base marks on it.\n\n" +
-			"The exit code is 0 if every submission solves its challenge, 1 if one does not, and 2 for a\n" +
-			"usage error.",
+			assignmentHelp +
+			"The exit code is 0 if every submission gets full marks, 1 if one does not, and 2 for a usage error.",
 		Example: "  quorumlab grade submissions --csv > grades.csv\n" +
+			"  quorumlab grade submissions --assignment kv-store --csv > marks.csv\n" +
 			"  quorumlab grade '#challenge=async-failover&moves=request.alice,timeout.n2.takeover,request.bob'",
 		Args: cli.MinArgs(1, "a folder, a file or a link"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if asCSV {
-				if err := cli.RejectTogether(cmd, "csv", ": both choose the format", "json"); err != nil {
-					return err
-				}
+			if err := validateGradeFlags(cmd, args, asCSV); err != nil {
+				return err
+			}
+			if cmd.Flags().Changed("assignment") {
+				return gradeAssignment(cmd.Context(), e, args[0], programs, asCSV)
 			}
 			set, err := loadChallenges(e)
 			if err != nil {
@@ -65,10 +68,23 @@ func newGrade(e *cli.Env) *cobra.Command {
 			return cli.ViolatedUnless(solved == len(rows))
 		},
 	}
-	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV with the columns "+strings.Join(columns, ", ")+"; student only if there are IDs")
+	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV with the columns "+strings.Join(columns, ", ")+"; student only if there are IDs; for an assignment, the points of each stage")
 	cmd.Flags().BoolVar(&matchesNames, "match-names", false, "accept a link only if its student's ID is the name of the file or subfolder directly in FOLDER that holds it")
+	programs.register(cmd)
 	e.AddCourseFlag(cmd)
 	return e.WithJSONFlag(cmd)
+}
+
+// validateGradeFlags returns an error if `grade` would ignore one of its flags or arguments.
+func validateGradeFlags(cmd *cobra.Command, args []string, asCSV bool) error {
+	err := cmp.Or(cli.RequireFlag(cmd, "assignment", "keep", "seed", "run-native", "student"), cli.RejectTogether(cmd, "assignment", ": that flag is for challenges", "match-names"))
+	if asCSV {
+		err = cmp.Or(err, cli.RejectTogether(cmd, "csv", ": both choose the format", "json"))
+	}
+	if cmd.Flags().Changed("assignment") {
+		err = cmp.Or(err, cli.OneArg("a folder")(cmd, args))
+	}
+	return err
 }
 
 // row is one line of the table of grades. It holds the grade of one student's submitted solution to

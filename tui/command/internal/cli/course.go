@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/coursebuild"
 )
@@ -71,6 +72,13 @@ func (e *Env) CheckCourse(ctx context.Context, c *course.Course) error {
 	findings, err := coursebuild.Check(ctx, e.Lab, c)
 	if e.Progress.Clear(); err != nil {
 		return cmp.Or(ctx.Err(), e.CourseError(err))
+	}
+	for _, name := range c.Assignments {
+		a, err := e.OpenAssignment(name, nil, 1)
+		if err != nil {
+			return err
+		}
+		findings = append(findings, coursebuild.Finding{Kind: coursebuild.Assignment, Name: name, Remark: i18n.New("assignment.valid", "Stages", len(a.Stages), "Points", a.Points())})
 	}
 	isSound := !slices.ContainsFunc(findings, func(f coursebuild.Finding) bool { return f.Problems != nil })
 	e.PrintResult(JSONObject{"schema": 1, "findings": append([]coursebuild.Finding{}, findings...)}, func() {

@@ -138,6 +138,8 @@ func (a *app) configuredProtocol(config *nodeconfig.Config) (protocols.Protocol,
 	protocol, err := a.Catalog.Lookup(config.Protocol)
 	if err != nil {
 		err = config.ErrorAt("$.protocol", hint.For(config.Protocol, a.Catalog.ServableNames()), "there is no protocol %q", config.Protocol)
+	} else if protocol.Lab.Service != nil {
+		err = config.ErrorAt("$.protocol", "the simulator and `check` can run it", "%s has requests of its own, which the clients of a real cluster cannot send", config.Protocol)
 	}
 	return protocol, err
 }

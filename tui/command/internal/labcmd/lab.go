@@ -24,7 +24,7 @@ func Commands(e *cli.Env) []*cobra.Command {
 	l := &lab{Env: e, programs: newHost()}
 	e.Lab = e.WithPrograms(l.programs.Open)
 	return []*cobra.Command{
-		newList(l), newRun(l), newTest(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l),
+		newList(l), newRun(l), newTest(l), newBuild(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l),
 		newBench(l), newReport(l), newExport(l), newAnimate(l), newSite(l), newTorture(l), newNew(l),
 	}
 }

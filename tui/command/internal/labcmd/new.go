@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/reports"
+	"quorumlab/scenarios/assignment"
 	"quorumlab/scenarios/coursebuild"
 	"quorumlab/scenarios/scaffold"
 	"quorumlab/tui/command/internal/cli"
@@ -42,7 +43,8 @@ func newNew(l *lab) *cobra.Command {
 	}
 	protocol.Flags().StringVar(&dir, "dir", "", "the new or empty `folder` of the module (default: NAME)")
 	cli.AddSourceFlag(protocol, &checkout)
-	return cli.Group(&cobra.Command{Use: "new", Short: "Start a protocol, a node or a course of your own"}, " of new", protocol, newNodeTemplate(l), newCourseExample(l))
+	return cli.Group(&cobra.Command{Use: "new", Short: "Start a protocol, a node, a course or an assignment of your own"}, " of new",
+		protocol, newNodeTemplate(l), newCourseExample(l), newAssignmentExample(l))
 }
 
 // newCourseExample returns the command `new course`, which writes a small course for a lecturer to change.
@@ -55,20 +57,49 @@ func newCourseExample(l *lab) *cobra.Command {
 		Example: "  quorumlab new course raft-week && quorumlab course raft-week && quorumlab step raft-week",
 		Args:    cli.OneArg("a folder"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			folder, files := args[0], coursebuild.ExampleFiles()
-			if entries, _ := os.ReadDir(folder); len(entries) > 0 {
-				return cli.UsageError("name a new or empty folder", "%s is not empty", folder)
-			}
-			if err := cli.WriteFiles(folder, files); err != nil {
+			folder := args[0]
+			if err := l.writeNewFolder(folder, coursebuild.ExampleFiles()); err != nil {
 				return err
-			}
-			for _, file := range slices.Sorted(maps.Keys(files)) {
-				fmt.Fprintln(l.Out, filepath.Join(folder, file))
 			}
 			l.Hint("try:\n  %s\n  %s\n  %s", cli.CommandLine("course", folder), cli.CommandLine("step", folder), cli.CommandLine("site", "--course", folder, "--open"))
 			return nil
 		},
 	}
+}
+
+// newAssignmentExample returns the command `new assignment`, which writes a programming assignment for a lecturer to change.
+func newAssignmentExample(l *lab) *cobra.Command {
+	return &cobra.Command{
+		Use:   "assignment FOLDER",
+		Short: "Write a programming assignment: a replicated key-value store",
+		Long: "It writes a new folder with a handout, skeletons in Go and in Python, and the stages of the test.\n" +
+			"Students run `quorumlab test` in it, and `quorumlab grade --assignment` marks what they hand in.\n" +
+			"The guide is scenarios/assignment/README.md.\n\n" + cli.ExitCodesHelp,
+		Example: "  quorumlab new assignment kv-store && quorumlab test kv-store/go",
+		Args:    cli.OneArg("a folder"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			folder := args[0]
+			if err := l.writeNewFolder(folder, assignment.ExampleFiles()); err != nil {
+				return err
+			}
+			l.Hint("%s is the handout; try:\n  %s", filepath.Join(folder, "README.md"), cli.CommandLine("test", filepath.Join(folder, "go")))
+			return nil
+		},
+	}
+}
+
+// writeNewFolder writes files into a new or empty folder, and lists them.
+func (l *lab) writeNewFolder(folder string, files map[string][]byte) error {
+	if entries, _ := os.ReadDir(folder); len(entries) > 0 {
+		return cli.UsageError("name a new or empty folder", "%s is not empty", folder)
+	}
+	if err := cli.WriteFiles(folder, files); err != nil {
+		return err
+	}
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		fmt.Fprintln(l.Out, filepath.Join(folder, file))
+	}
+	return nil
 }
 
 // writeProtocolModule writes the Go module of a new protocol into the folder module.Dir, and lists
@@ -78,11 +109,8 @@ func (l *lab) writeProtocolModule(module scaffold.Module) error {
 	if err != nil {
 		return err
 	}
-	if err := cli.WriteFiles(module.Dir, files); err != nil {
+	if err := l.writeNewFolder(module.Dir, files); err != nil {
 		return err
-	}
-	for _, file := range slices.Sorted(maps.Keys(files)) {
-		fmt.Fprintln(l.Out, filepath.Join(module.Dir, file))
 	}
 	l.Hint("try:\n  cd %s\n  go test ./...\n  go run . step %s\nthen read %s",
 		cli.QuoteArgument(module.Dir), module.Name, filepath.Join(module.Package(), "node.go"))

@@ -1,11 +1,7 @@
 package labcmd
 
 import (
-	"fmt"
-	"maps"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -45,14 +41,8 @@ func (l *lab) writeNodeTemplate(folder, language string) error {
 	if err != nil {
 		return err
 	}
-	if entries, _ := os.ReadDir(folder); len(entries) > 0 {
-		return cli.UsageError("name a new or empty folder", "%s is not empty", folder)
-	}
-	if err := cli.WriteFiles(folder, files); err != nil {
+	if err := l.writeNewFolder(folder, files); err != nil {
 		return err
-	}
-	for _, file := range slices.Sorted(maps.Keys(files)) {
-		fmt.Fprintln(l.Out, filepath.Join(folder, file))
 	}
 	l.Hint("%s says how to build and test the node", filepath.Join(folder, "README.md"))
 	return nil

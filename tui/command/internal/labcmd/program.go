@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -21,10 +19,10 @@ import (
 	"quorumlab/protocols/external"
 	wire "quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/assignment"
 	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
-	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -38,10 +36,11 @@ const programInScenarioHelp = "With --bin the nodes are your own program, which 
 
 // wasiBuildHelp says how to compile a node to WASI.
 const wasiBuildHelp = "A program that is compiled to WASI runs in virtual time, and a seed repeats its run exactly:\n" +
-	"  Go:    GOOS=wasip1 GOARCH=wasm go build -o node.wasm .\n" +
+	"  Go:    quorumlab build -o node.wasm .   (which also lets the lab preempt goroutines)\n" +
 	"  Rust:  rustup target add wasm32-wasip1 && cargo build --release --target wasm32-wasip1\n" +
 	"         (writes target/wasm32-wasip1/release/NAME.wasm; there are no threads)\n" +
-	"  C:     clang --target=wasm32-wasip1 -O2 -o node.wasm node.c   (with the wasi-sdk)"
+	"  C:     clang --target=wasm32-wasi -O2 -o node.wasm node.c\n" +
+	"`quorumlab new node` writes a template in Rust or C."
 
 // programFlags holds the flag --bin, which names an external program to run as the nodes, and the
 // flags for that test's workload, cluster and faults. They have the names, units and defaults of
@@ -55,7 +54,7 @@ type programFlags struct {
 var programFlagNames = []string{
 	"bin", "workload", "node-count", "nodes", "concurrency", "rate", "time-limit", "latency", "latency-dist", "topology",
 	"nemesis", "nemesis-interval", "availability", "consistency-models", "key-count", "max-txn-length", "max-writes-per-key",
-	"disk", "streams",
+	"disk", "streams", "no-services",
 }
 
 // unsupportedFlags lists Maelstrom's other flags, each with the advice that its refusal gives.
@@ -119,6 +118,7 @@ func (f *programFlags) register(cmd *cobra.Command, defaultFaults string) {
 	cli.CountFlag(cmd, &f.MaxWritesPerKey, "max-writes-per-key", workloads.DefaultMaxWritesPerKey, 1, 1_000_000, "with --bin: how often transactions write a key")
 	set.BoolVar(&f.Disk, "disk", false, "with --bin: give each node the folder /data on a simulated disk")
 	set.BoolVar(&f.Streams, "streams", false, "with --bin: let the nodes open connections to each other")
+	set.BoolVar(&f.NoServices, "no-services", false, "with --bin: fail a node that uses lin-kv or another of the lab's services")
 	cli.RestrictFlag(cmd, "workload", "workload", workloads.Names)
 	cli.RestrictFlag(cmd, "nemesis", "kind", maelstrom.FaultNames)
 	cli.RestrictFlag(cmd, "topology", "topology", wire.Topologies)
@@ -195,11 +195,10 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 		if err != nil {
 			return err
 		}
-		if native && (p.Disk || p.Streams) {
-			return cli.UsageError("build it for WASI", "%s is not WebAssembly, so it cannot have a simulated disk or streams", p.Path)
-		}
-		if native && changesClocks(&scenario.Runs[i]) {
-			return cli.UsageError("build it for WASI, or leave out the clock faults", "%s is not WebAssembly, so it reads the real clock, which cannot be changed", p.Path)
+		if native {
+			if err := runner.ValidateNative(&scenario.Runs[i]); err != nil {
+				return cli.UsageError("", "%w", err)
+			}
 		}
 		if native && !l.hasNativeProgram {
 			l.hasNativeProgram = true
@@ -209,30 +208,19 @@ func (l *lab) openPrograms(scenario *spec.Scenario) error {
 	return nil
 }
 
-// changesClocks reports whether a node's clock may be wrong in a run.
-func changesClocks(run *spec.Run) bool {
-	return len(run.Cluster.Clocks) > 0 || slices.Contains(run.Swarm.Faults, sim.FaultClock) ||
-		slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return e.Action.Kind() == sim.FaultClock })
-}
-
 // newHost returns the runtime that executes external programs as nodes. It caches compiled
 // WebAssembly in the user's cache folder.
 func newHost() *wasi.Host {
-	builtins := []external.Builtin{realserver.Builtin()}
-	folder, err := os.UserCacheDir()
-	if err != nil {
-		return &wasi.Host{Builtins: builtins}
-	}
-	return &wasi.Host{Builtins: builtins, Cache: filepath.Join(folder, cli.ProgramName, "programs")}
+	return &wasi.Host{Builtins: []external.Builtin{realserver.Builtin()}, Cache: wasi.DefaultCache()}
 }
 
 // testHelp is the help text of the command `test`.
-const testHelp = "Test takes the command line of `maelstrom test` (github.com/jepsen-io/maelstrom), and runs your\n" +
-	"program as the nodes. It speaks JSON messages on standard input and output. The workloads are\n" +
+const testHelp = "With --bin it takes the command line of `maelstrom test` (github.com/jepsen-io/maelstrom), and\n" +
+	"runs your program as the nodes. That speaks JSON on standard input and output. The workloads are\n" +
 	"echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv, txn-list-append,\n" +
-	"txn-rw-register and kafka; the services lin-kv, seq-kv, lww-kv and lin-tso are always there.\n" +
+	"txn-rw-register and kafka; the services lin-kv, seq-kv, lww-kv and lin-tso are there by default.\n" +
 	"The commands run, step and sweep take the same flags.\n\n" +
-	"Any program or script runs as it is, in real time. Such a run cannot be replayed or shrunk.\n" + wasiBuildHelp + "\n\n" +
+	"Any program or script runs as it is, in real time. A seed does not repeat such a run.\n" + wasiBuildHelp + "\n\n" +
 	"The verdict comes first, and then the messages per operation and the stable latencies. To require\n" +
 	"them, set msgs-per-op, median-latency, p95-latency, p99-latency or max-latency as in the second\n" +
 	"example. Each node's standard error is kept in runs/WORKLOAD/node-logs, and step shows it.\n" +
@@ -242,17 +230,20 @@ const testHelp = "Test takes the command line of `maelstrom test` (github.com/je
 	"--nemesis has more kinds of fault than Maelstrom's partition. A crash loses all of a program's\n" +
 	"state, unless --disk gives it the folder /data. A power failure then loses, tears or reorders\n" +
 	"what it has not synced. --streams gives it connections like TCP's; in Go, use the package\n" +
-	"quorumlab/network/wasi/wasinet. Both need WASI.\n\n"
+	"quorumlab/network/wasi/wasinet. Both need WASI: with --disk a native program only gets a\n" +
+	"real folder `data` in its working directory, which outlasts its crashes.\n\n"
 
 // newTest returns the command `test`, which takes the command line of `maelstrom test`.
 func newTest(l *lab) *cobra.Command {
 	var flags runFlags
+	var submission submissionFlags
 	var testCount int
 	cmd := &cobra.Command{
-		Use:   "test -w WORKLOAD --bin PROGRAM",
-		Short: "Test your own program, with Maelstrom's command line",
-		Long:  testHelp + cli.ExitCodesHelp,
-		Example: "  quorumlab test -w echo --bin node.wasm --node-count 1 --time-limit 10\n" +
+		Use:   "test FOLDER | -w WORKLOAD --bin PROGRAM",
+		Short: "Test your Raft or your assignment, or any program as Maelstrom does",
+		Long:  submissionHelp + testHelp + cli.ExitCodesHelp,
+		Example: "  quorumlab test 6.5840/src/raft1\n" +
+			"  quorumlab test -w echo --bin node.wasm --node-count 1 --time-limit 10\n" +
 			"  quorumlab test -w broadcast --bin node.wasm --node-count 25 --time-limit 20 --rate 100 --latency 100 \\\n" +
 			"    --set 'expect.all.stats={msgs-per-op: \"< 30\", median-latency: \"< 400ms\", max-latency: \"< 600ms\"}'",
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -260,11 +251,21 @@ func newTest(l *lab) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return flags.program.validateArgs(func(*cobra.Command, []string) error {
-				return cli.UsageError(cli.HelpHint(cmd), "%s needs --bin", cmd.CommandPath())
-			})(cmd, args)
+			if flags.program.bin == "" && len(args) == 1 {
+				return validateSubmissionFlags(cmd)
+			}
+			return cmp.Or(flags.program.validateArgs(func(*cobra.Command, []string) error {
+				return cli.UsageError(cli.HelpHint(cmd), "%s needs one folder, or --bin", cmd.CommandPath())
+			})(cmd, args), cli.RejectTogether(cmd, "bin", ": that flag is for a folder", submissionFlagNames...))
 		},
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if flags.program.bin == "" {
+				options := assignment.Options{Seed: flags.seed, Overrides: flags.sets}
+				if cmd.Flags().Changed("test-count") {
+					options.Seeds = testCount
+				}
+				return l.testSubmission(cmd.Context(), args[0], submission, options)
+			}
 			for range testCount {
 				if err := l.run(cmd.Context(), "", flags); err != nil {
 					return err
@@ -275,6 +276,7 @@ func newTest(l *lab) *cobra.Command {
 		},
 	}
 	flags.registerAll(l, cmd)
+	submission.register(cmd)
 	cmd.Flags().Lookup("refine").Hidden = true // It is refused with --bin.
 	cli.CountFlag(cmd, &testCount, "test-count", 1, 1, math.MaxInt, "how many seeds to test in a row, unless one fails")
 	return l.WithJSONFlag(cmd)

@@ -127,6 +127,7 @@ func (l *lab) openTrace(name string) (*traceFile, error) {
 	} else if file, err = cli.OpenFile(name); err != nil {
 		return nil, err
 	}
+	l.programs.Nearby = filepath.Dir(name)
 	buffered, kind := bufio.NewReaderSize(file, 64<<10), unknownTrace // A node's header is much shorter than the buffer.
 	beginning, _ := buffered.Peek(buffered.Size())
 	switch header, err := trace.NewReader(bytes.NewReader(beginning)).Next(); {

@@ -12,9 +12,11 @@ import (
 
 	"quorumlab/network/server/simulated/realserver"
 	"quorumlab/protocols"
+	"quorumlab/protocols/external"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/maelstrom"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
@@ -155,6 +157,12 @@ func (l *lab) loadLesson(name string, p *scenarioFlags) (*spec.Scenario, error) 
 // scenario is generated from the flags instead. A protocol stands for the run that --seed generates.
 func (l *lab) readScenario(nameOrPath string, p *scenarioFlags) (*spec.Scenario, error) {
 	if p.program.bin != "" {
+		if _, err := l.programs.Admit(p.program.bin); err != nil {
+			return nil, err
+		}
+		program, _ := l.programs.Open(p.program.bin) // It has just been loaded.
+		hasNoFaults := l.Command.Flags().Changed("nemesis") && slices.Equal(p.program.Nemesis, []string{maelstrom.NoFaults})
+		p.program.IsPreempted = external.HasPausePoints(program) && !hasNoFaults
 		return p.program.Scenario(l.Runner, p.program.bin, l.Command.Name() == "step", p.sets...)
 	}
 	if protocol, ok := l.generatedProtocol(nameOrPath); ok && l.Command.Flag("seed") != nil {

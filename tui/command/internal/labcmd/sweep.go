@@ -252,9 +252,6 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	if err != nil {
 		return err
 	}
-	if flags.keep != "" && l.hasNativeProgram {
-		return cli.UsageError("`quorumlab test` keeps the messages of a run in runs/WORKLOAD/messages.log", "--keep needs runs that can be repeated: compile the program to WASI")
-	}
 	if flags.job.Scheduler != "" {
 		if err := l.ValidateSweep(sweep); err != nil {
 			return err

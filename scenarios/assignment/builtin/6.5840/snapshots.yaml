@@ -1,0 +1,33 @@
+name: snapshots
+title: Logs are compacted, and lagging nodes catch up from snapshots
+protocol: {program: node.wasm, raft: true, disk: true, log: true, settings: {persistence: "on", snapshots: "on"}}
+cluster: {nodes: 3, disk: {latency: {uniform: [100us, 1ms]}}}
+links: {delay: {uniform: [1ms, 8ms]}}
+clients: [{count: 6, timeout: 100ms}]
+workload:
+  random: {from: 300ms, rate: 5/s, mix: {write: 1}}
+# A run ends as soon as the cluster has caught up after the faults.
+until: 22s
+liveness: {within: 15s}
+swarm: {faults: [crash, partition, hold, links, pause, preempt], from: 600ms, until: 6s, every: [50ms, 400ms], last: [50ms, 900ms], down: 3, fixed-timing: true}
+
+runs:
+  three: {}
+  five:
+    cluster: {nodes: 5}
+    clients: [{count: 5, timeout: 100ms}]
+    protocol: {settings: {persistence: "on", snapshots: "on", rpc-timeout: 3s}}
+  unreliable:
+    protocol: {settings: {persistence: "on", snapshots: "on", rpc-timeout: 3s}}
+    swarm: {patterns: [unreliable-links, absence, late-after-restart]}
+  # A follower gets old entries and a snapshot at the same moment.
+  late-messages:
+    swarm: {faults: [pause, hold, preempt], last: [200ms, 900ms]}
+
+expect:
+  all:
+    catch-up: holds
+    termination: any
+    happens:
+      - {note: compacted, phrase: a node saves a snapshot and drops the entries in it}
+      - {note: restored, text: from the leader, phrase: a follower applies a snapshot from its leader}

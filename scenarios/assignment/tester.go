@@ -1,0 +1,287 @@
+package assignment
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/network/wasi"
+	"quorumlab/network/wasi/gobuild"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/raftlab"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim/trace"
+)
+
+// Options says how a submission is tested.
+type Options struct {
+	// Seed, from 1, selects one of many disjoint sets of seeds.
+	Seed uint64
+	// Seeds, if not 0, replaces the number of seeds of each stage, and its budget.
+	Seeds int
+	// Overrides change each stage's scenario. Each has the form path=value.
+	Overrides []string
+	// IsGrading distrusts the submission, tests all stages even after a failure, and replaces their budgets by the
+	// assignment's time limit, which a stage must not reach.
+	IsGrading bool
+	// ShrinkTime is how long a failure is shrunk, such as DefaultShrinkTime. If it is 0, the failure is saved as it is.
+	ShrinkTime time.Duration
+	// Jobs is the number of seeds that run at a time.
+	Jobs int
+	// Folder gets the failures, with the program that they need. It is created if there is one.
+	Folder string
+	// CreateFile is as in scenarios.SaveOptions.
+	CreateFile func(name string, write func(io.Writer) error) error
+	// Progress, if not nil, is called with status lines.
+	Progress func(i18n.Message)
+	// OnResult, if not nil, is called when a stage has ended.
+	OnResult func(*StageResult)
+}
+
+// StageResult is the outcome of one stage.
+type StageResult struct {
+	// Stage is the stage's name.
+	Stage string `json:"stage"`
+	// Title is the title of its scenario.
+	Title string `json:"title"`
+	// Status is verdict.Holds if the stage is passed, verdict.Violated if a run has failed, verdict.Unknown if the runs have
+	// not shown what they should, and verdict.Vacuous if the stage does not apply.
+	Status verdict.Status `json:"status"`
+	// Points is the stage's points if it is passed, and otherwise 0.
+	Points int `json:"points"`
+	// Runs is the number of runs that were finished.
+	Runs uint64 `json:"runs"`
+	// Reason says why the stage is not passed.
+	Reason i18n.Message `json:"reason,omitzero"`
+	// Unexercised lists the invariants that no run could have violated.
+	Unexercised []string `json:"not_exercised,omitempty"`
+	// Failure is the saved failure, shrunk if possible. It is nil unless Status is verdict.Violated.
+	Failure *scenarios.Failure `json:"failure,omitempty"`
+	// Trace is the file of that failure, or of a run that shows too little. It may be "" if time has run out.
+	Trace string `json:"trace,omitempty"`
+}
+
+// These constants set the work of a test.
+const (
+	// seedsPerSet is the distance between the sets that Options.Seed selects.
+	seedsPerSet = 1_000_000
+	// DefaultShrinkTime is enough to shrink most failures.
+	DefaultShrinkTime = 20 * time.Second
+)
+
+// tester tests one submission.
+type tester struct {
+	Options
+	assignment *Assignment
+	submission *Submission
+	lab        *scenarios.Lab
+	// program is the submission's file.
+	program string
+	// isNeeded is true if a trace names that file, of this test or of an earlier one.
+	isNeeded bool
+}
+
+// Test builds a submission, and tests it in each of the assignment's stages. Unless it is grading, it stops after
+// the first that is not passed. A native program is executed without a sandbox. The error is that of the build, or else
+// no fault of the submission. The results so far are returned with it.
+func (a *Assignment) Test(ctx context.Context, lab *scenarios.Lab, s *Submission, o Options) (results []StageResult, err error) {
+	host := &wasi.Host{Cache: wasi.DefaultCache()}
+	t := &tester{Options: o, assignment: a, submission: s, lab: lab.WithPrograms(host.Open)}
+	if t.Progress == nil {
+		t.Progress = func(i18n.Message) {}
+	}
+	if err := t.build(ctx); err != nil {
+		return nil, err
+	}
+	defer func() {
+		host.Forget(t.program)
+		if !s.IsSandboxed || !t.isNeeded {
+			_, _ = os.Remove(t.program), os.Remove(o.Folder) // The folder stays unless it is empty.
+		}
+	}()
+	if isNative, err := host.Admit(t.program); err != nil {
+		return nil, &BuildError{err}
+	} else if isNative && s.IsSandboxed {
+		return nil, &BuildError{errors.New("the folder holds no package main")}
+	}
+	for i := range a.Stages {
+		result, err := t.testStage(ctx, &a.Stages[i])
+		if err != nil {
+			return results, err
+		}
+		if results = append(results, result); o.OnResult != nil {
+			o.OnResult(&result)
+		}
+		if !o.IsGrading && result.Status != verdict.Holds && result.Status != verdict.Vacuous {
+			break
+		}
+	}
+	return results, nil
+}
+
+// BuildError says why a submission cannot be made a program.
+type BuildError struct{ error }
+
+// build sets t.program. The file is named after its content, so that the traces of an earlier version keep theirs.
+func (t *tester) build(ctx context.Context) error {
+	t.Progress(i18n.New("assignment.building"))
+	work, err := os.MkdirTemp("", "quorumlab-submission")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(work)
+	limited := ctx
+	if t.IsGrading {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeoutCause(ctx, t.assignment.TimeLimit, fmt.Errorf("the build takes more than %v", t.assignment.TimeLimit))
+		defer cancel()
+	}
+	if err := t.submission.Build(limited, filepath.Join(work, "node"), t.IsGrading); errors.Is(err, gobuild.ErrToolchain) || errors.Is(err, raftlab.ErrCouldForge) {
+		return err
+	} else if err != nil {
+		return cmp.Or[error](ctx.Err(), &BuildError{err})
+	}
+	content, err := os.ReadFile(filepath.Join(work, "node"))
+	if err != nil {
+		return err
+	}
+	t.program = filepath.Join(t.Folder, fmt.Sprintf("node-%.4x", sha256.Sum256(content)))
+	if t.submission.IsSandboxed {
+		t.program += ".wasm"
+	}
+	_, err = os.Stat(t.program)
+	t.isNeeded = err == nil
+	return errors.Join(os.MkdirAll(t.Folder, 0o777), os.WriteFile(t.program, content, 0o777))
+}
+
+// sweepOptions returns the sweep of a stage. It always has a budget, so that it ends at its first failure.
+func (t *tester) sweepOptions(stage *Stage, scenario *spec.Scenario) scenarios.SweepOptions {
+	const noLimit = 1000 * time.Hour
+	seeds, budget := stage.Seeds, cmp.Or(stage.Budget, noLimit)
+	if !t.submission.IsSandboxed {
+		seeds = cmp.Or(stage.NativeSeeds, min(2, seeds))
+	}
+	if t.Seeds > 0 {
+		seeds, budget = t.Seeds, noLimit
+	}
+	if t.IsGrading {
+		budget = t.assignment.TimeLimit
+	}
+	first := (t.Seed-1)*seedsPerSet + 1
+	return scenarios.SweepOptions{
+		Scenarios: []*spec.Scenario{scenario}, Mode: scenarios.Mode(stage.Mode), From: first, To: first + uint64(seeds) - 1, Budget: budget, Jobs: t.Jobs,
+		Progress: func(p scenarios.SweepProgress) {
+			t.Progress(i18n.New("assignment.testing", "Stage", stage.Name, "Count", p.Runs))
+		},
+	}
+}
+
+// testStage sweeps the scenario of a stage.
+func (t *tester) testStage(ctx context.Context, stage *Stage) (StageResult, error) {
+	scenario, err := t.assignment.scenario(t.lab, stage, t.program, t.Overrides...)
+	if err != nil {
+		return StageResult{}, err
+	}
+	result := StageResult{Stage: stage.Name, Title: scenario.Title}
+	if raft := t.submission.Raft; raft != nil && !raft.HasSnapshots && scenario.Runs[0].Program.Settings["snapshots"] == "on" {
+		result.Status, result.Reason = verdict.Vacuous, i18n.New("assignment.no-snapshots")
+		return result, nil
+	}
+	options := t.sweepOptions(stage, scenario)
+	report, err := t.lab.Sweep(ctx, options)
+	if err = cmp.Or(ctx.Err(), err); err != nil {
+		return result, err
+	}
+	result.Runs, result.Status = report.Runs, verdict.Unknown
+	switch missing := missingEvidence(report); {
+	case len(report.Failed) > 0:
+		return result, t.saveFailure(ctx, report, &result)
+	case report.Done == 0 || t.IsGrading && report.Done <= options.To-options.From:
+		result.Reason = i18n.New("assignment.too-slow", "Limit", options.Budget, "Done", report.Done, "Seeds", options.To-options.From+1)
+	case len(missing) > 0:
+		result.Reason = i18n.New("assignment.never", "Events", i18n.Clauses(missing...))
+		return result, t.saveFirstRun(ctx, scenario, options, &result)
+	default:
+		result.Status, result.Points = verdict.Holds, stage.Points
+		for _, key := range report.NeverTested {
+			_, name, _ := strings.Cut(key, ": ")
+			result.Unexercised = append(result.Unexercised, name)
+		}
+	}
+	return result, nil
+}
+
+// missingEvidence lists the events and the properties that a sweep's scenario names, but that no run has had or decided.
+// It is enough if one has, because random faults leave some runs with little to check. But a history that is too hard to
+// check may hide anything, so most of those that were examined must be decided.
+func missingEvidence(report *scenarios.SweepReport) []string {
+	counts := map[string]int{}
+	add := func(key string, count uint64) {
+		if run, subject, _ := strings.Cut(key, ": "); strings.Contains(run, "/") {
+			counts[subject] += int(count)
+		}
+	}
+	for key, count := range report.Reached {
+		add(key, count)
+	}
+	for _, f := range report.Undecided {
+		if f.Property == property.Linearizable && !f.IsVacuous() {
+			counts[f.Property] -= 2 // It also counts as tested.
+		} else if f.Subject == "" {
+			counts[f.Property] += 0
+		}
+	}
+	for key, count := range report.Tested {
+		add(key, count)
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(counts)), func(subject string) bool { return counts[subject] > 0 })
+}
+
+// saveFailure shrinks and saves the first failure of a sweep.
+func (t *tester) saveFailure(ctx context.Context, report *scenarios.SweepReport, result *StageResult) error {
+	limited, cancel := context.WithTimeout(ctx, t.ShrinkTime)
+	defer cancel()
+	first := report.Failed[:1]
+	t.isNeeded = true
+	progress := func(_ *scenarios.Failure, text i18n.Message) { t.Progress(text) }
+	shrunk, err := t.lab.SaveFailures(limited, first, scenarios.SaveOptions{Folder: t.Folder, CreateFile: t.CreateFile, Progress: progress})
+	failure := first[0]
+	if shrunk[0] != nil {
+		failure = shrunk[0].Failure
+		failure.Trace, failure.ScenarioFile = first[0].Trace, first[0].ScenarioFile
+	}
+	result.Status, result.Failure, result.Trace = verdict.Violated, &failure, failure.Trace
+	result.Reason = i18n.New("command.labelled", "Label", verdict.PropertyName(failure.Property), "Text", failure.Describe())
+	return cmp.Or(ctx.Err(), err)
+}
+
+// saveFirstRun saves the trace of a stage's first seed, in which the student can see what does not happen. That needs a
+// program whose runs can be repeated.
+func (t *tester) saveFirstRun(ctx context.Context, scenario *spec.Scenario, options scenarios.SweepOptions, result *StageResult) (err error) {
+	if !t.submission.IsSandboxed {
+		return nil
+	}
+	if options.Mode == scenarios.Swarm {
+		if scenario, err = t.lab.Variant(scenario, scenarios.Swarm, options.From); err != nil {
+			return err
+		}
+	}
+	t.isNeeded = true
+	result.Trace = filepath.Join(t.Folder, fmt.Sprint(scenario.Name, "-", options.From, trace.Extension))
+	return t.CreateFile(result.Trace, func(w io.Writer) error {
+		_, err := t.lab.Run(ctx, scenario, scenarios.RunOptions{Seed: options.From, Trace: w})
+		return err
+	})
+}

@@ -1,0 +1,96 @@
+package raftlab
+
+import (
+	"fmt"
+	"go/ast"
+	"go/token"
+	"maps"
+	"path"
+	"slices"
+)
+
+// courseTypes names, for each file that the course puts into the solution's package, a type by which it is recognized.
+var courseTypes = map[string]string{"persister.go": "Persister", "config.go": "config", "server.go": "rfsrv", "test.go": "Test", "proxy.go": "Rfproxy"}
+
+// declares reports whether the file declares the named type.
+func (f *source) declares(name string) bool {
+	return slices.ContainsFunc(f.syntax.Decls, func(d ast.Decl) bool {
+		general, ok := d.(*ast.GenDecl)
+		return ok && general.Tok == token.TYPE && slices.ContainsFunc(general.Specs, func(s ast.Spec) bool { return s.(*ast.TypeSpec).Name.Name == name })
+	})
+}
+
+// removeCourseCode empties the files of the course's tester and Persister. It leaves the functions and constants that the
+// solution's own files use, such as `clone`.
+func removeCourseCode(sources []*source) {
+	isCourses := func(f *source) bool { return f.declares(courseTypes[f.name]) && !f.declaresMake() }
+	used := map[string]bool{}
+	for _, f := range sources {
+		if !isCourses(f) {
+			maps.Copy(used, namesIn(f.syntax))
+		}
+	}
+	for _, f := range sources {
+		if !isCourses(f) {
+			continue
+		}
+		usedHere := map[string]bool{}
+		for _, d := range f.syntax.Decls {
+			if general, ok := d.(*ast.GenDecl); isHelper(d, used) {
+				maps.Copy(usedHere, namesIn(d))
+			} else if !ok || general.Tok != token.IMPORT {
+				f.blank(d)
+			}
+		}
+		for _, i := range f.syntax.Imports {
+			if i.Name == nil && !usedHere[path.Base(importPath(i))] || i.Name != nil && !usedHere[i.Name.Name] {
+				f.blank(importAround(f, i))
+			}
+		}
+	}
+}
+
+// isHelper reports whether a declaration in one of the course's files is a function or constant with one of the used
+// names, or a method that a student has added to Raft.
+func isHelper(d ast.Decl, used map[string]bool) bool {
+	switch d := d.(type) {
+	case *ast.FuncDecl:
+		if d.Recv != nil {
+			return namesIn(d.Recv)["Raft"]
+		}
+		return used[d.Name.Name] && d.Name.Name != "init" && d.Name.Name != "MakePersister"
+	case *ast.GenDecl:
+		return d.Tok == token.CONST
+	}
+	return false
+}
+
+// importAround returns what must be removed with an import: its declaration if that has no parentheses.
+func importAround(f *source, i *ast.ImportSpec) ast.Node {
+	for _, d := range f.syntax.Decls {
+		if general, ok := d.(*ast.GenDecl); ok && !general.Lparen.IsValid() && slices.Contains(general.Specs, ast.Spec(i)) {
+			return d
+		}
+	}
+	return i
+}
+
+// blank replaces a part of the file by spaces.
+func (f *source) blank(node ast.Node) {
+	from, to := f.offsets(node)
+	for i := from; i < to; i++ {
+		if f.text[i] != '\n' {
+			f.text[i] = ' '
+		}
+	}
+}
+
+// suppliedPersister returns a file that declares the Persister in the solution's package, where it was until 2024, or
+// nil if the solution takes it from package tester1.
+func suppliedPersister(sources []*source) []byte {
+	file := sources[slices.IndexFunc(sources, (*source).declaresMake)]
+	if slices.ContainsFunc(file.syntax.Imports, func(i *ast.ImportSpec) bool { return path.Base(importPath(i)) == "tester1" }) {
+		return nil
+	}
+	return fmt.Appendf(nil, "package %s\n\nimport quorumlab %q\n\ntype Persister = quorumlab.Persister\n", file.syntax.Name, harnessPackage)
+}

@@ -1,0 +1,42 @@
+package raftlab
+
+import (
+	"errors"
+	"fmt"
+	"go/parser"
+	"go/token"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+)
+
+// ErrCouldForge is wrapped by the error for an untrusted solution that could write the harness's reports itself.
+var ErrCouldForge = errors.New("could forge the reports of its own test; read it, and then use `quorumlab test`")
+
+// forgersNames lists the names through which Go code can reach a file descriptor or memory that is not its own. No Raft needs them.
+var forgersNames = []string{"NewFile", "NewAt", "UnsafePointer"}
+
+// findForgery returns an error if one of the solution's files in a module has such a name, or a package or directive to that effect.
+func findForgery(files map[string][]byte) error {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if !strings.HasPrefix(name, solutionModule+"/") || path.Ext(name) != ".go" {
+			continue
+		}
+		syntax, _ := parser.ParseFile(token.NewFileSet(), name, files[name], parser.SkipObjectResolution)
+		names := namesIn(syntax)
+		uses := slices.DeleteFunc(slices.Clone(forgersNames), func(name string) bool { return !names[name] })
+		for _, i := range syntax.Imports {
+			if imported := importPath(i); imported == "syscall" || imported == "unsafe" || strings.HasPrefix(imported, "golang.org/x/sys") {
+				uses = append(uses, imported)
+			}
+		}
+		if strings.Contains(string(files[name]), "//go:wasmimport") {
+			uses = append(uses, "wasmimport")
+		}
+		if len(uses) > 0 {
+			return fmt.Errorf("%s uses %s, with which it %w", path.Base(name), uses[0], ErrCouldForge)
+		}
+	}
+	return nil
+}

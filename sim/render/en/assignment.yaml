@@ -1,0 +1,12 @@
+# Testing and marking the programs that students hand in.
+assignment.building: "building"
+assignment.testing: "{{.Stage}}: {{.Count}} runs"
+assignment.passed: "{{.Title}} ({{.Runs}})"
+assignment.failed: "{{.Title}}. This run fails:"
+assignment.no-snapshots: "left out, because the Raft has no method Snapshot(index, snapshot)"
+assignment.too-slow: "The time limit of {{.Limit}} has passed after {{.Done}} of {{.Seeds}} seeds."
+assignment.never: "No run has failed, but none has shown this: {{.Events}}."
+assignment.unexercised: "No run could have violated {{.Names}}."
+assignment.no-log: "The lab could not read the log in the Raft's memory, so it has checked only what the nodes apply. It needs a slice of structs with a term and a command, under a mutex."
+assignment.all-passed: "No run has failed. That is no proof: another --seed makes other runs."
+assignment.valid: "Its {{.Stages}} stages are valid, and are worth {{.Points}} points."

@@ -1,0 +1,12 @@
+# Raft's invariants on the state that programs and adapted libraries report.
+nodestate.second-leader: "{{.Node}} has become leader of term {{.Term}}, in which {{.First}} was elected."
+nodestate.other-command: "{{.Node}} has {{.Value}} at index {{.Index}} in term {{.Term}}, where {{.First}} had {{.FirstValue}}. A leader creates only one entry for an index in its term (section 5.3)."
+nodestate.other-predecessor: "{{.Node}} has entry {{.Index}}@{{.Term}} after an entry of term {{.Previous}}, but {{.First}} had it after one of term {{.FirstPrevious}}. A follower accepts entries only if it has the one before them, and removes what conflicts (section 5.3)."
+nodestate.other-applied: "{{.Node}} applies {{.Value}} at index {{.Index}}, where {{.First}} has applied {{.FirstValue}}."
+nodestate.other-committed: "{{.Node}} takes entry {{.Index}}@{{.Term}} for committed, but {{.First}} has committed {{.Index}}@{{.FirstTerm}}."
+nodestate.incomplete-leader: "{{.Node}} leads term {{.Term}} without entry {{.Index}}@{{.EntryTerm}}, which {{.First}} has committed. A node votes only for a candidate whose log is at least as up to date as its own (section 5.4.1)."
+nodestate.electable: "{{.First}} has committed entry {{.Index}}@{{.Term}}, but {{.Node}} lacks it, and could be elected with the votes of {{.Voters}} and overwrite it."
+nodestate.old-term: "A majority has the entry, but that commits it only if it is of the leader's own term (section 5.4.2, figure 8)."
+nodestate.no-majority: "Only {{.Count}} of the {{.Voters}} nodes have the entry. Either the leader has counted wrongly, or a follower has dropped an entry that it had acknowledged (section 5.3)."
+nodestate.entry-lost: "The log of {{.Node}} has just lost the entry. A follower removes entries only if they conflict with new ones, and keeps its log across a restart (figure 2)."
+nodestate.logs: "The logs, as index@term: {{.Logs}}."

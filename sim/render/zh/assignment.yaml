@@ -1,0 +1,12 @@
+# Testing and marking the programs that students hand in.
+assignment.building: "正在构建"
+assignment.testing: "{{.Stage}}：{{.Count}} 次运行"
+assignment.passed: "{{.Title}}（{{.Runs}}）"
+assignment.failed: "{{.Title}}。以下运行失败："
+assignment.no-snapshots: "已跳过，因为该 Raft 没有 Snapshot(index, snapshot) 方法"
+assignment.too-slow: "{{.Seeds}} 个种子只完成了 {{.Done}} 个，就已超过 {{.Limit}} 的时限。"
+assignment.never: "没有运行失败，但也没有任何运行表明：{{.Events}}。"
+assignment.unexercised: "没有任何运行可能违反 {{.Names}}。"
+assignment.no-log: "实验室无法读取该 Raft 内存中的日志，因此只检查了节点所应用的内容。它需要一个受互斥锁保护的结构体切片，结构体中有任期和命令。"
+assignment.all-passed: "没有运行失败。这并非证明：换一个 --seed 会得到其他运行。"
+assignment.valid: "其 {{.Stages}} 个阶段均有效，共 {{.Points}} 分。"

@@ -1,0 +1,12 @@
+# Raft's invariants on the state that programs and adapted libraries report.
+nodestate.second-leader: "{{.Node}} 成为任期 {{.Term}} 的领导者，但 {{.First}} 已在该任期当选。"
+nodestate.other-command: "{{.Node}} 在索引 {{.Index}}、任期 {{.Term}} 处是 {{.Value}}，而 {{.First}} 在该处是 {{.FirstValue}}。领导者在其任期内对每个索引只创建一个条目（5.3 节）。"
+nodestate.other-predecessor: "{{.Node}} 的条目 {{.Index}}@{{.Term}} 位于任期 {{.Previous}} 的条目之后，而在 {{.First}} 中它位于任期 {{.FirstPrevious}} 的条目之后。跟随者只有拥有前一个条目时才接受新条目，并删除冲突的条目（5.3 节）。"
+nodestate.other-applied: "{{.Node}} 在索引 {{.Index}} 应用了 {{.Value}}，而 {{.First}} 在该处应用的是 {{.FirstValue}}。"
+nodestate.other-committed: "{{.Node}} 认为条目 {{.Index}}@{{.Term}} 已提交，但 {{.First}} 提交的是 {{.Index}}@{{.FirstTerm}}。"
+nodestate.incomplete-leader: "{{.Node}} 领导任期 {{.Term}}，却缺少 {{.First}} 已提交的条目 {{.Index}}@{{.EntryTerm}}。节点只应投票给日志至少和自己一样新的候选者（5.4.1 节）。"
+nodestate.electable: "{{.First}} 已提交条目 {{.Index}}@{{.Term}}，但 {{.Node}} 没有它，而且可以凭 {{.Voters}} 的选票当选并覆盖它。"
+nodestate.old-term: "多数节点拥有该条目，但只有当它属于领导者自己的任期时，这才算提交（5.4.2 节，图 8）。"
+nodestate.no-majority: "{{.Voters}} 个节点中只有 {{.Count}} 个拥有该条目。要么领导者计数有误，要么某个跟随者丢弃了已确认的条目（5.3 节）。"
+nodestate.entry-lost: "{{.Node}} 的日志刚刚丢失了该条目。跟随者只在条目与新条目冲突时才删除它们，并且重启后应保留日志（图 2）。"
+nodestate.logs: "各日志（索引@任期）：{{.Logs}}。"

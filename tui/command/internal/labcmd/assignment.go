@@ -1,0 +1,260 @@
+package labcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/network/wasi/gobuild"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/assignment"
+	"quorumlab/scenarios/raftlab"
+	"quorumlab/scenarios/runner"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// submissionHelp is the part of the help of `test` about a folder.
+const submissionHelp = "Given a folder, test builds the solution in it, and tests it in stages with many seeds. It stops\n" +
+	"at the first failure, shrinks that, and saves it for the stepper. The folder holds either a Raft\n" +
+	"for the lab of MIT's 6.5840 or 6.824, as it is, or a solution of an assignment that\n" +
+	"`quorumlab new assignment` has written. --seed selects other runs, and --test-count sets the\n" +
+	"number of seeds in each stage. The guide is scenarios/assignment/README.md.\n\n"
+
+// submissionFlags holds the flags that `test` has for a folder.
+type submissionFlags struct {
+	assignment, keep string
+	stages           []string
+}
+
+// submissionFlagNames lists those flags, and sharedFlagNames the others that apply to a folder too.
+var (
+	submissionFlagNames = []string{"assignment", "stage", "keep"}
+	sharedFlagNames     = []string{"seed", "test-count", "set", "json", "lang", "verbose"}
+)
+
+func (f *submissionFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.assignment, "assignment", "", "with a folder: the assignment's `folder`, or kv or 6.5840 (default: the one that it is in or looks like)")
+	cmd.Flags().StringSliceVar(&f.stages, "stage", nil, "with a folder: test only the stages with these `names`")
+	cmd.Flags().StringVar(&f.keep, "keep", filepath.Join("runs", "failures"), "with a folder: the `folder` in which a failure is saved")
+}
+
+// validateSubmissionFlags returns an error for a flag that does not apply to a folder.
+func validateSubmissionFlags(cmd *cobra.Command) (err error) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if !slices.Contains(submissionFlagNames, f.Name) && !slices.Contains(sharedFlagNames, f.Name) {
+			err = cli.UsageError("the stages choose the cluster, the clients and the faults; --set changes them", "--%s needs --bin, and does not apply to a folder", f.Name)
+		}
+	})
+	return err
+}
+
+// openAround opens a folder a few levels above a path, because a solution may import the packages beside it. It returns
+// the path within that folder.
+func openAround(path string) (root *os.Root, name string, err error) {
+	const levels = 3
+	if path, err = filepath.EvalSymlinks(path); err != nil {
+		return nil, "", err
+	}
+	if path, err = filepath.Abs(path); err != nil {
+		return nil, "", err
+	}
+	for level := levels; ; level-- {
+		folder := filepath.Join(path, strings.Repeat("../", level))
+		if root, err = os.OpenRoot(folder); err == nil || level == 0 {
+			name, _ = filepath.Rel(folder, path) // Both are absolute.
+			return root, filepath.ToSlash(name), err
+		}
+	}
+}
+
+// assignmentOf returns the name of the assignment that the submission at a path within root is in, or looks like.
+func assignmentOf(root *os.Root, name string) (string, error) {
+	for folder := name; folder != "."; {
+		folder = filepath.Dir(folder)
+		if _, err := root.Stat(filepath.Join(folder, assignment.File)); err == nil {
+			return filepath.Join(root.Name(), folder), nil
+		}
+	}
+	if _, err := root.Stat(filepath.Join(name, assignment.File)); err == nil {
+		return "", cli.UsageError("name the folder of your solution, such as go or python in it", "that is the folder of an assignment")
+	}
+	if _, err := raftlab.Find(root.FS(), name); errors.Is(err, raftlab.ErrNotFound) {
+		return "", cli.UsageError("for a replicated store over Maelstrom's protocol, add --assignment kv", "it is in no assignment's folder, and %w", err)
+	}
+	return assignment.RaftLab, nil
+}
+
+// testSubmission is the body of `test` with a folder.
+func (l *lab) testSubmission(ctx context.Context, path string, flags submissionFlags, options assignment.Options) error {
+	root, name, err := openAround(path)
+	if err != nil {
+		return cli.FileError(path, err)
+	}
+	defer root.Close()
+	if flags.assignment == "" {
+		if flags.assignment, err = assignmentOf(root, name); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+	}
+	a, err := l.OpenAssignment(flags.assignment, flags.stages, options.Seed)
+	if err != nil {
+		return err
+	}
+	submission, err := a.Find(root, name)
+	if err != nil {
+		return cli.UsageError("", "%s: %w", path, err)
+	}
+	if !submission.IsSandboxed {
+		l.Hint("note: %s runs in real time and on real files, so a seed does not repeat its run, and a missing fsync is not noticed", path)
+	}
+	options.Jobs, options.Folder, options.CreateFile, options.Progress = runtime.GOMAXPROCS(0), flags.keep, cli.CreateFile, l.updateProgress
+	if options.ShrinkTime = assignment.DefaultShrinkTime; !l.JSON {
+		fmt.Fprintln(l.Out, l.title(path, a.Title))
+		options.OnResult = l.printStage
+	}
+	results, err := a.Test(ctx, l.Lab, submission, options)
+	if l.Progress.Clear(); errors.As(err, new(*assignment.BuildError)) {
+		return cli.UsageError("", "%s cannot be built for WASI:\n%w", path, err)
+	} else if err != nil {
+		return explainSaveError(err)
+	}
+	l.PrintResult(cli.JSONObject{"schema": 1, "assignment": a.Title, "stages": results}, func() { err = l.printLastStage(ctx, &results[len(results)-1], results) })
+	return cmp.Or(err, cli.ExitWith(exitCodeOfStages(results)))
+}
+
+// exitCodeOfStages returns the exit code for the stages of a test, of which only the last can have failed.
+func exitCodeOfStages(results []assignment.StageResult) int {
+	switch last := results[len(results)-1].Status; {
+	case last == verdict.Violated:
+		return cli.ExitViolated
+	case last == verdict.Unknown || !slices.ContainsFunc(results, func(r assignment.StageResult) bool { return r.Status == verdict.Holds }):
+		return cli.ExitInconclusive
+	}
+	return cli.ExitOK
+}
+
+// printStage prints one line on a stage that has ended.
+func (l *lab) printStage(r *assignment.StageResult) {
+	l.Progress.Clear()
+	runs := count("command.count.runs", r.Runs)
+	switch r.Status {
+	case verdict.Holds:
+		l.printWithSymbol(verdict.SymbolHolds, i18n.Plain(r.Stage), i18n.New("assignment.passed", "Title", r.Title, "Runs", runs))
+		if l.Verbose && len(r.Unexercised) > 0 {
+			l.printDetail(i18n.New("assignment.unexercised", "Names", i18n.List(r.Unexercised...)))
+		}
+	case verdict.Violated:
+		l.printWithSymbol(verdict.SymbolViolated, i18n.Plain(r.Stage), i18n.New("assignment.failed", "Title", r.Title))
+	case verdict.Vacuous:
+		l.printWithSymbol(verdict.SymbolVacuous, i18n.Plain(r.Stage), r.Reason)
+	default:
+		l.printWithSymbol(verdict.SymbolUnknown, i18n.Plain(r.Stage), r.Reason)
+	}
+}
+
+// printLastStage ends the report on a test: with the story of its failure, or with what a pass means.
+func (l *lab) printLastStage(ctx context.Context, last *assignment.StageResult, all []assignment.StageResult) error {
+	f := last.Failure
+	if f == nil {
+		if last.Trace != "" {
+			l.PrintRepeatCommand(cli.CommandLine("step", last.Trace))
+		} else if exitCodeOfStages(all) == cli.ExitOK {
+			l.printPass(all)
+		}
+		return nil
+	}
+	report, err := l.Run(ctx, f.Document, scenarios.Seed(f.Seed))
+	if err != nil {
+		return err
+	}
+	result := &report.Runs[0]
+	events := slices.DeleteFunc(eventsWithClients(result), func(e runner.Event) bool {
+		return e.Kind == runner.ClientEvent && len(result.History) > maxListedOperations/2 && !slices.Contains(f.Steps(), e.Step)
+	})
+	if fmt.Fprintln(l.Out); !l.Verbose {
+		events = mainEvents(events, nil)
+	}
+	events = slices.DeleteFunc(events, func(e runner.Event) bool { return f.Step > 0 && e.Step > f.Step })
+	result.Verdicts = []verdict.Verdict{f.Verdict}
+	l.printEvents(events, result)
+	l.printVerdict(f.Verdict)
+	fmt.Fprintln(l.Out)
+	l.printStepCommand(f.Verdict, f.Trace)
+	return nil
+}
+
+// printPass says that all stages are passed, and whether one that has had entries could not read the log.
+func (l *lab) printPass(results []assignment.StageResult) {
+	lacksLog := func(r assignment.StageResult) bool {
+		return slices.Contains(r.Unexercised, "log-matching") && !slices.Contains(r.Unexercised, "state-machine-safety")
+	}
+	if slices.ContainsFunc(results, lacksLog) {
+		l.printParagraph(i18n.New("assignment.no-log"))
+	}
+	l.printConclusion(verdict.Holds, i18n.New("assignment.all-passed"))
+}
+
+// newBuild returns the command `build`, which compiles a Go program with pause points.
+func newBuild(l *lab) *cobra.Command {
+	var output, tags string
+	cmd := &cobra.Command{
+		Use:   "build [FOLDER]",
+		Short: "Compile a Go program so that the lab can preempt its goroutines",
+		Long: "Under WASI a goroutine runs until it blocks, so a race between two critical sections never shows.\n" +
+			"Build compiles the main package in a folder for WASI, with a pause point at each lock, channel\n" +
+			"operation and `go` statement of the program and of its libraries. It changes none of their files.\n" +
+			"A folder with a Raft for MIT's 6.5840 is compiled as `quorumlab test` does it.\n\n" +
+			"With --bin such a program gets the fault preempt, unless --nemesis is none. A scenario lists\n" +
+			"preempt in `swarm.faults`. A shrunk failure names the lines at which goroutines had to pause.\n" +
+			"Only quorumlab can run the result. The first build also compiles Go's standard library.\n\n" + cli.ExitCodesHelp,
+		Example: "  quorumlab build -o node.wasm . && quorumlab sweep -w lin-kv --bin node.wasm --keep failures",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return cli.OneArg("a folder")(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			folder := cmp.Or(strings.Join(args, ""), ".")
+			l.showProgress(i18n.New("assignment.building"))
+			err := buildFolder(cmd.Context(), folder, gobuild.Options{Dir: folder, Output: output, Tags: tags})
+			if l.Progress.Clear(); err != nil {
+				return cmp.Or(cmd.Context().Err(), cli.UsageError("", "%s cannot be built for WASI:\n%w", folder, err))
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVarP(&output, "output", "o", "node.wasm", "the `file` to write")
+	cmd.Flags().StringVar(&tags, "tags", "", "the build `tags`, as for go build")
+	return cmd
+}
+
+// buildFolder builds the main package in a folder, or else the solution of the Raft lab.
+func buildFolder(ctx context.Context, folder string, options gobuild.Options) error {
+	root, name, err := openAround(folder)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	isMain, err := gobuild.IsMain(ctx, options)
+	if isMain {
+		return gobuild.Build(ctx, options)
+	}
+	if solution, err := raftlab.Find(root.FS(), name); err == nil {
+		return solution.Build(ctx, options)
+	} else if !errors.Is(err, raftlab.ErrNotFound) {
+		return err
+	}
+	return cmp.Or(err, errors.New("it holds neither a main package nor a Raft for 6.5840"))
+}
