@@ -167,7 +167,7 @@ func (n *node) installSnapshot(term, index int, data []byte) {
 		n.breakRule("sends a snapshot up to index %d on the apply channel, but the service is already at index %d. "+
 			"A snapshot must not take the service back, so it must not be overtaken by later entries (figure 13).", index, len(s.applied))
 	default:
-		if asks && savedBefore < index && s.savedSnapshot >= index { // In 2021, entries that were under way could still follow.
+		if asks && savedBefore < index && s.savedSnapshot >= index { // In 2021, entries that were in flight could still follow.
 			s.overtaken = index
 		}
 		n.restore(commands, "leader")
