@@ -10,6 +10,8 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
@@ -39,8 +41,8 @@ type catchUpMonitor struct {
 	ledSince time.Duration
 	// leaders counts the nodes that have become the leader since calmSince.
 	leaders int
-	// isRequested is true if the leader has had a request since ledSince. target is the first index that it has applied
-	// after that, or 0.
+	// isRequested is true if the leader has had a request since ledSince. target is the index that it had applied when it
+	// first answered a client with success after that, or 0. A no-op thus counts for nothing.
 	isRequested bool
 	target      uint64
 	// hasCaughtUp is true if the property has been met since calmSince.
@@ -112,11 +114,25 @@ func (m *catchUpMonitor) observe(step *sim.Step) {
 				m.findLeader()
 			}
 		case protocols.Delivered, protocols.Restored:
-			if n.applied = note.Slot; step.Node == m.leader && m.isRequested && m.target == 0 {
-				m.target = note.Slot
-			}
+			n.applied = note.Slot
 		}
 	}
+	if step.Node == m.leader && m.isRequested && m.target == 0 && slices.ContainsFunc(step.Effects, isSuccess) {
+		m.target = n.applied
+	}
+}
+
+// isSuccess reports whether an effect answers a request with success, even if its client no longer waits.
+func isSuccess(effect protocols.Effect) bool {
+	switch e := effect.(type) {
+	case protocols.Reply:
+		answer, _ := e.Result.(external.Answer)
+		return e.Refusal == "" && maelstrom.ParseHeader(answer.Body).Type != "error"
+	case protocols.Note:
+		late, isLate := e.Value.(maelstrom.IgnoredReply)
+		return isLate && maelstrom.ParseHeader(late.Message.Body).Type != "error"
+	}
+	return false
 }
 
 // findLeader begins to watch the node that all others follow, if there is one.

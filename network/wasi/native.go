@@ -95,7 +95,11 @@ func (n nativeProgram) Start(machine external.Machine) external.Process {
 	theirs, ours, err := os.Pipe()
 	if err == nil {
 		p.command.Stdin, p.stdin = theirs, ours
-		err = p.command.Start()
+		if machine.IsConfined && CanConfine() {
+			err = startConfined(p.command)
+		} else {
+			err = p.command.Start()
+		}
 		theirs.Close()
 	}
 	if err != nil {

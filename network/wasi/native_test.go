@@ -1,6 +1,8 @@
 package wasi
 
 import (
+	"errors"
+	"os"
 	"os/exec"
 	"testing"
 	"time"
@@ -48,6 +50,31 @@ func TestASuspendedProcessGoesOnAtItsNextStep(t *testing.T) {
 	for in := (external.Input{Stdin: "{}\n"}); p.Step(in).Stdout == ""; in = (external.Input{Uptime: in.Uptime + pollInterval}) {
 		if time.Now().After(deadline) {
 			t.Fatal("the process does not go on")
+		}
+	}
+}
+
+func TestAConfinedNodeReachesOnlyItsOwnFiles(t *testing.T) {
+	if !CanConfine() {
+		t.Skip("this system has no Landlock")
+	}
+	cluster, shared := t.TempDir(), t.TempDir()
+	if err := errors.Join(os.Mkdir(cluster+"/n1", 0o777), os.Mkdir(cluster+"/n2", 0o777), os.WriteFile(cluster+"/n2/log", nil, 0o666)); err != nil {
+		t.Fatal(err)
+	}
+	for script, isAllowed := range map[string]bool{
+		"mkdir d && echo x >d/f && mv d/f g && cat g >/dev/null": true,
+		"echo x >" + shared + "/f":                               false,
+		"echo x >../n2/log":                                      false,
+		"cat ../n2/log":                                          false,
+	} {
+		command := exec.Command("sh", "-c", script)
+		command.Dir = cluster + "/n1"
+		if err := startConfined(command); err != nil {
+			t.Fatal(err)
+		}
+		if err := command.Wait(); (err == nil) != isAllowed {
+			t.Errorf("%s ends with %v", script, err)
 		}
 	}
 }

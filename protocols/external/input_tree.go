@@ -120,7 +120,7 @@ func (t *inputTree) replay(target *recordedStep, nextInput Input) {
 		path, first = append(path, root), root.input
 	}
 	// Mix in the start time, so that a restarted node draws different random numbers.
-	t.machine = Machine{Seed: splitMix64(t.seed + uint64(first.Clock)), RunSeed: t.cluster.Seed, MemoryMax: t.cluster.MemoryMax}
+	t.machine = Machine{Seed: splitMix64(t.seed + uint64(first.Clock)), RunSeed: t.cluster.Seed, MemoryMax: t.cluster.MemoryMax, IsConfined: t.cluster.NoServices}
 	if t.cluster.Folder != "" {
 		t.machine.Folder = t.cluster.Folder + "/" + t.cluster.Names[t.self-1]
 	}

@@ -28,6 +28,8 @@ type Machine struct {
 	MemoryMax int
 	// Folder is the node's own folder below Cluster.Folder, which need not exist yet, or "".
 	Folder string
+	// IsConfined asks that a NativeProgram can write only in Folder, and can reach neither another node's files nor a TCP port.
+	IsConfined bool
 	// Files is the file system in DataFolder, or nil if the node has no disk.
 	Files *files.FS
 	// Streams holds the process's listeners and connections, or is nil if the node has no streams.

@@ -21,7 +21,9 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/raftlab"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
 
@@ -63,13 +65,14 @@ type StageResult struct {
 	Points int `json:"points"`
 	// Runs is the number of runs that were finished.
 	Runs uint64 `json:"runs"`
-	// Reason says why the stage is not passed.
+	// Reason says why the stage is not passed, or what its pass leaves unchecked.
 	Reason i18n.Message `json:"reason,omitzero"`
 	// Unexercised lists the invariants that no run could have violated.
 	Unexercised []string `json:"not_exercised,omitempty"`
 	// Failure is the saved failure, shrunk if possible. It is nil unless Status is verdict.Violated.
 	Failure *scenarios.Failure `json:"failure,omitempty"`
-	// Trace is the file of that failure, or of a run that shows too little. It may be "" if time has run out.
+	// Trace is the file of that failure, or of a run that shows too little. If not even one seed has ended in time, it
+	// is the stage's scenario.
 	Trace string `json:"trace,omitempty"`
 }
 
@@ -107,7 +110,7 @@ func (a *Assignment) Test(ctx context.Context, lab *scenarios.Lab, s *Submission
 	}
 	defer func() {
 		host.Forget(t.program)
-		if !s.IsSandboxed || !t.isNeeded {
+		if !t.isNeeded {
 			_, _ = os.Remove(t.program), os.Remove(o.Folder) // The folder stays unless it is empty.
 		}
 	}()
@@ -210,17 +213,43 @@ func (t *tester) testStage(ctx context.Context, stage *Stage) (StageResult, erro
 		return result, t.saveFailure(ctx, report, &result)
 	case report.Done == 0 || t.IsGrading && report.Done <= options.To-options.From:
 		result.Reason = i18n.New("assignment.too-slow", "Limit", options.Budget, "Done", report.Done, "Seeds", options.To-options.From+1)
+		return result, t.saveFirstRun(ctx, scenario, options, report.Done == 0, &result)
 	case len(missing) > 0:
 		result.Reason = i18n.New("assignment.never", "Events", i18n.Clauses(missing...))
-		return result, t.saveFirstRun(ctx, scenario, options, &result)
+		return result, t.saveFirstRun(ctx, scenario, options, false, &result)
 	default:
 		result.Status, result.Points = verdict.Holds, stage.Points
+		result.Reason = t.describeUnchecked(scenario)
 		for _, key := range report.NeverTested {
 			_, name, _ := strings.Cut(key, ": ")
 			result.Unexercised = append(result.Unexercised, name)
 		}
 	}
 	return result, nil
+}
+
+// describeUnchecked says what the runs of a scenario cannot show about the submission. It may be empty.
+func (t *tester) describeUnchecked(scenario *spec.Scenario) i18n.Message {
+	if t.submission.IsSandboxed {
+		return i18n.Message{}
+	}
+	var unchecked []i18n.Message
+	if slices.ContainsFunc(scenario.Runs, restartsNodes) {
+		unchecked = append(unchecked, i18n.New("assignment.native.fsync"))
+	}
+	if !wasi.CanConfine() {
+		unchecked = append(unchecked, i18n.New("assignment.native.shared"))
+	}
+	return i18n.Sentences(unchecked...)
+}
+
+// restartsNodes reports whether a node may have to read its disk after a crash.
+func restartsNodes(run spec.Run) bool {
+	return slices.Contains(run.Swarm.Faults, sim.FaultCrash) || slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool {
+		crash, isCrash := e.Action.(*spec.Crash)
+		_, isRestart := e.Action.(*spec.Restart)
+		return isRestart || isCrash && crash.For > 0
+	})
 }
 
 // missingEvidence lists the events and the properties that a sweep's scenario names, but that no run has had or decided.
@@ -254,7 +283,7 @@ func (t *tester) saveFailure(ctx context.Context, report *scenarios.SweepReport,
 	limited, cancel := context.WithTimeout(ctx, t.ShrinkTime)
 	defer cancel()
 	first := report.Failed[:1]
-	t.isNeeded = true
+	t.isNeeded = t.isNeeded || t.submission.IsSandboxed // A native program's trace names its transcript.
 	progress := func(_ *scenarios.Failure, text i18n.Message) { t.Progress(text) }
 	shrunk, err := t.lab.SaveFailures(limited, first, scenarios.SaveOptions{Folder: t.Folder, CreateFile: t.CreateFile, Progress: progress})
 	failure := first[0]
@@ -267,21 +296,33 @@ func (t *tester) saveFailure(ctx context.Context, report *scenarios.SweepReport,
 	return cmp.Or(ctx.Err(), err)
 }
 
-// saveFirstRun saves the trace of a stage's first seed, in which the student can see what does not happen. That needs a
-// program whose runs can be repeated.
-func (t *tester) saveFirstRun(ctx context.Context, scenario *spec.Scenario, options scenarios.SweepOptions, result *StageResult) (err error) {
-	if !t.submission.IsSandboxed {
-		return nil
-	}
+// saveFirstRun saves the trace of a stage's first seed, in which the student can see what does not happen. If isEndless
+// is true, that run has not ended in time, and only its scenario is saved.
+func (t *tester) saveFirstRun(ctx context.Context, scenario *spec.Scenario, options scenarios.SweepOptions, isEndless bool, result *StageResult) (err error) {
 	if options.Mode == scenarios.Swarm {
 		if scenario, err = t.lab.Variant(scenario, scenarios.Swarm, options.From); err != nil {
 			return err
 		}
 	}
-	t.isNeeded = true
-	result.Trace = filepath.Join(t.Folder, fmt.Sprint(scenario.Name, "-", options.From, trace.Extension))
-	return t.CreateFile(result.Trace, func(w io.Writer) error {
-		_, err := t.lab.Run(ctx, scenario, scenarios.RunOptions{Seed: options.From, Trace: w})
+	run := scenarios.Failure{Document: runner.SingleRun(scenario, scenario.Runs[0]), Seed: options.From}
+	run.Property, t.isNeeded = property.Termination, t.isNeeded || t.submission.IsSandboxed || isEndless
+	name := filepath.Join(t.Folder, fmt.Sprint(scenario.Name, "-", options.From, trace.Extension))
+	if isEndless {
+		result.Trace, err = run.SaveScenario(name, t.CreateFile)
+		return err
+	}
+	if !t.submission.IsSandboxed {
+		report, err := t.lab.Run(ctx, run.Document, scenarios.Seed(run.Seed))
+		if err != nil {
+			return err
+		}
+		if err := run.UseTranscript(report.Runs[0].Transcript, name, t.CreateFile); err != nil {
+			return err
+		}
+	}
+	result.Trace = name
+	return t.CreateFile(name, func(w io.Writer) error {
+		_, err := t.lab.Run(ctx, run.Document, scenarios.RunOptions{Seed: run.Seed, Trace: w})
 		return err
 	})
 }

@@ -15,7 +15,13 @@ import (
 var ErrCouldForge = errors.New("could forge the reports of its own test; read it, and then use `quorumlab test`")
 
 // forgersNames lists the names through which Go code can reach a file descriptor or memory that is not its own. No Raft needs them.
-var forgersNames = []string{"NewFile", "NewAt", "UnsafePointer"}
+var forgersNames = []string{"NewFile", "NewAt", "SliceAt", "UnsafePointer"}
+
+// isThirdParty reports whether an import path names another module, which might offer any of those names under its own.
+func isThirdParty(imported string) bool {
+	host, _, _ := strings.Cut(imported, "/")
+	return strings.Contains(host, ".")
+}
 
 // findForgery returns an error if one of the solution's files in a module has such a name, or a package or directive to that effect.
 func findForgery(files map[string][]byte) error {
@@ -27,7 +33,7 @@ func findForgery(files map[string][]byte) error {
 		names := namesIn(syntax)
 		uses := slices.DeleteFunc(slices.Clone(forgersNames), func(name string) bool { return !names[name] })
 		for _, i := range syntax.Imports {
-			if imported := importPath(i); imported == "syscall" || imported == "unsafe" || strings.HasPrefix(imported, "golang.org/x/sys") {
+			if imported := importPath(i); imported == "syscall" || imported == "unsafe" || isThirdParty(imported) {
 				uses = append(uses, imported)
 			}
 		}

@@ -32,6 +32,9 @@ var suppliedPackages = map[string]string{"labrpc": "labrpc", "labgob": "labgob",
 // persisterFile is the file that is added to a solution whose own package had the Persister.
 const persisterFile = "quorumlab.go"
 
+// importFile is the file with which each of the solution's packages imports the harness.
+const importFile = "quorumlab_harness.go"
+
 // packagesMax limits the packages of a solution, which symbolic links could multiply.
 const packagesMax = 32
 
@@ -88,6 +91,8 @@ func (s *Solution) moduleFiles() (map[string][]byte, error) {
 				return "", copyOf(dir)
 			})
 		}
+		// The harness must be initialized first, or the package could keep the standard output for itself.
+		files[copyOf(dirs[i])+"/"+importFile] = fmt.Appendf(nil, "package %s\n\nimport _ %q\n", sources[0].syntax.Name, harnessPackage)
 	}
 	s.addModuleFiles(files)
 	return files, nil

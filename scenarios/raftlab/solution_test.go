@@ -30,7 +30,7 @@ func TestLayouts(t *testing.T) {
 				"src/raft1/server.go": "package raft\ntype rfsrv struct{}",
 				"src/util/util.go":    "package util",
 			},
-			has:   map[string]string{"solution/src/raft1/raft.go": `tester "` + harnessPackage + `"; "solution/src/util"`, "solution/src/util/util.go": "util"},
+			has:   map[string]string{"solution/src/raft1/raft.go": `tester "` + harnessPackage + `"; "solution/src/util"`, "solution/src/util/" + importFile: harnessPackage},
 			lacks: map[string]string{"solution/src/raft1/server.go": "rfsrv", "solution/go.mod": "replace", "solution/src/raft1/" + persisterFile: "Persister"},
 		},
 		"with relative imports": {
@@ -70,7 +70,13 @@ func TestOtherFoldersAreNoSolution(t *testing.T) {
 }
 
 func TestForgeryIsNoticed(t *testing.T) {
-	for code, want := range map[string]error{`import "os"; var f = os.Stdout`: nil, `import . "os"; var f = NewFile`: ErrCouldForge, `import _ "unsafe"`: ErrCouldForge} {
+	for code, want := range map[string]error{
+		`import "os"; var f = os.Stdout`:            nil,
+		`import . "os"; var f = NewFile`:            ErrCouldForge,
+		`import _ "unsafe"`:                         ErrCouldForge,
+		`import "reflect"; var f = reflect.SliceAt`: ErrCouldForge,
+		`import _ "golang.org/x/term"`:              ErrCouldForge,
+	} {
 		if err := findForgery(map[string][]byte{"solution/raft/raft.go": []byte("package raft; " + code)}); !errors.Is(err, want) {
 			t.Errorf("%s gives %v", code, err)
 		}

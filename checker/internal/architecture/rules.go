@@ -100,7 +100,7 @@ network/privatefile:
 network/tcp: protocols/codec protocols/bootstrap network network/keystore network/internal/bufferpool
 	network/internal/socketio unsafe golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/privatefile network/wasi/wasidisk
-network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs
+network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
 network/wasi/gobuild: golang.org/x/mod
 network/wasi/...:
 network/server/zkfolder: golang.org/x/sys/unix
@@ -144,7 +144,7 @@ scenarios/spec: protocols/codec protocols/kv protocols/external/... network sim 
 scenarios/raftlab/harness:
 scenarios/raftlab: network/wasi/gobuild
 scenarios/assignment/reference:
-scenarios/assignment: protocols/... network/wasi network/wasi/gobuild sim/trace checker/property checker/verdict scenarios scenarios/spec scenarios/raftlab
+scenarios/assignment: protocols/... network/wasi network/wasi/gobuild sim sim/trace checker/property checker/verdict scenarios scenarios/runner scenarios/spec scenarios/raftlab
 scenarios/labtest/... tests: protocols/... network sim/... checker/... scenarios/... pgregory.net/rapid
 scenarios/cluster/...: protocols/... network/... sim sim/narrate sim/trace checker/... scenarios/...
 	github.com/prometheus/procfs github.com/goccy/go-yaml

@@ -50,7 +50,7 @@ func SaveFailures(ctx context.Context, r *runner.Runner, failed []Failure, optio
 		saved, name := f, filepath.Join(options.Folder, traceName(f))
 		var err error
 		if f.transcript != nil {
-			err = f.useTranscript(strings.TrimSuffix(name, trace.Extension)+transcriptExtension, options.CreateFile)
+			err = f.UseTranscript(f.transcript, name, options.CreateFile)
 		} else if shrunk := options.shrink(ctx, r, f); shrunk != nil {
 			results[i], saved = shrunk, &shrunk.Failure
 		}
@@ -84,14 +84,15 @@ func (o *SaveOptions) shrink(ctx context.Context, r *runner.Runner, f *Failure) 
 // transcriptExtension ends the name of the transcript of a native program, which is saved beside a trace.
 const transcriptExtension = ".transcript.json"
 
-// useTranscript writes the transcript of a native program to the named file, and makes that the program of the
+// UseTranscript writes the transcript of a native program beside the named trace file, and makes that the program of the
 // failure's run. The run can then be repeated, but not changed.
-func (f *Failure) useTranscript(name string, createFile func(string, func(io.Writer) error) error) error {
+func (f *Failure) UseTranscript(transcript *external.Transcript, traceFile string, createFile func(string, func(io.Writer) error) error) error {
+	name := strings.TrimSuffix(traceFile, trace.Extension) + transcriptExtension
 	run := f.Document.Runs[0]
 	run.Program = new(*run.Program)
 	run.Program.Path = name
 	f.Document = runner.SingleRun(f.Document, run)
-	return createFile(name, func(w io.Writer) error { return json.NewEncoder(w).Encode(f.transcript) })
+	return createFile(name, func(w io.Writer) error { return json.NewEncoder(w).Encode(transcript) })
 }
 
 // selectFailures chooses the failing runs to save, and returns their indices in failed. It takes the

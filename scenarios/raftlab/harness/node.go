@@ -79,6 +79,11 @@ func Main(makeRaft any) {
 		if input.Decode(&m) != nil {
 			return
 		}
+		n.mu.Lock()
+		if slices.Contains(n.names, m.Src) && m.Src != n.names[n.self] {
+			n.votes.heard[m.Src] = true
+		}
+		n.mu.Unlock()
 		switch _, isReply := m.Body["in_reply_to"]; {
 		case isReply:
 			n.onReply(m)

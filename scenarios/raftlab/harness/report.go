@@ -173,6 +173,7 @@ func (n *node) watchRole() {
 			if isLeader {
 				n.castVote(term, n.self)
 				n.checkElected(term, "leads")
+				n.checkHasHeard(term)
 			}
 		}
 		n.mu.Unlock()

@@ -93,6 +93,10 @@ func (n *node) serveCall(m message) {
 	request := readRequest(name, reflect.Indirect(args)) // The handler may change its arguments.
 	n.mu.Lock()
 	request.savesBefore, request.voteBefore = n.votes.saves, n.voteInMemory()
+	if request.asksForVote {
+		n.reportLog()
+		request.lastEntryBefore = n.lastEntry()
+	}
 	if request.isAppend || name == "InstallSnapshot" {
 		n.votes.leaders[request.term] = m.Src
 	}

@@ -32,11 +32,13 @@ type votes struct {
 	leaders map[int]string
 	// received holds, for each term, the peers whose votes this process has received. It is nil until a request for one is answered.
 	received map[int][]string
+	// heard holds the peers from which any message has come.
+	heard map[string]bool
 }
 
 // load reads the votes of the node's earlier processes.
 func (v *votes) load() {
-	v.leaders = map[int]string{}
+	v.leaders, v.heard = map[int]string{}, map[string]bool{}
 	text, _ := os.ReadFile(votesFile) // There is none at the first start.
 	for line := range strings.Lines(string(text)) {
 		var earlier vote
@@ -44,6 +46,10 @@ func (v *votes) load() {
 			v.cast = append(v.cast, earlier)
 		}
 	}
+}
+
+func (v *votes) hasVotedIn(term int) bool {
+	return slices.ContainsFunc(v.cast, func(earlier vote) bool { return earlier.term == term })
 }
 
 // record returns the vote as it is in votesFile. It begins a line and has a checksum, because a write may be torn.
@@ -97,8 +103,7 @@ func (n *node) checkVoteIsSaved(r request, candidate int) {
 		savesOfTerm = 1
 	}
 	// A solution may also save its vote first, and then set votedFor.
-	isFirst := !slices.ContainsFunc(n.votes.cast, func(earlier vote) bool { return earlier.term == r.term })
-	if n.checksPersistence && isFirst && v == n.voteInMemory() && saved.term <= r.term && saved != v && n.votes.saves <= r.savesBefore+savesOfTerm {
+	if n.checksPersistence && !n.votes.hasVotedIn(r.term) && v == n.voteInMemory() && saved.term <= r.term && saved != v && n.votes.saves <= r.savesBefore+savesOfTerm {
 		n.breakRule("grants its vote to %s in term %d, but has not saved its state since it set votedFor. After a crash it could vote again. "+
 			"Persistent state is saved before an RPC is answered (figure 2).", n.names[candidate], r.term)
 	}
@@ -112,6 +117,33 @@ func (n *node) checkElected(term int, act string) {
 	}
 }
 
+// checkHasHeard is called when the node leads a term. Unlike checkElected, it needs no names. The caller holds n.mu.
+func (n *node) checkHasHeard(term int) {
+	if heard := n.votes.heard; 1+len(heard) <= len(n.names)/2 {
+		n.breakRule("leads term %d, but has heard from only %d of its %d peers, so no majority can have elected it (section 5.2).",
+			term, len(heard), len(n.names)-1)
+	}
+}
+
+// checkCandidateIsUpToDate is called when the node grants a request for its vote. The caller holds n.mu.
+func (n *node) checkCandidateIsUpToDate(r request, candidate int) {
+	n.reportLog()
+	own := r.lastEntryBefore
+	// While the request has waited for the solution's lock, another may have replaced the log.
+	if r.lastLogTerm >= 0 && r.lastLogTerm < own.term && own == n.lastEntry() && !n.votes.hasVotedIn(r.term) {
+		n.breakRule("grants its vote to %s, whose log ends in term %d, although its own ends in term %d. The log with the later last "+
+			"term is more up to date, however long the other is (section 5.4.1).", n.names[candidate], r.lastLogTerm, own.term)
+	}
+}
+
+// lastEntry returns the last entry that the node has reported, if that is up to date. The caller holds n.mu.
+func (n *node) lastEntry() entry {
+	if r := &n.reported; !r.isOutdated && len(r.log) > 0 {
+		return r.log[len(r.log)-1]
+	}
+	return entry{}
+}
+
 // request is what the harness understands of the arguments of an RPC.
 type request struct {
 	// term is -1 if there is no such field. lastIndex is the last index that an AppendEntries covers, or -1.
@@ -120,9 +152,12 @@ type request struct {
 	asksForVote, isAppend bool
 	// lastCommand is the command in the last entry of an AppendEntries, or "".
 	lastCommand string
-	// savesBefore and voteBefore are votes.saves and the vote in memory before the request was handled.
-	savesBefore int
-	voteBefore  vote
+	// lastLogTerm is the field of that name, or -1.
+	lastLogTerm int
+	// These are votes.saves, the vote in memory and the last entry before the request was handled.
+	savesBefore     int
+	voteBefore      vote
+	lastEntryBefore entry
 }
 
 func readRequest(method string, args reflect.Value) request {
@@ -135,6 +170,7 @@ func readRequest(method string, args reflect.Value) request {
 			r.lastCommand = commandOf(entries.Index(entries.Len() - 1))
 		}
 	}
+	r.lastLogTerm = intOf(fieldNamed(args, "lastlogterm"))
 	// The paper's request has a term and three numbers. A further field may mark a pre-vote.
 	r.asksForVote = method == "RequestVote" && args.NumField() <= 4 &&
 		!slices.ContainsFunc(fieldsOf(args.Type()), func(f field) bool { return !isInteger(args.Field(f.index).Type()) })
@@ -191,6 +227,7 @@ func (n *node) observeReply(r request, from int, reply reflect.Value) {
 	// Some solutions set votedFor to their leader. A late vote for that does no harm.
 	hasWon := n.votes.leaders[r.term] == n.names[from] || r.voteBefore == vote{r.term, from, true}
 	if r.asksForVote && isTrue(fieldNamed(reply, "votegranted")) && !hasWon {
+		n.checkCandidateIsUpToDate(r, from)
 		n.checkVoteIsSaved(r, from)
 		n.castVote(r.term, from)
 	}

@@ -36,3 +36,5 @@ expect:
   all:
     catch-up: holds
     termination: any
+    happens:
+      - {note: delivered, during: faults, phrase: a command is committed between two faults or despite one}

@@ -31,3 +31,4 @@ expect:
     happens:
       - {note: compacted, phrase: a node saves a snapshot and drops the entries in it}
       - {note: restored, text: from the leader, phrase: a follower applies a snapshot from its leader}
+      - {note: delivered, during: faults, phrase: a command is committed between two faults or despite one}

@@ -66,7 +66,7 @@ type stageMarks struct {
 	Stage string `json:"stage"`
 	// Points is what the student gets for it.
 	Points int `json:"points"`
-	// Reason says why the stage is not passed.
+	// Reason says why the stage is not passed, or what its pass leaves unchecked.
 	Reason string `json:"reason,omitempty"`
 	// Trace is the file of its failure.
 	Trace string `json:"trace,omitempty"`
@@ -123,7 +123,7 @@ const (
 // to loop forever, it costs no other student's marks.
 func gradeInAProcess(ctx context.Context, e *cli.Env, a *assignment.Assignment, folder string, flags assignmentFlags) marks {
 	m := marks{Student: flags.student, Stages: []stageMarks{}}
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(1+len(a.Stages))*(a.TimeLimit+gradingOverhead))
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(1+2*len(a.Stages))*(a.TimeLimit+gradingOverhead)) // A slow run is repeated for its trace.
 	defer cancel()
 	program, err := os.Executable()
 	arguments := []string{

@@ -151,6 +151,9 @@ func (l *lab) printStage(r *assignment.StageResult) {
 	switch r.Status {
 	case verdict.Holds:
 		l.printWithSymbol(verdict.SymbolHolds, i18n.Plain(r.Stage), i18n.New("assignment.passed", "Title", r.Title, "Runs", runs))
+		if !r.Reason.IsZero() {
+			l.printDetail(r.Reason)
+		}
 		if l.Verbose && len(r.Unexercised) > 0 {
 			l.printDetail(i18n.New("assignment.unexercised", "Names", i18n.List(r.Unexercised...)))
 		}

@@ -1,0 +1,13 @@
+//go:build !linux
+
+package wasi
+
+import (
+	"errors"
+	"os/exec"
+)
+
+// CanConfine reports whether this system can confine a native program as external.Machine.IsConfined asks.
+func CanConfine() bool { return false }
+
+func startConfined(*exec.Cmd) error { return errors.ErrUnsupported }

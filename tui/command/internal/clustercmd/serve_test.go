@@ -1,0 +1,21 @@
+package clustercmd
+
+import (
+	"strings"
+	"testing"
+
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
+	"quorumlab/tui/command/internal/cli"
+)
+
+func TestAProtocolWithItsOwnRequestsIsNotServed(t *testing.T) {
+	ring := protocols.Protocol{Name: "ring", Lab: protocols.Lab{Service: &protocols.Service{}}}
+	a := &app{&cli.Env{Lab: &scenarios.Lab{Runner: &runner.Runner{Catalog: catalog.Catalog{ring}}}}}
+	if _, err := a.configuredProtocol(&nodeconfig.Config{Protocol: "ring"}); err == nil || !strings.Contains(err.Error(), "requests of its own") {
+		t.Errorf("the error is %v", err)
+	}
+}
