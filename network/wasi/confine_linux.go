@@ -32,8 +32,8 @@ func landlockVersion() int {
 	return int(version)
 }
 
-// CanConfine reports whether this system can confine a native program as external.Machine.IsConfined asks.
-func CanConfine() bool { return landlockVersion() >= landlockVersionMin }
+// canConfine reports whether this system can confine a native program as external.Machine.IsConfined asks.
+func canConfine() bool { return landlockVersion() >= landlockVersionMin }
 
 // startConfined starts a command that can write only in its working directory, cannot read in the folders beside that,
 // and cannot use TCP. If it has no working directory of its own, it can write nowhere.

@@ -7,7 +7,7 @@ import (
 	"os/exec"
 )
 
-// CanConfine reports whether this system can confine a native program as external.Machine.IsConfined asks.
-func CanConfine() bool { return false }
+// canConfine reports whether this system can confine a native program as external.Machine.IsConfined asks.
+func canConfine() bool { return false }
 
 func startConfined(*exec.Cmd) error { return errors.ErrUnsupported }

@@ -95,7 +95,7 @@ func (n nativeProgram) Start(machine external.Machine) external.Process {
 	theirs, ours, err := os.Pipe()
 	if err == nil {
 		p.command.Stdin, p.stdin = theirs, ours
-		if machine.IsConfined && CanConfine() {
+		if machine.IsConfined && canConfine() {
 			err = startConfined(p.command)
 		} else {
 			err = p.command.Start()

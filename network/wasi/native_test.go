@@ -55,7 +55,7 @@ func TestASuspendedProcessGoesOnAtItsNextStep(t *testing.T) {
 }
 
 func TestAConfinedNodeReachesOnlyItsOwnFiles(t *testing.T) {
-	if !CanConfine() {
+	if !canConfine() {
 		t.Skip("this system has no Landlock")
 	}
 	cluster, shared := t.TempDir(), t.TempDir()

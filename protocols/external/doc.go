@@ -27,7 +27,7 @@
 //   - The services lin-kv, seq-kv, lww-kv and lin-tso run on an extra node, which has the highest
 //     ID. As in Maelstrom, faults never affect that node or its links. With `no-services: true`, a
 //     node that sends a message to one is halted, and on Linux 6.7 or later a native program can
-//     use neither TCP nor files that another node can write.
+//     use neither TCP nor the content of files that another node can write.
 //   - The scenario's `protocol.settings` arrive as the field `settings` of `init`. A message to
 //     "lab" with the body {"notes": [{"kind": "leading", "term": 2}]} reports each note to the
 //     checkers as a protocols.Note. Maelstrom has neither.

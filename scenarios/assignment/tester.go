@@ -71,8 +71,7 @@ type StageResult struct {
 	Unexercised []string `json:"not_exercised,omitempty"`
 	// Failure is the saved failure, shrunk if possible. It is nil unless Status is verdict.Violated.
 	Failure *scenarios.Failure `json:"failure,omitempty"`
-	// Trace is the file of that failure, or of a run that shows too little. If not even one seed has ended in time, it
-	// is the stage's scenario.
+	// Trace is the file of that failure, or of a run that shows too little.
 	Trace string `json:"trace,omitempty"`
 }
 
@@ -211,12 +210,14 @@ func (t *tester) testStage(ctx context.Context, stage *Stage) (StageResult, erro
 	switch missing := missingEvidence(report); {
 	case len(report.Failed) > 0:
 		return result, t.saveFailure(ctx, report, &result)
-	case report.Done == 0 || t.IsGrading && report.Done <= options.To-options.From:
+	case report.Done == 0: // No run can be saved, and the machine may be to blame.
+		return result, fmt.Errorf("not one seed of the stage %s has ended within %v", stage.Name, options.Budget)
+	case t.IsGrading && report.Done <= options.To-options.From:
 		result.Reason = i18n.New("assignment.too-slow", "Limit", options.Budget, "Done", report.Done, "Seeds", options.To-options.From+1)
-		return result, t.saveFirstRun(ctx, scenario, options, report.Done == 0, &result)
+		return result, t.saveFirstRun(ctx, scenario, options, &result)
 	case len(missing) > 0:
 		result.Reason = i18n.New("assignment.never", "Events", i18n.Clauses(missing...))
-		return result, t.saveFirstRun(ctx, scenario, options, false, &result)
+		return result, t.saveFirstRun(ctx, scenario, options, &result)
 	default:
 		result.Status, result.Points = verdict.Holds, stage.Points
 		result.Reason = t.describeUnchecked(scenario)
@@ -237,10 +238,7 @@ func (t *tester) describeUnchecked(scenario *spec.Scenario) i18n.Message {
 	if slices.ContainsFunc(scenario.Runs, restartsNodes) {
 		unchecked = append(unchecked, i18n.New("assignment.native.fsync"))
 	}
-	if !wasi.CanConfine() {
-		unchecked = append(unchecked, i18n.New("assignment.native.shared"))
-	}
-	return i18n.Sentences(unchecked...)
+	return i18n.Sentences(append(unchecked, i18n.New("assignment.native.shared"))...)
 }
 
 // restartsNodes reports whether a node may have to read its disk after a crash.
@@ -296,21 +294,16 @@ func (t *tester) saveFailure(ctx context.Context, report *scenarios.SweepReport,
 	return cmp.Or(ctx.Err(), err)
 }
 
-// saveFirstRun saves the trace of a stage's first seed, in which the student can see what does not happen. If isEndless
-// is true, that run has not ended in time, and only its scenario is saved.
-func (t *tester) saveFirstRun(ctx context.Context, scenario *spec.Scenario, options scenarios.SweepOptions, isEndless bool, result *StageResult) (err error) {
+// saveFirstRun saves the trace of a stage's first seed, in which the student can see what does not happen.
+func (t *tester) saveFirstRun(ctx context.Context, scenario *spec.Scenario, options scenarios.SweepOptions, result *StageResult) (err error) {
 	if options.Mode == scenarios.Swarm {
 		if scenario, err = t.lab.Variant(scenario, scenarios.Swarm, options.From); err != nil {
 			return err
 		}
 	}
 	run := scenarios.Failure{Document: runner.SingleRun(scenario, scenario.Runs[0]), Seed: options.From}
-	run.Property, t.isNeeded = property.Termination, t.isNeeded || t.submission.IsSandboxed || isEndless
+	t.isNeeded = t.isNeeded || t.submission.IsSandboxed
 	name := filepath.Join(t.Folder, fmt.Sprint(scenario.Name, "-", options.From, trace.Extension))
-	if isEndless {
-		result.Trace, err = run.SaveScenario(name, t.CreateFile)
-		return err
-	}
 	if !t.submission.IsSandboxed {
 		report, err := t.lab.Run(ctx, run.Document, scenarios.Seed(run.Seed))
 		if err != nil {

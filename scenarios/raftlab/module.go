@@ -44,13 +44,11 @@ func (s *Solution) Build(ctx context.Context, o gobuild.Options) error {
 	if err != nil {
 		return err
 	}
-	if o.IsUntrusted {
-		if err := findForgery(files); err != nil {
-			return err
-		}
-	}
 	o.Exempt = []string{harnessPackage}
-	return gobuild.BuildFiles(ctx, files, o)
+	if err := gobuild.BuildFiles(ctx, files, o); err != nil || !o.IsUntrusted {
+		return err
+	}
+	return findForgery(files)
 }
 
 // moduleFiles returns the files of a module whose main package runs the solution, by their paths. Each line of the solution

@@ -75,6 +75,8 @@ func TestForgeryIsNoticed(t *testing.T) {
 		`import . "os"; var f = NewFile`:            ErrCouldForge,
 		`import _ "unsafe"`:                         ErrCouldForge,
 		`import "reflect"; var f = reflect.SliceAt`: ErrCouldForge,
+		`var f = v.MethodByName`:                    ErrCouldForge,
+		`var f = (`:                                 ErrCouldForge,
 		`import _ "golang.org/x/term"`:              ErrCouldForge,
 	} {
 		if err := findForgery(map[string][]byte{"solution/raft/raft.go": []byte("package raft; " + code)}); !errors.Is(err, want) {

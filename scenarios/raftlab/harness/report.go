@@ -168,11 +168,14 @@ func (n *node) watchRole() {
 			role = "candidate"
 		}
 		if role != r.role || term != r.term {
+			mayResume := r.role == "" && len(n.disk.state) > 0 // A leader may save its role, and go on after a restart.
 			r.role, r.term = role, term
 			n.send("lab", fmt.Appendf(nil, `{"state":{"role":%q,"term":%d}}`, role, max(term, 0)))
 			if isLeader {
 				n.castVote(term, n.self)
 				n.checkElected(term, "leads")
+			}
+			if isLeader && !mayResume {
 				n.checkHasHeard(term)
 			}
 		}

@@ -98,12 +98,9 @@ func (n *node) castVote(term, candidate int) {
 
 // checkVoteIsSaved is called when the node grants a request for its vote. The caller holds n.mu.
 func (n *node) checkVoteIsSaved(r request, candidate int) {
-	v, saved, savesOfTerm := vote{r.term, candidate, true}, n.votes.saved, 0
-	if r.voteBefore.term < r.term && saved.term == r.term {
-		savesOfTerm = 1
-	}
+	v, saved := vote{r.term, candidate, true}, n.votes.saved
 	// A solution may also save its vote first, and then set votedFor.
-	if n.checksPersistence && !n.votes.hasVotedIn(r.term) && v == n.voteInMemory() && saved.term <= r.term && saved != v && n.votes.saves <= r.savesBefore+savesOfTerm {
+	if n.checksPersistence && !n.votes.hasVotedIn(r.term) && v == n.voteInMemory() && saved.term <= r.term && saved != v && n.votes.saves == r.savesBefore {
 		n.breakRule("grants its vote to %s in term %d, but has not saved its state since it set votedFor. After a crash it could vote again. "+
 			"Persistent state is saved before an RPC is answered (figure 2).", n.names[candidate], r.term)
 	}

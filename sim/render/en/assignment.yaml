@@ -11,4 +11,4 @@ assignment.no-log: "The lab could not read the log in the Raft's memory, so it h
 assignment.all-passed: "No run has failed. That is no proof: another --seed makes other runs."
 assignment.valid: "Its {{.Stages}} stages are valid, and are worth {{.Points}} points."
 assignment.native.fsync: "Not checked: whether the data would survive a power failure. A native program's files lose nothing in a crash."
-assignment.native.shared: "Not checked: whether the nodes share data outside the lab's links. That needs Linux 6.7 or later."
+assignment.native.shared: "Not checked: whether the nodes share data outside the lab's links."

@@ -11,4 +11,4 @@ assignment.no-log: "实验室无法读取该 Raft 内存中的日志，因此只
 assignment.all-passed: "没有运行失败。这并非证明：换一个 --seed 会得到其他运行。"
 assignment.valid: "其 {{.Stages}} 个阶段均有效，共 {{.Points}} 分。"
 assignment.native.fsync: "未检查：数据能否经受断电。原生程序的文件在崩溃时不会丢失任何内容。"
-assignment.native.shared: "未检查：节点是否绕过实验室的链路共享数据。这需要 Linux 6.7 或更高版本。"
+assignment.native.shared: "未检查：节点是否绕过实验室的链路共享数据。"
