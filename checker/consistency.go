@@ -138,12 +138,26 @@ func (c *runChecker) checkIsolation(ctx context.Context, transactions history.Hi
 	mustBeWellFormed(err)
 	levels := c.expect.IsolationLevels()
 	for _, level := range result.Levels {
-		if slices.Contains(levels, level.Level) {
-			v := Verdict{Property: level.Level, Status: level.Status, Detail: level.Explanation, Exercised: uint64(result.Exercised)}
+		if name := level.Level; slices.Contains(levels, name) {
+			if len(c.expect.Allow)+len(c.expect.Forbid) > 0 && c.expect.Properties[name] != expect.Any {
+				level = c.checkAdjustedLevel(ctx, transactions, model, name)
+			}
+			v := Verdict{Property: name, Status: level.Status, Detail: level.Explanation, Exercised: uint64(result.Exercised)}
 			v.Step, v.Operation = c.lastToReturn(level.Counterexample)
 			c.add(v)
 		}
 	}
+}
+
+// checkAdjustedLevel checks the named level with the anomalies that the run allows and forbids.
+func (c *runChecker) checkAdjustedLevel(ctx context.Context, transactions history.History, model history.Model, name string) history.LevelResult {
+	options := c.searchOptions()
+	options.Level, options.Allow, options.Forbid = name, c.expect.Allow, c.expect.Forbid
+	result, err := history.Check(ctx, transactions, model, options)
+	if err != nil { // The level cannot be changed in this way.
+		return history.LevelResult{Status: verdict.Unknown, Explanation: i18n.Plain(err.Error())}
+	}
+	return result.Levels[slices.IndexFunc(result.Levels, func(l history.LevelResult) bool { return l.Requested })]
 }
 
 // checkWorkload applies to nodes that are written for Maelstrom, Jepsen's workbench for distributed

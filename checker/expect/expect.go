@@ -47,6 +47,10 @@ type Expectations struct {
 	// Workload is the name of the Maelstrom workload that an external program serves, or "" if
 	// the nodes are not an external program.
 	Workload string
+	// Allow lists anomalies that do not violate the isolation levels.
+	Allow []history.Anomaly
+	// Forbid lists further anomalies that do.
+	Forbid []history.Anomaly
 	// WorkloadSettleTime is how long after the last fault the reads of a Maelstrom workload, such
 	// as broadcast, may still be stale.
 	WorkloadSettleTime time.Duration

@@ -53,6 +53,8 @@ type Options struct {
 	Allow []Anomaly
 	// Forbid lists further anomalies that violate that level.
 	Forbid []Anomaly
+	// CountsAnomalies makes a check of transactions fill in Result.Anomalies, which can take some seconds.
+	CountsAnomalies bool
 	// TotalAmount, if not nil, is the sum that the balances of a bank must have. Otherwise the first
 	// read determines it.
 	TotalAmount *int64
@@ -108,6 +110,8 @@ type Result struct {
 	// Levels has the result for each isolation level, in the order of [Levels], and then for
 	// the level that Options.Allow and Options.Forbid define. It is set only for transactions.
 	Levels []LevelResult
+	// Anomalies has each kind of anomaly that violates any level, if Options.CountsAnomalies is true.
+	Anomalies []AnomalyCount
 	// Exercised counts the reads or ordering constraints that could have revealed a violation. If
 	// it is 0, the property holds vacuously. The checks of linearizability and of sequential
 	// consistency do not set it.
@@ -196,6 +200,9 @@ func checkProperty(ctx context.Context, history History, model Model, options Op
 func checkObject(ops History, b *budget, likelyOrder []int) verdict.Status {
 	if b.exhausted() {
 		return verdict.Unknown
+	}
+	if status := decideRegister(ops); status != verdict.Unknown {
+		return status
 	}
 	c, prepared, operations := toPorcupineHistory(ops)
 	if l, joined := c.(*accounts); joined &&

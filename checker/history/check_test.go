@@ -184,7 +184,13 @@ func hardHistory() History {
 		history = append(history, info(write(i+1, uint64(i+1), value, 0, Never)),
 			swap(i+31, uint64(i+31), value, "w", false, 1, 2))
 	}
-	return append(history, read(103, 51, "1", 7, 8))
+	for i, value := range []string{"p", "q", "p", "q", "p"} { // Only a search finds that there is one write too few.
+		history = append(history, read(100+i, 51, value, int64(6+2*i), int64(7+2*i)))
+		if i > 0 {
+			history = append(history, write(110+i, uint64(60+i), value, 5, 20))
+		}
+	}
+	return history
 }
 
 func TestUnknown(t *testing.T) {

@@ -22,11 +22,18 @@ import (
 // larger.
 const maxReduceSteps = 400_000
 
+// refutedSteps replaces the limit of every search if the violation has needed none. A part of the history then nearly always
+// needs none either, unless it is linearizable.
+const refutedSteps = 20_000
+
 // findCounterexample shrinks ops, the history of one object that is not linearizable. It returns
 // the first operation whose response cannot be explained, and a small subset of ops that is still
 // not linearizable.
 func findCounterexample(ops History, b *budget) (Operation, History) {
 	returned := sortedByReturn(ops)
+	if decideRegister(ops) == verdict.Violated {
+		b = b.withLimit(min(b.limit, refutedSteps))
+	}
 	// A longer prefix only has more constraints, so binary search finds the shortest prefix that is
 	// not linearizable. The longest prefix is the full history.
 	at, _ := slices.BinarySearchFunc(returned[:len(returned)-1], true, func(op Operation, _ bool) int {
@@ -86,19 +93,40 @@ func prefixUntil(ops History, last Operation) History {
 // never removes offenderID, the operation whose response cannot be explained. b limits the number
 // of search steps.
 func reduce(ops History, offenderID int, b *budget) History {
-	for b.ctx.Err() == nil {
+	work := b.withLimit(maxReduceWork)
+	if len(ops) > longHistoryOps && !isQueueOrLock(ops) {
+		ops = removeGroups(ops, offenderID, groupByKind(ops), b, work)
+	}
+	for !work.exhausted() {
 		before := len(ops)
 		if isQueueOrLock(ops) {
-			ops = removeGroups(ops, offenderID, queueOrLockGroups(ops), b)
+			ops = removeGroups(ops, offenderID, queueOrLockGroups(ops), b, work)
 		} else {
-			ops = removeGroups(ops, offenderID, groupByValue(ops), b)
+			ops = removeGroups(ops, offenderID, groupByValue(ops), b, work)
 		}
-		ops = removeGroups(ops, offenderID, singletonGroups(ops), b)
+		ops = removeGroups(ops, offenderID, singletonGroups(ops), b, work)
 		if len(ops) == before {
 			break
 		}
 	}
 	return ops
+}
+
+// maxReduceWork limits the operations in all the histories that are tried while one counterexample is shrunk.
+const maxReduceWork = 3_000_000
+
+// longHistoryOps is the length from which a counterexample is first shrunk by whole kinds of operation.
+const longHistoryOps = 200
+
+// groupByKind returns the IDs of the failed comparisons, of the reads, and of the swaps. Each of those keeps writes from being removed.
+func groupByKind(ops History) [][]int {
+	groups := make([][]int, 3)
+	for i := range ops {
+		if kind := slices.Index([]bool{ops[i].isFailedComparison(), ops[i].Kind == Read, ops[i].Kind == CAS}, true); kind >= 0 {
+			groups[kind] = append(groups[kind], ops[i].ID)
+		}
+	}
+	return groups
 }
 
 // groupByValue groups operation IDs by the value that the operations write or observe, for
@@ -152,10 +180,10 @@ func singletonGroups(ops History) [][]int {
 // tries to remove groups of operations, first many groups at a time and then fewer. A removal is
 // kept if the remaining operations still prove the violation. Each group is a list of operation
 // IDs. offenderID is the operation whose response cannot be explained, and is never removed. b
-// limits the search.
-func removeGroups(ops History, offenderID int, groups [][]int, b *budget) History {
+// limits each search, and work the operations in all attempts.
+func removeGroups(ops History, offenderID int, groups [][]int, b, work *budget) History {
 	for size := max(1, len(groups)/2); ; size /= 2 {
-		for from := 0; from < len(groups) && b.ctx.Err() == nil; {
+		for from := 0; from < len(groups) && work.spend(len(ops)); {
 			to := min(from+size, len(groups))
 			rest := withoutGroups(ops, groups[from:to], offenderID)
 			if len(rest) < len(ops) && isSoundReduction(ops, rest) && checkObject(rest, b.withLimit(b.limit), nil) == verdict.Violated {

@@ -36,7 +36,7 @@ func checkSets(ctx context.Context, history History, model Model, options Option
 		if err != nil {
 			return Result{}, err
 		}
-		if result.Levels = isolation.Levels; result.Status != verdict.Violated || isolation.Status == verdict.Violated {
+		if result.Levels, result.Anomalies = isolation.Levels, isolation.Anomalies; result.Status != verdict.Violated || isolation.Status == verdict.Violated {
 			result = isolation
 		}
 	}

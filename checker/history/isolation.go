@@ -87,6 +87,10 @@ func checkTransactions(ctx context.Context, history History, model Model, option
 		result.Exercised = t.view(true).CountDependencies()
 	}
 	result.Exercised = max(result.Exercised, min(len(t.reads), 1)) // Even a single read can be an anomaly.
+	if options.CountsAnomalies && slices.ContainsFunc(results, func(r LevelResult) bool { return r.Status == verdict.Violated }) {
+		standard := len(slices.DeleteFunc(slices.Clone(levels), func(l Level) bool { return l.isAdjusted }))
+		result.Anomalies = t.countAnomalies(levels[:standard], results)
+	}
 	return result, nil
 }
 
@@ -219,7 +223,13 @@ func (t *isolationChecker) checkLevel(level Level, b *budget) finding {
 		// An operation on a set either reads or writes, so a cycle needs two RW or the order in time.
 		return finding{LevelResult: LevelResult{Status: verdict.Holds}}
 	}
-	result, rule := checkCycles(&view.History, level, t.edgeSpender(b))
+	graph, spend := &view.History, t.edgeSpender(b)
+	if t.model.Name == "set" && level.weakerRule().Class < depgraph.NonadjacentCycles {
+		if graph = t.withAllSetReads(graph, level.strongerRule(), spend); graph == nil {
+			return unknownFinding(b.explainUnknown())
+		}
+	}
+	result, rule := checkCycles(graph, level, spend)
 	switch {
 	case result.Status == verdict.Violated:
 		return *t.explainCycle(level, rule, result)

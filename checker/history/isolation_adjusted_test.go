@@ -197,7 +197,7 @@ func (o *isolationOracle) avoids(anomalies []Anomaly) (isValid, isDecided bool) 
 
 // drawAdjustment returns options that change a level by a few cycles, and the level that results.
 func drawAdjustment(random *rand.Rand) (Options, Level) {
-	levels := slices.DeleteFunc(Levels(), func(l Level) bool { return !l.forbids(g1a) || l.forbids(observedTxnVanishes) })
+	levels := slices.DeleteFunc(Levels(), func(l Level) bool { return !l.forbids(g1a) || l.forbids(observedTxnVanishes) || l.sessionClass() != 0 })
 	names := withOrderedCycles(withOrderedCycles(append(cycleAnomalies(), lostUpdate, writeSkew, longFork, fracturedRead), processSuffix), realtimeSuffix)
 	for {
 		level := levels[random.IntN(len(levels))]
@@ -263,7 +263,7 @@ func TestAdjustedLevelsOfLargeHistories(t *testing.T) {
 			{snapshot, "serializable", "G-single", "", verdict.Violated},
 			{snapshot, strict, "G-single", "", verdict.Violated},
 			{snapshot, committed, "", "write-skew", verdict.Violated},
-			{snapshot, "read-atomic", "", "lost-update", verdict.Holds},
+			{snapshot, "read-atomic-cerone", "", "lost-update", verdict.Holds},
 			{committed, "snapshot-isolation", "lost-update", "", verdict.Violated},
 			{committed, "serializable", "G-single lost-update", "", verdict.Violated},
 			{committed, committed, "", "G1c-realtime", verdict.Holds},
@@ -312,12 +312,12 @@ func TestRefusedLevels(t *testing.T) {
 	for hint, options := range map[string]Options{
 		"weaker level is causal-cerone, and the nearest stronger one is snapshot-isolation": {Level: "prefix"},
 
-		"also forbid G1c-process":      {Level: "strong-session-read-committed"},
+		"beyond what causal does":      {Level: "causal", Forbid: []Anomaly{gSingle}},
 		"as G-single-realtime":         {Allow: []Anomaly{"G-single-process"}},
 		"as fractured-read":            {Level: "read-atomic", Allow: []Anomaly{"otv"}},
 		"case of causality-violation":  {Level: "causal", Allow: []Anomaly{fracturedRead}},
 		"both allowed and forbidden":   {Allow: []Anomaly{writeSkew}, Forbid: []Anomaly{g2Item}},
-		"only together with G0 and G1": {Level: "read-atomic", Allow: []Anomaly{g1c}},
+		"only together with G0 and G1": {Level: "read-atomic-cerone", Allow: []Anomaly{g1c}},
 	} {
 		if _, err := Check(context.Background(), nil, ListAppend(), options); err == nil || !strings.Contains(err.Error(), hint) {
 			t.Errorf("%+v: %v, want %q", options, err, hint)

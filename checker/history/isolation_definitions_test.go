@@ -1,11 +1,14 @@
 package history
 
 import (
+	"cmp"
 	"context"
+	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"quorumlab/checker/effort"
@@ -151,10 +154,11 @@ func (o *isolationOracle) hasSnapshotRun(done []bool, commits []int, level strin
 
 // hasAbstractExecution reports whether the arbitration order can be completed, with a set of visible
 // earlier transactions for each, so that the axioms INT and EXT of Cerone, Bernardi and Gotsman
-// (2015) hold. Causal consistency adds TRANSVIS, and parallel snapshot isolation also NOCONFLICT. A
+// (2015) hold. Causal consistency adds TRANSVIS, and parallel snapshot isolation also NOCONFLICT. With the
+// axiom SESSION, a transaction sees the earlier ones of its session; that gives the levels of Biswas and Enea. A
 // list has a single order of appends, so a transaction that reads it sees a prefix of its writers.
 func (o *isolationOracle) hasAbstractExecution(order []int, visible [][]int, level string) bool {
-	isTransitive := level != "read-atomic"
+	isTransitive, hasSessions := !strings.HasPrefix(level, "read-atomic"), level == "read-atomic" || level == "causal"
 	isLeft := false
 	for txn := range o.txns {
 		if slices.Contains(order, txn) || !o.committed[txn] {
@@ -172,6 +176,9 @@ func (o *isolationOracle) hasAbstractExecution(order []int, visible [][]int, lev
 				}
 			}
 			misses := func(other int) bool { return !slices.Contains(seen, other) }
+			if hasSessions && o.missesOwnSession(txn, seen) {
+				continue
+			}
 			missesConflict := func(other int) bool { return misses(other) && o.conflicts(txn, other) }
 			if level == "parallel-snapshot-isolation" && slices.ContainsFunc(order, missesConflict) {
 				continue
@@ -189,6 +196,16 @@ func (o *isolationOracle) hasAbstractExecution(order []int, visible [][]int, lev
 		}
 	}
 	return !isLeft
+}
+
+// missesOwnSession reports whether a transaction that has succeeded before txn in its session is not among those that txn sees.
+func (o *isolationOracle) missesOwnSession(txn int, seen []int) bool {
+	for other, a := range o.txns {
+		if b := &o.txns[txn]; a.Session == b.Session && a.Outcome == OK && a.Return < b.Invoke && !slices.Contains(seen, other) {
+			return true
+		}
+	}
+	return false
 }
 
 // readsArePrefixes reports whether each list that a transaction read is a prefix of the list that
@@ -265,6 +282,8 @@ func drawReplicated(random *rand.Rand, lists bool) History {
 	return history
 }
 
+var oracleHistories = flag.Int("histories", 0, "the number of random histories that are compared with an oracle")
+
 // TestIsolationAgainstDefinitions compares the check with the definition of each level. It also
 // checks that the excerpt of a violation is one too.
 func TestIsolationAgainstDefinitions(t *testing.T) {
@@ -272,7 +291,7 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 		t.Run(model.Name, func(t *testing.T) {
 			levels := Levels()
 			held, violated := make([]int, len(levels)), make([]int, len(levels))
-			for seed := range effort.Of(300, 1200, 20_000) {
+			for seed := range cmp.Or(*oracleHistories, effort.Of(300, 1200, 20_000)) {
 				random := rand.New(rand.NewPCG(uint64(seed), 1))
 				oracle := &isolationOracle{lists: model.Name == "append"}
 				history := drawn(random, oracle.lists)
@@ -283,7 +302,7 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 					history = drawSetHistory(random)
 					oracle.txns = asRegisters(history)
 				}
-				options := Options{Clock: LineNumbers, Level: levels[seed/2%len(levels)].Name}
+				options := Options{Clock: LineNumbers, Level: levels[seed/2%len(levels)].Name, CountsAnomalies: seed%7 == 0}
 				result := checkWith(t, history, model, options)
 				for i, level := range result.Levels {
 					want, counts := verdict.Violated, violated

@@ -129,7 +129,11 @@ func nameViolation(level Level, rule depgraph.Rule, cycles [][]depgraph.Dependen
 		}
 	}
 	isIndirect := func(cycle []depgraph.Dependency) bool { return len(cycle) > 2 && kindsOf(cycle)&depgraph.RW != 0 }
-	switch {
+	switch needsSession := rule.SessionClass != depgraph.NoCycles && kindsOf(cycles...)&depgraph.Process != 0; {
+	case needsSession && rule.SessionClass == depgraph.CausalCycles && slices.ContainsFunc(cycles, isIndirect):
+		return causalityViolation + processSuffix
+	case needsSession:
+		return fracturedRead + processSuffix
 	case rule.Class == depgraph.VanishedTxns:
 		return observedTxnVanishes
 	case rule.Class == depgraph.CausalCycles && slices.ContainsFunc(cycles, isIndirect):
@@ -221,7 +225,9 @@ func (t *isolationChecker) formatCycle(cycle []depgraph.Dependency) string {
 // explainDependency returns a sentence that says why one transaction must precede another.
 func (t *isolationChecker) explainDependency(d depgraph.Dependency) i18n.Message {
 	first, second := t.txnName(d.From), t.txnName(d.To)
-	if d.Version == nil {
+	if d.Kind == depgraph.Process {
+		return i18n.New("history.dependency.process", "First", first, "Second", second)
+	} else if d.Version == nil {
 		return i18n.New("history.dependency.rt", "First", first, "Second", second, "At", t.options.Clock.at(t.txns[d.To].Invoke))
 	}
 	value, key := Some(t.valueOf(d.Version.Write)).describe(), t.model.keyName(t.keys[d.Version.Key].name)

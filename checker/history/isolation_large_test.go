@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"quorumlab/checker/effort"
@@ -128,10 +129,10 @@ func TestLargeHistories(t *testing.T) {
 		for _, level := range []string{"strict-serializable", "strong-snapshot-isolation", "read-committed"} {
 			store := simulatedStore{model: model, level: level, clients: 10, keys: 5, writesPerKey: 32}
 			history := store.generate(effort.Of(1000, 3000, 100_000), rand.New(rand.NewPCG(1, 1)))
-			provided, _ := LevelByName(level)
+			provided, _ := LevelByName(strings.Replace(level, "read-committed", "strong-read-committed", 1)) // Each store respects real time.
 			for _, got := range checkWith(t, history, model, Options{}).Levels {
 				want := verdict.Violated
-				if got.Level == level || slices.Contains(provided.Implies, got.Level) {
+				if got.Level == provided.Name || slices.Contains(provided.Implies, got.Level) {
 					want = verdict.Holds
 				}
 				if got.Status != want {

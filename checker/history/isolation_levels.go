@@ -24,8 +24,8 @@ import (
 // Anomaly is the name that Adya or Elle gives to a violation of isolation: "garbage-read",
 // "duplicate-elements", "incompatible-order", "internal", "G0", "G1a", "G1b", "future-read", "G1c",
 // "lost-update", "G-single", "G-nonadjacent" or "G2-item", or else "OTV", "fractured-read" or
-// "causality-violation". The name of a cycle ends in "-realtime" or "-process"
-// if the cycle depends on real-time order or on session order.
+// "causality-violation". The name of a cycle ends in "-realtime" or "-process" if the cycle depends on real-time order
+// or on session order. A transaction that misses a write of its own session has a "fractured-read-process".
 type Anomaly string
 
 // The violations of transaction isolation that the checker detects, from the most severe to the
@@ -112,9 +112,10 @@ func (l Level) NeedsRealTime() bool { return slices.Contains(l.Forbids, g0+realt
 // nor strong-snapshot-isolation implies the other. Each level comes after all that
 // it implies, so strict-serializable is the last.
 //
-// As in Elle, only the levels whose names begin with "strong" or "strict" constrain the order
-// within a session. In particular causal-cerone does not (Cerone, Bernardi and Gotsman, "A
-// framework for transactional consistency models with atomic visibility", 2015). Histories have no
+// The levels whose names begin with "strong" or "strict" constrain the order within a session. So do read-atomic and
+// causal (Biswas and Enea, "On the complexity of checking transactional consistency", 2019), unlike read-atomic-cerone
+// and causal-cerone (Cerone, Bernardi and Gotsman, "A framework for transactional consistency models with atomic
+// visibility", 2015). Elle's name for read-atomic-cerone is read-atomic; see ElleLevelName. Histories have no
 // predicate reads, so repeatable-read and serializable always get the same verdict. So do
 // consistent-view and parallel-snapshot-isolation (Cerone and Gotsman, "Analysing snapshot
 // isolation", 2016).
@@ -125,6 +126,8 @@ func Levels() []Level {
 	snapshot := slices.Concat(view, []Anomaly{gNonadjacent})
 	serial := slices.Concat(snapshot, []Anomaly{g2Item})
 	const sessionSnapshot, strongSnapshot = "strong-session-snapshot-isolation", "strong-snapshot-isolation"
+	const sessionUncommitted, sessionCommitted = "strong-session-read-uncommitted", "strong-session-read-committed"
+	atomic := append(withOrderedCycles(committed, processSuffix), fracturedRead, fracturedRead+processSuffix)
 	var levels []Level
 	add := func(names string, forbids []Anomaly, weaker ...string) {
 		all := strings.Fields(names)
@@ -138,16 +141,22 @@ func Levels() []Level {
 		levels = append(levels, level)
 	}
 	add("read-uncommitted PL-1", uncommitted)
+	add(sessionUncommitted+" strong-session-PL-1", withOrderedCycles(uncommitted, processSuffix), "read-uncommitted")
+	add("strong-read-uncommitted strong-PL-1", withOrderedCycles(uncommitted, realtimeSuffix), sessionUncommitted)
 	add("read-committed PL-2", committed, "read-uncommitted")
+	add(sessionCommitted+" strong-session-PL-2", withOrderedCycles(committed, processSuffix), "read-committed", sessionUncommitted)
+	add("strong-read-committed strong-PL-2", withOrderedCycles(committed, realtimeSuffix), sessionCommitted, "strong-read-uncommitted")
 	add("cursor-stability PL-CS", slices.Concat(committed, []Anomaly{lostUpdate}), "read-committed")
 	add("monotonic-atomic-view", slices.Concat(committed, []Anomaly{observedTxnVanishes}), "read-committed")
-	add("read-atomic", slices.Concat(committed, []Anomaly{fracturedRead}), "monotonic-atomic-view")
-	add("causal-cerone causal", slices.Concat(committed, []Anomaly{fracturedRead, causalityViolation}), "read-atomic")
+	add("read-atomic-cerone", slices.Concat(committed, []Anomaly{fracturedRead}), "monotonic-atomic-view")
+	add("read-atomic", atomic, "read-atomic-cerone", sessionCommitted)
+	add("causal-cerone", slices.Concat(committed, []Anomaly{fracturedRead, causalityViolation}), "read-atomic-cerone")
+	add("causal", slices.Concat(atomic, []Anomaly{causalityViolation, causalityViolation + processSuffix}), "causal-cerone", "read-atomic")
 	add("consistent-view PL-2+", view, "causal-cerone", "cursor-stability")
 	add("parallel-snapshot-isolation", view, "consistent-view")
 	add("snapshot-isolation PL-SI", snapshot, "parallel-snapshot-isolation")
-	add(sessionSnapshot, withOrderedCycles(snapshot, processSuffix), "snapshot-isolation")
-	add(strongSnapshot, withOrderedCycles(snapshot, realtimeSuffix), sessionSnapshot)
+	add(sessionSnapshot, withOrderedCycles(snapshot, processSuffix), "snapshot-isolation", "causal")
+	add(strongSnapshot, withOrderedCycles(snapshot, realtimeSuffix), sessionSnapshot, "strong-read-committed")
 	add("repeatable-read PL-2.99", serial, "snapshot-isolation")
 	add("serializable PL-3 conflict-serializable", serial, "repeatable-read")
 	add(SessionSerializable, withOrderedCycles(serial, processSuffix), "serializable", sessionSnapshot)
@@ -192,16 +201,23 @@ func LevelByName(name string) (Level, error) {
 	return Level{}, fmt.Errorf("no level %q; %s", name, hint.For(name, names))
 }
 
+// ElleLevelName returns the name of the level that Elle means by the given one.
+func ElleLevelName(name string) string {
+	if name == "read-atomic" {
+		return "read-atomic-cerone"
+	}
+	return name
+}
+
 // substituteForLevel says what to check instead of a level that Elle knows but Levels lacks. It
 // returns "" for any other name.
 func substituteForLevel(name string) string {
 	const nearest = "the nearest weaker level is %s, and the nearest stronger one is %s"
-	const same = "%s is the same if you also forbid %s"
 	switch name {
 	case "prefix":
 		return fmt.Sprintf(nearest, "causal-cerone", "snapshot-isolation")
 	case "update-atomic":
-		return fmt.Sprintf(nearest, "read-atomic", "parallel-snapshot-isolation")
+		return fmt.Sprintf(nearest, "read-atomic-cerone", "parallel-snapshot-isolation")
 	case "monotonic-view", "PL-2L":
 		return fmt.Sprintf(nearest, "monotonic-atomic-view", "consistent-view")
 	case "monotonic-snapshot-read", "PL-MSR":
@@ -214,14 +230,6 @@ func substituteForLevel(name string) string {
 		return fmt.Sprintf(nearest, "read-committed", "serializable")
 	case "session-serializable":
 		return fmt.Sprintf(nearest, "serializable", SessionSerializable)
-	case "strong-session-read-uncommitted", "strong-session-PL-1":
-		return fmt.Sprintf(same, "read-uncommitted", g0+processSuffix)
-	case "strong-read-uncommitted", "strong-PL-1":
-		return fmt.Sprintf(same, "read-uncommitted", g0+realtimeSuffix)
-	case "strong-session-read-committed", "strong-session-PL-2":
-		return fmt.Sprintf(same, "read-committed", g1c+processSuffix)
-	case "strong-read-committed", "strong-PL-2":
-		return fmt.Sprintf(same, "read-committed", g1c+realtimeSuffix)
 	}
 	return ""
 }
@@ -311,10 +319,15 @@ func (a Anomaly) withSpecialCases() []Anomaly {
 			cases = family[:at+1]
 		}
 	}
-	switch suffix {
-	case processSuffix:
+	switch {
+	case isMissedWrite(base) && suffix != "":
+		for _, special := range cases {
+			cases = append(cases, special+suffix)
+		}
+		return append(cases, g0+suffix, g1c+suffix)
+	case suffix == processSuffix:
 		return withOrderedCycles(cases, processSuffix)
-	case realtimeSuffix:
+	case suffix == realtimeSuffix:
 		return withOrderedCycles(withOrderedCycles(cases, processSuffix), realtimeSuffix)
 	}
 	return cases
@@ -356,10 +369,32 @@ func (l Level) adjust(allow, forbid []Anomaly) (Level, error) {
 	if slices.ContainsFunc(adjusted.Forbids, isMissedWrite) && !adjusted.forbids(g0, g1c) {
 		return Level{}, errors.New("OTV, fractured-read and causality-violation can be forbidden only together with G0 and G1c")
 	}
+	if adjusted.sessionClass() != depgraph.NoCycles && !adjusted.isWithinCausal() {
+		return Level{}, errors.New("a level that forbids fractured-read-process must also forbid G0-process and G1c-process, and may forbid only " +
+			"lost-update beyond what causal does; for more, start from strong-session-snapshot-isolation")
+	}
 	if adjusted.Name == l.Name {
 		return l, nil
 	}
 	return adjusted, nil
+}
+
+// sessionClass returns the class of the missed writes that the level forbids where session order counts like a read.
+func (l Level) sessionClass() depgraph.Class {
+	switch {
+	case l.forbids(causalityViolation + processSuffix):
+		return depgraph.CausalCycles
+	case l.forbids(fracturedRead + processSuffix):
+		return depgraph.FracturedReads
+	}
+	return depgraph.NoCycles
+}
+
+// isWithinCausal reports whether a level has all cycles with session order that causal has, and beyond that at most lost-update.
+func (l Level) isWithinCausal() bool {
+	causal, _ := LevelByName("causal")
+	isBeyond := func(a Anomaly) bool { return a != lostUpdate && a != observedTxnVanishes && !causal.forbids(a) }
+	return l.forbids(g0+processSuffix, g1c+processSuffix) && !slices.ContainsFunc(l.Forbids, isBeyond)
 }
 
 // allow removes an anomaly from those that the level forbids.
@@ -427,11 +462,16 @@ func (l Level) explainAllowed(results []LevelResult) i18n.Message {
 // given one, or "" if there is none. Allowing the given anomaly would then have no effect.
 func (l Level) generalName(anomaly Anomaly) Anomaly {
 	var general []Anomaly
-	if base, suffix := anomaly.splitSuffix(); suffix == processSuffix {
+	if base, suffix := anomaly.splitSuffix(); suffix == processSuffix && isMissedWrite(base) {
+		general = slices.DeleteFunc([]Anomaly{causalityViolation + suffix, gSingle + suffix, gSingle + realtimeSuffix}, func(a Anomaly) bool { return a == anomaly })
+	} else if suffix == processSuffix {
 		general = []Anomaly{base + realtimeSuffix}
 	} else if isMissedWrite(anomaly) {
 		general = []Anomaly{observedTxnVanishes, fracturedRead, causalityViolation, gSingle}
-		general = general[slices.Index(general, anomaly)+1:]
+		general = append(general[slices.Index(general, anomaly)+1:], causalityViolation+processSuffix)
+		if anomaly != causalityViolation {
+			general = append(general, fracturedRead+processSuffix)
+		}
 	}
 	if at := slices.IndexFunc(general, func(a Anomaly) bool { return l.forbids(a) }); at >= 0 {
 		return general[at]
@@ -499,6 +539,7 @@ func (l Level) weakerRule() depgraph.Rule {
 			rule.Class = max(rule.Class, class)
 		}
 	}
+	rule.SessionClass = l.sessionClass()
 	rule.ForbidsLostUpdates = l.forbids(g0, g1c, lostUpdate) && rule.Class < depgraph.SingleCycles
 	switch {
 	case rule.Class == depgraph.NoCycles:

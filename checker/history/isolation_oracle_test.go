@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 )
 
 // isolationOracle checks isolation levels by their definitions. It tries every outcome of the
@@ -32,13 +33,13 @@ func (o *isolationOracle) fates(at int, level string) bool {
 			return o.hasLockingRun()
 		case "snapshot-isolation", "strong-session-snapshot-isolation", "strong-snapshot-isolation":
 			return o.hasSnapshotRun(make([]bool, len(o.txns)), nil, level)
-		case "read-atomic", "causal-cerone", "parallel-snapshot-isolation":
+		case "read-atomic", "causal", "read-atomic-cerone", "causal-cerone", "parallel-snapshot-isolation":
 			return o.hasAbstractExecution(nil, make([][]int, len(o.txns)), level)
 		case "cursor-stability", "monotonic-atomic-view":
 			return o.hasCommitOrder(nil, level)
 		}
 		isValid := func(orders map[string][]writeRef) bool { return o.graphSatisfies(orders, level) }
-		return o.readsArePossible(level) && o.tryVersionOrders(o.keys(), map[string][]writeRef{}, isValid)
+		return o.readsArePossible(strings.TrimPrefix(strings.TrimPrefix(level, "strong-"), "session-")) && o.tryVersionOrders(o.keys(), map[string][]writeRef{}, isValid)
 	}
 	o.committed[at] = false
 	if o.txns[at].Outcome != OK && o.fates(at+1, level) {
@@ -245,7 +246,7 @@ func (o *isolationOracle) graphSatisfies(orders map[string][]writeRef, level str
 	}
 	for i := range o.txns {
 		for _, step := range o.txns[i].MicroOps {
-			if o.txns[i].Outcome != OK || !step.Read || level == "read-uncommitted" {
+			if o.txns[i].Outcome != OK || !step.Read || strings.HasSuffix(level, "read-uncommitted") {
 				continue
 			}
 			order, next := orders[step.Key], 0
@@ -262,6 +263,10 @@ func (o *isolationOracle) graphSatisfies(orders map[string][]writeRef, level str
 		}
 	}
 	for i := range n {
+		for j := range n {
+			counts := strings.HasPrefix(level, "strong-read") || strings.HasPrefix(level, "strong-session") && o.txns[i].Session == o.txns[j].Session
+			depends[i][j] = depends[i][j] || counts && o.committed[j] && o.txns[i].Outcome == OK && o.txns[i].Return < o.txns[j].Invoke
+		}
 		depends[i][i], anti[i][i] = false, false
 	}
 	for k := range n {

@@ -104,9 +104,9 @@ func TestAnomalies(t *testing.T) {
 		{"circular flow", "read-committed", g1c, []int{1, 2}, "", History{
 			txn(1, 1, writes("x", "1"), reads("y", "2")), txn(2, 1, writes("y", "2"), reads("x", "1")),
 		}},
-		{"fuzzy read", "read-atomic", gSingle, []int{1, 2}, "", History{txn(1, 1, reads("x"), reads("x", "2")), txn(2, 1, writes("x", "2"))}},
+		{"fuzzy read", "read-atomic-cerone", gSingle, []int{1, 2}, "", History{txn(1, 1, reads("x"), reads("x", "2")), txn(2, 1, writes("x", "2"))}},
 		{
-			"read skew", "read-atomic", gSingle,
+			"read skew", "read-atomic-cerone", gSingle,
 			[]int{2, 1},
 			`<history.anomaly.G-single Name=G-single ` +
 				`Detail=<history.isolation.cycle Txns=<list.and First=<history.txn Name=T2 Client=<history.client ` +

@@ -35,6 +35,10 @@ type isolationChecker struct {
 	isObserved []bool
 	// readAnomalies holds the first instance of each anomaly that a single read reveals.
 	readAnomalies map[Anomaly]*finding
+	// readCounts counts all instances of those.
+	readCounts map[Anomaly]int
+	// isLeftOut, if not nil, marks the transactions that a view treats as if they had never run.
+	isLeftOut []bool
 	// views holds the results of view for false and for true, or nil.
 	views [2]*versionView
 }
@@ -77,7 +81,7 @@ type txnRead struct {
 func newIsolationChecker(ctx context.Context, history History, model Model, options Options) *isolationChecker {
 	t := &isolationChecker{
 		txns: make([]*Operation, len(history)), model: model, options: options, budget: newBudget(ctx, options),
-		keyNumbers: map[string]int32{}, isObserved: make([]bool, len(history)), readAnomalies: map[Anomaly]*finding{},
+		keyNumbers: map[string]int32{}, isObserved: make([]bool, len(history)), readAnomalies: map[Anomaly]*finding{}, readCounts: map[Anomaly]int{},
 	}
 	numReads, numWrites := 0, 0
 	for i := range history {
@@ -173,7 +177,7 @@ func (t *isolationChecker) indexReads() {
 // report records an anomaly of a read, unless there is one of that name already. id and args make
 // its description, and write is the write that it concerns, or noWrite.
 func (t *isolationChecker) report(anomaly Anomaly, r *txnRead, write int32, id string, args ...any) {
-	if t.readAnomalies[anomaly] != nil {
+	if t.readCounts[anomaly]++; t.readAnomalies[anomaly] != nil {
 		return
 	}
 	txns := []int32{r.txn}
@@ -304,10 +308,14 @@ func (t *isolationChecker) view(includeObserved bool) *versionView {
 	if t.budget.exhausted() {
 		return view
 	}
+	if t.isLeftOut != nil {
+		t.reads = slices.DeleteFunc(t.reads, func(r txnRead) bool { return t.isLeftOut[r.txn] })
+	}
 	view.Txns, view.IsLists = make([]depgraph.Txn, len(t.txns)), t.model.Name == "append"
 	view.ReadsBefore = t.readsBefore
 	for i, txn := range t.txns {
 		isCommitted := txn.Outcome == OK || includeObserved && txn.Outcome == Info && t.isObserved[i]
+		isCommitted = isCommitted && (t.isLeftOut == nil || !t.isLeftOut[i])
 		view.Txns[i] = depgraph.Txn{Invoke: txn.Invoke, Return: txn.Return, Session: txn.Session, IsOK: txn.Outcome == OK, IsCommitted: isCommitted}
 	}
 	if t.model.Name == "set" {
@@ -472,6 +480,41 @@ func (t *isolationChecker) addElementVersions(view *versionView, added []int32, 
 		before, previous = same, first
 	}
 	link(difference(added, previous.elements), before, nil)
+}
+
+// setReadCost is the work of relating one read of a set to one element, in visited edges.
+const setReadCost = 8
+
+// withAllSetReads returns a history of sets in which each element has all its readers, or nil if spend refuses the work. The few
+// that addSetVersions gives it suffice only if the rule forbids long forks.
+func (t *isolationChecker) withAllSetReads(sparse *depgraph.History, rule depgraph.Rule, spend func(int) bool) *depgraph.History {
+	needsMisses := rule.Class > depgraph.FlowCycles || rule.SessionClass != depgraph.NoCycles
+	if needsMisses && !spend(setReadCost*len(t.writes)*len(t.reads)) {
+		return nil
+	}
+	h := &depgraph.History{Txns: sparse.Txns, ReadsBefore: sparse.ReadsBefore}
+	versions := make([][]*depgraph.Version, len(t.writes))
+	for write, w := range t.writes {
+		if h.Txns[w.txn].IsCommitted {
+			versions[write] = []*depgraph.Version{{Writer: depgraph.NoWriter, Key: w.key, Write: noWrite}, {Writer: w.txn, Key: w.key, Write: int32(write)}}
+			h.Orders = append(h.Orders, depgraph.Order{Versions: versions[write], Known: 2})
+		}
+	}
+	lastReaders := make([]int, len(t.writes)) // These count from 1.
+	for i, r := range t.reads {
+		for _, write := range r.elements {
+			if versions[write] != nil {
+				versions[write][1].Readers = append(versions[write][1].Readers, r.txn)
+			}
+			lastReaders[write] = i + 1
+		}
+		for write := 0; needsMisses && write < len(t.writes); write++ {
+			if t.writes[write].key == r.key && versions[write] != nil && lastReaders[write] != i+1 {
+				versions[write][0].Readers = append(versions[write][0].Readers, r.txn)
+			}
+		}
+	}
+	return h
 }
 
 // difference returns the numbers that are in a but not in b. Both must be sorted.

@@ -45,6 +45,10 @@ type Options struct {
 	Availability string
 	// ConsistencyModels names the isolation levels that transactions must satisfy.
 	ConsistencyModels []string
+	// Allow is as in spec.Program. Maelstrom does not have this option.
+	Allow []string
+	// Forbid is as in spec.Program. Maelstrom does not have this option.
+	Forbid []string
 	// KeyCount is the number of keys that are in use at a time.
 	KeyCount int
 	// MaxTxnLength is as in spec.Program.
@@ -109,7 +113,7 @@ func (o *Options) validateValues() error {
 // validateCombination returns an error for a flag that would have no effect.
 func (o *Options) validateCombination(given func(option string) bool) error {
 	w := workloads.ByName(o.Workload)
-	for _, name := range []string{"consistency-models", "max-txn-length", "max-writes-per-key"} {
+	for _, name := range []string{"consistency-models", "allow", "forbid", "max-txn-length", "max-writes-per-key"} {
 		if given(name) && w.Model == nil {
 			return errorWithHint("leave it out", "--%s applies to txn-list-append and txn-rw-register, not to %s", name, w.Name)
 		}

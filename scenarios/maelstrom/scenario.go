@@ -43,6 +43,10 @@ func (o *Options) document(bin string, log bool) spec.Mapping {
 	if len(names) > 1 {
 		title += "s"
 	}
+	levels, forbidden := o.isolation()
+	if len(forbidden) > 0 {
+		title += fmt.Sprintf("; %s is checked as %s without %s", strings.Join(o.ConsistencyModels, " and "), strings.Join(levels, " and "), strings.Join(forbidden, ", "))
+	}
 	document := spec.Mapping{
 		"name", w.Name,
 		"title", title,
@@ -51,6 +55,7 @@ func (o *Options) document(bin string, log bool) spec.Mapping {
 			"program", bin, "workload", w.Name, "topology", o.Topology, "time-limit", limit,
 			"max-txn-length", o.MaxTxnLength, "max-writes-per-key", o.MaxWritesPerKey,
 			"disk", o.Disk, "streams", o.Streams, "no-services", o.NoServices, "log", log,
+			"allow", o.Allow, "forbid", append(forbidden, o.Forbid...),
 		},
 		"cluster",
 		spec.Mapping{"nodes", names},
@@ -64,7 +69,7 @@ func (o *Options) document(bin string, log bool) spec.Mapping {
 	if len(o.faultKinds()) > 0 || o.IsPreempted {
 		document = append(document, "swarm", o.swarm())
 	}
-	if expected := o.expectations(); len(expected) > 0 {
+	if expected := o.expectations(levels); len(expected) > 0 {
 		document = append(document, "expect", spec.Mapping{"all", expected})
 	}
 	return document
@@ -104,11 +109,31 @@ func (o *Options) swarm() spec.Mapping {
 	return spec.Mapping{"faults", kinds, "from", min(time.Second, limit/2), "until", limit, "down", down, "fixed-timing", o.Latency > 0}
 }
 
-// expectations returns the section `expect.all`.
-func (o *Options) expectations() (entries spec.Mapping) {
-	if strictest := property.StrictestIsolation(); !slices.Equal(o.ConsistencyModels, []string{strictest}) {
-		for _, level := range history.Levels() {
-			if slices.Contains(o.ConsistencyModels, level.Name) {
+// isolation expresses ConsistencyModels, which has Elle's names, by levels that a scenario can expect and further forbidden anomalies.
+func (o *Options) isolation() (levels, forbidden []string) {
+	for _, name := range o.ConsistencyModels {
+		wanted, _ := history.LevelByName(history.ElleLevelName(name)) // The options are valid.
+		var nearest history.Level
+		for _, level := range history.ScenarioLevels() {
+			if level.Name == wanted.Name || slices.Contains(wanted.Implies, level.Name) {
+				nearest = level
+			}
+		}
+		for _, anomaly := range wanted.Forbids {
+			if !slices.Contains(nearest.Forbids, anomaly) && !slices.Contains(slices.Concat(forbidden, o.Allow), string(anomaly)) {
+				forbidden = append(forbidden, string(anomaly))
+			}
+		}
+		levels = append(levels, nearest.Name)
+	}
+	return levels, forbidden
+}
+
+// expectations returns the section `expect.all`, with the given isolation levels.
+func (o *Options) expectations(levels []string) (entries spec.Mapping) {
+	if strictest := property.StrictestIsolation(); !slices.Equal(levels, []string{strictest}) {
+		for _, level := range history.ScenarioLevels() {
+			if slices.Contains(levels, level.Name) {
 				entries = append(entries, level.Name, expect.Holds)
 			} else if level.Name == strictest {
 				entries = append(entries, level.Name, expect.Any)

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/history"
 	"quorumlab/scenarios/spec"
 )
 
@@ -19,6 +20,8 @@ func Expectations(run *spec.Run) checker.Expectations {
 	if run.Program != nil {
 		e.Workload, e.WorkloadSettleTime = run.Program.Workload, run.Program.Settle
 		e.Stats = section.Stats
+		e.Allow, _ = history.ParseAnomalies(run.Program.Allow) // The parser has validated both.
+		e.Forbid, _ = history.ParseAnomalies(run.Program.Forbid)
 	}
 	return e
 }

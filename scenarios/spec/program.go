@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
@@ -41,6 +42,10 @@ type Program struct {
 	// MaxWritesPerKey is how often random transactions write a key before a new key replaces it.
 	// Default 16.
 	MaxWritesPerKey int `yaml:"max-writes-per-key,omitempty" above0:"a count"`
+	// Allow lists anomalies that do not violate the expected isolation levels; `quorumlab linearize --help` has their names.
+	Allow []string `yaml:"allow,omitempty"`
+	// Forbid lists further anomalies that violate those levels.
+	Forbid []string `yaml:"forbid,omitempty"`
 	// Settings is passed to the program as the field `settings` of the message `init`.
 	Settings map[string]string `yaml:"settings,omitempty"`
 	// Log shows the program's standard error in the steps of the run. Default false.
@@ -199,6 +204,14 @@ func (d *decoder) decodeProgram(t *tree) {
 	if external.IsBuiltin(p.Path) && (!p.Disk || !p.Streams || p.Workload != workloads.Registers) {
 		d.report(t.position, p.Path+" needs a disk, streams and the workload "+workloads.Registers,
 			"write `protocol: {program: \""+p.Path+"\", disk: true, streams: true}`")
+	}
+	for key, names := range [][]string{p.Allow, p.Forbid} {
+		key := []string{"allow", "forbid"}[key]
+		if _, err := history.ParseAnomalies(names); err != nil {
+			d.report(t.at(key), err.Error(), "")
+		} else if len(names) > 0 && workloads.ByName(p.Workload).Model == nil {
+			d.report(t.at(key), "`"+key+"` applies to transactions, which the workload "+p.Workload+" does not have", "")
+		}
 	}
 	if p.Raft {
 		p.Consensus, p.Majority = true, true

@@ -59,6 +59,14 @@ func TestGossipGlomers(t *testing.T) {
 			run(t, line+" --set protocol.settings.bug="+c.bug, cli.ExitViolated)
 		})
 	}
+	t.Run("levels and anomalies", func(t *testing.T) {
+		line := cli.ProgramName + " test --bin glomers.wasm -w txn-rw-register --node-count 3 --time-limit 5 --rate 100 --latency 200 --latency-dist exponential" +
+			" --key-count 20 --max-writes-per-key 1000 --consistency-models "
+		run(t, line+"read-committed", cli.ExitOK)
+		run(t, line+"read-committed --forbid lost-update", cli.ExitViolated)
+		run(t, line+"causal", cli.ExitViolated)
+		run(t, line+"cursor-stability --allow lost-update", cli.ExitOK)
+	})
 	t.Run("README", func(t *testing.T) {
 		text, err := os.ReadFile("../../protocols/external/README.md")
 		_, section, found := strings.Cut(string(text), "## Coming from Maelstrom")

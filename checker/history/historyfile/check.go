@@ -94,7 +94,7 @@ func Check(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, 
 	maps.DeleteFunc(initial, func(_ string, value history.Value) bool { return !value.Present })
 	search := history.Options{
 		MaxSteps: options.MaxSteps, Clock: report.Clock, Locate: report.Places.Describe, SessionOrder: options.SessionOrder, Progress: options.Progress,
-		Level: options.Level, Allow: options.Allow, Forbid: options.Forbid,
+		Level: options.Level, Allow: options.Allow, Forbid: options.Forbid, CountsAnomalies: true,
 		TotalAmount: options.TotalAmount, AllowNegativeBalances: options.AllowNegativeBalances,
 	}
 	if search.Progress != nil {
@@ -221,6 +221,12 @@ func withRequested(levels, others []history.LevelResult) []history.LevelResult {
 // readFile decodes a history and settles its model. If ctx is done before the end of the file, the
 // status of the result is Unknown.
 func readFile(ctx context.Context, r io.Reader, options CheckOptions) (FileResult, error) {
+	r, isCompressed, err := decompress(r)
+	if err != nil {
+		return FileResult{}, err
+	} else if isCompressed {
+		options.Size = 0
+	}
 	buffered := bufio.NewReaderSize(r, maxNotationBytes+1)
 	head, _ := buffered.Peek(maxNotationBytes + 1) // Decode meets any error again.
 	if IsNotation(string(head)) {

@@ -86,12 +86,16 @@ type DecodeOptions struct {
 	Size int64
 }
 
-// Decode reads a history of client operations in JSON, EDN or Jepsen's text format; see the package
+// Decode reads a history of client operations in JSON, EDN or Jepsen's text format, which may be compressed; see the package
 // comment. It numbers the operations from 1, in the order of their invocations in the file. It
 // returns a *SyntaxError for input that it does not understand, or an error from r. The Report
 // counts everything that was ignored. The lists that transactions read may share their memory, so
 // the caller must not change their elements.
 func Decode(r io.Reader, options DecodeOptions) (history.History, Report, error) {
+	r, _, err := decompress(r)
+	if err != nil {
+		return nil, Report{}, err
+	}
 	candidates, r, err := surveyFile(r, options.GuessModel)
 	if err != nil {
 		return nil, Report{}, err

@@ -141,6 +141,9 @@ type Rule struct {
 	Class Class
 	// Order holds Process or Realtime if those dependencies count, like WW, toward a cycle.
 	Order Kind
+	// SessionClass, if it is FracturedReads or CausalCycles, forbids those cycles also where Process takes the place of a
+	// read. Order must then be Process, and Class from VanishedTxns to CausalCycles.
+	SessionClass Class
 	// ForbidsLostUpdates is true if the cycles that IsLostUpdate recognizes are forbidden as well.
 	// Class must then be at least FlowCycles.
 	ForbidsLostUpdates bool
@@ -267,8 +270,12 @@ func (g *graph) violation(rule Rule, cycles [][]Dependency) Result {
 	if g.isStopped && cycles[0] == nil {
 		return Result{Status: verdict.Unknown}
 	}
-	// The cycles that rule.Selects has seen are complete, and other labels could change their names.
+	// The cycles that rule.Selects has seen are complete, and other labels could change their names. So are
+	// those of a missed write, in which a WW is no substitute for Process.
 	isComplete := func(cycle []Dependency) bool {
+		if rule.SessionClass != NoCycles && slices.ContainsFunc(cycle, func(d Dependency) bool { return d.Kind == RW }) {
+			return true
+		}
 		isUnlabeled := func(d Dependency) bool { return d.Version == nil && (d.Kind <= RW || rule.Selects == nil) }
 		return !slices.ContainsFunc(cycle, isUnlabeled)
 	}

@@ -19,6 +19,8 @@ type link struct {
 type missedSearch struct {
 	*solver
 	class Class
+	// seesSession is true if a transaction also depends on the earlier ones of its session.
+	seesSession bool
 	// toward holds, for each vertex that was reached, the link by which it was reached.
 	toward []link
 	queue  []int32
@@ -48,9 +50,9 @@ func (s *solver) openPairs(pairs ...pair) []pair {
 }
 
 // excludeMissedWrites looks at every read, and excludes the current order of the open versions
-// wherever it leads to a cycle of the rule's class.
-func (s *solver) excludeMissedWrites(rule Rule) {
-	m := &missedSearch{solver: s, class: rule.Class, toward: make([]link, len(s.position))}
+// wherever it leads to a cycle of m's class.
+func (s *solver) excludeMissedWrites(rule Rule, m *missedSearch) {
+	m.solver, m.toward = s, make([]link, len(s.position))
 	var shortest []Dependency // the shortest cycle so far that exists in every order
 	for reader := int32(0); int(reader) < len(s.Txns) && s.isRunning(); reader++ {
 		if rule.ExemptsUpdaters && s.isUpdater(reader) {
@@ -107,8 +109,11 @@ func (m *missedSearch) find(reader int32, read *Version) ([]Dependency, []pair) 
 		}
 		if m.class == SingleCycles {
 			m.followDependencies(v, low)
+		} else if !m.isTxn(v) {
+			m.followSession(v, low)
 		} else if i == 0 || m.class == CausalCycles {
 			m.followReads(v, read, low)
+			m.followSession(v, low)
 		}
 	}
 	return nil, nil
@@ -142,6 +147,15 @@ func (m *missedSearch) followReads(txn int32, stale *Version, low int32) {
 	for _, v := range m.written.of(txn) {
 		if v.IsReadByWriter && m.IsLists {
 			see(v)
+		}
+	}
+}
+
+// followSession follows the edges of session order that enter a vertex, if those count.
+func (m *missedSearch) followSession(v, low int32) {
+	for _, a := range m.in.of(v) {
+		if m.seesSession && a.kind() == Process {
+			m.follow(link{Dependency: Dependency{From: a.vertex(), To: v, Kind: Process}}, low)
 		}
 	}
 }

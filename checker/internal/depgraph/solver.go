@@ -340,7 +340,10 @@ func (s *solver) removeCycles(rule Rule) {
 			s.excludeLostUpdates()
 		}
 		if rule.Class >= VanishedTxns && before == s.numAssignments {
-			s.excludeMissedWrites(rule)
+			s.excludeMissedWrites(rule, &missedSearch{class: rule.Class})
+		}
+		if rule.SessionClass != NoCycles && before == s.numAssignments && s.isRunning() {
+			s.excludeMissedWrites(rule, &missedSearch{class: rule.SessionClass, seesSession: true})
 		}
 		if rule.Selects != nil && before == s.numAssignments && s.isRunning() {
 			s.excludeSelectedCycles(rule)

@@ -277,3 +277,19 @@ command.count.keys:
   one: "{{.Number}} key"
   other: "{{.Number}} keys"
 command.linearize.typed: "the history"
+command.linearize.with-anomaly: "{{.Level}} ({{.Anomaly}})"
+command.linearize.strongest:
+  one: "The strongest level that holds is {{.Levels}}."
+  other: "The strongest levels that hold are {{.Levels}}."
+command.linearize.weakest:
+  one: "The weakest level that fails is {{.Levels}}."
+  other: "The weakest levels that fail are {{.Levels}}."
+command.linearize.undecided-levels:
+  one: "The weakest undecided level is {{.Levels}}."
+  other: "The weakest undecided levels are {{.Levels}}."
+command.linearize.cases:
+  one: "{{.Anomaly}}: {{.Count}} case"
+  other: "{{.Anomaly}}: {{.Count}} cases, such as this one"
+command.linearize.cases-at-least:
+  one: "{{.Anomaly}}: at least {{.Count}} case"
+  other: "{{.Anomaly}}: at least {{.Count}} cases, such as this one"

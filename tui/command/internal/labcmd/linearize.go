@@ -63,7 +63,7 @@ func newLinearize(l *lab) *cobra.Command {
 		Long: "Linearize checks histories of client operations.\n\n" + notationHelp +
 			"Linearize also reads the output of `run --history`,\n" +
 			"Jepsen's history.edn, history.txt and jepsen.log, and the same events in elle-cli's JSON.\n" +
-			"It recognizes the format by the content:\n\n" +
+			"It recognizes the format by the content, which gzip or bzip2 may have compressed:\n\n" +
 			"  {\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":1,\"time\":10}\n" +
 			"  {\"process\":0,\"type\":\"ok\",\"f\":\"write\",\"value\":1,\"time\":20}\n\n" +
 			"An operation's type is invoke, and later ok, fail (had no effect) or info (unknown). With several\n" +
@@ -103,6 +103,7 @@ func newLinearize(l *lab) *cobra.Command {
 	f.StringSliceVar(&flags.forbid, "forbid", nil, "further `anomalies` that violate the level, such as lost-update")
 	f.StringVar(&flags.picture, "svg", "", "draw a short history of registers, or the cycle of transactions that violates the level, in an .svg `file`")
 	f.StringVar(&flags.excerpt, "counterexample", "", "write the transactions that violate the level to a `file`: .edn for Elle, or .jsonl")
+	f.BoolVar(&l.Verbose, "verbose", false, "list the verdict on every isolation level")
 	flags.addElleCLIFlags(cmd)
 	l.AddLanguageFlag(cmd)
 	return l.WithJSONFlag(cmd)
@@ -120,7 +121,9 @@ func (f *linearizeFlags) addLevels(names string) error {
 // addElleCLIFlags adds those flags of elle-cli that have a meaning here, under their own names.
 func (f *linearizeFlags) addElleCLIFlags(cmd *cobra.Command) {
 	set := cmd.Flags()
-	set.FuncP("consistency-models", "c", "elle-cli's name for --level; both take several `levels`, separated by commas", f.addLevels)
+	set.FuncP("consistency-models", "c", "elle-cli's name for --level; both take several `levels`, separated by commas", func(names string) error {
+		return f.addLevels(strings.Join(cli.Map(strings.Split(names, ","), history.ElleLevelName), ","))
+	})
 	cmd.MarkFlagsMutuallyExclusive("level", "consistency-models")
 	set.StringSliceVarP(&f.forbid, "anomalies", "a", nil, "elle-cli's name for --forbid; both take several `anomalies`")
 	cmd.MarkFlagsMutuallyExclusive("forbid", "anomalies")

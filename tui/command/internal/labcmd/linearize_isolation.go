@@ -14,21 +14,28 @@ import (
 
 // isolationHelp is the part of the help text of `linearize` about isolation levels.
 const isolationHelp = `
-Transactions are checked at these of Elle's isolation levels, and --level selects the one that decides:
+Transactions are checked at these isolation levels, and --level selects the one that decides:
   read-uncommitted, read-committed   forbid G0 and internal, and then G1a, G1b and G1c
   cursor-stability                   read-committed that also forbids lost-update
   monotonic-atomic-view              read-committed that also forbids OTV (observed transaction vanishes)
-  read-atomic, causal-cerone         also forbid fractured-read, and then causality-violation
+  read-atomic-cerone, causal-cerone  also forbid fractured-read, and then causality-violation
+  read-atomic, causal                the same, and a transaction sees the earlier ones of its session
   consistent-view, parallel-snapshot-isolation   also forbid lost-update and G-single
   snapshot-isolation                 also forbids G-nonadjacent, such as a long fork
   repeatable-read, serializable      also forbid G2-item, such as write skew
   strong-session-snapshot-isolation, strong-session-serializable   also keep each session's order
   strong-snapshot-isolation, strict-serializable                   also keep the order in real time
+  strong-session-read-committed, strong-read-committed             keep either order in G0 and G1c; so
+  strong-session-read-uncommitted, strong-read-uncommitted         do these in G0
 A cycle that needs one of these orders has a name such as G-single-process or G-single-realtime.
+--level read-atomic has sessions, as in Biswas and Enea. --consistency-models read-atomic has none, as in Elle.
+
+The output names the strongest levels that hold and the weakest that fail, and then each kind of anomaly with
+one example. It counts wrong reads, and cycles that have no transaction in common.
 
 --allow and --forbid change the level by single anomalies. --allow NAME allows exactly what the selected
 level reports as NAME. A level has no separate names for these special cases of what it forbids:
-  read-atomic and causal-cerone      report OTV as fractured-read
+  read-atomic, causal and so on      report OTV as fractured-read
   consistent-view and all after it   report OTV, fractured-read and causality-violation as G-single
   the two levels with real time      report G-single-process as G-single-realtime, and so on
 All other anomalies keep their names, so --allow G-single allows a fractured read but no lost-update.

@@ -3,6 +3,7 @@ package labcmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -36,14 +37,15 @@ type fileSummary struct {
 	Faults  int                       `json:"faults"`
 	Shifted int                       `json:"shifted"`
 	Unused  []historyfile.UnusedField `json:"unused"`
-	// The fields from Verdict to Levels come from history.Result. Operations are given by their IDs.
-	Verdict        verdict.Status `json:"verdict"`
-	Key            string         `json:"key"`
-	Offender       int            `json:"offender,omitempty"`
-	Counterexample []int          `json:"counterexample"`
-	Undecided      []string       `json:"undecided"`
-	Explanation    string         `json:"explanation"`
-	Levels         []levelSummary `json:"levels,omitempty"`
+	// The fields from Verdict to Anomalies come from history.Result. Operations are given by their IDs.
+	Verdict        verdict.Status   `json:"verdict"`
+	Key            string           `json:"key"`
+	Offender       int              `json:"offender,omitempty"`
+	Counterexample []int            `json:"counterexample"`
+	Undecided      []string         `json:"undecided"`
+	Explanation    string           `json:"explanation"`
+	Levels         []levelSummary   `json:"levels,omitempty"`
+	Anomalies      []anomalySummary `json:"anomalies,omitempty"`
 	// Elements counts the lost, stale, duplicated and unexpected elements of a set or a queue.
 	Elements *elements.Report `json:"elements,omitempty"`
 	// Linearization lists the operations in an order that proves linearizability. Sequential and Causal are the verdicts on
@@ -70,6 +72,14 @@ type levelSummary struct {
 	Explanation    string               `json:"explanation,omitempty"`
 }
 
+// anomalySummary is a history.AnomalyCount in the JSON output.
+type anomalySummary struct {
+	Anomaly      history.Anomaly `json:"anomaly"`
+	Count        int             `json:"count"`
+	IsLowerBound bool            `json:"at_least,omitempty"`
+	Explanation  string          `json:"explanation"`
+}
+
 // summarizeFile converts the result of checking one history file to its JSON form, in which lists
 // are never null.
 func summarizeFile(name, order string, result *historyfile.FileResult, elapsed time.Duration) fileSummary {
@@ -87,6 +97,9 @@ func summarizeFile(name, order string, result *historyfile.FileResult, elapsed t
 			return levelSummary{
 				level.Level, level.Requested, level.Status, level.Anomaly, level.Counterexample.IDs(), level.Cycle, render.English(level.Explanation),
 			}
+		}),
+		Anomalies: cli.Map(result.Anomalies, func(a history.AnomalyCount) anomalySummary {
+			return anomalySummary{a.Anomaly, a.Count, a.IsLowerBound, render.English(a.Explanation)}
 		}),
 		Elements: result.Elements, Seconds: elapsed.Seconds(),
 	}
@@ -119,6 +132,7 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(result.Explanation))
 		return
 	}
+	l.printLevels(result)
 	if file.Guessed {
 		fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.guessed", "Model", file.Model)))
 	}
@@ -136,8 +150,7 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 	}
 	fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.summary", "Claim", claim, "Checked", checked,
 		"Keys", keys, "Format", file.Format, "Seconds", fmt.Sprintf("%.3f", file.Seconds))))
-	l.printLevels(result)
-	if file.Explanation != "" {
+	if isListed := l.printAnomalies(result); file.Explanation != "" && !isListed {
 		cli.PrintParagraph(l.Out, "    ", "    ", l.abbreviateExplanation(result.Explanation))
 	}
 	if lines := locateCounterexample(result); !lines.IsZero() {
@@ -166,25 +179,56 @@ func describeSubject(name string, result *historyfile.FileResult) i18n.Message {
 	return i18n.New("command.linearize.at-level", "File", name, "Level", i18n.Clauses(titles...))
 }
 
-// printLevels prints the verdict of each isolation level, and then the violations that --allow covered.
+// printLevels prints the strongest levels that hold and the weakest that do not, or with --verbose all of them. The violations
+// that --allow has covered follow.
 func (l *lab) printLevels(result *historyfile.FileResult) {
-	var allowed []i18n.Message
+	title := func(level history.LevelResult) i18n.Message {
+		if level.Anomaly == "" {
+			return level.Title
+		}
+		return i18n.New("command.linearize.with-anomaly", "Level", level.Title, "Anomaly", level.Anomaly)
+	}
+	holding, violated, undecided := result.Frontier()
+	if holding != nil {
+		cli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.strongest", "Levels", i18n.And(cli.Map(holding, title)...), "Count", len(holding))))
+	}
+	if violated != nil {
+		cli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.weakest", "Levels", i18n.And(cli.Map(violated, title)...), "Count", len(violated))))
+	}
+	if undecided != nil {
+		cli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.undecided-levels", "Levels", i18n.And(cli.Map(undecided, title)...), "Count", len(undecided))))
+	}
 	for _, level := range result.Levels {
-		title := l.Text(level.Title)
-		if level.Anomaly != "" {
-			title += " (" + string(level.Anomaly) + ")"
+		if text := title(level); l.Verbose {
+			if result.IsDecisive(&level) {
+				text = i18n.New("command.linearize.requested", "Level", text)
+			}
+			fmt.Fprintf(l.Out, "    %s: %s\n", l.Paint.ForStatus(level.Status, l.Text(level.Status.Describe())), l.Text(text))
 		}
-		if result.IsDecisive(&level) {
-			title = l.Text(i18n.New("command.linearize.requested", "Level", title))
-		}
-		fmt.Fprintf(l.Out, "    %s: %s\n", l.Paint.ForStatus(level.Status, l.Text(level.Status.Describe())), title)
+	}
+	for _, level := range result.Levels {
 		if level.Status == verdict.Holds && !level.Explanation.IsZero() {
-			allowed = append(allowed, level.Explanation)
+			cli.PrintParagraph(l.Out, "    ", "    ", l.Text(level.Explanation))
 		}
 	}
-	for _, explanation := range allowed {
-		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(explanation))
+}
+
+// printAnomalies prints each kind of anomaly with its count and an example. For the kind that violates the requested level, that is
+// the counterexample. It reports whether it has printed the explanation of the result.
+func (l *lab) printAnomalies(result *historyfile.FileResult) (isListed bool) {
+	for _, a := range result.Anomalies {
+		isDecisive := func(level history.LevelResult) bool { return result.IsDecisive(&level) && level.Anomaly == a.Anomaly }
+		if slices.ContainsFunc(result.Levels, isDecisive) {
+			a.Explanation, isListed = result.Explanation, true
+		}
+		cases := i18n.New("command.linearize.cases", "Anomaly", a.Anomaly, "Count", a.Count)
+		if a.IsLowerBound {
+			cases = i18n.New("command.linearize.cases-at-least", "Anomaly", a.Anomaly, "Count", a.Count)
+		}
+		fmt.Fprintln(l.Out, "    "+l.Paint.Strong(l.Text(cases)))
+		cli.PrintParagraph(l.Out, "      ", "      ", l.abbreviateExplanation(a.Explanation))
 	}
+	return isListed
 }
 
 // locateCounterexample lists the last lines of a counterexample whose explanation gives only times. It

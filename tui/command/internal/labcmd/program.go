@@ -53,7 +53,7 @@ type programFlags struct {
 // programFlagNames lists the flags that describe a test whose nodes are an external program.
 var programFlagNames = []string{
 	"bin", "workload", "node-count", "nodes", "concurrency", "rate", "time-limit", "latency", "latency-dist", "topology",
-	"nemesis", "nemesis-interval", "availability", "consistency-models", "key-count", "max-txn-length", "max-writes-per-key",
+	"nemesis", "nemesis-interval", "availability", "consistency-models", "allow", "forbid", "key-count", "max-txn-length", "max-writes-per-key",
 	"disk", "streams", "no-services",
 }
 
@@ -113,6 +113,8 @@ func (f *programFlags) register(cmd *cobra.Command, defaultFaults string) {
 	set.Var((*seconds)(&f.NemesisInterval), "nemesis-interval", "with --nemesis partition: the mean time until a partition begins or heals")
 	set.StringVar(&f.Availability, "availability", "", "with --bin: the `fraction` of requests that must succeed, from 0 to 1, or total")
 	set.StringSliceVar(&f.ConsistencyModels, "consistency-models", []string{property.StrictestIsolation()}, "with --bin: the isolation `levels` that transactions must satisfy")
+	set.StringSliceVar(&f.Allow, "allow", nil, "with --bin: `anomalies` that do not violate those levels, as for linearize")
+	set.StringSliceVar(&f.Forbid, "forbid", nil, "with --bin: further `anomalies` that violate them")
 	cli.CountFlag(cmd, &f.KeyCount, "key-count", 3, 1, 10_000, "with --bin: how many keys are in use at a time")
 	cli.CountFlag(cmd, &f.MaxTxnLength, "max-txn-length", workloads.DefaultMaxTxnLength, 1, 1000, "with --bin: the most reads and writes in a transaction")
 	cli.CountFlag(cmd, &f.MaxWritesPerKey, "max-writes-per-key", workloads.DefaultMaxWritesPerKey, 1, 1_000_000, "with --bin: how often transactions write a key")
