@@ -29,6 +29,8 @@ type Measurements struct {
 	// isRecorded is true if the results come from existing histories of client operations and not
 	// from simulations. There are then no seeds.
 	isRecorded bool
+	// realRows holds the runs of real servers, quorumlab's own first.
+	realRows []realRow
 }
 
 // Seeds returns the random seeds with which all simulations for the report were completed.

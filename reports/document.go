@@ -78,6 +78,9 @@ func (r *Report) sections(plots []plot) []section {
 	}
 	overview.Parts = append(overview.Parts, section{Class: "compact", Parts: r.overviewTables()}, r.sentenceSection())
 	all = append(all, overview)
+	if len(r.Partition) > 0 {
+		all = append(all, r.measuredSection())
+	}
 	if figures.Parts != nil {
 		all = append(all, figures)
 	}

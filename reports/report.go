@@ -40,6 +40,8 @@ type Report struct {
 	Models []Model `json:"models"`
 	// Rows holds the results of each configuration.
 	Rows []RowReport `json:"rows"`
+	// Partition puts real servers beside the simulated stores. It is empty unless some were measured.
+	Partition []PartitionRow `json:"partition,omitempty"`
 	// Bugs describes the results that point to a bug: a violated invariant, or an outcome that
 	// theory rules out.
 	Bugs []i18n.Message `json:"bugs"`

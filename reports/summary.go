@@ -19,7 +19,7 @@ import (
 func (m *Measurements) Summarize(commandLine, lang string) *Report {
 	r := &Report{
 		Schema: schemaVersion, Command: commandLine, CodeVersion: runner.CodeVersion(), Lang: lang,
-		Recorded: m.isRecorded, Models: m.models, Bugs: []i18n.Message{},
+		Recorded: m.isRecorded, Models: m.models, Bugs: []i18n.Message{}, Partition: m.partitionRows(),
 	}
 	if len(m.seeds) > 0 {
 		r.Seeds = SeedRange{m.seeds[0], m.seeds[len(m.seeds)-1], len(m.seeds)}

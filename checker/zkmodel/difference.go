@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -108,6 +109,41 @@ func describe(message any) string {
 		return describer.Describe()
 	}
 	return fmt.Sprintf("%T", message)
+}
+
+// DescribeMessage returns a message between a client and a server with all its fields that are not zero, on one line.
+func DescribeMessage(message protocols.Message) string {
+	switch m := message.(type) {
+	case zookeeper.Response:
+		return fmt.Sprintf("response %d at %s: %s", m.Xid, hex(m.Zxid), describeFields(reflect.ValueOf(m.Result)))
+	case zookeeper.WatchEvent:
+		return fmt.Sprintf("event at %s: %q", hex(m.Zxid), m.Describe())
+	case zookeeper.Request:
+		return fmt.Sprintf("request %d: %s %s", m.Xid, describeRequest(&m), describeFields(reflect.ValueOf(m)))
+	}
+	return fmt.Sprintf("%T %s", message, describeFields(reflect.ValueOf(message)))
+}
+
+// describeFields formats a value without the fields that are zero, and with its zxids in hexadecimal.
+func describeFields(v reflect.Value) string {
+	var parts []string
+	switch v.Kind() {
+	case reflect.Struct:
+		for field, value := range v.Fields() {
+			if isZxid := strings.HasSuffix(strings.ToLower(field.Name), "zxid"); isZxid && !value.IsZero() {
+				parts = append(parts, field.Name+":"+hex(value.Int()))
+			} else if !value.IsZero() {
+				parts = append(parts, field.Name+":"+describeFields(value))
+			}
+		}
+		return "{" + strings.Join(parts, " ") + "}"
+	case reflect.Slice:
+		for i := range v.Len() {
+			parts = append(parts, describeFields(v.Index(i)))
+		}
+		return "[" + strings.Join(parts, " ") + "]"
+	}
+	return format(v.Interface())
 }
 
 // describeOperation returns an operation in words.

@@ -74,17 +74,25 @@ func (w *watchSet) watchAfterRead(r *zookeeper.Request, code tree.Code) {
 	}
 }
 
+// trigger reports whether a change fires any of the watches, and removes the one-time watches that it fires from a copy of the list.
+func (w *watchSet) trigger(change *tree.Change) bool {
+	fires := func(set watch) bool { return set.firesFor(change) }
+	if !slices.ContainsFunc(w.watches, fires) {
+		return false
+	}
+	w.watches = slices.DeleteFunc(slices.Clone(w.watches), func(set watch) bool { return set.kind <= dataWatch && fires(set) })
+	return true
+}
+
 // advance triggers a connection's watches for all changes up to the given zxid. A client gets one
 // event for a change however many of its watches fire, and none if it may not read the znode with
 // the identities that it has at that point of the log.
 func (c *Checker) advance(s *server, conn *connection, zxid int64) {
 	for ; conn.zxid < zxid && len(conn.watches) > 0; conn.zxid++ {
 		for _, change := range c.history[conn.zxid+1].changes {
-			fires := func(w watch) bool { return w.firesFor(&change) }
-			if !slices.ContainsFunc(conn.watches, fires) {
+			if !conn.trigger(&change) {
 				continue
 			}
-			conn.watches = slices.DeleteFunc(conn.watches, func(w watch) bool { return w.kind <= dataWatch && fires(w) })
 			if client := c.clientAt(conn, conn.zxid); client != nil && permits(change.ACL, tree.Read, client.identities) {
 				conn.dueEvents = append(conn.dueEvents, zookeeper.WatchEvent{Zxid: conn.zxid + 1, Change: tree.Change{Kind: change.Kind, Path: change.Path}})
 			}
@@ -137,68 +145,74 @@ func (c *Checker) violateMissingEvent(s *server, conn *connection, event zookeep
 }
 
 // executeWatchRequest executes a request that adds, checks, removes or restores watches in the state
-// at the given zxid, and returns its error code.
+// at the given zxid, and returns its error code. The server must have sent the events that it fires.
 func (c *Checker) executeWatchRequest(s *server, conn *connection, r *zookeeper.Request, zxid int64) tree.Code {
-	w := &r.WatchRequest
-	matches := func(set watch) bool {
-		return set.path == w.Path && (set.kind == watchType(w.Kind) || watchType(w.Kind) == anyWatch)
-	}
-	switch op := r.Operation.Op; {
-	case op == zookeeper.SetWatches || op == zookeeper.SetWatches2:
-		c.restoreWatches(s, conn, w, zxid)
-	case op == zookeeper.AddWatch && (w.Kind == 0 || w.Kind == 1):
-		conn.addWatch(w.Path, persistentWatch+watchType(w.Kind))
-	case op == zookeeper.AddWatch, watchType(w.Kind) < childWatch, watchType(w.Kind) > recursiveWatch:
-		return tree.MarshallingError
-	case !slices.ContainsFunc(conn.watches, matches):
-		return tree.NoWatcher
-	case op == zookeeper.RemoveWatches:
-		conn.watches = slices.DeleteFunc(conn.watches, matches)
-	}
-	return tree.OK
-}
-
-// restoreWatches executes a request that restores watches. A one-time watch fires at once if its
-// znode has changed since the zxid in the request, and the server must have sent that event.
-func (c *Checker) restoreWatches(s *server, conn *connection, w *zookeeper.WatchRequest, zxid int64) {
-	fire := func(kind tree.ChangeKind, path string) {
-		event := zookeeper.WatchEvent{Zxid: -1, Change: tree.Change{Kind: kind, Path: path}}
+	code, fired := conn.execute(r, c.stateAt(zxid))
+	for _, change := range fired {
+		event := zookeeper.WatchEvent{Zxid: -1, Change: change}
 		if at := slices.IndexFunc(conn.restoreEvents, func(sent zookeeper.WatchEvent) bool { return isSameEvent(sent, event) }); at >= 0 {
 			conn.restoreEvents = slices.Delete(conn.restoreEvents, at, at+1)
 		} else {
 			c.violateMissingEvent(s, conn, event, zxid)
 		}
 	}
-	now := c.stateAt(zxid)
-	for _, path := range w.Data {
+	return code
+}
+
+// execute executes a request that adds, checks, removes or restores watches. It returns its error code, and the events that it fires at once.
+func (w *watchSet) execute(request *zookeeper.Request, now *state) (tree.Code, []tree.Change) {
+	r := &request.WatchRequest
+	matches := func(set watch) bool {
+		return set.path == r.Path && (set.kind == watchType(r.Kind) || watchType(r.Kind) == anyWatch)
+	}
+	switch op := request.Operation.Op; {
+	case op == zookeeper.SetWatches || op == zookeeper.SetWatches2:
+		return tree.OK, w.restore(r, now)
+	case op == zookeeper.AddWatch && (r.Kind == 0 || r.Kind == 1):
+		w.addWatch(r.Path, persistentWatch+watchType(r.Kind))
+	case op == zookeeper.AddWatch, watchType(r.Kind) < childWatch, watchType(r.Kind) > recursiveWatch:
+		return tree.MarshallingError, nil
+	case !slices.ContainsFunc(w.watches, matches):
+		return tree.NoWatcher, nil
+	case op == zookeeper.RemoveWatches:
+		w.watches = slices.DeleteFunc(w.watches, matches)
+	}
+	return tree.OK, nil
+}
+
+// restore executes a request that restores watches. A one-time watch fires at once if its znode has changed since the zxid in the request.
+func (w *watchSet) restore(r *zookeeper.WatchRequest, now *state) (fired []tree.Change) {
+	fire := func(kind tree.ChangeKind, path string) { fired = append(fired, tree.Change{Kind: kind, Path: path}) }
+	for _, path := range r.Data {
 		if n := now.get(path); n == nil {
 			fire(tree.Deleted, path)
-		} else if n.stat.Mzxid > w.RelativeZxid {
+		} else if n.stat.Mzxid > r.RelativeZxid {
 			fire(tree.DataChanged, path)
 		} else {
-			conn.addWatch(path, dataWatch)
+			w.addWatch(path, dataWatch)
 		}
 	}
-	for _, path := range w.Exist {
+	for _, path := range r.Exist {
 		if now.get(path) != nil {
 			fire(tree.Created, path)
 		} else {
-			conn.addWatch(path, dataWatch)
+			w.addWatch(path, dataWatch)
 		}
 	}
-	for _, path := range w.Children {
+	for _, path := range r.Children {
 		if n := now.get(path); n == nil {
 			fire(tree.Deleted, path)
-		} else if n.stat.Pzxid > w.RelativeZxid {
+		} else if n.stat.Pzxid > r.RelativeZxid {
 			fire(tree.ChildrenChanged, path)
 		} else {
-			conn.addWatch(path, childWatch)
+			w.addWatch(path, childWatch)
 		}
 	}
-	for _, path := range w.Persistent {
-		conn.addWatch(path, persistentWatch)
+	for _, path := range r.Persistent {
+		w.addWatch(path, persistentWatch)
 	}
-	for _, path := range w.Recursive {
-		conn.addWatch(path, recursiveWatch)
+	for _, path := range r.Recursive {
+		w.addWatch(path, recursiveWatch)
 	}
+	return fired
 }

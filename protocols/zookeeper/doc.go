@@ -46,6 +46,9 @@
 //   - A client that names a session with a wrong password is refused, and nothing else
 //     happens. ZooKeeper also closes the session's own connection, so anybody who knows
 //     its number can disconnect a client.
+//   - A write on a connection whose session has moved fails with SessionMoved. ZooKeeper closes the
+//     connection instead, and may still send the responses to later requests.
+//   - A Multi after CloseSession has SessionExpired in its header. ZooKeeper has it only in the parts.
 //   - A ping that waits for earlier requests of its client is answered ahead of them at the next
 //     tick (100 ms), so that a slow commit does not cost the client its connection.
 //   - A server disconnects a client if the leader has not answered for a third of the session

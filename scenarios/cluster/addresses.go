@@ -9,6 +9,7 @@ import (
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/foreign"
 	"quorumlab/sim"
 )
 
@@ -21,7 +22,15 @@ import (
 type Client interface {
 	// Do executes a key-value command or transaction, and returns its result.
 	Do(ctx context.Context, command protocols.Command) (protocols.Result, error)
+	// Close ends the client's connections or its process.
+	Close()
 }
+
+// httpClient is a Client that sends commands over HTTP.
+type httpClient struct{ *adminapi.CommandClient }
+
+// Close does nothing, because idle connections end with their servers.
+func (httpClient) Close() {}
 
 // serverCount returns how many of the scenario's nodes are servers. The remaining nodes are
 // applications, client programs such as lock holders.
@@ -61,7 +70,9 @@ func (b *backend) applyToApplicationLinks(f sim.Fault) []network.Pair {
 		case !b.isApplication(pair.From) && !b.isApplication(pair.To):
 			betweenServers = append(betweenServers, pair)
 		case f.Kind == sim.SetLinks:
-			b.clientProxy.Set(f.Conditions, pair)
+			conditions := f.Conditions
+			conditions.Corrupt = 0 // ZooKeeper's protocol relies on TCP's checksum.
+			b.clientProxy.Set(conditions, pair)
 		}
 	}
 	return betweenServers
@@ -90,12 +101,25 @@ func (b *backend) addressesFor(c *sim.Client) []string {
 	return nodes
 }
 
-// connect returns a client of the nodes with the given client addresses, which closes when ctx is
-// canceled. It speaks ZooKeeper's protocol if the nodes do, and sends commands over HTTP otherwise.
-func (b *backend) connect(ctx context.Context, addresses []string, options adminapi.RetryOptions) Client {
-	if !nodeconfig.IsZooKeeper(b.config.Run.Protocol) {
-		return adminapi.NewCommandClient(addresses, options)
+// speaksZooKeeper reports whether the nodes serve ZooKeeper's protocol.
+func (b *backend) speaksZooKeeper() bool {
+	if b.foreign != nil {
+		return b.foreign.Client == foreign.ZooKeeper
 	}
-	client := connectZooKeeper(ctx, addresses, b.config.Table.World.Setup().Parameters["reads"] == "local")
-	return timeoutClient{client, cmp.Or(options.AttemptTimeout, startTimeout)}
+	return nodeconfig.IsZooKeeper(b.config.Run.Protocol)
+}
+
+// connect returns the Client for one of the scenario's clients. It speaks ZooKeeper's protocol if the nodes do, and
+// otherwise runs a foreign server's client program, or sends commands over HTTP.
+func (b *backend) connect(ctx context.Context, c *sim.Client, options adminapi.RetryOptions) Client {
+	timeout := cmp.Or(options.AttemptTimeout, startTimeout)
+	switch reads := b.config.Table.World.Setup().Parameters["reads"]; {
+	case b.speaksZooKeeper() && b.foreign != nil:
+		return timeoutClient{connectZooKeeper(ctx, b.addressesFor(c), b.foreign.Settings["reads"]), timeout}
+	case b.speaksZooKeeper():
+		return timeoutClient{connectZooKeeper(ctx, b.addressesFor(c), reads), timeout}
+	case b.foreign != nil:
+		return timeoutClient{b.newProgramClient(c.Name, c.Contacts[0], c.Place), timeout}
+	}
+	return httpClient{adminapi.NewCommandClient(b.addressesFor(c), options)}
 }

@@ -14,10 +14,10 @@ import (
 
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
-	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/cluster/foreign"
 	"quorumlab/sim"
 )
 
@@ -117,7 +117,7 @@ func (b *backend) readApplicationNotes(node protocols.NodeID, output io.Reader) 
 // client programs. It records any other fault as skipped.
 func (b *backend) injectIntoApplication(f sim.Fault) error {
 	var arguments []string
-	if setup := b.config.Table.World.Setup(); nodeconfig.IsZooKeeper(b.config.Run.Protocol) && slices.Contains(b.config.Run.Applications["lock"], setup.Name(f.Node)) {
+	if setup := b.config.Table.World.Setup(); b.speaksZooKeeper() && slices.Contains(b.config.Run.Applications["lock"], setup.Name(f.Node)) {
 		arguments = lockApplicationArguments(setup, b.addressesFor(&sim.Client{Place: f.Node}))
 	}
 	signals := map[sim.FaultKind]syscall.Signal{sim.CrashNode: syscall.SIGKILL, sim.PauseNode: syscall.SIGSTOP, sim.ResumeNode: syscall.SIGCONT}
@@ -161,7 +161,7 @@ func (b *backend) checkEphemeralsExpire(ctx context.Context) *verdict.Verdict {
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	client := connectZooKeeper(ctx, b.supervisor.Layout().ClientAddresses(), false)
+	client := connectZooKeeper(ctx, b.supervisor.Layout().ClientAddresses(), foreign.SyncReads)
 	v := &verdict.Verdict{Property: "ephemeral", Status: verdict.Holds}
 	for since, epoch, limit := time.Now(), b.leader.epoch, sessionTimeout+ephemeralGrace; ctx.Err() == nil; tcp.Sleep(ctx, 100*time.Millisecond) {
 		late := time.Since(since) > limit

@@ -35,8 +35,8 @@ type Options struct {
 	// Program is the path of the executable that runs the servers and the scenario's client
 	// programs.
 	Program string
-	// Namespaces puts each node in its own Linux network namespace, so that the kernel cuts the
-	// links between nodes. Otherwise a TCP proxy does.
+	// Namespaces puts each node in its own Linux network namespace, so that packets are cut and delayed, and not the
+	// connections of a TCP proxy. That needs a process that supervisor.Isolate has started. A foreign server implies it.
 	Namespaces bool
 	// Hostile adds a client that means harm (package hostile). The servers must speak ZooKeeper's protocol.
 	Hostile bool
@@ -55,11 +55,17 @@ func (p *Plan) backendFactory(ctx context.Context, o Options) func(runner.Backen
 		if o.OnStart != nil {
 			o.OnStart(config.Run)
 		}
-		return &backend{
+		b := &backend{
 			plan: p, options: o, config: config, ctx: ctx, dir: filepath.Join(o.Dir, config.Run.Name),
 			expectedExits: map[protocols.NodeID]sim.FaultKind{}, exitCanceledAt: map[protocols.NodeID]time.Time{},
 			adminResults: make(chan sim.ClientStep), diskReplacements: map[protocols.NodeID]int{},
-		}, nil
+		}
+		if server := p.selection.Server; server != nil {
+			b.foreign = &foreignCluster{Server: server, tasks: make(chan func() error), joined: map[protocols.NodeID]bool{}}
+			b.foreign.members = slices.DeleteFunc(slices.Clone(config.Run.Cluster.Voters()), b.isApplication)
+			b.foreign.wanted, b.options.Namespaces = slices.Clone(b.foreign.members), true
+		}
+		return b, nil
 	}
 }
 
@@ -79,6 +85,10 @@ type backend struct {
 	// startTime is the wall-clock time that corresponds to time 0 of the scenario.
 	startTime time.Time
 	clients   clients
+	// foreign is nil unless the nodes are those of a foreign server.
+	foreign *foreignCluster
+	// fuzzers holds the scenario's clients that use ZooKeeper's whole API.
+	fuzzers []*realFuzzer
 	// attacker is the hostile client, or nil.
 	attacker *hostile.Client
 	// applications holds the scenario's client programs that run as separate processes.
@@ -119,7 +129,7 @@ func (b *backend) start() error {
 		if err == nil {
 			break
 		}
-		if b.supervisor == nil || attempt == maxStartAttempts || ctx.Err() != nil {
+		if b.supervisor == nil || attempt == maxStartAttempts || b.foreign != nil || ctx.Err() != nil {
 			return fmt.Errorf("the cluster does not serve: %w", err)
 		}
 		// Another process may have taken an address that was free a moment ago.
@@ -140,7 +150,7 @@ func (b *backend) start() error {
 	if b.clientProxy, err = proxy.New(protocols.Stream, addresses); err != nil {
 		return err
 	}
-	if err := b.initialize(ctx, layout.ClientAddresses()); err != nil {
+	if err := b.initialize(ctx); err != nil {
 		return err
 	}
 	if b.options.Hostile {
@@ -161,19 +171,18 @@ func (b *backend) startNodes(ctx context.Context) error {
 	nodes, err := supervisor.Start(supervisor.Options{
 		Dir: b.dir, Program: b.options.Program, Trace: true, Mutant: b.plan.selection.Mutant, Namespaces: b.options.Namespaces,
 		Nodes: b.serverCount(), Members: run.Cluster.Members, Protocol: run.Protocol, Links: run.Links.Kind, Tick: run.Cluster.Tick,
-		Parameters: b.serverParameters(), KeepDiskCopies: true,
+		Parameters: b.serverParameters(), KeepDiskCopies: b.foreign == nil, Foreign: b.foreignNodes(),
 	})
 	if err != nil {
 		return err
 	}
-	b.supervisor = nodes
+	if b.supervisor = nodes; b.foreign != nil {
+		return b.awaitForeignNodes(ctx)
+	}
 	for {
 		err := nodes.Layout().CheckReady(ctx)
-		// If a node has exited, the server at its address belongs to someone else.
-		for _, status := range nodes.Status() {
-			if status.State == supervisor.Exited {
-				return fmt.Errorf("node %d has ended. Its output: %s", status.ID, supervisor.LastLines(nodes.LogFile(status.ID), 2))
-			}
+		if failure := b.checkNoneHasEnded(); failure != nil { // The server at its address then belongs to someone else.
+			return failure
 		}
 		if err == nil || !tcp.Sleep(ctx, 20*time.Millisecond) {
 			return err
@@ -181,10 +190,21 @@ func (b *backend) startNodes(ctx context.Context) error {
 	}
 }
 
+// checkNoneHasEnded returns an error if a node has ended by itself.
+func (b *backend) checkNoneHasEnded() error {
+	for _, status := range b.supervisor.Status() {
+		if status.State == supervisor.Exited {
+			return fmt.Errorf("node %d has ended (%s), but must stay in the foreground. Its output: %s",
+				status.ID, status.ExitStatus, supervisor.LastLines(b.supervisor.LogFile(status.ID), 2))
+		}
+	}
+	return nil
+}
+
 // initialize sets up the state in which the scenario begins on real processes: the delay and loss
 // of links, the disk latencies, and each node's clock skew and drift. It also writes the initial
-// values of the scenario's keys, by connecting as a client to the given addresses.
-func (b *backend) initialize(ctx context.Context, addresses []string) error {
+// values of the scenario's keys.
+func (b *backend) initialize(ctx context.Context) error {
 	run := b.config.Run
 	for _, pair := range network.All(len(run.Cluster.Nodes)) {
 		fault := sim.Fault{Kind: sim.SetLinks, Pairs: []network.Pair{pair}, Conditions: run.Links.ConditionsOf(pair.From, pair.To)}
@@ -200,7 +220,7 @@ func (b *backend) initialize(ctx context.Context, addresses []string) error {
 			{Kind: sim.DriftClock, Drift: clock.Drift},
 		} {
 			fault.Node = node.ID
-			if fault.By == 0 && fault.Drift == 0 {
+			if fault.By == 0 && fault.Drift == 0 || fault.Kind == sim.SlowDisk && b.foreign != nil { // Its disk has a latency of its own.
 				continue
 			}
 			if err := b.injectIntoProcesses(fault); err != nil {
@@ -208,7 +228,11 @@ func (b *backend) initialize(ctx context.Context, addresses []string) error {
 			}
 		}
 	}
-	client := b.connect(ctx, addresses, adminapi.RetryOptions{})
+	if len(run.Initial) == 0 {
+		return nil
+	}
+	client := b.connect(ctx, &sim.Client{Name: "c0", Contacts: slices.DeleteFunc(slices.Clone(run.Cluster.Voters()), b.isApplication)}, adminapi.RetryOptions{})
+	defer client.Close()
 	for _, write := range checker.InitialWrites(run.Initial) {
 		if _, err := client.Do(ctx, kv.Command{Op: kv.Put, Key: write.Key, Value: write.In.Text}); err != nil {
 			return fmt.Errorf("%s cannot be written before the run: %w", write.Key, err)
@@ -236,7 +260,7 @@ func (b *backend) InjectFault(f sim.Fault) error {
 			return err
 		}
 	}
-	if err := supervisor.CheckPossible(f); err != nil {
+	if err := b.supervisor.CheckPossible(f); err != nil {
 		b.skip(i18n.New("cluster.skipped.impossible", "Fault", string(f.Kind), "Error", err.Error()))
 		return nil
 	}
@@ -308,9 +332,8 @@ func (b *backend) injectIntoProcesses(f sim.Fault) error {
 	case !b.hasDatagramLinks() && (c.Loss > 0 || c.Duplicate > 0 || c.Reorder > 0):
 		b.skip(i18n.New("cluster.skipped.lossy-links"))
 	}
-	if f.Conditions.MTU > 0 && b.options.Namespaces {
-		b.skip(i18n.New("cluster.skipped.mtu"))
-		f.Conditions.MTU = 0
+	if b.foreign != nil && f.Node != 0 && !b.foreign.isMember(f.Node) {
+		return nil
 	}
 	if f.Kind == sim.SetLinks || f.Kind == sim.CutLinks || f.Kind == sim.HealLinks {
 		if f.Pairs = b.applyToApplicationLinks(f); len(f.Pairs) == 0 {
@@ -318,9 +341,15 @@ func (b *backend) injectIntoProcesses(f sim.Fault) error {
 		}
 	}
 	err := b.supervisor.InjectFault(f)
+	if f.Kind == sim.LoseDisk && b.foreign != nil && b.foreign.Add != "" {
+		b.foreign.replaceMember(f.Node)
+	}
 	if errors.Is(err, supervisor.ErrImpossible) {
 		b.skip(i18n.New("cluster.skipped.impossible", "Fault", string(f.Kind), "Error", err.Error()))
 		return nil
+	}
+	if b.foreign != nil && f.Node != 0 && b.supervisor.Status()[f.Node-1].State == supervisor.Exited && f.Kind != sim.RestartNode {
+		return nil // It has ended by itself, and waits for its restart.
 	}
 	return err
 }
@@ -378,6 +407,10 @@ func (b *backend) RunUntil(deadline time.Duration, stop func() bool) (stopped bo
 		case answer := <-b.adminResults:
 			b.maintenance.countAdminResult(answer)
 			b.config.Table.Publish(&sim.Step{Time: now, Client: answer, Done: true})
+		case task := <-b.memberTasks():
+			if err := task(); err != nil {
+				return false, err
+			}
 		default:
 		}
 		if stop() {
@@ -394,6 +427,13 @@ func (b *backend) checkExits() error {
 	for _, status := range b.supervisor.Status() {
 		if status.State != supervisor.Exited || !b.config.Table.World.Nodes[status.ID-1].Up {
 			continue
+		}
+		if b.foreign != nil {
+			if isExcused, err := b.excusesExit(status.ID); err != nil {
+				return err
+			} else if isExcused {
+				continue
+			}
 		}
 		// A fault that was canceled too late explains a kill or a disk error, but never a panic.
 		late := b.expectedExits[status.ID] == "" && status.DiedOfFault && time.Since(b.exitCanceledAt[status.ID]) < faultReactionTimeout
@@ -436,7 +476,11 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 		ownVerdicts = append(ownVerdicts, b.attacker.Verdict())
 	}
 	c.SkippedOperations = int(b.clients.skipped.Load())
-	if compared := b.compareReplicas(ctx); compared.Status == verdict.Vacuous {
+	if b.foreign != nil {
+		if c.Unchecked = b.uncheckedFromOutside(); b.maintenance.emptyDisks+b.maintenance.memberChanges == 0 {
+			c.Maintenance = i18n.Message{}
+		}
+	} else if compared := b.compareReplicas(ctx); compared.Status == verdict.Vacuous {
 		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: b.config.Run.Name, Expectation: copiesEqual, Reason: compared.Detail})
 	} else {
 		ownVerdicts = append(ownVerdicts, compared)
@@ -454,15 +498,28 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	for i := range clientSteps {
 		b.config.Table.Publish(&clientSteps[i])
 	}
+	c.Verdicts, err = b.checkRecords(ctx, ownVerdicts)
+	return c, err
+}
+
+// checkRecords checks what the fuzzers, the applications and the nodes have recorded. It returns those verdicts with the given ones.
+func (b *backend) checkRecords(ctx context.Context, verdicts []verdict.Verdict) ([]verdict.Verdict, error) {
+	if b.fuzzers != nil {
+		v, err := b.checkFuzzers(ctx)
+		if err != nil {
+			return nil, err
+		}
+		verdicts = append(verdicts, v)
+	}
+	if b.foreign != nil {
+		return append(verdicts, b.applications.invariants.Verdicts()...), nil
+	}
 	report, err := b.options.CheckTraces(ctx, b.dir, b.forwardStep)
 	if err != nil {
-		return c, err
+		return nil, err
 	}
-	if locks := b.applications.invariants; locks != nil {
-		ownVerdicts = append(ownVerdicts, locks.Verdicts()...)
-	}
-	c.Verdicts = append(mergeVerdicts(report.Verdicts, ownVerdicts), report.FsyncVerdict(b.diskReplacements))
-	return c, nil
+	verdicts = append(verdicts, b.applications.invariants.Verdicts()...)
+	return append(mergeVerdicts(report.Verdicts, verdicts), report.FsyncVerdict(b.diskReplacements)), nil
 }
 
 // forwardStep passes an event from a node's recorded trace to the scenario's observers, with its

@@ -11,6 +11,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/cluster/foreign"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -58,13 +59,16 @@ func (c *clients) start(b *backend) error {
 	c.ctx, c.cancel = ctx, cancel
 	for i := range b.config.Clients {
 		config := &b.config.Clients[i]
-		client := b.connect(ctx, b.addressesFor(config), adminapi.RetryOptions{AttemptTimeout: config.Timeout, SingleRound: true})
+		client := b.connect(ctx, config, adminapi.RetryOptions{AttemptTimeout: config.Timeout, SingleRound: true})
 		c.goroutines.Go(func() { b.runClient(ctx, config, client) })
 	}
 	if b.attacker != nil {
 		c.goroutines.Go(func() { b.attacker.Run(ctx) })
 	}
-	return b.watchApplications()
+	if b.foreign != nil && b.foreign.Add != "" {
+		c.goroutines.Go(b.maintainForeignMembers)
+	}
+	return errors.Join(b.watchApplications(), b.startFuzzers(ctx))
 }
 
 // stop stops all clients, including client processes, and returns what they did and observed, in
@@ -87,6 +91,7 @@ func (b *backend) recordClientStep(step sim.ClientStep) {
 // client is the connection through which they are sent, in order and each at its scheduled time. As
 // in the simulator, an operation is tried at most once at each node.
 func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
+	defer client.Close()
 	for i := range c.Script {
 		operation := &c.Script[i]
 		if !tcp.Sleep(ctx, operation.At-b.now()) {
@@ -103,6 +108,9 @@ func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 		result, err := client.Do(ctx, operation.Command)
 		if ctx.Err() != nil {
 			return
+		}
+		if errors.Is(err, foreign.ErrMisbehaves) {
+			b.clients.setApplicationErr(err)
 		}
 		step.Invoked, step.Returned, step.Outcome, step.Result = false, true, sim.OK, result
 		if err != nil {
@@ -135,7 +143,7 @@ func (b *backend) isScripted(client protocols.ClientID, operation *sim.Operation
 func outcomeOf(command protocols.Command, err error) (sim.Outcome, string) {
 	apiError, isAPIError := errors.AsType[*adminapi.Error](err)
 	unknown := errors.Is(err, tcp.ErrUnknown)
-	if c, single := command.(kv.Command); single && c.Op == kv.Get && !isAPIError {
+	if c, single := command.(kv.Command); single && c.Op == kv.Get && !isAPIError && !errors.As(err, new(foreign.Refusal)) {
 		unknown = true
 	}
 	outcome, reason := sim.Fail, sim.TimedOut
@@ -144,6 +152,8 @@ func outcomeOf(command protocols.Command, err error) (sim.Outcome, string) {
 	}
 	if isAPIError {
 		reason = apiError.Kind
+	} else if refusal, isRefusal := errors.AsType[foreign.Refusal](err); isRefusal {
+		reason = string(refusal)
 	}
 	return outcome, reason
 }

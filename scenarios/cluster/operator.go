@@ -30,11 +30,22 @@ func (b *backend) SendAdminRequest(client protocols.ClientID, contacts []protoco
 		admins = append(admins, layout.Nodes[id-1].Admin)
 	}
 	timeout := b.config.Table.World.Setup().Clients[client-1].Timeout
+	if _, isChange := command.(protocols.Reconfigure); b.foreign != nil && !isChange {
+		b.skip(i18n.New("cluster.skipped.foreign-transfer"))
+		return
+	} else if b.foreign != nil && b.foreign.Add == "" {
+		b.skip(i18n.New("cluster.skipped.foreign-members"))
+		return
+	}
 	go func() {
 		var err error
 		switch c := command.(type) {
 		case protocols.Reconfigure:
-			err = adminapi.Reconfigure(b.ctx, admins, c.Members, adminapi.RetryOptions{AttemptTimeout: timeout, SingleRound: true})
+			if b.foreign != nil {
+				err = b.changeForeignMembers(c.Members)
+			} else {
+				err = adminapi.Reconfigure(b.ctx, admins, c.Members, adminapi.RetryOptions{AttemptTimeout: timeout, SingleRound: true})
+			}
 		case protocols.TransferLeadership:
 			ctx, cancel := context.WithTimeout(b.ctx, timeout)
 			defer cancel()
@@ -65,7 +76,11 @@ func (b *backend) Leader() protocols.NodeID {
 		statuses := make([]adminapi.Status, len(nodes))
 		var all sync.WaitGroup
 		for i, address := range b.supervisor.Layout().AdminAddresses() {
-			if nodes[i].Up && !nodes[i].Paused {
+			switch {
+			case !nodes[i].Up || nodes[i].Paused:
+			case b.foreign != nil:
+				all.Go(func() { statuses[i] = b.foreignStatus(nodes[i].ID) })
+			default:
 				all.Go(func() { statuses[i], _ = adminapi.GetStatus(ctx, address) })
 			}
 		}

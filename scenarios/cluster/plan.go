@@ -3,18 +3,24 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"quorumlab/network/server/nodeconfig"
+	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/cluster/foreign"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/internal/sweep"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
 )
 
 // TortureScenario names the scenario that is played on real processes by default.
@@ -49,6 +55,8 @@ type Selection struct {
 	Duration time.Duration
 	// Seed determines the random faults and operations.
 	Seed uint64
+	// Server, if not nil, replaces the nodes of the scenario's protocol. Its clients see all that is checked.
+	Server *foreign.Server
 }
 
 // Plan holds the runs of a scenario, selected and prepared for playing on real processes.
@@ -100,7 +108,9 @@ func NewPlan(r *runner.Runner, scenario *spec.Scenario, s Selection) (*Plan, err
 	for _, run := range scenario.Runs {
 		used = append(used, run.Protocol)
 		switch {
-		case s.Run != "" && s.Run != run.Name, !slices.Contains(playable, run.Protocol):
+		case s.Run != "" && s.Run != run.Name, s.Server == nil && !slices.Contains(playable, run.Protocol):
+		case s.Server != nil && checkFits(s.Server, &run) != nil:
+			return nil, fmt.Errorf("%s cannot play the run %s: %w", s.Server.Name, run.Name, checkFits(s.Server, &run))
 		case s.Mode == sweep.Swarm && !run.HasSwarm():
 			lacksSwarm = true
 		case s.drawsFaults(&run) && len(run.Swarm.Patterns) > 0:
@@ -146,6 +156,9 @@ func (p *Plan) addRun(run spec.Run) {
 	if s.Duration > 0 {
 		run = runner.WithDuration(run, s.Duration)
 	}
+	if s.Server != nil {
+		run.Foreign, run.Links.Kind = &spec.Foreign{KnowsLeader: s.Server.KnowsLeader()}, protocols.Stream
+	}
 	if s.drawsFaults(&run) {
 		original := run.Parameters
 		run = p.runner.SwarmInEpisodes(run, s.Seed)
@@ -155,7 +168,37 @@ func (p *Plan) addRun(run spec.Run) {
 			}
 		}
 	}
+	if s.Server != nil {
+		p.runner.WaiveForForeignServer(&run)
+		for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
+			if !strings.HasPrefix(name, "fuzz") && name != "hold" && name != "rest" { // Those belong to the applications.
+				run.Unchecked = append(run.Unchecked, spec.Unchecked{Run: run.Name, Expectation: name + "=" + run.Parameters[name], Reason: i18n.New("cluster.foreign.parameter", "Name", name)})
+			}
+		}
+	}
 	p.Scenario.Runs = append(p.Scenario.Runs, run)
+}
+
+// checkFits returns an error if a foreign server's client cannot do what a run asks.
+func checkFits(server *foreign.Server, run *spec.Run) error {
+	isZooKeeper := server.Client == foreign.ZooKeeper
+	switch {
+	case run.Service != nil || len(run.Servers()) == 0:
+		return errors.New("it needs servers that store keys")
+	case isZooKeeper && run.Program != nil:
+		return errors.New("it has Maelstrom's requests, which need a client program")
+	case !isZooKeeper && len(run.Applications) > 0:
+		return errors.New("its applications speak ZooKeeper's protocol")
+	case run.Program != nil && !slices.Contains(server.Workloads(), run.Program.Workload):
+		return fmt.Errorf("a client program cannot have the workload %s", run.Program.Workload)
+	case !isZooKeeper && slices.ContainsFunc(run.Clients, func(c spec.Client) bool { return len(c.Nodes) > 1 }):
+		return errors.New("a client program has one node, so its clients cannot have `retry`")
+	case server.Add == "" && slices.Contains(run.Swarm.Faults, sim.FaultMembership):
+		return errors.New("the fault membership needs the commands add and remove in the server's file")
+	case !server.KnowsLeader() && slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool { return nemesis.NeedsLeader(e.Action) }):
+		return errors.New("a fault that aims at the leader needs the command leader in the server's file")
+	}
+	return nil
 }
 
 // Play executes a scenario on real processes instead of the simulator, and checks the results. A
@@ -164,9 +207,14 @@ func (p *Plan) addRun(run spec.Run) {
 // far.
 func (p *Plan) Play(ctx context.Context, options Options) (*runner.Report, error) {
 	for _, run := range p.Scenario.Runs {
-		if options.Hostile && !nodeconfig.IsZooKeeper(run.Protocol) {
+		if server := p.selection.Server; options.Hostile && (server == nil && !nodeconfig.IsZooKeeper(run.Protocol) || server != nil && server.Client != foreign.ZooKeeper) {
 			return &runner.Report{}, fmt.Errorf("the hostile client speaks ZooKeeper's protocol, and the run %s uses %s\n"+
 				"  hint: play the scenario zookeeper-torture", run.Name, run.Protocol)
+		}
+	}
+	if server := p.selection.Server; server != nil {
+		if err := server.Install(filepath.Join(options.Dir, "servers")); err != nil {
+			return &runner.Report{}, err
 		}
 	}
 	report, err := p.runner.Run(ctx, p.Scenario, runner.Options{Seed: p.selection.Seed, NewBackend: p.backendFactory(ctx, options)})

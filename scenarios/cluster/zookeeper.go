@@ -17,6 +17,7 @@ import (
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/scenarios/cluster/foreign"
 	"quorumlab/sim"
 )
 
@@ -25,11 +26,11 @@ import (
 const sessionTimeout = 2 * time.Second
 
 // connectZooKeeper returns a ZooKeeper client of servers (host:port), which closes when ctx is
-// canceled. If localReads is true, the client reads without a preceding sync, and so may see stale
-// values.
-func connectZooKeeper(ctx context.Context, servers []string, localReads bool) *zkclient.Client {
+// canceled. reads says how it reads a key, as the setting of that name in a foreign.Server does.
+func connectZooKeeper(ctx context.Context, servers []string, reads string) *zkclient.Client {
 	return zkclient.Connect(ctx, zkclient.Options{
-		Servers: func() []string { return servers }, FirstServer: rand.IntN(len(servers)), SessionTimeout: sessionTimeout, LocalReads: localReads,
+		Servers: func() []string { return servers }, FirstServer: rand.IntN(len(servers)), SessionTimeout: sessionTimeout,
+		LocalReads: reads == foreign.LocalReads, ConfirmsReads: reads == foreign.ConfirmedReads,
 	})
 }
 
@@ -74,7 +75,7 @@ func lockApplicationArguments(setup *sim.Setup, servers []string) []string {
 // It prints each acquisition, release and write to out as a line of JSON, for the process that runs
 // the scenario to check.
 func RunLockApplication(ctx context.Context, servers []string, holdTime, restTime time.Duration, out io.Writer) {
-	a := &lockApplication{out: out, resource: connectZooKeeper(ctx, servers, false)}
+	a := &lockApplication{out: out, resource: connectZooKeeper(ctx, servers, foreign.SyncReads)}
 	lock := &recipes.ZnodeLock{Session: zkclient.NewSession(len(servers), sessionTimeout), Path: lockPath, Kind: "lock"}
 	app, stopWriting := zkclient.NewApplication(&recipes.LockClient{Lock: lock, HoldTime: holdTime, RestTime: restTime}, servers), func() {}
 	app.OnNote = func(note protocols.Note) {

@@ -52,7 +52,7 @@ runs:
   sync:
     title: a read after sync
     topics:
-      zookeeper: "In our Zab, a read after a sync is up to date, because the leader asks a quorum. ZooKeeper's leader does not ask, so a deposed leader may still give a stale answer (ZOOKEEPER-1675)."
+      zookeeper: "In our Zab, a read after a sync is up to date, because the leader asks a quorum. ZooKeeper's leader does not ask, so a deposed leader may still give a stale answer (ZOOKEEPER-1675). To see that on real servers, run `quorumlab torture --server zookeeper --duration 5m --dir stale`."
     parameters: {reads: sync}
     timeline:
       - {at: 150ms, links: {delay: 150ms}, between: [n3 -> n1]}

@@ -54,6 +54,12 @@ func (r *Runner) openProgram(run *spec.Run) (external.Program, error) {
 // adds one more node, which hosts Maelstrom's built-in services. It returns nil if the run has no
 // program.
 func (r *Runner) hostProgram(run *spec.Run, setup *sim.Setup, options Options) (*external.Cluster, error) {
+	if run.Foreign != nil { // The backend has a client program for the requests.
+		if run.Program != nil {
+			setup.Protocol.New = func(protocols.Config) (protocols.Node, error) { return remoteNode{}, nil }
+		}
+		return nil, nil
+	}
 	program, err := r.openProgram(run)
 	if program == nil {
 		return nil, err

@@ -203,6 +203,27 @@ func waiveUnderDrawnFaults(run *spec.Run, hadFaults bool) {
 	})
 }
 
+// WaiveForForeignServer stops enforcing the expectations of a run that need more than what clients see, and lists them in run.Unchecked.
+func (r *Runner) WaiveForForeignServer(run *spec.Run) {
+	protocol, _ := r.vocabulary.Protocol(run)
+	needsNodes := []string{property.Convergence, property.Progress, property.CatchUp, property.BoundedCost, property.Stability, property.SessionExpiry, property.Stats, property.InDoubt}
+	lockNotes := []protocols.NoteKind{"", protocols.LockAcquired, protocols.LockReleased, protocols.TokenAccepted}
+	losesDisk := slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool {
+		disk, _ := e.Action.(spec.DiskFault)
+		return disk.ReplacesDisk()
+	})
+	waive(run, func(item expectationItem) i18n.Message {
+		isOfServers := protocol.HasInvariant(item.key) && item.key != "lock" && item.key != "fencing"
+		switch {
+		case isOfServers, slices.Contains(needsNodes, item.key), item.condition != nil && (!slices.Contains(lockNotes, item.condition.Note) || item.condition.Lost):
+			return i18n.New("run.unchecked.foreign")
+		case losesDisk && (item.key == livenessKey || item.key == property.Termination):
+			return i18n.New("run.unchecked.foreign-repair")
+		}
+		return i18n.Message{}
+	})
+}
+
 // UncheckedByExploration lists the expectations of a run that the model checker does not enforce.
 func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 	exploration := Exploration(&run)

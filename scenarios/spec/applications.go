@@ -95,5 +95,5 @@ func (r *Run) peerGroup(node int) (first, count int) {
 // Servers returns the nodes that run the replication protocol. They come first in Cluster.Nodes.
 // Any further nodes there simulate applications, such as lock clients, that use the servers.
 func (r *Run) Servers() []Node {
-	return r.Cluster.Nodes[:len(r.Cluster.Nodes)-len(r.Applications.names())]
+	return r.Cluster.Nodes[:max(0, len(r.Cluster.Nodes)-len(r.Applications.names()))] // While a file is decoded, nodes may be still to come.
 }

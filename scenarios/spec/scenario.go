@@ -142,6 +142,14 @@ type Run struct {
 	// Episodic is true if random faults come in bursts, with pauses for recovery between them. It
 	// cannot be set in a scenario file.
 	Episodic bool
+	// Foreign is nil unless real servers that are not quorumlab's replace the nodes. It cannot be set in a scenario file.
+	Foreign *Foreign
+}
+
+// Foreign says what the lab knows of a server that it tests from outside.
+type Foreign struct {
+	// KnowsLeader is true if faults can aim at the leader.
+	KnowsLeader bool
 }
 
 // Unchecked records that one of a scenario's expected results was not checked, and why.

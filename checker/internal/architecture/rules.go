@@ -130,11 +130,13 @@ checker/history/elements pure:
 checker/history pure: protocols/codec checker/history/elements checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine
 checker/history/linearizability: checker/history checker/verdict github.com/anishathalye/porcupine
 checker/history/historyfile pure: protocols/external/... network checker/history/... checker/verdict protocols/display/textwidth
+	compress/bzip2 compress/gzip
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict
 checker pure ranges reflection: protocols/... network sim sim/narrate checker/...
 checker/nodetrace: protocols/... network network/privatefile sim sim/trace checker/... github.com/cespare/xxhash/v2
+checker/zkmodel pure: protocols/... network sim sim/narrate checker/... github.com/cespare/xxhash/v2
 checker/builtin: protocols/... checker checker/...
 checker/... pure: protocols/... network sim sim/narrate sim/trace checker/...
 
@@ -147,7 +149,7 @@ scenarios/assignment/reference:
 scenarios/assignment: protocols/... network/wasi network/wasi/gobuild sim sim/trace checker/property checker/verdict scenarios scenarios/runner scenarios/spec scenarios/raftlab
 scenarios/labtest/... tests: protocols/... network sim/... checker/... scenarios/... pgregory.net/rapid
 scenarios/cluster/...: protocols/... network/... sim sim/narrate sim/trace checker/... scenarios/...
-	github.com/prometheus/procfs github.com/goccy/go-yaml
+	github.com/prometheus/procfs github.com/goccy/go-yaml golang.org/x/sys/unix
 scenarios/...: protocols/... network network/server/simulated/realserver sim sim/narrate sim/trace checker/... scenarios/...
 
 # What people see.

@@ -27,6 +27,9 @@ type Options struct {
 	// LocalReads makes the client's key-value reads skip the ZooKeeper sync that normally precedes
 	// them. They may then return stale values.
 	LocalReads bool
+	// ConfirmsReads makes the client confirm each key-value read by a write that checks the znode's version. That keeps reads
+	// fresh on Apache ZooKeeper too, where a deposed leader may answer a sync.
+	ConfirmsReads bool
 	// Access holds the TLS configuration, the login and the ACL for new znodes.
 	Access Access
 }

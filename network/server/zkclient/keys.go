@@ -36,7 +36,7 @@ func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.R
 			return nil, err
 		}
 		write, result, changesData := zookeeper.WriteOperation(command, current)
-		if _, isSingle := command.(kv.Command); isSingle && !changesData {
+		if _, isSingle := command.(kv.Command); isSingle && !changesData && !c.options.ConfirmsReads {
 			return result, nil
 		}
 		if conflict, err := c.WriteAll(ctx, write); !conflict {

@@ -13,6 +13,7 @@
 package fuzzer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -37,6 +38,8 @@ type Client struct {
 	Features []Feature
 	// IsHostile is true if the client also makes small versions of the Attacks.
 	IsHostile bool
+	// PendingMax, if not 0, replaces the number of unanswered requests at which the client stops sending more.
+	PendingMax int `json:",omitempty"`
 	// IsRestricted is true if the client takes only the actions in Selected.
 	IsRestricted bool
 	// Selected holds the numbers of those actions, in increasing order.
@@ -171,7 +174,7 @@ func (c *Client) act(now time.Duration, out *protocols.Effects) {
 		out.Send(c.Server, zookeeper.CloseConnection{})
 		c.connect(now, out)
 	case !c.Connected:
-	case now < c.IdleUntil, len(c.Pending) >= pendingMax, !c.isSelected(c.Actions):
+	case now < c.IdleUntil, len(c.Pending) >= cmp.Or(c.PendingMax, pendingMax), !c.isSelected(c.Actions):
 		c.keepAlive(now, out)
 	case c.NeedsLogin:
 		c.actBeforeLogin(now, out)

@@ -78,4 +78,5 @@
 //   - The ephemeral znodes of a session disappear in several steps if deleting them costs more than the
 //     budget, as it does if their parents hold more than about 50 MB.
 //   - A client cannot ask for DeleteContainer.
+//   - The opcodes CreateContainer and CreateTTL are compared with ZooKeeper only with their own modes, as its client sends them.
 package tree

@@ -2,6 +2,7 @@
 // through it, and it blocks, slows down or breaks them on request. It needs no
 // privileges, and neither end notices it. For datagram protocols it loses, duplicates and
 // reorders messages: see datagrams.go.
+// For nodes in network namespaces it is an Ethernet switch instead: see switch.go.
 //
 // A Mesh has a listener for each ordered pair of nodes: the address that node A dials to
 // reach node B. What A sends to B goes over connections that either of them dialed; a

@@ -2,10 +2,12 @@
 // simulator's faults into them.
 //
 // A Supervisor writes each node's configuration and starts `quorumlab serve` for it. Traffic between the
-// nodes passes through a proxy.Mesh that can cut it, through network namespaces, or through neither.
+// nodes passes through a proxy.Mesh that can cut it: a TCP proxy, or a switch between network namespaces.
 // Crashes and pauses are signals. The faults of a clock or a disk are sent to the node's standard input,
 // where an Injector applies them inside the process. A node stops when its standard input ends, so it
 // never outlives its supervisor.
+//
+// The nodes may also be [Foreign]. Those get only the faults that come from outside, and [Isolate] sees to their end.
 //
 // Other processes control a running Supervisor with Send. A cluster keeps everything in one folder:
 //

@@ -42,7 +42,7 @@ func CheckPossible(f sim.Fault) error {
 // has written survives even without an fsync. The error matches ErrImpossible if the fault cannot
 // be injected.
 func (s *Supervisor) InjectFault(f sim.Fault) error {
-	if err := CheckPossible(f); err != nil {
+	if err := s.CheckPossible(f); err != nil {
 		return err
 	}
 	if err := s.checkNodesExist(f.Node, f.Peer); err != nil {
@@ -153,14 +153,18 @@ func (s *Supervisor) injectLinkFault(f sim.Fault) error {
 	}
 	switch {
 	case len(f.Pairs) == 0: // The links are in that state already.
-	case s.namespaces != nil:
-		return s.namespaces.injectLinkFault(f)
 	case f.Kind == sim.CutLinks:
 		s.mesh.Cut(f.Pairs...)
 	case f.Kind == sim.HealLinks:
 		s.mesh.Heal(f.Pairs...)
 	case f.Kind == sim.SetLinks:
 		s.mesh.Set(f.Conditions, f.Pairs...)
+	case s.namespaces != nil:
+		for _, pair := range f.Pairs {
+			if err := s.namespaces.enter(pair.From, func() error { return resetConnections(Host(pair.To)) }); err != nil {
+				return err
+			}
+		}
 	default:
 		for _, pair := range f.Pairs {
 			s.mesh.Break(pair.From, pair.To)

@@ -195,7 +195,7 @@ func (n *NodeLayout) requireLogin(login string, clientsSpeakHTTP bool) {
 // addLogins gives a login to each of the nodes that needs one and has none.
 func (s *Supervisor) addLogins(nodes []NodeLayout) {
 	for i := range nodes {
-		if login, _ := splitLogin(nodes[i].Admin); login == "" && (s.namespaces != nil || s.options.TLS) {
+		if login, _ := splitLogin(nodes[i].Admin); login == "" && s.options.Foreign == nil && (s.namespaces != nil || s.options.TLS) {
 			nodes[i].requireLogin("supervisor:"+cryptorand.Text(), !nodeconfig.IsZooKeeper(s.options.Protocol))
 		}
 	}
@@ -263,10 +263,12 @@ func (s *Supervisor) allocateAddresses(firstID protocols.NodeID, count int) ([]N
 			id := firstID + protocols.NodeID(i)
 			host, port := "127.0.0.1", base+int(id)-1
 			if s.namespaces != nil {
-				host, port = hostOf(id), base
+				host, port = Host(id), base
 			}
 			at := func(offset int) string { return net.JoinHostPort(host, strconv.Itoa(port+offset)) }
-			nodes[i] = NodeLayout{ID: id, Clients: at(0), Peers: at(100), Admin: at(200)}
+			if nodes[i] = (NodeLayout{ID: id, Clients: at(0), Peers: at(100), Admin: at(200)}); s.options.Foreign != nil {
+				nodes[i] = NodeLayout{ID: id, Clients: at(s.options.Foreign.Port - port)}
+			}
 		}
 		s.addLogins(nodes)
 		if s.namespaces != nil || s.reservations.reserve(nodes) {

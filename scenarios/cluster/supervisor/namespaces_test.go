@@ -22,11 +22,11 @@ func TestResetConnections(t *testing.T) {
 		{"there is no ss", `exit 1`, ErrImpossible},
 	} {
 		script := "#!/bin/sh\ncase \"$*\" in *--kill*) " + c.kill + ";; *) cat \"$0.open\";; esac\n"
-		ip := filepath.Join(dir, "ip")
-		if err := errors.Join(os.WriteFile(ip, []byte(script), 0o755), os.WriteFile(ip+".open", []byte("a connection\n"), 0o644)); err != nil {
+		ss := filepath.Join(dir, "ss")
+		if err := errors.Join(os.WriteFile(ss, []byte(script), 0o755), os.WriteFile(ss+".open", []byte("a connection\n"), 0o644)); err != nil {
 			t.Fatal(err)
 		}
-		if err := resetConnections("n1", hostOf(2)); !errors.Is(err, c.want) {
+		if err := resetConnections(Host(2)); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, err, c.want)
 		}
 	}

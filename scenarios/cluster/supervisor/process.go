@@ -30,6 +30,10 @@ type process struct {
 	exitStatus string
 	// diedOfFault is true if the process ended by SIGKILL or with the code ExitDiskError.
 	diedOfFault bool
+	// isForeign is true for a node of Options.Foreign, which may consist of several processes, and reads no faults.
+	isForeign bool
+	// killed holds the IDs of its further processes, once they have been killed.
+	killed []int
 }
 
 // isAlive reports whether the process is running or paused. The receiver may be nil.
@@ -51,6 +55,8 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 	switch p := s.nodes[id]; {
 	case s.closed:
 		return errors.New("the cluster is going down")
+	case p.isAlive() && p.isForeign:
+		return nil
 	case p.isAlive():
 		return p.sendFault(sim.Fault{Kind: sim.RestartNode, Node: id})
 	}
@@ -59,16 +65,19 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 		return err
 	}
 	defer log.Close()
-	command := s.serveCommand(id)
+	command, err := s.serveCommand(id)
+	if err != nil {
+		return fmt.Errorf("node %d cannot be configured: %w", id, err)
+	}
 	command.Stdout, command.Stderr = log, log
 	stdin, err := command.StdinPipe()
 	if err = errors.Join(err, s.copyDisk(id)); err == nil {
-		err = startProcess(command)
+		err = s.namespaces.enter(id, func() error { return startProcess(command) })
 	}
 	if err != nil {
 		return fmt.Errorf("node %d cannot be started: %w", id, err)
 	}
-	p := &process{os: command.Process, stdin: stdin, done: make(chan struct{}), state: Running}
+	p := &process{os: command.Process, stdin: stdin, done: make(chan struct{}), state: Running, isForeign: s.options.Foreign != nil}
 	s.nodes[id] = p
 	s.options.Log.Info("started", "node", id, "pid", p.os.Pid)
 	go s.awaitExit(id, p, command)
@@ -81,18 +90,18 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 }
 
 // serveCommand returns the command that runs a node.
-func (s *Supervisor) serveCommand(id protocols.NodeID) *exec.Cmd {
+func (s *Supervisor) serveCommand(id protocols.NodeID) (*exec.Cmd, error) {
+	if s.options.Foreign != nil {
+		return s.foreignCommand(id)
+	}
 	arguments := []string{s.options.Program, "serve", "--follow-stdin", "--config", filepath.Join(s.nodeDir(id), configFile), "--mutant", s.options.Mutant}
 	if s.options.Trace {
 		arguments = append(arguments, "--trace", filepath.Join(s.nodeDir(id), TraceFileName))
 	}
-	if s.namespaces != nil {
-		arguments = append([]string{"ip", "netns", "exec", s.namespaces.name(id)}, arguments...)
-	}
 	command := exec.Command(arguments[0], arguments[1:]...)
 	// A process group of its own shields the node from the terminal's signals.
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	return command
+	return command, nil
 }
 
 // awaitExit waits until a node's process has ended, and records how it ended.
@@ -100,6 +109,9 @@ func (s *Supervisor) awaitExit(id protocols.NodeID, p *process, command *exec.Cm
 	command.Wait() // ProcessState holds the exit status.
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if p.isForeign {
+		reap(append(p.killed, signalFamily(p.os.Pid, syscall.SIGKILL)[1:]...))
+	}
 	if p.exitStatus = command.ProcessState.String(); p.state != Killed {
 		p.state = Exited
 	}
@@ -132,6 +144,13 @@ func (s *Supervisor) signal(id protocols.NodeID, signal syscall.Signal) (err err
 // signal sends a signal to the process and updates its state. It does nothing if the process has
 // just ended.
 func (p *process) signal(signal syscall.Signal) {
+	if p.isForeign {
+		if all := signalFamily(p.os.Pid, signal); signal == syscall.SIGKILL {
+			p.killed = all[1:]
+		}
+		p.state = stateAfter(signal)
+		return
+	}
 	if signal == syscall.SIGTERM {
 		p.os.Signal(syscall.SIGCONT) // A paused process could not handle SIGTERM.
 	}

@@ -35,9 +35,11 @@ type Options struct {
 	// Mutant names a bug that is deliberately injected into all nodes, to test whether it is
 	// detected. It is "" for none.
 	Mutant string
-	// Namespaces gives each node a network namespace, so that the kernel, not a proxy, cuts the traffic
-	// between them. CheckNamespaces says whether that is possible.
+	// Namespaces gives each node a network namespace, so that their packets, and not their connections, are cut and delayed.
+	// That needs a process that Isolate has started.
 	Namespaces bool
+	// Foreign, if not nil, describes the nodes, which are then not quorumlab's own. Only the members are started.
+	Foreign *Foreign
 	// Direct connects the nodes to each other without a fault-injecting proxy. That is faster, but
 	// network faults cannot be injected.
 	Direct bool
@@ -73,10 +75,10 @@ const MaxNodes = 9
 type Supervisor struct {
 	options Options
 	layout  Layout
-	// mesh is the proxy between the nodes. It is nil with Options.Direct or Options.Namespaces.
+	// mesh is the proxy or the switch between the nodes. It is nil with Options.Direct.
 	mesh *proxy.Mesh
 	// namespaces is set if each node has a network namespace.
-	namespaces *namespaces
+	namespaces namespaces
 	// folderLock keeps a second supervisor out of the cluster's folder.
 	folderLock io.Closer
 	// reservations keeps other clusters from taking this cluster's ports.
@@ -119,7 +121,8 @@ func Start(options Options) (*Supervisor, error) {
 func (s *Supervisor) setUp() error {
 	var err error
 	if s.options.Namespaces {
-		if s.namespaces, err = newNamespaces(s.options.Nodes); err != nil {
+		s.namespaces = namespaces{}
+		if s.mesh, err = s.namespaces.connect(s.options.Nodes); err != nil {
 			return err
 		}
 	} else if !s.options.Direct {
@@ -166,7 +169,7 @@ func (s *Supervisor) addNode() error {
 // and the others can serve without it.
 func (s *Supervisor) startNodes(newNodes []NodeLayout) (err error) {
 	for _, node := range newNodes {
-		if s.mesh != nil {
+		if s.hasProxy() {
 			err = errors.Join(err, s.mesh.Add(node.ID, node.Peers))
 		}
 	}
@@ -175,7 +178,8 @@ func (s *Supervisor) startNodes(newNodes []NodeLayout) (err error) {
 	}
 	for _, node := range s.Layout().Nodes {
 		failed := s.writeConfig(node)
-		if failed == nil && slices.Contains(newNodes, node) && !node.Removed {
+		isSpare := s.options.Foreign != nil && s.options.Members != nil && !slices.Contains(s.options.Members, node.ID)
+		if failed == nil && slices.Contains(newNodes, node) && !node.Removed && !isSpare {
 			failed = s.restart(node.ID)
 		}
 		s.mu.Lock()
@@ -188,6 +192,9 @@ func (s *Supervisor) startNodes(newNodes []NodeLayout) (err error) {
 	}
 	return err
 }
+
+// hasProxy reports whether the nodes must dial a proxy to reach each other.
+func (s *Supervisor) hasProxy() bool { return s.mesh != nil && s.namespaces == nil }
 
 // nodeDir returns the folder that holds a node's configuration, data and log.
 func (s *Supervisor) nodeDir(id protocols.NodeID) string {
@@ -224,7 +231,7 @@ func (s *Supervisor) tlsFiles(id protocols.NodeID) *nodeconfig.TLS {
 // peers.
 func (s *Supervisor) writeConfig(node NodeLayout) error {
 	dir := s.nodeDir(node.ID)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := os.MkdirAll(dir, 0o755); err != nil || s.options.Foreign != nil {
 		return err
 	}
 	c := nodeconfig.Config{
@@ -239,7 +246,7 @@ func (s *Supervisor) writeConfig(node NodeLayout) error {
 		if other.ID == node.ID {
 			continue
 		}
-		if c.Peers[other.ID], clients[other.ID] = other.Peers, other.Clients; s.mesh != nil {
+		if c.Peers[other.ID], clients[other.ID] = other.Peers, other.Clients; s.hasProxy() {
 			c.Peers[other.ID] = s.mesh.Address(node.ID, other.ID)
 		}
 	}
@@ -355,8 +362,11 @@ func (s *Supervisor) close() {
 	var running []*process
 	for _, p := range s.nodes {
 		if p.isAlive() {
-			running = append(running, p)
-			p.signal(syscall.SIGTERM)
+			if running = append(running, p); p.isForeign { // It may wait in vain for peers that stop too.
+				p.signal(syscall.SIGKILL)
+			} else {
+				p.signal(syscall.SIGTERM)
+			}
 		}
 	}
 	s.mu.Unlock()

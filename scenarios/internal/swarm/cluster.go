@@ -27,7 +27,7 @@ func (s *swarm) extendWorkload() {
 	if len(run.Random) == 0 && run.HasSwarm() {
 		run.Random = imitateScript(run)
 	}
-	if s.below(2) == 0 {
+	if s.below(2) == 0 || run.Foreign != nil { // A client program cannot delete.
 		return
 	}
 	run.Random = slices.Clone(run.Random)

@@ -86,6 +86,9 @@ type maintenanceJob func(at, duration time.Duration) bool
 // may simulate, given the kinds of fault that the scenario allows. Restoring a disk from a backup
 // and the rolling restart come first in the list, because they need all nodes to be up.
 func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
+	if s.run.Foreign != nil {
+		return s.foreignJobs()
+	}
 	if s.allows(sim.FaultDisk) && s.progressesWithout(s.victim) {
 		all = append(all, func(at, duration time.Duration) bool {
 			return at > time.Second && s.replaceDisk(at, duration, s.logUniform(time.Millisecond, at))
@@ -101,12 +104,7 @@ func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 		})
 	}
 	if s.allows(sim.FaultMembership) {
-		all = append(all, func(at, _ time.Duration) bool {
-			change := s.drawMembershipChange()
-			change.Remove, change.Add = []spec.Target{{Role: spec.AnyNode}}, []spec.Target{{Role: spec.Spare}}
-			s.add(at, change)
-			return true
-		})
+		all = append(all, s.replaceMember)
 	}
 	if s.allows(sim.FaultDisk) && s.progressesWithout(s.victim) {
 		all = append(all, func(at, duration time.Duration) bool { return s.replaceDisk(at, duration, 0) })
@@ -115,6 +113,14 @@ func (s *swarm) maintenanceJobs() (all []maintenanceJob) {
 		all = append(all, s.drawSwap)
 	}
 	return all
+}
+
+// replaceMember is the maintenanceJob that replaces any member by a spare node.
+func (s *swarm) replaceMember(at, _ time.Duration) bool {
+	change := s.drawMembershipChange()
+	change.Remove, change.Add = []spec.Target{{Role: spec.AnyNode}}, []spec.Target{{Role: spec.Spare}}
+	s.add(at, change)
+	return true
 }
 
 // replaceDisk adds a disk replacement to the random fault schedule. It affects s.victim, the only

@@ -31,7 +31,7 @@ func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	s.aimedQuarters, s.transfersLeadership = []int{0, 1, 2, 4}[s.below(4)], s.oneIn(4)
 	s.extendWorkload()
 	s.drawClusterSize()
-	if s.exploresExtremes = s.below(2) == 0; s.exploresExtremes {
+	if s.exploresExtremes = s.below(2) == 0; s.exploresExtremes && run.Foreign == nil {
 		s.drawParameters()
 	}
 	if run.HasSwarm() && !run.Episodic && !run.Swarm.FixedTiming {
@@ -41,7 +41,9 @@ func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	// The operations come last, because the timeline may add bursts. They have their own random streams.
 	run.Random = slices.Concat(run.Random, s.bursts)
 	run = workload.Generate(run, seed)
-	if run.Program != nil {
+	if run.Foreign != nil {
+		s.adaptToForeign()
+	} else if run.Program != nil {
 		s.adaptToProgram(run.Program)
 	}
 	if isPreempted {

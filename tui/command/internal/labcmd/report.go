@@ -19,6 +19,9 @@ import (
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports"
+	"quorumlab/scenarios/cluster"
+	"quorumlab/scenarios/cluster/foreign"
+	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -29,6 +32,7 @@ type reportFlags struct {
 	protocols []string
 	scenario  string
 	histories []string
+	servers   []string
 	initial   string
 	seeds     string
 	out       string
@@ -45,6 +49,8 @@ func newReport(l *lab) *cobra.Command {
 			"same workload and seeds, and measures what each gives up. With --scenario it compares the\n" +
 			"runs of one scenario instead. With --history it measures recorded histories, in the formats\n" +
 			"that linearize reads, including list transactions.\n\n" +
+			"With --server it also plays the partition on real processes, with the first three seeds: on\n" +
+			"quorumlab's own server, and on each that you name, as for torture. That takes about two minutes for each.\n\n" +
 			"The folder gets report.html (self-contained), report.md with its plots, report.json and\n" +
 			"junit.xml. Each row of the report comes with its scenario and a history, and each violation\n" +
 			"with a trace and pages that show it. The same seeds give the same bytes.\n\n" + cli.ExitCodesHelp,
@@ -59,6 +65,7 @@ func newReport(l *lab) *cobra.Command {
 	f.StringSliceVar(&flags.protocols, "protocols", nil, "compare only the protocols in this comma-separated list of `names`")
 	f.StringVar(&flags.scenario, "scenario", "", "report on the runs of a `scenario`, from the library or a file")
 	f.StringArrayVar(&flags.histories, "history", nil, "report on a recorded history in a `file`; may be repeated")
+	f.StringSliceVar(&flags.servers, "server", nil, "also measure the real servers in these `files`, or "+strings.Join(foreign.Builtins(), ", "))
 	f.StringVar(&flags.initial, "initial", "", "the initial `value` of every key of a history, or KEY=VALUE,... for each key")
 	f.StringVar(&flags.seeds, "seeds", "1..30", "one seed, or the range `A..B` with both ends included")
 	f.StringVar(&flags.out, "out", "report", "the `folder` to write to")
@@ -75,6 +82,14 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if err := cli.RejectTogether(l.Command, "scenario", ": they make different reports", "history"); err != nil {
 		return err
 	}
+	servers, err := l.openReportServers(flags.servers)
+	if err != nil {
+		return err
+	} else if servers != nil {
+		if isDone, err := isolate(ctx); isDone {
+			return err
+		}
+	}
 	started := time.Now()
 	undo, err := prepareReportFolder(flags.out)
 	if err != nil {
@@ -82,11 +97,14 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	}
 	defer undo()
 	collected, err := l.collectReportData(ctx, flags)
+	if err == nil && servers != nil {
+		err = l.measureServers(ctx, collected, servers)
+	}
 	interrupted := err != nil && ctx.Err() != nil
 	if err != nil && (!interrupted || collected == nil || len(collected.Seeds()) == 0) {
 		return err
 	}
-	again := l.ChangedFlags("protocols", "scenario", "history", "initial", "seeds", "lang") // --out is left out, so that the report does not depend on its folder.
+	again := l.ChangedFlags("protocols", "scenario", "history", "server", "initial", "seeds", "lang") // --out is left out, so that the report does not depend on its folder.
 	report := collected.Summarize(cli.CommandLine(append([]string{"report"}, again...)...), l.Lang)
 	if report.Unchecked, err = l.uncheckedByReport(flags); err != nil {
 		return err
@@ -107,6 +125,11 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if interrupted {
 		return ctx.Err()
 	}
+	return reportError(report)
+}
+
+// reportError returns the error with which the command `report` ends after it has written a report.
+func reportError(report *reports.Report) error {
 	if report.Failure != nil && report.Failure.Deterministic { // A node panicked.
 		return cli.ExitWith(cli.ExitViolated)
 	}
@@ -154,6 +177,56 @@ func (l *lab) collectReportData(ctx context.Context, flags reportFlags) (*report
 	return reports.Collect(ctx, l.Lab, rows, seeds, func(done, of int) {
 		l.updateProgress(i18n.New("command.progress.report-runs", "Done", done, "Total", of, "Percent", 100*done/of, "Seconds", int(time.Since(started).Seconds())))
 	})
+}
+
+// openReportServers returns the servers that --server names.
+func (l *lab) openReportServers(names []string) (servers []*foreign.Server, err error) {
+	if err := cli.RejectTogether(l.Command, "server", ": real servers play the built-in comparison", "scenario", "history"); err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		server, err := foreign.Open(name, foreign.Selection{})
+		if err != nil {
+			return nil, err
+		}
+		servers = append(servers, server)
+	}
+	return servers, nil
+}
+
+// realSeedsMax limits the runs of each real server in a report.
+const realSeedsMax = 3
+
+// measureServers plays the report's partition on quorumlab's own server and on the given ones. After an error it keeps their folders.
+func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, servers []*foreign.Server) error {
+	scenario, run, err := m.RealScenario()
+	if err != nil {
+		return cli.UsageError("add it to --protocols", "%w", err)
+	}
+	work, err := os.MkdirTemp("", "quorumlab-report")
+	if err != nil {
+		return err
+	}
+	for i, server := range append([]*foreign.Server{nil}, servers...) {
+		var results []*runner.Result
+		for _, seed := range m.Seeds()[:min(len(m.Seeds()), realSeedsMax)] {
+			plan, err := cluster.NewPlan(l.Runner, scenario, cluster.Selection{Run: run, Seed: seed, Server: server})
+			options, failure := l.clusterOptions(filepath.Join(work, fmt.Sprint(i, "-", seed)))
+			if err = cmp.Or(err, failure); err != nil {
+				return err
+			}
+			options.Namespaces = true
+			played, err := plan.Play(ctx, options)
+			if err != nil {
+				return err
+			} else if failure := played.Runs[0].Failure; failure != nil {
+				return fmt.Errorf("%w; see %s", failure, options.Dir)
+			}
+			results = append(results, &played.Runs[0])
+		}
+		m.AddRealRuns(ctx, cmp.Or(server, &foreign.Server{}).Name, results)
+	}
+	return os.RemoveAll(work)
 }
 
 // maxReportSeeds limits --seeds of `report`, which keeps the results of all runs in memory.
@@ -240,6 +313,9 @@ func (l *lab) printTradeoffs(report *reports.Report) {
 	}
 	printGroup(i18n.New("report.column.stores"), stores)
 	printGroup(i18n.New("report.column.commit"), commit)
+	if prediction := report.Prediction(); !prediction.IsZero() {
+		cli.PrintParagraph(l.Out, "", "    ", l.Text(prediction))
+	}
 	for _, bug := range report.Bugs {
 		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug in quorumlab: "), "    ", l.Text(bug))
 	}

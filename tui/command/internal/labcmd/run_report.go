@@ -257,7 +257,7 @@ func (l *lab) printMeasurements(result *runner.Result) {
 // scripted requests and faults that were skipped, the expected results that were not checked, and
 // the guarantees that the protocol gave up, such as availability.
 func (l *lab) printRemarks(result *runner.Result) {
-	if result.Work != nil {
+	if result.Work != nil && (result.Work.Skipped > 0 || result.Run.Foreign == nil) {
 		l.printParagraph(count("command.run.skipped-requests", result.Work.Skipped))
 	}
 	l.printUnchecked(result.Unchecked, false)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,8 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/nodetrace"
+	"quorumlab/reports"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/cluster"
+	"quorumlab/scenarios/cluster/foreign"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
@@ -32,7 +35,16 @@ type tortureFlags struct {
 	duration  time.Duration
 	netns     bool
 	hostile   bool
+	// server names a foreign server's file, and selection changes that.
+	server    string
+	selection foreign.Selection
 }
+
+// foreignHelp is the part of the help of `torture` about other people's servers.
+const foreignHelp = "With --server the nodes are any server that a small file describes. They run in namespaces without\n" +
+	"a way out, and end when torture does. Only what their clients see is checked. Without a scenario the\n" +
+	"file's workload is played under drawn faults: register, lock or api for ZooKeeper's protocol, and one\n" +
+	"of Maelstrom's for a client program. The guide is scenarios/cluster/foreign/README.md.\n\n"
 
 // newTorture returns the command `torture`, which plays a scenario on real processes and checks it
 // like a simulated run.
@@ -43,7 +55,7 @@ func newTorture(l *lab) *cobra.Command {
 		Short: "Play a scenario on a real cluster, and check it as `run` does",
 		Long: "Torture starts the nodes of a scenario as processes, has its clients send their requests\n" +
 			"at the given times, and injects the scenario's faults: kill -9, pauses (SIGSTOP), cut\n" +
-			"and slow links, links that lose large packets (not with --netns), slow, hung and full disks,\n" +
+			"and slow links, links that lose large packets, slow, hung and full disks,\n" +
 			"clocks that jump. At the end it checks what happened against the scenario's `expect`, as\n" +
 			"`run` does. Faults that real processes cannot have are left out, and reported; so are\n" +
 			"expectations that are not checked. With the protocol zookeeper, clients and applications use\n" +
@@ -63,11 +75,13 @@ func newTorture(l *lab) *cobra.Command {
 			"were really played.\n\n" +
 			"With --hostile, one more client sends garbage, false logins, imitations of the log and expensive\n" +
 			"requests. It must never get at a protected znode or at another's session (access-control).\n\n" +
-			"Each run has a folder below DIR, with everything that each node did (for `quorumlab\n" +
+			foreignHelp +
+			"Each run has a folder below DIR, with report.html, everything that each node did (for `quorumlab\n" +
 			"replay`) and what clients saw (for `quorumlab linearize`).\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab torture --dir /tmp/t --duration 1m\n" +
 			"  quorumlab torture zookeeper-torture --dir /tmp/z --duration 10m --hostile\n" +
 			"  quorumlab torture zab-partition --dir /tmp/p --run three-nodes\n" +
+			"  quorumlab torture --server etcd --setting reads=serializable --dir /tmp/e\n" +
 			"  quorumlab torture --dir /tmp/m --mutant zab-ack-before-durable --seed 3",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -78,7 +92,10 @@ func newTorture(l *lab) *cobra.Command {
 	f.StringVar(&flags.dir, "dir", "", "an empty or new `folder` for clusters, traces and histories")
 	f.StringVar(&flags.mode, "mode", "", "scripted or swarm (default: swarm, if the scenario has one and its timeline has no faults)")
 	f.DurationVar(&flags.duration, "duration", 0, "play for this long instead of the scenario's own time")
-	f.BoolVar(&flags.netns, "netns", false, "use network namespaces instead of the proxy; needs root and ip")
+	f.BoolVar(&flags.netns, "netns", false, "use network namespaces instead of the proxy; needs Linux and ip")
+	f.StringVar(&flags.server, "server", "", "test the server in this `file`, or "+strings.Join(foreign.Builtins(), ", ")+", from outside")
+	f.StringVar(&flags.selection.Workload, "workload", "", "with --server: the `name` of the workload, in place of the file's")
+	f.StringArrayVar(&flags.selection.Settings, "setting", nil, "with --server: change one of the file's settings, as `NAME=VALUE`; may be repeated")
 	f.BoolVar(&flags.hostile, "hostile", false, "add a ZooKeeper client that means harm")
 	cli.RestrictFlag(cmd, "mode", "mode", func() []string { return []string{string(scenarios.Scripted), string(scenarios.Swarm)} })
 	flags.registerWithSeed(l, cmd)
@@ -86,61 +103,116 @@ func newTorture(l *lab) *cobra.Command {
 	return l.WithJSONFlag(cmd)
 }
 
-// torture plays the named scenario on real processes, writes the history of each run into the run's
-// folder, and prints the report.
-func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags) error {
-	scenario, err := l.loadScenario(cmp.Or(nameOrPath, cluster.DefaultScenario(l.Catalog, flags.mutant)), &flags.scenarioFlags)
-	if err != nil {
-		return err
+// planTorture returns what the flags ask `torture` to play, and the foreign server if they name one.
+func (l *lab) planTorture(nameOrPath string, flags *tortureFlags) (plan *cluster.Plan, server *foreign.Server, err error) {
+	err = cmp.Or(cli.RequireFlag(l.Command, "server", "workload", "setting"), cli.RejectTogether(l.Command, "server", ": a server's file may have a setting for that", "mutant"))
+	if err == nil && nameOrPath != "" && flags.selection.Workload != "" {
+		err = cli.UsageError("leave one out", "a scenario has a workload of its own, so --workload does not apply")
 	}
-	plan, err := cluster.NewPlan(l.Runner, scenario, cluster.Selection{
-		Run: flags.run, Mutant: flags.mutant, Mode: scenarios.Mode(flags.mode), Duration: flags.duration, Seed: flags.seed,
+	if err == nil && flags.server != "" {
+		server, err = foreign.Open(flags.server, flags.selection)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	var scenario *spec.Scenario
+	switch {
+	case server == nil:
+		scenario, err = l.loadScenario(cmp.Or(nameOrPath, cluster.DefaultScenario(l.Catalog, flags.mutant)), &flags.scenarioFlags)
+	case nameOrPath != "":
+		scenario, err = l.readScenario(nameOrPath, &flags.scenarioFlags)
+	default:
+		text, overrides := server.Scenario()
+		scenario, err = l.Parse("the workload "+server.Workload, strings.NewReader(text), append(overrides, flags.sets...)...)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if server != nil {
+		l.markRequiredExpectations(scenario, &flags.scenarioFlags)
+	}
+	plan, err = cluster.NewPlan(l.Runner, scenario, cluster.Selection{
+		Run: flags.run, Mutant: flags.mutant, Mode: scenarios.Mode(flags.mode), Duration: flags.duration, Seed: flags.seed, Server: server,
 	})
 	if errors.Is(err, runner.ErrSwarmless) {
-		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
+		return nil, nil, &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
 	} else if err != nil {
-		return err
+		return nil, nil, err
 	}
-	for _, drawn := range plan.Drawn {
-		l.Hint("%s: the seed draws the parameter %s=%s", drawn.Run, drawn.Name, drawn.Value)
+	return plan, server, refuseUnplayedExpectations(scenario.Runs, plan.Scenario.Runs)
+}
+
+// isolate makes the command go on in namespaces of its own. If isDone is true, it has done so in another process, or has failed.
+func isolate(ctx context.Context) (isDone bool, err error) {
+	if supervisor.IsIsolated() {
+		err := supervisor.Settle()
+		return err != nil, err
 	}
-	if err := refuseUnplayedExpectations(scenario.Runs, plan.Scenario.Runs); err != nil {
-		return err
-	}
-	if err := flags.resolveDir(); err != nil {
-		return err
-	}
-	program, err := supervisor.InstallProgram(flags.dir)
-	if err != nil {
-		return err
-	}
-	if err := supervisor.CheckNamespaces(); flags.netns && err != nil {
-		flags.netns = false
-		l.Hint("--netns is ignored: %v; a proxy is used", err)
-	}
-	report, runErr := plan.Play(ctx, cluster.Options{
-		Dir: flags.dir, Program: program, Namespaces: flags.netns, Hostile: flags.hostile,
+	code, err := supervisor.Isolate(ctx)
+	return true, cmp.Or(err, cli.ExitWith(code))
+}
+
+// clusterOptions returns the options with which real clusters are played in a folder, into which it installs the program.
+func (l *lab) clusterOptions(dir string) (cluster.Options, error) {
+	program, err := supervisor.InstallProgram(dir)
+	return cluster.Options{
+		Dir: dir, Program: program,
 		CheckTraces: func(ctx context.Context, dir string, watcher func(*nodetrace.Run, *sim.Step)) (*nodetrace.Report, error) {
 			return l.checkNodeTraces(ctx, supervisor.TraceFiles(dir), watcher)
 		},
 		OnStart: func(run *spec.Run) { l.Hint("%s is played for %v", run.Name, run.Until) },
-	})
+	}, err
+}
+
+// torture plays the named scenario on real processes, writes the history and the report of each run into the run's
+// folder, and prints the verdicts.
+func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags) error {
+	plan, server, err := l.planTorture(nameOrPath, &flags)
+	if err = cmp.Or(err, flags.resolveDir()); err != nil {
+		return err
+	}
+	if server != nil || flags.netns {
+		if isDone, err := isolate(ctx); isDone {
+			return err
+		}
+	}
+	for _, drawn := range plan.Drawn {
+		l.Hint("%s: the seed draws the parameter %s=%s", drawn.Run, drawn.Name, drawn.Value)
+	}
+	options, err := l.clusterOptions(flags.dir)
+	if err != nil {
+		return err
+	}
+	options.Namespaces, options.Hostile = flags.netns, flags.hostile
+	report, runErr := plan.Play(ctx, options)
 	if len(report.Runs) == 0 {
 		return runErr
 	}
 	for i := range report.Runs {
 		result := &report.Runs[i]
-		if err := writeHistory(filepath.Join(flags.dir, result.Run.Name, historyFileName), result); err != nil {
+		dir := filepath.Join(flags.dir, result.Run.Name)
+		if err := cmp.Or(writeHistory(filepath.Join(dir, historyFileName), result), l.writeRunReport(ctx, dir, plan.Scenario, result)); err != nil {
 			return err
 		}
 	}
 	l.PrintResult(report, func() {
 		l.printReport(plan.Scenario, report)
 		for i := range report.Runs {
-			fmt.Fprintln(l.Out, cli.CommandLine("replay", filepath.Join(flags.dir, report.Runs[i].Run.Name)))
+			dir := filepath.Join(flags.dir, report.Runs[i].Run.Name)
+			if fmt.Fprintln(l.Out, filepath.Join(dir, reports.RunPage)); server == nil {
+				fmt.Fprintln(l.Out, cli.CommandLine("replay", dir))
+			}
 		}
 	})
 	return cmp.Or(runErr, cli.ExitWith(exitCodeOf(report))) // The error belongs to a run after the reported ones.
+}
+
+// writeRunReport writes the report on a run of real processes into its folder.
+func (l *lab) writeRunReport(ctx context.Context, dir string, scenario *spec.Scenario, result *runner.Result) error {
+	run := reports.RealRun{Name: cmp.Or(scenario.Title, scenario.Name), Result: result, Folder: os.DirFS(dir)}
+	return run.Write(ctx, l.Lang, func(name string, write func(io.Writer) error) error {
+		return cli.CreateFile(filepath.Join(dir, name), write)
+	})
 }
 
 // resolveDir checks that --dir, the folder for the data of the cluster under test, is empty or new.

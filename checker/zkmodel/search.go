@@ -1,0 +1,299 @@
+package zkmodel
+
+import (
+	"container/heap"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// Clients do not see the whole log. A zxid that none of their writes has been answered with may belong to a write whose
+// response was lost, to the end of a session, or to the deletion of a container or a TTL znode. This file searches for
+// such operations with which the model gives every response.
+
+// searchStepsMax limits the steps that the search takes back. That many take some seconds.
+const searchStepsMax = 1_000_000
+
+// CheckTranscripts compares with the model all that the clients of a real cluster have seen, from its empty start on. The verdict
+// is unknown if the search reaches its limit, or if ctx ends. It does not check when sessions expire, when containers and TTL
+// znodes are deleted, nor that a read is fresh. The transcripts must be in the order in which their connections began.
+func CheckTranscripts(ctx context.Context, transcripts []*Transcript) verdict.Verdict {
+	e := newEvidence(transcripts)
+	v := verdict.Verdict{Property: property.ZooKeeperModel, Status: verdict.Violated, Detail: e.violation, Exercised: uint64(e.comparisons)}
+	if !e.violation.IsZero() {
+		return v
+	}
+	s := &search{evidence: e, tried: map[uint64]bool{}, hashes: map[*znode]uint64{}, furthest: -1}
+	for _, conn := range e.connections {
+		if len(conn.unanswered) > 0 {
+			s.interrupted = append(s.interrupted, conn)
+		}
+	}
+	switch v.Status = s.run(ctx); v.Status {
+	case verdict.Violated:
+		v.Detail = s.mismatch
+	case verdict.Unknown:
+		v.Detail = i18n.New("zkmodel.real.undecided", "Mismatch", s.mismatch)
+	}
+	return v
+}
+
+// search is a best-first search through the positions.
+type search struct {
+	*evidence
+	// interrupted holds the connections that have unanswered writes.
+	interrupted []*clientConnection
+	// tried holds the hashes of the worlds in which the search has had a choice.
+	tried  map[uint64]bool
+	hashes map[*znode]uint64
+	// furthest is the index of the last position that any world has reached, and mismatch says why the first failed there.
+	furthest int
+	mismatch i18n.Message
+}
+
+// world is one way in which the run may have gone so far. Its slices are copied before they are changed.
+type world struct {
+	state
+	// next is the index of the next position, and zxid the last zxid that has been used.
+	next int
+	zxid int64
+	// guesses counts the unseen operations.
+	guesses int
+	// watchers holds the connections that have set watches and may still get events.
+	watchers []watcher
+	// executed holds the unanswered writes that have taken effect, until their connections' deadlines.
+	executed []*exchange
+}
+
+// watcher is a connection with its watches.
+type watcher struct {
+	conn *clientConnection
+	watchSet
+}
+
+// unseen is an operation that no response shows. At most one field is set, and none for an operation that changes nothing.
+type unseen struct {
+	write *exchange
+	// expired is a session that ends, and due the path of a container or TTL znode that is deleted.
+	expired int64
+	due     string
+}
+
+// choice is a way to go on from a world: an operation at the next position, or else in the gap before it.
+type choice struct {
+	from *world
+	unseen
+	isInGap bool
+	// rank is high for the choices that are taken first. Among equals, the one with the highest number is.
+	rank, number int
+}
+
+// guessPenalty is the number of positions by which the search rather goes back than guesses one more unseen operation. A wrong
+// guess may show only after a change of leader, where a depth-first search would first try every order of all lost writes.
+const guessPenalty = 16
+
+// agenda is a heap of the choices that have not been taken.
+type agenda []choice
+
+func (a agenda) Len() int      { return len(a) }
+func (a agenda) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
+func (a *agenda) Push(c any)   { *a = append(*a, c.(choice)) }
+
+func (a agenda) Less(i, j int) bool {
+	return a[i].rank > a[j].rank || a[i].rank == a[j].rank && a[i].number > a[j].number
+}
+
+func (a *agenda) Pop() (last any) {
+	last, *a = (*a)[len(*a)-1], (*a)[:len(*a)-1]
+	return last
+}
+
+// run returns the status of the verdict.
+func (s *search) run(ctx context.Context) verdict.Status {
+	open, added := &agenda{}, 0
+	expand := func(w *world) {
+		for _, c := range s.choices(w) {
+			if added, c.rank, c.number = added+1, w.next-guessPenalty*w.guesses, added; c.unseen != (unseen{}) {
+				c.rank -= guessPenalty
+			}
+			heap.Push(open, c)
+		}
+	}
+	expand(&world{state: newState()})
+	for steps := 0; open.Len() > 0; steps++ {
+		if steps > len(s.positions)+searchStepsMax || ctx.Err() != nil {
+			return verdict.Unknown
+		}
+		c := heap.Pop(open).(choice)
+		if c.from.next == len(s.positions) {
+			return verdict.Holds
+		}
+		if w := s.take(c); w != nil {
+			expand(w)
+		}
+	}
+	return verdict.Violated
+}
+
+// choices returns the ways to go on from a world, the likeliest last, or none if the search has been there.
+func (s *search) choices(w *world) []choice {
+	if w.next == len(s.positions) {
+		return []choice{{from: w}}
+	}
+	p := s.positions[w.next]
+	hasGap, isUnseen := p.zxid > w.zxid+1, p.write == nil && p.zxid > 0
+	if !hasGap && !isUnseen {
+		return []choice{{from: w}}
+	}
+	hash := s.hash(w)
+	if s.tried[hash] {
+		return nil
+	}
+	s.tried[hash] = true
+	all, candidates := []choice{{from: w}}, s.candidates(w, p.zxid)
+	for _, u := range candidates {
+		if isUnseen {
+			all = append(all, choice{from: w, unseen: u})
+		}
+	}
+	for _, u := range candidates {
+		if hasGap {
+			all = append(all, choice{from: w, unseen: u, isInGap: true})
+		}
+	}
+	slices.Reverse(all)
+	return all
+}
+
+// candidates returns the operations that may come after a world and up to the given zxid without a response.
+func (s *search) candidates(w *world, until int64) (all []unseen) {
+	for _, conn := range s.interrupted {
+		if conn.deadline <= w.zxid || conn.lastAnswered >= until {
+			continue
+		}
+		first := len(conn.unanswered)
+		for first > 0 && !slices.Contains(w.executed, conn.unanswered[first-1]) {
+			first--
+		}
+		for _, x := range conn.unanswered[first:] {
+			if x.after < until {
+				all = append(all, unseen{write: x})
+			}
+		}
+	}
+	for _, n := range w.znodes {
+		if end := (unseen{expired: n.stat.EphemeralOwner}); end.expired != 0 && s.lastWrites[end.expired] < until && !slices.Contains(all, end) {
+			all = append(all, end)
+		} else if n.isDue(math.MaxInt64 / 2) {
+			all = append(all, unseen{due: n.path})
+		}
+	}
+	return all
+}
+
+// take returns the world after a choice, or nil if that contradicts what clients have seen.
+func (s *search) take(c choice) *world {
+	w, p := new(*c.from), s.positions[c.from.next]
+	if c.isInGap {
+		p = &position{zxid: w.zxid + 1}
+		if c.write != nil { // Operations that change nothing may come between.
+			p.zxid = max(w.zxid, c.write.after, c.write.conn.lastAnswered) + 1
+		}
+		if p.zxid >= s.positions[w.next].zxid {
+			return nil
+		}
+	}
+	t := &transaction{state: w.state, zxid: p.zxid, time: p.time}
+	var problem i18n.Message
+	switch {
+	case p.write != nil:
+		t.client = &p.write.conn.client
+		problem = compareResponse(p.write, t.execute(&p.write.Operation))
+	case c.write != nil:
+		t.client = &c.write.conn.client
+		if t.execute(&c.write.Operation); t.state.isSame(&w.state) || p.zxid >= c.write.conn.deadline {
+			return nil
+		}
+		w.executed = append(slices.DeleteFunc(slices.Clone(w.executed), func(x *exchange) bool { return x.conn.deadline <= p.zxid }), c.write)
+	case c.expired != 0:
+		t.endSession(c.expired)
+	case c.due != "":
+		t.remove(t.get(c.due))
+	}
+	if w.state, w.zxid = t.state, p.zxid; c.unseen != (unseen{}) {
+		w.guesses++
+	}
+	if problem = i18n.First(problem, p.unexplainedChange(t)); problem.IsZero() {
+		problem = w.compareEvents(p, t.changes)
+	}
+	for i := 0; i < len(p.reads) && problem.IsZero(); i++ {
+		problem = w.compareRead(p.reads[i])
+	}
+	if !problem.IsZero() && !c.isInGap && w.next > s.furthest {
+		s.furthest, s.mismatch = w.next, problem
+	}
+	if !problem.IsZero() {
+		return nil
+	}
+	if !c.isInGap {
+		w.next++
+	}
+	return w
+}
+
+// isSame reports whether no operation has changed a znode between two states.
+func (s *state) isSame(other *state) bool { return slices.Equal(s.znodes, other.znodes) }
+
+// unexplainedChange describes a znode whose metadata has the position's zxid, although t has not changed it in that way. It only saves the
+// search the way to the response that shows this.
+func (p *position) unexplainedChange(t *transaction) i18n.Message {
+	for _, seen := range p.changed {
+		isChanged := slices.ContainsFunc(t.changes, func(c tree.Change) bool { return c.Path == seen.path })
+		if n := t.get(seen.path); !isChanged || n != nil && p.write == nil && contradicts(seen, &n.stat, p.zxid) {
+			return i18n.New("zkmodel.real.unexplained", "Request", seen.in.describe(), "Path", format(seen.path), "Zxid", hex(p.zxid))
+		}
+	}
+	return i18n.Message{}
+}
+
+// contradicts reports whether metadata that a client has seen cannot have followed from what a znode has right after a zxid.
+func contradicts(seen sighting, stat *tree.Stat, zxid int64) bool {
+	later := seen.stat
+	_, isUsage := usageSubject(seen.path)
+	return later.Czxid != stat.Czxid || later.EphemeralOwner != stat.EphemeralOwner ||
+		later.Mzxid == zxid && (stat.Mzxid != zxid || later.Version != stat.Version || later.DataLength != stat.DataLength && !isUsage) ||
+		later.Pzxid == zxid && (stat.Pzxid != zxid || later.Cversion != stat.Cversion || later.NumChildren != stat.NumChildren)
+}
+
+// hashOf returns a hash of the text of some values.
+func hashOf(values ...any) uint64 { return xxhash.Sum64String(fmt.Sprintln(values...)) }
+
+// hash returns a hash of all in a world that its future depends on.
+func (s *search) hash(w *world) uint64 {
+	sum := hashOf(w.next, w.zxid)
+	for _, n := range w.znodes {
+		if _, isKnown := s.hashes[n]; !isKnown {
+			s.hashes[n] = hashOf(*n)
+		}
+		sum += s.hashes[n]
+	}
+	for _, x := range w.executed {
+		if x.conn.deadline > w.zxid {
+			sum += hashOf("executed", x.conn.number, x.Xid)
+		}
+	}
+	for _, watcher := range w.watchers {
+		for _, set := range watcher.watches {
+			sum += hashOf(watcher.conn.number, set)
+		}
+	}
+	return sum
+}

@@ -1,0 +1,148 @@
+package reports
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+)
+
+// This file puts real servers beside the simulated protocols, under the comparison's partition.
+
+// predictedID is the configuration that is both simulated and measured on real processes.
+const predictedID = "zab"
+
+// RealScenario returns the scenario that real servers must play for AddRealRuns, and the name of its run. Without a foreign
+// server, it runs the same protocol as a simulated row, which must be there.
+func (m *Measurements) RealScenario() (*spec.Scenario, string, error) {
+	row := find(m.rows, func(r *Row) bool { return r.ID == predictedID && r.isInComparison() })
+	if row == nil {
+		return nil, "", errors.New("real servers are compared with the simulation of " + predictedID + ", which the report must include")
+	}
+	return row.Scenario, phasePartition, nil
+}
+
+// realRow holds the runs of one real server.
+type realRow struct {
+	// name is "" for quorumlab's own server.
+	name    string
+	samples []sample
+}
+
+// AddRealRuns adds a server's runs of RealScenario. name is "" for quorumlab's own server, which must be added first.
+func (m *Measurements) AddRealRuns(ctx context.Context, name string, results []*runner.Result) {
+	row := realRow{name: name}
+	for _, result := range results {
+		row.samples = append(row.samples, measureRun(ctx, result, 0, m.models))
+	}
+	m.realRows = append(m.realRows, row)
+}
+
+// PartitionRow says what a simulated protocol or a real server has done in the comparison's partition.
+type PartitionRow struct {
+	// Title names the protocol or the server.
+	Title i18n.Message `json:"title"`
+	// IsReal is true if the row was measured on real processes.
+	IsReal bool `json:"real"`
+	// Runs is the number of its runs.
+	Runs int `json:"runs"`
+	// Answered holds the answered reads and writes of the majority, and then those of the minority.
+	Answered [4]measure.Share `json:"answered"`
+	// WriteLatency is the median latency of a write before the partition, or nil.
+	WriteLatency *Figure `json:"write_latency"`
+	// Failover is the time until the majority has taken a write again, or nil.
+	Failover *Figure `json:"failover"`
+	// StaleReads counts the reads that have missed an acknowledged write.
+	StaleReads int `json:"stale_reads"`
+	// Linearizable is the worst verdict of any run.
+	Linearizable verdict.Status `json:"linearizable"`
+}
+
+// newPartitionRow summarizes the runs of the partition.
+func newPartitionRow(title i18n.Message, isReal bool, samples []sample) PartitionRow {
+	row := PartitionRow{Title: title, IsReal: isReal, Runs: len(samples), Linearizable: verdict.Holds}
+	var shares []measure.SideShare
+	for _, s := range samples {
+		shares = append(shares, s.shares...)
+		for _, read := range s.reads {
+			row.StaleReads += min(1, read.K)
+		}
+		if status := s.modelResults[0].Status; status != verdict.Holds && row.Linearizable != verdict.Violated {
+			row.Linearizable = status
+		}
+	}
+	row.Answered = sideShares(shares)
+	row.Failover = newFigure(samples, "ms", len(samples), func(s *sample) *float64 { return s.failoverMillis })
+	row.WriteLatency = newFigure(samples, "ms", len(samples), func(s *sample) *float64 {
+		var latencies []int64
+		for _, side := range standardSides {
+			latencies = append(latencies, s.latencies[latencyKey{beforeFault, side, history.Write}]...)
+		}
+		return percentileMillis(slices.Sorted(slices.Values(latencies)), 500)
+	})
+	return row
+}
+
+// partitionRows returns the predicted row, the real ones with quorumlab's own first, and the other simulated stores. It returns
+// nil if there are no real rows.
+func (m *Measurements) partitionRows() (rows []PartitionRow) {
+	if m.realRows == nil {
+		return nil
+	}
+	for _, real := range m.realRows {
+		rows = append(rows, newPartitionRow(i18n.First(i18n.Plain(real.name), i18n.New("report.measured.own")), true, real.samples))
+	}
+	for _, r := range m.rows {
+		row := newPartitionRow(r.Title, false, r.samples[slices.Index(r.Phases, phasePartition)])
+		if r.ID == predictedID {
+			rows = slices.Insert(rows, 0, row)
+		} else if !r.IsCommitProtocol {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// measuredSection returns the table of r.Partition, which must not be empty.
+func (r *Report) measuredSection() section {
+	s := section{
+		Level: 2, Title: i18n.New("report.measured.title"), Text: r.Prediction(), Note: i18n.New("report.measured.note"), Class: "compact",
+		Columns: columns(slices.Concat([]string{"configuration", "source"}, sideColumns, []string{"write-latency", "failover", "stale-reads", "linearizable"})...),
+	}
+	for _, row := range r.Partition {
+		source := i18n.New("report.measured.simulated", "Count", row.Runs)
+		if row.IsReal {
+			source = i18n.New("report.measured.real", "Count", row.Runs)
+		}
+		s.Rows = append(s.Rows, slices.Concat([]i18n.Message{row.Title, source}, sideCells(row.Answered), []i18n.Message{
+			medianCell(row.WriteLatency), medianCell(row.Failover), i18n.Plain(formatNumber(float64(row.StaleReads))), i18n.Plain(row.Linearizable.Symbol()),
+		}))
+	}
+	return s
+}
+
+func medianCell(f *Figure) i18n.Message {
+	if f == nil {
+		return noValue
+	}
+	return i18n.Plain(formatBriefly(f.Median))
+}
+
+// Prediction compares quorumlab's real server with its simulation. It is empty unless real servers were measured.
+func (r *Report) Prediction() i18n.Message {
+	if len(r.Partition) < 2 {
+		return i18n.Message{}
+	}
+	var clauses []i18n.Message
+	for _, row := range r.Partition[:2] {
+		cells := sideCells(row.Answered)
+		clauses = append(clauses, i18n.New("report.measured.figures", "Majority", cells[1], "Minority", cells[3], "Failover", medianCell(row.Failover), "Latency", medianCell(row.WriteLatency)))
+	}
+	return i18n.New("report.measured.prediction", "Simulated", clauses[0], "Real", clauses[1])
+}

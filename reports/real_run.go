@@ -1,0 +1,262 @@
+package reports
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/checker"
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/reports/internal/charts"
+	"quorumlab/scenarios/runner"
+)
+
+// These are the files that RealRun.Write writes.
+const (
+	// RunPage is the report.
+	RunPage = "report.html"
+	// violationPage shows the operations on a key that is not linearizable.
+	violationPage = "violation.html"
+)
+
+// RealRun is a run of real processes.
+type RealRun struct {
+	// Name names what has been tested.
+	Name string
+	// Result is the checked run.
+	Result *runner.Result
+	// Folder is the run's folder, which has the logs.
+	Folder fs.FS
+}
+
+// Write writes the report on the run into its folder: its verdicts, what was not checked, its operations over time, the
+// availability on each side of each partition, and the ends of the logs.
+func (run *RealRun) Write(ctx context.Context, lang string, create CreateFunc) error {
+	r, result := &Report{Lang: lang}, run.Result
+	verdicts, err := run.verdictSection(ctx, r, create)
+	if err != nil {
+		return err
+	}
+	note := i18n.New("report.run.note", "Nodes", len(result.Run.Servers()), "Duration", result.Duration.Round(time.Second), "Operations", len(result.History), "Faults", len(result.Faults))
+	sections := []section{{Level: 1, Title: i18n.New("report.run.title", "Name", run.Name), Note: note}, verdicts}
+	if ops := scheduledOperations(result); len(ops) > 0 {
+		plots := section{Level: 2, Title: i18n.New("report.heading.plots"), Class: "plots"}
+		for _, p := range []*plot{run.timelinePlot(r), run.latencyPlot(r), run.availabilityPlot(r, ops)} {
+			plots.Parts = append(plots.Parts, section{Plot: p, Note: p.Caption, Class: "plot"})
+		}
+		sections = append(append(sections, plots), run.partitionSections(ops)...)
+	}
+	sections = append(sections, section{Level: 2, Title: i18n.New("report.heading.details"), Parts: append([]section{run.faultSection()}, run.logSections()...)})
+	return create(RunPage, func(w io.Writer) error { return r.writeHTML(w, sections) })
+}
+
+// verdictSection lists the verdicts, the unexpected ones first, and all that was not checked or not played.
+func (run *RealRun) verdictSection(ctx context.Context, r *Report, create CreateFunc) (section, error) {
+	s, result := section{Level: 2, Title: i18n.New("report.run.verdicts")}, run.Result
+	for _, isExpected := range []bool{false, true} {
+		for _, v := range result.Verdicts {
+			if v.AsExpected == isExpected && (v.IsFeatured() || !v.IsVacuous()) {
+				s.Items = append(s.Items, item{Text: v.Line()})
+			}
+		}
+	}
+	for _, u := range result.Unchecked {
+		s.Items = append(s.Items, item{Text: i18n.New("command.not-checked", "Expectations", i18n.First(u.Description, i18n.Plain(u.Expectation)), "Reason", u.Reason)})
+	}
+	for _, remark := range result.Unplayed {
+		s.Items = append(s.Items, item{Text: i18n.New("report.run.remark", "Text", remark)})
+	}
+	if !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
+		return v.Property == property.Linearizable && v.Status == verdict.Violated
+	}) {
+		return s, nil
+	}
+	single, _ := result.History.SplitTransactions()
+	ops := append(checker.InitialWrites(result.Run.Initial), single...)
+	violation, err := history.Check(ctx, ops, history.KV(), history.Options{MaxSteps: checker.DefaultMaxSearchSteps})
+	if err != nil || violation.Status != verdict.Violated {
+		return s, err
+	}
+	s.Links = []link{{i18n.New("report.violation.history", "Key", violation.Key), violationPage}}
+	return s, create(violationPage, func(w io.Writer) error {
+		return history.Visualize(ctx, w, ops, violation, result.HistoryFaults(), r.translate)
+	})
+}
+
+// plottedPointsMax limits the points of one series, of which a plot then shows an even sample.
+const plottedPointsMax = 2500
+
+// operationChart returns a chart with a point for each operation that has ended, at the time of its start, and with the faults shaded.
+func (run *RealRun) operationChart(r *Report, y charts.Axis, valueOf func(*history.Operation) float64) *charts.Lines {
+	var all []charts.Series
+	for i, outcome := range []history.Outcome{history.OK, history.Fail, history.Info} {
+		var points []charts.Point
+		for j := range run.Result.History {
+			if op := &run.Result.History[j]; op.Outcome == outcome && op.Return != history.Never {
+				points = append(points, charts.Point{X: float64(op.Invoke) / 1e9, Y: valueOf(op)})
+			}
+		}
+		series := charts.Series{Name: r.legend("ok", "fail", "info")[i], IsScatter: true}
+		for j := 0; j < len(points); j += 1 + len(points)/plottedPointsMax {
+			series.Points = append(series.Points, points[j])
+		}
+		all = append(all, series)
+	}
+	return run.timeChart(r, y, all)
+}
+
+// timeChart returns a chart of series over the time of the run, with the faults shaded.
+func (run *RealRun) timeChart(r *Report, y charts.Axis, series []charts.Series) *charts.Lines {
+	panel := charts.Panel{Series: series}
+	for _, window := range run.Result.FaultWindows()[:min(len(run.Result.FaultWindows()), len(run.Result.Faults))] {
+		panel.Bands = append(panel.Bands, charts.Band{From: float64(window.From) / 1e9, To: float64(window.To) / 1e9})
+	}
+	return &charts.Lines{X: r.axis("time"), Y: y, BandName: r.legend("fault")[0], Panels: []charts.Panel{panel}}
+}
+
+// timelinePlot shows the history, with a row for each client.
+func (run *RealRun) timelinePlot(r *Report) *plot {
+	result, counts := run.Result, map[history.Outcome]int{}
+	for i := range result.History {
+		counts[result.History[i].Outcome]++
+	}
+	var clients []string
+	for i, c := range result.Run.Clients {
+		clients = append(clients, fmt.Sprintf("%d %s (%s)", i+1, c.Name, result.Run.Cluster.Nodes[c.Nodes[0]-1].Name))
+	}
+	return &plot{
+		Title:   i18n.New("report.run.timeline", "OK", counts[history.OK], "Fail", counts[history.Fail], "Info", counts[history.Info]),
+		Caption: i18n.New("report.run.timeline-caption", "Clients", i18n.List(clients...), "Max", plottedPointsMax),
+		Chart:   run.operationChart(r, r.axis("client"), func(op *history.Operation) float64 { return float64(op.Session) }),
+	}
+}
+
+// latencyPlot shows how long each operation has taken.
+func (run *RealRun) latencyPlot(r *Report) *plot {
+	var latencies []int64
+	for i := range run.Result.History {
+		if op := &run.Result.History[i]; op.Outcome == history.OK {
+			latencies = append(latencies, op.Return-op.Invoke)
+		}
+	}
+	slices.Sort(latencies)
+	return &plot{
+		Title:   i18n.New("report.run.latency", "Median", formatOptional(percentileMillis(latencies, 500)), "P99", formatOptional(percentileMillis(latencies, 990))),
+		Caption: i18n.New("report.run.latency-caption"),
+		Chart:   run.operationChart(r, r.logAxis("latency"), func(op *history.Operation) float64 { return max(toMillis(op.Return-op.Invoke), plottedMillisMin) }),
+	}
+}
+
+// availabilityPlot shows the share of answered requests over time, for the clients of each node.
+func (run *RealRun) availabilityPlot(r *Report, ops []measure.Operation) *plot {
+	const intervalsMax = 120
+	result := run.Result
+	ops = slices.Clone(ops)
+	for i := range ops {
+		ops[i].Side = result.Run.Cluster.Nodes[result.Run.Clients[ops[i].Session-1].Nodes[0]-1].Name
+	}
+	interval := max(time.Second, (result.Duration / intervalsMax).Round(time.Second))
+	var all []charts.Series
+	var total measure.Share
+	for _, side := range measure.AvailabilityOverTime(ops, int64(interval), int64(result.Run.Deadline), int64(result.Duration)) {
+		series := charts.Series{Name: r.translate(i18n.New("report.legend.side", "Side", side.Side))}
+		for i, share := range side.Shares {
+			if ratio, ok := share.Ratio(); ok {
+				series.Points = append(series.Points, charts.Point{X: (float64(i) + 0.5) * interval.Seconds(), Y: 100 * ratio})
+			}
+			total.Add(share)
+		}
+		all = append(all, series)
+	}
+	slices.SortFunc(all, func(a, b charts.Series) int { return strings.Compare(a.Name, b.Name) })
+	return &plot{
+		Title:   i18n.New("report.run.availability", "Percent", percentCell(total.Answered, total.Total), "Deadline", result.Run.Deadline),
+		Caption: i18n.New("report.run.availability-caption"), Chart: run.timeChart(r, r.percentAxis("answered"), all),
+	}
+}
+
+// sideColumns lists the columns that sideCells fills.
+var sideColumns = []string{"majority-reads", "majority-writes", "minority-reads", "minority-writes"}
+
+// sideShares returns the shares of answered reads and writes, for sideColumns.
+func sideShares(shares []measure.SideShare) (cells [4]measure.Share) {
+	for _, s := range shares {
+		side, kind := slices.Index([]string{sideMajority, sideMinority}, s.Side), 1
+		if s.Kind == history.Read {
+			kind = 0
+		}
+		if side >= 0 && s.Kind != history.Txn && s.Kind != history.Transfer {
+			cells[2*side+kind].Add(s.Share)
+		}
+	}
+	return cells
+}
+
+// sideCells returns the cells of sideColumns.
+func sideCells(shares [4]measure.Share) (cells []i18n.Message) {
+	for _, share := range shares {
+		cells = append(cells, percentCell(share.Answered, share.Total))
+	}
+	return cells
+}
+
+// partitionSections returns a table with a row for each partition that has split the nodes, or nil if none has.
+func (run *RealRun) partitionSections(ops []measure.Operation) []section {
+	result := run.Result
+	s := section{
+		Level: 2, Title: i18n.New("report.run.partitions"), Note: i18n.New("report.run.partitions-note", "Deadline", result.Run.Deadline),
+		Columns: columns(append([]string{"groups", "from", "to"}, sideColumns...)...), Class: "compact",
+	}
+	for _, f := range result.Faults {
+		if splitsCluster(f) && f.To > f.From {
+			shares := measure.Availability(slices.Values(ops), []measure.Window{{From: int64(f.From), To: int64(f.To)}}, int64(result.Run.Deadline), int64(result.Duration))
+			s.Rows = append(s.Rows, append([]i18n.Message{i18n.Plain(f.FormatGroups()), timeCell(f.From), timeCell(f.To)}, sideCells(sideShares(shares))...))
+		}
+	}
+	if s.Rows == nil {
+		return nil
+	}
+	return []section{s}
+}
+
+func timeCell(d time.Duration) i18n.Message { return i18n.Plain(formatSeconds(toMillis(int64(d)))) }
+
+// faultSection lists the faults that have taken effect.
+func (run *RealRun) faultSection() section {
+	s := section{Title: i18n.New("report.run.faults"), IsFolded: true, Columns: columns("fault", "nodes", "from", "to")}
+	for _, f := range run.Result.Faults {
+		s.Rows = append(s.Rows, []i18n.Message{i18n.Plain(string(f.Kind)), i18n.Plain(f.Node + f.FormatGroups()), timeCell(f.From), timeCell(f.To)})
+	}
+	return s
+}
+
+// logBytesMax is how much of the end of a log the page shows.
+const logBytesMax = 12 << 10
+
+// logSections returns the end of each log in the run's folder, with a link to all of it.
+func (run *RealRun) logSections() (all []section) {
+	nodes, _ := fs.Glob(run.Folder, "n*/log") // The patterns are valid.
+	others, _ := fs.Glob(run.Folder, "*.log")
+	for _, name := range append(nodes, others...) {
+		text, err := fs.ReadFile(run.Folder, name)
+		if err != nil {
+			text = []byte(err.Error())
+		} else if len(text) > logBytesMax {
+			_, text, _ = bytes.Cut(text[len(text)-logBytesMax:], []byte("\n"))
+		}
+		if len(text) > 0 {
+			links := []link{{i18n.New("report.run.whole-log"), name}}
+			all = append(all, section{Title: i18n.New("report.run.log", "Name", name), IsFolded: true, Links: links, Code: strings.ToValidUTF8(string(text), "\uFFFD")})
+		}
+	}
+	return all
+}

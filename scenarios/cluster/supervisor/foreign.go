@@ -1,0 +1,67 @@
+package supervisor
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"syscall"
+
+	"quorumlab/protocols"
+	"quorumlab/sim"
+)
+
+// Foreign describes nodes that are not quorumlab's own. They need Options.Namespaces.
+type Foreign struct {
+	// Port is the port at which each node serves clients.
+	Port int
+	// Prepare writes a node's configuration into its folder, and returns the shell command that runs it there in the foreground.
+	Prepare func(id protocols.NodeID) (command string, err error)
+}
+
+// CheckPossible is like the function of that name, but also refuses the faults that foreign nodes would have to inject into themselves.
+func (s *Supervisor) CheckPossible(f sim.Fault) error {
+	switch {
+	case s.options.Foreign == nil, f.Kind == sim.RestartNode:
+	case insideNode[f.Kind] != nil:
+		return fmt.Errorf("%w: the clock, the disk and the speed of another server cannot be changed", ErrImpossible)
+	case f.Kind == sim.LoseDisk && f.By > 0:
+		return fmt.Errorf("%w: no copies of another server's disk are kept", ErrImpossible)
+	}
+	return CheckPossible(f)
+}
+
+// foreignCommand prepares the folder of a foreign node, and returns the command that runs the node.
+func (s *Supervisor) foreignCommand(id protocols.NodeID) (*exec.Cmd, error) {
+	disk, _ := s.dataDirs(id)
+	if err := os.MkdirAll(disk, 0o700); err != nil {
+		return nil, err
+	}
+	script, err := s.options.Foreign.Prepare(id)
+	command := exec.Command("sh", "-c", script)
+	command.Dir, command.SysProcAttr = s.nodeDir(id), &syscall.SysProcAttr{Setpgid: true}
+	return command, err
+}
+
+// StartAt starts a command on the machine of a node, so that it is cut off whenever the node is. With the ID 0 it can reach all nodes.
+func (s *Supervisor) StartAt(id protocols.NodeID, command *exec.Cmd) error {
+	return s.namespaces.enter(id, command.Start)
+}
+
+// signalFamily sends a signal to a process that leads a group, and to all that it has started. It returns their IDs.
+func signalFamily(pid int, signal syscall.Signal) []int {
+	syscall.Kill(-pid, syscall.SIGSTOP) // No further process may start meanwhile. Any of them may have ended already.
+	all := family(pid)
+	for _, member := range all {
+		syscall.Kill(member, signal)
+	}
+	return all
+}
+
+// reap waits for the end of processes that have been killed. They have become children of this one, the first of its namespace.
+func reap(pids []int) {
+	for _, pid := range pids {
+		for _, err := syscall.Wait4(pid, nil, 0, nil); err == syscall.EINTR; {
+			_, err = syscall.Wait4(pid, nil, 0, nil)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+package swarm
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// A foreign server can be disturbed only from outside, and takes seconds to notice a fault or to start.
+
+// foreignJobs returns the ways in which an episode of a foreign server may begin. Most of them depose its leader.
+func (s *swarm) foreignJobs() (all []maintenanceJob) {
+	target := spec.Target{Node: s.victim}
+	if s.run.Foreign.KnowsLeader {
+		target = spec.Target{Role: spec.Leader}
+	}
+	add := func(kind sim.FaultClass, stopsNode bool, action func(length time.Duration) spec.Action) {
+		if !s.allows(kind) || stopsNode && s.run.Swarm.MaxDown == 0 || s.nodes < 2 {
+			return
+		}
+		all = append(all, func(at, _ time.Duration) bool {
+			length := s.between((s.until-at)/2, s.until-at-time.Millisecond)
+			s.add(at, action(length))
+			for i := range s.downUntil { // The leader may be any node, so no other may stop meanwhile.
+				if stopsNode {
+					s.downUntil[i] = at + length
+				}
+			}
+			return true
+		})
+	}
+	isolate := func(length time.Duration) spec.Action {
+		return spec.Partition{Cut: spec.Cut{Shape: spec.ShapeGroups, Groups: [][]spec.Target{{target}, {{Role: spec.Rest}}}}, For: length}
+	}
+	lagging := func() {
+		if s.allows(sim.FaultPartition) && s.allows(sim.FaultLinks) && s.nodes >= 2 {
+			all = append(all, func(at, _ time.Duration) bool { return s.isolateLate(target, at) })
+		}
+	}
+	add(sim.FaultPartition, false, isolate)
+	lagging()
+	add(sim.FaultPause, true, func(length time.Duration) spec.Action { return spec.Pause{Node: target, For: length} })
+	lagging()
+	add(sim.FaultCrash, true, func(length time.Duration) spec.Action {
+		return spec.Crash{Node: target, Keep: spec.KeepAll, For: length}
+	})
+	if s.allows(sim.FaultDisk) && s.progressesWithout(s.victim) {
+		all = append(all, func(at, duration time.Duration) bool { return s.replaceDisk(at, duration, 0) })
+	}
+	if s.allows(sim.FaultMembership) {
+		all = append(all, s.replaceMember)
+	}
+	return all
+}
+
+// isolateLate delays what a node receives, and then cuts off what it sends. It hears the others for longer than they hear it, so
+// a leader learns only late that it has been replaced.
+func (s *swarm) isolateLate(node spec.Target, at time.Duration) bool {
+	var inbound, outbound []spec.TargetPair
+	for id := range protocols.NodeID(s.nodes) {
+		peer := spec.Target{Node: id + 1}
+		inbound, outbound = append(inbound, spec.TargetPair{From: peer, To: node}), append(outbound, spec.TargetPair{From: node, To: peer})
+	}
+	length := s.until - at - time.Millisecond
+	delay := s.between(length/10, length/5)
+	s.add(at, spec.LinksChange{Change: spec.ConditionsChange{Delay: new(network.ConstantDelay(delay))}, Pairs: inbound, For: length})
+	s.add(at+delay+delay/2, spec.Partition{Cut: spec.Cut{Shape: spec.ShapePairs, Pairs: outbound}, For: length - delay - delay/2})
+	return true
+}
+
+// adaptToForeign makes each drawn crash a plain kill, and removes the faults of a disk other than its loss, and transfers of leadership.
+func (s *swarm) adaptToForeign() {
+	s.entries = slices.DeleteFunc(s.entries, func(e spec.Entry) bool {
+		disk, isDisk := e.Action.(spec.DiskFault)
+		return isDisk && !disk.Lost || e.Action.Kind() == sim.FaultHandover
+	})
+	for i, e := range s.entries {
+		if crash, isCrash := e.Action.(spec.Crash); isCrash {
+			s.entries[i].Action = spec.Crash{Node: crash.Node, Keep: spec.KeepAll, For: crash.For}
+		}
+	}
+}
