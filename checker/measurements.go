@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
@@ -328,13 +329,41 @@ func (c *runChecker) measureWork() *Work {
 // lose.
 func (c *runChecker) checkWork() {
 	c.Work = c.measureWork()
-	if c.Work.Needed == 0 {
+	if c.run.IsForeign && c.run.Episodic && len(c.run.Faults) == 0 {
+		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: i18n.New("check.work.no-fault")})
+		return
+	} else if c.Work.Needed == 0 {
 		return
 	}
 	done := i18n.New("check.work.acknowledged", "Acknowledged", c.Work.Acknowledged, "Due", c.Work.Due, "Seconds", int(c.Work.Seconds+0.5))
 	v := Verdict{Status: verdict.Holds, AsExpected: true, Measured: done, Exercised: 1}
 	if c.Work.Acknowledged < c.Work.Needed {
 		v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.work.too-little", "Done", done, "Needed", c.Work.Needed)}
+	} else if c.run.IsForeign && c.run.Episodic {
+		first, _ := c.run.FaultInterval()
+		last, end := c.run.LastFaultChange(), c.run.Duration
+		for _, period := range [][2]time.Duration{{first, last}, {end - (end-last)/2, end}} {
+			if c.lacksWrites(period[0], period[1]) {
+				v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.work.no-write", "From", period[0].Round(time.Second), "To", period[1].Round(time.Second))}
+			}
+		}
 	}
 	c.addMeasurement(property.EnoughWork, "", v)
+}
+
+// lacksWrites reports whether operations other than reads were due in a period, but none has succeeded in it. Nothing else shows
+// that a foreign server has stopped working.
+func (c *runChecker) lacksWrites(from, to time.Duration) bool {
+	const dueMin = 10
+	due := 0
+	for op := range c.run.ScheduledOperations() {
+		if workloads.IsRead(&op.Operation) {
+			continue
+		} else if op.Outcome == history.OK && int64(from) <= op.Return && op.Return <= int64(to) {
+			return false
+		} else if int64(from) <= op.Intended && op.Intended <= int64(to) {
+			due++
+		}
+	}
+	return due >= dueMin
 }

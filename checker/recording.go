@@ -114,6 +114,8 @@ type Plan struct {
 	Real bool
 	// Episodic is true if the faults were drawn at random, with pauses in which the cluster recovers.
 	Episodic bool
+	// IsForeign is true if the nodes are another server, of which only the clients are observed.
+	IsForeign bool
 }
 
 // ScheduledOperation is an operation that a client was to start.

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/history"
+	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/property"
@@ -166,6 +167,8 @@ func scheduledOperations(result *runner.Result) []measure.Operation {
 		op.Side = clientSide(result, int(op.Session), time.Duration(op.Intended))
 		if op.Kind == history.Kind(spec.Delete) {
 			op.Kind = history.Write
+		} else if workloads.IsRead(&op.Operation) {
+			op.Kind = history.Read
 		}
 		ops = append(ops, op)
 	}

@@ -174,6 +174,7 @@ func (x *registerUses) hasOverwrittenRead(ops History) bool {
 	}
 	invoked := slices.SortedFunc(slices.Values(returned), compareInvocations)
 	slices.SortFunc(returned, compareReturns)
+	deadlines := x.boundUncertainSwaps(invoked)
 	evidence, supplies := otherValues{differs: map[Value]int64{}}, map[Value]*valueSupply{}
 	for _, op := range invoked {
 		for ; len(returned) > 0 && returned[0].Return < op.Invoke; returned = returned[1:] {
@@ -184,13 +185,81 @@ func (x *registerUses) hasOverwrittenRead(ops History) bool {
 			continue
 		}
 		if supplies[v] == nil {
-			supplies[v] = newValueSupply(x.of(v))
+			supplies[v] = newValueSupply(x.of(v), deadlines)
 		}
 		if since, isKnown := evidence.lastOtherThan(v); (isKnown || v.Present) && !supplies[v].explains(op, since) {
 			return true
 		}
 	}
 	return false
+}
+
+// swapDeadlines holds the times by which swaps with an unknown outcome have taken effect, if they have.
+type swapDeadlines map[*Operation]int64
+
+// of returns the time by which an operation has taken effect, if it has.
+func (d swapDeadlines) of(op *Operation) int64 {
+	if deadline, isBounded := d[op]; isBounded {
+		return deadline
+	}
+	return op.deadline()
+}
+
+// boundingRoundsMax limits the work of boundUncertainSwaps, which then bounds nothing.
+const boundingRoundsMax = 50
+
+// boundUncertainSwaps bounds each swap with an unknown outcome by the time when its expected value is gone for good. That may depend
+// on other such swaps, so each round allows for a chain of one more. invoked holds the successful operations, sorted by invocation.
+func (x *registerUses) boundUncertainSwaps(invoked []*Operation) swapDeadlines {
+	deadlines, swaps := swapDeadlines{}, map[*valueUses][]*Operation{}
+	for _, uses := range x.all {
+		for _, w := range uses.writers {
+			if w.Kind == CAS && w.Outcome == Info {
+				deadlines[w], swaps[x.of(w.Expected)] = math.MinInt64, append(swaps[x.of(w.Expected)], w)
+			}
+		}
+	}
+	for round := range boundingRoundsMax {
+		hasChanged := false
+		for _, expected := range x.all {
+			if swaps[expected] == nil {
+				continue
+			}
+			goneAt := x.goneAt(expected, invoked, deadlines)
+			for _, swap := range swaps[expected] {
+				if goneAt >= swap.Invoke && goneAt > deadlines[swap] {
+					deadlines[swap], hasChanged = goneAt, true
+				}
+			}
+		}
+		if !hasChanged || round >= len(deadlines) {
+			return deadlines
+		}
+	}
+	return nil
+}
+
+// goneAt returns a time after which the register cannot have a value: the return of an operation that has begun after all writes of
+// the value, and has left another.
+func (x *registerUses) goneAt(uses *valueUses, invoked []*Operation, deadlines swapDeadlines) int64 {
+	written := int64(math.MinInt64)
+	for _, w := range uses.writers {
+		written = max(written, deadlines.of(w))
+	}
+	for _, op := range invoked[sort.Search(len(invoked), func(i int) bool { return invoked[i].Invoke > written }):] {
+		if v := op.valueAfterwards(); !op.isFailedComparison() && x.of(v) != uses {
+			return op.Return
+		}
+	}
+	return math.MaxInt64
+}
+
+// valueAfterwards returns the value that a register has right after a successful read, write or swap.
+func (o *Operation) valueAfterwards() Value {
+	if o.Kind == Read {
+		return o.Out
+	}
+	return o.In
 }
 
 // otherValues knows, for any value, the latest invocation of an operation at which the register has certainly had another one.
@@ -216,10 +285,7 @@ func (o *otherValues) add(op *Operation) {
 		}
 		return
 	}
-	next := valueAt{op.Out, op.Invoke, true}
-	if op.Kind != Read {
-		next.value = op.In
-	}
+	next := valueAt{op.valueAfterwards(), op.Invoke, true}
 	switch first, second := &o.latest[0], &o.latest[1]; {
 	case first.isKnown && first.value == next.value:
 		first.invoke = max(first.invoke, next.invoke)
@@ -250,15 +316,18 @@ type valueSupply struct {
 	lastReturns []int64
 	// uncertain holds those with an unknown outcome. used counts those that must have happened, the last of them by the time usedUntil.
 	uncertain []*Operation
-	used      int
-	usedUntil int64
+	// lastDeadlines holds the latest time at which any of them up to each can have happened.
+	lastDeadlines []int64
+	used          int
+	usedUntil     int64
 }
 
-func newValueSupply(uses *valueUses) *valueSupply {
-	s, last := &valueSupply{}, int64(math.MinInt64)
+func newValueSupply(uses *valueUses, deadlines swapDeadlines) *valueSupply {
+	s, last, lastDeadline := &valueSupply{}, int64(math.MinInt64), int64(math.MinInt64)
 	for _, w := range slices.SortedFunc(slices.Values(uses.writers), func(a, b *Operation) int { return cmp.Compare(a.Invoke, b.Invoke) }) {
 		if w.Outcome == Info {
-			s.uncertain = append(s.uncertain, w)
+			lastDeadline = max(lastDeadline, deadlines.of(w))
+			s.uncertain, s.lastDeadlines = append(s.uncertain, w), append(s.lastDeadlines, lastDeadline)
 			continue
 		}
 		last = max(last, w.Return)
@@ -275,6 +344,9 @@ func (s *valueSupply) explains(op *Operation, since int64) bool {
 	}
 	if count := begun(s.certain); count > 0 && s.lastReturns[count-1] >= since {
 		return true
+	}
+	if count := begun(s.uncertain); count == 0 || s.lastDeadlines[count-1] < since {
+		return false
 	}
 	if s.used > 0 && s.usedUntil >= since { // The same write may explain both.
 		return true

@@ -63,3 +63,14 @@ func TestAnUncertainWriteHappensOnce(t *testing.T) {
 		t.Errorf("the history is %s, and without its last read %s", whole, part)
 	}
 }
+
+// A swap that has timed out explains a late read only while the register can still have the value that it expects.
+func TestAnUncertainSwapNeedsItsValue(t *testing.T) {
+	h := History{
+		write(1, 1, "a", 0, 1), info(swap(2, 2, "a", "c", true, 0, 1)), write(3, 1, "c", 2, 3), write(4, 1, "b", 4, 5), read(5, 1, "c", 6, 7),
+		info(write(6, 3, "a", 0, 1)),
+	}
+	if whole, part := decideRegister(h), decideRegister(h[:5]); whole == verdict.Violated || part != verdict.Violated {
+		t.Errorf("the history is %s, and without its last write %s", whole, part)
+	}
+}

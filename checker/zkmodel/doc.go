@@ -27,7 +27,7 @@
 //   - library.go checks the applications that use the client library, zookeeper.Session.
 //
 // [CheckTranscripts] checks a real cluster, which may be Apache ZooKeeper, by what its clients have seen. It has no log, and
-// searches for the operations that they have not seen: see transcript.go, search.go and wire.go.
+// searches for the operations that they have not seen: see transcript.go, search.go, schedule.go and wire.go.
 //
 // If servers deliver different logs, there is no order to check against, and the verdict is unknown. The
 // invariants of the replicating protocol report that.

@@ -1,7 +1,6 @@
 package zkmodel
 
 import (
-	"container/heap"
 	"context"
 	"fmt"
 	"math"
@@ -31,7 +30,7 @@ func CheckTranscripts(ctx context.Context, transcripts []*Transcript) verdict.Ve
 	if !e.violation.IsZero() {
 		return v
 	}
-	s := &search{evidence: e, tried: map[uint64]bool{}, hashes: map[*znode]uint64{}, furthest: -1}
+	s := &search{evidence: e, tried: map[uint64]bool{}, hashes: map[*znode]uint64{}, furthest: [2]int{-1}}
 	for _, conn := range e.connections {
 		if len(conn.unanswered) > 0 {
 			s.interrupted = append(s.interrupted, conn)
@@ -46,7 +45,7 @@ func CheckTranscripts(ctx context.Context, transcripts []*Transcript) verdict.Ve
 	return v
 }
 
-// search is a best-first search through the positions.
+// search is a search through the positions.
 type search struct {
 	*evidence
 	// interrupted holds the connections that have unanswered writes.
@@ -54,9 +53,11 @@ type search struct {
 	// tried holds the hashes of the worlds in which the search has had a choice.
 	tried  map[uint64]bool
 	hashes map[*znode]uint64
-	// furthest is the index of the last position that any world has reached, and mismatch says why the first failed there.
-	furthest int
+	// furthest holds the index of the last position that any world has reached, and the number of reads that it has compared there.
+	// mismatch says why the first has failed there.
+	furthest [2]int
 	mismatch i18n.Message
+	schedule
 }
 
 // world is one way in which the run may have gone so far. Its slices are copied before they are changed.
@@ -67,6 +68,10 @@ type world struct {
 	zxid int64
 	// guesses counts the unseen operations.
 	guesses int
+	// attempt numbers the jump back from which the world descends.
+	attempt int
+	// touched holds the paths that the guesses in this world have changed so far.
+	touched []string
 	// watchers holds the connections that have set watches and may still get events.
 	watchers []watcher
 	// executed holds the unanswered writes that have taken effect, until their connections' deadlines.
@@ -91,53 +96,26 @@ type unseen struct {
 type choice struct {
 	from *world
 	unseen
-	isInGap bool
+	isInGap, isUnlikely bool
 	// rank is high for the choices that are taken first. Among equals, the one with the highest number is.
 	rank, number int
-}
-
-// guessPenalty is the number of positions by which the search rather goes back than guesses one more unseen operation. A wrong
-// guess may show only after a change of leader, where a depth-first search would first try every order of all lost writes.
-const guessPenalty = 16
-
-// agenda is a heap of the choices that have not been taken.
-type agenda []choice
-
-func (a agenda) Len() int      { return len(a) }
-func (a agenda) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
-func (a *agenda) Push(c any)   { *a = append(*a, c.(choice)) }
-
-func (a agenda) Less(i, j int) bool {
-	return a[i].rank > a[j].rank || a[i].rank == a[j].rank && a[i].number > a[j].number
-}
-
-func (a *agenda) Pop() (last any) {
-	last, *a = (*a)[len(*a)-1], (*a)[:len(*a)-1]
-	return last
+	// attempt comes before the rank.
+	attempt int
 }
 
 // run returns the status of the verdict.
 func (s *search) run(ctx context.Context) verdict.Status {
-	open, added := &agenda{}, 0
-	expand := func(w *world) {
-		for _, c := range s.choices(w) {
-			if added, c.rank, c.number = added+1, w.next-guessPenalty*w.guesses, added; c.unseen != (unseen{}) {
-				c.rank -= guessPenalty
-			}
-			heap.Push(open, c)
-		}
-	}
-	expand(&world{state: newState()})
-	for steps := 0; open.Len() > 0; steps++ {
+	s.expand(&world{state: newState()})
+	for steps := 0; s.open.Len() > 0; steps++ {
 		if steps > len(s.positions)+searchStepsMax || ctx.Err() != nil {
 			return verdict.Unknown
 		}
-		c := heap.Pop(open).(choice)
+		c := s.nextChoice()
 		if c.from.next == len(s.positions) {
 			return verdict.Holds
 		}
 		if w := s.take(c); w != nil {
-			expand(w)
+			s.expand(w)
 		}
 	}
 	return verdict.Violated
@@ -202,6 +180,7 @@ func (s *search) candidates(w *world, until int64) (all []unseen) {
 // take returns the world after a choice, or nil if that contradicts what clients have seen.
 func (s *search) take(c choice) *world {
 	w, p := new(*c.from), s.positions[c.from.next]
+	w.attempt, w.touched = c.attempt, nil
 	if c.isInGap {
 		p = &position{zxid: w.zxid + 1}
 		if c.write != nil { // Operations that change nothing may come between.
@@ -234,14 +213,20 @@ func (s *search) take(c choice) *world {
 	if problem = i18n.First(problem, p.unexplainedChange(t)); problem.IsZero() {
 		problem = w.compareEvents(p, t.changes)
 	}
-	for i := 0; i < len(p.reads) && problem.IsZero(); i++ {
-		problem = w.compareRead(p.reads[i])
+	last, reads := p.write, 0
+	for ; reads < len(p.reads) && problem.IsZero(); reads++ {
+		problem, last = w.compareRead(p.reads[reads]), p.reads[reads]
 	}
-	if !problem.IsZero() && !c.isInGap && w.next > s.furthest {
-		s.furthest, s.mismatch = w.next, problem
+	if progress := [2]int{w.next, reads}; !problem.IsZero() && !c.isInGap && slices.Compare(progress[:], s.furthest[:]) > 0 {
+		s.furthest, s.mismatch, s.blamed = progress, problem, w.blame(p, last)
 	}
 	if !problem.IsZero() {
 		return nil
+	}
+	for i := 0; i < len(t.changes) && c.unseen != (unseen{}); i++ {
+		if t.changes[i].Kind != tree.ChildrenChanged {
+			c.from.touched = append(c.from.touched, t.changes[i].Path)
+		}
 	}
 	if !c.isInGap {
 		w.next++

@@ -42,6 +42,8 @@ type clientConnection struct {
 	// number counts the connections from 1.
 	number int
 	client session
+	// isResumed is true if the session had another connection before.
+	isResumed bool
 	// movedAt is when its client next asked for the session on another connection, or 0.
 	movedAt time.Duration
 	// lastAnswered is the zxid of the last response, and lastShown that of the last response or watch event.
@@ -67,7 +69,7 @@ type exchange struct {
 // position holds what clients have seen of the state at one zxid.
 type position struct {
 	zxid int64
-	// write is the write that was answered with the zxid, or nil. A client may get a zxid that is not its write's if that fails.
+	// write is the write that was answered with the zxid, or nil. An invalid write may not get one of its own, so it counts as a read.
 	write *exchange
 	// reads holds the other requests that were answered with it.
 	reads []*exchange
@@ -101,6 +103,8 @@ type evidence struct {
 	answered []*exchange
 	// lastWrites holds the zxid of the last successful write of each session.
 	lastWrites map[int64]int64
+	// expiries holds a response for each session that has been told of its expiry.
+	expiries map[int64]*exchange
 	// comparisons counts the responses and watch events.
 	comparisons int
 	// violation is the first disagreement that needs no state, or zero.
@@ -112,7 +116,7 @@ const lateWriteMax = 30 * time.Second
 
 // newEvidence reads the transcripts of all clients of a cluster that has begun empty.
 func newEvidence(transcripts []*Transcript) *evidence {
-	e := &evidence{byZxid: map[int64]*position{}, lastWrites: map[int64]int64{}}
+	e := &evidence{byZxid: map[int64]*position{}, lastWrites: map[int64]int64{}, expiries: map[int64]*exchange{}}
 	passwords := map[int64]string{}
 	for i, t := range transcripts {
 		if len(t.Messages) < 2 {
@@ -126,7 +130,7 @@ func newEvidence(transcripts []*Transcript) *evidence {
 			e.violate(i18n.New("zkmodel.real.wrong-session", "Client", t.Client, "Server", t.Server))
 		}
 		passwords[welcome.Session] = welcome.Password
-		conn := &clientConnection{Transcript: t, number: i + 1, client: session{id: welcome.Session, identities: t.Identities}}
+		conn := &clientConnection{Transcript: t, number: i + 1, isResumed: hello.Session != 0, client: session{id: welcome.Session, identities: t.Identities}}
 		for _, later := range slices.Backward(transcripts[i+1:]) {
 			if later.Messages[0].Message.(zookeeper.ConnectRequest).Session == welcome.Session {
 				conn.movedAt = later.Messages[0].At
@@ -151,7 +155,7 @@ func (e *evidence) at(zxid int64) *position {
 }
 
 // isWrite reports whether a request can change the tree.
-func isWrite(op tree.Op) bool { return needsLog(op) && op != tree.Sync }
+func (x *exchange) isWrite() bool { return needsLog(x.Operation.Op) && x.Operation.Op != tree.Sync }
 
 // readConnection adds the messages of a connection, whose client had seen the given zxid before.
 func (e *evidence) readConnection(conn *clientConnection, seen int64) {
@@ -168,7 +172,9 @@ func (e *evidence) readConnection(conn *clientConnection, seen int64) {
 		switch m := timed.Message.(type) {
 		case zookeeper.WatchEvent:
 			if e.comparisons++; m.Zxid == -1 {
-				restoreEvents = append(restoreEvents, m.Change)
+				if restoreEvents = append(restoreEvents, m.Change); !slices.ContainsFunc(pending, func(x *exchange) bool { return isWatchRequest(x.Operation.Op) }) {
+					e.violate(eventDifference(conn, m.Zxid, restoreEvents, nil, true))
+				}
 				continue
 			}
 			if m.Zxid <= conn.lastAnswered || m.Zxid < conn.lastShown {
@@ -191,12 +197,34 @@ func (e *evidence) readConnection(conn *clientConnection, seen int64) {
 			e.addResponse(x, max(seen, conn.lastShown))
 		}
 	}
-	conn.unanswered = slices.DeleteFunc(pending, func(x *exchange) bool { return !isWrite(x.Operation.Op) })
+	conn.unanswered = slices.DeleteFunc(pending, func(x *exchange) bool { return !x.isWrite() })
 }
 
-// hasLostSession reports whether a result only says that the session has ended or moved.
-func hasLostSession(result tree.Result) bool {
-	return result.Code == tree.SessionExpired || result.Code == tree.SessionMoved || slices.ContainsFunc(result.Parts, hasLostSession)
+// hasCode reports whether a result or one of its parts has one of the given codes.
+func hasCode(result *tree.Result, codes ...tree.Code) bool {
+	return slices.Contains(codes, result.Code) || slices.ContainsFunc(result.Parts, func(part tree.Result) bool { return hasCode(&part, codes...) })
+}
+
+// checkSession checks a response against what is known of its session. It reports whether the response only says that the session has
+// ended or moved. A new leader may keep a session whose end its predecessor has announced but not committed.
+func (e *evidence) checkSession(x *exchange) (isLost bool) {
+	const counterBits = 32
+	conn, result := x.conn, &x.response.Result
+	switch end := e.expiries[conn.client.id]; {
+	case hasCode(result, tree.SessionMoved):
+		if !conn.isResumed && (conn.movedAt == 0 || conn.movedAt > x.answeredAt) {
+			e.violate(i18n.New("zkmodel.real.not-moved", "Request", x.describe()))
+		}
+	case hasCode(result, tree.SessionExpired):
+		e.expiries[conn.client.id] = x
+	default:
+		if end != nil && x.sentAt > end.answeredAt && x.isWrite() && x.Operation.Op != tree.CloseSession && !hasFailed(*result) &&
+			x.response.Zxid>>counterBits == end.response.Zxid>>counterBits {
+			e.violate(i18n.New("zkmodel.real.after-expiry", "Request", x.describe()))
+		}
+		return false
+	}
+	return true
 }
 
 // hasFailed reports whether a write has changed nothing.
@@ -207,15 +235,18 @@ func hasFailed(result tree.Result) bool {
 // addResponse adds an answered request, whose client had seen the given zxid before.
 func (e *evidence) addResponse(x *exchange, seen int64) {
 	conn, zxid, result := x.conn, x.response.Zxid, &x.response.Result
-	if hasLostSession(*result) {
+	if e.checkSession(x) {
 		return
+	}
+	if x.isWrite() {
+		e.violate(eventDifference(conn, -1, x.restoreEvents, nil, true))
 	}
 	if zxid < seen {
 		e.violate(i18n.New("zookeeper.older-state", "Client", conn.Client, "Zxid", hex(zxid), "Last", hex(seen)))
 	}
 	e.comparisons, e.answered, conn.lastAnswered, conn.lastShown = e.comparisons+1, append(e.answered, x), zxid, zxid
 	switch p := e.at(zxid); {
-	case !isWrite(x.Operation.Op), p.write != nil && hasFailed(*result):
+	case !x.isWrite(), result.Code == tree.BadArguments, result.Code == tree.MarshallingError, p.write != nil && hasFailed(*result):
 		p.reads = append(p.reads, x)
 	case p.write != nil && !hasFailed(p.write.response.Result):
 		e.violate(i18n.New("zkmodel.real.same-zxid", "Zxid", hex(zxid), "First", p.write.describe(), "Second", x.describe()))
@@ -224,7 +255,7 @@ func (e *evidence) addResponse(x *exchange, seen int64) {
 	default:
 		p.write = x
 	}
-	if isWrite(x.Operation.Op) && !hasFailed(*result) {
+	if x.isWrite() && !hasFailed(*result) {
 		e.lastWrites[conn.client.id] = max(e.lastWrites[conn.client.id], zxid)
 	}
 	e.addSighting(x, &x.Operation, result)
@@ -260,7 +291,7 @@ func (e *evidence) checkRealTime() {
 	}
 	for _, x := range requests {
 		before, _ := slices.BinarySearchFunc(byTime, x.sentAt, func(a *exchange, at time.Duration) int { return cmp.Compare(a.answeredAt, at) })
-		if x.after = highest[before]; x.response != nil && isWrite(x.Operation.Op) && !hasFailed(x.response.Result) && x.response.Zxid <= x.after {
+		if x.after = highest[before]; x.response != nil && x.isWrite() && !hasFailed(x.response.Result) && x.response.Zxid <= x.after {
 			e.violate(i18n.New("zkmodel.real.early-write", "Request", x.describe(), "Zxid", hex(x.response.Zxid), "Last", hex(x.after)))
 		}
 	}

@@ -87,6 +87,11 @@ func TestCheckTranscripts(t *testing.T) {
 		{"a watch fires", "", func(_ *script, a, b *line) { b.list(2); a.create("/x", 0, 3); b.event(3).list(3, "x") }},
 		{"a watch stays silent", "zkmodel.missing-event", func(_ *script, a, b *line) { b.list(2); a.create("/x", 0, 3); b.list(3, "x") }},
 		{"nobody has watched", "zkmodel.extra-event", func(_ *script, a, b *line) { a.create("/x", 0, 3); b.event(3) }},
+		{"an event has no zxid", "zkmodel.extra-event", func(_ *script, a, _ *line) { a.event(-1) }},
+		{"a session moves by itself", "zkmodel.real.not-moved", func(_ *script, a, _ *line) { a.create("/x", 0, 0).answer(3, tree.Result{Code: tree.SessionMoved}) }},
+		{"an expired session writes", "zkmodel.real.after-expiry", func(_ *script, a, _ *line) {
+			a.create("/x", 0, 0).answer(3, tree.Result{Code: tree.SessionExpired}).create("/y", 0, 4)
+		}},
 		{"a response is skipped", outOfOrder, func(_ *script, a, _ *line) { a.create("/x", 0, 0).list(2) }},
 		{"the session has moved meanwhile", "", func(s *script, a, _ *line) { a.create("/x", 0, 0); s.connect(1, true); a.list(2) }},
 	} {

@@ -194,8 +194,11 @@ func (b *backend) startNodes(ctx context.Context) error {
 func (b *backend) checkNoneHasEnded() error {
 	for _, status := range b.supervisor.Status() {
 		if status.State == supervisor.Exited {
-			return fmt.Errorf("node %d has ended (%s), but must stay in the foreground. Its output: %s",
-				status.ID, status.ExitStatus, supervisor.LastLines(b.supervisor.LogFile(status.ID), 2))
+			how := status.ExitStatus
+			if how == "exit status 0" {
+				how += "; it must stay in the foreground"
+			}
+			return fmt.Errorf("node %d has ended (%s). Its output: %s", status.ID, how, supervisor.LastLines(b.supervisor.LogFile(status.ID), 2))
 		}
 	}
 	return nil
@@ -463,6 +466,9 @@ const faultReactionTimeout = 10 * time.Second
 // cluster, and checks the event traces that the nodes have recorded. It returns the results of all
 // checks, and the parts of the scenario that were skipped.
 func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
+	if ended := b.clients.ended.Load(); ended > 0 {
+		b.skip(i18n.New("cluster.foreign.client-ended", "Count", int(ended), "Log", clientLog))
+	}
 	c := runner.BackendReport{Maintenance: b.maintenance.describe(), UnsupportedFaults: b.skipped}
 	if b.supervisor == nil {
 		return c, nil

@@ -27,6 +27,8 @@ type clients struct {
 	// skipped counts the client operations that were left out because their scheduled time was long
 	// past.
 	skipped atomic.Int64
+	// ended counts the client programs of a foreign server that have ended by themselves.
+	ended atomic.Int64
 
 	mu sync.Mutex
 	// steps holds what the scenario's clients and client processes did and observed, in no
@@ -111,6 +113,8 @@ func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 		}
 		if errors.Is(err, foreign.ErrMisbehaves) {
 			b.clients.setApplicationErr(err)
+		} else if errors.Is(err, foreign.ErrEnded) {
+			b.clients.ended.Add(1)
 		}
 		step.Invoked, step.Returned, step.Outcome, step.Result = false, true, sim.OK, result
 		if err != nil {

@@ -127,17 +127,32 @@ func (b *backend) awaitForeignNodes(ctx context.Context) error {
 			conditions = append(conditions, func() error { return b.checkClientProgram(ctx, id) })
 		}
 	}
+	if f.Leader != "" {
+		conditions = append(conditions, func() error { return b.checkSomeNodeLeads(ctx) })
+	}
 	for _, check := range conditions {
+		began := time.Now()
 		for last, err := error(nil), check(); err != nil; err = check() {
+			isHopeless := errors.Is(err, foreign.ErrMisbehaves) || errors.Is(err, foreign.ErrEnded) && time.Since(began) > commandTimeout/2
 			if ctx.Err() == nil {
 				last = err
 			}
-			if failure := b.checkNoneHasEnded(); failure != nil || errors.Is(err, foreign.ErrMisbehaves) || !tcp.Sleep(ctx, retryInterval) {
+			if failure := b.checkNoneHasEnded(); failure != nil || isHopeless || !tcp.Sleep(ctx, retryInterval) {
 				return cmp.Or(failure, last, err)
 			}
 		}
 	}
 	return nil
+}
+
+// checkSomeNodeLeads returns an error unless the command leader succeeds for a member.
+func (b *backend) checkSomeNodeLeads(ctx context.Context) (err error) {
+	for _, id := range b.foreign.members {
+		if err = b.runCommand(ctx, "leader", b.foreign.Leader, b.contextOf(id, nil)); err == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("no node leads; %w", err)
 }
 
 // checkForeignPort returns an error unless a node accepts connections. A ZooKeeper must also have joined its ensemble.
@@ -175,16 +190,20 @@ func (b *backend) askSrvr(ctx context.Context, id protocols.NodeID) string {
 
 // checkClientProgram returns an error unless the client program answers init at a node, and a read if the workload has keys.
 func (b *backend) checkClientProgram(ctx context.Context, id protocols.NodeID) error {
-	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	attempt, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	client := b.newProgramClient("c0", id, id)
 	defer client.Close()
-	err := client.Connect(ctx)
+	request, err := "init", client.Connect(attempt)
+	if err != nil && attempt.Err() != nil && ctx.Err() == nil {
+		err = fmt.Errorf("the client program %w: it prints nothing for %v\n  hint: it must flush each line", foreign.ErrMisbehaves, commandTimeout)
+	}
 	if p := b.config.Run.Program; err == nil && (p == nil || p.Workload == workloads.Registers) {
-		_, err = client.Do(ctx, kv.Command{Op: kv.Get, Key: "0"})
+		request = "a read"
+		_, err = client.Do(attempt, kv.Command{Op: kv.Get, Key: "0"})
 	}
 	if err != nil {
-		return fmt.Errorf("the client of node %d: %w\n%s", id, err, supervisor.LastLines(client.Log, 3))
+		return fmt.Errorf("%s at node %d does not succeed: %w\n%s ends with: %s", request, id, err, client.Log, supervisor.LastLines(client.Log, 3))
 	}
 	return nil
 }
@@ -199,7 +218,10 @@ func (b *backend) newProgramClient(name string, node, place protocols.NodeID) *f
 	}
 	return &foreign.Client{
 		Name: name, Node: c.Name, Command: command, Log: filepath.Join(b.dir, clientLog),
-		Init:  map[string]any{"node_id": c.Name, "node_ids": names, "host": c.Host, "port": b.foreign.Port, "hosts": hosts, "settings": b.foreign.Settings},
+		Init: map[string]any{
+			"node_id": c.Name, "node_ids": names, "host": c.Host, "port": b.foreign.Port, "hosts": hosts, "settings": b.foreign.Settings,
+			"workload": b.foreign.Workload,
+		},
 		Start: func(command *exec.Cmd) error { return b.supervisor.StartAt(place, command) },
 	}
 }

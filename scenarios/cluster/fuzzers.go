@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -52,6 +53,11 @@ func (b *backend) startFuzzers(ctx context.Context) error {
 	if b.options.Namespaces {
 		host = supervisor.LabHost()
 	}
+	if b.foreign != nil && len(b.config.Run.Applications["fuzzer"]) > 0 {
+		if version := oldRelease.FindString(b.askSrvr(ctx, b.foreign.members[0])); version != "" {
+			return fmt.Errorf("the model follows ZooKeeper 3.9.5, but the server has the %s\n  hint: set ZOOKEEPER_HOME to a newer release", strings.Replace(version, ":", "", 1))
+		}
+	}
 	for i, name := range b.config.Run.Applications["fuzzer"] {
 		id := protocols.NodeID(1 + slices.Index(setup.Names, name))
 		node, err := setup.Protocol.New(protocols.Config{Self: id, Nodes: b.config.Run.Cluster.IDs(), Members: setup.Members, Tick: setup.Tick, Parameters: setup.Parameters})
@@ -59,7 +65,7 @@ func (b *backend) startFuzzers(ctx context.Context) error {
 			return err
 		}
 		client, _ := protocols.As[*fuzzer.Client](node)
-		client.IsHostile, client.PendingMax, client.Features = false, realPendingMax, b.realFeatures(client.Features)
+		client.IsHostile, client.PendingMax, client.Features = false, realPendingMax, b.realFeatures(id, client.Features)
 		login := fuzzerLogins[i%len(fuzzerLogins)]
 		f := &realFuzzer{
 			Client: client, backend: b, identities: []tree.Identity{{Scheme: "ip", ID: host}, zkclient.UserACL(login)[0].Identity},
@@ -72,10 +78,13 @@ func (b *backend) startFuzzers(ctx context.Context) error {
 	return nil
 }
 
-// realFeatures returns those of the given features that a real fuzzer can have. If none is given, the seed draws them.
-func (b *backend) realFeatures(features []fuzzer.Feature) []fuzzer.Feature {
+// oldRelease matches the answer to srvr of a ZooKeeper that answers differently from the model; for example, its watch events have no zxid.
+var oldRelease = regexp.MustCompile(`version: 3\.[0-8]\.\d+`)
+
+// realFeatures returns those of the given features that a real fuzzer can have. If none is given, the seed draws them for each fuzzer.
+func (b *backend) realFeatures(id protocols.NodeID, features []fuzzer.Feature) []fuzzer.Feature {
 	if features == nil {
-		random := rand.New(rand.NewPCG(b.plan.selection.Seed, 0))
+		random := rand.New(rand.NewPCG(b.plan.selection.Seed, uint64(id)))
 		features = slices.DeleteFunc(fuzzer.Features(), func(fuzzer.Feature) bool { return random.IntN(3) == 0 })
 	}
 	b.skip(i18n.New("cluster.skipped.fuzzer"))

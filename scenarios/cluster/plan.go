@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/history/workloads"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -111,6 +112,8 @@ func NewPlan(r *runner.Runner, scenario *spec.Scenario, s Selection) (*Plan, err
 		case s.Run != "" && s.Run != run.Name, s.Server == nil && !slices.Contains(playable, run.Protocol):
 		case s.Server != nil && checkFits(s.Server, &run) != nil:
 			return nil, fmt.Errorf("%s cannot play the run %s: %w", s.Server.Name, run.Name, checkFits(s.Server, &run))
+		case s.Server != nil && s.drawsFaults(&run) && s.Duration > 0 && endOfForeignFaults(&run, s.Duration) < run.Swarm.From+minForeignFaults:
+			return nil, fmt.Errorf("%v leave no time for faults and the recovery from them\n  hint: play for longer", s.Duration)
 		case s.Mode == sweep.Swarm && !run.HasSwarm():
 			lacksSwarm = true
 		case s.drawsFaults(&run) && len(run.Swarm.Patterns) > 0:
@@ -154,7 +157,10 @@ func (s *Selection) drawsFaults(run *spec.Run) bool {
 func (p *Plan) addRun(run spec.Run) {
 	s := p.selection
 	if s.Duration > 0 {
-		run = runner.WithDuration(run, s.Duration)
+		original := run
+		if run = runner.WithDuration(run, s.Duration); s.Server != nil && s.drawsFaults(&run) {
+			run.Swarm.Until = endOfForeignFaults(&original, s.Duration)
+		}
 	}
 	if s.Server != nil {
 		run.Foreign, run.Links.Kind = &spec.Foreign{KnowsLeader: s.Server.KnowsLeader()}, protocols.Stream
@@ -177,6 +183,19 @@ func (p *Plan) addRun(run spec.Run) {
 		}
 	}
 	p.Scenario.Runs = append(p.Scenario.Runs, run)
+}
+
+// minForeignFaults is the length below which a foreign server would hardly notice a period of drawn faults.
+const minForeignFaults = 4 * time.Second
+
+// endOfForeignFaults returns when the drawn faults of a run with a foreign server end, if the run lasts for the given time. A short run
+// gives up most of its time for recovery, unless the workload needs that for its final reads.
+func endOfForeignFaults(run *spec.Run, duration time.Duration) time.Duration {
+	recovery := run.Until - run.Swarm.Until
+	if run.Program == nil || workloads.ByName(run.Program.Workload).FinalRequests == nil {
+		recovery = min(recovery, (duration / 3).Truncate(time.Millisecond))
+	}
+	return duration - recovery
 }
 
 // checkFits returns an error if a foreign server's client cannot do what a run asks.

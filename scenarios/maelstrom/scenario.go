@@ -112,7 +112,7 @@ func (o *Options) swarm() spec.Mapping {
 // isolation expresses ConsistencyModels, which has Elle's names, by levels that a scenario can expect and further forbidden anomalies.
 func (o *Options) isolation() (levels, forbidden []string) {
 	for _, name := range o.ConsistencyModels {
-		wanted, _ := history.LevelByName(history.ElleLevelName(name)) // The options are valid.
+		wanted, _ := history.LevelByName(history.ElleLevelName(name)) // The flag accepts no other name.
 		var nearest history.Level
 		for _, level := range history.ScenarioLevels() {
 			if level.Name == wanted.Name || slices.Contains(wanted.Implies, level.Name) {

@@ -189,7 +189,7 @@ func (x *Execution) observeNote(w *sim.World, step *sim.Step, note *protocols.No
 func planOf(run *spec.Run) checker.Plan {
 	plan := checker.Plan{
 		Name: run.Name, Until: run.Until, Deadline: run.Deadline, Initial: run.Initial,
-		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic,
+		HasApplications: len(run.Applications) > 0, Episodic: run.Episodic, IsForeign: run.Foreign != nil,
 	}
 	if plan.HasApplications {
 		plan.ApplicationProperties = builtin.ApplicationProperties()

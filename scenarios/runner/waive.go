@@ -219,6 +219,8 @@ func (r *Runner) WaiveForForeignServer(run *spec.Run) {
 			return i18n.New("run.unchecked.foreign")
 		case losesDisk && (item.key == livenessKey || item.key == property.Termination):
 			return i18n.New("run.unchecked.foreign-repair")
+		case item.key == livenessKey && run.Episodic && run.Until-run.Swarm.Until < run.Liveness:
+			return i18n.New("run.unchecked.foreign-short")
 		}
 		return i18n.Message{}
 	})

@@ -394,6 +394,11 @@ func SetRequest(op *history.Operation, request external.Request) {
 	}
 }
 
+// IsRead reports whether an operation is the read of a register, or a request of the type read.
+func IsRead(op *history.Operation) bool {
+	return op.Kind == history.Read || op.Kind == history.Request && string(parseObject(op.In.Text)["type"]) == `"read"`
+}
+
 // SetResponse sets op's result from the reply of a Maelstrom node. SetRequest must have been called
 // on op. A CAS with the error "key does not exist" becomes a read of the absent value.
 func SetResponse(op *history.Operation, answer external.Answer) {

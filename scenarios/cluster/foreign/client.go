@@ -43,7 +43,9 @@ type Client struct {
 	// process is nil until it is needed. isReady is true once it has answered init.
 	process *exec.Cmd
 	isReady bool
-	stdin   *os.File
+	// startedAt is when the process has started.
+	startedAt time.Time
+	stdin     *os.File
 	// lines gets the output of the process, and is closed at its end.
 	lines  chan []byte
 	lastID uint64
@@ -57,6 +59,9 @@ func (r Refusal) Error() string { return string(r) }
 
 // ErrMisbehaves is wrapped by the error for a program that does not follow Maelstrom's protocol.
 var ErrMisbehaves = errors.New("does not follow Maelstrom's protocol")
+
+// ErrEnded is wrapped by the error for a program that has ended by itself.
+var ErrEnded = Refusal("client-ended")
 
 // Do executes an external.Request, or a kv.Command that lin-kv can express. If the error matches tcp.ErrUnknown, the
 // request may take effect.
@@ -76,8 +81,10 @@ func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.R
 func (c *Client) request(ctx context.Context, request external.Request) (protocols.Result, error) {
 	if err := c.Connect(ctx); errors.Is(err, ErrMisbehaves) {
 		return nil, err
+	} else if errors.Is(err, ErrEnded) {
+		return nil, ErrEnded
 	} else if err != nil {
-		return nil, Refusal("no-connection")
+		return nil, Refusal("client-starting")
 	}
 	c.send(string(request))
 	body, err := c.receive(ctx, maelstrom.ParseHeader(string(request)).Type)
@@ -98,6 +105,9 @@ func (c *Client) request(ctx context.Context, request external.Request) (protoco
 	return external.Answer{Request: string(request), Body: body}, nil
 }
 
+// initTimeout is how long a process may take to start and to answer init.
+const initTimeout = 10 * time.Second
+
 // Connect starts a process if there is none, and waits until it has answered init. If ctx ends first, it may go on starting.
 func (c *Client) Connect(ctx context.Context) error {
 	if c.process == nil {
@@ -115,7 +125,7 @@ func (c *Client) Connect(ctx context.Context) error {
 	if err == nil && maelstrom.ParseHeader(body).Type == "error" {
 		err = fmt.Errorf("the client program answers init with %s", body)
 	}
-	if c.isReady = err == nil; err != nil && ctx.Err() == nil {
+	if c.isReady = err == nil; err != nil && (ctx.Err() == nil || time.Since(c.startedAt) > initTimeout) {
 		c.Close()
 	}
 	return err
@@ -146,7 +156,7 @@ func (c *Client) start() error {
 		ours.Close()
 		return err
 	}
-	c.process, c.stdin, c.lines = process, ours, make(chan []byte)
+	c.process, c.stdin, c.lines, c.startedAt = process, ours, make(chan []byte), time.Now()
 	go readLines(stdout, c.lines)
 	return nil
 }
@@ -177,7 +187,7 @@ func (c *Client) receive(ctx context.Context, requestType string) (string, error
 		return "", ctx.Err()
 	case line, isOpen := <-c.lines:
 		if !isOpen {
-			return "", fmt.Errorf("the client program has ended; see %s", c.Log)
+			return "", fmt.Errorf("the client program has ended (%w)", ErrEnded)
 		}
 		var m struct{ Body json.RawMessage }
 		_ = json.Unmarshal(line, &m) // The header of anything else is empty.

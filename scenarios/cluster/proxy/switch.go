@@ -64,19 +64,19 @@ func (m *Mesh) readFrames(from protocols.NodeID, ports map[protocols.NodeID]io.R
 		if n < etherTypeOffset+2 {
 			continue
 		}
-		frame, pair := buffer[:n], network.Pair{From: from, To: protocols.NodeID(buffer[destinationOffset+5])}
-		switch etherType := string(frame[etherTypeOffset:][:2]); {
-		case etherType == etherTypeARP: // Without it, a cut would show as an error and not as silence.
-			for to, port := range ports {
-				if to != from {
-					port.Write(frame)
-				}
+		frame := buffer[:n]
+		etherType, isMulticast := string(frame[etherTypeOffset:][:2]), frame[destinationOffset]&1 != 0
+		for to, port := range ports {
+			switch pair := (network.Pair{From: from, To: to}); {
+			case to == from, !isMulticast && to != protocols.NodeID(frame[destinationOffset+5]):
+			case etherType == etherTypeARP: // If a cut affected it, it would show as an error and not as silence.
+				port.Write(frame)
+			case etherType != etherTypeIPv4:
+			case queues[pair] == nil:
+				port.Write(frame)
+			default:
+				m.sendFrame(pair, frame, queues[pair])
 			}
-		case etherType != etherTypeIPv4 || ports[pair.To] == nil:
-		case queues[pair] == nil:
-			ports[pair.To].Write(frame)
-		default:
-			m.sendFrame(pair, frame, queues[pair])
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"syscall"
 
 	"quorumlab/protocols"
@@ -43,18 +44,29 @@ func (s *Supervisor) foreignCommand(id protocols.NodeID) (*exec.Cmd, error) {
 }
 
 // StartAt starts a command on the machine of a node, so that it is cut off whenever the node is. With the ID 0 it can reach all nodes.
+// The command must have a SysProcAttr.
 func (s *Supervisor) StartAt(id protocols.NodeID, command *exec.Cmd) error {
+	markAsClient(command)
 	return s.namespaces.enter(id, command.Start)
 }
 
-// signalFamily sends a signal to a process that leads a group, and to all that it has started. It returns their IDs.
-func signalFamily(pid int, signal syscall.Signal) []int {
-	syscall.Kill(-pid, syscall.SIGSTOP) // No further process may start meanwhile. Any of them may have ended already.
-	all := family(pid)
-	for _, member := range all {
-		syscall.Kill(member, signal)
+// signalAll sends a signal to a foreign node's process and to all that it has started. It returns the IDs of the latter.
+func (p *process) signalAll(signal syscall.Signal) (others []int) {
+	p.os.Signal(syscall.SIGSTOP)            // Any of them may have ended already.
+	for count := -1; count < len(others); { // Until all are stopped, one may start another.
+		count = len(others)
+		for _, pid := range processesIn(p.network) {
+			if pid != p.os.Pid && !slices.Contains(others, pid) {
+				syscall.Kill(pid, syscall.SIGSTOP)
+				others = append(others, pid)
+			}
+		}
 	}
-	return all
+	p.os.Signal(signal)
+	for _, pid := range others {
+		syscall.Kill(pid, signal)
+	}
+	return others
 }
 
 // reap waits for the end of processes that have been killed. They have become children of this one, the first of its namespace.

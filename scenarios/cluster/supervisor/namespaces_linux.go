@@ -131,19 +131,30 @@ func openPort(name string) (*os.File, error) {
 	return os.NewFile(uintptr(socket), name), nil
 }
 
-// family returns a process, its descendants and the other members of its group, each after its parent. A server's workers may have
-// left the group, and its orphans have another parent.
-func family(pid int) []int {
+// markAsClient gives a command a UTS namespace of its own, which tells its processes from those of the node on whose machine it runs.
+func markAsClient(command *exec.Cmd) { command.SysProcAttr.Cloneflags |= unix.CLONE_NEWUTS }
+
+// processesIn returns the processes in a node's network namespace other than clients, each after its parent. Neither their group
+// nor their ancestors would show the daemons among them.
+func processesIn(network *os.File) (all []int) {
+	isIn := func(pid int, kind string, namespace os.FileInfo) bool {
+		info, err := os.Stat(fmt.Sprint("/proc/", pid, "/ns/", kind))
+		return err == nil && os.SameFile(info, namespace)
+	}
+	node, _ := network.Stat()
+	own, _ := os.Stat("/proc/self/ns/uts")
 	processes, _ := procfs.AllProcs() // An isolated process has /proc.
 	children := map[int][]int{}
 	for _, p := range processes {
-		if stat, err := p.Stat(); err == nil && stat.PGRP == pid && stat.PPID == 1 && p.PID != pid {
-			children[pid] = append(children[pid], p.PID)
-		} else if err == nil {
+		if stat, err := p.Stat(); err == nil {
 			children[stat.PPID] = append(children[stat.PPID], p.PID)
 		}
 	}
-	all := []int{pid}
+	for _, pid := range children[1] {
+		if isIn(pid, "net", node) && isIn(pid, "uts", own) {
+			all = append(all, pid)
+		}
+	}
 	for i := 0; i < len(all); i++ {
 		all = append(all, children[all[i]]...)
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"os/exec"
 
 	"quorumlab/protocols"
 )
@@ -27,4 +28,6 @@ func (namespaces) enter(_ protocols.NodeID, f func() error) error { return f() }
 
 func openPort(string) (*os.File, error) { return nil, errNoNamespaces }
 
-func family(pid int) []int { return []int{pid} }
+func markAsClient(*exec.Cmd) {}
+
+func processesIn(*os.File) []int { return nil }

@@ -32,6 +32,8 @@ type process struct {
 	diedOfFault bool
 	// isForeign is true for a node of Options.Foreign, which may consist of several processes, and reads no faults.
 	isForeign bool
+	// network is the node's network namespace, or nil.
+	network *os.File
 	// killed holds the IDs of its further processes, once they have been killed.
 	killed []int
 }
@@ -77,7 +79,7 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 	if err != nil {
 		return fmt.Errorf("node %d cannot be started: %w", id, err)
 	}
-	p := &process{os: command.Process, stdin: stdin, done: make(chan struct{}), state: Running, isForeign: s.options.Foreign != nil}
+	p := &process{os: command.Process, stdin: stdin, done: make(chan struct{}), state: Running, isForeign: s.options.Foreign != nil, network: s.namespaces[id]}
 	s.nodes[id] = p
 	s.options.Log.Info("started", "node", id, "pid", p.os.Pid)
 	go s.awaitExit(id, p, command)
@@ -110,7 +112,7 @@ func (s *Supervisor) awaitExit(id protocols.NodeID, p *process, command *exec.Cm
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p.isForeign {
-		reap(append(p.killed, signalFamily(p.os.Pid, syscall.SIGKILL)[1:]...))
+		reap(append(p.killed, p.signalAll(syscall.SIGKILL)...))
 	}
 	if p.exitStatus = command.ProcessState.String(); p.state != Killed {
 		p.state = Exited
@@ -145,8 +147,8 @@ func (s *Supervisor) signal(id protocols.NodeID, signal syscall.Signal) (err err
 // just ended.
 func (p *process) signal(signal syscall.Signal) {
 	if p.isForeign {
-		if all := signalFamily(p.os.Pid, signal); signal == syscall.SIGKILL {
-			p.killed = all[1:]
+		if others := p.signalAll(signal); signal == syscall.SIGKILL {
+			p.killed = others
 		}
 		p.state = stateAfter(signal)
 		return

@@ -15,11 +15,14 @@ import (
 // foreignJobs returns the ways in which an episode of a foreign server may begin. Most of them depose its leader.
 func (s *swarm) foreignJobs() (all []maintenanceJob) {
 	target := spec.Target{Node: s.victim}
+	if s.until-s.run.Swarm.From < time.Second {
+		return nil
+	}
 	if s.run.Foreign.KnowsLeader {
 		target = spec.Target{Role: spec.Leader}
 	}
 	add := func(kind sim.FaultClass, stopsNode bool, action func(length time.Duration) spec.Action) {
-		if !s.allows(kind) || stopsNode && s.run.Swarm.MaxDown == 0 || s.nodes < 2 {
+		if !s.allows(kind) || stopsNode && s.run.Swarm.MaxDown == 0 || !stopsNode && s.nodes < 2 {
 			return
 		}
 		all = append(all, func(at, _ time.Duration) bool {

@@ -277,8 +277,8 @@ func (s *swarm) endFaults(at time.Duration) {
 			s.add(at, spec.Restart{Node: spec.Target{Node: id + 1}})
 		}
 	}
-	if s.run.Program != nil && !s.run.Program.Majority {
-		return // As in Maelstrom, everything is healed, because the final reads go to every node.
+	if s.run.Program != nil && !s.run.Program.Majority || s.run.Foreign != nil {
+		return // As in Maelstrom, everything is healed, because the final reads go to every node. Nor need a foreign server fail over.
 	}
 	if s.drawPermanentGrayFailure(order, at) {
 		return
@@ -312,7 +312,7 @@ func (s *swarm) drawCrash(at, duration time.Duration) {
 		s.drawPowerFailure(at, duration)
 		return
 	}
-	if s.exploresExtremes && s.below(8) == 0 && s.nodes > 2 && s.progressesWithout(s.victim) && s.reserveDowntime(s.victim, at, s.until-at) {
+	if s.exploresExtremes && s.below(8) == 0 && s.run.Foreign == nil && s.nodes > 2 && s.progressesWithout(s.victim) && s.reserveDowntime(s.victim, at, s.until-at) {
 		s.victimStaysDown = true
 		s.add(at, spec.Crash{Node: spec.Target{Node: s.victim}, Keep: s.drawKeep()})
 		return

@@ -29,3 +29,6 @@ cluster.foreign.inside: "the nodes' own state and invariants"
 cluster.foreign.durability: "durability in a power failure"
 cluster.foreign.page-cache: "a killed process loses nothing that it has written, with or without fsync"
 cluster.foreign.parameter: "the parameter {{.Name}} belongs to the scenario's protocol, which the server has replaced"
+cluster.foreign.client-ended:
+  one: "{{.Count}} request, during which the client program ended; {{.Log}} may say why"
+  other: "{{.Count}} requests, during which the client program ended; {{.Log}} may say why"

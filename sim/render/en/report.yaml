@@ -362,7 +362,7 @@ report.run.latency-caption: "The time from the request to the response, or to th
 report.run.availability: "{{.Percent}} of the requests were answered within {{.Deadline}}"
 report.run.availability-caption: "The clients are grouped by their nodes. A request that a waiting client had to skip counts as unanswered."
 report.run.partitions: "Availability on each side of a partition"
-report.run.partitions-note: "The share of the requests that were answered within {{.Deadline}} while the partition lasted. One near its end may have been answered after it. Clients of a node that was down or paused are left out."
+report.run.partitions-note: "The share of the requests that were answered within {{.Deadline}} while the partition lasted. Clients of a node that was down or paused are left out."
 report.run.faults: "Faults"
 report.run.log: "The end of {{.Name}}"
 report.run.whole-log: "Open the whole log"

@@ -41,3 +41,5 @@ zkmodel.real.early-write: "The write {{.Request}}, has the zxid {{.Zxid}}, altho
 zkmodel.real.late-event: "{{.Server}} sends {{.Client}} the event {{.Event}} of zxid {{.Zxid}} after it has shown the state at {{.Last}}."
 zkmodel.real.wrong-session: "{{.Server}} gives {{.Client}} a session that it has not asked for, or for which it has a wrong password."
 zkmodel.real.undecided: "The search for the operations whose responses were lost has reached its limit. It got no further than this: {{.Mismatch}}"
+zkmodel.real.not-moved: "The response to {{.Request}}, says that the session has moved, although it has had no other connection."
+zkmodel.real.after-expiry: "The write {{.Request}}, has succeeded after the client had been told that its session had expired."

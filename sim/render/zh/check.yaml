@@ -156,3 +156,5 @@ check.catch-up.no-commit: "{{.Node}} 已领导 {{.For}} 并收到了请求，但
 check.catch-up.behind: "{{.Node}} 尚未应用索引 {{.Index}}，而其领导者 {{.Leader}} 已经应用。"
 check.catch-up.node: "{{.Node}} {{.Role}}，任期 {{.Term}}，已应用 {{.Index}}"
 check.catch-up.nodes: "健康的节点：{{.Nodes}}。"
+check.work.no-write: "在 {{.From}} 到 {{.To}} 之间没有任何写操作得到确认。服务器已停止工作，或需要更多时间恢复。"
+check.work.no-fault: "抽取的故障均未生效。单个节点需要 --set swarm.down=1。"

@@ -346,7 +346,7 @@ report.run.latency-caption: "从请求到响应（或到客户端超时）的时
 report.run.availability: "{{.Percent}} 的请求在 {{.Deadline}} 内得到了响应"
 report.run.availability-caption: "客户端按所在节点分组。客户端因等待而跳过的请求计为未响应。"
 report.run.partitions: "分区两侧的可用性"
-report.run.partitions-note: "分区期间在 {{.Deadline}} 内得到响应的请求比例。临近分区结束的请求可能在分区之后才得到响应。不含宕机或暂停节点的客户端。"
+report.run.partitions-note: "分区期间在 {{.Deadline}} 内得到响应的请求比例。不含宕机或暂停节点的客户端。"
 report.run.faults: "故障"
 report.run.log: "{{.Name}} 的结尾"
 report.run.whole-log: "打开完整日志"

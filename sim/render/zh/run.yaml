@@ -39,3 +39,4 @@ run.progress.detected: "{{.Mutant}}：种子 {{.Seed}} 发现了它，正在缩�
 run.progress.shrinking: "正在缩减：运行 {{.Runs}} 次后还剩 {{.Left}} 个故障和操作"
 run.unchecked.foreign: "只观察了该服务器的客户端，没有观察其节点"
 run.unchecked.foreign-repair: "从外部无法看出节点何时恢复了丢失磁盘上的数据"
+run.unchecked.foreign-short: "运行在故障结束后不久就结束了"

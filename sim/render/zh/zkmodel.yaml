@@ -40,3 +40,5 @@ zkmodel.real.early-write: "写操作 {{.Request}} 的 zxid 是 {{.Zxid}}，但�
 zkmodel.real.late-event: "{{.Server}} 在展示了 {{.Last}} 的状态之后，才向 {{.Client}} 发送 zxid {{.Zxid}} 的事件 {{.Event}}。"
 zkmodel.real.wrong-session: "{{.Server}} 给了 {{.Client}} 一个它没有请求的会话，或者密码错误的会话。"
 zkmodel.real.undecided: "对响应丢失的操作的搜索已达上限。搜索最远只到这里：{{.Mismatch}}"
+zkmodel.real.not-moved: "对 {{.Request}} 的响应称会话已迁移，但该会话从未有过其他连接。"
+zkmodel.real.after-expiry: "客户端已被告知会话过期，但写操作 {{.Request}} 仍然成功了。"

@@ -42,6 +42,24 @@ func TestTortureOfAForeignServer(t *testing.T) {
 	}
 }
 
+// A kill reaches a server that has left its process group, so its lock on a file is free at the restart.
+func TestKillReachesADaemon(t *testing.T) {
+	t.Parallel()
+	needNamespaces(t)
+	dir := t.TempDir()
+	file := filepath.Join(dir, "server.yaml")
+	const text = `{name: x, port: 2181, client: zookeeper, files: {zoo.cfg: "dataDir=data\nclientPort=2181\nadmin.enableServer=false"},
+  start: "flock -n held true || exit; setsid -f flock held {{.Lab}} serve --config zoo.cfg; exec tail -f /dev/null"}`
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	command := exec.Command(cli.ProgramName, "torture", "--server", file, "--dir", filepath.Join(dir, "torture"), "--duration", "4s",
+		"--set", "cluster.nodes=1", "--set", "timeline=[{at: 1s, crash: n1, for: 100ms}]")
+	if out, _ := command.CombinedOutput(); command.ProcessState.ExitCode() != cli.ExitOK || !strings.Contains(string(out), "n1 restarts") {
+		t.Errorf("%v: %s", command.ProcessState, out)
+	}
+}
+
 // Even a daemon that a node has started ends when torture is killed. It holds a named pipe open until then.
 func TestKilledTortureLeavesNoProcess(t *testing.T) {
 	t.Parallel()

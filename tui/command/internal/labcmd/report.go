@@ -16,6 +16,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports"
@@ -86,7 +87,7 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if err != nil {
 		return err
 	} else if servers != nil {
-		if isDone, err := isolate(ctx); isDone {
+		if isDone, err := isolate(ctx, flags.servers...); isDone {
 			return err
 		}
 	}
@@ -197,7 +198,8 @@ func (l *lab) openReportServers(names []string) (servers []*foreign.Server, err 
 // realSeedsMax limits the runs of each real server in a report.
 const realSeedsMax = 3
 
-// measureServers plays the report's partition on quorumlab's own server and on the given ones. After an error it keeps their folders.
+// measureServers plays the report's partition on quorumlab's own server and on the given ones. It keeps their
+// folders after an error or a violation, which for the own server is an error.
 func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, servers []*foreign.Server) error {
 	scenario, run, err := m.RealScenario()
 	if err != nil {
@@ -207,6 +209,7 @@ func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, serve
 	if err != nil {
 		return err
 	}
+	isKept := false
 	for i, server := range append([]*foreign.Server{nil}, servers...) {
 		var results []*runner.Result
 		for _, seed := range m.Seeds()[:min(len(m.Seeds()), realSeedsMax)] {
@@ -222,9 +225,20 @@ func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, serve
 			} else if failure := played.Runs[0].Failure; failure != nil {
 				return fmt.Errorf("%w; see %s", failure, options.Dir)
 			}
-			results = append(results, &played.Runs[0])
+			if at := slices.IndexFunc(played.Runs[0].Verdicts, verdict.Verdict.Fails); at >= 0 && server == nil {
+				return &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("bug in quorumlab's server: %s; see %s", l.Text(played.Runs[0].Verdicts[at].Line()), options.Dir)}
+			} else if isKept = isKept || at >= 0; at >= 0 {
+				l.Hint("%s: %s; see %s", server.Name, l.Text(played.Runs[0].Verdicts[at].Line()), options.Dir)
+				err = writeHistory(filepath.Join(options.Dir, run, historyFileName), &played.Runs[0])
+			}
+			if results = append(results, &played.Runs[0]); err != nil {
+				return err
+			}
 		}
 		m.AddRealRuns(ctx, cmp.Or(server, &foreign.Server{}).Name, results)
+	}
+	if isKept {
+		return nil
 	}
 	return os.RemoveAll(work)
 }

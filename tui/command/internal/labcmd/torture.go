@@ -143,7 +143,13 @@ func (l *lab) planTorture(nameOrPath string, flags *tortureFlags) (plan *cluster
 }
 
 // isolate makes the command go on in namespaces of its own. If isDone is true, it has done so in another process, or has failed.
-func isolate(ctx context.Context) (isDone bool, err error) {
+// That process reads the named inputs again.
+func isolate(ctx context.Context, inputs ...string) (isDone bool, err error) {
+	for _, name := range inputs {
+		if info, err := os.Stat(name); err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeDevice|os.ModeSocket) != 0 {
+			return true, cli.UsageError("write it to a file", "%s must be read twice, so it cannot be a pipe", name)
+		}
+	}
 	if supervisor.IsIsolated() {
 		err := supervisor.Settle()
 		return err != nil, err
@@ -172,7 +178,7 @@ func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags
 		return err
 	}
 	if server != nil || flags.netns {
-		if isDone, err := isolate(ctx); isDone {
+		if isDone, err := isolate(ctx, nameOrPath, flags.server); isDone {
 			return err
 		}
 	}
