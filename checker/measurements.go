@@ -339,31 +339,36 @@ func (c *runChecker) checkWork() {
 	v := Verdict{Status: verdict.Holds, AsExpected: true, Measured: done, Exercised: 1}
 	if c.Work.Acknowledged < c.Work.Needed {
 		v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.work.too-little", "Done", done, "Needed", c.Work.Needed)}
-	} else if c.run.IsForeign && c.run.Episodic {
-		first, _ := c.run.FaultInterval()
-		last, end := c.run.LastFaultChange(), c.run.Duration
-		for _, period := range [][2]time.Duration{{first, last}, {end - (end-last)/2, end}} {
-			if c.lacksWrites(period[0], period[1]) {
-				v = Verdict{Status: verdict.Unknown, Detail: i18n.New("check.work.no-write", "From", period[0].Round(time.Second), "To", period[1].Round(time.Second))}
-			}
-		}
+	} else if problem := c.missingWrites(); !problem.IsZero() {
+		v = Verdict{Status: verdict.Unknown, Detail: problem}
 	}
 	c.addMeasurement(property.EnoughWork, "", v)
 }
 
-// lacksWrites reports whether operations other than reads were due in a period, but none has succeeded in it. Nothing else shows
-// that a foreign server has stopped working.
-func (c *runChecker) lacksWrites(from, to time.Duration) bool {
-	const dueMin = 10
-	due := 0
+// missingWrites describes a period in which writes to a foreign server were due, but none has taken effect: that of its drawn faults,
+// or the end of the run. Nothing else shows that such a server has stopped working.
+func (c *runChecker) missingWrites() i18n.Message {
+	const dueMin, lastWrites = 10, 5 * time.Second
+	if !c.run.IsForeign || !c.run.Episodic {
+		return i18n.Message{}
+	}
+	var due, done []time.Duration
 	for op := range c.run.ScheduledOperations() {
 		if workloads.IsRead(&op.Operation) {
 			continue
-		} else if op.Outcome == history.OK && int64(from) <= op.Return && op.Return <= int64(to) {
-			return false
-		} else if int64(from) <= op.Intended && op.Intended <= int64(to) {
-			due++
+		}
+		if due = append(due, time.Duration(op.Intended)); op.Outcome == history.OK && (op.Kind != history.CAS || op.Swapped) {
+			done = append(done, time.Duration(op.Return))
 		}
 	}
-	return due >= dueMin
+	first, _ := c.run.FaultInterval()
+	last, end := c.run.LastFaultChange(), c.run.Duration
+	recovered := max(last, min((last+end)/2, slices.Max(append(due, 0))-lastWrites))
+	for _, period := range [][2]time.Duration{{first, last}, {recovered, end}} {
+		isOutside := func(at time.Duration) bool { return at < period[0] || at > period[1] }
+		if len(slices.DeleteFunc(slices.Clone(due), isOutside)) >= dueMin && len(slices.DeleteFunc(slices.Clone(done), isOutside)) == 0 {
+			return i18n.New("check.work.no-write", "From", period[0].Round(time.Second), "To", period[1].Round(time.Second))
+		}
+	}
+	return i18n.Message{}
 }

@@ -156,3 +156,22 @@ func TestRequiredWork(t *testing.T) {
 		}
 	}
 }
+
+// A foreign server that answers only reads from some time on has not been tested, however many it answers.
+func TestAForeignServerMustTakeWrites(t *testing.T) {
+	for stopsAt, isMissing := range map[int64]bool{500: true, 5000: true, 12_000: false} {
+		var ops history.History
+		for at := int64(0); at < 11_000; at += 100 {
+			write := newOperation("B", history.Write, at, 1, history.OK)
+			if at > stopsAt {
+				write.Outcome = history.Fail
+			}
+			ops = append(ops, newOperation("A", history.Read, at, 1, history.OK), write)
+		}
+		r := newRecording(t, []FaultSpan{{Kind: sim.FaultCrash, Node: "n3", From: time.Second, To: 3 * time.Second}}, ops)
+		r.Until, r.Episodic, r.IsForeign = r.Duration, true, true
+		if problem := (&runChecker{run: r}).missingWrites(); problem.IsZero() == isMissing {
+			t.Errorf("if writes stop at %d ms: %v", stopsAt, problem)
+		}
+	}
+}

@@ -394,9 +394,17 @@ func SetRequest(op *history.Operation, request external.Request) {
 	}
 }
 
-// IsRead reports whether an operation is the read of a register, or a request of the type read.
+// IsRead reports whether an operation is the read of a register, a request of the type read, or a transaction that only reads.
 func IsRead(op *history.Operation) bool {
-	return op.Kind == history.Read || op.Kind == history.Request && string(parseObject(op.In.Text)["type"]) == `"read"`
+	if op.Kind != history.Request {
+		return op.Kind == history.Read
+	}
+	var request struct {
+		Type string
+		Txn  [][]any
+	}
+	_ = json.Unmarshal([]byte(op.In.Text), &request) // Anything else is no read.
+	return request.Type == "read" || request.Type == "txn" && !slices.ContainsFunc(request.Txn, func(step []any) bool { return len(step) == 0 || step[0] != "r" })
 }
 
 // SetResponse sets op's result from the reply of a Maelstrom node. SetRequest must have been called

@@ -77,6 +77,7 @@
 //     100,000 in one session, or 37,000 with a parent each.
 //   - The ephemeral znodes of a session disappear in several steps if deleting them costs more than the
 //     budget, as it does if their parents hold more than about 50 MB.
+//   - Whether a container or a TTL znode is due is decided when its deletion is executed. ZooKeeper decides that earlier.
 //   - A client cannot ask for DeleteContainer.
 //   - The opcodes CreateContainer and CreateTTL are compared with ZooKeeper only with their own modes, as its client sends them.
 package tree

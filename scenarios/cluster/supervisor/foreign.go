@@ -44,10 +44,15 @@ func (s *Supervisor) foreignCommand(id protocols.NodeID) (*exec.Cmd, error) {
 }
 
 // StartAt starts a command on the machine of a node, so that it is cut off whenever the node is. With the ID 0 it can reach all nodes.
-// The command must have a SysProcAttr.
+// The faults of the node do not affect it otherwise.
 func (s *Supervisor) StartAt(id protocols.NodeID, command *exec.Cmd) error {
-	markAsClient(command)
-	return s.namespaces.enter(id, command.Start)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	err := s.namespaces.enter(id, command.Start)
+	if err == nil {
+		s.clients[command.Process.Pid] = true
+	}
+	return err
 }
 
 // signalAll sends a signal to a foreign node's process and to all that it has started. It returns the IDs of the latter.
@@ -55,7 +60,7 @@ func (p *process) signalAll(signal syscall.Signal) (others []int) {
 	p.os.Signal(syscall.SIGSTOP)            // Any of them may have ended already.
 	for count := -1; count < len(others); { // Until all are stopped, one may start another.
 		count = len(others)
-		for _, pid := range processesIn(p.network) {
+		for _, pid := range processesIn(p.network, p.clients) {
 			if pid != p.os.Pid && !slices.Contains(others, pid) {
 				syscall.Kill(pid, syscall.SIGSTOP)
 				others = append(others, pid)

@@ -45,7 +45,7 @@ func Isolate(ctx context.Context) (exitCode int, err error) {
 	if user, group := os.Geteuid(), os.Getegid(); user != 0 { // The user keeps their ID, since some servers refuse to run as root.
 		a.Cloneflags |= unix.CLONE_NEWUSER
 		a.UidMappings, a.GidMappings = []syscall.SysProcIDMap{{ContainerID: user, HostID: user, Size: 1}}, []syscall.SysProcIDMap{{ContainerID: group, HostID: group, Size: 1}}
-		a.AmbientCaps = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_NET_ADMIN, unix.CAP_NET_RAW}
+		a.AmbientCaps = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_NET_ADMIN, unix.CAP_NET_RAW, unix.CAP_SYS_PTRACE}
 	}
 	command.SysProcAttr = a
 	err = command.Start()
@@ -131,18 +131,10 @@ func openPort(name string) (*os.File, error) {
 	return os.NewFile(uintptr(socket), name), nil
 }
 
-// markAsClient gives a command a UTS namespace of its own, which tells its processes from those of the node on whose machine it runs.
-func markAsClient(command *exec.Cmd) { command.SysProcAttr.Cloneflags |= unix.CLONE_NEWUTS }
-
-// processesIn returns the processes in a node's network namespace other than clients, each after its parent. Neither their group
-// nor their ancestors would show the daemons among them.
-func processesIn(network *os.File) (all []int) {
-	isIn := func(pid int, kind string, namespace os.FileInfo) bool {
-		info, err := os.Stat(fmt.Sprint("/proc/", pid, "/ns/", kind))
-		return err == nil && os.SameFile(info, namespace)
-	}
-	node, _ := network.Stat()
-	own, _ := os.Stat("/proc/self/ns/uts")
+// processesIn returns this process's children and orphans in a network namespace, except the given ones, with all their descendants.
+// Each comes after its parent. Neither their group nor their ancestors would show a node's daemons.
+func processesIn(network *os.File, except map[int]bool) (all []int) {
+	wanted, _ := network.Stat()
 	processes, _ := procfs.AllProcs() // An isolated process has /proc.
 	children := map[int][]int{}
 	for _, p := range processes {
@@ -151,7 +143,7 @@ func processesIn(network *os.File) (all []int) {
 		}
 	}
 	for _, pid := range children[1] {
-		if isIn(pid, "net", node) && isIn(pid, "uts", own) {
+		if info, err := os.Stat(fmt.Sprint("/proc/", pid, "/ns/net")); err == nil && os.SameFile(info, wanted) && !except[pid] {
 			all = append(all, pid)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
 
 	"quorumlab/protocols"
 )
@@ -28,6 +27,4 @@ func (namespaces) enter(_ protocols.NodeID, f func() error) error { return f() }
 
 func openPort(string) (*os.File, error) { return nil, errNoNamespaces }
 
-func markAsClient(*exec.Cmd) {}
-
-func processesIn(*os.File) []int { return nil }
+func processesIn(*os.File, map[int]bool) []int { return nil }

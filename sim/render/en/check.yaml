@@ -167,4 +167,4 @@ check.catch-up.behind: "{{.Node}} has not applied index {{.Index}}, which its le
 check.catch-up.node: "{{.Node}} {{.Role}}, term {{.Term}}, applied {{.Index}}"
 check.catch-up.nodes: "The healthy nodes: {{.Nodes}}."
 check.work.no-write: "No write was acknowledged between {{.From}} and {{.To}}. The server has stopped working, or needs more time to recover."
-check.work.no-fault: "None of the drawn faults has taken effect. A single node needs --set swarm.down=1."
+check.work.no-fault: "None of the drawn faults has taken effect. Choose others with swarm.faults, or allow a single node to stop with swarm.down=1."

@@ -157,4 +157,4 @@ check.catch-up.behind: "{{.Node}} 尚未应用索引 {{.Index}}，而其领导�
 check.catch-up.node: "{{.Node}} {{.Role}}，任期 {{.Term}}，已应用 {{.Index}}"
 check.catch-up.nodes: "健康的节点：{{.Nodes}}。"
 check.work.no-write: "在 {{.From}} 到 {{.To}} 之间没有任何写操作得到确认。服务器已停止工作，或需要更多时间恢复。"
-check.work.no-fault: "抽取的故障均未生效。单个节点需要 --set swarm.down=1。"
+check.work.no-fault: "抽取的故障均未生效。请用 swarm.faults 选择其他故障，或用 swarm.down=1 允许单个节点停止。"

@@ -18,7 +18,7 @@ start: |
   exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Dfile.encoding=UTF-8 \
     -cp "${ZOOKEEPER_HOME:+$ZOOKEEPER_HOME/lib/*:}$([ -n "$ZOOKEEPER_HOME" ] || echo $classes)" \
     -Dzookeeper.admin.enableServer=false -Dzookeeper.jmx.log4j.disable=true -Dzookeeper.preAllocSize=1024 \
-    -Dzookeeper.extendedTypesEnabled=true -Dznode.container.checkIntervalMs=1000 \
+    -Dzookeeper.extendedTypesEnabled=true -Dznode.container.checkIntervalMs=5000 \
     org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg
 port: 2181
 client: zookeeper

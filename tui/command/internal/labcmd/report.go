@@ -16,6 +16,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/historyfile"
+	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
@@ -198,6 +199,11 @@ func (l *lab) openReportServers(names []string) (servers []*foreign.Server, err 
 // realSeedsMax limits the runs of each real server in a report.
 const realSeedsMax = 3
 
+// isViolation reports whether a verdict fails, or denies linearizability, which the report's scenario only measures.
+func isViolation(v verdict.Verdict) bool {
+	return v.Fails() || v.Property == property.Linearizable && v.Status == verdict.Violated
+}
+
 // measureServers plays the report's partition on quorumlab's own server and on the given ones. It keeps their
 // folders after an error or a violation, which for the own server is an error.
 func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, servers []*foreign.Server) error {
@@ -225,7 +231,7 @@ func (l *lab) measureServers(ctx context.Context, m *reports.Measurements, serve
 			} else if failure := played.Runs[0].Failure; failure != nil {
 				return fmt.Errorf("%w; see %s", failure, options.Dir)
 			}
-			if at := slices.IndexFunc(played.Runs[0].Verdicts, verdict.Verdict.Fails); at >= 0 && server == nil {
+			if at := slices.IndexFunc(played.Runs[0].Verdicts, isViolation); at >= 0 && server == nil {
 				return &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("bug in quorumlab's server: %s; see %s", l.Text(played.Runs[0].Verdicts[at].Line()), options.Dir)}
 			} else if isKept = isKept || at >= 0; at >= 0 {
 				l.Hint("%s: %s; see %s", server.Name, l.Text(played.Runs[0].Verdicts[at].Line()), options.Dir)
