@@ -60,11 +60,10 @@ func TestGossipGlomers(t *testing.T) {
 		})
 	}
 	t.Run("levels and anomalies", func(t *testing.T) {
-		line := cli.ProgramName + " test --bin glomers.wasm -w txn-rw-register --node-count 3 --time-limit 5 --rate 100 --latency 200 --latency-dist exponential" +
-			" --key-count 20 --max-writes-per-key 1000 --consistency-models "
+		line := cli.ProgramName + " test --bin glomers.wasm -w txn-rw-register --node-count 3 --time-limit 5 --rate 100 --latency 200 --latency-dist exponential --consistency-models "
 		run(t, line+"read-committed", cli.ExitOK)
 		run(t, line+"read-committed --forbid lost-update", cli.ExitViolated)
-		run(t, line+"causal", cli.ExitViolated)
+		run(t, line+"causal --key-count 20 --max-writes-per-key 1000", cli.ExitViolated) // Keys must stay in use until remote writes arrive.
 		run(t, line+"cursor-stability --allow lost-update", cli.ExitOK)
 	})
 	t.Run("README", func(t *testing.T) {
