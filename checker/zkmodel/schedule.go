@@ -14,7 +14,7 @@ import (
 
 // schedule holds the choices that have not been taken.
 type schedule struct {
-	open  agenda
+	open  choiceHeap
 	added int
 	// attempt counts the jumps. reached is the furthest position since the last, and idle the number of steps since that was reached.
 	attempt, reached, idle int
@@ -33,18 +33,18 @@ const guessPenalty = 6
 // unlikelyPenalty is the same for an operation at the zxid of an invalid write, which ZooKeeper gives to no other.
 const unlikelyPenalty = 1000
 
-// agenda is a heap of the choices that have not been taken.
-type agenda []choice
+// choiceHeap holds the choices that have not been taken, the next one first.
+type choiceHeap []choice
 
-func (a agenda) Len() int      { return len(a) }
-func (a agenda) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
-func (a *agenda) Push(c any)   { *a = append(*a, c.(choice)) }
+func (a choiceHeap) Len() int      { return len(a) }
+func (a choiceHeap) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
+func (a *choiceHeap) Push(c any)   { *a = append(*a, c.(choice)) }
 
-func (a agenda) Less(i, j int) bool {
+func (a choiceHeap) Less(i, j int) bool {
 	return cmp.Or(a[i].attempt-a[j].attempt, a[i].rank-a[j].rank, a[i].number-a[j].number) > 0
 }
 
-func (a *agenda) Pop() (last any) {
+func (a *choiceHeap) Pop() (last any) {
 	last, *a = (*a)[len(*a)-1], (*a)[:len(*a)-1]
 	return last
 }
