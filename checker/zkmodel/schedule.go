@@ -28,7 +28,10 @@ const idleStepsMax = 500
 
 // guessPenalty is the number of positions by which the search rather goes back than guesses one more unseen operation. A wrong
 // guess may show only after a change of leader, where a depth-first search would first try every order of all lost writes.
-const guessPenalty = 6
+const guessPenalty = 8
+
+// awaitedPenalty takes the place of guessPenalty for an operation that has changed a znode as a later response demands.
+const awaitedPenalty = 2
 
 // unlikelyPenalty is the same for an operation at the zxid of an invalid write, which ZooKeeper gives to no other.
 const unlikelyPenalty = 1000
@@ -56,7 +59,7 @@ func (s *search) expand(w *world) {
 	}
 	for _, c := range s.choices(w) {
 		s.added++
-		if c.attempt, c.rank, c.number = w.attempt, w.next-guessPenalty*w.guesses, s.added; c.unseen != (unseen{}) {
+		if c.attempt, c.rank, c.number = w.attempt, w.next-w.penalty, s.added; c.unseen != (unseen{}) {
 			c.rank -= guessPenalty
 		}
 		if c.isUnlikely = c.unseen != (unseen{}) && !c.isInGap && slices.ContainsFunc(s.positions[w.next].reads, (*exchange).isWrite); c.isUnlikely {

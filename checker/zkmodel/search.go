@@ -66,8 +66,8 @@ type world struct {
 	// next is the index of the next position, and zxid the last zxid that has been used.
 	next int
 	zxid int64
-	// guesses counts the unseen operations.
-	guesses int
+	// penalty is the sum of the penalties for the unseen operations.
+	penalty int
 	// attempt numbers the jump back from which the world descends.
 	attempt int
 	// touched holds the paths that the guesses in this world have changed so far.
@@ -207,9 +207,18 @@ func (s *search) take(c choice) *world {
 	case c.due != "":
 		t.remove(t.get(c.due))
 	}
-	if w.state, w.zxid = t.state, p.zxid; c.unseen != (unseen{}) {
-		w.guesses++
+	if c.unseen != (unseen{}) {
+		isPossible, isAwaited := s.lookAhead(&w.state, t)
+		if !isPossible {
+			return nil
+		}
+		if isAwaited {
+			w.penalty += awaitedPenalty
+		} else {
+			w.penalty += guessPenalty
+		}
 	}
+	w.state, w.zxid = t.state, p.zxid
 	if problem = i18n.First(problem, p.unexplainedChange(t)); problem.IsZero() {
 		problem = w.compareEvents(p, t.changes)
 	}

@@ -101,6 +101,7 @@ type evidence struct {
 	byZxid    map[int64]*position
 	// answered holds the requests whose responses are compared with the model.
 	answered []*exchange
+	versions
 	// lastWrites holds the zxid of the last successful write of each session.
 	lastWrites map[int64]int64
 	// expiries holds a response for each session that has been told of its expiry.
@@ -139,6 +140,7 @@ func newEvidence(transcripts []*Transcript) *evidence {
 		e.readConnection(conn, hello.LastZxid)
 	}
 	e.positions = slices.SortedFunc(maps.Values(e.byZxid), func(a, b *position) int { return cmp.Compare(a.zxid, b.zxid) })
+	e.versions = newVersions(e.answered)
 	e.checkRealTime()
 	e.setDeadlines()
 	return e
@@ -266,10 +268,10 @@ func (e *evidence) addResponse(x *exchange, seen int64) {
 
 // addSighting adds the zxids and times in the metadata that an operation has returned, if it has returned any.
 func (e *evidence) addSighting(x *exchange, o *tree.Operation, result *tree.Result) {
-	stat := &result.Stat
+	stat, path := &result.Stat, cmp.Or(result.Path, o.Path, "/")
 	for _, mark := range [][2]int64{{stat.Czxid, stat.Ctime}, {stat.Mzxid, stat.Mtime}, {stat.Pzxid, 0}} {
 		if zxid := mark[0]; 0 < zxid && zxid <= x.response.Zxid { // The comparison refutes any other.
-			p, path := e.at(zxid), cmp.Or(result.Path, o.Path, "/")
+			p := e.at(zxid)
 			if !slices.ContainsFunc(p.changed, func(s sighting) bool { return s.path == path && *s.stat == *stat }) {
 				p.changed = append(p.changed, sighting{path, stat, x})
 			}
@@ -315,8 +317,13 @@ func (e *evidence) setDeadlines() {
 	}
 }
 
-// hex formats a zxid as ZooKeeper's logs do.
-func hex(zxid int64) string { return fmt.Sprintf("%#x", zxid) }
+// hex formats a zxid as ZooKeeper's logs do. An event that restores a watch has the zxid -1.
+func hex(zxid int64) string {
+	if zxid < 0 {
+		return fmt.Sprint(zxid)
+	}
+	return fmt.Sprintf("%#x", zxid)
+}
 
 // describe names a request, its client and its server.
 func (x *exchange) describe() i18n.Message {
