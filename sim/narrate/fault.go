@@ -1,6 +1,7 @@
 package narrate
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -73,7 +74,11 @@ func (n *Narrator) Fault(f *sim.Fault) i18n.Message {
 		if mtu := f.Conditions.MTU; mtu > 0 {
 			return i18n.New("narrate.fault.mtu", "Bytes", mtu, "Links", n.describeLinks(f.Pairs))
 		}
-		return i18n.New("narrate.fault.links-change", "Links", n.describeLinks(f.Pairs))
+		delay, links := f.Conditions.Delay.Typical(), n.describeLinks(f.Pairs)
+		if loss := f.Conditions.Loss; loss > 0 {
+			return i18n.New("narrate.fault.links-lose", "Delay", delay, "Percent", fmt.Sprintf("%.3g", 100*float64(loss)/float64(network.Certain)), "Links", links)
+		}
+		return i18n.New("narrate.fault.links-change", "Delay", delay, "Links", links)
 	case sim.HoldLinks:
 		if f.Copy {
 			return i18n.New("narrate.fault.hold-copies", "Type", f.Message, "Links", n.describeLinks(f.Pairs))
