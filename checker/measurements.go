@@ -333,6 +333,9 @@ func (c *runChecker) checkWork() {
 		c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: i18n.New("check.work.no-fault")})
 		return
 	} else if c.Work.Needed == 0 {
+		if problem := c.missingWrites(); !problem.IsZero() {
+			c.addMeasurement(property.EnoughWork, "", Verdict{Status: verdict.Unknown, Detail: problem})
+		}
 		return
 	}
 	done := i18n.New("check.work.acknowledged", "Acknowledged", c.Work.Acknowledged, "Due", c.Work.Due, "Seconds", int(c.Work.Seconds+0.5))
@@ -345,14 +348,20 @@ func (c *runChecker) checkWork() {
 	c.addMeasurement(property.EnoughWork, "", v)
 }
 
-// missingWrites describes a period in which writes to a foreign server were due, but none has taken effect: that of its drawn faults,
+// missingWrites describes a period in which writes of fuzzers or to a foreign server were due, but none has taken effect: that of its drawn faults,
 // or the end of the run. Nothing else shows that such a server has stopped working.
 func (c *runChecker) missingWrites() i18n.Message {
 	const dueMin, lastWrites = 10, 5 * time.Second
-	if !c.run.IsForeign || !c.run.Episodic {
+	const fuzzerInterval = 200 * time.Millisecond // Working fuzzers write more often than that.
+	hasFuzzers := c.run.FuzzerWrites != nil
+	if !c.run.IsForeign && !hasFuzzers || !c.run.Episodic {
 		return i18n.Message{}
 	}
-	var due, done []time.Duration
+	var due []time.Duration
+	for at := time.Duration(0); hasFuzzers && at < c.run.Duration; at += fuzzerInterval {
+		due = append(due, at)
+	}
+	done := slices.Clone(c.run.FuzzerWrites)
 	for op := range c.run.ScheduledOperations() {
 		if workloads.IsRead(&op.Operation) {
 			continue

@@ -173,5 +173,14 @@ func TestAForeignServerMustTakeWrites(t *testing.T) {
 		if problem := (&runChecker{run: r}).missingWrites(); problem.IsZero() == isMissing {
 			t.Errorf("if writes stop at %d ms: %v", stopsAt, problem)
 		}
+		r.History, r.Schedule, r.FuzzerWrites = nil, nil, []time.Duration{}
+		for at := int64(0); at <= stopsAt; at += 100 {
+			r.FuzzerWrites = append(r.FuzzerWrites, time.Duration(at)*time.Millisecond)
+		}
+		r.Real = true
+		isUnknown := func(v Verdict) bool { return v.Property == property.EnoughWork && v.Status == verdict.Unknown }
+		if verdicts := Check(t.Context(), r, Expectations{}).Verdicts; slices.ContainsFunc(verdicts, isUnknown) != isMissing {
+			t.Errorf("if the fuzzers' writes stop at %d ms: %v", stopsAt, verdicts)
+		}
 	}
 }

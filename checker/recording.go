@@ -76,6 +76,9 @@ type Recording struct {
 	GroundTruth *GroundTruth
 	// SkippedOperations counts the overdue operations that the clients of a real cluster left out.
 	SkippedOperations int
+	// FuzzerWrites holds the times at which writes of the fuzzers of a real cluster have succeeded. Fuzzers never stop
+	// trying, and have no history. It is nil if there are none.
+	FuzzerWrites []time.Duration
 	// ServerMessages counts the messages that external programs and their services sent each other.
 	ServerMessages int
 	// HandshakeMessages counts the messages `init` and `topology` before the run, and their replies.

@@ -1,6 +1,8 @@
 package zkmodel
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"quorumlab/protocols/zookeeper/tree"
@@ -36,5 +38,16 @@ func TestLookAhead(t *testing.T) {
 		if isPossible, isAwaited := newEvidence(s.transcripts).lookAhead(&before.state, guess); isPossible != c.isPossible || isAwaited != c.isAwaited {
 			t.Errorf("%s: possible %t, awaited %t; want %t, %t", c.name, isPossible, isAwaited, c.isPossible, c.isAwaited)
 		}
+	}
+}
+
+func TestLookingAheadBlamesNoRightResponse(t *testing.T) {
+	s := &script{}
+	s.connect(1, false).create("/x", 0, 3).create("/x/y", 0, 0)
+	s.connect(2, false).
+		send(tree.Operation{Op: tree.GetChildren, Path: "/x"}, false).answer(4, tree.Result{Op: tree.GetChildren, Children: []string{"y"}}).
+		send(tree.Operation{Op: tree.Exists, Path: "/x"}, false).answer(9, tree.Result{Op: tree.Exists, Stat: tree.Stat{Czxid: 3, Mzxid: 3, Pzxid: 3}})
+	if v := CheckTranscripts(t.Context(), s.transcripts); !strings.Contains(fmt.Sprint(v.Detail), "Zxid=0x9") {
+		t.Errorf("the stale metadata is not blamed: %v", v.Detail)
 	}
 }

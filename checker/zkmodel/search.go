@@ -30,15 +30,14 @@ func CheckTranscripts(ctx context.Context, transcripts []*Transcript) verdict.Ve
 	if !e.violation.IsZero() {
 		return v
 	}
-	s := &search{evidence: e, tried: map[uint64]bool{}, hashes: map[*znode]uint64{}, furthest: [2]int{-1}}
-	for _, conn := range e.connections {
-		if len(conn.unanswered) > 0 {
-			s.interrupted = append(s.interrupted, conn)
-		}
-	}
+	s := newSearch(e)
 	switch v.Status = s.run(ctx); v.Status {
 	case verdict.Violated:
 		v.Detail = s.mismatch
+		e.versions = versions{} // Looking ahead stops short of the wrong response, and may blame a right one before it.
+		if s = newSearch(e); s.run(ctx) == verdict.Violated {
+			v.Detail = s.mismatch
+		}
 	case verdict.Unknown:
 		v.Detail = i18n.New("zkmodel.real.undecided", "Mismatch", s.mismatch)
 	}
@@ -58,6 +57,16 @@ type search struct {
 	furthest [2]int
 	mismatch i18n.Message
 	schedule
+}
+
+func newSearch(e *evidence) *search {
+	s := &search{evidence: e, tried: map[uint64]bool{}, hashes: map[*znode]uint64{}, furthest: [2]int{-1}}
+	for _, conn := range e.connections {
+		if len(conn.unanswered) > 0 {
+			s.interrupted = append(s.interrupted, conn)
+		}
+	}
+	return s
 }
 
 // world is one way in which the run may have gone so far. Its slices are copied before they are changed.

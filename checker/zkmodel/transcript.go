@@ -146,6 +146,17 @@ func newEvidence(transcripts []*Transcript) *evidence {
 	return e
 }
 
+// WriteTimes returns the time of each response to a write that has changed a znode. The result is not nil.
+func WriteTimes(transcripts []*Transcript) []time.Duration {
+	times := []time.Duration{}
+	for _, x := range newEvidence(transcripts).answered {
+		if x.isWrite() && x.Operation.Path != "" && x.Operation.Op != tree.Check && !hasFailed(x.response.Result) {
+			times = append(times, x.answeredAt)
+		}
+	}
+	return times
+}
+
 func (e *evidence) violate(detail i18n.Message) { e.violation = i18n.First(e.violation, detail) }
 
 // at returns the position of a zxid.

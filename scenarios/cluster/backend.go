@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/nodetrace"
 	"quorumlab/checker/verdict"
+	"quorumlab/checker/zkmodel"
 	"quorumlab/network"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
@@ -503,6 +504,9 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	}
 	for i := range clientSteps {
 		b.config.Table.Publish(&clientSteps[i])
+	}
+	if b.fuzzers != nil {
+		c.FuzzerWrites = zkmodel.WriteTimes(b.transcripts())
 	}
 	c.Verdicts, err = b.checkRecords(ctx, ownVerdicts)
 	return c, err

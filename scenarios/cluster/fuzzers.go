@@ -191,13 +191,18 @@ func operationForTheWire(o tree.Operation) tree.Operation {
 // transcriptFile is the file in a run's folder that lists all messages of its fuzzers.
 const transcriptFile = "fuzzers.log"
 
-// checkFuzzers compares what the fuzzers have seen with the model, and writes it to transcriptFile. They must have stopped.
-func (b *backend) checkFuzzers(ctx context.Context) (verdict.Verdict, error) {
-	var all []*zkmodel.Transcript
+// transcripts returns the connections of all fuzzers, in the order in which they began. The fuzzers must have stopped.
+func (b *backend) transcripts() (all []*zkmodel.Transcript) {
 	for _, f := range b.fuzzers {
 		all = append(all, f.transcripts...)
 	}
 	slices.SortStableFunc(all, func(x, y *zkmodel.Transcript) int { return cmp.Compare(x.Messages[0].At, y.Messages[0].At) })
+	return all
+}
+
+// checkFuzzers compares what the fuzzers have seen with the model, and writes it to transcriptFile.
+func (b *backend) checkFuzzers(ctx context.Context) (verdict.Verdict, error) {
+	all := b.transcripts()
 	var text []byte
 	for number, t := range all {
 		for _, m := range t.Messages {

@@ -39,6 +39,8 @@ type BackendReport struct {
 	Unchecked []spec.Unchecked
 	// SkippedOperations counts the operations that clients left out because they were overdue.
 	SkippedOperations int
+	// FuzzerWrites is checker.Recording.FuzzerWrites.
+	FuzzerWrites []time.Duration
 }
 
 // BackendConfig describes a run to a backend, which executes it outside the simulator, for example

@@ -260,6 +260,7 @@ func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	}
 	recording.Invariants = append(recording.Invariants, x.backendReport.Verdicts...)
 	recording.SkippedOperations = x.backendReport.SkippedOperations
+	recording.FuzzerWrites = x.backendReport.FuzzerWrites
 	if x.programs != nil {
 		recording.HandshakeMessages, recording.ServerMessages = x.programs.StartupMessages()
 		recording.ServerMessages += x.traffic.total

@@ -48,19 +48,19 @@ func (s *Supervisor) foreignCommand(id protocols.NodeID) (*exec.Cmd, error) {
 func (s *Supervisor) StartAt(id protocols.NodeID, command *exec.Cmd) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	err := s.namespaces.enter(id, command.Start)
-	if err == nil {
-		s.clients[command.Process.Pid] = true
-	}
-	return err
+	command.Env = append(command.Environ(), clientMark)
+	return s.namespaces.enter(id, command.Start)
 }
+
+// clientMark is in the environment of the processes that StartAt starts, and so in that of their daemons.
+const clientMark = "QUORUMLAB_CLIENT=1"
 
 // signalAll sends a signal to a foreign node's process and to all that it has started. It returns the IDs of the latter.
 func (p *process) signalAll(signal syscall.Signal) (others []int) {
 	p.os.Signal(syscall.SIGSTOP)            // Any of them may have ended already.
 	for count := -1; count < len(others); { // Until all are stopped, one may start another.
 		count = len(others)
-		for _, pid := range processesIn(p.network, p.clients) {
+		for _, pid := range processesIn(p.network) {
 			if pid != p.os.Pid && !slices.Contains(others, pid) {
 				syscall.Kill(pid, syscall.SIGSTOP)
 				others = append(others, pid)

@@ -8,7 +8,10 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
+	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/prometheus/procfs"
@@ -131,9 +134,9 @@ func openPort(name string) (*os.File, error) {
 	return os.NewFile(uintptr(socket), name), nil
 }
 
-// processesIn returns this process's children and orphans in a network namespace, except the given ones, with all their descendants.
+// processesIn returns this process's children and orphans in a network namespace, except clients, with all their descendants.
 // Each comes after its parent. Neither their group nor their ancestors would show a node's daemons.
-func processesIn(network *os.File, except map[int]bool) (all []int) {
+func processesIn(network *os.File) (all []int) {
 	wanted, _ := network.Stat()
 	processes, _ := procfs.AllProcs() // An isolated process has /proc.
 	children := map[int][]int{}
@@ -142,8 +145,14 @@ func processesIn(network *os.File, except map[int]bool) (all []int) {
 			children[stat.PPID] = append(children[stat.PPID], p.PID)
 		}
 	}
+	isOfNode := func(thread string) bool {
+		info, err := os.Stat(thread + "/ns/net")
+		environment, _ := os.ReadFile(thread + "/environ")
+		return err == nil && os.SameFile(info, wanted) && !slices.Contains(strings.Split(string(environment), "\x00"), clientMark)
+	}
 	for _, pid := range children[1] {
-		if info, err := os.Stat(fmt.Sprint("/proc/", pid, "/ns/net")); err == nil && os.SameFile(info, wanted) && !except[pid] {
+		threads, _ := filepath.Glob(fmt.Sprint("/proc/", pid, "/task/*")) // The main thread may have ended alone.
+		if slices.ContainsFunc(threads, isOfNode) {
 			all = append(all, pid)
 		}
 	}

@@ -32,9 +32,8 @@ type process struct {
 	diedOfFault bool
 	// isForeign is true for a node of Options.Foreign, which may consist of several processes, and reads no faults.
 	isForeign bool
-	// network is the node's network namespace, or nil. clients is Supervisor.clients.
+	// network is the node's network namespace, or nil.
 	network *os.File
-	clients map[int]bool
 	// killed holds the IDs of its further processes, once they have been killed.
 	killed []int
 }
@@ -80,7 +79,7 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 	if err != nil {
 		return fmt.Errorf("node %d cannot be started: %w", id, err)
 	}
-	p := &process{os: command.Process, stdin: stdin, done: make(chan struct{}), state: Running, isForeign: s.options.Foreign != nil, network: s.namespaces[id], clients: s.clients}
+	p := &process{os: command.Process, stdin: stdin, done: make(chan struct{}), state: Running, isForeign: s.options.Foreign != nil, network: s.namespaces[id]}
 	s.nodes[id] = p
 	s.options.Log.Info("started", "node", id, "pid", p.os.Pid)
 	go s.awaitExit(id, p, command)

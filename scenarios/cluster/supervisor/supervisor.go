@@ -85,11 +85,9 @@ type Supervisor struct {
 	reservations portReservations
 	closing      sync.Once
 
-	mu sync.Mutex
-	// clients holds the IDs of the processes that StartAt has started.
-	clients map[int]bool
-	nodes   map[protocols.NodeID]*process
-	cuts    map[network.Pair]bool
+	mu    sync.Mutex
+	nodes map[protocols.NodeID]*process
+	cuts  map[network.Pair]bool
 	// persistentFaults holds the faults that outlast a restart. They are sent to each new process
 	// of their node.
 	persistentFaults []sim.Fault
@@ -110,7 +108,7 @@ func Start(options Options) (*Supervisor, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s is in use by another supervisor: %w", options.Dir, err)
 	}
-	s := &Supervisor{options: options, folderLock: lock, nodes: map[protocols.NodeID]*process{}, cuts: map[network.Pair]bool{}, clients: map[int]bool{}}
+	s := &Supervisor{options: options, folderLock: lock, nodes: map[protocols.NodeID]*process{}, cuts: map[network.Pair]bool{}}
 	if err := s.setUp(); err != nil {
 		s.Close()
 		return nil, err
