@@ -9,8 +9,8 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/verdict"
+	"quorumlab/network/version"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios/runner"
 )
 
 // Summarize aggregates the measurements of all runs into a report in the language lang. commandLine
@@ -18,7 +18,7 @@ import (
 // that.
 func (m *Measurements) Summarize(commandLine, lang string) *Report {
 	r := &Report{
-		Schema: schemaVersion, Command: commandLine, CodeVersion: runner.CodeVersion(), Lang: lang,
+		Schema: schemaVersion, Command: commandLine, CodeVersion: version.Commit(), Lang: lang,
 		Recorded: m.isRecorded, Models: m.models, Bugs: []i18n.Message{}, Partition: m.partitionRows(),
 	}
 	if len(m.seeds) > 0 {

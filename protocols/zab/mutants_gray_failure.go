@@ -1,3 +1,5 @@
+//go:build !nomutants
+
 package zab
 
 import (

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -17,6 +15,7 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
 	"quorumlab/network/server/simulated/realserver"
+	"quorumlab/network/version"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
@@ -171,7 +170,7 @@ func traceHeader(scenario *spec.Scenario, run *spec.Run, options Options) trace.
 	h := trace.Header{
 		Trace: trace.Version, Scenario: scenario.Name, Run: run.Name, Seed: options.Seed, Mutant: options.Mutant, Interventions: options.Interventions,
 		Refine:   options.Refine && refine.HasSpec(run.Protocol),
-		Document: json.RawMessage(scenario.Canonical), Code: CodeVersion(), Nodes: NodeNames(run),
+		Document: json.RawMessage(scenario.Canonical), Code: version.Commit(), Nodes: NodeNames(run),
 	}
 	for _, client := range run.Clients {
 		h.Clients = append(h.Clients, client.Name)
@@ -180,21 +179,6 @@ func traceHeader(scenario *spec.Scenario, run *spec.Run, options Options) trace.
 		h.Clients = append(h.Clients, spec.Operator)
 	}
 	return h
-}
-
-// CodeVersion returns the VCS revision that the program was built from. If that is unknown, it
-// returns the module's version, or else "(devel)".
-func CodeVersion() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "(devel)"
-	}
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" {
-			return s.Value
-		}
-	}
-	return cmp.Or(info.Main.Version, "(devel)")
 }
 
 // RequireSpec returns an error unless some run of the scenario uses a protocol that has a

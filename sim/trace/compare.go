@@ -39,6 +39,9 @@ func (p *Problem) Error() string {
 	return place + ": " + p.What
 }
 
+// Position returns Line and Column.
+func (p *Problem) Position() (line, column int) { return p.Line, p.Column }
+
 // MaxLineBytes is the length of the longest line that a Reader accepts. The longest lines are the
 // steps in which a node recovers with its whole log.
 const MaxLineBytes = 64 << 20

@@ -3,29 +3,23 @@ package command
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
-	"os/signal"
 	"runtime"
 	"runtime/debug"
-	"runtime/pprof"
 	"strings"
-	"syscall"
-	"time"
-
-	"github.com/spf13/cobra"
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/watchdog"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // Main runs the quorumlab command line with the arguments of the process, and exits with the
 // command's exit code. extraProtocols are offered in addition to the built-in ones.
 func Main(extraProtocols ...protocols.Protocol) {
-	if isServe(os.Args[1:]) {
-		reserveUsageExitCode()
+	if cli.IsServe(os.Args[1:]) {
+		cli.ReserveUsageExitCode()
 	} else {
 		tuneForSimulation()
 	}
@@ -36,35 +30,6 @@ func Main(extraProtocols ...protocols.Protocol) {
 		}
 	}
 	os.Exit(execute(context.Background(), os.Args[1:], cli.ProcessStreams(), extraProtocols...))
-}
-
-// isServe reports whether a command line runs the command serve.
-func isServe(args []string) bool { return isCommand(args, "serve") }
-
-// isCommand reports whether a command line runs one of the named commands, whose flags may also precede it.
-func isCommand(args []string, names ...string) bool {
-	root := &cobra.Command{}
-	for _, name := range names {
-		root.AddCommand(&cobra.Command{Use: name})
-	}
-	found, _, _ := root.Find(args)
-	return found != root
-}
-
-// reserveUsageExitCode keeps the Go runtime from exiting with code 2, which it does after a panic, for
-// lack of memory and at SIGQUIT. That code tells a service manager that the configuration is wrong, and
-// that a restart is useless. A fatal error raises SIGABRT instead. SIGQUIT prints the stacks of all
-// goroutines and ends nothing, as operators expect from Java.
-func reserveUsageExitCode() {
-	debug.SetTraceback("crash")
-	quits := make(chan os.Signal, 1)
-	signal.Notify(quits, syscall.SIGQUIT)
-	go func() {
-		const withStacksAsInAPanic = 2
-		for range quits {
-			pprof.Lookup("goroutine").WriteTo(os.Stderr, withStacksAsInAPanic)
-		}
-	}()
 }
 
 // tuneForSimulation adapts the Go runtime to work that makes much garbage and keeps little. A server is
@@ -90,62 +55,24 @@ const softMemoryLimit = 2 << 30
 // execute runs the command line args with the standard streams s, and returns its exit code.
 // extraProtocols are offered in addition to the built-in ones.
 func execute(ctx context.Context, args []string, s cli.Streams, extraProtocols ...protocols.Protocol) int {
-	s.Progress = cli.NewProgress(s.Err, s.ErrIsTerminal)
-	signalStreams := s
-	if isServe(args) {
-		signalStreams.Err = io.Discard // A server reports the shutdown in its own log.
-	}
-	ctx, stop := cancelOnInterrupt(ctx, signalStreams)
+	ctx, stop := cli.Start(ctx, args, &s)
 	defer stop()
-	if !isServe(args) {
+	if !cli.IsServe(args) {
 		extraProtocols = cli.Map(extraProtocols, watchdog.Watched)
 	}
-	mayExit := len(extraProtocols) > 0 && isCommand(args, "run", "sweep", "check", "step", "shrink", "replay", "report")
+	mayExit := len(extraProtocols) > 0 && cli.IsCommand(args, "run", "sweep", "check", "step", "shrink", "replay", "report")
 	finishWatching := watchUserCode(ctx, stop, s, extraProtocols, mayExit)
-	out := &cli.ErrorTrackingWriter{W: s.Out}
-	s.Out = out
 	return finishWatching(runRecovering(s, args, func() int {
 		root, err := newRoot(s, extraProtocols...)
 		if err == nil {
-			root.SetArgs(args)
-			err = root.ExecuteContext(ctx)
-		}
-		s.Progress.Clear()
-		if out.Err != nil {
-			err = cli.InternalError(fmt.Errorf("the result could not be written: %w", out.Err))
+			err = cli.Run(ctx, root, args, s)
 		}
 		if err != nil {
-			cli.PrintError(s, err)
+			labcli.PrintError(s, err)
 		}
-		return cli.ExitCode(err)
+		return labcli.ExitCode(err)
 	}))
 }
-
-// cancelOnInterrupt returns a context that the first SIGINT or SIGTERM cancels. Half a second later
-// it tells the user so and restores the default signal handling, so that the next signal kills the
-// process.
-func cancelOnInterrupt(ctx context.Context, s cli.Streams) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(ctx)
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	go func() {
-		select {
-		case <-signals:
-			cancel()
-			time.Sleep(duplicateSignalWindow)
-			signal.Stop(signals)
-			s.Hint("\ninterrupted: printing what is known; interrupt again to kill")
-		case <-ctx.Done():
-			signal.Stop(signals)
-		}
-	}()
-	return ctx, cancel
-}
-
-// duplicateSignalWindow is the time after the first signal during which further signals are
-// ignored. Launchers such as timeout(1) signal both a process and its group, so one interrupt can
-// arrive twice.
-const duplicateSignalWindow = 500 * time.Millisecond
 
 // runRecovering calls runCommand and returns its exit code. If runCommand panics because a protocol
 // implementation misused the node API, it explains the misuse and returns ExitUsage. For any other
@@ -154,14 +81,14 @@ func runRecovering(s cli.Streams, args []string, runCommand func() int) (code in
 	hasReturned := false
 	defer func() {
 		if r := recover(); runner.AsContractError(r) != nil {
-			cli.PrintError(s, runner.AsContractError(r))
+			labcli.PrintError(s, runner.AsContractError(r))
 			code = cli.ExitUsage
 		} else if r != nil {
 			fmt.Fprintf(s.Err, "internal error: %v\n\n%s\nplease report this, with the command\n%s\n",
 				r, debug.Stack(), cli.CommandLine(args...))
 			code = cli.ExitInternal
 		} else if !hasReturned { // Nothing can return any more, and the other goroutines would wait forever.
-			cli.PrintError(s, runner.GoexitError())
+			labcli.PrintError(s, runner.GoexitError())
 			os.Exit(cli.ExitUsage)
 		}
 	}()

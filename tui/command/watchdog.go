@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/sim/watchdog"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // These are the times that a command gets to print what it knows and to return.
@@ -50,11 +51,11 @@ func watchUserCode(ctx context.Context, cancel func(), s cli.Streams, own []prot
 				}
 				cancel()
 			case <-deadline:
-				cli.PrintError(s, cmp.Or(cause, errors.New("the command has not stopped; SIGQUIT shows where a program hangs")))
+				labcli.PrintError(s, cmp.Or(cause, errors.New("the command has not stopped; SIGQUIT shows where a program hangs")))
 				os.Exit(causeCode)
 			case code := <-returned:
 				if cause != nil {
-					cli.PrintError(s, cause)
+					labcli.PrintError(s, cause)
 					code = causeCode
 				}
 				result <- code

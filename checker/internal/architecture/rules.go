@@ -97,17 +97,18 @@ network/internal/socketio: unsafe golang.org/x/sys/unix
 network/internal/virtualtime tests:
 network/keystore: github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
 network/privatefile:
+network/version:
 network/tcp: protocols/codec protocols/bootstrap network network/keystore network/internal/bufferpool
 	network/internal/socketio unsafe golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/privatefile network/wasi/wasidisk
 network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
 network/wasi/gobuild: golang.org/x/mod
 network/wasi/...:
-network/server/zkfolder: golang.org/x/sys/unix
+network/server/zkfolder: protocols/zookeeper/... network/privatefile network/server/adminapi golang.org/x/sys/unix
 network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
-	network/internal/bufferpool network/internal/socketio network/privatefile
+	network/internal/bufferpool network/internal/socketio network/privatefile network/version
 	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.
@@ -150,13 +151,13 @@ scenarios/assignment: protocols/... network/wasi network/wasi/gobuild sim sim/tr
 scenarios/labtest/... tests: protocols/... network sim/... checker/... scenarios/... pgregory.net/rapid
 scenarios/cluster/...: protocols/... network/... sim sim/narrate sim/trace checker/... scenarios/...
 	github.com/prometheus/procfs github.com/goccy/go-yaml golang.org/x/sys/unix
-scenarios/...: protocols/... network network/server/simulated/realserver sim sim/narrate sim/trace checker/... scenarios/...
+scenarios/...: protocols/... network network/version network/server/simulated/realserver sim sim/narrate sim/trace checker/... scenarios/...
 
 # What people see.
 reports/internal/charts: gonum.org/v1/plot
 reports/animation: checker/property protocols/display/... scenarios/stepper sim/render
 reports/guides: reports/site github.com/yuin/goldmark
-reports/...: protocols/... network sim/... checker/... scenarios/... reports/...
+reports/...: protocols/... network network/version sim/... checker/... scenarios/... reports/...
 tui: protocols/... network sim/... checker/... scenarios/... reports/site
 	charm.land/bubbletea/v2 charm.land/bubbles/v2 charm.land/lipgloss/v2
 tui/command/...: ... github.com/go-zookeeper/zk github.com/spf13/cobra github.com/spf13/pflag
@@ -170,12 +171,13 @@ const (
 	allProtocols = teachingProtocols + " protocols/paxos protocols/raft protocols/zab protocols/zookeeper/... protocols/recipes"
 )
 
-// independence lists the packages that may not depend on certain protocols, even through other packages.
+// independence lists the packages that may not depend on certain protocols or folders, even through other packages.
 var independence = []struct{ packages, ignorantOf string }{
 	{"network network/tcp network/wal network/wasi/... protocols/external protocols/external/adapter sim/...", allProtocols},
 	{"checker checker/invariant checker/expect checker/history/... checker/explore/...", allProtocols},
 	{"scenarios/spec scenarios/internal/nemesis scenarios/internal/swarm", allProtocols},
 	{"network/server", teachingProtocols},
+	{"tui/command/quorumlab-server", teachingProtocols + " protocols/paxos protocols/raft protocols/external/... network/wasi sim/... checker scenarios/... reports/... tui"},
 }
 
 // pureStandard lists the standard packages that any package marked as deterministic ("pure") may

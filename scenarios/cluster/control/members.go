@@ -7,11 +7,11 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/ensemble"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -20,31 +20,12 @@ import (
 
 // SetMembers makes the given nodes, and no others, the voting members of the cluster.
 func (c Cluster) SetMembers(ctx context.Context, members []protocols.NodeID) error {
-	if !c.IsRemote() {
-		lock, err := c.lockMembers()
-		if err != nil {
-			return err
-		}
-		defer lock.Close()
+	lock, err := c.lockMembers()
+	if err != nil {
+		return err
 	}
-	return c.reconfigure(ctx, members)
-}
-
-// reconfigureTimeout is how long a membership change may take.
-const reconfigureTimeout = 15 * time.Second
-
-// reconfigure asks the cluster to make members its voting nodes, and waits for the answer. It does
-// not guard against concurrent changes by other processes; callers use lockMembers for that.
-func (c Cluster) reconfigure(ctx context.Context, members []protocols.NodeID) error {
-	ctx, cancel := context.WithTimeout(ctx, reconfigureTimeout)
-	defer cancel()
-	err := adminapi.Reconfigure(ctx, c.AdminAddresses(), members, adminapi.RetryOptions{})
-	if errors.Is(err, tcp.ErrUnknown) {
-		return inconclusive(errors.New("no node confirms that the members have changed\n  hint: `quorumlab cluster status` shows who votes as soon as there is a leader"))
-	} else if apiError, ok := errors.AsType[*adminapi.Error](err); ok {
-		return inconclusive(fmt.Errorf("the members stay as they are: %w", apiError))
-	}
-	return failed(err)
+	defer lock.Close()
+	return c.servers().SetMembers(ctx, members)
 }
 
 // lockMembers takes a file lock that keeps other processes from changing the members. Adding or removing a
@@ -54,7 +35,7 @@ func (c Cluster) lockMembers() (io.Closer, error) {
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		err = errors.New("another command is changing the members\n  hint: try again when it is done")
 	}
-	return lock, failed(err)
+	return lock, ensemble.Failed(err)
 }
 
 // electionTimeout is how long an administrative command, such as a membership change, waits for the
@@ -63,7 +44,7 @@ const electionTimeout = 15 * time.Second
 
 // statusWithLeader returns the status of the cluster, together with an error if it has no leader.
 // It waits for an election that may be in progress, as one is just after the leader was removed.
-func (c Cluster) statusWithLeader(ctx context.Context) (Status, error) {
+func (c Cluster) statusWithLeader(ctx context.Context) (ensemble.Status, error) {
 	for deadline := time.Now().Add(electionTimeout); ; {
 		status, err := c.Status(ctx)
 		if _, leader := status.MembersAndLeader(); err != nil || leader != nil {
@@ -73,7 +54,7 @@ func (c Cluster) statusWithLeader(ctx context.Context) (Status, error) {
 			return status, fmt.Errorf("the protocol %s has no membership changes, and no leadership transfer", c.Protocol)
 		}
 		if !status.Up || status.IsStuck() || time.Now().After(deadline) || !tcp.Sleep(ctx, pollInterval) {
-			return status, failed(errors.New("there is no leader"))
+			return status, ensemble.Failed(errors.New("there is no leader"))
 		}
 	}
 }
@@ -93,13 +74,13 @@ func (c Cluster) AddNode(ctx context.Context, warn func(error)) error {
 	}
 	members, leader := before.MembersAndLeader()
 	if err := c.Send(ctx, supervisor.Request{Add: true}); err != nil {
-		return failed(err)
+		return ensemble.Failed(err)
 	}
 	if c.Layout, err = supervisor.ReadLayout(c.Dir); err != nil {
 		return err
 	}
 	added := c.Nodes[len(c.Nodes)-1]
-	followers := slices.DeleteFunc(slices.Clone(before.Nodes), func(n NodeStatus) bool {
+	followers := slices.DeleteFunc(slices.Clone(before.Nodes), func(n ensemble.NodeStatus) bool {
 		return n.ID == leader.ID || n.PID == 0 && !slices.Contains(members, n.ID)
 	})
 	for _, node := range append(followers, *leader) {
@@ -112,7 +93,7 @@ func (c Cluster) AddNode(ctx context.Context, warn func(error)) error {
 	if err := awaitNodeReady(ctx, added.Admin, joinTimeout); err != nil {
 		return err
 	}
-	return c.reconfigure(ctx, append(members, added.ID))
+	return c.servers().SetMembers(ctx, append(members, added.ID))
 }
 
 const (
@@ -125,7 +106,7 @@ const (
 
 // reloadNode makes a node reload its list of peers. It repeats the request for a while if the node
 // runs but is too busy to answer.
-func reloadNode(ctx context.Context, node NodeStatus) error {
+func reloadNode(ctx context.Context, node ensemble.NodeStatus) error {
 	for deadline := time.Now().Add(reloadTimeout); ; {
 		err := adminapi.Reload(ctx, node.Admin)
 		_, refused := errors.AsType[*adminapi.Error](err)
@@ -155,19 +136,15 @@ func (c Cluster) RemoveNode(ctx context.Context, id protocols.NodeID) error {
 		return err
 	}
 	if slices.Contains(members, id) {
-		if err := c.reconfigure(ctx, slices.DeleteFunc(members, func(m protocols.NodeID) bool { return m == id })); err != nil {
+		if err := c.servers().SetMembers(ctx, slices.DeleteFunc(members, func(m protocols.NodeID) bool { return m == id })); err != nil {
 			return err
 		}
 	}
-	return failed(c.Send(ctx, supervisor.Request{Remove: id}))
+	return ensemble.Failed(c.Send(ctx, supervisor.Request{Remove: id}))
 }
 
-// TransferLeadership makes node successor the leader. For a local cluster it also waits until that
-// node reports that it leads.
+// TransferLeadership makes node successor the leader, and waits until that node reports that it leads.
 func (c Cluster) TransferLeadership(ctx context.Context, successor protocols.NodeID) error {
-	if c.IsRemote() {
-		return c.transferRemoteLeadership(ctx, successor)
-	}
 	status, err := c.statusWithLeader(ctx)
 	if err != nil {
 		return err
@@ -176,11 +153,11 @@ func (c Cluster) TransferLeadership(ctx context.Context, successor protocols.Nod
 	if int(successor) > len(status.Nodes) {
 		return fmt.Errorf("there is no node %d; there are 1 to %d", successor, len(status.Nodes))
 	} else if !slices.Contains(members, successor) {
-		return fmt.Errorf("node %d has no vote, so it cannot lead; the voters are %s", successor, FormatNodes(members))
+		return fmt.Errorf("node %d has no vote, so it cannot lead; the voters are %s", successor, ensemble.FormatNodes(members))
 	}
 	err = adminapi.TransferLeadership(ctx, leader.Admin, successor)
 	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && !apiError.IsOutcomeUnknown() {
-		return failed(err)
+		return ensemble.Failed(err)
 	}
 	return retry(ctx, func() error { // The transfer may have happened although its response was lost.
 		status, err := c.Status(ctx)
@@ -189,21 +166,4 @@ func (c Cluster) TransferLeadership(ctx context.Context, successor protocols.Nod
 		}
 		return err
 	})
-}
-
-// transferRemoteLeadership makes node successor the leader of a cluster that is known only by its
-// admin addresses. It sends the request to one address after another, until it reaches the current
-// leader.
-func (c Cluster) transferRemoteLeadership(ctx context.Context, successor protocols.NodeID) error {
-	var answers strings.Builder
-	for _, address := range c.AdminAddresses() {
-		err := adminapi.TransferLeadership(ctx, address, successor)
-		apiError, ok := errors.AsType[*adminapi.Error](err)
-		if err == nil || ok && apiError.Kind != protocols.NotLeader && apiError.Kind != adminapi.Stopped {
-			return failed(err)
-		}
-		answer, _, _ := strings.Cut(err.Error(), "\n") // A node's hint is to ask another node.
-		fmt.Fprintf(&answers, "\n  %s: %s", address, answer)
-	}
-	return inconclusive(fmt.Errorf("none of these servers has answered as the leader%s\n  hint: `quorumlab cluster status` shows whether there is one", &answers))
 }

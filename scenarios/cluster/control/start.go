@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"quorumlab/network/privatefile"
+	"quorumlab/network/server/ensemble"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim"
@@ -46,7 +47,7 @@ func Start(ctx context.Context, dir string, commandLine []string, warn func(erro
 		output, _ := os.ReadFile(log.Name())
 		exited <- fmt.Errorf("the supervisor has ended (%v). Its output:\n%s", err, output)
 	}()
-	return failed(Cluster{Dir: dir}.awaitReady(ctx, exited, warn))
+	return ensemble.Failed(Cluster{Dir: dir}.awaitReady(ctx, exited, warn))
 }
 
 // awaitReady waits until every node of a starting cluster is ready or has exited. It fails if at
@@ -131,8 +132,8 @@ func (c Cluster) RestartNode(ctx context.Context, id protocols.NodeID) error {
 			return err
 		}
 		if node := status.Nodes[id-1]; node.Report != nil || node.State != supervisor.Running {
-			_, err := c.exitedNodes([]supervisor.ProcessStatus{node.ProcessStatus})
-			return failed(err)
+			_, err := c.exitedNodes([]supervisor.ProcessStatus{{ID: node.ID, State: node.State, ExitStatus: node.ExitStatus}})
+			return ensemble.Failed(err)
 		}
 	}
 	return nil

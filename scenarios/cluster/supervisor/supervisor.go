@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/server/ensemble"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
@@ -295,7 +296,7 @@ func (s *Supervisor) checkNodesExist(ids ...protocols.NodeID) error {
 // The values of ProcessStatus.State.
 const (
 	NotStarted = "not started"
-	Running    = "running"
+	Running    = ensemble.Running
 	Paused     = "paused"
 	// Killed is the state of a node's process after it was deliberately ended with SIGKILL.
 	Killed = "killed"

@@ -17,6 +17,7 @@ import (
 	"quorumlab/scenarios/question"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // askFlags holds the flags of `ask`.
@@ -26,7 +27,7 @@ type askFlags struct {
 }
 
 // newAsk returns the command `ask`, which answers whether something can happen in a protocol.
-func newAsk(e *cli.Env) *cobra.Command {
+func newAsk(e *labcli.Env) *cobra.Command {
 	var flags askFlags
 	cmd := &cobra.Command{
 		Use:   "ask [PROTOCOL [LINE...] | FILE | LINK]",
@@ -54,12 +55,12 @@ func newAsk(e *cli.Env) *cobra.Command {
 }
 
 // askableNames returns the names of the protocols about which questions can be asked.
-func askableNames(e *cli.Env) []string {
+func askableNames(e *labcli.Env) []string {
 	return cli.Map(question.Protocols(e.Lab), func(p protocols.Protocol) string { return p.Name })
 }
 
 // ask is the body of the command `ask`.
-func ask(ctx context.Context, e *cli.Env, args []string, flags askFlags) error {
+func ask(ctx context.Context, e *labcli.Env, args []string, flags askFlags) error {
 	if len(args) == 0 {
 		return cli.UsageError("`"+cli.CommandLine("ask", "raft")+"` shows how to ask about Raft", "name a file, a link, or one of %s", strings.Join(askableNames(e), ", "))
 	}
@@ -94,7 +95,7 @@ func ask(ctx context.Context, e *cli.Env, args []string, flags askFlags) error {
 }
 
 // readQuestion parses the question that the arguments of `ask` hold or name. Arguments after a file add lines to it.
-func readQuestion(e *cli.Env, args []string) (*question.Question, error) {
+func readQuestion(e *labcli.Env, args []string) (*question.Question, error) {
 	readAll := func(r io.Reader) ([]byte, error) { return io.ReadAll(io.LimitReader(r, question.MaxBytes+1)) }
 	text, isLink := question.FromLink(args[0])
 	place, data, err := e.Text(i18n.New("question.name")), []byte(nil), error(nil)
@@ -124,14 +125,14 @@ func readQuestion(e *cli.Env, args []string) (*question.Question, error) {
 }
 
 // printNotation prints how questions about a protocol are written.
-func printNotation(e *cli.Env, p *protocols.Protocol) {
+func printNotation(e *labcli.Env, p *protocols.Protocol) {
 	context := predicate.Context{Board: p.Lab.Blackboard}
 	goals := append(context.Examples(), question.Occurs)
 	rules := cli.Map(context.Board.Rules, func(r protocols.RuleChange) string { return r.Name })
 	events := cli.Map(question.Events(p), func(event protocols.RunEvent) string { return string(event) })
 	e.PrintResult(cli.JSONObject{"schema": 1, "protocol": p.Name, "rules": rules, "goals": goals, "allow": events}, func() {
-		cli.PrintParagraph(e.Out, "", "", e.Text(question.DescribeProtocol(p)))
-		cli.PrintParagraph(e.Out, "", "", e.Text(context.DescribeNotation()))
+		labcli.PrintParagraph(e.Out, "", "", e.Text(question.DescribeProtocol(p)))
+		labcli.PrintParagraph(e.Out, "", "", e.Text(context.DescribeNotation()))
 		fmt.Fprintln(e.Out)
 		var rows [][]string
 		for i := range context.Board.Rules {
@@ -144,7 +145,7 @@ func printNotation(e *cli.Env, p *protocols.Protocol) {
 }
 
 // printAnswer prints the answer to a question.
-func printAnswer(e *cli.Env, q *question.Question, answer *question.Answer) {
+func printAnswer(e *labcli.Env, q *question.Question, answer *question.Answer) {
 	texts := func(messages []i18n.Message) []string { return append([]string{}, cli.Map(messages, e.Text)...) }
 	results := cli.Map(answer.Results, func(r question.Result) cli.JSONObject {
 		object := cli.JSONObject{"goal": e.Text(r.Goal), "verdict": r.Verdict, "reason": e.Text(r.Reason), "bounds": texts(r.Bounds)}
@@ -162,7 +163,7 @@ func printAnswer(e *cli.Env, q *question.Question, answer *question.Answer) {
 		}
 		for i, line := range answer.Setting {
 			indent := strings.Repeat("  ", min(i, 1))
-			cli.PrintParagraph(e.Out, indent, indent, e.Text(line))
+			labcli.PrintParagraph(e.Out, indent, indent, e.Text(line))
 		}
 		for i := range answer.Results {
 			printResult(e, &answer.Results[i], answer.RepeatsBounds(i))
@@ -172,11 +173,11 @@ func printAnswer(e *cli.Env, q *question.Question, answer *question.Answer) {
 }
 
 // printResult prints the answer for one goal. If repeatsBounds is true, its bounds have been printed before.
-func printResult(e *cli.Env, r *question.Result, repeatsBounds bool) {
+func printResult(e *labcli.Env, r *question.Result, repeatsBounds bool) {
 	fmt.Fprintln(e.Out, "\n"+e.Paint.Strong(e.Text(r.Headline())))
 	paragraph := func(prefix string, text i18n.Message) {
 		if !text.IsZero() {
-			cli.PrintParagraph(e.Out, prefix, strings.Repeat(" ", tui.Columns(prefix)), e.Text(text))
+			labcli.PrintParagraph(e.Out, prefix, strings.Repeat(" ", tui.Columns(prefix)), e.Text(text))
 		}
 	}
 	paragraph("  ", r.Reason)
@@ -200,7 +201,7 @@ func printResult(e *cli.Env, r *question.Result, repeatsBounds bool) {
 }
 
 // offerRun saves or plays the first run of an answer, as the flags say.
-func offerRun(ctx context.Context, e *cli.Env, answer *question.Answer, flags askFlags) error {
+func offerRun(ctx context.Context, e *labcli.Env, answer *question.Answer, flags askFlags) error {
 	at := slices.IndexFunc(answer.Results, func(r question.Result) bool { return r.Run != nil })
 	switch {
 	case at < 0 && (flags.play || flags.trace != ""):

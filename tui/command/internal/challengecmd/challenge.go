@@ -22,15 +22,16 @@ import (
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // Commands returns the commands `ask`, `challenge`, `grade` and `course`.
-func Commands(e *cli.Env) []*cobra.Command {
+func Commands(e *labcli.Env) []*cobra.Command {
 	return []*cobra.Command{newAsk(e), newChallenge(e), newGrade(e), newCourse(e)}
 }
 
 // newChallenge returns the command `challenge`, which lists the challenges or plays one.
-func newChallenge(e *cli.Env) *cobra.Command {
+func newChallenge(e *labcli.Env) *cobra.Command {
 	var wantsHint bool
 	cmd := &cobra.Command{
 		Use:   "challenge [NAME|LINK|FILE|COURSE [MOVE...]]",
@@ -68,7 +69,7 @@ func newChallenge(e *cli.Env) *cobra.Command {
 				return printPosition(cmd.Context(), e, game, wantsHint)
 			}
 			options := tui.Options{Source: &stepper.Source{Lab: e.Lab}, Game: game, Lang: e.Lang, In: e.In, Out: os.Stdout}
-			options.CompletedLessons, options.SaveProgress = cli.LoadProgress()
+			options.CompletedLessons, options.SaveProgress = labcli.LoadProgress()
 			return tui.Show(cmd.Context(), options)
 		},
 	}
@@ -81,7 +82,7 @@ func newChallenge(e *cli.Env) *cobra.Command {
 
 // printList prints the name of each challenge, the number of moves in its shortest
 // solution, and its title.
-func printList(e *cli.Env, all []*challenge.Challenge) {
+func printList(e *labcli.Env, all []*challenge.Challenge) {
 	list := cli.Map(all, func(c *challenge.Challenge) cli.JSONObject {
 		return cli.JSONObject{"name": c.Name, "par": c.Par, "title": c.Text(e.Lang).Title, "goal": c.Text(e.Lang).Goal}
 	})
@@ -100,13 +101,13 @@ func printList(e *cli.Env, all []*challenge.Challenge) {
 }
 
 // commandLine returns the command `challenge` with the given arguments, for the same course and student.
-func commandLine(e *cli.Env, args ...string) string {
+func commandLine(e *labcli.Env, args ...string) string {
 	return cli.CommandLine(slices.Concat([]string{"challenge"}, args, e.ChangedFlags("course", "student"))...)
 }
 
 // openGame starts or resumes a challenge, and then plays the given moves in it. target is the name of a challenge in
 // set, a YAML file that defines one, a link that encodes a saved game, or a file that contains such a link.
-func openGame(e *cli.Env, set *challenge.Set, target string, moves []string) (game *challenge.Game, err error) {
+func openGame(e *labcli.Env, set *challenge.Set, target string, moves []string) (game *challenge.Game, err error) {
 	saved, name := challenge.Submission{Challenge: target}, ""
 	_, unknown := set.Find(target)
 	_, missing := os.Stat(target)
@@ -155,7 +156,7 @@ func openGame(e *cli.Env, set *challenge.Set, target string, moves []string) (ga
 // printPosition prints how far a student has got in a challenge (an interactive puzzle): the moves
 // made so far, such as message deliveries and crashes, the state of the cluster, and the possible
 // next moves. It adds a hint if wantsHint is true.
-func printPosition(ctx context.Context, e *cli.Env, game *challenge.Game, wantsHint bool) (err error) {
+func printPosition(ctx context.Context, e *labcli.Env, game *challenge.Game, wantsHint bool) (err error) {
 	var hint challenge.Hint
 	if wantsHint {
 		if hint, err = game.Hint(ctx); err != nil {

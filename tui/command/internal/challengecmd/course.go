@@ -5,10 +5,11 @@ import (
 
 	"quorumlab/scenarios/challenge"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // newCourse returns the command `course`, which checks a lecturer's course.
-func newCourse(e *cli.Env) *cobra.Command {
+func newCourse(e *labcli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "course FOLDER",
 		Short: "Check every claim and every par of your own course",
@@ -35,7 +36,7 @@ func newCourse(e *cli.Env) *cobra.Command {
 }
 
 // loadChallenges returns the challenges of the course that --course names, or else the built-in ones.
-func loadChallenges(e *cli.Env) (*challenge.Set, error) {
+func loadChallenges(e *labcli.Env) (*challenge.Set, error) {
 	c, err := e.Course()
 	if err != nil {
 		return nil, err

@@ -20,10 +20,11 @@ import (
 	"quorumlab/scenarios/challenge"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // newGrade returns the command `grade`, which checks students' solutions of challenges.
-func newGrade(e *cli.Env) *cobra.Command {
+func newGrade(e *labcli.Env) *cobra.Command {
 	var asCSV, matchesNames bool
 	var programs assignmentFlags
 	cmd := &cobra.Command{
@@ -107,7 +108,7 @@ func stem(path string) string { return strings.TrimSuffix(filepath.Base(path), f
 func (r *row) isOwn() bool { return strings.EqualFold(r.Challenge.Student, r.owner) }
 
 // warnOfSharedIDs names each student whose links have got credit in several files that are not all his or hers.
-func warnOfSharedIDs(e *cli.Env, rows []row) {
+func warnOfSharedIDs(e *labcli.Env, rows []row) {
 	first := map[string]*row{}
 	for i := range rows {
 		r := &rows[i]
@@ -272,7 +273,7 @@ func escapeFormula(cell string) string {
 
 // printGrades prints the grades of students' submissions, one for each element of rows, as a table,
 // as CSV or as JSON. It returns the number of submissions that solve their challenge.
-func printGrades(e *cli.Env, rows []row, asCSV, isPersonal bool) (solved int) {
+func printGrades(e *labcli.Env, rows []row, asCSV, isPersonal bool) (solved int) {
 	table, objects := [][]string{columns}, []cli.JSONObject{}
 	for i := range rows {
 		values, object := rows[i].values(), cli.JSONObject{}

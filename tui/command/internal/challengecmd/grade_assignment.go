@@ -19,6 +19,7 @@ import (
 
 	"quorumlab/scenarios/assignment"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // assignmentHelp is the part of the help of `grade` about programs.
@@ -73,7 +74,7 @@ type stageMarks struct {
 }
 
 // gradeAssignment is the body of `grade --assignment`.
-func gradeAssignment(ctx context.Context, e *cli.Env, folder string, flags assignmentFlags, asCSV bool) error {
+func gradeAssignment(ctx context.Context, e *labcli.Env, folder string, flags assignmentFlags, asCSV bool) error {
 	a, err := e.OpenAssignment(flags.name, nil, flags.seed)
 	if err != nil {
 		return err
@@ -121,7 +122,7 @@ const (
 
 // gradeInAProcess has another process mark the submission flags.student. If that finds a way to exhaust the memory or
 // to loop forever, it costs no other student's marks.
-func gradeInAProcess(ctx context.Context, e *cli.Env, a *assignment.Assignment, folder string, flags assignmentFlags) marks {
+func gradeInAProcess(ctx context.Context, e *labcli.Env, a *assignment.Assignment, folder string, flags assignmentFlags) marks {
 	m := marks{Student: flags.student, Stages: []stageMarks{}}
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(1+2*len(a.Stages))*(a.TimeLimit+gradingOverhead)) // A slow run is repeated for its trace.
 	defer cancel()
@@ -147,7 +148,7 @@ func gradeInAProcess(ctx context.Context, e *cli.Env, a *assignment.Assignment, 
 }
 
 // gradeProgram marks the submission at a path. An error need not be the student's fault.
-func gradeProgram(ctx context.Context, e *cli.Env, a *assignment.Assignment, path string, flags assignmentFlags) (marks, error) {
+func gradeProgram(ctx context.Context, e *labcli.Env, a *assignment.Assignment, path string, flags assignmentFlags) (marks, error) {
 	m := marks{Student: strings.ToValidUTF8(flags.student, "_"), Points: new(0), Stages: []stageMarks{}}
 	entry, err := os.Lstat(path)
 	if err != nil {
@@ -198,7 +199,7 @@ const errorBytesMax = 300
 
 // printMarks prints one row for each student. In CSV each stage has two more columns, for the reason and the trace of
 // its failure. Otherwise those follow the table.
-func printMarks(e *cli.Env, a *assignment.Assignment, all []marks, asCSV bool) {
+func printMarks(e *labcli.Env, a *assignment.Assignment, all []marks, asCSV bool) {
 	header := []string{"student", "sandbox", "total"}
 	for _, stage := range a.Stages {
 		if header = append(header, stage.Name); asCSV {
@@ -227,7 +228,7 @@ func printMarks(e *cli.Env, a *assignment.Assignment, all []marks, asCSV bool) {
 	printTable(e.Out, table)
 	for _, m := range all {
 		for _, stage := range slices.DeleteFunc(slices.Clone(m.Stages), func(s stageMarks) bool { return s.Reason == "" }) {
-			cli.PrintParagraph(e.Out, formatCell(m.Student+", "+stage.Stage+": "), "    ", formatCell(stage.Reason))
+			labcli.PrintParagraph(e.Out, formatCell(m.Student+", "+stage.Stage+": "), "    ", formatCell(stage.Reason))
 			if stage.Trace != "" {
 				fmt.Fprintln(e.Out, "    "+formatCell(cli.CommandLine("step", stage.Trace)))
 			}

@@ -4,13 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols"
-	"quorumlab/sim"
-	"quorumlab/sim/trace"
 )
 
 // The exit codes of all commands.
@@ -112,43 +108,22 @@ func ExitCode(err error) int {
 	if e, ok := errors.AsType[*ExitError](err); ok {
 		return e.Code
 	}
-	if failure, ok := errors.AsType[*sim.Failure](err); ok {
-		if failure.Deterministic {
-			return ExitViolated
-		}
-		return ExitInternal
-	}
-	if _, ok := errors.AsType[protocols.NondeterminismError](err); ok {
-		return ExitInternal
-	}
-	switch problem, inTrace := errors.AsType[*trace.Problem](err); {
+	switch {
 	case err == nil:
 		return ExitOK
 	case errors.Is(err, context.Canceled):
 		return ExitInterrupted
 	case errors.Is(err, context.DeadlineExceeded):
 		return ExitInconclusive
-	case inTrace && problem.Diverged: // This build does not reproduce a valid trace.
-		return ExitInternal
 	}
 	return ExitUsage
 }
 
-// PrintError prints a command's error to the standard error, with the stack if a node panicked. It
+// PrintError prints a command's error to the standard error. It
 // prints nothing for an interrupt, or for an error that only carries an exit code.
 func PrintError(s Streams, err error) {
 	if e, ok := errors.AsType[*ExitError](err); ok && e.Err == nil || ExitCode(err) == ExitInterrupted {
 		return
 	}
 	s.Hint("%s %v", s.errPaint.Violated("error:"), err)
-	if failure, ok := errors.AsType[*sim.Failure](err); ok {
-		PrintStack(s.Err, failure.Stack)
-	}
-}
-
-// PrintStack prints the stack of a node's panic, indented and in the layout of the Go runtime.
-func PrintStack(w io.Writer, stack []sim.StackFrame) {
-	for _, frame := range stack {
-		fmt.Fprintf(w, "      %s\n          %s:%d\n", frame.Function, frame.File, frame.Line)
-	}
 }

@@ -14,10 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"quorumlab/checker/history"
-	"quorumlab/checker/history/historyfile"
 	"quorumlab/network/privatefile"
-	"quorumlab/sim/trace"
 )
 
 // OpenFile opens a file for reading. It returns an error that begins with the name if the file
@@ -161,20 +158,16 @@ func CheckWritable(name string) error {
 	return errors.Join(file.Close(), os.Remove(file.Name()))
 }
 
-// InsertBeforeExtension returns the file name with text inserted before its extension. The suffix
-// ".trace.jsonl" counts as one extension.
-func InsertBeforeExtension(name, text string) string {
-	extension := filepath.Ext(name)
-	if strings.HasSuffix(name, trace.Extension) {
-		extension = trace.Extension
-	}
-	return strings.TrimSuffix(name, extension) + text + extension
+// A positionedError says where in a file something is wrong.
+type positionedError interface {
+	error
+	Position() (line, column int)
 }
 
 // WithFileName prefixes an error about a file's contents with the file's name. It returns nil if
 // err is nil.
 func WithFileName(name string, err error) error {
-	if problem, ok := errors.AsType[*trace.Problem](err); ok {
+	if problem, ok := errors.AsType[positionedError](err); ok {
 		err = problem // The wrapping errors add nothing to the problem's line and column.
 	} else if err == nil {
 		return nil
@@ -192,16 +185,6 @@ func ReadFile[T any](name string, decode func(io.Reader) (T, error)) (value T, e
 	defer file.Close()
 	value, err = decode(file)
 	return value, WithFileName(name, err)
-}
-
-// ReadHistory reads a history of client operations from the named file, in quorumlab's or one of
-// Jepsen's formats. The report describes the file: its format, recorded faults and irregularities.
-func ReadHistory(name string, options historyfile.DecodeOptions) (ops history.History, report historyfile.Report, err error) {
-	ops, err = ReadFile(name, func(r io.Reader) (ops history.History, err error) {
-		ops, report, err = historyfile.Decode(r, options)
-		return ops, err
-	})
-	return ops, report, err
 }
 
 // WriteFiles writes files below a folder and creates the subfolders that they need. The map holds

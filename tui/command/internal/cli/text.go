@@ -2,14 +2,10 @@ package cli
 
 import (
 	"fmt"
-	"io"
 	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode/utf8"
-
-	"quorumlab/tui"
 )
 
 // CommandLine returns a command line that runs this program with the given arguments, quoted for a
@@ -24,7 +20,7 @@ const ProgramName = "quorumlab"
 // ModulePath returns the path of quorumlab's Go module. It is derived from this package's import
 // path, so that renaming the module changes only go.mod and the imports.
 func ModulePath() string {
-	return strings.TrimSuffix(reflect.TypeFor[Env]().PkgPath(), "/tui/command/internal/cli")
+	return strings.TrimSuffix(reflect.TypeFor[Console]().PkgPath(), "/tui/command/internal/cli")
 }
 
 // CalledAs is the program name in the command lines that are printed for the user to repeat. A
@@ -67,21 +63,6 @@ func GroupDigits(n uint64) string {
 		digits = digits[:at] + "," + digits[at:]
 	}
 	return digits
-}
-
-// textWidth is the number of columns at which paragraphs are wrapped.
-const textWidth = 100
-
-// PrintParagraph prints text wrapped at 100 columns. The first line begins with firstPrefix, and
-// the other lines with indent.
-func PrintParagraph(w io.Writer, firstPrefix, indent, text string) {
-	margin := utf8.RuneCountInString(indent)
-	for i, line := range tui.Wrap(text, textWidth-margin, tui.Columns(firstPrefix)-margin) {
-		if i > 0 {
-			firstPrefix = indent
-		}
-		fmt.Fprintln(w, firstPrefix+line)
-	}
 }
 
 // FormatFloat formats a measurement with two decimals, or as a whole number if it is at least 100.

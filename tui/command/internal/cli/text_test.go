@@ -2,28 +2,12 @@ package cli
 
 import (
 	"bytes"
-	"context"
-	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
-
-	"quorumlab/sim/trace"
-	"quorumlab/tui"
 )
-
-func TestParagraph(t *testing.T) {
-	var w bytes.Buffer
-	PrintParagraph(&w, "  "+Painter{on: true}.Holds("✓ a:")+" ", "    ", strings.Repeat("word ", 20))
-	lines := strings.Split(strings.TrimSuffix(w.String(), "\n"), "\n")
-	if len(lines) != 2 || tui.Columns(lines[0]) > textWidth || tui.Columns(lines[0]) < textWidth-5 || !strings.HasPrefix(lines[1], "    word") {
-		t.Errorf("found %q", lines)
-	}
-}
 
 // TestQuoteArgument has a shell read back what was quoted.
 func TestQuoteArgument(t *testing.T) {
@@ -88,27 +72,6 @@ func TestWantsColour(t *testing.T) {
 	} {
 		if got := wantsColour(null, func(name string) string { return test.environment[name] }); got != test.want {
 			t.Errorf("%v: colour %v", test.environment, got)
-		}
-	}
-}
-
-func TestExitCode(t *testing.T) {
-	for _, test := range []struct {
-		err  error
-		want int
-	}{
-		{nil, ExitOK},
-		{ExitWith(ExitViolated), ExitViolated},
-		{UsageError("", "nothing given"), ExitUsage},
-		{errors.New("a scenario is wrong"), ExitUsage},
-		{context.DeadlineExceeded, ExitInconclusive},
-		{InternalError(errors.New("impossible")), ExitInternal},
-		{fmt.Errorf("file: %w", &trace.Problem{Diverged: true}), ExitInternal},
-		{fmt.Errorf("file: %w", &trace.Problem{}), ExitUsage},
-		{context.Canceled, ExitInterrupted},
-	} {
-		if got := ExitCode(test.err); got != test.want {
-			t.Errorf("%v: exit code %d, want %d", test.err, got, test.want)
 		}
 	}
 }

@@ -12,12 +12,14 @@ import (
 	"quorumlab/scenarios/cluster/load"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
+	"quorumlab/tui/command/internal/servercmd"
 )
 
 // kvBench holds the settings and the results of one run of `bench kv`, the throughput and latency
 // benchmark for a real cluster. The command-line flags are parsed directly into it.
 type kvBench struct {
-	cluster kvFlags
+	cluster *servercmd.Client
 	load    load.Options
 	report  kvReport
 }
@@ -70,9 +72,9 @@ type kvRun struct {
 
 // NewBenchKV returns the command `bench kv`, which measures the throughput and latency of a real
 // cluster.
-func NewBenchKV(e *cli.Env) *cobra.Command {
-	a := &app{e}
-	b := kvBench{cluster: kvFlags{app: a, timeout: defaultClientTimeout}}
+func NewBenchKV(e *labcli.Env) *cobra.Command {
+	a := newApp(e)
+	b := kvBench{cluster: a.server.NewClient()}
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Measure a real cluster: durable writes per second, and latency",
@@ -100,12 +102,12 @@ func NewBenchKV(e *cli.Env) *cobra.Command {
 			return cmd.Context().Err()
 		},
 	}
-	f := b.cluster.register(cmd)
+	f := b.cluster.Register(cmd)
 	cli.CountFlag(cmd, &b.report.Clients, "clients", 64, 1, 10_000, "number of sessions")
 	cli.CountFlag(cmd, &b.report.Ahead, "ahead", 1, 1, 1000, "requests that each session may have in progress at once")
 	f.Float64Var(&b.load.Rate, "rate", 0, "open loop: requests due per second")
 	cli.CountFlag(cmd, &b.report.Keys, "keys", 640, 1, math.MaxInt, "how many `keys` are used")
-	cli.CountFlag(cmd, &b.report.Bytes, "bytes", 100, 0, maxValueBytes-4096, "size of a value in `bytes`")
+	cli.CountFlag(cmd, &b.report.Bytes, "bytes", 100, 0, servercmd.MaxValueBytes-4096, "size of a value in `bytes`")
 	cli.CountFlag(cmd, &b.report.Reads, "reads", 0, 0, 100, "`percent` of requests that are reads")
 	f.Uint64Var(&b.load.Requests, "requests", 0, "stop after this number of requests (default: when the time is up)")
 	f.DurationVar(&b.load.Warmup, "warmup", 3*time.Second, "how long to run before measuring")
@@ -116,38 +118,38 @@ func NewBenchKV(e *cli.Env) *cobra.Command {
 // measure runs the benchmark against a real cluster. It connects the clients, sends the reads and
 // writes, and stores the measurements in b.report.
 func (b *kvBench) measure(ctx context.Context) error {
-	if err := b.cluster.read(); err != nil {
+	if err := b.cluster.Read(); err != nil {
 		return err
 	}
-	servers, err := b.cluster.checkServes(ctx)
+	servers, err := b.cluster.CheckServes(ctx)
 	if err != nil {
 		return err
 	}
 	current := func() []string { return servers }
-	if c, err := b.cluster.app.openCluster(b.cluster.dir); !b.cluster.isRemote && err == nil {
+	if c := b.cluster.Local(); c != nil {
 		current = func() []string { // Nodes may be added and removed during the measurement.
-			if layout, err := supervisor.ReadLayout(c.Dir); err == nil {
+			if layout, err := supervisor.ReadLayout(c.Folder()); err == nil {
 				return layout.ClientAddresses()
 			}
 			return servers
 		}
-		supervised, _ := supervisor.Send(ctx, c.Dir, supervisor.Request{}) // Without a response, processor time is not measured.
+		supervised, _ := supervisor.Send(ctx, c.Folder(), supervisor.Request{}) // Without a response, processor time is not measured.
 		for _, node := range supervised.Nodes {
 			b.load.Processes = append(b.load.Processes, node.PID)
 		}
 	}
 	result, err := load.RunZooKeeper(ctx, b.load, load.ZooKeeperWorkload{
-		Servers: current, Sessions: b.report.Clients, SessionTimeout: sessionTimeout, InFlight: b.report.Ahead,
-		Keys: b.report.Keys, ValueBytes: b.report.Bytes, ReadPercent: b.report.Reads, Access: b.cluster.access,
+		Servers: current, Sessions: b.report.Clients, SessionTimeout: servercmd.SessionTimeout, InFlight: b.report.Ahead,
+		Keys: b.report.Keys, ValueBytes: b.report.Bytes, ReadPercent: b.report.Reads, Access: b.cluster.Access,
 	})
 	if err != nil {
-		return b.cluster.explain(ctx, servers, err)
+		return b.cluster.Explain(ctx, servers, err)
 	}
 	if result.Done == 0 {
 		if cause := errors.Join(result.FirstError, ctx.Err()); cause != nil {
-			return failure(fmt.Errorf("no request was answered: %w", cause))
+			return servercmd.Failure(fmt.Errorf("no request was answered: %w", cause))
 		}
-		return failure(fmt.Errorf("no request was answered in %v\n  hint: measure for longer; quorumlab cluster status shows whether there is a leader", b.load.Duration))
+		return servercmd.Failure(fmt.Errorf("no request was answered in %v\n  hint: measure for longer; quorumlab cluster status shows whether there is a leader", b.load.Duration))
 	}
 	b.report.Machine, b.report.Servers, b.report.Runs = cli.ThisMachine(), len(servers), []kvRun{b.summarize(result)}
 	return nil

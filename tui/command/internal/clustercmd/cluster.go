@@ -1,11 +1,8 @@
 package clustercmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -15,13 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server"
-	"quorumlab/network/server/adminapi"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/cluster/control"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/servercmd"
 )
 
 // newCluster returns the command `cluster`, whose subcommands run a real cluster on this machine
@@ -32,7 +29,7 @@ func newCluster(a *app) *cobra.Command {
 		useOthers  = "status, members, lead, backup, restore and compare work with --servers"
 	)
 	local := []*cobra.Command{
-		newClusterUp(a), newClusterDown(a), newClusterImport(a), newClusterSalvage(a),
+		newClusterUp(a), newClusterDown(a),
 		a.newFaultCommand(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
 		a.newNodeCommand("stop", "Shut a node down cleanly", "", func(ctx context.Context, c control.Cluster, id protocols.NodeID) error {
 			return c.Send(ctx, supervisor.Request{Stop: id})
@@ -53,12 +50,12 @@ func newCluster(a *app) *cobra.Command {
 			"The commands status, members, lead, backup, restore and compare also operate servers on other\n" +
 			"machines, given their admin ports in --servers.",
 	}, " of cluster",
-		newClusterSupervise(a), withServers(newClusterStatus(a)), withServers(newClusterMembers(a)), withServers(newClusterLead(a)),
-		withServers(newClusterBackup(a)), withServers(newClusterRestore(a)), withServers(newClusterCompare(a)),
-		localOnly(useMembers, newClusterAdd(a)), localOnly(useMembers, newClusterRemove(a)),
+		newClusterSupervise(a),
+		servercmd.LocalOnly(useMembers, newClusterAdd(a)), servercmd.LocalOnly(useMembers, newClusterRemove(a)),
 	)
+	cmd.AddCommand(a.server.ClusterCommands()...)
 	for _, subcommand := range local {
-		cmd.AddCommand(localOnly(useOthers, subcommand))
+		cmd.AddCommand(servercmd.LocalOnly(useOthers, subcommand))
 	}
 	return cmd
 }
@@ -74,7 +71,7 @@ type clusterFlags struct {
 // register adds the flags that configure a cluster on this machine to a command, and binds them to
 // f.
 func (f *clusterFlags) register(cmd *cobra.Command) {
-	addDirFlag(cmd, &f.Dir)
+	servercmd.AddDirFlag(cmd.Flags(), &f.Dir)
 	cmd.Flags().IntVar(&f.Nodes, "nodes", 3, "`number` of nodes")
 	cmd.Flags().StringVar(&f.Protocol, "protocol", "zookeeper", "the `protocol`: zookeeper serves ZooKeeper's clients, the others of \"list protocols\" raw commands")
 	cmd.Flags().StringArrayVar(&f.parameters, "set", nil, "a `parameter=value` of the protocol; may be repeated")
@@ -82,11 +79,6 @@ func (f *clusterFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.Trace, "trace", false, "have each node write its trace to DIR/nN/"+supervisor.TraceFileName)
 	cmd.Flags().BoolVar(&f.Direct, "direct", false, "connect the nodes directly: faster, but without partitions")
 	cmd.Flags().BoolVar(&f.TLS, "tls", false, "use TLS between the nodes")
-}
-
-// addDirFlag adds the flag --dir, which selects a local cluster, to a command.
-func addDirFlag(cmd *cobra.Command, dir *string) {
-	cmd.Flags().StringVar(dir, "dir", "", "the cluster's `folder` (default: that of the last `cluster up`)")
 }
 
 // arguments converts the flags of `cluster up` back into command-line arguments. They are for
@@ -148,29 +140,14 @@ func newClusterSupervise(a *app) *cobra.Command {
 			options.Log = slog.New(slog.NewTextHandler(a.Err, nil))
 			s, err := supervisor.Start(options)
 			if err != nil {
-				return failure(err)
+				return servercmd.Failure(err)
 			}
 			defer s.Close()
-			return failure(s.Serve(cmd.Context()))
+			return servercmd.Failure(s.Serve(cmd.Context()))
 		},
 	}
 	flags.register(cmd)
 	return cmd
-}
-
-// thenPrintStatus sets the function that runs the CLI command cmd, and returns cmd. When run, the
-// command selects a cluster from its flags, and fails if that cluster is down. It then calls
-// `action` with a time limit. If `action` succeeds and the cluster is on this machine, the command
-// prints the cluster's status.
-func (a *app) thenPrintStatus(cmd *cobra.Command, action clusterAction) *cobra.Command {
-	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
-		actionCtx, cancel := context.WithTimeout(ctx, control.StartTimeout)
-		defer cancel()
-		if err := action(actionCtx, c, args); err != nil || c.IsRemote() {
-			return err
-		}
-		return a.printStatus(ctx, c)
-	})
 }
 
 // lastClusterFile returns the name of the file that holds the folder of the cluster that was
@@ -193,9 +170,9 @@ func rememberCluster(dir string) {
 
 // newClusterDown returns the command `cluster down`, which stops all nodes and keeps their data.
 func newClusterDown(a *app) *cobra.Command {
-	return a.onCluster(&cobra.Command{
+	return a.server.OnCluster(&cobra.Command{
 		Use: "down", Short: "Shut a cluster down cleanly; its data stays", Args: cli.NoArgs,
-	}, func(ctx context.Context, c control.Cluster, _ []string) error {
+	}, onLocal(func(ctx context.Context, c control.Cluster, _ []string) error {
 		err := c.Send(ctx, supervisor.Request{Down: true})
 		switch {
 		case errors.Is(err, supervisor.ErrDown):
@@ -205,95 +182,7 @@ func newClusterDown(a *app) *cobra.Command {
 			a.Hint("the cluster in %s is down; its data is kept", c.Dir)
 		}
 		return err
-	})
-}
-
-// openCluster returns a handle for the local cluster in the folder dirFlag, the value of --dir. If
-// dirFlag is "", it selects the cluster that was started last.
-func (a *app) openCluster(dirFlag string) (control.Cluster, error) {
-	const startHint = "quorumlab cluster up --dir /tmp/q starts one"
-	last, _ := os.ReadFile(lastClusterFile())
-	dir := cmp.Or(dirFlag, string(last))
-	if dir == "" {
-		return control.Cluster{}, cli.UsageError(startHint, "which cluster? use --dir DIR")
-	}
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		return control.Cluster{}, err
-	}
-	c, err := control.Open(dir, a.Catalog)
-	if errors.Is(err, fs.ErrNotExist) && dirFlag == "" {
-		err = cli.UsageError(startHint, "which cluster? the one last started, in %s, is gone; use --dir DIR", dir)
-	} else if errors.Is(err, fs.ErrNotExist) {
-		err = cli.UsageError("quorumlab cluster up --dir "+cli.QuoteArgument(dir), "there is no cluster in %s", dir)
-	}
-	return c, err
-}
-
-// checkUp returns an error if the given local cluster is not running. Commands check this first,
-// because another cluster may have taken over a stopped cluster's addresses.
-func checkUp(ctx context.Context, c control.Cluster) error {
-	if c.IsRemote() {
-		return nil
-	}
-	err := c.Send(ctx, supervisor.Request{})
-	if errors.Is(err, supervisor.ErrDown) {
-		err = &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%w\n  hint: quorumlab cluster up --dir %s", err, cli.QuoteArgument(c.Dir))}
-	}
-	return err
-}
-
-// A clusterAction carries out a subcommand of `cluster`. c is the cluster that the command-line
-// flags select, and args holds the positional arguments.
-type clusterAction func(ctx context.Context, c control.Cluster, args []string) error
-
-// onCluster gives cmd the flag --dir, makes cmd call action on the selected cluster, and returns
-// cmd. The cluster may be down. If cmd has also been passed to withServers, it may be a remote one.
-func (a *app) onCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
-	var dir string
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		conn, err := readConnection(cmd.Flags(), adminPort)
-		if err != nil {
-			return err
-		}
-		ctx := adminapi.WithLogin(cmd.Context(), conn.login)
-		if len(conn.servers) > 0 {
-			return withExitCode(conn.explainDenial(conn.onRemoteCluster(ctx, action, args)))
-		}
-		c, err := a.openCluster(dir)
-		if err != nil {
-			return err
-		}
-		return withExitCode(conn.explainDenial(action(ctx, c, args)))
-	}
-	addDirFlag(cmd, &dir)
-	return cmd
-}
-
-// onRunningCluster sets up the CLI command cmd to operate on a running cluster, and returns cmd. It
-// adds the flag --dir, which selects the cluster. When run, the command calls `action` on that
-// cluster, or fails if the cluster is on this machine and is down.
-func (a *app) onRunningCluster(cmd *cobra.Command, action clusterAction) *cobra.Command {
-	return a.onCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
-		if err := checkUp(ctx, c); err != nil {
-			return err
-		}
-		return action(ctx, c, args)
-	})
-}
-
-// withExitCode attaches a process exit code to the error of an operation on a cluster (a
-// control.OperationError). The code is 1 if the operation failed, and 3 if it was inconclusive. Any
-// other error is returned unchanged.
-func withExitCode(err error) error {
-	operationErr, ok := errors.AsType[*control.OperationError](err)
-	switch {
-	case !ok:
-		return err
-	case operationErr.Inconclusive:
-		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
-	}
-	return failure(err)
+	}))
 }
 
 // warn prints an error that does not end the command.

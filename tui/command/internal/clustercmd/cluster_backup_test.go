@@ -15,12 +15,12 @@ import (
 
 	"quorumlab/checker/nodetrace"
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/ensemble"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zab"
-	"quorumlab/scenarios/cluster/control"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -95,7 +95,7 @@ func TestClusterBackup(t *testing.T) {
 			c.put("b", "1000000")
 			for limit := time.Now().Add(20 * time.Second); ; {
 				s := c.status()
-				if slices.ContainsFunc(s.Nodes, func(n control.NodeStatus) bool { return n.Report == nil }) {
+				if slices.ContainsFunc(s.Nodes, func(n ensemble.NodeStatus) bool { return n.Report == nil }) {
 					continue // it is too busy to answer
 				}
 				if s.Nodes[2].Report.Revision == s.Nodes[0].Report.Revision && s.Nodes[2].Report.Revision == s.Nodes[1].Report.Revision {
@@ -257,18 +257,5 @@ func TestUpWithoutOneFolder(t *testing.T) {
 	}
 	if got := c.get("k"); got != "1" {
 		t.Errorf("k is %q", got)
-	}
-}
-
-func TestIncompleteBackupReplacesNoFile(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "backup")
-	var backup bytes.Buffer
-	err := adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1, Local: true, Damaged: true}, kv.NewJournal())
-	if err = errors.Join(err, os.WriteFile(name, []byte("good"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	err = new(app).saveBackup(&backup, name)
-	if kept, _ := os.ReadFile(name); err == nil || string(kept) != "good" {
-		t.Errorf("the file holds %q: %v", kept, err)
 	}
 }

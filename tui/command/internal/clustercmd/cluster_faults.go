@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/servercmd"
 )
 
 // newFaultCommand returns a subcommand of `cluster` that injects one kind of fault into one node,
@@ -33,19 +33,6 @@ const restartHelp = "Restart starts a node again. To replace its disk, stop the 
 	"agreed to that. The same goes for an older copy of nK/data. Replace one disk at a time: wait until\n" +
 	"`cluster status` shows no node as recovering."
 
-// newNodeCommand returns the subcommand `cluster NAME NODE`. The subcommand calls action with the
-// node's ID, and then prints the cluster's status.
-func (a *app) newNodeCommand(name, shortHelp, longHelp string, action func(context.Context, control.Cluster, protocols.NodeID) error) *cobra.Command {
-	var id protocols.NodeID
-	return a.thenPrintStatus(&cobra.Command{
-		Use: name + " NODE", Short: shortHelp, Long: longHelp, Args: cli.OneArg("the number of a node"), Example: "  quorumlab cluster " + name + " 1",
-		PreRunE: func(_ *cobra.Command, args []string) (err error) { // Bad arguments are reported even without a cluster.
-			id, err = parseNodeID(args[0])
-			return err
-		},
-	}, func(ctx context.Context, c control.Cluster, _ []string) error { return action(ctx, c, id) })
-}
-
 // sendsRequest makes cmd send a request to the background process that runs a local cluster's
 // nodes, and then print the cluster's status. parse builds the request from the command's
 // arguments. sendsRequest returns cmd.
@@ -56,32 +43,6 @@ func (a *app) sendsRequest(cmd *cobra.Command, parse func(args []string) (superv
 		return err
 	}
 	return a.thenPrintStatus(cmd, func(ctx context.Context, c control.Cluster, _ []string) error { return c.Send(ctx, request) })
-}
-
-// parseNodeID parses the ID of a node, which may be written as 2 or as n2.
-func parseNodeID(text string) (protocols.NodeID, error) {
-	id, err := strconv.ParseUint(strings.TrimPrefix(text, "n"), 10, 16)
-	if err != nil || id == 0 {
-		return 0, cli.UsageError("", "%q is not a node: use its number", text)
-	}
-	return protocols.NodeID(id), nil
-}
-
-// parseNodeIDs parses a comma-separated list of node IDs. It is an error if an ID is repeated, or
-// is in alreadyNamed.
-func parseNodeIDs(text string, alreadyNamed ...protocols.NodeID) ([]protocols.NodeID, error) {
-	var nodes []protocols.NodeID
-	for word := range strings.SplitSeq(text, ",") {
-		id, err := parseNodeID(strings.TrimSpace(word))
-		if err != nil {
-			return nil, err
-		}
-		if slices.Contains(nodes, id) || slices.Contains(alreadyNamed, id) {
-			return nil, cli.UsageError("name each node once", "node %d is named twice", id)
-		}
-		nodes = append(nodes, id)
-	}
-	return nodes, nil
 }
 
 // newClusterPartition returns the command `cluster partition`, which splits the nodes into groups
@@ -98,7 +59,7 @@ func newClusterPartition(a *app) *cobra.Command {
 		var named []protocols.NodeID
 		var groups [][]protocols.NodeID
 		for part := range strings.SplitSeq(args[0], "|") {
-			group, err := parseNodeIDs(part, named...)
+			group, err := servercmd.ParseNodeIDs(part, named...)
 			if err != nil {
 				return supervisor.Request{}, err
 			}
@@ -136,8 +97,8 @@ func newClusterCut(a *app) *cobra.Command {
 			if !ok {
 				return supervisor.Request{}, cli.UsageError(example, "%q is not a direction", arg)
 			}
-			sender, errFrom := parseNodeID(from)
-			receiver, errTo := parseNodeID(to)
+			sender, errFrom := servercmd.ParseNodeID(from)
+			receiver, errTo := servercmd.ParseNodeID(to)
 			if err := cmp.Or(errFrom, errTo); err != nil {
 				return supervisor.Request{}, err
 			}

@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/network/server/ensemble"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/scenarios/cluster/control"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -70,9 +70,9 @@ func (c *testCluster) mustRun(arguments ...string) string {
 }
 
 // status returns the result of `cluster status --json`.
-func (c *testCluster) status() control.Status {
+func (c *testCluster) status() ensemble.Status {
 	c.t.Helper()
-	var s control.Status
+	var s ensemble.Status
 	if err := json.Unmarshal([]byte(c.mustRun("cluster", "status", "--json")), &s); err != nil {
 		c.t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func (c *testCluster) status() control.Status {
 const pollInterval = 20 * time.Millisecond
 
 // leader waits until one node leads, and returns it.
-func (c *testCluster) leader() control.NodeStatus {
+func (c *testCluster) leader() ensemble.NodeStatus {
 	c.t.Helper()
 	for limit := time.Now().Add(30 * time.Second); time.Now().Before(limit); {
 		for _, node := range c.status().Nodes {
@@ -93,7 +93,7 @@ func (c *testCluster) leader() control.NodeStatus {
 		}
 	}
 	c.t.Fatalf("nobody leads: %+v", c.status())
-	return control.NodeStatus{}
+	return ensemble.NodeStatus{}
 }
 
 // TestClusterLosesNothing crashes, partitions and restarts the leader, and then restarts the whole

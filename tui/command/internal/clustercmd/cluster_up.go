@@ -9,6 +9,7 @@ import (
 	"quorumlab/scenarios/cluster/control"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/servercmd"
 )
 
 // newClusterUp returns the command `cluster up`, which starts a cluster on this machine and waits
@@ -68,5 +69,5 @@ func (a *app) clusterUp(ctx context.Context, flags *clusterFlags, isFlagSet func
 	if err != nil {
 		return cli.UsageError("name a folder that can be written to; it need not exist", "%v", err)
 	}
-	return withExitCode(control.Start(ctx, dir, append([]string{program, "cluster", "supervise"}, flags.arguments()...), a.warn))
+	return servercmd.WithExitCode(control.Start(ctx, dir, append([]string{program, "cluster", "supervise"}, flags.arguments()...), a.warn))
 }

@@ -1,17 +1,31 @@
-// Package clustercmd holds the commands that run and use real clusters.
+// Package clustercmd adds what the lab needs to the commands of package servercmd: clusters on this machine, with faults,
+// traces and mutants, a benchmark, and the recipes.
 package clustercmd
 
 import (
 	"github.com/spf13/cobra"
 
-	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
+	"quorumlab/tui/command/internal/servercmd"
 )
 
 // app holds the streams, protocols and common flags for the commands that work on real clusters.
-type app struct{ *cli.Env }
+type app struct {
+	*labcli.Env
+	server *servercmd.App
+}
+
+func newApp(e *labcli.Env) *app {
+	a := &app{Env: e}
+	a.server = &servercmd.App{Console: &e.Console, Protocol: a.configuredProtocol, OpenLocal: a.openCluster}
+	return a
+}
 
 // Commands returns the commands that run and use real clusters: serve, cluster, kv and recipe.
-func Commands(e *cli.Env) []*cobra.Command {
-	a := &app{e}
-	return []*cobra.Command{newServe(a), newCluster(a), newKV(a), newRecipe(a)}
+func Commands(e *labcli.Env) []*cobra.Command {
+	a := newApp(e)
+	client := a.server.NewClient()
+	kv := servercmd.NewKV(client)
+	kv.AddCommand(newKVLock(a, client))
+	return []*cobra.Command{newServe(a), newCluster(a), kv, newRecipe(a)}
 }

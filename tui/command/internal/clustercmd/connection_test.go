@@ -15,9 +15,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
-	"github.com/spf13/pflag"
 	"software.sslmate.com/src/go-pkcs12"
 
 	"quorumlab/network/tcp"
@@ -103,44 +103,40 @@ func TestDiagnose(t *testing.T) {
 	trusting := "--cacert " + s.dir + "/good-ca.pem --tls-server-name " + certifiedName
 	good, other := trusting+" --cert "+s.dir+"/good.pem", trusting+" --cert "+s.dir+"/other.pem"
 	type testCase struct {
-		kind           portKind
-		address, flags string
-		want           condition
+		command, address, flags, want string
 	}
+	const clientPort, adminPort = "kv get a", "cluster status"
+	serving := map[string]string{clientPort: "has no value", adminPort: "members: 1"}
 	cases := []testCase{
-		{clientPort, s.clients, "", serving},
-		{clientPort, s.clients, good, notTLS},
-		{clientPort, s.admin, "", speaksHTTP},
-		{clientPort, "127.0.0.1:1", "", refused},
-		{clientPort, "no..such.host:2181", "", unknownHost},
-		{adminPort, s.admin, "", serving},
-		{adminPort, s.admin, good, notTLS},
-		{adminPort, s.clients, "", speaksNoHTTP},
+		{clientPort, s.clients, "", serving[clientPort]},
+		{clientPort, s.clients, good, "does not use TLS"},
+		{clientPort, s.admin, "", "speaks HTTP"},
+		{clientPort, "127.0.0.1:1", "", "connection refused"},
+		{clientPort, "no..such.host:2181", "", "unknown host"},
+		{adminPort, s.admin, "", serving[adminPort]},
+		{adminPort, s.admin, good, "does not use TLS"},
+		{adminPort, s.clients, "", "does not speak HTTP"},
 	}
-	for address, kind := range map[string]portKind{secure: clientPort, s.serveAdminWithTLS(tls.VersionTLS12): adminPort, s.serveAdminWithTLS(tls.VersionTLS13): adminPort} {
+	for address, command := range map[string]string{secure: clientPort, s.serveAdminWithTLS(tls.VersionTLS12): adminPort, s.serveAdminWithTLS(tls.VersionTLS13): adminPort} {
 		cases = append(cases, []testCase{
-			{kind, address, good, serving},
-			{kind, address, "", needsTLS},
-			{kind, address, good + " --cacert " + s.dir + "/other-ca.pem", unknownAuthority},
-			{kind, address, good + " --tls-server-name elsewhere", wrongName},
-			{kind, address, trusting, certificateMissing},
-			{kind, address, other, certificateRejected},
+			{command, address, good, serving[command]},
+			{command, address, "", "requires TLS"},
+			{command, address, good + " --cacert " + s.dir + "/other-ca.pem", "signed by an unknown authority"},
+			{command, address, good + " --tls-server-name elsewhere", "is for another name"},
+			{command, address, trusting, "requires a client certificate"},
+			{command, address, other, "rejected the client certificate"},
 		}...)
 	}
+	var commands sync.WaitGroup
 	for _, c := range cases {
-		set := pflag.NewFlagSet("", pflag.ContinueOnError)
-		addConnectionFlags(set, c.kind)
-		if err := set.Parse(strings.Fields("--servers " + c.address + " " + c.flags)); err != nil {
-			t.Fatal(err)
-		}
-		conn, err := readConnection(set, c.kind)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := diagnose(t.Context(), conn.servers[0], c.kind); got.condition != c.want {
-			t.Errorf("%s port %s %s: %s, want: %s", c.kind.name, c.address, c.flags, got.describe(), conditionTexts[c.want].message)
-		}
+		commands.Go(func() {
+			line := "QUORUMLAB_LOGIN= quorumlab " + c.command + " --servers " + c.address + " " + c.flags
+			if _, output := s.runShell(line); !strings.Contains(output, c.want) {
+				t.Errorf("%s: want %q:\n%s", line, c.want, output)
+			}
+		})
 	}
+	commands.Wait()
 }
 
 func TestClientsWithTLSAndLogin(t *testing.T) {
@@ -179,8 +175,8 @@ func TestClientsWithJavaStores(t *testing.T) {
 	const put = " quorumlab kv put a 1 --cacert good.p12 --cert good.p12"
 	s.check("QUORUMLAB_TLS_SERVER_NAME="+certifiedName+" QUORUMLAB_SERVERS="+secure, []shellCase{
 		{"QUORUMLAB_CACERT_PASSWORD=hunter2 QUORUMLAB_CERT_PASSWORD=hunter2" + put, 0, ""},
-		{"QUORUMLAB_CACERT_PASSWORD=hunter2 QUORUMLAB_CERT_PASSWORD=hunter22" + put, cli.ExitUsage, keyPasswordVariable},
-		{put, cli.ExitUsage, trustPasswordVariable},
+		{"QUORUMLAB_CACERT_PASSWORD=hunter2 QUORUMLAB_CERT_PASSWORD=hunter22" + put, cli.ExitUsage, "QUORUMLAB_CERT_PASSWORD"},
+		{put, cli.ExitUsage, "QUORUMLAB_CACERT_PASSWORD"},
 	})
 }
 

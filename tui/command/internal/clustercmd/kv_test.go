@@ -1,11 +1,9 @@
 package clustercmd
 
 import (
-	"fmt"
 	"io"
 	"log"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -51,21 +49,6 @@ func TestKVWithoutZnodes(t *testing.T) {
 	address := c.status().Nodes[0].Clients
 	if code, _, errText := c.run("kv", "get", "a", "--servers", address); code != cli.ExitUsage || !strings.Contains(errText, "curl http://"+address+"/v1/command") {
 		t.Errorf("a Paxos node among ZooKeeper's servers: code %d, %s", code, errText)
-	}
-}
-
-// TestCheckSpeaksZooKeeper checks that only a node with another protocol is reported as having no
-// znodes.
-func TestCheckSpeaksZooKeeper(t *testing.T) {
-	for protocol, other := range map[string]bool{"zookeeper": false, "paxos": true} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprintf(w, `{"schema":1,"protocol":%q}`, protocol)
-		}))
-		err := checkSpeaksZooKeeper(t.Context(), []string{server.Listener.Addr().String()})
-		server.Close()
-		if (err != nil) != other {
-			t.Errorf("a node of %s: %v", protocol, err)
-		}
 	}
 }
 

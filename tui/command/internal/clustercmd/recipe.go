@@ -18,13 +18,15 @@ import (
 	"quorumlab/network/server/zkclient"
 	"quorumlab/network/server/zkrecipe"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/servercmd"
 )
 
 // recipeFlags holds the flags of the `recipe` commands, which run a program under a ZooKeeper lock,
 // as elected leader or on a schedule. The flags give the cluster, the name of the lock or job, and
 // the session timeout.
 type recipeFlags struct {
-	kvFlags
+	*servercmd.Client
+	app     *app
 	name    string
 	session time.Duration
 }
@@ -32,16 +34,16 @@ type recipeFlags struct {
 // newRecipe returns the command `recipe`, whose subcommands run a program under a ZooKeeper lock,
 // as the elected leader, on a schedule, or at each change of a key.
 func newRecipe(a *app) *cobra.Command {
-	flags := &recipeFlags{kvFlags: kvFlags{app: a}}
+	flags := &recipeFlags{Client: a.server.NewClient(), app: a}
 	cmd := &cobra.Command{
 		Use:   "recipe",
 		Short: "Run commands under a lock, as the leader, on a schedule or at each change",
 		Long: "Recipe has only one process at a time run a command, on any number of machines. A cluster\n" +
 			"coordinates them: one of the lab's, or ZooKeeper servers. It runs the same code that the scenarios\n" +
 			"simulate. Once lock, elect or schedule has reached the cluster, it outlasts any outage. The command\n" +
-			"that it runs inherits the environment, including a login.\n\n" + clientHelp,
+			"that it runs inherits the environment, including a login.\n\n" + servercmd.ClientHelp,
 	}
-	flags.register(cmd).DurationVar(&flags.timeout, "timeout", defaultClientTimeout, "how long to keep trying to reach the cluster at the start")
+	flags.Register(cmd).DurationVar(&flags.Timeout, "timeout", servercmd.DefaultClientTimeout, "how long to keep trying to reach the cluster at the start")
 	return cli.Group(cmd, " of recipe", newRecipeLock(a, flags), newRecipeWrite(a), newRecipeElect(a, flags), newRecipeWatch(a, flags),
 		newRecipeSchedule(a, flags), newRecipeHistory(a, flags),
 		newJobCommand(flags, "pause", "Pause a job on all machines"),
@@ -68,9 +70,9 @@ func newRecipeLock(a *app, flags *recipeFlags) *cobra.Command {
 		Example: "  quorumlab recipe lock --name jobs -- make deploy",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return flags.withClient(cmd.Context(), func(ctx context.Context, client zkrecipe.Client) error {
-				code, err := client.RunUnderLock(ctx, flags.underChroot(flags.name), a.program(args, a.In))
+				code, err := client.RunUnderLock(ctx, flags.UnderChroot(flags.name), a.program(args, a.In))
 				if errors.Is(err, zkrecipe.ErrLockLost) {
-					return failure(fmt.Errorf("the lock %s was lost while %s ran", flags.name, args[0]))
+					return servercmd.Failure(fmt.Errorf("the lock %s was lost while %s ran", flags.name, args[0]))
 				}
 				return cmp.Or(err, cli.ExitWith(code))
 			})
@@ -91,7 +93,7 @@ func newRecipeElect(a *app, flags *recipeFlags) *cobra.Command {
 		Example: "  quorumlab recipe elect --name scheduler -- ./scheduler --port 80",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return flags.withClient(cmd.Context(), func(ctx context.Context, client zkrecipe.Client) error {
-				code, err := client.RunAsLeader(ctx, flags.underChroot(flags.name), a.program(args, a.In))
+				code, err := client.RunAsLeader(ctx, flags.UnderChroot(flags.name), a.program(args, a.In))
 				return cmp.Or(err, cli.ExitWith(code))
 			})
 		},
@@ -105,7 +107,7 @@ func newRecipeElect(a *app, flags *recipeFlags) *cobra.Command {
 func (f *recipeFlags) addNameFlags(cmd *cobra.Command, noun string) *cobra.Command {
 	cmd.Args = f.checkArgs
 	cmd.Flags().StringVar(&f.name, "name", "", "the `name` of the "+noun+", such as jobs or shop/jobs")
-	cmd.Flags().DurationVar(&f.session, "session", sessionTimeout, "how long the servers wait for a process that has gone silent; they may impose limits of their own")
+	cmd.Flags().DurationVar(&f.session, "session", servercmd.SessionTimeout, "how long the servers wait for a process that has gone silent; they may impose limits of their own")
 	return cmd
 }
 
@@ -118,7 +120,7 @@ func (f *recipeFlags) checkArgs(cmd *cobra.Command, args []string) (err error) {
 	case f.session < time.Second || f.session > 24*time.Hour:
 		return cli.UsageError("", "--session %v: use 1s to 24h", f.session)
 	}
-	if f.name, err = parseKey(f.name); err != nil {
+	if f.name, err = servercmd.ParseKey(f.name); err != nil {
 		return err
 	}
 	return checkRunnable(cmd, args)
@@ -140,14 +142,14 @@ func checkRunnable(cmd *cobra.Command, args []string) error {
 func (f *recipeFlags) withClient(ctx context.Context, use func(context.Context, zkrecipe.Client) error) error {
 	ctx, end := untilHangup(ctx)
 	defer end()
-	if err := f.read(); err != nil {
+	if err := f.Read(); err != nil {
 		return err
 	}
-	servers, err := f.checkServes(ctx)
+	servers, err := f.CheckServes(ctx)
 	if err != nil {
 		return err
 	}
-	return f.explainRejection(use(ctx, zkrecipe.Client{Servers: servers, Access: f.access, SessionTimeout: f.session, Logf: f.app.Hint}))
+	return f.ExplainRejection(use(ctx, zkrecipe.Client{Servers: servers, Access: f.Access, SessionTimeout: f.session, Logf: f.app.Hint}))
 }
 
 // untilHangup returns a context that also ends when the terminal hangs up, unless nohup(1) prevents that.
@@ -188,12 +190,12 @@ func newRecipeWatch(a *app, flags *recipeFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			var failed error
-			err := flags.watch(ctx, args[0], func(key string, now zkclient.Znode) bool {
+			err := flags.Watch(ctx, args[0], func(key string, now zkclient.Znode) bool {
 				if !now.Exists {
 					a.Hint("/%s has no value; waiting for one", key)
 					return true
 				}
-				code, err := a.program(args[1:], strings.NewReader(now.Data)).Run(ctx, sessionTimeout)
+				code, err := a.program(args[1:], strings.NewReader(now.Data)).Run(ctx, servercmd.SessionTimeout)
 				failed = cmp.Or(err, cli.ExitWith(code))
 				return failed == nil
 			})

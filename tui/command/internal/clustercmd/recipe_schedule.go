@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/recipes"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/servercmd"
 )
 
 // newRecipeSchedule returns the command `recipe schedule`, which runs a program on a crontab
@@ -40,7 +41,7 @@ func newRecipeSchedule(a *app, flags *recipeFlags) *cobra.Command {
 			}
 			job := zkrecipe.Job{Schedule: times, LateAfter: late, Program: a.program(args, nil), AlertCommand: alert}
 			return flags.withClient(cmd.Context(), func(ctx context.Context, client zkrecipe.Client) error {
-				job.Name = flags.underChroot(flags.name)
+				job.Name = flags.UnderChroot(flags.name)
 				return client.RunWorker(ctx, flags.jobStore(), job)
 			})
 		},
@@ -55,21 +56,21 @@ func newRecipeSchedule(a *app, flags *recipeFlags) *cobra.Command {
 // jobStore returns the selected cluster as the store for the records of scheduled jobs.
 func (f *recipeFlags) jobStore() zkrecipe.Store {
 	return func(ctx context.Context, command kv.Command) (kv.Result, error) {
-		return execute[kv.Result](ctx, &f.kvFlags, command)
+		return servercmd.Execute[kv.Result](ctx, f.Client, command)
 	}
 }
 
 // updateExistingJob calls zkrecipe.Store.UpdateJob for the job that the user has named. It is a
 // usage error if the job does not exist.
 func (f *recipeFlags) updateExistingJob(ctx context.Context, name string, modify func(*recipes.Row) bool) (recipes.Row, error) {
-	key, err := parseKey(name)
+	key, err := servercmd.ParseKey(name)
 	if err != nil {
 		return recipes.Row{}, err
 	}
-	if err := f.read(); err != nil {
+	if err := f.Read(); err != nil {
 		return recipes.Row{}, err
 	}
-	row, err := f.jobStore().UpdateJob(ctx, f.underChroot(key), modify)
+	row, err := f.jobStore().UpdateJob(ctx, f.UnderChroot(key), modify)
 	if errors.Is(err, zkrecipe.ErrNoJob) {
 		err = cli.UsageError("create it with `quorumlab recipe schedule`", "%w", err)
 	}

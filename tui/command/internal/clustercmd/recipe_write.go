@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/network/server/zkrecipe"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/servercmd"
 )
 
 // newRecipeWrite returns the command `recipe write`, which replaces a file unless a lock holder
@@ -38,7 +39,7 @@ func newRecipeWrite(a *app) *cobra.Command {
 				})
 			})
 			if _, isStale := errors.AsType[*zkrecipe.StaleTokenError](err); isStale {
-				return failure(err)
+				return servercmd.Failure(err)
 			}
 			return err
 		},

@@ -3,7 +3,6 @@ package clustercmd
 import (
 	"context"
 	"errors"
-	"io"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -18,130 +17,46 @@ import (
 	"quorumlab/tui/command/internal/cli"
 )
 
-// serveFlags holds the flags of `serve`, the command that runs one real node.
+// serveFlags holds the flags that the lab adds to `serve`.
 type serveFlags struct {
-	configFile    string
-	checkOnly     bool
-	printSettings bool
-	traceFile     string
-	mutant        string
+	traceFile string
+	mutant    string
 	// followStdin makes the node read faults to inject from its standard input. The process that
 	// supervises a local cluster sets it.
 	followStdin bool
 }
 
-// newServe returns the command `serve`, which runs one real node.
+// newServe returns the command `serve`, with traces, mutants and injected faults.
 func newServe(a *app) *cobra.Command {
 	var flags serveFlags
-	cmd := &cobra.Command{
-		Use:   "serve --config FILE",
-		Short: "Run one node of a real cluster, on TCP and with a disk",
-		Long: "Serve runs one node until SIGTERM or SIGINT, and then shuts it down cleanly; it reloads its\n" +
-			"configuration on SIGHUP, and prints its stacks on SIGQUIT. It exits with code 2 only if the\n" +
-			"configuration is wrong. If its disk fails, or the node halts because of what it finds there, it\n" +
-			"exits with code 1 and says why. With protocol zookeeper it serves ZooKeeper's clients, and accepts ZooKeeper's\n" +
-			"own configuration file. The others accept commands as JSON (`go doc ./network/server/adminapi`). At\n" +
-			"the admin address are /healthz, /readyz, /metrics for Prometheus and /debug/pprof.\n\n" +
-			serveZooCfgHelp + "\n\n" + serveAdminHelp + "\n\n" + serveEventsHelp + "\n\n" +
-			"A new cluster begins to serve only when all its servers have been up at the same time. From then\n" +
-			"on a majority is enough.\n\n" +
-			"To upgrade a running cluster, stop one node, start it with the new program, and continue with the\n" +
-			"next when its /readyz says that it serves.\n\n" +
-			"Settings may be edited node by node, except those on which safety depends, such as the sizes of\n" +
-			"quorums and the length of leases (\"fixed\" and \"timed\" in `quorumlab list protocols --json`): a node\n" +
-			"refuses to run with other values than its cluster began with. Editing `peers` or `members` never\n" +
-			"changes who votes; see `quorumlab help cluster add`. Editing the server.N lines of a zoo.cfg does,\n" +
-			"once enough servers agree. A replica with an empty or outdated data folder\n" +
-			"catches up from the others, and votes again once they have agreed to that.\n\n" +
-			"The limit on open files (ulimit -n) bounds the connections at every address, so that descriptors\n" +
-			"remain for the disk and the peers. The log shows these bounds at the start.\n\n" +
-			"With protocol zookeeper the admin address also answers GET /commands/monitor and other commands of\n" +
-			"ZooKeeper's admin server. The client port speaks no HTTP.\n\n" +
-			"The configuration file:\n\n" + serveExample,
-		Example: "  quorumlab serve --config node1.yaml\n  quorumlab serve --config zoo.cfg\n  quorumlab serve --config zoo.cfg --check",
-		Args:    cli.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if flags.printSettings {
-				_, err := io.WriteString(a.Out, nodeconfig.SettingsReference())
+	cmd := a.server.NewServe(func(ctx context.Context, protocol protocols.Protocol, config *nodeconfig.Config, options ...server.Option) error {
+		if flags.mutant != "" {
+			mutant, err := a.Catalog.Mutant(flags.mutant)
+			if err != nil {
 				return err
 			}
-			if flags.configFile == "" {
-				return cli.UsageError(cli.HelpHint(cmd), "serve needs --config FILE")
-			}
-			err := a.serve(cmd.Context(), flags)
-			if flags.followStdin && (errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC)) {
-				return &cli.ExitError{Code: supervisor.ExitDiskError, Err: err}
-			}
-			if _, failed := errors.AsType[*server.FailureError](err); failed {
-				return failure(err)
-			}
-			return err
-		},
-	}
+			options = append(options, server.WithMutant(mutant))
+		}
+		if flags.traceFile != "" {
+			options = append(options, a.traceOption(config, flags))
+		}
+		if flags.followStdin {
+			injector := supervisor.NewInjector()
+			ctx = untilReturns(ctx, func() { injector.Follow(a.In) })
+			options = append(options, server.WithFaultInjector(injector))
+		}
+		err := server.Run(ctx, protocol, config, options...)
+		if flags.followStdin && (errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC)) {
+			return &cli.ExitError{Code: supervisor.ExitDiskError, Err: err}
+		}
+		return err
+	})
 	f := cmd.Flags()
-	f.StringVar(&flags.configFile, "config", "", "the node's configuration `file`")
-	f.BoolVar(&flags.checkOnly, "check", false, "validate the configuration and print what the node would do, without starting it or changing a file")
-	f.BoolVar(&flags.printSettings, "settings", false, "print which settings of a zoo.cfg are honoured, harmless or unsupported")
 	f.StringVar(&flags.traceFile, "trace", "", "append every step of the node to a `file`, for quorumlab replay")
 	f.StringVar(&flags.mutant, "mutant", "", "run the node as this `mutant`, which has one known bug")
 	f.BoolVar(&flags.followStdin, "follow-stdin", false, "read faults from the standard input, and stop when it ends")
 	f.MarkHidden("follow-stdin")
 	return cmd
-}
-
-// serve reads a node's configuration file and runs that node. If the flags ask for it, it only
-// checks the configuration.
-func (a *app) serve(ctx context.Context, flags serveFlags) error {
-	config, protocol, err := a.readConfig(flags.configFile)
-	if err != nil {
-		return err
-	}
-	if flags.checkOnly {
-		if err = server.Check(a.Out, protocol, config); err == nil {
-			a.Hint("The configuration is valid. No port was opened, and the log was not read.")
-		}
-		return err
-	}
-	options := []server.Option{server.WithLogOutput(a.Err)}
-	if flags.mutant != "" {
-		mutant, err := a.Catalog.Mutant(flags.mutant)
-		if err != nil {
-			return err
-		}
-		options = append(options, server.WithMutant(mutant))
-	}
-	if flags.traceFile != "" {
-		options = append(options, a.traceOption(config, flags))
-	}
-	if flags.followStdin {
-		injector := supervisor.NewInjector()
-		ctx = untilReturns(ctx, func() { injector.Follow(a.In) })
-		options = append(options, server.WithFaultInjector(injector))
-	}
-	return server.Run(ctx, protocol, config, options...)
-}
-
-// readConfig returns a node's configuration, and the protocol that it names.
-func (a *app) readConfig(name string) (*nodeconfig.Config, protocols.Protocol, error) {
-	config, err := nodeconfig.Read(name)
-	if _, hasPosition := errors.AsType[*nodeconfig.Problem](err); hasPosition {
-		return nil, protocols.Protocol{}, err
-	} else if err != nil {
-		return nil, protocols.Protocol{}, cli.FileError(name, err)
-	}
-	protocol, err := a.configuredProtocol(config)
-	return config, protocol, err
-}
-
-// configuredProtocol returns the protocol that a configuration names.
-func (a *app) configuredProtocol(config *nodeconfig.Config) (protocols.Protocol, error) {
-	protocol, err := a.Catalog.Lookup(config.Protocol)
-	if err != nil {
-		err = config.ErrorAt("$.protocol", hint.For(config.Protocol, a.Catalog.ServableNames()), "there is no protocol %q", config.Protocol)
-	} else if protocol.Lab.Service != nil {
-		err = config.ErrorAt("$.protocol", "the simulator and `check` can run it", "%s has requests of its own, which the clients of a real cluster cannot send", config.Protocol)
-	}
-	return protocol, err
 }
 
 // traceOption returns the server option that records every event of the node, across its restarts,
@@ -170,84 +85,13 @@ func untilReturns(ctx context.Context, f func()) context.Context {
 	return ctx
 }
 
-// failure gives err the exit code 1, for an operation that failed although the command line was valid.
-// It returns nil if err is nil.
-func failure(err error) error {
-	if err == nil {
-		return nil
+// configuredProtocol returns the protocol that a configuration names.
+func (a *app) configuredProtocol(config *nodeconfig.Config) (protocols.Protocol, error) {
+	protocol, err := a.Catalog.Lookup(config.Protocol)
+	if err != nil {
+		err = config.ErrorAt("$.protocol", hint.For(config.Protocol, a.Catalog.ServableNames()), "there is no protocol %q", config.Protocol)
+	} else if protocol.Lab.Service != nil {
+		err = config.ErrorAt("$.protocol", "the simulator and `check` can run it", "%s has requests of its own, which the clients of a real cluster cannot send", config.Protocol)
 	}
-	return &cli.ExitError{Code: cli.ExitViolated, Err: err}
+	return protocol, err
 }
-
-// serveEventsHelp is the paragraph of the help of `serve` that lists the events and metrics that an
-// operator can monitor. TestDocumentedMetricsExist checks the metrics' names.
-const serveEventsHelp = `These events have a line in the log, and metrics at /metrics:
-
-  a session expired            quorumlab_sessions_expired_total; at the leader only
-  the server dropped a client  quorumlab_clients_dropped_total, by the reason in the log
-  an fsync is stalled          quorumlab_fsync_outstanding_seconds, quorumlab_fsync_slow_total;
-                               quorumlab_fsync_stalled is 1 once the node is not ready
-  a snapshot transfer started  quorumlab_snapshot_transfers_started_total, and likewise completed
-                               and aborted; a node that lags only a little needs no snapshot
-  a restore is complete        quorumlab_restores_total, quorumlab_restore_in_progress
-  the members have changed     quorumlab_member_changes_total, quorumlab_members
-
-ZooKeeper's metrics are there too, under ZooKeeper's names. With listen.metrics, or with
-metricsProvider.className in a zoo.cfg, /metrics is also served at a port of its own.`
-
-// serveZooCfgHelp is the paragraph of the help of `serve` on ZooKeeper's configuration file.
-const serveZooCfgHelp = `Each setting of a zoo.cfg is honoured, harmless or unsupported; --settings lists them all. If an
-unsupported or unknown one concerns security, quorums or where data lives, serve exits with code 2
-and names it. The -D flags in SERVER_JVMFLAGS, KAFKA_OPTS and the like count like lines of a
-zoo.cfg. What ZooKeeper has no setting for is written with a prefix: quorumlab.http.login=ops:secret
-or quorumlab.parameters.reads=local. A new ensemble takes over the data that ZooKeeper has left in
-its folders, with the sessions, and leaves ZooKeeper's files as they are.`
-
-// serveAdminHelp is the paragraph of the help of `serve` on access to the admin address.
-const serveAdminHelp = `At the admin address, health and metrics are answered under any host name. Everything that reveals
-data or changes the cluster is logged and audited with the caller's address. It needs a login, unless
-the address is on loopback and the node has no logins of any kind. The login is http.login or the
-superuser of superDigest. Send it with curl --user NAME, or as the header
-"Authorization: digest NAME:PASSWORD".`
-
-// serveExample is the annotated configuration file in the help of `serve`.
-const serveExample = `  id: 1
-  cluster: my-cluster          # the same at all nodes
-  protocol: zookeeper          # or any other of quorumlab list protocols
-  parameters: {syncLimit: 20}  # see quorumlab list protocols --json
-  tick: 100ms                  # the unit of timeouts
-  data: /var/lib/quorumlab
-  dataLog: /mnt/log/quorumlab  # optional: a folder of its own for the log
-  awaitRestore: false          # true: a new node accepts no clients until a backup is restored
-  peers: {2: "10.0.0.2:4201", 3: "10.0.0.3:4201"}
-  listen: {peers: "10.0.0.1:4201", clients: ":4101", admin: "127.0.0.1:4301"}
-  tls: {certificate: node.pem, key: node.key, authority: ca.pem}   # between nodes; read
-                               # again when they change; the DNS name is node-1.my-cluster;
-                               # certificate and authority may be stores in PKCS12 or JKS, with
-                               # keyPassword and authorityPassword, or keyPasswordPath and so on
-  peerTLS: {name: node}        # what a peer's certificate names: node, host, dialedHost or any;
-                               # also: noReverseLookup, serverUsageSuffices; for a rolling upgrade
-                               # to TLS, unified (accept peers without it) and dialPlain
-  admin: {tls: {certificate: node.pem, key: node.key, authority: ca.pem},   # HTTPS at the admin
-          needClientAuth: true}   # address; also: unified: true admits plain HTTP, too
-  zookeeper: {words: [srvr, ruok], perAddress: 60, packet: 1048575, requests: 1000,   # four-letter
-                               # words that are answered; connections from one address; bytes of a
-                               # request; requests in flight; also: connections, superDigest; audit, a
-                               # file that records who changes what; clients, the peers' client addresses
-              requireAuth: [digest],   # clients must log in by one of digest, sasl, x509 and ip
-              sasl: {jaas: jaas.conf},   # users for DIGEST-MD5, in the file's section Server; also:
-                               # section; superUsers, who pass all ACLs; allowFailedClients
-              skipACL: false,  # if true, every client of this node passes all ACLs
-              tls: {certificate: node.pem, key: node.key, authority: ca.pem}}   # with clients;
-                               # also: unified: true admits those without TLS, too; secure, a second
-                               # address for TLS; clientAuth: need, want or none (a certificate)
-  http: {login: "ops:secret", hosts: [node1.example.com]}   # at the admin address (and at that of
-                               # clients that talk HTTP), which is on this machine only if it has no
-                               # host; without a login, requests for any other host name are rejected;
-                               # also: rootACL, disableMembers, disableBackup, disableRestore
-  log: {level: info, format: json, fsyncWarning: 1s}   # an fsync that takes so long is logged;
-                               # after syncLimit (or electionTimeout) the node is not ready
-  limits: {frame: 16MiB, queue: 64MiB, mailbox: 16MiB, backlog: 32MiB,   # of bytes between nodes: in
-                               # a message, waiting for a peer, for the node, and for one fsync
-           requests: 4096, requestBytes: 64MiB, unauthenticated: 64}   # client requests in flight,
-                               # their bytes; connections at the peer port before their handshake`

@@ -9,12 +9,12 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
-	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 func TestAProtocolWithItsOwnRequestsIsNotServed(t *testing.T) {
 	ring := protocols.Protocol{Name: "ring", Lab: protocols.Lab{Service: &protocols.Service{}}}
-	a := &app{&cli.Env{Lab: &scenarios.Lab{Runner: &runner.Runner{Catalog: catalog.Catalog{ring}}}}}
+	a := &app{Env: &labcli.Env{Lab: &scenarios.Lab{Runner: &runner.Runner{Catalog: catalog.Catalog{ring}}}}}
 	if _, err := a.configuredProtocol(&nodeconfig.Config{Protocol: "ring"}); err == nil || !strings.Contains(err.Error(), "requests of its own") {
 		t.Errorf("the error is %v", err)
 	}

@@ -18,6 +18,7 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // checkPrinter prints the model checker's result as text, for the command `check`.
@@ -43,7 +44,7 @@ func (c *checkPrinter) print(report *checkReport) {
 	case l.Verbose || report.Bounds == nil: // The bounds, if there are any, put the settings into words.
 		description = c.result.FormatSettings()
 	}
-	cli.PrintParagraph(l.Out, "", continuationIndent, l.title(c.result.Name, description))
+	labcli.PrintParagraph(l.Out, "", continuationIndent, l.title(c.result.Name, description))
 	if c.flags.mutant != "" {
 		l.printLine(i18n.New("command.mutant-planted", "Mutant", c.flags.mutant))
 	}
@@ -89,7 +90,7 @@ func (c *checkPrinter) print(report *checkReport) {
 	}
 	if len(report.OmittedFaults) > 0 { // This comes last, because it may be the reason for the exit code.
 		text := i18n.New("command.check.omitted-faults", "Faults", i18n.Clauses(report.OmittedFaults...))
-		cli.PrintParagraph(l.Out, verdict.SymbolUnknown+" ", continuationIndent, l.Text(text))
+		labcli.PrintParagraph(l.Out, verdict.SymbolUnknown+" ", continuationIndent, l.Text(text))
 	}
 }
 
@@ -341,11 +342,11 @@ func (c *checkPrinter) printFinding(report *checkReport, index int) {
 			l.printDetail(i18n.New("command.check.outline"))
 		}
 		for _, entry := range v.Outline {
-			cli.PrintParagraph(l.Out, fmt.Sprintf("      %3d  ", entry.Step), "           ", l.Text(entry.Text))
+			labcli.PrintParagraph(l.Out, fmt.Sprintf("      %3d  ", entry.Step), "           ", l.Text(entry.Text))
 		}
 	}
 	l.printDetail(v.Detail)
-	cli.PrintStack(l.Out, v.Stack)
+	labcli.PrintStack(l.Out, v.Stack)
 	if sameAs == "" && (!c.isBrief() || f.Path.Loop > 0) {
 		l.printSteps(v.Run, f.Path.Loop)
 	}

@@ -15,6 +15,7 @@ import (
 	"quorumlab/sim/render"
 	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 func TestNumbersInWords(t *testing.T) {
@@ -34,9 +35,9 @@ func TestNumbersInWords(t *testing.T) {
 		{abbreviateNumber(math.MaxUint64), "18446744T"},
 		{cli.FormatFloat(0.5), "0.50"},
 		{cli.FormatFloat(1234.5), "1,234"},
-		{cli.InsertBeforeExtension("a/b.trace.jsonl", ".shrunk"), "a/b.shrunk.trace.jsonl"},
-		{cli.InsertBeforeExtension("b.jsonl", ".x"), "b.x.jsonl"},
-		{cli.InsertBeforeExtension("b", ".x"), "b.x"},
+		{labcli.InsertBeforeExtension("a/b.trace.jsonl", ".shrunk"), "a/b.shrunk.trace.jsonl"},
+		{labcli.InsertBeforeExtension("b.jsonl", ".x"), "b.x.jsonl"},
+		{labcli.InsertBeforeExtension("b", ".x"), "b.x"},
 	} {
 		if test.got != test.want {
 			t.Errorf("found %s, want %s", test.got, test.want)

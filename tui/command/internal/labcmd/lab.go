@@ -5,13 +5,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/wasi"
-	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // lab is the receiver shared by the subcommands that work on simulations, models and traces. It
 // holds the streams, the common flags, and the runtime for nodes that are external programs.
 type lab struct {
-	*cli.Env
+	*labcli.Env
 	// programs executes the external programs that the flag --bin or a scenario names as nodes.
 	programs *wasi.Host
 	// hasNativeProgram is true if an external program that runs as a node is a native executable
@@ -20,7 +20,7 @@ type lab struct {
 }
 
 // Commands returns the commands that work on simulations, models and traces.
-func Commands(e *cli.Env) []*cobra.Command {
+func Commands(e *labcli.Env) []*cobra.Command {
 	l := &lab{Env: e, programs: newHost()}
 	e.Lab = e.WithPrograms(l.programs.Open)
 	return []*cobra.Command{

@@ -19,6 +19,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // linearizeFlags holds the flags of `linearize`, the command that checks recorded histories of
@@ -244,7 +245,7 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 	if err != nil {
 		return err
 	}
-	limits := cli.Limits{Timeout: flags.timeout}
+	limits := labcli.Limits{Timeout: flags.timeout}
 	if limits.MemoryMax, err = parseMemoryFlag(flags.memory); err != nil {
 		return err
 	}
@@ -261,7 +262,7 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 		}
 		if err != nil {
 			inputErr, file.Error = cli.ExitWith(cli.ExitUsage), err.Error()
-			cli.PrintError(l.Streams, err)
+			labcli.PrintError(l.Streams, err)
 		}
 		if files = append(files, file); ctx.Err() != nil {
 			break

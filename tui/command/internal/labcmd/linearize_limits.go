@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // historyProgress passes the progress of a check from its goroutine to the one that shows it.
@@ -62,8 +63,8 @@ func (l *lab) progressTicker(p *historyProgress) func() {
 // checkHistoryFile reads a history of client operations from the named file or, if it is not "", from the text
 // typed, and checks it. It also returns the limit that was reached, or "".
 func (l *lab) checkHistoryFile(
-	ctx context.Context, name, typed string, options historyfile.CheckOptions, limits cli.Limits,
-) (historyfile.FileResult, cli.LimitError, error) {
+	ctx context.Context, name, typed string, options historyfile.CheckOptions, limits labcli.Limits,
+) (historyfile.FileResult, labcli.LimitError, error) {
 	type checked struct {
 		result historyfile.FileResult
 		err    error
@@ -74,7 +75,7 @@ func (l *lab) checkHistoryFile(
 		options.Size = info.Size()
 	}
 	defer l.Progress.Clear()
-	c, cause := cli.RunWithLimits(ctx, limits, l.progressTicker(progress), func(ctx context.Context) *checked {
+	c, cause := labcli.RunWithLimits(ctx, limits, l.progressTicker(progress), func(ctx context.Context) *checked {
 		if typed != "" {
 			result, err := historyfile.Check(ctx, strings.NewReader(typed), options)
 			return &checked{result, cli.WithFileName(name, err)}
@@ -89,7 +90,7 @@ func (l *lab) checkHistoryFile(
 	if _, isGuess := errors.AsType[*historyfile.GuessError](c.err); isGuess {
 		c.err = cli.UsageError("name it with --model; `quorumlab linearize --help` lists the models", "%v", c.err)
 	}
-	limit, _ := errors.AsType[cli.LimitError](cause)
+	limit, _ := errors.AsType[labcli.LimitError](cause)
 	if c.result.Status == verdict.Holds {
 		limit = "" // The check had finished.
 	}
@@ -97,7 +98,7 @@ func (l *lab) checkHistoryFile(
 }
 
 // remainingLimits returns what is left of limits for work that began at the given time.
-func remainingLimits(limits cli.Limits, started time.Time) cli.Limits {
+func remainingLimits(limits labcli.Limits, started time.Time) labcli.Limits {
 	if limits.Timeout > 0 {
 		limits.Timeout = max(limits.Timeout-time.Since(started), time.Nanosecond)
 	}
@@ -106,7 +107,7 @@ func remainingLimits(limits cli.Limits, started time.Time) cli.Limits {
 
 // writeHistoryPage writes a web page that visualizes a violation to the named file, unless the name
 // is "". If there is no violation or a limit is reached, it prints a hint instead.
-func (l *lab) writeHistoryPage(ctx context.Context, file *fileSummary, result *historyfile.FileResult, name string, limits cli.Limits) error {
+func (l *lab) writeHistoryPage(ctx context.Context, file *fileSummary, result *historyfile.FileResult, name string, limits labcli.Limits) error {
 	if name == "" {
 		return nil
 	}
@@ -116,11 +117,11 @@ func (l *lab) writeHistoryPage(ctx context.Context, file *fileSummary, result *h
 	}
 	var page bytes.Buffer // The page is built in memory, so that abandoned work leaves no file.
 	defer l.Progress.Clear()
-	err, cause := cli.RunWithLimits(ctx, limits, l.progressTicker(newHistoryProgress(file.File, "page")), func(ctx context.Context) error {
+	err, cause := labcli.RunWithLimits(ctx, limits, l.progressTicker(newHistoryProgress(file.File, "page")), func(ctx context.Context) error {
 		return history.Visualize(ctx, &page, result.CheckedHistory(), result.Result, result.Report.Faults, l.Text)
 	})
 	if cause != nil {
-		file.Limit, _ = errors.AsType[cli.LimitError](cause)
+		file.Limit, _ = errors.AsType[labcli.LimitError](cause)
 		l.Hint("%s: no page is written, because drawing it was stopped (%v)", file.File, cause)
 		return nil
 	} else if err != nil {
@@ -133,11 +134,11 @@ func (l *lab) writeHistoryPage(ctx context.Context, file *fileSummary, result *h
 }
 
 // printReachedLimit says which of the limits was reached, unless limit is "".
-func (l *lab) printReachedLimit(limit cli.LimitError, limits cli.Limits) {
+func (l *lab) printReachedLimit(limit labcli.LimitError, limits labcli.Limits) {
 	switch limit {
-	case cli.TimeLimit:
+	case labcli.TimeLimit:
 		fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.limit.timeout", "Timeout", limits.Timeout.String())))
-	case cli.MemoryLimit:
+	case labcli.MemoryLimit:
 		fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.limit.memory", "Megabytes", int(limits.MemoryMax/1e6))))
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // fileSummary is the result for one history file, as "linearize --json" lists it.
@@ -24,7 +25,7 @@ type fileSummary struct {
 	Model   string `json:"model"`
 	Guessed bool   `json:"guessed"`
 	// Limit is "timeout" or "memory" if the limit that this flag sets was reached.
-	Limit cli.LimitError `json:"limit,omitempty"`
+	Limit labcli.LimitError `json:"limit,omitempty"`
 	// Order is the value of --order: "real-time" if the timestamps were trusted, or "session" if
 	// only each client's own order was.
 	Order      string `json:"order"`
@@ -106,7 +107,7 @@ func summarizeFile(name, order string, result *historyfile.FileResult, elapsed t
 }
 
 // reportHistoryResult prints the result of checking one history file, unless --json is set.
-func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileResult, flags linearizeFlags, limits cli.Limits) {
+func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileResult, flags linearizeFlags, limits labcli.Limits) {
 	if t := timelineOf(result); !l.JSON && t != nil && file.Format == historyfile.Notation {
 		fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, l.Text(file.Verdict.Describe())), file.File)
 		l.printTimeline(t, "    ", 0)
@@ -129,7 +130,7 @@ func (l *lab) reportHistoryResult(file *fileSummary, result *historyfile.FileRes
 func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult) {
 	fmt.Fprintf(l.Out, "%s: %s\n", l.Paint.ForStatus(file.Verdict, l.Text(file.Verdict.Describe())), l.Text(describeSubject(file.File, result)))
 	if file.Format == "" { // The file was not read to its end.
-		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(result.Explanation))
+		labcli.PrintParagraph(l.Out, "    ", "    ", l.Text(result.Explanation))
 		return
 	}
 	l.printLevels(result)
@@ -151,10 +152,10 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 	fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.summary", "Claim", claim, "Checked", checked,
 		"Keys", keys, "Format", file.Format, "Seconds", fmt.Sprintf("%.3f", file.Seconds))))
 	if isListed := l.printAnomalies(result); file.Explanation != "" && !isListed {
-		cli.PrintParagraph(l.Out, "    ", "    ", l.abbreviateExplanation(result.Explanation))
+		labcli.PrintParagraph(l.Out, "    ", "    ", l.abbreviateExplanation(result.Explanation))
 	}
 	if lines := locateCounterexample(result); !lines.IsZero() {
-		cli.PrintParagraph(l.Out, "    ", "    ", l.Text(lines))
+		labcli.PrintParagraph(l.Out, "    ", "    ", l.Text(lines))
 	}
 	if file.Open > 0 {
 		l.Hint("%s: %s never completed", file.File, cli.Plural(file.Open, "operation"))
@@ -190,13 +191,13 @@ func (l *lab) printLevels(result *historyfile.FileResult) {
 	}
 	holding, violated, undecided := result.Frontier()
 	if holding != nil {
-		cli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.strongest", "Levels", i18n.And(cli.Map(holding, title)...), "Count", len(holding))))
+		labcli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.strongest", "Levels", i18n.And(cli.Map(holding, title)...), "Count", len(holding))))
 	}
 	if violated != nil {
-		cli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.weakest", "Levels", i18n.And(cli.Map(violated, title)...), "Count", len(violated))))
+		labcli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.weakest", "Levels", i18n.And(cli.Map(violated, title)...), "Count", len(violated))))
 	}
 	if undecided != nil {
-		cli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.undecided-levels", "Levels", i18n.And(cli.Map(undecided, title)...), "Count", len(undecided))))
+		labcli.PrintParagraph(l.Out, "    ", "      ", l.Text(i18n.New("command.linearize.undecided-levels", "Levels", i18n.And(cli.Map(undecided, title)...), "Count", len(undecided))))
 	}
 	for _, level := range result.Levels {
 		if text := title(level); l.Verbose {
@@ -208,7 +209,7 @@ func (l *lab) printLevels(result *historyfile.FileResult) {
 	}
 	for _, level := range result.Levels {
 		if level.Status == verdict.Holds && !level.Explanation.IsZero() {
-			cli.PrintParagraph(l.Out, "    ", "    ", l.Text(level.Explanation))
+			labcli.PrintParagraph(l.Out, "    ", "    ", l.Text(level.Explanation))
 		}
 	}
 }
@@ -226,7 +227,7 @@ func (l *lab) printAnomalies(result *historyfile.FileResult) (isListed bool) {
 			cases = i18n.New("command.linearize.cases-at-least", "Anomaly", a.Anomaly, "Count", a.Count)
 		}
 		fmt.Fprintln(l.Out, "    "+l.Paint.Strong(l.Text(cases)))
-		cli.PrintParagraph(l.Out, "      ", "      ", l.abbreviateExplanation(a.Explanation))
+		labcli.PrintParagraph(l.Out, "      ", "      ", l.abbreviateExplanation(a.Explanation))
 	}
 	return isListed
 }

@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/reports/site"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // notationHelp is the part of the help of `linearize` that a student needs.
@@ -60,18 +61,18 @@ func (l *lab) printTimeline(t *timeline.Timeline, indent string, first int) {
 	for _, line := range t.Text(l.Text) {
 		fmt.Fprintln(l.Out, indent+line)
 	}
-	cli.PrintParagraph(l.Out, indent, indent, l.Text(i18n.Sentences(t.Legend(), t.Assumptions())))
+	labcli.PrintParagraph(l.Out, indent, indent, l.Text(i18n.Sentences(t.Legend(), t.Assumptions())))
 	for _, f := range t.Findings()[first:] {
 		fmt.Fprintln(l.Out, indent+l.Paint.ForStatus(f.Status, l.Text(f.Claim)))
 		if !f.Reason.IsZero() {
-			cli.PrintParagraph(l.Out, indent+"  ", indent+"  ", l.Text(f.Reason))
+			labcli.PrintParagraph(l.Out, indent+"  ", indent+"  ", l.Text(f.Reason))
 		}
 	}
 }
 
 // writePictures writes the files that --html and --svg name. A recorded violation gets porcupine's page, which
 // has the times and the faults.
-func (l *lab) writePictures(ctx context.Context, file *fileSummary, result *historyfile.FileResult, flags *linearizeFlags, limits cli.Limits) (err error) {
+func (l *lab) writePictures(ctx context.Context, file *fileSummary, result *historyfile.FileResult, flags *linearizeFlags, limits labcli.Limits) (err error) {
 	t := timelineOf(result)
 	if t != nil && flags.html != "" && (result.Status == verdict.Holds || file.Format == historyfile.Notation) {
 		err = cli.CreateFile(flags.html, site.HistoryPage(t, file.File, l.Lang).Write)

@@ -21,6 +21,7 @@ import (
 	"quorumlab/scenarios/course"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // listEntry is one item, such as a protocol or a scenario, in the output of the command `list`.
@@ -181,12 +182,12 @@ func modelEntry(entry explore.Definition) listEntry {
 func (l *lab) rowText(r course.Row) string {
 	var w strings.Builder
 	fmt.Fprintln(&w, "  "+cli.CommandLine("run", r.Scenario, "--run", r.Run))
-	cli.PrintParagraph(&w, "      ", "      ", r.Lesson)
+	labcli.PrintParagraph(&w, "      ", "      ", r.Lesson)
 	for _, expected := range []verdict.Status{verdict.Violated, verdict.Holds} {
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return r.Expected[of] != string(expected) })
 		slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Conditions, a) - slices.Index(r.Conditions, b) })
 		if len(names) > 0 {
-			cli.PrintParagraph(&w, "      "+l.Paint.ForStatus(expected, ""), "        ", strings.Join(cli.Map(names, func(of string) string { return cmp.Or(l.Text(r.Labels[of]), of) }), "; "))
+			labcli.PrintParagraph(&w, "      "+l.Paint.ForStatus(expected, ""), "        ", strings.Join(cli.Map(names, func(of string) string { return cmp.Or(l.Text(r.Labels[of]), of) }), "; "))
 		}
 	}
 	return w.String()

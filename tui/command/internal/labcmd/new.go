@@ -15,6 +15,7 @@ import (
 	"quorumlab/scenarios/coursebuild"
 	"quorumlab/scenarios/scaffold"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // newNew returns the command `new`. Its subcommand `protocol` writes a Go module with a small
@@ -31,7 +32,7 @@ func newNew(l *lab) *cobra.Command {
 		Example: "  quorumlab new protocol mine && cd mine && go test ./... && go run . step mine",
 		Args:    cli.OneArg("a name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			source, err := cli.FindSource(cmd.Context(), checkout)
+			source, err := labcli.FindSource(cmd.Context(), checkout)
 			if err != nil {
 				return err
 			}
@@ -42,7 +43,7 @@ func newNew(l *lab) *cobra.Command {
 		},
 	}
 	protocol.Flags().StringVar(&dir, "dir", "", "the new or empty `folder` of the module (default: NAME)")
-	cli.AddSourceFlag(protocol, &checkout)
+	labcli.AddSourceFlag(protocol, &checkout)
 	return cli.Group(&cobra.Command{Use: "new", Short: "Start a protocol, a node, a course or an assignment of your own"}, " of new",
 		protocol, newNodeTemplate(l), newCourseExample(l), newAssignmentExample(l))
 }

@@ -13,6 +13,7 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // This file holds the parts of the output that several commands share.
@@ -36,7 +37,7 @@ func (l *lab) updateProgress(m i18n.Message) { l.Progress.Update(l.Text(m)) }
 // printParagraph prints m as an indented, word-wrapped paragraph. It prints nothing if m is empty.
 func (l *lab) printParagraph(m i18n.Message) {
 	if !m.IsZero() {
-		cli.PrintParagraph(l.Out, itemIndent, continuationIndent, l.Text(m))
+		labcli.PrintParagraph(l.Out, itemIndent, continuationIndent, l.Text(m))
 	}
 }
 
@@ -44,7 +45,7 @@ func (l *lab) printParagraph(m i18n.Message) {
 // line, which it explains. It prints nothing if m is empty.
 func (l *lab) printDetail(m i18n.Message) {
 	if !m.IsZero() {
-		cli.PrintParagraph(l.Out, continuationIndent, continuationIndent, l.Text(m))
+		labcli.PrintParagraph(l.Out, continuationIndent, continuationIndent, l.Text(m))
 	}
 }
 
@@ -64,7 +65,7 @@ func (l *lab) printWithSymbol(symbol string, label, text i18n.Message) {
 		lead += " " + strings.TrimSuffix(labelled, " ")
 		separator = labelled[len(strings.TrimSuffix(labelled, " ")):] // Chinese has no space after a colon.
 	}
-	cli.PrintParagraph(l.Out, itemIndent+l.Paint.ForSymbol(symbol, lead)+separator, continuationIndent, l.Text(text))
+	labcli.PrintParagraph(l.Out, itemIndent+l.Paint.ForSymbol(symbol, lead)+separator, continuationIndent, l.Text(text))
 }
 
 // printVerdict prints the result of checking one property, with its explanation. It puts the

@@ -23,6 +23,7 @@ import (
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // exportFlags holds the flags of `export`, the command that converts a recorded run to another
@@ -195,7 +196,7 @@ func newSite(l *lab) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&opens, "open", false, "open the site in your browser; the variable BROWSER may name one")
 	l.AddCourseFlag(cmd)
-	cli.AddSourceFlag(cmd, &source)
+	labcli.AddSourceFlag(cmd, &source)
 	return cmd
 }
 
@@ -213,7 +214,7 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 	if _, err := exec.LookPath("go"); err != nil {
 		return cli.UsageError("install Go from https://go.dev/dl, and put it on your PATH", "site needs the go command, to build the simulator for browsers")
 	}
-	source, err = cli.FindSource(ctx, source)
+	source, err = labcli.FindSource(ctx, source)
 	if err != nil {
 		return err
 	}
@@ -242,7 +243,7 @@ func (l *lab) site(ctx context.Context, folder, source string) error {
 
 // siteFolder returns the folder that the arguments of `site` name, or else one in the user's cache.
 func siteFolder(args []string) (string, error) {
-	if len(args) > 0 && cli.IsCourse(args[0]) {
+	if len(args) > 0 && labcli.IsCourse(args[0]) {
 		return "", cli.UsageError("to build it: "+cli.CommandLine("site", "public", "--course", args[0]), "%s is a course, but the argument names the folder to write", args[0])
 	} else if len(args) > 0 {
 		return args[0], nil

@@ -32,6 +32,7 @@ import (
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // newReplay returns the command `replay`, which executes a recorded run (a trace) again, and checks
@@ -196,7 +197,7 @@ func (l *lab) replayCounterexample(file *traceFile) error {
 		if isCluster {
 			l.printDetail(cluster.DescribeViolation(path, t.Property))
 			if failure := cluster.Failure(path); failure != nil {
-				cli.PrintStack(l.Out, failure.Stack)
+				labcli.PrintStack(l.Out, failure.Stack)
 			}
 		}
 	})
@@ -255,7 +256,7 @@ const historyFileName = "history.jsonl"
 // It returns no verdicts if there is no history.
 func checkClusterHistory(ctx context.Context, traceName string) ([]verdict.Verdict, error) {
 	name := filepath.Join(filepath.Dir(filepath.Dir(traceName)), historyFileName)
-	ops, _, err := cli.ReadHistory(name, historyfile.DecodeOptions{Model: history.KV()})
+	ops, _, err := labcli.ReadHistory(name, historyfile.DecodeOptions{Model: history.KV()})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {

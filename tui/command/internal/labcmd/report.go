@@ -26,6 +26,7 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // reportFlags holds the flags of `report`, the command that compares how protocols behave under the
@@ -278,7 +279,7 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 // that the command `report` can measure its consistency and availability. initial is the value of
 // --initial, which gives the keys' initial values.
 func readRecording(name, initial string) (reports.Recording, error) {
-	ops, report, err := cli.ReadHistory(name, historyfile.DecodeOptions{})
+	ops, report, err := labcli.ReadHistory(name, historyfile.DecodeOptions{})
 	if err != nil {
 		return reports.Recording{}, err
 	}
@@ -325,7 +326,7 @@ func (l *lab) printTradeoffs(report *reports.Report) {
 			fmt.Fprintln(l.Out, l.Text(i18n.New("report.term", "Term", heading)))
 		}
 		for _, row := range rows {
-			cli.PrintParagraph(l.Out, l.Paint.Strong(l.Text(row.Title))+" ("+row.PACELC.Label+"): ", "    ", l.Text(row.Tradeoff))
+			labcli.PrintParagraph(l.Out, l.Paint.Strong(l.Text(row.Title))+" ("+row.PACELC.Label+"): ", "    ", l.Text(row.Tradeoff))
 		}
 		if hasHeading {
 			fmt.Fprintln(l.Out)
@@ -334,14 +335,14 @@ func (l *lab) printTradeoffs(report *reports.Report) {
 	printGroup(i18n.New("report.column.stores"), stores)
 	printGroup(i18n.New("report.column.commit"), commit)
 	if prediction := report.Prediction(); !prediction.IsZero() {
-		cli.PrintParagraph(l.Out, "", "    ", l.Text(prediction))
+		labcli.PrintParagraph(l.Out, "", "    ", l.Text(prediction))
 	}
 	for _, bug := range report.Bugs {
-		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug in quorumlab: "), "    ", l.Text(bug))
+		labcli.PrintParagraph(l.Out, l.Paint.Violated("✗ bug in quorumlab: "), "    ", l.Text(bug))
 	}
 	if report.Failure != nil {
-		cli.PrintParagraph(l.Out, l.Paint.Violated("✗ "), "    ", report.Failure.Error())
-		cli.PrintStack(l.Out, report.Failure.Stack)
+		labcli.PrintParagraph(l.Out, l.Paint.Violated("✗ "), "    ", report.Failure.Error())
+		labcli.PrintStack(l.Out, report.Failure.Stack)
 	}
 	l.printUnchecked(report.Unchecked, true)
 	fmt.Fprintln(l.Out, report.Command)

@@ -22,6 +22,7 @@ import (
 	"quorumlab/sim/render"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // runFlags holds the flags of `run`, the command that simulates a scenario with one seed.
@@ -212,7 +213,7 @@ func (l *lab) writeHistories(files []string, report *runner.Report) error {
 	for i := range report.Runs {
 		for _, name := range files {
 			if len(report.Runs) > 1 {
-				name = cli.InsertBeforeExtension(name, "."+report.Runs[i].Run.Name)
+				name = labcli.InsertBeforeExtension(name, "."+report.Runs[i].Run.Name)
 			}
 			if err := writeHistory(name, &report.Runs[i]); err != nil {
 				return err
@@ -230,7 +231,7 @@ func violatesWorkload(v verdict.Verdict) bool {
 // writeHistory writes the client history of one run to the named file. List-append transactions go
 // to a second file, with ".transactions" before the extension.
 func writeHistory(name string, result *runner.Result) error {
-	return result.WriteHistory(cli.CreateFile, name, cli.InsertBeforeExtension(name, ".transactions"))
+	return result.WriteHistory(cli.CreateFile, name, labcli.InsertBeforeExtension(name, ".transactions"))
 }
 
 // saveReport writes report to folder/report.json, and points the symbolic link `latest` in the

@@ -19,7 +19,7 @@ import (
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui"
-	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // eventIndent indents the continuation lines of an event's description, so that they begin after
@@ -53,7 +53,7 @@ func (l *lab) printReport(scenario *spec.Scenario, report *runner.Report) {
 	last := &report.Runs[len(report.Runs)-1]
 	if scenario.Conclusion != "" && report.Passed() && followsNarration(last) && len(report.Runs) == len(scenario.Runs) {
 		fmt.Fprintln(l.Out)
-		cli.PrintParagraph(l.Out, "", "", scenario.Conclusion)
+		labcli.PrintParagraph(l.Out, "", "", scenario.Conclusion)
 	}
 }
 
@@ -71,13 +71,13 @@ func (l *lab) printLessonIntroduction(scenario *spec.Scenario, report *runner.Re
 		}
 	}
 	if isLesson && scenario.About != "" {
-		cli.PrintParagraph(l.Out, "", "", strings.Join(strings.Fields(scenario.About), " "))
+		labcli.PrintParagraph(l.Out, "", "", strings.Join(strings.Fields(scenario.About), " "))
 	}
 	if isLesson && isChanged {
-		cli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.run.lesson-changed")))
+		labcli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.run.lesson-changed")))
 	}
 	if hasQuestion {
-		cli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.run.lesson-answers")))
+		labcli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.run.lesson-answers")))
 	}
 }
 
@@ -129,7 +129,7 @@ func (l *lab) printRuns(report *runner.Report, maxOperations int) {
 		l.printEvents(events, result)
 		l.printVerdicts(slices.DeleteFunc(slices.Clone(result.Verdicts), func(v verdict.Verdict) bool { return l.isOmittedFromLesson(result, v) }))
 		if result.Failure != nil {
-			cli.PrintStack(l.Out, result.Failure.Stack)
+			labcli.PrintStack(l.Out, result.Failure.Stack)
 		}
 		l.printRunGoals(result.Goals)
 		if l.Verbose {
@@ -195,7 +195,7 @@ func (l *lab) printEvents(events []runner.Event, result *runner.Result) {
 	}
 	printRow := func(at time.Duration, kind string, text i18n.Message) {
 		kind += strings.Repeat(" ", max(0, 8-tui.Columns(kind)))
-		cli.PrintParagraph(l.Out, l.Paint.Faint(fmt.Sprintf("%10s", stepper.FormatTime(at)))+"  "+kind, eventIndent, l.Text(text))
+		labcli.PrintParagraph(l.Out, l.Paint.Faint(fmt.Sprintf("%10s", stepper.FormatTime(at)))+"  "+kind, eventIndent, l.Text(text))
 	}
 	for _, event := range events {
 		markFailuresBefore(event.Step)
@@ -212,7 +212,7 @@ func (l *lab) printEvents(events []runner.Event, result *runner.Result) {
 		printRow(event.At, kind, event.Text)
 		for i, choice := range event.Choices {
 			if choice.Text != "" && l.Verbose {
-				cli.PrintParagraph(l.Out, eventIndent, eventIndent+"   ", l.Text(i18n.New("timeline.choice", "Number", i+1, "Text", choice.Text)))
+				labcli.PrintParagraph(l.Out, eventIndent, eventIndent+"   ", l.Text(i18n.New("timeline.choice", "Number", i+1, "Text", choice.Text)))
 			}
 		}
 		if event.Choices != nil && l.Verbose {

@@ -16,6 +16,7 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // shrinkReport is the JSON output of `shrink`, the command that reduces a failing run to the fewest
@@ -113,7 +114,7 @@ func (l *lab) shrinkTrace(ctx context.Context, name, out string) error {
 	if err != nil {
 		return cli.WithFileName(name, err)
 	}
-	return l.shrink(ctx, failure, cmp.Or(out, cli.InsertBeforeExtension(name, ".shrunk")))
+	return l.shrink(ctx, failure, cmp.Or(out, labcli.InsertBeforeExtension(name, ".shrunk")))
 }
 
 // shrink minimizes a failure, prints the reduced run, and saves its trace in the file out and its
@@ -136,7 +137,7 @@ func (l *lab) shrink(ctx context.Context, failure scenarios.Failure, out string)
 		}
 	}
 	l.PrintResult(shrinkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Detail, shrunk, report.Steps, out, scenarioFile}, func() {
-		cli.PrintParagraph(l.Out, "", "", l.Text(describeShrinking(shrunk)))
+		labcli.PrintParagraph(l.Out, "", "", l.Text(describeShrinking(shrunk)))
 		l.printRuns(report, math.MaxInt)
 		if scenarioFile != "" {
 			l.printStepCommand(f.Verdict, out)

@@ -22,6 +22,7 @@ import (
 	"quorumlab/sim/trace"
 	"quorumlab/tui"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // stepFlags holds the flags of `step`, the command that opens a run in the interactive debugger.
@@ -141,7 +142,7 @@ func (l *lab) showScreen(ctx context.Context, target string, flags *stepFlags, o
 			return err
 		}
 		options.Student = l.Student
-		options.CompletedLessons, options.SaveProgress = cli.LoadProgress()
+		options.CompletedLessons, options.SaveProgress = labcli.LoadProgress()
 	}
 	options.ReopenCommand = func(t *stepper.Tree) string {
 		name, branch, step := target, t.Branch(), t.Step()
@@ -232,7 +233,7 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 	report := &runner.Report{}
 	if s := source.Scenario; s.Conclusion != "" && !l.JSON && start == 0 {
 		fmt.Fprintln(l.Out, l.title(s.Name, s.Title))
-		cli.PrintParagraph(l.Out, "", "", s.About)
+		labcli.PrintParagraph(l.Out, "", "", s.About)
 	}
 	for _, run := range runs {
 		t, err := stepper.NewCheckedTree(ctx, source, run)
@@ -247,7 +248,7 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 		} else if err := tui.WriteText(l.Out, t, from, l.Lang, l.Verbose); err != nil {
 			return cli.InternalError(err)
 		} else if result.Failure != nil {
-			cli.PrintStack(l.Out, result.Failure.Stack)
+			labcli.PrintStack(l.Out, result.Failure.Stack)
 		}
 	}
 	l.PrintResult(printed, func() {}) // The text has been printed already.

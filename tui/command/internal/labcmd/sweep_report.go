@@ -16,11 +16,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/network/version"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/scheduler"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // maxListedUndecided is the number of undecided runs that the report of a sweep lists one by one.
@@ -126,7 +128,7 @@ func (l *lab) printCause(report *scenarios.SweepReport, group []int, shrunk map[
 // printFailure prints the unexpected verdict of a run, the stack of its panic if any, and its seed.
 func (l *lab) printFailure(f *scenarios.Failure) {
 	l.printVerdict(f.Verdict)
-	cli.PrintStack(l.Out, f.Stack)
+	labcli.PrintStack(l.Out, f.Stack)
 	l.printFailedRun(f)
 }
 
@@ -205,7 +207,7 @@ func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 		status, text = verdict.Unknown, reason
 	}
 	if m, err := l.Catalog.Mutant(report.Mutant); err == nil && len(report.Failed) == 0 {
-		cli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.sweep.mutant-missed", "Scenario", m.Scenario)))
+		labcli.PrintParagraph(l.Out, "", "", l.Text(i18n.New("command.sweep.mutant-missed", "Scenario", m.Scenario)))
 		fmt.Fprintln(l.Out, itemIndent+cli.CommandLine("sweep", "--mutants", m.Name))
 	}
 	l.printConclusion(status, text)
@@ -289,7 +291,7 @@ func (l *lab) merge(names []string) error {
 func buildID() string {
 	info, ok := debug.ReadBuildInfo()
 	if ok && info.Main.Path == cli.ModulePath() && slices.Contains(info.Settings, debug.BuildSetting{Key: "vcs.modified", Value: "false"}) {
-		return runner.CodeVersion()
+		return version.Commit()
 	}
 	name, err := os.Executable()
 	if err != nil {

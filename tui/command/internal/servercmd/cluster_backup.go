@@ -1,4 +1,4 @@
-package clustercmd
+package servercmd
 
 import (
 	"context"
@@ -17,13 +17,12 @@ import (
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
-	"quorumlab/scenarios/cluster/control"
 	"quorumlab/tui/command/internal/cli"
 )
 
 // newClusterBackup returns the command `cluster backup`, which writes all keys or znodes of a
 // running cluster to a file.
-func newClusterBackup(a *app) *cobra.Command {
+func newClusterBackup(a *App) *cobra.Command {
 	var local int
 	var force bool
 	cmd := &cobra.Command{
@@ -46,7 +45,7 @@ func newClusterBackup(a *app) *cobra.Command {
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists, unless the new backup is incomplete")
-	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
+	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, args []string) error {
 		if args[0] == "-" {
 			return cli.UsageError("use /dev/stdout, or ./- for a file of that name", "backup does not take - for the standard output")
 		}
@@ -86,7 +85,7 @@ func holdsData(name string) bool {
 
 // saveBackup verifies a backup while it copies it to the named file, and prints a summary. The
 // error has the exit code 3 if the backup may be incomplete. Such a backup is saved, but replaces no other.
-func (a *app) saveBackup(from io.Reader, name string) error {
+func (a *App) saveBackup(from io.Reader, name string) error {
 	var header adminapi.BackupHeader
 	var count int
 	isReplacement := holdsData(name)
@@ -141,7 +140,7 @@ const headerTimeout = 2 * time.Second
 
 // printReplicaPositions prints how recent the data of the node at each of adminAddresses is, as an
 // epoch and a revision. From these an operator chooses the node to back up when there is no quorum.
-func (a *app) printReplicaPositions(ctx context.Context, adminAddresses []string) {
+func (a *App) printReplicaPositions(ctx context.Context, adminAddresses []string) {
 	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
 	defer cancel()
 	headers, errs := adminapi.GetLocalBackupHeaders(ctx, adminAddresses)
@@ -162,7 +161,7 @@ func (a *app) printReplicaPositions(ctx context.Context, adminAddresses []string
 
 // newClusterRestore returns the command `cluster restore`, which writes a backup into a new
 // cluster.
-func newClusterRestore(a *app) *cobra.Command {
+func newClusterRestore(a *App) *cobra.Command {
 	var aboveZxid int64
 	cmd := &cobra.Command{
 		Use: "restore FILE", Short: "Write a backup into a new cluster", Args: cli.OneArg("a file"),
@@ -180,7 +179,7 @@ func newClusterRestore(a *app) *cobra.Command {
 			"  curl -f --user ops -T monday.jsonl http://10.0.1.1:4301/backup",
 	}
 	cmd.Flags().Int64Var(&aboveZxid, "above-zxid", 0, "assign only zxids above this `zxid`, whatever the clock says")
-	return a.onRunningCluster(cmd, func(ctx context.Context, c control.Cluster, args []string) error {
+	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, args []string) error {
 		if args[0] == "-" {
 			return cli.UsageError("save the backup to a file first", "restore cannot read the standard input: it checks all of a backup before it writes")
 		}
@@ -203,7 +202,7 @@ func newClusterRestore(a *app) *cobra.Command {
 		if apiError, ok := errors.AsType[*adminapi.Error](err); ok && slices.Contains([]string{protocols.NoQuorum, protocols.NotLeader, adminapi.Timeout}, apiError.Kind) {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
 		} else if err != nil {
-			return failure(err)
+			return Failure(err)
 		}
 		a.Hint("the cluster has all %d entries of the backup; %d were written now", restored.Count, restored.Written)
 		if nodeconfig.IsZooKeeper(header.Protocol) {

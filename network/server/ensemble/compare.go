@@ -1,4 +1,4 @@
-package control
+package ensemble
 
 import (
 	"context"
@@ -7,14 +7,12 @@ import (
 	"time"
 
 	"quorumlab/network/server/adminapi"
-	"quorumlab/protocols"
-	"quorumlab/scenarios/cluster/supervisor"
 )
 
 // A Replica is one node's result in a comparison of all nodes' data.
 type Replica struct {
-	// ID is the node's ID. It is 0 for a node of a remote cluster that does not tell it.
-	ID protocols.NodeID
+	// Server is the node. Its ID is 0 if the node does not tell it.
+	Server
 	// IsMember is true if the node votes.
 	IsMember bool
 	// Digest is the hash of the node's data. It is valid only if Err is nil.
@@ -26,22 +24,22 @@ type Replica struct {
 	Differs bool
 }
 
-// CompareReplicas has every node that was not removed hash its data at the same log position, and
+// CompareReplicas has every node hash its data at the same log position, and
 // returns the results. It also returns an OperationError if two hashes differ. If they are all
 // equal but a voting member returned none, it returns an OperationError that is marked as
 // inconclusive.
-func (c Cluster) CompareReplicas(ctx context.Context) ([]Replica, error) {
-	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n supervisor.NodeLayout) bool { return n.Removed })
-	if c.IsRemote() {
-		for i, node := range c.remoteStatus(ctx).Nodes {
-			c.Nodes[i].ID = node.ID
+func (e Ensemble) CompareReplicas(ctx context.Context) ([]Replica, error) {
+	if slices.ContainsFunc(e, func(s Server) bool { return s.ID == 0 }) {
+		e = slices.Clone(e)
+		for i, node := range e.Status(ctx).Nodes {
+			e[i].ID = node.ID
 		}
 	}
-	mark, err := adminapi.AppendMark(ctx, c.AdminAddresses(), 5*time.Second)
+	mark, err := adminapi.AppendMark(ctx, e.AdminAddresses(), 5*time.Second)
 	if err != nil {
-		return nil, inconclusive(err)
+		return nil, Inconclusive(err)
 	}
-	digests, errs := adminapi.GetDigests(ctx, c.AdminAddresses(), mark)
+	digests, errs := adminapi.GetDigests(ctx, e.AdminAddresses(), mark)
 	nodesByDigest := map[string]int{}
 	for i, digest := range digests {
 		if errs[i] == nil {
@@ -51,17 +49,17 @@ func (c Cluster) CompareReplicas(ctx context.Context) ([]Replica, error) {
 	replicas := make([]Replica, len(digests))
 	for i, digest := range digests {
 		replicas[i] = Replica{
-			ID: c.Nodes[i].ID, IsMember: slices.Contains(mark.Members, c.Nodes[i].ID), Digest: digest, Err: errs[i],
+			Server: e[i], IsMember: slices.Contains(mark.Members, e[i].ID), Digest: digest, Err: errs[i],
 			Differs: errs[i] == nil && len(nodesByDigest) > 1 && 2*nodesByDigest[digest.SHA256] <= len(digests),
 		}
 	}
 	if len(nodesByDigest) > 1 {
-		return replicas, failed(errors.New("the replicas differ\n  hint: stop a node that differs from the majority, move its data away and start it again; " +
+		return replicas, Failed(errors.New("the replicas differ\n  hint: stop a node that differs from the majority, move its data away and start it again; " +
 			"it then gets everything from the others. Keep that data: if an old copy of a disk was put back, the node that differs may be the only one with the latest writes"))
 	}
 	for _, member := range mark.Members { // The user may have named only some nodes of a remote cluster.
 		if !slices.ContainsFunc(replicas, func(r Replica) bool { return r.ID == member && r.Err == nil }) {
-			return replicas, inconclusive(errors.New("a voting node does not answer; the other replicas are equal"))
+			return replicas, Inconclusive(errors.New("a voting node does not answer; the other replicas are equal"))
 		}
 	}
 	return replicas, nil

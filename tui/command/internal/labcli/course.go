@@ -1,4 +1,4 @@
-package cli
+package labcli
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/coursebuild"
+	"quorumlab/tui/command/internal/cli"
 )
 
 // AddCourseFlag adds the flag --course, with which a lecturer's course takes the place of the built-in one.
@@ -47,7 +48,7 @@ func (e *Env) Course() (*course.Course, error) {
 		return course.Builtin(), nil
 	}
 	if !IsCourse(e.CourseFolder) {
-		return nil, UsageError("`"+CommandLine("new", "course", "NAME")+"` writes an example", "%s is not a folder with a file %s", e.CourseFolder, course.OutlineFile)
+		return nil, cli.UsageError("`"+cli.CommandLine("new", "course", "NAME")+"` writes an example", "%s is not a folder with a file %s", e.CourseFolder, course.OutlineFile)
 	}
 	folder, err := os.OpenRoot(e.CourseFolder) // It follows no link that leads outside, since a site publishes what is read.
 	if err != nil {
@@ -81,7 +82,7 @@ func (e *Env) CheckCourse(ctx context.Context, c *course.Course) error {
 		findings = append(findings, coursebuild.Finding{Kind: coursebuild.Assignment, Name: name, Remark: i18n.New("assignment.valid", "Stages", len(a.Stages), "Points", a.Points())})
 	}
 	isSound := !slices.ContainsFunc(findings, func(f coursebuild.Finding) bool { return f.Problems != nil })
-	e.PrintResult(JSONObject{"schema": 1, "findings": append([]coursebuild.Finding{}, findings...)}, func() {
+	e.PrintResult(cli.JSONObject{"schema": 1, "findings": append([]coursebuild.Finding{}, findings...)}, func() {
 		for _, f := range findings {
 			status, lines := verdict.Violated, f.Problems
 			if f.Problems == nil {
@@ -96,5 +97,5 @@ func (e *Env) CheckCourse(ctx context.Context, c *course.Course) error {
 			fmt.Fprintln(e.Out, "The course has only built-in parts, which are checked with quorumlab itself.")
 		}
 	})
-	return ViolatedUnless(isSound)
+	return cli.ViolatedUnless(isSound)
 }

@@ -1,4 +1,4 @@
-package clustercmd
+package servercmd
 
 import (
 	"cmp"
@@ -189,7 +189,7 @@ func (c *connection) parseServers(servers option, set *pflag.FlagSet) error {
 		var chroot string
 		list, chroot, _ = strings.Cut(list, "/")
 		var err error
-		if c.chroot, err = parseKey("/" + chroot); err != nil || strings.Contains(chroot, ",") {
+		if c.chroot, err = ParseKey("/" + chroot); err != nil || strings.Contains(chroot, ",") {
 			return cli.UsageError(example+"/shop, with one path after the last server", "%s: %q is not a chroot path", servers.source, "/"+chroot)
 		}
 	}
@@ -268,14 +268,14 @@ func readTLS(set *pflag.FlagSet) (config *tls.Config, hasOptions bool, err error
 func withServers(cmd *cobra.Command) *cobra.Command {
 	addConnectionFlags(cmd.Flags(), adminPort)
 	cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n\n" +
-		"For a cluster that `cluster up` did not start, give its admin ports in --servers. An address that\n" +
+		"Give the admin ports in --servers, unless the lab's `cluster up` has started the cluster. An address that\n" +
 		"begins with http:// or https:// is reached in that way, whatever the other flags say.\n" + connectionHelp
 	return cmd
 }
 
-// localOnly makes a subcommand of `cluster` refuse --servers and the flags that go with it, and
+// LocalOnly makes a subcommand of `cluster` refuse --servers and the flags that go with it, and
 // returns it. hint says what to do instead.
-func localOnly(hint string, cmd *cobra.Command) *cobra.Command {
+func LocalOnly(hint string, cmd *cobra.Command) *cobra.Command {
 	hidden := pflag.NewFlagSet("", pflag.ContinueOnError)
 	addConnectionFlags(hidden, adminPort)
 	hidden.VisitAll(func(flag *pflag.Flag) { flag.Hidden = true })

@@ -1,4 +1,4 @@
-package clustercmd
+package servercmd
 
 import (
 	"context"

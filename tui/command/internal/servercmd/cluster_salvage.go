@@ -1,4 +1,4 @@
-package clustercmd
+package servercmd
 
 import (
 	"bytes"
@@ -12,7 +12,7 @@ import (
 
 // newClusterSalvage returns the command `cluster salvage`, which turns the damaged log of a stopped
 // server into a backup.
-func newClusterSalvage(a *app) *cobra.Command {
+func newClusterSalvage(a *App) *cobra.Command {
 	var configFile string
 	cmd := &cobra.Command{
 		Use: "salvage FILE --config CONFIG", Short: "Write what a stopped server's damaged log still holds to a backup", Args: cli.OneArg("a file"),
@@ -41,7 +41,7 @@ func newClusterSalvage(a *app) *cobra.Command {
 }
 
 // salvage writes a backup of the folders that a configuration names to a new file, and prints a summary.
-func (a *app) salvage(configFile, name string) error {
+func (a *App) salvage(configFile, name string) error {
 	if holdsData(name) {
 		return cli.UsageError("name another file", "%s exists", name)
 	}
@@ -52,7 +52,7 @@ func (a *app) salvage(configFile, name string) error {
 	var backup bytes.Buffer
 	err = server.Salvage(&backup, protocol, config, func(file, problem string) { a.Hint("%s %s", file, problem) })
 	if _, failed := errors.AsType[*server.FailureError](err); failed {
-		return failure(err)
+		return Failure(err)
 	} else if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package clustercmd
+package servercmd
 
 import (
 	"fmt"
@@ -24,7 +24,7 @@ type txnOutput struct {
 }
 
 // newKVTxn returns the command `kv txn`, which executes several key-value commands atomically.
-func newKVTxn(a *app, flags *kvFlags) *cobra.Command {
+func newKVTxn(a *App, flags *Client) *cobra.Command {
 	return &cobra.Command{
 		Use: "txn COMMAND...", Short: "Execute several commands atomically", Args: cli.MinArgs(1, "a command"),
 		Long: "Txn executes all its commands as one, or none of them if a condition does not hold. Each command is\n" +
@@ -40,14 +40,14 @@ func newKVTxn(a *app, flags *kvFlags) *cobra.Command {
 				}
 				t.Commands = append(t.Commands, c)
 			}
-			if err := flags.read(); err != nil {
+			if err := flags.Read(); err != nil {
 				return err
 			}
 			sent := kv.Transaction{Commands: slices.Clone(t.Commands)}
 			for i, c := range t.Commands {
-				sent.Commands[i].Key = flags.underChroot(c.Key)
+				sent.Commands[i].Key = flags.UnderChroot(c.Key)
 			}
-			done, err := execute[kv.TransactionResult](cmd.Context(), flags, sent)
+			done, err := Execute[kv.TransactionResult](cmd.Context(), flags, sent)
 			switch {
 			case err != nil:
 				return err
@@ -104,6 +104,6 @@ func parseTxnCommand(text string) (c kv.Command, err error) {
 	default: // A check is a cas that replaces the value by itself.
 		c.Expect = words[2]
 	}
-	c.Key, err = parseKey(words[1])
+	c.Key, err = ParseKey(words[1])
 	return c, err
 }

@@ -1,9 +1,11 @@
-package cli
+package labcli
 
 import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"quorumlab/tui/command/internal/cli"
 )
 
 // LoadProgress returns the lessons and challenges that the user has completed. It also
@@ -13,9 +15,9 @@ func LoadProgress() (completed []string, save func([]string) error) {
 	if err != nil {
 		return nil, func([]string) error { return err }
 	}
-	const name = ProgramName + "/progress"
+	const name = cli.ProgramName + "/progress"
 	data, _ := os.ReadFile(filepath.Join(dir, name)) // The file does not exist before the first lesson.
 	return strings.Fields(string(data)), func(done []string) error {
-		return WriteFiles(dir, map[string][]byte{name: []byte(strings.Join(done, "\n") + "\n")})
+		return cli.WriteFiles(dir, map[string][]byte{name: []byte(strings.Join(done, "\n") + "\n")})
 	}
 }

@@ -1,4 +1,4 @@
-package control
+package zkfolder
 
 import (
 	"cmp"
@@ -12,7 +12,6 @@ import (
 
 	"quorumlab/network/privatefile"
 	"quorumlab/network/server/adminapi"
-	"quorumlab/network/server/zkfolder"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -36,10 +35,10 @@ const otherServerHint = "take the folder of another server of the ensemble"
 // runningHint is the hint for a folder that ZooKeeper may still change.
 const runningHint = "stop all servers of the ensemble first"
 
-// ReadZooKeeper reads the state of a stopped Apache ZooKeeper server from its dataDir and its
+// Read reads the state of a stopped Apache ZooKeeper server from its dataDir and its
 // dataLogDir, which may be the same folder. It changes neither, and returns an error if
 // ZooKeeper is running on them.
-func ReadZooKeeper(dataDir, logDir string) (*Import, error) {
+func Read(dataDir, logDir string) (*Import, error) {
 	data, err := readDataFolders(dataDir, logDir)
 	if err != nil {
 		return nil, err
@@ -76,7 +75,7 @@ func readDataFolders(dataDir, logDir string) (*datadir.Data, error) {
 	if err != nil {
 		return nil, err
 	}
-	guard, err := zkfolder.NewGuard(snapshots, logs)
+	guard, err := NewGuard(snapshots, logs)
 	if err != nil {
 		return nil, fmt.Errorf("%w\n  hint: %s", err, runningHint)
 	}

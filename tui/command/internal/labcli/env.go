@@ -1,4 +1,6 @@
-package cli
+// Package labcli holds what the lab's commands share beyond package cli: the protocols and scenarios, courses,
+// languages and limits. The program that is only a server does not import it.
+package labcli
 
 import (
 	"errors"
@@ -12,18 +14,17 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
 	"quorumlab/sim/render"
+	"quorumlab/tui/command/internal/cli"
 )
 
 // Env holds what every subcommand needs: the standard streams, the known protocols and scenarios,
 // and the values of the common flags.
 type Env struct {
-	Streams
+	cli.Console
 	// Lab holds the protocols and the built-in scenarios.
 	*scenarios.Lab
 	// Command is the command that is running.
 	Command *cobra.Command
-	// JSON is the value of --json.
-	JSON bool
 	// Lang is the value of --lang.
 	Lang string
 	// Verbose is the value of --verbose.
@@ -57,18 +58,11 @@ func (e *Env) ChangedFlags(names ...string) (args []string) {
 	return args
 }
 
-// WithJSONFlag adds the flag --json, which makes a command print its result as JSON instead of
-// text. It returns the command.
-func (e *Env) WithJSONFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().BoolVar(&e.JSON, "json", false, "print the result as JSON")
-	return cmd
-}
-
 // AddLanguageFlag adds to a command the flag --lang, which selects the language of its output.
 func (e *Env) AddLanguageFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&e.Lang, "lang", course.English,
 		"the `language` of events and verdicts: "+strings.Join(course.Languages(), " or ")+"; untranslated text appears in English")
-	RestrictFlag(cmd, "lang", "language", course.Languages)
+	cli.RestrictFlag(cmd, "lang", "language", course.Languages)
 }
 
 // AddVerboseFlag adds the flag --verbose to cmd. Its help text is "also show " followed by
@@ -79,17 +73,6 @@ func (e *Env) AddVerboseFlag(cmd *cobra.Command, extraOutput string) {
 
 // Text returns the text of a message in the language of --lang.
 func (e *Env) Text(m i18n.Message) string { return render.In(e.Lang, m) }
-
-// PrintResult writes result as JSON if --json is set. Otherwise it calls printText, which writes
-// the result as text. Callers need not check for write errors, because the output stream remembers
-// them and the command then fails.
-func (e *Env) PrintResult(result any, printText func()) {
-	if e.Progress.Clear(); e.JSON {
-		_ = render.WriteJSON(e.Out, result)
-	} else {
-		printText()
-	}
-}
 
 // PrintRepeatCommand prints a shell command line with which the user can reproduce the result just
 // shown. With --json it goes to the standard error, so that the standard output stays valid JSON.
@@ -106,7 +89,7 @@ func (e *Env) PrintRepeatCommand(command string) {
 func (e *Env) Explain(place string, err error) error {
 	var mistake interface{ Describe() i18n.Message }
 	if errors.As(err, &mistake) {
-		return UsageError("", "%s: %s", place, e.Text(mistake.Describe()))
+		return cli.UsageError("", "%s: %s", place, e.Text(mistake.Describe()))
 	}
-	return WithFileName(place, err)
+	return cli.WithFileName(place, err)
 }

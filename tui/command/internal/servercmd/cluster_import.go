@@ -1,17 +1,17 @@
-package clustercmd
+package servercmd
 
 import (
 	"cmp"
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/scenarios/cluster/control"
+	"quorumlab/network/server/zkfolder"
 	"quorumlab/tui/command/internal/cli"
 )
 
 // newClusterImport returns the command `cluster import`, which converts the data folder of an
 // Apache ZooKeeper server into a backup.
-func newClusterImport(a *app) *cobra.Command {
+func newClusterImport(a *App) *cobra.Command {
 	var logs string
 	cmd := &cobra.Command{
 		Use: "import FOLDER FILE", Short: "Convert the data of a ZooKeeper server into a backup, for restore",
@@ -35,7 +35,7 @@ func newClusterImport(a *app) *cobra.Command {
 			"  quorumlab cluster import /data/zookeeper old.jsonl --logs /log/zookeeper\n" +
 			"  quorumlab cluster up --dir /tmp/new --protocol zookeeper\n  quorumlab cluster restore old.jsonl --dir /tmp/new",
 		RunE: func(_ *cobra.Command, args []string) error {
-			data, err := control.ReadZooKeeper(args[0], cmp.Or(logs, args[0]))
+			data, err := zkfolder.Read(args[0], cmp.Or(logs, args[0]))
 			if err != nil {
 				return err
 			}
@@ -48,7 +48,7 @@ func newClusterImport(a *app) *cobra.Command {
 
 // saveImport writes a ZooKeeper server's state to the named file as a backup, and reports what the
 // backup omits.
-func (a *app) saveImport(data *control.Import, name string) error {
+func (a *App) saveImport(data *zkfolder.Import, name string) error {
 	if err := cli.ReplacePrivateFile(name, data.WriteBackup); err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package clustercmd
+package servercmd
 
 import (
 	"context"
@@ -19,14 +19,13 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/scenarios/cluster"
 	"quorumlab/tui/command/internal/cli"
 )
 
-// newKV returns the command `kv`, whose subcommands read, write and watch the keys of a real
+// NewKV returns the command `kv`, whose subcommands read, write and watch the keys of a real
 // cluster.
-func newKV(a *app) *cobra.Command {
-	flags := &kvFlags{app: a}
+func NewKV(flags *Client) *cobra.Command {
+	a := flags.app
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Read, write and watch the keys of a real cluster",
@@ -35,18 +34,18 @@ func newKV(a *app) *cobra.Command {
 			"another --protocol, such as raft, does not speak ZooKeeper's client protocol; send it commands\n" +
 			"over HTTP instead, as `cluster up` shows. A write takes effect at most once, whatever\n" +
 			"fails. The exit code is 1 if a key has no value or a condition did not hold, and 3 if nobody answers\n" +
-			"in time; the message says whether a write may have taken effect.\n\n" + clientHelp,
+			"in time; the message says whether a write may have taken effect.\n\n" + ClientHelp,
 		Example: "  quorumlab kv put a 1\n  QUORUMLAB_LOGIN=ann:secret quorumlab kv get a --servers zk1:2281,zk2:2281/shop --cacert ca.pem",
 	}
-	f := flags.register(cmd)
-	f.DurationVar(&flags.timeout, "timeout", defaultClientTimeout, "how long to keep trying")
+	f := flags.Register(cmd)
+	f.DurationVar(&flags.Timeout, "timeout", DefaultClientTimeout, "how long to keep trying")
 	f.BoolVar(&a.JSON, "json", false, "print one JSON object")
 	return cli.Group(cmd, " of kv",
-		newKVPut(a, flags), newKVGet(a, flags), newKVDelete(a, flags), newKVCAS(a, flags), newKVWatch(a, flags), newKVTxn(a, flags), newKVLock(a, flags))
+		newKVPut(a, flags), newKVGet(a, flags), newKVDelete(a, flags), newKVCAS(a, flags), newKVWatch(a, flags), newKVTxn(a, flags))
 }
 
-// parseKey validates a key that the user gave, and returns it without a leading slash.
-func parseKey(key string) (string, error) {
+// ParseKey validates a key that the user gave, and returns it without a leading slash.
+func ParseKey(key string) (string, error) {
 	name := strings.TrimPrefix(key, "/")
 	for part := range strings.SplitSeq(name, "/") {
 		if key != "/" && (part == "" || part == "." || part == "..") || strings.ContainsFunc(part, unicode.IsControl) {
@@ -80,7 +79,7 @@ func newKVOutput(key string, r kv.Result) kvOutput {
 }
 
 // newKVPut returns the command `kv put`, which writes a key's value.
-func newKVPut(a *app, flags *kvFlags) *cobra.Command {
+func newKVPut(a *App, flags *Client) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "put KEY VALUE", Short: "Write a value", Args: cli.MinArgs(1, "a key and a value"),
@@ -105,18 +104,18 @@ func newKVPut(a *app, flags *kvFlags) *cobra.Command {
 }
 
 // readValueFile reads a value from the named file, or from the standard input if the name is "-".
-// It reads one byte more than maxValueBytes at most, which is enough to detect a value that is too
+// It reads one byte more than MaxValueBytes at most, which is enough to detect a value that is too
 // large.
-func (a *app) readValueFile(name string) ([]byte, error) {
+func (a *App) readValueFile(name string) ([]byte, error) {
 	if name == "-" {
-		return io.ReadAll(io.LimitReader(a.In, maxValueBytes+1))
+		return io.ReadAll(io.LimitReader(a.In, MaxValueBytes+1))
 	}
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, cli.FileError(name, err)
 	}
 	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, maxValueBytes+1))
+	content, err := io.ReadAll(io.LimitReader(file, MaxValueBytes+1))
 	if err != nil {
 		return nil, cli.FileError(name, err)
 	}
@@ -126,19 +125,19 @@ func (a *app) readValueFile(name string) ([]byte, error) {
 // runKVCommand executes one key-value operation on a real cluster. It prints the key's value after
 // a read, or after a conditional write whose condition did not hold. The error has the exit code 1
 // if the key has no value or the condition did not hold.
-func (a *app) runKVCommand(ctx context.Context, flags *kvFlags, c kv.Command) (err error) {
-	if c.Key, err = parseKey(c.Key); err != nil {
+func (a *App) runKVCommand(ctx context.Context, flags *Client, c kv.Command) (err error) {
+	if c.Key, err = ParseKey(c.Key); err != nil {
 		return err
 	}
-	if len(c.Value) > maxValueBytes {
-		return cli.UsageError("", "a value may have at most %d bytes", maxValueBytes)
+	if len(c.Value) > MaxValueBytes {
+		return cli.UsageError("", "a value may have at most %d bytes", MaxValueBytes)
 	}
-	if err := flags.read(); err != nil {
+	if err := flags.Read(); err != nil {
 		return err
 	}
 	sent := c
-	sent.Key = flags.underChroot(c.Key)
-	result, err := execute[kv.Result](ctx, flags, sent)
+	sent.Key = flags.UnderChroot(c.Key)
+	result, err := Execute[kv.Result](ctx, flags, sent)
 	if err != nil {
 		return err
 	}
@@ -163,7 +162,7 @@ func (a *app) runKVCommand(ctx context.Context, flags *kvFlags, c kv.Command) (e
 }
 
 // newKVGet returns the command `kv get`, which prints a key's value.
-func newKVGet(a *app, flags *kvFlags) *cobra.Command {
+func newKVGet(a *App, flags *Client) *cobra.Command {
 	return &cobra.Command{
 		Use: "get KEY", Short: "Read a value", Args: cli.OneArg("a key"),
 		Example: "  quorumlab kv get a",
@@ -174,7 +173,7 @@ func newKVGet(a *app, flags *kvFlags) *cobra.Command {
 }
 
 // newKVDelete returns the command `kv delete`, which deletes a key.
-func newKVDelete(a *app, flags *kvFlags) *cobra.Command {
+func newKVDelete(a *App, flags *Client) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete KEY", Short: "Delete a key", Args: cli.OneArg("a key"),
 		Example: "  quorumlab kv delete a",
@@ -185,7 +184,7 @@ func newKVDelete(a *app, flags *kvFlags) *cobra.Command {
 }
 
 // newKVCAS returns the command `kv cas`, which writes a value if the key has the expected one.
-func newKVCAS(a *app, flags *kvFlags) *cobra.Command {
+func newKVCAS(a *App, flags *Client) *cobra.Command {
 	var absent bool
 	cmd := &cobra.Command{
 		Use: "cas KEY EXPECT VALUE", Short: "Write a value if the key has the expected one", Args: cli.MinArgs(2, "a key, the expected value and a new one"),
@@ -211,7 +210,7 @@ func newKVCAS(a *app, flags *kvFlags) *cobra.Command {
 }
 
 // newKVWatch returns the command `kv watch`, which prints the changes of a key as they happen.
-func newKVWatch(a *app, flags *kvFlags) *cobra.Command {
+func newKVWatch(a *App, flags *Client) *cobra.Command {
 	var count int
 	cmd := &cobra.Command{
 		Use: "watch KEY", Short: "Show the changes of a key as they happen", Args: cli.OneArg("a key"),
@@ -220,7 +219,7 @@ func newKVWatch(a *app, flags *kvFlags) *cobra.Command {
 			"ZooKeeper.",
 		Example: "  quorumlab kv watch a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return flags.watch(cmd.Context(), args[0], func(key string, now zkclient.Znode) bool {
+			return flags.Watch(cmd.Context(), args[0], func(key string, now zkclient.Znode) bool {
 				result := kv.Result{Found: now.Exists, Value: now.Data}
 				answer, text := newKVOutput(key, result), describeValue(key, result)
 				if now.Exists {
@@ -242,14 +241,14 @@ func newKVWatch(a *app, flags *kvFlags) *cobra.Command {
 	return cmd
 }
 
-// watch calls onChange with a key's current value, and then with each new value, until onChange
+// Watch calls onChange with a key's current value, and then with each new value, until onChange
 // returns false or ctx is canceled.
-func (f *kvFlags) watch(ctx context.Context, name string, onChange func(key string, now zkclient.Znode) bool) error {
-	key, err := parseKey(name)
+func (f *Client) Watch(ctx context.Context, name string, onChange func(key string, now zkclient.Znode) bool) error {
+	key, err := ParseKey(name)
 	if err != nil {
 		return err
 	}
-	if err := f.read(); err != nil {
+	if err := f.Read(); err != nil {
 		return err
 	}
 	servers, z, err := f.connect(ctx)
@@ -257,11 +256,11 @@ func (f *kvFlags) watch(ctx context.Context, name string, onChange func(key stri
 		return err
 	}
 	defer z.Close()
-	err = z.Watch(ctx, "/"+f.underChroot(key), func(now zkclient.Znode) bool { return onChange(key, now) })
+	err = z.Watch(ctx, "/"+f.UnderChroot(key), func(now zkclient.Znode) bool { return onChange(key, now) })
 	if ctx.Err() != nil {
 		return nil // An interrupt is the normal end of a watch.
 	}
-	return f.explain(ctx, servers, err)
+	return f.Explain(ctx, servers, err)
 }
 
 // describeValue returns a phrase that states the value of a key, or that it has none.
@@ -272,26 +271,26 @@ func describeValue(key string, r kv.Result) string {
 	return fmt.Sprintf("/%s = %q", key, r.Value)
 }
 
-// maxValueBytes is the size of the largest value that the command-line client will store under a
+// MaxValueBytes is the size of the largest value that the command-line client will store under a
 // key. It is about what servers accept by default.
-const maxValueBytes = 1 << 20
+const MaxValueBytes = 1 << 20
 
-// sessionTimeout is the ZooKeeper session timeout of the command-line clients, and so how long the
+// SessionTimeout is the ZooKeeper session timeout of the command-line clients, and so how long the
 // servers keep the session of one that was killed.
-const sessionTimeout = 10 * time.Second
+const SessionTimeout = 10 * time.Second
 
-// execute sends a key-value operation or transaction to a real cluster, and waits at most --timeout
+// Execute sends a key-value operation or transaction to a real cluster, and waits at most --timeout
 // for its result, which has the type R. It uses ZooKeeper's client protocol, unless the cluster is
 // a local one that runs another protocol.
-func execute[R any](ctx context.Context, f *kvFlags, command protocols.Command) (result R, err error) {
-	ctx, cancel := context.WithTimeout(ctx, f.timeout)
+func Execute[R any](ctx context.Context, f *Client, command protocols.Command) (result R, err error) {
+	ctx, cancel := context.WithTimeout(ctx, f.Timeout)
 	defer cancel()
 	var untyped protocols.Result
-	if c, err := f.app.openCluster(f.dir); !f.isRemote && err == nil && !nodeconfig.IsZooKeeper(c.Protocol) {
+	if c := f.Local(); c != nil && !nodeconfig.IsZooKeeper(c.ProtocolName()) {
 		if f.set.Changed("login") || f.set.Changed("acl") {
-			return result, cli.UsageError("", "the cluster runs %s, which takes neither --login nor --acl", c.Protocol)
+			return result, cli.UsageError("", "the cluster runs %s, which takes neither --login nor --acl", c.ProtocolName())
 		}
-		if err := checkUp(ctx, c); err != nil {
+		if err := c.CheckUp(ctx); err != nil {
 			return result, err
 		}
 		untyped, err = adminapi.NewCommandClient(c.ClientAddresses(), adminapi.RetryOptions{}).Do(ctx, command)
@@ -310,28 +309,5 @@ func execute[R any](ctx context.Context, f *kvFlags, command protocols.Command) 
 	defer client.Close()
 	untyped, err = client.Do(ctx, command)
 	result, _ = untyped.(R)
-	return result, f.explain(ctx, servers, err)
-}
-
-// newKVLock returns the hidden command `kv lock`, which repeatedly takes a lock and prints what
-// happens. The fault-injection command `torture` runs it as a client process.
-func newKVLock(a *app, flags *kvFlags) *cobra.Command {
-	var hold, rest time.Duration
-	cmd := &cobra.Command{
-		Use: "lock", Short: "Take turns with a lock until the standard input ends, and print what happens", Hidden: true, Args: cli.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx := untilReturns(cmd.Context(), func() { io.Copy(io.Discard, a.In) })
-			if err := flags.read(); err != nil {
-				return err
-			}
-			servers, err := flags.addresses(ctx)
-			if err == nil {
-				cluster.RunLockApplication(ctx, servers, hold, rest, a.Out)
-			}
-			return err
-		},
-	}
-	cmd.Flags().DurationVar(&hold, "hold", time.Second, "how long to hold the lock")
-	cmd.Flags().DurationVar(&rest, "rest", time.Second, "how long to wait before the next turn")
-	return cmd
+	return result, f.Explain(ctx, servers, err)
 }

@@ -1,4 +1,4 @@
-package cli
+package labcli
 
 import (
 	"cmp"
@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+
+	"quorumlab/tui/command/internal/cli"
 
 	"github.com/spf13/cobra"
 )
@@ -23,18 +25,18 @@ func AddSourceFlag(cmd *cobra.Command, folder *string) {
 // tries the folder from which the program was built.
 func FindSource(ctx context.Context, folder string) (string, error) {
 	if folder == "" {
-		listed, _ := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", ModulePath()).Output()
+		listed, _ := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", cli.ModulePath()).Output()
 		folder = cmp.Or(strings.TrimSpace(string(listed)), buildFolder(), ".")
 	}
 	absolute, err := filepath.Abs(folder)
 	if err != nil {
 		return "", err
 	}
-	if mod, _ := os.ReadFile(filepath.Join(folder, "go.mod")); !strings.HasPrefix(string(mod), "module "+ModulePath()+"\n") {
+	if mod, _ := os.ReadFile(filepath.Join(folder, "go.mod")); !strings.HasPrefix(string(mod), "module "+cli.ModulePath()+"\n") {
 		if folder == "." {
 			folder = "this folder"
 		}
-		return "", UsageError("this command needs a checkout of quorumlab; name its folder with --lab", "quorumlab's source is not in %s", folder)
+		return "", cli.UsageError("this command needs a checkout of quorumlab; name its folder with --lab", "quorumlab's source is not in %s", folder)
 	}
 	return absolute, nil
 }
@@ -46,5 +48,5 @@ func buildFolder() string {
 	if !filepath.IsAbs(file) {
 		return ""
 	}
-	return strings.TrimSuffix(file, "/tui/command/internal/cli/source.go")
+	return strings.TrimSuffix(file, "/tui/command/internal/labcli/source.go")
 }

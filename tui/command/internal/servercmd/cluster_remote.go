@@ -1,4 +1,4 @@
-package clustercmd
+package servercmd
 
 import (
 	"context"
@@ -10,14 +10,14 @@ import (
 	"sync"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/ensemble"
 	"quorumlab/protocols/display"
-	"quorumlab/scenarios/cluster/control"
 	"quorumlab/tui/command/internal/cli"
 )
 
 // onRemoteCluster calls action on the cluster at the admin ports of c. It first makes sure that one
 // of them can be used, because the actions would take a failed handshake for a missing quorum.
-func (c connection) onRemoteCluster(ctx context.Context, action clusterAction, args []string) error {
+func (c connection) onRemoteCluster(ctx context.Context, action ClusterAction, args []string) error {
 	all := c.diagnoseAll(ctx, probeTimeout)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -27,7 +27,7 @@ func (c connection) onRemoteCluster(ctx context.Context, action clusterAction, a
 	if i := slices.IndexFunc(c.servers, func(e endpoint) bool { return e.tls != nil }); i >= 0 {
 		ctx = adminapi.WithTLS(ctx, c.servers[i].tls)
 	}
-	return action(ctx, control.Remote(cli.Map(c.servers, endpoint.url)), args)
+	return action(ctx, ensemble.Ensemble(cli.Map(c.servers, func(e endpoint) ensemble.Server { return ensemble.Server{Admin: e.url()} })), args)
 }
 
 // isDenial reports whether an admin request lacked a login or a permission.
@@ -54,11 +54,8 @@ func (c connection) explainDenial(err error) error {
 
 // printRemoteStatus prints the status of the servers of conn. It returns an error unless one of them
 // can serve clients. That proves a quorum even if the user has named only some of the servers.
-func (a *app) printRemoteStatus(ctx context.Context, c control.Cluster, conn connection) error {
-	status, err := c.Status(ctx)
-	if err != nil {
-		return err
-	}
+func (a *App) printRemoteStatus(ctx context.Context, c ensemble.Ensemble, conn connection) error {
+	status := c.Status(ctx)
 	for _, node := range status.Nodes {
 		if apiError, ok := errors.AsType[*adminapi.Error](node.Err); ok && !status.Up && isDenial(apiError) {
 			return apiError
@@ -78,7 +75,7 @@ func (a *app) printRemoteStatus(ctx context.Context, c control.Cluster, conn con
 	}
 	probes.Wait()
 	a.PrintResult(status, func() { writeRemoteStatus(a.Out, &status) })
-	if slices.ContainsFunc(status.Nodes, func(n control.NodeStatus) bool { return n.Err == nil }) {
+	if slices.ContainsFunc(status.Nodes, func(n ensemble.NodeStatus) bool { return n.Err == nil }) {
 		return nil
 	}
 	reason := "none of these servers is ready to serve clients"
@@ -90,14 +87,14 @@ func (a *app) printRemoteStatus(ctx context.Context, c control.Cluster, conn con
 }
 
 // writeRemoteStatus writes the status of a remote cluster as text, with one line for each server.
-func writeRemoteStatus(w io.Writer, s *control.Status) {
+func writeRemoteStatus(w io.Writer, s *ensemble.Status) {
 	for _, node := range s.Nodes {
 		problem, _, _ := strings.Cut(node.Problem, "\n")
 		if node.Report == nil {
 			fmt.Fprintf(w, "n?  %s  %s\n", node.Admin, problem)
 			continue
 		}
-		fmt.Fprintf(w, "n%d  %s  %-22s epoch %-4s revision %d", node.ID, node.Admin, describeRole(node.Report), display.Term(node.Report.Epoch), node.Report.Revision)
+		fmt.Fprintf(w, "n%d  %s  %-22s epoch %-4s revision %d", node.ID, node.Admin, DescribeRole(node.Report), display.Term(node.Report.Epoch), node.Report.Revision)
 		if node.Report.Recovering {
 			fmt.Fprint(w, "  recovering")
 		}
@@ -107,6 +104,6 @@ func writeRemoteStatus(w io.Writer, s *control.Status) {
 		fmt.Fprintln(w)
 	}
 	if members, _ := s.MembersAndLeader(); members != nil {
-		fmt.Fprintf(w, "members: %s\n", control.FormatNodes(members))
+		fmt.Fprintf(w, "members: %s\n", ensemble.FormatNodes(members))
 	}
 }

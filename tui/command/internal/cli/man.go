@@ -1,0 +1,29 @@
+package cli
+
+import (
+	"cmp"
+	"os"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/cobra/doc"
+)
+
+// newMan returns the command `man`, which writes a manual page for each command.
+func newMan(s Streams) *cobra.Command {
+	return &cobra.Command{
+		Use:     "man FOLDER",
+		Short:   "Write the manual pages of all commands to a folder",
+		Long:    "Man writes one page per command. The pages are dated SOURCE_DATE_EPOCH, if it is set.",
+		Example: "  quorumlab man ~/.local/share/man/man1 && man quorumlab-run",
+		Args:    OneArg("a folder"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			folder := args[0]
+			header := &doc.GenManHeader{Section: "1", Source: ProgramName, Manual: ProgramName}
+			if err := cmp.Or(os.MkdirAll(folder, 0o777), doc.GenManTree(cmd.Root(), header, folder)); err != nil {
+				return FileError(folder, err)
+			}
+			s.Hint("man -l %s", QuoteArgument(folder+"/"+ProgramName+".1"))
+			return nil
+		},
+	}
+}
