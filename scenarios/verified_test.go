@@ -103,7 +103,7 @@ func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol,
 	for _, invariant := range protocol.Lab.Invariants {
 		swept = append(swept, invariant.Name)
 	}
-	const seeds = 64
+	const seeds = 256 // Few runs are calm enough for some properties.
 	for seed := range uint64(seeds) {
 		scenario, err := lab.Generate(protocol.Name, 1+seed)
 		if err != nil {

@@ -97,12 +97,15 @@ type peerChange struct {
 
 // onPeersChanged passes a change to the server's main goroutine, in place of any that it has
 // not taken yet. The node's event loop calls it, and must not wait for the disk.
-func (s *server) onPeersChanged(change peerChange) {
+func (s *server) onPeersChanged(change peerChange) { replaceValue(s.peerChanges, change) }
+
+// replaceValue puts a value into a channel with room for one, in place of any that is there. Only one goroutine may send.
+func replaceValue[T any](channel chan T, value T) {
 	select {
-	case <-s.peerChanges:
+	case <-channel:
 	default:
 	}
-	s.peerChanges <- change
+	channel <- value
 }
 
 // savePeers writes the peers' addresses to the data folder, if they have changed.

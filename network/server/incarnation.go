@@ -57,7 +57,10 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
 	if nodeconfig.IsZooKeeper(c.Protocol) {
 		driver.Observers = append(driver.Observers, s.port.Observe, s.observeTree)
-		disk.OnSnapshot = s.port.ObserveSnapshot
+		if c.ZooCfg != nil && parameters["reconfigure"] == "yes" && c.Listen.Peers != "" {
+			driver.Observers = append(driver.Observers, s.observeConfig)
+		}
+		disk.OnSnapshot, disk.Retention = s.port.ObserveSnapshot, s.retention()
 		driver.WallClockCommand = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
 	if s.injector != nil {

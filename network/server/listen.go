@@ -138,6 +138,9 @@ func (s *server) listenForAdmins() error {
 		mux := http.NewServeMux()
 		mux.Handle("/", handler)
 		mux.Handle("GET /commands/", s.port.Commands(admin.IsAuthorized))
+		for _, route := range admin.SnapshotCommands {
+			mux.Handle(route, handler)
+		}
 		handler = mux
 		access.IsPublic, access.Audit = zkport.IsPublicCommand, s.port.AuditAdmin
 		access.IsAdministrator = func(login string) bool { return s.port.IsSuperuser(login) || c.HTTP.RootACL && s.port.OwnsRoot(login) }

@@ -127,7 +127,7 @@ func TestMetricsPortHasWhatAlertsAndDocumentsName(t *testing.T) {
 		}
 		checked := 0
 		for _, rule := range regexp.MustCompile(`expr: (.*)`).FindAllStringSubmatch(leader.read("deploy/alerts.yaml"), -1) {
-			operands := regexp.MustCompile(`\{.*?\}|\[.*?\]|\w+ by \(.*?\)|\w+\(|\bup\b`).ReplaceAllString(rule[1], " ")
+			operands := regexp.MustCompile(`\{.*?\}|\[.*?\]|(\w+ by|on) \(.*?\)|\w+\(|\bup\b`).ReplaceAllString(rule[1], " ")
 			for _, name := range regexp.MustCompile(`[a-z]\w+`).FindAllString(operands, -1) {
 				if checked++; !strings.Contains(page, "\n"+name+" ") && !strings.Contains(page, "\n"+name+"{") {
 					c.Errorf("an alert reads %s, which is not exported", name)

@@ -173,6 +173,7 @@ func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[str
 	maps.Copy(values, protocol.ServerDefaults)
 	if nodeconfig.IsZooKeeper(config.Protocol) {
 		values["servers"] = config.Servers()
+		maps.Copy(values, memoryParameters(config, availableMemory()))
 	}
 	if config.ZooCfg != nil && config.Parameters["reconfigure"] == "yes" && protocol.SupportsNewNodes {
 		values["addServers"] = "yes"

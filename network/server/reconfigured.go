@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,14 +11,83 @@ import (
 	"path/filepath"
 	"slices"
 
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
-// ZooKeeper rewrites its configuration files after a reconfig, and this server does not. If an operator
-// then removed reconfigEnabled, the outdated files would decide who votes, and undo the clients' changes.
-// So the server records the voters while clients may change them, and lets its file decide again only
-// once that lists the same.
+// Like ZooKeeper, the server rewrites its configuration files after a reconfig. But they may be read-only, or a tool may
+// put the old ones back. If an operator then removed reconfigEnabled, the outdated files would decide who votes, and undo
+// the clients' changes. So the server also records the voters while clients may change them, and lets its file decide
+// again only once that lists the same.
+
+// publishedConfig is the content of /zookeeper/config.
+type publishedConfig struct {
+	servers string
+	version int64
+}
+
+// observeConfig passes each new version of /zookeeper/config to the server's main goroutine, except for those that a
+// starting node replays. The node's event loop calls it.
+func (s *server) observeConfig(step tcp.Step) {
+	if _, isTimer := step.Event.(protocols.TimerFired); !isTimer {
+		return
+	}
+	node, ok := protocols.As[*zookeeper.Server](step.Node)
+	if !ok || !node.HasCaughtUp || !node.IsConfirmed {
+		return
+	}
+	servers, version := node.StateMachine().(*tree.Tree).Configuration()
+	if version != s.configVersion && servers != "" {
+		s.configVersion = version
+		replaceValue(s.configChanges, publishedConfig{servers, version})
+	}
+}
+
+// rewriteConfig makes the server's zoo.cfg list the servers of the ensemble's configuration.
+func (s *server) rewriteConfig(published publishedConfig) {
+	servers, isValid := zookeeper.ParseSpecs(published.servers)
+	if !isValid { // The superuser can write anything to that znode.
+		return
+	}
+	dynamic, static, err := s.config.DynamicFiles(servers, published.version)
+	if err == nil && dynamic.Name == "" {
+		return
+	}
+	if err == nil {
+		err = s.replaceConfigFile(dynamic, static.Name)
+	}
+	if err == nil { // A client may have chosen an address with which the server would not start.
+		_, err = nodeconfig.Parse(static.Name, []byte(static.Content))
+	}
+	if err == nil {
+		err = s.replaceConfigFile(static, static.Name)
+	}
+	if err != nil {
+		s.log.Warn("the configuration files cannot be rewritten after a reconfig", "error", err,
+			"hint", "let the server write to their folder, or copy the server.N lines from /zookeeper/config yourself")
+	} else {
+		s.log.Info("the configuration files have been rewritten", "file", dynamic.Name)
+	}
+}
+
+// replaceConfigFile writes a configuration file with the permissions of the file model. It follows a symbolic link.
+func (s *server) replaceConfigFile(file nodeconfig.File, model string) error {
+	info, err := os.Stat(model)
+	if err = cmp.Or(err, checkWriteAccess(model)); err != nil {
+		return fmt.Errorf("%s: %w", model, err)
+	}
+	if target, err := filepath.EvalSymlinks(file.Name); err == nil {
+		file.Name = target
+	}
+	err = writeFileAtomically(s.files, file.Name, func(w io.Writer) error {
+		_, err := io.WriteString(w, file.Content)
+		return err
+	})
+	return cmp.Or(err, os.Chmod(file.Name, info.Mode().Perm()))
+}
 
 // votersFile returns the path of the file with the recorded voters.
 func (s *server) votersFile() string { return filepath.Join(s.config.Data, "voters.json") }

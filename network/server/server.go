@@ -21,6 +21,7 @@ import (
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
+	"quorumlab/network/version"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -115,6 +116,12 @@ type server struct {
 	savedPeers map[protocols.NodeID]string
 	// peerChanges holds the latest change of the members, until the main goroutine has saved it.
 	peerChanges chan peerChange
+	// configChanges holds the latest content of /zookeeper/config, until the main goroutine has saved it. configVersion
+	// is its version, and belongs to the node's event loop.
+	configChanges chan publishedConfig
+	configVersion int64
+	// exportMu is held while ZooKeeper's folders are being replaced.
+	exportMu sync.Mutex
 	// fatalErrors receives the errors of listeners and of failed restarts, each of which shuts the
 	// server down.
 	fatalErrors chan error
@@ -135,7 +142,7 @@ func newServer(protocol protocols.Protocol, config *nodeconfig.Config, options [
 	s := &server{
 		protocol: protocol, config: config, logOutput: os.Stderr, files: wal.OS{},
 		fatalErrors: make(chan error, 3), reloadRequests: make(chan chan<- error),
-		takeoverChosen: make(chan struct{}, 1), peerChanges: make(chan peerChange, 1),
+		takeoverChosen: make(chan struct{}, 1), peerChanges: make(chan peerChange, 1), configChanges: make(chan publishedConfig, 1),
 	}
 	for _, option := range options {
 		option(s)
@@ -191,6 +198,7 @@ func (s *server) run(ctx context.Context) error {
 	}
 	log.Info("serving", "protocol", config.Protocol, "clients", s.clientListener.Addr().String(), "peers", config.Listen.Peers, "data", config.Data)
 	go s.admin.CompareReplicas(ctx, time.Minute)
+	go s.admin.LimitSessions(ctx, config.ZooKeeper.Sessions)
 	for {
 		select {
 		case <-hangups:
@@ -204,6 +212,8 @@ func (s *server) run(ctx context.Context) error {
 		case change := <-s.peerChanges:
 			s.savePeers(change.peers)
 			s.saveReconfiguredVoters(change.voters)
+		case published := <-s.configChanges:
+			s.rewriteConfig(published)
 		case <-s.takeoverChosen:
 			go s.loadTakeover(ctx)
 		case <-ctx.Done():
@@ -215,22 +225,9 @@ func (s *server) run(ctx context.Context) error {
 			log.Info("stopped", "error", err)
 			return failure(err)
 		case <-s.driver.Done():
-			err := s.driver.Close()
-			if err == nil && len(s.fatalErrors) > 0 { // A reload has stopped the node, and could not restart it.
-				err = <-s.fatalErrors
+			if isRunning, err := s.onNodeStopped(ctx); !isRunning {
+				return err
 			}
-			if errors.Is(err, tcp.ErrRolledBack) || errors.Is(err, tcp.ErrDuplicateID) {
-				log.Warn("the node restarts", "reason", err)
-				closeAll(s.incarnationClosers)
-				if err := s.startIncarnation(ctx); ctx.Err() != nil {
-					return nil // The node was stopped while it waited for a process with the same ID to end.
-				} else if err != nil {
-					return failure(err)
-				}
-				continue
-			}
-			log.Error("the node has stopped", "error", err)
-			return failure(s.withDiskAdvice(err))
 		case err := <-s.fatalErrors:
 			log.Error("the node cannot continue", "error", err)
 			return failure(err)
@@ -238,9 +235,27 @@ func (s *server) run(ctx context.Context) error {
 	}
 }
 
+// onNodeStopped restarts a node that has stopped by itself, if that can help. Otherwise it returns the result of Run.
+func (s *server) onNodeStopped(ctx context.Context) (isRunning bool, err error) {
+	if err = s.driver.Close(); err == nil && len(s.fatalErrors) > 0 { // A reload has stopped the node, and could not restart it.
+		err = <-s.fatalErrors
+	}
+	if !errors.Is(err, tcp.ErrRolledBack) && !errors.Is(err, tcp.ErrDuplicateID) {
+		s.log.Error("the node has stopped", "error", err)
+		return false, failure(s.withDiskAdvice(err))
+	}
+	s.log.Warn("the node restarts", "reason", err)
+	closeAll(s.incarnationClosers)
+	if err = s.startIncarnation(ctx); ctx.Err() != nil {
+		return false, nil // The node was stopped while it waited for a process with the same ID to end.
+	}
+	return err == nil, failure(err)
+}
+
 // start opens the client and admin listeners, and starts the node.
 func (s *server) start(ctx context.Context, plan startPlan) (err error) {
 	c := s.config
+	s.log.Info("starting", "version", version.String())
 	s.logIgnoredSettings()
 	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.MaxOpenFiles(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
 	if err := s.awaitData(plan); err != nil {
@@ -263,6 +278,7 @@ func (s *server) start(ctx context.Context, plan startPlan) (err error) {
 			return err
 		}
 		adminConfig.Store, adminConfig.ZooKeeperMetrics, adminConfig.Counters = admin.TreeStore, s.port.Metrics, s.port.Counters
+		adminConfig.Exporter, adminConfig.MemoryBytes = s.newExporter(), availableMemory()
 		listenForClients = s.listenForZooKeeperClients
 	}
 	s.admin = admin.New(adminConfig)

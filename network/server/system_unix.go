@@ -11,6 +11,8 @@ import (
 	"os/signal"
 	"slices"
 	"syscall"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
 // This file and system_wasip1.go hold all that differs between a real and a simulated machine.
@@ -72,4 +74,13 @@ func handleSignals(hangups chan<- os.Signal) (stop func()) {
 func checkWriteAccess(path string) error {
 	const writable = 2 // This is W_OK of access(2).
 	return syscall.Access(path, writable)
+}
+
+// availableMemory returns the bytes of memory that the process's cgroup or else its machine has, or 0 if that is unknown.
+func availableMemory() uint64 {
+	machine, _ := memlimit.FromSystem()
+	if group, err := memlimit.FromCgroup(); err == nil && (machine == 0 || group < machine) {
+		return group
+	}
+	return machine
 }

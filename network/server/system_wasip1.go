@@ -21,3 +21,6 @@ func checkWriteAccess(path string) error {
 	_, err := os.Stat(path)
 	return err
 }
+
+// availableMemory returns 0, because a simulated machine does not say.
+func availableMemory() uint64 { return 0 }

@@ -74,7 +74,7 @@ func (s *server) zooKeeperFolders() (snapshots, logs string, err error) {
 	if c.ZooCfg != nil {
 		snapshots, logs = c.ZooCfg.DataDir, c.ZooCfg.DataLogDir
 	}
-	snapshots, logs = filepath.Join(snapshots, "version-2"), filepath.Join(logs, "version-2")
+	snapshots, logs = filepath.Join(snapshots, zooKeeperSubfolder), filepath.Join(logs, zooKeeperSubfolder)
 	_, errSnapshots := os.ReadDir(snapshots)
 	_, errLogs := os.ReadDir(logs)
 	if errors.Is(errLogs, fs.ErrNotExist) { // The folder of the log is new, so ZooKeeper kept its log beside its snapshots.

@@ -182,8 +182,9 @@ func (d *Driver) checkHello(h hello, conn net.Conn, address string) *refusal {
 	c, identity := &d.config, d.Identity()
 	mayJoin := c.AdmitsUnknown && h.From != 0 && h.From != c.Self && h.From <= protocols.MaxNodeID
 	switch {
-	case h.VersionLow > ProtocolVersion || h.VersionHigh < ProtocolVersion:
-		return &refusal{Code: refuseVersion, Text: fmt.Sprintf("node %d speaks version %d, not %d to %d as node %d does", c.Self, ProtocolVersion, h.VersionLow, h.VersionHigh, h.From)}
+	case h.VersionLow > ProtocolVersion || h.VersionHigh < OldestProtocolVersion:
+		return &refusal{Code: refuseVersion, Text: fmt.Sprintf("node %d speaks versions %d to %d, not %d to %d as node %d does",
+			c.Self, OldestProtocolVersion, ProtocolVersion, h.VersionLow, h.VersionHigh, h.From)}
 	case h.Cluster != c.Cluster:
 		return &refusal{Code: refuseCluster, Text: fmt.Sprintf("this is cluster %q, not %q", c.Cluster, h.Cluster)}
 	case h.Format != c.Format:

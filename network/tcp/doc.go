@@ -44,8 +44,8 @@
 //
 // # Versions
 //
-// Different versions of the program can run side by side if they have a [ProtocolVersion] in common.
-// Otherwise they refuse each other, and both log why. A node ignores unknown fields, and drops
+// Different versions of the program can run side by side if they have a [ProtocolVersion] in common, and
+// [Driver.Stats] tells which they use. Otherwise they refuse each other, and both log why. A node ignores unknown fields, and drops
 // messages of unknown types, which it logs once for each type. A known message with an unknown part,
 // such as a new command, stops the node, because its state would otherwise diverge. Package codec
 // describes what may change within one ProtocolVersion.

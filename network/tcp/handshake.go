@@ -49,9 +49,14 @@ const (
 	kindProbeReply    byte = 5
 )
 
-// ProtocolVersion is the version of the bytes that nodes send each other. It must be raised when
-// messages change in a way that older nodes would misunderstand; see Versions in package codec.
-const ProtocolVersion = 6
+// A connection uses the highest version of the bytes on the wire that both its ends know.
+const (
+	// ProtocolVersion is the newest version. It must be raised when messages change in a way that older nodes would
+	// misunderstand; see Versions in package codec. Version 7 has added commands, and a kind of snapshot.
+	ProtocolVersion = 7
+	// OldestProtocolVersion is that of the previous release, with which a cluster can be upgraded and downgraded.
+	OldestProtocolVersion = 6
+)
 
 // hello is the first frame that the dialer of a connection sends.
 type hello struct {
@@ -306,26 +311,25 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 }
 
 // connect dials the peer and performs the handshake, except for the final empty frame with which
-// the dialer confirms the connection. It also returns the random number that identifies the peer's
-// process.
-func (p *peer) connect(ctx context.Context) (net.Conn, uint64, error) {
+// the dialer confirms the connection. It also returns the peer's answer.
+func (p *peer) connect(ctx context.Context) (net.Conn, welcome, error) {
 	d := p.driver
 	ctx, cancel := context.WithTimeout(ctx, d.config.Limits.HandshakeTimeout)
 	defer cancel()
 	conn, answer, err := d.config.dialAndGreet(ctx, p.id, p.currentAddress(), hello{ProcessID: d.processID, Identity: d.Identity()})
 	if err != nil {
-		return nil, 0, err
+		return nil, welcome{}, err
 	}
 	switch w, ok := answer.(welcome); {
 	case !ok:
 		err = errNoHandshake
-	case w.Version != ProtocolVersion:
+	case w.Version < OldestProtocolVersion || w.Version > ProtocolVersion:
 		err = fmt.Errorf("the peer chose version %d, which this node did not offer", w.Version)
 	default:
-		return conn, w.ProcessID, nil
+		return conn, w, nil
 	}
 	conn.Close()
-	return nil, 0, err
+	return nil, welcome{}, err
 }
 
 // SplitAddresses returns the addresses in an entry of Config.Peers. The result has at least one element.
@@ -389,7 +393,7 @@ func (c *Config) exchangeHello(conn net.Conn, id protocols.NodeID, address strin
 	if c.TLS != nil {
 		conn = c.TLS.client(conn, id, c.Cluster, address)
 	}
-	h.VersionLow, h.VersionHigh, h.From, h.To = ProtocolVersion, ProtocolVersion, c.Self, id
+	h.VersionLow, h.VersionHigh, h.From, h.To = OldestProtocolVersion, ProtocolVersion, c.Self, id
 	h.Cluster, h.Format = c.Cluster, c.Format
 	if err := writeHandshake(conn, h.encode()); err != nil {
 		return nil, nil, err

@@ -121,6 +121,16 @@ func TestNewerHelloIsUnderstood(t *testing.T) {
 	}
 }
 
+func TestPreviousReleaseIsWelcomedInItsVersion(t *testing.T) {
+	l := newTestCluster(t, 2, protocols.Stream, nil)
+	conn := l.dial(2)
+	conn.Write(helloFrame(tcp.OldestProtocolVersion, tcp.OldestProtocolVersion, 1, 2, "test", "words"))
+	answer, err := network.ReadFrame(conn, nil, 1000)
+	if err != nil || !strings.HasPrefix(string(answer), "QLAB\x02"+encodeUint16(tcp.OldestProtocolVersion)) {
+		t.Errorf("answer %q, %v", answer, err)
+	}
+}
+
 // An older node, whose hello has other fields at its end, is refused because of its version.
 func TestOlderHelloIsUnderstood(t *testing.T) {
 	l := newTestCluster(t, 2, protocols.Stream, nil)

@@ -310,7 +310,7 @@ func (p *peer) dial() {
 		if !Sleep(ctx, delay) || !p.unlessCanceled(ctx, func() { p.state = stateDialing }) {
 			return
 		}
-		conn, processID, err := p.connect(ctx)
+		conn, answer, err := p.connect(ctx)
 		refused, _ := errors.AsType[*refusal](err)
 		if refused != nil && refused.Code == refuseDuplicateID && p.driver.hasStarted() {
 			err = p.onDuplicateID(refused)
@@ -321,7 +321,7 @@ func (p *peer) dial() {
 		}
 		if err != nil {
 			p.unlessCanceled(ctx, func() { p.onDialFailed(err) })
-		} else if !p.unlessCanceled(ctx, func() { p.startStream(conn, processID, bootstrap.Unstated, true) }) {
+		} else if !p.unlessCanceled(ctx, func() { p.startStream(conn, answer, bootstrap.Unstated, true) }) {
 			conn.Close()
 		}
 	})
@@ -369,15 +369,16 @@ func dialErrorLevel(reason error) slog.Level {
 }
 
 // startStream makes conn, whose handshake has succeeded, the connection with the peer, and starts
-// to read and write. processID is the random number that identifies the peer's process, and identity
+// to read and write. agreed holds the version and the peer's process ID, and identity
 // is what it has said of its cluster. dialed is true if this node opened the connection. The caller
 // holds p.mu.
-func (p *peer) startStream(conn net.Conn, processID uint64, identity bootstrap.Identity, dialed bool) {
+func (p *peer) startStream(conn net.Conn, agreed welcome, identity bootstrap.Identity, dialed bool) {
 	p.state = stateConnected
 	p.lastHost = remoteHost(conn)
 	p.stats.Connects++
-	p.driver.log.Info("a peer has connected", "peer", p.id, "address", conn.RemoteAddr().String())
-	p.stream = newStream(p, conn, processID, dialed)
+	p.stats.Version = agreed.Version
+	p.driver.log.Info("a peer has connected", "peer", p.id, "address", conn.RemoteAddr().String(), "wire", agreed.Version)
+	p.stream = newStream(p, conn, agreed.ProcessID, dialed)
 	p.stream.peerIdentity.Store(uint64(identity))
 	p.driver.goroutines.Go(p.stream.run)
 	notify(p.stream.wake)
@@ -424,7 +425,8 @@ func (p *peer) accept(conn net.Conn, h hello, verified string) error {
 	if err := p.beginAccepting(conn); err != nil {
 		return err
 	}
-	err := writeHandshake(conn, welcome{ProtocolVersion, p.driver.processID}.encode())
+	version := min(h.VersionHigh, ProtocolVersion)
+	err := writeHandshake(conn, welcome{version, p.driver.processID}.encode())
 	if err == nil {
 		_, err = network.ReadFrame(conn, nil, 0) // The dialer confirms with an empty frame.
 	}
@@ -452,7 +454,7 @@ func (p *peer) accept(conn net.Conn, h hello, verified string) error {
 	}
 	p.abortConnecting()
 	p.backoff = 0
-	p.startStream(conn, h.ProcessID, h.Identity, false)
+	p.startStream(conn, welcome{version, h.ProcessID}, h.Identity, false)
 	if p.address != verified {
 		p.verifyStream()
 	}

@@ -302,7 +302,7 @@ func TestLostDatagramIsCountedAndBreaksNothing(t *testing.T) {
 		f.send(1, "d")
 		size := len(f.encode("a"))
 		frame := uint64(network.FrameHeader + size)
-		want := PeerStats{ID: 1, Connected: true, Connects: 1, Sent: 3, Received: 1, Lost: 1, BytesIn: frame, BytesOut: frame, Queued: size}
+		want := PeerStats{ID: 1, Connected: true, Version: ProtocolVersion, Connects: 1, Sent: 3, Received: 1, Lost: 1, BytesIn: frame, BytesOut: frame, Queued: size}
 		expect(f, "the statistics", f.driver.Stats().Peers[0], want)
 		p.disconnect()
 		want.Connected, want.Breaks, want.Lost, want.Queued = false, 1, 2, 0

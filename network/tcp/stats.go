@@ -34,6 +34,8 @@ type PeerStats struct {
 	ID protocols.NodeID
 	// Connected is true if a connection is established now.
 	Connected bool
+	// Version is the protocol version of the latest connection, or 0 if there has been none.
+	Version uint16
 	// Connects counts the connections that were established.
 	Connects uint64
 	// Breaks counts the established connections that have ended.

@@ -89,7 +89,7 @@ func TestRefusedVersionIsLoggedOnBothSides(t *testing.T) {
 	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) {
 		c.Log = slog.New(slog.NewTextHandler(&logs[c.Self-1], &slog.HandlerOptions{Level: slog.LevelWarn}))
 		if c.Self == 1 {
-			c.Peers = map[protocols.NodeID]string{2: withVersions(t, c.Peers[2], 7, 9)}
+			c.Peers = map[protocols.NodeID]string{2: withVersions(t, c.Peers[2], 98, 99)}
 		}
 	})
 	l.send(1, 2, "a")
@@ -97,7 +97,7 @@ func TestRefusedVersionIsLoggedOnBothSides(t *testing.T) {
 	l.crash(1)
 	l.crash(2)
 	for i := range logs {
-		if !strings.Contains(logs[i].String(), ", not 7 to 9 as node 1 does") {
+		if !strings.Contains(logs[i].String(), ", not 98 to 99 as node 1 does") {
 			t.Errorf("node %d says %q", i+1, &logs[i])
 		}
 	}

@@ -31,6 +31,8 @@
 //	*.spare         are up to 128 MiB of obsolete segments that new ones will overwrite. They may
 //	                be deleted. A running store removes them, and the stale rest of reused files,
 //	                within two minutes.
+//	*.old           are obsolete segments and snapshots, as far as [Retention] keeps them. Only
+//	                [ReadHistory] reads them, and they may be deleted.
 //	*.damaged       are files that could not be interpreted, and snapshots to which a lost part of
 //	                the log may have pointed. [Store.Salvage] reads them.
 //

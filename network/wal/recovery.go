@@ -182,7 +182,7 @@ func (s *Store) listFiles() error {
 	}
 	s.segments = segmentsAmong(names, "")
 	s.snapshots = numbersAmong(names, snapshotName)
-	return s.removeSpares(names)
+	return errors.Join(s.listArchive(names), s.removeSpares(names))
 }
 
 // listFolders returns the names of the store's files, including those in the folder of the log.

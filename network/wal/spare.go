@@ -31,14 +31,14 @@ const (
 
 // retireSegment turns the file of an obsolete segment into a spare, or removes it if there are enough
 // spares. It syncs the folder, so that a crash cannot leave a gap between the remaining segments.
-// Recovery would mistake such a gap for damage.
-func (s *Store) retireSegment(obsolete segment) error {
+// Recovery would mistake such a gap for damage. suffix follows the file's name.
+func (s *Store) retireSegment(obsolete segment, suffix string) error {
 	path := s.segmentPath(obsolete.first)
 	// A file of format 6 may hold a client's data where recovery looks for the copy of the key.
 	if obsolete.key == nil || !s.wantsSpare(obsolete.fileBytes) {
-		return errors.Join(s.fs.Remove(path), s.fs.SyncFolder(s.logDir()))
+		return errors.Join(s.fs.Remove(path+suffix), s.fs.SyncFolder(s.logDir()))
 	}
-	if err := errors.Join(s.fs.Rename(path, path+spareSuffix), s.fs.SyncFolder(s.logDir())); err != nil {
+	if err := errors.Join(s.fs.Rename(path+suffix, path+spareSuffix), s.fs.SyncFolder(s.logDir())); err != nil {
 		return err
 	}
 	s.mu.Lock()

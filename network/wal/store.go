@@ -35,6 +35,8 @@ type Options struct {
 	BeforeSync func() error
 	// SegmentBytes is the size at which the log continues in a new segment. The default is 4 MiB.
 	SegmentBytes int
+	// Retention says which obsolete files are kept for ReadHistory. By default none is.
+	Retention Retention
 	// OnSync, if not nil, is called with the time that each batch of writes took from its first
 	// byte to the end of its fsync. It must not block.
 	OnSync func(took time.Duration)
@@ -103,6 +105,8 @@ type Store struct {
 	nextSnapshot *protocols.SaveSnapshot
 	// removeMu is held while obsolete files are being removed.
 	removeMu sync.Mutex
+	// archive lists the obsolete files that are kept. After Recover, removeMu guards it.
+	archive archive
 
 	// mu guards the remaining fields.
 	mu sync.Mutex

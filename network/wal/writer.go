@@ -340,10 +340,21 @@ func (s *Store) collectObsoleteFiles() (obsolete obsoleteFiles) {
 	return obsolete
 }
 
-// removeFiles retires the obsolete segments, and removes the obsolete snapshots.
+// removeFiles moves obsolete files to the archive if there is one, and discards those that are not retained.
 func (s *Store) removeFiles(obsolete obsoleteFiles) error {
+	if s.options.Retention.Snapshots == 0 {
+		return s.discardFiles(obsolete, "")
+	}
+	if err := s.archiveFiles(obsolete); err != nil {
+		return err
+	}
+	return s.discardFiles(s.collectExpiredFiles(time.Now()), archivedSuffix)
+}
+
+// discardFiles retires the given segments, and removes the given snapshots. suffix follows the name of each file.
+func (s *Store) discardFiles(obsolete obsoleteFiles, suffix string) error {
 	for _, segment := range obsolete.segments {
-		if err := s.retireSegment(segment); err != nil {
+		if err := s.retireSegment(segment, suffix); err != nil && (suffix == "" || !errors.Is(err, fs.ErrNotExist)) {
 			return err
 		}
 	}
@@ -352,7 +363,7 @@ func (s *Store) removeFiles(obsolete obsoleteFiles) error {
 		remove = s.fs.Remove
 	}
 	for _, snapshot := range obsolete.snapshots {
-		if err := remove(s.snapshotPath(snapshot)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := remove(s.snapshotPath(snapshot) + suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

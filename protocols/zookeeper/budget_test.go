@@ -135,7 +135,7 @@ func TestLongWatchedPathsAreCharged(t *testing.T) {
 		outcome.Changes = append(outcome.Changes, tree.AppliedChange{Kind: tree.Created, Path: fmt.Sprint("/", watches-1-i)})
 	}
 	w.add(watcher, strings.Repeat("x", 1<<20), DataWatch)
-	if size := w.totalBytes(); size < maxWatchBytes/64 {
+	if size := w.totalBytes(); size < b.server.Options.WatchBytesMax/64 {
 		t.Errorf("a watch on a path of a megabyte counts as %d bytes", size)
 	}
 	if allocations := testing.AllocsPerRun(1, func() { w.reserve(2 * watches) }); allocations > 0 {

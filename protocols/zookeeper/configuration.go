@@ -61,12 +61,7 @@ func (s ServerSpec) String() string {
 // ports returns the host:port pairs of the server that no other server can have. Port 0 and a
 // wildcard address name no particular socket.
 func (s *ServerSpec) ports() []string {
-	all := []string{s.Client}
-	for address := range strings.SplitSeq(s.Address, "|") {
-		election := strings.LastIndexByte(address, ':')
-		quorum := strings.LastIndexByte(address[:election], ':')
-		all = append(all, address[:election], address[:quorum]+address[election:])
-	}
+	all := slices.Concat([]string{s.Client}, s.QuorumAddresses(), s.ElectionAddresses())
 	return slices.DeleteFunc(all, func(port string) bool {
 		isWildcard := strings.HasPrefix(port, "0.0.0.0:") || strings.HasPrefix(port, "[::]:")
 		return port == "" || isWildcard || strings.HasSuffix(port, ":0")
@@ -77,6 +72,15 @@ func (s *ServerSpec) ports() []string {
 func (s ServerSpec) QuorumAddresses() (addresses []string) {
 	for address := range strings.SplitSeq(s.Address, "|") {
 		addresses = append(addresses, address[:strings.LastIndexByte(address, ':')])
+	}
+	return addresses
+}
+
+// ElectionAddresses returns host:electionPort for each of the server's addresses.
+func (s ServerSpec) ElectionAddresses() (addresses []string) {
+	for address := range strings.SplitSeq(s.Address, "|") {
+		election := strings.LastIndexByte(address, ':')
+		addresses = append(addresses, address[:strings.LastIndexByte(address[:election], ':')]+address[election:])
 	}
 	return addresses
 }
@@ -145,9 +149,9 @@ func isAddress(text string) bool {
 	return !strings.ContainsAny(host, ":|=; \n")
 }
 
-// parseSpecs parses server specs separated by newlines or commas, and sorts them by ID. It returns
+// ParseSpecs parses server specs separated by newlines or commas, and sorts them by ID. It returns
 // false if a spec is invalid or an ID occurs twice.
-func parseSpecs(text string) (all []ServerSpec, ok bool) {
+func ParseSpecs(text string) (all []ServerSpec, ok bool) {
 	for part := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == '\n' }) {
 		s, ok := parseSpec(part)
 		if !ok || slices.ContainsFunc(all, func(other ServerSpec) bool { return other.ID == s.ID }) {
@@ -184,7 +188,7 @@ func votersOf(all []ServerSpec) (voters []protocols.NodeID) {
 // minVoters voters.
 func (m *ReconfigRequest) apply(servers []ServerSpec, minVoters int) ([]ServerSpec, tree.Code) {
 	if m.Members != "" {
-		servers, ok := parseSpecs(m.Members)
+		servers, ok := ParseSpecs(m.Members)
 		if !ok || len(votersOf(servers)) < minVoters {
 			return nil, tree.BadArguments
 		}
@@ -198,7 +202,7 @@ func (m *ReconfigRequest) apply(servers []ServerSpec, minVoters int) ([]ServerSp
 		}
 		servers = slices.DeleteFunc(servers, func(s ServerSpec) bool { return int64(ServerNumber(s.ID)) == number })
 	}
-	joining, ok := parseSpecs(m.Joining)
+	joining, ok := ParseSpecs(m.Joining)
 	if !ok {
 		return nil, tree.BadArguments
 	}

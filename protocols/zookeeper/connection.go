@@ -59,7 +59,7 @@ func (s *Server) onConnectRequest(now time.Duration, client protocols.NodeID, co
 	case s.Leader == 0 && !reads:
 		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonNoLeader})
 		return
-	case s.awaitsTakeover():
+	case s.awaitsTakeover(), s.tree().IsFrozen():
 		out.Send(client, CloseConnection{Secret: connect.Secret, Reason: ReasonSessionRefused})
 		return
 	case s.Watches.isSweeping(client): // The client gets another ID when it tries again.

@@ -32,8 +32,15 @@ func (s *Server) passwordStageOf(session int64, password string) PasswordStage {
 	return PasswordSettled
 }
 
+// exportReconnectTicks is how long a client may stay connected during an export before it must show its derived password.
+const exportReconnectTicks = 5
+
 // needsNewPassword reports whether a connection has a derived password, which another ConnectRequest would replace.
-func (s *Server) needsNewPassword(c *Connection) bool {
+// During an export it reports whether the client has yet to prove, by another ConnectRequest, that it has got that one.
+func (s *Server) needsNewPassword(now time.Duration, c *Connection) bool {
+	if s.tree().ExportStage != tree.NotExporting {
+		return s.tree().Sessions[c.Session].FormerPassword != "" && now-c.ConnectedAt > exportReconnectTicks*s.Options.Tick
+	}
 	return c.PasswordStage == PasswordDerived && c.Session != 0 && s.tree().HasBudget()
 }
 

@@ -174,6 +174,8 @@ func parameters() []protocols.Parameter {
 		{Name: "addServers", Default: "no", Choices: []string{"no", "yes"}, Help: "whether servers that are not configured may connect, and clients may make them members"},
 		{Name: "minVoters", Default: "2", Choices: []string{"1", "2"}, Help: "the lowest number of voters that a client may leave"},
 		{Name: "resize", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the members change when enough servers list other participants in the parameter servers"},
+		{Name: "watchMemory", Default: "512", Help: "the memory of a server's watches, in MiB, above which it disconnects the clients with the most; a real server takes a quarter of its own"},
+		{Name: "requestMemory", Default: "128", Help: "the memory of a server's waiting requests, in MiB, above which it disconnects the clients with the most"},
 		{Name: "copyZxid", Help: "the last zxid in this server's copy of Apache ZooKeeper's data, or empty if it has none; a real server sets it by itself"},
 		{Name: "copyStates", Help: "the latest states of that copy, as ZXID:DIGEST in hexadecimal with spaces between them; a real server sets it by itself"},
 		{Name: "copyAwaited", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the ensemble was formed to load another server's copy; a real server sets it by itself"},
@@ -197,7 +199,7 @@ func parseOptions(config protocols.Config) (Options, error) {
 	if r.Err == nil && most >= 1<<31*time.Millisecond {
 		r.Fail("maxSessionTimeout", "less than 24 days")
 	}
-	specs, ok := parseSpecs(config.Parameters["servers"])
+	specs, ok := ParseSpecs(config.Parameters["servers"])
 	if !ok {
 		r.Fail("servers", "a list such as server.1=host:2888:3888;2181,server.2=…")
 	}
@@ -216,7 +218,10 @@ func parseOptions(config protocols.Config) (Options, error) {
 	if addsServers && config.Parameters["reconfigure"] != "yes" {
 		r.Fail("addServers", "no unless clients may change the members", "reconfigure")
 	}
+	mebibytes := func(name string) int { return int(min(r.Between(name, 1, 1<<30)<<20, math.MaxInt/2)) }
+	watchBytes, requestBytes := mebibytes("watchMemory"), mebibytes("requestMemory")
 	return Options{
+		WatchBytesMax: watchBytes, RequestBytesMax: requestBytes,
 		AddsServers: addsServers, MinVoters: int(minVoters), Budget: budget,
 		Resizes: resizes, ResizeTicks: resizeTicks, Offer: offer,
 		Specs: specs, ReconfigEnabled: config.Parameters["reconfigure"] == "yes", ReadOnly: config.Parameters["readOnly"] == "yes",

@@ -216,11 +216,7 @@ func (s *Server) schedule(deferred map[int64]tree.Work) {
 	}
 }
 
-// maxRequestBytes limits the memory of a server's requests that are not yet executed. The code that serves
-// sockets slows clients down far below it, but stops counting the requests of a client that has left.
-const maxRequestBytes = 128 << 20
-
-// limitRequests keeps the requests that wait at this server within maxRequestBytes. It first drops those of
+// limitRequests keeps the requests that wait at this server within Options.RequestBytesMax. It first drops those of
 // closed connections, which nobody was promised, and then disconnects the clients that have the most.
 func (s *Server) limitRequests(out *protocols.Effects) {
 	bytes := map[protocols.NodeID]int{}
@@ -238,12 +234,12 @@ func (s *Server) limitRequests(out *protocols.Effects) {
 			abandoned += s.Queue[i].Operation.Size()
 		}
 	}
-	if total+abandoned <= maxRequestBytes {
+	if total+abandoned <= s.Options.RequestBytesMax {
 		return
 	}
 	clients := ordered.Keys(bytes)
 	slices.SortStableFunc(clients, func(a, b protocols.NodeID) int { return bytes[b] - bytes[a] })
-	for ; total > maxRequestBytes; clients = clients[1:] {
+	for ; total > s.Options.RequestBytesMax; clients = clients[1:] {
 		total -= bytes[clients[0]]
 		s.closeConnection(clients[0], ReasonTooManyRequests, out)
 	}

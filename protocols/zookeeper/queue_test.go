@@ -233,7 +233,7 @@ func createWithLongACL(path string, entries int) tree.Operation {
 // TestWaitingRequestsAreLimited checks the bound on the requests of open and of closed connections while
 // nothing is committed.
 func TestWaitingRequestsAreLimited(t *testing.T) {
-	large := tree.Operation{Op: tree.SetData, Path: "/", Version: -1, Data: strings.Repeat("x", maxRequestBytes/100)}
+	large := tree.Operation{Op: tree.SetData, Path: "/", Version: -1, Data: strings.Repeat("x", newFixture(t).server.Options.RequestBytesMax/100)}
 	for _, leaves := range []bool{false, true} {
 		b := newFixture(t)
 		b.connect(5, "attacker")

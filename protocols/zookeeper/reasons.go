@@ -18,7 +18,7 @@ const (
 	// ReasonSessionMoved means that another connection has taken over the session.
 	ReasonSessionMoved Reason = "session_moved"
 	// ReasonSessionRefused means that there are too many sessions, that the client has too many
-	// identities, or that a backup is being restored.
+	// identities, that a backup is being restored, or that the tree has been exported.
 	ReasonSessionRefused Reason = "session_refused"
 	// ReasonAuthFailed means that the session's password or a login was wrong.
 	ReasonAuthFailed Reason = "auth_failed"
@@ -44,7 +44,8 @@ const (
 	ReasonTooManyRequests Reason = "too_many_requests"
 	// ReasonReadOnlyTimeout means that a read-only client sent nothing for its session timeout.
 	ReasonReadOnlyTimeout Reason = "read_only_timeout"
-	// ReasonNewPassword means that the client of a migrated session must reconnect to get a random password.
+	// ReasonNewPassword means that the client of a migrated session must reconnect to get a random password,
+	// or that a client must reconnect with the password that ZooKeeper will expect after an export.
 	ReasonNewPassword Reason = "new_password"
 )
 

@@ -119,7 +119,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 		return
 	}
 	text, version := s.tree().Configuration()
-	before, _ := parseSpecs(text)
+	before, _ := ParseSpecs(text)
 	var specs []ServerSpec
 	code := tree.OK
 	switch {
@@ -258,7 +258,7 @@ func (s *Server) compareOwnAddress(out *protocols.Effects) {
 		return
 	}
 	text, _ := s.tree().Configuration()
-	specs, _ := parseSpecs(text)
+	specs, _ := ParseSpecs(text)
 	isOwn := func(spec ServerSpec) bool { return spec.ID == s.Self }
 	published, own := slices.IndexFunc(specs, isOwn), slices.IndexFunc(s.Options.Specs, isOwn)
 	// Many files give their own server the address 0.0.0.0, which says nothing about where it is.
@@ -290,7 +290,7 @@ func (s *Server) wantedConfig() []ServerSpec {
 	if changed, isUnwritten := strings.CutPrefix(s.MembersContext, changeContext(version, "")); isUnwritten {
 		text = changed
 	}
-	specs, _ := parseSpecs(text)
+	specs, _ := ParseSpecs(text)
 	var next []ServerSpec
 	votes := func(id protocols.NodeID) bool { return slices.Contains(s.Members, id) }
 	for _, known := range s.Options.Specs {
@@ -320,7 +320,7 @@ func (s *Server) VotersToConfigure(change ReconfigRequest) []protocols.NodeID {
 		return nil
 	}
 	text, _ := s.tree().Configuration()
-	specs, _ := parseSpecs(text)
+	specs, _ := ParseSpecs(text)
 	next, _ := change.apply(specs, s.Options.MinVoters)
 	all := append(votersOf(next), s.Members...)
 	slices.Sort(all)

@@ -17,7 +17,7 @@ const three = "server.1=a:1:2,server.2=b:1:2,server.3=c:1:2"
 func newReconfigFixture(t *testing.T) *fixture {
 	b := newFixture(t)
 	b.server.Members = []protocols.NodeID{1, 2, 3}
-	b.server.Options.Specs, _ = parseSpecs(three)
+	b.server.Options.Specs, _ = ParseSpecs(three)
 	b.server.Options.ReconfigEnabled = true
 	b.tick()
 	return b
@@ -156,7 +156,7 @@ func (l *fakeFollower) CurrentLeader() protocols.NodeID { return l.by }
 func TestConfigIsWrittenBeforeClientsRead(t *testing.T) {
 	b := newFixture(t)
 	b.server.Members = []protocols.NodeID{1, 2, 3}
-	b.server.Options.Specs, _ = parseSpecs(three)
+	b.server.Options.Specs, _ = ParseSpecs(three)
 	b.server.Leader = 0
 	b.step(protocols.Disconnected{Peer: 2})
 	b.commit()

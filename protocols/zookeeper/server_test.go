@@ -55,7 +55,10 @@ func newFixture(t *testing.T) *fixture {
 	b := &fixture{T: t, log: l, got: map[protocols.NodeID][]protocols.Message{}}
 	b.server = &Server{
 		Self: 1, Servers: []protocols.NodeID{1}, Replicator: l,
-		Options: Options{Tick: 100 * time.Millisecond, MinSessionTimeout: 1000, MaxSessionTimeout: 10_000, MaxBatchLength: 1000, MinVoters: 2},
+		Options: Options{
+			Tick: 100 * time.Millisecond, MinSessionTimeout: 1000, MaxSessionTimeout: 10_000, MaxBatchLength: 1000, MinVoters: 2,
+			WatchBytesMax: 512 << 20, RequestBytesMax: 128 << 20,
+		},
 	}
 	b.step(protocols.Recovered{})
 	return b
@@ -294,7 +297,7 @@ func TestTooManyWatches(t *testing.T) {
 		b.call(id, tree.Operation{Op: tree.Exists, Path: "/x"}, true)
 		b.next(id)
 	}
-	b.server.Watches.Bytes[6] += maxWatchBytes - 3*watchBytes
+	b.server.Watches.Bytes[6] += b.server.Options.WatchBytesMax - 3*watchBytes
 	for _, path := range []string{"/x", "/y"} {
 		if len(b.got[6]) > 0 {
 			t.Fatalf("below the limit the client gets %+v", b.got[6])

@@ -164,6 +164,11 @@ type Options struct {
 	MinVoters int
 	// Budget limits the cost of each replicated request, unless it is 0.
 	Budget tree.Work
+	// WatchBytesMax limits the memory of all watches at this server.
+	WatchBytesMax int
+	// RequestBytesMax limits the memory of the requests that this server has yet to execute. The code that serves
+	// sockets slows clients down far below it, but stops counting the requests of a client that has left.
+	RequestBytesMax int
 }
 
 // Connection is a server's state for one connected client.
@@ -290,9 +295,14 @@ func (r *Replica) Apply(command protocols.Command) protocols.Result {
 		r.keep(outcomes, work)
 		return nil
 	}
-	before := r.LoadStatus
+	if graft, ok := command.(tree.Graft); ok {
+		outcome, result := r.Graft(graft)
+		r.keep(append(r.Outcomes, outcome), outcome.Work)
+		return result
+	}
+	loadBefore, stageBefore := r.LoadStatus, r.ExportStage
 	result := r.Tree.Apply(command)
-	if r.LoadStatus != before {
+	if r.LoadStatus != loadBefore || r.ExportStage != stageBefore { // At each stage of an export, all clients must reconnect.
 		r.onStateReplaced()
 	}
 	return result

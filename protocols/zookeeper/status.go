@@ -35,6 +35,12 @@ type Status struct {
 	Watchers int
 	// WatchedPaths is the number of watched paths. It includes those of closed connections for a few seconds.
 	WatchedPaths int
+	// WatchBytes is the approximate memory of the watches.
+	WatchBytes int
+	// WatchBytesMax is the limit of WatchBytes.
+	WatchBytesMax int
+	// SessionsMax is the limit of Sessions.
+	SessionsMax int
 	// DataBytes is the approximate size of all znodes.
 	DataBytes int64
 	// HasBudget is true if the cost of writes is limited. It is false until all servers accept that.
@@ -55,6 +61,7 @@ func (s *Server) Status() Status {
 	status := Status{
 		Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
 		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(), WatchedPaths: len(s.Watches.ByPath), HasCaughtUp: s.HasCaughtUp && s.IsConfirmed,
+		WatchBytes: s.Watches.totalBytes(), WatchBytesMax: s.Options.WatchBytesMax, SessionsMax: t.SessionLimit(),
 	}
 	for _, id := range ordered.Keys(s.Watches.ByConnection) {
 		if count := len(s.Watches.ByConnection[id]); count > 0 {
@@ -66,7 +73,7 @@ func (s *Server) Status() Status {
 		status.Followers, status.Observers = leader.CountSyncedLearners()
 	}
 	switch {
-	case s.awaitsTakeover(): // Probes must not send clients here yet.
+	case s.awaitsTakeover(), t.IsFrozen(): // Probes must not send clients here.
 	case s.ReadOnly:
 		status.Role = "read-only"
 	case s.Leader == 0:

@@ -75,6 +75,9 @@ func (s *Server) admitUnauthenticated(now time.Duration, client protocols.NodeID
 			c.Timeout = time.Duration(c.ConnectRequest.Timeout) * time.Millisecond
 		}
 		c.Stage = AwaitingLogin
+		if !isResuming && s.tree().ExportStage != tree.NotExporting {
+			known.Password = tree.DerivedPassword(c.promisedSession())
+		}
 		c.PasswordStage = s.passwordStageOf(connect.Session, known.Password)
 		s.Connections[client] = c
 		out.Send(client, ConnectResponse{Secret: c.Secret, Timeout: c.ConnectRequest.Timeout, Session: c.promisedSession(), Password: cmp.Or(known.Password, c.Secret)})

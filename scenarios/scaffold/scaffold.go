@@ -119,7 +119,6 @@ func (m Module) dependencyFiles(module string) (map[string][]byte, error) {
 	if from, _ := filepath.Abs(m.Dir); filepath.Dir(from) == to { // A relative path survives moving the checkout.
 		to = ".."
 	}
-	requires = regexp.MustCompile(`(?s)\ntool \(.*?\)\n`).ReplaceAllString(requires, "")
 	return map[string][]byte{
 		"go.mod": fmt.Appendf(nil, "module %s\n%s\nrequire %s v0.0.0\n\nreplace %[3]s => %[4]q\n", module, requires, m.LabPath, filepath.ToSlash(to)),
 		"go.sum": sum,

@@ -85,6 +85,9 @@ func TestReadmeNamesDependencies(t *testing.T) {
 	if len(required) == 0 || !slices.Equal(named, required) {
 		t.Errorf("the README gives reasons for\n%v\nbut go.mod requires directly\n%v", named, required)
 	}
+	if text, err = os.ReadFile("../../.ci/tools.mod"); err != nil {
+		t.Fatal(err)
+	}
 	for line := range strings.Lines(string(text)) {
 		if m := regexp.MustCompile(`^\t(\S+?)(/cmd/\S+)?\n$`).FindStringSubmatch(line); m != nil && !strings.Contains(section, "`"+m[1]+"`") {
 			t.Errorf("the README does not name the tool %s", m[1])

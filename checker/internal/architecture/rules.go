@@ -13,7 +13,7 @@ const (
 // rootEntries lists what the repository's root folder may hold, besides dot-files and the names
 // that .gitignore lists there.
 var rootEntries = []string{
-	"main.go", "go.mod", "go.sum", "LICENSE", "README.md",
+	"main.go", "go.mod", "go.sum", "CHANGELOG.md", "LICENSE", "README.md",
 	"protocols", "network", "sim", "checker", "scenarios", "reports", "tui",
 }
 
@@ -109,7 +109,7 @@ network/server/simulated/realserver pure: protocols/external protocols/paxos pro
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
 	network/internal/bufferpool network/internal/socketio network/privatefile network/version
-	github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
+	github.com/KimMachineGun/automemlimit github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.
 sim pure: protocols/box protocols/codec network runtime runtime/debug

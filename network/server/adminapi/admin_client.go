@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"net/url"
 	"strconv"
 	"sync"
 	"time"
@@ -47,11 +48,16 @@ func (r request) sendToAny(ctx context.Context, addresses []string) error {
 // getFromEach sends a GET request to all addresses concurrently. It returns the first JSON object of each
 // response, and each error, in the order of the addresses.
 func getFromEach[T any](ctx context.Context, addresses []string, path string) ([]T, []error) {
+	return sendToEach[T](ctx, addresses, http.MethodGet, path)
+}
+
+// sendToEach is getFromEach for any method. The request must be safe to repeat.
+func sendToEach[T any](ctx context.Context, addresses []string, method, path string) ([]T, []error) {
 	responses, errs := make([]T, len(addresses)), make([]error, len(addresses))
 	var wg sync.WaitGroup
 	for i := range addresses {
 		wg.Go(func() {
-			errs[i] = request{method: http.MethodGet, path: path, response: &responses[i]}.sendToAny(ctx, addresses[i:i+1])
+			errs[i] = request{method: method, path: path, response: &responses[i]}.sendToAny(ctx, addresses[i:i+1])
 		})
 	}
 	wg.Wait()
@@ -131,6 +137,29 @@ func Restore(ctx context.Context, addresses []string, backup io.ReaderAt, aboveZ
 	}
 	err = request{method: http.MethodPut, path: path, body: backup, response: &result}.sendToAny(ctx, addresses)
 	return result, err
+}
+
+// RestoreSubtree writes the znodes at and below root from a backup into a cluster that may be in use.
+func RestoreSubtree(ctx context.Context, addresses []string, backup io.ReaderAt, root string) (result RestoreResult, err error) {
+	path := "/backup?timeout=1m&subtree=" + url.QueryEscape(root)
+	err = request{method: http.MethodPut, path: path, body: backup, response: &result}.sendToAny(ctx, addresses)
+	return result, err
+}
+
+// CheckExports asks each node whether it could write an export for ZooKeeper.
+func CheckExports(ctx context.Context, addresses []string) ([]ExportFiles, []error) {
+	return getFromEach[ExportFiles](ctx, addresses, "/export")
+}
+
+// SetExportStage asks any node to move the cluster's export to another stage, and returns the stage that it has then.
+func SetExportStage(ctx context.Context, addresses []string, wanted ExportStage) (reached ExportStage, err error) {
+	err = request{method: http.MethodPut, path: "/export", body: wanted, response: &reached}.sendToAny(ctx, addresses)
+	return reached, err
+}
+
+// WriteExports has each node of a frozen cluster write its tree for ZooKeeper.
+func WriteExports(ctx context.Context, addresses []string) ([]ExportFiles, []error) {
+	return sendToEach[ExportFiles](ctx, addresses, http.MethodPost, "/export")
 }
 
 // GetAnyStatus returns the status of the first of the nodes that answers.

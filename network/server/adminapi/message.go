@@ -235,6 +235,8 @@ type Status struct {
 	Identity string `json:"identity,omitempty"`
 	// Protocol is the name of the protocol that the node runs.
 	Protocol string `json:"protocol"`
+	// Version is the release and the commit of the node's program.
+	Version string `json:"version"`
 	// Role is the protocol's name for the node's role, such as "following".
 	Role string `json:"role"`
 	// Leading is true if the node considers itself the established leader.
@@ -300,11 +302,47 @@ type Digest struct {
 
 // RestoreResult is the response to PUT /backup.
 type RestoreResult struct {
-	// Count is the number of keys or znodes in the backup.
+	// Count is the number of keys or znodes in the backup, or in the subtree.
 	Count int `json:"count"`
 	// Written is the number of keys or znodes that this request wrote. It is less than Count if the
 	// request resumed an interrupted restore.
 	Written int `json:"written"`
+	// Changed is how many of those written were znodes of a subtree that existed with other data or another ACL.
+	Changed int `json:"changed,omitempty"`
+	// Skipped is the number of znodes of a subtree that could not be restored, because an ephemeral znode
+	// is in the way or a client has deleted their parent meanwhile.
+	Skipped int `json:"skipped,omitempty"`
+}
+
+// ExportStage is the body of PUT /export, and its response.
+type ExportStage struct {
+	// Stage is NotExporting, Preparing or Frozen. The response has the stage that the cluster has reached.
+	Stage string `json:"stage"`
+	// Force asks for Frozen even if some clients would lose their sessions.
+	Force bool `json:"force,omitempty"`
+	// Unprepared is, in the response, the number of those clients.
+	Unprepared int `json:"unprepared,omitempty"`
+}
+
+// These are the stages of an export to Apache ZooKeeper; see tree.ExportStage.
+const (
+	NotExporting = "none"
+	Preparing    = "preparing"
+	Frozen       = "frozen"
+)
+
+// ExportFiles is the response to POST /export. That to GET /export has only Folder.
+type ExportFiles struct {
+	// Folder is where ZooKeeper finds the snapshot.
+	Folder string `json:"folder"`
+	// Zxid is the zxid of the snapshot.
+	Zxid int64 `json:"zxid,omitempty"`
+	// Znodes is the number of its znodes.
+	Znodes int `json:"znodes,omitempty"`
+	// Sessions is the number of its sessions.
+	Sessions int `json:"sessions,omitempty"`
+	// HasTTLs is true if ZooKeeper needs extendedTypesEnabled for it.
+	HasTTLs bool `json:"hasTTLs,omitempty"`
 }
 
 // The kinds of error that the HTTP API reports in Error.Kind, besides a consensus node's own

@@ -7,7 +7,7 @@
 FROM golang:1.26 AS build
 WORKDIR /source
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -o /quorumlab .
+RUN CGO_ENABLED=0 go build -trimpath -tags nomutants -o /quorumlab ./tui/command/quorumlab-server
 
 FROM debian:stable-slim
 COPY --from=build /quorumlab /usr/local/bin/quorumlab

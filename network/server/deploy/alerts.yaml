@@ -55,7 +55,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Less than 10% of the {{ $labels.folder }} disk of {{ $labels.instance }} is free."
-          description: The server stops when a write fails. Enlarge the disk; do not delete files in the data folder.
+          description: The server stops when a write fails. Enlarge the disk. In the data folder, delete only files that end in .old or .spare.
       - alert: ZooKeeperSlowWrites
         expr: updatelatency{job="zookeeper", quantile="0.99"} > 1000
         for: 15m
@@ -70,6 +70,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses more than 70% of its file descriptors."
           description: It will soon refuse clients. Raise the limit with LimitNOFILE or ulimit -n.
+      - alert: ZooKeeperManyWatches
+        expr: watch_bytes{job="zookeeper"} / watch_bytes_limit > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The watches at {{ $labels.instance }} take more than 80% of the memory for them."
+          description: It will soon disconnect the clients with the most. Give it more memory, or raise quorumlab.parameters.watchMemory.
+      - alert: ZooKeeperManySessions
+        expr: global_sessions{job="zookeeper"} / global_sessions_limit > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: More than 80% of the sessions that the ensemble allows are open.
+          description: It will soon refuse new ones. Look for a client that leaks sessions, or raise quorumlab.zookeeper.sessions on all servers.
+      - alert: ZooKeeperMemoryAlmostFull
+        expr: process_resident_memory_bytes{job="zookeeper"} / on (job, instance) quorumlab_memory_limit_bytes > 0.85
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 85% of its memory."
+          description: The kernel will kill it at the limit. Give it more memory, or lower GOGC. quorumlab data list --largest 10 shows which subtrees are large.
       - alert: ZooKeeperConnectionsRejected
         expr: increase(connection_rejected{job="zookeeper"}[5m]) > 0
         for: 10m

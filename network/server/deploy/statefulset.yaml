@@ -6,7 +6,9 @@
 #   kubectl exec zk-0 -- quorumlab cluster status --servers localhost:8080
 #
 # The login protects the admin port, and backups need it. Clients have no TLS and no logins here; ../README.md
-# shows the settings for those. Pod zk-0 is server.1.
+# shows the settings for those. Pod zk-0 is server.1. The pods meet the Pod Security Standard "restricted". The
+# NetworkPolicy is all that keeps other pods from posing as a server, so your cluster's network must enforce such
+# policies. Each night a job writes a backup to the volume zk-backups, which keeps those of a week.
 #
 # To resize, edit the server.N lines. To grow, run `kubectl rollout restart statefulset/zk`, and raise the replicas
 # after that restart. To shrink, delete the pods that stay one by one, wait until `quorumlab cluster members` no
@@ -43,6 +45,16 @@ spec:
   selector: {app: zk}
   ports: [{name: clients, port: 2181}]
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: zk}
+spec:
+  podSelector: {matchLabels: {app: zk}}
+  policyTypes: [Ingress]
+  ingress:
+    - {ports: [{port: 2888}], from: [{podSelector: {matchLabels: {app: zk}}}]}
+    - {ports: [{port: 2181}, {port: 8080}]}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: zk}
@@ -63,7 +75,7 @@ spec:
     metadata: {labels: {app: zk}}
     spec:
       automountServiceAccountToken: false
-      securityContext: {runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch}
+      securityContext: {runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -82,7 +94,9 @@ spec:
             - {name: admin, containerPort: 8080}
           livenessProbe: {httpGet: {path: /commands/ruok, port: admin}, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: admin}, timeoutSeconds: 5, periodSeconds: 5}
-          resources: {requests: {cpu: 500m, memory: 512Mi}}
+          # The server's own limits follow that on memory.
+          resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 2Gi}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: conf, mountPath: /conf}
@@ -90,3 +104,32 @@ spec:
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: zk-backups}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: zk-backup}
+spec:
+  schedule: "17 3 * * *"
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      template:
+        spec:
+          restartPolicy: OnFailure
+          automountServiceAccountToken: false
+          securityContext: {runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+          containers:
+            - name: backup
+              image: quorumlab
+              command: [sh, -c, 'exec quorumlab cluster backup --force "/backups/`date +%A`.jsonl"']
+              env:
+                - {name: QUORUMLAB_LOGIN, valueFrom: {secretKeyRef: {name: zk, key: login}}}
+                - {name: QUORUMLAB_ADMIN_SERVERS, value: "zk-0.zk-peers:8080,zk-1.zk-peers:8080,zk-2.zk-peers:8080"}
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+              volumeMounts: [{name: backups, mountPath: /backups}]
+          volumes: [{name: backups, persistentVolumeClaim: {claimName: zk-backups}}]

@@ -47,6 +47,8 @@ type Config struct {
 	// AwaitRestore makes a node that starts without data reject clients until a backup has been
 	// restored into its cluster.
 	AwaitRestore bool `yaml:"awaitRestore,omitempty"`
+	// Autopurge says how many old snapshots and logs a server for ZooKeeper's clients keeps.
+	Autopurge Autopurge `yaml:"autopurge,omitempty"`
 	// Peers holds, for every other node, the address (host:port) at which this node connects to it.
 	// A node may have several, separated by "|", which are tried in turn.
 	Peers map[protocols.NodeID]string `yaml:"peers,omitempty"`
@@ -80,6 +82,15 @@ type Config struct {
 	source []byte
 	// file is the syntax tree of a YAML configuration, in which errors are located.
 	file *ast.File
+}
+
+// Autopurge holds ZooKeeper's settings of that name.
+type Autopurge struct {
+	// SnapRetainCount is the number of snapshots that a purge leaves, with their logs. As in ZooKeeper, it is at least 3.
+	SnapRetainCount int `yaml:"snapRetainCount,omitempty"`
+	// PurgeInterval is the time between two purges, in hours. If it is 0, there is none. If it is nil, old files are
+	// purged at once, but only those beyond the newest 256 MiB.
+	PurgeInterval *int `yaml:"purgeInterval,omitempty"`
 }
 
 // Listen holds the addresses at which a node listens, as host:port.
@@ -479,6 +490,12 @@ func (c *Config) validateOptional() error {
 	case !IsZooKeeper(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.TLS != nil || z.Audit != "" || z.SuperDigest != "" || z.SuperSubject != ""):
 		return c.ErrorAt("$.protocol", "remove these settings; http.login protects the clients' address of other protocols",
 			"awaitRestore, http.rootACL, and zookeeper's requireAuth, tls, audit, superDigest and superSubject need the protocol zookeeper")
+	case !IsZooKeeper(c.Protocol) && (c.Autopurge != Autopurge{} || z.Sessions != 0):
+		return c.ErrorAt("$.protocol", "remove these settings", "autopurge and zookeeper.sessions need the protocol zookeeper")
+	case c.Autopurge.SnapRetainCount < 0 || c.Autopurge.PurgeInterval != nil && *c.Autopurge.PurgeInterval < 0:
+		return c.ErrorAt("$.autopurge", "autopurge: {snapRetainCount: 3, purgeInterval: 1}", "the numbers of autopurge cannot be negative")
+	case z.Sessions < 0:
+		return c.ErrorAt("$.zookeeper.sessions", "the default is 100000", "sessions is %d, and must be positive", z.Sessions)
 	case z.AuditFiles < 0 || z.AuditFiles > 1000:
 		return c.ErrorAt("$.zookeeper.auditFiles", "the default is 10", "auditFiles is %d, and must be from 1 to 1000", z.AuditFiles)
 	case z.AuditFileBytes < 0:

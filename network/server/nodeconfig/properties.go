@@ -19,6 +19,8 @@ type property struct {
 	// line is the number of the setting's line in its file, from 1. It is 0 if the setting comes
 	// from an environment variable.
 	line int
+	// continuations is the number of further lines that the setting takes in its file.
+	continuations int
 }
 
 // newProperty returns the setting name=value. source is the file or environment variable in which
@@ -81,6 +83,7 @@ func parseProperties(file string, text []byte) []property {
 		}
 		parts := keyAndValue.FindStringSubmatch(logical.String() + line)
 		if p := newProperty(unescape(parts[1]), unescape(parts[2]), file, first); p.name != "" {
+			p.continuations = min(i+1, len(lines)) - first
 			all = append(all, p)
 		}
 	}

@@ -21,9 +21,12 @@ var settingsTable = []settingGroup{
 	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the ensemble takes that over with its sessions, and leaves ZooKeeper's files as they are."),
 	honoured(dataLocation, "dataLogDir", "The log is kept in its subfolder quorumlab. If the log is not where this says, the server refuses to start and explains how to move it."),
 	honoured(dataLocation, "datadir.autocreate", "If false, dataDir and dataLogDir must exist."),
+	honoured(noConcern, "autopurge.snapRetainCount autopurge.purgeInterval", "Old snapshots and logs are kept, for quorumlab data. Every purgeInterval hours, all but the newest "+
+		"snapRetainCount snapshots (at least 3) are removed; with 0, none is. Without purgeInterval they are removed at once, but the newest 256 MiB stay in any case. "+
+		"Unlike in ZooKeeper, the oldest always go when less than a quarter of the disk and less than 8 GiB are free, or less than two snapshots need."),
 	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port is not used."),
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
-	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members. If it is true, servers that no file names may connect, and reconfig can add them. No file is rewritten."),
+	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members. If it is true, servers that no file names may connect, and reconfig can add them. After each change the server writes zoo.cfg.dynamic.VERSION, and names that file in its zoo.cfg."),
 	honoured(quorums, "standaloneEnabled", "If it is false, a single server.N line makes an ensemble of one, to which reconfig can add servers, and reconfig may leave one voter."),
 	honoured(noConcern, "multiAddress.enabled", "Unless it is false, a server.N line may have several addresses, separated by |. A server listens at all of its own, and dials those of the others in turn."),
 	honoured(noConcern, "clientPort quorumListenOnAllIPs", "They say where the server listens. A clientPort of 0 is closed."),
@@ -85,7 +88,7 @@ var settingsTable = []settingGroup{
 	honoured(security, "quorumlab.zookeeper.auditFiles quorumlab.zookeeper.auditFileBytes", "The audit log keeps this many files of this size, by default ten of 10 MiB. They take at most a quarter of the free space."),
 	honoured(noConcern, "admin.enableServer admin.serverAddress", "The admin port is open by default, at 0.0.0.0. Unless it is on loopback and the server has no logins of any kind, all but health and metrics need a login."),
 	honoured(noConcern, "admin.serverPort", "The default is 8080. If this is not set and that port is taken, the server warns and runs without an admin port."),
-	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup or PUT /backup."),
+	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup and the command snapshot, or PUT /backup and the command restore."),
 
 	honoured(security, "quorumlab.http.login", "NAME:PASSWORD is a login for the admin port, which then needs a login on loopback, too."),
 	honoured(security, "quorumlab.http.rootACL", "If true, digest users with all permissions on the root znode can log in at the admin port. "+
@@ -96,6 +99,7 @@ var settingsTable = []settingGroup{
 	honoured(dataLocation, "quorumlab.awaitRestore", "If true, a server without data of its own accepts no clients until a backup has been restored into its cluster."),
 	honoured(quorums, "quorumlab.parameters.*", "They set parameters of the protocol, such as reads. See quorumlab list protocols --json."),
 	honoured(noConcern, "quorumlab.log.level quorumlab.log.format", "The level is debug, info, warn or error, and the format is text or json."),
+	honoured(noConcern, "quorumlab.zookeeper.sessions", "The ensemble refuses sessions beyond this number, by default 100000. The leader's value takes effect when all servers are up."),
 	honoured(noConcern, "quorumlab.limits.*", "They set the limits that quorumlab help serve lists."),
 
 	unsupported(security, "ssl.quorum.crl ssl.quorum.ocsp", quorumTLS, "false"),
@@ -129,10 +133,10 @@ var settingsTable = []settingGroup{
 	unsupported(noConcern, "admin.commandURL", "The commands are always below /commands.", "/commands"),
 	unsupported(noConcern, "admin.rateLimiterIntervalInMS", "Backups and restores are not limited in rate.", "0"),
 
-	harmless("preAllocSize snapCount commitLogCount snapSizeLimitInKb txnLogSizeLimitInKb snapshotSizeFactor autopurge.snapRetainCount autopurge.purgeInterval "+
+	harmless("preAllocSize snapCount commitLogCount snapSizeLimitInKb txnLogSizeLimitInKb snapshotSizeFactor "+
 		"snapshot.compression.method snapshot.trust.empty serializeLastProcessedZxid.enabled flushDelay maxWriteQueuePollTime maxBatchSize "+
 		"jute.maxbuffer.extrasize emulate353TTLNodes digest.enabled closeSessionTxn.enabled",
-		"They tune ZooKeeper's files. The server batches writes, takes snapshots, removes old files and compares replicas by itself."),
+		"They tune ZooKeeper's files. The server batches writes, takes snapshots and compares replicas by itself."),
 	harmless("maxResponseCacheSize maxGetChildrenResponseCacheSize watchManagerName watcherCleanThreadsNum watcherCleanThreshold watcherCleanIntervalInSeconds "+
 		"maxInProcessingDeadWatchers bitHashCacheSize enableEagerACLCheck nio.* commitProcessor.* znode.container.maxPerMinute serverCnxnFactory clientCnxnSocket clientPortListenBacklog "+
 		"clientTcpKeepAlive advancedFlowControlEnabled netty.advancedFlowControl.enabled admin.idleTimeout admin.httpVersion",

@@ -31,6 +31,8 @@ type ZooCfg struct {
 	// that another one overrides. They are ordered by file or environment variable, and then by
 	// line.
 	Settings []Setting
+	// DynamicFile is the value of dynamicConfigFile, or "".
+	DynamicFile string
 	// origins maps the YAML path of a setting, such as $.listen.clients, to the zoo.cfg line or JVM
 	// flag that gave the setting its value.
 	origins map[string]property
@@ -93,6 +95,7 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 	r.add(r.readFlags())
 	r.add(parseProperties(name, source))
 	if file := r.text("dynamicConfigFile"); file != "" {
+		c.ZooCfg.DynamicFile = file
 		dynamic, err := tcp.ReadConfigFile(file)
 		if err != nil {
 			r.reject("dynamicConfigFile", "name the file that has the server.N lines", "dynamicConfigFile cannot be read: %v", err)

@@ -21,21 +21,25 @@ import (
 
 // This file gives effect to the settings that settingsTable lists as honoured.
 
-// ownFolder is the name of the subfolder in which this server keeps its files, inside the folders
+// OwnFolder is the name of the subfolder in which this server keeps its files, inside the folders
 // that a zoo.cfg gives as dataDir and dataLogDir. ZooKeeper's own subfolder there is named
 // version-2.
-const ownFolder = "quorumlab"
+const OwnFolder = "quorumlab"
 
-// readFolders sets the node's data folders from dataDir and dataLogDir.
+// readFolders sets the node's data folders from dataDir and dataLogDir, and reads how they are purged.
 func (p *zooCfgParser) readFolders() {
 	c, z := p.config, p.config.ZooCfg
 	if z.DataDir = p.text("dataDir", "data"); z.DataDir == "" {
 		p.reject("dataDir", "dataDir=/var/lib/zookeeper", "dataDir is missing")
 	}
 	z.DataLogDir = cmp.Or(p.text("dataLogDir", "dataLog"), z.DataDir)
-	c.Data = filepath.Join(z.DataDir, ownFolder)
+	c.Data = filepath.Join(z.DataDir, OwnFolder)
 	if !isSameFolder(z.DataDir, z.DataLogDir) {
-		c.DataLog = filepath.Join(z.DataLogDir, ownFolder)
+		c.DataLog = filepath.Join(z.DataLogDir, OwnFolder)
+	}
+	c.Autopurge.SnapRetainCount = p.number("autopurge.snapRetainCount", 0, 0)
+	if p.text("autopurge.purgeInterval") != "" {
+		c.Autopurge.PurgeInterval = new(max(0, p.number("autopurge.purgeInterval", 0, -1)))
 	}
 	if p.boolean("datadir.autocreate", true) {
 		return
@@ -285,6 +289,7 @@ func (p *zooCfgParser) readClientLimits() {
 	// In ZooKeeper both 0 and -1 stand for any number of connections.
 	z.PerAddress = cmp.Or(p.number("maxClientCnxns", 60, -1), -1)
 	z.Connections = max(0, p.number("maxCnxns", 0, -1))
+	z.Sessions = p.number("quorumlab.zookeeper.sessions", 0, 1)
 	z.Packet = p.number("jute.maxbuffer", 0, 0)
 	z.Requests = p.number("globalOutstandingLimit", 0, 0)
 }

@@ -33,6 +33,8 @@ type ZooKeeper struct {
 	Packet int `yaml:"packet,omitempty"`
 	// Connections is the maximum number of client connections (maxCnxns).
 	Connections int `yaml:"connections,omitempty"`
+	// Sessions is the maximum number of sessions in the ensemble, which takes it from its leader. 0 stands for 100,000.
+	Sessions int `yaml:"sessions,omitempty"`
 	// PerAddress is the maximum number of connections from one IP address, or -1 for no limit
 	// (maxClientCnxns).
 	PerAddress int `yaml:"perAddress,omitempty"`

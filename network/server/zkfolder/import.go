@@ -43,13 +43,22 @@ func Read(dataDir, logDir string) (*Import, error) {
 	if err != nil {
 		return nil, err
 	}
-	load, ephemerals, err := data.Load()
+	converted, err := NewImport(data)
 	if err != nil {
 		return nil, fmt.Errorf("%w\n  hint: %s", err, otherServerHint)
 	}
+	return converted, nil
+}
+
+// NewImport converts the data of a ZooKeeper server. It returns an error if that is no valid tree.
+func NewImport(data *datadir.Data) (*Import, error) {
+	load, ephemerals, err := data.Load()
+	if err != nil {
+		return nil, err
+	}
 	znodes := tree.New()
 	if done := znodes.Apply(load).(tree.LoadStatus); done.Error != "" {
-		return nil, fmt.Errorf("%s\n  hint: %s", done.Error, otherServerHint)
+		return nil, errors.New(done.Error)
 	}
 	znodes.CountQuotas()
 	return &Import{Data: data, Znodes: znodes, Ephemerals: ephemerals, backupZxid: uint64(load.Zxid)}, nil

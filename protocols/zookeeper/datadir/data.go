@@ -78,14 +78,23 @@ func newAccessList(entries []tree.ACL) accessList {
 	if slices.Equal(entries, tree.OpenACL()) {
 		entries = nil
 	}
+	key := aclKey(entries)
+	return accessList{entries: entries, hash: hashBytes([]byte(key)), bytes: len(key), isKnown: true}
+}
+
+// aclKey returns a text that is the same only for equal ACLs.
+func aclKey(entries []tree.ACL) string {
 	var b []byte
 	for _, entry := range entries {
 		b = appendNumbers(b, int64(entry.Permissions))
 		b = appendText(b, entry.Identity.Scheme)
 		b = appendText(b, entry.Identity.ID)
 	}
-	return accessList{entries: entries, hash: hashBytes(b), bytes: len(b), isKnown: true}
+	return string(b)
 }
+
+// openACLNumber stands in a snapshot for the ACL that gives everybody all permissions.
+const openACLNumber = -1
 
 // These are the values by which ZooKeeper marks containers and TTL znodes in a znode's
 // ephemeralOwner field, and the path of the znode that lists the servers.

@@ -14,6 +14,16 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
+// ReadStream decodes a snapshot as the command "snapshot" of ZooKeeper's admin server writes it, or an uncompressed file.
+// Data.Zxid is the highest zxid in it. If it was written under load, it has only some of the changes before that.
+func ReadStream(content []byte) (*Data, error) {
+	d, err := readSnapshot("the snapshot", content)
+	if err == nil {
+		d.Zxid = d.lastChange
+	}
+	return d, err
+}
+
 // readSnapshot decodes a snapshot file. The file's name gives the zxid after which the logs must be
 // replayed, and the compression.
 func readSnapshot(name string, content []byte) (*Data, error) {
@@ -28,7 +38,7 @@ func readSnapshot(name string, content []byte) (*Data, error) {
 		id := in.long()
 		d.openSession(id, in.int())
 	}
-	acls := map[int64]accessList{-1: newAccessList(nil)}
+	acls := map[int64]accessList{openACLNumber: newAccessList(nil)}
 	for range in.items {
 		id := in.long()
 		acls[id] = in.acl()

@@ -58,9 +58,6 @@ func (d *Data) Takeover() ([]tree.Load, error) {
 		for _, acl := range z.ACL {
 			size += len(acl.Identity.Scheme) + len(acl.Identity.ID)
 		}
-		if original := d.nodes[z.Path]; original != nil {
-			z.Session = original.session
-		}
 		part := partFor(size)
 		part.Nodes = append(part.Nodes, z)
 	}

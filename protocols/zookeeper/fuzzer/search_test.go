@@ -142,6 +142,7 @@ func (a arena) try(t *testing.T, attack fuzzer.Attack) (c cost) {
 	replica := &zookeeper.Replica{}
 	replica.Tree.Restore(a.znodes)
 	server := &zookeeper.Server{Self: 1, Servers: []protocols.NodeID{1}, Replicator: &instantLog{replica}, Options: zookeeper.Options{
+		WatchBytesMax: 512 << 20, RequestBytesMax: 128 << 20,
 		MaxSessionTimeout: 1000, MaxBatchLength: 1000, EnforceQuota: true, Budget: tree.DefaultBudget / tree.Work(a.divisor),
 	}}
 	send := func(from protocols.NodeID, message protocols.Message) (out protocols.Effects) {

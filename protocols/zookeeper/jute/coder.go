@@ -121,7 +121,7 @@ func (c *coder) text(v *string) {
 // true.
 func (c *coder) nullable(v *string) (null bool) {
 	if c.writing {
-		sent := encodeString(*v)
+		sent := EncodeString(*v)
 		v = &sent
 	}
 	if c.buffer(v, &null); !c.writing {
@@ -130,9 +130,9 @@ func (c *coder) nullable(v *string) (null bool) {
 	return null
 }
 
-// encodeString returns text as Java writes it, with each character above U+FFFF as two three-byte
+// EncodeString returns text as Java writes it, with each character above U+FFFF as two three-byte
 // surrogates.
-func encodeString(text string) string {
+func EncodeString(text string) string {
 	for i := range len(text) {
 		if text[i] < 0xf0 {
 			continue
@@ -207,7 +207,7 @@ func (c *coder) texts(v *[]string) {
 	// A list may have 100,000 names, so this loop avoids the overhead of calling text for each.
 	out := c.out
 	for _, text := range texts {
-		text = encodeString(text)
+		text = EncodeString(text)
 		out = append(binary.BigEndian.AppendUint32(out, uint32(len(text))), text...)
 	}
 	c.out = out

@@ -213,7 +213,7 @@ func FuzzReply(f *testing.F) {
 	f.Add(AppendEvent(nil, zookeeper.WatchEvent{Change: tree.Change{Kind: tree.Created, Path: "/a"}})[4:], int32(0))
 	f.Fuzz(func(t *testing.T, packet []byte, op int32) {
 		if event, err := DecodeEvent(packet); err == nil && IsEvent(packet) {
-			if sent := AppendEvent(nil, event)[4:]; len(sent) != 28+len(encodeString(event.Change.Path)) {
+			if sent := AppendEvent(nil, event)[4:]; len(sent) != 28+len(EncodeString(event.Change.Path)) {
 				t.Fatalf("%+v is sent as %q", event, sent)
 			}
 			return

@@ -45,6 +45,9 @@
 // Stat therefore has a zxid from the future, and a client can connect even if it has seen a zxid
 // that the old cluster assigned after the backup.
 //
+// A [Graft] puts a subtree from a backup back into a tree that is in use. An [Export] prepares the sessions for
+// Apache ZooKeeper, and then freezes the tree.
+//
 // # Invariants
 //
 //   - equal logs give equal trees, and no request causes a panic;
@@ -78,6 +81,8 @@
 //   - The ephemeral znodes of a session disappear in several steps if deleting them costs more than the
 //     budget, as it does if their parents hold more than about 50 MB.
 //   - Whether a container or a TTL znode is due is decided when its deletion is executed. ZooKeeper decides that earlier.
+//   - A znode can be deleted as soon as the session of its last ephemeral child has ended. ZooKeeper may
+//     still answer NotEmpty to a request that closely follows the end.
 //   - A client cannot ask for DeleteContainer.
 //   - The opcodes CreateContainer and CreateTTL are compared with ZooKeeper only with their own modes, as its client sends them.
 package tree

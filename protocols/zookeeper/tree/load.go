@@ -46,7 +46,7 @@ type Znode struct {
 	Container bool `json:"container,omitempty"`
 	// TTL is the time to live in milliseconds, or 0 if the znode has none.
 	TTL int64 `json:"ttl,omitempty"`
-	// Session, if not 0, makes Load create an ephemeral znode of that session. Tree.Znodes never sets it.
+	// Session is the session of an ephemeral znode, and otherwise 0.
 	Session int64 `json:"-"`
 }
 
@@ -188,6 +188,8 @@ func (t *Tree) load(l Load, floor int64) LoadStatus {
 	switch same := l.Backup == t.LoadStatus.Backup && t.LoadStatus.Parts > 0; {
 	case len(l.Backup) > maxBackupNameBytes || l.Part < 1 || l.Zxid < 0 || max(l.Zxid, floor) > MaxLoadedZxid:
 		return refused(InvalidPart, "the backup has an invalid name, part number or zxid")
+	case t.ExportStage != NotExporting:
+		return refused(OtherData, "the cluster is being exported")
 	case same && l.Part <= t.LoadStatus.Parts:
 		return t.LoadStatus
 	case same && t.LoadStatus.InProgress() && l.Part == t.LoadStatus.Parts+1:
@@ -228,7 +230,7 @@ func (t *Tree) clear() {
 	empty := New()
 	empty.PromiseEnds = t.PromiseEnds
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
-	empty.Budget = t.Budget
+	empty.Budget, empty.SessionsMax = t.Budget, t.SessionsMax
 	*t = *empty
 }
 
@@ -264,19 +266,11 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 		if found && !isBuiltin(z.Path) {
 			return fmt.Errorf("the znode %q is there twice", z.Path)
 		}
-		n := node{
-			Czxid: z.Czxid, Mzxid: z.Mzxid, Pzxid: z.Pzxid, Ctime: z.Ctime, Mtime: z.Mtime,
-			Version: z.Version, Creates: z.Creates, Aversion: z.Aversion, Children: before.Children,
-			ACL: packACL(z.ACL), Data: z.Data, NoData: z.NoData,
-		}
-		switch {
-		case z.Session != 0:
+		n := nodeOf(z)
+		n.Children = before.Children
+		if z.Session != 0 {
 			n.Owner = z.Session
-		case z.Container:
-			n.Owner = containerOwner
-		case z.TTL > 0:
-			n.Owner = ttlOwner | z.TTL
-		case z.Path == configPath: // The new cluster writes its own list of servers.
+		} else if n.Owner == 0 && z.Path == configPath { // The new cluster writes its own list of servers.
 			n.Data, n.NoData, n.Mzxid, n.Mtime = "", false, 0, 0
 		}
 		t.Nodes.Set(nodeKey(z.Path), n.pack())
@@ -289,28 +283,53 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 	return nil
 }
 
+// nodeOf returns the stored form of z, without children and without its session.
+func nodeOf(z *Znode) node {
+	n := node{
+		Czxid: z.Czxid, Mzxid: z.Mzxid, Pzxid: z.Pzxid, Ctime: z.Ctime, Mtime: z.Mtime,
+		Version: z.Version, Creates: z.Creates, Aversion: z.Aversion, ACL: packACL(z.ACL), Data: z.Data, NoData: z.NoData,
+	}
+	if z.Container {
+		n.Owner = containerOwner
+	} else if z.TTL > 0 {
+		n.Owner = ttlOwner | z.TTL
+	}
+	return n
+}
+
 // Znodes returns an iterator over all znodes, with their paths, data and metadata. Each znode comes
 // after its parent.
 func (t *Tree) Znodes() iter.Seq[Znode] {
 	return func(yield func(Znode) bool) {
 		for key, packed := range t.Nodes.All() {
-			n := unpack(packed)
-			z := Znode{
-				Path: "/", Data: n.Data, NoData: n.NoData, ACL: n.ACL.list(),
-				Czxid: n.Czxid, Mzxid: n.Mzxid, Pzxid: n.Pzxid, Ctime: n.Ctime, Mtime: n.Mtime,
-				Version: n.Version, Creates: n.Creates, Aversion: n.Aversion, Container: n.Owner == containerOwner,
-			}
+			path := "/"
 			if above, name, ok := strings.Cut(key, "\x00"); ok {
-				z.Path = above + "/" + name
+				path = above + "/" + name
 			}
-			if n.Owner < 0 && !z.Container {
-				z.TTL = n.Owner & maxTTL
-			}
-			if !yield(z) {
+			if n := unpack(packed); !yield(n.export(path)) {
 				return
 			}
 		}
 	}
+}
+
+// Znode returns the znode at a path, and reports whether it exists.
+func (t *Tree) Znode(path string) (Znode, bool) {
+	n, exists := t.node(path)
+	return n.export(path), exists
+}
+
+// export is the inverse of nodeOf.
+func (n *node) export(path string) Znode {
+	z := Znode{
+		Path: path, Data: n.Data, NoData: n.NoData, ACL: n.ACL.list(),
+		Czxid: n.Czxid, Mzxid: n.Mzxid, Pzxid: n.Pzxid, Ctime: n.Ctime, Mtime: n.Mtime,
+		Version: n.Version, Creates: n.Creates, Aversion: n.Aversion, Container: n.Owner == containerOwner, Session: max(n.Owner, 0),
+	}
+	if n.Owner < 0 && !z.Container {
+		z.TTL = n.Owner & maxTTL
+	}
+	return z
 }
 
 // SumChanges returns a checksum of the znodes that every write to them changes. It leaves out the list of
@@ -327,7 +346,13 @@ func SumChanges(znodes iter.Seq[Znode]) (sum int64) {
 // EndSessions closes all sessions and deletes their ephemeral znodes. All these changes share one
 // zxid.
 func (t *Tree) EndSessions() {
-	sessions := append(t.UnfinishedSessions(), ordered.Keys(t.Sessions)...)
+	t.endSessions(append(t.UnfinishedSessions(), ordered.Keys(t.Sessions)...))
+}
+
+// FinishSessions deletes the ephemeral znodes that sessions have left at their end, with one zxid.
+func (t *Tree) FinishSessions() { t.endSessions(t.UnfinishedSessions()) }
+
+func (t *Tree) endSessions(sessions []int64) {
 	if len(sessions) == 0 {
 		return
 	}

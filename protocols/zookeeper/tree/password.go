@@ -33,7 +33,7 @@ func (s Session) Accepts(password string) bool {
 // stays: a delayed operation must not replace what the client has received since.
 func (c *txn) updatePassword(s *Session, o Operation) {
 	switch {
-	case c.HasBudget() && s.Password == DerivedPassword(o.Session):
+	case c.HasBudget() && c.ExportStage == NotExporting && s.Password == DerivedPassword(o.Session):
 		s.FormerPassword = s.Password
 		s.Password = o.Secret
 	case s.Password == o.Password:
@@ -47,7 +47,9 @@ func (c *txn) retirePassword(o Operation) Result {
 	if !isOpen {
 		return Result{Code: SessionExpired}
 	}
-	s.FormerPassword = ""
-	c.Sessions[o.Session] = s
+	if c.ExportStage == NotExporting { // Otherwise the operation is from before the export, and means the other password.
+		s.FormerPassword = ""
+		c.Sessions[o.Session] = s
+	}
 	return Result{}
 }

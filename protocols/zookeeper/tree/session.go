@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"cmp"
 	"slices"
 
 	"quorumlab/protocols/internal/pages"
@@ -24,9 +25,9 @@ type Session struct {
 }
 
 const (
-	// maxSessions limits the open sessions, so that a client that keeps opening them cannot exhaust
+	// DefaultSessionsMax limits the open sessions, so that a client that keeps opening them cannot exhaust
 	// memory. It suffices for a large ZooKeeper ensemble, and takes about 20 MB, or 400 MB with the longest identities.
-	maxSessions = 100_000
+	DefaultSessionsMax = 100_000
 	// maxIdentityBytes limits the total size of the identities, such as user names, under which one
 	// session is authenticated. It suffices for dozens of users, or for the longest names in
 	// certificates.
@@ -91,16 +92,31 @@ func (t *Tree) removeSession(id int64) {
 
 // openSession opens a session with the given ID.
 func (c *txn) openSession(id int64, o Operation) Result {
-	if len(c.Sessions) >= maxSessions || !identitiesFit(o.Identities) {
+	if len(c.Sessions) >= c.SessionLimit() || !identitiesFit(o.Identities) {
 		return Result{Code: Throttled}
 	}
 	if c.Sessions == nil { // A zero Tree has no map yet.
 		c.Sessions = map[int64]Session{}
 	}
 	s := Session{Password: o.Secret, Timeout: o.Timeout, Attachment: 1, Identities: slices.Clone(o.Identities)}
+	if c.ExportStage != NotExporting {
+		s.Password = DerivedPassword(id)
+	}
+	if c.ExportStage != NotExporting && id >= MinPromisedID { // The promise may have been made with the random password.
+		s.FormerPassword = o.Secret
+	}
 	c.Sessions[id] = s
 	return sessionResult(id, s)
 }
+
+// LimitSessions is the command that sets Tree.SessionsMax. Sessions beyond a lowered limit stay open.
+type LimitSessions struct {
+	// Max is the new value.
+	Max int
+}
+
+// SessionLimit returns the number of open sessions at which further ones are refused.
+func (t *Tree) SessionLimit() int { return cmp.Or(t.SessionsMax, DefaultSessionsMax) }
 
 // reopenSession moves a ZooKeeper session to the new connection of a client that has reconnected.
 // The session timeout and the authenticated identities (for ACLs) in o replace the old ones.

@@ -59,8 +59,30 @@ type SnapshotPart struct {
 	PromiseEnds map[int64]int64
 }
 
-// Snapshot returns a copy of the tree's znodes and sessions that later changes do not affect.
+// ExtendedSnapshot is the snapshot of a tree whose ExportStage or SessionsMax is set. A server with version 6 of the
+// wire format would ignore new fields of a Snapshot, and diverge. It stops at this type instead.
+type ExtendedSnapshot struct {
+	// Base holds the znodes and sessions. In the last part of a split snapshot it has only its Zxid.
+	Base Snapshot
+	// ExportStage is Tree.ExportStage.
+	ExportStage ExportStage
+	// SessionsMax is Tree.SessionsMax.
+	SessionsMax int
+}
+
+// Size returns the size of s.Base.
+func (s ExtendedSnapshot) Size() int { return s.Base.Size() }
+
+// Snapshot returns the tree's state as a Snapshot, or if need be as an ExtendedSnapshot.
 func (t *Tree) Snapshot() protocols.Record {
+	if t.ExportStage != NotExporting || t.SessionsMax != 0 {
+		return ExtendedSnapshot{t.BaseSnapshot(), t.ExportStage, t.SessionsMax}
+	}
+	return t.BaseSnapshot()
+}
+
+// BaseSnapshot returns a copy of the tree's znodes and sessions that later changes do not affect.
+func (t *Tree) BaseSnapshot() Snapshot {
 	return Snapshot{
 		Zxid: t.Zxid, Time: t.Time, Sessions: maps.Clone(t.Sessions), Nodes: t.Nodes.Copy(), Owned: t.Owned.Copy(),
 		LoadStatus: t.LoadStatus, Budget: t.Budget, PromiseEnds: maps.Clone(t.PromiseEnds),
@@ -68,8 +90,13 @@ func (t *Tree) Snapshot() protocols.Record {
 }
 
 // Restore replaces the tree's state with a snapshot. A nil record resets the tree, and a record
-// that is not a Snapshot causes a panic.
+// that is not from Tree.Snapshot causes a panic.
 func (t *Tree) Restore(snapshot protocols.Record) {
+	if extended, ok := snapshot.(ExtendedSnapshot); ok {
+		t.Restore(extended.Base)
+		t.ExportStage, t.SessionsMax = extended.ExportStage, extended.SessionsMax
+		return
+	}
 	if snapshot == nil {
 		snapshot = New().Snapshot()
 	}
@@ -100,6 +127,11 @@ const promiseEndBytes = 20
 // SplitSnapshot splits a snapshot of the tree into chunks of about the given size in bytes, so that
 // a large tree can be sent in several messages.
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
+	if extended, ok := snapshot.(ExtendedSnapshot); ok {
+		parts := t.SplitSnapshot(extended.Base, size)
+		extended.Base = Snapshot{Zxid: extended.Base.Zxid}
+		return append(parts, extended)
+	}
 	full := snapshot.(Snapshot)
 	head := SnapshotPart{Zxid: full.Zxid, Time: full.Time, NodeCount: full.Nodes.Count, OwnedCount: full.Owned.Count, LoadStatus: full.LoadStatus}
 	head.Budget = full.Budget
@@ -149,12 +181,21 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 	if len(parts) == 0 {
 		return nil, errors.New("tree: the snapshot has no parts")
 	}
+	if extended, ok := parts[len(parts)-1].(ExtendedSnapshot); ok {
+		base, err := joinParts(parts[:len(parts)-1])
+		extended.Base = base
+		return extended, err
+	}
+	return joinParts(parts)
+}
+
+func joinParts(parts []protocols.Record) (Snapshot, error) {
 	full := Snapshot{Sessions: map[int64]Session{}}
 	var nodes, owned []pages.Part
 	for _, record := range parts {
 		part, ok := record.(SnapshotPart)
 		if !ok {
-			return nil, fmt.Errorf("tree: a part of a snapshot is a %T", record)
+			return Snapshot{}, fmt.Errorf("tree: a part of a snapshot is a %T", record)
 		}
 		full.Zxid, full.Time, full.Nodes.Count, full.Owned.Count = part.Zxid, part.Time, part.NodeCount, part.OwnedCount
 		full.LoadStatus, full.Budget = part.LoadStatus, part.Budget
@@ -175,6 +216,9 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 // ValidateSnapshot returns an error if the packed znodes or their index cannot be decoded. It implements
 // kv.SnapshotValidator.
 func (*Tree) ValidateSnapshot(snapshot protocols.Record) error {
+	if extended, ok := snapshot.(ExtendedSnapshot); ok {
+		snapshot = extended.Base
+	}
 	s, ok := snapshot.(Snapshot)
 	if !ok {
 		return fmt.Errorf("tree: the snapshot is a %T", snapshot)

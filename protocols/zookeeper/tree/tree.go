@@ -35,6 +35,10 @@ type Tree struct {
 	Ephemerals EphemeralIndex
 	// PromiseEnds holds the zxid at which a promised session last ended, by its ID modulo promiseBuckets.
 	PromiseEnds map[int64]int64
+	// ExportStage says how far an export to Apache ZooKeeper has got.
+	ExportStage ExportStage
+	// SessionsMax replaces DefaultSessionsMax, unless it is 0.
+	SessionsMax int
 }
 
 // New returns a tree that has only the root and ZooKeeper's built-in znodes below /zookeeper.
@@ -66,7 +70,7 @@ func isBuiltin(path string) bool {
 // Apply executes a committed log entry on the tree of znodes. If the entry is a batch of
 // operations, Apply returns their outcomes. If it is one part of a backup that is being restored,
 // Apply returns the progress of the restore. If it is a Mark, Apply keeps a snapshot for comparing
-// replicas and returns nil. Other commands are ignored.
+// replicas and returns nil. Graft and Export name their results. Commands of other packages are ignored.
 func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Batch:
@@ -77,8 +81,15 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 		return t.load(c, 0)
 	case Restore:
 		return t.load(c.Load, c.Floor)
+	case Graft:
+		_, result := t.Graft(c)
+		return result
+	case Export:
+		return t.export(c)
+	case LimitSessions:
+		t.SessionsMax = c.Max
 	case Mark:
-		t.Marked = MarkedSnapshot{Name: c.Name, Snapshot: t.Snapshot().(Snapshot)}
+		t.Marked = MarkedSnapshot{Name: c.Name, Snapshot: t.BaseSnapshot()}
 	}
 	return nil
 }
@@ -92,6 +103,9 @@ const maxClockSkew = 60_000
 // Execute executes a batch of replicated operations on the tree of znodes. It appends their
 // outcomes to dst, and returns the extended slice.
 func (t *Tree) Execute(batch BudgetedBatch, dst Outcomes) Outcomes {
+	if t.IsFrozen() {
+		return dst
+	}
 	if stamp := min(max(batch.Time, 0), math.MaxInt64/2); stamp > t.Time || t.Time-stamp > maxClockSkew { // The bound keeps differences from overflowing.
 		t.Time = stamp
 	}
@@ -249,15 +263,21 @@ func (c *txn) executeServerOp(o Operation) Result {
 // names, for registration with a codec.
 func Types() protocols.Types {
 	return protocols.Types{
-		"tree.Tree":          (*Tree)(nil),
-		"tree.Batch":         Batch{},
-		"tree.BudgetedBatch": BudgetedBatch{},
-		"tree.Probe":         Probe{},
-		"tree.Load":          Load{},
-		"tree.LoadStatus":    LoadStatus{},
-		"tree.Restore":       Restore{},
-		"tree.Mark":          Mark{},
-		"tree.Snapshot":      Snapshot{},
-		"tree.SnapshotPart":  SnapshotPart{},
+		"tree.Tree":             (*Tree)(nil),
+		"tree.Batch":            Batch{},
+		"tree.BudgetedBatch":    BudgetedBatch{},
+		"tree.Probe":            Probe{},
+		"tree.Load":             Load{},
+		"tree.LoadStatus":       LoadStatus{},
+		"tree.Restore":          Restore{},
+		"tree.Graft":            Graft{},
+		"tree.GraftResult":      GraftResult{},
+		"tree.Export":           Export{},
+		"tree.ExportStatus":     ExportStatus{},
+		"tree.LimitSessions":    LimitSessions{},
+		"tree.Mark":             Mark{},
+		"tree.Snapshot":         Snapshot{},
+		"tree.ExtendedSnapshot": ExtendedSnapshot{},
+		"tree.SnapshotPart":     SnapshotPart{},
 	}
 }

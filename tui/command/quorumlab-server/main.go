@@ -46,7 +46,7 @@ func newRoot(s cli.Streams) *cobra.Command {
 			"the lab: the simulator, the checkers, the lessons and clusters on one machine.\n\n" + cli.ExitCodesHelp,
 	}
 	cluster := cli.Group(&cobra.Command{Use: "cluster", Short: "Operate running servers through their admin ports"}, " of cluster", a.ClusterCommands()...)
-	return cli.NewRoot(root, s, a.NewServe(server.Run), cluster, servercmd.NewKV(a.NewClient()))
+	return cli.NewRoot(root, s, a.NewServe(server.Run), cluster, a.NewData(), servercmd.NewKV(a.NewClient()))
 }
 
 // configuredProtocol returns the only protocol of this program, if a configuration names that.

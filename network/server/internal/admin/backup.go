@@ -154,8 +154,12 @@ func commandsOf(entries []protocols.CommandCarrier) (commands []protocols.Comman
 }
 
 // serveRestore serves PUT /backup: it writes a backup into the cluster through the log. The cluster must
-// be empty, except for the first parts of the same backup from an interrupted attempt.
+// be empty, except for the first parts of the same backup from an interrupted attempt. With the URL parameter
+// subtree it may be in use.
 func (s *Service) serveRestore(r *request) (any, error) {
+	if r.URL.Query().Has("subtree") {
+		return s.restoreSubtree(r, r.URL.Query().Get("subtree"))
+	}
 	if err := s.catchUp(r); err != nil {
 		return nil, err
 	}

@@ -74,6 +74,7 @@ func (s *Service) reportRestore(state protocols.StateMachine, fromSnapshot bool)
 			s.reportRestored(m.Marked.Name, fromSnapshot, "revision", m.Marked.Revision)
 		}
 	case *tree.Tree:
+		s.reportExport(m.ExportStage)
 		before := s.restoreProgress
 		if s.restoreProgress = m.LoadStatus; before == m.LoadStatus {
 			return

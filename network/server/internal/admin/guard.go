@@ -176,9 +176,9 @@ func operationOf(r *http.Request) string {
 	switch path := r.URL.Path; {
 	case path == "/members":
 		return OperationMembers
-	case path == "/backup" && r.Method == http.MethodPut:
+	case path == "/backup" && r.Method == http.MethodPut, path == "/commands/restore", path == "/commands/rest":
 		return OperationRestore
-	case path == "/backup":
+	case path == "/backup", path == "/commands/snapshot", path == "/commands/snap":
 		return OperationBackup
 	}
 	text := r.Method + " " + r.URL.Path

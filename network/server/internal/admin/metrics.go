@@ -11,6 +11,8 @@ import (
 	prometheus "github.com/VictoriaMetrics/metrics"
 
 	"quorumlab/network/server/internal/metric"
+	"quorumlab/network/tcp"
+	"quorumlab/network/version"
 	"quorumlab/protocols"
 )
 
@@ -167,7 +169,6 @@ func (s *Service) writeMetrics(w io.Writer, zooKeeperLabel string) {
 
 // writeSampledMetrics writes the metrics whose values are read from the node at the time of the request.
 func (s *Service) writeSampledMetrics(w io.Writer) {
-	const gauge, counter, prefix = "gauge", "counter", "quorumlab_"
 	described := map[string]bool{}
 	write := func(kind, name string, value float64, help string, label ...string) {
 		f := family{kind: kind, name: name, help: help, node: s.config.ID}
@@ -176,6 +177,10 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 			f.writeHeader(w)
 		}
 		fmt.Fprintln(w, f.series(label...), value)
+	}
+	write(gauge, prefix+"build_info", 1, "The label has the release and the commit of this program.", "version", version.String())
+	if bytes := s.config.MemoryBytes; bytes > 0 {
+		write(gauge, prefix+"memory_limit_bytes", float64(bytes), "The memory of the server's cgroup, or else of its machine.")
 	}
 	role := s.roles.get()
 	if role.name != "" {
@@ -199,11 +204,16 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 	if s.config.CertificateGauges != nil {
 		s.config.CertificateGauges(func(name, help string, value float64, label ...string) { write(gauge, name, value, help, label...) })
 	}
-	node := s.driver.Load()
-	if node == nil {
-		return
+	if node := s.driver.Load(); node != nil {
+		writeDriverMetrics(node.Stats(), write)
 	}
-	stats := node.Stats()
+}
+
+// These are the kinds of a sampled metric, and the prefix of its name.
+const gauge, counter, prefix = "gauge", "counter", "quorumlab_"
+
+// writeDriverMetrics writes the metrics of the event loop and of the connections with the peers.
+func writeDriverMetrics(stats tcp.Stats, write func(kind, name string, value float64, help string, label ...string)) {
 	write(counter, prefix+"steps_total", float64(stats.Steps), "Steps of the node.")
 	write(counter, prefix+"connections_accepted_total", float64(stats.Accepted), "Connections that came in at the peers' port.")
 	write(counter, prefix+"connections_rejected_total", float64(stats.Rejected), "Connections at the peers' port that were rejected.")
@@ -221,11 +231,12 @@ func (s *Service) writeSampledMetrics(w io.Writer) {
 		{counter, "messages_lost_total", "Messages for which there was no connection or no room."},
 		{counter, "bytes_sent_total", "Bytes sent to the peer."},
 		{counter, "bytes_received_total", "Bytes received from the peer."},
+		{gauge, "wire_version", "The version of the wire format on the latest connection with the peer; 0 if there has been none."},
 	} {
 		for _, p := range stats.Peers { // The text format requires the series of one family to be adjacent.
 			values := []float64{
 				zeroOrOne(p.Connected), float64(p.Queued), float64(p.Connects), float64(p.Breaks),
-				float64(p.Sent), float64(p.Received), float64(p.Lost), float64(p.BytesOut), float64(p.BytesIn),
+				float64(p.Sent), float64(p.Received), float64(p.Lost), float64(p.BytesOut), float64(p.BytesIn), float64(p.Version),
 			}
 			write(metric.kind, prefix+"peer_"+metric.name, values[i], metric.help, "peer", strconv.Itoa(int(p.ID)))
 		}

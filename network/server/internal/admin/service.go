@@ -83,6 +83,10 @@ type Config struct {
 	OnRestored func()
 	// AwaitsRestore, if not nil, reports whether the node rejects clients until a backup is restored.
 	AwaitsRestore func() bool
+	// Exporter writes the tree for Apache ZooKeeper. It is set if Store is TreeStore.
+	Exporter Exporter
+	// MemoryBytes is the memory that the server's limits follow, or 0.
+	MemoryBytes uint64
 	// Reload, if not nil, makes the node read its configuration again.
 	Reload func(context.Context) error
 	// Log receives the Service's log. If it is nil, nothing is logged.
@@ -120,6 +124,8 @@ type Service struct {
 	digests atomic.Pointer[[2]*pendingDigest]
 	// restoring is true while only a part of a backup has been restored into the tree of znodes.
 	restoring atomic.Bool
+	// exportStage is the tree's tree.ExportStage.
+	exportStage atomic.Uint32
 
 	// Only the node's event loop uses the remaining fields.
 
@@ -246,6 +252,7 @@ func (s *Service) AdminHandler() http.Handler {
 	mux.HandleFunc("PUT /backup", func(w http.ResponseWriter, r *http.Request) { // The body may have any length.
 		s.respond(&request{Request: r, w: w}, s.ifSupported(hasLog, "backups", s.serveRestore))
 	})
+	s.addTreeEndpoints(mux)
 	mux.Handle("POST /mark", s.handle(s.ifSupported(hasLog, "log at which to compare replicas", s.serveMark)))
 	mux.Handle("GET /digest", s.handle(s.ifSupported(hasLog, "log at which to compare replicas", s.serveDigest)))
 	mux.Handle("GET /metrics", s.scrapeHandler(fmt.Sprintf(`node="%d"`, s.config.ID)))

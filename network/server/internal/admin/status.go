@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
+	"quorumlab/network/version"
 	"quorumlab/protocols"
 	"quorumlab/protocols/bootstrap"
 	"quorumlab/protocols/kv"
@@ -18,6 +19,7 @@ import (
 // amount of data.
 func (s *Service) serveStatus(r *request) (any, error) {
 	status := adminapi.Status{Schema: 1, ID: s.config.ID, Cluster: s.config.Cluster, Protocol: s.config.Protocol, Connected: []protocols.NodeID{}}
+	status.Version = version.String()
 	isRunning := r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) {
 		status.Recovering = isRecovering(node)
 		switch m := stateMachineOf(node).(type) {
@@ -84,6 +86,9 @@ func (s *Service) checkReady(ctx context.Context) error {
 	}
 	if s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
 		return errors.New("the node accepts no clients until a backup has been restored")
+	}
+	if tree.ExportStage(s.exportStage.Load()) == tree.Frozen {
+		return errors.New("the data has been exported to ZooKeeper, and the node accepts no clients unless the export is canceled")
 	}
 	answer, ok := s.probes.GetUnless(ctx.Done(), s.probe)
 	if !ok {

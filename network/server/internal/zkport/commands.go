@@ -12,14 +12,16 @@ import (
 	"strings"
 
 	"quorumlab/network/server/internal/metric"
+	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // jsonObject holds the fields of a JSON response.
 type jsonObject = map[string]any
 
 // commands implements the commands of ZooKeeper's AdminServer, with the same names and JSON fields.
-// The commands "snapshot" and "restore" are missing, because the endpoint /backup replaces them.
+// Package admin has the commands "snapshot" and "restore".
 var commands = map[string]func(portStatus) jsonObject{
 	"ruok":         func(portStatus) jsonObject { return nil },
 	"is_read_only": func(q portStatus) jsonObject { return jsonObject{"read_only": q.Role == "read-only"} },
@@ -52,6 +54,7 @@ var commands = map[string]func(portStatus) jsonObject{
 	"dirs": func(q portStatus) jsonObject {
 		return jsonObject{"datadir_size": metric.FolderSize(q.config.Data), "logdir_size": metric.FolderSize(cmp.Or(q.config.DataLog, q.config.Data))}
 	},
+	"voting_view": portStatus.votingView,
 	"watch_summary": func(q portStatus) jsonObject {
 		return jsonObject{"num_connections": q.Watchers, "num_paths": q.WatchedPaths, "num_total_watches": q.Watches}
 	},
@@ -86,11 +89,33 @@ func settingsToJSON(lines string) jsonObject {
 // serverStats returns the response to the AdminServer command server_stats.
 func (s portStatus) serverStats() jsonObject {
 	f := s.stats.snapshot()
-	return jsonObject{"version": version, "read_only": s.Role == "read-only", "node_count": s.Nodes, "server_stats": jsonObject{
+	return jsonObject{"version": reportedVersion, "read_only": s.Role == "read-only", "node_count": s.Nodes, "server_stats": jsonObject{
 		"packets_sent": f.sent, "packets_received": f.received, "server_state": s.Role, "last_processed_zxid": s.Zxid,
 		"min_latency": f.shortest.Milliseconds(), "avg_latency": f.average(), "max_latency": f.longest.Milliseconds(),
 		"outstanding_requests": s.outstanding(), "num_alive_client_connections": len(s.connections()),
 	}}
+}
+
+// votingView returns the response to the AdminServer command voting_view: the addresses of the voters, by their numbers.
+func (s portStatus) votingView() jsonObject {
+	var text string
+	if !s.inspect(func(node inspectableServer) {
+		replica, _ := protocols.As[protocols.Replica](node)
+		text, _ = replica.StateMachine().(*tree.Tree).Configuration()
+	}) {
+		*s.isIncomplete = true
+	}
+	servers, _ := zookeeper.ParseSpecs(text)
+	voters := jsonObject{}
+	for _, server := range servers {
+		if !server.Observer {
+			voters[strconv.Itoa(zookeeper.ServerNumber(server.ID))] = jsonObject{
+				"server_addresses": server.QuorumAddresses(), "election_addresses": server.ElectionAddresses(),
+				"client_address": server.Client, "learner_type": "PARTICIPANT",
+			}
+		}
+	}
+	return jsonObject{"current_config": voters}
 }
 
 // connectionStats returns the statistics of each open client connection, for the command
@@ -113,7 +138,7 @@ func (s portStatus) connectionStats() []jsonObject {
 
 // publicCommands lists the AdminServer commands that need no login, because they change nothing and
 // show no paths or sessions. None may list those on the way either, which would keep the node busy.
-var publicCommands = []string{"ruok", "is_read_only", "leader", "zabstate", "monitor", "server_stats", "stats", "configuration", "dirs", "watch_summary"}
+var publicCommands = []string{"ruok", "is_read_only", "leader", "zabstate", "monitor", "server_stats", "stats", "configuration", "dirs", "watch_summary", "voting_view"}
 
 // IsPublicCommand reports whether a URL path names a command of ZooKeeper's AdminServer that needs
 // no login, or the list of all commands.

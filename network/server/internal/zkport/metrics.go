@@ -37,7 +37,8 @@ func (s portStatus) metrics() []metric.Metric {
 	}
 	all = append(all,
 		metric.NewGauge("znode_count", s.Nodes), metric.NewGauge("ephemerals_count", s.Ephemerals), metric.NewGauge("approximate_data_size", s.DataBytes),
-		metric.NewGauge("watch_count", s.Watches), metric.NewGauge("global_sessions", s.Sessions), metric.NewGauge("quorum_size", s.Members))
+		metric.NewGauge("watch_count", s.Watches), metric.NewGauge("global_sessions", s.Sessions), metric.NewGauge("quorum_size", s.Members),
+		metric.NewGauge("watch_bytes", s.WatchBytes), metric.NewGauge("watch_bytes_limit", s.WatchBytesMax), metric.NewGauge("global_sessions_limit", s.SessionsMax))
 	if s.Role != "leader" { // Monitors find the leader by the remaining metrics.
 		return all
 	}
@@ -122,7 +123,7 @@ var peerStates = map[string]string{"leader": "leading - broadcast", "follower": 
 
 // monitor calls report for each key of mntr, without the prefix "zk_". The value is a string or a float64.
 func (s portStatus) monitor(report func(key string, value any)) {
-	report("version", version)
+	report("version", reportedVersion)
 	report("server_state", s.Role)
 	if state, ok := peerStates[s.Role]; ok {
 		report("peer_state", state)

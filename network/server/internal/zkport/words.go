@@ -7,20 +7,23 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
 	"time"
 
 	"quorumlab/network/server/internal/metric"
+	"quorumlab/network/version"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// version is the ZooKeeper version that this server reports. It must keep this format, because
-// tools parse both the number and the build time.
-const version = "3.9.5-quorumlab, built on 02/11/2026 20:18 UTC"
+// reportedVersion is the ZooKeeper version that this server reports, followed by its own release and commit. Tools
+// parse the number and the build time, which is ZooKeeper's, and accept only letters, digits, dots and hyphens between them.
+var reportedVersion = "3.9.5-quorumlab-" + version.Release + "-" + regexp.MustCompile(`[^A-Za-z0-9.-]`).ReplaceAllString(version.Commit(), "") +
+	", built on 02/11/2026 20:18 UTC"
 
 // notServing is the response to most of ZooKeeper's monitoring commands ("four-letter words") while
 // the node serves no requests.
@@ -76,7 +79,7 @@ var alwaysAnswered = []string{"ruok", "isro", "envi", "gtmk", "stmk"}
 
 // versionLine is the first line of the responses to ZooKeeper's monitoring commands "srvr" and
 // "stat".
-const versionLine = "Zookeeper version: " + version + "\n"
+var versionLine = "Zookeeper version: " + reportedVersion + "\n"
 
 // environment returns the body of the reply to ZooKeeper's four-letter command "envi": lines of the
 // form name=value that give the server's version, host name, operating system and so on.
@@ -84,7 +87,7 @@ func environment() string {
 	host, _ := os.Hostname()
 	folder, _ := os.Getwd()
 	return fmt.Sprintf("zookeeper.version=%s\nhost.name=%s\njava.version=<NA>\ngo.version=%s\nos.name=%s\nos.arch=%s\nuser.dir=%s\n",
-		version, host, runtime.Version(), runtime.GOOS, runtime.GOARCH, folder)
+		reportedVersion, host, runtime.Version(), runtime.GOOS, runtime.GOARCH, folder)
 }
 
 // answerWord executes one of ZooKeeper's four-letter monitoring commands, such as "ruok", and
@@ -220,8 +223,8 @@ func (s portStatus) dump() zookeeper.Dump {
 func (s portStatus) membershipLines() (lines string) {
 	*s.isIncomplete = !s.inspect(func(server inspectableServer) {
 		if replica, ok := protocols.As[protocols.Replica](server); ok && s.Role != "standalone" {
-			servers, version := replica.StateMachine().(*tree.Tree).Configuration()
-			lines = fmt.Sprintf("membership: \n%sversion=%x", servers, version)
+			servers, zxid := replica.StateMachine().(*tree.Tree).Configuration()
+			lines = fmt.Sprintf("membership: \n%sversion=%x", servers, zxid)
 		}
 	})
 	return lines

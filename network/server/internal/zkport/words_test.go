@@ -39,7 +39,7 @@ func TestWords(t *testing.T) {
 	c, _ := s.connect(service.ConnectRequest{Timeout: 5000})
 	c.write(call(3, tree.GetData))
 	c.answer(tree.GetData)
-	const version = `Zookeeper version: 3\.9\.5[-a-z]*, built on \d\d/\d\d/\d{4} \d\d:\d\d UTC\n`
+	const version = `Zookeeper version: 3\.9\.5-quorumlab-\d[-A-Za-z0-9.]*, built on \d\d/\d\d/\d{4} \d\d:\d\d UTC\n`
 	const figures = `Latency min/avg/max: \d+/\d+\.\d/\d+\nReceived: \d+\nSent: \d+\nConnections: 2\nOutstanding: 0\n` +
 		`Zxid: 0x500000001\nMode: leader\nNode count: 6\n`
 	for word, want := range map[string]string{

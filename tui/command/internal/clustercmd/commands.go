@@ -21,11 +21,11 @@ func newApp(e *labcli.Env) *app {
 	return a
 }
 
-// Commands returns the commands that run and use real clusters: serve, cluster, kv and recipe.
+// Commands returns the commands that run and use real clusters: serve, cluster, data, kv and recipe.
 func Commands(e *labcli.Env) []*cobra.Command {
 	a := newApp(e)
 	client := a.server.NewClient()
 	kv := servercmd.NewKV(client)
 	kv.AddCommand(newKVLock(a, client))
-	return []*cobra.Command{newServe(a), newCluster(a), kv, newRecipe(a)}
+	return []*cobra.Command{newServe(a), newCluster(a), a.server.NewData(), kv, newRecipe(a)}
 }

@@ -222,8 +222,8 @@ func TestClusterCommandsOverHTTPS(t *testing.T) {
 		{"quorumlab cluster members 1 --login super:hunter2", cli.ExitUsage, "rejected the login of super"},
 		{super + "cluster members 1", cli.ExitUsage, "permission denied"},
 		{super + "cluster compare --servers " + https, 0, "n1  revision"},
-		{super + "cluster backup -", cli.ExitUsage, "/dev/stdout"},
-		{super + "cluster restore -", cli.ExitUsage, "standard input"},
+		{super + "cluster backup - | quorumlab data verify -", 0, "intact"},
+		{super + "cluster restore -", cli.ExitUsage, "cut off after line 0"},
 		{super + "cluster backup b", 0, "znodes at zxid"},
 		{super + "cluster restore b --servers http://" + empty.admin, 0, "the cluster has all"},
 	})

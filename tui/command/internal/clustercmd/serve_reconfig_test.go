@@ -65,7 +65,7 @@ func (s *zooServer) mustRun(command string) string {
 	return output
 }
 
-// No server's file ever names a server that starts later.
+// No server starts with a file that names a server that starts later.
 func TestGrowAndShrinkByReconfig(t *testing.T) {
 	t.Parallel()
 	a, b, c, d := newZooServer(t, 1), newZooServer(t, 2), newZooServer(t, 3), newZooServer(t, 4)
@@ -85,6 +85,11 @@ func TestGrowAndShrinkByReconfig(t *testing.T) {
 	b.reconfig(zookeeper.ReconfigRequest{Joining: c.line(3, "participant")})
 	c.start(fileOfB + c.line(3, "observer") + "\n")
 	c.await("GET /commands/srvr", "follower")
+	c.awaitText("the dynamic file", c.line(3, "participant"), func() string {
+		_, text := c.runShell(`cat "$(sed -n 's/^dynamicConfigFile=//p' zoo.cfg)"`)
+		return text
+	})
+	c.await("GET /commands/voting_view", c.peers)
 
 	// Server 1 misses that server 4 takes the place of server 2, and then needs it for a quorum.
 	a.awaitText("peers.json", c.peers, func() string { return a.read("quorumlab/peers.json") })

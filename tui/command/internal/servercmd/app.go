@@ -47,9 +47,9 @@ type LocalCluster interface {
 // ClusterCommands returns the subcommands of `cluster` that work on any servers.
 func (a *App) ClusterCommands() []*cobra.Command {
 	remote := []*cobra.Command{
-		newClusterStatus(a), newClusterMembers(a), newClusterLead(a), newClusterBackup(a), newClusterRestore(a), newClusterCompare(a),
+		newClusterStatus(a), newClusterMembers(a), newClusterLead(a), newClusterBackup(a), newClusterRestore(a), newClusterCompare(a), newClusterExport(a),
 	}
-	const hint = "status, members, lead, backup, restore and compare work with --servers"
+	const hint = "status, members, lead, backup, restore, compare and export work with --servers"
 	return append(cli.Map(remote, withServers), LocalOnly(hint, newClusterImport(a)), LocalOnly(hint, newClusterSalvage(a)))
 }
 

@@ -17,6 +17,7 @@ import (
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -30,7 +31,7 @@ func newClusterBackup(a *App) *cobra.Command {
 		Long: "Backup writes the data of the cluster as of one instant, including everything acknowledged before it\n" +
 			"began. The file is text, one JSON object per line, and a reader can check that it is complete. For a\n" +
 			"cluster with --protocol zookeeper it contains everything that clients can see of the znodes, except\n" +
-			"ephemeral ones: they end with their sessions, which are not saved.\n\n" +
+			"ephemeral ones: they end with their sessions, which are not saved. The name - is the standard output.\n\n" +
 			"If most nodes are gone for good, no node can tell what was acknowledged. With --local the file has\n" +
 			"what one node has, including the end of its log. Writes that only the other nodes had are lost, and\n" +
 			"writes that were still in progress may be included although no client was told that they are done.\n" +
@@ -46,9 +47,6 @@ func newClusterBackup(a *App) *cobra.Command {
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists, unless the new backup is incomplete")
 	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, args []string) error {
-		if args[0] == "-" {
-			return cli.UsageError("use /dev/stdout, or ./- for a file of that name", "backup does not take - for the standard output")
-		}
 		if holdsData(args[0]) && !force {
 			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
 		}
@@ -77,10 +75,13 @@ func newClusterBackup(a *App) *cobra.Command {
 	})
 }
 
+// standardStream stands for the standard input or output, in place of the name of a backup.
+const standardStream = "-"
+
 // holdsData reports whether the named file exists, and would lose something if it were replaced.
 func holdsData(name string) bool {
 	info, err := os.Stat(name)
-	return err == nil && info.Mode().IsRegular() && info.Size() > 0
+	return err == nil && name != standardStream && info.Mode().IsRegular() && info.Size() > 0
 }
 
 // saveBackup verifies a backup while it copies it to the named file, and prints a summary. The
@@ -89,7 +90,11 @@ func (a *App) saveBackup(from io.Reader, name string) error {
 	var header adminapi.BackupHeader
 	var count int
 	isReplacement := holdsData(name)
-	if err := cli.ReplacePrivateFile(name, func(w io.Writer) (err error) {
+	replace := cli.ReplacePrivateFile
+	if name == standardStream {
+		name, replace = "the standard output", func(_ string, write func(io.Writer) error) error { return write(a.Out) }
+	}
+	if err := replace(name, func(w io.Writer) (err error) {
 		header, count, err = adminapi.ReadBackup(io.TeeReader(from, w), nil)
 		if warning := incompleteWarning(header); err == nil && warning != "" && isReplacement {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%s is not replaced, because %s\n  hint: name another file", name, warning)}
@@ -163,8 +168,9 @@ func (a *App) printReplicaPositions(ctx context.Context, adminAddresses []string
 // cluster.
 func newClusterRestore(a *App) *cobra.Command {
 	var aboveZxid int64
+	var subtree string
 	cmd := &cobra.Command{
-		Use: "restore FILE", Short: "Write a backup into a new cluster", Args: cli.OneArg("a file"),
+		Use: "restore FILE", Short: "Write a backup into a new cluster, or a subtree of it into one in use", Args: cli.OneArg("a file"),
 		Long: "Restore writes a backup into a running cluster that has no keys, through its log, some keys at a\n" +
 			"time. If it is interrupted, run it again with the same file: it continues after the keys that are\n" +
 			"already there. Let clients in only when it is done. Revisions start again from 0.\n\n" +
@@ -174,35 +180,33 @@ func newClusterRestore(a *App) *cobra.Command {
 			"session IDs start at the server's clock, in nanoseconds since 1970. They are therefore above all that\n" +
 			"the old cluster assigned, or one into which the backup was restored before. If a clock is or was\n" +
 			"wrong, or an earlier restore used --above-zxid, use that flag with a zxid that no client has seen.\n\n" +
-			"The admin address does the same for PUT /backup.",
+			"With --subtree the cluster may be in use. Missing znodes are created with their former data, ACLs and\n" +
+			"versions, and the others get their former data and ACL. None is deleted, and watchers are notified. A large\n" +
+			"subtree takes several steps, between which clients see a part of it.\n\n" +
+			"The name - is the standard input. The admin address does the same for PUT /backup and /backup?subtree=PATH.",
 		Example: "  quorumlab cluster up --dir /tmp/new\n  quorumlab cluster restore monday.jsonl --dir /tmp/new\n" +
-			"  curl -f --user ops -T monday.jsonl http://10.0.1.1:4301/backup",
+			"  quorumlab cluster restore monday.jsonl --subtree /app\n  curl -f --user ops -T monday.jsonl http://10.0.1.1:4301/backup",
 	}
 	cmd.Flags().Int64Var(&aboveZxid, "above-zxid", 0, "assign only zxids above this `zxid`, whatever the clock says")
-	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, args []string) error {
-		if args[0] == "-" {
-			return cli.UsageError("save the backup to a file first", "restore cannot read the standard input: it checks all of a backup before it writes")
+	cmd.Flags().StringVar(&subtree, "subtree", "", "restore only the znodes at and below this `path`, into a cluster that may be in use")
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		if cmd.Flags().Changed("subtree") && !tree.ValidPath(subtree) {
+			return cli.UsageError("for example /app", "--subtree: %q is not the path of a znode", subtree)
 		}
-		file, err := privatefile.Open(args[0], os.O_RDONLY) // A backup says who may do what.
+		return cli.RejectTogether(cmd, "subtree", "", "above-zxid")
+	}
+	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, args []string) error {
+		file, header, err := a.openVerifiedBackup(args[0])
 		if err != nil {
-			return cli.FileError(args[0], err)
+			return err
 		}
 		defer file.Close()
-		if _, err := file.Seek(0, io.SeekCurrent); err != nil {
-			return cli.UsageError("save the backup to a file first", "%s is a pipe, and restore reads a backup twice: it checks all of it before it writes", args[0])
-		}
-		header, _, err := adminapi.ReadBackup(file, nil) // The whole file is verified before anything is written.
-		if err != nil {
-			return cli.FileError(args[0], err)
-		}
-		if warning := incompleteWarning(header); warning != "" {
-			a.Hint("%s", warning)
+		if subtree != "" {
+			return a.restoreSubtree(ctx, c, file, subtree)
 		}
 		restored, err := adminapi.Restore(ctx, c.AdminAddresses(), file, aboveZxid)
-		if apiError, ok := errors.AsType[*adminapi.Error](err); ok && slices.Contains([]string{protocols.NoQuorum, protocols.NotLeader, adminapi.Timeout}, apiError.Kind) {
-			return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
-		} else if err != nil {
-			return Failure(err)
+		if err != nil {
+			return restoreError(err)
 		}
 		a.Hint("the cluster has all %d entries of the backup; %d were written now", restored.Count, restored.Written)
 		if nodeconfig.IsZooKeeper(header.Protocol) {
@@ -210,4 +214,55 @@ func newClusterRestore(a *App) *cobra.Command {
 		}
 		return nil
 	})
+}
+
+// restoreSubtree writes the znodes at and below root from a backup into a cluster, and prints what it has done.
+func (a *App) restoreSubtree(ctx context.Context, c Cluster, backup io.ReaderAt, root string) error {
+	restored, err := adminapi.RestoreSubtree(ctx, c.AdminAddresses(), backup, root)
+	if err != nil {
+		return restoreError(err)
+	}
+	a.Hint("the backup has %s at and below %s; %d were created, and %d got their former data or ACL",
+		cli.Plural(restored.Count, "znode"), root, restored.Written-restored.Changed, restored.Changed)
+	if restored.Skipped > 0 {
+		return Failure(fmt.Errorf("%s could not be restored: an ephemeral znode is in the way, or a client has deleted a parent meanwhile\n"+
+			"  hint: stop the clients that use %s, and run this command again", cli.Plural(restored.Skipped, "znode"), root))
+	}
+	return nil
+}
+
+// restoreError gives the error of a restore its exit code.
+func restoreError(err error) error {
+	if apiError, ok := errors.AsType[*adminapi.Error](err); ok && slices.Contains([]string{protocols.NoQuorum, protocols.NotLeader, adminapi.Timeout}, apiError.Kind) {
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
+	}
+	return Failure(err)
+}
+
+// openVerifiedBackup opens the named backup, and verifies all of it, so that nothing is written from a damaged one.
+// A pipe can be read only once, so it is copied to a temporary file.
+func (a *App) openVerifiedBackup(name string) (file *os.File, header adminapi.BackupHeader, err error) {
+	source := a.In
+	if name != standardStream {
+		if file, err = privatefile.Open(name, os.O_RDONLY); err != nil { // A backup says who may do what.
+			return nil, header, cli.FileError(name, err)
+		}
+		source = file
+	}
+	if _, seekErr := file.Seek(0, io.SeekCurrent); seekErr != nil { // That includes a nil file.
+		defer file.Close()
+		if file, err = os.CreateTemp("", "quorumlab-backup-"); err != nil {
+			return nil, header, cli.UsageError("set TMPDIR to a folder with room for it", "the backup cannot be copied: %w", err)
+		}
+		os.Remove(file.Name()) // It lasts while it is open.
+		source = io.TeeReader(source, file)
+	}
+	if header, _, err = adminapi.ReadBackup(source, nil); err != nil {
+		file.Close()
+		return nil, header, cli.FileError(name, err)
+	}
+	if warning := incompleteWarning(header); warning != "" {
+		a.Hint("%s", warning)
+	}
+	return file, header, nil
 }

@@ -147,6 +147,7 @@ const serveExample = `  id: 1
   data: /var/lib/quorumlab
   dataLog: /mnt/log/quorumlab  # optional: a folder of its own for the log
   awaitRestore: false          # true: a new node accepts no clients until a backup is restored
+  autopurge: {snapRetainCount: 3, purgeInterval: 1}   # old snapshots and logs, for quorumlab data
   peers: {2: "10.0.0.2:4201", 3: "10.0.0.3:4201"}
   listen: {peers: "10.0.0.1:4201", clients: ":4101", admin: "127.0.0.1:4301"}
   tls: {certificate: node.pem, key: node.key, authority: ca.pem}   # between nodes; read
@@ -160,7 +161,7 @@ const serveExample = `  id: 1
           needClientAuth: true}   # address; also: unified: true admits plain HTTP, too
   zookeeper: {words: [srvr, ruok], perAddress: 60, packet: 1048575, requests: 1000,   # four-letter
                                # words that are answered; connections from one address; bytes of a
-                               # request; requests in flight; also: connections, superDigest; audit, a
+                               # request; requests in flight; also: connections, sessions, superDigest; audit, a
                                # file that records who changes what; clients, the peers' client addresses
               requireAuth: [digest],   # clients must log in by one of digest, sasl, x509 and ip
               sasl: {jaas: jaas.conf},   # users for DIGEST-MD5, in the file's section Server; also:

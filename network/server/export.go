@@ -1,0 +1,85 @@
+package server
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"quorumlab/protocols/zookeeper/datadir"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// exporter writes a frozen tree where ZooKeeper will look for its data. It implements admin.Exporter.
+type exporter struct {
+	*server
+	// snapshots and logs are ZooKeeper's dataDir and dataLogDir.
+	snapshots, logs string
+	// record is the path of the file that holds foundFiles.
+	record string
+}
+
+func (s *server) newExporter() exporter {
+	c := s.config
+	if c.ZooCfg != nil {
+		return exporter{s, c.ZooCfg.DataDir, c.ZooCfg.DataLogDir, s.foundFilesPath()}
+	}
+	return exporter{s, c.Data, cmp.Or(c.DataLog, c.Data), s.foundFilesPath()}
+}
+
+// zooKeeperSubfolder is where ZooKeeper keeps its files in dataDir and dataLogDir.
+const zooKeeperSubfolder = "version-2"
+
+// Check returns the folder that Export would fill, and an error if it could not.
+func (e exporter) Check() (folder string, err error) {
+	return filepath.Join(e.snapshots, zooKeeperSubfolder), cmp.Or(checkWritable(e.snapshots), checkWritable(e.logs))
+}
+
+// Export replaces ZooKeeper's folders by ones that hold t. It keeps the old ones under other names. Their logs
+// must not stay, because ZooKeeper would offer their transactions to a follower.
+func (e exporter) Export(t *tree.Tree) error {
+	e.exportMu.Lock()
+	defer e.exportMu.Unlock()
+	fresh := filepath.Join(e.snapshots, zooKeeperSubfolder+".new")
+	if err := cmp.Or(os.RemoveAll(fresh), e.files.MakeFolder(fresh)); err != nil {
+		return err
+	}
+	writeEpoch := func(w io.Writer) error {
+		_, err := fmt.Fprint(w, t.Zxid>>32)
+		return err
+	}
+	for name, write := range map[string]func(io.Writer) error{
+		filepath.Join(fresh, fmt.Sprintf("snapshot.%x", t.Zxid)): func(w io.Writer) error { return datadir.WriteSnapshot(w, t) },
+		filepath.Join(fresh, "currentEpoch"):                     writeEpoch,
+		filepath.Join(fresh, "acceptedEpoch"):                    writeEpoch,
+	} {
+		if err := writeFileAtomically(e.files, name, write); err != nil {
+			return errors.Join(err, os.RemoveAll(fresh))
+		}
+	}
+	// This server may start again, to cancel the export, until ZooKeeper has added a file.
+	if err := writeFileAtomically(e.files, e.record, func(w io.Writer) error { return json.NewEncoder(w).Encode(foundFiles{Newest: t.Zxid}) }); err != nil {
+		return err
+	}
+	return e.install(fresh)
+}
+
+// install moves ZooKeeper's present folders aside, and puts the folder fresh in the place of that for snapshots.
+func (e exporter) install(fresh string) error {
+	suffix := time.Now().UTC().Format(".before-20060102T150405.000")
+	for _, parent := range []string{e.snapshots, e.logs} { // The second is gone by then if it is the same.
+		folder := filepath.Join(parent, zooKeeperSubfolder)
+		if err := e.files.Rename(folder, folder+suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	if err := e.files.Rename(fresh, filepath.Join(e.snapshots, zooKeeperSubfolder)); err != nil {
+		return err
+	}
+	return cmp.Or(e.files.MakeFolder(filepath.Join(e.logs, zooKeeperSubfolder)), e.files.SyncFolder(e.logs), e.files.SyncFolder(e.snapshots))
+}

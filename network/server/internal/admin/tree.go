@@ -1,0 +1,193 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/zkfolder"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/datadir"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// This file holds the operators' commands that only a tree of znodes has.
+
+// SnapshotCommands holds the routes of the commands snapshot and restore of ZooKeeper's admin server, with their short names.
+var SnapshotCommands = []string{"GET /commands/snapshot", "GET /commands/snap", "POST /commands/restore", "POST /commands/rest"}
+
+func (s *Service) addTreeEndpoints(mux *http.ServeMux) {
+	onTree := func(serve endpoint) endpoint { return s.ifSupported(s.config.Store == TreeStore, "znodes", serve) }
+	mux.Handle("GET /export", s.handle(onTree(s.serveExportCheck)))
+	mux.Handle("PUT /export", s.handle(onTree(s.serveExportStage)))
+	mux.Handle("POST /export", s.handle(onTree(s.serveExportFiles)))
+	for _, route := range SnapshotCommands {
+		mux.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) { // The body may have any length.
+			serve := s.serveSnapshot
+			if r.Method == http.MethodPost {
+				serve = s.serveSnapshotRestore
+			}
+			s.respond(&request{Request: r, w: w}, onTree(serve))
+		})
+	}
+}
+
+// operatorCommandsVersion is the version of the wire format that has added tree.Graft, tree.Export and tree.LimitSessions.
+const operatorCommandsVersion = 7
+
+// checkPeersAreUpgraded returns an error if a peer is known to run a version that would stop at those commands.
+func checkPeersAreUpgraded(driver *tcp.Driver) error {
+	for _, peer := range driver.Stats().Peers {
+		if peer.Version != 0 && peer.Version < operatorCommandsVersion {
+			return adminapi.NewError(protocols.Conflict, fmt.Sprintf("node %d runs an older version, which cannot do this", peer.ID), "upgrade all servers first")
+		}
+	}
+	return nil
+}
+
+// A tree.Graft has at most this many znodes, and ends with the znode that exceeds these bytes. Clients wait while it is executed.
+const (
+	graftZnodesMax = 2000
+	graftBytesMax  = 512 << 10
+)
+
+// restoreSubtree writes the znodes at and below root from the backup in r's body to the cluster, which may be in use.
+func (s *Service) restoreSubtree(r *request, root string) (result adminapi.RestoreResult, err error) {
+	if !tree.ValidPath(root) || tree.IsInSubtree(root, "/zookeeper") || r.URL.Query().Has("above") {
+		return result, adminapi.NewError(adminapi.BadRequest, fmt.Sprintf("the subtree %q cannot be restored", root), "give a path such as /app, outside /zookeeper, and no zxid")
+	}
+	if err := checkPeersAreUpgraded(r.driver); err != nil {
+		return result, err
+	}
+	graft, bytes := tree.Graft{Root: root}, 0
+	flush := func() error {
+		graft.Time = time.Now().UnixMilli()
+		// With a client ID, the result would stay in all later snapshots, and keep servers from being downgraded.
+		answer, err := s.execute(r, "restore", s.submitOnce, graft)
+		done, _ := answer.(tree.GraftResult)
+		if done.IsRefused {
+			return adminapi.NewError(protocols.Conflict, "the cluster is being restored or has been exported", "complete or cancel that first")
+		}
+		result.Written, result.Changed, result.Skipped = result.Written+done.Created+done.Changed, result.Changed+done.Changed, result.Skipped+done.Skipped
+		graft.Nodes, bytes = nil, 0
+		return err
+	}
+	r.setReadDeadline(time.Now().Add(ioTimeout))
+	_, _, err = adminapi.ReadBackup(r.Body, func(_ adminapi.BackupHeader, part adminapi.BackupPart) error {
+		defer func() { r.setReadDeadline(time.Now().Add(ioTimeout)) }()
+		if len(part.Puts) > 0 {
+			return wrongStoreError("keys", "znodes")
+		}
+		for _, z := range part.Znodes {
+			isInside := tree.IsInSubtree(z.Path, root) && !tree.IsInSubtree(z.Path, "/zookeeper")
+			if isInside || tree.IsInSubtree(root, z.Path) {
+				graft.Nodes, bytes = append(graft.Nodes, z), bytes+z.Size()
+			}
+			if !isInside { // The ancestors wait, so that nothing is written if the backup lacks the subtree.
+				continue
+			}
+			if result.Count++; len(graft.Nodes) >= graftZnodesMax || bytes >= graftBytesMax {
+				if err := flush(); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+	if err == nil && result.Count == 0 {
+		err = adminapi.NewError(adminapi.NotFound, "the backup has no znode "+root, "take one from before it was deleted; quorumlab data log shows when that was")
+	} else if err == nil && len(graft.Nodes) > 0 {
+		err = flush()
+	}
+	return result, err
+}
+
+// LimitSessions makes the tree's tree.Tree.SessionsMax the given value whenever this node leads and all peers are up, until ctx is canceled.
+func (s *Service) LimitSessions(ctx context.Context, wanted int) {
+	for s.config.Store == TreeStore && tcp.Sleep(ctx, time.Second) {
+		driver, current := s.driver.Load(), wanted
+		mayBeOlder := func(peer tcp.PeerStats) bool { return !peer.Connected || peer.Version < operatorCommandsVersion }
+		if driver == nil || !s.roles.get().isLeader || slices.ContainsFunc(driver.Stats().Peers, mayBeOlder) {
+			continue
+		}
+		driver.Inspect(ctx, func(node protocols.Node, _ time.Duration) { current = stateMachineOf(node).(*tree.Tree).SessionsMax })
+		if current != wanted {
+			submitCtx, cancel := context.WithTimeout(ctx, defaultTimeout)
+			s.submitOnce(submitCtx, tree.LimitSessions{Max: wanted}) // After a failure the next round tries again.
+			cancel()
+		}
+	}
+}
+
+// copyTree returns a copy of the node's tree, with its sessions, that has every write which was acknowledged before the call.
+func (s *Service) copyTree(r *request) (*tree.Tree, error) {
+	if err := s.catchUp(r); err != nil {
+		return nil, err
+	}
+	var snapshot protocols.Record
+	if !r.driver.Inspect(r.Context(), func(node protocols.Node, _ time.Duration) { snapshot = stateMachineOf(node).Snapshot() }) {
+		return nil, stoppedError()
+	}
+	t := tree.New()
+	t.Restore(snapshot)
+	t.FinishSessions()
+	return t, nil
+}
+
+// serveSnapshot serves ZooKeeper's command snapshot: it streams the tree in ZooKeeper's format.
+func (s *Service) serveSnapshot(r *request) (any, error) {
+	if r.URL.Query().Get("streaming") == "false" {
+		return nil, adminapi.NewError(adminapi.BadRequest, "this server writes its snapshot files by itself", "leave streaming=false out")
+	}
+	t, err := s.copyTree(r)
+	if err != nil {
+		return nil, err
+	} else if t.LoadStatus.InProgress() || s.config.AwaitsRestore != nil && s.config.AwaitsRestore() {
+		return nil, adminapi.NewError(protocols.Conflict, "the cluster waits for a backup or for ZooKeeper's data", "complete the restore or the migration first")
+	}
+	r.w.Header().Set("Content-Type", "application/octet-stream")
+	r.w.Header()["last_zxid"] = []string{strconv.FormatInt(t.Zxid, 10)}
+	if err := datadir.StreamSnapshot(deadlineWriter{r.w}, t); err != nil {
+		s.config.Log.Warn("the download of a snapshot was interrupted", "error", err)
+	}
+	return responseWritten{}, nil
+}
+
+// serveSnapshotRestore serves ZooKeeper's command restore: it converts the snapshot in the body to a backup, and restores that.
+func (s *Service) serveSnapshotRestore(r *request) (any, error) {
+	// The conversion takes several times the snapshot's size.
+	limit := int64(cmp.Or(s.config.MemoryBytes, 1<<30) / 8)
+	content, err := io.ReadAll(http.MaxBytesReader(r.w, io.NopCloser(deadlineReader{r}), limit))
+	if err != nil {
+		return nil, err
+	}
+	data, err := datadir.ReadStream(content)
+	if err != nil {
+		return nil, err
+	}
+	converted, err := zkfolder.NewImport(data)
+	if err != nil {
+		return nil, err
+	}
+	backup, w := io.Pipe()
+	defer backup.Close()
+	go func() { w.CloseWithError(converted.WriteBackup(w)) }()
+	r.Body = backup
+	_, err = s.serveRestore(r)
+	return map[string]any{"command": "restore", "error": nil, "last_zxid": data.Zxid}, err
+}
+
+// deadlineReader reads a long request body, and renews the read deadline before each Read.
+type deadlineReader struct{ *request }
+
+func (d deadlineReader) Read(b []byte) (int, error) {
+	d.setReadDeadline(time.Now().Add(ioTimeout))
+	return d.Body.Read(b)
+}

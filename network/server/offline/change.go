@@ -1,0 +1,82 @@
+package offline
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// A Change is what one operation has done to one znode.
+type Change struct {
+	// Position is that of the operation.
+	Position
+	// Kind is created, deleted, written or acl.
+	Kind string `json:"kind"`
+	// Path is the znode's path.
+	Path string `json:"path"`
+	// Cause is "" for a client's request. Otherwise it is "session closed", "session expired", "container or TTL", "reconfig" or "restore".
+	Cause string `json:"cause,omitempty"`
+	// Session is the session that has asked for the change or has ended, or 0.
+	Session int64 `json:"session,omitempty"`
+	// Who holds that session's identities as SCHEME:NAME, among them its IP address, and without the hashes of passwords.
+	Who []string `json:"who,omitempty"`
+}
+
+// changeKinds holds the names of the changes that are reported. That of a parent's children follows from the others.
+var changeKinds = map[tree.ChangeKind]string{tree.Created: "created", tree.Deleted: "deleted", tree.DataChanged: "written"}
+
+var causes = map[tree.Op]string{
+	tree.CloseSession: "session closed", tree.ExpireSession: "session expired", tree.DeleteContainer: "container or TTL", tree.Reconfigure: "reconfig",
+}
+
+// executeAndReport executes a batch, and passes its changes to r.onChange.
+func (r *replay) executeAndReport(batch tree.BudgetedBatch) {
+	// A client may log in, write and leave within one batch, so the tree has its identities neither before nor after that.
+	identities := map[int64][]tree.Identity{}
+	for i := range batch.Entries {
+		e := &batch.Entries[i]
+		id := cmp.Or(e.Session, e.Operation.Session)
+		identities[id] = r.tree.Sessions[id].Identities
+	}
+	entries := batch.Entries
+	for _, outcome := range r.tree.Execute(batch, nil) {
+		at := slices.IndexFunc(entries, func(e tree.Entry) bool {
+			return e.Session == outcome.Session && e.Attachment == outcome.Attachment && e.Number == outcome.Number
+		})
+		operation := &entries[at].Operation
+		if entries = entries[at+1:]; outcome.Needs > 0 || outcome.Result.Failed() {
+			continue
+		}
+		outcome.Session = cmp.Or(outcome.Session, operation.Session)
+		switch operation.Op {
+		case tree.CreateSession, tree.ReopenSession:
+			identities[outcome.Result.Session] = operation.Identities
+		case tree.Authenticate:
+			identities[outcome.Session], _ = tree.AddIdentities(identities[outcome.Session], operation.Identities)
+		case tree.SetACL:
+			r.onChange(newChange(&outcome, r.tree.Time, "acl", operation.Path, identities[outcome.Session]))
+		}
+		r.report(&outcome, r.tree.Time, causes[operation.Op], identities[outcome.Session])
+	}
+}
+
+// report passes the changes of an outcome to r.onChange, if that is set. millis is their Unix time.
+func (r *replay) report(outcome *tree.Outcome, millis int64, cause string, identities []tree.Identity) {
+	for _, applied := range outcome.Changes {
+		if kind := changeKinds[applied.Kind]; kind != "" && r.onChange != nil {
+			change := newChange(outcome, millis, kind, applied.Path, identities)
+			change.Cause = cause
+			r.onChange(change)
+		}
+	}
+}
+
+func newChange(outcome *tree.Outcome, millis int64, kind, path string, identities []tree.Identity) Change {
+	change := Change{Position: Position{outcome.Zxid, time.UnixMilli(millis).UTC()}, Kind: kind, Path: path, Session: outcome.Session}
+	for _, identity := range identities {
+		change.Who = append(change.Who, identity.Scheme+":"+identity.User())
+	}
+	return change
+}

@@ -1,0 +1,86 @@
+// Package offline reads what a server for ZooKeeper's clients has stored, without that server: its data folder, with
+// the old snapshots and logs that it keeps, or a backup. It changes nothing, so the server may be running.
+//
+// A folder has one server's view. That server may lag, and its last writes may not have been committed. So may those just
+// before a gap, which it has if it has caught up by a snapshot.
+package offline
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// A Point is a moment in a folder's history. The zero Point is its end.
+type Point struct {
+	// Zxid, unless it is 0, is the last operation that has been executed.
+	Zxid int64
+	// Time, unless it is zero, is the time on the leader's clock.
+	Time time.Time
+}
+
+// ParsePoint parses a zxid, such as 0x5a1, or a time by RFC 3339, such as 2026-12-31T08:15:00Z. With the prefix "before:"
+// the result is the last point before that.
+func ParsePoint(text string) (Point, error) {
+	text, isBefore := strings.CutPrefix(text, "before:")
+	var back int64
+	if isBefore {
+		back = 1
+	}
+	if zxid, err := strconv.ParseInt(text, 0, 64); err == nil && zxid > back {
+		return Point{Zxid: zxid - back}, nil
+	}
+	if at, err := time.Parse(time.RFC3339, text); err == nil && at.Unix() > 0 {
+		return Point{Time: at.Add(-time.Duration(back) * time.Millisecond)}, nil
+	}
+	return Point{}, fmt.Errorf("%q is neither a zxid nor a time\n  hint: write 0x5a1, 2026-12-31T08:15:00Z or 2026-12-31T09:15:00+01:00, perhaps after before:", text)
+}
+
+// precedes reports whether p is before the state with the given zxid and time, in Unix milliseconds.
+func (p Point) precedes(zxid, millis int64) bool {
+	return p.Zxid != 0 && p.Zxid < zxid || !p.Time.IsZero() && p.Time.UnixMilli() < millis
+}
+
+// A State is a tree as of one zxid.
+type State struct {
+	// Tree holds the znodes. It has no sessions and no ephemeral znodes if it is from a backup.
+	Tree *tree.Tree
+	// Header is that of the backup, or describes the folder's state as that of a backup would.
+	Header adminapi.BackupHeader
+	// IsBackup is true if the state is from a backup.
+	IsBackup bool
+}
+
+// ReadBackup verifies a backup of znodes, and returns its state.
+func ReadBackup(r io.Reader) (State, error) {
+	t, parts := tree.New(), 0
+	header, _, err := adminapi.ReadBackup(r, func(header adminapi.BackupHeader, part adminapi.BackupPart) error {
+		if !nodeconfig.IsZooKeeper(header.Protocol) {
+			return fmt.Errorf("the backup is of the protocol %s, which has no znodes", header.Protocol)
+		}
+		parts++
+		load := tree.Load{Part: parts, Last: part.IsLast, Zxid: int64(min(header.Revision, math.MaxInt64)), Nodes: part.Znodes}
+		if status := t.Apply(load).(tree.LoadStatus); status.Error != "" {
+			return errors.New(status.Error)
+		}
+		return nil
+	})
+	return State{Tree: t, Header: header, IsBackup: true}, err
+}
+
+// WriteBackup writes the state as a backup. It ends the sessions of s.Tree.
+func (s State) WriteBackup(w io.Writer) error {
+	if !s.IsBackup {
+		s.Tree.EndSessions()
+		s.Header.Revision = uint64(s.Tree.Zxid)
+	}
+	return adminapi.WriteBackup(w, s.Header, s.Tree)
+}

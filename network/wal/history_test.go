@@ -1,0 +1,79 @@
+package wal_test
+
+import (
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+)
+
+// writeGenerations fills a store with 60 records, and a snapshot after each tenth that lags by two. It returns the folder.
+func writeGenerations(t *testing.T, retention wal.Retention) string {
+	dir := t.TempDir()
+	store, listener, _ := recoverStore(t, dir, wal.Options{Codec: recordCodec(t), SegmentBytes: 300, Retention: retention})
+	var writes []protocols.Write
+	for index := uint64(1); index <= 60; index++ {
+		if writes = append(writes, appendRecord(index)); index%10 == 0 && index < 60 {
+			writes = append(writes, compactBefore(index-1))
+		}
+	}
+	persistAll(t, store, listener, writes)
+	if err := store.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestHistoryHasWhatIsRetained(t *testing.T) {
+	for name, c := range map[string]struct {
+		retention   wal.Retention
+		generations int
+	}{
+		"nothing":      {wal.Retention{}, 1},
+		"by number":    {wal.Retention{Snapshots: 3}, 3},
+		"by size":      {wal.Retention{Snapshots: 3, Bytes: 1 << 20}, 6},
+		"everything":   {wal.Retention{Snapshots: math.MaxInt}, 6},
+		"a short disk": {wal.Retention{Snapshots: math.MaxInt, IsDiskShort: func(snapshotBytes int64) bool { return snapshotBytes > 0 }}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := writeGenerations(t, c.retention)
+			options := wal.Options{Codec: recordCodec(t), OnDamage: func(file, problem string) { t.Error(file, problem) }}
+			generations, _, err := wal.ReadHistory(dir, options)
+			if err != nil || len(generations) != c.generations {
+				t.Fatalf("%d generations, %v", len(generations), err)
+			}
+			for i, generation := range generations {
+				end := 10 * (7 - len(generations) + i)
+				var want []protocols.Record
+				for number := max(1, end-11); number <= end; number++ {
+					want = append(want, Entry{Number: uint64(number)})
+				}
+				if disk, err := generation.Read(); err != nil || disk.SnapshotDamaged || !slices.Equal(disk.Log, want) {
+					t.Errorf("generation %d is %+v, %v", i, disk, err)
+				}
+			}
+		})
+	}
+}
+
+func TestDamagedHistoryIsReportedAndHarmless(t *testing.T) {
+	dir := writeGenerations(t, wal.Retention{Snapshots: math.MaxInt})
+	old, _ := filepath.Glob(filepath.Join(dir, "log-*.old"))
+	if err := os.Remove(old[len(old)/2]); err != nil {
+		t.Fatal(err)
+	}
+	reports := 0
+	options := wal.Options{Codec: recordCodec(t), OnDamage: func(string, string) { reports++ }}
+	if _, _, err := wal.ReadHistory(dir, options); err != nil || reports != 1 {
+		t.Errorf("%d reports of one missing file, %v", reports, err)
+	}
+	store, _, disk := recoverStore(t, dir, options)
+	defer store.Close()
+	if len(disk.Log) != 12 || reports != 1 {
+		t.Errorf("recovery gives %+v, and reports damage %d times", disk, reports-1)
+	}
+}

@@ -1,0 +1,79 @@
+package tree
+
+import "quorumlab/protocols/internal/ordered"
+
+// ZooKeeper stores no passwords, and accepts only those that it derives from the sessions' IDs. So an export to it
+// has two stages. In the first, the clients get those passwords. In the second, the tree stops changing, so that every
+// server can write the same snapshot, and no write is acknowledged that the snapshot lacks.
+
+// ExportStage says how far an export to Apache ZooKeeper has got.
+type ExportStage uint8
+
+// These are the stages of an export.
+const (
+	NotExporting ExportStage = iota
+	Preparing                // Every session has its DerivedPassword, and its random one until its client has used that.
+	Frozen                   // In addition, no operation is executed.
+)
+
+// Export is the command that moves an export to another stage. NotExporting cancels it.
+type Export struct {
+	// Stage is the wanted stage. Frozen can follow only Preparing, and only NotExporting can follow Frozen.
+	Stage ExportStage
+	// Force freezes the tree even if some clients may lack their new passwords, and so would lose their sessions.
+	Force bool
+}
+
+// ExportStatus is the result of an Export.
+type ExportStatus struct {
+	// Stage is the stage that the tree has now.
+	Stage ExportStage
+	// Unprepared counts the sessions whose clients have yet to use their derived passwords.
+	Unprepared int
+	// Zxid is the tree's zxid.
+	Zxid int64
+}
+
+// IsFrozen reports whether the tree executes no operations, because it is being exported.
+func (t *Tree) IsFrozen() bool { return t.ExportStage == Frozen }
+
+// export executes an Export.
+func (t *Tree) export(e Export) ExportStatus {
+	switch {
+	case t.LoadStatus.InProgress(), !t.HasBudget():
+	case e.Stage == NotExporting && t.ExportStage != NotExporting:
+		t.ExportStage = NotExporting
+		t.swapPasswords(func(_ int64, s Session) (string, bool) { return s.FormerPassword, s.FormerPassword != "" })
+	case e.Stage == Preparing && t.ExportStage == NotExporting:
+		t.ExportStage = Preparing
+		t.swapPasswords(func(id int64, s Session) (string, bool) {
+			return DerivedPassword(id), s.Password != DerivedPassword(id)
+		})
+	case e.Stage == Frozen && t.ExportStage == Preparing && (e.Force || t.countUnprepared() == 0):
+		t.ExportStage = Frozen
+	}
+	return ExportStatus{Stage: t.ExportStage, Unprepared: t.countUnprepared(), Zxid: t.Zxid}
+}
+
+// swapPasswords gives each session for which next returns true that password, and keeps its present one valid.
+func (t *Tree) swapPasswords(next func(id int64, s Session) (string, bool)) {
+	for _, id := range ordered.Keys(t.Sessions) {
+		s := t.Sessions[id]
+		if password, isChanged := next(id, s); isChanged {
+			s.Password, s.FormerPassword = password, s.Password
+			t.Sessions[id] = s
+		}
+	}
+}
+
+func (t *Tree) countUnprepared() int {
+	return ordered.Sum(t.Sessions, func(s Session) int { return min(len(s.FormerPassword), 1) })
+}
+
+// HasTTLs reports whether a znode has a time to live, which ZooKeeper understands only with extendedTypesEnabled.
+func (t *Tree) HasTTLs() bool {
+	for range t.Owned.Values(ownedKey(ttlOwner, "")[:1]) {
+		return true
+	}
+	return false
+}

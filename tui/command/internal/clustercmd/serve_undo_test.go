@@ -1,0 +1,142 @@
+package clustercmd
+
+import (
+	"bufio"
+	"fmt"
+	"net"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/jute"
+	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// connect opens or resumes a session at s.
+func (s *zooServer) connect(request zookeeper.ConnectRequest) (*rawSession, zookeeper.ConnectResponse) {
+	s.t.Helper()
+	conn, err := net.Dial("tcp", s.clients)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(func() { conn.Close() })
+	conn.SetDeadline(time.Now().Add(time.Minute))
+	k := &rawSession{t: s.t, conn: conn, in: bufio.NewReader(conn)}
+	request.Timeout = 40_000
+	response, err := jute.DecodeConnectResponse(k.exchange(jute.AppendConnectRequest(nil, request)))
+	if err != nil || response.Session == 0 {
+		s.t.Fatalf("%+v, %v", response, err)
+	}
+	return k, response
+}
+
+// mustSucceed runs a command line with runShell, and returns its output. It may use the variable $admin.
+func (s *zooServer) mustSucceed(line string) string {
+	s.t.Helper()
+	code, output := s.runShell("admin='--servers " + s.admin + "'; " + line)
+	if code != 0 {
+		s.t.Fatalf("%s: code %d, %s\nthe log:\n%s", line, code, output, s.read("stderr"))
+	}
+	return output
+}
+
+// The deletion is several snapshots ago by the time that it is undone.
+func TestRecursiveDeleteIsUndone(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.start(superDigestLine + "quorumlab.parameters.snapCount=10\n")
+	s.await("GET /readyz", "ok\n")
+	k, session := s.connect(zookeeper.ConnectRequest{})
+	paths := []string{k.create("/app", 0), k.create("/app/queue", 0), k.create("/app/queue/item", tree.PersistentSequential)}
+	k.call(tree.Operation{Op: tree.SetData, Path: "/app/queue", Data: "precious", Version: -1})
+	for i := range paths {
+		k.call(tree.Operation{Op: tree.Delete, Path: paths[len(paths)-1-i], Version: -1})
+	}
+	for range 50 {
+		k.create("/later", tree.PersistentSequential)
+	}
+
+	deletion := regexp.MustCompile(fmt.Sprintf(`(0x\w+) .* deleted +/app/queue/item0+ +session %#x +ip:127.0.0.1`, session.Session))
+	log := s.mustSucceed("ls quorumlab/snapshot*.old && quorumlab data verify . && quorumlab data log . /app")
+	found := deletion.FindStringSubmatch(log)
+	if found == nil {
+		t.Fatalf("the log does not say who has deleted the znode:\n%s", log)
+	}
+	before := ".@before:" + found[1]
+	s.mustSucceed("quorumlab data backup " + before + " - | quorumlab cluster restore - --subtree /app $admin")
+	s.mustSucceed("quorumlab data diff " + before + " . /app")
+	if got := k.call(tree.Operation{Op: tree.GetData, Path: "/app/queue"}); got.Data != "precious" || got.Stat.Version != 1 {
+		t.Errorf("the znode has been restored as %+v", got)
+	}
+	if next := k.create("/app/queue/item", tree.PersistentSequential); next != "/app/queue/item0000000001" {
+		t.Errorf("the next sequential znode is %s", next)
+	}
+	s.check("", []shellCase{
+		{"quorumlab data diff " + before + " . | grep -c 'added  */later'", 0, "50"},
+		{"quorumlab data list . /app --largest 1", 0, " 4 "},
+		{"quorumlab data list .@0xffffff", cli.ExitUsage, "the history ends at"},
+		{"quorumlab data list .@2001-01-01T00:00:00Z", cli.ExitUsage, "before the ensemble got its data"},
+		{"quorumlab data list .@yesterday", cli.ExitUsage, "neither a zxid nor a time"},
+		{"quorumlab data backup . b && quorumlab cluster restore b --subtree /app --servers " + s.admin, cli.ExitUsage, "requires a login"},
+		{"for old in quorumlab/snapshot*.old; do echo >$old; done; quorumlab data verify .", cli.ExitViolated, "snapshot"},
+	})
+}
+
+// A takeover reads the exported files as ZooKeeper would, and accepts only the passwords that ZooKeeper accepts.
+func TestExportKeepsDataAndSessions(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	settings := superDigestLine + "dataLogDir=" + s.dir + "/log\n"
+	s.start(settings)
+	s.await("GET /readyz", "ok\n")
+	k, session := s.connect(zookeeper.ConnectRequest{})
+	k.create("/lock", tree.Ephemeral)
+	last := k.create("/item", tree.PersistentSequential)
+	if code, output := s.runShell("quorumlab cluster export --wait 1ms --servers " + s.admin); code != cli.ExitViolated || !strings.Contains(output, "have not reconnected") {
+		t.Fatalf("an export that would lose a session: code %d, %s", code, output)
+	}
+	for _, route := range []string{"PUT /export", "POST /export", "GET /commands/snapshot", "POST /commands/restore"} {
+		if status, answer := s.request(route, "", `{"stage":"preparing"}`); status != 401 {
+			t.Errorf("%s without a login: %d %s", route, status, answer)
+		}
+	}
+
+	if status, answer := s.request("PUT /export", superLogin, `{"stage":"preparing"}`); status != 200 {
+		t.Fatal(status, answer)
+	}
+	for range 2 {
+		k, session = s.connect(zookeeper.ConnectRequest{Session: session.Session, Password: session.Password})
+	}
+	s.mustSucceed("quorumlab cluster export $admin")
+	s.await("GET /readyz", "exported")
+	s.kill()
+	s.mustSucceed("rm -r quorumlab log/quorumlab")
+	s.start(settings)
+	s.await("GET /readyz", "ok\n")
+	k, _ = s.connect(zookeeper.ConnectRequest{Session: session.Session, Password: session.Password, LastZxid: k.zxid})
+	if got := k.call(tree.Operation{Op: tree.Exists, Path: "/lock"}); got.Stat.EphemeralOwner != session.Session {
+		t.Errorf("the ephemeral znode is %+v", got)
+	}
+	if next := k.create("/item", tree.PersistentSequential); next <= last {
+		t.Errorf("%s follows %s", next, last)
+	}
+}
+
+func TestSnapshotCommandFillsANewServer(t *testing.T) {
+	t.Parallel()
+	from, to := newZooServer(t, 1), newZooServer(t, 1)
+	from.start(superDigestLine)
+	to.start(superDigestLine)
+	from.mustRun("kv put greeting hello")
+	to.await("GET /readyz", "ok\n")
+	_, snapshot := from.request("GET /commands/snapshot?streaming=true", superLogin, "")
+	if status, answer := to.request("POST /commands/restore", superLogin, snapshot); status != 200 {
+		t.Fatal(status, answer)
+	}
+	if got := to.mustRun("kv get greeting"); got != "hello\n" {
+		t.Errorf("the value is %q", got)
+	}
+}

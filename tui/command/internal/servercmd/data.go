@@ -1,0 +1,300 @@
+package servercmd
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/offline"
+	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// sourceHelp is the paragraph of help that says what the subcommands of `data` read.
+const sourceHelp = "A SOURCE is a server's dataDir, a backup, or - for a backup on the standard input. The server may be\n" +
+	"running. A folder may be followed by a point in its history: @0x5a1 for a zxid, @2026-12-31T08:15:00Z for a\n" +
+	"time, or @before:0x5a1 for the moment before either. A folder is one server's view: that server may lag,\n" +
+	"and its last writes may not have been committed."
+
+// dataFlags holds the flags that all subcommands of `data` have.
+type dataFlags struct {
+	*App
+	logs string
+}
+
+// NewData returns the command `data`, whose subcommands read a server's folder or a backup.
+func (a *App) NewData() *cobra.Command {
+	f := &dataFlags{App: a}
+	cmd := &cobra.Command{
+		Use: "data", Short: "Inspect a server's data folder or a backup, also as of an earlier moment",
+		Long: "Data reads a server's files or a backup, and changes nothing. A server keeps old snapshots and logs as\n" +
+			"autopurge.snapRetainCount and autopurge.purgeInterval say, so you can see who deleted a znode, and get it back.\n\n" + sourceHelp,
+		Example: "  quorumlab data log /var/lib/zookeeper /app\n" +
+			"  quorumlab data backup /var/lib/zookeeper@before:0x5a1 - | quorumlab cluster restore - --subtree /app",
+	}
+	cmd.PersistentFlags().StringVar(&f.logs, "logs", "", "the server's dataLogDir, if the log has been moved or copied from where the `folder` says")
+	return cli.Group(cmd, " of data", newDataVerify(f), newDataList(f), newDataLog(f), newDataDiff(f), newDataBackup(f))
+}
+
+// isFolder reports whether a name is that of a folder.
+func isFolder(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.IsDir()
+}
+
+// readState returns the state that an argument SOURCE names.
+func (f *dataFlags) readState(source string) (offline.State, error) {
+	name, point := source, offline.Point{}
+	if _, err := os.Stat(source); err != nil && strings.Contains(source, "@") {
+		at := strings.LastIndexByte(source, '@')
+		if point, err = offline.ParsePoint(source[at+1:]); err != nil {
+			return offline.State{}, err
+		}
+		if name = source[:at]; !isFolder(name) {
+			return offline.State{}, cli.UsageError("a backup has only one state", "%s is not a folder, so it has no history", name)
+		}
+	}
+	if !isFolder(name) {
+		return f.readBackup(name)
+	}
+	folder, err := offline.OpenFolder(name, f.logs)
+	if err != nil {
+		return offline.State{}, err
+	}
+	state, err := folder.StateAt(point)
+	for _, damage := range folder.Damage {
+		f.Hint("%s", damage)
+	}
+	if errors.Is(err, offline.ErrDamaged) {
+		return state, Failure(cli.WithFileName(name, err))
+	}
+	return state, cli.WithFileName(name, err)
+}
+
+// readBackup returns the state of the named backup, and warns if that may be incomplete.
+func (f *dataFlags) readBackup(name string) (state offline.State, err error) {
+	if f.logs != "" {
+		return state, cli.UsageError("", "--logs has no effect on the backup %s", name)
+	}
+	if name == standardStream {
+		state, err = offline.ReadBackup(f.In)
+	} else {
+		state, err = cli.ReadFile(name, offline.ReadBackup)
+	}
+	if _, isDamaged := errors.AsType[*adminapi.Error](err); isDamaged {
+		return state, Failure(err)
+	} else if warning := incompleteWarning(state.Header); warning != "" {
+		f.Hint("%s", warning)
+	}
+	return state, err
+}
+
+// replayFolder executes the history of the named folder, and prints which parts of it there are.
+func (f *dataFlags) replayFolder(ctx context.Context, name string, onChange func(offline.Change), printSpan func(offline.Span)) error {
+	folder, err := offline.OpenFolder(name, f.logs)
+	if err != nil {
+		return err
+	}
+	spans, err := folder.Replay(ctx, onChange)
+	for _, span := range spans {
+		printSpan(span)
+	}
+	if err == nil && len(folder.Damage) > 0 {
+		return Failure(fmt.Errorf("%s\n  hint: files that end in .old are only history; for the others, see \"Replace a disk\" in the operator's guide", strings.Join(folder.Damage, "\n")))
+	}
+	return err
+}
+
+// sourceAndPath returns a validator for the given number of sources, which the path of a znode may follow.
+func sourceAndPath(sources int, description string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) != sources && len(args) != sources+1 {
+			return cli.UsageError(cli.HelpHint(cmd), "%s needs %s, found %d arguments", cmd.CommandPath(), description, len(args))
+		}
+		if path := pathIn(args, sources); !tree.ValidPath(path) {
+			return cli.UsageError("for example /app/config", "%q is not the path of a znode", path)
+		}
+		return nil
+	}
+}
+
+// pathIn returns the argument at the given index, or the root if there is none.
+func pathIn(args []string, index int) string {
+	if index < len(args) {
+		return args[index]
+	}
+	return "/"
+}
+
+func newDataVerify(f *dataFlags) *cobra.Command {
+	return &cobra.Command{
+		Use: "verify SOURCE", Short: "Check a folder or a backup for damage, and show which history it has", Args: cli.OneArg("a folder or a backup"),
+		Long: "Verify checks all checksums. In a folder it also executes the log from each snapshot to the next, and\n" +
+			"compares the result with that. The exit code is 1 if anything is damaged.",
+		Example: "  quorumlab data verify /var/lib/zookeeper\n  quorumlab data verify monday.jsonl",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if isFolder(args[0]) {
+				return f.replayFolder(cmd.Context(), args[0], nil, func(s offline.Span) { fmt.Fprintf(f.Out, "intact from %s to %s\n", s.From, s.To) })
+			}
+			state, err := f.readBackup(args[0])
+			if err == nil {
+				fmt.Fprintf(f.Out, "intact, with %s at zxid %#x\n", cli.Plural(state.Tree.Nodes.Count, "znode"), state.Header.Revision)
+			}
+			return err
+		},
+	}
+}
+
+func newDataList(f *dataFlags) *cobra.Command {
+	var depth, largest int
+	cmd := &cobra.Command{
+		Use: "list SOURCE [PATH]", Short: "List the znodes, or the largest subtrees", Args: sourceAndPath(1, "a folder or a backup, and perhaps a path"),
+		Long:    "List shows each znode at and below PATH, with the number of znodes in its subtree, and the bytes of their\npaths, data and ACLs.\n\n" + sourceHelp,
+		Example: "  quorumlab data list /var/lib/zookeeper --depth 2\n  quorumlab data list monday.jsonl /app --largest 10",
+		RunE: func(_ *cobra.Command, args []string) error {
+			state, err := f.readState(args[0])
+			if err != nil {
+				return err
+			}
+			subtrees := state.Subtrees(pathIn(args, 1), depth)
+			if len(subtrees) == 0 {
+				return Failure(fmt.Errorf("there is no znode %s at zxid %#x", pathIn(args, 1), state.Header.Revision))
+			}
+			if largest > 0 {
+				slices.SortStableFunc(subtrees, func(a, b offline.Subtree) int { return cmp.Compare(b.Bytes, a.Bytes) })
+				subtrees = subtrees[:min(len(subtrees), largest)]
+			}
+			f.PrintResult(subtrees, func() {
+				out := bufio.NewWriter(f.Out)
+				defer out.Flush()
+				fmt.Fprintf(out, "%10s %13s  path\n", "znodes", "bytes")
+				for _, s := range subtrees {
+					fmt.Fprintf(out, "%10d %13d  %s\n", s.Znodes, s.Bytes, s.Path)
+				}
+			})
+			return nil
+		},
+	}
+	cli.CountFlag(cmd, &depth, "depth", math.MaxInt32, 0, math.MaxInt, "list only this many `levels` below PATH")
+	cmd.Flag("depth").DefValue = "0"
+	cli.CountFlag(cmd, &largest, "largest", 0, 1, math.MaxInt, "list only this `number` of subtrees, the largest first")
+	return f.WithJSONFlag(cmd)
+}
+
+func newDataLog(f *dataFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "log FOLDER [PATH]", Short: "Show who has changed a znode or those below it, and when", Args: sourceAndPath(1, "a server's folder, and perhaps a path"),
+		Long: "Log shows each change at and below PATH that the server's dataDir still has, the oldest first: its zxid and\n" +
+			"time, what happened, and the session with its address and logins. With --json each change is one line.",
+		Example: "  quorumlab data log /var/lib/zookeeper /app | grep -m 1 deleted",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !isFolder(args[0]) {
+				return cli.UsageError("name a server's dataDir; a backup has no history", "%s is not a folder", args[0])
+			}
+			out := bufio.NewWriter(f.Out)
+			onChange := func(c offline.Change) {
+				if !tree.IsInSubtree(c.Path, pathIn(args, 1)) {
+					return
+				} else if f.JSON {
+					json.NewEncoder(out).Encode(c)
+				} else {
+					fmt.Fprintln(out, describeChange(&c))
+				}
+			}
+			return f.replayFolder(cmd.Context(), args[0], onChange, func(s offline.Span) {
+				out.Flush()
+				f.Hint("the log has the changes after %s, up to %s", s.From, s.To)
+			})
+		},
+	}
+	return f.WithJSONFlag(cmd)
+}
+
+// describeChange returns a change as one line. A client has chosen its names, so they are quoted if they need it.
+func describeChange(c *offline.Change) string {
+	words := []string{fmt.Sprintf("%#x", c.Zxid), c.Time.Format(offline.TimeLayout), fmt.Sprintf("%-7s", c.Kind), quoteIfOdd(c.Path)}
+	if c.Session != 0 {
+		words = append(words, fmt.Sprintf("session %#x", c.Session))
+	}
+	words = append(words, cli.Map(c.Who, quoteIfOdd)...)
+	if c.Cause != "" {
+		words = append(words, "("+c.Cause+")")
+	}
+	return strings.Join(words, "  ")
+}
+
+func quoteIfOdd(text string) string {
+	if quoted := strconv.Quote(text); len(quoted) > len(text)+2 || strings.Contains(text, " ") {
+		return quoted
+	}
+	return text
+}
+
+func newDataDiff(f *dataFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "diff SOURCE SOURCE [PATH]", Short: "Compare two folders, backups or moments", Args: sourceAndPath(2, "two folders or backups, and perhaps a path"),
+		Long: "Diff lists the znodes at and below PATH that the second SOURCE lacks, adds or has otherwise. It leaves out\n" +
+			"/zookeeper/config, and ephemeral znodes if either is a backup. The exit code is 1 if there are any.\n\n" + sourceHelp,
+		Example: "  quorumlab data diff monday.jsonl /var/lib/zookeeper\n  quorumlab data diff /var/lib/zookeeper@before:0x5a1 /var/lib/zookeeper /app",
+		RunE: func(_ *cobra.Command, args []string) error {
+			before, err := f.readState(args[0])
+			if err != nil {
+				return err
+			}
+			after, err := f.readState(args[1])
+			if err != nil {
+				return err
+			}
+			differences := append([]offline.Difference{}, offline.Compare(before, after, pathIn(args, 2))...)
+			f.PrintResult(differences, func() {
+				out := bufio.NewWriter(f.Out)
+				defer out.Flush()
+				for _, d := range differences {
+					fmt.Fprintln(out, strings.TrimSpace(fmt.Sprintf("%-7s  %s  %s", d.Kind, quoteIfOdd(d.Path), strings.Join(d.Fields, ", "))))
+				}
+			})
+			return cli.ViolatedUnless(len(differences) == 0)
+		},
+	}
+	return f.WithJSONFlag(cmd)
+}
+
+func newDataBackup(f *dataFlags) *cobra.Command {
+	return &cobra.Command{
+		Use: "backup SOURCE FILE", Short: "Write a backup of a folder, as of any moment in its history",
+		Long: "Backup writes a new FILE, or to the standard output for -. `cluster restore` puts all of it into a new\n" +
+			"ensemble, or with --subtree a part of it into one that is in use.\n\n" + sourceHelp,
+		Example: "  quorumlab data backup /var/lib/zookeeper@2026-12-31T08:15:00Z morning.jsonl",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 2 {
+				return cli.UsageError(cli.HelpHint(cmd), "%s needs a folder and the file to write, found %d arguments", cmd.CommandPath(), len(args))
+			}
+			return nil
+		},
+		RunE: func(_ *cobra.Command, args []string) error {
+			if holdsData(args[1]) {
+				return cli.UsageError("name another file", "%s exists", args[1])
+			}
+			state, err := f.readState(args[0])
+			if err != nil {
+				return err
+			}
+			backup, w := io.Pipe()
+			defer backup.Close()
+			go func() { w.CloseWithError(state.WriteBackup(w)) }()
+			return f.saveBackup(backup, args[1])
+		},
+	}
+}
