@@ -25,7 +25,7 @@ import (
 
 // publishedConfig is the content of /zookeeper/config.
 type publishedConfig struct {
-	servers string
+	servers []zookeeper.ServerSpec
 	version int64
 }
 
@@ -40,19 +40,19 @@ func (s *server) observeConfig(step tcp.Step) {
 		return
 	}
 	servers, version := node.StateMachine().(*tree.Tree).Configuration()
-	if version != s.configVersion && servers != "" {
+	if version == s.configVersion {
+		return
+	}
+	// The superuser can write anything to that znode, until the leader corrects it.
+	if specs, isValid := zookeeper.ParseSpecs(servers); isValid && slices.Equal(zookeeper.VotersOf(specs), node.Members) {
 		s.configVersion = version
-		replaceValue(s.configChanges, publishedConfig{servers, version})
+		replaceValue(s.configChanges, publishedConfig{specs, version})
 	}
 }
 
 // rewriteConfig makes the server's zoo.cfg list the servers of the ensemble's configuration.
 func (s *server) rewriteConfig(published publishedConfig) {
-	servers, isValid := zookeeper.ParseSpecs(published.servers)
-	if !isValid { // The superuser can write anything to that znode.
-		return
-	}
-	dynamic, static, err := s.config.DynamicFiles(servers, published.version)
+	dynamic, static, err := s.config.DynamicFiles(published.servers, published.version)
 	if err == nil && dynamic.Name == "" {
 		return
 	}

@@ -173,8 +173,8 @@ func formatSpecs(all []ServerSpec) string {
 	return text.String()
 }
 
-// votersOf returns the IDs of the servers that are not observers.
-func votersOf(all []ServerSpec) (voters []protocols.NodeID) {
+// VotersOf returns the IDs of the servers that are not observers.
+func VotersOf(all []ServerSpec) (voters []protocols.NodeID) {
 	for _, s := range all {
 		if !s.Observer {
 			voters = append(voters, s.ID)
@@ -189,7 +189,7 @@ func votersOf(all []ServerSpec) (voters []protocols.NodeID) {
 func (m *ReconfigRequest) apply(servers []ServerSpec, minVoters int) ([]ServerSpec, tree.Code) {
 	if m.Members != "" {
 		servers, ok := ParseSpecs(m.Members)
-		if !ok || len(votersOf(servers)) < minVoters {
+		if !ok || len(VotersOf(servers)) < minVoters {
 			return nil, tree.BadArguments
 		}
 		return servers, tree.OK
@@ -227,7 +227,7 @@ func (m *ReconfigRequest) apply(servers []ServerSpec, minVoters int) ([]ServerSp
 		at, _ := slices.BinarySearchFunc(servers, s.ID, func(s ServerSpec, id protocols.NodeID) int { return cmp.Compare(s.ID, id) })
 		servers = slices.Insert(servers, at, s)
 	}
-	if len(votersOf(servers)) < minVoters {
+	if len(VotersOf(servers)) < minVoters {
 		return nil, tree.BadArguments
 	}
 	return servers, tree.OK

@@ -138,7 +138,7 @@ func (s *Server) startReconfig(now time.Duration, from protocols.NodeID, m *Forw
 		return
 	}
 	m.Entry.Operation = tree.Operation{Op: tree.Reconfigure, Data: formatSpecs(specs)}
-	command := protocols.Reconfigure{Members: votersOf(specs)}
+	command := protocols.Reconfigure{Members: VotersOf(specs)}
 	if s.Options.AddsServers {
 		command.Addresses, command.Context = voterLines(specs), changeContext(version, m.Entry.Operation.Data)
 	}
@@ -322,7 +322,7 @@ func (s *Server) VotersToConfigure(change ReconfigRequest) []protocols.NodeID {
 	text, _ := s.tree().Configuration()
 	specs, _ := ParseSpecs(text)
 	next, _ := change.apply(specs, s.Options.MinVoters)
-	all := append(votersOf(next), s.Members...)
+	all := append(VotersOf(next), s.Members...)
 	slices.Sort(all)
 	return slices.Compact(all)
 }

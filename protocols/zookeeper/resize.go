@@ -59,7 +59,7 @@ type StaticConfig struct {
 
 // staticConfig returns the report on this server's own file.
 func (s *Server) staticConfig() StaticConfig {
-	config := StaticConfig{Participants: votersOf(s.Options.Specs)}
+	config := StaticConfig{Participants: VotersOf(s.Options.Specs)}
 	for _, spec := range s.Options.Specs {
 		config.Servers = append(config.Servers, spec.ID)
 	}
@@ -72,7 +72,7 @@ func (s *Server) followsFile() bool { return s.Options.Resizes && len(s.Options.
 // noteFile reports the participants in this server's file, if the voters are to follow it.
 func (s *Server) noteFile(out *protocols.Effects) {
 	if s.followsFile() {
-		out.Note(protocols.Note{Kind: FileRead, Value: Resize{Voters: s.Members, Participants: votersOf(s.Options.Specs)}})
+		out.Note(protocols.Note{Kind: FileRead, Value: Resize{Voters: s.Members, Participants: VotersOf(s.Options.Specs)}})
 	}
 }
 
@@ -82,7 +82,7 @@ func (s *Server) resize(now time.Duration, out *protocols.Effects) {
 	if !s.followsFile() {
 		return
 	}
-	if s.DifferingTicks++; slices.Equal(votersOf(s.Options.Specs), s.Members) {
+	if s.DifferingTicks++; slices.Equal(VotersOf(s.Options.Specs), s.Members) {
 		s.DifferingTicks = 0
 	} else if s.DifferingTicks%differenceNoteTicks == differenceNoteTicks/10 {
 		out.Note(protocols.Note{Kind: VotersDiffer, Value: protocols.Reconfigure{Members: s.Members}})

@@ -126,10 +126,10 @@ func wantedVoters(nodes []protocols.Node, healthy, voters []protocols.NodeID) (w
 		if !slices.Contains(healthy, s.Self) {
 			continue
 		}
-		if !s.followsFile() || wanted != nil && !slices.Equal(wanted, votersOf(s.Options.Specs)) {
+		if !s.followsFile() || wanted != nil && !slices.Equal(wanted, VotersOf(s.Options.Specs)) {
 			return nil
 		}
-		wanted = votersOf(s.Options.Specs)
+		wanted = VotersOf(s.Options.Specs)
 	}
 	isUnhealthy := func(id protocols.NodeID) bool { return !slices.Contains(healthy, id) }
 	lacksAddress := func(s *Server) bool { return !protocols.ValidMembers(wanted, s.staticConfig().Servers) }

@@ -1,6 +1,7 @@
 package ensemble
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,8 @@ type Exported struct {
 // Export freezes the cluster of the given admin addresses, and has each server write its data where Apache ZooKeeper
 // will look for it. The addresses must include all voters. It may be called again after a failure.
 func Export(ctx context.Context, addresses []string, options ExportOptions) (result Exported, err error) {
-	if err := checkCanExport(ctx, addresses); err != nil {
+	_, errs := adminapi.CheckExports(ctx, addresses)
+	if err := cmp.Or(Failed(joinErrors(addresses, errs)), checkAllVotersAreNamed(ctx, addresses)); err != nil {
 		return result, err
 	}
 	if result.Unprepared, err = freeze(ctx, addresses, options); err != nil {
@@ -45,9 +47,9 @@ func Export(ctx context.Context, addresses []string, options ExportOptions) (res
 		}
 		return result, Failed(fmt.Errorf("the export has been canceled: %w", err))
 	}
-	var errs []error
 	result.Files, errs = adminapi.WriteExports(ctx, addresses)
-	if err := joinErrors(addresses, errs); err != nil {
+	// The members may have changed while the clients reconnected.
+	if err := cmp.Or(joinErrors(addresses, errs), checkAllVotersAreNamed(ctx, addresses)); err != nil {
 		return result, Failed(fmt.Errorf("%w\n  hint: do not start ZooKeeper. The cluster accepts no clients now: run this command again, or run it with --cancel", err))
 	}
 	return result, nil
@@ -59,16 +61,12 @@ func CancelExport(ctx context.Context, addresses []string) error {
 	return err
 }
 
-// checkCanExport returns an error unless all voters are among the addresses, and all servers there can write an export.
-// A voter that kept ZooKeeper's older files could otherwise help to elect a leader without the data.
-func checkCanExport(ctx context.Context, addresses []string) error {
+// checkAllVotersAreNamed returns an error unless all voters are among the addresses. Those without an
+// export could otherwise elect a ZooKeeper server without the data.
+func checkAllVotersAreNamed(ctx context.Context, addresses []string) error {
 	var servers Ensemble
 	for _, address := range addresses {
 		servers = append(servers, Server{Admin: address})
-	}
-	_, errs := adminapi.CheckExports(ctx, addresses)
-	if err := joinErrors(addresses, errs); err != nil {
-		return Failed(err)
 	}
 	status := servers.Status(ctx)
 	members, leader := status.MembersAndLeader()

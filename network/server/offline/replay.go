@@ -2,6 +2,7 @@ package offline
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"quorumlab/network/wal"
@@ -83,6 +84,14 @@ func (r *replay) run(next *replay) error {
 		return r.damageError()
 	}
 	return nil
+}
+
+// hasLogged reports whether the given transaction is the last that was executed, or is in the log.
+func (r *replay) hasLogged(zxid zab.Zxid) bool {
+	return r.last == zxid || slices.ContainsFunc(r.log, func(record protocols.Record) bool {
+		transaction, _ := record.(zab.Transaction)
+		return transaction.Zxid == zxid
+	})
 }
 
 func (r *replay) damageError() error {

@@ -3,14 +3,34 @@ package datadir
 import (
 	"bufio"
 	"encoding/binary"
+	"fmt"
 	"hash"
 	"hash/adler32"
 	"io"
+	"strings"
 
 	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
 )
+
+// depthMax is the depth of the deepest tree that is exported. ZooKeeper recurses over its tree, and overflows its
+// stack at several thousand levels.
+const depthMax = 1000
+
+// CheckLoadable returns an error that names a znode with which ZooKeeper would not start, if the tree has one.
+func CheckLoadable(t *tree.Tree) error {
+	const limits = "/zookeeper_limits"
+	for z := range t.Znodes() {
+		if strings.Count(z.Path, "/") > depthMax {
+			return fmt.Errorf("the znode %.100q… is more than %d levels deep, which ZooKeeper may not survive", z.Path, depthMax)
+		}
+		if strings.HasPrefix(z.Path, "/zookeeper/quota"+limits) && strings.HasSuffix(z.Path, limits) {
+			return fmt.Errorf("ZooKeeper would take the znode %.200q for a quota on the root, and not start", z.Path)
+		}
+	}
+	return nil
+}
 
 // WriteSnapshot writes a tree with its sessions as a snapshot file that ZooKeeper 3.5 to 3.9 can start from. The name of
 // that file must be "snapshot." and t.Zxid in hexadecimal. Every ephemeral znode must have an open session, as

@@ -3,7 +3,10 @@ package datadir
 import (
 	"bytes"
 	"errors"
+	"strings"
 	"testing"
+
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // The trees are those of real servers, with every kind of znode and ACL.
@@ -20,6 +23,30 @@ func TestWrittenSnapshotIsReadAsItWas(t *testing.T) {
 				t.Fatal(version, err)
 			}
 			compare(t, loadTree(t, d), all["want.jsonl"])
+		}
+	}
+}
+
+func TestTreesThatStopZooKeeperAreRefused(t *testing.T) {
+	for path, isLoadable := range map[string]bool{
+		"/zookeeper/quota/a/zookeeper_limits":                 true,
+		"/zookeeper/quota/zookeeper_limits":                   false,
+		"/zookeeper/quota/zookeeper_limitsX/zookeeper_limits": false,
+		strings.Repeat("/a", depthMax):                        true,
+		strings.Repeat("/a", depthMax+1):                      false,
+	} {
+		load := tree.Load{Part: 1, Last: true}
+		for end := range len(path) + 1 {
+			if end > 0 && (end == len(path) || path[end] == '/') {
+				load.Nodes = append(load.Nodes, tree.Znode{Path: path[:end]})
+			}
+		}
+		loaded := tree.New()
+		if status := loaded.Apply(load).(tree.LoadStatus); status.Error != "" {
+			t.Fatal(status.Error)
+		}
+		if err := CheckLoadable(loaded); (err == nil) != isLoadable {
+			t.Errorf("%.60s: %v", path, err)
 		}
 	}
 }

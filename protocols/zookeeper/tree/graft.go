@@ -6,13 +6,14 @@ import "slices"
 // missing, gives the others their former data and ACL, and deletes none. It ignores ACLs and the limits of quotas.
 //
 // A znode that it creates has its former versions and times, and its sequential children continue their numbers.
-// Its Mzxid and Pzxid are new, because a client that restores its watches must notice the change.
+// Its Mzxid and Pzxid are new, because a client that restores its watches must notice the change. A time to live
+// begins anew.
 type Graft struct {
 	// Root is the path of the subtree. Znodes above it are created if they are missing. Otherwise they keep their data and ACL.
 	Root string
 	// Nodes holds the znodes, each after its parent. Those in /zookeeper are ignored.
 	Nodes []Znode
-	// Time is when the command was submitted, in Unix milliseconds. Only readers of the log use it.
+	// Time is when the command was submitted, in Unix milliseconds. It does not advance the tree's time.
 	Time int64
 }
 
@@ -64,10 +65,10 @@ func (t *Tree) Graft(g Graft) (Outcome, GraftResult) {
 		case n.isEphemeral():
 			result.Skipped++
 		case exists:
-			if c.revert(z, n) {
+			if c.revert(z, n, g.Time) {
 				result.Changed++
 			}
-		case c.recreate(z):
+		case c.recreate(z, g.Time):
 			result.Created++
 		default:
 			result.Skipped++
@@ -81,7 +82,7 @@ func (t *Tree) Graft(g Graft) (Outcome, GraftResult) {
 func IsInSubtree(path, root string) bool { return root == "/" || isWithin(path, root) }
 
 // revert gives the existing znode n the data and the ACL of z, and reports whether they differed.
-func (c *txn) revert(z *Znode, n node) (differs bool) {
+func (c *txn) revert(z *Znode, n node, now int64) (differs bool) {
 	before := n
 	n.Creates = max(n.Creates, z.Creates) // The znode may have been deleted and created again.
 	if acl := packACL(z.ACL); acl != n.ACL {
@@ -91,7 +92,7 @@ func (c *txn) revert(z *Znode, n node) (differs bool) {
 	if z.Data != n.Data || z.NoData != n.NoData {
 		n.Data, n.NoData, differs = z.Data, z.NoData, true
 		n.Version++
-		n.Mzxid, n.Mtime = c.Zxid, c.Time
+		n.Mzxid, n.Mtime = c.Zxid, max(c.Time, now)
 	}
 	if n != before {
 		c.put(z.Path, n)
@@ -104,7 +105,7 @@ func (c *txn) revert(z *Znode, n node) (differs bool) {
 }
 
 // recreate creates the missing znode z, and reports whether its parent can have it.
-func (c *txn) recreate(z *Znode) bool {
+func (c *txn) recreate(z *Znode, now int64) bool {
 	parentPath, _, _ := splitPath(z.Path)
 	staged := c.stage(parentPath)
 	parent := staged.node
@@ -119,6 +120,9 @@ func (c *txn) recreate(z *Znode) bool {
 	c.put(parentPath, parent)
 	n := nodeOf(z)
 	n.Czxid, n.Mzxid, n.Pzxid = min(z.Czxid, c.Zxid), c.Zxid, c.Zxid
+	if z.TTL > 0 {
+		n.Mtime = max(c.Time, now)
+	}
 	c.put(z.Path, n)
 	c.addUsage(z.Path, 1, len(z.Data))
 	c.recordChange(Created, z.Path, n.ACL)

@@ -76,3 +76,11 @@ func TestGraftNotifiesWatchersAndSparesEphemerals(t *testing.T) {
 		t.Errorf("the ephemeral znode has become %+v", z)
 	}
 }
+
+func TestGraftedTimeToLiveBeginsAnew(t *testing.T) {
+	tree := New()
+	tree.Graft(Graft{Root: "/a", Nodes: []Znode{{Path: "/a", TTL: 1000, Mtime: 5}}, Time: 9000})
+	if z, _ := tree.Znode("/a"); z.Mtime != 9000 || z.TTL != 1000 {
+		t.Errorf("the znode is %+v", z)
+	}
+}

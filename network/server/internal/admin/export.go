@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -20,11 +21,24 @@ type Exporter interface {
 
 // serveExportCheck serves GET /export: it tells whether the node could write an export, and where.
 func (s *Service) serveExportCheck(r *request) (any, error) {
+	_, files, err := s.prepareExport(r)
+	return files, cmp.Or(err, checkPeersAreUpgraded(r.driver))
+}
+
+// prepareExport returns a copy of the tree, and describes its export. It fails if that could not be written, or ZooKeeper not start on it.
+func (s *Service) prepareExport(r *request) (*tree.Tree, adminapi.ExportFiles, error) {
+	t, err := s.copyTree(r)
+	if err != nil {
+		return nil, adminapi.ExportFiles{}, err
+	}
+	if err := datadir.CheckLoadable(t); err != nil {
+		return nil, adminapi.ExportFiles{}, adminapi.NewError(protocols.Conflict, err.Error(), "delete it first")
+	}
 	folder, err := s.config.Exporter.Check()
 	if err != nil {
-		return nil, adminapi.NewError(protocols.Conflict, err.Error(), "")
+		return nil, adminapi.ExportFiles{}, adminapi.NewError(protocols.Conflict, err.Error(), "")
 	}
-	return adminapi.ExportFiles{Folder: folder}, checkPeersAreUpgraded(r.driver)
+	return t, adminapi.ExportFiles{Folder: folder, Zxid: t.Zxid, Znodes: t.Nodes.Count, Sessions: len(t.Sessions), HasTTLs: t.HasTTLs()}, nil
 }
 
 // serveExportStage serves PUT /export: it moves the cluster's export to another stage.
@@ -48,21 +62,17 @@ func (s *Service) serveExportStage(r *request) (any, error) {
 
 // serveExportFiles serves POST /export: it writes the frozen tree for ZooKeeper.
 func (s *Service) serveExportFiles(r *request) (any, error) {
-	t, err := s.copyTree(r)
+	t, files, err := s.prepareExport(r)
 	if err != nil {
 		return nil, err
 	} else if !t.IsFrozen() {
 		return nil, adminapi.NewError(protocols.Conflict, "the cluster is not frozen, so later writes would be lost", "use quorumlab cluster export")
 	}
-	folder, err := s.config.Exporter.Check()
-	if err == nil {
-		err = s.config.Exporter.Export(t)
-	}
-	if err != nil {
+	if err := s.config.Exporter.Export(t); err != nil {
 		return nil, adminapi.NewError(protocols.Conflict, "the export cannot be written: "+err.Error(), "")
 	}
-	s.config.Log.Info("the data has been exported for ZooKeeper", "folder", folder, "zxid", fmt.Sprintf("%#x", t.Zxid))
-	return adminapi.ExportFiles{Folder: folder, Zxid: t.Zxid, Znodes: t.Nodes.Count, Sessions: len(t.Sessions), HasTTLs: t.HasTTLs()}, nil
+	s.config.Log.Info("the data has been exported for ZooKeeper", "folder", files.Folder, "zxid", fmt.Sprintf("%#x", t.Zxid))
+	return files, nil
 }
 
 // reportExport logs each stage of an export. The node's event loop calls it after each event.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path"
 	"slices"
 	"strconv"
 	"time"
@@ -58,6 +59,42 @@ const (
 	graftBytesMax  = 512 << 10
 )
 
+// graftBuilder collects the znodes of the next tree.Graft. A container, or a znode with a time to live, may be deleted
+// before the graft that has its children. So that graft has it again.
+type graftBuilder struct {
+	tree.Graft
+	bytes int
+	// expirable holds all such znodes so far, and isPresent tells which of them the graft has, by their paths.
+	expirable map[string]tree.Znode
+	isPresent map[string]bool
+}
+
+func newGraftBuilder(root string) *graftBuilder {
+	return &graftBuilder{Graft: tree.Graft{Root: root}, expirable: map[string]tree.Znode{}, isPresent: map[string]bool{}}
+}
+
+func (b *graftBuilder) add(z tree.Znode) {
+	if parent, isExpirable := b.expirable[path.Dir(z.Path)]; isExpirable && !b.isPresent[parent.Path] {
+		b.add(parent)
+	}
+	if z.Container || z.TTL > 0 {
+		b.expirable[z.Path], b.isPresent[z.Path] = z, true
+	}
+	b.Nodes, b.bytes = append(b.Nodes, z), b.bytes+z.Size()
+}
+
+func (b *graftBuilder) isFull() bool {
+	return len(b.Nodes) >= graftZnodesMax || b.bytes >= graftBytesMax
+}
+
+// take returns the graft, and begins the next.
+func (b *graftBuilder) take() tree.Graft {
+	graft := tree.Graft{Root: b.Root, Nodes: b.Nodes, Time: time.Now().UnixMilli()}
+	b.Nodes, b.bytes = nil, 0
+	clear(b.isPresent)
+	return graft
+}
+
 // restoreSubtree writes the znodes at and below root from the backup in r's body to the cluster, which may be in use.
 func (s *Service) restoreSubtree(r *request, root string) (result adminapi.RestoreResult, err error) {
 	if !tree.ValidPath(root) || tree.IsInSubtree(root, "/zookeeper") || r.URL.Query().Has("above") {
@@ -66,17 +103,15 @@ func (s *Service) restoreSubtree(r *request, root string) (result adminapi.Resto
 	if err := checkPeersAreUpgraded(r.driver); err != nil {
 		return result, err
 	}
-	graft, bytes := tree.Graft{Root: root}, 0
+	graft := newGraftBuilder(root)
 	flush := func() error {
-		graft.Time = time.Now().UnixMilli()
 		// With a client ID, the result would stay in all later snapshots, and keep servers from being downgraded.
-		answer, err := s.execute(r, "restore", s.submitOnce, graft)
+		answer, err := s.execute(r, "restore", s.submitOnce, graft.take())
 		done, _ := answer.(tree.GraftResult)
 		if done.IsRefused {
 			return adminapi.NewError(protocols.Conflict, "the cluster is being restored or has been exported", "complete or cancel that first")
 		}
 		result.Written, result.Changed, result.Skipped = result.Written+done.Created+done.Changed, result.Changed+done.Changed, result.Skipped+done.Skipped
-		graft.Nodes, bytes = nil, 0
 		return err
 	}
 	r.setReadDeadline(time.Now().Add(ioTimeout))
@@ -88,12 +123,12 @@ func (s *Service) restoreSubtree(r *request, root string) (result adminapi.Resto
 		for _, z := range part.Znodes {
 			isInside := tree.IsInSubtree(z.Path, root) && !tree.IsInSubtree(z.Path, "/zookeeper")
 			if isInside || tree.IsInSubtree(root, z.Path) {
-				graft.Nodes, bytes = append(graft.Nodes, z), bytes+z.Size()
+				graft.add(z)
 			}
 			if !isInside { // The ancestors wait, so that nothing is written if the backup lacks the subtree.
 				continue
 			}
-			if result.Count++; len(graft.Nodes) >= graftZnodesMax || bytes >= graftBytesMax {
+			if result.Count++; graft.isFull() {
 				if err := flush(); err != nil {
 					return err
 				}

@@ -34,7 +34,11 @@ func newClusterExport(a *App) *cobra.Command {
 	}
 	return a.onRunningCluster(cmd, func(ctx context.Context, c Cluster, _ []string) error {
 		if cancel {
-			return ensemble.Failed(ensemble.CancelExport(ctx, c.AdminAddresses()))
+			if err := ensemble.CancelExport(ctx, c.AdminAddresses()); err != nil {
+				return ensemble.Failed(err)
+			}
+			a.Hint("the ensemble serves; an export in the folders version-2 is outdated now, so do not start ZooKeeper on it")
+			return nil
 		}
 		exported, err := ensemble.Export(ctx, c.AdminAddresses(), options)
 		if a.Progress.Clear(); err != nil {

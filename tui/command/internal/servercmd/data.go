@@ -26,7 +26,10 @@ import (
 const sourceHelp = "A SOURCE is a server's dataDir, a backup, or - for a backup on the standard input. The server may be\n" +
 	"running. A folder may be followed by a point in its history: @0x5a1 for a zxid, @2026-12-31T08:15:00Z for a\n" +
 	"time, or @before:0x5a1 for the moment before either. A folder is one server's view: that server may lag,\n" +
-	"and its last writes may not have been committed."
+	"and its last writes may not have been committed, nor those before a gap in its history."
+
+// gapWarning is shown where a folder's history is incomplete.
+const gapWarning = "the history has a gap, and the last writes before it may never have been committed: prefer the folder of another server"
 
 // dataFlags holds the flags that all subcommands of `data` have.
 type dataFlags struct {
@@ -77,6 +80,9 @@ func (f *dataFlags) readState(source string) (offline.State, error) {
 	for _, damage := range folder.Damage {
 		f.Hint("%s", damage)
 	}
+	if state.IsBeforeGap {
+		f.Hint("%s", gapWarning)
+	}
 	if errors.Is(err, offline.ErrDamaged) {
 		return state, Failure(cli.WithFileName(name, err))
 	}
@@ -110,6 +116,9 @@ func (f *dataFlags) replayFolder(ctx context.Context, name string, onChange func
 	spans, err := folder.Replay(ctx, onChange)
 	for _, span := range spans {
 		printSpan(span)
+	}
+	if len(spans) > 1 {
+		f.Hint("%s", gapWarning)
 	}
 	if err == nil && len(folder.Damage) > 0 {
 		return Failure(fmt.Errorf("%s\n  hint: files that end in .old are only history; for the others, see \"Replace a disk\" in the operator's guide", strings.Join(folder.Damage, "\n")))
@@ -181,7 +190,7 @@ func newDataList(f *dataFlags) *cobra.Command {
 				defer out.Flush()
 				fmt.Fprintf(out, "%10s %13s  path\n", "znodes", "bytes")
 				for _, s := range subtrees {
-					fmt.Fprintf(out, "%10d %13d  %s\n", s.Znodes, s.Bytes, s.Path)
+					fmt.Fprintf(out, "%10d %13d  %s\n", s.Znodes, s.Bytes, quoteIfOdd(s.Path))
 				}
 			})
 			return nil
