@@ -41,7 +41,7 @@ func ParsePoint(text string) (Point, error) {
 	if at, err := time.Parse(time.RFC3339, text); err == nil && at.Unix() > 0 {
 		return Point{Time: at.Add(-time.Duration(back) * time.Millisecond)}, nil
 	}
-	return Point{}, fmt.Errorf("%q is neither a zxid nor a time\n  hint: write 0x5a1, 2026-12-31T08:15:00Z or 2026-12-31T09:15:00+01:00, perhaps after before:", text)
+	return Point{}, fmt.Errorf("%q is neither a zxid nor a time\n  hint: write 0x5a1, 2026-12-31T08:15:00Z or 2026-12-31T09:15:00+01:00, with or without before: in front", text)
 }
 
 // precedes reports whether p is before the state with the given zxid and time, in Unix milliseconds.
