@@ -1,0 +1,27 @@
+# A tag such as v1.0.0 makes a draft of a release. Set Release in network/version, and date the changelog, before you tag.
+name: release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+jobs:
+  release:
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+          cache: false
+      - run: .ci/release "$RUNNER_TEMP/release"
+      - name: Check that the programs have the tag's version
+        run: test -e "$RUNNER_TEMP/release/quorumlab-site-${GITHUB_REF_NAME#v}.tar.gz"
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file CHANGELOG.md "$RUNNER_TEMP"/release/*
+        env:
+          GH_TOKEN: ${{ github.token }}
