@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 
+	"quorumlab/network/server/internal/kerberos"
 	"quorumlab/network/server/internal/peerlogin"
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/tcp"
@@ -15,12 +16,13 @@ import (
 func (s *server) configureAccess(config *zkport.Config) {
 	z := &s.config.ZooKeeper
 	config.SASL = zkport.SASL{Passwords: z.SASL.Passwords(), SuperUsers: z.SASL.SuperUsers, AllowFailedClients: z.SASL.AllowFailedClients}
+	config.SASL.Service, config.SASL.Naming, config.SASL.Replays = s.kerberos.clients, s.kerberos.naming, new(kerberos.ReplayCache)
 	config.SuperSubject = z.SuperSubject
 	if config.SkipACL = z.SkipACL; z.SkipACL {
 		s.log.Warn("ACLs are not checked: every client of this server can read and change all znodes, and the members if reconfig is enabled",
 			"hint", "remove skipACL, and give administrators the login of a superuser")
 	}
-	if z.SASL.JAAS != "" && len(config.SASL.Passwords) == 0 && z.SASL.Peers == nil {
+	if z.SASL.JAAS != "" && len(config.SASL.Passwords) == 0 && config.SASL.Service == nil && z.SASL.Peers == nil {
 		s.log.Warn("no client can log in by SASL, because the JAAS file has no users for the server", "file", z.SASL.JAAS,
 			"hint", "add options user_NAME to its section Server")
 	}
@@ -32,7 +34,8 @@ func (s *server) addPeerLogins(driver *tcp.Config) {
 	if peers == nil || driver.Listener == nil {
 		return
 	}
-	driver.Listener = peerlogin.Listener(tcp.ThrottleListener(driver.Listener), driver.Self, peers.Passwords(), peers.RequiresLogin)
+	users := peerlogin.Users{Passwords: peers.Passwords(), Kerberos: s.kerberos.peerPrincipals(driver.Peers)}
+	driver.Listener = peerlogin.Listener(tcp.ThrottleListener(driver.Listener), driver.Self, users, peers.RequiresLogin)
 	if !peers.RequiresLogin {
 		s.log.Warn("the peer port also accepts servers that do not log in", "hint", "require the login when all servers log in")
 	}
@@ -44,8 +47,11 @@ func (s *server) addPeerLogins(driver *tcp.Config) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		}
 	}
-	user, password := peers.Login()
-	driver.Dial = peerlogin.Dialer(driver.Dial, user, password)
+	login := s.kerberos.peerLogin
+	if login == nil {
+		login = peerlogin.WithPassword(peers.Login())
+	}
+	driver.Dial = peerlogin.Dialer(driver.Dial, login)
 }
 
 // describeAccess returns rows (heading and text) about logins by SASL and ACLs, for the report of a
@@ -55,7 +61,12 @@ func (s *server) describeAccess() (rows [][2]string) {
 	if z.SASL.JAAS != "" {
 		rows = append(rows, [2]string{"SASL users", fmt.Sprintf("%d in %s, with DIGEST-MD5", len(z.SASL.Passwords()), z.SASL.JAAS)})
 	}
-	if peers := z.SASL.Peers; peers != nil && peers.RequiresLogin {
+	if service := s.kerberos.clients; service != nil {
+		rows = append(rows, [2]string{"Kerberos", fmt.Sprintf("clients need tickets for %s, whose keys are in %s", service.Principal, service.Keytab)})
+	}
+	if peers := z.SASL.Peers; peers != nil && peers.RequiresLogin && s.kerberos.peers != nil {
+		rows = append(rows, [2]string{"peers' login", fmt.Sprintf("required, with a ticket for %s or one of %d passwords", s.kerberos.peers.Principal, len(peers.Passwords()))})
+	} else if peers != nil && peers.RequiresLogin {
 		rows = append(rows, [2]string{"peers' login", "required, with DIGEST-MD5"})
 	} else if peers != nil {
 		rows = append(rows, [2]string{"peers' login", "accepted, but not required"})

@@ -57,6 +57,9 @@ func (s *server) preflight() (p startPlan, err error) {
 	if err := s.loadStores(); err != nil {
 		return p, err
 	}
+	if s.kerberos, err = loadKerberos(c); err != nil {
+		return p, err
+	}
 	if s.connectionLimits, err = tcp.DivideDescriptors(tcp.MaxOpenFiles(), len(c.Peers), c.DriverLimits()); err != nil {
 		return p, fmt.Errorf("%w\n  hint: raise the limit with ulimit -n, or with LimitNOFILE in a systemd unit", err)
 	}

@@ -120,6 +120,8 @@ type server struct {
 	// is its version, and belongs to the node's event loop.
 	configChanges chan publishedConfig
 	configVersion int64
+	// kerberos is set by the preflight.
+	kerberos kerberosLogins
 	// exportMu is held while ZooKeeper's folders are being replaced.
 	exportMu sync.Mutex
 	// fatalErrors receives the errors of listeners and of failed restarts, each of which shuts the
@@ -257,6 +259,7 @@ func (s *server) start(ctx context.Context, plan startPlan) (err error) {
 	c := s.config
 	s.log.Info("starting", "version", version.String())
 	s.logIgnoredSettings()
+	s.kerberos.start(ctx)
 	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.MaxOpenFiles(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
 	if err := s.awaitData(plan); err != nil {
 		return err

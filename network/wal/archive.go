@@ -23,7 +23,7 @@ type Retention struct {
 	Snapshots int
 	// Bytes keeps further snapshots as long as all obsolete files together are no larger.
 	Bytes int64
-	// Interval is the least time between two purges, during which everything is kept. The first is at the start.
+	// Interval is the least time between two purges, during which everything is kept. A purge happens only when the log is compacted.
 	Interval time.Duration
 	// IsDiskShort, if not nil, reports whether space is running out, given the size of a recent snapshot. The oldest files are
 	// then removed, whatever the other fields say.

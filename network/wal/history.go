@@ -22,7 +22,12 @@ type Generation struct {
 	// segments holds the numbers of the segments that have its frames, and end is the number of the first frame after them.
 	segments []uint64
 	end      uint64
+	// listedSnapshot is the path of the snapshot's file, if ReadHistory has seen that.
+	listedSnapshot string
 }
+
+// ErrPurged is wrapped by the error for a Generation that a running node has removed since ReadHistory.
+var ErrPurged = errors.New("a part of the history has been purged while it was read")
 
 // readOnlyOS is the part of OS that ReadHistory needs. It opens a file that has been archived under either name.
 type readOnlyOS struct{ OS }
@@ -165,16 +170,16 @@ func (x *historyIndex) addFrame(segment uint64, f *frame) {
 
 // retained leaves out the generations at the beginning whose snapshots have been purged. names lists the store's files.
 func (x *historyIndex) retained(names []string) []Generation {
-	first := 0
-	for i := range x.all[:max(0, len(x.all)-1)] {
+	first, isAnyListed := 0, false
+	for i := range x.all {
 		pointer, err := decodePointer(x.all[i].pointer)
-		name := fmt.Sprintf(snapshotName, pointer.file)
-		if err != nil {
-			continue
-		} else if slices.Contains(names, name) || slices.Contains(names, name+archivedSuffix) {
-			break
+		switch name := fmt.Sprintf(snapshotName, pointer.file); {
+		case err != nil:
+		case slices.Contains(names, name) || slices.Contains(names, name+archivedSuffix):
+			x.all[i].listedSnapshot, isAnyListed = x.store.snapshotPath(pointer.file), true
+		case !isAnyListed && i+1 < len(x.all):
+			first = i + 1
 		}
-		first = i + 1
 	}
 	return x.all[first:]
 }
@@ -195,10 +200,16 @@ func (g Generation) Read() (protocols.Disk, error) {
 			}
 		}
 	}
-	if state.sequence+1 < g.end {
-		return protocols.Disk{}, g.store.wrapError(errors.New("a part of the log has been purged while it was read"))
+	isGone := g.listedSnapshot != "" && isMissing(g.listedSnapshot) && isMissing(g.listedSnapshot+archivedSuffix)
+	if state.sequence+1 < g.end || isGone {
+		return protocols.Disk{}, g.store.wrapError(ErrPurged)
 	}
 	state.snapshot, state.snapshotDamaged = g.pointer, false
 	disk, err := g.store.decodeDisk(&state.replayState, "")
 	return disk, g.store.wrapError(err)
+}
+
+func isMissing(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
 }

@@ -1,6 +1,7 @@
 package wal_test
 
 import (
+	"errors"
 	"math"
 	"os"
 	"path/filepath"
@@ -75,5 +76,17 @@ func TestDamagedHistoryIsReportedAndHarmless(t *testing.T) {
 	defer store.Close()
 	if len(disk.Log) != 12 || reports != 1 {
 		t.Errorf("recovery gives %+v, and reports damage %d times", disk, reports-1)
+	}
+}
+
+func TestPurgeDuringAReadIsNoDamage(t *testing.T) {
+	dir := writeGenerations(t, wal.Retention{Snapshots: 3})
+	generations, _, err := wal.ReadHistory(dir, wal.Options{Codec: recordCodec(t), OnDamage: func(file, problem string) { t.Error(file, problem) }})
+	old, _ := filepath.Glob(filepath.Join(dir, "snapshot-*.old"))
+	if err = errors.Join(err, os.Remove(old[0])); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := generations[0].Read(); !errors.Is(err, wal.ErrPurged) {
+		t.Error(err)
 	}
 }

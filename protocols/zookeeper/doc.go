@@ -62,7 +62,7 @@
 //   - A new ensemble begins only when all its servers have been up, so that none with an
 //     empty disk can be mistaken for one that has voted. ZooKeeper needs only a majority.
 //     Until then no server serves read-only clients either.
-//   - SASL logins use DIGEST-MD5 only, not Kerberos. At a server without a JAAS file they fail
+//   - At a server without a JAAS file, SASL logins fail
 //     as with a wrong password. ZooKeeper answers with no token instead, and kazoo then asks
 //     again forever.
 //   - In an x509 identity, a T61String or BMPString of the subject is decoded by its character set.

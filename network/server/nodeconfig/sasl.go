@@ -10,9 +10,9 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// SASL configures the logins of ZooKeeper's clients by SASL, with the mechanism DIGEST-MD5.
+// SASL configures the logins of ZooKeeper's clients by SASL, with the mechanism DIGEST-MD5 or GSSAPI.
 type SASL struct {
-	// JAAS is the JAAS file that has the users and their passwords (java.security.auth.login.config).
+	// JAAS is the JAAS file that has the users and their passwords, or names the keytab (java.security.auth.login.config).
 	// It is read with the configuration.
 	JAAS string `yaml:"jaas,omitempty"`
 	// Section is the section of that file that counts; "" stands for Server (sasl.serverconfig).
@@ -24,12 +24,18 @@ type SASL struct {
 	AllowFailedClients bool `yaml:"allowFailedClients,omitempty"`
 	// Peers, if not nil, lets the nodes log in to each other, too (quorum.auth.enableSasl).
 	Peers *PeerSASL `yaml:"peers,omitempty"`
+	// Kerberos applies if the JAAS file has a Krb5LoginModule.
+	Kerberos Kerberos `yaml:"kerberos,omitempty"`
 
 	// superPassword, if not "", replaces the password that the JAAS file has for the user super.
 	superPassword string
 	// passwords holds the password of each user.
 	passwords map[string]string
+	service   KeytabLogin
 }
+
+// Service returns the Kerberos principal for which clients need tickets.
+func (s *SASL) Service() KeytabLogin { return s.service }
 
 // Passwords returns the password of each user in the JAAS file. The caller must not change the map.
 func (s *SASL) Passwords() map[string]string { return s.passwords }
@@ -58,6 +64,7 @@ func (p *zooCfgParser) readSASL() {
 	s.Section = p.text("sasl.serverconfig", "zookeeper.sasl.section")
 	s.superPassword = p.text(superPasswordKey, "zookeeper.sasl.superPassword")
 	p.readPeerSASL()
+	p.readKerberos()
 	s.AllowFailedClients = p.boolean("allowSaslFailedClients", false)
 	for _, suffix := range p.withPrefix("superUser") {
 		if user := p.text("superUser" + suffix); user != "" && (suffix == "" || suffix[0] == '.') {
@@ -102,7 +109,7 @@ func (c *Config) loadSASLUsers() error {
 		}
 		var problem *Problem
 		if sections, problem = parseJAAS(s.JAAS, text); problem == nil {
-			s.passwords, problem = passwordsOf(s.JAAS, sections[cmp.Or(s.Section, defaultSection)])
+			s.passwords, s.service, problem = loginsOf(s.JAAS, sections[cmp.Or(s.Section, defaultSection)])
 		}
 		if problem != nil {
 			return problem
@@ -114,10 +121,14 @@ func (c *Config) loadSASLUsers() error {
 	} else if c.ZooCfg != nil {
 		advice = "name a JAAS file with -D" + jaasKey + "=FILE in " + serverFlagVariable
 	}
+	hasUsers := len(s.passwords) > 0 || s.service.Principal != ""
 	switch {
-	case len(s.passwords) == 0 && slices.Contains(c.ZooKeeper.RequireAuth, "sasl"):
+	case s.service.Principal == "" && (s.Kerberos.Rules != "" || s.Kerberos.RemoveHost || s.Kerberos.RemoveRealm):
+		return c.ErrorAt("$."+kerberosPath, "remove the setting, or put a Krb5LoginModule into the section "+cmp.Or(s.Section, defaultSection)+" of the JAAS file",
+			"the names of principals are configured, but clients do not log in by Kerberos")
+	case !hasUsers && slices.Contains(c.ZooKeeper.RequireAuth, "sasl"):
 		return c.ErrorAt("$.zookeeper.requireAuth", advice, "clients must log in by SASL, but there are no users")
-	case len(s.passwords) == 0 && cmp.Or(s.Section, defaultSection) != defaultSection:
+	case !hasUsers && cmp.Or(s.Section, defaultSection) != defaultSection:
 		return c.ErrorAt("$.zookeeper.sasl.section", advice, "there is no section %s with users", s.Section)
 	case s.superPassword != "" && s.passwords["super"] == "":
 		return c.ErrorAt("$.zookeeper.sasl.superPassword", "add user_super to the JAAS file, as ZooKeeper requires, too", "there is no user super")
@@ -127,15 +138,21 @@ func (c *Config) loadSASLUsers() error {
 	return c.loadPeerLogins(sections)
 }
 
-// passwordsOf returns the users and passwords that the login modules of a section of a JAAS file have.
+// loginsOf returns the users' passwords and the Kerberos login that a section of a JAAS file has.
+func loginsOf(file string, modules []jaasModule) (map[string]string, KeytabLogin, *Problem) {
+	passwords, passwordsProblem := passwordsOf(file, modules)
+	login, problem := keytabLoginOf(file, modules)
+	return passwords, login, cmp.Or(passwordsProblem, problem)
+}
+
 func passwordsOf(file string, modules []jaasModule) (map[string]string, *Problem) {
 	passwords := map[string]string{}
 	for _, module := range modules {
-		if strings.HasSuffix(module.class.text, "Krb5LoginModule") {
-			return nil, module.class.problem(file, "use passwords instead, "+jaasHint, "Kerberos (Krb5LoginModule, GSSAPI) is not supported")
+		if isKerberosModule(module) {
+			continue
 		}
 		if module.class.text != digestModule && module.class.text != plainModule {
-			return nil, module.class.problem(file, "use "+digestModule+" or "+plainModule, "this login module is not supported")
+			return nil, module.class.problem(file, "use "+digestModule+", "+plainModule+" or Java's Krb5LoginModule", "this login module is not supported")
 		}
 		for _, option := range module.options {
 			user, isUser := strings.CutPrefix(option.name.text, "user_")

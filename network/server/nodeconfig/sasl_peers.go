@@ -2,7 +2,7 @@ package nodeconfig
 
 import "cmp"
 
-// PeerSASL configures how the nodes log in to each other by SASL, with the mechanism DIGEST-MD5.
+// PeerSASL configures how the nodes log in to each other by SASL, with the mechanism DIGEST-MD5 or GSSAPI.
 type PeerSASL struct {
 	// LogsIn makes the node log in when it dials a peer (quorum.auth.learnerRequireSasl).
 	LogsIn bool `yaml:"logsIn,omitempty"`
@@ -14,12 +14,19 @@ type PeerSASL struct {
 	// ServerSection is the section of the JAAS file with the users as whom peers may log in; "" stands
 	// for QuorumServer.
 	ServerSection string `yaml:"serverSection,omitempty"`
+	// ServicePrincipal is the Kerberos principal of a peer, in which _HOST stands for the host of its address; ""
+	// stands for zkquorum/localhost (quorum.auth.kerberos.servicePrincipal).
+	ServicePrincipal string `yaml:"servicePrincipal,omitempty"`
 
 	// user and password are the node's own login.
 	user, password string
 	// passwords holds the password of each user as whom a peer may log in.
-	passwords map[string]string
+	passwords       map[string]string
+	learner, server KeytabLogin
 }
+
+// KeytabLogins returns the Kerberos logins of the sections LearnerSection and ServerSection.
+func (s *PeerSASL) KeytabLogins() (learner, server KeytabLogin) { return s.learner, s.server }
 
 // Login returns the name and the password with which the node logs in.
 func (s *PeerSASL) Login() (user, password string) { return s.user, s.password }
@@ -36,6 +43,7 @@ func (p *zooCfgParser) readPeerSASL() {
 	peers := &PeerSASL{
 		LogsIn: p.boolean(learner, false), RequiresLogin: p.boolean(server, false),
 		LearnerSection: p.text("quorum.auth.learner.saslLoginContext"), ServerSection: p.text("quorum.auth.server.saslLoginContext"),
+		ServicePrincipal: p.text("quorum.auth.kerberos.servicePrincipal", peerSASLPath+".servicePrincipal"),
 	}
 	p.text(enable, peerSASLPath)
 	p.text(server, peerSASLPath+".requiresLogin")
@@ -58,29 +66,22 @@ func (c *Config) loadPeerLogins(sections map[string][]jaasModule) error {
 	}
 	learner, server := cmp.Or(s.LearnerSection, "QuorumLearner"), cmp.Or(s.ServerSection, "QuorumServer")
 	var problem *Problem
-	if s.passwords, problem = passwordsOf(file, sections[server]); problem != nil {
+	if s.passwords, s.server, problem = loginsOf(file, sections[server]); problem != nil {
 		return problem
 	}
-	if _, problem = passwordsOf(file, sections[learner]); problem != nil { // This refuses unsupported modules.
+	if _, s.learner, problem = loginsOf(file, sections[learner]); problem != nil {
 		return problem
 	}
-	own := map[string]string{}
-	for _, module := range sections[learner] {
-		for _, option := range module.options {
-			if value, ok := expandProperties(option.value.text); ok {
-				own[option.name.text] = value
-			}
-		}
-	}
+	own := optionsOf(sections[learner]...)
 	s.user, s.password = own["username"], own["password"]
 	switch {
 	case s.RequiresLogin && !s.LogsIn:
 		return c.ErrorAt("$."+peerSASLPath+".requiresLogin", "set quorum.auth.learnerRequireSasl=true, or logsIn in YAML",
 			"this server requires a login of its peers, but would not log in itself")
-	case len(s.passwords) == 0:
+	case len(s.passwords) == 0 && s.server.Principal == "":
 		return c.ErrorAt("$."+peerSASLPath, "name a JAAS file ("+jaasKey+") whose section "+server+` has options user_NAME="PASSWORD"`,
 			"SASL between servers has no users")
-	case s.LogsIn && (s.user == "" || s.password == ""):
+	case s.LogsIn && s.learner.Principal == "" && (s.user == "" || s.password == ""):
 		return c.ErrorAt("$."+peerSASLPath, "add the options username and password to the section "+learner+" of "+file,
 			"this server has no login for its peers")
 	}

@@ -110,7 +110,7 @@ func TestSASLSettingsWithoutEffectAreRefused(t *testing.T) {
 		"sasl.serverconfig=Other":                          "no section Other",
 		"SASLAuthenticationProvider.superPassword=hunter2": "no user super",
 		"quorum.auth.enableSasl=true":                      "has no users",
-		"kerberos.removeRealmFromPrincipal=true":           "Kerberos (GSSAPI) is not supported",
+		"kerberos.removeRealmFromPrincipal=true":           "do not log in by Kerberos",
 		"sessionRequireClientSASLAuth=true\nenforce.auth.enabled=true\nenforce.auth.schemes=digest": "requires another login",
 	} {
 		_, err := parseWithJAAS(t, strings.Replace(oneUser, "user_super", "user_ann", 1), lines)

@@ -4,8 +4,6 @@ import "strings"
 
 // These texts of advice for operators are shared by several settings in the table below.
 const (
-	useDigest = "Kerberos (GSSAPI) is not supported. Clients and servers can log in by SASL with DIGEST-MD5 and passwords from a JAAS file, " +
-		"or with certificates."
 	fixedTLS = "Clients' certificates are checked against the trust store only."
 	majority = "A quorum is always a simple majority of the voting servers."
 	javaAuth = "org.apache.zookeeper.server.auth."
@@ -21,7 +19,7 @@ var settingsTable = []settingGroup{
 	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the ensemble takes that over with its sessions, and leaves ZooKeeper's files as they are."),
 	honoured(dataLocation, "dataLogDir", "The log is kept in its subfolder quorumlab. If the log is not where this says, the server refuses to start and explains how to move it."),
 	honoured(dataLocation, "datadir.autocreate", "If false, dataDir and dataLogDir must exist."),
-	honoured(noConcern, "autopurge.snapRetainCount autopurge.purgeInterval", "Old snapshots and logs are kept, for quorumlab data. Every purgeInterval hours, all but the newest "+
+	honoured(noConcern, "autopurge.snapRetainCount autopurge.purgeInterval", "Old snapshots and logs are kept, for quorumlab data. With the next snapshot, and at most every purgeInterval hours, all but the newest "+
 		"snapRetainCount snapshots (at least 3) are removed; with 0, none is. Without purgeInterval they are removed at once, but the newest 256 MiB stay in any case. "+
 		"Unlike in ZooKeeper, the oldest always go when less than a quarter of the disk and less than 8 GiB are free, or less than two snapshots need."),
 	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes. To resize, edit them and restart the servers in turn: the voters change once a majority of them and all new voters list the same participants, and all running servers list the new voters. With reconfigEnabled=true they say who votes only when the cluster is new. The election port is not used."),
@@ -45,10 +43,16 @@ var settingsTable = []settingGroup{
 		"The admin port then needs a login on loopback, too."),
 	honoured(security, "java.security.auth.login.config sasl.serverconfig", "Clients log in by SASL with DIGEST-MD5. The users are the options user_NAME of "+
 		"ZooKeeper's DigestLoginModule or Kafka's PlainLoginModule in the section Server of this JAAS file, or in the section that sasl.serverconfig names. "+
-		"The file is read at the start. Other modules in that section are refused, also Kerberos (Krb5LoginModule)."),
+		"The file is read at the start. With a Krb5LoginModule there, which must have useKeyTab=true, keyTab and principal, they log in by Kerberos with AES. Other modules are refused."),
+	honoured(security, "kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal security.auth_to_local",
+		"They turn a client's principal into its name in ACLs. A principal to which no rule applies keeps its whole name. Patterns have Go's syntax, which lacks lookarounds."),
+	honoured(security, "java.security.krb5.conf java.security.krb5.realm java.security.krb5.kdc",
+		"They give Kerberos' default realm, and the KDCs that servers ask when they log in to each other. The default file is /etc/krb5.conf, and its directives include and includedir are not followed. Of its libdefaults, only default_realm, dns_lookup_kdc and udp_preference_limit count: clocks may differ by five minutes, and keys must be AES."),
+	honoured(security, "quorum.auth.kerberos.servicePrincipal", "If the section QuorumLearner has a Krb5LoginModule, a server asks for a ticket to this principal, "+
+		"with _HOST replaced by the peer's host. It accepts only peers with the primary and the realm of its own principal in that section, and with that host or the host of a known server."),
 	honoured(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl "+
 		"quorum.auth.learner.saslLoginContext quorum.auth.server.saslLoginContext",
-		"Servers log in to each other with DIGEST-MD5: with username and password from the section QuorumLearner of the JAAS file, as a user of its section QuorumServer. "+
+		"Servers log in to each other by Kerberos, or with DIGEST-MD5: with username and password from the section QuorumLearner of the JAAS file, as a user of its section QuorumServer. "+
 			"To turn this on without an outage, set the first three keys to true one after another, and restart the servers in turn each time. "+
 			"Unlike in ZooKeeper, the login precedes TLS. Whoever records it can try passwords against it, so choose a long random one."),
 	honoured(security, "sessionRequireClientSASLAuth", "If true, it acts as enforce.auth.enabled=true with enforce.auth.schemes=sasl."),
@@ -97,15 +101,14 @@ var settingsTable = []settingGroup{
 	honoured(security, "quorumlab.tls.certificate quorumlab.tls.key quorumlab.tls.authority", "These PEM files turn on mutual TLS between servers. The certificate of server N needs the DNS name node-N.CLUSTER."),
 	honoured(quorums, "quorumlab.cluster", "Servers with another cluster name are rejected. The default is zookeeper."),
 	honoured(dataLocation, "quorumlab.awaitRestore", "If true, a server without data of its own accepts no clients until a backup has been restored into its cluster."),
-	honoured(quorums, "quorumlab.parameters.*", "They set parameters of the protocol, such as reads. See quorumlab list protocols --json."),
+	honoured(quorums, "quorumlab.parameters.*", "They set parameters of the protocol, such as reads, requestBudget and watchMemory. See quorumlab list protocols --json."),
 	honoured(noConcern, "quorumlab.log.level quorumlab.log.format", "The level is debug, info, warn or error, and the format is text or json."),
 	honoured(noConcern, "quorumlab.zookeeper.sessions", "The ensemble refuses sessions beyond this number, by default 100000. The leader's value takes effect when all servers are up."),
 	honoured(noConcern, "quorumlab.limits.*", "They set the limits that quorumlab help serve lists."),
 
 	unsupported(security, "ssl.quorum.crl ssl.quorum.ocsp", quorumTLS, "false"),
 	unsupported(security, "ssl.quorum.context.supplier.class", quorumTLS, ""),
-	unsupported(security, "quorum.auth.kerberos.servicePrincipal", useDigest, "zkquorum/localhost"),
-	unsupported(security, "kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal kerberos.canonicalizeHostNames", useDigest, "false"),
+	unsupported(security, "kerberos.canonicalizeHostNames", "Write each host in its server.N line as its principal has it.", "false"),
 	unsupported(security, "letAnySaslUserDoX", "No name in an ACL stands for all SASL users. Name each user, or require a login and use world:anyone.", ""),
 	unsupported(security, "authProvider authProvider.*", "Java classes cannot be plugged in. The schemes digest, ip, sasl and x509 are always available.",
 		javaAuth+"DigestAuthenticationProvider", javaAuth+"IPAuthenticationProvider", javaAuth+"SASLAuthenticationProvider", javaAuth+"X509AuthenticationProvider"),

@@ -67,8 +67,8 @@ func TestTableHasEverySettingOfTheGuide(t *testing.T) {
 
 func TestProtectionsAreRefusedTogether(t *testing.T) {
 	lines := []string{
-		"sslQuorum=true", "quorum.auth.kerberos.servicePrincipal = zk/_HOST ", "quorum.auth.serverRequireSasl:true", "quorum.auth.learnerRequireSasl yes",
-		"kerberos.removeHostFromPrincipal=true", "secureClientPort=2281", "ssl.keyStore.passwd=hunter2",
+		"sslQuorum=true", "kerberos.canonicalizeHostNames = true ", "quorum.auth.serverRequireSasl:true", "quorum.auth.learnerRequireSasl yes",
+		"kerberos.removeHostFromPrincipal=yes", "secureClientPort=2281", "ssl.keyStore.passwd=hunter2",
 		"ssl.trustStore.type=BCFKS", "ssl.quorum.crl=true", "zookeeper.ssl.crl=true", "ssl.protocol=SSLv3", "portUnification=1",
 		"admin.needClientAuth=true", "admin.forceHttps=", "authProvider.1=com.example.Provider",
 		"requireClientAuthScheme=all", "client.secure=yes", "letAnySaslUserDoX=all", "DigestAuthenticationProvider.digestAlg=SHA-256", "group.1=1:2:3", "weight.1=0",

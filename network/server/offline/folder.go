@@ -144,8 +144,8 @@ func (f *Folder) Replay(ctx context.Context, onChange func(Change)) (spans []Spa
 	for i := 0; i <= len(f.generations) && ctx.Err() == nil; i++ {
 		var next *replay
 		if i < len(f.generations) {
-			if next, err = newReplay(f.generations[i]); errors.Is(err, ErrDamaged) {
-				continue // The store has named the file.
+			if next, err = newReplay(f.generations[i]); errors.Is(err, ErrDamaged) || errors.Is(err, wal.ErrPurged) {
+				continue // The store has named a damaged file.
 			} else if err != nil {
 				return spans, err
 			}

@@ -27,8 +27,8 @@ func FuzzUnauthenticated(f *testing.F) {
 	f.Add(magic + string(encodeToken(string(make([]byte, 9000)))))
 	f.Fuzz(func(t *testing.T, said string) {
 		toAcceptor, toDialer := scriptedConn{in: bytes.NewReader([]byte(said))}, scriptedConn{in: bytes.NewReader([]byte(said))}
-		accepted, _ := Listener(pipeListener{end: toAcceptor}, 1, map[string]string{"ann": "right"}, true).Accept()
-		dialed, _ := Dialer(func(context.Context, string) (net.Conn, error) { return toDialer, nil }, "ann", "right")(t.Context(), "")
+		accepted, _ := Listener(pipeListener{end: toAcceptor}, 1, Users{Passwords: map[string]string{"ann": "right"}}, true).Accept()
+		dialed, _ := Dialer(func(context.Context, string) (net.Conn, error) { return toDialer, nil }, WithPassword("ann", "right"))(t.Context(), "")
 		for conn, in := range map[net.Conn]*bytes.Reader{accepted: toAcceptor.in, dialed: toDialer.in} {
 			n, err := conn.Read(make([]byte, 1))
 			if read := len(said) - in.Len(); n > 0 || err == nil || read > 2*(2+digestmd5.MaxTokenBytes) {

@@ -1,4 +1,4 @@
-// Package peerlogin makes servers log in to each other with DIGEST-MD5, as ZooKeeper's settings
+// Package peerlogin makes servers log in to each other with DIGEST-MD5 or Kerberos, as ZooKeeper's settings
 // quorum.auth.* ask. It wraps the connections that the driver dials and accepts.
 //
 //	dialer → acceptor   "SASL"
@@ -6,7 +6,7 @@
 //	dialer → acceptor   response
 //	acceptor → dialer   rspauth, or an empty token if the login has failed
 //
-// A token is preceded by its length in two bytes, big-endian. The login takes place with the first read
+// A login by Kerberos begins with "GSSA", and goes on with the tokens of package kerberos. A token is preceded by its length in two bytes, big-endian. The login takes place with the first read
 // or write, so the driver's limits and deadlines for a handshake cover it. It precedes TLS, and protects
 // nothing that follows it.
 //
@@ -37,28 +37,49 @@ const magic = "SASL"
 // DialFunc opens a connection to an address.
 type DialFunc = func(ctx context.Context, address string) (net.Conn, error)
 
-// Dialer returns a function that dials with dial, and whose connections log in as the given user. They
-// fail unless the other end proves that it knows the password, too.
-func Dialer(dial DialFunc, user, password string) DialFunc {
+// A Login prepares the dialer's part of a login to the given node at an address, and returns the function that carries it out.
+type Login func(ctx context.Context, node protocols.NodeID, address string) (func(raw net.Conn) error, error)
+
+// WithPassword returns the Login of a user. It fails unless the other end proves that it knows the password, too.
+func WithPassword(user, password string) Login {
+	return func(_ context.Context, node protocols.NodeID, _ string) (func(net.Conn) error, error) {
+		return func(raw net.Conn) error { return logIn(raw, node, user, password) }, nil
+	}
+}
+
+// Dialer returns a function that dials with dial, and whose connections log in.
+func Dialer(dial DialFunc, login Login) DialFunc {
 	return func(ctx context.Context, address string) (net.Conn, error) {
+		carryOut, err := login(ctx, tcp.DialedNode(ctx), address)
+		if err != nil {
+			return nil, err
+		}
 		raw, err := dial(ctx, address)
 		if err != nil {
 			return nil, err
 		}
-		return newConn(raw, func() (io.Reader, error) { return raw, logIn(raw, tcp.DialedNode(ctx), user, password) }), nil
+		return newConn(raw, func() (io.Reader, error) { return raw, carryOut(raw) }), nil
 	}
 }
 
-// Listener returns a listener whose connections verify a login to the node self against the password of
-// each user. Unless isRequired is true, it also accepts connections that attempt none.
-func Listener(inner net.Listener, self protocols.NodeID, passwords map[string]string, isRequired bool) net.Listener {
-	return &listener{inner, self, passwords, isRequired}
+// Users says who may log in.
+type Users struct {
+	// Passwords holds the password of each user of DIGEST-MD5.
+	Passwords map[string]string
+	// Kerberos, if not nil, admits principals.
+	Kerberos *Principals
+}
+
+// Listener returns a listener whose connections verify a login to the node self. Unless isRequired is true, it also
+// accepts connections that attempt none.
+func Listener(inner net.Listener, self protocols.NodeID, users Users, isRequired bool) net.Listener {
+	return &listener{inner, self, users, isRequired}
 }
 
 type listener struct {
 	net.Listener
 	self       protocols.NodeID
-	passwords  map[string]string
+	users      Users
 	isRequired bool
 }
 
@@ -74,7 +95,9 @@ func (l *listener) Accept() (net.Conn, error) {
 		case err != nil:
 			return nil, err
 		case string(start) == magic:
-			return raw, verifyLogin(raw, l.self, l.passwords)
+			return raw, verifyLogin(raw, l.self, l.users.Passwords)
+		case string(start) == kerberosMagic:
+			return raw, l.users.Kerberos.verifyLogin(raw, l.self)
 		case l.isRequired:
 			return nil, fmt.Errorf("%w: it does not use SASL; set quorum.auth.learnerRequireSasl=true there", tcp.ErrLogin)
 		}
@@ -159,11 +182,15 @@ func exchange(raw net.Conn, message []byte) (string, error) {
 	if _, err := raw.Write(message); err != nil {
 		return "", err
 	}
+	return readToken(raw, digestmd5.MaxTokenBytes)
+}
+
+func readToken(raw net.Conn, bytesMax uint16) (string, error) {
 	var length uint16
 	if err := binary.Read(raw, binary.BigEndian, &length); err != nil {
 		return "", err
 	}
-	if length > digestmd5.MaxTokenBytes {
+	if length > bytesMax {
 		return "", fmt.Errorf("%w by SASL: its token has %d bytes", tcp.ErrLogin, length)
 	}
 	token := make([]byte, length)

@@ -22,7 +22,7 @@ func (l pipeListener) Accept() (net.Conn, error) { return l.end, nil }
 func TestThrottleIsFoundBelowTheLogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, far := net.Pipe()
-		accepted, _ := Listener(tcp.ThrottleListener(pipeListener{end: far}), 1, nil, true).Accept()
+		accepted, _ := Listener(tcp.ThrottleListener(pipeListener{end: far}), 1, Users{}, true).Accept()
 		isFound := false
 		tcp.AfterClose(accepted, func() { isFound = true })
 		accepted.Close()
@@ -40,7 +40,7 @@ func TestAcceptorReadsNothingAfterAFailedLogin(t *testing.T) {
 			io.WriteString(near, "data")
 			near.Close()
 		}()
-		accepted, _ := Listener(pipeListener{end: far}, 1, map[string]string{"ann": "right"}, true).Accept()
+		accepted, _ := Listener(pipeListener{end: far}, 1, Users{Passwords: map[string]string{"ann": "right"}}, true).Accept()
 		if got, _ := io.ReadAll(accepted); string(got) != want {
 			t.Errorf("with the %s password, %q arrives", password, got)
 		}
@@ -61,7 +61,7 @@ func TestLoginCountsOnlyAtItsNode(t *testing.T) {
 			io.WriteString(near, "data")
 			near.Close()
 		}()
-		accepted, _ := Listener(pipeListener{end: far}, 1, map[string]string{"ann": "right"}, true).Accept()
+		accepted, _ := Listener(pipeListener{end: far}, 1, Users{Passwords: map[string]string{"ann": "right"}}, true).Accept()
 		if got, _ := io.ReadAll(accepted); string(got) != want {
 			t.Errorf("with the nonce %s, %q arrives", cnonce, got)
 		}
@@ -78,7 +78,7 @@ func TestDialerWritesNothingToAnImpostor(t *testing.T) {
 		far.Write(encodeToken("rspauth=guess"))
 		io.Copy(io.Discard, far)
 	}()
-	dialed, _ := Dialer(func(context.Context, string) (net.Conn, error) { return near, nil }, "ann", "right")(t.Context(), "")
+	dialed, _ := Dialer(func(context.Context, string) (net.Conn, error) { return near, nil }, WithPassword("ann", "right"))(t.Context(), "")
 	if _, err := io.WriteString(dialed, "data"); err == nil {
 		t.Error("an acceptor without the password gets data")
 	}

@@ -290,7 +290,7 @@ func (c *connection) addAuditUsers(identities []tree.Identity) {
 func (p *Port) claimedName(name string) string {
 	_, isSASLUser := p.config.SASL.Passwords[name]
 	_, err := netip.ParseAddr(name)
-	if isSASLUser || err == nil || strings.HasPrefix(p.config.SuperDigest, name+":") {
+	if isSASLUser || p.config.SASL.Service != nil || err == nil || strings.HasPrefix(p.config.SuperDigest, name+":") {
 		name = "digest:" + name
 	}
 	return auditText(name, maxClaimedNameBytes)

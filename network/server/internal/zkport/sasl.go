@@ -3,9 +3,12 @@ package zkport
 import (
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"quorumlab/network/server/internal/digestmd5"
+	"quorumlab/network/server/internal/kerberos"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
@@ -15,10 +18,16 @@ import (
 // responses in order, the node gets another request in the place of each step: an Authenticate with the
 // proved identities, and otherwise a ping.
 
-// SASL configures logins by SASL with the mechanism DIGEST-MD5.
+// SASL configures logins by SASL with the mechanisms DIGEST-MD5 and GSSAPI.
 type SASL struct {
-	// Passwords holds the password of each user. If it is empty, every login fails.
+	// Passwords holds the password of each user. If it is empty, every login by DIGEST-MD5 fails.
 	Passwords map[string]string
+	// Service, if not nil, is the principal for which clients bring Kerberos tickets.
+	Service *kerberos.Credentials
+	// Replays remembers their logins.
+	Replays *kerberos.ReplayCache
+	// Naming gives those clients their names.
+	Naming kerberos.Naming
 	// SuperUsers lists the users who pass all ACLs (superUser).
 	SuperUsers []string
 	// AllowFailedClients keeps a connection open after its login has failed, unless Config.RequireAuth
@@ -30,24 +39,34 @@ type SASL struct {
 type saslLogin struct {
 	// nonce is the nonce of the challenge, or "" if none has been sent.
 	nonce string
+	// acceptor is set if the client has begun a login by Kerberos.
+	acceptor *kerberos.Acceptor
 	// isOver is true once the login has succeeded or failed. As in ZooKeeper, a connection has one
 	// attempt.
 	isOver bool
 }
 
 // step takes a client's token and returns the server's. user is "" unless the token completes the login.
-func (l *saslLogin) step(token string, passwords map[string]string) (reply, user string, err error) {
+func (l *saslLogin) step(token string, config *SASL, address string) (reply, user string, err error) {
+	if config.Service != nil && l.acceptor == nil && l.nonce == "" && kerberos.IsFirstToken(token) {
+		l.acceptor = &kerberos.Acceptor{Credentials: *config.Service, Address: address, Replays: config.Replays}
+	}
+	passwords := config.Passwords
 	switch {
-	case len(passwords) == 0:
-		err = errors.New("the server has no users; name a JAAS file with java.security.auth.login.config")
 	case l.isOver:
 		err = errors.New("the connection has already tried to log in")
+	case l.acceptor != nil:
+		return l.stepKerberos(token, config)
+	case len(passwords) == 0 && config.Service != nil:
+		err = errors.New("the client does not use Kerberos, and the server has no users with passwords")
+	case len(passwords) == 0:
+		err = errors.New("the server has no users; name a JAAS file with java.security.auth.login.config")
 	case digestmd5.IntendedPeer(token) != "":
-		err = errors.New("the client passes on a login that a server has made at a quorum port")
+		err = errPeerLogin
 	case l.nonce != "":
 		user, reply, err = digestmd5.Verify(token, l.nonce, passwords)
 	case token != "":
-		err = errors.New("the client does not use DIGEST-MD5; Kerberos (GSSAPI) is not supported")
+		err = errors.New("the client does not use DIGEST-MD5, and the JAAS file has no Krb5LoginModule")
 	default:
 		l.nonce = rand.Text()
 		return digestmd5.Challenge(l.nonce), "", nil
@@ -56,12 +75,33 @@ func (l *saslLogin) step(token string, passwords map[string]string) (reply, user
 	return reply, user, err
 }
 
+// stepKerberos is step for a login by GSSAPI.
+func (l *saslLogin) stepKerberos(token string, config *SASL) (reply, user string, err error) {
+	reply, login, err := l.acceptor.Step(token)
+	if login == nil && err == nil {
+		return reply, "", nil
+	}
+	if l.isOver, l.acceptor = true, nil; err != nil {
+		return "", "", err
+	}
+	user = config.Naming.Name(login.Client)
+	if _, hasPassword := config.Passwords[user]; hasPassword { // ZooKeeper never has both kinds of user.
+		return "", "", fmt.Errorf("the principal %s would have the name of a user with a password", login.Client)
+	} else if strings.HasPrefix(login.Authorization, kerberos.PeerAuthorization) {
+		return "", "", errPeerLogin
+	}
+	return "", user, nil
+}
+
+var errPeerLogin = errors.New("the client passes on a login that a server has made at a quorum port")
+
 // stepSASL handles a client's token. It returns the request that the node gets instead, and the result
 // that the client is to get. If that result is an error, the port closes the connection.
 func (c *connection) stepSASL(token string) (zookeeper.Request, *tree.Result) {
 	config := &c.port.config
-	reply, user, err := c.sasl.step(token, config.SASL.Passwords)
-	result := &tree.Result{Op: jute.SASL, Data: reply, NoData: err != nil}
+	reply, user, err := c.sasl.step(token, &config.SASL, c.socket.RemoteAddr().String())
+	// The Java client waits for a null token after its last one by GSSAPI.
+	result := &tree.Result{Op: jute.SASL, Data: reply, NoData: err != nil || reply == ""}
 	// The client's xid is not passed on, because a ping with HeartbeatXid may be answered early.
 	call := zookeeper.Request{Operation: tree.Operation{Op: zookeeper.Ping}}
 	if err != nil {

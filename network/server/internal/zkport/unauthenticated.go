@@ -18,7 +18,7 @@ const (
 	// maxUnauthenticated limits the connections that lack a login or are in their TLS handshake, and thereby
 	// their memory.
 	maxUnauthenticated = 2048
-	// maxPacketBytesBeforeLogin suffices for the longest token of SASL, and fits into a connection's buffer.
+	// maxPacketBytesBeforeLogin suffices for the longest token of DIGEST-MD5 and for most Kerberos tickets, and fits into a connection's buffer.
 	maxPacketBytesBeforeLogin = 6 << 10
 	// maxTotalHandshakeBytes limits the input of all unfinished TLS handshakes. Package tls keeps each
 	// ClientHello, which can take 17 times as much memory as its bytes.

@@ -184,7 +184,7 @@ func newClusterRestore(a *App) *cobra.Command {
 			"versions, and the others get their former data and ACL. None is deleted, and watchers are notified. A large\n" +
 			"subtree takes several steps, between which clients see a part of it.\n\n" +
 			"The name - is the standard input. The admin address does the same for PUT /backup and /backup?subtree=PATH.",
-		Example: "  quorumlab cluster up --dir /tmp/new\n  quorumlab cluster restore monday.jsonl --dir /tmp/new\n" +
+		Example: "  quorumlab cluster restore monday.jsonl --servers zk1:8080\n" +
 			"  quorumlab cluster restore monday.jsonl --subtree /app\n  curl -f --user ops -T monday.jsonl http://10.0.1.1:4301/backup",
 	}
 	cmd.Flags().Int64Var(&aboveZxid, "above-zxid", 0, "assign only zxids above this `zxid`, whatever the clock says")

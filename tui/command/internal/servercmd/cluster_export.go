@@ -23,7 +23,9 @@ func newClusterExport(a *App) *cobra.Command {
 			"reconnect twice, to give them the passwords that ZooKeeper expects. Then the ensemble stops serving, and each\n" +
 			"server writes the same snapshot to the folder version-2 in its dataDir. Folders of that name are moved aside.\n\n" +
 			"Stop all servers then, and start ZooKeeper with the same zoo.cfg. If that takes less than their session\n" +
-			"timeout, clients just reconnect. Until ZooKeeper has been started, --cancel lets the ensemble serve again.",
+			"timeout, clients just reconnect. Until ZooKeeper has been started, --cancel lets the ensemble serve again.\n\n" +
+			"Check beforehand that ZooKeeper can run with that file. Unlike this server, it needs initLimit and syncLimit,\n" +
+			"serverCnxnFactory for TLS, and authProvider for SASL.",
 		Example: "  quorumlab cluster export --servers zk1:8080,zk2:8080,zk3:8080",
 	}
 	cmd.Flags().DurationVar(&options.Wait, "wait", time.Minute, "how long clients may take to reconnect before the export is canceled")
@@ -37,7 +39,7 @@ func newClusterExport(a *App) *cobra.Command {
 			if err := ensemble.CancelExport(ctx, c.AdminAddresses()); err != nil {
 				return ensemble.Failed(err)
 			}
-			a.Hint("the ensemble serves; an export in the folders version-2 is outdated now, so do not start ZooKeeper on it")
+			a.Hint("the ensemble serves; do not start ZooKeeper on any earlier export, which is outdated")
 			return nil
 		}
 		exported, err := ensemble.Export(ctx, c.AdminAddresses(), options)

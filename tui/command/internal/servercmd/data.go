@@ -210,7 +210,7 @@ func newDataLog(f *dataFlags) *cobra.Command {
 		Example: "  quorumlab data log /var/lib/zookeeper /app | grep -m 1 deleted",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !isFolder(args[0]) {
-				return cli.UsageError("name a server's dataDir; a backup has no history", "%s is not a folder", args[0])
+				return cli.UsageError("name a server's dataDir, without a point; a backup has no history", "%s is not a folder", args[0])
 			}
 			out := bufio.NewWriter(f.Out)
 			onChange := func(c offline.Change) {
@@ -284,7 +284,7 @@ func newDataBackup(f *dataFlags) *cobra.Command {
 	return &cobra.Command{
 		Use: "backup SOURCE FILE", Short: "Write a backup of a folder, as of any moment in its history",
 		Long: "Backup writes a new FILE, or to the standard output for -. `cluster restore` puts all of it into a new\n" +
-			"ensemble, or with --subtree a part of it into one that is in use.\n\n" + sourceHelp,
+			"ensemble, or with --subtree a part of it into one that is in use. A backup has no sessions, and ending\nthem may add 1 to its zxid.\n\n" + sourceHelp,
 		Example: "  quorumlab data backup /var/lib/zookeeper@2026-12-31T08:15:00Z morning.jsonl",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
