@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
 
@@ -75,8 +77,11 @@ func (s *faultStorm) takeRandomAction() string {
 func TestStreamContractInAStorm(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
+	// A restarted node passes for a duplicate unless its peers notice the end of its old connection within a
+	// quarter of this time. With the other tests' value, a busy machine may not have scheduled them by then.
+	patient := func(c *tcp.Config) { c.Limits.KeepAlive = time.Second }
 	s := &faultStorm{
-		testCluster: newTestCluster(t, 3, protocols.Stream, nil), random: rand.New(rand.NewPCG(seed, 0)), actions: map[string]int{},
+		testCluster: newTestCluster(t, 3, protocols.Stream, patient), random: rand.New(rand.NewPCG(seed, 0)), actions: map[string]int{},
 	}
 	for id := protocols.NodeID(1); id <= 3; id++ {
 		s.incarnations = append(s.incarnations, incarnation{id, int(id) - 1, s.nodes[id]})
