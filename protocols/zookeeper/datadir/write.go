@@ -14,19 +14,18 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// depthMax is the depth of the deepest tree that is exported. ZooKeeper recurses over its tree, and overflows its
-// stack at several thousand levels.
+// depthMax is the depth of the deepest tree whose export has been tried with ZooKeeper.
 const depthMax = 1000
 
-// CheckLoadable returns an error that names a znode with which ZooKeeper would not start, if the tree has one.
+// CheckLoadable returns an error that names a znode that cannot be exported, if the tree has one.
 func CheckLoadable(t *tree.Tree) error {
 	const limits = "/zookeeper_limits"
 	for z := range t.Znodes() {
 		if strings.Count(z.Path, "/") > depthMax {
-			return fmt.Errorf("the znode %.100q… is more than %d levels deep, which ZooKeeper may not survive", z.Path, depthMax)
+			return fmt.Errorf("the znode %.100q… is more than %d levels deep, and cannot be exported", z.Path, depthMax)
 		}
 		if strings.HasPrefix(z.Path, "/zookeeper/quota"+limits) && strings.HasSuffix(z.Path, limits) {
-			return fmt.Errorf("ZooKeeper would take the znode %.200q for a quota on the root, and not start", z.Path)
+			return fmt.Errorf("the znode %.200q is not a valid quota, and cannot be exported", z.Path)
 		}
 	}
 	return nil

@@ -27,7 +27,7 @@ func TestWrittenSnapshotIsReadAsItWas(t *testing.T) {
 	}
 }
 
-func TestTreesThatStopZooKeeperAreRefused(t *testing.T) {
+func TestUnloadableTreesAreRefused(t *testing.T) {
 	for path, isLoadable := range map[string]bool{
 		"/zookeeper/quota/a/zookeeper_limits":                 true,
 		"/zookeeper/quota/zookeeper_limits":                   false,

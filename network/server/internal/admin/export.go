@@ -25,7 +25,7 @@ func (s *Service) serveExportCheck(r *request) (any, error) {
 	return files, cmp.Or(err, checkPeersAreUpgraded(r.driver))
 }
 
-// prepareExport returns a copy of the tree, and describes its export. It fails if that could not be written, or ZooKeeper not start on it.
+// prepareExport returns a copy of the tree, and describes its export. It fails if that could not be written.
 func (s *Service) prepareExport(r *request) (*tree.Tree, adminapi.ExportFiles, error) {
 	t, err := s.copyTree(r)
 	if err != nil {
