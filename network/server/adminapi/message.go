@@ -331,7 +331,7 @@ const (
 	Frozen       = "frozen"
 )
 
-// ExportFiles is the response to POST /export. That to GET /export has only Folder.
+// ExportFiles says what POST /export has written, or what it would write at the time of GET /export.
 type ExportFiles struct {
 	// Folder is where ZooKeeper finds the snapshot.
 	Folder string `json:"folder"`

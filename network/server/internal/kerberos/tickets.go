@@ -15,7 +15,7 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// An Initiator logs in at services. It renews their tickets at half their life, so that it has valid ones when
+// An Initiator logs in at services. It renews their tickets at half their lifetime, so that it has valid ones when
 // the KDC is down. It is safe for concurrent use.
 type Initiator struct {
 	// ctx ends the renewals.
