@@ -1,12 +1,9 @@
 package wal_test
 
 import (
-	"math/rand/v2"
 	"sync/atomic"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"pgregory.net/rapid"
 
 	"quorumlab/network/wal"
@@ -16,23 +13,21 @@ import (
 // system as the crash would leave it. The store continues on the original, which the test then
 // discards.
 type powerFailure struct {
-	memory      *vfs.MemFS
+	memory      *memoryFS
 	before      int64 // This is the number of the operation.
-	config      vfs.CrashCloneCfg
+	keptPercent int
+	seed        uint64
 	durableMark func() uint64
 
 	operations  atomic.Int64
-	clone       *vfs.MemFS
+	clone       *memoryFS
 	markAtCrash uint64
 }
 
-func (c *powerFailure) String() string { return "crasher" }
-
-// MaybeError implements errorfs.Injector.
-func (c *powerFailure) MaybeError(errorfs.Op) error {
+func (c *powerFailure) hook(fileCall) error {
 	if c.operations.Add(1) == c.before {
 		c.markAtCrash = c.durableMark()
-		c.clone = c.memory.CrashClone(c.config)
+		c.clone = c.memory.crashKeeping(c.keptPercent, c.seed)
 	}
 	return nil
 }
@@ -45,21 +40,19 @@ func TestCrashesKeepAPrefix(t *testing.T) {
 	crashes, losses, recoveries := 0, 0, 0
 	rapid.Check(t, func(r *rapid.T) {
 		m := &diskModel{}
-		memory := vfs.NewCrashableMem()
+		memory := newMemoryFS()
 		logDir := rapid.SampledFrom([]string{"", "/log/node"}).Draw(r, "folder of the log")
 		for range rapid.IntRange(10, 30).Draw(r, "incarnations") {
 			var l *syncListener
 			power := &powerFailure{
-				memory: memory,
-				before: rapid.Int64Range(1, 250).Draw(r, "operation"),
-				config: vfs.CrashCloneCfg{
-					UnsyncedDataPercent: rapid.SampledFrom([]int{0, 30, 70, 100}).Draw(r, "kept"),
-					RNG:                 rand.New(rand.NewPCG(rapid.Uint64().Draw(r, "random"), 0)),
-				},
+				memory:      memory,
+				before:      rapid.Int64Range(1, 250).Draw(r, "operation"),
+				keptPercent: rapid.SampledFrom([]int{0, 30, 70, 100}).Draw(r, "kept"),
+				seed:        rapid.Uint64().Draw(r, "random"),
 				durableMark: func() uint64 { return l.reached() },
 			}
 			l = newSyncListener()
-			options := wal.Options{Codec: c, Identity: "1", FS: inMemory{errorfs.Wrap(memory, power)}, SegmentBytes: 16 << 10, LogDir: logDir}
+			options := wal.Options{Codec: c, Identity: "1", FS: &hookedFS{FS: memory, hook: power.hook}, SegmentBytes: 16 << 10, LogDir: logDir}
 			store := wal.New("/data/node", options)
 			disk, err := store.Recover(l.report)
 			if err != nil {
@@ -90,7 +83,7 @@ func TestCrashesKeepAPrefix(t *testing.T) {
 			}
 			crashes++
 			memory = power.clone
-			probe := wal.New("/data/node", wal.Options{Codec: c, Identity: "1", FS: inMemory{memory}, LogDir: logDir})
+			probe := wal.New("/data/node", wal.Options{Codec: c, Identity: "1", FS: memory, LogDir: logDir})
 			if disk, err = probe.Recover(newSyncListener().report); err != nil {
 				r.Fatalf("after a crash: %v", err)
 			}
@@ -113,11 +106,11 @@ func TestCrashesKeepAPrefix(t *testing.T) {
 // TestEmptyFileSurvivesACrash checks that CreateEmptyFile syncs every folder that it changes.
 func TestEmptyFileSurvivesACrash(t *testing.T) {
 	const name = "/var/data/node/file"
-	memory := vfs.NewCrashableMem()
-	if err := wal.CreateEmptyFile(inMemory{memory}, name); err != nil {
+	memory := newMemoryFS()
+	if err := wal.CreateEmptyFile(memory, name); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := memory.CrashClone(vfs.CrashCloneCfg{}).Stat(name); err != nil {
+	if _, err := memory.crash().Open(name); err != nil {
 		t.Errorf("after a crash: %v", err)
 	}
 }

@@ -4,14 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -19,9 +16,9 @@ import (
 
 // newKilledStore returns the file system of a store that was killed after it had written files of
 // every kind, together with the model of its writes and its content.
-func newKilledStore(t *testing.T) (*vfs.MemFS, *diskModel, protocols.Disk) {
-	memory := vfs.NewCrashableMem()
-	store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{memory}, SegmentBytes: 64 << 10})
+func newKilledStore(t *testing.T) (*memoryFS, *diskModel, protocols.Disk) {
+	memory := newMemoryFS()
+	store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: memory, SegmentBytes: 64 << 10})
 	m := &diskModel{}
 	for n := range uint64(150) {
 		m.mark++
@@ -43,11 +40,11 @@ func newKilledStore(t *testing.T) (*vfs.MemFS, *diskModel, protocols.Disk) {
 			t.Fatal(err)
 		}
 	}
-	killed := memory.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(0, 0))})
+	killed := memory.crashKeeping(100, 0)
 	if err := store.Close(); err != nil {
 		t.Fatal(err)
 	}
-	store, _, disk := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{killed.CrashClone(vfs.CrashCloneCfg{})}})
+	store, _, disk := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: killed.crash()})
 	if m.prefix(disk, len(m.writes)) < 0 {
 		t.Fatal("what is to rot is not what was written")
 	}
@@ -58,31 +55,20 @@ func newKilledStore(t *testing.T) (*vfs.MemFS, *diskModel, protocols.Disk) {
 }
 
 // flipRandomBit flips one random bit in the store's files, and describes which.
-func flipRandomBit(t *testing.T, fs *vfs.MemFS, r *rand.Rand) string {
+func flipRandomBit(t *testing.T, fs *memoryFS, r *rand.Rand) string {
 	names, err := fs.List("/node")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for {
 		name := "/node/" + names[r.IntN(len(names))]
-		file, err := fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
-		if err != nil {
-			t.Fatal(err)
-		}
-		content, err := io.ReadAll(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		content := fs.content(t, name)
 		if len(content) == 0 {
 			continue
 		}
 		at, bit := r.IntN(len(content)), r.IntN(8)
-		if _, err := file.WriteAt([]byte{content[at] ^ 1<<bit}, int64(at)); err != nil {
-			t.Fatal(err)
-		}
-		if err := file.Close(); err != nil {
-			t.Fatal(err)
-		}
+		content[at] ^= 1 << bit
+		fs.replace(name, content)
 		return fmt.Sprintf("bit %d of byte %d of %d of %s", bit, at, len(content), name)
 	}
 }
@@ -96,9 +82,9 @@ func TestBitFlipsAreDetected(t *testing.T) {
 	const flips = 300
 	outcomes := map[string]int{}
 	for range flips {
-		fs := killed.CrashClone(vfs.CrashCloneCfg{})
+		fs := killed.crash()
 		problem := flipRandomBit(t, fs, r)
-		options.FS = inMemory{fs}
+		options.FS = fs
 		reported := ""
 		options.OnDamage = func(file, _ string) { reported += file + " " }
 		store := wal.New("/node", options)

@@ -13,8 +13,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -143,7 +141,7 @@ func TestRecoveryIsDurable(t *testing.T) {
 				f.t.Errorf("%s: %s", name, difference(want, got))
 			}
 			for _, prefix := range []string{"label", "location-of-log", "log-", "sync-marker"} {
-				if want, got := paths(f.memory, prefix), paths(f.memory.CrashClone(vfs.CrashCloneCfg{}), prefix); !slices.Equal(want, got) {
+				if want, got := paths(f.memory, prefix), paths(f.memory.crash(), prefix); !slices.Equal(want, got) {
 					f.t.Errorf("%s: a power failure leaves %q, want %q", name, got, want)
 				}
 			}

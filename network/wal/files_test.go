@@ -9,9 +9,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
-
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -19,11 +16,11 @@ import (
 // A snapshot that cannot be written in the background stops the store, and the log keeps the
 // records that the snapshot was to replace.
 func TestFailedBackgroundSnapshotKeepsTheLog(t *testing.T) {
-	for _, kind := range []errorfs.OpKind{errorfs.OpCreate, errorfs.OpFileWriteAt, errorfs.OpFileSync} {
+	for _, method := range []string{"Create", "WriteAt", "Sync"} {
 		synctest.Test(t, func(t *testing.T) {
-			fault := &failingFS{err: syscall.EIO, fails: func(op errorfs.Op) bool { return op.Kind == kind && strings.Contains(op.Path, "snapshot-") }}
+			fault := &failingFS{err: syscall.EIO, fails: func(call fileCall) bool { return call.is(method, "snapshot-") }}
 			fault.on.Store(true)
-			options := wal.Options{Codec: recordCodec(t), FS: inMemory{errorfs.Wrap(vfs.NewMem(), fault)}}
+			options := wal.Options{Codec: recordCodec(t), FS: &hookedFS{FS: newMemoryFS(), hook: fault.hook}}
 			store, l, _ := recoverStore(t, "/node", options)
 			snapshot := protocols.SaveSnapshot{Snapshot: Entry{}, Before: 2, Redundant: true}
 			store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1), snapshot}})
@@ -32,7 +29,7 @@ func TestFailedBackgroundSnapshotKeepsTheLog(t *testing.T) {
 			store, _, disk := recoverStore(t, "/node", options)
 			defer store.Close()
 			if len(disk.Log) != 1 || disk.Snapshot != nil || disk.SnapshotDamaged {
-				t.Errorf("after an error in operation %v the disk holds %+v, want only the record", kind, disk)
+				t.Errorf("after an error in operation %v the disk holds %+v, want only the record", method, disk)
 			}
 		})
 	}
@@ -40,7 +37,7 @@ func TestFailedBackgroundSnapshotKeepsTheLog(t *testing.T) {
 
 // A file that stays open takes a descriptor, and keeps its disk space after it is removed.
 func TestEveryFileIsClosed(t *testing.T) {
-	files := &hookedFS{FS: inMemory{vfs.NewMem()}}
+	files := &hookedFS{FS: newMemoryFS()}
 	for start := range 2 { // The second start reads the files that the first has written.
 		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), FS: files, LogDir: "/log", SegmentBytes: 1})
 		for mark := uint64(1); mark <= 3; mark++ {
@@ -74,13 +71,13 @@ func (y yieldingFS) RemoveGradually(name string) error {
 // outlasted Recover could delete the new snapshot.
 func TestRecoverWaitsForTheRemovalOfLeftovers(t *testing.T) {
 	const leftover = "/node/snapshot-0000000000000002"
-	memory := inMemory{vfs.NewMem()}
+	memory := newMemoryFS()
 	if err := wal.CreateEmptyFile(memory, leftover); err != nil {
 		t.Fatal(err)
 	}
 	store, _, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), FS: yieldingFS{memory}})
 	defer store.Close()
-	if _, err := memory.Stat(leftover); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := memory.Open(leftover); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Recover returned before %s was removed", leftover)
 	}
 }
@@ -92,13 +89,9 @@ func TestOnlySmallWritesPreallocate(t *testing.T) {
 		f.open()
 		growth := func(recordBytes int) int {
 			segment := paths(f.memory, "log-")[0]
-			before, err := f.memory.Stat(segment)
-			f.must(err)
-			size := before.Size()
+			before := len(f.memory.content(f.t, segment))
 			f.persist(protocols.Append{Record: Entry{Text: strings.Repeat("x", recordBytes)}})
-			after, err := f.memory.Stat(segment)
-			f.must(err)
-			return int(after.Size() - size)
+			return len(f.memory.content(f.t, segment)) - before
 		}
 		growth(300_000)
 		if grown := growth(300_000); grown > 301_000 {

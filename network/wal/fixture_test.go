@@ -12,8 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -139,7 +137,7 @@ func (f hookedFile) Sync() error {
 // starts a new segment.
 type fixture struct {
 	t        *testing.T
-	memory   *vfs.MemFS
+	memory   *memoryFS
 	files    *hookedFS
 	options  wal.Options
 	store    *wal.Store
@@ -151,8 +149,8 @@ type fixture struct {
 // withFixture runs a test whose store is not open yet, and checks that no file, lock or goroutine remains.
 func withFixture(t *testing.T, test func(f *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fixture{t: t, memory: vfs.NewCrashableMem()}
-		f.files = &hookedFS{FS: inMemory{f.memory}}
+		f := &fixture{t: t, memory: newMemoryFS()}
+		f.files = &hookedFS{FS: f.memory}
 		f.options = wal.Options{
 			Codec: recordCodec(t), FS: f.files, LogDir: "/log", SegmentBytes: 1, Monitor: wal.NewMonitor(0, slog.New(slog.DiscardHandler)),
 		}
@@ -193,7 +191,7 @@ func (f *fixture) persist(writes ...protocols.Write) {
 }
 
 // paths returns the sorted paths of the files in both folders whose names begin with prefix.
-func paths(files vfs.FS, prefix string) (all []string) {
+func paths(files *memoryFS, prefix string) (all []string) {
 	for _, folder := range []string{"/node", "/log"} {
 		names, _ := files.List(folder) // A missing folder has no files.
 		for _, name := range names {
@@ -210,7 +208,7 @@ func paths(files vfs.FS, prefix string) (all []string) {
 func (f *fixture) afterPowerFailure() protocols.Disk {
 	f.t.Helper()
 	options := f.options
-	options.FS = inMemory{f.memory.CrashClone(vfs.CrashCloneCfg{})}
+	options.FS = f.memory.crash()
 	store, _, disk := recoverStore(f.t, "/node", options)
 	f.must(store.Close())
 	return disk

@@ -3,12 +3,9 @@ package wal_test
 import (
 	"bytes"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -137,16 +134,16 @@ func TestConversionSurvivesACrashAtEveryCall(t *testing.T) {
 	for _, keptPercent := range []int{0, 50, 100} {
 		forEachCall(t, func(f *fixture, n int64) bool {
 			f.writeFiles(format6Folder(f))
-			var crashed *vfs.MemFS
+			var crashed *memoryFS
 			f.injectAt(n, func() error {
-				crashed = f.memory.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: keptPercent, RNG: rand.New(rand.NewPCG(uint64(n), 0))})
+				crashed = f.memory.crashKeeping(keptPercent, uint64(n))
 				return nil
 			})
 			f.expectLog("without a crash", format6Records...)
 			if f.files.hook = nil; crashed == nil {
 				return false
 			}
-			f.memory, f.files.FS = crashed, inMemory{crashed}
+			f.memory, f.files.FS = crashed, crashed
 			if f.hasFormat6Label() && len(f.segmentPaths()) != 2 {
 				f.t.Errorf("a crash at call %d leaves a label of format 6 beside %q", n, f.segmentPaths())
 			}

@@ -13,8 +13,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -34,8 +32,8 @@ func (f *fixture) readFiles() folder {
 
 // writeFiles replaces the fixture's file system with one that durably holds the given files.
 func (f *fixture) writeFiles(files folder) {
-	f.memory = vfs.NewCrashableMem()
-	f.files.FS = inMemory{f.memory}
+	f.memory = newMemoryFS()
+	f.files.FS = f.memory
 	for path, content := range files {
 		f.createEmpty(path)
 		f.overwrite(path, 0, content)
@@ -177,7 +175,7 @@ func TestImitationsOnAFullDiskAreNoFrames(t *testing.T) {
 			f.persist(protocols.Append{Record: w.hostile})
 			checkError(f.t, f.listener.await(f.mark), "make room")
 			f.close()
-			f.files.FS = inMemory{f.memory}
+			f.files.FS = f.memory
 			f.expectLog(fmt.Sprint("with a disk that is full at ", limit), w.acknowledged)
 		}
 	})

@@ -1,15 +1,11 @@
 package wal_test
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -49,27 +45,21 @@ func drawWrites(r *rand.Rand) (writes []protocols.Write) {
 
 // loseData removes a random file of a store, cuts it short, or fills a part of it with zeros. It
 // describes what it has done.
-func loseData(t *testing.T, fs *vfs.MemFS, r *rand.Rand) string {
+func loseData(t *testing.T, fs *memoryFS, r *rand.Rand) string {
 	names, err := fs.List("/node")
 	if err != nil {
 		t.Fatal(err)
 	}
 	slices.Sort(names)
 	name := "/node/" + names[r.IntN(len(names))]
-	file, err := fs.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	content, err := io.ReadAll(file)
-	if err = errors.Join(err, file.Close(), fs.Remove(name)); err != nil {
-		t.Fatal(err)
-	}
+	content := fs.content(t, name)
 	at, problem := r.IntN(1+len(content)), ""
 	if strings.HasPrefix(name, "/node/log-") && at < wal.PageBytes && r.IntN(8) > 0 { // The first page is almost empty.
 		at = wal.PageBytes + r.IntN(1+len(content)-wal.PageBytes)
 	}
 	switch r.IntN(4) {
 	case 0:
+		fs.Remove(name)
 		return name + " is removed"
 	case 1:
 		content, problem = content[:at], fmt.Sprintf("%s ends at byte %d", name, at)
@@ -78,13 +68,7 @@ func loseData(t *testing.T, fs *vfs.MemFS, r *rand.Rand) string {
 		clear(content[at:end])
 		problem = fmt.Sprintf("bytes %d to %d of %s are zero", at, end, name)
 	}
-	if file, err = fs.Create(name, vfs.WriteCategoryUnspecified); err != nil {
-		t.Fatal(err)
-	}
-	_, err = file.Write(content)
-	if err = errors.Join(err, file.Close()); err != nil {
-		t.Fatal(err)
-	}
+	fs.replace(name, content)
 	return problem
 }
 
@@ -99,8 +83,8 @@ func TestMissingDataIsReported(t *testing.T) {
 		return recoverStore(t, "/node", options)
 	}
 	for seed := range uint64(250) {
-		r, fs := rand.New(rand.NewPCG(seed, 0)), vfs.NewMem()
-		options.FS = inMemory{fs}
+		r, fs := rand.New(rand.NewPCG(seed, 0)), newMemoryFS()
+		options.FS = fs
 		store, l, _ := recoverStore(t, "/node", options)
 		persistAll(t, store, l, drawWrites(r))
 		store, _, want := reopen(store)

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
@@ -193,9 +191,9 @@ func TestStartKeepsASnapshotWhosePointerALyingDiskHasLost(t *testing.T) {
 		path := slices.Max(f.segmentPaths())
 		end := len(bytes.TrimRight(f.readFile(path), "\x00"))
 		f.persist(protocols.SaveSnapshot{Snapshot: Entry{Number: 7}, Before: 2})
-		crashed := f.memory.CrashClone(vfs.CrashCloneCfg{})
+		crashed := f.memory.crash()
 		f.close()
-		f.memory, f.files.FS = crashed, inMemory{crashed}
+		f.memory, f.files.FS = crashed, crashed
 		f.overwrite(path, end, make([]byte, 1000))
 		if disk := f.open(); !disk.SnapshotDamaged || len(paths(f.memory, "snapshot-")) != 1 {
 			f.t.Errorf("the disk is %+v, and the snapshots are %v", disk, paths(f.memory, "snapshot-"))

@@ -11,9 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
-
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -151,7 +148,7 @@ func TestIndicesOutsideTheLogPanic(t *testing.T) {
 	for _, write := range []protocols.Write{
 		protocols.Truncate{From: 0}, protocols.Truncate{From: 3}, compactBefore(3), nil,
 	} {
-		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{vfs.NewMem()}})
+		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: newMemoryFS()})
 		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1)}})
 		if err := l.await(1); err != nil {
 			t.Fatal(err)
@@ -210,7 +207,7 @@ func TestGroupCommit(t *testing.T) {
 	var forces atomic.Int64
 	hold, release := newSyncGate()
 	options := wal.Options{
-		Codec: recordCodec(t), Identity: "1", FS: inMemory{vfs.NewMem()}, BeforeSync: hold,
+		Codec: recordCodec(t), Identity: "1", FS: newMemoryFS(), BeforeSync: hold,
 		OnSync: func(time.Duration) { forces.Add(1) },
 	}
 	store, l, _ := recoverStore(t, "/node", options)
@@ -232,14 +229,12 @@ func TestGroupCommit(t *testing.T) {
 // failingFS injects one kind of error into the selected file operations once it is switched on.
 type failingFS struct {
 	err   error
-	fails func(errorfs.Op) bool
+	fails func(fileCall) bool
 	on    atomic.Bool
 }
 
-func (f *failingFS) String() string { return "failing" }
-
-func (f *failingFS) MaybeError(op errorfs.Op) error {
-	if f.on.Load() && f.fails(op) {
+func (f *failingFS) hook(call fileCall) error {
+	if f.on.Load() && f.fails(call) {
 		return f.err
 	}
 	return nil
@@ -248,23 +243,23 @@ func (f *failingFS) MaybeError(op errorfs.Op) error {
 // TestDiskErrorsStopTheNode checks that a disk error is reported once, that nothing is reported
 // after it, and that all writes that were reported as durable survive.
 func TestDiskErrorsStopTheNode(t *testing.T) {
-	kinds := func(kinds ...errorfs.OpKind) func(errorfs.Op) bool {
-		return func(op errorfs.Op) bool { return slices.Contains(kinds, op.Kind) }
+	calls := func(method string) func(fileCall) bool {
+		return func(call fileCall) bool { return call.method == method }
 	}
 	for _, c := range []struct {
 		name  string
 		err   error
-		fails func(errorfs.Op) bool
+		fails func(fileCall) bool
 	}{
-		{"EIO on fsync", syscall.EIO, kinds(errorfs.OpFileSync, errorfs.OpFileSyncData, errorfs.OpFileSyncTo)},
-		{"EIO on write", syscall.EIO, kinds(errorfs.OpFileWriteAt)},
-		{"no space left on write", syscall.ENOSPC, kinds(errorfs.OpFileWriteAt)},
-		{"no space left on create", syscall.ENOSPC, kinds(errorfs.OpCreate)},
+		{"EIO on fsync", syscall.EIO, func(call fileCall) bool { return call.method == "Sync" || call.method == "SyncFolder" }},
+		{"EIO on write", syscall.EIO, calls("WriteAt")},
+		{"no space left on write", syscall.ENOSPC, calls("WriteAt")},
+		{"no space left on create", syscall.ENOSPC, calls("Create")},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			memory := vfs.NewCrashableMem()
+			memory := newMemoryFS()
 			fault := &failingFS{err: c.err, fails: c.fails}
-			options := wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{errorfs.Wrap(memory, fault)}, SegmentBytes: 64 << 10}
+			options := wal.Options{Codec: recordCodec(t), Identity: "1", FS: &hookedFS{FS: memory, hook: fault.hook}, SegmentBytes: 64 << 10}
 			store, l, _ := recoverStore(t, "/node", options)
 			m := &diskModel{upTo: map[uint64]int{}}
 			for m.mark < 1000 && l.await(m.mark) == nil {
@@ -287,7 +282,7 @@ func TestDiskErrorsStopTheNode(t *testing.T) {
 			if err := store.Close(); err != nil {
 				t.Error(err)
 			}
-			options.FS = inMemory{memory.CrashClone(vfs.CrashCloneCfg{})}
+			options.FS = memory.crash()
 			store, _, disk := recoverStore(t, "/node", options)
 			if m.prefix(disk, m.upTo[l.reached()]) < 0 {
 				t.Errorf("of %d writes reported as durable there are %d", l.reached(), len(disk.Log))
@@ -309,8 +304,8 @@ func TestNoDiskErrorIsIgnored(t *testing.T) {
 	c := recordCodec(t)
 	for failing := int64(1); ; failing++ {
 		var operations atomic.Int64
-		fault := &failingFS{err: syscall.EIO, fails: func(errorfs.Op) bool { return operations.Add(1) == failing }}
-		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: c, FS: inMemory{errorfs.Wrap(vfs.NewMem(), fault)}, SegmentBytes: segmentBytes})
+		fault := &failingFS{err: syscall.EIO, fails: func(fileCall) bool { return operations.Add(1) == failing }}
+		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: c, FS: &hookedFS{FS: newMemoryFS(), hook: fault.hook}, SegmentBytes: segmentBytes})
 		fault.on.Store(true)
 		store.Persist(protocols.Persist{Mark: 1, Writes: writes})
 		err := l.await(1)
@@ -340,8 +335,8 @@ func newSyncGate() (hold func() error, release func()) {
 // TestHeldWritesAreLostInAKill checks that a batch does not reach the file system before
 // Options.BeforeSync returns.
 func TestHeldWritesAreLostInAKill(t *testing.T) {
-	memory := vfs.NewCrashableMem()
-	options := wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{memory}}
+	memory := newMemoryFS()
+	options := wal.Options{Codec: recordCodec(t), Identity: "1", FS: memory}
 	store, l, _ := recoverStore(t, "/node", options)
 	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(1)}})
 	if err := l.await(1); err != nil {
@@ -354,7 +349,7 @@ func TestHeldWritesAreLostInAKill(t *testing.T) {
 	options.BeforeSync = hold
 	store, _, _ = recoverStore(t, "/node", options)
 	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{appendRecord(2)}})
-	options.FS, options.BeforeSync = inMemory{memory.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 0})}, nil
+	options.FS, options.BeforeSync = memory.crash(), nil
 	killed, _, disk := recoverStore(t, "/node", options)
 	if len(disk.Log) != 1 {
 		t.Errorf("after a kill the log has %d records", len(disk.Log))

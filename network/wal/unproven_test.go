@@ -2,12 +2,9 @@ package wal_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"quorumlab/network/internal/virtualtime"
 	"quorumlab/network/wal"
@@ -147,16 +144,16 @@ func TestNoCrashOfTheConversionProvesARecord(t *testing.T) {
 		forEachCall(t, func(f *fixture, n int64) bool {
 			files, log := crashedFormat6Folder(f, longRecord)
 			f.writeFiles(files)
-			var crashed *vfs.MemFS
+			var crashed *memoryFS
 			f.injectAt(n, func() error {
-				crashed = f.memory.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: keptPercent, RNG: rand.New(rand.NewPCG(uint64(n), 0))})
+				crashed = f.memory.crashKeeping(keptPercent, uint64(n))
 				return nil
 			})
 			f.expectWithheld("without a crash")
 			if f.files.hook = nil; crashed == nil {
 				return false
 			}
-			f.memory, f.files.FS = crashed, inMemory{crashed}
+			f.memory, f.files.FS = crashed, crashed
 			situation := fmt.Sprint("after a crash at call ", n)
 			f.expectWithheld(situation)
 			f.expectWithheld(situation + " and a restart")
