@@ -152,7 +152,7 @@ func (s *Solution) addModuleFiles(files map[string][]byte) {
 	}
 	module.Path = solutionModule
 	files[solutionModule+"/go.mod"] = module.File()
-	files["go.mod"] = fmt.Appendf(nil, "module quorumlab\ngo %s\nrequire %s v0.0.0\nreplace %[2]s => ./%[2]s\n", gobuild.Language, solutionModule)
+	files["go.mod"] = fmt.Appendf(nil, "module %s\ngo %s\nrequire %s v0.0.0\nreplace %[3]s => ./%[3]s\n", strings.TrimSuffix(harnessPackage, "/scenarios/raftlab/harness"), gobuild.Language, solutionModule)
 	if version.Compare("go"+module.Language, "go1.23") < 0 { // The channel of a timer then keeps a stale value.
 		files["go.mod"] = append(files["go.mod"], "godebug asynctimerchan=1\n"...)
 	}

@@ -1,5 +1,6 @@
 // Package scaffold generates a Go module from which a user can develop a protocol. The module holds
-// a renamed copy of the small working protocol in package skeleton, with its scenario and tests.
+// a renamed copy of the small working protocol in package skeleton, with its scenario and tests, and
+// a copy of quorumlab.
 package scaffold
 
 import (
@@ -9,6 +10,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -61,15 +63,12 @@ func (m Module) Files() (map[string][]byte, error) {
 	}
 	name, pkg := m.Name, m.Package()
 	module := "example.com/" + name + "-lab" // The suffix keeps `go build` from naming the program like the package's folder.
-	files, err := m.dependencyFiles(module)
-	if err != nil {
-		return nil, err
-	}
+	files := map[string][]byte{}
 	rename := strings.NewReplacer(m.LabPath+"/protocols/skeleton", module+"/"+pkg,
 		"go doc ./", "go doc "+m.LabPath+"/", // Outside quorumlab's source, a package needs its full path.
 		"ackage skeleton", "ackage "+pkg, "skeleton.Protocol", pkg+".Protocol", "skeleton", name)
 	files["main.go"] = []byte(rename.Replace(strings.ReplaceAll(mainTemplate, "MODULE", m.LabPath)))
-	err = fs.WalkDir(skeleton.Source, ".", func(file string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(skeleton.Source, ".", func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() && file != "source.go" {
 			var text []byte
 			text, err = skeleton.Source.ReadFile(file)
@@ -82,7 +81,10 @@ func (m Module) Files() (map[string][]byte, error) {
 			files[file], err = format.Source(text) // The new name may change the order of imports.
 		}
 	}
-	return files, err
+	if err != nil {
+		return nil, err
+	}
+	return files, m.addDependencies(files, module)
 }
 
 // validProtocolName matches lower-case words that are joined by hyphens.
@@ -103,24 +105,42 @@ func (m Module) checkName() error {
 	return nil
 }
 
-// dependencyFiles returns the contents of go.mod and go.sum, by file name, for the new module with
-// the path module. The files copy quorumlab's own requirements, so that the module builds without
-// `go mod tidy`.
-func (m Module) dependencyFiles(module string) (map[string][]byte, error) {
-	mod, err := os.ReadFile(filepath.Join(m.LabDir, "go.mod"))
-	if err != nil {
-		return nil, err
+// LabFolder is the folder of a generated module that holds its copy of quorumlab. Go cannot download a module
+// that has no public address, so nothing else would let the module build on another machine.
+const LabFolder = "third_party/quorumlab"
+
+// labEntries lists what is copied of quorumlab's root folder. Anything else there may be the user's.
+var labEntries = strings.Fields("go.mod go.sum main.go LICENSE README.md protocols network sim checker scenarios reports tui")
+
+// addDependencies adds the copy of quorumlab to files, and go.mod and go.sum for a module with the given path. Those
+// repeat quorumlab's own requirements, so that the module builds without `go mod tidy`.
+func (m Module) addDependencies(files map[string][]byte, module string) error {
+	source := os.DirFS(m.LabDir)
+	err := fs.WalkDir(source, ".", func(file string, entry fs.DirEntry, err error) error {
+		switch {
+		case file == ".":
+			return err
+		case !isCopied(source, file) && entry.IsDir():
+			return fs.SkipDir
+		case err == nil && isCopied(source, file) && entry.Type().IsRegular():
+			files[filepath.Join(LabFolder, file)], err = fs.ReadFile(source, file)
+		}
+		return err
+	})
+	requires := strings.TrimPrefix(string(files[filepath.Join(LabFolder, "go.mod")]), "module "+m.LabPath+"\n")
+	files["go.mod"] = fmt.Appendf(nil, "module %s\n%s\nrequire %s v0.0.0\n\nreplace %[3]s => ./%[4]s\n", module, requires, m.LabPath, LabFolder)
+	files["go.sum"] = files[filepath.Join(LabFolder, "go.sum")]
+	return err
+}
+
+// isCopied reports whether a file or a folder of quorumlab's source is needed to build it. Tests and other modules are not.
+func isCopied(source fs.FS, file string) bool {
+	top, _, _ := strings.Cut(file, "/")
+	name := path.Base(file)
+	if !slices.Contains(labEntries, top) || strings.HasPrefix(name, ".") {
+		return false
 	}
-	sum, err := os.ReadFile(filepath.Join(m.LabDir, "go.sum"))
-	if err != nil {
-		return nil, err
-	}
-	requires, to := strings.TrimPrefix(string(mod), "module "+m.LabPath+"\n"), m.LabDir
-	if from, _ := filepath.Abs(m.Dir); filepath.Dir(from) == to { // A relative path survives moving the checkout.
-		to = ".."
-	}
-	return map[string][]byte{
-		"go.mod": fmt.Appendf(nil, "module %s\n%s\nrequire %s v0.0.0\n\nreplace %[3]s => %[4]q\n", module, requires, m.LabPath, filepath.ToSlash(to)),
-		"go.sum": sum,
-	}, nil
+	_, err := fs.Stat(source, file+"/go.mod")
+	isTest := name == "testdata" || strings.HasSuffix(name, "_test.go")
+	return err != nil && (!isTest || strings.HasPrefix(file, "protocols/skeleton/")) // The template embeds its tests.
 }

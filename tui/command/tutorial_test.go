@@ -22,9 +22,10 @@ import (
 )
 
 const (
-	tutorialFolder  = "protocols/tutorial"
-	tutorialPackage = "./*/"      // tutorialPackage matches the packages that the reader writes.
-	tutorialProgram = "./abd-lab" // tutorialProgram is what `go build` makes of the reader's module.
+	tutorialFolder = "protocols/tutorial"
+	// tutorialPackages is the shell's expression for the packages that the reader writes.
+	tutorialPackages = "$(go list ./... | grep /.*/)"
+	tutorialProgram  = "./abd-lab" // tutorialProgram is what `go build` makes of the reader's module.
 )
 
 // tutorialReader follows the chapters of the tutorial in the working directory.
@@ -131,7 +132,7 @@ func (r *tutorialReader) runCommand(t *testing.T, line string) (output string, i
 		return r.mustExit(t, command, expectedExitCode(comment)), false
 	}
 	if r.hasEdits {
-		r.mustExit(t, "go build "+tutorialPackage, 0)
+		r.mustExit(t, "go build "+tutorialPackages, 0)
 		r.hasEdits = false
 	}
 	if isQuorumlab {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"go/types"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -16,7 +17,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite api.txt")
 
-const modulePrefix = "quorumlab/"
+var modulePrefix = strings.TrimSuffix(reflect.TypeFor[architecture.Finding]().PkgPath(), "checker/internal/architecture")
 
 // TestAPIListing compares the public API with api.txt, so that a change of it shows in a diff. The API consists
 // of the public packages, and of every type of this module that their signatures mention, directly or not.

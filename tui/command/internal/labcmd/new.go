@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -28,7 +29,8 @@ func newNew(l *lab) *cobra.Command {
 		Long: "It writes a module with a node, its messages, an invariant, a mutant, a scenario and tests,\n" +
 			"all of which pass. Its main.go is this program with your protocol added, so every command\n" +
 			"works on it. Start by reading NAME/node.go, or follow the tutorial in protocols/tutorial.\n\n" +
-			"The module uses a checkout of quorumlab through a replace directive in its go.mod.\n\n" + cli.ExitCodesHelp,
+			"The module has a copy of quorumlab in " + scaffold.LabFolder + ". Commit that too, and the module\n" +
+			"builds on any machine with Go. To upgrade, replace it with a checkout, and run go mod tidy.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab new protocol mine && cd mine && go test ./... && go run . step mine",
 		Args:    cli.OneArg("a name"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -89,7 +91,7 @@ func newAssignmentExample(l *lab) *cobra.Command {
 	}
 }
 
-// writeNewFolder writes files into a new or empty folder, and lists them.
+// writeNewFolder writes files into a new or empty folder, and lists them. A copy of quorumlab takes one line.
 func (l *lab) writeNewFolder(folder string, files map[string][]byte) error {
 	if entries, _ := os.ReadDir(folder); len(entries) > 0 {
 		return cli.UsageError("name a new or empty folder", "%s is not empty", folder)
@@ -97,8 +99,14 @@ func (l *lab) writeNewFolder(folder string, files map[string][]byte) error {
 	if err := cli.WriteFiles(folder, files); err != nil {
 		return err
 	}
-	for _, file := range slices.Sorted(maps.Keys(files)) {
-		fmt.Fprintln(l.Out, filepath.Join(folder, file))
+	names := slices.Sorted(maps.Keys(files))
+	for i, name := range names {
+		if strings.HasPrefix(filepath.ToSlash(name), scaffold.LabFolder) {
+			names[i] = scaffold.LabFolder
+		}
+	}
+	for _, name := range slices.Compact(names) {
+		fmt.Fprintln(l.Out, filepath.Join(folder, name))
 	}
 	return nil
 }
