@@ -24,9 +24,9 @@ func (t *Tree) Configuration() (text string, version int64) {
 // MayConfigure reports whether a session has permission to change the cluster's membership, that
 // is, to write the znode /zookeeper/config.
 func (t *Tree) MayConfigure(session int64) bool {
-	n, _ := t.node(configPath)
+	n, exists := t.node(configPath) // A PackedLoad may have yet to bring it.
 	isAllowed, _ := n.ACL.Allows(Write, t.Sessions[session].Identities)
-	return isAllowed
+	return exists && isAllowed
 }
 
 // reconfigure records a membership change in the znode /zookeeper/config. It writes o.Data, the new

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/ordered"
+	"quorumlab/protocols/internal/pages"
 )
 
 // An unreadable part of the log may have opened and moved sessions, and has taken an unknown number of zxids.
@@ -46,6 +47,9 @@ type replay struct {
 // It serves to salvage data. A replica must never call it.
 func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 	r := replay{Tree: t, endedAttachments: map[int64]uint64{}, hasSucceeded: map[requestID]bool{}}
+	if slices.Contains(commands, nil) {
+		commands = t.unpackLoads(commands)
+	}
 	for i, command := range commands {
 		if command != nil && i > 0 && commands[i-1] == nil {
 			r.skipLostRequests(commands[i:])
@@ -63,6 +67,29 @@ func (t *Tree) ApplyWithGaps(commands []protocols.Command) (leftOut int) {
 	}
 	maps.DeleteFunc(r.hasSucceeded, func(_ requestID, hasSucceeded bool) bool { return hasSucceeded })
 	return len(r.hasSucceeded) + r.orphans
+}
+
+// unpackLoads returns commands with a Load in place of each PackedLoad, and makes a load in progress look as if it
+// had consisted of those. A packed znode already counts all its children, of which some may be in a gap.
+func (t *Tree) unpackLoads(commands []protocols.Command) []protocols.Command {
+	if t.LoadStatus.InProgress() {
+		loaded := slices.Collect(t.Znodes())
+		t.Nodes, t.Owned, t.Ephemerals = New().Nodes, pages.Map{}, EphemeralIndex{}
+		t.addZnodes(loaded, MaxLoadedZxid, isBuiltin) // They have been accepted before.
+	}
+	commands = slices.Clone(commands)
+	for i, command := range commands {
+		if part, isPacked := command.(PackedLoad); isPacked {
+			for scanner := (pages.Scanner{Rest: part.Packed}); scanner.Rest != "" && !scanner.Failed; {
+				if key, packed := scanner.Text(), scanner.Text(); canUnpack(packed) {
+					n := unpack(packed)
+					part.Nodes = append(part.Nodes, n.export(pathOf(key)))
+				}
+			}
+			commands[i] = part.Load
+		}
+	}
+	return commands
 }
 
 // loadOf returns the arguments of Tree.load if command is a Load or a Restore.
@@ -87,7 +114,7 @@ func (r *replay) advancesLoad(command protocols.Command) bool {
 // that depend on those, because one of them would clear the tree.
 func (r *replay) continueLoad(part Load, floor int64) {
 	if !r.CanLoad() || part.Part == 1 || r.LoadStatus.Parts > 0 && !r.advancesLoad(part) {
-		r.load(part, floor)
+		r.load(part, floor, nil)
 		return
 	}
 	r.LoadStatus = LoadStatus{Backup: part.Backup, Parts: part.Part - 1}
@@ -105,7 +132,7 @@ func (r *replay) continueLoad(part Load, floor int64) {
 			r.orphans++
 		}
 	}
-	r.load(part, floor)
+	r.load(part, floor, nil)
 }
 
 // endLoad completes a load whose last parts are lost. The tree would otherwise refuse all later writes.

@@ -178,8 +178,8 @@ func (t *Tree) CanTakeOver() bool {
 }
 
 // load adds one part of a backup to the tree, and returns how much of the backup has been loaded.
-// Repeating a part changes nothing. floor is Restore.Floor, or 0 for a Load.
-func (t *Tree) load(l Load, floor int64) LoadStatus {
+// Repeating a part changes nothing. floor is Restore.Floor, or 0 for a Load. packed is the command if that is a PackedLoad.
+func (t *Tree) load(l Load, floor int64, packed *PackedLoad) LoadStatus {
 	refused := func(refusal LoadRefusal, why string) LoadStatus {
 		done := t.LoadStatus
 		done.Refusal, done.Error = refusal, why
@@ -203,9 +203,13 @@ func (t *Tree) load(l Load, floor int64) LoadStatus {
 		return refused(OtherData, "the cluster has znodes that are not from this backup")
 	}
 	for _, s := range l.Sessions {
-		t.Sessions[s.ID] = Session{Password: s.Password, Timeout: s.Timeout, Attachment: 1}
+		t.addSession(s)
 	}
-	if err := t.addZnodes(l.Nodes, l.Zxid); err != nil {
+	err := t.addZnodes(l.Nodes, l.Zxid, isBuiltin)
+	if err == nil && packed != nil {
+		err = t.addPacked(packed)
+	}
+	if err != nil {
 		t.clear()
 		return refused(InvalidPart, err.Error())
 	}
@@ -219,6 +223,10 @@ func (t *Tree) load(l Load, floor int64) LoadStatus {
 	}
 	t.Time = max(t.Time, min(l.Time, math.MaxInt64/2))
 	return t.LoadStatus
+}
+
+func (t *Tree) addSession(s LoadedSession) {
+	t.Sessions[s.ID] = Session{Password: s.Password, Timeout: s.Timeout, Attachment: 1}
 }
 
 // clear removes all sessions, and all znodes except the built-in ones. It keeps the latest zxid,
@@ -235,8 +243,8 @@ func (t *Tree) clear() {
 }
 
 // addZnodes adds the znodes of a backup to the tree. It returns an error if a znode is invalid,
-// lacks its parent or its session, already exists, or has a zxid above maxZxid.
-func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
+// lacks its parent or its session, has a zxid above maxZxid, or exists although mayReplace is false for its path.
+func (t *Tree) addZnodes(nodes []Znode, maxZxid int64, mayReplace func(path string) bool) error {
 	above, parent := "", node{} // Siblings are adjacent, so their parent is written once.
 	end := func() {
 		if above != "" {
@@ -263,7 +271,7 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 			}
 		}
 		before, found := t.node(z.Path)
-		if found && !isBuiltin(z.Path) {
+		if found && !mayReplace(z.Path) {
 			return fmt.Errorf("the znode %q is there twice", z.Path)
 		}
 		n := nodeOf(z)
@@ -274,6 +282,7 @@ func (t *Tree) addZnodes(nodes []Znode, maxZxid int64) error {
 			n.Data, n.NoData, n.Mzxid, n.Mtime = "", false, 0, 0
 		}
 		t.Nodes.Set(nodeKey(z.Path), n.pack())
+		t.removeOwned(before.Owner, z.Path)
 		t.addOwned(n.Owner, z.Path)
 		if !found {
 			parent.Children++
@@ -302,11 +311,7 @@ func nodeOf(z *Znode) node {
 func (t *Tree) Znodes() iter.Seq[Znode] {
 	return func(yield func(Znode) bool) {
 		for key, packed := range t.Nodes.All() {
-			path := "/"
-			if above, name, ok := strings.Cut(key, "\x00"); ok {
-				path = above + "/" + name
-			}
-			if n := unpack(packed); !yield(n.export(path)) {
+			if n := unpack(packed); !yield(n.export(pathOf(key))) {
 				return
 			}
 		}
@@ -368,8 +373,11 @@ func (t *Tree) endSessions(sessions []int64) {
 // counts.
 func (t *Tree) CountQuotas() {
 	before := Tree{Nodes: t.Nodes.Copy()}
-	for z := range before.Znodes() {
-		if of, ok := strings.CutPrefix(z.Path, quotaRoot); ok && strings.HasSuffix(of, statsNode) && of != statsNode {
+	for key := range before.Nodes.From(quotaRoot) {
+		if !strings.HasPrefix(key, quotaRoot) {
+			return
+		}
+		if of, ok := strings.CutPrefix(pathOf(key), quotaRoot); ok && strings.HasSuffix(of, statsNode) && of != statsNode {
 			c := txn{Tree: t}
 			c.recountUsage(strings.TrimSuffix(of, statsNode))
 			c.commit()

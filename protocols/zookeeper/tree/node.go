@@ -132,14 +132,18 @@ func (d *decoder) skipACL(length int) {
 // unpackSizes returns the size of a packed znode's data and the length of its ACL. It is much faster
 // than unpack.
 func unpackSizes(packed string) (dataBytes, aclLength int) {
-	at := 0
-	for numbers := 0; numbers < numberCount; at++ {
-		numbers += int(^packed[at] >> 7) // Only the last byte of a varint lacks this bit.
-	}
-	d := decoder(packed[at:])
+	d := decoder(packed[numbersBytes(packed):])
 	aclLength = int(d.unsigned() >> 1)
 	d.skipACL(aclLength)
 	return len(d), aclLength
+}
+
+// numbersBytes returns the size of the numeric fields with which a packed znode begins.
+func numbersBytes(packed string) (bytes int) {
+	for numbers := 0; numbers < numberCount; bytes++ {
+		numbers += int(^packed[bytes] >> 7) // Only the last byte of a varint lacks this bit.
+	}
+	return bytes
 }
 
 // unpack decodes a znode from the string that node.pack returned. It copies nothing.
@@ -189,6 +193,12 @@ func splitPath(path string) (parent, name string, ok bool) {
 func nodeKey(path string) string {
 	parent, separator, name := keyParts(path)
 	return parent + separator + name
+}
+
+// pathOf is the inverse of nodeKey.
+func pathOf(key string) string {
+	above, name, _ := strings.Cut(key, "\x00")
+	return above + "/" + name
 }
 
 // keyParts returns the three strings of which nodeKey consists.

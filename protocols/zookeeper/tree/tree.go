@@ -78,9 +78,11 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	case BudgetedBatch:
 		return t.Execute(c, nil)
 	case Load:
-		return t.load(c, 0)
+		return t.load(c, 0, nil)
 	case Restore:
-		return t.load(c.Load, c.Floor)
+		return t.load(c.Load, c.Floor, nil)
+	case PackedLoad:
+		return t.load(c.Load, 0, &c)
 	case Graft:
 		_, result := t.Graft(c)
 		return result
@@ -270,6 +272,7 @@ func Types() protocols.Types {
 		"tree.Load":             Load{},
 		"tree.LoadStatus":       LoadStatus{},
 		"tree.Restore":          Restore{},
+		"tree.PackedLoad":       PackedLoad{},
 		"tree.Graft":            Graft{},
 		"tree.GraftResult":      GraftResult{},
 		"tree.Export":           Export{},
