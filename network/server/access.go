@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"path/filepath"
 
 	"quorumlab/network/server/internal/kerberos"
 	"quorumlab/network/server/internal/peerlogin"
@@ -16,7 +17,12 @@ import (
 func (s *server) configureAccess(config *zkport.Config) {
 	z := &s.config.ZooKeeper
 	config.SASL = zkport.SASL{Passwords: z.SASL.Passwords(), SuperUsers: z.SASL.SuperUsers, AllowFailedClients: z.SASL.AllowFailedClients}
-	config.SASL.Service, config.SASL.Naming, config.SASL.Replays = s.kerberos.clients, s.kerberos.naming, new(kerberos.ReplayCache)
+	config.SASL.Service, config.SASL.Naming = s.kerberos.clients, s.kerberos.naming
+	config.SASL.Replays = &kerberos.ReplayCache{File: filepath.Join(s.config.Data, "kerberos-logins")}
+	if s.mayShareClientPrincipal() {
+		s.log.Warn("if other servers have the same principal, whoever records a Java client's login can repeat it there for five minutes",
+			"principal", s.kerberos.clients.Principal.String(), "hint", "give each server the principal of its own host, or accept clients only with TLS")
+	}
 	config.SuperSubject = z.SuperSubject
 	if config.SkipACL = z.SkipACL; z.SkipACL {
 		s.log.Warn("ACLs are not checked: every client of this server can read and change all znodes, and the members if reconfig is enabled",

@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -63,9 +65,10 @@ func (e exporter) Export(t *tree.Tree) error {
 		}
 	}
 	// This server may start again, to cancel the export, until ZooKeeper has added a file.
-	if err := writeFileAtomically(e.files, e.record, func(w io.Writer) error { return json.NewEncoder(w).Encode(foundFiles{Newest: t.Zxid}) }); err != nil {
+	if err := (foundFiles{Newest: t.Zxid, AreExported: true}).save(e.files, e.record); err != nil {
 		return err
 	}
+	defer e.exportedZxid.Store(t.Zxid)
 	return e.install(fresh)
 }
 
@@ -82,4 +85,45 @@ func (e exporter) install(fresh string) error {
 		return err
 	}
 	return cmp.Or(e.files.MakeFolder(filepath.Join(e.logs, zooKeeperSubfolder)), e.files.SyncFolder(e.logs), e.files.SyncFolder(e.snapshots))
+}
+
+// observeExport withdraws this server's export once the tree has changed, as it can only after the export was canceled.
+func (s *server) observeExport(step tcp.Step) {
+	zxid := s.exportedZxid.Load()
+	if zxid == 0 {
+		return
+	}
+	replica, ok := protocols.As[protocols.Replica](step.Node)
+	if !ok || replica.StateMachine().(*tree.Tree).Zxid <= zxid || !s.exportedZxid.CompareAndSwap(zxid, 0) {
+		return
+	}
+	e := s.newExporter()
+	go func() {
+		if err := e.withdraw(zxid); err != nil {
+			s.log.Error("an outdated export cannot be withdrawn", "error", err, "hint", "delete the folder version-2, and do not start ZooKeeper on it")
+			return
+		}
+		s.log.Info("the outdated export has been withdrawn, and ZooKeeper does not start on this server's folders until the next")
+	}()
+}
+
+// withdraw replaces the snapshot with the given zxid by an empty log, unless there is a later export. ZooKeeper refuses to
+// start from a log alone. Without any file, it would serve an empty tree.
+func (e exporter) withdraw(zxid int64) error {
+	e.exportMu.Lock()
+	defer e.exportMu.Unlock()
+	if e.exportedZxid.Load() != 0 {
+		return nil
+	}
+	if err := wal.CreateEmptyFile(e.files, filepath.Join(e.logs, zooKeeperSubfolder, fmt.Sprintf("log.%x", zxid))); err != nil {
+		return err
+	}
+	folder := filepath.Join(e.snapshots, zooKeeperSubfolder)
+	if err := e.files.Remove(filepath.Join(folder, fmt.Sprintf("snapshot.%x", zxid))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := e.files.SyncFolder(folder); err != nil && !errors.Is(err, fs.ErrNotExist) { // An operator may have deleted it.
+		return err
+	}
+	return foundFiles{Newest: zxid}.save(e.files, e.record)
 }

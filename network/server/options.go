@@ -16,6 +16,10 @@ type Option func(*server)
 // WithLogOutput makes the node write its log to w instead of the standard error.
 func WithLogOutput(w io.Writer) Option { return func(s *server) { s.logOutput = w } }
 
+// WithPreparation makes a node that is to take over the data of Apache ZooKeeper wait while that still runs, instead
+// of failing. Meanwhile it reads the data, and neither serves nor writes anything.
+func WithPreparation() Option { return func(s *server) { s.prepares = true } }
+
 // WithMutant runs the node with a known bug, to test whether the bug is detected.
 func WithMutant(mutant protocols.Mutant) Option { return func(s *server) { s.mutant = mutant } }
 

@@ -24,6 +24,7 @@ import (
 	"quorumlab/network/version"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/datadir"
 )
 
 // Run runs one node of a cluster until ctx is canceled, and then shuts the node down cleanly: a leader
@@ -108,6 +109,9 @@ type server struct {
 	isDrained bool
 	// awaitsRestore is true while clients are rejected because no backup has been restored yet.
 	awaitsRestore atomic.Bool
+	// prepares is set by WithPreparation, and preparation holds what has been read while ZooKeeper was running.
+	prepares    bool
+	preparation *datadir.Preparation
 	// takeover is the node's copy of ZooKeeper's data, until a copy has been loaded.
 	takeover atomic.Pointer[takeover]
 	// takeoverChosen receives a value when the nodes have decided that this node loads its copy.
@@ -124,6 +128,8 @@ type server struct {
 	kerberos kerberosLogins
 	// exportMu is held while ZooKeeper's folders are being replaced.
 	exportMu sync.Mutex
+	// exportedZxid is the zxid of the export that is in those folders, or 0.
+	exportedZxid atomic.Int64
 	// fatalErrors receives the errors of listeners and of failed restarts, each of which shuts the
 	// server down.
 	fatalErrors chan error
@@ -188,8 +194,11 @@ func (s *server) run(ctx context.Context) error {
 	defer cancel()
 	hangups := make(chan os.Signal, 1)
 	defer handleSignals(hangups)()
-	plan, err := s.preflight()
-	if err != nil {
+	plan, err := s.planStart(ctx)
+	if errors.Is(err, context.Canceled) {
+		log.Info("stopped while ZooKeeper was running")
+		return nil
+	} else if err != nil {
 		return err
 	}
 	if err := s.start(ctx, plan); ctx.Err() != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/server/zkfolder"
 	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
@@ -29,7 +31,7 @@ type takeover struct {
 	offer zookeeper.TakeoverOffer
 	// sessions is the number of open sessions.
 	sessions int
-	parts    []tree.Load
+	parts    iter.Seq[tree.PackedLoad]
 	flaws    []flaw
 	// guard notices if ZooKeeper uses the files again.
 	guard *zkfolder.Guard
@@ -62,6 +64,12 @@ type foundFiles struct {
 	Newest int64 `json:"newest"`
 	// AreTakenOver is false if the node was told to await a backup instead.
 	AreTakenOver bool `json:"taken_over"`
+	// AreExported is true if the node has written the files itself, and has not withdrawn them.
+	AreExported bool `json:"exported,omitempty"`
+}
+
+func (f foundFiles) save(files wal.FS, path string) error {
+	return writeFileAtomically(files, path, func(w io.Writer) error { return json.NewEncoder(w).Encode(f) })
 }
 
 // foundFilesPath returns the path of the file that holds foundFiles. It is missing if none were found.
@@ -114,6 +122,9 @@ func (s *server) planTakeover(plan *startPlan) error {
 			return failure(c.ErrorAt("$.data", "to take ZooKeeper's present data over, delete "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" on all servers; "+
 				"to keep this server's data instead, move the folder version-2 away", "ZooKeeper has written to %s since this server first started", logs))
 		}
+		if before.AreExported {
+			s.exportedZxid.Store(before.Newest)
+		}
 		found.AreTakenOver = before.AreTakenOver && plan.awaitsRestore
 	} else {
 		plan.foundFiles = &found
@@ -142,18 +153,17 @@ func (s *server) readCopy(plan *startPlan, snapshots, logs string) error {
 		}
 	}
 	guard, err := zkfolder.NewGuard(snapshots, logs)
+	if err == nil && s.prepares {
+		err = s.checkPortsAreFree()
+	}
 	if plan.zooKeeperRuns = err; err != nil {
 		return nil
 	}
-	data, err := datadir.Read(os.DirFS(snapshots), os.DirFS(logs))
-	// ZooKeeper has created the separate folder, so the logs are not missing because of a forgotten dataLogDir.
-	if errors.Is(err, datadir.ErrNoLog) && logs != snapshots {
-		data, err = datadir.ReadWithoutLog(os.DirFS(snapshots))
-	}
+	data, err := s.readData(snapshots, logs)
 	if plan.zooKeeperRuns = guard.Check(); plan.zooKeeperRuns != nil {
 		return nil
 	}
-	var parts []tree.Load
+	var parts iter.Seq[tree.PackedLoad]
 	if err == nil {
 		parts, err = data.Takeover()
 	}
@@ -168,6 +178,24 @@ func (s *server) readCopy(plan *startPlan, snapshots, logs string) error {
 	}
 	plan.takeover = &takeover{offer: data.Offer(), sessions: len(data.Sessions), parts: parts, flaws: listFlaws(data), guard: guard}
 	return nil
+}
+
+// readData returns what the folders of a stopped ZooKeeper hold.
+func (s *server) readData(snapshots, logs string) (*datadir.Data, error) {
+	if preparation := s.preparation; preparation != nil {
+		s.preparation = nil
+		data, err := preparation.Finish()
+		if err == nil {
+			return data, nil
+		}
+		s.log.Warn("the preparation is of no use, and ZooKeeper's data is read from the beginning", "reason", err)
+	}
+	data, err := datadir.Read(os.DirFS(snapshots), os.DirFS(logs))
+	// ZooKeeper has created the separate folder, so the logs are not missing because of a forgotten dataLogDir.
+	if errors.Is(err, datadir.ErrNoLog) && logs != snapshots {
+		return datadir.ReadWithoutLog(os.DirFS(snapshots))
+	}
+	return data, err
 }
 
 // awaitData makes the node reject clients if it is to take over ZooKeeper's data, or to get a backup. It
@@ -193,7 +221,7 @@ func (s *server) awaitData(plan startPlan) (err error) {
 	if err != nil || plan.foundFiles == nil {
 		return err
 	}
-	return failure(writeFileAtomically(s.files, s.foundFilesPath(), func(w io.Writer) error { return json.NewEncoder(w).Encode(plan.foundFiles) }))
+	return failure(plan.foundFiles.save(s.files, s.foundFilesPath()))
 }
 
 // awaitOthersData makes a node reject clients until another's copy of ZooKeeper's data, or the backup that
@@ -216,7 +244,7 @@ func (s *server) awaitsOthersCopy() bool {
 
 // zooKeeperRunsError returns the error with which the node stops if ZooKeeper may change its data.
 func zooKeeperRunsError(cause error) error {
-	return failure(fmt.Errorf("%w\n  hint: stop all ZooKeeper servers, and then start this server again", cause))
+	return failure(fmt.Errorf("%w\n  hint: stop all ZooKeeper servers, and then start this server again; with --prepare it waits for that", cause))
 }
 
 // stopForZooKeeper stops the server, because ZooKeeper may have changed the data that it offers.
@@ -261,16 +289,18 @@ func (s *server) loadTakeover(ctx context.Context) {
 		return
 	}
 	s.log.Info("this server has the most advanced copy of ZooKeeper's data, and loads it", "zxid", fmt.Sprintf("%#x", t.offer.Zxid))
-	last := len(t.parts) - 1
-	err := s.admin.LoadTree(ctx, t.parts[:last])
-	if cause := t.guard.Check(); cause != nil { // Only the last part makes the takeover final.
-		s.stopForZooKeeper(ctx, cause)
-		return
-	}
-	if err == nil {
-		err = s.admin.LoadTree(ctx, t.parts[last:])
-	}
-	if err != nil && ctx.Err() == nil {
-		s.log.Error("ZooKeeper's data cannot be loaded", "error", err)
+	for part := range t.parts {
+		if part.Last { // Only this part makes the takeover final.
+			if cause := t.guard.Check(); cause != nil {
+				s.stopForZooKeeper(ctx, cause)
+				return
+			}
+		}
+		if err := s.admin.LoadPart(ctx, part); err != nil {
+			if ctx.Err() == nil {
+				s.log.Error("ZooKeeper's data cannot be loaded", "error", err)
+			}
+			return
+		}
 	}
 }

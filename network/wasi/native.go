@@ -13,6 +13,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"quorumlab/network/unixprocess"
 	"quorumlab/protocols/external"
 )
 
@@ -87,12 +88,15 @@ func (nativeProgram) IsNative() {}
 func (n nativeProgram) Start(machine external.Machine) external.Process {
 	p := &nativeProcess{command: exec.Command(string(n)), started: time.Now(), wrote: make(chan struct{}, 1), exited: make(chan struct{})}
 	p.command.Stdout, p.command.Stderr, p.command.WaitDelay = writerFunc(p.print), writerFunc(p.log), time.Second
-	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // A process group lets Stop kill child processes too.
+	p.command.SysProcAttr = unixprocess.NewGroup() // A process group lets Stop kill child processes too.
 	p.command.Dir, p.memoryMax = machine.Folder, cmp.Or(machine.MemoryMax, maxResidentMemory)
 	if machine.Folder != "" {
 		_ = os.MkdirAll(filepath.Join(machine.Folder, external.DataFolder), 0o777) // Without it, the start fails.
 	}
 	theirs, ours, err := os.Pipe()
+	if !unixprocess.IsSupported {
+		err = fmt.Errorf("a program that is not compiled to WASI cannot be paused: %w", unixprocess.ErrUnsupported)
+	}
 	if err == nil {
 		p.command.Stdin, p.stdin = theirs, ours
 		if machine.IsConfined && canConfine() {
@@ -155,7 +159,7 @@ func (p *nativeProcess) Step(in external.Input) external.Output {
 	time.Sleep(-lag)
 	if p.isSuspended {
 		p.isSuspended = false
-		p.signal(syscall.SIGCONT)
+		p.signal(unixprocess.SIGCONT)
 	}
 	if p.command.Process != nil && in.Stdin != "" {
 		p.writeInput(in.Stdin)
@@ -220,12 +224,12 @@ func (p *nativeProcess) Stop() {
 // Suspend keeps the process from running until its next Step; see [external.Cluster.Suspend].
 func (p *nativeProcess) Suspend() {
 	p.isSuspended = true
-	p.signal(syscall.SIGSTOP)
+	p.signal(unixprocess.SIGSTOP)
 }
 
 // signal sends a signal to the process and its children.
 func (p *nativeProcess) signal(signal syscall.Signal) {
 	if p.command.Process != nil {
-		_ = syscall.Kill(-p.command.Process.Pid, signal) // The process may have exited already.
+		_ = unixprocess.Kill(-p.command.Process.Pid, signal) // The process may have exited already.
 	}
 }

@@ -26,7 +26,7 @@ import (
 // ends up with one of the two, whole.
 
 // TakeoverChosen is the note of the server whose copy of ZooKeeper's data is to be loaded. Its host must
-// then submit that copy as tree.Load commands. Text describes the copies unless all voters confirm this one.
+// then submit that copy as tree.PackedLoad commands. Text describes the copies unless all voters confirm this one.
 const TakeoverChosen protocols.NoteKind = "takeover-chosen"
 
 // TakeoverRefused is the note of a server that has heard from all voters, and finds that no copy can be

@@ -15,6 +15,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/network/tcp"
+	"quorumlab/network/unixprocess"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/cluster/foreign"
@@ -120,7 +121,7 @@ func (b *backend) injectIntoApplication(f sim.Fault) error {
 	if setup := b.config.Table.World.Setup(); b.speaksZooKeeper() && slices.Contains(b.config.Run.Applications["lock"], setup.Name(f.Node)) {
 		arguments = lockApplicationArguments(setup, b.addressesFor(&sim.Client{Place: f.Node}))
 	}
-	signals := map[sim.FaultKind]syscall.Signal{sim.CrashNode: syscall.SIGKILL, sim.PauseNode: syscall.SIGSTOP, sim.ResumeNode: syscall.SIGCONT}
+	signals := map[sim.FaultKind]syscall.Signal{sim.CrashNode: syscall.SIGKILL, sim.PauseNode: unixprocess.SIGSTOP, sim.ResumeNode: unixprocess.SIGCONT}
 	signal, isSignal := signals[f.Kind]
 	switch restart := f.Kind == sim.RestartNode; {
 	case arguments == nil && (restart || f.Kind == sim.ResumeNode): // A client in this process is never down.

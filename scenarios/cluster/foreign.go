@@ -21,6 +21,7 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/network/server/adminapi"
 	"quorumlab/network/tcp"
+	"quorumlab/network/unixprocess"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
@@ -101,8 +102,8 @@ func (b *backend) runCommand(ctx context.Context, key, text string, c foreign.Co
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	command := exec.CommandContext(ctx, "sh", "-c", script)
-	command.Dir, command.Stdout, command.Stderr, command.SysProcAttr = b.dir, log, log, &syscall.SysProcAttr{Setpgid: true}
-	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGKILL) }
+	command.Dir, command.Stdout, command.Stderr, command.SysProcAttr = b.dir, log, log, unixprocess.NewGroup()
+	command.Cancel = func() error { return unixprocess.Kill(-command.Process.Pid, syscall.SIGKILL) }
 	if err := command.Run(); err != nil {
 		return fmt.Errorf("the command %s fails for %s (%w): %s", key, c.Name, err, supervisor.LastLines(log.Name(), 2))
 	}

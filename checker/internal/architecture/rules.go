@@ -97,19 +97,20 @@ network/internal/socketio: unsafe golang.org/x/sys/unix
 network/internal/virtualtime tests:
 network/keystore: github.com/pavlo-v-chernykh/keystore-go/v4 software.sslmate.com/src/go-pkcs12
 network/privatefile:
+network/unixprocess:
 network/version:
 network/tcp: protocols/codec protocols/bootstrap network network/keystore network/internal/bufferpool
 	network/internal/socketio unsafe golang.org/x/sys/unix
 network/wal: protocols/codec protocols/bootstrap network/privatefile network/wasi/wasidisk
-network/wasi: protocols/external/... github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
-network/wasi/gobuild: golang.org/x/mod
+network/wasi: protocols/external/... network/unixprocess github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
+network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
-network/server/internal/kerberos: network/tcp github.com/jcmturner/gokrb5/v8
+network/server/internal/kerberos: network/privatefile network/tcp github.com/jcmturner/gokrb5/v8
 network/server/zkfolder: protocols/zookeeper/... network/privatefile network/server/adminapi golang.org/x/sys/unix
 network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2
 network/server/...: protocols/... network network/keystore network/tcp network/wal network/wasi/wasinet network/server/...
-	network/internal/bufferpool network/internal/socketio network/privatefile network/version
+	network/internal/bufferpool network/internal/socketio network/privatefile network/unixprocess network/version
 	github.com/KimMachineGun/automemlimit github.com/VictoriaMetrics/metrics github.com/goccy/go-yaml github.com/go-zookeeper/zk github.com/robfig/cron/v3
 
 # The simulator. Only packages that show text to people may import the renderer.

@@ -210,6 +210,9 @@ func ReadBackup(r io.Reader, onPart func(BackupHeader, BackupPart) error) (heade
 	if err := lines.Err(); err != nil {
 		return header, count, fmt.Errorf("after line %d: %w", lineNumber, err)
 	}
+	if lineNumber == 0 {
+		return header, 0, errors.New("the input is empty, so it is not a backup")
+	}
 	return header, count, damaged("it is cut off after line %d", lineNumber)
 }
 

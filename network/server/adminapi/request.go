@@ -200,6 +200,9 @@ func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(ad
 		}
 		endsRound := attempts%len(f.addresses) == 0
 		if ctx.Err() != nil || endsRound && (f.singleRound || !tcp.Sleep(ctx, backoff)) {
+			if len(f.addresses) == 1 {
+				return outcomeUnknown, fmt.Errorf("the node does not serve: %w", cause)
+			}
 			return outcomeUnknown, fmt.Errorf("no node serves: %w", cause)
 		}
 		if endsRound {

@@ -98,6 +98,8 @@ func (f *Folder) StateAt(point Point) (State, error) {
 			return State{}, fmt.Errorf("the history has a gap from %s to %s\n  hint: use the folder of another server", r.position(), next.position())
 		case point.Zxid > r.tree.Zxid && next == nil:
 			return State{}, fmt.Errorf("the history ends at %s", r.position())
+		case point.Time.After(time.Now()) && point.Time.UnixMilli() > r.tree.Time:
+			return State{}, fmt.Errorf("%s is in the future\n  hint: check the time zone; the history ends at %s", point.Time.UTC().Format(TimeLayout), r.position())
 		}
 		header := f.header
 		header.Epoch, header.Revision, header.Time = uint64(r.last.Epoch()), uint64(r.tree.Zxid), time.UnixMilli(r.tree.Time).UTC()

@@ -7,10 +7,10 @@ import (
 	"io"
 	"os"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"quorumlab/network/server/zkclient"
+	"quorumlab/network/unixprocess"
 	"quorumlab/protocols/recipes"
 )
 
@@ -96,7 +96,7 @@ func WriteFenced(name string, token uint64, write func() error) error {
 		return err
 	}
 	defer file.Close()
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil {
+	if err := unixprocess.Lock(file); err != nil {
 		return fmt.Errorf("%s: %w", file.Name(), err)
 	}
 	highest := uint64(0)

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"quorumlab/network/unixprocess"
 )
 
 // A Program is a command line to execute, with its standard streams.
@@ -37,10 +39,12 @@ func (p Program) Run(ctx context.Context, grace time.Duration, environment ...st
 	// The program's children get its signals too, unless it runs at a terminal: there it must be in
 	// the foreground group, which may read and receives Ctrl-C and Ctrl-Z.
 	hasOwnGroup := !p.AtTerminal
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: hasOwnGroup}
+	if hasOwnGroup {
+		cmd.SysProcAttr = unixprocess.NewGroup()
+	}
 	signal := func(which syscall.Signal) error {
 		if hasOwnGroup {
-			return syscall.Kill(-cmd.Process.Pid, which)
+			return unixprocess.Kill(-cmd.Process.Pid, which)
 		}
 		return cmd.Process.Signal(which)
 	}
@@ -75,7 +79,7 @@ func killIfOrphaned(pid int, wholeGroup bool) (release func()) {
 		pid = -pid
 	}
 	guard := exec.Command("sh", "-c", `read -r never || kill -s KILL -- "$0"`, strconv.Itoa(pid))
-	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // The terminal's signals must not reach the guard.
+	guard.SysProcAttr = unixprocess.NewGroup() // The terminal's signals must not reach the guard.
 	if _, err := guard.StdinPipe(); err != nil || guard.Start() != nil {
 		return func() {}
 	}

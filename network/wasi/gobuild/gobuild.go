@@ -18,6 +18,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"quorumlab/network/unixprocess"
 )
 
 // Options says what to build.
@@ -170,6 +172,6 @@ func writeOverlay(folder string, files map[string][]byte) (string, error) {
 
 // killGroupOnCancel makes the end of a command's context stop the compilers that it has started too.
 func killGroupOnCancel(command *exec.Cmd) {
-	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	command.Cancel = func() error { return syscall.Kill(-command.Process.Pid, syscall.SIGKILL) }
+	command.SysProcAttr = unixprocess.NewGroup()
+	command.Cancel = func() error { return unixprocess.Kill(-command.Process.Pid, syscall.SIGKILL) }
 }

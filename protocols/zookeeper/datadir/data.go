@@ -44,6 +44,14 @@ type Data struct {
 	// possibleGap is the error to report if a transaction does not fit the data. It is nil until an epoch
 	// begins of which the snapshot has nothing.
 	possibleGap *CorruptionError
+	// snapshot is the name of the snapshot that was read, and end is the last transaction that was found in the logs.
+	snapshot string
+	end      logEnd
+	// growingLog is the name of the log that ZooKeeper may be writing, or "".
+	growingLog string
+	// draft holds the znodes that are not ephemeral, apart from those in changed. Both are nil until they are needed.
+	draft   tree.Draft
+	changed map[string]bool
 }
 
 // A jump leads from the last zxid of one epoch to the first transaction of a later one.
@@ -167,13 +175,16 @@ func (d *Data) parent(path string) (string, *znode) {
 	return path[:slash], d.nodes[path[:slash]]
 }
 
+func isBuiltin(path string) bool {
+	return path == "" || path == "/zookeeper" || path == "/zookeeper/quota" || path == configPath
+}
+
 // checkShape returns an error if the znode z at path could not exist in ZooKeeper, in a way that
 // tree.Load does not check.
 func (d *Data) checkShape(path string, z *znode) error {
-	isBuiltin := path == "" || path == "/zookeeper" || path == "/zookeeper/quota" || path == configPath
 	_, parent := d.parent(path)
 	switch {
-	case isBuiltin && z.owner() != 0:
+	case isBuiltin(path) && z.owner() != 0:
 		return fmt.Errorf("the built-in znode %q is not persistent", path)
 	case parent != nil && parent.session != 0:
 		return fmt.Errorf("the znode %q is the child of an ephemeral znode", path)
@@ -194,38 +205,36 @@ func (d *Data) Configuration() string {
 // Ephemeral znodes are left out, as if all sessions had ended; the result ephemerals says how many
 // there were. Load returns an error if the ACL of a znode is missing, or a znode is misplaced.
 func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
-	return d.load(func(int64) bool { return false })
-}
-
-// load is like Load, but keeps the ephemeral znodes of the sessions for which isKept is true.
-func (d *Data) load(isKept func(session int64) bool) (load tree.Load, ephemerals int, err error) {
 	load = tree.Load{Part: 1, Last: true, Zxid: d.Zxid, Time: d.Time}
-	paths := slices.Sorted(maps.Keys(d.nodes))
-	for _, path := range paths {
-		if session := d.nodes[path].session; session == 0 || isKept(session) {
-			continue
-		}
+	hasLostChild := map[string]bool{}
+	for _, path := range d.listEphemerals() {
 		ephemerals++
 		load.Zxid = d.Zxid + 1
-		if _, parent := d.parent(path); parent != nil {
-			parent.Pzxid = load.Zxid
-		}
+		parentPath, _ := d.parent(path)
+		hasLostChild[parentPath] = true
 	}
-	for _, path := range paths {
-		z := d.nodes[path]
-		if err := d.checkShape(path, z); err != nil {
+	for _, path := range slices.Sorted(maps.Keys(d.nodes)) {
+		z, err := d.export(path)
+		if err != nil {
 			return load, 0, err
 		}
-		switch {
-		case z.session != 0 && !isKept(z.session):
-			continue
-		case !z.acl.isKnown:
-			return load, 0, fmt.Errorf("neither the snapshot nor the logs contain the ACL of %s", path)
+		if hasLostChild[path] {
+			z.Pzxid = load.Zxid
 		}
-		z.Path = cmp.Or(path, "/")
-		z.Session = z.session
-		z.ACL = z.acl.entries
-		load.Nodes = append(load.Nodes, z.Znode)
+		if z.Session == 0 {
+			load.Nodes = append(load.Nodes, z)
+		}
 	}
 	return load, ephemerals, nil
+}
+
+// export returns the znode at path as package tree expects it, or an error if it is misplaced or its ACL is missing.
+func (d *Data) export(path string) (tree.Znode, error) {
+	z := d.nodes[path]
+	exported := z.Znode
+	exported.Path, exported.Session, exported.ACL = cmp.Or(path, "/"), z.session, z.acl.entries
+	if _, isOpen := d.Sessions[z.session]; !z.acl.isKnown && (z.session == 0 || isOpen) {
+		return exported, fmt.Errorf("neither the snapshot nor the logs contain the ACL of %s", path)
+	}
+	return exported, d.checkShape(path, z)
 }

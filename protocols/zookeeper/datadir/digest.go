@@ -53,7 +53,7 @@ func (d *Data) onDataChanged(path string, z *znode) {
 
 // onStatChanged updates the digests after anything but the data of the znode z at path has been set.
 func (d *Data) onStatChanged(path string, z *znode) {
-	d.subtract(z)
+	d.subtract(path, z)
 	// Each server writes the configuration by itself, and Pzxid is known to differ after fuzzy snapshots.
 	if path != configPath {
 		z.terms.own = hashBytes(appendNumbers(nil, int64(z.dataHash), int64(z.acl.hash), z.Czxid, z.Mzxid, z.Ctime, z.Mtime,
@@ -70,8 +70,11 @@ func (d *Data) onStatChanged(path string, z *znode) {
 	d.digests.zooKeeper += z.terms.zooKeeper
 }
 
-// subtract removes the terms of a znode from the digests.
-func (d *Data) subtract(z *znode) {
+// subtract removes the terms of the znode z at path from the digests. Every change to a znode begins with that.
+func (d *Data) subtract(path string, z *znode) {
+	if d.changed != nil {
+		d.changed[path] = true
+	}
 	d.digests.own -= z.terms.own
 	d.digests.zooKeeper -= z.terms.zooKeeper
 	z.terms = digests{}

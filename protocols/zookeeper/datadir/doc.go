@@ -1,6 +1,6 @@
 // Package datadir reads the snapshots and transaction logs that a ZooKeeper 3.5 to 3.9 server keeps
 // in the version-2 directories of its dataDir and dataLogDir, so that its znodes can be imported.
-// [WriteSnapshot] writes a snapshot for the way back.
+// A [Preparation] does most of that while the server still runs. [WriteSnapshot] writes a snapshot for the way back.
 //
 // A snapshot is named after the last transaction before the server began to write it, and a log
 // after its first transaction. [Read] takes the newest snapshot and replays the transactions after

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/binary"
+	"iter"
 	"runtime"
 	"slices"
 	"strings"
@@ -86,7 +87,7 @@ func checkFolder(t *testing.T, files directoryFiles) error {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	d, err := Read(files.folder(), files.folder())
-	var parts []tree.Load
+	var parts iter.Seq[tree.PackedLoad]
 	if err == nil {
 		parts, err = d.Takeover()
 	}
@@ -101,7 +102,7 @@ func checkFolder(t *testing.T, files directoryFiles) error {
 		t.Fatalf("the data ends at %#x, and its states are %v", d.Zxid, states)
 	}
 	loaded := tree.New()
-	for _, part := range parts {
+	for part := range parts {
 		if status := loaded.Apply(part).(tree.LoadStatus); status.Error != "" {
 			t.Fatal(status.Error)
 		}

@@ -12,24 +12,43 @@ import (
 // logHeaderBytes is the size of the header of a log file.
 const logHeaderBytes = 16
 
-// readLog replays the transactions in a log file that are newer than d.Zxid, up to the zxid last.
-// Logs must be read in zxid order.
-func (d *Data) readLog(name string, content []byte, last int64) error {
-	if len(content) < logHeaderBytes { // The server was killed, or its disk was full, right after it created the file.
-		d.TornWrites = append(d.TornWrites, &CorruptionError{File: name, Reason: "the header is incomplete"})
-		return nil
-	}
-	in := &input{file: name, rest: content}
-	in.header("ZKLG")
-	for in.err == nil {
-		at := in.offset
-		sum, packed := in.long(), in.bytes()
-		if len(packed) == 0 || in.number(1) != 'B' {
-			return d.checkLogEnd(name, at, content[at:])
+// logEnd is the last transaction that has been read from the logs.
+type logEnd struct {
+	// file is the name of its log, or "" if there is none, and offset is where it begins.
+	file   string
+	offset int64
+	// frame holds its bytes, with the checksum.
+	frame []byte
+}
+
+// readLog replays the transactions in a log file that are newer than d.Zxid, up to the zxid last. content is the
+// file from offset on, which is 0 or the beginning of a transaction. Logs must be read in zxid order.
+func (d *Data) readLog(name string, offset int64, content []byte, last int64) error {
+	isGrowing := name == d.growingLog // Whatever is wrong in it may be a write in progress.
+	in := &input{file: name, rest: content, offset: offset}
+	if offset == 0 && len(content) < logHeaderBytes { // The server was killed, or its disk was full, right after it created the file.
+		if !isGrowing {
+			d.TornWrites = append(d.TornWrites, &CorruptionError{File: name, Reason: "the header is incomplete"})
 		}
-		if int64(adler32.Checksum(packed)) != sum {
+		return nil
+	} else if offset == 0 {
+		in.header("ZKLG")
+	}
+	defer func() { d.end.frame = bytes.Clone(d.end.frame) }() // It would keep the whole file in memory.
+	for in.err == nil {
+		at, rest := in.offset, in.rest
+		sum, packed := in.long(), in.bytes()
+		isWhole := len(packed) > 0 && in.number(1) == 'B'
+		switch {
+		case isWhole && int64(adler32.Checksum(packed)) == sum:
+		case isGrowing:
+			return nil
+		case !isWhole:
+			return d.checkLogEnd(name, at, rest)
+		default:
 			return &CorruptionError{File: name, Offset: at, Reason: "a transaction has a wrong checksum"}
 		}
+		d.end = logEnd{file: name, offset: at, frame: rest[:in.offset-at]}
 		in.err = d.execute(&input{file: name, rest: packed, offset: at + 12}, last)
 	}
 	return in.err
@@ -249,7 +268,7 @@ func (d *Data) delete(path string, zxid int64) {
 		d.onStatChanged(parentPath, parent)
 	}
 	if z := d.nodes[path]; z != nil {
-		d.subtract(z)
+		d.subtract(path, z)
 		delete(d.nodes, path)
 	}
 }

@@ -1,9 +1,11 @@
 package datadir
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"math"
 	"slices"
@@ -23,19 +25,19 @@ var (
 
 // Read rebuilds the state of an Apache ZooKeeper server from its directories of snapshots and of
 // transaction logs. ZooKeeper names both "version-2", and they may be the same. Read uses the
-// newest intact snapshot, and fails unless the logs hold all later transactions.
+// newest intact snapshot, and fails unless the logs hold all later transactions. The files must implement io.ReaderAt.
 func Read(snapshots, logs fs.FS) (*Data, error) {
 	if len(listFiles(snapshots, "snapshot")) > 0 && len(listFiles(logs, "log")) == 0 {
 		return nil, ErrNoLog
 	}
-	return read(snapshots, logs)
+	return read(snapshots, logs, false)
 }
 
 // ReadWithoutLog is like Read, for a server that is known to have no logs in any other directory.
-func ReadWithoutLog(snapshots fs.FS) (*Data, error) { return read(snapshots, snapshots) }
+func ReadWithoutLog(snapshots fs.FS) (*Data, error) { return read(snapshots, snapshots, false) }
 
-// read implements Read, but does not require a log.
-func read(snapshots, logs fs.FS) (*Data, error) {
+// read implements Read, but does not require a log. If isRunning is true, the newest log may be growing.
+func read(snapshots, logs fs.FS, isRunning bool) (*Data, error) {
 	names, logNames := listFiles(snapshots, "snapshot"), listFiles(logs, "log")
 	var skipped []error
 	for i, name := range slices.Backward(names) {
@@ -48,6 +50,7 @@ func read(snapshots, logs fs.FS) (*Data, error) {
 			skipped = append(skipped, err)
 			continue
 		}
+		d.setGrowingLog(logNames, isRunning)
 		if err = d.readLogs(logs, logNames, math.MaxInt64); err == nil {
 			err = d.checkComplete(names[i:], logNames)
 		}
@@ -119,12 +122,24 @@ func (d *Data) addEarlierStates(snapshots, logs fs.FS, names, logNames []string)
 			continue
 		}
 		earlier, err := readSnapshot(name, content)
-		if err != nil || earlier.readLogs(logs, logNames, first.Zxid) != nil || earlier.digests.own != first.Digest {
+		if err != nil {
+			continue
+		}
+		earlier.growingLog = d.growingLog
+		if earlier.readLogs(logs, logNames, first.Zxid) != nil || earlier.digests.own != first.Digest {
 			continue
 		}
 		states := slices.DeleteFunc(earlier.states, func(s zookeeper.CopyState) bool { return s.Zxid >= first.Zxid })
 		d.states = append(states, d.states...)
 		return
+	}
+}
+
+// setGrowingLog records that the last of the given logs may be growing, or if isRunning is false that none is.
+func (d *Data) setGrowingLog(names []string, isRunning bool) {
+	d.growingLog = ""
+	if isRunning && len(names) > 0 {
+		d.growingLog = names[len(names)-1]
 	}
 }
 
@@ -137,9 +152,13 @@ func (d *Data) readLogs(logs fs.FS, names []string, last int64) error {
 		if zxidOf(name) > last {
 			break
 		}
-		content, err := readFile(logs, name)
+		var offset int64
+		if name == d.end.file {
+			offset = d.end.offset
+		}
+		content, err := readFrom(logs, name, offset, name == d.growingLog)
 		if err == nil {
-			err = d.readLog(name, content, last)
+			err = d.readLog(name, offset, content, last)
 		}
 		if err != nil {
 			return err
@@ -148,12 +167,44 @@ func (d *Data) readLogs(logs fs.FS, names []string, last int64) error {
 	return nil
 }
 
-// readFile returns the content of a regular file. It refuses a pipe or a device, which may never end.
-func readFile(folder fs.FS, name string) ([]byte, error) {
-	if info, err := fs.Stat(folder, name); err == nil && !info.Mode().IsRegular() {
+// readFile returns the content of a regular file.
+func readFile(folder fs.FS, name string) ([]byte, error) { return readFrom(folder, name, 0, false) }
+
+// blockBytes is the number of zeros that are taken for the end of a growing log. ZooKeeper preallocates 64 MiB.
+const blockBytes = 1 << 20
+
+// readFrom returns the content of a regular file from offset on. If stopsAtZeros is true, it leaves out what follows a block
+// of zeros. It refuses a pipe or a device, which may never end.
+func readFrom(folder fs.FS, name string, offset int64, stopsAtZeros bool) ([]byte, error) {
+	info, err := fs.Stat(folder, name)
+	if err != nil {
+		return nil, err
+	} else if !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", name)
 	}
-	return fs.ReadFile(folder, name)
+	file, err := folder.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	rest := io.NewSectionReader(file.(io.ReaderAt), offset, max(info.Size()-offset, 0))
+	step := rest.Size()
+	if stopsAtZeros {
+		step = blockBytes
+	}
+	var content []byte
+	for left := rest.Size(); left > 0; left -= step {
+		before := len(content)
+		content = slices.Grow(content, int(min(step, left)))
+		block := content[before : before+int(min(step, left))]
+		if _, err := io.ReadFull(rest, block); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		if content = content[:before+len(block)]; stopsAtZeros && bytes.Count(block, []byte{0}) == len(block) {
+			break
+		}
+	}
+	return content, nil
 }
 
 // zxidOf returns the zxid in the name of a snapshot or log file, or -1 if the name has none.

@@ -32,7 +32,7 @@ func readSnapshot(name string, content []byte) (*Data, error) {
 		return nil, &CorruptionError{File: name, Offset: int64(len(content)), Reason: err.Error()}
 	}
 	in := &input{file: name, rest: content}
-	d := &Data{Zxid: zxidOf(name), Sessions: map[int64]int32{}, nodes: map[string]*znode{}, ephemerals: map[int64][]string{}}
+	d := &Data{Zxid: zxidOf(name), snapshot: name, Sessions: map[int64]int32{}, nodes: map[string]*znode{}, ephemerals: map[int64][]string{}}
 	in.header("ZKSN")
 	for range in.items {
 		id := in.long()

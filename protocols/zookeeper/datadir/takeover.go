@@ -1,68 +1,113 @@
 package datadir
 
 import (
-	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"maps"
 	"slices"
 
+	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
 // partBytes is the size at which a further part of a takeover begins.
-const partBytes = 512 << 10
-
-// entryBytes is a bound on the size of a session, or of a znode without its path, data and ACL.
-const entryBytes = 100
+const partBytes = 1 << 20
 
 // Takeover returns the commands that load this data into an empty cluster in place of the ensemble that
 // wrote it. Unlike Load, it keeps the sessions and their ephemeral znodes, so that clients only have to
 // reconnect. The exception are sessions with a negative ID, which servers with a number above 127 give.
-// The same data always gives the same commands.
-func (d *Data) Takeover() ([]tree.Load, error) {
-	isKept := func(session int64) bool { _, isOpen := d.Sessions[session]; return isOpen && session > 0 }
-	all, _, err := d.load(isKept)
-	if err != nil {
+// The same data always gives the same commands. They do not keep d in memory.
+func (d *Data) Takeover() (iter.Seq[tree.PackedLoad], error) {
+	if err := d.updateDraft(); err != nil {
 		return nil, err
 	}
-	for _, id := range slices.Sorted(maps.Keys(d.Sessions)) {
-		if isKept(id) {
-			all.Sessions = append(all.Sessions, tree.LoadedSession{ID: id, Password: tree.DerivedPassword(id), Timeout: d.Sessions[id]})
+	draft := d.draft.Copy()
+	for _, id := range ordered.Keys(d.Sessions) {
+		if id > 0 {
+			draft.OpenSession(tree.LoadedSession{ID: id, Password: tree.DerivedPassword(id), Timeout: d.Sessions[id]})
 		}
 	}
-	// Loading the data here finds a mistake before any server has started, and corrects the quotas.
-	t := tree.New()
-	if status := t.Apply(all).(tree.LoadStatus); status.Error != "" {
-		return nil, errors.New(status.Error)
-	}
-	t.CountQuotas()
-
 	// The tree must not mix the parts of different copies that end at the same zxid.
-	name := fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.Zxid, d.digests.own>>44)
-	var parts []tree.Load
-	bytes := partBytes
-	partFor := func(size int) *tree.Load {
-		if bytes += size; bytes > partBytes {
-			bytes = size
-			parts = append(parts, tree.Load{Backup: name, Part: len(parts) + 1, Zxid: all.Zxid, Time: all.Time})
+	head := tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.Zxid, d.digests.own>>44), Zxid: d.Zxid, Time: d.Time}
+	var nodes []tree.Znode
+	for _, path := range d.listEphemerals() {
+		z, err := d.export(path)
+		if _, isOpen := d.Sessions[z.Session]; err == nil && (!isOpen || z.Session < 0) {
+			head.Zxid = d.Zxid + 1
+			if parentPath, parent := d.parent(path); parent != nil {
+				z, err = d.export(parentPath)
+				z.Pzxid = head.Zxid
+			}
 		}
-		return &parts[len(parts)-1]
-	}
-	for _, session := range all.Sessions {
-		part := partFor(entryBytes)
-		part.Sessions = append(part.Sessions, session)
-	}
-	for z := range t.Znodes() {
-		size := entryBytes + len(z.Path) + len(z.Data)
-		for _, acl := range z.ACL {
-			size += len(acl.Identity.Scheme) + len(acl.Identity.ID)
+		if err != nil {
+			return nil, err
 		}
-		part := partFor(size)
-		part.Nodes = append(part.Nodes, z)
+		nodes = append(nodes, z)
 	}
-	parts[len(parts)-1].Last = true
-	return parts, nil
+	if err := draft.Put(nodes, head.Zxid); err != nil {
+		return nil, err
+	}
+	return draft.Parts(head, partBytes), nil
+}
+
+// listEphemerals returns the sorted paths of the ephemeral znodes.
+func (d *Data) listEphemerals() []string {
+	var paths []string
+	for _, session := range ordered.Keys(d.ephemerals) {
+		paths = append(paths, d.ephemerals[session]...)
+	}
+	paths = slices.DeleteFunc(paths, func(path string) bool { return !d.isEphemeral(path) })
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
+func (d *Data) isEphemeral(path string) bool {
+	z := d.nodes[path]
+	return z != nil && z.session != 0
+}
+
+// updateDraft gives d.draft all znodes that are not ephemeral. Its cost depends only on what has changed since the last call.
+func (d *Data) updateDraft() error {
+	changed := d.changed
+	d.changed = map[string]bool{}
+	if changed != nil && d.copyToDraft(slices.Sorted(maps.Keys(changed))) == nil {
+		return nil
+	}
+	d.draft = tree.NewDraft()
+	err := d.copyToDraft(slices.Sorted(maps.Keys(d.nodes)))
+	if err != nil {
+		d.changed = nil
+	}
+	return err
+}
+
+// copyToDraft makes d.draft agree with the data at the given paths, which are sorted.
+func (d *Data) copyToDraft(paths []string) error {
+	isLeftOut := func(path string) bool { return d.nodes[path] == nil || d.isEphemeral(path) && !isBuiltin(path) }
+	for _, path := range slices.Backward(paths) {
+		if isLeftOut(path) {
+			if err := d.draft.Remove(path); err != nil {
+				return err
+			}
+		}
+	}
+	const batchSize = 1000
+	var nodes []tree.Znode
+	for batch := range slices.Chunk(slices.DeleteFunc(paths, isLeftOut), batchSize) {
+		nodes = nodes[:0]
+		for _, path := range batch {
+			z, err := d.export(path)
+			if err != nil {
+				return err
+			}
+			nodes = append(nodes, z)
+		}
+		if err := d.draft.Put(nodes, d.Zxid); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // NewestFile returns the highest zxid in the name of a snapshot or a log, or -1 if there is none. It

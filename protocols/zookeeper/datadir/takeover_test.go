@@ -9,6 +9,22 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
+// takeOver returns a tree that has executed the commands of d.Takeover.
+func takeOver(t testing.TB, d *Data) *tree.Tree {
+	t.Helper()
+	parts, err := d.Takeover()
+	if err != nil {
+		t.Fatal(err)
+	}
+	loaded := tree.New()
+	for part := range parts {
+		if status := loaded.Apply(part).(tree.LoadStatus); status.Error != "" {
+			t.Fatal(status.Error)
+		}
+	}
+	return loaded
+}
+
 func TestTakeoverKeepsSessionsAndEphemerals(t *testing.T) {
 	for version, all := range folders(t) {
 		d, err := Read(all.folder(), all.folder())
@@ -16,17 +32,11 @@ func TestTakeoverKeepsSessionsAndEphemerals(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 3 { // The ephemeral znodes then come in another part than their sessions.
-			d.add(fmt.Sprint("/a", i), &znode{acl: newAccessList(nil), Znode: tree.Znode{Data: strings.Repeat("x", partBytes/2)}})
+			d.add(fmt.Sprint("/a", i), &znode{acl: newAccessList(nil), Znode: tree.Znode{Data: strings.Repeat("x", partBytes)}})
 		}
-		parts, err := d.Takeover()
-		if err != nil || len(parts) < 3 {
-			t.Fatalf("%s: %d parts, %v", version, len(parts), err)
-		}
-		loaded := tree.New()
-		for _, part := range parts {
-			if status := loaded.Apply(part).(tree.LoadStatus); status.Error != "" {
-				t.Fatal(status.Error)
-			}
+		loaded := takeOver(t, d)
+		if loaded.LoadStatus.Parts < 3 {
+			t.Fatalf("%s: %d parts", version, loaded.LoadStatus.Parts)
 		}
 		if !loaded.LoadStatus.Done || loaded.Zxid <= d.Zxid || len(loaded.Sessions) != 2 || loaded.EphemeralCount() == 0 {
 			t.Errorf("%s: %+v with %d sessions and %d ephemeral znodes", version, loaded.LoadStatus, len(loaded.Sessions), loaded.EphemeralCount())
@@ -34,7 +44,20 @@ func TestTakeoverKeepsSessionsAndEphemerals(t *testing.T) {
 		if loaded.EndSessions(); loaded.Nodes.Count != loadTree(t, d).Nodes.Count {
 			t.Errorf("%s: the ephemeral znodes have outlived their sessions", version)
 		}
+		clear(d.Sessions) // Takeover then ends the sessions as Load does.
+		if got, want := contentOf(takeOver(t, d)), contentOf(loadTree(t, d)); !slices.Equal(got[1:], want[1:]) {
+			t.Errorf("%s: the takeover gives %.2000q, and the import %.2000q", version, got, want)
+		}
 	}
+}
+
+// contentOf returns the numbers of a tree, and then its sessions and znodes.
+func contentOf(t *tree.Tree) (content []string) {
+	snapshot := t.BaseSnapshot()
+	for key, value := range snapshot.Entries() {
+		content = append(content, key+"="+value)
+	}
+	return content
 }
 
 // ZooKeeper 3.9.5 gave this session and password to a client.

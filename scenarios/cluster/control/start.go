@@ -8,11 +8,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"quorumlab/network/privatefile"
 	"quorumlab/network/server/ensemble"
+	"quorumlab/network/unixprocess"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim"
@@ -37,7 +37,7 @@ func Start(ctx context.Context, dir string, commandLine []string, warn func(erro
 	defer log.Close()
 	command := exec.Command(commandLine[0], commandLine[1:]...)
 	command.Stdout, command.Stderr = log, log
-	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // The supervisor also outlives the terminal.
+	command.SysProcAttr = unixprocess.NewSession() // The supervisor also outlives the terminal.
 	if err := command.Start(); err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/measure"
 	"quorumlab/network/tcp"
+	"quorumlab/network/unixprocess"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
@@ -147,7 +148,7 @@ func (c *Client) start() error {
 	}
 	defer theirs.Close()
 	process := exec.Command("sh", "-c", c.Command)
-	process.Dir, process.Stdin, process.Stderr, process.SysProcAttr = filepath.Dir(c.Log), theirs, log, &syscall.SysProcAttr{Setpgid: true}
+	process.Dir, process.Stdin, process.Stderr, process.SysProcAttr = filepath.Dir(c.Log), theirs, log, unixprocess.NewGroup()
 	stdout, err := process.StdoutPipe()
 	if err == nil {
 		err = c.Start(process)
@@ -205,13 +206,12 @@ func (c *Client) Close() {
 		return
 	}
 	group := -c.process.Process.Pid
-	syscall.Kill(group, syscall.SIGKILL)
+	unixprocess.Kill(group, syscall.SIGKILL)
 	c.stdin.Close()
 	c.process.Wait() // This closes the output.
 	for range c.lines {
 	}
-	for _, err := syscall.Wait4(group, nil, 0, nil); err == nil; { // In an isolated process, the program's children are now its own.
-		_, err = syscall.Wait4(group, nil, 0, nil)
+	for unixprocess.Reap(group) == nil { // In an isolated process, the program's children are now its own.
 	}
 	c.process, c.isReady = nil, false
 }

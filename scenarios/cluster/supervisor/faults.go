@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"quorumlab/network"
+	"quorumlab/network/unixprocess"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -64,9 +65,9 @@ func injectorOf(kind sim.FaultKind) func(*Supervisor, sim.Fault) error {
 	case sim.RestartNode:
 		return func(s *Supervisor, f sim.Fault) error { return s.restart(f.Node) }
 	case sim.PauseNode:
-		return send(syscall.SIGSTOP)
+		return send(unixprocess.SIGSTOP)
 	case sim.ResumeNode:
-		return send(syscall.SIGCONT)
+		return send(unixprocess.SIGCONT)
 	case sim.LoseDisk, sim.ExchangeDisks:
 		return (*Supervisor).replaceDisk
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"syscall"
 
+	"quorumlab/network/unixprocess"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -39,7 +40,7 @@ func (s *Supervisor) foreignCommand(id protocols.NodeID) (*exec.Cmd, error) {
 	}
 	script, err := s.options.Foreign.Prepare(id)
 	command := exec.Command("sh", "-c", script)
-	command.Dir, command.SysProcAttr = s.nodeDir(id), &syscall.SysProcAttr{Setpgid: true}
+	command.Dir, command.SysProcAttr = s.nodeDir(id), unixprocess.NewGroup()
 	return command, err
 }
 
@@ -57,19 +58,19 @@ const clientMark = "QUORUMLAB_CLIENT=1"
 
 // signalAll sends a signal to a foreign node's process and to all that it has started. It returns the IDs of the latter.
 func (p *process) signalAll(signal syscall.Signal) (others []int) {
-	p.os.Signal(syscall.SIGSTOP)            // Any of them may have ended already.
+	p.os.Signal(unixprocess.SIGSTOP)        // Any of them may have ended already.
 	for count := -1; count < len(others); { // Until all are stopped, one may start another.
 		count = len(others)
 		for _, pid := range processesIn(p.network) {
 			if pid != p.os.Pid && !slices.Contains(others, pid) {
-				syscall.Kill(pid, syscall.SIGSTOP)
+				unixprocess.Kill(pid, unixprocess.SIGSTOP)
 				others = append(others, pid)
 			}
 		}
 	}
 	p.os.Signal(signal)
 	for _, pid := range others {
-		syscall.Kill(pid, signal)
+		unixprocess.Kill(pid, signal)
 	}
 	return others
 }
@@ -77,8 +78,6 @@ func (p *process) signalAll(signal syscall.Signal) (others []int) {
 // reap waits for the end of processes that have been killed. They have become children of this one, the first of its namespace.
 func reap(pids []int) {
 	for _, pid := range pids {
-		for _, err := syscall.Wait4(pid, nil, 0, nil); err == syscall.EINTR; {
-			_, err = syscall.Wait4(pid, nil, 0, nil)
-		}
+		unixprocess.Reap(pid)
 	}
 }

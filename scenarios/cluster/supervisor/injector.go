@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"quorumlab/network/unixprocess"
 	"quorumlab/sim"
 )
 
@@ -137,7 +138,7 @@ func (i *Injector) AfterSync() {
 // and the countdown equals the parameter remaining.
 func (i *Injector) crashIfDue(beforeFsync bool, remaining uint64) {
 	if slices.ContainsFunc(i.pendingCrashes, func(f sim.Fault) bool { return f.Before == beforeFsync && f.Count == remaining }) {
-		syscall.Kill(syscall.Getpid(), syscall.SIGKILL)
+		unixprocess.Kill(syscall.Getpid(), syscall.SIGKILL)
 		select {}
 	}
 }

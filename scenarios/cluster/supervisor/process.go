@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"quorumlab/network/privatefile"
+	"quorumlab/network/unixprocess"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -102,7 +103,7 @@ func (s *Supervisor) serveCommand(id protocols.NodeID) (*exec.Cmd, error) {
 	}
 	command := exec.Command(arguments[0], arguments[1:]...)
 	// A process group of its own shields the node from the terminal's signals.
-	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	command.SysProcAttr = unixprocess.NewGroup()
 	return command, nil
 }
 
@@ -154,7 +155,7 @@ func (p *process) signal(signal syscall.Signal) {
 		return
 	}
 	if signal == syscall.SIGTERM {
-		p.os.Signal(syscall.SIGCONT) // A paused process could not handle SIGTERM.
+		p.os.Signal(unixprocess.SIGCONT) // A paused process could not handle SIGTERM.
 	}
 	if p.os.Signal(signal) == nil {
 		p.state = stateAfter(signal)
@@ -215,7 +216,7 @@ func stateAfter(signal syscall.Signal) string {
 	switch signal {
 	case syscall.SIGKILL:
 		return Killed
-	case syscall.SIGSTOP:
+	case unixprocess.SIGSTOP:
 		return Paused
 	}
 	return Running

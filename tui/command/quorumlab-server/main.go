@@ -38,12 +38,21 @@ func execute(ctx context.Context, args []string, s cli.Streams) int {
 	return cli.ExitCode(err)
 }
 
+// exitCodesHelp gives the codes of cli.ExitCodesHelp in an operator's words.
+const exitCodesHelp = `Exit codes:
+    0  success
+    1  the operation has failed, or has found damage or a difference
+    2  usage error, or invalid input or configuration
+    3  inconclusive: the servers did not answer, or the result is incomplete
+    4  internal error
+  130  interrupted`
+
 func newRoot(s cli.Streams) *cobra.Command {
 	a := &servercmd.App{Console: &cli.Console{Streams: s, WriteJSON: writeJSON}, Protocol: configuredProtocol}
 	root := &cobra.Command{
 		Short: "A server for ZooKeeper's clients",
 		Long: "This program is quorumlab's server for ZooKeeper's clients, with the commands that operate it. It lacks\n" +
-			"the lab: the simulator, the checkers, the lessons and clusters on one machine.\n\n" + cli.ExitCodesHelp,
+			"the lab: the simulator, the checkers, the lessons and clusters on one machine.\n\n" + exitCodesHelp,
 	}
 	cluster := cli.Group(&cobra.Command{Use: "cluster", Short: "Operate running servers through their admin ports"}, " of cluster", a.ClusterCommands()...)
 	return cli.NewRoot(root, s, a.NewServe(server.Run), cluster, a.NewData(), servercmd.NewKV(a.NewClient()))

@@ -304,20 +304,18 @@ func restoreFloor(r *request, header adminapi.BackupHeader) (int64, error) {
 	return floor, nil
 }
 
-// LoadTree writes the parts of a tree of znodes to an empty cluster, and repeats each until it has an
-// answer or ctx is canceled. It may be called again after an interruption.
-func (s *Service) LoadTree(ctx context.Context, parts []tree.Load) error {
-	for _, part := range parts {
-		answer := s.submitIdempotent(ctx, part)
-		for answerError(answer) != nil {
-			if !tcp.Sleep(ctx, maxBackoff) {
-				return ctx.Err()
-			}
-			answer = s.submitIdempotent(ctx, part)
+// LoadPart writes a part of a tree of znodes to a cluster that has only the earlier parts. It repeats that until it has an
+// answer or ctx is canceled. It may be called again with a part that has been written.
+func (s *Service) LoadPart(ctx context.Context, part tree.PackedLoad) error {
+	answer := s.submitIdempotent(ctx, part)
+	for answerError(answer) != nil {
+		if !tcp.Sleep(ctx, maxBackoff) {
+			return ctx.Err()
 		}
-		if status, _ := answer.Result.(tree.LoadStatus); status.Error != "" {
-			return errors.New(status.Error)
-		}
+		answer = s.submitIdempotent(ctx, part)
+	}
+	if status, _ := answer.Result.(tree.LoadStatus); status.Error != "" {
+		return errors.New(status.Error)
 	}
 	return nil
 }

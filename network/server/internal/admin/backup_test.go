@@ -67,7 +67,7 @@ func TestBackup(t *testing.T) {
 	lines := strings.SplitAfter(backup, "\n")
 	half := strings.Join(lines[:len(lines)/2], "")
 	for _, test := range []struct{ backup, want string }{
-		{"", "cut off after line 0"},
+		{"", "the input is empty"},
 		{`{"schema":2}`, "not a backup in a format"},
 		{strings.Replace(backup, `"1"`, `"2"`, 1), "lines 1 to 20 do not match"},
 		{strings.Replace(backup, `"node":1`, `"node":2`, 1), "lines 1 to 20 do not match"},

@@ -146,14 +146,22 @@ func (s *Service) restoreSubtree(r *request, root string) (result adminapi.Resto
 
 // LimitSessions makes the tree's tree.Tree.SessionsMax the given value whenever this node leads and all peers are up, until ctx is canceled.
 func (s *Service) LimitSessions(ctx context.Context, wanted int) {
+	const secondsUntilWarning = 10
+	secondsWaited := 0
 	for s.config.Store == TreeStore && tcp.Sleep(ctx, time.Second) {
 		driver, current := s.driver.Load(), wanted
 		mayBeOlder := func(peer tcp.PeerStats) bool { return !peer.Connected || peer.Version < operatorCommandsVersion }
-		if driver == nil || !s.roles.get().isLeader || slices.ContainsFunc(driver.Stats().Peers, mayBeOlder) {
+		if driver == nil || !s.roles.get().isLeader {
 			continue
 		}
 		driver.Inspect(ctx, func(node protocols.Node, _ time.Duration) { current = stateMachineOf(node).(*tree.Tree).SessionsMax })
-		if current != wanted {
+		switch {
+		case current == wanted:
+		case slices.ContainsFunc(driver.Stats().Peers, mayBeOlder):
+			if secondsWaited++; secondsWaited == secondsUntilWarning {
+				s.config.Log.Warn("the configured limit on sessions takes effect only once all peers are up and upgraded", "hint", "the metric global_sessions_limit shows the limit in force")
+			}
+		default:
 			submitCtx, cancel := context.WithTimeout(ctx, defaultTimeout)
 			s.submitOnce(submitCtx, tree.LimitSessions{Max: wanted}) // After a failure the next round tries again.
 			cancel()

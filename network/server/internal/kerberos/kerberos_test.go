@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"quorumlab/network/internal/virtualtime"
+
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/keytab"
 	"github.com/jcmturner/gokrb5/v8/krberror"
@@ -139,8 +141,9 @@ func TestOneSidedLoginIsAcceptedOnce(t *testing.T) {
 	request, _ := messages.NewAPReq(a.ticket.Ticket, a.ticket.sessionKey, authenticator)
 	message, _ := request.Marshal()
 	consent, _ := wrap(noSecurityLayer, 0, authenticator.SeqNumber, a.ticket.sessionKey)
-	replays := new(ReplayCache)
-	for i, cache := range []*ReplayCache{nil, replays, replays} {
+	replays := &ReplayCache{File: filepath.Join(t.TempDir(), "replays")}
+	afterRestart, unwritable := &ReplayCache{File: replays.File}, &ReplayCache{File: filepath.Join(t.TempDir(), "missing", "replays")}
+	for i, cache := range []*ReplayCache{nil, replays, replays, afterRestart, unwritable} {
 		acceptor := &Acceptor{Credentials: c, Replays: cache}
 		_, login, err := acceptor.Step(frame(requestPrefix, message))
 		if err == nil {
@@ -150,6 +153,26 @@ func TestOneSidedLoginIsAcceptedOnce(t *testing.T) {
 			t.Errorf("attempt %d: %+v, %v", i, login, err)
 		}
 	}
+}
+
+func TestLoginIsRememberedForAsLongAsItIsValid(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "replays")
+	synctest.Test(t, func(t *testing.T) {
+		running := &ReplayCache{File: file}
+		for minute := range byte(40) {
+			if err := running.add(ann, []byte{minute}); err != nil {
+				t.Fatal(err)
+			}
+			oldest := []byte{minute - min(minute, byte(replayPeriod/time.Minute))}
+			if running.add(ann, oldest) == nil || (&ReplayCache{File: file}).add(ann, oldest) == nil {
+				t.Fatalf("the login of minute %d is accepted again in minute %d", oldest[0], minute)
+			}
+			virtualtime.Sleep(time.Minute)
+		}
+		if err := (&ReplayCache{File: file}).add(ann, []byte{0}); err != nil {
+			t.Errorf("the files never shrink: %v", err)
+		}
+	})
 }
 
 func TestTicketOutlastsAnOutageOfTheKDC(t *testing.T) {

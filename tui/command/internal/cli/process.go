@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/unixprocess"
 	"quorumlab/network/version"
 )
 
@@ -105,4 +106,14 @@ func Run(ctx context.Context, root *cobra.Command, args []string, s Streams) err
 		return InternalError(fmt.Errorf("the result could not be written: %w", lost))
 	}
 	return err
+}
+
+// NeedsUnix makes a command and its subcommands refuse to run on other systems, and returns it.
+func NeedsUnix(cmd *cobra.Command) *cobra.Command {
+	if !unixprocess.IsSupported {
+		cmd.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+			return fmt.Errorf("%s: %w", cmd.CommandPath(), unixprocess.ErrUnsupported)
+		}
+	}
+	return cmd
 }

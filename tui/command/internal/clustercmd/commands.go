@@ -5,6 +5,7 @@ package clustercmd
 import (
 	"github.com/spf13/cobra"
 
+	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
 	"quorumlab/tui/command/internal/servercmd"
 )
@@ -26,6 +27,6 @@ func Commands(e *labcli.Env) []*cobra.Command {
 	a := newApp(e)
 	client := a.server.NewClient()
 	kv := servercmd.NewKV(client)
-	kv.AddCommand(newKVLock(a, client))
-	return []*cobra.Command{newServe(a), newCluster(a), a.server.NewData(), kv, newRecipe(a)}
+	kv.AddCommand(cli.NeedsUnix(newKVLock(a, client)))
+	return []*cobra.Command{cli.NeedsUnix(newServe(a)), cli.NeedsUnix(newCluster(a)), a.server.NewData(), kv, cli.NeedsUnix(newRecipe(a))}
 }

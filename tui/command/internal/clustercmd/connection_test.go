@@ -223,7 +223,7 @@ func TestClusterCommandsOverHTTPS(t *testing.T) {
 		{super + "cluster members 1", cli.ExitUsage, "permission denied"},
 		{super + "cluster compare --servers " + https, 0, "n1  revision"},
 		{super + "cluster backup - | quorumlab data verify -", 0, "intact"},
-		{super + "cluster restore -", cli.ExitUsage, "cut off after line 0"},
+		{super + "cluster restore -", cli.ExitUsage, "the input is empty"},
 		{super + "cluster backup b", 0, "znodes at zxid"},
 		{super + "cluster restore b --servers http://" + empty.admin, 0, "the cluster has all"},
 	})

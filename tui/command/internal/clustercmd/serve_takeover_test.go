@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"fmt"
+	"net"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -66,4 +67,30 @@ func TestTakeoverNeedsNoLogIfZooKeeperHasMadeItsFolder(t *testing.T) {
 		{"mkdir -p idle/version-2 && cp " + cli.QuoteArgument(snapshot) + " idle/version-2" + check, cli.ExitUsage, "there is no log"},
 		{"mkdir -p log/version-2" + check, 0, "is taken over"},
 	})
+}
+
+// A listener at the client port stands for a ZooKeeper in another container.
+func TestPreparedTakeoverWaitsForZooKeeper(t *testing.T) {
+	t.Parallel()
+	data, _ := filepath.Abs("../../../../protocols/zookeeper/datadir/testdata/3.9.5")
+	s := newZooServer(t, 1)
+	s.mustSucceed(fmt.Sprintf("mkdir version-2 && cp %[1]s/snapshot.0 %[1]s/log.1 version-2", cli.QuoteArgument(data)))
+	zooKeeper, err := net.Listen("tcp", s.clients)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer zooKeeper.Close()
+	s.start("", "--prepare")
+	s.awaitLog("the node is prepared")
+	s.mustSucceed(fmt.Sprintf("! test -e quorumlab && cp %[1]s/snapshot.14.snappy %[1]s/log.15 version-2", cli.QuoteArgument(data)))
+	zooKeeper.Close()
+	s.await("GET /readyz", "ok\n")
+	if log := s.read("stderr"); !strings.Contains(log, "zxid=0x21 sessions=2") || strings.Contains(log, "of no use") {
+		t.Errorf("the log is:\n%s", log)
+	}
+
+	s.kill()
+	s.start("", "--prepare") // A unit may still have the flag.
+	s.awaitLog("nothing to prepare")
+	s.await("GET /readyz", "ok\n")
 }

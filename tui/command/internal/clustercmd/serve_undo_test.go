@@ -79,6 +79,8 @@ func TestRecursiveDeleteIsUndone(t *testing.T) {
 		{"quorumlab data list . /app --largest 1", 0, " 4 "},
 		{"quorumlab data list .@0xffffff", cli.ExitUsage, "the history ends at"},
 		{"quorumlab data list .@2001-01-01T00:00:00Z", cli.ExitUsage, "before the ensemble got its data"},
+		{"quorumlab data list .@2999-01-01T00:00:00Z", cli.ExitUsage, "is in the future"},
+		{"quorumlab data verify - </dev/null", cli.ExitUsage, "is empty"},
 		{"quorumlab data list .@yesterday", cli.ExitUsage, "neither a zxid nor a time"},
 		{"quorumlab data backup . b && quorumlab cluster restore b --subtree /app --servers " + s.admin, cli.ExitUsage, "requires a login"},
 		{"for old in quorumlab/snapshot*.old; do echo >$old; done; quorumlab data verify .", cli.ExitViolated, "snapshot"},
@@ -122,6 +124,26 @@ func TestExportKeepsDataAndSessions(t *testing.T) {
 	}
 	if next := k.create("/item", tree.PersistentSequential); next <= last {
 		t.Errorf("%s follows %s", next, last)
+	}
+}
+
+// ZooKeeper would start on an outdated snapshot, and on empty folders, but not on a log alone.
+func TestCanceledExportIsWithdrawn(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.start(superDigestLine)
+	s.mustRun("kv put a 1")
+	for _, restarts := range []bool{false, true} {
+		s.mustSucceed("quorumlab cluster export $admin")
+		if restarts {
+			s.kill()
+			s.start(superDigestLine)
+			s.await("GET /readyz", "exported")
+		}
+		s.mustSucceed("ls version-2/snapshot.* && ! ls version-2/log.* && quorumlab cluster export --cancel $admin")
+		s.mustRun("kv put a 2")
+		s.awaitLog("export has been withdrawn")
+		s.mustSucceed("ls version-2/log.* && ! ls version-2/snapshot.* && quorumlab serve --check --config zoo.cfg")
 	}
 }
 

@@ -84,14 +84,14 @@ func (s *zooServer) configure(lines string) string {
 }
 
 // start starts the process with a new log.
-func (s *zooServer) start(lines string) {
+func (s *zooServer) start(lines string, flags ...string) {
 	s.t.Helper()
 	log, err := os.Create(filepath.Join(s.dir, "stderr"))
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	defer log.Close()
-	s.process = exec.Command(cli.ProgramName, "serve", "--config", s.configure(lines))
+	s.process = exec.Command(cli.ProgramName, append([]string{"serve", "--config", s.configure(lines)}, flags...)...)
 	s.process.Stderr = log
 	if err := s.process.Start(); err != nil {
 		s.t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/wasi"
+	"quorumlab/tui/command/internal/cli"
 	"quorumlab/tui/command/internal/labcli"
 )
 
@@ -25,6 +26,6 @@ func Commands(e *labcli.Env) []*cobra.Command {
 	e.Lab = e.WithPrograms(l.programs.Open)
 	return []*cobra.Command{
 		newList(l), newRun(l), newTest(l), newBuild(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l),
-		newBench(l), newReport(l), newExport(l), newAnimate(l), newSite(l), newTorture(l), newNew(l),
+		newBench(l), newReport(l), newExport(l), newAnimate(l), newSite(l), cli.NeedsUnix(newTorture(l)), newNew(l),
 	}
 }

@@ -222,7 +222,7 @@ func (a *App) restoreSubtree(ctx context.Context, c Cluster, backup io.ReaderAt,
 	if err != nil {
 		return restoreError(err)
 	}
-	a.Hint("the backup has %s at and below %s; %d were created, and %d got their former data or ACL",
+	a.Hint("the backup has %s at and below %s; %d created, %d given back their former data or ACL",
 		cli.Plural(restored.Count, "znode"), root, restored.Written-restored.Changed, restored.Changed)
 	if restored.Skipped > 0 {
 		return Failure(fmt.Errorf("%s could not be restored: an ephemeral znode is in the way, or a client has deleted a parent meanwhile\n"+

@@ -39,7 +39,7 @@ func newClusterExport(a *App) *cobra.Command {
 			if err := ensemble.CancelExport(ctx, c.AdminAddresses()); err != nil {
 				return ensemble.Failed(err)
 			}
-			a.Hint("the ensemble serves; do not start ZooKeeper on any earlier export, which is outdated")
+			a.Hint("the ensemble serves, and each server withdraws its export at the next write; export again before you start ZooKeeper")
 			return nil
 		}
 		exported, err := ensemble.Export(ctx, c.AdminAddresses(), options)

@@ -281,7 +281,8 @@ func newDataDiff(f *dataFlags) *cobra.Command {
 }
 
 func newDataBackup(f *dataFlags) *cobra.Command {
-	return &cobra.Command{
+	var allowsUncommitted bool
+	cmd := &cobra.Command{
 		Use: "backup SOURCE FILE", Short: "Write a backup of a folder, as of any moment in its history",
 		Long: "Backup writes a new FILE, or to the standard output for -. `cluster restore` puts all of it into a new\n" +
 			"ensemble, or with --subtree a part of it into one that is in use. A backup has no sessions, and ending\nthem may add 1 to its zxid.\n\n" + sourceHelp,
@@ -300,10 +301,15 @@ func newDataBackup(f *dataFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if state.IsBeforeGap && !allowsUncommitted {
+				return Failure(errors.New("that moment is before the gap, so no backup was written\n  hint: if no other folder has it, add --allow-uncommitted"))
+			}
 			backup, w := io.Pipe()
 			defer backup.Close()
 			go func() { w.CloseWithError(state.WriteBackup(w)) }()
 			return f.saveBackup(backup, args[1])
 		},
 	}
+	cmd.Flags().BoolVar(&allowsUncommitted, "allow-uncommitted", false, "also accept a moment before a gap in the history, which may have writes that were never committed")
+	return cmd
 }

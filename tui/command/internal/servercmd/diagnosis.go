@@ -54,7 +54,7 @@ const (
 // conditionTexts holds the message and the hint for each condition.
 var conditionTexts = map[condition]struct{ message, hint string }{
 	serving:             {"the server runs, but did not complete the request", "see its log; a server that awaits a restore accepts no clients"},
-	noQuorum:            {"the server runs, but has no quorum", "a majority of the servers must run and reach each other; `quorumlab cluster status` shows which do"},
+	noQuorum:            {"the server runs, but has no quorum", "a majority of the servers must run and reach each other, and the ensemble must not be exported; see `quorumlab cluster status`"},
 	silent:              {"no answer in time", "the server may be paused or overloaded, or a firewall may drop the packets"},
 	closesConnections:   {"the server closes connections without an answer", "it may be starting, or at its limit of connections per client address (maxClientCnxns)"},
 	refused:             {"connection refused", "check the port, and that the server runs; `quorumlab cluster status` shows which do"},

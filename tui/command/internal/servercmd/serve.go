@@ -19,7 +19,7 @@ type Runner func(context.Context, protocols.Protocol, *nodeconfig.Config, ...ser
 // NewServe returns the command `serve`, which runs one real node with run.
 func (a *App) NewServe(run Runner) *cobra.Command {
 	var configFile string
-	var checkOnly, printSettings bool
+	var checkOnly, prepares, printSettings bool
 	cmd := &cobra.Command{
 		Use:   "serve --config FILE",
 		Short: "Run one node of a real cluster, on TCP and with a disk",
@@ -35,9 +35,9 @@ func (a *App) NewServe(run Runner) *cobra.Command {
 			"To upgrade a running cluster, stop one node, start it with the new program, and continue with the\n" +
 			"next when its /readyz says that it serves.\n\n" +
 			"Settings may be edited node by node, except those on which safety depends, such as the sizes of\n" +
-			"quorums and the length of leases (\"fixed\" and \"timed\" in `quorumlab list protocols --json`): a node\n" +
+			"quorums and the length of leases (\"fixed\" and \"timed\" in the lab's `list protocols --json`): a node\n" +
 			"refuses to run with other values than its cluster began with. Editing `peers` or `members` never\n" +
-			"changes who votes; see `quorumlab help cluster add`. Editing the server.N lines of a zoo.cfg does,\n" +
+			"changes who votes; see `quorumlab help cluster members`. Editing the server.N lines of a zoo.cfg does,\n" +
 			"once enough servers agree. A replica with an empty or outdated data folder\n" +
 			"catches up from the others, and votes again once they have agreed to that.\n\n" +
 			"The limit on open files (ulimit -n) bounds the connections at every address, so that descriptors\n" +
@@ -45,7 +45,7 @@ func (a *App) NewServe(run Runner) *cobra.Command {
 			"With protocol zookeeper the admin address also answers GET /commands/monitor and other commands of\n" +
 			"ZooKeeper's admin server. The client port speaks no HTTP.\n\n" +
 			"The configuration file:\n\n" + serveExample,
-		Example: "  quorumlab serve --config node1.yaml\n  quorumlab serve --config zoo.cfg\n  quorumlab serve --config zoo.cfg --check",
+		Example: "  quorumlab serve --config node1.yaml\n  quorumlab serve --config zoo.cfg\n  quorumlab serve --config zoo.cfg --check\n  quorumlab serve --config zoo.cfg --prepare",
 		Args:    cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if printSettings {
@@ -55,7 +55,14 @@ func (a *App) NewServe(run Runner) *cobra.Command {
 			if configFile == "" {
 				return cli.UsageError(cli.HelpHint(cmd), "serve needs --config FILE")
 			}
-			err := a.serve(cmd.Context(), configFile, checkOnly, run)
+			if err := cli.RejectTogether(cmd, "check", "", "prepare"); err != nil {
+				return err
+			}
+			options := []server.Option{server.WithLogOutput(a.Err)}
+			if prepares {
+				options = append(options, server.WithPreparation())
+			}
+			err := a.serve(cmd.Context(), configFile, checkOnly, run, options)
 			_, hasExitCode := errors.AsType[*cli.ExitError](err)
 			if _, failed := errors.AsType[*server.FailureError](err); failed && !hasExitCode {
 				return Failure(err)
@@ -66,13 +73,14 @@ func (a *App) NewServe(run Runner) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&configFile, "config", "", "the node's configuration `file`")
 	f.BoolVar(&checkOnly, "check", false, "validate the configuration and print what the node would do, without starting it or changing a file")
+	f.BoolVar(&prepares, "prepare", false, "while Apache ZooKeeper still runs on the folders, read its data, and take over when it stops")
 	f.BoolVar(&printSettings, "settings", false, "print which settings of a zoo.cfg are honoured, harmless or unsupported")
 	return cmd
 }
 
 // serve reads a node's configuration file and runs that node. If checkOnly is true, it only
 // checks the configuration.
-func (a *App) serve(ctx context.Context, configFile string, checkOnly bool, run Runner) error {
+func (a *App) serve(ctx context.Context, configFile string, checkOnly bool, run Runner, options []server.Option) error {
 	config, protocol, err := a.readConfig(configFile)
 	if err != nil {
 		return err
@@ -83,7 +91,7 @@ func (a *App) serve(ctx context.Context, configFile string, checkOnly bool, run 
 		}
 		return err
 	}
-	return run(ctx, protocol, config, server.WithLogOutput(a.Err))
+	return run(ctx, protocol, config, options...)
 }
 
 // readConfig returns a node's configuration, and the protocol that it names.
@@ -129,7 +137,8 @@ unsupported or unknown one concerns security, quorums or where data lives, serve
 and names it. The -D flags in SERVER_JVMFLAGS, KAFKA_OPTS and the like count like lines of a
 zoo.cfg. What ZooKeeper has no setting for is written with a prefix: quorumlab.http.login=ops:secret
 or quorumlab.parameters.reads=local. A new ensemble takes over the data that ZooKeeper has left in
-its folders, with the sessions, and leaves ZooKeeper's files as they are.`
+its folders, with the sessions, and leaves ZooKeeper's files as they are. With --prepare it reads them
+while ZooKeeper still serves, so that clients wait only for the rest.`
 
 // serveAdminHelp is the paragraph of the help of `serve` on access to the admin address.
 const serveAdminHelp = `At the admin address, health and metrics are answered under any host name. Everything that reveals
@@ -141,8 +150,8 @@ superuser of superDigest. Send it with curl --user NAME, or as the header
 // serveExample is the annotated configuration file in the help of `serve`.
 const serveExample = `  id: 1
   cluster: my-cluster          # the same at all nodes
-  protocol: zookeeper          # or any other of quorumlab list protocols
-  parameters: {syncLimit: 20}  # see quorumlab list protocols --json
+  protocol: zookeeper          # the lab's program also runs the others of list protocols
+  parameters: {syncLimit: 20}  # see the lab's list protocols --json
   tick: 100ms                  # the unit of timeouts
   data: /var/lib/quorumlab
   dataLog: /mnt/log/quorumlab  # optional: a folder of its own for the log
