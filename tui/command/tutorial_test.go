@@ -19,6 +19,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
+	"quorumlab/tui/command/internal/cli"
 )
 
 const (
@@ -119,6 +120,8 @@ func (r *tutorialReader) runCommand(t *testing.T, line string) (output string, i
 	if folder, ok := strings.CutPrefix(command, "cd "); ok {
 		t.Chdir(folder)
 		r.isInModule = true
+		// The module's own copy would have to be compiled again. The phase "outside" of .ci/run does that.
+		r.mustExit(t, "go mod edit -replace "+cli.QuoteArgument(cli.ModulePath()+"="+r.repo.root), 0)
 		return "", false
 	}
 	if !r.isInModule {
