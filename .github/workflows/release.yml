@@ -17,8 +17,11 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          # The version in go.mod is only the oldest that works, and its standard library has known vulnerabilities.
+          go-version: "1.26"
+          check-latest: true
           cache: false
+      - run: go run golang.org/x/vuln/cmd/govulncheck@latest ./...
       - run: .ci/release "$RUNNER_TEMP/release"
       - name: Check that the programs have the tag's version
         run: test -e "$RUNNER_TEMP/release/quorumlab-site-${GITHUB_REF_NAME#v}.tar.gz"

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"quorumlab/network/tcp"
-	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
@@ -100,30 +99,35 @@ func (s *server) observeExport(step tcp.Step) {
 	e := s.newExporter()
 	go func() {
 		if err := e.withdraw(zxid); err != nil {
-			s.log.Error("an outdated export cannot be withdrawn", "error", err, "hint", "delete the folder version-2, and do not start ZooKeeper on it")
-			return
+			s.log.Error("an outdated export cannot be withdrawn", "error", err, "hint", "do not start ZooKeeper on the folder version-2")
 		}
-		s.log.Info("the outdated export has been withdrawn, and ZooKeeper does not start on this server's folders until the next")
 	}()
 }
 
-// withdraw replaces the snapshot with the given zxid by an empty log, unless there is a later export. ZooKeeper refuses to
-// start from a log alone. Without any file, it would serve an empty tree.
+// withdrawalNotice takes the place of a log. ZooKeeper cannot read it, and so refuses to start. Without any file it would
+// serve an empty tree, and it deletes an empty log.
+const withdrawalNotice = "quorumlab has withdrawn the export that was here, because it was outdated. Run quorumlab cluster export again.\n"
+
+// withdraw replaces the snapshot with the given zxid by withdrawalNotice, unless there is a later export.
 func (e exporter) withdraw(zxid int64) error {
 	e.exportMu.Lock()
 	defer e.exportMu.Unlock()
 	if e.exportedZxid.Load() != 0 {
 		return nil
 	}
-	if err := wal.CreateEmptyFile(e.files, filepath.Join(e.logs, zooKeeperSubfolder, fmt.Sprintf("log.%x", zxid))); err != nil {
-		return err
-	}
 	folder := filepath.Join(e.snapshots, zooKeeperSubfolder)
-	if err := e.files.Remove(filepath.Join(folder, fmt.Sprintf("snapshot.%x", zxid))); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if err := e.files.SyncFolder(folder); err != nil && !errors.Is(err, fs.ErrNotExist) { // An operator may have deleted it.
-		return err
+	snapshot := filepath.Join(folder, fmt.Sprintf("snapshot.%x", zxid))
+	if _, err := os.Stat(snapshot); !errors.Is(err, fs.ErrNotExist) { // Otherwise the export has failed, and these are ZooKeeper's own files.
+		err := writeFileAtomically(e.files, filepath.Join(e.logs, zooKeeperSubfolder, fmt.Sprintf("log.%x", zxid)), func(w io.Writer) error {
+			_, err := io.WriteString(w, withdrawalNotice)
+			return err
+		})
+		if err != nil {
+			return err
+		} else if err := cmp.Or(e.files.Remove(snapshot), e.files.SyncFolder(folder)); err != nil {
+			return err
+		}
+		e.log.Info("the outdated export has been withdrawn, and ZooKeeper does not start on this server's folders until the next")
 	}
 	return foundFiles{Newest: zxid}.save(e.files, e.record)
 }

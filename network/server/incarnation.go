@@ -192,6 +192,9 @@ func (s *server) startDriver(ctx context.Context, config tcp.Config, incarnation
 	var nodeErr error
 	newNode := func(members, nodes []protocols.NodeID) (node protocols.Node, err error) {
 		defer func() { nodeErr = err }()
+		if err := s.markFilesUsed(); err != nil {
+			return nil, err
+		}
 		s.logConfigDifferences(incarnation.Parameters, members, nodes)
 		incarnation.Members, incarnation.Nodes = members, nodes
 		if s.awaitsOthersCopy() { // Only the bootstrap has shown this.

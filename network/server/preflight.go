@@ -33,7 +33,7 @@ type startPlan struct {
 	takeover *takeover
 	// zooKeeperRuns, if not nil, says why that copy could not be read yet.
 	zooKeeperRuns error
-	// foundFiles describes ZooKeeper's files if the node is new and has found some. Otherwise it is nil.
+	// foundFiles describes ZooKeeper's files if the node has found some, and has yet to join an ensemble. Otherwise it is nil.
 	foundFiles *foundFiles
 }
 

@@ -63,9 +63,12 @@ func (s *server) prepare(ctx context.Context) error {
 			s.log.Warn("the node is not prepared, and will read ZooKeeper's data again", "reason", err)
 			s.notifySystemd("STATUS=reading ZooKeeper's data")
 		case !isPrepared && time.Since(began) < advanceInterval: // Otherwise much has been written meanwhile.
-			isPrepared, rest = true, advanceInterval
+			isPrepared = true
 			s.log.Info("the node is prepared, and takes over when ZooKeeper stops", "zxid", fmt.Sprintf("%#x", zxid))
 			s.notifySystemd("STATUS=prepared; waiting for ZooKeeper to stop")
+		}
+		if err == nil {
+			rest = advanceInterval
 		}
 		next = time.Now().Add(rest)
 	}

@@ -112,6 +112,8 @@ type server struct {
 	// prepares is set by WithPreparation, and preparation holds what has been read while ZooKeeper was running.
 	prepares    bool
 	preparation *datadir.Preparation
+	// unusedFiles is startPlan.foundFiles, until the node has joined an ensemble.
+	unusedFiles *foundFiles
 	// takeover is the node's copy of ZooKeeper's data, until a copy has been loaded.
 	takeover atomic.Pointer[takeover]
 	// takeoverChosen receives a value when the nodes have decided that this node loads its copy.

@@ -64,6 +64,8 @@ type foundFiles struct {
 	Newest int64 `json:"newest"`
 	// AreTakenOver is false if the node was told to await a backup instead.
 	AreTakenOver bool `json:"taken_over"`
+	// AreUnused is true until the node has joined an ensemble. Until then ZooKeeper may go on, since nothing depends on them.
+	AreUnused bool `json:"unused,omitempty"`
 	// AreExported is true if the node has written the files itself, and has not withdrawn them.
 	AreExported bool `json:"exported,omitempty"`
 }
@@ -98,14 +100,14 @@ func (s *server) zooKeeperFolders() (snapshots, logs string, err error) {
 
 // planTakeover looks for ZooKeeper's data. If the node is new, or was interrupted while it waited for a
 // takeover, it sets plan.foundFiles, and plan.takeover or plan.zooKeeperRuns. It returns an error if ZooKeeper has written to
-// these folders since the node's first start, because one of the two histories would be lost.
+// these folders since the node joined an ensemble, because one of the two histories would be lost.
 func (s *server) planTakeover(plan *startPlan) error {
 	c := s.config
 	snapshots, logs, err := s.zooKeeperFolders()
 	if err != nil {
 		return err
 	}
-	found := foundFiles{Newest: datadir.NewestFile(os.DirFS(snapshots), os.DirFS(logs)), AreTakenOver: !c.AwaitRestore}
+	found := foundFiles{Newest: datadir.NewestFile(os.DirFS(snapshots), os.DirFS(logs)), AreTakenOver: !c.AwaitRestore, AreUnused: true}
 	if found.Newest < 0 {
 		return nil
 	}
@@ -118,7 +120,7 @@ func (s *server) planTakeover(plan *startPlan) error {
 		before := foundFiles{Newest: -1}
 		text, _ := os.ReadFile(s.foundFilesPath())
 		json.Unmarshal(text, &before) // Without a readable record, all files count as new.
-		if found.Newest > before.Newest {
+		if found.Newest > before.Newest && !before.AreUnused {
 			return failure(c.ErrorAt("$.data", "to take ZooKeeper's present data over, delete "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" on all servers; "+
 				"to keep this server's data instead, move the folder version-2 away", "ZooKeeper has written to %s since this server first started", logs))
 		}
@@ -126,7 +128,9 @@ func (s *server) planTakeover(plan *startPlan) error {
 			s.exportedZxid.Store(before.Newest)
 		}
 		found.AreTakenOver = before.AreTakenOver && plan.awaitsRestore
-	} else {
+		found.AreUnused = before.AreUnused
+	}
+	if found.AreUnused {
 		plan.foundFiles = &found
 	}
 	if !found.AreTakenOver {
@@ -221,7 +225,18 @@ func (s *server) awaitData(plan startPlan) (err error) {
 	if err != nil || plan.foundFiles == nil {
 		return err
 	}
+	s.unusedFiles = plan.foundFiles
 	return failure(plan.foundFiles.save(s.files, s.foundFilesPath()))
+}
+
+// markFilesUsed records that the node has joined an ensemble, so that it does not start again if ZooKeeper adds to its files.
+func (s *server) markFilesUsed() error {
+	if s.unusedFiles == nil {
+		return nil
+	}
+	used := *s.unusedFiles
+	used.AreUnused, s.unusedFiles = false, nil
+	return failure(used.save(s.files, s.foundFilesPath()))
 }
 
 // awaitOthersData makes a node reject clients until another's copy of ZooKeeper's data, or the backup that

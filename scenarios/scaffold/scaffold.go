@@ -10,7 +10,6 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -109,20 +108,20 @@ func (m Module) checkName() error {
 // that has no public address, so nothing else would let the module build on another machine.
 const LabFolder = "third_party/quorumlab"
 
-// labEntries lists what is copied of quorumlab's root folder. Anything else there may be the user's.
-var labEntries = strings.Fields("go.mod go.sum main.go LICENSE README.md protocols network sim checker scenarios reports tui")
+// labEntries lists what is copied of quorumlab's root folder: its source, and what the site links to. Anything else there may be the user's.
+var labEntries = strings.Fields("go.mod go.sum main.go LICENSE README.md CHANGELOG.md .ci .github protocols network sim checker scenarios reports tui")
 
 // addDependencies adds the copy of quorumlab to files, and go.mod and go.sum for a module with the given path. Those
 // repeat quorumlab's own requirements, so that the module builds without `go mod tidy`.
 func (m Module) addDependencies(files map[string][]byte, module string) error {
 	source := os.DirFS(m.LabDir)
 	err := fs.WalkDir(source, ".", func(file string, entry fs.DirEntry, err error) error {
-		switch {
+		top, _, _ := strings.Cut(file, "/")
+		switch isCopied := slices.Contains(labEntries, top); {
 		case file == ".":
-			return err
-		case !isCopied(source, file) && entry.IsDir():
+		case !isCopied && entry.IsDir():
 			return fs.SkipDir
-		case err == nil && isCopied(source, file) && entry.Type().IsRegular():
+		case err == nil && isCopied && entry.Type().IsRegular():
 			files[filepath.Join(LabFolder, file)], err = fs.ReadFile(source, file)
 		}
 		return err
@@ -131,16 +130,4 @@ func (m Module) addDependencies(files map[string][]byte, module string) error {
 	files["go.mod"] = fmt.Appendf(nil, "module %s\n%s\nrequire %s v0.0.0\n\nreplace %[3]s => ./%[4]s\n", module, requires, m.LabPath, LabFolder)
 	files["go.sum"] = files[filepath.Join(LabFolder, "go.sum")]
 	return err
-}
-
-// isCopied reports whether a file or a folder of quorumlab's source is needed to build it. Tests and other modules are not.
-func isCopied(source fs.FS, file string) bool {
-	top, _, _ := strings.Cut(file, "/")
-	name := path.Base(file)
-	if !slices.Contains(labEntries, top) || strings.HasPrefix(name, ".") {
-		return false
-	}
-	_, err := fs.Stat(source, file+"/go.mod")
-	isTest := name == "testdata" || strings.HasSuffix(name, "_test.go")
-	return err != nil && (!isTest || strings.HasPrefix(file, "protocols/skeleton/")) // The template embeds its tests.
 }

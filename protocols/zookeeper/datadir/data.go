@@ -214,6 +214,9 @@ func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 		hasLostChild[parentPath] = true
 	}
 	for _, path := range slices.Sorted(maps.Keys(d.nodes)) {
+		if d.isEphemeral(path) && d.checkShape(path, d.nodes[path]) == nil {
+			continue
+		}
 		z, err := d.export(path)
 		if err != nil {
 			return load, 0, err
@@ -221,9 +224,7 @@ func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 		if hasLostChild[path] {
 			z.Pzxid = load.Zxid
 		}
-		if z.Session == 0 {
-			load.Nodes = append(load.Nodes, z)
-		}
+		load.Nodes = append(load.Nodes, z)
 	}
 	return load, ephemerals, nil
 }
@@ -233,7 +234,7 @@ func (d *Data) export(path string) (tree.Znode, error) {
 	z := d.nodes[path]
 	exported := z.Znode
 	exported.Path, exported.Session, exported.ACL = cmp.Or(path, "/"), z.session, z.acl.entries
-	if _, isOpen := d.Sessions[z.session]; !z.acl.isKnown && (z.session == 0 || isOpen) {
+	if !z.acl.isKnown {
 		return exported, fmt.Errorf("neither the snapshot nor the logs contain the ACL of %s", path)
 	}
 	return exported, d.checkShape(path, z)

@@ -95,6 +95,8 @@ func trailingDigest(rest []byte) (digest uint64, isDigest bool) {
 type leaderComparison struct {
 	// isEqual is true if the latest digest was that of the replayed data.
 	isEqual bool
+	// equalAt is the zxid of the transaction with that digest, or 0 if it differed or was not in a log.
+	equalAt int64
 	// mismatch is the first of the latest digests that were not, or nil.
 	mismatch *CorruptionError
 	// gap is the error to report if the data was equal until an epoch began, and never again. It may be nil.
@@ -104,10 +106,10 @@ type leaderComparison struct {
 // compareWithLeader compares the data with ZooKeeper's digest, which is at the given place.
 func (d *Data) compareWithLeader(digest uint64, file string, offset int64) {
 	if digest == d.digests.zooKeeper {
-		d.leader = leaderComparison{isEqual: true}
+		d.leader = leaderComparison{isEqual: true, equalAt: d.Zxid}
 		return
 	}
-	d.leader.isEqual = false
+	d.leader.isEqual, d.leader.equalAt = false, 0
 	if d.leader.mismatch == nil {
 		d.leader.mismatch = &CorruptionError{File: file, Offset: offset, Reason: "from here on, the data differs from the digests that ZooKeeper's leader wrote"}
 	}

@@ -16,8 +16,8 @@ import (
 //
 //   - The last transaction that was read is still in its place. In Zab, logs that share a transaction agree up to it.
 //   - No snapshot up to the one that was read is new or has changed.
-//   - Every later snapshot is named after a transaction that has been replayed, so it adds nothing to the logs.
-//   - If there is such a snapshot, the data has the digest that ZooKeeper's leader wrote last.
+//   - Every later snapshot is named after a transaction that has been replayed, and since then the data has had the
+//     digest of ZooKeeper's leader. A server without digests therefore has each new snapshot read.
 type Preparation struct {
 	snapshots, logs fs.FS
 	// data is nil if nothing valid has been read.
@@ -110,7 +110,7 @@ func (p *Preparation) checkSnapshots() (later []string, err error) {
 			if exists && state != p.before[name] {
 				return nil, fmt.Errorf("%s has been written", name)
 			}
-		case zxid <= d.Zxid && (int32(zxid) == 0 || d.hasSkipped(zxid) || d.leader.mismatch != nil):
+		case zxid <= d.Zxid && (int32(zxid) == 0 || d.hasSkipped(zxid) || d.leader.equalAt <= zxid):
 			return nil, fmt.Errorf("%s may hold more than the logs", name)
 		default:
 			later = append(later, name)

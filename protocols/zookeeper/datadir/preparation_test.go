@@ -19,11 +19,6 @@ func TestPreparationGivesWhatReadGives(t *testing.T) {
 			live := directoryFiles{snapshots[0]: all[snapshots[0]]}
 			p := NewPreparation(live, live)
 			for _, name := range listFiles(all, "log") {
-				for _, snapshot := range snapshots {
-					if zxidOf(snapshot) < zxidOf(name) {
-						live[snapshot] = all[snapshot]
-					}
-				}
 				for written := 0; written < len(all[name])+step; written += step {
 					live[name] = slices.Clone(all[name])
 					if clear(live[name][min(written, len(all[name])):]); written == 0 {
@@ -34,6 +29,7 @@ func TestPreparationGivesWhatReadGives(t *testing.T) {
 					}
 				}
 			}
+			maps.Copy(live, all)
 			got, err := p.Finish()
 			if err != nil {
 				t.Fatal(err)
@@ -55,14 +51,19 @@ func TestPreparationNoticesWhatMakesItVoid(t *testing.T) {
 	three := logOf(creation(1), creation(2), creation(3))
 	sameZxid := creation(3)
 	sameZxid[0]++ // Its session differs.
+	// confirmed returns the transaction with the given zxid, and the digest that follows from the three before.
+	confirmed := func(zxid int64) []byte {
+		d := mustRead(t, directoryFiles{"snapshot.0": empty, "log.1": three, fileName("log", zxid): logOf(creation(zxid))})
+		return appendNumbers(appendInts(creation(zxid), digestVersion), int64(d.digests.zooKeeper))
+	}
 	for name, test := range map[string]struct {
 		changes directoryFiles // A nil file is removed.
 		isVoid  bool
 	}{
 		"nothing happens":               {},
 		"the log grows":                 {changes: directoryFiles{"log.1": logOf(creation(1), creation(2), creation(3), creation(4))}},
-		"a new leader takes a snapshot": {changes: directoryFiles{"snapshot.3": []byte("unread"), "log.200000001": logOf(creation(second + 1))}},
-		"old files are purged":          {changes: directoryFiles{"snapshot.0": nil, "snapshot.2": []byte("unread")}},
+		"a new leader takes a snapshot": {changes: directoryFiles{"snapshot.3": []byte("unread"), "log.200000001": logOf(confirmed(second + 1))}},
+		"old files are purged":          {changes: directoryFiles{"snapshot.0": nil, "snapshot.2": []byte("unread"), "log.4": logOf(confirmed(4))}},
 
 		"the log is truncated":            {directoryFiles{"log.1": logOf(creation(1), creation(2))}, true},
 		"it is truncated, and continued":  {directoryFiles{"log.1": logOf(creation(1), creation(2)), "log.200000001": logOf(creation(second + 1))}, true},
@@ -73,8 +74,10 @@ func TestPreparationNoticesWhatMakesItVoid(t *testing.T) {
 		"the snapshot is replaced":        {directoryFiles{"snapshot.0": other}, true},
 		"it is removed with no successor": {directoryFiles{"snapshot.0": nil}, true},
 		"the leader sends a snapshot":     {directoryFiles{"snapshot.7": other}, true},
-		"and goes on in its epoch":        {directoryFiles{"snapshot.7": other, "log.200000001": logOf(creation(second + 1))}, true},
-		"its snapshot begins the epoch":   {directoryFiles{"snapshot.200000000": other, "log.200000001": logOf(creation(second + 1))}, true},
+		"and goes on in its epoch":        {directoryFiles{"snapshot.7": other, "log.200000001": logOf(confirmed(second + 1))}, true},
+		"its snapshot begins the epoch":   {directoryFiles{"snapshot.200000000": other, "log.200000001": logOf(confirmed(second + 1))}, true},
+		"no digest follows a snapshot":    {directoryFiles{"snapshot.3": other, "log.4": logOf(creation(4))}, true},
+		"nothing follows it":              {directoryFiles{"snapshot.4": other, "log.4": logOf(confirmed(4))}, true},
 		"the leader's digest differs": {directoryFiles{
 			"snapshot.3": other, "log.4": logOf(appendNumbers(appendInts(creation(4), digestVersion), 1)),
 		}, true},

@@ -32,16 +32,23 @@ func (d *Data) Takeover() (iter.Seq[tree.PackedLoad], error) {
 	head := tree.Load{Backup: fmt.Sprintf(tree.TakeoverBackup+"-%05x", d.Zxid, d.digests.own>>44), Zxid: d.Zxid, Time: d.Time}
 	var nodes []tree.Znode
 	for _, path := range d.listEphemerals() {
-		z, err := d.export(path)
-		if _, isOpen := d.Sessions[z.Session]; err == nil && (!isOpen || z.Session < 0) {
-			head.Zxid = d.Zxid + 1
-			if parentPath, parent := d.parent(path); parent != nil {
-				z, err = d.export(parentPath)
-				z.Pzxid = head.Zxid
+		session := d.nodes[path].session
+		_, isOpen := d.Sessions[session]
+		isDropped := !isOpen || session < 0
+		if isDropped {
+			parentPath, parent := d.parent(path)
+			if head.Zxid = d.Zxid + 1; parent == nil {
+				continue
+			} else if err := d.checkShape(path, d.nodes[path]); err != nil {
+				return nil, err
 			}
+			path = parentPath
 		}
+		z, err := d.export(path)
 		if err != nil {
 			return nil, err
+		} else if isDropped {
+			z.Pzxid = head.Zxid
 		}
 		nodes = append(nodes, z)
 	}

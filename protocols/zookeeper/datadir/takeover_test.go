@@ -85,3 +85,14 @@ func TestSessionThatLooksLikeATTLOwnsItsZnodes(t *testing.T) {
 		}
 	}
 }
+
+// A snapshot lacks the ACLs that were created while it was written.
+func TestOnlyZnodesThatAreKeptNeedTheirACLs(t *testing.T) {
+	d := mustRead(t, directoryFiles{"snapshot.0": snapshotOf(nil, snapshotNode("/e", 7, 5)), "log.1": nil})
+	takeOver(t, d)
+	d.openSession(5, 4000)
+	loadTree(t, d)
+	if _, err := d.Takeover(); err == nil {
+		t.Error("a znode has been taken over without its ACL")
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -112,7 +113,7 @@ func replaceRegularFile(name string, mode fs.FileMode, write func(io.Writer) err
 	// A user may be allowed to add files to a folder, but not to open it, and some file systems cannot sync one.
 	if folder, err := os.Open(filepath.Dir(name)); err == nil {
 		defer folder.Close()
-		if err := folder.Sync(); err != nil && !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
+		if err := folder.Sync(); err != nil && runtime.GOOS != "windows" && !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
 			return err
 		}
 	}

@@ -27,12 +27,13 @@ func TestTakeoverOfZooKeepersFolders(t *testing.T) {
 		return output
 	}
 	run(servers[1], fmt.Sprintf("mkdir version-2 && cp %[1]s/snapshot.0 %[1]s/log.1 version-2", cli.QuoteArgument(data)))
-	run(servers[2], fmt.Sprintf("cp -r %s version-2", cli.QuoteArgument(data)))
+	run(servers[2], "cp -r "+cli.QuoteArgument(servers[1].dir)+"/version-2 .")
 
-	// A server that is restarted before the ensemble has formed must offer its copy again.
+	// A server that is restarted before the ensemble has formed must offer its copy again, with what ZooKeeper has added since.
 	servers[2].start(lines)
 	servers[2].awaitLog("a new cluster starts when all its members are up")
 	servers[2].kill()
+	run(servers[2], fmt.Sprintf("cp %s/* version-2", cli.QuoteArgument(data)))
 	for _, s := range servers {
 		s.start(lines)
 	}

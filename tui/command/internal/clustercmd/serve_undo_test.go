@@ -127,7 +127,7 @@ func TestExportKeepsDataAndSessions(t *testing.T) {
 	}
 }
 
-// ZooKeeper would start on an outdated snapshot, and on empty folders, but not on a log alone.
+// ZooKeeper would start on an outdated snapshot, and on empty folders, but not on a log that it cannot read.
 func TestCanceledExportIsWithdrawn(t *testing.T) {
 	t.Parallel()
 	s := newZooServer(t, 1)
@@ -143,7 +143,7 @@ func TestCanceledExportIsWithdrawn(t *testing.T) {
 		s.mustSucceed("ls version-2/snapshot.* && ! ls version-2/log.* && quorumlab cluster export --cancel $admin")
 		s.mustRun("kv put a 2")
 		s.awaitLog("export has been withdrawn")
-		s.mustSucceed("ls version-2/log.* && ! ls version-2/snapshot.* && quorumlab serve --check --config zoo.cfg")
+		s.mustSucceed("grep withdrawn version-2/log.* && ! ls version-2/snapshot.* && quorumlab serve --check --config zoo.cfg")
 	}
 }
 
