@@ -11,6 +11,7 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -218,6 +219,7 @@ func (s *server) awaitData(plan startPlan) (err error) {
 			s.log.Warn(flaw.consequence, "damage", flaw.err)
 		}
 		s.takeover.Store(t)
+		runtime.GC() // Reading has left gigabytes of garbage, and the load is faster in that memory than in new pages.
 		err = s.rejectClientsUntilRestored()
 	} else if plan.awaitsRestore {
 		err = s.beginAwaitingRestore()
