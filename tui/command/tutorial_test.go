@@ -25,7 +25,7 @@ import (
 const (
 	tutorialFolder = "protocols/tutorial"
 	// tutorialPackages is the shell's expression for the packages that the reader writes.
-	tutorialPackages = "$(go list ./... | grep /.*/)"
+	tutorialPackages = "$(go list ./... | grep '/.*/')"
 	tutorialProgram  = "./abd-lab" // tutorialProgram is what `go build` makes of the reader's module.
 )
 

@@ -1,0 +1,9 @@
+package architecture_test
+
+import (
+	"testing"
+
+	"quorumlab/checker/effort"
+)
+
+func TestMain(m *testing.M) { effort.Main(m, 100) }
