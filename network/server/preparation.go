@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
@@ -49,11 +51,15 @@ func (s *server) prepare(ctx context.Context) error {
 	}
 	isPrepared, rest, next := false, advanceInterval, time.Now()
 	for tcp.Sleep(ctx, stopCheckInterval) {
-		if _, err := zkfolder.NewGuard(snapshots, logs); err == nil && s.checkPortsAreFree() == nil {
+		_, err := zkfolder.NewGuard(snapshots, logs)
+		hasStopped := err == nil && s.checkPortsAreFree() == nil
+		if !hasStopped && time.Now().Before(next) {
+			continue
+		} else if err := s.checkMembersAreCurrent(hasStopped); err != nil {
+			return err
+		} else if hasStopped {
 			s.log.Info("ZooKeeper has stopped")
 			return nil
-		} else if time.Now().Before(next) {
-			continue
 		}
 		began := time.Now()
 		zxid, err := s.preparation.Advance()
@@ -73,6 +79,19 @@ func (s *server) prepare(ctx context.Context) error {
 		next = time.Now().Add(rest)
 	}
 	return ctx.Err()
+}
+
+// checkMembersAreCurrent returns an error if ZooKeeper has been reconfigured since the configuration was read. The
+// former members could otherwise serve beside a majority of the present ones. A running ZooKeeper may be rewriting the files.
+func (s *server) checkMembersAreCurrent(hasStopped bool) error {
+	c := s.config
+	now, err := c.Reread()
+	if err != nil && hasStopped {
+		return err
+	} else if err == nil && (now.ID != c.ID || !maps.Equal(now.Peers, c.Peers) || !slices.Equal(now.Members, c.Members)) {
+		return failure(errors.New("the ensemble's members have changed during the preparation\n  hint: start this server again, if it is still a member"))
+	}
+	return nil
 }
 
 // checkPortsAreFree returns an error if another process listens for clients at this node's addresses. In another container, an

@@ -17,7 +17,7 @@ import (
 type TakeoverOffer struct {
 	// HasData is true if the server has a copy.
 	HasData bool
-	// Zxid is the zxid of the last transaction in that copy.
+	// Zxid is the zxid of the last transaction in that copy, or the one that begins a later epoch that it has joined.
 	Zxid int64
 	// States holds some of the states through which the copy has passed, in order, ending with the one at
 	// Zxid. It skips the last state of no epoch.

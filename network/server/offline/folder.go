@@ -104,7 +104,7 @@ func (f *Folder) StateAt(point Point) (State, error) {
 		header := f.header
 		header.Epoch, header.Revision, header.Time = uint64(r.last.Epoch()), uint64(r.tree.Zxid), time.UnixMilli(r.tree.Time).UTC()
 		header.PartlyRestored = r.tree.LoadStatus.InProgress()
-		return State{Tree: r.tree, Header: header, IsBeforeGap: next != nil && !r.hasLogged(next.last)}, nil
+		return State{Tree: r.tree, Header: header, IsBeforeGap: nextErr != nil || next != nil && !r.hasLogged(next.last)}, nil
 	}
 	if nextErr != nil {
 		return State{}, nextErr

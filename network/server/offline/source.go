@@ -57,7 +57,8 @@ type State struct {
 	Header adminapi.BackupHeader
 	// IsBackup is true if the state is from a backup.
 	IsBackup bool
-	// IsBeforeGap is true if the server later caught up by a snapshot, so the state may have writes that were never committed.
+	// IsBeforeGap is true if the server later caught up by a snapshot, or if damage hides whether it did. The state may
+	// then have writes that were never committed.
 	IsBeforeGap bool
 }
 

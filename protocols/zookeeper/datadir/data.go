@@ -47,6 +47,8 @@ type Data struct {
 	// snapshot is the name of the snapshot that was read, and end is the last transaction that was found in the logs.
 	snapshot string
 	end      logEnd
+	// epochStart is the zxid that begins the epoch of the last leader with which the server was in sync, or 0 if that is unknown.
+	epochStart int64
 	// growingLog is the name of the log that ZooKeeper may be writing, or "".
 	growingLog string
 	// draft holds the znodes that are not ephemeral, apart from those in changed. Both are nil until they are needed.

@@ -148,5 +148,12 @@ func (d *Data) Offer() zookeeper.TakeoverOffer {
 		}
 	}
 	slices.Reverse(states)
-	return zookeeper.TakeoverOffer{HasData: true, Zxid: d.Zxid, States: states}
+	if d.rank() > d.Zxid {
+		states = append(states, zookeeper.CopyState{Zxid: d.rank(), Digest: d.digests.own})
+	}
+	return zookeeper.TakeoverOffer{HasData: true, Zxid: d.rank(), States: states}
 }
+
+// rank returns the zxid by which copies are ordered. As in ZooKeeper's elections, a copy that has followed a later leader is
+// ahead even if that leader has written nothing. Clients may have seen that it has discarded the last transactions of another.
+func (d *Data) rank() int64 { return max(d.Zxid, d.epochStart) }

@@ -70,7 +70,7 @@ func (p *Preparation) Finish() (*Data, error) {
 	} else if err := p.follow(false); err != nil {
 		return nil, err
 	}
-	p.data.DigestMismatch = p.data.leader.mismatch
+	p.data.DigestMismatch, p.data.epochStart = p.data.leader.mismatch, readEpochStart(p.snapshots)
 	return p.data, nil
 }
 

@@ -57,7 +57,7 @@ func read(snapshots, logs fs.FS, isRunning bool) (*Data, error) {
 		if err != nil {
 			return nil, errors.Join(append(skipped, err)...)
 		}
-		d.SkippedSnapshots = skipped
+		d.SkippedSnapshots, d.epochStart = skipped, readEpochStart(snapshots)
 		d.DigestMismatch = d.leader.mismatch
 		if len(d.states) == 0 { // Nothing has followed the snapshot, so it is not fuzzy.
 			d.states = []zookeeper.CopyState{{Zxid: d.Zxid, Digest: d.digests.own}}
@@ -66,6 +66,16 @@ func read(snapshots, logs fs.FS, isRunning bool) (*Data, error) {
 		return d, nil
 	}
 	return nil, errors.Join(append(skipped, ErrNoSnapshot)...)
+}
+
+// readEpochStart returns the zxid that begins the epoch in the file currentEpoch, or 0. A standalone server has no such file.
+func readEpochStart(snapshots fs.FS) int64 {
+	text, _ := readFile(snapshots, "currentEpoch")
+	epoch, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 31)
+	if err != nil {
+		return 0
+	}
+	return int64(epoch) << 32
 }
 
 // checkComplete returns an error if anything in the folders shows that the replay has missed transactions.

@@ -95,3 +95,42 @@ func TestPreparedTakeoverWaitsForZooKeeper(t *testing.T) {
 	s.awaitLog("nothing to prepare")
 	s.await("GET /readyz", "ok\n")
 }
+
+func TestPreparationEndsIfTheMembersChange(t *testing.T) {
+	t.Parallel()
+	data, _ := filepath.Abs("../../../../protocols/zookeeper/datadir/testdata/3.9.5")
+	s := newZooServer(t, 1)
+	s.mustSucceed("cp -r " + cli.QuoteArgument(data) + " version-2")
+	zooKeeper, err := net.Listen("tcp", s.clients)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer zooKeeper.Close()
+	own := "server.1=" + s.peers + ":0\n"
+	s.start(own+"server.2=127.0.0.1:2:0\n", "--prepare")
+	s.awaitLog("reads its data meanwhile")
+	s.configure(own + "server.3=127.0.0.1:3:0\n")
+	zooKeeper.Close()
+	s.awaitLog("members have changed during the preparation")
+}
+
+// The first server has led, and has logged transactions that the others have discarded for an epoch without writes.
+func TestTakeoverLeavesOutWhatALaterLeaderHasDiscarded(t *testing.T) {
+	t.Parallel()
+	data, _ := filepath.Abs("../../../../protocols/zookeeper/datadir/testdata/3.9.5")
+	servers, lines := []*zooServer{newZooServer(t, 1), newZooServer(t, 2), newZooServer(t, 3)}, ""
+	for i, s := range servers {
+		lines += fmt.Sprintf("server.%d=%s:0\n", i+1, s.peers)
+		s.mustSucceed(fmt.Sprintf("mkdir version-2 && cp %[1]s/snapshot.0 %[1]s/log.1 version-2 && echo %d >version-2/currentEpoch", cli.QuoteArgument(data), min(i, 1)))
+	}
+	servers[0].mustSucceed("cp " + cli.QuoteArgument(data) + "/log.15 version-2")
+	for _, s := range servers {
+		s.start(lines)
+	}
+	for _, s := range servers {
+		s.await("GET /readyz", "ok\n")
+		if log := s.read("stderr"); strings.Contains(log, "and loads it") != (s == servers[1]) || strings.Contains(log, "level=ERROR") {
+			t.Errorf("the log is:\n%s", log)
+		}
+	}
+}

@@ -84,6 +84,8 @@ func TestRecursiveDeleteIsUndone(t *testing.T) {
 		{"quorumlab data list .@yesterday", cli.ExitUsage, "neither a zxid nor a time"},
 		{"quorumlab data backup . b && quorumlab cluster restore b --subtree /app --servers " + s.admin, cli.ExitUsage, "requires a login"},
 		{"for old in quorumlab/snapshot*.old; do echo >$old; done; quorumlab data verify .", cli.ExitViolated, "snapshot"},
+		{"quorumlab data backup " + before + " c", cli.ExitViolated, "add --allow-uncommitted"}, // The damage may hide a gap.
+		{"quorumlab data backup " + before + " c --allow-uncommitted", 0, "may never have been committed"},
 	})
 }
 

@@ -29,7 +29,7 @@ const sourceHelp = "A SOURCE is a server's dataDir, a backup, or - for a backup 
 	"and its last writes may not have been committed, nor those before a gap in its history."
 
 // gapWarning is shown where a folder's history is incomplete.
-const gapWarning = "the history has a gap, and the last writes before it may never have been committed: prefer the folder of another server"
+const gapWarning = "the history has a gap or is damaged, and the last writes before it may never have been committed: prefer the folder of another server"
 
 // dataFlags holds the flags that all subcommands of `data` have.
 type dataFlags struct {
@@ -302,7 +302,7 @@ func newDataBackup(f *dataFlags) *cobra.Command {
 				return err
 			}
 			if state.IsBeforeGap && !allowsUncommitted {
-				return Failure(errors.New("that moment is before the gap, so no backup was written\n  hint: if no other folder has it, add --allow-uncommitted"))
+				return Failure(errors.New("that moment is before the gap or the damage, so no backup was written\n  hint: if no other folder has it, add --allow-uncommitted"))
 			}
 			backup, w := io.Pipe()
 			defer backup.Close()
