@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -109,7 +110,13 @@ func (s *server) planTakeover(plan *startPlan) error {
 		return err
 	}
 	found := foundFiles{Newest: datadir.NewestFile(os.DirFS(snapshots), os.DirFS(logs)), AreTakenOver: !c.AwaitRestore, AreUnused: true}
+	before := foundFiles{Newest: -1}
+	text, _ := os.ReadFile(s.foundFilesPath())
+	json.Unmarshal(text, &before) // Without a readable record, all files count as new.
 	if found.Newest < 0 {
+		if before.AreUnused { // The files may come back.
+			plan.foundFiles = &before
+		}
 		return nil
 	}
 	for _, folder := range slices.Compact([]string{snapshots, logs}) {
@@ -118,9 +125,6 @@ func (s *server) planTakeover(plan *startPlan) error {
 		}
 	}
 	if plan.hasLog {
-		before := foundFiles{Newest: -1}
-		text, _ := os.ReadFile(s.foundFilesPath())
-		json.Unmarshal(text, &before) // Without a readable record, all files count as new.
 		if found.Newest > before.Newest && !before.AreUnused {
 			return failure(c.ErrorAt("$.data", "to take ZooKeeper's present data over, delete "+strings.TrimSuffix(c.Data+" and "+c.DataLog, " and ")+" on all servers; "+
 				"to keep this server's data instead, move the folder version-2 away", "ZooKeeper has written to %s since this server first started", logs))
@@ -181,7 +185,26 @@ func (s *server) readCopy(plan *startPlan, snapshots, logs string) error {
 		}
 		return failure(problem)
 	}
+	if err := s.checkNotReconfigured(data.Configuration()); err != nil {
+		return err
+	}
 	plan.takeover = &takeover{offer: data.Offer(), sessions: len(data.Sessions), parts: parts, flaws: listFlaws(data), guard: guard}
+	return nil
+}
+
+// checkNotReconfigured returns an error if ZooKeeper's list of servers is later than the configured dynamic file, as it is if
+// that is a stale copy. The former members could serve beside a majority of the present ones.
+func (s *server) checkNotReconfigured(published string) error {
+	c := s.config
+	if c.ZooCfg == nil {
+		return nil
+	}
+	configured, err := strconv.ParseUint(strings.TrimPrefix(filepath.Ext(c.ZooCfg.DynamicFile), "."), 16, 64)
+	_, text, _ := strings.Cut(published, "version=")
+	if version, _ := strconv.ParseUint(strings.TrimSpace(text), 16, 64); err == nil && version > configured {
+		return c.ErrorAt("$.peers", "use ZooKeeper's present zoo.cfg, or list the present members in this file instead of dynamicConfigFile",
+			"ZooKeeper's members have the version %x, and %s is older", version, c.ZooCfg.DynamicFile)
+	}
 	return nil
 }
 
