@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/internal/generate"
 	"quorumlab/scenarios/runner"
 )
 
@@ -104,11 +105,16 @@ func propertiesOf(t *testing.T, lab *scenarios.Lab, protocol protocols.Protocol,
 		swept = append(swept, invariant.Name)
 	}
 	const seeds = 256 // Few runs are calm enough for some properties.
+	generator, err := generate.New(lab.Runner, protocol.Name, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for seed := range uint64(seeds) {
-		scenario, err := lab.Generate(protocol.Name, 1+seed)
+		drawn, err := generator.Draw(1 + seed)
 		if err != nil {
 			t.Fatal(err)
 		}
+		scenario := drawn.Scenario
 		for name, expected := range scenario.Runs[0].Expect.Properties {
 			if expected == "holds" && (len(scenario.Runs[0].Applications) == 0 || protocol.Lab.SweepApplications != nil) {
 				swept = append(swept, name)

@@ -3,6 +3,7 @@ package codec
 import (
 	"bytes"
 	"encoding/binary"
+	"hash/crc32"
 	"math"
 	"reflect"
 	"slices"
@@ -84,6 +85,13 @@ func (c *Codec) Equal(a, b any) bool {
 	defer scratchBuffers.Put(first)
 	defer scratchBuffers.Put(second)
 	return bytes.Equal(*first, *second)
+}
+
+// UpdateChecksum returns the CRC-32 sum after the canonical bytes of v, without copying those. It panics like Canonical.
+func (c *Codec) UpdateChecksum(sum uint32, v any) uint32 {
+	room := c.encodeInScratch(v)
+	defer scratchBuffers.Put(room)
+	return crc32.Update(sum, crc32.IEEETable, *room)
 }
 
 // encodeInScratch returns the canonical bytes of v in a buffer that the caller must put back into scratchBuffers.

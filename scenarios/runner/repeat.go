@@ -2,7 +2,6 @@ package runner
 
 import (
 	"fmt"
-	"hash/crc32"
 
 	"quorumlab/protocols"
 	"quorumlab/sim"
@@ -28,10 +27,10 @@ func (h *stepHasher) Observe(w *sim.World, step *sim.Step) {
 		return
 	}
 	setup, at := w.Setup(), len(h.hashes)
-	hash := crc32.ChecksumIEEE(setup.Codec.Canonical(step.Effects))
+	hash := setup.Codec.UpdateChecksum(0, step.Effects)
 	if node := w.Nodes[step.Node-1].Node; node != nil && at < hashedStates {
 		if _, isOpaque := protocols.As[protocols.OpaqueNode](node); !isOpaque {
-			hash = crc32.Update(hash, crc32.IEEETable, setup.Codec.Canonical(node))
+			hash = setup.Codec.UpdateChecksum(hash, node)
 		}
 	}
 	h.hashes = append(h.hashes, hash)
