@@ -4,12 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"path/filepath"
 
-	"quorumlab/network/server/internal/kerberos"
 	"quorumlab/network/server/internal/peerlogin"
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/network/tcp"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // configureAccess fills in how the port for ZooKeeper's clients verifies logins by SASL, and to whom
@@ -18,10 +17,11 @@ func (s *server) configureAccess(config *zkport.Config) {
 	z := &s.config.ZooKeeper
 	config.SASL = zkport.SASL{Passwords: z.SASL.Passwords(), SuperUsers: z.SASL.SuperUsers, AllowFailedClients: z.SASL.AllowFailedClients}
 	config.SASL.Service, config.SASL.Naming = s.kerberos.clients, s.kerberos.naming
-	config.SASL.Replays = &kerberos.ReplayCache{File: filepath.Join(s.config.Data, "kerberos-logins")}
-	if s.mayShareClientPrincipal() {
-		s.log.Warn("if other servers have the same principal, whoever records a Java client's login can repeat it there for five minutes",
-			"principal", s.kerberos.clients.Principal.String(), "hint", "give each server the principal of its own host, or accept clients only with TLS")
+	config.SASL.RecordLogin = func(ctx context.Context, login tree.RecordLogin) (tree.LoginVerdict, error) {
+		return s.admin.RecordLogin(ctx, login) // s.admin is not set yet.
+	}
+	if s.config.Parameters["readOnly"] == "yes" && config.SASL.Service != nil {
+		s.log.Warn("in read-only mode, no Java client can log in by Kerberos", "hint", "only a quorum can tell such a login from a replay")
 	}
 	config.SuperSubject = z.SuperSubject
 	if config.SkipACL = z.SkipACL; z.SkipACL {

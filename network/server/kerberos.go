@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"os"
 	"strings"
 
 	"quorumlab/network/server/internal/kerberos"
@@ -112,18 +111,4 @@ func (k *kerberosLogins) peerPrincipals(peers map[protocols.NodeID]string) *peer
 		}
 	}
 	return principals
-}
-
-// mayShareClientPrincipal reports whether clients log in without TLS, to a principal that does not name this server's host.
-func (s *server) mayShareClientPrincipal() bool {
-	c, z := s.config, &s.config.ZooKeeper
-	isAllTLS := z.TLS != nil && !z.Unified && (z.Secure == "" || c.Listen.Clients == "")
-	if s.kerberos.clients == nil || len(c.Peers) == 0 || isAllTLS {
-		return false
-	}
-	listed, _, _ := net.SplitHostPort(tcp.SplitAddresses(c.Listen.Peers)[0])
-	machine, _ := os.Hostname()
-	instance := strings.ToLower(s.kerberos.clients.Principal.Host) + "."
-	isOwn := func(host string) bool { return strings.HasPrefix(instance, strings.ToLower(host)+".") }
-	return instance == "localhost." || !isOwn(listed) && !isOwn(machine)
 }

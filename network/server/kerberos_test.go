@@ -1,35 +1,128 @@
 package server
 
 import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
 	"testing"
+	"time"
 
-	"quorumlab/network/server/internal/kerberos"
-	"quorumlab/network/server/nodeconfig"
-	"quorumlab/protocols"
+	"github.com/jcmturner/gokrb5/v8/asn1tools"
+	"github.com/jcmturner/gokrb5/v8/gssapi"
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
+	"github.com/jcmturner/gokrb5/v8/iana/nametype"
+	"github.com/jcmturner/gokrb5/v8/keytab"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+
+	"quorumlab/network/internal/virtualtime"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/jute"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
-func TestSharedPrincipalIsNoticed(t *testing.T) {
-	for _, test := range []struct {
-		principalHost, ownAddress string
-		hasTLS, isUnified         bool
-		mayBeShared               bool
-	}{
-		{principalHost: "zk1.example.com", ownAddress: "zk1.example.com:2888"},
-		{principalHost: "ZK1.example.com", ownAddress: "zk1:2888"},
-		{principalHost: "zk10.example.com", ownAddress: "zk1:2888", mayBeShared: true},
-		{principalHost: "localhost", ownAddress: "localhost:2888", mayBeShared: true},
-		{principalHost: "ensemble.example.com", ownAddress: ":2888", mayBeShared: true},
-		{principalHost: "ensemble.example.com", ownAddress: "zk1:2888", hasTLS: true},
-		{principalHost: "ensemble.example.com", ownAddress: "zk1:2888", hasTLS: true, isUnified: true, mayBeShared: true},
-	} {
-		s := &server{config: &nodeconfig.Config{Peers: map[protocols.NodeID]string{2: "zk2:2888"}}}
-		s.config.Listen.Peers, s.config.ZooKeeper.Unified = test.ownAddress, test.isUnified
-		if test.hasTLS {
-			s.config.ZooKeeper.TLS = &nodeconfig.TLS{}
-		}
-		s.kerberos.clients = &kerberos.Credentials{Principal: kerberos.Principal{Primary: "zookeeper", Host: test.principalHost}}
-		if got := s.mayShareClientPrincipal(); got != test.mayBeShared {
-			t.Errorf("%+v: got %t", test, got)
-		}
+// kerberosCluster starts three servers with one principal, and returns them with its keys.
+func (c *testCluster) kerberosCluster(settings string) (servers []*testServer, keys *keytab.Keytab) {
+	keys = keytab.New()
+	c.must(keys.AddEntry("zookeeper/localhost", "R", "secret", time.Now(), 1, etypeID.AES128_CTS_HMAC_SHA1_96))
+	content, err := keys.Marshal()
+	jaas := fmt.Appendf(nil, `Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true
+		keyTab="%s/keytab" principal="zookeeper/localhost@R"; };`, c.dir)
+	c.must(errors.Join(err, os.WriteFile(c.dir+"/keytab", content, 0o600), os.WriteFile(c.dir+"/jaas", jaas, 0o600)))
+	for id := 1; id <= 3; id++ {
+		servers = append(servers, c.add(id, "zookeeper", "zookeeper: {sasl: {jaas: DIR/jaas, kerberos: {realm: R, kdc: unused}}"+settings+"}", 1, 2, 3).start())
 	}
+	return servers, keys
+}
+
+// oneSidedLogin returns the two tokens that ZooKeeper's Java client sends.
+func (c *testCluster) oneSidedLogin(keys *keytab.Keytab) []string {
+	now := time.Now().UTC()
+	client, service := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, "ann"), types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, "zookeeper/localhost")
+	ticket, key, err := messages.NewTicket(client, "R", service, "R", types.NewKrbFlags(), keys, etypeID.AES128_CTS_HMAC_SHA1_96, 1, now, now, now.Add(time.Hour), now)
+	c.must(err)
+	authenticator, err := types.NewAuthenticator("R", client)
+	c.must(err)
+	request, err := messages.NewAPReq(ticket, key, authenticator)
+	c.must(err)
+	first, err := request.Marshal()
+	c.must(err)
+	const requestPrefix = "\x06\x09\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01\x00" // RFC 4121, section 4.1
+	consent := gssapi.WrapToken{EC: 12, Payload: []byte{1, 0, 0, 0}}
+	c.must(consent.SetCheckSum(key, keyusage.GSSAPI_INITIATOR_SEAL))
+	last, err := consent.Marshal()
+	c.must(err)
+	return []string{string(asn1tools.AddASNAppTag(append([]byte(requestPrefix), first...), 0)), string(last)}
+}
+
+// These are the outcomes of a login.
+const (
+	loggedIn     = "logged in"
+	loginFailed  = "failed"
+	disconnected = "disconnected"
+)
+
+// sendLogin opens a session. It returns a function that sends the tokens, and returns the outcome.
+func (s *testServer) sendLogin(tokens []string) func() string {
+	conn := s.wantSession(true)
+	return func() string {
+		defer conn.Close()
+		for _, token := range tokens {
+			conn.Write(jute.AppendRequest(nil, &zookeeper.Request{Xid: 1, Operation: tree.Operation{Op: jute.SASL, Data: token}}))
+			response, err := jute.DecodeResponse(readPacket(conn), jute.SASL)
+			if err != nil {
+				return disconnected
+			} else if response.Result.Code != tree.OK {
+				return loginFailed
+			}
+		}
+		s.wantText(s.execute(conn, tree.Operation{Op: tree.WhoAmI}).Identities, "ann@R")
+		return loggedIn
+	}
+}
+
+func TestKerberosLoginCountsOnceInTheEnsemble(t *testing.T) {
+	for _, settings := range []string{"", ", requireAuth: [sasl]"} {
+		withCluster(t, func(c *testCluster) {
+			servers, keys := c.kerberosCluster(settings)
+			login := c.oneSidedLogin(keys)
+			outcomes := make(chan string)
+			for _, s := range servers {
+				send := s.sendLogin(login)
+				go func() { outcomes <- send() }()
+			}
+			if got := fmt.Sprint(<-outcomes, ", ", <-outcomes, ", ", <-outcomes); strings.Count(got, loggedIn) != 1 || strings.Count(got, loginFailed) != 2 {
+				c.Errorf("one login at three servers: %s", got)
+			}
+
+			for _, s := range servers {
+				c.must(s.stop())
+			}
+			for _, s := range servers {
+				s.start()
+			}
+			for _, s := range servers {
+				c.wantText(s.sendLogin(login)(), loginFailed)
+				c.wantText(s.sendLogin(c.oneSidedLogin(keys))(), loggedIn)
+			}
+		})
+	}
+}
+
+// A failure would stop the Java client for good. After a disconnection it tries another server.
+func TestKerberosClientIsDisconnectedUntilItsLoginIsDurable(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		servers, keys := c.kerberosCluster("")
+		send := servers[0].sendLogin(c.oneSidedLogin(keys))
+		resume := make(chan struct{})
+		for _, s := range servers {
+			s.onSync(func(string) error { <-resume; return nil })
+		}
+		c.wantText(send(), disconnected)
+		close(resume)
+		virtualtime.Sleep(10 * time.Second)
+		c.wantText(servers[0].sendLogin(c.oneSidedLogin(keys))(), loggedIn)
+	})
 }

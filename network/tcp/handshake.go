@@ -52,8 +52,8 @@ const (
 // A connection uses the highest version of the bytes on the wire that both its ends know.
 const (
 	// ProtocolVersion is the newest version. It must be raised when messages change in a way that older nodes would
-	// misunderstand; see Versions in package codec. Version 7 has added commands, and a kind of snapshot.
-	ProtocolVersion = 7
+	// misunderstand; see Versions in package codec. Versions 7 and 8 have added commands, and parts of snapshots.
+	ProtocolVersion = 8
 	// OldestProtocolVersion is that of the previous release, with which a cluster can be upgraded and downgraded.
 	OldestProtocolVersion = 6
 )

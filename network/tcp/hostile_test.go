@@ -86,7 +86,7 @@ func TestInvalidHandshakesAreRejected(t *testing.T) {
 		"another magic":      {network.AppendFrame(nil, []byte("RAFT\x01")), ""},
 		"a short hello":      {network.AppendFrame(nil, []byte("QLAB\x01\x00")), ""},
 		"a welcome":          {network.AppendFrame(nil, []byte("QLAB\x02\x00\x02")), ""},
-		"another version":    {helloFrame(8, 9, 1, 2, "test", "words"), "not 8 to 9"},
+		"another version":    {helloFrame(98, 99, 1, 2, "test", "words"), "not 98 to 99"},
 		"another cluster":    {helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "other", "words"), `cluster "test", not "other"`},
 		"another format":     {helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "zab"), `speaks "words", not "zab"`},
 		"another addressee":  {helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 3, "test", "words"), "node 2, not 3"},

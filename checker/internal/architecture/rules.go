@@ -105,7 +105,7 @@ network/wal: protocols/codec protocols/bootstrap network/privatefile network/was
 network/wasi: protocols/external/... network/unixprocess github.com/tetratelabs/wazero github.com/prometheus/procfs golang.org/x/sys
 network/wasi/gobuild: network/unixprocess golang.org/x/mod
 network/wasi/...:
-network/server/internal/kerberos: network/privatefile network/tcp github.com/jcmturner/gokrb5/v8
+network/server/internal/kerberos: network/tcp github.com/jcmturner/gokrb5/v8
 network/server/zkfolder: protocols/zookeeper/... network/privatefile network/server/adminapi golang.org/x/sys/unix
 network/server/simulated/realserver pure: protocols/external protocols/paxos protocols/zab protocols/zookeeper
 network/server/simulated: protocols/... network/tcp network/wasi/wasinet network/server/... github.com/cespare/xxhash/v2

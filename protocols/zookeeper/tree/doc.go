@@ -46,7 +46,7 @@
 // that the old cluster assigned after the backup.
 //
 // A [Graft] puts a subtree from a backup back into a tree that is in use. An [Export] prepares the sessions for
-// Apache ZooKeeper, and then freezes the tree.
+// Apache ZooKeeper, and then freezes the tree. The [ReplayCache] stays behind.
 //
 // # Invariants
 //

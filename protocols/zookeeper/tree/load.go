@@ -239,6 +239,7 @@ func (t *Tree) clear() {
 	empty.PromiseEnds = t.PromiseEnds
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
 	empty.Budget, empty.SessionsMax = t.Budget, t.SessionsMax
+	empty.Logins = t.Logins
 	*t = *empty
 }
 

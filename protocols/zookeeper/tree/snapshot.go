@@ -59,7 +59,7 @@ type SnapshotPart struct {
 	PromiseEnds map[int64]int64
 }
 
-// ExtendedSnapshot is the snapshot of a tree whose ExportStage or SessionsMax is set. A server with version 6 of the
+// ExtendedSnapshot is the snapshot of a tree whose ExportStage, SessionsMax or Logins is set. A server with version 6 of the
 // wire format would ignore new fields of a Snapshot, and diverge. It stops at this type instead.
 type ExtendedSnapshot struct {
 	// Base holds the znodes and sessions. In the last part of a split snapshot it has only its Zxid.
@@ -68,15 +68,17 @@ type ExtendedSnapshot struct {
 	ExportStage ExportStage
 	// SessionsMax is Tree.SessionsMax.
 	SessionsMax int
+	// Logins is Tree.Logins. In the last part of a split snapshot it has only the number of its entries.
+	Logins ReplayCache
 }
 
-// Size returns the size of s.Base.
-func (s ExtendedSnapshot) Size() int { return s.Base.Size() }
+// Size returns the approximate size in bytes of the snapshot's znodes, sessions and logins.
+func (s ExtendedSnapshot) Size() int { return s.Base.Size() + s.Logins.Entries.Size() }
 
 // Snapshot returns the tree's state as a Snapshot, or if need be as an ExtendedSnapshot.
 func (t *Tree) Snapshot() protocols.Record {
-	if t.ExportStage != NotExporting || t.SessionsMax != 0 {
-		return ExtendedSnapshot{t.BaseSnapshot(), t.ExportStage, t.SessionsMax}
+	if t.ExportStage != NotExporting || t.SessionsMax != 0 || t.Logins.Entries.Count > 0 {
+		return ExtendedSnapshot{t.BaseSnapshot(), t.ExportStage, t.SessionsMax, t.Logins.clone()}
 	}
 	return t.BaseSnapshot()
 }
@@ -95,6 +97,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 	if extended, ok := snapshot.(ExtendedSnapshot); ok {
 		t.Restore(extended.Base)
 		t.ExportStage, t.SessionsMax = extended.ExportStage, extended.SessionsMax
+		t.Logins = extended.Logins.clone()
 		return
 	}
 	if snapshot == nil {
@@ -128,7 +131,7 @@ const promiseEndBytes = 20
 // a large tree can be sent in several messages.
 func (t *Tree) SplitSnapshot(snapshot protocols.Record, size int) []protocols.Record {
 	if extended, ok := snapshot.(ExtendedSnapshot); ok {
-		parts := t.SplitSnapshot(extended.Base, size)
+		parts := append(t.SplitSnapshot(extended.Base, size), extended.Logins.split(size)...)
 		extended.Base = Snapshot{Zxid: extended.Base.Zxid}
 		return append(parts, extended)
 	}
@@ -182,9 +185,10 @@ func (t *Tree) JoinSnapshot(parts []protocols.Record) (protocols.Record, error) 
 		return nil, errors.New("tree: the snapshot has no parts")
 	}
 	if extended, ok := parts[len(parts)-1].(ExtendedSnapshot); ok {
-		base, err := joinParts(parts[:len(parts)-1])
+		others, errLogins := extended.Logins.join(parts[:len(parts)-1])
+		base, err := joinParts(others)
 		extended.Base = base
-		return extended, err
+		return extended, errors.Join(err, errLogins)
 	}
 	return joinParts(parts)
 }
@@ -215,9 +219,9 @@ func joinParts(parts []protocols.Record) (Snapshot, error) {
 
 // ValidateSnapshot returns an error if the packed znodes or their index cannot be decoded. It implements
 // kv.SnapshotValidator.
-func (*Tree) ValidateSnapshot(snapshot protocols.Record) error {
+func (t *Tree) ValidateSnapshot(snapshot protocols.Record) error {
 	if extended, ok := snapshot.(ExtendedSnapshot); ok {
-		snapshot = extended.Base
+		return errors.Join(t.ValidateSnapshot(extended.Base), extended.Logins.validate())
 	}
 	s, ok := snapshot.(Snapshot)
 	if !ok {

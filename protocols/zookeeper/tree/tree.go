@@ -39,6 +39,8 @@ type Tree struct {
 	ExportStage ExportStage
 	// SessionsMax replaces DefaultSessionsMax, unless it is 0.
 	SessionsMax int
+	// Logins holds the recent Kerberos logins. It belongs to the ensemble, and is in no backup.
+	Logins ReplayCache
 }
 
 // New returns a tree that has only the root and ZooKeeper's built-in znodes below /zookeeper.
@@ -70,7 +72,7 @@ func isBuiltin(path string) bool {
 // Apply executes a committed log entry on the tree of znodes. If the entry is a batch of
 // operations, Apply returns their outcomes. If it is one part of a backup that is being restored,
 // Apply returns the progress of the restore. If it is a Mark, Apply keeps a snapshot for comparing
-// replicas and returns nil. Graft and Export name their results. Commands of other packages are ignored.
+// replicas and returns nil. Graft, Export and RecordLogin name their results. Commands of other packages are ignored.
 func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	switch c := command.(type) {
 	case Batch:
@@ -90,6 +92,8 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 		return t.export(c)
 	case LimitSessions:
 		t.SessionsMax = c.Max
+	case RecordLogin:
+		return t.Logins.record(c)
 	case Mark:
 		t.Marked = MarkedSnapshot{Name: c.Name, Snapshot: t.BaseSnapshot()}
 	}
@@ -278,6 +282,9 @@ func Types() protocols.Types {
 		"tree.Export":           Export{},
 		"tree.ExportStatus":     ExportStatus{},
 		"tree.LimitSessions":    LimitSessions{},
+		"tree.RecordLogin":      RecordLogin{},
+		"tree.LoginVerdict":     LoginVerdict(0),
+		"tree.ReplayCachePart":  ReplayCachePart{},
 		"tree.Mark":             Mark{},
 		"tree.Snapshot":         Snapshot{},
 		"tree.ExtendedSnapshot": ExtendedSnapshot{},

@@ -22,7 +22,7 @@ type Exporter interface {
 // serveExportCheck serves GET /export: it tells whether the node could write an export, and where.
 func (s *Service) serveExportCheck(r *request) (any, error) {
 	_, files, err := s.prepareExport(r)
-	return files, cmp.Or(err, checkPeersAreUpgraded(r.driver))
+	return files, cmp.Or(err, checkPeersAreUpgraded(r.driver, operatorCommandsVersion))
 }
 
 // prepareExport returns a copy of the tree, and describes its export. It fails if that could not be written.
@@ -44,7 +44,7 @@ func (s *Service) prepareExport(r *request) (*tree.Tree, adminapi.ExportFiles, e
 // serveExportStage serves PUT /export: it moves the cluster's export to another stage.
 func (s *Service) serveExportStage(r *request) (any, error) {
 	var wanted adminapi.ExportStage
-	if err := cmp.Or(r.decodeBody(&wanted), checkPeersAreUpgraded(r.driver)); err != nil {
+	if err := cmp.Or(r.decodeBody(&wanted), checkPeersAreUpgraded(r.driver, operatorCommandsVersion)); err != nil {
 		return nil, err
 	}
 	stages := []string{tree.NotExporting: adminapi.NotExporting, tree.Preparing: adminapi.Preparing, tree.Frozen: adminapi.Frozen}

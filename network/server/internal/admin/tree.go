@@ -40,13 +40,16 @@ func (s *Service) addTreeEndpoints(mux *http.ServeMux) {
 	}
 }
 
-// operatorCommandsVersion is the version of the wire format that has added tree.Graft, tree.Export and tree.LimitSessions.
-const operatorCommandsVersion = 7
+// These are the versions of the wire format that have added commands.
+const (
+	operatorCommandsVersion = 7 // tree.Graft, tree.Export and tree.LimitSessions
+	recordLoginVersion      = 8
+)
 
-// checkPeersAreUpgraded returns an error if a peer is known to run a version that would stop at those commands.
-func checkPeersAreUpgraded(driver *tcp.Driver) error {
+// checkPeersAreUpgraded returns an error if a peer is known to run a version that would stop at a command of the given one.
+func checkPeersAreUpgraded(driver *tcp.Driver, version uint16) error {
 	for _, peer := range driver.Stats().Peers {
-		if peer.Version != 0 && peer.Version < operatorCommandsVersion {
+		if peer.Version != 0 && peer.Version < version {
 			return adminapi.NewError(protocols.Conflict, fmt.Sprintf("node %d runs an older version, which cannot do this", peer.ID), "upgrade all servers first")
 		}
 	}
@@ -100,7 +103,7 @@ func (s *Service) restoreSubtree(r *request, root string) (result adminapi.Resto
 	if !tree.ValidPath(root) || tree.IsInSubtree(root, "/zookeeper") || r.URL.Query().Has("above") {
 		return result, adminapi.NewError(adminapi.BadRequest, fmt.Sprintf("the subtree %q cannot be restored", root), "give a path such as /app, outside /zookeeper, and no zxid")
 	}
-	if err := checkPeersAreUpgraded(r.driver); err != nil {
+	if err := checkPeersAreUpgraded(r.driver, operatorCommandsVersion); err != nil {
 		return result, err
 	}
 	graft := newGraftBuilder(root)
@@ -167,6 +170,30 @@ func (s *Service) LimitSessions(ctx context.Context, wanted int) {
 			cancel()
 		}
 	}
+}
+
+// RecordLogin adds a login to the ensemble's replay cache, and returns the verdict. It returns an error if there is none
+// before ctx ends, for example because the ensemble has no leader.
+func (s *Service) RecordLogin(ctx context.Context, login tree.RecordLogin) (verdict tree.LoginVerdict, err error) {
+	driver := s.driver.Load()
+	judge := func(node protocols.Node, _ time.Duration) {
+		verdict = stateMachineOf(node).(*tree.Tree).Logins.Judge(login)
+	}
+	if driver == nil || !driver.Inspect(ctx, judge) {
+		return 0, tcp.ErrStopped
+	}
+	if verdict != tree.LoginAccepted { // Whoever repeats a known login must not be able to fill the log.
+		return verdict, nil
+	}
+	if err := checkPeersAreUpgraded(driver, recordLoginVersion); err != nil {
+		return 0, err
+	}
+	answer := s.submitIdempotent(ctx, login)
+	verdict, isAnswered := answer.Result.(tree.LoginVerdict)
+	if !isAnswered {
+		return 0, fmt.Errorf("the ensemble has not committed the login: %s", cmp.Or(answer.Refusal, fmt.Sprint(answer.Err)))
+	}
+	return verdict, nil
 }
 
 // copyTree returns a copy of the node's tree, with its sessions, that has every write which was acknowledged before the call.

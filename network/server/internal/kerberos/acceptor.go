@@ -3,6 +3,7 @@ package kerberos
 import (
 	"cmp"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/asn1"
 	"errors"
 	"fmt"
@@ -19,8 +20,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// clockSkewMax is Kerberos' usual tolerance.
-const clockSkewMax = 5 * time.Minute
+// ClockSkewMax is Kerberos' usual tolerance.
+const ClockSkewMax = 5 * time.Minute
 
 // TokenBytesMax limits a token. Active Directory has the same limit.
 const TokenBytesMax = 65535
@@ -31,8 +32,9 @@ type Acceptor struct {
 	Credentials Credentials
 	// Address is the initiator's IP address and port. A ticket may be limited to some addresses.
 	Address string
-	// Replays, if not nil, admits initiators that do not ask for mutual authentication.
-	Replays *ReplayCache
+	// CheckReplay, if not nil, admits initiators that do not ask for mutual authentication. Of all calls with one authenticator,
+	// at all servers with these credentials, at most one may return nil. Step passes its error on.
+	CheckReplay func(Authenticator) error
 
 	// request is the verified AP-REQ, and client is its ticket's owner.
 	request *messages.APReq
@@ -41,6 +43,16 @@ type Acceptor struct {
 	key        types.EncryptionKey
 	keyFlag    byte
 	hasOffered bool
+}
+
+// Authenticator identifies a one-sided login.
+type Authenticator struct {
+	// Client is the owner of the ticket.
+	Client Principal
+	// Time is the initiator's clock.
+	Time time.Time
+	// Hash is a hash of the encrypted authenticator, of 128 bits.
+	Hash string
 }
 
 // Login is the result of a login.
@@ -102,7 +114,7 @@ func (a *Acceptor) verify(token string) error {
 		sealed.KVNO = 0 // As Java does, try the newest key. A keytab that was made by hand may have any number.
 	}
 	address, _ := types.GetHostAddress(a.Address) // No ticket lists an invalid one.
-	if isValid, err := request.Verify(keys, clockSkewMax, address, nil); !isValid {
+	if isValid, err := request.Verify(keys, ClockSkewMax, address, nil); !isValid {
 		return fmt.Errorf("the ticket is refused: %w", err)
 	}
 	ticket := &request.Ticket.DecryptedEncPart
@@ -124,13 +136,18 @@ func (a *Acceptor) verify(token string) error {
 func (a *Acceptor) chooseKey() (string, error) {
 	if types.IsFlagSet(&a.request.APOptions, flags.APOptionMutualRequired) {
 		return a.reply(&a.request.Authenticator, a.request.Ticket.DecryptedEncPart.Key)
-	} else if a.Replays == nil {
+	} else if a.CheckReplay == nil {
 		return "", errors.New("the client must ask for mutual authentication")
 	}
 	if a.key = a.request.Authenticator.SubKey; len(a.key.KeyValue) == 0 {
 		a.key = a.request.Ticket.DecryptedEncPart.Key
 	}
-	return "", cmp.Or(checkKeyType(a.key.KeyType), a.Replays.add(a.client, a.request.EncryptedAuthenticator.Cipher))
+	if err := checkKeyType(a.key.KeyType); err != nil {
+		return "", err
+	}
+	// The check precedes the offer. So an eavesdropper who is faster than the initiator never gets to see its consent.
+	hash := sha256.Sum256(a.request.EncryptedAuthenticator.Cipher)
+	return "", a.CheckReplay(Authenticator{Client: a.client, Time: a.request.Authenticator.CTime, Hash: string(hash[:sha256.Size/2])})
 }
 
 // reply chooses the subkey, and returns the AP-REP that has it.

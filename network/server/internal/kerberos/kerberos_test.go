@@ -10,8 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"quorumlab/network/internal/virtualtime"
-
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/keytab"
 	"github.com/jcmturner/gokrb5/v8/krberror"
@@ -141,38 +139,24 @@ func TestOneSidedLoginIsAcceptedOnce(t *testing.T) {
 	request, _ := messages.NewAPReq(a.ticket.Ticket, a.ticket.sessionKey, authenticator)
 	message, _ := request.Marshal()
 	consent, _ := wrap(noSecurityLayer, 0, authenticator.SeqNumber, a.ticket.sessionKey)
-	replays := &ReplayCache{File: filepath.Join(t.TempDir(), "replays")}
-	afterRestart, unwritable := &ReplayCache{File: replays.File}, &ReplayCache{File: filepath.Join(t.TempDir(), "missing", "replays")}
-	for i, cache := range []*ReplayCache{nil, replays, replays, afterRestart, unwritable} {
-		acceptor := &Acceptor{Credentials: c, Replays: cache}
-		_, login, err := acceptor.Step(frame(requestPrefix, message))
+	seen := map[Authenticator]bool{}
+	once := func(a Authenticator) error {
+		if seen[a] {
+			return errors.New("a replay")
+		}
+		seen[a] = true
+		return nil
+	}
+	for i, check := range []func(Authenticator) error{nil, once, once} {
+		acceptor := &Acceptor{Credentials: c, CheckReplay: check}
+		offer, login, err := acceptor.Step(frame(requestPrefix, message))
 		if err == nil {
 			_, login, err = acceptor.Step(consent)
 		}
-		if (login != nil) != (i == 1) {
-			t.Errorf("attempt %d: %+v, %v", i, login, err)
+		if (login != nil) != (i == 1) || (offer != "") != (i == 1) {
+			t.Errorf("attempt %d: %q, %+v, %v", i, offer, login, err)
 		}
 	}
-}
-
-func TestLoginIsRememberedForAsLongAsItIsValid(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "replays")
-	synctest.Test(t, func(t *testing.T) {
-		running := &ReplayCache{File: file}
-		for minute := range byte(40) {
-			if err := running.add(ann, []byte{minute}); err != nil {
-				t.Fatal(err)
-			}
-			oldest := []byte{minute - min(minute, byte(replayPeriod/time.Minute))}
-			if running.add(ann, oldest) == nil || (&ReplayCache{File: file}).add(ann, oldest) == nil {
-				t.Fatalf("the login of minute %d is accepted again in minute %d", oldest[0], minute)
-			}
-			virtualtime.Sleep(time.Minute)
-		}
-		if err := (&ReplayCache{File: file}).add(ann, []byte{0}); err != nil {
-			t.Errorf("the files never shrink: %v", err)
-		}
-	})
 }
 
 func TestTicketOutlastsAnOutageOfTheKDC(t *testing.T) {
@@ -271,7 +255,7 @@ func FuzzAcceptor(f *testing.F) {
 	_, tokens, _ := logIn(attempt(f, validGrant, ann), c)
 	f.Add(tokens[0], tokens[2])
 	f.Fuzz(func(t *testing.T, first, last string) {
-		acceptor := &Acceptor{Credentials: c, Replays: new(ReplayCache)}
+		acceptor := &Acceptor{Credentials: c, CheckReplay: func(Authenticator) error { return nil }}
 		for _, token := range []string{first, "", last} {
 			if _, login, err := acceptor.Step(token); login != nil {
 				t.Fatalf("%+v", login)

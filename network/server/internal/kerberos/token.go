@@ -9,7 +9,7 @@
 //
 // The last token proves that the initiator has read the new key. So a recorded login cannot be replayed, not even at
 // another server with the same keytab. But ZooKeeper's Java client does not ask for mutual authentication. The second and
-// third tokens are then left out, the key is the initiator's, and only a [ReplayCache] notices a replay.
+// third tokens are then left out, the key is the initiator's, and only [Acceptor.CheckReplay] notices a replay.
 // As in ZooKeeper, nothing after the login is protected.
 package kerberos
 

@@ -16,24 +16,25 @@ import (
 // The reasons for which this package closes or refuses a client's connection, as they appear in
 // logs and metrics. The replicated node has further reasons (zookeeper.Reasons).
 const (
-	reasonConnectionLimit zookeeper.Reason = "too_many_connections"
-	reasonAddressLimit    zookeeper.Reason = "too_many_connections_from_address"
-	reasonConnectTimeout  zookeeper.Reason = "connect_timeout"
-	reasonTLSFailed       zookeeper.Reason = "tls_failed"
-	reasonMalformed       zookeeper.Reason = "malformed_request"
-	reasonPacketTooLarge  zookeeper.Reason = "packet_too_large"
-	reasonNotReading      zookeeper.Reason = "not_reading"
-	reasonOutputLimit     zookeeper.Reason = "output_memory_limit"
-	reasonAuthRequired    zookeeper.Reason = "login_required"
-	reasonAwaitsRestore   zookeeper.Reason = "awaiting_restore"
-	reasonNotRunning      zookeeper.Reason = "server_not_running"
+	reasonConnectionLimit  zookeeper.Reason = "too_many_connections"
+	reasonAddressLimit     zookeeper.Reason = "too_many_connections_from_address"
+	reasonConnectTimeout   zookeeper.Reason = "connect_timeout"
+	reasonTLSFailed        zookeeper.Reason = "tls_failed"
+	reasonMalformed        zookeeper.Reason = "malformed_request"
+	reasonPacketTooLarge   zookeeper.Reason = "packet_too_large"
+	reasonNotReading       zookeeper.Reason = "not_reading"
+	reasonOutputLimit      zookeeper.Reason = "output_memory_limit"
+	reasonAuthRequired     zookeeper.Reason = "login_required"
+	reasonLoginNotRecorded zookeeper.Reason = "login_not_recorded"
+	reasonAwaitsRestore    zookeeper.Reason = "awaiting_restore"
+	reasonNotRunning       zookeeper.Reason = "server_not_running"
 )
 
 // portReasons lists all reasons for which this package closes a client's connection. The replicated
 // service (package zookeeper) has further reasons of its own.
 var portReasons = []zookeeper.Reason{
 	reasonConnectionLimit, reasonAddressLimit, reasonConnectTimeout, reasonTLSFailed, reasonMalformed, reasonPacketTooLarge,
-	reasonNotReading, reasonOutputLimit, reasonAuthRequired, reasonAwaitsRestore, reasonNotRunning,
+	reasonNotReading, reasonOutputLimit, reasonAuthRequired, reasonLoginNotRecorded, reasonAwaitsRestore, reasonNotRunning,
 }
 
 // dropError is the error of a connection that the server has decided to close. Any other error

@@ -1,11 +1,13 @@
 package zkport
 
 import (
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"quorumlab/network/server/internal/digestmd5"
 	"quorumlab/network/server/internal/kerberos"
@@ -24,8 +26,8 @@ type SASL struct {
 	Passwords map[string]string
 	// Service, if not nil, is the principal for which clients bring Kerberos tickets.
 	Service *kerberos.Credentials
-	// Replays remembers their logins.
-	Replays *kerberos.ReplayCache
+	// RecordLogin submits a one-sided login to the ensemble's replay cache. It must be set if Service is.
+	RecordLogin func(context.Context, tree.RecordLogin) (tree.LoginVerdict, error)
 	// Naming gives those clients their names.
 	Naming kerberos.Naming
 	// SuperUsers lists the users who pass all ACLs (superUser).
@@ -47,9 +49,10 @@ type saslLogin struct {
 }
 
 // step takes a client's token and returns the server's. user is "" unless the token completes the login.
-func (l *saslLogin) step(token string, config *SASL, address string) (reply, user string, err error) {
+func (l *saslLogin) step(token string, c *connection) (reply, user string, err error) {
+	config := &c.port.config.SASL
 	if config.Service != nil && l.acceptor == nil && l.nonce == "" && kerberos.IsFirstToken(token) {
-		l.acceptor = &kerberos.Acceptor{Credentials: *config.Service, Address: address, Replays: config.Replays}
+		l.acceptor = &kerberos.Acceptor{Credentials: *config.Service, Address: c.socket.RemoteAddr().String(), CheckReplay: c.checkReplay}
 	}
 	passwords := config.Passwords
 	switch {
@@ -93,18 +96,52 @@ func (l *saslLogin) stepKerberos(token string, config *SASL) (reply, user string
 	return "", user, nil
 }
 
+// checkReplay is kerberos.Acceptor.CheckReplay. The Java client gives up for good after a failed login. So unless the login is
+// certainly a replay, the error is one that only drops the connection.
+func (c *connection) checkReplay(a kerberos.Authenticator) error {
+	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
+	defer cancel()
+	go func() {
+		select {
+		case <-c.closed:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	verdict, err := c.port.config.SASL.RecordLogin(ctx, tree.RecordLogin{
+		Client: a.Client.String(), Time: uint64(a.Time.Unix()), Hash: a.Hash, Nonce: rand.Text()[:loginNonceBytes],
+		ValidFrom: uint64(max(time.Now().Add(-kerberos.ClockSkewMax).Unix(), 0)),
+	})
+	switch {
+	case err != nil:
+		return newDropError(reasonLoginNotRecorded, err.Error())
+	case verdict == tree.LoginAccepted:
+		return nil
+	case verdict == tree.LoginReplayed:
+		return fmt.Errorf("the login of %s is a replay", a.Client)
+	}
+	return newDropError(reasonLoginNotRecorded, fmt.Sprintf("later logins of %s have been forgotten; compare the clocks of its hosts", a.Client))
+}
+
+// loginNonceBytes gives a nonce 80 random bits.
+const loginNonceBytes = 16
+
 var errPeerLogin = errors.New("the client passes on a login that a server has made at a quorum port")
 
 // stepSASL handles a client's token. It returns the request that the node gets instead, and the result
 // that the client is to get. If that result is an error, the port closes the connection.
 func (c *connection) stepSASL(token string) (zookeeper.Request, *tree.Result) {
 	config := &c.port.config
-	reply, user, err := c.sasl.step(token, &config.SASL, c.socket.RemoteAddr().String())
+	reply, user, err := c.sasl.step(token, c)
 	// The Java client waits for a null token after its last one by GSSAPI.
 	result := &tree.Result{Op: jute.SASL, Data: reply, NoData: err != nil || reply == ""}
 	// The client's xid is not passed on, because a ping with HeartbeatXid may be answered early.
 	call := zookeeper.Request{Operation: tree.Operation{Op: zookeeper.Ping}}
-	if err != nil {
+	if _, isDrop := errors.AsType[*dropError](err); isDrop {
+		c.close(err)
+		result.Code = tree.Throttled
+		return call, result
+	} else if err != nil {
 		c.port.saslFailures.Log("address", c.socket.RemoteAddr().String(), "error", err)
 	}
 	switch {
