@@ -34,7 +34,7 @@ type Batch struct {
 	labels []Label
 	// footprints holds, for each step, the process that takes it and those that it affects, if
 	// keepLabels is set.
-	footprints []footprint
+	footprints []Footprint
 	// discharged holds, for each step, a bit mask of the fairness constraints that the step
 	// fulfills (see Fair). It is filled only if keepLabels is set.
 	discharged []uint64
@@ -50,7 +50,7 @@ type Batch struct {
 	sleepSets []uint32
 	// nextFootprint holds the process that takes the next added step and those that the step
 	// affects, as SetActor declared them.
-	nextFootprint footprint
+	nextFootprint Footprint
 	// nextDischarged is a bit mask of the fairness constraints that the next added transition
 	// fulfills.
 	nextDischarged uint64

@@ -39,7 +39,7 @@
 // the verdicts. Tests compare each reduction with the full search on every model of the project.
 // This command does so for all models with up to a million states:
 //
-//	go test ./checker/explore -run Soundness -soundness-states 1000000
+//	go test ./checker/explore/soundness -run Soundness -soundness-states 1000000
 //
 // # Checkpoints
 //

@@ -17,29 +17,34 @@ const (
 	allActors      = 1<<(maxSleepActors+1) - 1
 )
 
-// footprint holds the process (actor) that takes a step, and a bit mask of the processes whose
+// Footprint holds the process (actor) that takes a step, and a bit mask of the processes whose
 // steps it can enable, disable or change. Partial-order reduction treats two steps as independent
 // if different processes take them and neither affects the other's process.
-type footprint struct {
-	Actor    int
+type Footprint struct {
+	// Actor is the number of the process.
+	Actor int
+	// Affected has one bit for each process.
 	Affected uint32
 }
 
+// IsGlobal reports whether the model has declared no actor, so that the step depends on all others.
+func (f Footprint) IsGlobal() bool { return f.Actor == noActor }
+
 // globalFootprint describes, for partial-order reduction, a step that affects all processes and so
 // must never be reordered. It is assumed when the model does not say which process takes a step.
-var globalFootprint = footprint{noActor, allActors}
+var globalFootprint = Footprint{noActor, allActors}
 
 // SetActor describes, for partial-order reduction, the step that will be added to the batch next.
 // actor is the process that takes the step, and the second parameter is a bit mask of the processes
 // that the step affects. A process is affected if the step enables, disables or changes one of that
 // process's steps, or does not commute with one. A step that is added without SetActor is assumed
 // to depend on every other step.
-func (b *Batch) SetActor(actor int, affected uint32) { b.nextFootprint = footprint{actor, affected} }
+func (b *Batch) SetActor(actor int, affected uint32) { b.nextFootprint = Footprint{actor, affected} }
 
 // takeFootprint returns, for partial-order reduction, which process takes the transition that is
 // being added to b, and which processes the transition affects. The model has declared both by
 // calling SetActor. takeFootprint resets them for the next transition.
-func (b *Batch) takeFootprint() footprint {
+func (b *Batch) takeFootprint() Footprint {
 	owner := b.nextFootprint
 	b.nextFootprint = globalFootprint
 	return owner
@@ -50,7 +55,7 @@ func (b *Batch) takeFootprint() footprint {
 // expanded in the current state, because its steps are covered elsewhere. If the step must be
 // explored, admitStep records the successor's sleep set: the processes whose steps can be skipped
 // there.
-func (b *Batch) admitStep(step footprint) bool {
+func (b *Batch) admitStep(step Footprint) bool {
 	if b.actorsToExpand>>step.Actor&1 == 0 {
 		return false
 	}

@@ -32,6 +32,10 @@ func (s *Stepper) Successors(state []uint32) ([][]uint32, []Label) {
 	return s.copyStates(), slices.Clone(s.batch.labels)
 }
 
+// Footprints returns the footprints of the steps that Successors or ActorSuccessors has last returned. A model's tests can
+// check with them that steps commute if the model calls them independent.
+func (s *Stepper) Footprints() []Footprint { return slices.Clone(s.batch.footprints) }
+
 // ActorSuccessors returns the states that one process of the model, numbered by actor, can reach
 // from the given state in one step. labels[i] identifies the step to states[i]. It serves
 // partial-order reduction, which explores only one process's steps in a state. ok is false if that

@@ -136,6 +136,7 @@ checker/history/historyfile pure: protocols/external/... network checker/history
 	compress/bzip2 compress/gzip
 checker/history/... pure: protocols/external/... network checker/history/... checker/verdict
 checker/explore/nodes: protocols/... network sim sim/narrate checker checker/...
+checker/explore/soundness tests:
 checker/explore/...: checker/explore/... checker/internal/cycles checker/verdict
 checker pure ranges reflection: protocols/... network sim sim/narrate checker/...
 checker/nodetrace: protocols/... network network/privatefile sim sim/trace checker/... github.com/cespare/xxhash/v2
