@@ -32,5 +32,6 @@ func newRoot(s cli.Streams, extraProtocols ...protocols.Protocol) (*cobra.Comman
 			"A mutant is a protocol with one bug planted on purpose, to show that the checks find it.\n\n" + cli.ExitCodesHelp,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) { env.Command = cmd },
 	}
-	return cli.NewRoot(root, s, slices.Concat(labcmd.Commands(env), challengecmd.Commands(env), clustercmd.Commands(env))...), nil
+	simulating := labcmd.Commands(env, clustercmd.NewBenchKV(env))
+	return cli.NewRoot(root, s, slices.Concat(simulating, challengecmd.Commands(env), clustercmd.Commands(env))...), nil
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"quorumlab/protocols"
+	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
@@ -42,4 +43,22 @@ func PrintStack(w io.Writer, stack []sim.StackFrame) {
 	for _, frame := range stack {
 		fmt.Fprintf(w, "      %s\n          %s:%d\n", frame.Function, frame.File, frame.Line)
 	}
+}
+
+// ExitCodeOf returns the process exit code for the results of executing a scenario. In order of
+// precedence, it is ExitInternal if a node was nondeterministic, ExitViolated if a verdict was
+// unexpected, ExitInconclusive if one was unknown, and else ExitOK.
+func ExitCodeOf(report *runner.Report) int {
+	for _, result := range report.Runs {
+		if result.Failure != nil && !result.Failure.Deterministic {
+			return cli.ExitInternal
+		}
+	}
+	switch {
+	case !report.Passed():
+		return cli.ExitViolated
+	case report.Inconclusive():
+		return cli.ExitInconclusive
+	}
+	return cli.ExitOK
 }

@@ -5,7 +5,9 @@ import (
 	"io"
 	"unicode/utf8"
 
+	"quorumlab/protocols/i18n"
 	"quorumlab/tui"
+	"quorumlab/tui/command/internal/cli"
 )
 
 // textWidth is the number of columns at which paragraphs are wrapped.
@@ -21,4 +23,10 @@ func PrintParagraph(w io.Writer, firstPrefix, indent, text string) {
 		}
 		fmt.Fprintln(w, firstPrefix+line)
 	}
+}
+
+// Count returns a translatable message for n things, such as "1,024 states". id selects the
+// message's text, in which the placeholder Number stands for n with its digits grouped.
+func Count[N int | uint64](id string, n N) i18n.Message {
+	return i18n.New(id, "Count", n, "Number", cli.GroupDigits(uint64(n)))
 }

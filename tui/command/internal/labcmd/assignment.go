@@ -22,6 +22,7 @@ import (
 	"quorumlab/scenarios/raftlab"
 	"quorumlab/scenarios/runner"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // submissionHelp is the part of the help of `test` about a folder.
@@ -147,7 +148,7 @@ func exitCodeOfStages(results []assignment.StageResult) int {
 // printStage prints one line on a stage that has ended.
 func (l *lab) printStage(r *assignment.StageResult) {
 	l.Progress.Clear()
-	runs := count("command.count.runs", r.Runs)
+	runs := labcli.Count("command.count.runs", r.Runs)
 	switch r.Status {
 	case verdict.Holds:
 		l.printWithSymbol(verdict.SymbolHolds, i18n.Plain(r.Stage), i18n.New("assignment.passed", "Title", r.Title, "Runs", runs))

@@ -8,7 +8,6 @@ import (
 
 	"quorumlab/scenarios/bench"
 	"quorumlab/tui/command/internal/cli"
-	"quorumlab/tui/command/internal/clustercmd"
 )
 
 // benchReport is the output of `bench sim --json` and `bench explore --json`.
@@ -18,7 +17,7 @@ type benchReport struct {
 }
 
 // newBench returns the command `bench`, whose subcommands measure performance on this machine.
-func newBench(l *lab) *cobra.Command {
+func newBench(l *lab, benchKV *cobra.Command) *cobra.Command {
 	var options bench.Options
 	measureSimulator := func(ctx context.Context, o bench.Options) ([]bench.Measurement, error) {
 		return bench.Simulator(ctx, l.Runner, o)
@@ -45,7 +44,7 @@ func newBench(l *lab) *cobra.Command {
 			"faster they are together than one alone. Models with few states finish before two workers\n" +
 			"can share them.",
 	})
-	return cli.Group(&cobra.Command{Use: "bench", Short: "Measure the speed of the simulator, the model checker or a real cluster"}, "", sim, explorer, clustercmd.NewBenchKV(l.Env))
+	return cli.Group(&cobra.Command{Use: "bench", Short: "Measure the speed of the simulator, the model checker or a real cluster"}, "", sim, explorer, benchKV)
 }
 
 // benchFunc takes the measurements of one subcommand of `bench`.

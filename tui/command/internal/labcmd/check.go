@@ -22,6 +22,7 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // checkFlags holds the flags of `check`, the command that runs the model checker.
@@ -157,16 +158,16 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 		return err
 	}
 	var started time.Time
-	options.Search.Progress = func(p explore.Progress) { l.updateProgress(exploreProgress(p, time.Since(started))) }
+	options.Search.Progress = func(p explore.Progress) { l.updateProgress(labcli.ExploreProgress(p, time.Since(started))) }
 	options.Walk.Progress = func(walks int, steps uint64) {
-		l.updateProgress(i18n.List(count("command.count.walks", walks), count("command.count.steps", steps)))
+		l.updateProgress(i18n.List(labcli.Count("command.count.walks", walks), labcli.Count("command.count.steps", steps)))
 	}
 	if len(models) > 0 && !flags.describesOneSearch() {
 		return l.checkSmallModels(models, flags, func(i int) (*scenarios.CheckResult, error) {
 			started = time.Now()
 			options.Settings, options.Situations = protocols.ParseSettings(models[i].Bounds), models[i].Situations
 			options.Search.Progress = func(p explore.Progress) {
-				l.updateProgress(i18n.New("command.progress.model", "Name", models[i].Name, "Index", i+1, "Total", len(models), "Progress", exploreProgress(p, time.Since(started))))
+				l.updateProgress(i18n.New("command.progress.model", "Name", models[i].Name, "Index", i+1, "Total", len(models), "Progress", labcli.ExploreProgress(p, time.Since(started))))
 			}
 			return l.CheckModel(ctx, model, options)
 		})
@@ -279,29 +280,6 @@ func (l *lab) showCheck(result *scenarios.CheckResult, flags checkFlags) error {
 		l.PrintRepeatCommand(cli.CommandLine("replay", flags.trace))
 	}
 	return err
-}
-
-// exploreProgress formats the progress of a model-checking search as one line of at most 80
-// columns.
-func exploreProgress(p explore.Progress, elapsed time.Duration) i18n.Message {
-	rate := uint64(float64(p.Generated) / max(elapsed.Seconds(), 1e-3))
-	return i18n.New("command.progress.search", "States", abbreviateNumber(p.Generated), "Distinct", abbreviateNumber(p.Distinct), "Depth", p.Depth,
-		"Frontier", abbreviateNumber(p.Frontier), "Rate", abbreviateNumber(rate), "Bytes", abbreviateNumber(p.Bytes), "Elapsed", elapsed.Round(time.Second).String())
-}
-
-// abbreviateNumber formats a number with two or three digits and a metric prefix, as in "1.2M".
-func abbreviateNumber(n uint64) string {
-	x := float64(n)
-	for _, unit := range []string{"", "k", "M", "G"} {
-		switch {
-		case x < 9.95 && unit != "":
-			return fmt.Sprintf("%.1f%s", x, unit)
-		case x < 999.5:
-			return fmt.Sprintf("%.0f%s", x, unit)
-		}
-		x /= 1000
-	}
-	return fmt.Sprintf("%.0fT", x)
 }
 
 // writeCounterexample writes the model checker's first counterexample to the named file, unless file

@@ -101,7 +101,7 @@ func (c *checkPrinter) printSmallModel(report *checkReport, isFirst bool) {
 	if isFirst {
 		l.printLine(i18n.New("command.check.small-models", "Protocol", report.Model))
 	}
-	size := count("command.count.distinct-states", report.Distinct)
+	size := labcli.Count("command.count.distinct-states", report.Distinct)
 	if cluster, ok := c.result.Model.(*nodes.Model); ok && len(cluster.UncheckedStepRules()) > 0 {
 		size = i18n.New("command.check.without-step-rules", "States", size)
 	}
@@ -168,23 +168,23 @@ func (c *checkPrinter) printWalks(r *explore.Result) {
 	if c.flags.scheduler != string(explore.Uniform) {
 		scheduler = i18n.New("command.check.scheduler", "Name", scheduler, "Depth", options.Depth)
 	}
-	l.printParagraph(i18n.New("command.check.walks", "Walks", count("command.count.walks", r.Walks),
-		"Steps", count("command.count.steps", options.MaxSteps), "Scheduler", scheduler, "Seed", c.flags.Seed))
+	l.printParagraph(i18n.New("command.check.walks", "Walks", labcli.Count("command.count.walks", r.Walks),
+		"Steps", labcli.Count("command.count.steps", options.MaxSteps), "Scheduler", scheduler, "Seed", c.flags.Seed))
 	if r.Walks < options.Walks {
 		l.printParagraph(i18n.New("command.check.walks-stopped", "Limit", describeLimit(string(r.Bound))))
 	}
 	if options.Scheduler == explore.PCT { // This is the guarantee of PCT (Burckhardt et al., 2010).
 		walks := uint64(min(1e18, float64(r.Actors)*math.Pow(float64(options.MaxSteps), float64(options.Depth-1))))
-		l.printParagraph(i18n.New("command.check.pct-guarantee", "Depth", options.Depth, "Walks", count("command.count.walks", walks), "Actors", r.Actors))
+		l.printParagraph(i18n.New("command.check.pct-guarantee", "Depth", options.Depth, "Walks", labcli.Count("command.count.walks", walks), "Actors", r.Actors))
 	}
-	l.printParagraph(i18n.New("command.check.walk-totals", "States", count("command.count.states", r.Generated), "Duration", r.Elapsed,
-		"Terminal", count("command.count.walks", r.Terminal)))
+	l.printParagraph(i18n.New("command.check.walk-totals", "States", labcli.Count("command.count.states", r.Generated), "Duration", r.Elapsed,
+		"Terminal", labcli.Count("command.count.walks", r.Terminal)))
 }
 
 // printSearch prints how much of the model an exhaustive search explored and, with --verbose, at what cost.
 func (c *checkPrinter) printSearch(report *checkReport) {
 	l, r := c.lab, report.Result
-	distinct, generated := count("command.count.distinct-states", r.Distinct), cli.GroupDigits(r.Generated)
+	distinct, generated := labcli.Count("command.count.distinct-states", r.Distinct), cli.GroupDigits(r.Generated)
 	if report.Complete {
 		l.printParagraph(i18n.New("command.check.complete", "States", distinct, "Generated", generated, "Depth", r.Depth))
 	} else {
@@ -195,14 +195,14 @@ func (c *checkPrinter) printSearch(report *checkReport) {
 	}
 	if l.Verbose {
 		l.printParagraph(i18n.New("command.check.cost", "Duration", r.Elapsed, "Rate", cli.GroupDigits(uint64(report.PerSecond)),
-			"Workers", count("command.count.workers", report.Workers), "Megabytes", fmt.Sprintf("%.1f", float64(r.Bytes)/1e6),
+			"Workers", labcli.Count("command.count.workers", report.Workers), "Megabytes", fmt.Sprintf("%.1f", float64(r.Bytes)/1e6),
 			"BytesPerState", fmt.Sprintf("%.1f", report.BytesPerState)))
 		l.printParagraph(i18n.New("command.check.method", "Order", i18n.New("command.order."+report.Search), "Reductions", c.describeReductions(),
 			"Terminal", cli.GroupDigits(r.Terminal)))
 		l.printParagraph(c.describeCollisions(r.CollisionBound))
 	}
 	if r.Suffixes > 0 {
-		text := i18n.New("command.check.simulated", "States", count("command.count.quiescent-states", r.Suffixes), "Properties", i18n.Clauses(cli.Map(report.Simulated, c.describeProperty)...))
+		text := i18n.New("command.check.simulated", "States", labcli.Count("command.count.quiescent-states", r.Suffixes), "Properties", i18n.Clauses(cli.Map(report.Simulated, c.describeProperty)...))
 		if r.SuffixesTruncated {
 			text = i18n.Sentences(text, i18n.New("command.check.simulated-partly"))
 		}
@@ -218,8 +218,8 @@ func (c *checkPrinter) printLaterWalks(r *explore.Result) {
 	if r.Walks == 0 {
 		return
 	}
-	text := i18n.New("command.check.later-walks", "Walks", count("command.count.walks", r.Walks),
-		"Steps", count("command.count.steps", c.flags.walk.MaxSteps), "Seed", c.flags.Seed)
+	text := i18n.New("command.check.later-walks", "Walks", labcli.Count("command.count.walks", r.Walks),
+		"Steps", labcli.Count("command.count.steps", c.flags.walk.MaxSteps), "Seed", c.flags.Seed)
 	if r.HasFailure() {
 		text = i18n.Sentences(text, i18n.New("command.check.found-by-walk"))
 	} else if r.Walks < c.flags.walk.Walks {
@@ -296,13 +296,13 @@ func (c *checkPrinter) describeStatus(report *checkReport, index int) i18n.Messa
 	text := v.Status.Describe()
 	switch {
 	case f.Path != nil:
-		text = i18n.New("command.check.in-steps", "Status", f.Verdict.Describe(), "Steps", count("command.count.steps", v.Length))
+		text = i18n.New("command.check.in-steps", "Status", f.Verdict.Describe(), "Steps", labcli.Count("command.count.steps", v.Length))
 	case v.Status == verdict.Unknown && f.Verdict == verdict.Vacuous:
 		text = i18n.New("command.check.unknown-vacuous")
 	case v.Status == verdict.Unknown && f.Property.CheckedOnSuffixes:
-		text = i18n.New("command.check.not-found", "Searched", count("command.count.simulations", report.Suffixes))
+		text = i18n.New("command.check.not-found", "Searched", labcli.Count("command.count.simulations", report.Suffixes))
 	case v.Status == verdict.Unknown:
-		text = i18n.New("command.check.not-found", "Searched", count("command.count.states", cmp.Or(report.Distinct, report.Generated)))
+		text = i18n.New("command.check.not-found", "Searched", labcli.Count("command.count.states", cmp.Or(report.Distinct, report.Generated)))
 	}
 	if c.result.Verdicts == nil {
 		return text

@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // goalSymbol returns the symbol for the status of a goal. Missing a goal is no failure.
@@ -28,7 +29,7 @@ func (l *lab) printRunGoals(goals []verdict.Verdict) {
 func (l *lab) printSweepGoals(report *scenarios.SweepReport) {
 	for _, key := range slices.Sorted(maps.Keys(report.Goals)) {
 		g := report.Goals[key]
-		runs := count("command.count.runs", g.Runs)
+		runs := labcli.Count("command.count.runs", g.Runs)
 		if g.Reached == 0 {
 			l.printWithSymbol(goalSymbol(verdict.Unreachable), i18n.Plain(key), i18n.New("state.goal-in-no-run", "Runs", runs))
 			continue

@@ -137,17 +137,17 @@ func (l *lab) printFileSummary(file *fileSummary, result *historyfile.FileResult
 	if file.Guessed {
 		fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.guessed", "Model", file.Model)))
 	}
-	checked, claim := count("command.count.transactions", file.Operations), i18n.Message{}
+	checked, claim := labcli.Count("command.count.transactions", file.Operations), i18n.Message{}
 	if len(file.Levels) == 0 && (!result.Model.ChecksIsolation() || result.Elements != nil) {
-		checked = count("command.count.operations", file.Operations)
+		checked = labcli.Count("command.count.operations", file.Operations)
 		claim = i18n.New("history.claim."+string(file.Verdict), "Property", i18n.New("history.property."+result.Property))
 		if result.Property == "complete" {
 			claim = i18n.New("history.claim.elements." + string(file.Verdict))
 		}
 	}
-	keys := count("command.count.keys", file.Keys)
+	keys := labcli.Count("command.count.keys", file.Keys)
 	if result.Model.Name == "bank" {
-		keys = count("command.count.accounts", file.Keys)
+		keys = labcli.Count("command.count.accounts", file.Keys)
 	}
 	fmt.Fprintln(l.Out, "    "+l.Text(i18n.New("command.linearize.summary", "Claim", claim, "Checked", checked,
 		"Keys", keys, "Format", file.Format, "Seconds", fmt.Sprintf("%.3f", file.Seconds))))

@@ -17,6 +17,7 @@ import (
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // This file holds the two kinds of mutation testing: `sweep --mutants` and `check --mutant all`.
@@ -82,10 +83,10 @@ func (l *lab) printSweptMutants(report *scenarios.MutationReport) {
 	rows := [][]i18n.Message{tableHeader("mutant", "property", "scenario", "detected", "shrunk", "control")}
 	var statuses []verdict.Status
 	for _, m := range report.Mutants {
-		detected, size, control := i18n.New("command.mutants.undetected", "Seeds", count("command.count.seeds", m.Budget)), i18n.Message{}, i18n.New("command.mutants.passes")
+		detected, size, control := i18n.New("command.mutants.undetected", "Seeds", labcli.Count("command.count.seeds", m.Budget)), i18n.Message{}, i18n.New("command.mutants.passes")
 		if m.Found {
 			detected = i18n.New("command.mutants.detected", "Seed", m.Seed, "Faults", describeMode(m.Mode))
-			size = i18n.List(count("command.count.faults", m.Faults), count("command.count.operations", m.Operations))
+			size = i18n.List(labcli.Count("command.count.faults", m.Faults), labcli.Count("command.count.operations", m.Operations))
 			if m.Steps() > scenarios.MaxShrunkSteps {
 				size = i18n.New("command.mutants.too-long", "Size", size, "Max", scenarios.MaxShrunkSteps)
 			}
@@ -194,7 +195,7 @@ func (l *lab) printCheckedMutants(report mutantChecks) {
 // describeControl describes the control experiment of a mutation test: the same model-checking
 // search, with the deliberate bug switched off.
 func describeControl(control *runner.ControlCheck) i18n.Message {
-	states := count("command.count.states", control.Distinct)
+	states := labcli.Count("command.count.states", control.Distinct)
 	switch {
 	case len(control.Violated) > 0:
 		return i18n.New("command.mutants.control-violates", "Properties", i18n.List(control.Violated...))

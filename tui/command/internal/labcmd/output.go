@@ -159,7 +159,7 @@ func (l *lab) printOutcome(verdicts []verdict.Verdict) {
 	case vacuous > 0:
 		l.printConclusion(verdict.Holds, i18n.New("command.outcome.partly-exercised", "Passed", passed, "Total", len(verdicts), "Count", vacuous))
 	default:
-		l.printConclusion(verdict.Holds, i18n.New("command.outcome.passed", "Checks", count("command.count.checks", passed)))
+		l.printConclusion(verdict.Holds, i18n.New("command.outcome.passed", "Checks", labcli.Count("command.count.checks", passed)))
 	}
 }
 
@@ -219,12 +219,6 @@ func (l *lab) printTable(rows [][]i18n.Message) {
 		}
 		fmt.Fprintln(l.Out, strings.TrimRight(line.String(), " "))
 	}
-}
-
-// count returns a translatable message for n things, such as "1,024 states". id selects the
-// message's text, in which the placeholder Number stands for n with its digits grouped.
-func count[N int | uint64](id string, n N) i18n.Message {
-	return i18n.New(id, "Count", n, "Number", cli.GroupDigits(uint64(n)))
 }
 
 // fromSeconds converts a number of seconds to a duration.

@@ -87,12 +87,12 @@ func (l *lab) replay(ctx context.Context, name string) error {
 	l.PrintResult(report, func() {
 		fmt.Fprintln(l.Out, l.Paint.Strong(report.Scenario))
 		l.printRuns(report, math.MaxInt)
-		l.printLine(i18n.New("command.replay.same", "Steps", count("command.count.steps", report.Steps)))
+		l.printLine(i18n.New("command.replay.same", "Steps", labcli.Count("command.count.steps", report.Steps)))
 		if name != "-" {
 			l.printFirstStepCommand(report, name)
 		}
 	})
-	return cli.ExitWith(exitCodeOf(report))
+	return cli.ExitWith(labcli.ExitCodeOf(report))
 }
 
 // traceKind says which command wrote a trace file.
@@ -187,7 +187,7 @@ func (l *lab) replayCounterexample(file *traceFile) error {
 	}
 	violated, steps := explore.Demonstrates(model, path, property), explore.DescribePath(model, path)
 	l.PrintResult(counterexampleReplay{1, t.Model, t.Parameters, t.Mutant, t.Property, violated, steps}, func() {
-		fmt.Fprintln(l.Out, l.title(t.Model, l.Text(i18n.New("command.replay.counterexample", "Steps", count("command.count.steps", len(steps))))))
+		fmt.Fprintln(l.Out, l.title(t.Model, l.Text(i18n.New("command.replay.counterexample", "Steps", labcli.Count("command.count.steps", len(steps))))))
 		l.printSteps(steps, path.Loop)
 		if !violated {
 			l.printWithSymbol(verdict.SymbolUnknown, verdict.PropertyName(t.Property), i18n.New("command.replay.not-violated"))
@@ -289,7 +289,7 @@ func (l *lab) replayNodes(ctx context.Context, names []string) error {
 	if historyVerdicts != nil {
 		l.Hint("replay does not check the scenario's other expectations, such as availability and `happens`; `quorumlab torture` checked them")
 	}
-	return cli.ExitWith(exitCodeOf(&runner.Report{Verdicts: report.Verdicts}))
+	return cli.ExitWith(labcli.ExitCodeOf(&runner.Report{Verdicts: report.Verdicts}))
 }
 
 // printNodesReplay prints the result of replaying real nodes' traces: a line for each period from a
@@ -297,7 +297,7 @@ func (l *lab) replayNodes(ctx context.Context, names []string) error {
 func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *nodetrace.Report) {
 	for _, in := range report.Incarnations {
 		text := i18n.New("command.replay.incarnation", "Node", in.Node, "Cluster", in.Cluster, "Protocol", i18n.List(in.Protocol, in.Mutant),
-			"Started", in.Started.Format(time.RFC3339), "Steps", count("command.count.steps", in.Steps), "Duration", fromSeconds(in.Seconds), "Hash", in.Hash)
+			"Started", in.Started.Format(time.RFC3339), "Steps", labcli.Count("command.count.steps", in.Steps), "Duration", fromSeconds(in.Seconds), "Hash", in.Hash)
 		if in.Unfinished {
 			text = i18n.Sentences(text, i18n.New("command.replay.unfinished"))
 		}
@@ -307,7 +307,7 @@ func (l *lab) printNodesReplay(names []string, report *nodesReplay, checked *nod
 	l.printStepCommands(names, report.Verdicts, checked)
 	l.printHiddenCount(report.Verdicts, len(report.Verdicts))
 	l.printOutcome(report.Verdicts)
-	l.printLine(i18n.New("command.replay.same-effects", "Steps", count("command.count.steps", report.Steps), "Count", len(report.Incarnations)))
+	l.printLine(i18n.New("command.replay.same-effects", "Steps", labcli.Count("command.count.steps", report.Steps), "Count", len(report.Incarnations)))
 	if slices.ContainsFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == "single-system-image" }) {
 		l.Hint("the servers' traces do not show what clients do with their locks and watches, so the invariants about that are not exercised")
 	}

@@ -175,7 +175,7 @@ func (l *lab) collectReportData(ctx context.Context, flags reportFlags) (*report
 	if err != nil {
 		return nil, err
 	}
-	l.showProgress(i18n.New("command.progress.report", "Count", len(rows), "Seeds", count("command.count.seeds", len(seeds))))
+	l.showProgress(i18n.New("command.progress.report", "Count", len(rows), "Seeds", labcli.Count("command.count.seeds", len(seeds))))
 	started := time.Now()
 	return reports.Collect(ctx, l.Lab, rows, seeds, func(done, of int) {
 		l.updateProgress(i18n.New("command.progress.report-runs", "Done", done, "Total", of, "Percent", 100*done/of, "Seconds", int(time.Since(started).Seconds())))

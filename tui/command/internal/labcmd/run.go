@@ -140,7 +140,7 @@ func (l *lab) run(ctx context.Context, nameOrPath string, flags runFlags) error 
 	if !l.JSON || !report.Passed() {
 		l.PrintRepeatCommand(last)
 	}
-	return cmp.Or(ctx.Err(), cli.ExitWith(exitCodeOf(report)))
+	return cmp.Or(ctx.Err(), cli.ExitWith(labcli.ExitCodeOf(report)))
 }
 
 // outputFiles returns the files that get the trace and the history: those that --trace and --history
@@ -176,24 +176,6 @@ func (l *lab) runWithTrace(ctx context.Context, scenario *spec.Scenario, options
 		return err
 	})
 	return report, err
-}
-
-// exitCodeOf returns the process exit code for the results of executing a scenario. In order of
-// precedence, it is ExitInternal if a node was nondeterministic, ExitViolated if a verdict was
-// unexpected, ExitInconclusive if one was unknown, and else ExitOK.
-func exitCodeOf(report *runner.Report) int {
-	for _, result := range report.Runs {
-		if result.Failure != nil && !result.Failure.Deterministic {
-			return cli.ExitInternal
-		}
-	}
-	switch {
-	case !report.Passed():
-		return cli.ExitViolated
-	case report.Inconclusive():
-		return cli.ExitInconclusive
-	}
-	return cli.ExitOK
 }
 
 // writeHistories saves the history of client operations from each run of a scenario. If there is

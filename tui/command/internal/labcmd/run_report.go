@@ -258,7 +258,7 @@ func (l *lab) printMeasurements(result *runner.Result) {
 // the guarantees that the protocol gave up, such as availability.
 func (l *lab) printRemarks(result *runner.Result) {
 	if result.Work != nil && (result.Work.Skipped > 0 || result.Run.Foreign == nil) {
-		l.printParagraph(count("command.run.skipped-requests", result.Work.Skipped))
+		l.printParagraph(labcli.Count("command.run.skipped-requests", result.Work.Skipped))
 	}
 	l.printUnchecked(result.Unchecked, false)
 	if !result.Maintenance.IsZero() {
@@ -266,7 +266,7 @@ func (l *lab) printRemarks(result *runner.Result) {
 	}
 	const unplayedShownMax = 5
 	if len(result.Unplayed) > unplayedShownMax && !l.Verbose {
-		l.printParagraph(count("command.run.unplayed-count", len(result.Unplayed)))
+		l.printParagraph(labcli.Count("command.run.unplayed-count", len(result.Unplayed)))
 	} else if len(result.Unplayed) > 0 {
 		l.printParagraph(i18n.New("command.run.unplayed", "Entries", i18n.Clauses(result.Unplayed...)))
 	}
@@ -283,7 +283,7 @@ func (l *lab) printRemarks(result *runner.Result) {
 // says whether every result was as expected.
 func (l *lab) printSummary(report *runner.Report) {
 	fmt.Fprintln(l.Out)
-	runs, steps, duration := count("command.count.runs", len(report.Runs)), count("command.count.steps", report.Steps), fromSeconds(report.VirtualSeconds)
+	runs, steps, duration := labcli.Count("command.count.runs", len(report.Runs)), labcli.Count("command.count.steps", report.Steps), fromSeconds(report.VirtualSeconds)
 	switch {
 	case !l.Verbose:
 	case report.Hash == "": // The nodes were real processes.

@@ -252,7 +252,7 @@ func (l *lab) printRunSteps(ctx context.Context, source *stepper.Source, runs []
 		}
 	}
 	l.PrintResult(printed, func() {}) // The text has been printed already.
-	return cli.ExitWith(exitCodeOf(report))
+	return cli.ExitWith(labcli.ExitCodeOf(report))
 }
 
 // firstPrintedStep returns the number of the step with which the printed form of a run begins.

@@ -23,6 +23,7 @@ import (
 	"quorumlab/sim"
 	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // sweepFlags holds the flags of `sweep`, the command that simulates scenarios with many seeds.
@@ -282,7 +283,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	started := time.Now()
 	sweep.Progress = func(p scenarios.SweepProgress) {
 		if l.Progress.IsDue() {
-			l.showProgress(sweepProgress(p, time.Since(started), sweep.Budget))
+			l.showProgress(labcli.SweepProgress(p, time.Since(started), sweep.Budget))
 		}
 	}
 	report, err := l.Sweep(ctx, sweep)

@@ -83,7 +83,7 @@ func (l *lab) printSweep(report *scenarios.SweepReport, shrunk map[int]*scenario
 	if first := report.FirstFailure; first != nil {
 		l.printLine(i18n.New("command.sweep.first-failure", "Seed", first.Seed, "Duration", fromSeconds(first.Seconds).Round(10*time.Millisecond)))
 	}
-	l.printLine(i18n.New("command.sweep.totals", "Seeds", count("command.count.seeds", report.Done), "Steps", count("command.count.steps", report.Steps),
+	l.printLine(i18n.New("command.sweep.totals", "Seeds", labcli.Count("command.count.seeds", report.Done), "Steps", labcli.Count("command.count.steps", report.Steps),
 		"Hours", fmt.Sprintf("%.1f", report.VirtualSeconds/3600), "Duration", fromSeconds(report.Seconds).Round(10*time.Millisecond),
 		"Rate", cli.GroupDigits(uint64(report.SeedsPerHour))))
 	l.printSweepOutcome(report)
@@ -106,7 +106,7 @@ func (l *lab) printCause(report *scenarios.SweepReport, group []int, shrunk map[
 	}
 	if runs := report.Causes[first.Cause]; runs > 1 {
 		seeds := slices.Compact(cli.Map(group, func(i int) string { return fmt.Sprint(report.Failed[i].Seed) }))
-		l.printDetail(i18n.New("command.sweep.same-cause", "Runs", count("command.count.runs", runs), "Seeds", i18n.List(seeds[:min(len(seeds), maxListedSeeds)]...)))
+		l.printDetail(i18n.New("command.sweep.same-cause", "Runs", labcli.Count("command.count.runs", runs), "Seeds", i18n.List(seeds[:min(len(seeds), maxListedSeeds)]...)))
 	}
 	for _, i := range group {
 		if shrunk[i] != nil {
@@ -148,8 +148,8 @@ func (l *lab) printFailedRun(f *scenarios.Failure) {
 // describeShrinking tells the user how much smaller a failing run has become by the removal of
 // faults and operations that the failure does not need, and whether the result is minimal.
 func describeShrinking(s *scenarios.ShrinkResult) i18n.Message {
-	size := i18n.New("command.shrink.size", "Faults", count("command.count.faults", s.Faults), "Operations", count("command.count.operations", s.Operations),
-		"FaultsBefore", s.FaultsBefore, "OperationsBefore", s.OperationsBefore, "Runs", count("command.count.runs", s.Tests))
+	size := i18n.New("command.shrink.size", "Faults", labcli.Count("command.count.faults", s.Faults), "Operations", labcli.Count("command.count.operations", s.Operations),
+		"FaultsBefore", s.FaultsBefore, "OperationsBefore", s.OperationsBefore, "Runs", labcli.Count("command.count.runs", s.Tests))
 	switch left := s.Faults + s.Operations; {
 	case left > 0 && s.Minimal:
 		size = i18n.Sentences(size, i18n.New("command.shrink.minimal", "Count", left))
@@ -196,7 +196,7 @@ func (l *lab) printSweepGaps(report *scenarios.SweepReport) {
 func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 	status, text := verdict.Holds, i18n.New("command.sweep.passed")
 	if len(report.Failed) > 0 {
-		status, text = verdict.Violated, count("command.sweep.failures", report.FailureCount())
+		status, text = verdict.Violated, labcli.Count("command.sweep.failures", report.FailureCount())
 		if len(report.Causes) > 1 {
 			text = i18n.Sentences(text, i18n.New("command.sweep.causes", "Number", len(report.Causes)))
 		}
@@ -211,26 +211,6 @@ func (l *lab) printSweepOutcome(report *scenarios.SweepReport) {
 		fmt.Fprintln(l.Out, itemIndent+cli.CommandLine("sweep", "--mutants", m.Name))
 	}
 	l.printConclusion(status, text)
-}
-
-// sweepProgress formats the progress of a sweep as one line: its runs, their rate, an estimate of
-// the remaining time, and the events that have not occurred yet. budget is the value of --for, or 0.
-func sweepProgress(p scenarios.SweepProgress, elapsed, budget time.Duration) i18n.Message {
-	hours := elapsed.Hours() / float64(max(p.Done, 1)) * float64(p.Total-min(p.Done, p.Total))
-	if budget > 0 {
-		hours = min(hours, max(0, budget-elapsed).Hours())
-	}
-	left := fmt.Sprintf("%.0f h", hours)
-	if hours < 10 {
-		left = time.Duration(hours * float64(time.Hour)).Round(time.Second).String()
-	}
-	line := i18n.New("command.progress.runs", "Runs", count("command.count.runs", p.Runs), "Failures", count("command.count.failures", p.Failed),
-		"Rate", fmt.Sprintf("%.1f", float64(p.Runs)/max(elapsed.Seconds(), 0.001)), "Left", left)
-	if len(p.NeverReached) == 0 {
-		return line
-	}
-	owner, event, _ := strings.Cut(p.NeverReached[int(elapsed.Seconds())%len(p.NeverReached)], ": ") // Successive lines name different ones.
-	return i18n.New("command.progress.not-reached", "Progress", line, "Count", len(p.NeverReached), "Event", event, "Owner", owner)
 }
 
 // newMerge returns the command `sweep merge`. When a range of seeds was split into parts (shards)

@@ -23,6 +23,7 @@ import (
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcli"
 )
 
 // tortureFlags holds the flags of `torture`, the command that injects a scenario's faults into a
@@ -210,7 +211,7 @@ func (l *lab) torture(ctx context.Context, nameOrPath string, flags tortureFlags
 			}
 		}
 	})
-	return cmp.Or(runErr, cli.ExitWith(exitCodeOf(report))) // The error belongs to a run after the reported ones.
+	return cmp.Or(runErr, cli.ExitWith(labcli.ExitCodeOf(report))) // The error belongs to a run after the reported ones.
 }
 
 // writeRunReport writes the report on a run of real processes into its folder.

@@ -1,4 +1,4 @@
-package labcmd
+package labcli
 
 import (
 	"math"
@@ -15,7 +15,6 @@ import (
 	"quorumlab/sim/render"
 	"quorumlab/sim/render/rendertest"
 	"quorumlab/tui/command/internal/cli"
-	"quorumlab/tui/command/internal/labcli"
 )
 
 func TestNumbersInWords(t *testing.T) {
@@ -35,9 +34,9 @@ func TestNumbersInWords(t *testing.T) {
 		{abbreviateNumber(math.MaxUint64), "18446744T"},
 		{cli.FormatFloat(0.5), "0.50"},
 		{cli.FormatFloat(1234.5), "1,234"},
-		{labcli.InsertBeforeExtension("a/b.trace.jsonl", ".shrunk"), "a/b.shrunk.trace.jsonl"},
-		{labcli.InsertBeforeExtension("b.jsonl", ".x"), "b.x.jsonl"},
-		{labcli.InsertBeforeExtension("b", ".x"), "b.x"},
+		{InsertBeforeExtension("a/b.trace.jsonl", ".shrunk"), "a/b.shrunk.trace.jsonl"},
+		{InsertBeforeExtension("b.jsonl", ".x"), "b.x.jsonl"},
+		{InsertBeforeExtension("b", ".x"), "b.x"},
 	} {
 		if test.got != test.want {
 			t.Errorf("found %s, want %s", test.got, test.want)
@@ -49,7 +48,7 @@ func TestNumbersInWords(t *testing.T) {
 func TestExploreProgress(t *testing.T) {
 	p := explore.Progress{Generated: 299_995_000, Distinct: 160_000_000, Depth: 153, Frontier: 12_345_678, Bytes: 5_920_000_000}
 	want := `^<command.progress.search States=300M Distinct=160M Depth=153 Frontier=12M Rate=397k Bytes=5\.9G Elapsed=12m36s>$`
-	if got := render.English(exploreProgress(p, 756*time.Second)); !rendertest.Says(got, want) || len(got) >= 80 {
+	if got := render.English(ExploreProgress(p, 756*time.Second)); !rendertest.Says(got, want) || len(got) >= 80 {
 		t.Errorf("found %q, want %q", got, want)
 	}
 }
@@ -58,7 +57,7 @@ func TestSweepProgress(t *testing.T) {
 	p := scenarios.SweepProgress{Done: 10, Total: 30, Failed: 1, Runs: 20}
 	expect := func(budget time.Duration, want string) {
 		t.Helper()
-		if got := render.English(sweepProgress(p, 5*time.Second, budget)); !rendertest.Says(got, want) {
+		if got := render.English(SweepProgress(p, 5*time.Second, budget)); !rendertest.Says(got, want) {
 			t.Errorf("found %q, want %q", got, want)
 		}
 	}
@@ -88,7 +87,7 @@ func TestExitCodeOfReport(t *testing.T) {
 		{"not deterministic", &sim.Failure{}, []verdict.Verdict{newVerdict(verdict.Violated, false)}, cli.ExitInternal},
 	} {
 		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Recording: checker.Recording{Failure: test.failure}}}}
-		if got := exitCodeOf(report); got != test.want {
+		if got := ExitCodeOf(report); got != test.want {
 			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
 		}
 	}
