@@ -20,8 +20,9 @@ type Types map[string]any
 // With returns a new Types that holds the entries of t and of others. It panics with a
 // ContractError if one name is used for two types.
 func (t Types) With(others ...Types) Types {
-	all := Types{}
-	for _, types := range append([]Types{t}, others...) {
+	all := make(Types, len(t))
+	maps.Copy(all, t)
+	for _, types := range others {
 		for _, name := range slices.Sorted(maps.Keys(types)) {
 			if known, ok := all[name]; ok && reflect.TypeOf(known) != reflect.TypeOf(types[name]) {
 				panic(ContractError(fmt.Sprintf("types %T and %T are both named %q: rename one", known, types[name], name)))

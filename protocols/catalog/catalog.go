@@ -155,10 +155,10 @@ func (c Catalog) Mutant(name string) (protocols.Mutant, error) {
 // those of the ZooKeeper applications and the key-value store. It is the argument for
 // codec.NewCodec.
 func (c Catalog) Types() protocols.Types {
-	types := kv.Types().With(recipes.Types(), bootstrap.Types())
+	sets := []protocols.Types{recipes.Types(), bootstrap.Types()}
 	var inMemory []any
 	for _, protocol := range c {
-		types = types.With(protocol.Types)
+		sets = append(sets, protocol.Types)
 		for _, i := range protocol.Lab.Invariants {
 			if i.NewWatcher != nil {
 				inMemory = append(inMemory, i.NewWatcher())
@@ -168,6 +168,7 @@ func (c Catalog) Types() protocols.Types {
 	for _, m := range c.Mutants() {
 		inMemory = append(inMemory, m.Wrap(nil))
 	}
+	types := kv.Types().With(sets...)
 	// Watchers and the wrappers of mutants are never sent or stored, so they need no stable name.
 	named := map[reflect.Type]bool{}
 	for _, value := range types.Values() {

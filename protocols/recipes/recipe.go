@@ -79,7 +79,8 @@ func WithApplications(service protocols.Protocol, counts map[string]int) protoco
 	}
 	p.Parameters, p.Types = slices.Clone(service.Parameters), maps.Clone(service.Types)
 	p.Lab.Invariants, p.Lab.OtherNotes, p.Lab.SummaryFields = slices.Clone(service.Lab.Invariants), slices.Clone(service.Lab.OtherNotes), slices.Clone(service.Lab.SummaryFields)
-	for _, r := range All() {
+	recipes := All()
+	for _, r := range recipes {
 		if counts[r.Name] == 0 {
 			continue
 		}
@@ -89,7 +90,7 @@ func WithApplications(service protocols.Protocol, counts map[string]int) protoco
 				p.Parameters = append(p.Parameters, parameter)
 			}
 		}
-		p.Lab.Invariants = append(p.Lab.Invariants, slices.DeleteFunc(r.Invariants, func(i protocols.Invariant) bool { return p.HasInvariant(i.Name) })...)
+		p.Lab.Invariants = append(p.Lab.Invariants, slices.DeleteFunc(slices.Clone(r.Invariants), func(i protocols.Invariant) bool { return p.HasInvariant(i.Name) })...)
 		p.Lab.OtherNotes, p.Lab.SummaryFields = append(p.Lab.OtherNotes, r.Notes...), append(p.Lab.SummaryFields, r.SummaryFields...)
 		addDisplayTypes(p.Types, r.Types)
 	}
@@ -97,7 +98,7 @@ func WithApplications(service protocols.Protocol, counts map[string]int) protoco
 		p.Lab.Applications, p.SupportsLearners = count, true // Applications never vote.
 	}
 	p.New = func(config protocols.Config) (protocols.Node, error) {
-		return newNode(service, servesZooKeeper, counts, count, config)
+		return newNode(service, servesZooKeeper, recipes, counts, count, config)
 	}
 	return p
 }
@@ -111,9 +112,9 @@ func isZooKeeper(service protocols.Protocol) bool {
 // newNode creates the node with the ID config.Self, in a simulation in which example applications,
 // such as users of a lock, are clients of a replicated store. The nodes with the lowest IDs are the
 // store's servers, and the parameter service is their protocol. The remaining nodes run
-// applications: counts gives their number for each kind of application, and total is the sum of
+// applications: counts gives their number for each of the recipes, and total is the sum of
 // counts.
-func newNode(service protocols.Protocol, isZooKeeper bool, counts map[string]int, total int, config protocols.Config) (protocols.Node, error) {
+func newNode(service protocols.Protocol, isZooKeeper bool, recipes []Recipe, counts map[string]int, total int, config protocols.Config) (protocols.Node, error) {
 	env := Environment{
 		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-total]),
 		IsZooKeeper: isZooKeeper,
@@ -123,7 +124,7 @@ func newNode(service protocols.Protocol, isZooKeeper bool, counts map[string]int
 	}
 	var mine Recipe
 	next := len(env.Servers)
-	for _, r := range All() {
+	for _, r := range recipes {
 		all := config.Nodes[next : next+counts[r.Name]]
 		next += len(all)
 		env.Applications[r.Name] = all
