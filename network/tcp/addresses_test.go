@@ -15,6 +15,7 @@ import (
 var membersChanged = protocols.Note{Kind: protocols.MembershipChanged, Value: protocols.Reconfigure{}}
 
 func TestPeerIsReachedAtItsLastAddress(t *testing.T) {
+	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

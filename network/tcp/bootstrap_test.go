@@ -99,6 +99,7 @@ func (c *bootstrapCluster) mustStart(ids ...protocols.NodeID) {
 
 // A cluster starts only when all its members are up, and a wiped disk is not one of its initial disks.
 func TestBootstrapNeedsAllMembers(t *testing.T) {
+	t.Parallel()
 	c := newBootstrapCluster(t, 3)
 	short, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()

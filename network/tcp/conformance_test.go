@@ -160,6 +160,7 @@ var conformance = map[string]func(f linkUnderTest){
 }
 
 func TestConformance(t *testing.T) {
+	t.Parallel()
 	for name, play := range conformance {
 		t.Run(name, func(t *testing.T) {
 			t.Run("virtual", func(t *testing.T) { play(newSimulatedLink(t)) })

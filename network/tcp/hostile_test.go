@@ -146,6 +146,7 @@ func TestOlderHelloIsUnderstood(t *testing.T) {
 // Connections that never complete their handshake are closed, and neither they nor a flood keep a
 // peer out.
 func TestSlowLorisAndFlood(t *testing.T) {
+	t.Parallel()
 	l := newTestCluster(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.MaxUnauthenticated = 8 })
 	slow := l.dial(2)
 	slow.Write(helloFrame(tcp.ProtocolVersion, tcp.ProtocolVersion, 1, 2, "test", "words")[:5])

@@ -75,6 +75,7 @@ func (s *faultStorm) takeRandomAction() string {
 // contract of protocols.Received and protocols.Disconnected. The timing of the faults does not
 // depend on the seed alone, so a failure may not be reproducible.
 func TestStreamContractInAStorm(t *testing.T) {
+	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	// A restarted node passes for a duplicate unless its peers notice the end of its old connection within a

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,8 +22,14 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the README's transcript")
 
+// parallelTests is the default of -test.parallel. Go's default is the number of cores, but many scripts wait for other processes.
+const parallelTests = 4
+
 // TestMain lets the test binary act as the program, so that scripts and tests can run it as a process.
 func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", strconv.Itoa(max(parallelTests, runtime.GOMAXPROCS(0)))); err != nil {
+		panic(err)
+	}
 	testscript.Main(m, map[string]func(){cli.ProgramName: func() { Main() }, "terminal": onTerminal})
 }
 

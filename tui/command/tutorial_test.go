@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,10 +24,8 @@ import (
 )
 
 const (
-	tutorialFolder = "protocols/tutorial"
-	// tutorialPackages is the shell's expression for the packages that the reader writes.
-	tutorialPackages = "$(go list ./... | grep '/.*/')"
-	tutorialProgram  = "./abd-lab" // tutorialProgram is what `go build` makes of the reader's module.
+	tutorialFolder  = "protocols/tutorial"
+	tutorialProgram = "./abd-lab" // tutorialProgram is what `go build` makes of the reader's module.
 )
 
 // tutorialReader follows the chapters of the tutorial in the working directory.
@@ -135,7 +134,7 @@ func (r *tutorialReader) runCommand(t *testing.T, line string) (output string, i
 		return r.mustExit(t, command, expectedExitCode(comment)), false
 	}
 	if r.hasEdits {
-		r.mustExit(t, "go build "+tutorialPackages, 0)
+		r.compilePackages(t)
 		r.hasEdits = false
 	}
 	if isQuorumlab {
@@ -144,6 +143,16 @@ func (r *tutorialReader) runCommand(t *testing.T, line string) (output string, i
 		}
 	}
 	return "", true
+}
+
+// compilePackages compiles the packages that the reader writes, but does not link the program.
+func (r *tutorialReader) compilePackages(t *testing.T) {
+	files, _ := filepath.Glob("*/*.go")
+	command := []string{"go build"}
+	for _, file := range files {
+		command = append(command, "./"+filepath.Dir(file))
+	}
+	r.mustExit(t, strings.Join(slices.Compact(command), " "), 0)
 }
 
 // shell returns the process that executes a command line.

@@ -1,4 +1,4 @@
-package course_test
+package stepper_test
 
 import (
 	"fmt"
@@ -30,6 +30,9 @@ func TestMajorityRecoversFromEveryIntervention(t *testing.T) {
 			if lesson.Name == "two-thousand-machines" { // Its hundred subscribers are all alike.
 				if lesson.Scenario, err = lab.LoadBuiltin(lesson.Name, append(lesson.Sets, "applications.subscriber=2")...); err != nil {
 					t.Fatal(err)
+				}
+				for i := range lesson.Scenario.Runs { // Each branch would also simulate the whole lesson, only to cut its narration.
+					lesson.Scenario.Runs[i].Described = nil
 				}
 			}
 			for run := range lesson.Scenario.Runs {
