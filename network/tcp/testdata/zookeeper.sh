@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Measures three servers of ZooKeeper (Debian: apt-get install zookeeper) and three nodes of this
-# project, one after the other on this machine, on loopback, with fsync, by the same `bench kv`, and
-# prints both with their ratio. It ends with code 1 unless ours write as much, with a 99th percentile
-# that is no worse. What is given is handed on to `bench kv`:
+# project on this machine, on loopback, with fsync, by the same `bench kv`. They take turns for five rounds,
+# so that other load on the machine affects both. It prints the medians of the rounds' ratios, and ends with
+# code 1 unless ours write as much, with a 99th percentile that is no worse. What is given is handed on to `bench kv`:
 #
 #   zookeeper.sh [--clients 64] [--bytes 100] [--duration 20s] [--warmup 10s]
 set -euo pipefail
@@ -60,11 +60,16 @@ measure() {
 figure() { sed -nE "s/^ *\"$2\": ([0-9.e+-]+),?$/\1/p" "$work/$1.json"; }
 
 "$work/quorumlab" kv get / --servers "$list" --timeout 60s >/dev/null
-measure ZooKeeper --servers "$list" "$@"
-stop
 "$work/quorumlab" cluster up --direct --dir "$work/ours" >/dev/null 2>&1
-measure quorumlab --dir "$work/ours" "$@"
-awk -v ours="$(figure quorumlab writes_per_second)" -v theirs="$(figure ZooKeeper writes_per_second)" \
-	-v late="$(figure quorumlab p99_ms)" -v soon="$(figure ZooKeeper p99_ms)" 'BEGIN {
-		printf "ours: %.2f times the writes, %.2f times the 99th percentile\n", ours / theirs, late / soon
-		exit ours < theirs || late > soon }'
+"$work/quorumlab" bench kv --servers "$list" --duration 8s --warmup 1s >/dev/null # Java compiles its hot code.
+for _ in 1 2 3 4 5; do
+	measure ZooKeeper --servers "$list" "$@"
+	measure quorumlab --dir "$work/ours" "$@"
+	for name in writes_per_second p99_ms; do
+		awk -v ours="$(figure quorumlab $name)" -v theirs="$(figure ZooKeeper $name)" 'BEGIN { print ours / theirs }' >>"$work/$name"
+	done
+done
+median() { sort -g "$work/$1" | sed -n 3p; }
+awk -v writes="$(median writes_per_second)" -v latency="$(median p99_ms)" 'BEGIN {
+	printf "ours: %.2f times the writes, %.2f times the 99th percentile\n", writes, latency
+	exit writes < 1 || latency > 1 }'
