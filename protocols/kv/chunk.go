@@ -94,9 +94,9 @@ func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 	return chunks
 }
 
-// SnapshotValidator is a state machine whose snapshots can be malformed although they have the right type.
+// SnapshotValidator is a state machine whose snapshots have several types, or can be malformed although they have the right one.
 type SnapshotValidator interface {
-	// ValidateSnapshot returns an error if the state machine could fail after restoring the snapshot.
+	// ValidateSnapshot returns an error if the snapshot is of another state machine, or if this one could fail after restoring it.
 	ValidateSnapshot(snapshot protocols.Record) error
 }
 
@@ -203,11 +203,11 @@ func (s *Sessions) Join(a Assembly) (protocols.Record, error) {
 // checkMachine returns an error unless snapshot, which a peer has sent, is a valid one of this kind of
 // state machine.
 func (s *Sessions) checkMachine(snapshot protocols.Record) error {
-	if reflect.TypeOf(snapshot) != reflect.TypeOf(s.Initial) {
-		return fmt.Errorf("kv: the snapshot of the state machine is a %T, not a %T", snapshot, s.Initial)
-	}
 	if machine, ok := s.Machine.(SnapshotValidator); ok {
 		return machine.ValidateSnapshot(snapshot)
+	}
+	if reflect.TypeOf(snapshot) != reflect.TypeOf(s.Initial) {
+		return fmt.Errorf("kv: the snapshot of the state machine is a %T, not a %T", snapshot, s.Initial)
 	}
 	return nil
 }

@@ -140,7 +140,10 @@ func (j *Journal) SplitSnapshot(snapshot protocols.Record, size int) []protocols
 
 // ValidateSnapshot implements SnapshotValidator.
 func (*Journal) ValidateSnapshot(snapshot protocols.Record) error {
-	whole, _ := snapshot.(journalSnapshot)
+	whole, isOwn := snapshot.(journalSnapshot)
+	if !isOwn {
+		return fmt.Errorf("kv: the snapshot of the journal is a %T", snapshot)
+	}
 	return whole.Values.Validate(func([]byte, string) bool { return true })
 }
 
