@@ -32,7 +32,7 @@ func (c *testCluster) kerberosCluster(settings string) (servers []*testServer, k
 		keyTab="%s/keytab" principal="zookeeper/localhost@R"; };`, c.dir)
 	c.must(errors.Join(err, os.WriteFile(c.dir+"/keytab", content, 0o600), os.WriteFile(c.dir+"/jaas", jaas, 0o600)))
 	for id := 1; id <= 3; id++ {
-		servers = append(servers, c.add(id, "zookeeper", "zookeeper: {sasl: {jaas: DIR/jaas, kerberos: {realm: R, kdc: unused}}"+settings+"}", 1, 2, 3).start())
+		servers = append(servers, c.add(id, "zookeeper", "zookeeper: {sasl: {jaas: DIR/jaas, kerberos: {realm: R, kdc: unused}}"+settings+"}\nparameters: {snapCount: 4, commitLogCount: 1}", 1, 2, 3).start())
 	}
 	return servers, keys
 }
@@ -107,6 +107,11 @@ func TestKerberosLoginCountsOnceInTheEnsemble(t *testing.T) {
 				c.wantText(s.sendLogin(login)(), loginFailed)
 				c.wantText(s.sendLogin(c.oneSidedLogin(keys))(), loggedIn)
 			}
+
+			c.must(errors.Join(servers[0].stop(), os.RemoveAll(servers[0].data)))
+			servers[0].start() // It gets a snapshot.
+			virtualtime.Sleep(time.Minute)
+			c.wantText(servers[0].sendLogin(login)(), loginFailed)
 		})
 	}
 }

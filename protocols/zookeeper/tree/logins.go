@@ -3,6 +3,7 @@ package tree
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"math"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/pages"
@@ -24,7 +25,7 @@ type RecordLogin struct {
 	Hash string
 	// Nonce is a random text, which tells a copy of this command from a replay of the login.
 	Nonce string
-	// ValidFrom is the earliest Time that the proposing server accepts. The client's earlier logins may be forgotten.
+	// ValidFrom is the earliest Time that the proposing server accepts. Earlier logins may be forgotten.
 	ValidFrom uint64
 }
 
@@ -41,8 +42,8 @@ const (
 const (
 	// loginsPerClientMax limits what the cache keeps of one client to about 3 MB.
 	loginsPerClientMax = 50_000
-	// forgottenPerLoginMax limits the cost of a RecordLogin.
-	forgottenPerLoginMax = 8
+	// forgottenAtOnceMax limits the cost of a RecordLogin.
+	forgottenAtOnceMax = 8
 	// clientKeyBytes is the length of a hashed principal, and numberBytes that of a time or a count.
 	clientKeyBytes = 16
 	numberBytes    = 8
@@ -53,6 +54,10 @@ type ReplayCache struct {
 	// Entries maps a client's hashed principal to its loginSummary. It maps that key, followed by the Time and the Hash of a
 	// login, to the login's Nonce.
 	Entries pages.Map
+	// Recorded counts the logins that have ever been added. They take no zxid, so only this tells two snapshots apart.
+	Recorded uint64
+	// Cursor is the key from which the next login looks for expired ones of other clients.
+	Cursor string
 }
 
 // ReplayCachePart is one chunk of a ReplayCache in a split snapshot.
@@ -103,15 +108,24 @@ func (c *ReplayCache) record(l RecordLogin) LoginVerdict {
 		return verdict
 	}
 	c.Entries.Set(login, l.Nonce)
+	c.Recorded++
 	summary := c.summary(client)
 	summary.count++
+	c.forget(client, summary, l.ValidFrom)
+	c.sweep(l.ValidFrom)
+	return LoginAccepted
+}
+
+// forget removes some of a client's logins that are expired or beyond its limit, and stores its new summary. It reports
+// whether none of those is left.
+func (c *ReplayCache) forget(client string, summary loginSummary, validFrom uint64) (isDone bool) {
 	var forgotten []string
 	for suffix := range c.Entries.Suffixes(client) {
 		if len(suffix) == 0 {
 			continue
 		}
 		at := decodeNumber(string(suffix))
-		if at >= l.ValidFrom && summary.count <= loginsPerClientMax || len(forgotten) == forgottenPerLoginMax {
+		if at >= validFrom && summary.count <= loginsPerClientMax || len(forgotten) == forgottenAtOnceMax {
 			break
 		}
 		forgotten = append(forgotten, client+string(suffix))
@@ -120,10 +134,22 @@ func (c *ReplayCache) record(l RecordLogin) LoginVerdict {
 	}
 	c.Entries.RemoveSorted(forgotten)
 	c.Entries.Set(client, encodeNumber(summary.count)+encodeNumber(summary.forgottenUntil))
-	return LoginAccepted
+	return len(forgotten) < forgottenAtOnceMax
 }
 
-func (c *ReplayCache) clone() ReplayCache { return ReplayCache{c.Entries.Copy()} }
+// sweep visits the clients in turn, so that the expired logins of an idle one are forgotten too.
+func (c *ReplayCache) sweep(validFrom uint64) {
+	var client string
+	for key := range c.Entries.From(c.Cursor) {
+		client = key[:clientKeyBytes]
+		break
+	}
+	if c.Cursor = client; client != "" && c.forget(client, c.summary(client), validFrom) {
+		c.Cursor += encodeNumber(math.MaxUint64)
+	}
+}
+
+func (c *ReplayCache) clone() ReplayCache { return ReplayCache{c.Entries.Copy(), c.Recorded, c.Cursor} }
 
 // split moves the entries into chunks of about the given size in bytes. An empty cache has none.
 func (c *ReplayCache) split(size int) (parts []protocols.Record) {

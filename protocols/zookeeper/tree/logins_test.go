@@ -2,15 +2,63 @@ package tree
 
 import (
 	"fmt"
+	"reflect"
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
 )
+
+// transfer returns the tree of a server that has received the given one as a snapshot.
+func transfer(t rapid.TB, tree *Tree, chunkBytes int) *Tree {
+	received := New()
+	sender, receiver := kv.NewSessions(tree), kv.NewSessions(received)
+	var assembly kv.Assembly
+	for _, chunk := range sender.Split(sender.Snapshot(), chunkBytes) {
+		assembly.Add(chunk)
+	}
+	joined, err := receiver.Join(assembly)
+	if err != nil {
+		t.Fatal(err)
+	}
+	receiver.Restore(joined)
+	return received
+}
+
+func TestEveryKindOfSnapshotCanBeTransferred(t *testing.T) {
+	for _, command := range []protocols.Command{Probe{}, LimitSessions{Max: 7}, Export{Stage: Preparing}, RecordLogin{Time: 1}} {
+		for _, chunkBytes := range []int{100, 1 << 20} {
+			tree := New()
+			openSession(tree).within(1000, create("/a", 0))
+			tree.Apply(command)
+			if got, want := transfer(t, tree, chunkBytes).Snapshot(), tree.Snapshot(); !reflect.DeepEqual(got, want) {
+				t.Errorf("after %T: got %+v, want %+v", command, got, want)
+			}
+		}
+	}
+}
+
+// Only the last part identifies a large snapshot.
+func TestEachLoginChangesTheLastPartOfASnapshot(t *testing.T) {
+	tree := New()
+	var previous protocols.Record
+	for now := range uint64(6) {
+		tree.Apply(RecordLogin{Time: 1 + now, ValidFrom: 1 + now})
+		tree.Logins.Cursor = ""
+		parts := tree.SplitSnapshot(tree.Snapshot(), 100)
+		if reflect.DeepEqual(parts[len(parts)-1], previous) {
+			t.Fatalf("two snapshots end with %+v", previous)
+		}
+		previous = parts[len(parts)-1]
+	}
+}
 
 func TestNoClockAdmitsAReplay(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tree := New()
-		accepted, latestValidFrom := map[RecordLogin]bool{}, map[string]uint64{}
+		accepted, latestValidFrom := map[RecordLogin]bool{}, uint64(0)
 		for attempt := range 60 {
 			login := RecordLogin{
 				Client: rapid.SampledFrom([]string{"ann", "bob"}).Draw(t, "client"),
@@ -24,20 +72,15 @@ func TestNoClockAdmitsAReplay(t *testing.T) {
 			switch {
 			case isAccepted && accepted[login]:
 				t.Fatalf("%+v is accepted twice", login)
-			case !isAccepted && !accepted[login] && login.Time >= latestValidFrom[login.Client]:
+			case !isAccepted && !accepted[login] && login.Time >= latestValidFrom:
 				t.Fatalf("%+v is refused, although it is new and no server has called it expired", login)
 			case isAccepted && tree.Apply(command) != LoginAccepted:
 				t.Fatalf("a copy of %+v is taken for a replay", command)
 			}
 			accepted[login] = accepted[login] || isAccepted
-			latestValidFrom[login.Client] = max(latestValidFrom[login.Client], command.ValidFrom)
+			latestValidFrom = max(latestValidFrom, command.ValidFrom)
 			if rapid.Bool().Draw(t, "restarts") {
-				joined, err := tree.JoinSnapshot(tree.SplitSnapshot(tree.Snapshot(), 100))
-				if err != nil || tree.ValidateSnapshot(joined) != nil {
-					t.Fatal(err, tree.ValidateSnapshot(joined))
-				}
-				tree = New()
-				tree.Restore(joined)
+				tree = transfer(t, tree, rapid.SampledFrom([]int{100, 1 << 20}).Draw(t, "bytes of a chunk"))
 			}
 		}
 	})
@@ -63,12 +106,16 @@ func TestFloodOfLoginsIsBoundedAndHarmsOnlyItsClient(t *testing.T) {
 }
 
 func TestExpiredLoginsAreForgotten(t *testing.T) {
+	const idleClients = 20
 	tree := New()
+	for i := range idleClients * 100 {
+		tree.Apply(RecordLogin{Client: fmt.Sprint(i % idleClients), Time: 1, Hash: fmt.Sprint(i)})
+	}
 	for now := uint64(1000); now < 2000; now++ {
 		tree.Apply(RecordLogin{Client: "ann", Time: now, ValidFrom: now - 9})
 	}
-	if got := tree.Logins.Entries.Count; got != 10+1 {
-		t.Errorf("the cache has %d entries, want ten logins and a summary", got)
+	if got := tree.Logins.Entries.Count; got != 10+1+idleClients {
+		t.Errorf("the cache has %d entries, want ten logins and a summary for each client", got)
 	}
 }
 

@@ -68,7 +68,7 @@ type ExtendedSnapshot struct {
 	ExportStage ExportStage
 	// SessionsMax is Tree.SessionsMax.
 	SessionsMax int
-	// Logins is Tree.Logins. In the last part of a split snapshot it has only the number of its entries.
+	// Logins is Tree.Logins. In the last part of a split snapshot it lacks the entries themselves.
 	Logins ReplayCache
 }
 
