@@ -57,7 +57,7 @@ func (c *testCluster) oneSidedLogin(keys *keytab.Keytab) []string {
 	return []string{string(asn1tools.AddASNAppTag(append([]byte(requestPrefix), first...), 0)), string(last)}
 }
 
-// These are the outcomes of a login.
+// These are the outcomes of a login. A failure stops the Java client for good. After a disconnection it tries again.
 const (
 	loggedIn     = "logged in"
 	loginFailed  = "failed"
@@ -93,7 +93,7 @@ func TestKerberosLoginCountsOnceInTheEnsemble(t *testing.T) {
 				send := s.sendLogin(login)
 				go func() { outcomes <- send() }()
 			}
-			if got := fmt.Sprint(<-outcomes, ", ", <-outcomes, ", ", <-outcomes); strings.Count(got, loggedIn) != 1 || strings.Count(got, loginFailed) != 2 {
+			if got := fmt.Sprint(<-outcomes, ", ", <-outcomes, ", ", <-outcomes); strings.Count(got, loggedIn) != 1 || strings.Count(got, disconnected) != 2 {
 				c.Errorf("one login at three servers: %s", got)
 			}
 
@@ -104,19 +104,18 @@ func TestKerberosLoginCountsOnceInTheEnsemble(t *testing.T) {
 				s.start()
 			}
 			for _, s := range servers {
-				c.wantText(s.sendLogin(login)(), loginFailed)
+				c.wantText(s.sendLogin(login)(), disconnected)
 				c.wantText(s.sendLogin(c.oneSidedLogin(keys))(), loggedIn)
 			}
 
 			c.must(errors.Join(servers[0].stop(), os.RemoveAll(servers[0].data)))
 			servers[0].start() // It gets a snapshot.
 			virtualtime.Sleep(time.Minute)
-			c.wantText(servers[0].sendLogin(login)(), loginFailed)
+			c.wantText(servers[0].sendLogin(login)(), disconnected)
 		})
 	}
 }
 
-// A failure would stop the Java client for good. After a disconnection it tries another server.
 func TestKerberosClientIsDisconnectedUntilItsLoginIsDurable(t *testing.T) {
 	withCluster(t, func(c *testCluster) {
 		servers, keys := c.kerberosCluster("")

@@ -96,8 +96,8 @@ func (l *saslLogin) stepKerberos(token string, config *SASL) (reply, user string
 	return "", user, nil
 }
 
-// checkReplay is kerberos.Acceptor.CheckReplay. The Java client gives up for good after a failed login. So unless the login is
-// certainly a replay, the error is one that only drops the connection.
+// checkReplay is kerberos.Acceptor.CheckReplay. Its errors only drop the connection. The Java client gives up for good after
+// a failed login, and the one that seems to replay may be the honest client, whom an eavesdropper has overtaken.
 func (c *connection) checkReplay(a kerberos.Authenticator) error {
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
@@ -118,7 +118,7 @@ func (c *connection) checkReplay(a kerberos.Authenticator) error {
 	case verdict == tree.LoginAccepted:
 		return nil
 	case verdict == tree.LoginReplayed:
-		return fmt.Errorf("the login of %s is a replay", a.Client)
+		return newDropError(reasonLoginNotRecorded, fmt.Sprintf("the login of %s is a replay", a.Client))
 	}
 	return newDropError(reasonLoginNotRecorded, fmt.Sprintf("later logins of %s have been forgotten; compare the clocks of its hosts", a.Client))
 }
