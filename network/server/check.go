@@ -113,9 +113,9 @@ func (s *server) describeListeners() (rows [][2]string) {
 	add("metrics", httpAddress(c.Listen.Metrics), "only /metrics; no login is needed")
 	admin := "no login is needed"
 	if needsLogin := s.adminNeedsLogin(isLoopback(httpAddress(c.Listen.Admin))); needsLogin && !s.hasAdminLogin() {
-		admin = "only health and metrics, because no login is configured"
+		admin = "only health, metrics and statistics, because no login is configured"
 	} else if needsLogin {
-		admin = "all but health and metrics need a login"
+		admin = "all but health, metrics and statistics need a login"
 	}
 	if disabled := slices.Sorted(maps.Keys(s.disabledOperations())); len(disabled) > 0 {
 		admin += "; disabled: " + strings.Join(disabled, ", ")

@@ -131,7 +131,7 @@ func (s *server) listenForAdmins() error {
 			access.LoginHint += " or " + c.SettingSyntax("zookeeper.superDigest", "NAME:DIGEST")
 		}
 		access.LoginHint += ", and restart the node"
-		s.log.Warn("the admin address serves only health and metrics", "address", listener.Addr().String(), "hint", access.LoginHint)
+		s.log.Warn("the admin address serves only health, metrics and statistics", "address", listener.Addr().String(), "hint", access.LoginHint)
 	}
 	handler := s.admin.AdminHandler()
 	if s.port != nil {

@@ -90,7 +90,7 @@ var settingsTable = []settingGroup{
 		"With admin.needClientAuth, every caller that uses HTTPS needs a trusted certificate, even for health and metrics. A certificate does not replace a login."),
 	honoured(security, "audit.enable", "Changes by clients and requests at the admin port are recorded in zookeeper_audit.log in dataDir. It is rolled over when it is full, and opened again at SIGHUP."),
 	honoured(security, "quorumlab.zookeeper.auditFiles quorumlab.zookeeper.auditFileBytes", "The audit log keeps this many files of this size, by default ten of 10 MiB. They take at most a quarter of the free space."),
-	honoured(noConcern, "admin.enableServer admin.serverAddress", "The admin port is open by default, at 0.0.0.0. Unless it is on loopback and the server has no logins of any kind, all but health and metrics need a login."),
+	honoured(noConcern, "admin.enableServer admin.serverAddress", "The admin port is open by default, at 0.0.0.0. Unless it is on loopback and the server has no logins of any kind, all but health, metrics and statistics need a login."),
 	honoured(noConcern, "admin.serverPort", "The default is 8080. If this is not set and that port is taken, the server warns and runs without an admin port."),
 	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup and the command snapshot, or PUT /backup and the command restore."),
 

@@ -39,6 +39,7 @@ func newClusterUp(a *app) *cobra.Command {
 		},
 	}
 	flags.register(cmd)
+	cmd.Flags().Lookup("dir").Usage = "the cluster's `folder`"
 	return cmd
 }
 

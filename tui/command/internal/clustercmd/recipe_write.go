@@ -23,7 +23,10 @@ func newRecipeWrite(a *app) *cobra.Command {
 			"lock, but was paused for so long that another one has it now. Then the exit code is 1. The highest\n" +
 			"token is kept next to the file, in FILE.token.",
 		Example: "  quorumlab recipe lock --name account -- sh -c 'date | quorumlab recipe write account'",
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().NFlag() > 0 {
+				return cli.UsageError("give the flags to `quorumlab recipe lock`", "recipe write does not connect to a cluster, and takes no flags")
+			}
 			token, err := strconv.ParseUint(os.Getenv(zkrecipe.TokenVariable), 10, 64)
 			if err != nil {
 				return cli.UsageError("run it with `quorumlab recipe lock`", "QUORUMLAB_TOKEN is %q, and must be a number", os.Getenv(zkrecipe.TokenVariable))

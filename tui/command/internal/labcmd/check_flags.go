@@ -46,14 +46,14 @@ func (f *checkFlags) validateArgs(cmd *cobra.Command, args []string) error {
 	others := cli.OneArg("a model")(cmd, args)
 	if f.mutant == allMutants {
 		others = cli.RejectTogether(cmd, "mutant all", ": every mutant has its own bounds",
-			"run", "set", "symmetry", "por", "stop", "dfs", "audit", "max-depth", "trace", "walk", "walks", "walk-steps", "walk-depth", "coverage", "checkpoint", "continue")
+			"run", "set", "symmetry", "por", "stop", "dfs", "max-depth", "trace", "walk", "walks", "walk-steps", "walk-depth", "coverage", "checkpoint", "continue")
 	}
 	return cmp.Or(
 		cli.RequireFlag(cmd, "checkpoint", "every"),
 		cli.RejectTogether(cmd, "deep", ": select one model with --run instead", "run", "set", "mutant", "walk", "coverage", "checkpoint", "continue"),
 		cli.RejectTogether(cmd, "walk", ": limit it with --walks and --walk-steps", "max-states", "max-depth"),
-		cli.RejectTogether(cmd, "walk", "", "symmetry", "wide", "audit", "dfs", "por", "checkpoint", "continue"),
-		cli.RejectTogether(cmd, "dfs", "", "audit", "por", "checkpoint", "continue"), cli.RejectTogether(cmd, "audit", "", "checkpoint", "continue"),
+		cli.RejectTogether(cmd, "walk", "", "symmetry", "wide", "dfs", "por", "checkpoint", "continue"),
+		cli.RejectTogether(cmd, "dfs", "", "por", "checkpoint", "continue"),
 		others,
 	)
 }

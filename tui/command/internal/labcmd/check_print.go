@@ -268,8 +268,6 @@ func (c *checkPrinter) describeCollisions(probability float64) i18n.Message {
 		return i18n.New("command.collisions.one-state")
 	case probability == 0:
 		return i18n.New("command.collisions.exact")
-	case c.flags.Audit:
-		return i18n.New("command.collisions.audited")
 	}
 	return i18n.New("command.collisions.unlikely", "Probability", fmt.Sprintf("%.1g", probability), "Seed", c.flags.Seed)
 }

@@ -277,9 +277,10 @@ func newTest(l *lab) *cobra.Command {
 			return nil
 		},
 	}
-	flags.registerAll(l, cmd)
+	flags.registerSet(cmd)
+	flags.registerSeed(cmd)
+	flags.registerOutputs(l, cmd)
 	submission.register(cmd)
-	cmd.Flags().Lookup("refine").Hidden = true // It is refused with --bin.
 	cli.CountFlag(cmd, &testCount, "test-count", 1, 1, math.MaxInt, "how many seeds to test in a row, unless one fails")
 	return l.WithJSONFlag(cmd)
 }

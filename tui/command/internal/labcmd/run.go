@@ -56,18 +56,18 @@ func newRun(l *lab) *cobra.Command {
 			return l.run(cmd.Context(), strings.Join(args, ""), flags)
 		},
 	}
-	flags.registerAll(l, cmd)
+	flags.registerWithSeed(l, cmd)
+	flags.registerOutputs(l, cmd)
+	cmd.Flags().BoolVar(&flags.refine, "refine", true, refineHelp)
 	flags.registerMode(cmd)
 	return l.WithJSONFlag(cmd)
 }
 
-// registerAll adds the flags that `run` and `test` have in common.
-func (flags *runFlags) registerAll(l *lab, cmd *cobra.Command) {
-	flags.registerWithSeed(l, cmd)
+// registerOutputs adds the flags with which `run` and `test` describe a program, and choose what they print and save.
+func (flags *runFlags) registerOutputs(l *lab, cmd *cobra.Command) {
 	l.addRunOutputFlags(cmd)
 	flags.program.register(cmd, maelstrom.NoFaults)
 	f := cmd.Flags()
-	f.BoolVar(&flags.refine, "refine", true, refineHelp)
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")
 	f.StringVar(&flags.history, "history", "", "write the client history to a `file`, for linearize")
 	f.BoolVar(&flags.save, "save", false, "save trace, histories and report in runs/SCENARIO/TIME-seedN, and link runs/SCENARIO/latest to it")

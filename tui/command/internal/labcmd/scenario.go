@@ -37,7 +37,7 @@ type scenarioFlags struct {
 // --mutant, which switches on a deliberate bug. It also makes the shell complete the names of
 // scenarios.
 func (p *scenarioFlags) register(l *lab, cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "override a value of the scenario, as `path=value`; may be repeated")
+	p.registerSet(cmd)
 	cmd.Flags().StringVar(&p.mutant, "mutant", "", "plant the known bug with this `name` in every node; see \"list mutants\"")
 	cli.CompleteFlag(cmd, "mutant", l.mutantNames)
 	cmd.ValidArgsFunction = cli.CompleteFrom(l.BuiltinNames)
@@ -47,13 +47,21 @@ func (p *scenarioFlags) register(l *lab, cmd *cobra.Command) {
 // --mutant, --seed and --run.
 func (p *scenarioFlags) registerWithSeed(l *lab, cmd *cobra.Command) {
 	p.register(l, cmd)
-	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of all random choices")
+	p.registerSeed(cmd)
 	cmd.Flags().StringVar(&p.run, "run", "", "execute only the run with this `name`")
+}
+
+func (p *scenarioFlags) registerSet(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "override a value of the scenario, as `path=value`; may be repeated")
+}
+
+func (p *scenarioFlags) registerSeed(cmd *cobra.Command) {
+	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of all random choices")
 }
 
 // registerMode adds the flag --mode, which selects one of the runs that a sweep makes of a scenario and a seed.
 func (p *scenarioFlags) registerMode(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&p.mode, "mode", "", "which `faults` to inject, as in a sweep: scripted (the default), swarm (random ones) or slow (slow links and disks)")
+	cmd.Flags().StringVar(&p.mode, "mode", "", "which `faults` to inject: scripted (the default), swarm (random ones) or slow (slow links and disks)")
 	cli.RestrictFlag(cmd, "mode", "mode", func() []string {
 		return []string{string(scenarios.Scripted), string(scenarios.Swarm), string(scenarios.Slow)}
 	})
