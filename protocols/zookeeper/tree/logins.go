@@ -87,8 +87,8 @@ func (c *ReplayCache) summary(client string) loginSummary {
 	return loginSummary{count: decodeNumber(packed), forgottenUntil: decodeNumber(packed[numberBytes:])}
 }
 
-// Judge returns the verdict that a RecordLogin would get now, and changes nothing.
-func (c *ReplayCache) Judge(l RecordLogin) LoginVerdict {
+// Check returns the verdict that a RecordLogin would get now, and changes nothing.
+func (c *ReplayCache) Check(l RecordLogin) LoginVerdict {
 	client, login := l.keys()
 	nonce, isKnown := c.Entries.Get(login)
 	switch {
@@ -102,7 +102,7 @@ func (c *ReplayCache) Judge(l RecordLogin) LoginVerdict {
 
 // record executes a RecordLogin.
 func (c *ReplayCache) record(l RecordLogin) LoginVerdict {
-	verdict := c.Judge(l)
+	verdict := c.Check(l)
 	client, login := l.keys()
 	if _, isKnown := c.Entries.Get(login); isKnown || verdict != LoginAccepted {
 		return verdict

@@ -176,10 +176,10 @@ func (s *Service) LimitSessions(ctx context.Context, wanted int) {
 // before ctx ends, for example because the ensemble has no leader.
 func (s *Service) RecordLogin(ctx context.Context, login tree.RecordLogin) (verdict tree.LoginVerdict, err error) {
 	driver := s.driver.Load()
-	judge := func(node protocols.Node, _ time.Duration) {
-		verdict = stateMachineOf(node).(*tree.Tree).Logins.Judge(login)
+	check := func(node protocols.Node, _ time.Duration) {
+		verdict = stateMachineOf(node).(*tree.Tree).Logins.Check(login)
 	}
-	if driver == nil || !driver.Inspect(ctx, judge) {
+	if driver == nil || !driver.Inspect(ctx, check) {
 		return 0, tcp.ErrStopped
 	}
 	if verdict != tree.LoginAccepted { // Whoever repeats a known login must not be able to fill the log.
