@@ -56,7 +56,7 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	driver.OnAwaitsData = s.awaitOthersData
 	driver.Limits.MaxUnauthenticated = s.connectionLimits.Unauthenticated
 	if nodeconfig.IsZooKeeper(c.Protocol) {
-		driver.Observers = append(driver.Observers, s.port.Observe, s.observeTree, s.observeExport)
+		driver.Observers = append(driver.Observers, s.observeTree, s.port.Observe, s.observeExport)
 		if c.ZooCfg != nil && parameters["reconfigure"] == "yes" && c.Listen.Peers != "" {
 			driver.Observers = append(driver.Observers, s.observeConfig)
 		}

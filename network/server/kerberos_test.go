@@ -18,6 +18,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"quorumlab/network/internal/virtualtime"
+	"quorumlab/network/server/adminapi"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
@@ -34,17 +35,30 @@ func (c *testCluster) kerberosCluster(settings string) (servers []*testServer, k
 	for id := 1; id <= 3; id++ {
 		servers = append(servers, c.add(id, "zookeeper", "zookeeper: {sasl: {jaas: DIR/jaas, kerberos: {realm: R, kdc: unused}}"+settings+"}\nparameters: {snapCount: 4, commitLogCount: 1}", 1, 2, 3).start())
 	}
+	c.awaitService(servers)
 	return servers, keys
 }
 
+// awaitService returns when all servers serve clients.
+func (c *testCluster) awaitService(servers []*testServer) {
+	for _, s := range servers {
+		s.wantSession(true).Close()
+	}
+	virtualtime.Sleep(time.Millisecond)
+}
+
 // oneSidedLogin returns the two tokens that ZooKeeper's Java client sends.
-func (c *testCluster) oneSidedLogin(keys *keytab.Keytab) []string {
+func (c *testCluster) oneSidedLogin(keys *keytab.Keytab) []string { return c.skewedLogin(keys, 0) }
+
+// skewedLogin is oneSidedLogin for a client whose clock is ahead by the given time.
+func (c *testCluster) skewedLogin(keys *keytab.Keytab, ahead time.Duration) []string {
 	now := time.Now().UTC()
 	client, service := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, "ann"), types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, "zookeeper/localhost")
 	ticket, key, err := messages.NewTicket(client, "R", service, "R", types.NewKrbFlags(), keys, etypeID.AES128_CTS_HMAC_SHA1_96, 1, now, now, now.Add(time.Hour), now)
 	c.must(err)
 	authenticator, err := types.NewAuthenticator("R", client)
 	c.must(err)
+	authenticator.CTime = authenticator.CTime.Add(ahead)
 	request, err := messages.NewAPReq(ticket, key, authenticator)
 	c.must(err)
 	first, err := request.Marshal()
@@ -87,7 +101,7 @@ func TestKerberosLoginCountsOnceInTheEnsemble(t *testing.T) {
 	for _, settings := range []string{"", ", requireAuth: [sasl]"} {
 		withCluster(t, func(c *testCluster) {
 			servers, keys := c.kerberosCluster(settings)
-			login := c.oneSidedLogin(keys)
+			login := c.skewedLogin(keys, 4*time.Minute) // Only the replay cache can refuse it after a restart.
 			outcomes := make(chan string)
 			for _, s := range servers {
 				send := s.sendLogin(login)
@@ -114,6 +128,68 @@ func TestKerberosLoginCountsOnceInTheEnsemble(t *testing.T) {
 			c.wantText(servers[0].sendLogin(login)(), disconnected)
 		})
 	}
+}
+
+func TestKerberosLoginIsUselessAtASuccessor(t *testing.T) {
+	// Each function starts the successor of the stopped servers. It calls record while a predecessor could still serve.
+	for name, succeed := range map[string]func(c *testCluster, servers []*testServer, record func()){
+		"one copy of the folders starts early": func(c *testCluster, servers []*testServer, record func()) {
+			for i, s := range servers {
+				if s.start(); i == 0 {
+					record()
+				}
+			}
+		},
+		"restored backup": func(c *testCluster, servers []*testServer, record func()) {
+			for _, s := range servers {
+				c.must(os.RemoveAll(s.data))
+				s.login = "operator:a-long-password"
+				s.edit("parameters:", fmt.Sprintf("awaitRestore: true\nhttp: {login: %q}\nparameters:", s.login))
+				s.start()
+			}
+			virtualtime.Sleep(time.Minute)
+			record()
+			var backup strings.Builder
+			c.must(adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1}, tree.New()))
+			c.wantText(servers[0].call("PUT /backup", backup.String()), "200 OK")
+			virtualtime.Sleep(10 * time.Millisecond)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, func(c *testCluster) {
+				servers, keys := c.kerberosCluster("")
+				for _, s := range servers {
+					c.must(s.stop())
+				}
+				var login []string
+				succeed(c, servers, func() {
+					virtualtime.Sleep(100 * time.Millisecond)
+					login = c.oneSidedLogin(keys)
+					virtualtime.Sleep(time.Millisecond)
+				})
+				c.awaitService(servers)
+				for _, s := range servers {
+					c.wantText(s.sendLogin(c.oneSidedLogin(keys))(), loggedIn)
+					c.wantText(s.sendLogin(login)(), disconnected)
+				}
+			})
+		})
+	}
+}
+
+func TestKerberosClientWithASlowClockWaitsOnlyAfterAStart(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		const behind = time.Minute
+		servers, keys := c.kerberosCluster("")
+		virtualtime.Sleep(behind)
+		c.must(servers[2].stop())
+		servers[2].start()
+		virtualtime.Sleep(behind / 2)
+		c.wantText(servers[0].sendLogin(c.skewedLogin(keys, -behind))(), loggedIn)
+		c.wantText(servers[2].sendLogin(c.skewedLogin(keys, -behind))(), disconnected)
+		virtualtime.Sleep(behind)
+		c.wantText(servers[2].sendLogin(c.skewedLogin(keys, -behind))(), loggedIn)
+	})
 }
 
 func TestKerberosClientIsDisconnectedUntilItsLoginIsDurable(t *testing.T) {

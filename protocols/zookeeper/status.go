@@ -59,7 +59,7 @@ type syncReporter interface {
 func (s *Server) Status() Status {
 	t := s.tree()
 	status := Status{
-		Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
+		Role: s.Role(), Zxid: t.Zxid, Leader: s.Leader, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.EphemeralCount(), Sessions: len(t.Sessions),
 		DataBytes: int64(t.Nodes.Size()), HasBudget: s.hasBudget(), WatchedPaths: len(s.Watches.ByPath), HasCaughtUp: s.HasCaughtUp && s.IsConfirmed,
 		WatchBytes: s.Watches.totalBytes(), WatchBytesMax: s.Options.WatchBytesMax, SessionsMax: t.SessionLimit(),
 	}
@@ -72,21 +72,26 @@ func (s *Server) Status() Status {
 	if leader, ok := s.Replicator.(syncReporter); ok {
 		status.Followers, status.Observers = leader.CountSyncedLearners()
 	}
-	switch {
-	case s.awaitsTakeover(), t.IsFrozen(): // Probes must not send clients here.
-	case s.ReadOnly:
-		status.Role = "read-only"
-	case s.Leader == 0:
-	case len(s.Servers) == 1 && len(s.Options.Specs) == 0:
-		status.Role = "standalone"
-	case s.Leader == s.Self:
-		status.Role = "leader"
-	case !s.hasVote():
-		status.Role = "observer"
-	default:
-		status.Role = "follower"
-	}
 	return status
+}
+
+// Role returns Status.Role, in constant time.
+func (s *Server) Role() string {
+	switch {
+	case s.awaitsTakeover(), s.tree().IsFrozen(): // Probes must not send clients here.
+		return ""
+	case s.ReadOnly:
+		return "read-only"
+	case s.Leader == 0:
+		return ""
+	case len(s.Servers) == 1 && len(s.Options.Specs) == 0:
+		return "standalone"
+	case s.Leader == s.Self:
+		return "leader"
+	case !s.hasVote():
+		return "observer"
+	}
+	return "follower"
 }
 
 // Dump lists a server's sessions and watches for operators. It may be large.

@@ -47,7 +47,7 @@ var settingsTable = []settingGroup{
 	honoured(security, "kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal security.auth_to_local",
 		"They turn a client's principal into its name in ACLs. A principal to which no rule applies keeps its whole name. Patterns have Go's syntax, which lacks lookarounds."),
 	honoured(security, "java.security.krb5.conf java.security.krb5.realm java.security.krb5.kdc",
-		"They give Kerberos' default realm, and the KDCs that servers ask when they log in to each other. The default file is /etc/krb5.conf, and its directives include and includedir are not followed. Of its libdefaults, only default_realm, dns_lookup_kdc and udp_preference_limit count: clocks may differ by five minutes, and keys must be AES."),
+		"They give Kerberos' default realm, and the KDCs that servers ask when they log in to each other. The default file is /etc/krb5.conf, and its directives include and includedir are not followed. Of its libdefaults, only default_realm, dns_lookup_kdc and udp_preference_limit count: clocks may differ by five minutes, or less just after a start, and keys must be AES."),
 	honoured(security, "quorum.auth.kerberos.servicePrincipal", "If the section QuorumLearner has a Krb5LoginModule, a server asks for a ticket to this principal, "+
 		"with _HOST replaced by the peer's host. It accepts only peers with the primary and the realm of its own principal in that section, and with that host or the host of a known server."),
 	honoured(security, "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl "+

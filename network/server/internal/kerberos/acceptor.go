@@ -147,7 +147,8 @@ func (a *Acceptor) chooseKey() (string, error) {
 	}
 	// The check precedes the offer. So an eavesdropper who is faster than the initiator never gets to see its consent.
 	hash := sha256.Sum256(a.request.EncryptedAuthenticator.Cipher)
-	return "", a.CheckReplay(Authenticator{Client: a.client, Time: a.request.Authenticator.CTime, Hash: string(hash[:sha256.Size/2])})
+	at := a.request.Authenticator.CTime.Add(time.Duration(a.request.Authenticator.Cusec) * time.Microsecond)
+	return "", a.CheckReplay(Authenticator{Client: a.client, Time: at, Hash: string(hash[:sha256.Size/2])})
 }
 
 // reply chooses the subkey, and returns the AP-REP that has it.

@@ -154,6 +154,7 @@ func (c *connection) reportClose(cause error) {
 // called after every event that the node handles.
 func (p *Port) Observe(step tcp.Step) {
 	p.nodeStats.observe(&step, p.stats.waitingSessions.Load())
+	p.observeStart(&step)
 	for _, effect := range step.Effects {
 		if note, ok := effect.(protocols.Note); ok && note.Kind == zookeeper.SessionExpired {
 			p.expiries.record("session", zookeeper.SessionID(note.Term).String(), "ephemerals", note.Value)

@@ -98,6 +98,8 @@ func (p *fakeNode) Step(_ time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
+func (p *fakeNode) Role() string { return p.status.Role }
+
 func (p *fakeNode) Status() service.Status {
 	if p.onStatus != nil {
 		p.onStatus()

@@ -11,6 +11,8 @@ import (
 
 	"quorumlab/network/server/internal/digestmd5"
 	"quorumlab/network/server/internal/kerberos"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
@@ -96,9 +98,32 @@ func (l *saslLogin) stepKerberos(token string, config *SASL) (reply, user string
 	return "", user, nil
 }
 
+// observeStart sets servingSince. The start of the process would be too early: a server may wait for its peers or for
+// a backup while its predecessor still serves.
+func (p *Port) observeStart(step *tcp.Step) {
+	if accepts := p.config.AcceptsClients; p.servingSince.Load() != nil || accepts != nil && !accepts() {
+		return
+	}
+	if server, ok := protocols.As[inspectableServer](step.Node); ok && server.Role() != "" {
+		p.servingSince.Store(new(step.At))
+	}
+}
+
+// isBeforeStart reports whether a client's time is before servingSince. It compares their ages, because the monotonic
+// clock gives that of servingSince even if the wall clock has been set meanwhile.
+func (p *Port) isBeforeStart(at time.Time) bool {
+	since := p.servingSince.Load()
+	now := time.Now()
+	return since == nil || now.Sub(at) > now.Sub(*since)
+}
+
 // checkReplay is kerberos.Acceptor.CheckReplay. Its errors only drop the connection. The Java client gives up for good after
 // a failed login, and the one that seems to replay may be the honest client, whom an eavesdropper has overtaken.
 func (c *connection) checkReplay(a kerberos.Authenticator) error {
+	// An ensemble that was restored or migrated lacks its predecessor's replay cache (RFC 4120, section 3.2.3).
+	if c.port.isBeforeStart(a.Time) {
+		return newDropError(reasonLoginNotRecorded, fmt.Sprintf("the login of %s is from before this server served; it is a replay, or the client's clock is behind", a.Client))
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
 	go func() {

@@ -147,6 +147,7 @@ func (p *Port) executeWord(name string) string {
 // commands, such as "stat".
 type inspectableServer interface {
 	protocols.Node
+	Role() string
 	Status() zookeeper.Status
 	Dump() zookeeper.Dump
 	VotersToConfigure(zookeeper.ReconfigRequest) []protocols.NodeID
