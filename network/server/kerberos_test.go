@@ -130,6 +130,24 @@ func TestKerberosLoginCountsOnceInTheEnsemble(t *testing.T) {
 	}
 }
 
+// restoreLate returns a function that starts the servers without data, calls record, and restores a backup.
+func restoreLate(awaitsRestore bool) func(c *testCluster, servers []*testServer, record func()) {
+	return func(c *testCluster, servers []*testServer, record func()) {
+		for _, s := range servers {
+			c.must(os.RemoveAll(s.data))
+			s.login = "operator:a-long-password"
+			s.edit("parameters:", fmt.Sprintf("awaitRestore: %v\nhttp: {login: %q}\nparameters:", awaitsRestore, s.login))
+			s.start()
+		}
+		virtualtime.Sleep(time.Minute)
+		record()
+		var backup strings.Builder
+		c.must(adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1}, tree.New()))
+		c.wantText(servers[0].call("PUT /backup", backup.String()), "200 OK")
+		virtualtime.Sleep(10 * time.Millisecond)
+	}
+}
+
 func TestKerberosLoginIsUselessAtASuccessor(t *testing.T) {
 	// Each function starts the successor of the stopped servers. It calls record while a predecessor could still serve.
 	for name, succeed := range map[string]func(c *testCluster, servers []*testServer, record func()){
@@ -140,20 +158,24 @@ func TestKerberosLoginIsUselessAtASuccessor(t *testing.T) {
 				}
 			}
 		},
-		"restored backup": func(c *testCluster, servers []*testServer, record func()) {
+		"one copy serves reads early": func(c *testCluster, servers []*testServer, record func()) {
 			for _, s := range servers {
-				c.must(os.RemoveAll(s.data))
-				s.login = "operator:a-long-password"
-				s.edit("parameters:", fmt.Sprintf("awaitRestore: true\nhttp: {login: %q}\nparameters:", s.login))
+				s.edit("parameters: {", `parameters: {readOnly: "yes", `)
 				s.start()
 			}
 			virtualtime.Sleep(time.Minute)
-			record()
-			var backup strings.Builder
-			c.must(adminapi.WriteBackup(&backup, adminapi.BackupHeader{Schema: 1}, tree.New()))
-			c.wantText(servers[0].call("PUT /backup", backup.String()), "200 OK")
-			virtualtime.Sleep(10 * time.Millisecond)
+			for _, s := range servers {
+				c.must(s.stop())
+			}
+			for i, s := range servers {
+				if s.start(); i == 0 {
+					virtualtime.Sleep(20 * time.Second)
+					record()
+				}
+			}
 		},
+		"the servers await a backup":      restoreLate(true),
+		"the servers serve an empty tree": restoreLate(false),
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(c *testCluster) {

@@ -58,6 +58,9 @@ func (s *server) observeTree(step tcp.Step) {
 // onRestored makes the node accept clients. The node's event loop calls it when the tree of znodes has
 // a complete backup, or other data.
 func (s *server) onRestored() {
+	if s.port != nil {
+		s.port.ObserveRestore()
+	}
 	if !s.awaitsRestore.Swap(false) {
 		return
 	}

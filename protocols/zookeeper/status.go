@@ -75,13 +75,16 @@ func (s *Server) Status() Status {
 	return status
 }
 
+// ReadOnlyRole is the Status.Role of a server that answers reads without a quorum.
+const ReadOnlyRole = "read-only"
+
 // Role returns Status.Role, in constant time.
 func (s *Server) Role() string {
 	switch {
 	case s.awaitsTakeover(), s.tree().IsFrozen(): // Probes must not send clients here.
 		return ""
 	case s.ReadOnly:
-		return "read-only"
+		return ReadOnlyRole
 	case s.Leader == 0:
 		return ""
 	case len(s.Servers) == 1 && len(s.Options.Specs) == 0:

@@ -24,7 +24,7 @@ type jsonObject = map[string]any
 // Package admin has the commands "snapshot" and "restore".
 var commands = map[string]func(portStatus) jsonObject{
 	"ruok":         func(portStatus) jsonObject { return nil },
-	"is_read_only": func(q portStatus) jsonObject { return jsonObject{"read_only": q.Role == "read-only"} },
+	"is_read_only": func(q portStatus) jsonObject { return jsonObject{"read_only": q.Role == zookeeper.ReadOnlyRole} },
 	"leader": func(q portStatus) jsonObject {
 		return jsonObject{"is_leader": q.Role == "leader", "leader_id": zookeeper.ServerNumber(q.Leader)}
 	},
@@ -89,7 +89,7 @@ func settingsToJSON(lines string) jsonObject {
 // serverStats returns the response to the AdminServer command server_stats.
 func (s portStatus) serverStats() jsonObject {
 	f := s.stats.snapshot()
-	return jsonObject{"version": reportedVersion, "read_only": s.Role == "read-only", "node_count": s.Nodes, "server_stats": jsonObject{
+	return jsonObject{"version": reportedVersion, "read_only": s.Role == zookeeper.ReadOnlyRole, "node_count": s.Nodes, "server_stats": jsonObject{
 		"packets_sent": f.sent, "packets_received": f.received, "server_state": s.Role, "last_processed_zxid": s.Zxid,
 		"min_latency": f.shortest.Milliseconds(), "avg_latency": f.average(), "max_latency": f.longest.Milliseconds(),
 		"outstanding_requests": s.outstanding(), "num_alive_client_connections": len(s.connections()),

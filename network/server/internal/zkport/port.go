@@ -117,7 +117,7 @@ type Port struct {
 	log    *slog.Logger
 	driver atomic.Pointer[tcp.Driver]
 	stats  portStats
-	// servingSince is when the server began to serve clients, or nil before that.
+	// servingSince is when the server began to serve clients with a quorum, or nil before that.
 	servingSince atomic.Pointer[time.Time]
 	// nodeStats holds the statistics that do not concern clients.
 	nodeStats nodeStats

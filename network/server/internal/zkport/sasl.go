@@ -104,10 +104,13 @@ func (p *Port) observeStart(step *tcp.Step) {
 	if accepts := p.config.AcceptsClients; p.servingSince.Load() != nil || accepts != nil && !accepts() {
 		return
 	}
-	if server, ok := protocols.As[inspectableServer](step.Node); ok && server.Role() != "" {
+	if server, ok := protocols.As[inspectableServer](step.Node); ok && server.Role() != "" && server.Role() != zookeeper.ReadOnlyRole {
 		p.servingSince.Store(new(step.At))
 	}
 }
+
+// ObserveRestore must be called when a backup has been loaded. The server then begins to serve anew, even if it has served an empty tree.
+func (p *Port) ObserveRestore() { p.servingSince.Store(nil) }
 
 // isBeforeStart reports whether a client's time is before servingSince. It compares their ages, because the monotonic
 // clock gives that of servingSince even if the wall clock has been set meanwhile.
@@ -122,7 +125,7 @@ func (p *Port) isBeforeStart(at time.Time) bool {
 func (c *connection) checkReplay(a kerberos.Authenticator) error {
 	// An ensemble that was restored or migrated lacks its predecessor's replay cache (RFC 4120, section 3.2.3).
 	if c.port.isBeforeStart(a.Time) {
-		return newDropError(reasonLoginNotRecorded, fmt.Sprintf("the login of %s is from before this server served; it is a replay, or the client's clock is behind", a.Client))
+		return newDropError(reasonLoginNotRecorded, fmt.Sprintf("the login of %s is from before this server served; it is a replay, or the client's clock is behind the server's", a.Client))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()

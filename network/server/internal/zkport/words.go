@@ -46,7 +46,7 @@ type portStatus struct {
 var fourLetterWords = map[string]func(portStatus) string{
 	"ruok": func(portStatus) string { return "imok" },
 	"isro": func(q portStatus) string {
-		return cmp.Or(map[string]string{"": "null", "read-only": "ro"}[q.Role], "rw")
+		return cmp.Or(map[string]string{"": "null", zookeeper.ReadOnlyRole: "ro"}[q.Role], "rw")
 	},
 	"srvr": func(q portStatus) string { return versionLine + q.statsLines() },
 	"stat": func(q portStatus) string {
