@@ -23,12 +23,10 @@ import (
 func TestServeKeepsDescriptors(t *testing.T) {
 	t.Parallel()
 	const openFiles = 160
-	c := startCluster(t, "--nodes", "1")
-	addresses := c.status().Nodes[0]
-	c.mustRun("cluster", "down")
+	clients, admin := unusedAddress(t), unusedAddress(t)
 	config := filepath.Join(t.TempDir(), "node.yaml")
 	text := fmt.Sprintf("id: 1\ncluster: a\nprotocol: zookeeper\ndata: %s\nlisten: {clients: %q, admin: %q}\nzookeeper: {perAddress: -1, words: [ruok]}\n",
-		t.TempDir(), addresses.Clients, addresses.Admin)
+		t.TempDir(), clients, admin)
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -43,10 +41,13 @@ func TestServeKeepsDescriptors(t *testing.T) {
 	}
 	defer node.Wait()
 	defer cancel()
-	for lines := bufio.NewScanner(stderr); lines.Scan() && !strings.Contains(lines.Text(), "msg=serving"); {
+	for lines := bufio.NewScanner(stderr); !strings.Contains(lines.Text(), "msg=serving"); {
+		if last := lines.Text(); !lines.Scan() {
+			t.Fatalf("the node has not started: %s", last)
+		}
 	}
 	go io.Copy(io.Discard, stderr)
-	for address, probe := range map[string][2]string{addresses.Clients: {"ruok", "imok"}, addresses.Admin: {"GET /healthz HTTP/1.0\r\nHost: localhost\r\n\r\n", "200 OK"}} {
+	for address, probe := range map[string][2]string{clients: {"ruok", "imok"}, admin: {"GET /healthz HTTP/1.0\r\nHost: localhost\r\n\r\n", "200 OK"}} {
 		var conn net.Conn
 		for range 2 * openFiles {
 			if conn, err = net.Dial("tcp", address); err != nil {
