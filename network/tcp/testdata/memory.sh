@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Prints the resident memory of each node after so many durable writes, and fails if one has more
-# than 50 MB and, for each key, 130 bytes beside its value. It needs Go and Linux.
+# than 15 MB and, for each key, 130 bytes beside its value. The program's pages do not count: all nodes share
+# them, and the kernel decides how many it maps (36 to 44 MB of one program). It needs Go and Linux.
 #
 #   network/tcp/testdata/memory.sh [WRITES [KEYS [BYTES]]]
 #
@@ -9,7 +10,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 readonly writes=${1:-1000000} keys=${2:-${1:-1000000}} bytes=${3:-16}
-readonly most=$((50000000 + (130 + bytes) * keys))
+readonly most=$((15000000 + (130 + bytes) * keys))
 
 work=$(mktemp -d)
 trap '"$work/quorumlab" cluster down --dir "$work/cluster" >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
@@ -25,14 +26,14 @@ field() { awk -v name="$2:" '$1 == name { print $2 * 1024 }' "/proc/$1/status"; 
 
 failed=0
 for pid in $("$work/quorumlab" cluster status --dir "$work/cluster" --json | grep -o '"pid": *[0-9]*' | grep -o '[0-9]*$'); do
-	resident=$(field "$pid" VmRSS)
-	awk -v r="$resident" -v f="$(field "$pid" RssFile)" -v p="$(field "$pid" VmHWM)" 'BEGIN {
+	resident=$(field "$pid" VmRSS) shared=$(field "$pid" RssFile)
+	awk -v r="$resident" -v f="$shared" -v p="$(field "$pid" VmHWM)" 'BEGIN {
 		printf "resident %.1f MB, of which %.1f MB are the program, which all nodes share; at its peak %.1f MB\n", r / 1e6, f / 1e6, p / 1e6 }'
-	if ((resident >= most)); then
+	if ((resident - shared >= most)); then
 		failed=1
 	fi
 done
 if ((failed)); then
-	printf 'a node has more than %d MB after %d writes to %d keys\n' $((most / 1000000)) "$writes" "$keys"
+	printf 'a node has more than %d MB of its own after %d writes to %d keys\n' $((most / 1000000)) "$writes" "$keys"
 fi
 exit "$failed"
