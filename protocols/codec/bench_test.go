@@ -70,6 +70,14 @@ func BenchmarkCanonicalNode(b *testing.B) {
 	}
 }
 
+func BenchmarkEqualNodes(b *testing.B) {
+	codec, n := newCodec(b), benchNode()
+	clone := codec.Clone(n)
+	for b.Loop() {
+		codec.Equal(n, clone)
+	}
+}
+
 // libraryMessage is the message as fxamacker/cbor would have it: as an array,
 // because a map with names takes longer, and with tags for what stands behind
 // interfaces.

@@ -79,14 +79,6 @@ func (c *Codec) Canonical(v any) []byte {
 	return bytes.Clone(*room)
 }
 
-// Equal reports whether a and b have the same canonical bytes. It panics like Canonical.
-func (c *Codec) Equal(a, b any) bool {
-	first, second := c.encodeInScratch(a), c.encodeInScratch(b)
-	defer scratchBuffers.Put(first)
-	defer scratchBuffers.Put(second)
-	return bytes.Equal(*first, *second)
-}
-
 // UpdateChecksum returns the CRC-32 sum after the canonical bytes of v, without copying those. It panics like Canonical.
 func (c *Codec) UpdateChecksum(sum uint32, v any) uint32 {
 	room := c.encodeInScratch(v)

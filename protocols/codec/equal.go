@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"bytes"
 	"reflect"
 	"unsafe"
 )
@@ -37,4 +38,74 @@ func isCopyValue(a, b reflect.Value) bool {
 		return a.Bool() == b.Bool()
 	}
 	return a.CanUint() && a.Uint() == b.Uint() || a.CanInt() && a.Int() == b.Int()
+}
+
+// Equal reports whether a and b have the same canonical bytes, without encoding them. It panics like Clone, unless
+// it finds a difference first.
+func (c *Codec) Equal(a, b any) bool {
+	return c.any.equal(unsafe.Pointer(&a), unsafe.Pointer(&b), 0)
+}
+
+// equal reports whether the values at p and q, whose type s describes, have the same encoding.
+func (s *shape) equal(p, q unsafe.Pointer, depth int) bool {
+	switch s.kind {
+	case boolKind, intKind, uintKind:
+		return s.bits(p) == s.bits(q)
+	case stringKind:
+		return *(*string)(p) == *(*string)(q)
+	case bytesKind:
+		return bytes.Equal(*(*[]byte)(p), *(*[]byte)(q))
+	case sliceKind:
+		return s.equalElements(p, q, deeper(depth))
+	case arrayKind:
+		return s.equalElements(p, q, depth)
+	case mapKind:
+		return s.equalMaps(s.at(p), s.at(q), depth)
+	case structKind:
+		for i := range s.fields {
+			if f := &s.fields[i]; !f.equal(unsafe.Add(p, f.offset), unsafe.Add(q, f.offset), depth) {
+				return false
+			}
+		}
+		return true
+	case pointerKind:
+		x, y := *(*unsafe.Pointer)(p), *(*unsafe.Pointer)(q)
+		if x == nil || y == nil {
+			return x == y
+		}
+		return s.elem.equal(x, y, depth)
+	case interfaceKind:
+		first, x := s.dynamicValue(p)
+		second, y := s.dynamicValue(q)
+		return first == second && (first == nil || first.equal(x, y, deeper(depth)))
+	}
+	return s.kind == handleKind // All handles have the same encoding.
+}
+
+// equalElements is equal for two slices or arrays.
+func (s *shape) equalElements(p, q unsafe.Pointer, depth int) bool {
+	x, count := s.elements(p)
+	y, otherCount := s.elements(q)
+	if count != otherCount {
+		return false
+	}
+	for i := range uintptr(count) {
+		if !s.elem.equal(unsafe.Add(x, i*s.elem.size), unsafe.Add(y, i*s.elem.size), depth) {
+			return false
+		}
+	}
+	return true
+}
+
+// equalMaps is equal for two maps. It encodes them, because Go may tell keys apart that have the same encoding.
+func (s *shape) equalMaps(a, b reflect.Value, depth int) bool {
+	if a.Len() != b.Len() {
+		return false
+	}
+	room := scratchBuffers.Get().(*[]byte)
+	defer scratchBuffers.Put(room)
+	*room = s.appendMap((*room)[:0], a, depth)
+	middle := len(*room)
+	*room = s.appendMap(*room, b, depth)
+	return bytes.Equal((*room)[:middle], (*room)[middle:])
 }

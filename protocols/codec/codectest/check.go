@@ -94,7 +94,7 @@ func overwrite(p place) {
 }
 
 // canonical tests that two values have the same encoding if and only if they are equal, and that
-// codec.Diff finds no difference in exactly that case. It compares the argument a with a random
+// codec.Diff and Codec.Equal find no difference in exactly that case. It compares the argument a with a random
 // value, or with a slightly changed copy of a.
 func (s suite) canonical(t *rapid.T, a any) {
 	b := s.codec.Clone(a)
@@ -109,6 +109,9 @@ func (s suite) canonical(t *rapid.T, a any) {
 	bytesEqual, changes := bytes.Equal(s.codec.Canonical(a), s.codec.Canonical(b)), codec.Diff(a, b)
 	if want := equal(a, b); bytesEqual != want || (len(changes) == 0) != want {
 		t.Fatalf("values equal: %v, canonical bytes equal: %v, differences %+v\n%#v\n%#v", want, bytesEqual, changes, a, b)
+	}
+	if s.codec.Equal(a, b) != bytesEqual || s.codec.Equal(b, a) != bytesEqual {
+		t.Fatalf("Equal disagrees with the canonical bytes, which are equal: %v\n%#v\n%#v", bytesEqual, a, b)
 	}
 }
 
