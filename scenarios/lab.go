@@ -42,7 +42,11 @@ type Lab struct {
 // NewLab returns a Lab that can run the built-in protocols and those in extraProtocols. It returns
 // an error if a protocol's description is incomplete or its name is taken.
 func NewLab(extraProtocols ...protocols.Protocol) (*Lab, error) {
-	r, err := runner.New(append(catalog.All(), extraProtocols...))
+	newRunner := runner.NewBuiltin
+	if len(extraProtocols) > 0 {
+		newRunner = func() (*runner.Runner, error) { return runner.New(append(catalog.All(), extraProtocols...)) }
+	}
+	r, err := newRunner()
 	if err != nil {
 		return nil, err
 	}

@@ -136,7 +136,7 @@ func (r *Runner) newLoadedSimulator(name string, steps uint64, traceOut io.Write
 	if err != nil || traceOut == nil {
 		return s, err
 	}
-	recorder, err := trace.NewRecorder(traceOut, r.codec, trace.Header{Scenario: "bench", Run: "world", Seed: 1})
+	recorder, err := trace.NewRecorder(traceOut, r.codec(), trace.Header{Scenario: "bench", Run: "world", Seed: 1})
 	s.Watch(recorder)
 	return s, err
 }

@@ -36,7 +36,7 @@ type departure struct {
 
 // hashSteps returns an observer that hashes the steps of x.
 func (r *Runner) hashSteps(x *Execution) (*stepHashes, error) {
-	recorder, err := trace.NewRecorder(nil, r.codec, trace.Header{})
+	recorder, err := trace.NewRecorder(nil, r.codec(), trace.Header{})
 	h := &stepHashes{recorder: recorder}
 	x.Watch(h)
 	return h, err

@@ -102,7 +102,7 @@ func TestMessagesOfOtherVersions(t *testing.T) {
 					for _, f := range step.Sent {
 						link := w.Network.Link(f.From, f.To)
 						if at, found := link.Index(f.ID); found && !f.Marker {
-							if link.Queue[at].Message, err = lab.codec.FromNewer(link.Queue[at].Message); err != nil {
+							if link.Queue[at].Message, err = lab.codec().FromNewer(link.Queue[at].Message); err != nil {
 								t.Fatal(err)
 							}
 							renewed++

@@ -103,7 +103,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.watchPrograms(messages)
 	}
 	if options.Cost {
-		x.cost = cost.NewMeter(r.codec)
+		x.cost = cost.NewMeter(r.codec())
 		x.Watch(x.cost)
 	}
 	if options.HashSteps && setup.Protocol.Lab.RunStep != nil || options.Repeats != nil {
@@ -111,7 +111,7 @@ func (r *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.Watch(x.hasher)
 	}
 	if !options.SkipHash && options.NewBackend == nil {
-		if x.trace, err = trace.NewRecorder(options.Trace, r.codec, traceHeader(scenario, run, options)); err != nil {
+		if x.trace, err = trace.NewRecorder(options.Trace, r.codec(), traceHeader(scenario, run, options)); err != nil {
 			return nil, err
 		}
 		x.Watch(x.trace)

@@ -100,9 +100,11 @@ func newTrivialRunner(t testing.TB) *Runner {
 	}
 	lab.vocabulary.Protocols = append(slices.Clone(lab.vocabulary.Protocols), protocol)
 	types := catalog.All().Types().With(protocol.Types, sim.Types())
-	if lab.codec, err = codec.NewCodec(types); err != nil {
+	c, err := codec.NewCodec(types)
+	if err != nil {
 		t.Fatal(err)
 	}
+	lab.codec = func() *codec.Codec { return c }
 	return lab
 }
 

@@ -36,8 +36,8 @@ var ErrNotRepeated = errors.New("does not fail again")
 type Runner struct {
 	// Catalog lists the protocols that scenarios can name.
 	Catalog catalog.Catalog
-	// codec knows the types of all nodes, messages and records of those protocols.
-	codec *codec.Codec
+	// codec returns a codec that knows the types of all nodes, messages and records of those protocols.
+	codec func() *codec.Codec
 	// scenarioFolders maps the name of each built-in scenario to the folder that contains it.
 	scenarioFolders map[string]fs.FS
 	// modelCodec returns the codec for the model checker, which knows every type that occurs in a
@@ -62,15 +62,36 @@ func New(known catalog.Catalog) (*Runner, error) {
 			return nil, err
 		}
 	}
-	c, err := codec.NewCodec(known.Types(), realserver.Description().Types, sim.Types())
+	c, err := newCodec(known)
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	worldCodec := sync.OnceValues(func() (*codec.Codec, error) {
+	return newRunner(known, func() *codec.Codec { return c })
+}
+
+// NewBuiltin is New for the built-in protocols. It does not validate them, and analyses their types only when a run
+// needs them. That saves a quarter of the time in which a command starts.
+func NewBuiltin() (*Runner, error) {
+	known := catalog.All()
+	return newRunner(known, sync.OnceValue(func() *codec.Codec {
+		c, err := newCodec(known)
+		if err != nil {
+			panic(err) // Tests pass the same protocols to New.
+		}
+		return c
+	}))
+}
+
+func newCodec(known catalog.Catalog) (*codec.Codec, error) {
+	return codec.NewCodec(known.Types(), realserver.Description().Types, sim.Types())
+}
+
+func newRunner(known catalog.Catalog, runCodec func() *codec.Codec) (*Runner, error) {
+	modelCodec := sync.OnceValues(func() (*codec.Codec, error) {
 		return codec.NewCodec(known.Types(), sim.Types(), nodes.Types(), refine.Types())
 	})
 	folders, err := indexScenarios(known)
-	return &Runner{Catalog: known, codec: c, modelCodec: worldCodec, scenarioFolders: folders, vocabulary: vocabularyOf(known), findMutant: known.Mutant}, err
+	return &Runner{Catalog: known, codec: runCodec, modelCodec: modelCodec, scenarioFolders: folders, vocabulary: vocabularyOf(known), findMutant: known.Mutant}, err
 }
 
 // Options says how to execute a run. The zero value executes it in the simulator with seed 0.

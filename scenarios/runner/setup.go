@@ -39,7 +39,7 @@ func (r *Runner) newSetup(run *spec.Run, wrap func(protocols.Node) protocols.Nod
 	}
 	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
-		Wrap: wrap, Links: run.Links.Kind, Codec: r.codec, Clients: newClients(run),
+		Wrap: wrap, Links: run.Links.Kind, Codec: r.codec(), Clients: newClients(run),
 		NewStateMachine: kv.Factory(protocol, run.Initial), Names: run.Cluster.Names(),
 	}, nil
 }
