@@ -43,13 +43,13 @@ func openLong(t testing.TB) *stepper.Tree {
 	return tree
 }
 
-// fastest calls a function several times and returns the least processor time that a call took, so
-// that other load on the machine does not matter.
-func fastest(times int, what func(i int)) time.Duration {
+// fastest calls a function up to three times, until it meets the limit, and returns the least processor time that a call took.
+// So other load on the machine does not matter.
+func fastest(limit time.Duration, what func()) time.Duration {
 	best := time.Duration(1<<63 - 1)
-	for i := range times {
+	for i := 0; i < 3 && best > limit; i++ {
 		start := processorTime()
-		what(i)
+		what()
 		best = min(best, processorTime()-start)
 	}
 	return best
@@ -58,19 +58,20 @@ func fastest(times int, what func(i int)) time.Duration {
 // TestLongTrace checks that a run of 100,000 steps opens within a second, also from a file, and
 // that any step and the rows around it are available within 50 ms.
 func TestLongTrace(t *testing.T) {
+	const openLimit, goLimit = time.Second, 50 * time.Millisecond
 	started, used := time.Now(), processorTime()
 	var tree *stepper.Tree
-	opens := fastest(3, func(int) { tree = openLong(t) })
+	opens := fastest(openLimit, func() { tree = openLong(t) })
 	n := tree.Branch().Len()
 	if n < 100_000 {
 		t.Fatalf("it has only %d steps", n)
 	}
 	file := longTrace(t)
-	opens = max(opens, fastest(3, func(int) { tree = openFile(t, file) }))
+	opens = max(opens, fastest(openLimit, func() { tree = openFile(t, file) }))
 	goes := time.Duration(0)
 	for i := range 20 {
 		step := n * (i + 1) / 20
-		goes = max(goes, fastest(3, func(int) {
+		goes = max(goes, fastest(goLimit, func() {
 			tree.GoToStep(1)
 			tree.World()
 			tree.GoToStep(step)
@@ -83,7 +84,7 @@ func TestLongTrace(t *testing.T) {
 	if time.Since(started) > (processorTime()-used)*5/4 { // Other processes compete for the processors and their caches.
 		wide = 5
 	}
-	if opens > wide*time.Second || goes > wide*50*time.Millisecond {
+	if opens > wide*openLimit || goes > wide*goLimit {
 		t.Errorf("%d steps: opened in %v, going anywhere takes up to %v", n, opens, goes)
 	}
 }
