@@ -319,7 +319,12 @@ func (c *Config) decodeError(err error) error {
 		}
 	}
 	if unknown, ok := errors.AsType[*yaml.UnknownFieldError](err); ok {
-		p.Hint = hint.For(unknown.Token.Value, yamlKeys(reflect.TypeFor[Config]()))
+		p.Hint = helpHint
+		for _, document := range c.file.Docs {
+			if keys := keysBeside(unknown.Token.Position, document.Body, reflect.TypeFor[Config]()); keys != nil {
+				p.Hint = hint.For(unknown.Token.Value, keys)
+			}
+		}
 	} else if mismatch, ok := errors.AsType[*yaml.TypeError](err); ok {
 		p.Message, p.Hint = describeExpectedType(mismatch.DstType)
 	} else if overflow, ok := errors.AsType[*yaml.OverflowError](err); ok {
@@ -342,21 +347,38 @@ func describeExpectedType(expected reflect.Type) (message, hint string) {
 	return "this value has the wrong type", helpHint
 }
 
-// yamlKeys returns the YAML keys of a struct type and of all structs nested in it.
-func yamlKeys(t reflect.Type) []string {
+// yamlKeys returns the YAML key of each field of a struct type, in order.
+func yamlKeys(t reflect.Type) (names []string) {
+	for field := range t.Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+		names = append(names, name)
+	}
+	return names
+}
+
+// keysBeside returns the valid keys of the section that has a key at the given position, or nil if that is not within node.
+// node is decoded into the type t.
+func keysBeside(at *token.Position, node ast.Node, t reflect.Type) []string {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if t.Kind() != reflect.Struct {
+	section, isSection := node.(ast.MapNode)
+	if !isSection || t.Kind() != reflect.Struct {
 		return nil
 	}
-	var names []string
-	for field := range t.Fields() {
-		if name, _, _ := strings.Cut(field.Tag.Get("yaml"), ","); name != "" {
-			names = append(append(names, name), yamlKeys(field.Type)...)
+	names := yamlKeys(t)
+	for entry := section.MapRange(); entry.Next(); {
+		key := entry.Key().GetToken()
+		if *key.Position == *at {
+			return slices.DeleteFunc(names, func(name string) bool { return name == "" || name == "-" })
+		}
+		if field := slices.Index(names, key.Value); field >= 0 {
+			if keys := keysBeside(at, entry.Value(), t.Field(field).Type); keys != nil {
+				return keys
+			}
 		}
 	}
-	return names
+	return nil
 }
 
 // ErrorAt returns a configuration error (*Problem) with hint and a formatted message. The error

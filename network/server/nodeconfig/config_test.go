@@ -96,6 +96,7 @@ func TestBadConfigs(t *testing.T) {
 		"a negative limit":  {"id: 1", "limits: {requests: -1}\nid: 1", ":1:20", `"-1"`, "requests: use 1 to"},
 		"too much":          {"id: 1", "limits: {queue: 9999999999GiB}\nid: 1", ":1:17", "limits.queue", "to 1024MiB"},
 		"an unknown limit":  {"id: 1", "limits: {request: 1}\nid: 1", ":1:10", "unknown field", `did you mean "requests"?`},
+		"a misplaced key":   {"id: 1", "log: {tick: 1s}\nid: 1", ":1:7", "unknown field", "there are: level, format"},
 		"a port of nothing": {"127.0.0.1:4301", "127.0.0.1:", ":10:65", "no address", "admin:"},
 	} {
 		t.Run(name, func(t *testing.T) {
