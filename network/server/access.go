@@ -23,6 +23,10 @@ func (s *server) configureAccess(config *zkport.Config) {
 	if s.config.Parameters["readOnly"] == "yes" && config.SASL.Service != nil {
 		s.log.Warn("in read-only mode, no Java client can log in by Kerberos", "hint", "only a quorum can tell such a login from a replay")
 	}
+	if config.SASL.Service != nil && clientTransport(z) != zkport.Secure && !isLoopback(s.config.Listen.Clients) {
+		s.log.Warn("Kerberos protects no connection without TLS: anybody on the way to the clients' port can take one over, or try its login at another ensemble",
+			"principal", config.SASL.Service.Principal.String(), "hint", "let all clients use TLS; until then, keep their clocks synchronized, and give this principal to no other ensemble")
+	}
 	config.SuperSubject = z.SuperSubject
 	if config.SkipACL = z.SkipACL; z.SkipACL {
 		s.log.Warn("ACLs are not checked: every client of this server can read and change all znodes, and the members if reconfig is enabled",

@@ -161,6 +161,7 @@ func TestKerberosLoginIsUselessAtASuccessor(t *testing.T) {
 		"one copy serves reads early": func(c *testCluster, servers []*testServer, record func()) {
 			for _, s := range servers {
 				s.edit("parameters: {", `parameters: {readOnly: "yes", `)
+				s.edit("zookeeper: {", "zookeeper: {words: [isro], ")
 				s.start()
 			}
 			virtualtime.Sleep(time.Minute)
@@ -170,6 +171,9 @@ func TestKerberosLoginIsUselessAtASuccessor(t *testing.T) {
 			for i, s := range servers {
 				if s.start(); i == 0 {
 					virtualtime.Sleep(20 * time.Second)
+					if mode := s.word("isro"); mode != "ro" {
+						c.Fatalf("the lone server answers isro with %q", mode)
+					}
 					record()
 				}
 			}
@@ -226,5 +230,31 @@ func TestKerberosClientIsDisconnectedUntilItsLoginIsDurable(t *testing.T) {
 		close(resume)
 		virtualtime.Sleep(10 * time.Second)
 		c.wantText(servers[0].sendLogin(c.oneSidedLogin(keys))(), loggedIn)
+	})
+}
+
+func TestKerberosWithoutTLSIsWarnedOf(t *testing.T) {
+	const plainPort, clockAhead = "Kerberos protects no connection without TLS", "a client's clock is ahead"
+	withCluster(t, func(c *testCluster) {
+		servers, keys := c.kerberosCluster("")
+		log, err := os.Create(c.dir + "/log")
+		c.must(err)
+		c.Cleanup(func() { log.Close() })
+		s := servers[0]
+		c.must(s.stop())
+		s.start(WithLogOutput(log))
+		c.awaitService(servers)
+		c.wantText(s.sendLogin(c.oneSidedLogin(keys))(), loggedIn)
+		if text := s.read(log.Name()); strings.Contains(text, plainPort) || strings.Contains(text, clockAhead) {
+			c.Errorf("a local client with the right time has caused a warning:\n%s", text)
+		}
+
+		c.wantText(s.sendLogin(c.skewedLogin(keys, time.Minute))(), loggedIn)
+		c.wantText(s.read(log.Name()), clockAhead, "client=ann@R", "ahead=1m0s")
+
+		s.edit(s.address(clientPort), fmt.Sprint("0.0.0.0:", clientPort))
+		c.must(s.stop())
+		s.start(WithLogOutput(log))
+		c.wantText(s.read(log.Name()), plainPort)
 	})
 }

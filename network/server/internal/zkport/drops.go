@@ -179,6 +179,7 @@ func (p *Port) flushLogs() {
 	p.expiries.log.Flush()
 	p.acceptErrors.Flush()
 	p.saslFailures.Flush()
+	p.earlyLogins.Flush()
 	p.auditErrors.Flush()
 	p.reconfigRefusals.Flush()
 	for _, counter := range p.drops.all() {

@@ -130,6 +130,7 @@ type Port struct {
 	expiries         eventCounter
 	acceptErrors     *tcp.LimitedLog
 	saslFailures     *tcp.LimitedLog
+	earlyLogins      *tcp.LimitedLog
 	auditErrors      *tcp.LimitedLog
 	reconfigRefusals *tcp.LimitedLog
 	// unauthenticatedLines limits the audit lines for requests that lack a required login, and anonymousLines
@@ -208,6 +209,7 @@ func New(config Config) *Port {
 		expiries:             eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", maxExpiryLines)},
 		acceptErrors:         tcp.NewLimitedLog(config.Log, slog.LevelWarn, "no client's connection can be accepted", 1),
 		saslFailures:         tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's SASL login failed", maxDropLines),
+		earlyLogins:          tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's clock is ahead, so its login by Kerberos could be replayed after a restore", 1),
 		auditErrors:          tcp.NewLimitedLog(config.Log, slog.LevelError, "the audit log cannot be written", 2),
 		reconfigRefusals:     tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client cannot change the members", maxDropLines),
 		unauthenticatedLines: lineLimit{burst: 30, interval: time.Minute},

@@ -3,6 +3,7 @@ package zkport
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -144,11 +145,24 @@ func (c *connection) checkReplay(a kerberos.Authenticator) error {
 	case err != nil:
 		return newDropError(reasonLoginNotRecorded, err.Error())
 	case verdict == tree.LoginAccepted:
+		c.warnIfAhead(a)
 		return nil
 	case verdict == tree.LoginReplayed:
 		return newDropError(reasonLoginNotRecorded, fmt.Sprintf("the login of %s is a replay", a.Client))
 	}
 	return newDropError(reasonLoginNotRecorded, fmt.Sprintf("later logins of %s have been forgotten; compare the clocks of its hosts", a.Client))
+}
+
+// clockLeadMax is how far a client's clock may be ahead without a warning. Replacing an ensemble takes longer.
+const clockLeadMax = time.Second
+
+// warnIfAhead reports a login that an eavesdropper may have seen, and that a successor would not know to be from before its start.
+func (c *connection) warnIfAhead(a kerberos.Authenticator) {
+	_, isTLS := c.conn.(*tls.Conn)
+	if lead := time.Until(a.Time); lead > clockLeadMax && !isTLS {
+		c.port.earlyLogins.Log("client", a.Client.String(), "address", c.socket.RemoteAddr().String(), "ahead", lead.Round(time.Second),
+			"hint", "synchronize the clocks, or let the client use TLS")
+	}
 }
 
 // loginNonceBytes gives a nonce 80 random bits.
