@@ -3,6 +3,9 @@ package stepper_test
 import (
 	"bytes"
 	"context"
+	"math/rand/v2"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -55,6 +58,18 @@ func fastest(limit time.Duration, what func()) time.Duration {
 	return best
 }
 
+// slowdown returns how many times slower the processor is than the one for which the limits are meant, or 1 if it is faster.
+// That one sorts 200,000 strings in 60 ms. The machines that run the tests differ by a factor of three.
+func slowdown() float64 {
+	random, words := rand.New(rand.NewPCG(1, 1)), make([]string, 200_000)
+	start := processorTime()
+	for i := range words {
+		words[i] = strconv.FormatInt(random.Int64(), 10)
+	}
+	slices.Sort(words)
+	return max(1, float64(processorTime()-start)/float64(60*time.Millisecond))
+}
+
 // TestLongTrace checks that a run of 100,000 steps opens within a second, also from a file, and
 // that any step and the rows around it are available within 50 ms.
 func TestLongTrace(t *testing.T) {
@@ -80,11 +95,12 @@ func TestLongTrace(t *testing.T) {
 		}))
 	}
 	t.Logf("%d steps: opened in %v, going anywhere takes up to %v", n, opens, goes)
-	wide := time.Duration(1)
+	const marginMax = 5
+	margin := min(slowdown(), marginMax)
 	if time.Since(started) > (processorTime()-used)*5/4 { // Other processes compete for the processors and their caches.
-		wide = 5
+		margin = marginMax
 	}
-	if opens > wide*openLimit || goes > wide*goLimit {
+	if opens.Seconds() > margin*openLimit.Seconds() || goes.Seconds() > margin*goLimit.Seconds() {
 		t.Errorf("%d steps: opened in %v, going anywhere takes up to %v", n, opens, goes)
 	}
 }
