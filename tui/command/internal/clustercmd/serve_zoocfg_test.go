@@ -166,6 +166,10 @@ func TestAdminPortFailsClosed(t *testing.T) {
 	s := newZooServer(t, 1)
 	s.start(superDigestLine + "audit.enable=true\nadmin.restore.enabled=false\nenforce.auth.enabled=true\nenforce.auth.schemes=digest\n")
 	s.await("GET /readyz", "ok\n")
+	// This comes first, because the audit log records only the first 30 refusals of the following requests.
+	if code, output := s.runShell(adminapi.LoginVariable + "= quorumlab cluster backup b --servers " + s.admin); code != cli.ExitUsage || !strings.Contains(output, adminapi.LoginVariable) {
+		t.Errorf("a backup without a login: code %d, %s", code, output)
+	}
 	for what, want := range map[string]struct{ anonymous, superuser int }{
 		"GET /healthz": {200, 200}, "GET /metrics": {200, 200}, "GET /commands/mntr": {200, 200}, "GET /v1/status": {200, 200},
 		"GET /backup": {401, 200}, "GET /backup?local=yes": {401, 200}, "PUT /backup": {401, 403}, "PUT /members": {401, 403}, "PUT /leader": {401, 400},
@@ -177,9 +181,6 @@ func TestAdminPortFailsClosed(t *testing.T) {
 				t.Errorf("%s with the login %q: %d %.200s, want %d", what, login, got, body, status)
 			}
 		}
-	}
-	if code, output := s.runShell(adminapi.LoginVariable + "= quorumlab cluster backup b --servers " + s.admin); code != cli.ExitUsage || !strings.Contains(output, adminapi.LoginVariable) {
-		t.Errorf("a backup without a login: code %d, %s", code, output)
 	}
 	audit := s.read("zookeeper_audit.log")
 	for _, want := range []string{
