@@ -26,10 +26,10 @@ field() { awk -v name="$2:" '$1 == name { print $2 * 1024 }' "/proc/$1/status"; 
 
 failed=0
 for pid in $("$work/quorumlab" cluster status --dir "$work/cluster" --json | grep -o '"pid": *[0-9]*' | grep -o '[0-9]*$'); do
-	resident=$(field "$pid" VmRSS) shared=$(field "$pid" RssFile)
-	awk -v r="$resident" -v f="$shared" -v p="$(field "$pid" VmHWM)" 'BEGIN {
-		printf "resident %.1f MB, of which %.1f MB are the program, which all nodes share; at its peak %.1f MB\n", r / 1e6, f / 1e6, p / 1e6 }'
-	if ((resident - shared >= most)); then
+	own=$(field "$pid" RssAnon)
+	awk -v r="$(field "$pid" VmRSS)" -v o="$own" -v p="$(field "$pid" VmHWM)" 'BEGIN {
+		printf "resident %.1f MB, of which %.1f MB are the program, which all nodes share; at its peak %.1f MB\n", r / 1e6, (r - o) / 1e6, p / 1e6 }'
+	if ((own >= most)); then
 		failed=1
 	fi
 done
