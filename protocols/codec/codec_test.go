@@ -110,6 +110,7 @@ func TestUnregisteredTypeIsNamed(t *testing.T) {
 	for name, call := range map[string]func(){
 		"Canonical":  func() { codec.Canonical(v) },
 		"Clone":      func() { codec.Clone(v) },
+		"Equal":      func() { codec.Equal(v, v) },
 		"AppendJSON": func() { codec.AppendJSON(nil, v) },
 	} {
 		if got := panicOf(call); got != want {
@@ -260,5 +261,15 @@ func TestWithUnexported(t *testing.T) {
 	given.scratch = new(4)
 	if got, err := c.Decode(c.Canonical(&given)); err != nil || !reflect.DeepEqual(got, &want) {
 		t.Errorf("decoded %+v, %v; want %+v", got, err, want)
+	}
+
+	type key struct {
+		Kept    int
+		LeftOut int `codec:"-"`
+	}
+	for _, ambiguous := range []any{map[key]int{}, (*codec.Handle)(nil)} {
+		if _, err := plain.WithUnexported(codec.ByGoName(ambiguous)); err == nil {
+			t.Errorf("%T is accepted, although different values of it would have one encoding", ambiguous)
+		}
 	}
 }

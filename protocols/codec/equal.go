@@ -97,7 +97,7 @@ func (s *shape) equalElements(p, q unsafe.Pointer, depth int) bool {
 	return true
 }
 
-// equalMaps is equal for two maps. It encodes them, because Go may tell keys apart that have the same encoding.
+// equalMaps is equal for two maps. It compares their encodings, in which the entries are sorted.
 func (s *shape) equalMaps(a, b reflect.Value, depth int) bool {
 	if a.Len() != b.Len() {
 		return false

@@ -64,6 +64,19 @@ func TestEqualAgreesWithDeepEqual(t *testing.T) {
 	}
 }
 
+// Random pairs of values hardly ever differ only in a type.
+func TestCodecEqualTellsTypesApart(t *testing.T) {
+	c := newCodec(t)
+	values := []any{nil, false, 0, int64(0), uint64(0), zxid(0), "", level(""), []byte(nil), digest(nil), remove{}, &remove{}, (*remove)(nil), (*node)(nil)}
+	for i, a := range values {
+		for j, b := range values {
+			if c.Equal(a, b) != (i == j) || c.Equal(labelled{Inner: a}, labelled{Inner: b}) != (i == j) {
+				t.Errorf("Equal is wrong for %#v and %#v", a, b)
+			}
+		}
+	}
+}
+
 func BenchmarkEqualCopies(b *testing.B) {
 	type entry struct {
 		Client, Request uint64

@@ -174,6 +174,9 @@ func checkKey(t reflect.Type, path string) {
 		checkKey(t.Elem(), path+"[key][]")
 	case reflect.Struct:
 		for f := range t.Fields() {
+			if f.Tag.Get("codec") == "-" { // Two keys could have the same encoding, and would have no order.
+				refuse("%s[key].%s: a field that is left out cannot be a part of a map key", path, f.Name)
+			}
 			checkKey(f.Type, path+"[key]."+f.Name)
 		}
 	case reflect.Interface, reflect.Float32, reflect.Float64, reflect.Complex64,
@@ -196,6 +199,8 @@ func (c *Codec) register(name string, t reflect.Type) *shape {
 	if t.Kind() == reflect.Pointer {
 		if named = t.Elem(); t.Name() != "" || named.Kind() != reflect.Struct {
 			refuse("%s: only pointers to structs can be registered", t)
+		} else if named == handleType {
+			refuse("%s: use the handle itself", t)
 		}
 	}
 	if named.Kind() == reflect.Struct && named.Name() == "" {
