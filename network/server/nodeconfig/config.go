@@ -3,9 +3,7 @@ package nodeconfig
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"os"
@@ -19,9 +17,6 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/lexer"
-	"github.com/goccy/go-yaml/parser"
-	"github.com/goccy/go-yaml/token"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -222,163 +217,17 @@ func Read(name string) (*Config, error) {
 // recognizes by the content. For a zoo.cfg it also reads the -D flags in the environment, and files
 // such as myid. The error is a *Problem, or joins several.
 func Parse(name string, source []byte) (*Config, error) {
-	c := &Config{name: name, source: source}
-	if zooCfgLine.Match(source) {
+	if zooCfgLine.Match(source) && !yamlLine.Match(source) {
 		return parseZooCfg(name, source)
 	}
-	if err := c.checkSize(); err != nil {
+	// The library takes a byte order mark for a part of a key, and counts a comment that ends in CRLF as two lines.
+	source = bytes.ReplaceAll(bytes.TrimPrefix(source, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
+	c := &Config{name: name, source: source}
+	if err := c.decode(); err != nil {
 		return nil, err
-	}
-	file, err := parser.ParseBytes(source, 0)
-	if err != nil {
-		return nil, c.decodeError(err)
-	}
-	c.file = file
-	decoder := yaml.NewDecoder(bytes.NewReader(source), yaml.DisallowUnknownField())
-	if err := decoder.Decode(c); errors.Is(err, io.EOF) {
-		return nil, &Problem{File: name, Message: "the file is empty", Hint: helpHint}
-	} else if err != nil {
-		return nil, c.decodeError(err)
 	}
 	c.Tick = cmp.Or(c.Tick, DefaultTick)
 	return c, c.validate()
-}
-
-// The limits on the size and nesting of a YAML configuration. A configuration for a hundred nodes
-// has a fifth of the maximum size, and needs three levels of nesting.
-const (
-	maxFileBytes  = 32 << 10
-	maxNesting    = 16
-	maxEmptyLines = 1000
-)
-
-// findTooManyEmptyLines returns the number of the first line that follows maxEmptyLines line breaks
-// with only spaces between them, or 0 if there is no such line.
-func findTooManyEmptyLines(source []byte) int {
-	line, breaks := 1, 0
-	for _, b := range source {
-		switch b {
-		case ' ', '\t', '\r':
-		case '\n':
-			if line, breaks = line+1, breaks+1; breaks == maxEmptyLines {
-				return line
-			}
-		default:
-			breaks = 0
-		}
-	}
-	return 0
-}
-
-// checkSize rejects a node's configuration file if parsing it would cost the YAML library much
-// memory or time.
-func (c *Config) checkSize() error {
-	if len(c.source) > maxFileBytes {
-		return &Problem{File: c.name, Message: fmt.Sprintf("a configuration has at most %d bytes, this has more", maxFileBytes)}
-	}
-	if line := findTooManyEmptyLines(c.source); line != 0 {
-		return &Problem{
-			File: c.name, Message: fmt.Sprintf("more than %d empty lines in a row", maxEmptyLines), Line: line, Column: 1,
-			Hint: helpHint,
-		}
-	}
-	depth, dashes := 0, 0
-	for _, t := range lexer.Tokenize(string(c.source)) {
-		message := ""
-		if dashes++; t.Type != token.SequenceEntryType && t.Type != token.MappingKeyType {
-			dashes = 0 // "- - -" and "? ? ?" nest without brackets
-		}
-		switch t.Type {
-		case token.SequenceStartType, token.MappingStartType:
-			depth++
-		case token.SequenceEndType, token.MappingEndType:
-			depth--
-		case token.AnchorType, token.AliasType, token.MergeKeyType:
-			message = "a configuration has no anchors and aliases"
-		}
-		if depth+dashes > maxNesting {
-			message = fmt.Sprintf("more than %d levels of nesting", maxNesting)
-		}
-		if message != "" {
-			p := t.Position
-			return &Problem{File: c.name, Message: message, Line: p.Line, Column: p.Column, Hint: helpHint}
-		}
-	}
-	return nil
-}
-
-// decodeError turns an error from the YAML library into a configuration error that gives its
-// position in the file.
-func (c *Config) decodeError(err error) error {
-	p := &Problem{File: c.name, Message: err.Error()}
-	if yamlErr, ok := errors.AsType[yaml.Error](err); ok {
-		p.Message = yamlErr.GetMessage()
-		if token := yamlErr.GetToken(); token != nil {
-			p.Line, p.Column = token.Position.Line, token.Position.Column
-			p.Excerpt = c.excerpt(p.Line, p.Column)
-		}
-	}
-	if unknown, ok := errors.AsType[*yaml.UnknownFieldError](err); ok {
-		p.Hint = helpHint
-		for _, document := range c.file.Docs {
-			if keys := keysBeside(unknown.Token.Position, document.Body, reflect.TypeFor[Config]()); keys != nil {
-				p.Hint = hint.For(unknown.Token.Value, keys)
-			}
-		}
-	} else if mismatch, ok := errors.AsType[*yaml.TypeError](err); ok {
-		p.Message, p.Hint = describeExpectedType(mismatch.DstType)
-	} else if overflow, ok := errors.AsType[*yaml.OverflowError](err); ok {
-		p.Message, p.Hint = describeExpectedType(overflow.DstType)
-	}
-	return p
-}
-
-// describeExpectedType returns a message and a hint for a value that cannot be decoded into the given
-// type. They avoid the names of Go types.
-func describeExpectedType(expected reflect.Type) (message, hint string) {
-	switch expected {
-	case reflect.TypeFor[protocols.NodeID]():
-		return "expected the number of a node, from 1 to 65535", "id: 1"
-	case reflect.TypeFor[time.Duration]():
-		return "expected a duration with its unit", "tick: 100ms"
-	case reflect.TypeFor[string]():
-		return "expected a string", ""
-	}
-	return "this value has the wrong type", helpHint
-}
-
-// yamlKeys returns the YAML key of each field of a struct type, in order.
-func yamlKeys(t reflect.Type) (names []string) {
-	for field := range t.Fields() {
-		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
-		names = append(names, name)
-	}
-	return names
-}
-
-// keysBeside returns the valid keys of the section that has a key at the given position, or nil if that is not within node.
-// node is decoded into the type t.
-func keysBeside(at *token.Position, node ast.Node, t reflect.Type) []string {
-	if t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
-	section, isSection := node.(ast.MapNode)
-	if !isSection || t.Kind() != reflect.Struct {
-		return nil
-	}
-	names := yamlKeys(t)
-	for entry := section.MapRange(); entry.Next(); {
-		key := entry.Key().GetToken()
-		if *key.Position == *at {
-			return slices.DeleteFunc(names, func(name string) bool { return name == "" || name == "-" })
-		}
-		if field := slices.Index(names, key.Value); field >= 0 {
-			if keys := keysBeside(at, entry.Value(), t.Field(field).Type); keys != nil {
-				return keys
-			}
-		}
-	}
-	return nil
 }
 
 // ErrorAt returns a configuration error (*Problem) with hint and a formatted message. The error

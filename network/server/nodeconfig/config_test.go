@@ -96,7 +96,19 @@ func TestBadConfigs(t *testing.T) {
 		"a negative limit":  {"id: 1", "limits: {requests: -1}\nid: 1", ":1:20", `"-1"`, "requests: use 1 to"},
 		"too much":          {"id: 1", "limits: {queue: 9999999999GiB}\nid: 1", ":1:17", "limits.queue", "to 1024MiB"},
 		"an unknown limit":  {"id: 1", "limits: {request: 1}\nid: 1", ":1:10", "unknown field", `did you mean "requests"?`},
-		"a misplaced key":   {"id: 1", "log: {tick: 1s}\nid: 1", ":1:7", "unknown field", "there are: level, format"},
+		"a misplaced key":   {"id: 1", "log: {tick: 1s}\nid: 1", ":1:7", "unknown field", "its place is tick"},
+		"an unheard-of key": {"id: 1", "log: {colour: 1}\nid: 1", ":1:7", "unknown field", "there are: level, format"},
+		"ZooKeeper's key":   {"data: ", "dataDir: ", ":6:1", `unknown field "dataDir"`, " data, "},
+		"an octal number":   {"demo", "0123", ":2:10", "ambiguous", "in quotes"},
+		"a peer twice":      {"  2: 127", "  0x2: here:1\n  2: 127", ":8:3", "ambiguous", "in decimal"},
+		"a fraction":        {"id: 1", "id: 1\nmembers: [1.7]", ":2:11", "rounded", "whole number"},
+		"no list":           {"id: 1", "id: 1\nmembers: 1", ":2:10", "sequence is expected", "in brackets"},
+		"a number as a key": {"id: 1", "http: {disableRestore: true, 2: x}\nid: 1", ":1:30", `unknown field "2"`, "there are: "},
+		"null as a key":     {"id: 1", "id: 1\nnull: x", ":2:1", `unknown field "null"`, "there are: id, "},
+		"a tag":             {"id: 1", "id: 1\nmembers: !!str x", ":2:10", "no tags", "in quotes"},
+		"an explicit key":   {"id: 1", "? id\n: 1", ":1:1", "explicit keys", "in quotes"},
+		"two documents":     {"id: 1", "---\nid: 1\n---\nlog: {}", ":4:1", "a second document", "remove the line"},
+		"a file of Windows": {"id: 1", "\ufeff# one\r\n# two\r\nid: one\r", ":3:5", "the number of a node", "id: 1"},
 		"a port of nothing": {"127.0.0.1:4301", "127.0.0.1:", ":10:65", "no address", "admin:"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -127,9 +139,9 @@ func FuzzParse(f *testing.F) {
 
 // TestNestingWithoutBrackets: it is refused before the parser has spent memory on it.
 func TestNestingWithoutBrackets(t *testing.T) {
-	for _, level := range []string{"- ", "? "} {
+	for level, want := range map[string]string{"- ": "levels of nesting", "? ": "explicit keys"} {
 		_, err := nodeconfig.Parse("node.yaml", []byte("id:\n"+strings.Repeat(level, 100)))
-		if err == nil || !strings.Contains(err.Error(), "levels of nesting") {
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", level, err)
 		}
 	}

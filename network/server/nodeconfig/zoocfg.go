@@ -71,7 +71,10 @@ func zooCfgKey(yamlPath string) string {
 	return "quorumlab." + yamlPath
 }
 
-// zooCfgLine matches a line that a zoo.cfg has and a YAML configuration never does.
+// yamlLine matches a line that every YAML configuration in block style has, and no zoo.cfg.
+var yamlLine = regexp.MustCompile(`(?m)^protocol: `)
+
+// zooCfgLine matches a line that a zoo.cfg has and a valid YAML configuration never does.
 var zooCfgLine = regexp.MustCompile(`(?m)(^|\r|\x{feff})[ \t]*(zookeeper\.)?(dataDir[ \t=:]|(clientPort|tickTime)[ \t]*=)`)
 
 // zooCfgParser turns a zoo.cfg into a Config. It collects problems instead of stopping at the first, so
