@@ -23,10 +23,6 @@ func (s *server) configureAccess(config *zkport.Config) {
 	if s.config.Parameters["readOnly"] == "yes" && config.SASL.Service != nil {
 		s.log.Warn("in read-only mode, no Java client can log in by Kerberos", "hint", "only a quorum can tell such a login from a replay")
 	}
-	if config.SASL.Service != nil && clientTransport(z) != zkport.Secure && !isLoopback(s.config.Listen.Clients) {
-		s.log.Warn("Kerberos protects no connection without TLS: anybody on the way to the clients' port can take one over, or try its login at another ensemble",
-			"principal", config.SASL.Service.Principal.String(), "hint", "let all clients use TLS; until then, keep their clocks synchronized, and give this principal to no other ensemble")
-	}
 	config.SuperSubject = z.SuperSubject
 	if config.SkipACL = z.SkipACL; z.SkipACL {
 		s.log.Warn("ACLs are not checked: every client of this server can read and change all znodes, and the members if reconfig is enabled",
@@ -39,9 +35,17 @@ func (s *server) configureAccess(config *zkport.Config) {
 }
 
 // addPeerLogins makes the driver's connections begin with a login by SASL, if the configuration asks for it.
+// It warns if the peer port is open to all.
 func (s *server) addPeerLogins(driver *tcp.Config) {
+	if driver.Listener == nil {
+		return
+	}
 	peers := s.config.ZooKeeper.SASL.Peers
-	if peers == nil || driver.Listener == nil {
+	if peers == nil {
+		if s.config.TLS == nil && !listensOnLoopback(driver.Listener) {
+			s.log.Warn("anybody who reaches the peer port can act as a server", "address", s.config.Listen.Peers,
+				"hint", "let the servers use TLS (sslQuorum=true in a zoo.cfg, tls in YAML), or listen at an address that only they reach")
+		}
 		return
 	}
 	users := peerlogin.Users{Passwords: peers.Passwords(), Kerberos: s.kerberos.peerPrincipals(driver.Peers)}
@@ -72,10 +76,14 @@ func (s *server) describeAccess() (rows [][2]string) {
 		rows = append(rows, [2]string{"SASL users", fmt.Sprintf("%d in %s, with DIGEST-MD5", len(z.SASL.Passwords()), z.SASL.JAAS)})
 	}
 	if service := s.kerberos.clients; service != nil {
-		rows = append(rows, [2]string{"Kerberos", fmt.Sprintf("clients need tickets for %s, whose keys are in %s", service.Principal, service.Keytab)})
+		rows = append(rows, [2]string{"Kerberos", fmt.Sprintf("clients can log in with tickets for %s, whose keys are in %s", service.Principal, service.Keytab)})
 	}
 	if peers := z.SASL.Peers; peers != nil && peers.RequiresLogin && s.kerberos.peers != nil {
-		rows = append(rows, [2]string{"peers' login", fmt.Sprintf("required, with a ticket for %s or one of %d passwords", s.kerberos.peers.Principal, len(peers.Passwords()))})
+		text := fmt.Sprintf("required, with a ticket for %s", s.kerberos.peers.Principal)
+		if len(peers.Passwords()) > 0 {
+			text += " or a password"
+		}
+		rows = append(rows, [2]string{"peers' login", text})
 	} else if peers != nil && peers.RequiresLogin {
 		rows = append(rows, [2]string{"peers' login", "required, with DIGEST-MD5"})
 	} else if peers != nil {

@@ -59,7 +59,7 @@ func loadKerberos(c *nodeconfig.Config) (k kerberosLogins, err error) {
 		return &credentials
 	}
 	if k.clients, k.peers, k.learner = load(sasl.Service()), load(server), load(learner); err != nil {
-		return k, c.ErrorAt("$.zookeeper.sasl.jaas", "the user that runs the server must be able to read the keytab, which klist -ke lists", "Kerberos cannot be used: %v", err)
+		return k, c.ErrorAt("$.zookeeper.sasl.jaas", "the keytab needs an AES key of the principal (see klist -ke), and the server's user must be able to read it", "Kerberos cannot be used: %v", err)
 	}
 	if k.clients != nil {
 		k.naming = kerberos.Naming{DefaultRealm: cmp.Or(realm, k.clients.Principal.Realm), RemovesHost: sasl.Kerberos.RemoveHost, RemovesRealm: sasl.Kerberos.RemoveRealm}

@@ -234,7 +234,7 @@ func TestKerberosClientIsDisconnectedUntilItsLoginIsDurable(t *testing.T) {
 }
 
 func TestKerberosWithoutTLSIsWarnedOf(t *testing.T) {
-	const plainPort, clockAhead = "Kerberos protects no connection without TLS", "a client's clock is ahead"
+	const plainPort, clockAhead = "whoever sees a login by Kerberos", "a client's clock is ahead"
 	withCluster(t, func(c *testCluster) {
 		servers, keys := c.kerberosCluster("")
 		log, err := os.Create(c.dir + "/log")

@@ -166,3 +166,13 @@ func TestConfHasTheUnitsOfTheZooCfg(t *testing.T) {
 		c.wantText(describeSettings(config, config.Parameters), "clientPort=3\n", "tickTime=2000\n", "maxSessionTimeout=40000\n", "initLimit=7\n")
 	})
 }
+
+func TestMisspelledWordIsWarnedOf(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		log, err := os.Create(c.dir + "/log")
+		c.must(err)
+		c.Cleanup(func() { log.Close() })
+		s := c.add(1, "zookeeper", "zookeeper: {words: [rouk]}").start(WithLogOutput(log))
+		c.wantText(s.read(log.Name()), "four-letter word does not exist", "word=rouk", "ruok")
+	})
+}

@@ -4,6 +4,8 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -111,6 +113,35 @@ func TestFailedLoginsOfPeersAreLogged(t *testing.T) {
 			}
 			virtualtime.Sleep(6 * time.Second)
 			c.wantText(s.read(log.Name()), `level=WARN msg="a peer's login failed"`, "address=", "suppressed=3")
+		})
+	}
+}
+
+func TestOpenPortsAreWarnedOf(t *testing.T) {
+	const eavesdropper, client, peer = "anybody on the way to the clients' port", "anybody who reaches the clients' port", "anybody who reaches the peer port"
+	for _, test := range []struct {
+		host, settings string
+		want           []string
+	}{
+		{"127.0.0.1", "", nil},
+		{"0.0.0.0", "", []string{eavesdropper, client, peer}},
+		{"0.0.0.0", "zookeeper: {requireAuth: [sasl], sasl: {jaas: DIR/jaas}}", []string{eavesdropper, peer}},
+		{"0.0.0.0", "tls: {certificate: DIR/key, authority: DIR/key}\npeerTLS: {name: any}\nzookeeper: {tls: {certificate: DIR/key, authority: DIR/key}}", nil},
+	} {
+		withCluster(t, func(c *testCluster) {
+			c.issue("key", nil, "127.0.0.1", 1)
+			c.must(os.WriteFile(c.dir+"/jaas", []byte(`Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_a="b"; };`), 0o600))
+			log, err := os.Create(c.dir + "/log")
+			c.must(err)
+			c.Cleanup(func() { log.Close() })
+			s := c.add(1, "zookeeper", test.settings, 1, 2)
+			s.edit(s.host, test.host)
+			text := s.start(WithLogOutput(log)).read(log.Name())
+			for _, warning := range []string{eavesdropper, client, peer} {
+				if strings.Contains(text, warning) != slices.Contains(test.want, warning) {
+					c.Errorf("%s with %q: want the warnings %q:\n%s", test.host, test.settings, test.want, text)
+				}
+			}
 		})
 	}
 }

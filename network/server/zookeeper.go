@@ -40,20 +40,33 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 		s.closers = append(s.closers, file)
 		s.audit, config.Audit = file, file
 	}
-	tlsSettings := "zookeeper.tls"
-	if c.ZooCfg != nil {
-		tlsSettings = "secureClientPort in the place of clientPort, with ssl.keyStore.location and ssl.trustStore.location"
-	}
-	switch {
-	case isLoopback(c.Listen.Clients) && (z.Secure == "" || isLoopback(z.Secure)):
-	case clientTransport(z) != zkport.Secure && !isLoopback(c.Listen.Clients):
-		s.log.Warn("anybody on the way to the clients' port can read passwords, and anybody who reaches it can change all nodes without an ACL", "clients", c.Listen.Clients,
-			"hint", "let clients use TLS ("+tlsSettings+"), or listen at an address that only they reach")
-	case (z.ClientAuth == "want" || z.ClientAuth == "none") && !requiresSecret(z):
-		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates: "+c.SettingSyntax("zookeeper.clientAuth", "need"))
-	}
+	s.warnOfOpenClientPort()
 	config.TLS = s.clientTLSConfig()
 	return zkport.New(config), nil
+}
+
+// warnOfOpenClientPort logs what others can do at the clients' ports, unless those are on the loopback interface.
+func (s *server) warnOfOpenClientPort() {
+	c, z := s.config, &s.config.ZooKeeper
+	useTLS, requireLogin := "zookeeper.tls, with zookeeper.clientAuth: none if they have no certificates", "zookeeper: {requireAuth: [sasl]}"
+	if c.ZooCfg != nil {
+		useTLS = "secureClientPort as the only port for clients, with ssl.keyStore.location, ssl.trustStore.location, and ssl.clientAuth=none if they have no certificates"
+		requireLogin = "sessionRequireClientSASLAuth=true"
+	}
+	isPlain := clientTransport(z) != zkport.Secure && !isLoopback(c.Listen.Clients)
+	if isPlain {
+		s.log.Warn("anybody on the way to the clients' port can read data and passwords, and take over a connection", "clients", c.Listen.Clients,
+			"hint", "let clients use TLS ("+useTLS+"), or listen at an address that only they reach")
+	}
+	if service := s.kerberos.clients; isPlain && service != nil {
+		s.log.Warn("without TLS, whoever sees a login by Kerberos can try it at another ensemble", "principal", service.Principal.String(),
+			"hint", "until all clients use TLS, keep their clocks synchronized, and give this principal to no other ensemble")
+	}
+	isLocal := isLoopback(c.Listen.Clients) && (z.Secure == "" || isLoopback(z.Secure))
+	if !isLocal && !requiresSecret(z) && (isPlain || z.ClientAuth == "want" || z.ClientAuth == "none") {
+		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL",
+			"hint", "require a login ("+requireLogin+"), or TLS with certificates ("+c.SettingSyntax("zookeeper.clientAuth", "need")+")")
+	}
 }
 
 // requiresSecret reports whether every client must log in with a password or a certificate that the server

@@ -22,6 +22,7 @@ import (
 	"quorumlab/network/server/internal/metric"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/hint"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
 )
@@ -209,7 +210,7 @@ func New(config Config) *Port {
 		expiries:             eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", maxExpiryLines)},
 		acceptErrors:         tcp.NewLimitedLog(config.Log, slog.LevelWarn, "no client's connection can be accepted", 1),
 		saslFailures:         tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's SASL login failed", maxDropLines),
-		earlyLogins:          tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's clock is ahead, so its login by Kerberos could be replayed after a restore", 1),
+		earlyLogins:          tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client's clock is ahead, so its login by Kerberos could be replayed after a restore", maxDropLines),
 		auditErrors:          tcp.NewLimitedLog(config.Log, slog.LevelError, "the audit log cannot be written", 2),
 		reconfigRefusals:     tcp.NewLimitedLog(config.Log, slog.LevelWarn, "a client cannot change the members", maxDropLines),
 		unauthenticatedLines: lineLimit{burst: 30, interval: time.Minute},
@@ -229,6 +230,11 @@ func New(config Config) *Port {
 	p.encodingBuffer <- nil
 	for word := range fourLetterWords {
 		p.wordAnswers[word] = new(metric.Coalescer[*sharedBody])
+	}
+	for _, word := range config.Words {
+		if word != "*" && fourLetterWords[word] == nil { // ZooKeeper accepts such a list too.
+			p.log.Warn("an allowed four-letter word does not exist", "word", word, "hint", hint.For(word, slices.Sorted(maps.Keys(fourLetterWords))))
+		}
 	}
 	go p.runHousekeeping()
 	p.stats.startTime = time.Now()

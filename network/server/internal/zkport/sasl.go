@@ -128,6 +128,7 @@ func (c *connection) checkReplay(a kerberos.Authenticator) error {
 	if c.port.isBeforeStart(a.Time) {
 		return newDropError(reasonLoginNotRecorded, fmt.Sprintf("the login of %s is from before this server served; it is a replay, or the client's clock is behind the server's", a.Client))
 	}
+	c.warnIfAhead(a)
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
 	go func() {
@@ -145,7 +146,6 @@ func (c *connection) checkReplay(a kerberos.Authenticator) error {
 	case err != nil:
 		return newDropError(reasonLoginNotRecorded, err.Error())
 	case verdict == tree.LoginAccepted:
-		c.warnIfAhead(a)
 		return nil
 	case verdict == tree.LoginReplayed:
 		return newDropError(reasonLoginNotRecorded, fmt.Sprintf("the login of %s is a replay", a.Client))
