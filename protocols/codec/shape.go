@@ -118,7 +118,7 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 		s.kind, s.elem = arrayKind, c.shape(t.Elem(), path+"[]")
 		s.flat, s.minSize = s.elem.flat, 1+t.Len()*s.elem.minSize
 	case reflect.Map:
-		checkKey(t.Key(), path)
+		c.checkKey(t.Key(), path)
 		s.kind, c.shapes[t] = mapKind, s // The shape is stored first, as for a slice.
 		s.key, s.elem = c.shape(t.Key(), path+"[key]"), c.shape(t.Elem(), path+"[]")
 	case reflect.Struct:
@@ -168,16 +168,16 @@ func (s *shape) addFields(path string) {
 // checkKey aborts the registration of a map type if its key type t contains an interface, a
 // pointer, a channel or a floating-point number. A floating-point key, directly or in an interface,
 // could be NaN, which equals no other key. path tells the user where the map occurs.
-func checkKey(t reflect.Type, path string) {
+func (c *Codec) checkKey(t reflect.Type, path string) {
 	switch t.Kind() {
 	case reflect.Array:
-		checkKey(t.Elem(), path+"[key][]")
+		c.checkKey(t.Elem(), path+"[key][]")
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if f.Tag.Get("codec") == "-" { // Two keys could have the same encoding, and would have no order.
+			if c.acceptsUnexported && f.Tag.Get("codec") == "-" { // Two keys could have the same encoding, and would have no order.
 				refuse("%s[key].%s: a field that is left out cannot be a part of a map key", path, f.Name)
 			}
-			checkKey(f.Type, path+"[key]."+f.Name)
+			c.checkKey(f.Type, path+"[key]."+f.Name)
 		}
 	case reflect.Interface, reflect.Float32, reflect.Float64, reflect.Complex64,
 		reflect.Complex128, reflect.Pointer, reflect.Chan:
