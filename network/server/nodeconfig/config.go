@@ -415,5 +415,12 @@ func (c *Config) Write(name string) error {
 	if err != nil {
 		return err
 	}
+	again := &Config{name: name, source: text}
+	if err := again.decode(); err != nil {
+		return err
+	}
+	if second, err := yaml.Marshal(again); err != nil || !bytes.Equal(second, text) { // The library misquotes some control characters.
+		return &Problem{File: name, Message: "a text of the configuration cannot be written in YAML", Hint: "use names without control characters"}
+	}
 	return os.WriteFile(name, append([]byte("# `quorumlab cluster up` and `cluster add` rewrite this file: changes made here are lost.\n"), text...), 0o600)
 }

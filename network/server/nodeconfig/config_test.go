@@ -101,7 +101,15 @@ func TestBadConfigs(t *testing.T) {
 		"ZooKeeper's key":   {"data: ", "dataDir: ", ":6:1", `unknown field "dataDir"`, " data, "},
 		"an octal number":   {"demo", "0123", ":2:10", "ambiguous", "in quotes"},
 		"a peer twice":      {"  2: 127", "  0x2: here:1\n  2: 127", ":8:3", "ambiguous", "in decimal"},
-		"a fraction":        {"id: 1", "id: 1\nmembers: [1.7]", ":2:11", "rounded", "whole number"},
+		"a fraction":        {"id: 1", "id: 1\nmembers: [1.7]", ":2:11", "ambiguous", "whole number"},
+		"a quoted fraction": {"id: 1", `id: "1.7"`, ":1:5", "ambiguous", "whole number"},
+		"infinity as text":  {"demo", ".inf", ":2:10", "ambiguous", "in quotes"},
+		"an empty section":  {"id: 1", "tls:\nid: 1", ":1:", "a value is missing", "remove the key"},
+		"an empty list":     {"id: 1", "zookeeper: {requireAuth}\nid: 1", ":1:", "a value is missing", "remove the key"},
+		"a tab":             {"/tmp/data", "/tmp/a\tb", ":6:", "a tab", "double quotes"},
+		"a bad escape":      {"/tmp/data", `"C:\users"`, ":6:7", "invalid escape", "single quotes"},
+		"Latin-1":           {"/tmp/data", "/tmp/\xe9", "", "not in UTF-8", "iconv"},
+		"a directive":       {"id: 1", "%awaitRestore: true\n---\nid: 1", ":1:1", "directives", "in quotes"},
 		"no list":           {"id: 1", "id: 1\nmembers: 1", ":2:10", "sequence is expected", "in brackets"},
 		"a number as a key": {"id: 1", "http: {disableRestore: true, 2: x}\nid: 1", ":1:30", `unknown field "2"`, "there are: "},
 		"null as a key":     {"id: 1", "id: 1\nnull: x", ":2:1", `unknown field "null"`, "there are: id, "},
@@ -143,6 +151,27 @@ func TestNestingWithoutBrackets(t *testing.T) {
 		_, err := nodeconfig.Parse("node.yaml", []byte("id:\n"+strings.Repeat(level, 100)))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", level, err)
+		}
+	}
+}
+
+func TestWriteKeepsOrRefusesEveryText(t *testing.T) {
+	for text, mustWork := range map[string]bool{
+		"0123": true, "1e3": true, "!x": true, "---": true, "a: b": true, "null": true, `C:\users`: true, "a b#c": true, "é": true,
+		"? x": false, ".inf": false, "a\tb": false, "a\r\nb": false, "\n": false,
+	} {
+		c, err := nodeconfig.Parse("node.yaml", []byte(good))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Data = text
+		name := filepath.Join(t.TempDir(), "node.yaml")
+		if err := c.Write(name); err != nil {
+			if mustWork {
+				t.Errorf("%q: %v", text, err)
+			}
+		} else if again, err := nodeconfig.Read(name); err != nil || again.Data != text {
+			t.Errorf("%q is read again as %+v, %v", text, again, err)
 		}
 	}
 }

@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -27,7 +30,7 @@ func (c *Config) decode() (err error) {
 	if c.file, err = parser.ParseBytes(c.source, 0); err != nil {
 		return c.decodeError(err)
 	}
-	c.file.Docs = slices.DeleteFunc(c.file.Docs, func(d *ast.DocumentNode) bool { return d.Body == nil || d.Body.Type() == ast.DirectiveType })
+	c.file.Docs = slices.DeleteFunc(c.file.Docs, func(d *ast.DocumentNode) bool { return d.Body == nil })
 	if len(c.file.Docs) == 0 {
 		return &Problem{File: c.name, Message: "the file is empty", Hint: helpHint}
 	}
@@ -79,9 +82,16 @@ func (c *Config) checkSource() error {
 			Hint: helpHint,
 		}
 	}
+	if !utf8.Valid(c.source) {
+		return &Problem{File: c.name, Message: "the file is not in UTF-8", Hint: "convert it with iconv"}
+	}
+	lines := strings.Split(string(c.source), "\n")
 	depth, dashes := 0, 0
-	hasContent, hasEnded := false, false
+	hasBegun, hasEnded := false, false
 	for _, t := range lexer.Tokenize(string(c.source)) {
+		if message, advice := describeMishandled(t, lines); message != "" {
+			return c.problemAt(t, advice, message)
+		}
 		if dashes++; t.Type != token.SequenceEntryType {
 			dashes = 0 // "- - -" nests without brackets
 		}
@@ -90,17 +100,14 @@ func (c *Config) checkSource() error {
 			depth++
 		case token.SequenceEndType, token.MappingEndType:
 			depth--
-		case token.AnchorType, token.AliasType, token.MergeKeyType:
-			return c.problemAt(t, helpHint, "a configuration has no anchors and aliases")
-		case token.TagType, token.MappingKeyType:
-			return c.problemAt(t, "put a text that begins with ! or ? in quotes", "a configuration has no tags and explicit keys")
 		case token.DocumentHeaderType, token.DocumentEndType:
-			hasEnded = hasContent
+			hasEnded = hasBegun
+			hasBegun = true
 			continue
 		case token.CommentType:
 			continue
 		case token.MappingValueType:
-			hasContent = true
+			hasBegun = true
 		}
 		if hasEnded {
 			return c.problemAt(t, "remove the line with --- or ... before it", "a second document begins here")
@@ -110,6 +117,35 @@ func (c *Config) checkSource() error {
 		}
 	}
 	return nil
+}
+
+// wholeEscape matches an escape sequence in double quotes that has all its digits.
+var wholeEscape = regexp.MustCompile(`\\(x[[:xdigit:]]{2}|u[[:xdigit:]]{4}|U[[:xdigit:]]{8}|[^xuU])`)
+
+// describeMishandled returns a message and a hint if a configuration must not have the token, and otherwise "".
+// lines holds the file.
+func describeMishandled(t *token.Token, lines []string) (message, advice string) {
+	switch t.Type {
+	case token.AnchorType, token.AliasType, token.MergeKeyType:
+		return "a configuration has no anchors and aliases", helpHint
+	case token.TagType, token.MappingKeyType, token.DirectiveType:
+		return "a configuration has no tags, explicit keys and directives", "put a text that begins with !, ? or % in quotes"
+	case token.StringType, token.DoubleQuoteType:
+		text := strings.TrimSpace(t.Origin)
+		if strings.Contains(text, "\t") {
+			return "this text has a tab", `write \t in double quotes`
+		}
+		if t.Type != token.DoubleQuoteType {
+			break
+		}
+		// The token lacks what the lexer has taken for digits, so its lines are examined.
+		first := min(max(t.Position.Line-1, 0), len(lines))
+		own := lines[first:min(first+1+strings.Count(text, "\n"), len(lines))]
+		if strings.Contains(wholeEscape.ReplaceAllString(strings.Join(own, "\n")+"\n", ""), `\`) {
+			return "this text has an invalid escape", "put a text with backslashes in single quotes"
+		}
+	}
+	return "", ""
 }
 
 // problemAt returns the error for a token. It shows no excerpt, since a token of any kind may be a part of a secret.
@@ -169,6 +205,9 @@ func yamlKeys(t reflect.Type) (names []string) {
 // checkNode rejects the first part of node that the library would drop or change without an error, if it decoded node into
 // the type t. It skips a whole section if one key is a number, takes 1.7 for 1, and turns the text 0123 into 83.
 func (c *Config) checkNode(node ast.Node, t reflect.Type) error {
+	if node.Type() == ast.NullType && t.Kind() != reflect.Map && t.Kind() != reflect.Struct {
+		return c.problemAt(node.GetToken(), "give a value, or remove the key", "a value is missing")
+	}
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -185,17 +224,28 @@ func (c *Config) checkNode(node ast.Node, t reflect.Type) error {
 				return err
 			}
 		}
-	case *ast.IntegerNode:
-		if text := node.Token.Value; text != fmt.Sprint(node.Value) {
-			return c.problemAt(node.Token, "write a number in decimal without leading zeros, and put a text in quotes", "this value is ambiguous")
-		}
-	case *ast.FloatNode:
-		if t.Kind() != reflect.String || node.Token.Value != fmt.Sprint(node.Value) {
-			return c.problemAt(node.Token, "write a whole number, and put a text in quotes", "this value would be rounded or rewritten")
+	case ast.ScalarNode:
+		if !isDecodedAsWritten(node, t) {
+			return c.problemAt(node.GetToken(), "write a whole number in decimal without leading zeros, and put a text in quotes", "this value is ambiguous")
 		}
 	}
 	return nil
 }
+
+// isDecodedAsWritten reports whether the library either keeps the scalar's text when it decodes it into the type t, or refuses it.
+func isDecodedAsWritten(node ast.ScalarNode, t reflect.Type) bool {
+	text, zero := node.GetToken().Value, reflect.Zero(t)
+	switch {
+	case t.Kind() == reflect.String:
+		return node.Type() == ast.LiteralType || text == fmt.Sprint(node.GetValue())
+	case t != reflect.TypeFor[time.Duration]() && (zero.CanInt() || zero.CanUint()):
+		_, err := strconv.ParseFloat(fmt.Sprint(node.GetValue()), 64)
+		return err != nil || wholeNumber.MatchString(text)
+	}
+	return true
+}
+
+var wholeNumber = regexp.MustCompile(`^-?(0|[1-9][0-9]*)$`)
 
 // checkEntry is checkNode for one entry of a map or a section of the type t.
 func (c *Config) checkEntry(key, value ast.Node, t reflect.Type) error {
