@@ -47,8 +47,11 @@ func (s *server) loadStores() error {
 		s.stores[use.port] = stores
 	}
 	if c.PeerTLS.Unified {
-		s.log.Warn("the peer port also accepts connections without TLS, so anybody who reaches it can act as a server",
-			"hint", "turn port unification off when all servers dial with TLS")
+		message := "the peer port also accepts connections without TLS"
+		if peers := c.ZooKeeper.SASL.Peers; peers == nil || !peers.RequiresLogin {
+			message += ", so anybody who reaches it can act as a server"
+		}
+		s.log.Warn(message, "hint", "turn port unification off when all servers dial with TLS")
 	}
 	return nil
 }
