@@ -109,7 +109,7 @@ func TestBadConfigs(t *testing.T) {
 		"a tab":             {"/tmp/data", "/tmp/a\tb", ":6:", "a tab", "double quotes"},
 		"a bad escape":      {"/tmp/data", `"C:\users"`, ":6:7", "invalid escape", "single quotes"},
 		"Latin-1":           {"/tmp/data", "/tmp/\xe9", "", "not in UTF-8", "iconv"},
-		"a directive":       {"id: 1", "%awaitRestore: true\n---\nid: 1", ":1:1", "directives", "in quotes"},
+		"a directive":       {"id: 1", "%awaitRestore: true\n---\nid: 1", ":1:1", "directives", "remove the line"},
 		"no list":           {"id: 1", "id: 1\nmembers: 1", ":2:10", "sequence is expected", "in brackets"},
 		"a number as a key": {"id: 1", "http: {disableRestore: true, 2: x}\nid: 1", ":1:30", `unknown field "2"`, "there are: "},
 		"null as a key":     {"id: 1", "id: 1\nnull: x", ":2:1", `unknown field "null"`, "there are: id, "},
@@ -173,5 +173,12 @@ func TestWriteKeepsOrRefusesEveryText(t *testing.T) {
 		} else if again, err := nodeconfig.Read(name); err != nil || again.Data != text {
 			t.Errorf("%q is read again as %+v, %v", text, again, err)
 		}
+	}
+}
+
+func TestBackslashBesideAQuotedText(t *testing.T) {
+	c, err := nodeconfig.Parse("node.yaml", []byte(strings.Replace(good, "/tmp/data", `"/tmp/\u00e9" # not C:\users`, 1)))
+	if err != nil || c.Data != "/tmp/é" {
+		t.Errorf("%+v, %v", c, err)
 	}
 }

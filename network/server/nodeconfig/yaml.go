@@ -128,24 +128,30 @@ func describeMishandled(t *token.Token, lines []string) (message, advice string)
 	switch t.Type {
 	case token.AnchorType, token.AliasType, token.MergeKeyType:
 		return "a configuration has no anchors and aliases", helpHint
-	case token.TagType, token.MappingKeyType, token.DirectiveType:
-		return "a configuration has no tags, explicit keys and directives", "put a text that begins with !, ? or % in quotes"
+	case token.TagType, token.MappingKeyType:
+		return "a configuration has no tags and explicit keys", "put a text that begins with ! or ? in quotes"
+	case token.DirectiveType:
+		return "a configuration has no directives", "remove the line"
 	case token.StringType, token.DoubleQuoteType:
-		text := strings.TrimSpace(t.Origin)
-		if strings.Contains(text, "\t") {
+		if strings.Contains(strings.TrimSpace(t.Origin), "\t") {
 			return "this text has a tab", `write \t in double quotes`
 		}
-		if t.Type != token.DoubleQuoteType {
-			break
-		}
-		// The token lacks what the lexer has taken for digits, so its lines are examined.
-		first := min(max(t.Position.Line-1, 0), len(lines))
-		own := lines[first:min(first+1+strings.Count(text, "\n"), len(lines))]
-		if strings.Contains(wholeEscape.ReplaceAllString(strings.Join(own, "\n")+"\n", ""), `\`) {
+		if t.Type == token.DoubleQuoteType && strings.Contains(wholeEscape.ReplaceAllString(quotedText(t, lines), ""), `\`) {
 			return "this text has an invalid escape", "put a text with backslashes in single quotes"
 		}
 	}
 	return "", ""
+}
+
+var doubleQuoted = regexp.MustCompile(`^"(?s:[^"\\]|\\.)*"`)
+
+// quotedText returns a token in double quotes as the file has it. The token itself lacks what the lexer has taken for the
+// digits of an escape. If the lexer's column is wrong, the result is the whole line.
+func quotedText(t *token.Token, lines []string) string {
+	row := min(max(t.Position.Line, 1), len(lines)) - 1
+	rest := []rune(strings.Join(lines[row:], "\n"))
+	rest = rest[min(max(t.Position.Column-1, 0), len(rest)):]
+	return cmp.Or(doubleQuoted.FindString(string(rest)), lines[row])
 }
 
 // problemAt returns the error for a token. It shows no excerpt, since a token of any kind may be a part of a secret.
