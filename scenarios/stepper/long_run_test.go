@@ -59,7 +59,7 @@ func fastest(limit time.Duration, what func()) time.Duration {
 }
 
 // slowdown returns how many times slower the processor is than the one for which the limits are meant, or 1 if it is faster.
-// That one sorts 200,000 strings in 60 ms. The machines that run the tests differ by a factor of three.
+// That one is taken to sort 200,000 strings in 60 ms, an estimate from the 96 to 183 ms of a machine about half as fast.
 func slowdown() float64 {
 	random, words := rand.New(rand.NewPCG(1, 1)), make([]string, 200_000)
 	start := processorTime()
