@@ -17,6 +17,7 @@ func (s *server) configureAccess(config *zkport.Config) {
 	z := &s.config.ZooKeeper
 	config.SASL = zkport.SASL{Passwords: z.SASL.Passwords(), SuperUsers: z.SASL.SuperUsers, AllowFailedClients: z.SASL.AllowFailedClients}
 	config.SASL.Service, config.SASL.Naming = s.kerberos.clients, s.kerberos.naming
+	config.SASL.AllowPlaintextKerberos = allowsPlaintextKerberos(z)
 	config.SASL.RecordLogin = func(ctx context.Context, login tree.RecordLogin) (tree.LoginVerdict, error) {
 		return s.admin.RecordLogin(ctx, login) // s.admin is not set yet.
 	}
@@ -77,6 +78,11 @@ func (s *server) describeAccess() (rows [][2]string) {
 	}
 	if service := s.kerberos.clients; service != nil {
 		rows = append(rows, [2]string{"Kerberos", fmt.Sprintf("clients can log in with tickets for %s, whose keys are in %s", service.Principal, service.Keytab)})
+	}
+	if s.hasKerberosOnPlainPort() && allowsPlaintextKerberos(z) {
+		rows = append(rows, [2]string{"Kerberos without TLS", "allowed: whoever is on the way can act as a client"})
+	} else if s.hasKerberosOnPlainPort() {
+		rows = append(rows, [2]string{"Kerberos without TLS", "refused, except from this machine; see " + s.config.SettingSyntax(plaintextKerberosPath, "true")})
 	}
 	if peers := z.SASL.Peers; peers != nil && peers.RequiresLogin && s.kerberos.peers != nil {
 		text := fmt.Sprintf("required, with a ticket for %s", s.kerberos.peers.Principal)

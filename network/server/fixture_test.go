@@ -119,6 +119,11 @@ func (l *pipeListener) Close() error {
 
 // dial joins two pipes by goroutines, which stand in for the buffers of a socket.
 func (c *testCluster) dial(_ context.Context, address string) (net.Conn, error) {
+	return c.dialThrough(address, func(server net.Conn) net.Conn { return server })
+}
+
+// dialThrough is like dial, but the listener accepts what wrap makes of the server's end.
+func (c *testCluster) dialThrough(address string, wrap func(net.Conn) net.Conn) (net.Conn, error) {
 	found, _ := c.listeners.Load(address)
 	l, ok := found.(*pipeListener)
 	if !ok {
@@ -129,7 +134,7 @@ func (c *testCluster) dial(_ context.Context, address string) (net.Conn, error) 
 	go func() { io.Copy(near, far); near.Close() }()
 	go func() {
 		select {
-		case l.conns <- server:
+		case l.conns <- wrap(server):
 			io.Copy(far, near)
 		case <-l.closed:
 		}
@@ -275,6 +280,24 @@ func (s *testServer) put() string {
 func (s *testServer) connect(port int) net.Conn {
 	s.Helper()
 	conn, err := s.dial(s.Context(), s.address(port))
+	s.must(err)
+	conn.SetDeadline(time.Now().Add(3 * time.Minute))
+	return conn
+}
+
+// addressedConn is a pipe that has IP addresses.
+type addressedConn struct {
+	net.Conn
+	local, remote string
+}
+
+func (c addressedConn) LocalAddr() net.Addr  { return &net.TCPAddr{IP: net.ParseIP(c.local)} }
+func (c addressedConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.remote)} }
+
+// connectBetween connects to the clients' port, where the server sees the given IP addresses.
+func (s *testServer) connectBetween(clientIP, serverIP string) net.Conn {
+	s.Helper()
+	conn, err := s.dialThrough(s.address(clientPort), func(server net.Conn) net.Conn { return addressedConn{server, serverIP, clientIP} })
 	s.must(err)
 	conn.SetDeadline(time.Now().Add(3 * time.Minute))
 	return conn

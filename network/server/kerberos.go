@@ -76,6 +76,46 @@ func loadKerberos(c *nodeconfig.Config) (k kerberosLogins, err error) {
 	return k, nil
 }
 
+// plaintextKerberosPath is the place of the setting that lets clients on other machines log in by Kerberos without TLS.
+const plaintextKerberosPath = "zookeeper.allowPlaintextKerberos"
+
+func allowsPlaintextKerberos(z *nodeconfig.ZooKeeper) bool {
+	return z.AllowPlaintextKerberos != nil && *z.AllowPlaintextKerberos
+}
+
+// hasKerberosOnPlainPort reports whether clients on other machines may try to log in by Kerberos without TLS.
+func (s *server) hasKerberosOnPlainPort() bool {
+	return s.kerberos.clients != nil && hasPlainClientPort(s.config)
+}
+
+// warnOfPlaintextKerberos logs the risk of such logins if they are allowed, and their refusal unless the operator has asked for it.
+func (s *server) warnOfPlaintextKerberos() {
+	if !s.hasKerberosOnPlainPort() {
+		return
+	}
+	if allows := s.config.ZooKeeper.AllowPlaintextKerberos; allows == nil {
+		s.log.Warn("clients on other machines cannot log in by Kerberos without TLS", "hint", s.plaintextKerberosHint())
+	} else if *allows {
+		s.log.Warn("without TLS, whoever sees a login by Kerberos can try it at another ensemble", "principal", s.kerberos.clients.Principal.String(),
+			"hint", "until all clients use TLS, keep their clocks synchronized, and give this principal to no other ensemble")
+	}
+}
+
+// checkKerberosForTakeover returns an error if the default would lock out clients that ZooKeeper has served. Their
+// sessions would expire before the operator has read a warning.
+func (s *server) checkKerberosForTakeover() error {
+	if !s.hasKerberosOnPlainPort() || s.config.ZooKeeper.AllowPlaintextKerberos != nil {
+		return nil
+	}
+	return s.config.ErrorAt("$.listen.clients", s.plaintextKerberosHint(),
+		"ZooKeeper lets clients on other machines log in by Kerberos without TLS at this port, and this server would refuse them")
+}
+
+func (s *server) plaintextKerberosHint() string {
+	return "if they all use TLS, add " + s.config.SettingSyntax(plaintextKerberosPath, "false") +
+		". With true instead they need no TLS, but whoever is on the way can act as them"
+}
+
 // start lets the node get tickets for its peers, and renew them until ctx is canceled.
 func (k *kerberosLogins) start(ctx context.Context) {
 	if k.learner != nil {

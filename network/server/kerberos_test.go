@@ -1,8 +1,10 @@
 package server
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"strings"
 	"testing"
@@ -24,16 +26,26 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// kerberosCluster starts three servers with one principal, and returns them with its keys.
-func (c *testCluster) kerberosCluster(settings string) (servers []*testServer, keys *keytab.Keytab) {
-	keys = keytab.New()
+// kerberosSettings is the part of the section zookeeper that names the files of writeKerberosFiles.
+const kerberosSettings = "sasl: {jaas: DIR/jaas, kerberos: {realm: R, kdc: unused}}"
+
+// writeKerberosFiles writes a JAAS file and the keytab that it names, and returns the keys.
+func (c *testCluster) writeKerberosFiles() *keytab.Keytab {
+	keys := keytab.New()
 	c.must(keys.AddEntry("zookeeper/localhost", "R", "secret", time.Now(), 1, etypeID.AES128_CTS_HMAC_SHA1_96))
 	content, err := keys.Marshal()
 	jaas := fmt.Appendf(nil, `Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true
 		keyTab="%s/keytab" principal="zookeeper/localhost@R"; };`, c.dir)
 	c.must(errors.Join(err, os.WriteFile(c.dir+"/keytab", content, 0o600), os.WriteFile(c.dir+"/jaas", jaas, 0o600)))
+	return keys
+}
+
+// kerberosCluster starts three servers with one principal that need no TLS, and returns them with its keys.
+func (c *testCluster) kerberosCluster(settings string) (servers []*testServer, keys *keytab.Keytab) {
+	keys = c.writeKerberosFiles()
+	settings = "zookeeper: {" + kerberosSettings + ", allowPlaintextKerberos: true" + settings + "}\nparameters: {snapCount: 4, commitLogCount: 1}"
 	for id := 1; id <= 3; id++ {
-		servers = append(servers, c.add(id, "zookeeper", "zookeeper: {sasl: {jaas: DIR/jaas, kerberos: {realm: R, kdc: unused}}"+settings+"}\nparameters: {snapCount: 4, commitLogCount: 1}", 1, 2, 3).start())
+		servers = append(servers, c.add(id, "zookeeper", settings, 1, 2, 3).start())
 	}
 	c.awaitService(servers)
 	return servers, keys
@@ -81,20 +93,83 @@ const (
 // sendLogin opens a session. It returns a function that sends the tokens, and returns the outcome.
 func (s *testServer) sendLogin(tokens []string) func() string {
 	conn := s.wantSession(true)
-	return func() string {
-		defer conn.Close()
-		for _, token := range tokens {
-			conn.Write(jute.AppendRequest(nil, &zookeeper.Request{Xid: 1, Operation: tree.Operation{Op: jute.SASL, Data: token}}))
-			response, err := jute.DecodeResponse(readPacket(conn), jute.SASL)
-			if err != nil {
-				return disconnected
-			} else if response.Result.Code != tree.OK {
-				return loginFailed
-			}
+	return func() string { return s.logIn(conn, tokens) }
+}
+
+// logIn sends the tokens on a connection that has a session, closes it, and returns the outcome.
+func (s *testServer) logIn(conn net.Conn, tokens []string) string {
+	defer conn.Close()
+	for _, token := range tokens {
+		conn.Write(jute.AppendRequest(nil, &zookeeper.Request{Xid: 1, Operation: tree.Operation{Op: jute.SASL, Data: token}}))
+		response, err := jute.DecodeResponse(readPacket(conn), jute.SASL)
+		if err != nil {
+			return disconnected
+		} else if response.Result.Code != tree.OK {
+			return loginFailed
 		}
-		s.wantText(s.execute(conn, tree.Operation{Op: tree.WhoAmI}).Identities, "ann@R")
-		return loggedIn
 	}
+	s.wantText(s.execute(conn, tree.Operation{Op: tree.WhoAmI}).Identities, "ann@R")
+	return loggedIn
+}
+
+func TestKerberosFromAnotherMachineNeedsTLS(t *testing.T) {
+	for _, setting := range []string{"", ", allowPlaintextKerberos: false", ", allowPlaintextKerberos: true"} {
+		withCluster(t, func(c *testCluster) {
+			keys := c.writeKerberosFiles()
+			s := c.add(1, "zookeeper", "zookeeper: {"+kerberosSettings+", "+c.writeTLSFiles(1)+", unified: true, clientAuth: none"+setting+"}").start()
+			c.awaitService([]*testServer{s})
+			for _, test := range []struct {
+				client, server string
+				usesTLS        bool
+				isSafe         bool
+			}{
+				{client: "192.0.2.2", server: "192.0.2.1"},
+				{client: "2001:db8::2", server: "2001:db8::1"},
+				{client: "192.0.2.2", server: "127.0.0.1"},
+				{client: "192.0.2.2", server: "192.0.2.1", usesTLS: true, isSafe: true},
+				{client: "192.0.2.1", server: "192.0.2.1", isSafe: true},
+				{client: "127.0.0.1", server: "127.0.1.1", isSafe: true},
+				{client: "::1", server: "::1", isSafe: true},
+			} {
+				conn := s.connectBetween(test.client, test.server)
+				if test.usesTLS {
+					conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
+				}
+				if !openSession(conn) {
+					c.Fatalf("%+v gets no session", test)
+				}
+				tokens, want := c.oneSidedLogin(keys), loggedIn
+				if !test.isSafe && !strings.HasSuffix(setting, "true") {
+					tokens, want = tokens[:1], disconnected // An answer to the first token would draw out the second.
+				}
+				if got := s.logIn(conn, tokens); got != want {
+					c.Errorf("with the setting %q, %+v: %s, want %s", setting, test, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestTakeoverNeedsADecisionOnKerberosWithoutTLS(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		c.writeKerberosFiles()
+		c.must(os.CopyFS(c.dir+"/1/version-2", os.DirFS("../../protocols/zookeeper/datadir/testdata/3.9.5")))
+		c.must(errors.Join(os.Chmod(c.dir+"/1", 0o700), os.Chmod(c.dir+"/1/version-2", 0o700)))
+		const takenOver = "ZooKeeper's data is taken over"
+		for _, test := range []struct{ host, setting, want string }{
+			{"0.0.0.0", "", "this server would refuse them"},
+			{"0.0.0.0", ", allowPlaintextKerberos: false", "refused, except from this machine"},
+			{"0.0.0.0", ", allowPlaintextKerberos: true", "allowed: whoever is on the way"},
+			{"0.0.0.0", ", " + c.writeTLSFiles(1), takenOver},
+			{"127.0.0.1", "", takenOver},
+		} {
+			s := c.add(1, "zookeeper", "zookeeper: {"+kerberosSettings+test.setting+"}")
+			s.edit(s.address(clientPort), fmt.Sprint(test.host, ":", clientPort))
+			var report strings.Builder
+			err := Check(&report, s.protocol, s.config())
+			c.wantText(fmt.Sprint(&report, err), test.want)
+		}
+	})
 }
 
 func TestKerberosLoginCountsOnceInTheEnsemble(t *testing.T) {
@@ -246,7 +321,7 @@ func TestKerberosWithoutTLSIsWarnedOf(t *testing.T) {
 		c.awaitService(servers)
 		c.wantText(s.sendLogin(c.oneSidedLogin(keys))(), loggedIn)
 		if text := s.read(log.Name()); strings.Contains(text, plainPort) || strings.Contains(text, clockAhead) {
-			c.Errorf("a local client with the right time has caused a warning:\n%s", text)
+			c.Errorf("a client with the right time has caused a warning:\n%s", text)
 		}
 
 		c.wantText(s.sendLogin(c.skewedLogin(keys, time.Minute))(), loggedIn)
@@ -256,5 +331,10 @@ func TestKerberosWithoutTLSIsWarnedOf(t *testing.T) {
 		c.must(s.stop())
 		s.start(WithLogOutput(log))
 		c.wantText(s.read(log.Name()), plainPort)
+
+		s.edit(", allowPlaintextKerberos: true", "")
+		c.must(s.stop())
+		s.start(WithLogOutput(log))
+		c.wantText(s.read(log.Name()), "cannot log in by Kerberos without TLS")
 	})
 }

@@ -144,6 +144,9 @@ func (s *server) planTakeover(plan *startPlan) error {
 	if !nodeconfig.IsZooKeeper(c.Protocol) {
 		return c.ErrorAt("$.data", "choose another folder, or the protocol zookeeper", "%s holds ZooKeeper's data, which the protocol %s cannot take over", snapshots, c.Protocol)
 	}
+	if err := s.checkKerberosForTakeover(); err != nil {
+		return err
+	}
 	return s.readCopy(plan, snapshots, logs)
 }
 

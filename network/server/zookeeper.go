@@ -48,25 +48,34 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 // warnOfOpenClientPort logs what others can do at the clients' ports, unless those are on the loopback interface.
 func (s *server) warnOfOpenClientPort() {
 	c, z := s.config, &s.config.ZooKeeper
-	useTLS, requireLogin := "zookeeper.tls, with zookeeper.clientAuth: none if they have no certificates", "zookeeper: {requireAuth: [sasl]}"
+	requireLogin := "zookeeper: {requireAuth: [sasl]}"
 	if c.ZooCfg != nil {
-		useTLS = "secureClientPort as the only port for clients, with ssl.keyStore.location, ssl.trustStore.location, and ssl.clientAuth=none if they have no certificates"
 		requireLogin = "sessionRequireClientSASLAuth=true"
 	}
-	isPlain := clientTransport(z) != zkport.Secure && !isLoopback(c.Listen.Clients)
+	isPlain := hasPlainClientPort(c)
 	if isPlain {
 		s.log.Warn("anybody on the way to the clients' port can read data and passwords, and take over a connection", "clients", c.Listen.Clients,
-			"hint", "let clients use TLS ("+useTLS+"), or listen at an address that only they reach")
+			"hint", "let clients use TLS ("+describeClientTLS(c)+"), or listen at an address that only they reach")
 	}
-	if service := s.kerberos.clients; isPlain && service != nil {
-		s.log.Warn("without TLS, whoever sees a login by Kerberos can try it at another ensemble", "principal", service.Principal.String(),
-			"hint", "until all clients use TLS, keep their clocks synchronized, and give this principal to no other ensemble")
-	}
+	s.warnOfPlaintextKerberos()
 	isLocal := isLoopback(c.Listen.Clients) && (z.Secure == "" || isLoopback(z.Secure))
 	if !isLocal && !requiresSecret(z) && (isPlain || z.ClientAuth == "want" || z.ClientAuth == "none") {
 		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL",
 			"hint", "require a login ("+requireLogin+"), or TLS with certificates ("+c.SettingSyntax("zookeeper.clientAuth", "need")+")")
 	}
+}
+
+// hasPlainClientPort reports whether clients on other machines can connect without TLS.
+func hasPlainClientPort(c *nodeconfig.Config) bool {
+	return clientTransport(&c.ZooKeeper) != zkport.Secure && !isLoopback(c.Listen.Clients)
+}
+
+// describeClientTLS names the settings that make all clients use TLS, for a hint.
+func describeClientTLS(c *nodeconfig.Config) string {
+	if c.ZooCfg != nil {
+		return "secureClientPort as the only port for clients, with ssl.keyStore.location, ssl.trustStore.location, and ssl.clientAuth=none if they have no certificates"
+	}
+	return "zookeeper.tls, with zookeeper.clientAuth: none if they have no certificates"
 }
 
 // requiresSecret reports whether every client must log in with a password or a certificate that the server

@@ -29,6 +29,9 @@ type KeytabLogin struct {
 // kerberosPath is the place of Kerberos in a Config.
 const kerberosPath = "zookeeper.sasl.kerberos"
 
+// plaintextKerberosPath is the place of ZooKeeper.AllowPlaintextKerberos in a Config.
+const plaintextKerberosPath = "zookeeper.allowPlaintextKerberos"
+
 // readKerberos reads the settings for Kerberos.
 func (p *zooCfgParser) readKerberos() {
 	const removeHost, removeRealm = "kerberos.removeHostFromPrincipal", "kerberos.removeRealmFromPrincipal"
@@ -39,6 +42,11 @@ func (p *zooCfgParser) readKerberos() {
 		Realm:  p.text("java.security.krb5.realm"), KDC: p.text("java.security.krb5.kdc"),
 		Rules:      p.text("security.auth_to_local", kerberosPath, kerberosPath+".rules"),
 		RemoveHost: p.boolean(removeHost, false), RemoveRealm: p.boolean(removeRealm, false),
+	}
+	plaintextKey := zooCfgKey(plaintextKerberosPath)
+	if _, isSet := p.properties[plaintextKey]; isSet {
+		p.text(plaintextKey, plaintextKerberosPath)
+		p.config.ZooKeeper.AllowPlaintextKerberos = new(p.boolean(plaintextKey, false))
 	}
 }
 

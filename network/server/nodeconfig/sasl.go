@@ -122,10 +122,12 @@ func (c *Config) loadSASLUsers() error {
 		advice = "name a JAAS file with -D" + jaasKey + "=FILE in " + serverFlagVariable
 	}
 	hasUsers := len(s.passwords) > 0 || s.service.Principal != ""
+	useKerberos := "remove the setting, or put a Krb5LoginModule into the section " + cmp.Or(s.Section, defaultSection) + " of the JAAS file"
 	switch {
 	case s.service.Principal == "" && (s.Kerberos.Rules != "" || s.Kerberos.RemoveHost || s.Kerberos.RemoveRealm):
-		return c.ErrorAt("$."+kerberosPath, "remove the setting, or put a Krb5LoginModule into the section "+cmp.Or(s.Section, defaultSection)+" of the JAAS file",
-			"the names of principals are configured, but clients do not log in by Kerberos")
+		return c.ErrorAt("$."+kerberosPath, useKerberos, "the names of principals are configured, but clients do not log in by Kerberos")
+	case s.service.Principal == "" && c.ZooKeeper.AllowPlaintextKerberos != nil:
+		return c.ErrorAt("$."+plaintextKerberosPath, useKerberos, "clients do not log in by Kerberos")
 	case !hasUsers && slices.Contains(c.ZooKeeper.RequireAuth, "sasl"):
 		return c.ErrorAt("$.zookeeper.requireAuth", advice, "clients must log in by SASL, but there are no users")
 	case !hasUsers && cmp.Or(s.Section, defaultSection) != defaultSection:

@@ -107,10 +107,12 @@ func TestSettingsThatRequireSASL(t *testing.T) {
 
 func TestSASLSettingsWithoutEffectAreRefused(t *testing.T) {
 	for lines, want := range map[string]string{
-		"sasl.serverconfig=Other":                          "no section Other",
-		"SASLAuthenticationProvider.superPassword=hunter2": "no user super",
-		"quorum.auth.enableSasl=true":                      "has no users",
-		"kerberos.removeRealmFromPrincipal=true":           "do not log in by Kerberos",
+		"sasl.serverconfig=Other":                                                                   "no section Other",
+		"SASLAuthenticationProvider.superPassword=hunter2":                                          "no user super",
+		"quorum.auth.enableSasl=true":                                                               "has no users",
+		"kerberos.removeRealmFromPrincipal=true":                                                    "do not log in by Kerberos",
+		"quorumlab.zookeeper.allowPlaintextKerberos=true":                                           "do not log in by Kerberos",
+		"quorumlab.zookeeper.allowPlaintextKerberos=yes":                                            "neither true nor false",
 		"sessionRequireClientSASLAuth=true\nenforce.auth.enabled=true\nenforce.auth.schemes=digest": "requires another login",
 	} {
 		_, err := parseWithJAAS(t, strings.Replace(oneUser, "user_super", "user_ann", 1), lines)

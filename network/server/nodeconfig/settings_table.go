@@ -94,6 +94,8 @@ var settingsTable = []settingGroup{
 	honoured(noConcern, "admin.serverPort", "The default is 8080. If this is not set and that port is taken, the server warns and runs without an admin port."),
 	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup and the command snapshot, or PUT /backup and the command restore."),
 
+	honoured(security, "quorumlab.zookeeper.allowPlaintextKerberos", "If true, clients on other machines can log in by Kerberos without TLS, as they can in ZooKeeper. "+
+		"Whoever is on the way can then act as those clients. The default is false, but a migration from a ZooKeeper that allowed such logins needs an explicit value."),
 	honoured(security, "quorumlab.http.login", "NAME:PASSWORD is a login for the admin port, which then needs a login on loopback, too."),
 	honoured(security, "quorumlab.http.rootACL", "If true, digest users with all permissions on the root znode can log in at the admin port. "+
 		"Protect the root first: by default any client can change its ACL."),

@@ -27,6 +27,9 @@ type ZooKeeper struct {
 	RequireAuth []string `yaml:"requireAuth,omitempty,flow"`
 	// SASL configures logins by SASL.
 	SASL SASL `yaml:"sasl,omitempty"`
+	// AllowPlaintextKerberos lets clients on other machines log in by Kerberos without TLS. nil stands for
+	// false, except that the node then takes over no data from a ZooKeeper that allowed such logins.
+	AllowPlaintextKerberos *bool `yaml:"allowPlaintextKerberos,omitempty"`
 	// SkipACL lets every client of this node pass all ACLs, also the one that guards reconfig (skipACL).
 	SkipACL bool `yaml:"skipACL,omitempty"`
 	// Packet is the size of the largest request, in bytes (jute.maxbuffer).

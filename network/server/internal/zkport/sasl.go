@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -29,6 +30,8 @@ type SASL struct {
 	Passwords map[string]string
 	// Service, if not nil, is the principal for which clients bring Kerberos tickets.
 	Service *kerberos.Credentials
+	// AllowPlaintextKerberos lets clients on other machines bring those tickets without TLS.
+	AllowPlaintextKerberos bool
 	// RecordLogin submits a one-sided login to the ensemble's replay cache. It must be set if Service is.
 	RecordLogin func(context.Context, tree.RecordLogin) (tree.LoginVerdict, error)
 	// Naming gives those clients their names.
@@ -61,6 +64,9 @@ func (l *saslLogin) step(token string, c *connection) (reply, user string, err e
 	switch {
 	case l.isOver:
 		err = errors.New("the connection has already tried to log in")
+	case l.acceptor != nil && !config.AllowPlaintextKerberos && c.canBeOverheard():
+		// The client then never sends its second token, without which the first is of no use to an eavesdropper.
+		err = newDropError(reasonKerberosNeedsTLS, "the client is on another machine; let it use TLS, or see the setting quorumlab.zookeeper.allowPlaintextKerberos")
 	case l.acceptor != nil:
 		return l.stepKerberos(token, config)
 	case len(passwords) == 0 && config.Service != nil:
@@ -79,6 +85,20 @@ func (l *saslLogin) step(token string, c *connection) (reply, user string, err e
 	}
 	l.isOver = true
 	return reply, user, err
+}
+
+// canBeOverheard reports whether the connection crosses a network without TLS.
+func (c *connection) canBeOverheard() bool {
+	if _, isTLS := c.conn.(*tls.Conn); isTLS {
+		return false
+	}
+	client, _ := c.socket.RemoteAddr().(*net.TCPAddr)
+	server, _ := c.socket.LocalAddr().(*net.TCPAddr)
+	if client == nil || server == nil {
+		return true
+	}
+	// A client that dials an address of its own machine comes from that address.
+	return !client.IP.IsLoopback() && !client.IP.Equal(server.IP)
 }
 
 // stepKerberos is step for a login by GSSAPI.
@@ -158,8 +178,7 @@ const clockLeadMax = time.Second
 
 // warnIfAhead reports a login that an eavesdropper may have seen, and that a successor would not know to be from before its start.
 func (c *connection) warnIfAhead(a kerberos.Authenticator) {
-	_, isTLS := c.conn.(*tls.Conn)
-	if lead := time.Until(a.Time); lead > clockLeadMax && !isTLS {
+	if lead := time.Until(a.Time); lead > clockLeadMax && c.canBeOverheard() {
 		c.port.earlyLogins.Log("client", a.Client.String(), "address", c.socket.RemoteAddr().String(), "ahead", lead.Round(time.Second),
 			"hint", "synchronize the clocks, or let the client use TLS")
 	}
