@@ -221,7 +221,8 @@ func Parse(name string, source []byte) (*Config, error) {
 		return parseZooCfg(name, source)
 	}
 	// The library takes a byte order mark for a part of a key, and counts a comment that ends in CRLF as two lines.
-	source = bytes.ReplaceAll(bytes.TrimPrefix(source, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
+	source = bytes.TrimPrefix(source, []byte("\ufeff"))
+	source = []byte(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(source)))
 	c := &Config{name: name, source: source}
 	if err := c.decode(); err != nil {
 		return nil, err

@@ -108,6 +108,8 @@ func TestBadConfigs(t *testing.T) {
 		"an empty list":     {"id: 1", "zookeeper: {requireAuth}\nid: 1", ":1:", "a value is missing", "remove the key"},
 		"a tab":             {"/tmp/data", "/tmp/a\tb", ":6:", "a tab", "double quotes"},
 		"a bad escape":      {"/tmp/data", `"C:\users"`, ":6:7", "invalid escape", "single quotes"},
+		"after a tab":       {" /tmp/data", "\t\"/tmp/p\n  q\\xZZr\"", ":6:", "invalid escape", "single quotes"},
+		"after a lone CR":   {"id: 1", "#\rhttp: {login: \"u:p\\usersX\"}\nid: 1", ":2:", "invalid escape", "single quotes"},
 		"Latin-1":           {"/tmp/data", "/tmp/\xe9", "", "not in UTF-8", "iconv"},
 		"a directive":       {"id: 1", "%awaitRestore: true\n---\nid: 1", ":1:1", "directives", "remove the line"},
 		"no list":           {"id: 1", "id: 1\nmembers: 1", ":2:10", "sequence is expected", "in brackets"},

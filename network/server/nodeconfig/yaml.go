@@ -146,12 +146,16 @@ func describeMishandled(t *token.Token, lines []string) (message, advice string)
 var doubleQuoted = regexp.MustCompile(`^"(?s:[^"\\]|\\.)*"`)
 
 // quotedText returns a token in double quotes as the file has it. The token itself lacks what the lexer has taken for the
-// digits of an escape. If the lexer's column is wrong, the result is the whole line.
+// digits of an escape. If the lexer's column may be wrong, the result has the whole of the token's lines.
 func quotedText(t *token.Token, lines []string) string {
 	row := min(max(t.Position.Line, 1), len(lines)) - 1
 	rest := []rune(strings.Join(lines[row:], "\n"))
 	rest = rest[min(max(t.Position.Column-1, 0), len(rest)):]
-	return cmp.Or(doubleQuoted.FindString(string(rest)), lines[row])
+	if text := doubleQuoted.FindString(string(rest)); text != "" && !strings.Contains(lines[row], "\t") { // The lexer does not count tabs.
+		return text
+	}
+	lineCount := 1 + strings.Count(strings.TrimSpace(t.Origin), "\n")
+	return strings.Join(lines[row:min(row+lineCount, len(lines))], "\n")
 }
 
 // problemAt returns the error for a token. It shows no excerpt, since a token of any kind may be a part of a secret.

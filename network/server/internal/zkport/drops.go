@@ -26,7 +26,6 @@ const (
 	reasonOutputLimit      zookeeper.Reason = "output_memory_limit"
 	reasonAuthRequired     zookeeper.Reason = "login_required"
 	reasonLoginNotRecorded zookeeper.Reason = "login_not_recorded"
-	reasonKerberosNeedsTLS zookeeper.Reason = "kerberos_needs_tls"
 	reasonAwaitsRestore    zookeeper.Reason = "awaiting_restore"
 	reasonNotRunning       zookeeper.Reason = "server_not_running"
 )
@@ -35,7 +34,7 @@ const (
 // service (package zookeeper) has further reasons of its own.
 var portReasons = []zookeeper.Reason{
 	reasonConnectionLimit, reasonAddressLimit, reasonConnectTimeout, reasonTLSFailed, reasonMalformed, reasonPacketTooLarge,
-	reasonNotReading, reasonOutputLimit, reasonAuthRequired, reasonLoginNotRecorded, reasonKerberosNeedsTLS, reasonAwaitsRestore, reasonNotRunning,
+	reasonNotReading, reasonOutputLimit, reasonAuthRequired, reasonLoginNotRecorded, reasonAwaitsRestore, reasonNotRunning,
 }
 
 // dropError is the error of a connection that the server has decided to close. Any other error
