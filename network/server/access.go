@@ -73,7 +73,7 @@ func (s *server) addPeerLogins(driver *tcp.Config) {
 // configuration check. It returns none for the defaults.
 func (s *server) describeAccess() (rows [][2]string) {
 	z := &s.config.ZooKeeper
-	if z.SASL.JAAS != "" {
+	if z.SASL.JAAS != "" && (len(z.SASL.Passwords()) > 0 || s.kerberos.clients == nil) {
 		rows = append(rows, [2]string{"SASL users", fmt.Sprintf("%d in %s, with DIGEST-MD5", len(z.SASL.Passwords()), z.SASL.JAAS)})
 	}
 	if service := s.kerberos.clients; service != nil {
@@ -82,7 +82,7 @@ func (s *server) describeAccess() (rows [][2]string) {
 	if s.hasKerberosOnPlainPort() && allowsPlaintextKerberos(z) {
 		rows = append(rows, [2]string{"Kerberos without TLS", "allowed: whoever is on the way can act as a client"})
 	} else if s.hasKerberosOnPlainPort() {
-		rows = append(rows, [2]string{"Kerberos without TLS", "refused, except from this machine; see " + s.config.SettingSyntax(plaintextKerberosPath, "true")})
+		rows = append(rows, [2]string{"Kerberos without TLS", "refused, except from this machine, because allowPlaintextKerberos is not true"})
 	}
 	if peers := z.SASL.Peers; peers != nil && peers.RequiresLogin && s.kerberos.peers != nil {
 		text := fmt.Sprintf("required, with a ticket for %s", s.kerberos.peers.Principal)

@@ -96,13 +96,13 @@ func (s *server) warnOfPlaintextKerberos() {
 	if allows := s.config.ZooKeeper.AllowPlaintextKerberos; allows == nil {
 		s.log.Warn("clients on other machines cannot log in by Kerberos without TLS", "hint", s.plaintextKerberosHint())
 	} else if *allows {
-		s.log.Warn("without TLS, whoever sees a login by Kerberos can try it at another ensemble", "principal", s.kerberos.clients.Principal.String(),
-			"hint", "until all clients use TLS, keep their clocks synchronized, and give this principal to no other ensemble")
+		s.log.Warn("allowPlaintextKerberos is true, so whoever sees a login by Kerberos can take its connection over, or try it at another ensemble",
+			"principal", s.kerberos.clients.Principal.String(), "hint", "until all clients use TLS, keep their clocks synchronized, and give this principal to no other ensemble")
 	}
 }
 
-// checkKerberosForTakeover returns an error if the default would lock out clients that ZooKeeper has served. Their
-// sessions would expire before the operator has read a warning.
+// checkKerberosForTakeover returns an error if the default would lock out clients that ZooKeeper has served. They
+// would give up their sessions before the operator has read a warning.
 func (s *server) checkKerberosForTakeover() error {
 	if !s.hasKerberosOnPlainPort() || s.config.ZooKeeper.AllowPlaintextKerberos != nil {
 		return nil
@@ -112,8 +112,8 @@ func (s *server) checkKerberosForTakeover() error {
 }
 
 func (s *server) plaintextKerberosHint() string {
-	return "if they all use TLS, add " + s.config.SettingSyntax(plaintextKerberosPath, "false") +
-		". With true instead they need no TLS, but whoever is on the way can act as them"
+	allow, refuse := s.config.SettingSyntax(plaintextKerberosPath, "true"), s.config.SettingSyntax(plaintextKerberosPath, "false")
+	return "to serve such clients, add " + allow + "; whoever is on the way can then act as them. If all clients use TLS or are on this machine, confirm that with " + refuse
 }
 
 // start lets the node get tickets for its peers, and renew them until ctx is canceled.

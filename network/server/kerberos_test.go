@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strings"
@@ -71,13 +72,14 @@ func (c *testCluster) skewedLogin(keys *keytab.Keytab, ahead time.Duration) []st
 	authenticator, err := types.NewAuthenticator("R", client)
 	c.must(err)
 	authenticator.CTime = authenticator.CTime.Add(ahead)
+	c.must(authenticator.GenerateSeqNumberAndSubKey(key.KeyType, len(key.KeyValue)))
 	request, err := messages.NewAPReq(ticket, key, authenticator)
 	c.must(err)
 	first, err := request.Marshal()
 	c.must(err)
 	const requestPrefix = "\x06\x09\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01\x00" // RFC 4121, section 4.1
-	consent := gssapi.WrapToken{EC: 12, Payload: []byte{1, 0, 0, 0}}
-	c.must(consent.SetCheckSum(key, keyusage.GSSAPI_INITIATOR_SEAL))
+	consent := gssapi.WrapToken{EC: 12, SndSeqNum: uint64(authenticator.SeqNumber), Payload: []byte{1, 0, 0, 0}}
+	c.must(consent.SetCheckSum(authenticator.SubKey, keyusage.GSSAPI_INITIATOR_SEAL))
 	last, err := consent.Marshal()
 	c.must(err)
 	return []string{string(asn1tools.AddASNAppTag(append([]byte(requestPrefix), first...), 0)), string(last)}
@@ -140,11 +142,14 @@ func TestKerberosFromAnotherMachineNeedsTLS(t *testing.T) {
 				}
 				tokens, want := c.oneSidedLogin(keys), loggedIn
 				if !test.isSafe && !strings.HasSuffix(setting, "true") {
-					tokens, want = tokens[:1], disconnected // An answer to the first token would draw out the second.
+					tokens, want = tokens[:1], loginFailed // An answer to the first token would draw out the second.
 				}
 				if got := s.logIn(conn, tokens); got != want {
 					c.Errorf("with the setting %q, %+v: %s, want %s", setting, test, got, want)
 				}
+			}
+			if !strings.HasSuffix(setting, "true") {
+				c.wantText(s.call("GET /metrics", ""), `reason="auth_failed"} 3`)
 			}
 		})
 	}
@@ -169,6 +174,13 @@ func TestTakeoverNeedsADecisionOnKerberosWithoutTLS(t *testing.T) {
 			err := Check(&report, s.protocol, s.config())
 			c.wantText(fmt.Sprint(&report, err), test.want)
 		}
+
+		// Once the data is taken over, the default must not keep the server from starting.
+		s := c.add(1, "zookeeper", "zookeeper: {"+kerberosSettings+"}").start()
+		c.awaitService([]*testServer{s})
+		c.must(s.stop())
+		s.edit(s.address(clientPort), fmt.Sprint("0.0.0.0:", clientPort))
+		c.must(Check(io.Discard, s.protocol, s.config()))
 	})
 }
 
@@ -320,21 +332,29 @@ func TestKerberosWithoutTLSIsWarnedOf(t *testing.T) {
 		s.start(WithLogOutput(log))
 		c.awaitService(servers)
 		c.wantText(s.sendLogin(c.oneSidedLogin(keys))(), loggedIn)
+		local := s.connectBetween("127.0.0.1", "127.0.0.1")
+		openSession(local)
+		c.wantText(s.logIn(local, c.skewedLogin(keys, time.Minute)), loggedIn)
 		if text := s.read(log.Name()); strings.Contains(text, plainPort) || strings.Contains(text, clockAhead) {
-			c.Errorf("a client with the right time has caused a warning:\n%s", text)
+			c.Errorf("a local client, or one with the right time, has caused a warning:\n%s", text)
 		}
 
 		c.wantText(s.sendLogin(c.skewedLogin(keys, time.Minute))(), loggedIn)
 		c.wantText(s.read(log.Name()), clockAhead, "client=ann@R", "ahead=1m0s")
 
 		s.edit(s.address(clientPort), fmt.Sprint("0.0.0.0:", clientPort))
-		c.must(s.stop())
-		s.start(WithLogOutput(log))
-		c.wantText(s.read(log.Name()), plainPort)
-
-		s.edit(", allowPlaintextKerberos: true", "")
-		c.must(s.stop())
-		s.start(WithLogOutput(log))
-		c.wantText(s.read(log.Name()), "cannot log in by Kerberos without TLS")
+		// restart returns what the server logs when it starts with an edited configuration.
+		restart := func(from, to string) string {
+			c.must(s.stop())
+			s.edit(from, to)
+			earlier := len(s.read(log.Name()))
+			s.start(WithLogOutput(log))
+			return s.read(log.Name())[earlier:]
+		}
+		c.wantText(restart("", ""), plainPort)
+		if text := restart("Kerberos: true", "Kerberos: false"); strings.Contains(text, "by Kerberos") {
+			c.Errorf("an operator who demands TLS is warned:\n%s", text)
+		}
+		c.wantText(restart(", allowPlaintextKerberos: false", ""), "cannot log in by Kerberos without TLS")
 	})
 }

@@ -122,6 +122,20 @@ func TestSASLSettingsWithoutEffectAreRefused(t *testing.T) {
 	}
 }
 
+func TestPlaintextKerberosInZooCfg(t *testing.T) {
+	const jaas = `Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="keytab" principal="zookeeper/a@R"; };`
+	const key = "quorumlab.zookeeper.allowPlaintextKerberos"
+	for line, want := range map[string]*bool{"": nil, key + "=false": new(false), key + "=true": new(true)} {
+		c, err := parseWithJAAS(t, jaas, line)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !reflect.DeepEqual(c.ZooKeeper.AllowPlaintextKerberos, want) {
+			t.Errorf("%q is read wrongly", line)
+		}
+	}
+}
+
 // What a zoo.cfg says about SASL can be written as YAML, without the passwords, and read again.
 func TestSASLInYAML(t *testing.T) {
 	c, err := parseWithJAAS(t, oneUser, "superUser=ann\nsuperUser.2=bob\nallowSaslFailedClients=true\nsasl.serverconfig=Server")

@@ -140,7 +140,8 @@ func (a *Acceptor) chooseKey() (string, error) {
 		return "", errors.New("the client must ask for mutual authentication")
 	}
 	if a.key = a.request.Authenticator.SubKey; len(a.key.KeyValue) == 0 {
-		a.key = a.request.Ticket.DecryptedEncPart.Key
+		// With the ticket's key, one recorded consent would complete every login that uses this ticket.
+		return "", errors.New("the client must send a subkey, as Java does, or ask for mutual authentication")
 	}
 	if err := checkKeyType(a.key.KeyType); err != nil {
 		return "", err

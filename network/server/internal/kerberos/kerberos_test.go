@@ -2,6 +2,7 @@ package kerberos
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -133,12 +134,24 @@ func TestRecordedLoginIsUselessToBothEnds(t *testing.T) {
 	}
 }
 
-func TestOneSidedLoginIsAcceptedOnce(t *testing.T) {
-	c, a := serviceCredentials(t), attempt(t, validGrant, ann)
+func TestOneSidedLoginNeedsASubkey(t *testing.T) {
+	a := attempt(t, validGrant, ann)
 	authenticator, _ := types.NewAuthenticator(ann.Realm, ann.name())
 	request, _ := messages.NewAPReq(a.ticket.Ticket, a.ticket.sessionKey, authenticator)
 	message, _ := request.Marshal()
-	consent, _ := wrap(noSecurityLayer, 0, authenticator.SeqNumber, a.ticket.sessionKey)
+	acceptor := &Acceptor{Credentials: serviceCredentials(t), CheckReplay: func(Authenticator) error { return nil }}
+	if offer, _, err := acceptor.Step(frame(requestPrefix, message)); offer != "" || !strings.Contains(fmt.Sprint(err), "subkey") {
+		t.Errorf("the answer is %q, %v", offer, err)
+	}
+}
+
+func TestOneSidedLoginIsAcceptedOnce(t *testing.T) {
+	c, a := serviceCredentials(t), attempt(t, validGrant, ann)
+	authenticator, _ := types.NewAuthenticator(ann.Realm, ann.name())
+	authenticator.GenerateSeqNumberAndSubKey(a.ticket.sessionKey.KeyType, len(a.ticket.sessionKey.KeyValue))
+	request, _ := messages.NewAPReq(a.ticket.Ticket, a.ticket.sessionKey, authenticator)
+	message, _ := request.Marshal()
+	consent, _ := wrap(noSecurityLayer, 0, authenticator.SeqNumber, authenticator.SubKey)
 	seen := map[Authenticator]bool{}
 	once := func(a Authenticator) error {
 		if seen[a] {

@@ -65,8 +65,9 @@ func (l *saslLogin) step(token string, c *connection) (reply, user string, err e
 	case l.isOver:
 		err = errors.New("the connection has already tried to log in")
 	case l.acceptor != nil && !config.AllowPlaintextKerberos && c.canBeOverheard():
-		// The client then never sends its second token, without which the first is of no use to an eavesdropper.
-		err = newDropError(reasonKerberosNeedsTLS, "the client is on another machine; let it use TLS, or see the setting quorumlab.zookeeper.allowPlaintextKerberos")
+		// Without an answer the client sends no second token, which a replay needs. The login fails, because
+		// a client that was only disconnected would keep its session and its locks alive by trying again.
+		err = errors.New("a client on another machine needs TLS to log in by Kerberos, unless the server is started with quorumlab.zookeeper.allowPlaintextKerberos=true")
 	case l.acceptor != nil:
 		return l.stepKerberos(token, config)
 	case len(passwords) == 0 && config.Service != nil:
