@@ -179,8 +179,10 @@ func TestWriteKeepsOrRefusesEveryText(t *testing.T) {
 }
 
 func TestBackslashBesideAQuotedText(t *testing.T) {
-	c, err := nodeconfig.Parse("node.yaml", []byte(strings.Replace(good, "/tmp/data", `"/tmp/\u00e9" # not C:\users`, 1)))
-	if err != nil || c.Data != "/tmp/é" {
-		t.Errorf("%+v, %v", c, err)
+	for _, space := range []string{" ", "\t"} {
+		c, err := nodeconfig.Parse("node.yaml", []byte(strings.Replace(good, "/tmp/data", `"/tmp/\u00e9"`+space+`# not C:\users`, 1)))
+		if err != nil || c.Data != "/tmp/é" {
+			t.Errorf("with %q: %+v, %v", space, c, err)
+		}
 	}
 }

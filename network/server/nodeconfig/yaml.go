@@ -150,8 +150,9 @@ var doubleQuoted = regexp.MustCompile(`^"(?s:[^"\\]|\\.)*"`)
 func quotedText(t *token.Token, lines []string) string {
 	row := min(max(t.Position.Line, 1), len(lines)) - 1
 	rest := []rune(strings.Join(lines[row:], "\n"))
-	rest = rest[min(max(t.Position.Column-1, 0), len(rest)):]
-	if text := doubleQuoted.FindString(string(rest)); text != "" && !strings.Contains(lines[row], "\t") { // The lexer does not count tabs.
+	start := min(max(t.Position.Column-1, 0), len(rest))
+	followsTab := slices.Contains(rest[:min(start+1, len(rest))], '\t') // The lexer does not count tabs.
+	if text := doubleQuoted.FindString(string(rest[start:])); text != "" && !followsTab {
 		return text
 	}
 	lineCount := 1 + strings.Count(strings.TrimSpace(t.Origin), "\n")

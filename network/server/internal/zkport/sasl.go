@@ -67,7 +67,7 @@ func (l *saslLogin) step(token string, c *connection) (reply, user string, err e
 	case l.acceptor != nil && !config.AllowPlaintextKerberos && c.canBeOverheard():
 		// Without an answer the client sends no second token, which a replay needs. The login fails, because
 		// a client that was only disconnected would keep its session and its locks alive by trying again.
-		err = errors.New("a client on another machine needs TLS to log in by Kerberos, unless the server is started with quorumlab.zookeeper.allowPlaintextKerberos=true")
+		err = errors.New("a client on another machine needs TLS to log in by Kerberos, unless the server is started with the setting allowPlaintextKerberos")
 	case l.acceptor != nil:
 		return l.stepKerberos(token, config)
 	case len(passwords) == 0 && config.Service != nil:
