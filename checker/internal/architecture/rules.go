@@ -67,11 +67,7 @@ protocols/quorumstore pure: protocols/codec protocols/kv protocols/mutant protoc
 protocols/paxos pure: protocols/codec protocols/kv protocols/mutant protocols/grayfailure protocols/internal/compaction
 protocols/raft pure: protocols/codec protocols/kv protocols/mutant protocols/grayfailure protocols/internal/compaction
 protocols/zab pure: protocols/codec protocols/kv protocols/mutant protocols/grayfailure protocols/internal/compaction
-protocols/primarybackup/simulation tests:
-protocols/quorumstore/simulation tests:
-protocols/paxos/simulation tests:
-protocols/raft/simulation tests:
-protocols/zab/simulation tests:
+protocols/simulation tests:
 protocols/commit/... pure: protocols/codec protocols/kv protocols/mutant protocols/commit protocols/commit/internal/...
 	protocols/internal/compaction
 protocols/skeleton pure: protocols/kv protocols/mutant embed

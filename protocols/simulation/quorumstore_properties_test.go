@@ -14,16 +14,16 @@ import (
 	"quorumlab/sim"
 )
 
-// TestPropertiesOfTheRegister checks that with write-back, intersecting quorums and no retries at
+// TestQuorumStorePropertiesOfTheRegister checks that with write-back, intersecting quorums and no retries at
 // other nodes, every key is linearizable under random faults, and the nodes serve again after
 // repair.
-func TestPropertiesOfTheRegister(t *testing.T) {
+func TestQuorumStorePropertiesOfTheRegister(t *testing.T) {
 	labtest.Check(t, register(sim.FaultClasses()...))
 }
 
-// TestPropertiesOfLostDisks checks the properties of TestPropertiesOfTheRegister while one disk is
+// TestQuorumStorePropertiesOfLostDisks checks the properties of TestQuorumStorePropertiesOfTheRegister while one disk is
 // replaced by an empty disk or an older copy.
-func TestPropertiesOfLostDisks(t *testing.T) {
+func TestQuorumStorePropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, register(sim.FaultDisk))
 }
 
@@ -46,9 +46,9 @@ func register(faults ...sim.FaultClass) labtest.Space {
 	}
 }
 
-// TestPropertiesOfOtherModes checks that for any quorum sizes and conflict rule, acknowledged
+// TestQuorumStorePropertiesOfOtherModes checks that for any quorum sizes and conflict rule, acknowledged
 // versions are on disk and the nodes serve again after repair.
-func TestPropertiesOfOtherModes(t *testing.T) {
+func TestQuorumStorePropertiesOfOtherModes(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: quorumstore.Protocol(),
 		Parameters: map[string][]string{

@@ -13,8 +13,8 @@ import (
 	"quorumlab/sim"
 )
 
-// parameters returns the parameter values that the property tests draw from.
-func parameters() map[string][]string {
+// paxosParameters returns the parameter values that the property tests draw from.
+func paxosParameters() map[string][]string {
 	return map[string][]string{
 		"reads": {"index", "log"}, "prevote": {"on", "off"}, "alpha": {"64", "1", "5"},
 		"batch": {"64", "1"}, "pipeline": {"8", "1"}, "snapshot": {"1000", "3"}, "retain": {"200", "0"},
@@ -29,36 +29,36 @@ func otherFaults() []sim.FaultClass {
 	})
 }
 
-// TestProperties checks that under random faults Paxos is linearizable, keeps its invariants, and
+// TestPaxosProperties checks that under random faults Paxos is linearizable, keeps its invariants, and
 // serves again once the faults are repaired.
-func TestProperties(t *testing.T) {
+func TestPaxosProperties(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: otherFaults(),
+		Protocol: paxos.Protocol(), Parameters: paxosParameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: otherFaults(),
 		Liveness: 14 * time.Second,
 	})
 }
 
-// TestPropertiesOfMembers checks the properties of TestProperties while the members change.
-func TestPropertiesOfMembers(t *testing.T) {
+// TestPaxosPropertiesOfMembers checks the properties of TestPaxosProperties while the members change.
+func TestPaxosPropertiesOfMembers(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 2}, Faults: sim.FaultClasses(),
+		Protocol: paxos.Protocol(), Parameters: paxosParameters(), Nodes: []int{3, 5, 4, 2}, Faults: sim.FaultClasses(),
 		Liveness: 14 * time.Second,
 	})
 }
 
-// TestPropertiesOfLostDisks checks the properties of TestProperties while disks are often lost or
+// TestPaxosPropertiesOfLostDisks checks the properties of TestPaxosProperties while disks are often lost or
 // damaged, and the members change.
-func TestPropertiesOfLostDisks(t *testing.T) {
+func TestPaxosPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4}, Liveness: 14 * time.Second,
+		Protocol: paxos.Protocol(), Parameters: paxosParameters(), Nodes: []int{3, 5, 4}, Liveness: 14 * time.Second,
 		Faults: []sim.FaultClass{sim.FaultDisk, sim.FaultMembership},
 	})
 }
 
-// TestPropertiesOfLeases checks that lease reads are linearizable when clock rates vary within the
+// TestPaxosPropertiesOfLeases checks that lease reads are linearizable when clock rates vary within the
 // drift bound, while nodes crash, disks are lost and members change.
-func TestPropertiesOfLeases(t *testing.T) {
-	parameters := parameters()
+func TestPaxosPropertiesOfLeases(t *testing.T) {
+	parameters := paxosParameters()
 	parameters["reads"] = []string{"lease"}
 	parameters["lease"], parameters["drift"] = []string{"2", "1", "8"}, []string{"10%"}
 	faults := slices.DeleteFunc(sim.FaultClasses(), func(kind sim.FaultClass) bool {
@@ -89,12 +89,12 @@ func driftWithin(t *rapid.T, run *spec.Run, most int) {
 	}
 }
 
-// TestPropertiesOfFlexibleQuorums checks the properties of TestProperties for any quorum sizes in
+// TestPaxosPropertiesOfFlexibleQuorums checks the properties of TestPaxosProperties for any quorum sizes in
 // which phase 1 and phase 2 quorums intersect.
-func TestPropertiesOfFlexibleQuorums(t *testing.T) {
+func TestPaxosPropertiesOfFlexibleQuorums(t *testing.T) {
 	for _, quorums := range [][2]string{{"4", "2"}, {"2", "4"}, {"5", "1"}, {"1", "5"}} {
 		t.Run("q1="+quorums[0]+" q2="+quorums[1], func(t *testing.T) {
-			parameters := parameters()
+			parameters := paxosParameters()
 			parameters["q1"], parameters["q2"] = quorums[:1], quorums[1:]
 			parameters["reads"] = []string{"index", "lease"}
 			faults := slices.DeleteFunc(otherFaults(), func(kind sim.FaultClass) bool {
@@ -105,9 +105,9 @@ func TestPropertiesOfFlexibleQuorums(t *testing.T) {
 	}
 }
 
-// TestPropertiesOfTheSynod checks safety, but not progress, when every node proposes, with one slot
+// TestPaxosPropertiesOfTheSynod checks safety, but not progress, when every node proposes, with one slot
 // or many.
-func TestPropertiesOfTheSynod(t *testing.T) {
+func TestPaxosPropertiesOfTheSynod(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(),
 		Parameters: map[string][]string{

@@ -9,9 +9,9 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// sequentialScenario runs one operation at a time, long after the election, which the last node
+// zabSequentialScenario runs one operation at a time, long after the election, which the last node
 // wins, and between heartbeats.
-const sequentialScenario = `
+const zabSequentialScenario = `
 name: alone
 title: one operation at a time
 protocol: zab
@@ -28,13 +28,13 @@ workload:
 until: 10s
 `
 
-// TestCostOfAWrite checks the costs given by Junqueira, Reed and Serafini (DSN 2011, section IV-C):
+// TestZabCostOfAWrite checks the costs given by Junqueira, Reed and Serafini (DSN 2011, section IV-C):
 // two message delays from the leader to commit, 3(n-1) messages, and one fsync at each node. A
 // write sent to a follower adds one hop to the leader and one back.
-func TestCostOfAWrite(t *testing.T) {
+func TestZabCostOfAWrite(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		leader := fmt.Sprintf("n%d", nodes)
-		c := costtest.Cost(t, fmt.Sprintf(sequentialScenario, leader, "write: x, value: v"), fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
+		c := costtest.Cost(t, fmt.Sprintf(zabSequentialScenario, leader, "write: x, value: v"), fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
 		want := []cost.Delays{{Role: "following", Delays: 4, Operations: 1}, {Role: "leading", Delays: 2, Operations: 2}}
 		if c.Answered != 3 || !slices.Equal(c.Delays, want) {
 			t.Errorf("%d nodes: %d answered, delays %+v", nodes, c.Answered, c.Delays)
@@ -48,14 +48,14 @@ func TestCostOfAWrite(t *testing.T) {
 	}
 }
 
-// TestCostOfObservers checks that each observer adds one INFORM message to a write, and one fsync
+// TestZabCostOfObservers checks that each observer adds one INFORM message to a write, and one fsync
 // that no node waits for. That is why observers scale reads where more followers would slow writes
 // down (Apache ZooKeeper, "ZooKeeper Observers"). A write sent to an observer takes two more hops,
 // as at a follower.
-func TestCostOfObservers(t *testing.T) {
+func TestZabCostOfObservers(t *testing.T) {
 	for _, observers := range []int{0, 1, 4} {
 		for _, at := range []string{"n3", fmt.Sprintf("n%d", 3+observers)} {
-			document := fmt.Sprintf(sequentialScenario, at, "write: x, value: v")
+			document := fmt.Sprintf(zabSequentialScenario, at, "write: x, value: v")
 			c := costtest.Cost(t, document, "cluster.members=3", fmt.Sprintf("cluster.nodes=%d", 3+observers)).Of(cost.Write)
 			delays := map[string]int{"leading": 2, "following": 4, "observing": 4}
 			for _, d := range c.Delays {
@@ -77,10 +77,10 @@ func TestCostOfObservers(t *testing.T) {
 	}
 }
 
-// TestCostOfARead checks that a linearizable read costs a round of pings, and a local read no
+// TestZabCostOfARead checks that a linearizable read costs a round of pings, and a local read no
 // messages.
-func TestCostOfARead(t *testing.T) {
-	document := fmt.Sprintf(sequentialScenario, "n3", "read: x")
+func TestZabCostOfARead(t *testing.T) {
+	document := fmt.Sprintf(zabSequentialScenario, "n3", "read: x")
 	c := costtest.Cost(t, document).Of(cost.Read)
 	want := []cost.Delays{{Role: "following", Delays: 4, Operations: 1}, {Role: "leading", Delays: 2, Operations: 2}}
 	if sent := c.MessageCount(); sent != 3*4+2 || !slices.Equal(c.Delays, want) || len(c.Fsyncs) != 0 {
@@ -93,9 +93,9 @@ func TestCostOfARead(t *testing.T) {
 	}
 }
 
-// TestCostOfABatch checks that concurrent writes share fsyncs, ACKs and COMMITs, and still take two
+// TestZabCostOfABatch checks that concurrent writes share fsyncs, ACKs and COMMITs, and still take two
 // message delays each.
-func TestCostOfABatch(t *testing.T) {
+func TestZabCostOfABatch(t *testing.T) {
 	c := costtest.Cost(t, `
 name: batch
 title: eight sessions write at once

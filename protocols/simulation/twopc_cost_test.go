@@ -1,4 +1,4 @@
-package twopc_test
+package simulation
 
 import (
 	"maps"
@@ -12,14 +12,9 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-const (
-	commits = "transfer: {from: ann, to: kim, amount: 1}"
-	aborts  = "transfer: {from: ann, to: kim, amount: 5000}" // n1 votes NO
-)
-
 // The expected costs are those of Mohan, Lindsay and Obermarck, 1986, and of Bernstein and
 // Newcomer, Principles of Transaction Processing, 2009, section 8.
-func TestCosts(t *testing.T) {
+func TestTwoPCCosts(t *testing.T) {
 	for name, c := range map[string]struct {
 		presume, work string
 		price         costtest.Price // n3 only coordinates
@@ -54,7 +49,7 @@ func TestCosts(t *testing.T) {
 // section 3.3). If all participants are read-only, the coordinator forces nothing either. Execute
 // and Executed correspond to the messages that R* sends before it requests votes, which the paper
 // does not count.
-func TestCostOfReading(t *testing.T) {
+func TestTwoPCCostOfReading(t *testing.T) {
 	get := func(key string) kv.Command { return kv.Command{Op: kv.Get, Key: key} }
 	add := func(key string) kv.Command { return kv.Command{Op: kv.Add, Key: key, Value: "1"} }
 	const times = 10
@@ -116,12 +111,12 @@ func TestCostOfReading(t *testing.T) {
 	}
 }
 
-// TestCostOfDoubt loses the decision on its way to n2, and measures the cost beyond the usual 8
+// TestTwoPCCostOfDoubt loses the decision on its way to n2, and measures the cost beyond the usual 8
 // messages and 5 forces. Cooperative termination costs 2 messages for each node that is asked, and
 // no force (Bernstein, Hadzilacos and Goodman, 1987, section 7.4). A heuristic decision costs two
 // forces instead of one: the first before the locks are released, the second when the real decision
 // arrives.
-func TestCostOfDoubt(t *testing.T) {
+func TestTwoPCCostOfDoubt(t *testing.T) {
 	const document = `
 name: doubt
 protocol: twopc

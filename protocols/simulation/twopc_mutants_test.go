@@ -1,4 +1,4 @@
-package twopc_test
+package simulation
 
 import (
 	"testing"
@@ -8,7 +8,7 @@ import (
 	"quorumlab/scenarios/labtest"
 )
 
-func TestMutantsAreFound(t *testing.T) {
+func TestTwoPCMutantsAreFound(t *testing.T) {
 	p := twopc.Protocol()
 	p.Lab.Mutants = p.Lab.Mutants[:effort.Of(1, 1, len(p.Lab.Mutants))]
 	labtest.Mutants(t, p)

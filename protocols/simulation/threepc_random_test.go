@@ -1,4 +1,4 @@
-package threepc_test
+package simulation
 
 import (
 	"testing"
@@ -8,9 +8,9 @@ import (
 	"quorumlab/sim"
 )
 
-// TestRandomBanks runs bank transfers under random faults. All invariants must hold, the history
+// TestThreePCRandomBanks runs bank transfers under random faults. All invariants must hold, the history
 // must be linearizable, and every transaction must be decided after the last fault (ac5).
-func TestRandomBanks(t *testing.T) {
+func TestThreePCRandomBanks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: threepc.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: sim.FaultClasses(),
 		Parameters: map[string][]string{

@@ -11,9 +11,9 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// sequentialOperations is a scenario with one operation at a time, long after the election and
+// paxosSequentialOperations is a scenario with one operation at a time, long after the election and
 // between heartbeats.
-const sequentialOperations = `
+const paxosSequentialOperations = `
 name: alone
 title: one operation at a time
 protocol: paxos
@@ -54,13 +54,13 @@ func checkDelays(t *testing.T, c cost.Operations, leading, following int) (hande
 	return handed
 }
 
-// TestCostOfACommand checks that in steady state a command is chosen two message delays after it
+// TestPaxosCostOfACommand checks that in steady state a command is chosen two message delays after it
 // reaches the leader (Lamport, "Paxos made simple", section 3). A follower adds one delay to
 // forward it and one for the Commit. A command takes 2(n-1) messages for the votes, n-1 for the
 // Commit, one Forward, and one fsync at each acceptor.
-func TestCostOfACommand(t *testing.T) {
+func TestPaxosCostOfACommand(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
-		c := costtest.Cost(t, fmt.Sprintf(sequentialOperations, nodes, "write: x, value: v")).Of(cost.Write)
+		c := costtest.Cost(t, fmt.Sprintf(paxosSequentialOperations, nodes, "write: x, value: v")).Of(cost.Write)
 		handed := checkDelays(t, c, 2, 4)
 		if sent, want := c.MessageCount(), int64(3*3*(nodes-1))+handed; sent != want {
 			t.Errorf("%d nodes: three commands take %d messages, want %d: %+v", nodes, sent, want, c.Messages)
@@ -78,10 +78,10 @@ func TestCostOfACommand(t *testing.T) {
 	}
 }
 
-// TestCostOfARead checks that a read by read index costs a round of heartbeats and no fsync, a read
+// TestPaxosCostOfARead checks that a read by read index costs a round of heartbeats and no fsync, a read
 // by lease costs the leader nothing, and a read through the log costs as much as a write.
-func TestCostOfARead(t *testing.T) {
-	document := fmt.Sprintf(sequentialOperations, 3, "read: x")
+func TestPaxosCostOfARead(t *testing.T) {
+	document := fmt.Sprintf(paxosSequentialOperations, 3, "read: x")
 	c := costtest.Cost(t, document).Of(cost.Read)
 	if handed := checkDelays(t, c, 2, 4); handed != 2 || c.MessageCount() != 3*4+2*2 || len(c.Fsyncs) != 0 {
 		t.Errorf("index: %d messages %+v, fsyncs %+v", c.MessageCount(), c.Messages, c.Fsyncs)
@@ -103,12 +103,12 @@ func TestCostOfARead(t *testing.T) {
 	}
 }
 
-// TestCostOfTheSynod checks the cost of a command when every node proposes: four message delays for
+// TestPaxosCostOfTheSynod checks the cost of a command when every node proposes: four message delays for
 // both phases, and two fsyncs at each acceptor. It takes 4(n-1) messages for the phases, 2(n-1) for
 // the first heartbeats of the ballot, and n-1 for the Commit.
-func TestCostOfTheSynod(t *testing.T) {
+func TestPaxosCostOfTheSynod(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
-		c := costtest.Cost(t, fmt.Sprintf(sequentialOperations, nodes, "write: x, value: v"), "parameters.proposers=all").Of(cost.Write)
+		c := costtest.Cost(t, fmt.Sprintf(paxosSequentialOperations, nodes, "write: x, value: v"), "parameters.proposers=all").Of(cost.Write)
 		checkDelays(t, c, 4, 4)
 		forced := map[string]int64{}
 		for _, f := range c.Fsyncs {
@@ -125,9 +125,9 @@ func TestCostOfTheSynod(t *testing.T) {
 	}
 }
 
-// TestCostOfABatch checks that concurrent commands share messages and fsyncs, and that only
+// TestPaxosCostOfABatch checks that concurrent commands share messages and fsyncs, and that only
 // commands that wait for a batch take longer.
-func TestCostOfABatch(t *testing.T) {
+func TestPaxosCostOfABatch(t *testing.T) {
 	document := `
 name: batch
 title: sixteen sessions write at once
@@ -165,9 +165,9 @@ until: 12s
 	}
 }
 
-// TestCostOfAPipeline checks that with pipeline=p and batch=1, p commands are in flight at a time,
+// TestPaxosCostOfAPipeline checks that with pipeline=p and batch=1, p commands are in flight at a time,
 // so that sixteen concurrent commands take 16/p rounds of two message delays and an fsync.
-func TestCostOfAPipeline(t *testing.T) {
+func TestPaxosCostOfAPipeline(t *testing.T) {
 	const round = 12 * time.Millisecond // 2 × 5 ms and 2 ms
 	script := ""
 	for i := range 16 {

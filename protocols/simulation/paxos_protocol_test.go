@@ -11,9 +11,9 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// TestInvalidParameters checks that a node refuses invalid parameters with an error that names the
+// TestPaxosInvalidParameters checks that a node refuses invalid parameters with an error that names the
 // parameter.
-func TestInvalidParameters(t *testing.T) {
+func TestPaxosInvalidParameters(t *testing.T) {
 	five := []protocols.NodeID{1, 2, 3, 4, 5}
 	for _, test := range []struct {
 		name    string
@@ -53,9 +53,9 @@ func TestInvalidParameters(t *testing.T) {
 	}
 }
 
-// TestOnStreams checks that Paxos also works on stream links, which break instead of losing
+// TestPaxosOnStreams checks that Paxos also works on stream links, which break instead of losing
 // messages.
-func TestOnStreams(t *testing.T) {
+func TestPaxosOnStreams(t *testing.T) {
 	report := costtest.Run(t, `
 name: streams
 title: on streams

@@ -11,9 +11,9 @@ import (
 	"quorumlab/sim"
 )
 
-// TestPropertiesWithoutTakeover checks that without takeover confirmed reads are linearizable under
+// TestPrimaryBackupPropertiesWithoutTakeover checks that without takeover confirmed reads are linearizable under
 // random faults, and that the nodes serve again once the faults are repaired.
-func TestPropertiesWithoutTakeover(t *testing.T) {
+func TestPrimaryBackupPropertiesWithoutTakeover(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol:   primarybackup.Protocol(),
 		Parameters: map[string][]string{"replication": {"sync", "async"}, "snapshot_every": {"1000", "3", "0"}},
@@ -23,9 +23,9 @@ func TestPropertiesWithoutTakeover(t *testing.T) {
 	})
 }
 
-// TestPropertiesWithTakeover checks that the invariants common to all modes hold, even when a
+// TestPrimaryBackupPropertiesWithTakeover checks that the invariants common to all modes hold, even when a
 // takeover loses writes.
-func TestPropertiesWithTakeover(t *testing.T) {
+func TestPrimaryBackupPropertiesWithTakeover(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: primarybackup.Protocol(),
 		Parameters: map[string][]string{
@@ -38,15 +38,15 @@ func TestPropertiesWithTakeover(t *testing.T) {
 	})
 }
 
-// TestPropertiesOfWaitingForAll checks that with wait=all a takeover loses no acknowledged write,
+// TestPrimaryBackupPropertiesOfWaitingForAll checks that with wait=all a takeover loses no acknowledged write,
 // and a partitioned primary returns no stale value.
-func TestPropertiesOfWaitingForAll(t *testing.T) {
+func TestPrimaryBackupPropertiesOfWaitingForAll(t *testing.T) {
 	labtest.Check(t, waitingForAll())
 }
 
-// TestPropertiesOfLostDisks checks the properties of TestPropertiesOfWaitingForAll while one disk
+// TestPrimaryBackupPropertiesOfLostDisks checks the properties of TestPrimaryBackupPropertiesOfWaitingForAll while one disk
 // is replaced by an empty disk or an older copy.
-func TestPropertiesOfLostDisks(t *testing.T) {
+func TestPrimaryBackupPropertiesOfLostDisks(t *testing.T) {
 	space := waitingForAll()
 	space.Faults = []sim.FaultClass{sim.FaultDisk}
 	labtest.Check(t, space)

@@ -1,4 +1,4 @@
-package threepc_test
+package simulation
 
 import (
 	"testing"
@@ -7,17 +7,12 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-const (
-	commits = "transfer: {from: ann, to: kim, amount: 1}"
-	aborts  = "transfer: {from: ann, to: kim, amount: 5000}" // n1 votes NO
-)
-
 // A commit takes three round trips, or six messages for each process other than the coordinator
 // (Bernstein, Hadzilacos and Goodman, 1987, section 7.5). The client gets its reply after the
 // fourth message delay. Each process forces its YES, its precommit and its commit. Without failures
 // the quorum protocols cost the same (Keidar and Dolev, 1998: "E3PC does not require more time or
 // communication"), and need not wait for the slowest process.
-func TestCosts(t *testing.T) {
+func TestThreePCCosts(t *testing.T) {
 	for name, c := range map[string]struct {
 		client, work string
 		price        costtest.Price

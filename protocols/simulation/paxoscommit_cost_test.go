@@ -11,16 +11,11 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-const (
-	commits = "transfer: {from: ann, to: kim, amount: 1}"
-	aborts  = "transfer: {from: ann, to: kim, amount: 5000}" // n1 votes NO
-)
-
 // For N resource managers and F failures, with the acceptors and the coordinator on the managers'
 // nodes, Gray and Lamport (2006, section 5) count N·F+3N-3 messages and N+F+1 forces up to the
 // decision. The paper never forgets a transaction; doing so adds N-1 Done messages and N forces. A
 // coordinator on a separate node adds its own messages and forces.
-func TestCosts(t *testing.T) {
+func TestPaxosCommitCosts(t *testing.T) {
 	for name, c := range map[string]struct {
 		client, work, faults, variant string
 		price                         costtest.Price
@@ -60,7 +55,7 @@ func TestCosts(t *testing.T) {
 
 // With F=0, Paxos Commit sends as many messages, and forces as many writes at each node, as
 // two-phase commit with presumed abort.
-func TestNoFailureCostsWhatTwoPhaseCommitCosts(t *testing.T) {
+func TestPaxosCommitNoFailureCostsWhatTwoPhaseCommitCosts(t *testing.T) {
 	for _, work := range []string{commits, aborts, "transfer: {from: ann, to: bob, amount: 1}"} {
 		for _, client := range []string{"n1", "n2", "n3"} {
 			paxos := costtest.Cost(t, costtest.Banking("paxoscommit", client, work), "parameters.faults=0").Of(cost.Write)
@@ -81,7 +76,7 @@ func TestNoFailureCostsWhatTwoPhaseCommitCosts(t *testing.T) {
 // With F=0, the trace equals that of two-phase commit with presumed abort (Gray and Lamport, 2006,
 // section 6): the same nodes send and force at the same times. The trace ends before an acceptor
 // sends AskFinished, which the paper does not have.
-func TestNoFailureIsTwoPhaseCommitStepByStep(t *testing.T) {
+func TestPaxosCommitNoFailureIsTwoPhaseCommitStepByStep(t *testing.T) {
 	for _, at := range []string{"n1", "n2", "n3"} {
 		for name, command := range map[string]protocols.Command{
 			"commit": kv.Transfer("ann", "kim", 1),

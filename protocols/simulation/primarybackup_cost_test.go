@@ -9,8 +9,8 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// sequentialWrites is a scenario with one write at a time, sent to the primary.
-const sequentialWrites = `
+// primaryBackupSequentialWrites is a scenario with one write at a time, sent to the primary.
+const primaryBackupSequentialWrites = `
 name: alone
 title: one write at a time
 protocol: primarybackup
@@ -27,15 +27,15 @@ until: 10s
 expect: {all: {linearizable: any}}
 `
 
-// TestCostOfAWrite checks that an asynchronous write waits for no message, and a synchronous write
+// TestPrimaryBackupCostOfAWrite checks that an asynchronous write waits for no message, and a synchronous write
 // for one round trip to the backups. Both fsync at every node. Without replication only the primary
 // does.
-func TestCostOfAWrite(t *testing.T) {
+func TestPrimaryBackupCostOfAWrite(t *testing.T) {
 	messages := map[string]int{"none": 0, "async": 1, "sync": 3} // to or from each backup
 	forces := map[string]int{"none": 0, "async": 1, "sync": 1}   // of each backup
 	for replication, delays := range map[string]int{"none": 0, "async": 0, "sync": 2} {
 		for _, nodes := range []int{2, 3, 5} {
-			c := costtest.Cost(t, sequentialWrites, "parameters.replication="+replication, "parameters.reads=local", fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
+			c := costtest.Cost(t, primaryBackupSequentialWrites, "parameters.replication="+replication, "parameters.reads=local", fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
 			want := cost.Delays{Role: "primary", Delays: delays, Operations: 2}
 			if c.Answered != 2 || len(c.Delays) != 1 || c.Delays[0] != want {
 				t.Errorf("%s, %d nodes: delays %+v, want %+v", replication, nodes, c.Delays, want)
@@ -50,9 +50,9 @@ func TestCostOfAWrite(t *testing.T) {
 	}
 }
 
-// TestCostOfARead checks that a confirmed read costs two messages at a backup and none at the
+// TestPrimaryBackupCostOfARead checks that a confirmed read costs two messages at a backup and none at the
 // primary, that a local read costs none, and that no read needs an fsync.
-func TestCostOfARead(t *testing.T) {
+func TestPrimaryBackupCostOfARead(t *testing.T) {
 	for _, test := range []struct {
 		reads, at, asked string
 		delays           int
@@ -63,7 +63,7 @@ func TestCostOfARead(t *testing.T) {
 		{"local", "n1", "primary", 0, 0},
 		{"local", "n2", "backup", 0, 0},
 	} {
-		document := strings.NewReplacer("at: n1", "at: "+test.at, "write: x, value: a", "read: x", "write: x, value: b", "read: y").Replace(sequentialWrites)
+		document := strings.NewReplacer("at: n1", "at: "+test.at, "write: x, value: a", "read: x", "write: x, value: b", "read: y").Replace(primaryBackupSequentialWrites)
 		for _, replication := range []string{"async", "sync"} {
 			c := costtest.Cost(t, document, "parameters.reads="+test.reads, "parameters.replication="+replication).Of(cost.Read)
 			want := cost.Delays{Role: test.asked, Delays: test.delays, Operations: 2}
@@ -75,19 +75,19 @@ func TestCostOfARead(t *testing.T) {
 	}
 }
 
-// TestCostOfASemiSynchronousWrite checks that with wait=alive a write costs one more message per
+// TestPrimaryBackupCostOfASemiSynchronousWrite checks that with wait=alive a write costs one more message per
 // backup than with wait=all, because backups answer heartbeats. When a backup fails, one write
 // waits for the timeout and later writes do not wait for that backup (as in MySQL after
 // rpl_semi_sync_source_timeout).
-func TestCostOfASemiSynchronousWrite(t *testing.T) {
-	document := strings.Replace(sequentialWrites, "workload:", "timeline: [{at: 1s, crash: n3}]\nworkload:", 1)
+func TestPrimaryBackupCostOfASemiSynchronousWrite(t *testing.T) {
+	document := strings.Replace(primaryBackupSequentialWrites, "workload:", "timeline: [{at: 1s, crash: n3}]\nworkload:", 1)
 	for _, test := range []struct {
 		wait, document          string
 		answered, delays        int
 		messages, forced, fsync int64
 	}{
-		{"all", sequentialWrites, 2, 2, 12, 2, 4},
-		{"alive", sequentialWrites, 2, 2, 16, 2, 4},
+		{"all", primaryBackupSequentialWrites, 2, 2, 12, 2, 4},
+		{"alive", primaryBackupSequentialWrites, 2, 2, 16, 2, 4},
 		{"all", document, 0, 0, 0, 0, 0},
 		{"alive", document, 2, 2, 8, 2, 2},
 	} {

@@ -12,9 +12,9 @@ import (
 	"quorumlab/sim"
 )
 
-// TestRandomBanks runs bank transfers under random faults. All invariants must hold, the history
+// TestPaxosCommitRandomBanks runs bank transfers under random faults. All invariants must hold, the history
 // must be linearizable, and every transaction must be decided after the last fault (ac5).
-func TestRandomBanks(t *testing.T) {
+func TestPaxosCommitRandomBanks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: paxoscommit.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: sim.FaultClasses(),
 		Parameters: map[string][]string{

@@ -10,9 +10,9 @@ import (
 	"quorumlab/scenarios/labtest/costtest"
 )
 
-// sequentialOperations is a scenario with three successive operations at an owner, between two
+// quorumStoreSequentialOperations is a scenario with three successive operations at an owner, between two
 // rounds of anti-entropy.
-const sequentialOperations = `
+const quorumStoreSequentialOperations = `
 name: alone
 title: one operation at a time
 protocol: quorumstore
@@ -28,10 +28,10 @@ workload:
 until: 5s
 `
 
-// TestCostOfOperations checks the message delays and messages of each operation. A phase costs two
+// TestQuorumStoreCostOfOperations checks the message delays and messages of each operation. A phase costs two
 // delays, and a request and a reply for each owner other than the coordinator. The owners of key x
 // are n1, n2 and n3.
-func TestCostOfOperations(t *testing.T) {
+func TestQuorumStoreCostOfOperations(t *testing.T) {
 	const read, write = "read: x", "write: x, value: v"
 	for _, test := range []struct {
 		name, parameters, at, operation string
@@ -46,7 +46,7 @@ func TestCostOfOperations(t *testing.T) {
 		{"a read takes one round, though it would write back", "writeback: on", "n1", read, cost.Read, 4, 0, 2},
 		{"a read of one takes no delay, and asks all", "r: 1", "n1", read, cost.Read, 4, 0, 0},
 	} {
-		c := costtest.Cost(t, fmt.Sprintf(sequentialOperations, test.parameters, test.at, test.operation)).Of(test.kind)
+		c := costtest.Cost(t, fmt.Sprintf(quorumStoreSequentialOperations, test.parameters, test.at, test.operation)).Of(test.kind)
 		var forced int64
 		for _, f := range c.Fsyncs {
 			forced += f.Count
@@ -60,9 +60,9 @@ func TestCostOfOperations(t *testing.T) {
 	}
 }
 
-// TestCostOfAWriteBack checks that a read which overlaps a write needs a second phase, the write-
+// TestQuorumStoreCostOfAWriteBack checks that a read which overlaps a write needs a second phase, the write-
 // back of ABD.
-func TestCostOfAWriteBack(t *testing.T) {
+func TestQuorumStoreCostOfAWriteBack(t *testing.T) {
 	c := costtest.Cost(t, `
 name: meeting
 title: a read meets a write that has reached one owner
@@ -94,11 +94,11 @@ until: 5s
 	}
 }
 
-// TestCostOfASloppyQuorum checks the cost of a write while one owner is down (DeCandia et al.,
+// TestQuorumStoreCostOfASloppyQuorum checks the cost of a write while one owner is down (DeCandia et al.,
 // Dynamo, 2007, section 4.6). With W=2 the other owners suffice. With W=3 a sloppy quorum waits
 // handoff_after for a fallback node, and a strict quorum times out.
-func TestCostOfASloppyQuorum(t *testing.T) {
-	document := strings.Replace(sequentialOperations, "workload:", "timeline: [{at: 500ms, crash: n3}]\nworkload:", 1)
+func TestQuorumStoreCostOfASloppyQuorum(t *testing.T) {
+	document := strings.Replace(quorumStoreSequentialOperations, "workload:", "timeline: [{at: 500ms, crash: n3}]\nworkload:", 1)
 	for _, test := range []struct {
 		parameters       string
 		answered         int64
