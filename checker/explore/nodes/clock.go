@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -106,7 +107,7 @@ func (x *expander) expandClockTick() bool {
 		if len(x.node(id).dueTimers()) > 0 {
 			x.wakeClients(s)
 		}
-		s.apply(id, s.transitionOf(id, input{kind: inputTick}))
+		s.apply(id, s.transitionOf(id, input.Event{Kind: input.Tick}))
 		x.setIdleField(int(id)%x.nodeCount + 1)
 		x.finishStep(kindClockTick, int(id), 0, 0)
 		return true

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/internal/input"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
@@ -208,8 +209,8 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// maxClusterSize is the largest number of nodes that the model's bit sets can hold.
-const maxClusterSize = 32
+// maxClusterSize is the largest number of nodes that the model's bit sets and cache keys can hold.
+const maxClusterSize = input.MaxPeer
 
 // Types returns this package's types that occur in encoded states. The caller must register them
 // with the codec that it passes in Config.

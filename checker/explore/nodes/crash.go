@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -87,7 +88,7 @@ func (x *expander) crash(id protocols.NodeID, keptWrites int, lost lostPackets) 
 			s.words[at] = x.linkTransitionOf(s.words[at], v).link
 		}
 	}
-	s.words[id-1] = x.transitionOf(s.nodeWord(id), input{kind: inputCrash, variant: keptWrites}).node
+	s.words[id-1] = x.transitionOf(s.nodeWord(id), input.Event{Kind: input.Crash, Variant: keptWrites}).node
 	s.upNodes &^= 1 << (id - 1)
 	s.observeCrash(id)
 	x.disconnectClients(s, id)

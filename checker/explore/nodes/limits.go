@@ -3,6 +3,7 @@ package nodes
 import (
 	"slices"
 
+	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 )
 
@@ -114,7 +115,7 @@ func (x *expander) completeFsyncs(s *mutableState) {
 	s.instantFsync = true
 	for _, id := range x.ids {
 		if both := nodeUp | nodeSyncing; s.nodeWord(id)&both == both {
-			s.apply(id, s.transitionOf(id, input{kind: inputFsync}))
+			s.apply(id, s.transitionOf(id, input.Event{Kind: input.Fsync}))
 		}
 	}
 }
@@ -158,7 +159,7 @@ func (x *expander) expandNodeTimers(id protocols.NodeID, counterShift int) {
 			continue
 		}
 		s, number := x.beginStep(), x.timers.Intern(timer)
-		s.apply(id, s.transitionOf(id, input{kind: inputTimer, timer: number}))
+		s.apply(id, s.transitionOf(id, input.Event{Kind: input.Timer, Timer: number}))
 		if !x.inWarmUp {
 			x.useBudget(counterShift)
 		}

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"quorumlab/checker/explore/intern"
+	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/steprule"
@@ -41,41 +42,6 @@ type nodeState struct {
 	// newer version of the software.
 	Edited bool
 }
-
-// input is an event that one node handles, such as a message, a timer or a crash. It has a compact
-// form, because it is the key under which the node's reaction is cached. Each kind of event uses
-// only some of the fields.
-type input struct {
-	kind    inputKind
-	peer    protocols.NodeID   // the sender of a message, or the other end of a broken connection
-	message uint32             // the ID of the message
-	timer   uint32             // the ID of the timer
-	client  protocols.ClientID // 1 plus the client's index in Config.Clients
-	request uint64             // 1 plus the command's index in Client.Commands
-	members uint8              // the cluster membership that a reconfiguration asks for, as a bit set
-	// variant gives the details of a crash or restart. For a crash, it is the number of unsynced
-	// writes that survive, possibly combined with the flag snapshotLost. For a restart, it says how
-	// the node comes back, such as with its disk intact (restartIntact) or empty.
-	variant int
-	// instantFsync makes the fsyncs that the node starts complete within the same step.
-	instantFsync bool
-}
-
-// inputKind is the kind of an event that happens to a node in the model checker, such as a message,
-// a timer or a crash.
-type inputKind uint8
-
-// These are the kinds of event that the model checker can give to a node.
-const (
-	inputMessage inputKind = iota
-	inputDisconnect
-	inputTimer
-	inputFsync
-	inputCrash
-	inputRestart
-	inputRequest
-	inputTick
-)
 
 // transition is the cached result of giving one input to a node in one state: the node's next state
 // and its output. The search is bound by memory latency, so a transition takes half a cache line
@@ -117,21 +83,21 @@ func (r *rareEffects) isEmpty() bool {
 	return len(r.sends) == 0 && len(r.replies) == 0 && r.violation.IsZero() && r.hits == 0 && !r.becameLeader && !r.committed && r.timers == 0
 }
 
-// packedSend is an outgoing message in one uint32. The low detailBits bits hold the ID of the
-// message, and the bits above them hold the receiver.
+// packedSend is an outgoing message in one uint32. The low input.DetailBits bits hold the ID of
+// the message, and the bits above them hold the receiver.
 type packedSend uint32
 
 // packSend packs the receiver of an outgoing message and the message's ID into one uint32.
 func (m *Model) packSend(e protocols.Send) packedSend {
-	return packedSend(e.To)<<detailBits | packedSend(mustFitDetail(m.internMessage(e.Message)))
+	return packedSend(e.To)<<input.DetailBits | packedSend(input.MustFit(m.internMessage(e.Message)))
 }
 
 // to returns the receiver of the message.
-func (s packedSend) to() protocols.NodeID { return protocols.NodeID(s >> detailBits) }
+func (s packedSend) to() protocols.NodeID { return protocols.NodeID(s >> input.DetailBits) }
 
 // message returns the ID of the message that s sends. The model checker stores each distinct
 // message once, and refers to it by this ID.
-func (s packedSend) message() uint32 { return uint32(s) & (1<<detailBits - 1) }
+func (s packedSend) message() uint32 { return uint32(s) & (1<<input.DetailBits - 1) }
 
 // send returns the i-th message, counted from 0, that a node sent while it handled one event. It
 // returns 0 if the node sent no more than i messages.
@@ -216,8 +182,8 @@ func shiftNumber(number uint32, bits int) uint32 {
 // transitionOf returns a node's next state and output when it handles nodeInput, such as a message
 // or a timer. nodeStateID identifies the node's interned state before. The node's code runs only
 // the first time, and the result is cached.
-func (m *Model) transitionOf(nodeStateID uint32, nodeInput input) *transition {
-	what := inputKey(nodeInput)
+func (m *Model) transitionOf(nodeStateID uint32, nodeInput input.Event) *transition {
+	what := nodeInput.Key()
 	if known, ok := m.transitionCache.Get(nodeStateID, what); ok {
 		return m.transitions.At(known)
 	}
@@ -234,85 +200,48 @@ func (m *Model) transitionOf(nodeStateID uint32, nodeInput input) *transition {
 	return item
 }
 
-// inputKey packs an input to a node into a uint32, under which the node's reaction is cached.
-// Different inputs get different keys.
-func inputKey(a input) uint32 {
-	var detail uint32
-	switch a.kind {
-	case inputMessage, inputDisconnect:
-		// The peer takes five bits, and the key has only four to spare.
-		detail = mustFitDetail(a.message<<1)<<4 | uint32(a.peer-1)
-	case inputTimer:
-		detail = mustFitDetail(a.timer)
-	case inputRequest:
-		detail = mustFitDetail(uint32(a.members)<<16 | uint32(a.client)<<8 | uint32(a.request))
-	case inputCrash, inputRestart:
-		detail = mustFitDetail(uint32(a.variant))
-	}
-	key := uint32(a.kind)<<29 | detail
-	if a.instantFsync {
-		key |= 1 << 28
-	}
-	return key
-}
-
-// detailBits is the number of bits for the ID of a message, timer or client request in a cache key.
-// The model checker caches how a node reacts to each event, under a key that is packed into one
-// integer.
-const detailBits = 24
-
-// mustFitDetail checks that the ID of a message, a timer or a request is small enough, and returns
-// it unchanged. The model checker packs such IDs into a few bits of the keys under which it caches
-// transitions. mustFitDetail panics if the ID does not fit.
-func mustFitDetail(detail uint32) uint32 {
-	if detail >= 1<<detailBits {
-		panic("nodes: too many distinct messages for a cache key")
-	}
-	return detail
-}
-
 // computeTransition applies an input to a copy of a node's state, and returns the next state and
 // the node's output. It bypasses the cache of such results.
-func (m *Model) computeTransition(before *nodeState, a input) *transition {
+func (m *Model) computeTransition(before *nodeState, a input.Event) *transition {
 	c := m.codec.Clone(before).(*nodeState)
 	var event protocols.Event
-	switch a.kind {
-	case inputMessage:
-		event = protocols.Received{From: a.peer, Message: m.messages.At(a.message)}
-	case inputDisconnect:
-		event = protocols.Disconnected{Peer: a.peer}
-	case inputTimer:
-		timer := m.timers.At(a.timer)
+	switch a.Kind {
+	case input.Message:
+		event = protocols.Received{From: a.Peer, Message: m.messages.At(a.Message)}
+	case input.Disconnect:
+		event = protocols.Disconnected{Peer: a.Peer}
+	case input.Timer:
+		timer := m.timers.At(a.Timer)
 		c.cancelTimer(timer)
 		event = protocols.TimerFired{Timer: timer}
-	case inputFsync:
+	case input.Fsync:
 		event = m.completeFsync(c)
-	case inputRequest:
-		client := &m.config.Clients[a.client-1]
-		event = protocols.Requested{Client: client.id, Request: client.requestNumber(int(a.request)), Command: m.command(a)}
-	case inputRestart:
-		m.prepareRestart(c, a.variant)
+	case input.Request:
+		client := &m.config.Clients[a.Client-1]
+		event = protocols.Requested{Client: client.id, Request: client.requestNumber(int(a.Request)), Command: m.command(a)}
+	case input.Restart:
+		m.prepareRestart(c, a.Variant)
 		c.Up, c.Node = true, m.newNode(c)
 		event = protocols.Recovered{Disk: c.Disk.Image()}
-	case inputCrash:
+	case input.Crash:
 		m.rememberCrashedNode(c)
-		c.Disk.Crash(a.variant&^snapshotLost, a.variant&snapshotLost == 0)
+		c.Disk.Crash(a.Variant&^snapshotLost, a.Variant&snapshotLost == 0)
 		c.Up, c.Node, c.Timers, c.TimerTicks, c.Spec = false, nil, nil, nil, nil
 		m.forgetCrashedNode(c)
 		return &transition{node: m.internNode(c)}
 	}
 	o := &transition{rareEffects: &rareEffects{}}
 	var emitted []protocols.Note
-	switch a.kind {
-	case inputTick:
+	switch a.Kind {
+	case input.Tick:
 		emitted = m.tickClock(c, o)
-	case inputTimer:
-		o.timers = m.timerClass(c.ID, m.timers.At(a.timer))
+	case input.Timer:
+		o.timers = m.timerClass(c.ID, m.timers.At(a.Timer))
 		fallthrough
 	default:
 		emitted = m.stepNode(c, event, o, nil)
 	}
-	for a.instantFsync && c.Up && c.Disk.Syncing > 0 {
+	for a.InstantFsync && c.Up && c.Disk.Syncing > 0 {
 		emitted = m.stepNode(c, m.completeFsync(c), o, emitted)
 	}
 	if len(c.Timers) == 0 {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -116,11 +117,11 @@ func membersOf(set uint8) (ids []protocols.NodeID) {
 // command returns the command that a client's request carries. The argument is that request, as it
 // is about to reach a node in the model. The result is one of the commands configured for that
 // client, or a membership change.
-func (m *Model) command(a input) protocols.Command {
-	if int(a.client)-1 == m.operator {
-		return protocols.Reconfigure{Members: membersOf(a.members)}
+func (m *Model) command(a input.Event) protocols.Command {
+	if int(a.Client)-1 == m.operator {
+		return protocols.Reconfigure{Members: membersOf(a.Members)}
 	}
-	return m.config.Clients[a.client-1].Commands[a.request-1]
+	return m.config.Clients[a.Client-1].Commands[a.Request-1]
 }
 
 // expandOperator adds the successor states in which a membership change is requested, one for each

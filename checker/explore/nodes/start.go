@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 )
 
@@ -156,7 +157,7 @@ func (x *expander) writeBootState(s *mutableState) {
 	}
 	s.upNodes = 1<<x.nodeCount - 1
 	for _, id := range x.ids {
-		s.apply(id, s.transitionOf(id, input{kind: inputRestart}))
+		s.apply(id, s.transitionOf(id, input.Event{Kind: input.Restart}))
 	}
 }
 

@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/internal/input"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
@@ -152,7 +153,7 @@ func (m *Model) OnlyRemovesMessage(state []uint32, label explore.Label) bool {
 		return label.Kind() == kindDrop
 	}
 	sender, receiver, message := operands(label)
-	o := m.transitionOf(state[receiver-1], input{kind: inputMessage, peer: protocols.NodeID(sender), message: message})
+	o := m.transitionOf(state[receiver-1], input.Event{Kind: input.Message, Peer: protocols.NodeID(sender), Message: message})
 	return o.node == state[receiver-1] && o.isSilent()
 }
 
