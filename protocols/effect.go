@@ -129,7 +129,7 @@ func (Note) isEffect() {}
 // Send adds the effect that sends a message to another node.
 func (e *Effects) Send(to NodeID, message Message) {
 	if a := e.allocators(); a != nil {
-		*e = append(*e, a.sends.New(Send{To: to, Message: message}))
+		*e = append(*e, box.New(&a.sends, Send{To: to, Message: message}))
 		return
 	}
 	*e = append(*e, Send{To: to, Message: message})
@@ -148,7 +148,7 @@ func (e *Effects) SendOthers(self NodeID, nodes []NodeID, message Message) {
 // between minDelay and maxDelay.
 func (e *Effects) SetTimer(timer Timer, minDelay, maxDelay time.Duration) {
 	if a := e.allocators(); a != nil {
-		*e = append(*e, a.timers.New(SetTimer{Timer: timer, Min: minDelay, Max: maxDelay}))
+		*e = append(*e, box.New(&a.timers, SetTimer{Timer: timer, Min: minDelay, Max: maxDelay}))
 		return
 	}
 	*e = append(*e, SetTimer{Timer: timer, Min: minDelay, Max: maxDelay})
@@ -157,7 +157,7 @@ func (e *Effects) SetTimer(timer Timer, minDelay, maxDelay time.Duration) {
 // CancelTimer adds the effect that stops a timer, if it is set.
 func (e *Effects) CancelTimer(timer Timer) {
 	if a := e.allocators(); a != nil {
-		*e = append(*e, a.cancellations.New(CancelTimer{Timer: timer}))
+		*e = append(*e, box.New(&a.cancellations, CancelTimer{Timer: timer}))
 		return
 	}
 	*e = append(*e, CancelTimer{Timer: timer})
@@ -167,7 +167,7 @@ func (e *Effects) CancelTimer(timer Timer) {
 // which the node gets back in a Persisted event once the writes are durable.
 func (e *Effects) Persist(mark uint64, writes ...Write) {
 	if a := e.allocators(); a != nil {
-		*e = append(*e, a.persists.New(Persist{Mark: mark, Writes: writes}))
+		*e = append(*e, box.New(&a.persists, Persist{Mark: mark, Writes: writes}))
 		return
 	}
 	*e = append(*e, Persist{Mark: mark, Writes: writes})
@@ -176,7 +176,7 @@ func (e *Effects) Persist(mark uint64, writes ...Write) {
 // Reply adds the effect that answers a client's request with the result of its command.
 func (e *Effects) Reply(client ClientID, request uint64, result Result) {
 	if a := e.allocators(); a != nil {
-		*e = append(*e, a.replies.New(Reply{Client: client, Request: request, Result: result}))
+		*e = append(*e, box.New(&a.replies, Reply{Client: client, Request: request, Result: result}))
 		return
 	}
 	*e = append(*e, Reply{Client: client, Request: request, Result: result})
@@ -191,7 +191,7 @@ func (e *Effects) Refuse(client ClientID, request uint64, refusal string) {
 // checkers and the trace.
 func (e *Effects) Note(note Note) {
 	if a := e.allocators(); a != nil {
-		*e = append(*e, a.notes.New(note))
+		*e = append(*e, box.New(&a.notes, note))
 		return
 	}
 	*e = append(*e, note)

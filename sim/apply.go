@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/box"
 )
 
 // deliver passes the packet that c names to the receiving node. If the link is cut, a packet on a
@@ -18,14 +19,14 @@ func (w *World) deliver(c *Choice, step *Step) {
 	}
 	if message, ok := w.Network.DeliverOldest(c.Node, c.Peer, c.ID); ok {
 		step.Done = true
-		w.handle(receiver, w.events.received.New(protocols.Received{From: c.Node, Message: message}), step)
+		w.handle(receiver, box.New(&w.events.received, protocols.Received{From: c.Node, Message: message}), step)
 		return
 	}
 	delivery := w.Network.Deliver(c.Node, c.Peer, c.ID)
 	step.Done = delivery.Outcome != network.Absent && delivery.Outcome != network.Held
 	switch delivery.Outcome {
 	case network.Delivered:
-		w.handle(receiver, w.events.received.New(protocols.Received{From: c.Node, Message: delivery.Packet.Message}), step)
+		w.handle(receiver, box.New(&w.events.received, protocols.Received{From: c.Node, Message: delivery.Packet.Message}), step)
 	case network.Broken:
 		w.handle(receiver, protocols.Disconnected{Peer: c.Node}, step)
 	case network.Dropped, network.Discarded:
@@ -81,7 +82,7 @@ func (w *World) fire(c *Choice, step *Step) {
 	timer := machine.Timers[at].Timer
 	machine.Timers = slices.Delete(machine.Timers, at, at+1)
 	step.Done = true
-	w.handle(machine, w.events.fired.New(protocols.TimerFired{Timer: timer}), step)
+	w.handle(machine, box.New(&w.events.fired, protocols.TimerFired{Timer: timer}), step)
 }
 
 // timerIndex returns the index in m.Timers of the timer with the given ID, or -1 if that timer has
@@ -105,7 +106,7 @@ func (w *World) sync(c *Choice, step *Step) {
 	step.Done = true
 	mark := machine.Disk.CompleteSync()
 	step.Syncing = machine.Disk.StartSync()
-	w.handle(machine, w.events.persisted.New(protocols.Persisted{Mark: mark}), step)
+	w.handle(machine, box.New(&w.events.persisted, protocols.Persisted{Mark: mark}), step)
 }
 
 // crash stops the node that c names. Messages that the node has sent may still arrive. Messages on

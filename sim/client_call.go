@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/box"
 )
 
 // invoke makes a simulated client start the next of its planned operations, by sending the request
@@ -72,7 +73,7 @@ func (w *World) arrive(id uint64, step *Step) {
 		step.Calls = append(step.Calls, call.ID)
 		return
 	}
-	event := w.events.requested.New(protocols.Requested{Client: call.Client, Request: call.Request, Command: call.Command})
+	event := box.New(&w.events.requested, protocols.Requested{Client: call.Client, Request: call.Request, Command: call.Command})
 	if call.Waiting = client.Open && client.Call == id; !call.Waiting {
 		w.Calls = slices.Delete(w.Calls, at, at+1) // The client has given up, but the node still gets the request.
 	}

@@ -35,9 +35,12 @@ type header struct {
 
 // New returns the same as the conversion I(value). It panics if T is no larger than a pointer and
 // holds one, because Go stores such a value in the interface itself.
-func (a *Allocator[I, T]) New(value T) I {
+//
+// New is not a method, because the compiler translates the methods of a generic type again in every
+// package that can reach the type, and nearly all packages reach this one.
+func New[I, T any](a *Allocator[I, T], value T) I {
 	if a.used == len(a.block) {
-		a.allocate()
+		allocate(a)
 	}
 	stored := &a.block[a.used]
 	*stored = value
@@ -48,7 +51,7 @@ func (a *Allocator[I, T]) New(value T) I {
 }
 
 // allocate starts a new block. The first blocks are small, so that a short run wastes little.
-func (a *Allocator[I, T]) allocate() {
+func allocate[I, T any](a *Allocator[I, T]) {
 	if a.block == nil {
 		var zero T
 		a.template = any(zero).(I)

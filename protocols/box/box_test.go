@@ -23,7 +23,7 @@ func TestValuesEqualOrdinaryOnesAndSurviveCollection(t *testing.T) {
 	var kept []any
 	for i := range 1000 {
 		value := item{i, strconv.Itoa(i * 1000)}
-		kept = append(kept, stringers.New(value), anys.New(value))
+		kept = append(kept, box.New(&stringers, value), box.New(&anys, value))
 		if i%100 == 0 {
 			runtime.GC()
 		}
@@ -41,7 +41,7 @@ func TestPointerSizedTypeIsRefused(t *testing.T) {
 			t.Error("no panic")
 		}
 	}()
-	new(box.Allocator[any, struct{ P *int }]).New(struct{ P *int }{})
+	box.New(new(box.Allocator[any, struct{ P *int }]), struct{ P *int }{})
 }
 
 // sink keeps the compiler from putting the benchmarks' values on the stack.
@@ -50,7 +50,7 @@ var sink fmt.Stringer
 func BenchmarkAllocator(b *testing.B) {
 	var a box.Allocator[fmt.Stringer, item]
 	for i := 0; b.Loop(); i++ {
-		sink = a.New(item{Number: i})
+		sink = box.New(&a, item{Number: i})
 	}
 }
 

@@ -27,11 +27,21 @@ import (
 // and no time passes.
 type ModelRun struct {
 	model explore.Model
-	nodes *nodes.Model // the same as model if that consists of real protocol nodes, and otherwise nil
+	nodes nodeModel // the same as model if that consists of real protocol nodes, and otherwise nil
 	trace explore.Trace
 	path  *explore.Path
 	// captions holds what Source.Narrate was given.
 	captions []Caption
+}
+
+// nodeModel is what the stepper needs of a nodes.Model. A field of that type would make the compiler
+// translate the model's generic tables again in every package that uses the stepper.
+type nodeModel interface {
+	StartWorld() (*sim.World, error)
+	ReplayStep(w *sim.World, label explore.Label, stateBefore, stateAfter []uint32, apply func(sim.Choice, *sim.Fault)) error
+	SimulatorAction(w *sim.World, label explore.Label) (sim.Choice, *sim.Fault, error)
+	OperatorRequest(label explore.Label) *sim.Submission
+	History(path *explore.Path) (initial, ops history.History)
 }
 
 // Caption is a line of commentary on a run of a model.
@@ -61,10 +71,11 @@ func NewModelSource(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (
 	if c.path, err = explore.ReplayTrace(model, t); err != nil {
 		return nil, err
 	}
-	if c.nodes, _ = model.(*nodes.Model); c.nodes != nil {
-		if err := c.nodes.Replay(c.path); err != nil {
+	if cluster, ok := model.(*nodes.Model); ok {
+		if err := cluster.Replay(c.path); err != nil {
 			return nil, err
 		}
+		c.nodes = cluster
 	}
 	w, err := c.initialWorld()
 	if err != nil {
