@@ -20,7 +20,11 @@ type Types map[string]any
 // With returns a new Types that holds the entries of t and of others. It panics with a
 // ContractError if one name is used for two types.
 func (t Types) With(others ...Types) Types {
-	all := make(Types, len(t))
+	size := len(t)
+	for _, types := range others {
+		size += len(types)
+	}
+	all := make(Types, size)
 	maps.Copy(all, t)
 	for _, types := range others {
 		for _, name := range slices.Sorted(maps.Keys(types)) {

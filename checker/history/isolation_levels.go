@@ -120,6 +120,19 @@ func (l Level) NeedsRealTime() bool { return slices.Contains(l.Forbids, g0+realt
 // consistent-view and parallel-snapshot-isolation (Cerone and Gotsman, "Analysing snapshot
 // isolation", 2016).
 func Levels() []Level {
+	levels := slices.Clone(standardLevels)
+	for i, level := range levels {
+		levels[i].Aliases = slices.Clone(level.Aliases)
+		levels[i].Forbids = slices.Clone(level.Forbids)
+		levels[i].Implies = slices.Clone(level.Implies)
+	}
+	return levels
+}
+
+// standardLevels is computed only once, because every check of isolation needs it several times.
+var standardLevels = defineLevels()
+
+func defineLevels() []Level {
 	uncommitted := []Anomaly{garbageRead, duplicateElements, incompatibleOrder, internalInconsistency, g0}
 	committed := slices.Concat(uncommitted, []Anomaly{g1a, g1b, futureRead, g1c})
 	view := slices.Concat(committed, []Anomaly{lostUpdate, gSingle})

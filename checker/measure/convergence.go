@@ -2,7 +2,6 @@ package measure
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"quorumlab/checker/history"
@@ -24,25 +23,34 @@ type DivergenceLevel struct {
 func Divergence(updates []ReplicaValue, replicas map[string][]string) []DivergenceLevel {
 	current := map[string]map[string]history.Value{} // The current values, by key and node.
 	up := map[string]bool{}
+	var keys []string         // the keys of current
+	extra := map[string]int{} // the result of countExtraValues, by key
 	var levels []DivergenceLevel
 	for i, update := range updates {
+		changed := []string{update.Key}
+		if !update.Down && current[update.Key] == nil {
+			current[update.Key] = map[string]history.Value{}
+			keys = append(keys, update.Key)
+		}
+		if update.Down || !up[update.Node] {
+			changed = keys
+		}
 		up[update.Node] = !update.Down
-		if update.Down {
-			for _, key := range slices.Sorted(maps.Keys(current)) {
+		if !update.Down {
+			current[update.Key][update.Node] = update.Value
+		}
+		for _, key := range changed {
+			if update.Down {
 				delete(current[key], update.Node)
 			}
-		} else {
-			if current[update.Key] == nil {
-				current[update.Key] = map[string]history.Value{}
-			}
-			current[update.Key][update.Node] = update.Value
+			extra[key] = countExtraValues(replicas[key], current[key], up)
 		}
 		if i+1 < len(updates) && updates[i+1].At == update.At {
 			continue
 		}
 		highest := 0
-		for _, key := range slices.Sorted(maps.Keys(current)) {
-			highest = max(highest, countExtraValues(replicas[key], current[key], up))
+		for _, key := range keys {
+			highest = max(highest, extra[key])
 		}
 		if len(levels) == 0 && highest > 0 || len(levels) > 0 && levels[len(levels)-1].Extra != highest {
 			levels = append(levels, DivergenceLevel{update.At, highest})

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"unsafe"
 
 	"quorumlab/protocols"
 )
@@ -18,13 +19,13 @@ const maxDepth = 1000
 // immutable and safe for concurrent use.
 type Codec struct {
 	// shapes describes every type that is reachable from a registered type. registered describes
-	// only the registered types themselves.
-	shapes, registered map[reflect.Type]*shape
+	// only the registered types themselves. The keys come from typeAddress, since an interface is slow to hash.
+	shapes, registered map[unsafe.Pointer]*shape
 	// byTag maps a CBOR tag to the description of the registered type that it identifies.
 	byTag map[uint64]*shape
 	// cache is a direct-mapped cache for lookups in the field registered, and is much faster than
 	// that map.
-	cache [256]*shape
+	cache [1024]*shape
 	// any describes the empty interface type.
 	any *shape
 	// open makes the codec register an unknown type when it first meets it. Only the private codecs
@@ -118,8 +119,8 @@ func contractTypes() protocols.Types {
 // []byte.
 func newCodec() *Codec {
 	c := &Codec{
-		shapes:     map[reflect.Type]*shape{},
-		registered: map[reflect.Type]*shape{},
+		shapes:     map[unsafe.Pointer]*shape{},
+		registered: map[unsafe.Pointer]*shape{},
 		byTag:      map[uint64]*shape{},
 	}
 	c.any = c.shape(anyType, "")
@@ -145,7 +146,7 @@ func (c *Codec) lookup(t reflect.Type) *shape {
 	if s := *c.cacheSlot(t); s != nil && typeAddress(s.typ) == typeAddress(t) {
 		return s
 	}
-	if s := c.registered[t]; s != nil {
+	if s := c.registered[typeAddress(t)]; s != nil {
 		return s
 	}
 	switch {

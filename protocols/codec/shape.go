@@ -94,7 +94,7 @@ func refuse(format string, args ...any) { fail("codec: "+format, args...) }
 // be encoded. path says where t occurs, such as "Node.Log[]", and is used only in the error
 // message.
 func (c *Codec) shape(t reflect.Type, path string) *shape {
-	if s := c.shapes[t]; s != nil {
+	if s := c.shapes[typeAddress(t)]; s != nil {
 		return s
 	}
 	s := &shape{memory: memoryOf(t), codec: c, size: t.Size(), minSize: 1}
@@ -112,14 +112,14 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 		if s.kind = sliceKind; t.Elem().Kind() == reflect.Uint8 {
 			s.kind = bytesKind
 		}
-		c.shapes[t] = s // The shape is stored first, because the element type may refer to it.
+		c.shapes[typeAddress(t)] = s // The shape is stored first, because the element type may refer to it.
 		s.elem = c.shape(t.Elem(), path+"[]")
 	case reflect.Array:
 		s.kind, s.elem = arrayKind, c.shape(t.Elem(), path+"[]")
 		s.flat, s.minSize = s.elem.flat, 1+t.Len()*s.elem.minSize
 	case reflect.Map:
 		c.checkKey(t.Key(), path)
-		s.kind, c.shapes[t] = mapKind, s // The shape is stored first, as for a slice.
+		s.kind, c.shapes[typeAddress(t)] = mapKind, s // The shape is stored first, as for a slice.
 		s.key, s.elem = c.shape(t.Key(), path+"[key]"), c.shape(t.Elem(), path+"[]")
 	case reflect.Struct:
 		if s.kind, s.flat = handleKind, true; t != handleType {
@@ -134,7 +134,7 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 	default: // This leaves functions, channels, uintptr and unsafe.Pointer.
 		refuse("%s: %s is not plain data", path, t)
 	}
-	c.shapes[t] = s
+	c.shapes[typeAddress(t)] = s
 	return s
 }
 
@@ -144,6 +144,7 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 func (s *shape) addFields(path string) {
 	s.kind, s.minSize = structKind, headSize(uint64(s.typ.NumField()))
 	names := map[string]string{}
+	s.fields = make([]field, 0, s.typ.NumField())
 	for f := range s.typ.Fields() {
 		if s.codec.acceptsUnexported && f.Tag.Get("codec") == "-" {
 			continue
@@ -156,7 +157,7 @@ func (s *shape) addFields(path string) {
 			refuse("%s.%s and %s.%s would both show as %q: rename one", path, f.Name, path, other, name)
 		}
 		names[name] = f.Name
-		own := field{s.codec.shape(f.Type, path+"."+f.Name), f.Offset, append(appendQuoted(nil, name), ':')}
+		own := field{s.codec.shape(f.Type, path+"."+f.Name), f.Offset, append(appendQuoted(make([]byte, 0, len(name)+3), name), ':')}
 		if s.fields = append(s.fields, own); !own.flat {
 			s.deep = append(s.deep, own)
 		}
@@ -189,7 +190,7 @@ func (c *Codec) checkKey(t reflect.Type, path string) {
 // it. Values of that type can then be encoded on their own or inside an interface. t may be a
 // pointer to a struct, but must not have fields of pointer type.
 func (c *Codec) register(name string, t reflect.Type) *shape {
-	if s := c.registered[t]; s != nil {
+	if s := c.registered[typeAddress(t)]; s != nil {
 		if s.name != name {
 			refuse("type %s has two names, %q and %q: keep one", t, s.name, name)
 		}
@@ -222,7 +223,7 @@ func (c *Codec) register(name string, t reflect.Type) *shape {
 	default:
 		refuse("the names %q and %q have the same tag %d: rename one", other.name, name, s.tag)
 	}
-	c.registered[t], c.byTag[s.tag], *c.cacheSlot(t) = s, s, s
+	c.registered[typeAddress(t)], c.byTag[s.tag], *c.cacheSlot(t) = s, s, s
 	return s
 }
 

@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -31,6 +32,10 @@ type strictString string
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (s *strictString) UnmarshalJSON(b []byte) error {
+	if b[0] == '"' && bytes.IndexByte(b, '\\') < 0 && utf8.Valid(b) { // Package json has checked the syntax.
+		*s = strictString(b[1 : len(b)-1])
+		return nil
+	}
 	if err := json.Unmarshal(b, (*string)(s)); err != nil || !strings.Contains(string(*s), "\uFFFD") {
 		return err
 	}
