@@ -1,8 +1,9 @@
-package builtin
+package builtin_test
 
 import (
 	"testing"
 
+	"quorumlab/checker/builtin"
 	"quorumlab/checker/property"
 	"quorumlab/protocols/catalog"
 )
@@ -18,7 +19,7 @@ func TestWhereAPropertyIsChecked(t *testing.T) {
 		{property.SessionExpiry, false, false},
 		{property.ZooKeeperModel, false, false},
 	} {
-		why := WhyUnchecked(catalog.All(), test.name)
+		why := builtin.WhyUnchecked(catalog.All(), test.name)
 		if !why.Simulator.IsZero() || why.ModelChecker.IsZero() != test.modelChecker || why.RealCluster.IsZero() != test.realCluster {
 			t.Errorf("%s: found the reasons %+v", test.name, why)
 		}

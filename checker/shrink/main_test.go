@@ -1,4 +1,4 @@
-package shrink
+package shrink_test
 
 import (
 	"testing"

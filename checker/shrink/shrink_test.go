@@ -1,4 +1,4 @@
-package shrink
+package shrink_test
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"quorumlab/checker/shrink"
 )
 
 // failure is a predicate on lists of numbers, which models how a bug depends on a list of faults.
@@ -94,7 +96,7 @@ func TestMinimizeKeepsItsPromises(t *testing.T) {
 		}
 		r := &recorder{kept: len(items)}
 		var progress []int
-		outcome := Minimize(items, r.watch(f.fails), Options{Progress: func(left, tests int) {
+		outcome := shrink.Minimize(items, r.watch(f.fails), shrink.Options{Progress: func(left, tests int) {
 			if tests != r.tests {
 				t.Fatalf("progress says %d tests, there were %d", tests, r.tests)
 			}
@@ -143,10 +145,10 @@ func TestMinimizeWithinABudget(t *testing.T) {
 		if !f.fails(items) {
 			t.Skip("does not fail to begin with")
 		}
-		whole := Minimize(items, f.fails, Options{})
+		whole := shrink.Minimize(items, f.fails, shrink.Options{})
 		budget := rapid.IntRange(1, whole.Tests+2).Draw(t, "budget")
 		r := &recorder{}
-		outcome := Minimize(items, r.watch(f.fails), Options{MaxTests: budget})
+		outcome := shrink.Minimize(items, r.watch(f.fails), shrink.Options{MaxTests: budget})
 		if r.tests > budget || outcome.Tests != r.tests {
 			t.Fatalf("budget %d, %d tests, said to be %d", budget, r.tests, outcome.Tests)
 		}
@@ -166,7 +168,7 @@ func TestMinimizeWithinABudget(t *testing.T) {
 func TestMinimizeFindsOneItemFast(t *testing.T) {
 	for _, n := range []int{1, 2, 3, 64, 1000, 4097} {
 		for _, wanted := range []int{0, n / 3, n - 1} {
-			outcome := Minimize(numbers(n), func(list []int) bool { return slices.Contains(list, wanted) }, Options{})
+			outcome := shrink.Minimize(numbers(n), func(list []int) bool { return slices.Contains(list, wanted) }, shrink.Options{})
 			if !slices.Equal(outcome.Items, []int{wanted}) {
 				t.Errorf("of %d: %v, want %d", n, outcome.Items, wanted)
 			}
@@ -180,9 +182,9 @@ func TestMinimizeFindsOneItemFast(t *testing.T) {
 // TestMinimizeExampleOfThePaper uses Zeller and Hildebrandt's example, in which changes 1, 7 and 8
 // of eight fail together.
 func TestMinimizeExampleOfThePaper(t *testing.T) {
-	outcome := Minimize([]int{1, 2, 3, 4, 5, 6, 7, 8}, func(list []int) bool {
+	outcome := shrink.Minimize([]int{1, 2, 3, 4, 5, 6, 7, 8}, func(list []int) bool {
 		return containsAll(list, []int{1, 7, 8})
-	}, Options{})
+	}, shrink.Options{})
 	if !slices.Equal(outcome.Items, []int{1, 7, 8}) {
 		t.Errorf("%v", outcome.Items)
 	}
@@ -190,7 +192,7 @@ func TestMinimizeExampleOfThePaper(t *testing.T) {
 
 func TestMinimizeToNothing(t *testing.T) {
 	for _, n := range []int{0, 1, 5} {
-		outcome := Minimize(numbers(n), func([]int) bool { return true }, Options{})
+		outcome := shrink.Minimize(numbers(n), func([]int) bool { return true }, shrink.Options{})
 		if len(outcome.Items) != 0 || !outcome.Minimal {
 			t.Errorf("of %d: %+v", n, outcome)
 		}

@@ -2,7 +2,9 @@ package keystore_test
 
 import (
 	"bytes"
-	"crypto/tls"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -18,7 +20,6 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"quorumlab/network/keystore"
-	"quorumlab/network/tcp"
 )
 
 // must returns value, and panics if there is an error.
@@ -36,30 +37,42 @@ func write(t testing.TB, name string, content []byte) {
 	}
 }
 
+// issue returns a certificate for a new key. It is self-signed if issuer is nil. Package tcp can do the
+// same, but importing it would make go test compile it once more.
+func issue(template, issuer *x509.Certificate, issuerKey *ecdsa.PrivateKey) (*x509.Certificate, *ecdsa.PrivateKey) {
+	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	template.Subject.CommonName = "node"
+	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0)
+	if issuer == nil {
+		template.Subject.CommonName = "authority"
+		issuer, issuerKey = template, key
+	}
+	return must(x509.ParseCertificate(must(x509.CreateCertificate(rand.Reader, template, issuer, key.Public(), issuerKey)))), key
+}
+
+func encodePEM(blockType string, content []byte) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: blockType, Bytes: content})
+}
+
 // writeStores writes a new key and its authority into the current folder, in every format. The
 // password is "sécret".
 func writeStores(t testing.TB) (leaf, root *x509.Certificate) {
 	t.Helper()
-	authority := must(tcp.NewAuthority("test"))
-	certificate, key, err := authority.Issue(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	pair := must(tls.X509KeyPair(certificate, key))
-	block, _ := pem.Decode(authority.PEM())
-	leaf, root = pair.Leaf, must(x509.ParseCertificate(block.Bytes))
-	write(t, "key.pem", append(key, certificate...))
-	write(t, "trust.pem", authority.PEM())
+	root, rootKey := issue(&x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}, nil, nil)
+	leaf, key := issue(&x509.Certificate{DNSNames: []string{"node"}, KeyUsage: x509.KeyUsageDigitalSignature}, root, rootKey)
+	encodedKey := must(x509.MarshalPKCS8PrivateKey(key))
+	write(t, "key.pem", append(encodePEM("PRIVATE KEY", encodedKey), encodePEM("CERTIFICATE", leaf.Raw)...))
+	write(t, "trust.pem", encodePEM("CERTIFICATE", root.Raw))
 	write(t, "password", []byte("sécret\n"))
-	write(t, "key.p12", must(pkcs12.Modern2023.Encode(pair.PrivateKey, leaf, []*x509.Certificate{root}, "sécret")))
-	write(t, "reversed-p12.jks", must(pkcs12.LegacyRC2.Encode(pair.PrivateKey, root, []*x509.Certificate{leaf}, "sécret")))
+	write(t, "key.p12", must(pkcs12.Modern2023.Encode(key, leaf, []*x509.Certificate{root}, "sécret")))
+	write(t, "reversed-p12.jks", must(pkcs12.LegacyRC2.Encode(key, root, []*x509.Certificate{leaf}, "sécret")))
 	write(t, "trust.p12", must(pkcs12.Modern2023.EncodeTrustStore([]*x509.Certificate{root}, "sécret")))
 
 	store, latin1 := jks.New(), []byte("s\xe9cret")
 	chain := []jks.Certificate{{Type: "X.509", Content: leaf.Raw}, {Type: "X.509", Content: root.Raw}}
 	var keyOnly, both bytes.Buffer
 	if err := errors.Join(
-		store.SetPrivateKeyEntry("key", jks.PrivateKeyEntry{PrivateKey: must(x509.MarshalPKCS8PrivateKey(pair.PrivateKey)), CertificateChain: chain}, latin1),
+		store.SetPrivateKeyEntry("key", jks.PrivateKeyEntry{PrivateKey: encodedKey, CertificateChain: chain}, latin1),
 		store.Store(&keyOnly, latin1),
 		store.SetTrustedCertificateEntry("ca", jks.TrustedCertificateEntry{Certificate: chain[1]}),
 		store.Store(&both, latin1),

@@ -1,8 +1,10 @@
 package wal_test
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
@@ -148,12 +150,13 @@ func (m *diskModel) draw(t *rapid.T) protocols.Write {
 
 // pseudorandomText returns a text of the given length that depends only on seed.
 func pseudorandomText(length int, seed uint64) string {
-	b := make([]byte, length)
-	for i := range b {
-		seed = seed*6364136223846793005 + 1442695040888963407
-		b[i] = byte('a' + seed>>59%26)
+	const lowBits, letters = 0x0f0f0f0f0f0f0f0f, 0x6161616161616161 // They give eight letters from a to p.
+	random := rand.NewPCG(seed, 0)
+	b := make([]byte, 0, length+8)
+	for len(b) < length {
+		b = binary.LittleEndian.AppendUint64(b, random.Uint64()&lowBits+letters)
 	}
-	return string(b)
+	return string(b[:length])
 }
 
 // prefix returns the length of the longest prefix of the writes that produces got and has at least

@@ -1,4 +1,4 @@
-package catalog
+package catalog_test
 
 import (
 	"maps"
@@ -8,15 +8,16 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec/codectest"
 	"quorumlab/protocols/kv"
 )
 
 func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
-	if err := All().Validate(); err != nil {
+	if err := catalog.All().Validate(); err != nil {
 		t.Error(err)
 	}
-	for _, protocol := range All() {
+	for _, protocol := range catalog.All() {
 		if protocol.Summary == "" || strings.Contains(protocol.Summary, "\n") {
 			t.Errorf("%s: summary %q", protocol.Name, protocol.Summary)
 		}
@@ -50,9 +51,9 @@ func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
 
 func TestLookup(t *testing.T) {
 	var names []string
-	for _, protocol := range All() {
+	for _, protocol := range catalog.All() {
 		names = append(names, protocol.Name)
-		if found, err := All().Lookup(protocol.Name); err != nil || found.Name != protocol.Name {
+		if found, err := catalog.All().Lookup(protocol.Name); err != nil || found.Name != protocol.Name {
 			t.Errorf("%s: %v, %v", protocol.Name, found.Name, err)
 		}
 	}
@@ -64,7 +65,7 @@ func TestLookup(t *testing.T) {
 		"":               `no protocol ""; there are: ` + all,
 		"gossip":         `no protocol "gossip"; there are: ` + all,
 	} {
-		if _, err := All().Lookup(name); err == nil || err.Error() != want {
+		if _, err := catalog.All().Lookup(name); err == nil || err.Error() != want {
 			t.Errorf("%q: %v, want %s", name, err, want)
 		}
 	}
@@ -105,7 +106,7 @@ func TestParameters(t *testing.T) {
 
 // Random states, messages and records of every protocol are cloned, encoded,
 // decoded, compared and shown as package state promises.
-func TestTypesOfAllProtocolsArePlainData(t *testing.T) { codectest.Check(t, All().Types()) }
+func TestTypesOfAllProtocolsArePlainData(t *testing.T) { codectest.Check(t, catalog.All().Types()) }
 
 func TestValidate(t *testing.T) {
 	for want, change := range map[string]func(*protocols.Protocol){
@@ -114,11 +115,11 @@ func TestValidate(t *testing.T) {
 		"protocol mine has no New":        func(p *protocols.Protocol) { p.New = nil },
 		"protocol mine needs Links":       func(p *protocols.Protocol) { p.Links = "" },
 		"mutant bare has no Wrap":         func(p *protocols.Protocol) { p.Lab.Mutants = []protocols.Mutant{{Name: "bare"}} },
-		"two mutants are called":          func(p *protocols.Protocol) { p.Lab.Mutants = All()[0].Lab.Mutants },
+		"two mutants are called":          func(p *protocols.Protocol) { p.Lab.Mutants = catalog.All()[0].Lab.Mutants },
 	} {
-		own := protocols.Protocol{Name: "mine", Links: protocols.Stream, New: All()[0].New}
+		own := protocols.Protocol{Name: "mine", Links: protocols.Stream, New: catalog.All()[0].New}
 		change(&own)
-		if err := append(All(), own).Validate(); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if err := append(catalog.All(), own).Validate(); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package guides
+package guides_test
 
 import (
 	"errors"
@@ -10,15 +10,17 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"quorumlab/reports/guides"
 )
 
 // TestLinks publishes the real documents, and follows every link of every page.
 func TestLinks(t *testing.T) {
-	pages, err := Pages(os.DirFS("../.."))
+	pages, err := guides.Pages(os.DirFS("../.."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	wanted := []string{IndexPage, TutorialPage}
+	wanted := []string{guides.IndexPage, guides.TutorialPage}
 	guides, _ := filepath.Glob("../../*/README.md")
 	chapters, _ := filepath.Glob("../../protocols/tutorial/[0-9]*.md")
 	if len(guides) < 7 || len(chapters) == 0 {
@@ -59,12 +61,12 @@ func TestPageContents(t *testing.T) {
 		"README.md": {Data: []byte("# The `a` lab\n\n[a](a)\n\n```diff\n-<a href=\"missing\">\n+new\n```\n")},
 		"a/a.go":    {Data: []byte("// <script>")},
 	}
-	pages, err := Pages(source)
+	pages, err := guides.Pages(source)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for page, parts := range map[string][]string{
-		IndexPage:           {"<title>The a lab</title>", "<del>-&lt;a href", "<ins>+new</ins>"},
+		guides.IndexPage:    {"<title>The a lab</title>", "<del>-&lt;a href", "<ins>+new</ins>"},
 		"docs/a/index.html": {`href="../../docs/a/a.go.html"`},
 		"docs/a/a.go.html":  {"// &lt;script&gt;"},
 	} {
@@ -75,7 +77,7 @@ func TestPageContents(t *testing.T) {
 		}
 	}
 	delete(source, "a/a.go")
-	if _, err := Pages(source); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := guides.Pages(source); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a link to a missing folder gives the error %v", err)
 	}
 }

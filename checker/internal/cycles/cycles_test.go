@@ -1,8 +1,10 @@
-package cycles
+package cycles_test
 
 import (
 	"math/rand/v2"
 	"testing"
+
+	"quorumlab/checker/internal/cycles"
 )
 
 // TestCycles compares Components and ShortestPath with all-pairs distances on small random graphs.
@@ -28,14 +30,14 @@ func TestCycles(t *testing.T) {
 				}
 			}
 		}
-		component := Components(out, self)
+		component := cycles.Components(out, self)
 		for from := range out {
 			for to := range out {
 				there, back := distance[from][to], distance[to][from]
 				if together := from == to || max(there, back) < far; (component[from] == component[to]) != together {
 					t.Fatalf("%v: %d and %d: components %v", out, from, to, component)
 				}
-				way := ShortestPath(out, self, from, func(target int) bool { return target == to })
+				way := cycles.ShortestPath(out, self, from, func(target int) bool { return target == to })
 				if len(way) != there%far {
 					t.Fatalf("%v: from %d to %d by %v, want %d edges", out, from, to, way, there)
 				}

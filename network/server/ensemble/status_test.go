@@ -1,10 +1,11 @@
-package ensemble
+package ensemble_test
 
 import (
 	"slices"
 	"testing"
 
 	"quorumlab/network/server/adminapi"
+	"quorumlab/network/server/ensemble"
 	"quorumlab/protocols"
 )
 
@@ -12,7 +13,7 @@ import (
 // is not believed. The next change would otherwise undo that one.
 func TestLeaderKnowsTheMembers(t *testing.T) {
 	before, after := []protocols.NodeID{1, 2, 3}, []protocols.NodeID{1, 2, 3, 4}
-	status := Status{Nodes: []NodeStatus{
+	status := ensemble.Status{Nodes: []ensemble.NodeStatus{
 		{Report: &adminapi.Status{Epoch: 2, Members: before}},
 		{Report: &adminapi.Status{Epoch: 2, Members: after, Leading: true}},
 		{Report: &adminapi.Status{Epoch: 2, Members: before}},

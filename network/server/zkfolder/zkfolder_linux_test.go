@@ -1,4 +1,4 @@
-package zkfolder
+package zkfolder_test
 
 import (
 	"os"
@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"quorumlab/network/server/zkfolder"
 )
 
 func must[T any](value T, err error) T {
@@ -16,11 +18,11 @@ func must[T any](value T, err error) T {
 }
 
 // newFolder returns a folder version-2 with a log, and a guard that finds nothing wrong with it.
-func newFolder(t *testing.T) (string, *Guard) {
+func newFolder(t *testing.T) (string, *zkfolder.Guard) {
 	folder := filepath.Join(t.TempDir(), "version-2")
 	must(0, os.Mkdir(folder, 0o700))
 	must(0, os.WriteFile(folder+"/log.1", []byte("old"), 0o600))
-	return folder, must(NewGuard(folder))
+	return folder, must(zkfolder.NewGuard(folder))
 }
 
 func TestChangesAreNoticed(t *testing.T) {

@@ -1,4 +1,4 @@
-package nodestate
+package nodestate_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/external/nodestate"
 )
 
 // noteOf returns the note that a line such as "n1 leads 2", "n1 applies 3 x", "n1 outdated" or "n1 log 2 1a 1b 2c"
@@ -18,17 +19,17 @@ func noteOf(line string) protocols.NoteEvent {
 	event := protocols.NoteEvent{Node: protocols.NodeID(line[1] - '0'), Name: words[0]}
 	switch words[1] {
 	case "leads":
-		event.Note = protocols.Note{Kind: protocols.Role, Term: number, Text: Leader}
+		event.Note = protocols.Note{Kind: protocols.Role, Term: number, Text: nodestate.Leader}
 	case "applies":
 		event.Note = protocols.Note{Kind: protocols.Delivered, Slot: number, Value: words[3]}
 	case "outdated":
-		event.Note = protocols.Note{Kind: LogChanged, Value: Change{From: 1, IsOutdated: true}}
+		event.Note = protocols.Note{Kind: nodestate.LogChanged, Value: nodestate.Change{From: 1, IsOutdated: true}}
 	default:
-		change := Change{From: 1, Commit: number}
+		change := nodestate.Change{From: 1, Commit: number}
 		for _, word := range words[3 : len(words)-1] {
-			change.Entries = append(change.Entries, Entry{Term: uint64(word[0] - '0'), Value: word[1:]})
+			change.Entries = append(change.Entries, nodestate.Entry{Term: uint64(word[0] - '0'), Value: word[1:]})
 		}
-		event.Note = protocols.Note{Kind: LogChanged, Value: change}
+		event.Note = protocols.Note{Kind: nodestate.LogChanged, Value: change}
 	}
 	return event
 }
@@ -50,7 +51,7 @@ func TestInvariants(t *testing.T) {
 		"n3 log 0 2b; n2 log 0 1a 3c; n1 log 2 1a 3c; n3 log 2 1a 3c; n2 log 2 1a 3c 3d ": "",              // This is figure 8 (e).
 	} {
 		var violated []string
-		for _, invariant := range append(RaftInvariants(3), ElectionSafety()) {
+		for _, invariant := range append(nodestate.RaftInvariants(3), nodestate.ElectionSafety()) {
 			watcher := invariant.NewWatcher()
 			for line := range strings.SplitSeq(story, "; ") {
 				if note := noteOf(line); slices.Contains(invariant.Notes, note.Kind) {
@@ -68,10 +69,10 @@ func TestInvariants(t *testing.T) {
 }
 
 func TestChangeToTurnsAnyLogIntoAnyOther(t *testing.T) {
-	var logs []Log
+	var logs []nodestate.Log
 	for snapshot := range uint64(3) {
-		for _, entries := range [][]Entry{{}, {{1, "a"}}, {{1, "a"}, {1, "a"}, {2, "b"}}, {{1, "a"}, {2, "b"}}} {
-			logs = append(logs, Log{IsReported: true, Snapshot: snapshot, Entries: entries})
+		for _, entries := range [][]nodestate.Entry{{}, {{1, "a"}}, {{1, "a"}, {1, "a"}, {2, "b"}}, {{1, "a"}, {2, "b"}}} {
+			logs = append(logs, nodestate.Log{IsReported: true, Snapshot: snapshot, Entries: entries})
 		}
 	}
 	for i, log := range logs {

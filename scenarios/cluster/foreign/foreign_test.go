@@ -1,4 +1,4 @@
-package foreign
+package foreign_test
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/cluster/foreign"
 )
 
 // Each workload of each built-in server is a valid scenario.
@@ -21,8 +22,8 @@ func TestBuiltins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range Builtins() {
-		s, err := Open(name, Selection{})
+	for _, name := range foreign.Builtins() {
+		s, err := foreign.Open(name, foreign.Selection{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -50,7 +51,7 @@ func TestBadFiles(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Open(file, Selection{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := foreign.Open(file, foreign.Selection{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}
 	}
@@ -73,11 +74,11 @@ func TestOutcomesOfAWrite(t *testing.T) {
 		{program: ready + reply(`"type":"write_ok","in_reply_to":1`), isUnknown: true, isMisbehaved: true},
 		{program: "echo hello", isMisbehaved: true},
 	} {
-		client := &Client{Name: "c", Node: "n", Command: c.program, Init: map[string]any{}, Log: filepath.Join(t.TempDir(), "log"), Start: (*exec.Cmd).Start}
+		client := &foreign.Client{Name: "c", Node: "n", Command: c.program, Init: map[string]any{}, Log: filepath.Join(t.TempDir(), "log"), Start: (*exec.Cmd).Start}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		_, err := client.Do(ctx, kv.Command{Op: kv.Put, Key: "1", Value: "2"})
 		cancel()
-		if client.Close(); (err == nil) != c.isOK || errors.Is(err, tcp.ErrUnknown) != c.isUnknown || errors.Is(err, ErrMisbehaves) != c.isMisbehaved {
+		if client.Close(); (err == nil) != c.isOK || errors.Is(err, tcp.ErrUnknown) != c.isUnknown || errors.Is(err, foreign.ErrMisbehaves) != c.isMisbehaved {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

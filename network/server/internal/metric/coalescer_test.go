@@ -1,4 +1,4 @@
-package metric
+package metric_test
 
 import (
 	"sync"
@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"quorumlab/network/internal/virtualtime"
+	"quorumlab/network/server/internal/metric"
 )
 
 // Callers that arrive during a computation share the next one.
 func TestCoalescer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var c Coalescer[int64]
+		var c metric.Coalescer[int64]
 		var computations atomic.Int64
 		finish, results := make(chan struct{}), make(chan int64)
 		call := func() {
@@ -41,7 +42,7 @@ func TestCoalescer(t *testing.T) {
 
 func TestCoalescerRunsOneFreshComputationAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var c Coalescer[time.Time]
+		var c metric.Coalescer[time.Time]
 		var running atomic.Int64
 		var callers sync.WaitGroup
 		for range 20 {
