@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // State is what a predicate sees of a cluster.
@@ -93,16 +94,17 @@ type form struct {
 	example string
 	// notation is the notation to which the form applies, or "" for all.
 	notation protocols.Notation
-	pattern  *regexp.Regexp
+	pattern  func() *regexp.Regexp
 	// add adds the condition to p, and returns its text. match holds the groups of pattern.
 	add func(c *Context, p *Predicate, match []string) (text, problem i18n.Message)
 }
 
-// sentence compiles a pattern for a whole condition, in which NODE, ENTRY and VALUE are groups.
-func sentence(pattern string) *regexp.Regexp {
-	groups := strings.NewReplacer("NODE", `([\w-]+)`, "ENTRY", `(?:entry|index) (\d+(?:[@:]\d+)?)`, "VALUE", "("+valuePattern+")")
-	return regexp.MustCompile("(?i)^(?:" + groups.Replace(pattern) + ")$")
+// sentence returns the regular expression for a whole condition, in which NODE, ENTRY and VALUE are groups.
+func sentence(pattern string) func() *regexp.Regexp {
+	return lazyregexp.New("(?i)^(?:" + sentenceGroups.Replace(pattern) + ")$")
 }
+
+var sentenceGroups = strings.NewReplacer("NODE", `([\w-]+)`, "ENTRY", `(?:entry|index) (\d+(?:[@:]\d+)?)`, "VALUE", "("+valuePattern+")")
 
 // forms lists the ways to write a condition. The first that matches is taken.
 var forms = []form{
@@ -201,12 +203,12 @@ func (c *Context) parseConjunction(text string) (*Predicate, i18n.Message) {
 			part += " later"
 		}
 		at := slices.IndexFunc(forms, func(f form) bool {
-			return (f.notation == "" || f.notation == c.Board.Notation) && f.pattern.MatchString(part)
+			return (f.notation == "" || f.notation == c.Board.Notation) && f.pattern().MatchString(part)
 		})
 		if at < 0 {
 			return nil, i18n.New("predicate.unknown-goal", "Text", part, "Examples", i18n.Clauses(c.Examples()...))
 		}
-		described, problem := forms[at].add(c, p, forms[at].pattern.FindStringSubmatch(part)[1:])
+		described, problem := forms[at].add(c, p, forms[at].pattern().FindStringSubmatch(part)[1:])
 		if !problem.IsZero() {
 			return nil, problem
 		}

@@ -3,7 +3,6 @@ package predicate
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // Context holds what is needed to read a condition or the description of a node.
@@ -84,13 +84,13 @@ const (
 
 var (
 	// acceptedSyntax matches an accepted value with its ballot, such as "accepted 10 X" or "5.1:X".
-	acceptedSyntax = regexp.MustCompile(`^(?:accepted )?(\d+(?:\.\d+)?)[ :]?(` + valuePattern + `)$`)
+	acceptedSyntax = lazyregexp.New(`^(?:accepted )?(\d+(?:\.\d+)?)[ :]?(` + valuePattern + `)$`)
 	// pairSyntax matches the same in parentheses, such as "(10,X)".
-	pairSyntax = regexp.MustCompile(`\(\s*([\d.]+)\s*,\s*(\w+)\s*\)`)
+	pairSyntax = lazyregexp.New(`\(\s*([\d.]+)\s*,\s*(\w+)\s*\)`)
 	// logSyntax matches a list of terms or zxids, in which an underscore stands for a missing entry.
-	logSyntax = regexp.MustCompile(`^(?:log )?\[?((?:(?:\d+(?::\d+)?|_) ?)+)\]?$`)
+	logSyntax = lazyregexp.New(`^(?:log )?\[?((?:(?:\d+(?::\d+)?|_) ?)+)\]?$`)
 	// listedTerms matches a log whose terms are separated by commas.
-	listedTerms = regexp.MustCompile(`(?:^|,)\s*(?:log )?\[?\d+(?::\d+)?(?:\s*,\s*\d+(?::\d+)?)+`)
+	listedTerms = lazyregexp.New(`(?:^|,)\s*(?:log )?\[?\d+(?::\d+)?(?:\s*,\s*\d+(?::\d+)?)+`)
 )
 
 // valuePattern matches a value of Paxos.
@@ -99,8 +99,8 @@ const valuePattern = `[A-Za-z][A-Za-z0-9]{0,11}`
 // ParseSketch reads the description of the node with the given ID, such as "1 1 4, term 5, down". If the text is
 // invalid, problem says why.
 func (c *Context) ParseSketch(id protocols.NodeID, text string) (s protocols.Sketch, problem i18n.Message) {
-	text = pairSyntax.ReplaceAllString(text, "$1 $2")
-	text = listedTerms.ReplaceAllStringFunc(text, func(log string) string { return log[:1] + strings.ReplaceAll(log[1:], ",", " ") })
+	text = pairSyntax().ReplaceAllString(text, "$1 $2")
+	text = listedTerms().ReplaceAllStringFunc(text, func(log string) string { return log[:1] + strings.ReplaceAll(log[1:], ",", " ") })
 	for part := range strings.SplitSeq(text, ",") {
 		part = strings.Join(strings.Fields(part), " ")
 		before := s
@@ -163,9 +163,9 @@ func (c *Context) parseLogPart(s *protocols.Sketch, part string) (ok bool) {
 	word, rest, _ := strings.Cut(part, " ")
 	isRaftLike := c.Board.Resume != nil
 	switch {
-	case logSyntax.MatchString(part):
+	case logSyntax().MatchString(part):
 		s.HasLog = true
-		s.Log, ok = c.parseLog(strings.Fields(logSyntax.FindStringSubmatch(part)[1]))
+		s.Log, ok = c.parseLog(strings.Fields(logSyntax().FindStringSubmatch(part)[1]))
 		return ok
 	case word == c.Board.TermName:
 		s.Term, ok = parseNumber(rest)
@@ -209,7 +209,7 @@ func (c *Context) parseLog(words []string) (log []protocols.SketchEntry, ok bool
 // parseAcceptorPart is parsePart for the notation BallotAndValue.
 func (c *Context) parseAcceptorPart(s *protocols.Sketch, id protocols.NodeID, part string) (ok bool) {
 	word, rest, _ := strings.Cut(strings.ToLower(part), " ")
-	switch match := acceptedSyntax.FindStringSubmatch(part); {
+	switch match := acceptedSyntax().FindStringSubmatch(part); {
 	case word == "promised":
 		s.Term, ok = c.parseBallot(rest)
 	case word == "leads":

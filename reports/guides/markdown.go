@@ -9,28 +9,29 @@ import (
 	"io/fs"
 	"net/url"
 	"path"
-	"regexp"
 	"strings"
 
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/extension"
 	"github.com/yuin/goldmark/parser"
 	goldmarkhtml "github.com/yuin/goldmark/renderer/html"
+
+	"quorumlab/protocols/lazyregexp"
 )
 
 // These patterns match parts of the HTML that goldmark writes. They cannot match inside code, where
 // it has escaped every angle bracket.
 var (
 	// reference matches the start of a link or picture, up to the end of its URL.
-	reference = regexp.MustCompile(`(<a href="|<img src=")([^"]*)`)
+	reference = lazyregexp.New(`(<a href="|<img src=")([^"]*)`)
 	// firstHeading matches the title of a document.
-	firstHeading = regexp.MustCompile(`<h1[^>]*>(.*)</h1>`)
+	firstHeading = lazyregexp.New(`<h1[^>]*>(.*)</h1>`)
 	// tag matches any tag.
-	tag = regexp.MustCompile(`<[^>]*>`)
+	tag = lazyregexp.New(`<[^>]*>`)
 	// diffBlock matches a block of code that shows a change.
-	diffBlock = regexp.MustCompile(`<code class="language-diff">[^<]*`)
+	diffBlock = lazyregexp.New(`<code class="language-diff">[^<]*`)
 	// changedLine matches a line that a change adds or removes.
-	changedLine = regexp.MustCompile(`(?m)^[-+].*`)
+	changedLine = lazyregexp.New(`(?m)^[-+].*`)
 )
 
 // renderMarkdown converts a Markdown document to HTML, and returns its title too. name is the
@@ -46,17 +47,17 @@ func (p *publisher) renderMarkdown(name string, text []byte) (title, body string
 	if err := markdown.Convert(text, &rendered); err != nil {
 		return "", "", err
 	}
-	body = reference.ReplaceAllStringFunc(rendered.String(), func(match string) string {
-		parts := reference.FindStringSubmatch(match)
+	body = reference().ReplaceAllStringFunc(rendered.String(), func(match string) string {
+		parts := reference().FindStringSubmatch(match)
 		target, targetErr := p.resolve(name, html.UnescapeString(parts[2]), strings.HasPrefix(match, "<img"))
 		err = cmp.Or(err, targetErr)
 		return parts[1] + html.EscapeString(target)
 	})
 	title = name
-	if heading := firstHeading.FindStringSubmatch(body); heading != nil {
-		title = html.UnescapeString(tag.ReplaceAllString(heading[1], ""))
+	if heading := firstHeading().FindStringSubmatch(body); heading != nil {
+		title = html.UnescapeString(tag().ReplaceAllString(heading[1], ""))
 	}
-	return title, diffBlock.ReplaceAllStringFunc(body, markChangedLines), err
+	return title, diffBlock().ReplaceAllStringFunc(body, markChangedLines), err
 }
 
 // resolve converts the target of a Markdown link or image, `address`, to a URL for the generated
@@ -83,7 +84,7 @@ func (p *publisher) resolve(name, address string, isPicture bool) (string, error
 // each removed line in <del>.
 func markChangedLines(block string) string {
 	openingTag, lines, _ := strings.Cut(block, ">")
-	return openingTag + ">" + changedLine.ReplaceAllStringFunc(lines, func(line string) string {
+	return openingTag + ">" + changedLine().ReplaceAllStringFunc(lines, func(line string) string {
 		if line[0] == '+' {
 			return "<ins>" + line + "</ins>"
 		}

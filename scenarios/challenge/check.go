@@ -65,7 +65,7 @@ func (c *Challenge) checkPar(ctx context.Context, lab *scenarios.Lab, name strin
 			name, maxSearchStates)
 	case len(solution) != c.Par:
 		return fmt.Errorf("%s has par %d, but its shortest solution has %d moves: %s", name, c.Par, len(solution), strings.Join(moves, " "))
-	case c.Student != "" && !slices.ContainsFunc(word.FindAllString(strings.Join(moves, " "), -1), g.model.hasNode):
+	case c.Student != "" && !slices.ContainsFunc(word().FindAllString(strings.Join(moves, " "), -1), g.model.hasNode):
 		return fmt.Errorf("the solution of %s names no node, so it is the same for all students; list fewer messages in rules.automatic", name)
 	}
 	return nil

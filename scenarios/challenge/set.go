@@ -4,9 +4,9 @@ import (
 	"embed"
 	"errors"
 	"fmt"
-	"regexp"
 
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/lazyregexp"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
@@ -49,7 +49,7 @@ func Load(c *course.Course) (*Set, error) {
 }
 
 // validName matches the names of challenges, which appear in links and in the names of files.
-var validName = regexp.MustCompile(`^[0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+var validName = lazyregexp.New(`^[0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
 // Parse reads a challenge from YAML. The name of the file is used in errors.
 func Parse(file string, data []byte) (*Challenge, error) {
@@ -58,7 +58,7 @@ func Parse(file string, data []byte) (*Challenge, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case !validName.MatchString(c.Name):
+	case !validName().MatchString(c.Name):
 		err = fmt.Errorf("the name %s must be lower-case words joined by -", quote(c.Name))
 	case (c.Violate == "") == (c.Reach == ""):
 		err = errors.New("a challenge needs either `violate`, such as `violate: linearizable`, or `reach`, such as `reach: n2 leads`")

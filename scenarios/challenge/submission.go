@@ -6,11 +6,12 @@ import (
 	"io"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"quorumlab/protocols/lazyregexp"
 )
 
 // Submission is what a student hands in for a challenge, a puzzle whose goal is to make a protocol
@@ -52,10 +53,10 @@ const MaxSubmissionBytes = 64 << 10
 // linkPattern finds a link to a challenge in the text that a student hands in, and captures the
 // link's parameters, such as "challenge=NAME&moves=A,B". The parameters may follow the "#" of a
 // URL, or appear without a URL.
-var linkPattern = regexp.MustCompile(`(?:^|[#\s])((?:\w+=[\w.,%-]*&)*challenge=[^\s<>"')\]]*)`)
+var linkPattern = lazyregexp.New(`(?:^|[#\s])((?:\w+=[\w.,%-]*&)*challenge=[^\s<>"')\]]*)`)
 
 // IsLink reports whether a text contains the URL of a challenge, a puzzle for students.
-func IsLink(text string) bool { return linkPattern.MatchString(text) }
+func IsLink(text string) bool { return linkPattern().MatchString(text) }
 
 // ReadSubmission parses a solution that a student hands in. The text must contain one link that
 // encodes a challenge's name and the moves played, either as a full URL or only as the part from
@@ -86,7 +87,7 @@ func readLinks(r io.Reader) (links []string, err error) {
 	}
 	// Windows may save a text with a byte order mark, or in UTF-16, where ASCII alternates with zeros.
 	text := strings.NewReplacer("\ufeff", "", "\xff\xfe", "", "\xfe\xff", "", "\x00", "").Replace(string(data))
-	for _, match := range linkPattern.FindAllStringSubmatch(text, -1) {
+	for _, match := range linkPattern().FindAllStringSubmatch(text, -1) {
 		if link := strings.TrimRight(match[1], ".,;"); !slices.Contains(links, link) {
 			links = append(links, link)
 		}

@@ -3,23 +3,23 @@ package challenge
 import (
 	"fmt"
 	"hash/fnv"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"quorumlab/protocols/lazyregexp"
 	"quorumlab/scenarios"
 	"quorumlab/sim"
 )
 
 // validStudent matches a student's ID, which appears in links.
-var validStudent = regexp.MustCompile(`^[A-Za-z0-9]([\w.-]{0,62}[A-Za-z0-9])?$`)
+var validStudent = lazyregexp.New(`^[A-Za-z0-9]([\w.-]{0,62}[A-Za-z0-9])?$`)
 
 // For returns the challenge as it is set for the student with the given ID, in which case does not matter. The ID
 // selects one of the variants, and gives the nodes other names, so that another student's moves are not possible.
 // That stops a link from being passed on, but not the idea of a solution.
 func (c *Challenge) For(lab *scenarios.Lab, student string) (*Challenge, error) {
-	if !validStudent.MatchString(student) {
+	if !validStudent().MatchString(student) {
 		return nil, fmt.Errorf("the student's ID %s must be up to 64 letters and digits, with only . - and _ between them", quote(student))
 	}
 	student = strings.ToLower(student)
@@ -45,7 +45,7 @@ func (c *Challenge) renamed(lab *scenarios.Lab, student string, random *sim.Rand
 		return nil, err
 	}
 	names := scenario.Runs[0].Cluster.Names()
-	if at := slices.IndexFunc(names, func(name string) bool { return !numberedName.MatchString(name) }); at >= 0 {
+	if at := slices.IndexFunc(names, func(name string) bool { return !numberedName().MatchString(name) }); at >= 0 {
 		return nil, fmt.Errorf("the challenge %s cannot be varied by student, because the name of its node %s might also be a word or a value; use names such as n1",
 			c.Name, quote(names[at]))
 	}
@@ -79,10 +79,10 @@ func (c *Challenge) renamed(lab *scenarios.Lab, student string, random *sim.Rand
 }
 
 // numberedName matches the names that can be replaced wherever they occur.
-var numberedName = regexp.MustCompile(`^[A-Za-z]\w*\d$`)
+var numberedName = lazyregexp.New(`^[A-Za-z]\w*\d$`)
 
 // word matches what may be the name of a node.
-var word = regexp.MustCompile(`\w+`)
+var word = lazyregexp.New(`\w+`)
 
 // newRenaming returns a function that replaces the given names in a text by ones that end in random numbers of
 // three digits. The numbers ascend, so that moves, which are sorted by name, keep their order.
@@ -95,7 +95,7 @@ func newRenaming(names []string, random *sim.Random) func(text string) string {
 	}
 	slices.Sort(numbers)
 	return func(text string) string {
-		return word.ReplaceAllStringFunc(text, func(found string) string {
+		return word().ReplaceAllStringFunc(text, func(found string) string {
 			if i := slices.Index(names, found); i >= 0 {
 				return strings.TrimRight(found, "0123456789") + strconv.Itoa(numbers[i])
 			}

@@ -86,7 +86,7 @@ func (d *decoder) completeClient(c *Client, form clientForm, t *tree, number int
 	case t.entry("count") != nil:
 		c.Name += strconv.Itoa(number)
 	}
-	if !namePattern.MatchString(c.Name) {
+	if !namePattern().MatchString(c.Name) {
 		d.fail(t.at("name"), "the client name "+quote(c.Name), "a name of at most 40 characters", "")
 	}
 	if c.Name == Operator {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // Render encodes a scenario as a JSON document on one line, with all defaults written out. Use it
@@ -341,11 +341,11 @@ func (t *tree) writeBlock(text *strings.Builder, indent string) {
 func (t *tree) flow() string { return t.oneLine(flowText) }
 
 // plainText matches texts that contain none of YAML's syntax.
-var plainText = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-zµ.%/-]*$`)
+var plainText = lazyregexp.New(`^[0-9A-Za-z][0-9A-Za-zµ.%/-]*$`)
 
 // flowText returns text as a YAML scalar, without quotes if it is read as the same text then.
 func flowText(text string) string {
-	if plainText.MatchString(text) && classify(text) == kindText {
+	if plainText().MatchString(text) && classify(text) == kindText {
 		return text
 	}
 	return renderText(text)

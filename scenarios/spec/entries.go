@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // actionForm is implemented by helper structs into which the YAML of a scheduled action, such as a
@@ -221,14 +221,14 @@ func (c *Crash) validate(d *decoder, t *tree) {
 }
 
 // sourceLine matches a place at which a goroutine can pause.
-var sourceLine = regexp.MustCompile(`^[^/\n]+/[^/\n]+\.go:[1-9][0-9]*$`)
+var sourceLine = lazyregexp.New(`^[^/\n]+/[^/\n]+\.go:[1-9][0-9]*$`)
 
 // validate checks that the nodes of the `preempt` entry in the YAML node t are a program, and that its lines are well formed.
 func (p *Preempt) validate(d *decoder, t *tree) {
 	if d.run.Program == nil {
 		d.report(t.position, onlyProgramsArePreempted, "")
 	}
-	if at := slices.IndexFunc(p.Lines, func(line string) bool { return !sourceLine.MatchString(line) }); at >= 0 {
+	if at := slices.IndexFunc(p.Lines, func(line string) bool { return !sourceLine().MatchString(line) }); at >= 0 {
 		d.fail(t.at("lines"), quote(p.Lines[at]), "a folder, a file and a line, such as raft/log.go:42", "")
 	}
 }

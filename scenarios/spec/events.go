@@ -2,11 +2,11 @@ package spec
 
 import (
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // Event describes something that can happen in a run, such as the arrival of a message. An entry of
@@ -188,19 +188,19 @@ func (e *Event) validateEnds(d *decoder, t *tree) {
 
 var (
 	// termSyntax matches a term, an epoch or a ballot as display.Term formats it.
-	termSyntax = regexp.MustCompile(`^\d+(\.\d+)?$`)
+	termSyntax = lazyregexp.New(`^\d+(\.\d+)?$`)
 	// slotSyntax matches a log index, a zxid or a transaction as display.Slot formats it.
-	slotSyntax = regexp.MustCompile(`^\d+(:\d+|\.\d+( of n\d+)?)?$`)
+	slotSyntax = lazyregexp.New(`^\d+(:\d+|\.\d+( of n\d+)?)?$`)
 )
 
 // validateNumbers reports an error if the term or the log position (slot) in this event pattern is
 // malformed. Such a pattern would match nothing, so an assertion that the event never happens would
 // always pass. t is the event's YAML mapping.
 func (e *Event) validateNumbers(d *decoder, t *tree) {
-	if e.Term != "" && !termSyntax.MatchString(e.Term) {
+	if e.Term != "" && !termSyntax().MatchString(e.Term) {
 		d.fail(child(t, "term").position, quote(e.Term), "a term such as 2, or a ballot such as 1.1", "")
 	}
-	if e.Slot != "" && !slotSyntax.MatchString(e.Slot) {
+	if e.Slot != "" && !slotSyntax().MatchString(e.Slot) {
 		d.fail(child(t, "slot").position, quote(e.Slot), `a log index such as 3, a zxid such as "1:2", or a transaction such as 1.4`, "")
 	}
 }

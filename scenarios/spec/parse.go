@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // MaxFileSize is the maximum size of a scenario in bytes. Handwritten scenarios take a few
@@ -113,7 +113,7 @@ func Decode[T any](file string, data []byte) (value T, err error) {
 const maxRuns = 32
 
 // kebabCase matches valid names of scenarios and runs.
-var kebabCase = regexp.MustCompile(`^[0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+var kebabCase = lazyregexp.New(`^[0-9]*[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
 // decode fills s from the parsed YAML of a scenario file, in two passes. The first checks the
 // syntax of the whole file. The second resolves the names in each run and validates its values.
@@ -122,7 +122,7 @@ func (s *Scenario) decode(d *decoder, root *tree) {
 	d.run = &doc.Run
 	d.decodeStructs(root, &doc)
 	s.Heading = doc.Heading
-	if s.Name != "" && !kebabCase.MatchString(s.Name) {
+	if s.Name != "" && !kebabCase().MatchString(s.Name) {
 		d.fail(root.at("name"), "the name "+quote(s.Name), "lower-case words joined by -", "")
 	}
 	var runs, expect []*entry
@@ -158,7 +158,7 @@ func validateRunNames(d *decoder, runs, expect []*entry) {
 	known := []string{"all"}
 	for _, run := range runs {
 		known = append(known, run.key)
-		if !kebabCase.MatchString(run.key) || run.key == "all" {
+		if !kebabCase().MatchString(run.key) || run.key == "all" {
 			d.fail(run.position, "the run name "+quote(run.key), "lower-case words joined by -, other than all", "")
 		}
 	}

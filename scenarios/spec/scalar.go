@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"quorumlab/checker/expect"
 	"quorumlab/network"
+	"quorumlab/protocols/lazyregexp"
 	"quorumlab/sim"
 )
 
@@ -95,7 +95,7 @@ const maxDuration = int64(24 * time.Hour)
 
 // namePattern matches the valid names of nodes, of clients, and of the kinds of note (the
 // milestones that nodes report).
-var namePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]{0,39}$`)
+var namePattern = lazyregexp.New(`^[A-Za-z][A-Za-z0-9_-]{0,39}$`)
 
 // parseInteger parses an unquoted decimal integer.
 func parseInteger(t *tree) (int64, bool) {
@@ -270,7 +270,7 @@ func (d *decoder) text(t *tree, syntax string) string {
 	expected, ok := "a text", t.kind < kindSequence && t.kind != kindNull
 	if syntax == asName {
 		expected = "a name (letters, digits, - and _, a letter first)"
-		ok = t.kind == kindText && namePattern.MatchString(t.text)
+		ok = t.kind == kindText && namePattern().MatchString(t.text)
 	}
 	if ok {
 		return t.text

@@ -270,7 +270,7 @@ func scalarSchema(syntax string) *jsonschema.Schema {
 	case "text":
 		return anyOf(&jsonschema.Schema{Type: "string"}, &jsonschema.Schema{Type: "number"}, &jsonschema.Schema{Type: "boolean"})
 	case asName:
-		return pattern(namePattern.String())
+		return pattern(namePattern().String())
 	case "whole":
 		return integer
 	case "boolean":

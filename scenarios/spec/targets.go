@@ -143,7 +143,7 @@ func cutArrow(text string) (from, to string, isTwoWay, ok bool) {
 	for _, sign := range []string{"<->", "↔", "->", "→"} {
 		if from, to, ok := strings.Cut(text, sign); ok {
 			from, to = strings.TrimSpace(from), strings.TrimSpace(to)
-			return from, to, sign == "<->" || sign == "↔", namePattern.MatchString(from) && namePattern.MatchString(to)
+			return from, to, sign == "<->" || sign == "↔", namePattern().MatchString(from) && namePattern().MatchString(to)
 		}
 	}
 	return "", "", false, false

@@ -1,7 +1,6 @@
 package narrate
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
@@ -9,6 +8,7 @@ import (
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // noteMessageIDs gives the translatable description for each common kind of note. A note is a
@@ -162,9 +162,9 @@ func Phrase(english string) i18n.Message {
 	if english == "" {
 		return i18n.Message{}
 	}
-	return i18n.Lookup("note.text."+nonAlphanumeric.ReplaceAllString(strings.ToLower(english), "-"), english)
+	return i18n.Lookup("note.text."+nonAlphanumeric().ReplaceAllString(strings.ToLower(english), "-"), english)
 }
 
 // nonAlphanumeric matches the runs of characters that become a hyphen when a phrase is turned into
 // the ID of its translation.
-var nonAlphanumeric = regexp.MustCompile(`[^a-z0-9]+`)
+var nonAlphanumeric = lazyregexp.New(`[^a-z0-9]+`)

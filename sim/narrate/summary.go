@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // FieldByPath returns the value that a path of field names and method calls leads to, such as
@@ -165,7 +165,7 @@ func (n *Narrator) labelFromFields(message protocols.Message) string {
 			if v.Kind() == reflect.Map || name == "Request" && v.CanUint() { // The number of a request explains nothing.
 				return
 			}
-			words := strings.ToLower(wordBoundary.ReplaceAllString(name, "$1 $2"))
+			words := strings.ToLower(wordBoundary().ReplaceAllString(name, "$1 $2"))
 			if v.Kind() != reflect.Bool {
 				words = strings.TrimSpace(words + " " + text)
 			}
@@ -183,7 +183,7 @@ func (n *Narrator) labelFromFields(message protocols.Message) string {
 }
 
 // wordBoundary matches the place where a new word begins inside a Go name.
-var wordBoundary = regexp.MustCompile(`([a-z])([A-Z])`)
+var wordBoundary = lazyregexp.New(`([a-z])([A-Z])`)
 
 // visitLeaves calls visit for every non-zero field of the struct v, descending into nested structs.
 // visit receives the field's full name, such as "Meta.Epoch", with path as its prefix. If

@@ -3,7 +3,6 @@ package narrate
 import (
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // Value formats a message, a command or any other value for the user. Client commands appear as
@@ -129,7 +129,7 @@ func TypeName(v any) string {
 }
 
 // singleWord matches a string that can be shown without quotes.
-var singleWord = regexp.MustCompile(`^[^\s"]+$`)
+var singleWord = lazyregexp.New(`^[^\s"]+$`)
 
 // formatString returns text in quotes unless it is a single word. Of a very long text it returns
 // only the beginning and the length.
@@ -138,7 +138,7 @@ func formatString(text string) string {
 	if len(text) > maxBytes {
 		return fmt.Sprintf("%s… (%d bytes)", formatString(strings.ToValidUTF8(text[:prefixBytes], "")), len(text))
 	}
-	if singleWord.MatchString(text) {
+	if singleWord().MatchString(text) {
 		return text
 	}
 	return strconv.Quote(text)

@@ -2,8 +2,9 @@ package render
 
 import (
 	"maps"
-	"regexp"
 	"strings"
+
+	"quorumlab/protocols/lazyregexp"
 )
 
 // seam marks a place in a Chinese text where the value of a placeholder begins or ends. It is a
@@ -15,9 +16,9 @@ const seam = "\uFDD0"
 // no space between them, whereas a Chinese character and a Latin letter or digit must have one. A
 // space before a value is left alone, because it separates a label from its text.
 var (
-	spaceBetweenHan = regexp.MustCompile(`(\p{Han})` + seam + `+ (\p{Han})`)
-	hanBeforeLatin  = regexp.MustCompile(`(\p{Han})` + seam + `+([A-Za-z0-9])`)
-	latinBeforeHan  = regexp.MustCompile(`([A-Za-z0-9])` + seam + `+(\p{Han})`)
+	spaceBetweenHan = lazyregexp.New(`(\p{Han})` + seam + `+ (\p{Han})`)
+	hanBeforeLatin  = lazyregexp.New(`(\p{Han})` + seam + `+([A-Za-z0-9])`)
+	latinBeforeHan  = lazyregexp.New(`([A-Za-z0-9])` + seam + `+(\p{Han})`)
 )
 
 // markSeams prepares the values that will be inserted into a Chinese sentence. It returns a copy of
@@ -37,8 +38,8 @@ func markSeams(values map[string]any) map[string]any {
 // removes the marker characters that enclose them. A translator cannot get that spacing right in
 // advance, because it depends on whether a value is in Chinese or in Latin script.
 func spaceSeams(text string) string {
-	text = spaceBetweenHan.ReplaceAllString(text, "$1$2")
-	text = hanBeforeLatin.ReplaceAllString(text, "$1 $2")
-	text = latinBeforeHan.ReplaceAllString(text, "$1 $2")
+	text = spaceBetweenHan().ReplaceAllString(text, "$1$2")
+	text = hanBeforeLatin().ReplaceAllString(text, "$1 $2")
+	text = latinBeforeHan().ReplaceAllString(text, "$1 $2")
 	return strings.ReplaceAll(text, seam, "")
 }

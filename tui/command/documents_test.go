@@ -31,6 +31,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/protocols/lazyregexp"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -142,7 +143,7 @@ func (r *repository) read(t *testing.T, file string) string {
 	return string(data)
 }
 
-var sourceComment = regexp.MustCompile(`^<!-- (from|file|edit) (\S+) -->$`)
+var sourceComment = lazyregexp.New(`^<!-- (from|file|edit) (\S+) -->$`)
 
 // parseDocument separates the fenced blocks of a Markdown text from its prose.
 func parseDocument(t *testing.T, text string) document {
@@ -155,7 +156,7 @@ func parseDocument(t *testing.T, text string) document {
 		switch {
 		case isFence && open == nil:
 			open = &fencedBlock{kind: kind, line: i + 1}
-			if match := sourceComment.FindStringSubmatch(previous); match != nil {
+			if match := sourceComment().FindStringSubmatch(previous); match != nil {
 				open.directive, open.source = match[1], match[2]
 			}
 		case isFence:
@@ -174,20 +175,20 @@ func parseDocument(t *testing.T, text string) document {
 }
 
 var (
-	codeSpan       = regexp.MustCompile("`([^`]+)`")
-	linkTarget     = regexp.MustCompile(`\]\(([^)\s]+)[^)]*\)|\b(?:src|href)="([^"]+)"`)
-	heading        = regexp.MustCompile(`(?m)^#+ (.+)$`)
-	notInAnchor    = regexp.MustCompile(`[^\pL\pN _-]`)
-	repositoryPath = regexp.MustCompile(`^(?:\./)?((?:\.?[a-z][\w-]*/)+[\w.-]*|\w+\.go)$`)
-	qualifiedName  = regexp.MustCompile(`^[A-Za-z]\w*(\.[A-Za-z]\w*)*$`)
-	mixedCase      = regexp.MustCompile(`[a-z]\.?[A-Z]|[A-Z][a-z]`)
+	codeSpan       = lazyregexp.New("`([^`]+)`")
+	linkTarget     = lazyregexp.New(`\]\(([^)\s]+)[^)]*\)|\b(?:src|href)="([^"]+)"`)
+	heading        = lazyregexp.New(`(?m)^#+ (.+)$`)
+	notInAnchor    = lazyregexp.New(`[^\pL\pN _-]`)
+	repositoryPath = lazyregexp.New(`^(?:\./)?((?:\.?[a-z][\w-]*/)+[\w.-]*|\w+\.go)$`)
+	qualifiedName  = lazyregexp.New(`^[A-Za-z]\w*(\.[A-Za-z]\w*)*$`)
+	mixedCase      = lazyregexp.New(`[a-z]\.?[A-Z]|[A-Z][a-z]`)
 )
 
 // checkLinks checks that the relative links and pictures of a document lead to existing files and
 // headings.
 func (r *repository) checkLinks(t *testing.T, file, prose string) {
 	t.Helper()
-	for _, match := range linkTarget.FindAllStringSubmatch(codeSpan.ReplaceAllString(prose, ""), -1) {
+	for _, match := range linkTarget().FindAllStringSubmatch(codeSpan().ReplaceAllString(prose, ""), -1) {
 		link := match[1] + match[2]
 		if strings.Contains(link, "://") {
 			continue
@@ -207,8 +208,8 @@ func (r *repository) checkLinks(t *testing.T, file, prose string) {
 
 // hasAnchor reports whether a Markdown text has a heading to which GitHub gives the anchor.
 func hasAnchor(text, anchor string) bool {
-	return slices.ContainsFunc(heading.FindAllStringSubmatch(text, -1), func(match []string) bool {
-		return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(match[1]), ""), " ", "-") == anchor
+	return slices.ContainsFunc(heading().FindAllStringSubmatch(text, -1), func(match []string) bool {
+		return strings.ReplaceAll(notInAnchor().ReplaceAllString(strings.ToLower(match[1]), ""), " ", "-") == anchor
 	})
 }
 
@@ -217,14 +218,14 @@ func hasAnchor(text, anchor string) bool {
 // module's code, which catches a rename but not a move to another type.
 func (r *repository) checkNames(t *testing.T, prose string) {
 	t.Helper()
-	for _, span := range codeSpan.FindAllStringSubmatch(prose, -1) {
+	for _, span := range codeSpan().FindAllStringSubmatch(prose, -1) {
 		name := span[1]
-		if match := repositoryPath.FindStringSubmatch(name); match != nil {
+		if match := repositoryPath().FindStringSubmatch(name); match != nil {
 			suffix := "/" + strings.TrimSuffix(match[1], "/")
 			if !slices.ContainsFunc(r.paths, func(p string) bool { return strings.HasSuffix("/"+p, suffix) }) {
 				t.Errorf("the repository has no file or folder %s", name)
 			}
-		} else if qualifiedName.MatchString(name) && mixedCase.MatchString(name) {
+		} else if qualifiedName().MatchString(name) && mixedCase().MatchString(name) {
 			for part := range strings.SplitSeq(name, ".") {
 				if !r.identifiers[part] {
 					t.Errorf("%s: the code has no identifier %s", name, part)
@@ -306,8 +307,8 @@ func findMissingPart(text string, parts []string) (part string, isMissing bool) 
 }
 
 var (
-	shellWord   = regexp.MustCompile(`"[^"]*"|'[^']*'|\S+`)
-	exitComment = regexp.MustCompile(`^exits (\d+)`)
+	shellWord   = lazyregexp.New(`"[^"]*"|'[^']*'|\S+`)
+	exitComment = lazyregexp.New(`^exits (\d+)`)
 )
 
 // runCommand checks one line of a shell, and returns its output if the line was run.
@@ -325,7 +326,7 @@ func (r *repository) runCommand(t *testing.T, line string) (output string) {
 	if rest, ok := strings.CutPrefix(command, "go run . "); ok {
 		command = "quorumlab " + rest
 	}
-	words := shellWord.FindAllString(command, -1)
+	words := shellWord().FindAllString(command, -1)
 	for i, word := range words {
 		words[i] = strings.Trim(word, `"'`)
 	}
@@ -363,7 +364,7 @@ func (r *repository) runCommand(t *testing.T, line string) (output string) {
 
 // expectedExitCode returns N if the comment of a command begins with "exits N", and otherwise 0.
 func expectedExitCode(comment string) (code int) {
-	if match := exitComment.FindStringSubmatch(comment); match != nil {
+	if match := exitComment().FindStringSubmatch(comment); match != nil {
 		code, _ = strconv.Atoi(match[1])
 	}
 	return code
@@ -408,7 +409,7 @@ func (r *repository) copyInputFiles(t *testing.T, args []string) {
 	}
 }
 
-var testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Example|Fuzz)\w*)\(`)
+var testFunction = lazyregexp.New(`(?m)^func ((?:Test|Example|Fuzz)\w*)\(`)
 
 // checkGoCommand checks that the packages of a go command exist, and that its -run pattern matches
 // one of their tests. The command is not run, because `go test` would run this test again.
@@ -442,7 +443,7 @@ func (r *repository) checkGoCommand(t *testing.T, subcommand string, args []stri
 	topLevel, _, _ := strings.Cut(args[flag+1], "/")
 	pattern := regexp.MustCompile(topLevel)
 	for _, file := range files {
-		for _, match := range testFunction.FindAllStringSubmatch(r.read(t, file), -1) {
+		for _, match := range testFunction().FindAllStringSubmatch(r.read(t, file), -1) {
 			if pattern.MatchString(match[1]) {
 				return
 			}

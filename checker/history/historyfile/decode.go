@@ -166,14 +166,14 @@ func detectFormat(r io.Reader) (next func() (form, error), format string, err er
 	}
 	line, _, _ := bytes.Cut(text, []byte("\n"))
 	switch {
-	case len(text) > 0 && strings.ContainsRune("{[(#;^", rune(text[0])) && !logStart.Match(line) && !entryType.Match(line):
+	case len(text) > 0 && strings.ContainsRune("{[(#;^", rune(text[0])) && !logStart().Match(line) && !entryType().Match(line):
 		if inside := bytes.TrimLeft(text, "[{ \t\r\n"); len(inside) > 0 && inside[0] == '"' {
 			return newEDNReader(in).next, "JSON", nil
 		}
 		return newEDNReader(in).next, "EDN", nil
-	case operationStart.Match(relativeTime.ReplaceAll(line, nil)) && !logStart.Match(line):
+	case operationStart().Match(relativeTime().ReplaceAll(line, nil)) && !logStart().Match(line):
 		return newTextReader(in, false).next, "text", nil
-	case slices.ContainsFunc(bytes.Split(text, []byte("\n")), logStart.Match): // Other output may precede a log.
+	case slices.ContainsFunc(bytes.Split(text, []byte("\n")), logStart().Match): // Other output may precede a log.
 		return newTextReader(in, true).next, "text", nil
 	}
 	return nil, "", &SyntaxError{

@@ -5,13 +5,13 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/jepsen"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // EncodeTransactionsEDN writes a history of the model append, rw-register or set as Jepsen's
@@ -106,11 +106,11 @@ func microOpValue(step history.MicroOp, model history.Model, hasResult bool) (je
 }
 
 // keywordName matches the texts that can follow the colon of a keyword.
-var keywordName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
+var keywordName = lazyregexp.New(`^[A-Za-z][A-Za-z0-9_-]*$`)
 
 // typedKey is like typedValue for a key. A history keeps the key :x without its colon.
 func typedKey(text string) any {
-	if keywordName.MatchString(text) {
+	if keywordName().MatchString(text) {
 		return jepsen.Keyword(text)
 	} else if strings.HasPrefix(text, ":") {
 		return text
@@ -123,7 +123,7 @@ func typedKey(text string) any {
 func typedValue(text string) any {
 	if number, err := strconv.ParseInt(text, 10, 64); err == nil && strconv.FormatInt(number, 10) == text {
 		return number
-	} else if name, hasColon := strings.CutPrefix(text, ":"); hasColon && keywordName.MatchString(name) {
+	} else if name, hasColon := strings.CutPrefix(text, ":"); hasColon && keywordName().MatchString(name) {
 		return jepsen.Keyword(name)
 	}
 	return text

@@ -1,11 +1,11 @@
 package historyfile
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"quorumlab/checker/history"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // nemesis is the process that injects faults in Jepsen's histories.
@@ -45,7 +45,7 @@ func (f *faultTracker) addEvent(action, details string, time int64) {
 		}
 		return over
 	})
-	f.pendingAction, f.pendingIsFault = action, len(f.active) == before && !repairAction.MatchString(action)
+	f.pendingAction, f.pendingIsFault = action, len(f.active) == before && !repairAction().MatchString(action)
 	if f.pendingIsFault {
 		if repairActionFor(action) != "" {
 			f.active = append(f.active, len(f.list))
@@ -56,7 +56,7 @@ func (f *faultTracker) addEvent(action, details string, time int64) {
 
 // repairAction matches the names of those actions of Jepsen's fault injector that end faults. They
 // never count as faults themselves, even if there is nothing to end.
-var repairAction = regexp.MustCompile("^(stop|heal|resume|reset)")
+var repairAction = lazyregexp.New("^(stop|heal|resume|reset)")
 
 // repairActionFor returns Jepsen's name for the action that ends the given fault, or "" if the
 // fault is instantaneous.

@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/display/textwidth"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // This file reads a history as it is drawn on a blackboard: a line for each client, and time from left to right.
@@ -29,33 +30,33 @@ const (
 )
 
 var (
-	clientLabel = regexp.MustCompile(`^\s*([\pL\d][\pL\d_ ]{0,19}?)\s*[:：]`)
-	shortLabel  = regexp.MustCompile(`^\s*([A-Za-z]\d+\s*:|\|)`)
-	initialLine = regexp.MustCompile(`^\s*(?i:initial(?:ly)?)\b:?`)
+	clientLabel = lazyregexp.New(`^\s*([\pL\d][\pL\d_ ]{0,19}?)\s*[:：]`)
+	shortLabel  = lazyregexp.New(`^\s*([A-Za-z]\d+\s*:|\|)`)
+	initialLine = lazyregexp.New(`^\s*(?i:initial(?:ly)?)\b:?`)
 	// ignoredLine matches a comment, an empty line, and an axis such as "----> time".
-	ignoredLine = regexp.MustCompile(`^\s*(#.*|//.*|[` + stroke + `>→\s]*(?i:time)?[` + stroke + `>→\s]*)$`)
-	barStart    = regexp.MustCompile(`^(\|?<|[|\[├])[` + stroke + ` ]*`)
-	barEnd      = regexp.MustCompile(`^[` + stroke + ` ]*>?[|\]┤]`)
+	ignoredLine = lazyregexp.New(`^\s*(#.*|//.*|[` + stroke + `>→\s]*(?i:time)?[` + stroke + `>→\s]*)$`)
+	barStart    = lazyregexp.New(`^(\|?<|[|\[├])[` + stroke + ` ]*`)
+	barEnd      = lazyregexp.New(`^[` + stroke + ` ]*>?[|\]┤]`)
 	// arrowEnd closes a bar that begins with "<". At the end of any other, an arrow says that it goes on.
-	arrowEnd = regexp.MustCompile(`^[` + stroke + ` ]*>\|?`)
-	openEnd  = regexp.MustCompile(`^[` + stroke + `]*(\.\.\.|…|\?|>)?`)
+	arrowEnd = lazyregexp.New(`^[` + stroke + ` ]*>\|?`)
+	openEnd  = lazyregexp.New(`^[` + stroke + `]*(\.\.\.|…|\?|>)?`)
 	// nextBar matches the end of an open bar, a gap, and the start of another.
-	nextBar = regexp.MustCompile(`^[` + stroke + `]+ +\|[` + stroke + `]+ *\pL`)
+	nextBar = lazyregexp.New(`^[` + stroke + `]+ +\|[` + stroke + `]+ *\pL`)
 	// heading matches a line such as "Example 1:".
-	heading   = regexp.MustCompile(`^\s*(?i:example|ex|exercise|history|h) ?\d*\s*[:：]\s*(#.*)?$`)
-	numeral   = regexp.MustCompile(`^\s*-?\d+\s*$`)
-	sharedBar = regexp.MustCompile(`^[` + stroke + `]+ *\pL`)
+	heading   = lazyregexp.New(`^\s*(?i:example|ex|exercise|history|h) ?\d*\s*[:：]\s*(#.*)?$`)
+	numeral   = lazyregexp.New(`^\s*-?\d+\s*$`)
+	sharedBar = lazyregexp.New(`^[` + stroke + `]+ *\pL`)
 	// call matches the forms W(x), W2(x), write(x, 1) and x.write(1), and compactCall the form Wx1.
-	call        = regexp.MustCompile(`^(?:(\pL\w*)\.)?(?i:(write|put|set|read|get|append|cas|w|r|a)(\d*))\s*\(([^()]*)\)`)
-	compactCall = regexp.MustCompile(`^([WwRr])([A-Za-z])[=:]?("[^"]*"|'[^']*'|\d+|(?i:nil|null)|[\pL⊥∅?])`)
+	call        = lazyregexp.New(`^(?:(\pL\w*)\.)?(?i:(write|put|set|read|get|append|cas|w|r|a)(\d*))\s*\(([^()]*)\)`)
+	compactCall = lazyregexp.New(`^([WwRr])([A-Za-z])[=:]?("[^"]*"|'[^']*'|\d+|(?i:nil|null)|[\pL⊥∅?])`)
 	// nextCompactCall matches a call of that form where the result of another might stand.
-	nextCompactCall = regexp.MustCompile(`[WR][a-z]\d|^ [wr][a-z]\d|^ [WR][a-z].$`)
-	acknowledgement = regexp.MustCompile(`^(?i:ok|void)$`)
+	nextCompactCall = lazyregexp.New(`[WR][a-z]\d|^ [wr][a-z]\d|^ [WR][a-z].$`)
+	acknowledgement = lazyregexp.New(`^(?i:ok|void)$`)
 	// queueCall matches the forms enq(x) and q.deq().
-	queueCall = regexp.MustCompile(`^(?:(\pL\w*)\.)?(?i:(enq|deq)(?:ueue)?)\s*\(([^(),]*)\)`)
+	queueCall = lazyregexp.New(`^(?:(\pL\w*)\.)?(?i:(enq|deq)(?:ueue)?)\s*\(([^(),]*)\)`)
 	// result matches what follows a call after an arrow, and bareResult what follows it without one.
-	result     = regexp.MustCompile(`^\s*(?:=>|-+>|→|⇒|=|:|returns )\s*(-?` + valuePattern + `)`)
-	bareResult = regexp.MustCompile(`^ ?(` + valuePattern + `)(\(?)`)
+	result     = lazyregexp.New(`^\s*(?:=>|-+>|→|⇒|=|:|returns )\s*(-?` + valuePattern + `)`)
+	bareResult = lazyregexp.New(`^ ?(` + valuePattern + `)(\(?)`)
 )
 
 // callKinds maps the name of a call, in lower case, to its kind.
@@ -67,13 +68,13 @@ var callKinds = map[string]history.Kind{
 // IsNotation reports whether text begins like a history on a blackboard, such as "P1: W(x)1" or "|--Wx1--|".
 func IsNotation(text string) bool {
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
-		if line = strings.TrimSpace(line); ignoredLine.MatchString(line) || heading.MatchString(line) || initialLine.MatchString(line) {
+		if line = strings.TrimSpace(line); ignoredLine().MatchString(line) || heading().MatchString(line) || initialLine().MatchString(line) {
 			continue
 		}
-		rest := strings.TrimSpace(line[len(clientLabel.FindString(line)):])
-		isCompact := compactCall.FindString(rest)
-		rest = rest[len(barStart.FindString(rest)):]
-		return shortLabel.MatchString(line) || call.MatchString(rest) || queueCall.MatchString(rest) || compactCall.MatchString(rest) && (isCompact == "" || strings.ContainsAny(isCompact, "0123456789"))
+		rest := strings.TrimSpace(line[len(clientLabel().FindString(line)):])
+		isCompact := compactCall().FindString(rest)
+		rest = rest[len(barStart().FindString(rest)):]
+		return shortLabel().MatchString(line) || call().MatchString(rest) || queueCall().MatchString(rest) || compactCall().MatchString(rest) && (isCompact == "" || strings.ContainsAny(isCompact, "0123456789"))
 	}
 	return false
 }
@@ -173,17 +174,17 @@ func (p *notationParser) fail(from int, expected string) error {
 
 // parseLine reads the operations of one client, or the initial values.
 func (p *notationParser) parseLine() error {
-	if ignoredLine.MatchString(p.line) || heading.MatchString(p.line) && len(p.ops) == 0 {
+	if ignoredLine().MatchString(p.line) || heading().MatchString(p.line) && len(p.ops) == 0 {
 		return nil
-	} else if heading.MatchString(p.line) {
+	} else if heading().MatchString(p.line) {
 		return p.fail(0, "no second heading; give one history at a time")
 	}
-	if p.take(initialLine) != nil {
+	if p.take(initialLine()) != nil {
 		return p.parseInitial()
 	}
 	name := ""
-	if label := p.take(clientLabel); label != nil {
-		name, p.isLabelAlone = label[1], ignoredLine.MatchString(p.line[p.at:])
+	if label := p.take(clientLabel()); label != nil {
+		name, p.isLabelAlone = label[1], ignoredLine().MatchString(p.line[p.at:])
 	} else if p.isLabelAlone {
 		return p.fail(0, "a client's operations on the line of its name")
 	}
@@ -233,10 +234,10 @@ func (p *notationParser) setClient(op *history.Operation, from int, label, subsc
 
 // takeEnd consumes the end of a bar that began with the given characters, and reports whether the bar is closed.
 func (p *notationParser) takeEnd(start string) (isClosed bool) {
-	if strings.HasSuffix(start, "<") && p.take(arrowEnd) != nil || !nextBar.MatchString(p.line[p.at:]) && p.take(barEnd) != nil {
+	if strings.HasSuffix(start, "<") && p.take(arrowEnd()) != nil || !nextBar().MatchString(p.line[p.at:]) && p.take(barEnd()) != nil {
 		return true
 	}
-	p.take(openEnd)
+	p.take(openEnd())
 	return false
 }
 
@@ -244,7 +245,7 @@ func (p *notationParser) takeEnd(start string) (isClosed bool) {
 func (p *notationParser) parseOperation(label string) error {
 	from := p.at
 	op := history.Operation{Outcome: history.OK, Invoke: int64(p.column()) * history.TicksPerColumn}
-	bar := p.take(barStart)
+	bar := p.take(barStart())
 	callAt := p.at
 	words, subscript := p.parseCall(&op)
 	if words == nil {
@@ -280,7 +281,7 @@ func (p *notationParser) parseOperation(label string) error {
 		return p.fail(from, fmt.Sprintf("at most %d operations", maxNotationOps))
 	}
 	p.ops = append(p.ops, op)
-	if p.line[p.at-1] == '|' && sharedBar.MatchString(p.line[p.at:]) {
+	if p.line[p.at-1] == '|' && sharedBar().MatchString(p.line[p.at:]) {
 		p.at--
 	}
 	return nil
@@ -289,20 +290,20 @@ func (p *notationParser) parseOperation(label string) error {
 // parseCall sets the kind of an operation. It returns the key, the arguments and the result, which are nil if no call
 // follows, and the call's subscript.
 func (p *notationParser) parseCall(op *history.Operation) (words []string, subscript string) {
-	if match := p.take(queueCall); match != nil {
+	if match := p.take(queueCall()); match != nil {
 		op.Kind = map[string]history.Kind{"enq": history.Enqueue, "deq": history.Dequeue}[strings.ToLower(match[2])]
 		return p.appendResult(append([]string{cmp.Or(match[1], "q")}, strings.Fields(match[3])...), op.Kind), ""
 	}
-	if match := p.take(call); match != nil {
+	if match := p.take(call()); match != nil {
 		op.Kind = callKinds[strings.ToLower(match[2])]
 		words = strings.FieldsFunc(match[1]+","+match[4], func(r rune) bool { return strings.ContainsRune(",=:←", r) })
 		// A single register needs no name. But the argument of get is always a key.
-		if len(words) == 0 || len(words) == 1 && numeral.MatchString(words[0]) && !strings.EqualFold(match[2], "get") {
+		if len(words) == 0 || len(words) == 1 && numeral().MatchString(words[0]) && !strings.EqualFold(match[2], "get") {
 			words = append([]string{"x"}, words...)
 		}
 		return p.appendResult(words, op.Kind), match[3]
 	}
-	if match := p.take(compactCall); match != nil {
+	if match := p.take(compactCall()); match != nil {
 		op.Kind = callKinds[strings.ToLower(match[1])]
 		return match[2:4], ""
 	}
@@ -315,15 +316,15 @@ func isQueueKind(kind history.Kind) bool { return kind == history.Enqueue || kin
 // appendResult appends to the arguments of a call what follows its parentheses, if that belongs to it.
 func (p *notationParser) appendResult(words []string, kind history.Kind) []string {
 	from := p.at
-	match := p.take(result)
+	match := p.take(result())
 	if match == nil {
-		match = p.take(bareResult)
-		isNextCall := match != nil && (match[3] != "" || nextCompactCall.MatchString(match[0]))
-		if isNextCall || match != nil && len(words) >= 2 && kind != history.CAS && !acknowledgement.MatchString(match[1]) {
+		match = p.take(bareResult())
+		isNextCall := match != nil && (match[3] != "" || nextCompactCall().MatchString(match[0]))
+		if isNextCall || match != nil && len(words) >= 2 && kind != history.CAS && !acknowledgement().MatchString(match[1]) {
 			p.at, match = from, nil
 		}
 	}
-	isAcknowledgement := match != nil && len(words) > 0 && kind != history.Read && kind != history.Dequeue && kind != history.CAS && acknowledgement.MatchString(match[1])
+	isAcknowledgement := match != nil && len(words) > 0 && kind != history.Read && kind != history.Dequeue && kind != history.CAS && acknowledgement().MatchString(match[1])
 	if match == nil || isAcknowledgement {
 		return words
 	}

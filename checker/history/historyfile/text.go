@@ -6,11 +6,12 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"quorumlab/protocols/lazyregexp"
 )
 
 // textReader reads events as Jepsen prints them: process, type, function, value and error,
@@ -41,18 +42,18 @@ func newTextReader(r io.Reader, isLog bool) *textReader {
 // These patterns are for reading Jepsen's logs. They match the start of a log line, the part of a
 // log line that precedes a history entry, the start of such an entry, and a timestamp.
 var (
-	logStart       = regexp.MustCompile(`^\[?(\d{4}-\d\d-\d\d[ T]|\d\d:\d\d:\d\d|(TRACE|DEBUG|INFO|WARN|ERROR)\b)`)
-	logPrefix      = regexp.MustCompile(`^.*?\bjepsen\.(util|print)\]?(\s+-|\s*:)?\s+`)
-	operationStart = regexp.MustCompile(`^\S+\s+:(invoke|ok|fail|info)\b`)
-	timestamp      = regexp.MustCompile(`(?:(\d{4}-\d\d-\d\d)[ T])?(\d\d:\d\d:\d\d(?:[.,]\d{1,9})?)`)
+	logStart       = lazyregexp.New(`^\[?(\d{4}-\d\d-\d\d[ T]|\d\d:\d\d:\d\d|(TRACE|DEBUG|INFO|WARN|ERROR)\b)`)
+	logPrefix      = lazyregexp.New(`^.*?\bjepsen\.(util|print)\]?(\s+-|\s*:)?\s+`)
+	operationStart = lazyregexp.New(`^\S+\s+:(invoke|ok|fail|info)\b`)
+	timestamp      = lazyregexp.New(`(?:(\d{4}-\d\d-\d\d)[ T])?(\d\d:\d\d:\d\d(?:[.,]\d{1,9})?)`)
 )
 
 // These patterns are for logs in which something comes between the logger's name and the entry.
 // They match the time of the test in nanoseconds, which some versions of Jepsen print there, and
 // the type of an entry anywhere in a line.
 var (
-	relativeTime = regexp.MustCompile(`^\[\s*(\d{1,18})\s*\]\s*`)
-	entryType    = regexp.MustCompile(`\t:(invoke|ok|fail|info)\t`)
+	relativeTime = lazyregexp.New(`^\[\s*(\d{1,18})\s*\]\s*`)
+	entryType    = lazyregexp.New(`\t:(invoke|ok|fail|info)\t`)
 )
 
 // next returns the next history entry in Jepsen's text output, as a map with the fields that it
@@ -68,18 +69,18 @@ func (t *textReader) next() (form, error) {
 			if t.origin.IsZero() && bytes.HasSuffix(line, []byte("Relative time begins now")) {
 				t.readTimestamp(line) // The times then agree with those in history.edn.
 			}
-			prefix := logPrefix.FindIndex(line)
+			prefix := logPrefix().FindIndex(line)
 			if prefix == nil {
 				continue
 			}
 			start = prefix[1]
 		}
-		prefix, relative := line[:start], relativeTime.FindSubmatch(line[start:])
+		prefix, relative := line[:start], relativeTime().FindSubmatch(line[start:])
 		if relative != nil {
 			start += len(relative[0])
 		}
 		// An entry in an unknown layout must be an error, because skipping it could change the verdict.
-		if (t.isLog || t.inErrorText) && !operationStart.Match(line[start:]) && !entryType.Match(line[start:]) {
+		if (t.isLog || t.inErrorText) && !operationStart().Match(line[start:]) && !entryType().Match(line[start:]) {
 			continue
 		}
 		event, err := t.parseOperation(line[start:], 1+utf8.RuneCount(line[:start]))
@@ -102,7 +103,7 @@ func (t *textReader) next() (form, error) {
 
 // readTimestamp sets t.elapsed from the first timestamp in text, if there is one.
 func (t *textReader) readTimestamp(text []byte) {
-	match := timestamp.FindSubmatch(text)
+	match := timestamp().FindSubmatch(text)
 	if match == nil {
 		return
 	}

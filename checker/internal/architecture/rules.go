@@ -27,7 +27,10 @@ var PublicPackages = []string{
 
 // commonImports lists the small, low-level packages of this module that every other package may
 // import.
-var commonImports = []string{"protocols", "protocols/i18n", "protocols/hint", "protocols/display", "protocols/steprule", "protocols/internal/ordered", "protocols/internal/queue"}
+var commonImports = []string{
+	"protocols", "protocols/i18n", "protocols/hint", "protocols/display", "protocols/steprule", "protocols/lazyregexp",
+	"protocols/internal/ordered", "protocols/internal/queue",
+}
 
 // table says what each package may import. Imports run one way: protocols, network (the virtual
 // links), sim, checker, scenarios, reports, tui.
@@ -48,6 +51,7 @@ protocols pure: protocols/box io/fs
 protocols/box pure: unsafe
 protocols/i18n pure:
 protocols/hint pure:
+protocols/lazyregexp pure: sync
 protocols/display pure:
 protocols/display/textwidth pure: golang.org/x/text
 protocols/steprule pure:

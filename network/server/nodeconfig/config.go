@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // Config is the configuration of one node.
@@ -217,7 +217,7 @@ func Read(name string) (*Config, error) {
 // recognizes by the content. For a zoo.cfg it also reads the -D flags in the environment, and files
 // such as myid. The error is a *Problem, or joins several.
 func Parse(name string, source []byte) (*Config, error) {
-	if zooCfgLine.Match(source) && !yamlLine.Match(source) {
+	if zooCfgLine().Match(source) && !yamlLine().Match(source) {
 		return parseZooCfg(name, source)
 	}
 	// The library takes a byte order mark for a part of a key, and counts a comment that ends in CRLF as two lines.
@@ -271,7 +271,7 @@ func (c *Config) SettingSyntax(yamlPath, value string) string {
 }
 
 // secretValue matches a YAML key whose value must not get into a log, with that value.
-var secretValue = regexp.MustCompile(`(?i)(login|superDigest|password)\w*"?: +("[^"]*"|'[^']*'|[^,}]*)`)
+var secretValue = lazyregexp.New(`(?i)(login|superDigest|password)\w*"?: +("[^"]*"|'[^']*'|[^,}]*)`)
 
 // excerpt returns the given line of the configuration file, for an error message. It hides any
 // secrets, and adds a caret below the given column.
@@ -280,7 +280,7 @@ func (c *Config) excerpt(line, column int) string {
 	if line < 1 || line > len(lines) {
 		return ""
 	}
-	text := secretValue.ReplaceAllStringFunc(strings.ReplaceAll(lines[line-1], "\t", " "), func(match string) string {
+	text := secretValue().ReplaceAllStringFunc(strings.ReplaceAll(lines[line-1], "\t", " "), func(match string) string {
 		key, value, _ := strings.Cut(match, ": ")
 		return key + ": " + strings.Repeat("*", utf8.RuneCountInString(value)) // The columns stay where they are.
 	})
@@ -289,14 +289,14 @@ func (c *Config) excerpt(line, column int) string {
 
 // clusterName matches a valid name of a cluster, which is a DNS label because it appears in
 // certificates.
-var clusterName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
+var clusterName = lazyregexp.New(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
 // validate returns a Problem for the first invalid setting of the configuration, or nil.
 func (c *Config) validate() error {
 	switch {
 	case c.ID == 0:
 		return c.ErrorAt("$.id", "id: 1", "the node needs an id, a number from 1")
-	case !clusterName.MatchString(c.Cluster):
+	case !clusterName().MatchString(c.Cluster):
 		return c.ErrorAt("$.cluster", c.SettingSyntax("cluster", "my-cluster"), "cluster is %q: use lower-case letters, digits and hyphens, as in a host's name", c.Cluster)
 	case c.Protocol == "":
 		return c.ErrorAt("$.protocol", "protocol: zab", "the node needs a protocol")

@@ -111,7 +111,7 @@ func (c *Config) pointedAt(dynamicFile string) (string, error) {
 			}
 		}
 	}
-	lines := lineEnd.Split(strings.TrimRight(string(c.source), "\r\n"), -1)
+	lines := lineEnd().Split(strings.TrimRight(string(c.source), "\r\n"), -1)
 	for _, p := range slices.Backward(parseProperties(c.name, c.source)) {
 		if isDynamic(p) {
 			lines = slices.Delete(lines, p.line-1, min(len(lines), p.line+p.continuations))

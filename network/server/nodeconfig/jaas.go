@@ -2,11 +2,12 @@ package nodeconfig
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"quorumlab/protocols/lazyregexp"
 )
 
 // This file parses the login configuration files of Java (JAAS). Such a file is full of passwords, so no
@@ -50,16 +51,16 @@ type jaasParser struct {
 
 var (
 	// jaasSpace matches blanks and comments.
-	jaasSpace = regexp.MustCompile(`^(?:\s|//.*|/\*(?s:.*?)\*/)*`)
+	jaasSpace = lazyregexp.New(`^(?:\s|//.*|/\*(?s:.*?)\*/)*`)
 	// jaasLexeme matches a token, and captures the content of a quoted string, or a word.
-	jaasLexeme = regexp.MustCompile(`^(?:"((?:\\.|[^"\\\n])*)"|([\w$*.\x{a0}-\x{10ffff}-]+)|[{}=;])`)
+	jaasLexeme = lazyregexp.New(`^(?:"((?:\\.|[^"\\\n])*)"|([\w$*.\x{a0}-\x{10ffff}-]+)|[{}=;])`)
 	// jaasEscape matches an escape in a quoted string. Unlike in a properties file, \u is none.
-	jaasEscape = regexp.MustCompile(`\\([0-3][0-7]{2}|[0-7]{1,2}|.)`)
+	jaasEscape = lazyregexp.New(`\\([0-3][0-7]{2}|[0-7]{1,2}|.)`)
 )
 
 // parseJAAS returns the login modules of each section of a JAAS file, or the first syntax error.
 func parseJAAS(file string, text []byte) (map[string][]jaasModule, *Problem) {
-	p := &jaasParser{file: file, rest: lineEnd.ReplaceAllString(strings.TrimPrefix(string(text), "\ufeff"), "\n"), line: 1, column: 1}
+	p := &jaasParser{file: file, rest: lineEnd().ReplaceAllString(strings.TrimPrefix(string(text), "\ufeff"), "\n"), line: 1, column: 1}
 	sections := map[string][]jaasModule{}
 	for p.scan(); p.next.isValue || p.next.text != ""; {
 		name := p.takeValue("the name of a section")
@@ -127,9 +128,9 @@ func (t jaasToken) problem(file, hint, message string) *Problem {
 
 // scan reads the next token into p.next.
 func (p *jaasParser) scan() {
-	p.skip(jaasSpace.FindString(p.rest))
+	p.skip(jaasSpace().FindString(p.rest))
 	p.next = jaasToken{line: p.line, column: p.column}
-	switch match := jaasLexeme.FindStringSubmatch(p.rest); {
+	switch match := jaasLexeme().FindStringSubmatch(p.rest); {
 	case p.rest == "":
 	case p.rest[0] == '"' && match == nil:
 		p.fail(p.next, "the quoted string does not end on its line")
@@ -138,7 +139,7 @@ func (p *jaasParser) scan() {
 	case match == nil:
 		p.fail(p.next, "this character is allowed only in double quotes; comments begin with // or /*")
 	case p.rest[0] == '"':
-		p.next.text, p.next.isValue = jaasEscape.ReplaceAllStringFunc(match[1], unescapeJAAS), true
+		p.next.text, p.next.isValue = jaasEscape().ReplaceAllStringFunc(match[1], unescapeJAAS), true
 		p.skip(match[0])
 	default:
 		p.next.text, p.next.isValue = match[0], match[2] != ""

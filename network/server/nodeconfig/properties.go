@@ -2,10 +2,11 @@ package nodeconfig
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"quorumlab/protocols/lazyregexp"
 )
 
 // property is one key and its value, from a Java properties file or a -D flag.
@@ -39,11 +40,11 @@ func (p property) place() string {
 }
 
 // secretKey matches the keys whose values must not appear in a log.
-var secretKey = regexp.MustCompile(`(?i)passw|secret|credential|token$|superDigest|http\.login`)
+var secretKey = lazyregexp.New(`(?i)passw|secret|credential|token$|superDigest|http\.login`)
 
 // String returns key=value, but hides a value that may be a secret.
 func (p property) String() string {
-	if secretKey.MatchString(p.key) {
+	if secretKey().MatchString(p.key) {
 		return p.name + "=(hidden)"
 	}
 	return p.name + "=" + p.value
@@ -58,17 +59,17 @@ func (p property) problem(hint, format string, args ...any) *Problem {
 // These patterns parse a Java properties file, which is the format of ZooKeeper's zoo.cfg.
 var (
 	// lineEnd matches the end of a line in a Java properties file.
-	lineEnd = regexp.MustCompile(`\r\n|\r|\n`)
+	lineEnd = lazyregexp.New(`\r\n|\r|\n`)
 	// keyAndValue splits a logical line at the first =, : or blank that is not escaped.
-	keyAndValue = regexp.MustCompile(`^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?(.*)`)
+	keyAndValue = lazyregexp.New(`^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?(.*)`)
 	// escape matches a backslash escape in a Java properties file, such as \n or \u00e9.
-	escape = regexp.MustCompile(`\\(u[0-9a-fA-F]{4}|.)`)
+	escape = lazyregexp.New(`\\(u[0-9a-fA-F]{4}|.)`)
 )
 
 // parseProperties reads a file by the rules of java.util.Properties.load. It keeps duplicate keys.
 func parseProperties(file string, text []byte) []property {
 	var all []property
-	lines := lineEnd.Split(strings.TrimPrefix(string(text), "\ufeff"), -1)
+	lines := lineEnd().Split(strings.TrimPrefix(string(text), "\ufeff"), -1)
 	for i := 0; i < len(lines); i++ {
 		first, line := i+1, strings.TrimLeft(lines[i], " \t\f")
 		if line == "" || line[0] == '#' || line[0] == '!' {
@@ -81,7 +82,7 @@ func parseProperties(file string, text []byte) []property {
 				line = strings.TrimLeft(lines[i], " \t\f")
 			}
 		}
-		parts := keyAndValue.FindStringSubmatch(logical.String() + line)
+		parts := keyAndValue().FindStringSubmatch(logical.String() + line)
 		if p := newProperty(unescape(parts[1]), unescape(parts[2]), file, first); p.name != "" {
 			p.continuations = min(i+1, len(lines)) - first
 			all = append(all, p)
@@ -96,7 +97,7 @@ func isContinued(line string) bool { return (len(line)-len(strings.TrimRight(lin
 // unescape replaces the backslash escapes of a Java properties file by the characters that they
 // stand for.
 func unescape(text string) string {
-	return escape.ReplaceAllStringFunc(text, func(match string) string {
+	return escape().ReplaceAllStringFunc(text, func(match string) string {
 		if code, err := strconv.ParseUint(strings.TrimPrefix(match, `\u`), 16, 16); err == nil {
 			return string(rune(code))
 		}
@@ -120,12 +121,12 @@ const serverFlagVariable = "SERVER_JVMFLAGS"
 
 // jvmFlag matches one command-line flag of the JVM. Quotes count only around a whole flag or a
 // whole value, so that an apostrophe in one value cannot hide the flags that follow it.
-var jvmFlag = regexp.MustCompile(`"([^"]*)"|'([^']*)'|([^\s=]*=)(?:"([^"]*)"|'([^']*)')|(\S+)`)
+var jvmFlag = lazyregexp.New(`"([^"]*)"|'([^']*)'|([^\s=]*=)(?:"([^"]*)"|'([^']*)')|(\S+)`)
 
 var (
 	// furtherFlag matches " -D", which shows that a quoted string holds several JVM flags and not
 	// just one.
-	furtherFlag = regexp.MustCompile(`\s-D`)
+	furtherFlag = lazyregexp.New(`\s-D`)
 	// quotesToBlanks replaces quotes by spaces, so that a quoted list of JVM flags can be split.
 	quotesToBlanks = strings.NewReplacer(`"`, " ", `'`, " ")
 )
@@ -133,8 +134,8 @@ var (
 // parseFlags returns the -D flags in the value of an environment variable, and the names of the
 // argument files (@FILE) from which the JVM would read more flags.
 func parseFlags(variable, text string) (all []property, argumentFiles []string) {
-	for _, match := range jvmFlag.FindAllStringSubmatch(text, -1) {
-		if furtherFlag.MatchString(match[0]) {
+	for _, match := range jvmFlag().FindAllStringSubmatch(text, -1) {
+		if furtherFlag().MatchString(match[0]) {
 			// Docker's env files keep the quotes around a whole list of flags, and zkServer.sh splits
 			// the list at blanks even inside quotes.
 			more, files := parseFlags(variable, quotesToBlanks.Replace(match[0]))
@@ -153,17 +154,17 @@ func parseFlags(variable, text string) (all []property, argumentFiles []string) 
 }
 
 // flagAssignment matches the end of the name of a variable for JVM flags, where a script assigns it.
-var flagAssignment = regexp.MustCompile(`(FLAGS|OPTS|OPTIONS|ARGS)=`)
+var flagAssignment = lazyregexp.New(`(FLAGS|OPTS|OPTIONS|ARGS)=`)
 
 // flagsInScript returns the JVM flags of the form -Dkey=value that a shell script such as java.env
 // sets for a ZooKeeper server, with their line numbers. It does not run the script, so a value may
 // still contain shell variables.
 func flagsInScript(file string, text []byte) (all []property) {
-	for i, line := range lineEnd.Split(string(text), -1) {
+	for i, line := range lineEnd().Split(string(text), -1) {
 		if line, _, _ = strings.Cut(" "+strings.TrimSpace(line), " #"); strings.Contains(line, "CLIENT_JVMFLAGS=") {
 			continue
 		}
-		flags, _ := parseFlags(file, quotesToBlanks.Replace(flagAssignment.ReplaceAllString(line, " ")))
+		flags, _ := parseFlags(file, quotesToBlanks.Replace(flagAssignment().ReplaceAllString(line, " ")))
 		for _, p := range slices.DeleteFunc(flags, isForJVM) {
 			p.line = i + 1
 			all = append(all, p)

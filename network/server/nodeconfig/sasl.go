@@ -3,11 +3,11 @@ package nodeconfig
 import (
 	"cmp"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"quorumlab/network/tcp"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // SASL configures the logins of ZooKeeper's clients by SASL, with the mechanism DIGEST-MD5 or GSSAPI.
@@ -176,7 +176,7 @@ func passwordsOf(file string, modules []jaasModule) (map[string]string, *Problem
 }
 
 // propertyReference matches ${name}, which stands for a system property in a value of a JAAS file.
-var propertyReference = regexp.MustCompile(`\$\{[^{}]*\}`)
+var propertyReference = lazyregexp.New(`\$\{[^{}]*\}`)
 
 // expandProperties replaces each ${name} in text by the value of the JVM flag -Dname. It reports whether
 // all of them are set.
@@ -189,7 +189,7 @@ func expandProperties(text string) (expanded string, ok bool) {
 		}
 	}
 	ok = true
-	expanded = propertyReference.ReplaceAllStringFunc(text, func(reference string) string {
+	expanded = propertyReference().ReplaceAllStringFunc(text, func(reference string) string {
 		value, isSet := values[reference]
 		ok = ok && isSet
 		return value

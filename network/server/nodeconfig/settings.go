@@ -2,11 +2,11 @@ package nodeconfig
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // Support says how the server treats a setting in ZooKeeper's configuration file, zoo.cfg: for
@@ -116,7 +116,7 @@ var (
 		"DigestAuth", "X509Auth", "IPAuth", "quorumlab.",
 	}
 	guardedWords = []string{"ssl", "tls", "sasl", "auth", "kerberos", "jaas", "secur", "x509", "keystore", "truststore"}
-	quorumKey    = regexp.MustCompile(`(?i)^(server\.|group|weight)`)
+	quorumKey    = lazyregexp.New(`(?i)^(server\.|group|weight)`)
 )
 
 // hasGuardedPrefix reports whether a zoo.cfg key begins with a prefix such as "ssl" or "auth",
@@ -168,7 +168,7 @@ func isUnsafeToIgnore(p property) bool {
 // so that ignoring it would be dangerous.
 func describeUnknown(key string) (advice string, guarded bool) {
 	lower := strings.TrimPrefix(strings.ToLower(key), "zookeeper.")
-	guarded = hasGuardedPrefix(lower) || quorumKey.MatchString(lower) ||
+	guarded = hasGuardedPrefix(lower) || quorumKey().MatchString(lower) ||
 		slices.ContainsFunc(guardedWords, func(word string) bool { return strings.Contains(lower, word) })
 	var known []string
 	for _, group := range settingsTable {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +19,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // decode fills in c from its source, which is in YAML.
@@ -120,7 +120,7 @@ func (c *Config) checkSource() error {
 }
 
 // wholeEscape matches an escape sequence in double quotes that has all its digits.
-var wholeEscape = regexp.MustCompile(`\\(x[[:xdigit:]]{2}|u[[:xdigit:]]{4}|U[[:xdigit:]]{8}|[^xuU])`)
+var wholeEscape = lazyregexp.New(`\\(x[[:xdigit:]]{2}|u[[:xdigit:]]{4}|U[[:xdigit:]]{8}|[^xuU])`)
 
 // describeMishandled returns a message and a hint if a configuration must not have the token, and otherwise "".
 // lines holds the file.
@@ -136,14 +136,14 @@ func describeMishandled(t *token.Token, lines []string) (message, advice string)
 		if strings.Contains(strings.TrimSpace(t.Origin), "\t") {
 			return "this text has a tab", `write \t in double quotes`
 		}
-		if t.Type == token.DoubleQuoteType && strings.Contains(wholeEscape.ReplaceAllString(quotedText(t, lines), ""), `\`) {
+		if t.Type == token.DoubleQuoteType && strings.Contains(wholeEscape().ReplaceAllString(quotedText(t, lines), ""), `\`) {
 			return "this text has an invalid escape", "put a text with backslashes in single quotes"
 		}
 	}
 	return "", ""
 }
 
-var doubleQuoted = regexp.MustCompile(`^"(?s:[^"\\]|\\.)*"`)
+var doubleQuoted = lazyregexp.New(`^"(?s:[^"\\]|\\.)*"`)
 
 // quotedText returns a token in double quotes as the file has it. The token itself lacks what the lexer has taken for the
 // digits of an escape. If the lexer's column may be wrong, the result has the whole of the token's lines.
@@ -152,7 +152,7 @@ func quotedText(t *token.Token, lines []string) string {
 	rest := []rune(strings.Join(lines[row:], "\n"))
 	start := min(max(t.Position.Column-1, 0), len(rest))
 	followsTab := slices.Contains(rest[:min(start+1, len(rest))], '\t') // The lexer does not count tabs.
-	if text := doubleQuoted.FindString(string(rest[start:])); text != "" && !followsTab {
+	if text := doubleQuoted().FindString(string(rest[start:])); text != "" && !followsTab {
 		return text
 	}
 	lineCount := 1 + strings.Count(strings.TrimSpace(t.Origin), "\n")
@@ -251,12 +251,12 @@ func isDecodedAsWritten(node ast.ScalarNode, t reflect.Type) bool {
 		return node.Type() == ast.LiteralType || text == fmt.Sprint(node.GetValue())
 	case t != reflect.TypeFor[time.Duration]() && (zero.CanInt() || zero.CanUint()):
 		_, err := strconv.ParseFloat(fmt.Sprint(node.GetValue()), 64)
-		return err != nil || wholeNumber.MatchString(text)
+		return err != nil || wholeNumber().MatchString(text)
 	}
 	return true
 }
 
-var wholeNumber = regexp.MustCompile(`^-?(0|[1-9][0-9]*)$`)
+var wholeNumber = lazyregexp.New(`^-?(0|[1-9][0-9]*)$`)
 
 // checkEntry is checkNode for one entry of a map or a section of the type t.
 func (c *Config) checkEntry(key, value ast.Node, t reflect.Type) error {

@@ -8,12 +8,12 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"quorumlab/network/tcp"
+	"quorumlab/protocols/lazyregexp"
 )
 
 // ZooCfg holds the information from a zoo.cfg that has no place in the other fields of a Config.
@@ -72,10 +72,10 @@ func zooCfgKey(yamlPath string) string {
 }
 
 // yamlLine matches a line that every YAML configuration in block style has, and no zoo.cfg.
-var yamlLine = regexp.MustCompile(`(?m)^protocol: `)
+var yamlLine = lazyregexp.New(`(?m)^protocol: `)
 
 // zooCfgLine matches a line that a zoo.cfg has and a valid YAML configuration never does.
-var zooCfgLine = regexp.MustCompile(`(?m)(^|\r|\x{feff})[ \t]*(zookeeper\.)?(dataDir[ \t=:]|(clientPort|tickTime)[ \t]*=)`)
+var zooCfgLine = lazyregexp.New(`(?m)(^|\r|\x{feff})[ \t]*(zookeeper\.)?(dataDir[ \t=:]|(clientPort|tickTime)[ \t]*=)`)
 
 // zooCfgParser turns a zoo.cfg into a Config. It collects problems instead of stopping at the first, so
 // that an operator can correct them all at once.

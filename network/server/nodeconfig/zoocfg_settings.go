@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/lazyregexp"
 	"quorumlab/protocols/zookeeper"
 )
 
@@ -70,7 +70,7 @@ type serverLine struct {
 
 // serverAddress matches the value of a server.N line of a zoo.cfg, and captures its host, port and
 // role.
-var serverAddress = regexp.MustCompile(`^(\[.+\]|[^:]+):([^:]*):[^:]*:?(.*)`)
+var serverAddress = lazyregexp.New(`^(\[.+\]|[^:]+):([^:]*):[^:]*:?(.*)`)
 
 // readServerLine parses the value of the key server.N, and records a Problem if it is malformed.
 func (p *zooCfgParser) readServerLine(key string) serverLine {
@@ -83,7 +83,7 @@ func (p *zooCfgParser) readServerLine(key string) serverLine {
 		p.reject(key, key+"=host:2888:3888;host:2181; a port with TLS is set by secureClientPort", "%q is no address for clients", clients)
 	}
 	for _, address := range strings.Split(value, "|") {
-		parts := serverAddress.FindStringSubmatch(strings.TrimSpace(address))
+		parts := serverAddress().FindStringSubmatch(strings.TrimSpace(address))
 		if parts == nil {
 			p.reject(key, key+"=host:2888:3888", "%q is no address of a server", address)
 			break

@@ -4,21 +4,22 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"quorumlab/protocols/lazyregexp"
 )
 
 var (
 	// mainClass matches the argument that makes Java run a ZooKeeper server.
-	mainClass = regexp.MustCompile(`^org\.apache\.zookeeper\.server\.(quorum\.QuorumPeerMain|ZooKeeperServerMain)$`)
+	mainClass = lazyregexp.New(`^org\.apache\.zookeeper\.server\.(quorum\.QuorumPeerMain|ZooKeeperServerMain)$`)
 	// dataDirLine matches the setting dataDir in a zoo.cfg.
-	dataDirLine = regexp.MustCompile(`(?m)^[ \t]*dataDir[ \t=:]+(.*\S)`)
+	dataDirLine = lazyregexp.New(`(?m)^[ \t]*dataDir[ \t=:]+(.*\S)`)
 	// userLine matches the real user ID in the status of a process.
-	userLine = regexp.MustCompile(`(?m)^Uid:\t(\d+)`)
+	userLine = lazyregexp.New(`(?m)^Uid:\t(\d+)`)
 )
 
 // findServer returns the ID of a ZooKeeper process whose snapshots are in one of the folders, or "".
@@ -68,7 +69,7 @@ func listWriters(folders []string) map[string]bool {
 // owner of that folder would not do: it is root for a program such as su, whoever has started it.
 func userOf(process string) string {
 	status, _ := os.ReadFile(process + "/status")
-	if match := userLine.FindSubmatch(status); match != nil {
+	if match := userLine().FindSubmatch(status); match != nil {
 		return string(match[1])
 	}
 	return ""
@@ -78,7 +79,7 @@ func userOf(process string) string {
 func dataDirOf(process string) string {
 	line, _ := os.ReadFile(process + "/cmdline") // The process may have ended.
 	arguments := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
-	at := slices.IndexFunc(arguments, mainClass.MatchString)
+	at := slices.IndexFunc(arguments, mainClass().MatchString)
 	if at < 0 {
 		return ""
 	}
@@ -86,7 +87,7 @@ func dataDirOf(process string) string {
 	case 0:
 		return ""
 	case 1:
-		if match := dataDirLine.FindSubmatch(readConfig(pathIn(process, arguments[0]))); match != nil {
+		if match := dataDirLine().FindSubmatch(readConfig(pathIn(process, arguments[0]))); match != nil {
 			return pathIn(process, string(match[1]))
 		}
 		return ""

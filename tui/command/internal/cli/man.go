@@ -2,7 +2,9 @@ package cli
 
 import (
 	"cmp"
+	"io"
 	"os"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
@@ -18,6 +20,7 @@ func newMan(s Streams) *cobra.Command {
 		Args:    OneArg("a folder"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			folder := args[0]
+			completeHelp(cmd.Root())
 			header := &doc.GenManHeader{Section: "1", Source: ProgramName, Manual: ProgramName}
 			if err := cmp.Or(os.MkdirAll(folder, 0o777), doc.GenManTree(cmd.Root(), header, folder)); err != nil {
 				return FileError(folder, err)
@@ -25,5 +28,25 @@ func newMan(s Streams) *cobra.Command {
 			s.Hint("man -l %s", QuoteArgument(folder+"/"+ProgramName+".1"))
 			return nil
 		},
+	}
+}
+
+// AppendToHelp appends the result of text to the long description of a subcommand when its help or
+// its manual page is first needed. It is for text that would otherwise slow down every command's start.
+func AppendToHelp(cmd *cobra.Command, text func() string) {
+	complete := sync.OnceFunc(func() { cmd.Long += text() })
+	cmd.SetHelpFunc(func(shown *cobra.Command, args []string) {
+		complete()
+		cmd.Parent().HelpFunc()(shown, args)
+	})
+}
+
+// completeHelp adds the text of AppendToHelp to a command and all below it, by showing their help to nobody.
+func completeHelp(cmd *cobra.Command) {
+	defer cmd.SetOut(cmd.OutOrStdout())
+	cmd.SetOut(io.Discard)
+	cmd.HelpFunc()(cmd, nil)
+	for _, subcommand := range cmd.Commands() {
+		completeHelp(subcommand)
 	}
 }

@@ -47,8 +47,7 @@ func newStep(l *lab) *cobra.Command {
 			"remembers which lessons you have completed. The folder of a lecturer's course opens that course.\n\n" +
 			"Every intervention creates a branch, which continues with the same seed. The key e saves a\n" +
 			"branch as a trace for replay. If standard input or output is not a terminal, step prints the\n" +
-			"run with one line for each step, beginning at the step that --at selects.\n\n" +
-			"Keys:\n" + tui.KeyTable("    ") + "\n" + cli.ExitCodesHelp,
+			"run with one line for each step, beginning at the step that --at selects.\n\n",
 		Example: "  quorumlab step\n" +
 			"  quorumlab step cap-partition\n" +
 			"  quorumlab step cap-partition --run stale-answer --at violation\n" +
@@ -70,6 +69,7 @@ func newStep(l *lab) *cobra.Command {
 	f.BoolVar(&flags.refine, "refine", true, refineHelp+"; in a built-in scenario, only if the flag is given")
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")
 	f.StringVar(&flags.branch, "branch", "", "repeat these `interventions`, as step prints them when you leave a branch")
+	cli.AppendToHelp(cmd, func() string { return "Keys:\n" + tui.KeyTable("    ") + "\n" + cli.ExitCodesHelp })
 	return l.WithJSONFlag(cmd)
 }
 
