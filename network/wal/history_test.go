@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
@@ -15,17 +16,26 @@ import (
 // writeGenerations fills a store with 60 records, and a snapshot after each tenth that lags by two. It returns the folder.
 func writeGenerations(t *testing.T, retention wal.Retention) string {
 	dir := t.TempDir()
-	store, listener, _ := recoverStore(t, dir, wal.Options{Codec: recordCodec(t), SegmentBytes: 300, Retention: retention})
 	var writes []protocols.Write
 	for index := uint64(1); index <= 60; index++ {
 		if writes = append(writes, appendRecord(index)); index%10 == 0 && index < 60 {
 			writes = append(writes, compactBefore(index-1))
 		}
 	}
-	persistAll(t, store, listener, writes)
-	if err := store.Close(); err != nil {
-		t.Fatal(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		store, listener, _ := recoverStore(t, dir, wal.Options{Codec: recordCodec(t), SegmentBytes: 300, Retention: retention})
+		for i, write := range writes {
+			mark := uint64(i + 1)
+			store.Persist(protocols.Persist{Mark: mark, Writes: []protocols.Write{write}})
+			if err := listener.await(mark); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait() // While one removal of obsolete files runs, the store leaves the next to a later sync.
+		}
+		if err := store.Close(); err != nil {
+			t.Fatal(err)
+		}
+	})
 	return dir
 }
 
