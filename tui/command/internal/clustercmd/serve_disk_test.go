@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -95,21 +94,17 @@ func TestCrashAtFsyncKillsTheNode(t *testing.T) {
 // process, the URL of its admin address, and the pipe from which the node reads faults as JSON.
 func startSupervisedNode(ctx context.Context, t *testing.T, log io.Writer) (node *exec.Cmd, admin string, faults io.Writer) {
 	t.Helper()
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	admin, config := "http://"+free.Addr().String(), filepath.Join(dir, "node.yaml")
+	dir, address := t.TempDir(), unusedAddress(t)
+	admin, config := "http://"+address, filepath.Join(dir, "node.yaml")
 	text := fmt.Sprintf("{id: 1, cluster: test, protocol: zab, parameters: {syncLimit: 10}, data: %q, listen: {clients: '127.0.0.1:0', admin: '%s'}}",
-		filepath.Join(dir, "data"), free.Addr())
-	if err := errors.Join(os.WriteFile(config, []byte(text), 0o600), free.Close()); err != nil {
+		filepath.Join(dir, "data"), address)
+	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 
 	node = exec.CommandContext(ctx, cli.ProgramName, "serve", "--follow-stdin", "--config", config)
 	node.Stderr = log
-	faults, err = node.StdinPipe()
+	faults, err := node.StdinPipe()
 	if err := errors.Join(err, node.Start()); err != nil {
 		t.Fatal(err)
 	}
