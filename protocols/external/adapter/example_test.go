@@ -1,12 +1,10 @@
 package adapter_test
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/external/adapter"
@@ -26,35 +24,6 @@ type replicatedLog struct {
 type packet struct {
 	Length, Commit int
 	Entries        [][]byte
-}
-
-// header begins an encoded packet. The entries follow as they are, because JSON is slow for large ones.
-type header struct {
-	Length, Commit int
-	Sizes          []int
-}
-
-func (p packet) encode() []byte {
-	h := header{Length: p.Length, Commit: p.Commit}
-	for _, entry := range p.Entries {
-		h.Sizes = append(h.Sizes, len(entry))
-	}
-	data, _ := json.Marshal(h)
-	return slices.Concat(append([][]byte{data}, p.Entries...)...)
-}
-
-func decodePacket(message []byte) packet {
-	end := bytes.IndexByte(message, '}') + 1
-	var h header
-	if err := json.Unmarshal(message[:end], &h); err != nil {
-		panic(err)
-	}
-	p, rest := packet{Length: h.Length, Commit: h.Commit}, message[end:]
-	for _, size := range h.Sizes {
-		p.Entries = append(p.Entries, bytes.Clone(rest[:size]))
-		rest = rest[size:]
-	}
-	return p
 }
 
 func newReplicatedLog(env *adapter.Env) *replicatedLog {
@@ -87,7 +56,10 @@ func (l *replicatedLog) Tick() {
 }
 
 func (l *replicatedLog) Receive(from protocols.NodeID, message []byte) {
-	p := decodePacket(message)
+	var p packet
+	if err := json.Unmarshal(message, &p); err != nil {
+		panic(err)
+	}
 	if l.env.Config.Self == 1 {
 		l.lengths[from], p.Commit = max(l.lengths[from], p.Length+len(p.Entries)), len(l.entries)
 		for _, id := range l.env.Config.Nodes {
@@ -110,7 +82,8 @@ func (l *replicatedLog) append(entry []byte) {
 }
 
 func (l *replicatedLog) send(to protocols.NodeID, messageType string, p packet) {
-	l.env.Send(to, messageType, p.encode())
+	data, _ := json.Marshal(p)
+	l.env.Send(to, messageType, data)
 }
 
 func Example() {
