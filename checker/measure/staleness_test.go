@@ -81,6 +81,25 @@ func TestStaleByVersion(t *testing.T) {
 	}
 }
 
+// A node that stops or returns affects all its keys, and not only the key of the update.
+func TestDivergenceOfSeveralKeys(t *testing.T) {
+	current := func(at int64, node, key, value string) measure.ReplicaValue {
+		return measure.ReplicaValue{At: at, Node: node, Key: key, Value: history.Some(value)}
+	}
+	replicas := map[string][]string{"x": {"n1", "n2"}, "y": {"n1", "n2"}}
+	levels := measure.Divergence([]measure.ReplicaValue{
+		current(0, "n1", "x", "a"), current(0, "n1", "y", "a"), current(0, "n2", "x", "a"), current(0, "n2", "y", "a"),
+		current(10, "n1", "y", "b"),
+		current(15, "n1", "x", "a"), // y still differs
+		{At: 20, Node: "n2", Down: true},
+		current(30, "n2", "x", "a"), // back, without y
+		current(40, "n2", "y", "b"),
+	}, replicas)
+	if want := []measure.DivergenceLevel{{10, 1}, {20, 0}, {30, 1}, {40, 0}}; !slices.Equal(levels, want) {
+		t.Errorf("divergence is %v, want %v", levels, want)
+	}
+}
+
 func TestDivergence(t *testing.T) {
 	current := func(at int, node, value string) measure.ReplicaValue {
 		return measure.ReplicaValue{At: int64(at), Node: node, Key: "x", Value: history.Some(value)}

@@ -6,7 +6,7 @@
 name: raft-repairs-and-campaigns-in-one-step
 title: A node repairs its log and campaigns in one step
 about: A node may vote for itself as soon as its log is as long as before the damage.
-source: TestProperties of package raft
+source: TestRaftProperties
 protocol: raft
 parameters: {prevote: "off"}
 cluster: {nodes: 3, tick: 200ms, disk: {latency: 0s}}

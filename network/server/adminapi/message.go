@@ -32,7 +32,8 @@ type strictString string
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (s *strictString) UnmarshalJSON(b []byte) error {
-	if b[0] == '"' && bytes.IndexByte(b, '\\') < 0 && utf8.Valid(b) { // Package json has checked the syntax.
+	isQuoted := len(b) >= 2 && b[0] == '"' && b[len(b)-1] == '"'
+	if isQuoted && bytes.IndexByte(b, '\\') < 0 && utf8.Valid(b) { // Package json has checked the syntax.
 		*s = strictString(b[1 : len(b)-1])
 		return nil
 	}

@@ -69,7 +69,7 @@ const DetailBits = 24
 // more than DetailBits bits.
 func MustFit(detail uint32) uint32 {
 	if detail >= 1<<DetailBits {
-		panic("nodes: too many distinct messages for a cache key")
+		panic("input: too many distinct messages for a cache key")
 	}
 	return detail
 }
