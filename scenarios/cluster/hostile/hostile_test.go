@@ -2,10 +2,10 @@ package hostile
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net"
 	"testing"
 	"time"
 
@@ -27,18 +27,22 @@ func startServer(t *testing.T, settings string) *Client {
 			t.Fatal(err)
 		}
 	}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	must(err)
-	address := free.Addr().String()
-	must(free.Close())
 	config, err := nodeconfig.Parse("node.yaml", fmt.Appendf(nil,
-		"{id: 1, cluster: test, protocol: zookeeper, data: %q, listen: {clients: %q}, zookeeper: {%s}}", t.TempDir(), address, settings))
+		"{id: 1, cluster: test, protocol: zookeeper, data: %q, listen: {clients: '127.0.0.1:0'}, log: {format: json}, zookeeper: {%s}}",
+		t.TempDir(), settings))
 	must(err)
 	protocol, err := catalog.All().Lookup(config.Protocol)
 	must(err)
 	stopped := make(chan error, 1)
-	go func() { stopped <- server.Run(t.Context(), protocol, config, server.WithLogOutput(io.Discard)) }()
+	log, logOutput := io.Pipe()
+	go func() {
+		stopped <- server.Run(t.Context(), protocol, config, server.WithLogOutput(logOutput))
+		logOutput.Close()
+	}()
 	t.Cleanup(func() { must(<-stopped) })
+	address, err := readClientAddress(log)
+	go io.Copy(io.Discard, log)
+	must(err)
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -56,6 +60,21 @@ func startServer(t *testing.T, settings string) *Client {
 	c, err := New(ctx, []string{address}, 1)
 	must(err)
 	return c
+}
+
+// readClientAddress reads a server's log, in JSON, until it tells which address the system has given the server.
+// A port that the test chose in advance could go to another test before the server listens on it.
+func readClientAddress(log io.Reader) (string, error) {
+	decoder := json.NewDecoder(log)
+	for {
+		var record map[string]any
+		if err := decoder.Decode(&record); err != nil {
+			return "", fmt.Errorf("the log names no address for clients: %w", err)
+		}
+		if address, ok := record["clients"].(string); ok {
+			return address, nil
+		}
+	}
 }
 
 func TestServerWithstandsEveryMisdeed(t *testing.T) {
