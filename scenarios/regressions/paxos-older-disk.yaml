@@ -4,7 +4,7 @@
 # reports an empty disk, and rejoin as a new acceptor, because it has forgotten a promise.
 name: paxos-older-disk
 title: An acceptor with an older copy of its disk is another acceptor
-source: "protocols/paxos, TestPropertiesOfMembersAndLostDisks, 4819 checks"
+source: a property test of Paxos with changes of members and lost disks
 protocol: paxos
 parameters: {prevote: "off"}
 cluster: {nodes: 3, tick: 200ms, disk: {latency: {uniform: [0s, 0s]}}}
