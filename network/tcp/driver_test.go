@@ -296,19 +296,27 @@ func TestFailedAssertionStopsTheDriver(t *testing.T) {
 }
 
 // silentNode is a node that refuses the command "refuse" and never answers any other.
-type silentNode struct{}
+type silentNode struct {
+	unanswered chan struct{} // unanswered gets a value for each request that the node leaves unanswered.
+}
 
-func (*silentNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
-	if e, ok := event.(protocols.Requested); ok && e.Command == "refuse" {
+func (n *silentNode) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+	e, ok := event.(protocols.Requested)
+	switch {
+	case ok && e.Command == "refuse":
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
+	case ok:
+		n.unanswered <- struct{}{}
 	}
 }
 
 func TestRequestOutcomes(t *testing.T) {
-	d := startSingleNode(t, &silentNode{}, &disk{}, nil)
+	node := &silentNode{unanswered: make(chan struct{})}
+	d := startSingleNode(t, node, &disk{}, nil)
 	ctx, cancel := context.WithCancel(context.Background())
 	first := make(chan tcp.Response, 2)
 	go func() { first <- d.Request(ctx, 1, 1, "wait") }()
+	<-node.unanswered
 	if a := d.Request(context.Background(), 1, 2, "refuse"); a.Refusal != protocols.NoQuorum {
 		t.Errorf("%+v", a)
 	}
@@ -318,9 +326,7 @@ func TestRequestOutcomes(t *testing.T) {
 	}
 	// Two callers wait for one request. A single refusal could be meant for either of them.
 	go func() { first <- d.Request(context.Background(), 1, 3, "wait") }()
-	for d.Stats().Requests == 0 || d.Stats().Mailbox > 0 {
-		d.Inspect(context.Background(), func(protocols.Node, time.Duration) {})
-	}
+	<-node.unanswered
 	go func() { first <- d.Request(context.Background(), 1, 3, "refuse") }()
 	for range 2 {
 		if a := <-first; !errors.Is(a.Err, tcp.ErrUnknown) {
@@ -328,9 +334,7 @@ func TestRequestOutcomes(t *testing.T) {
 		}
 	}
 	go func() { first <- d.Request(context.Background(), 1, 4, "wait") }()
-	for d.Stats().Steps < 6 {
-		d.Inspect(context.Background(), func(protocols.Node, time.Duration) {})
-	}
+	<-node.unanswered
 	d.Close()
 	if a := <-first; !errors.Is(a.Err, tcp.ErrUnknown) {
 		t.Errorf("stopped: %+v", a)
