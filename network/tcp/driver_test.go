@@ -3,6 +3,7 @@ package tcp_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -29,30 +30,32 @@ func TestMessagesArriveInOrderBothWays(t *testing.T) {
 	}
 }
 
-// If both nodes dial at once, exactly one connection remains, and no message is lost.
+// If both nodes dial at once, exactly one connection remains, and no message is lost. Each round has its own
+// cluster, because a late handshake from an earlier round may break a new connection.
 func TestSimultaneousDials(t *testing.T) {
+	for round := range 30 {
+		t.Run(fmt.Sprint(round), dialSimultaneously)
+	}
+}
+
+func dialSimultaneously(t *testing.T) {
 	l := newTestCluster(t, 2, protocols.Stream, nil)
-	for i := range uint64(30) {
-		done := make(chan struct{})
-		go func() {
-			defer close(done)
-			ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
-			defer cancel()
-			l.drivers[2].Request(ctx, 2, i, effectsCommand{protocols.Effects{protocols.Send{To: 1, Message: "x"}}})
-		}()
-		l.send(1, 2, "a")
-		<-done
-		l.nodes[1].until(t, "x", func(got []string) bool { return len(got) == 1 })
-		l.nodes[2].until(t, "a", func(got []string) bool { return len(got) == 1 })
-		l.mesh.Break(1, 2)
-		for id, node := range l.nodes {
-			got := node.until(t, "the break", func(got []string) bool { return len(got) >= 2 })
-			if len(got) != 2 || got[1] != map[protocols.NodeID]string{1: "2:-", 2: "1:-"}[id] {
-				t.Fatalf("node %d got %v", id, got)
-			}
-			node.mu.Lock()
-			node.events = nil
-			node.mu.Unlock()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+		defer cancel()
+		l.drivers[2].Request(ctx, 2, 1, effectsCommand{protocols.Effects{protocols.Send{To: 1, Message: "x"}}})
+	}()
+	l.send(1, 2, "a")
+	<-done
+	l.nodes[1].until(t, "x", func(got []string) bool { return len(got) == 1 })
+	l.nodes[2].until(t, "a", func(got []string) bool { return len(got) == 1 })
+	l.mesh.Break(1, 2)
+	for id, want := range map[protocols.NodeID][]string{1: {"2:x", "2:-"}, 2: {"1:a", "1:-"}} {
+		got := l.nodes[id].until(t, "the break", func(got []string) bool { return len(got) >= 2 })
+		if !slices.Equal(got, want) {
+			t.Fatalf("node %d got %v, want %v", id, got, want)
 		}
 	}
 }
