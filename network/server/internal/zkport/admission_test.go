@@ -112,6 +112,7 @@ func TestEvictionTakesEffectAtOnce(t *testing.T) {
 	var all []*connection
 	for i := range SpareConnections + 3 {
 		all = append(all, &connection{})
+		defer p.running.Done() // The connection is registered, but never runs.
 		defer p.remove(all[i])
 		evicted, _ := p.register(all[i])
 		if oldest := i - SpareConnections - 1; oldest >= 0 && (evicted != all[oldest] || p.promote(evicted) == nil) {

@@ -62,9 +62,6 @@ type connection struct {
 	once sync.Once
 	// closed is closed when the connection has been closed, for whatever reason.
 	closed chan struct{}
-	// finished is closed when the connection's goroutines have ended and its resources are
-	// released.
-	finished chan struct{}
 	// wake holds a token when there may be queued messages to write to the client.
 	wake chan struct{}
 
@@ -167,7 +164,7 @@ type outgoingMessage struct {
 func newConnection(p *Port, conn net.Conn) *connection {
 	address, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
 	c := &connection{
-		port: p, address: address, acceptedAt: time.Now(), closed: make(chan struct{}), finished: make(chan struct{}), wake: make(chan struct{}, 1),
+		port: p, address: address, acceptedAt: time.Now(), closed: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
 	c.progress.L = &c.mu
 	c.readSlot.semaphore, c.multiSlot.semaphore = p.readSlots, p.multiSlots
@@ -218,7 +215,7 @@ func (c *connection) setReadDeadline(deadline time.Time) {
 // run serves the connection until it is closed, and then releases its resources. The first four
 // bytes decide whether it is TLS, a four-letter word or a session.
 func (c *connection) run(transport Transport) {
-	defer close(c.finished)
+	defer c.port.running.Done()
 	c.setReadDeadline(time.Now().Add(handshakeTimeout))
 	first, err := c.reader.Peek(4)
 	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {

@@ -190,8 +190,9 @@ type Port struct {
 	sessionless list.List
 	// handshakeBytes is the input of all unfinished TLS handshakes.
 	handshakeBytes int
-	// evicted holds the connections that have made room, and may not have released their resources yet.
-	evicted []*connection
+	// running counts the connections that have not released their resources yet, including those that are
+	// no longer in conns. It is added to only while the port is not closed.
+	running sync.WaitGroup
 	// closed is true once Close was called, after which no connection is accepted.
 	closed bool
 }
@@ -287,7 +288,7 @@ func (p *Port) Dial() (net.Conn, error) {
 func (p *Port) add(c *connection, transport Transport) error {
 	displaced, err := p.register(c)
 	if displaced != nil {
-		p.evict(displaced)
+		displaced.close(errConnectionLimit)
 	}
 	if err != nil {
 		c.close(err)
@@ -295,22 +296,6 @@ func (p *Port) add(c *connection, transport Transport) error {
 	}
 	go c.run(transport)
 	return nil
-}
-
-// evict closes a connection that is no longer registered, and makes Close wait for it.
-func (p *Port) evict(c *connection) {
-	c.close(errConnectionLimit)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.evicted = slices.DeleteFunc(p.evicted, func(earlier *connection) bool {
-		select {
-		case <-earlier.finished:
-			return true
-		default:
-			return false
-		}
-	})
-	p.evicted = append(p.evicted, c)
 }
 
 var (
@@ -337,6 +322,7 @@ func (p *Port) register(c *connection) (displaced *connection, err error) {
 	if displaced != nil {
 		p.unregister(displaced)
 	}
+	p.running.Add(1)
 	p.conns[c] = struct{}{}
 	p.connsByAddress[c.address]++
 	c.sessionless = p.sessionless.PushBack(c)
@@ -438,15 +424,7 @@ func (p *Port) Close(ctx context.Context) {
 		}
 	})
 	defer stop()
-	for _, c := range p.connections() {
-		<-c.finished
-	}
-	p.mu.Lock()
-	evicted := slices.Clone(p.evicted)
-	p.mu.Unlock()
-	for _, c := range evicted {
-		<-c.finished
-	}
+	p.running.Wait()
 }
 
 // outstanding returns the number of requests that were read from clients and are not yet answered.

@@ -3,6 +3,7 @@ package zkport_test
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"strings"
@@ -122,6 +123,31 @@ func TestCloseReportsSuppressedLogLines(t *testing.T) {
 		receive(t, s.closePort(time.Minute))
 		wantEqual(t, "summaries of drops", log.count("suppressed=3"), 1)
 		wantEqual(t, "summaries of expiries", log.count("suppressed=4"), 1)
+	})
+}
+
+// stalledLog is a log whose writes wait until the channel is closed.
+type stalledLog chan struct{}
+
+func (l stalledLog) Write(line []byte) (int, error) {
+	<-l
+	return len(line), nil
+}
+
+// A connection gives up its slot before it logs why it was dropped. Close must still wait for it, or the
+// summary of suppressed lines would miss it.
+func TestCloseWaitsForAConnectionWithoutASlot(t *testing.T) {
+	var log struct{ io.Writer }
+	log.Writer = io.Discard
+	runInVirtualTime(t, zkport.Config{Log: slog.New(slog.NewTextHandler(&log, nil))}, func(t *testing.T, s *fixture) {
+		stalled := make(stalledLog)
+		log.Writer = stalled
+		s.pipe().send([]byte{0xff, 0xff, 0xff, 0xff})
+		wantEqual(t, "connections with a slot", s.port.Usage().Sessionless, 0)
+		closed := s.closePort(time.Minute)
+		wantEqual(t, "closed before the drop is logged", isDone(closed), false)
+		close(stalled)
+		wantEqual(t, "closed", isDone(closed), true)
 	})
 }
 

@@ -60,7 +60,7 @@ func (r *recordConn) Read(into []byte) (int, error) {
 	}
 	if !r.isEstablished {
 		for _, displaced := range r.owner.port.chargeHandshake(r.owner, n) {
-			r.owner.port.evict(displaced)
+			displaced.close(errConnectionLimit)
 		}
 	}
 	return n, err
