@@ -45,11 +45,11 @@ func newZooServer(t *testing.T, id int) *zooServer {
 // portsTried counts the ports that unusedAddress has tried, so that it returns none twice.
 var portsTried atomic.Int64
 
-// unusedAddress returns an address at which nothing listens. Its port is below those that the system assigns
-// itself, because another connection could get one of those while the server is down.
+// unusedAddress returns an address at which nothing listens. Its port is not among those that the system
+// assigns or that a local cluster chooses, because another test could get one of those while the server is down.
 func unusedAddress(t *testing.T) string {
 	t.Helper()
-	const firstPort, ports = 12_000, 8_000
+	const firstPort, ports = 4_500, 3_500
 	var err error
 	for range ports {
 		var listener net.Listener
