@@ -357,6 +357,9 @@ type slot struct {
 
 // acquire waits for a permit. It reports false if the connection is closed first.
 func (c *connection) acquire(s *slot) bool {
+	if c.isClosed() { // Otherwise select might prefer a free permit.
+		return false
+	}
 	c.awaitsSlot.Store(true)
 	defer c.awaitsSlot.Store(false)
 	select {

@@ -1,12 +1,14 @@
 package zkport_test
 
 import (
+	"bytes"
 	"context"
 	"net"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"quorumlab/network/server/internal/zkport"
 	"quorumlab/protocols"
@@ -45,6 +47,20 @@ func TestReconfigChecksTakeTurns(t *testing.T) {
 			t.Errorf("the change is refused with %d", got.Result.Code)
 		}
 	}
+}
+
+// Each check may take seconds. A client that has sent many at once must not delay the server's stop by minutes.
+func TestClosedConnectionStartsNoMoreReconfigChecks(t *testing.T) {
+	runInVirtualTime(t, zkport.Config{}, func(t *testing.T, s *fixture) {
+		c := s.unbuffered(time.Hour)
+		defer s.pauseNode()()
+		c.send(bytes.Repeat(call(1, tree.Reconfigure), 128))
+		start := time.Now()
+		<-s.closePort(0)
+		if took := time.Since(start); took > 2*time.Second {
+			t.Errorf("Close took %v, longer than the one check that had begun", took)
+		}
+	})
 }
 
 func TestWaitingReconfigHoldsNoPermitToRead(t *testing.T) {
