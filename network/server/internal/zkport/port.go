@@ -404,8 +404,8 @@ func (p *Port) forEachConnection(visit func(*connection)) {
 
 // Close shuts down the port that serves ZooKeeper clients. It stops reading requests, waits until
 // those in progress are answered or ctx ends, and closes all connections. Later connections are
-// refused. If the node is stalled, Close may return a few seconds after ctx has ended, when the
-// inspections of the node that had begun have timed out.
+// refused. If the node is stalled or a peer is silent, Close may return a few seconds after ctx has
+// ended, when the inspections and reconfig checks that had begun have timed out.
 func (p *Port) Close(ctx context.Context) {
 	defer p.auditServer("serverStop", "invoked")
 	defer p.auditOmissions(0)
