@@ -50,9 +50,11 @@ func newClusterCompare(a *App) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use: "compare", Short: "Check whether all nodes hold the same data, while they serve", Args: cli.NoArgs,
-		Long: "Compare has each node compute a digest of all its data at the same log position. The exit code\n" +
+		Long: "Compare has each node compute a digest of its data at the same log position. The exit code\n" +
 			"is 1 if two digests differ, which no network fault explains, and 3 if they agree but a voting node\n" +
 			"did not answer.\n\n" +
+			"The digest covers the keys and values, or the znodes with their ACLs and the sessions. It leaves out\n" +
+			"the recent Kerberos logins, the limit on sessions and the stage of an export.\n\n" +
 			"At the admin addresses, POST /mark at one node returns a {\"mark\": M}, and GET /digest?mark=M\n" +
 			"returns the digest of each. The nodes also compare their data by themselves, about once a\n" +
 			"minute: one that differs from the leader logs an error and counts it in the metric\n" +
