@@ -313,7 +313,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		return
 	}
 	state := m.state()
-	isConnected := m.isConnected(state, id, step.Time)
+	canCompactLog := m.canCompactLog(state, id, step.Time)
 	// Faults that come and go may have kept the node from learning what was committed, although none lasts now.
 	wasDisturbed := n.stalledSamples > samplesPerPeriod/2 && m.faults.changedAt > step.Time-samplesPerPeriod*m.timeout
 	n.stalledSamples = 0
@@ -321,7 +321,7 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 		n.periodsOfGrace = periodsAfterTransfer + 1
 	}
 	isExcused := state.IsImpaired(id) && !m.mustHaveNoticedHungDisk(state, id) // Work may pile up at a node that is slow.
-	if isExcused || !isConnected {
+	if isExcused || !canCompactLog {
 		n.periodsChecked = 0
 	} else if n.events > 0 {
 		if n.periodsChecked++; n.periodsChecked > risesMin {
@@ -332,12 +332,12 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	for i := range n.gauges {
 		g := &n.gauges[i]
 		isLog := m.logs[g.name]
-		if isLog && !isConnected || isExcused {
+		if isLog && !canCompactLog || isExcused {
 			g.unexcused = trend{}
 		}
 		g.endPeriod(step.Time, n.events > 0)
 		g.isAboveLimit = g.floor-m.spareLength() > m.lengthsMax[id-1][g.name]
-		if isLog && (n.periodsOfGrace > 0 || !isConnected || wasDisturbed) {
+		if isLog && (n.periodsOfGrace > 0 || !canCompactLog || wasDisturbed) {
 			g.excusedLength = g.floor
 			continue
 		}
@@ -354,18 +354,18 @@ func (m *costMonitor) sample(view invariant.View, id protocols.NodeID, step *sim
 	}
 }
 
-// isConnected reports whether a node can keep its log short. A log holds what the node has voted for, and only a
+// canCompactLog reports whether a node can keep its log short. A log holds what the node has voted for, and only a
 // quorum can tell it what has become of that. It also holds what follows a snapshot, for as long as degraded
 // links take to transfer that. A shard's log is its own.
-func (m *costMonitor) isConnected(state *Recording, id protocols.NodeID, now time.Duration) bool {
-	return m.setup.Protocol.Sharded || !state.Health.LinksDegraded && slices.Contains(state.healthyNodes(now), id)
+func (m *costMonitor) canCompactLog(state *Recording, id protocols.NodeID, now time.Duration) bool {
+	return m.setup.Protocol.Sharded || !state.Health.LinksDegraded && slices.Contains(state.healthyCore(now).nodes, id)
 }
 
 // isAnyCatchingUp is called at the end of a period of the node n. It reports whether a healthy node lags behind another by
 // a whole period, or has applied nothing in it. It may be fetching a large snapshot, after which it needs the log.
 func (m *costMonitor) isAnyCatchingUp(state *Recording, n *nodeCost, now time.Duration) bool {
 	var newest uint64
-	healthy := state.healthyNodes(now)
+	healthy := state.healthyCore(now).nodes
 	for _, id := range healthy {
 		newest = max(newest, m.nodes[id-1].applied)
 	}

@@ -2,7 +2,7 @@
 //
 // A [Recorder] observes the steps of a run and produces a [Recording]. [Check] compares the
 // recording with the [Expectations] and returns one [Verdict] for each property and bound: the
-// consistency of the client history, the protocol's invariants, termination, the final state,
+// consistency of the client history, the protocol's invariants, liveness, the final state,
 // availability, latencies and the number of times that events occurred. Simulated runs, runs on
 // real processes and continuations of model-checked paths all go through Check, and no caller
 // changes a verdict afterwards.
@@ -90,17 +90,17 @@ func Check(ctx context.Context, recording *Recording, expectations Expectations)
 	}
 	c.moveCausesFirst()
 	c.checkWorkload(ctx)
-	if expectations.Liveness > 0 || expectations.Names(property.Termination) {
-		c.checkAtEnd(property.Termination, c.termination)
+	for _, v := range recording.Timing {
+		if v.Property == property.Liveness && v.Status != verdict.Violated && recording.Failure != nil {
+			v = Verdict{Property: v.Property, Status: verdict.Unknown, Detail: i18n.New("check.ended-early")}
+		}
+		c.add(v)
 	}
 	if expectations.Names(property.Convergence) {
 		c.checkAtEnd(property.Convergence, c.convergence)
 	}
 	if expectations.Names(property.LockAvailable) {
 		c.checkAtEnd(property.LockAvailable, c.lockAvailable)
-	}
-	for _, v := range recording.Timing {
-		c.add(v)
 	}
 	c.addUnchecked()
 	c.checkMeasurements()
@@ -201,9 +201,6 @@ func (c *runChecker) checkAtEnd(name string, check func() (verdict.Status, i18n.
 	}
 	if v.Status != verdict.Unknown {
 		v.Exercised = 1
-	}
-	if expected, isNamed := c.expect.Properties[name]; name == property.Termination && v.Status == verdict.Violated && (!isNamed || expected == expect.Holds) && !c.expect.Waived {
-		v.Detail = i18n.Sentences(v.Detail, c.run.describeNodes())
 	}
 	c.add(v)
 }

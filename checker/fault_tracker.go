@@ -37,6 +37,10 @@ type FaultTracker struct {
 	heldLinks map[string]int
 	// hasHeldMessage is RecorderConfig.HasHeldMessage.
 	hasHeldMessage func(name string) bool
+	// edits holds the latest edit of each node's configuration.
+	edits map[protocols.NodeID]sim.Edit
+	// hasUnnoticedRollback is true once a disk has been replaced without its node's knowledge.
+	hasUnnoticedRollback bool
 	// changedAt is the last time at which a fault began or ended.
 	changedAt time.Duration
 }
@@ -123,9 +127,6 @@ func (l *DiskLoss) update(w *sim.World, now time.Duration) {
 	}
 	switch r, ok := protocols.As[protocols.Repairable](node); {
 	case ok && !r.Repaired():
-		if l.RepairedAt != sim.Forever {
-			l.RelapsedAt = now
-		}
 		l.RepairedAt = sim.Forever
 	case l.RepairedAt == sim.Forever:
 		l.RepairedAt = now
@@ -133,11 +134,28 @@ func (l *DiskLoss) update(w *sim.World, now time.Duration) {
 }
 
 // observeNote handles a node's report that it has halted itself. The node counts as crashed until
-// it is restarted, because a real process would have exited.
+// it is restarted, because a real process would have exited. That is no excuse: a halt violates
+// liveness unless explainsHalt finds a cause.
 func (t *FaultTracker) observeNote(step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Halted {
 		t.begin(sim.FaultCrash, target{fault: sim.CrashNode, node: step.Node}, step.Time)
 	}
+}
+
+// explainsHalt reports whether an injected fault may force a node to halt: its disk has lost data, its configuration
+// may contradict that of the cluster, or a rollback has made the logs diverge.
+func (t *FaultTracker) explainsHalt(node protocols.NodeID, protocol *protocols.Protocol) bool {
+	edit := t.edits[node]
+	mayBeWrong := func(p protocols.Parameter) bool {
+		return edit.Parameters[p.Name] != "" && (p.Fixed || p.WrongValues != nil)
+	}
+	isEdited := edit.Tick != 0 || edit.Peers != nil || slices.ContainsFunc(protocol.Parameters, mayBeWrong)
+	return isEdited || t.hasUnnoticedRollback || slices.ContainsFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == node })
+}
+
+// mayHaveChangedMembers reports whether an operator has asked for other members, or has edited a configuration.
+func (t *FaultTracker) mayHaveChangedMembers() bool {
+	return slices.ContainsFunc(t.spans, func(s span) bool { return s.kind == sim.FaultMembership || s.kind == sim.FaultEdit })
 }
 
 // observeFault records an injected fault other than a crash, restart, pause or resumption.
@@ -171,6 +189,10 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 		}
 	case sim.CrashAtSync: // The crash is recorded when it happens.
 	default:
+		if f.Kind == sim.EditConfig {
+			t.edits[f.Node] = f.Edit
+		}
+		t.hasUnnoticedRollback = t.hasUnnoticedRollback || f.Unnoticed
 		traits := f.Kind.Traits()
 		if traits.LosesData {
 			t.diskLosses = slices.DeleteFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == f.Node })
@@ -275,19 +297,12 @@ func isDegraded(current, normal network.Conditions) bool {
 // isSlower reports whether a link's current delay is worse than its normal one. It is not if it
 // stays below the typical normal delay, or if both are log-normal and no parameter has grown.
 func isSlower(current, normal network.Distribution) bool {
-	limit := normal.Typical() - current.Spike.Max
-	if current.Kind == network.Exponential {
-		return current != normal && 7*current.Mean > limit // All but one delay in 1000 are below 7 × Mean.
-	}
-	if current.Kind != network.LogNormal {
-		return max(current.Min, current.Max) > limit
-	}
 	hasNoNewSpike := current.Spike == normal.Spike || current.Spike.Chance == 0
-	if normal.Kind == network.LogNormal && current.Median <= normal.Median && current.Sigma <= normal.Sigma && hasNoNewSpike {
+	areLogNormal := current.Kind == network.LogNormal && normal.Kind == network.LogNormal
+	if current == normal || areLogNormal && current.Median <= normal.Median && current.Sigma <= normal.Sigma && hasNoNewSpike {
 		return false
 	}
-	// All but one delay in 700 are below Median × e^(3σ), which is less than Median × 2^(4.5σ).
-	return current.Median > limit>>((9*current.Sigma+1999)/2000)
+	return current.Longest() > normal.Typical()
 }
 
 // updateMTUs records the limits on message size (MTUs) that the fault f sets on links. They are

@@ -74,13 +74,7 @@ type DiskLoss struct {
 	Node protocols.NodeID
 	// RepairedAt is when the node had recovered all lost data, or sim.Forever if it has not.
 	RepairedAt time.Duration
-	// RelapsedAt is the last time at which the node ceased to count as repaired, or 0. That happens
-	// when it restarts with the damaged disk, and briefly whenever a membership change adds it.
-	RelapsedAt time.Duration
 }
-
-// HasGrayFailure reports whether a disk still hangs or a fault still makes a link drop large messages.
-func (h *Health) HasGrayFailure() bool { return len(h.HungDisks) > 0 || len(h.FaultyMTUs) > 0 }
 
 // NeedsRepair reports whether, at the given time, a node had yet to recover data that its disk lost.
 func (h *Health) NeedsRepair(node protocols.NodeID, at time.Duration) bool {

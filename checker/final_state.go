@@ -49,8 +49,8 @@ func (c *runChecker) convergence() (verdict.Status, i18n.Message) {
 func (c *runChecker) whyReplicasMayLag(replicas []protocols.NodeID) i18n.Message {
 	from := c.run.LastFaultChange()
 	switch {
-	case c.run.World.Setup().Protocol.HasLeader() && len(c.run.requiredNodes(from)) == 0: // Only a leader brings replicas up to date.
-		return i18n.New("check.termination.no-quorum", "From", from)
+	case c.run.World.Setup().Protocol.HasLeader() && len(c.run.healthyCore(from).nodes) == 0: // Only a leader brings replicas up to date.
+		return i18n.New("check.liveness.no-quorum", "From", from)
 	case c.run.HasApplications && c.run.LastDelivery > max(0, c.run.Duration-c.run.SettleTime()):
 		// An application may go on retrying a request long after its client has given up.
 		return i18n.New("check.convergence.late-delivery", "At", c.run.LastDelivery)
@@ -80,7 +80,7 @@ func (c *runChecker) lateWrite(nodes []protocols.NodeID, settleTime time.Duratio
 
 // healthyNodes returns the nodes whose data must be equal at the end of the run. If all running
 // nodes are fully connected and none is paused or slowed down, it returns them all. Otherwise it
-// returns the nodes that belong to every quorum that can still make progress.
+// returns the voters of the healthy core.
 func (c *runChecker) healthyNodes() []protocols.NodeID {
 	var running []protocols.NodeID
 	for i := range c.run.World.Nodes {
@@ -89,7 +89,7 @@ func (c *runChecker) healthyNodes() []protocols.NodeID {
 			continue
 		}
 		if c.run.IsImpaired(cell.ID) || !c.run.isConnectedToAll(cell.ID, running) {
-			return c.run.requiredNodes(c.run.LastFaultChange())
+			return selectNodes(c.run.healthyCore(c.run.LastFaultChange()).nodes, c.run.mayVote)
 		}
 		running = append(running, cell.ID)
 	}
@@ -152,7 +152,7 @@ func (c *runChecker) countLostWrites() (count int64, whyUnknown i18n.Message) {
 		case !isLost(op, writes, replicas):
 		case c.isShardDown():
 			return count, i18n.New("check.lost.shard-down")
-		case c.run.LeaderCrashed && len(c.run.requiredNodes(c.run.LastFaultChange())) == 0:
+		case c.run.LeaderCrashed && len(c.run.healthyCore(c.run.LastFaultChange()).nodes) == 0:
 			return count, i18n.New("check.lost.no-leader") // Without a leader, nodes do not apply their logs.
 		default:
 			count++
@@ -184,4 +184,18 @@ func isLost(op *history.Operation, writes WritesByKey, replicas []Replica) bool 
 func (c *runChecker) isShardDown() bool {
 	w := c.run.World
 	return w.Setup().Protocol.Sharded && slices.ContainsFunc(w.Nodes, func(cell sim.Machine) bool { return !cell.Up })
+}
+
+// clientReaches reports whether the client that issued op can reach one of the given servers at the
+// end of the run. If the client is part of a simulated application node, such as a user of
+// ZooKeeper, that node's network links decide.
+func (c *runChecker) clientReaches(op *history.Operation, servers []protocols.NodeID) bool {
+	w := c.run.World
+	client := &w.Clients[op.Session-1]
+	if int(client.Place) > w.Setup().Servers() {
+		return w.Nodes[client.Place-1].Up && slices.ContainsFunc(servers, func(id protocols.NodeID) bool { return reachEachOther(w, client.Place, id) })
+	}
+	return slices.ContainsFunc(client.Contacts, func(id protocols.NodeID) bool {
+		return slices.Contains(servers, id) && (client.Place == 0 || id == client.Place || reachEachOther(w, client.Place, id))
+	})
 }

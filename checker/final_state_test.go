@@ -116,7 +116,7 @@ func TestReplicasMayLag(t *testing.T) {
 		reason string
 	}{
 		{"nothing excuses it", func(*Recording) {}, verdict.Violated, "check.convergence.states-differ"},
-		{"no quorum", func(r *Recording) { r.Membership.Possible = [][]protocols.NodeID{{2, 3}} }, verdict.Unknown, "check.termination.no-quorum"},
+		{"no quorum", func(r *Recording) { r.Membership.Possible = [][]protocols.NodeID{{2, 3}} }, verdict.Unknown, "check.liveness.no-quorum"},
 		{"late write of an application", func(r *Recording) { r.HasApplications, r.LastDelivery = true, 10*time.Second }, verdict.Unknown, "check.convergence.late-delivery"},
 		{"early write of an application", func(r *Recording) { r.HasApplications, r.LastDelivery = true, 8*time.Second }, verdict.Violated, "check.convergence.states-differ"},
 		{"write within a quarter of the limit on recovery", func(r *Recording) { r.History[0].Invoke = int64(8 * time.Second) }, verdict.Unknown, "check.convergence.late-write"},

@@ -34,10 +34,6 @@ type historyRecorder struct {
 	steps []StepRange
 	// indexByID maps the ID of a started operation to its index in history.
 	indexByID []int
-	// lostCalls contains the IDs of the operations for which the network lost a request or reply.
-	lostCalls map[int]bool
-	// earlierNodes lists, by the ID of an operation that was retried, the nodes of all attempts but the last.
-	earlierNodes map[int][]string
 	// clients is the highest ID of a client whose operations are recorded. Higher IDs belong to
 	// special clients, such as an operator who changes the membership.
 	clients int
@@ -48,7 +44,7 @@ type historyRecorder struct {
 func newHistoryRecorder(clients, operations int) historyRecorder {
 	return historyRecorder{
 		history: make(history.History, 0, operations), steps: make([]StepRange, 0, operations),
-		indexByID: make([]int, operations+1), lostCalls: map[int]bool{}, earlierNodes: map[int][]string{}, clients: clients,
+		indexByID: make([]int, operations+1), clients: clients,
 	}
 }
 
@@ -56,9 +52,6 @@ func newHistoryRecorder(clients, operations int) historyRecorder {
 // contains one. It panics with a protocols.ContractError if a node replies with a value that no
 // state machine returns.
 func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
-	if step.Choice.Kind == sim.Lose && step.Done {
-		r.recordLostCall(w, step.Choice.ID)
-	}
 	c := &step.Client
 	if c.Client == 0 || int(c.Client) > r.clients {
 		return
@@ -73,7 +66,6 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 	i := r.indexByID[c.Operation]
 	op := &r.history[i]
 	if !c.Returned { // The client retries.
-		r.earlierNodes[op.ID] = append(r.earlierNodes[op.ID], op.Node)
 		op.Node = w.Setup().Name(c.Node)
 		return
 	}
@@ -84,16 +76,6 @@ func (r *historyRecorder) observe(w *sim.World, step *sim.Step) {
 		op.Outcome, op.Error = history.Info, kv.ResultTooLarge
 	} else if c.Outcome == sim.OK && !SetResponse(op, c.Result) {
 		panic(protocols.ContractError(fmt.Sprintf("%s answers %+v with %#v; reply with what the state machine returns for the command", op.Node, c.Command, c.Result)))
-	}
-}
-
-// recordLostCall records that the network lost the client request callID, or the reply to it. It
-// does nothing if no client is still waiting for that request.
-func (r *historyRecorder) recordLostCall(w *sim.World, callID uint64) {
-	for i := range w.Clients {
-		if client := &w.Clients[i]; client.Open && client.Call == callID {
-			r.lostCalls[client.Script[client.Next-1].Number] = true
-		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -128,14 +129,24 @@ func (m *inDoubtMeter) addInterval(vote yesVote, end time.Duration) {
 	m.lockTime += time.Duration(vote.locks) * (end - vote.at)
 }
 
-// blockedNodes returns the participants that are running and in doubt, in ascending order.
-func (m *inDoubtMeter) blockedNodes(w *sim.World) (blocked []protocols.NodeID) {
+// lockingBranches returns the branches in doubt whose participants are running, ordered by node and transaction.
+func (m *inDoubtMeter) lockingBranches(w *sim.World) (branches []branch) {
 	for b := range m.open {
 		if !w.Nodes[b.node-1].Paused && countLocks(w, b) > 0 {
-			blocked = append(blocked, b.node)
+			branches = append(branches, b)
 		}
 	}
-	slices.Sort(blocked)
+	slices.SortFunc(branches, func(a, b branch) int {
+		return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.transaction, b.transaction))
+	})
+	return branches
+}
+
+// blockedNodes returns the participants that are running and in doubt, in ascending order.
+func (m *inDoubtMeter) blockedNodes(w *sim.World) (blocked []protocols.NodeID) {
+	for _, b := range m.lockingBranches(w) {
+		blocked = append(blocked, b.node)
+	}
 	return slices.Compact(blocked)
 }
 

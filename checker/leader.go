@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -33,3 +34,11 @@ func (l *LeaderTracker) ObserveNote(step *sim.Step, note *protocols.Note) {
 // Leader returns the node that announced itself as leader in the highest term. It returns 0 if no
 // node has, or if that node has crashed since.
 func (l *LeaderTracker) Leader() protocols.NodeID { return l.node }
+
+// LeaderOf returns the leader that a server follows, which may be itself, or 0 if it has none.
+func LeaderOf(view invariant.View, server protocols.NodeID) protocols.NodeID {
+	if replicator, ok := protocols.As[protocols.Replicator](view.Node(server)); ok {
+		return replicator.CurrentLeader()
+	}
+	return 0
+}

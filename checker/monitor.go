@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/expect"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
+	"quorumlab/network"
 	"quorumlab/sim"
 )
 
@@ -66,13 +67,19 @@ type MonitoredRun struct {
 	Refine bool
 	// Faults follows the faults that take effect. It is nil without the evidence invariant.Faults.
 	Faults *FaultTracker
-	// FirstFault is the planned time of the first fault, or sim.Forever.
-	FirstFault time.Duration
+	// Fsync is the latency of a disk without a fault.
+	Fsync network.Distribution
+	// ClientDelay is the latency between a client and a node, in one direction.
+	ClientDelay network.Distribution
+	// Real is true if the nodes are real processes.
+	Real bool
 	// Until is the planned end of the run.
 	Until time.Duration
 	// State returns a recording that holds only the plan, the cluster, its members and the current faults
 	// of its nodes. It is nil without the evidence invariant.Faults.
 	State func() *Recording
+
+	inDoubt *inDoubtMeter
 }
 
 // failureTimeout returns the unit of the monitors' time limits.

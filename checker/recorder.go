@@ -32,9 +32,10 @@ type RecorderConfig struct {
 	HasHeldMessage func(name string) bool
 	// Membership returns the sets of voters that may be in force now. If it is nil, they are the initial voters.
 	Membership func() Membership
-	// FirstFault is the planned time of the first fault, or sim.Forever if none is planned. If the
-	// scenario expects a stable leader, that is checked only up to this time.
-	FirstFault time.Duration
+	// Fsync is the latency of a disk without a fault.
+	Fsync network.Distribution
+	// ClientDelay is the latency between a client and a node, in one direction.
+	ClientDelay network.Distribution
 	// Refine makes the recorder check each step of a node against the protocol's formal (TLA+)
 	// specification, if it has one.
 	Refine bool
@@ -94,7 +95,7 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 		config.Links = func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{} }
 	}
 	r := &Recorder{
-		Faults: FaultTracker{normal: config.Links, hasHeldMessage: config.HasHeldMessage},
+		Faults: FaultTracker{normal: config.Links, hasHeldMessage: config.HasHeldMessage, edits: map[protocols.NodeID]sim.Edit{}},
 		config: config, world: w, schedule: scheduleOf(config.Clients),
 		milestones: newMilestoneTracker(protocol.Lab.Milestones), inDoubt: newInDoubtMeter(), noteKinds: config.Expect.NoteKinds(),
 	}
@@ -113,8 +114,8 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 		return nil, fmt.Errorf("protocol %s: %w", protocol.Name, err)
 	}
 	run := MonitoredRun{
-		Setup: w.Setup(), Expect: config.Expect, Refine: config.Refine, Faults: &r.Faults, FirstFault: config.FirstFault,
-		Until: config.Until, State: r.state,
+		Setup: w.Setup(), Expect: config.Expect, Refine: config.Refine, Faults: &r.Faults, Fsync: config.Fsync, ClientDelay: config.ClientDelay,
+		Until: config.Until, Real: config.Real, State: r.state, inDoubt: &r.inDoubt,
 	}
 	r.monitors = StartMonitors(set, config.Monitors, run, missing)
 	if len(protocol.Lab.Goals) > 0 {
@@ -214,7 +215,8 @@ func (r *Recorder) MarkExplored(stepsBefore uint64) {
 func (r *Recorder) state() *Recording {
 	w := r.world
 	recording := &Recording{Plan: r.config.Plan, Duration: w.Now, World: w, Faults: r.Faults.activeFaults(w), Health: r.Faults.health(len(w.Nodes), w.Now)}
-	if r.config.Membership != nil {
+	// What the nodes report of their members counts only if somebody may have asked for a change.
+	if r.config.Membership != nil && (r.Faults.mayHaveChangedMembers() || r.config.HasApplications || r.explored) {
 		recording.Membership = r.config.Membership()
 		return recording
 	}
@@ -233,8 +235,8 @@ func (r *Recorder) Finish(steps uint64, failure *sim.Failure) *Recording {
 	recording := &Recording{
 		Plan: r.config.Plan, Steps: steps, Duration: w.Now, Failure: failure, World: w, Explored: r.explored,
 		Schedule: r.schedule, History: r.clients.history, OperationSteps: r.clients.steps,
-		LostCalls: r.clients.lostCalls, EarlierNodes: r.clients.earlierNodes, CommitOrder: r.commits.operations(),
-		Faults: r.Faults.faultSpans(w), Health: state.Health, Membership: state.Membership,
+		CommitOrder: r.commits.operations(),
+		Faults:      r.Faults.faultSpans(w), Health: state.Health, Membership: state.Membership,
 		LeaderCrashed: r.leaders.term > 0 && r.leaders.Leader() == 0,
 		Notes:         r.notes, Milestones: r.milestones.reached(), InDoubt: r.inDoubt.measure(r.config.Name, w.Now),
 		LockLastHeld: r.lock.lastHeld(w.Now), LastDelivery: r.lastDelivery, blockedNodes: r.inDoubt.blockedNodes(w),

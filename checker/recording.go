@@ -32,11 +32,6 @@ type Recording struct {
 	// OperationSteps[i] holds the numbers of the simulator steps in which History[i] was invoked
 	// and returned.
 	OperationSteps []StepRange
-	// LostCalls contains the IDs of the operations for which the network lost a request or reply.
-	LostCalls map[int]bool
-	// EarlierNodes lists, by the ID of an operation that was retried, the nodes of all attempts but the
-	// last. History has the node of the last attempt.
-	EarlierNodes map[int][]string
 	// CommitOrder holds the IDs of the operations that nodes reported as delivered or committed, in
 	// the order of the first reports. It is a hint for the linearizability check.
 	CommitOrder []int

@@ -46,7 +46,7 @@ func (a *Assessment) Sides() []SideAvailability {
 func Guarantee(name string) i18n.Message {
 	switch name {
 	case "lock", "fencing", "job", "versions-all", "versions-monotone", "versions-fresh", "versions-latest",
-		"conservation", "booked-once", "settled", "ac1", property.LockAvailable, property.Termination:
+		"conservation", "booked-once", "settled", "ac1", property.LockAvailable, property.Liveness:
 		return i18n.Lookup("check.guarantee."+name, name)
 	}
 	return i18n.Message{}

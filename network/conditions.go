@@ -67,6 +67,14 @@ func (c *Conditions) DrawTransit(s Source, kind protocols.LinkKind) (transit Tra
 	return transit
 }
 
+// LongestDelay returns Delay.Longest, plus that of ReorderDelay if packets are reordered.
+func (c *Conditions) LongestDelay() time.Duration {
+	if c.Reorder > 0 {
+		return c.Delay.Longest() + c.ReorderDelay.Longest()
+	}
+	return c.Delay.Longest()
+}
+
 // Transmission returns how long a message of the given size occupies the link: bytes/Bandwidth,
 // rounded up to a nanosecond and limited to MaxDelay. The simulator does not start to transmit the
 // next message before that time has passed.

@@ -81,6 +81,16 @@ func (d Distribution) Typical() time.Duration {
 	return max(d.Median, d.Min, (d.Min+d.Max)/2, d.Mean*693/1000) // ln 2 is 0.693.
 }
 
+// Longest returns a delay that at most one draw in 700 exceeds, and none of a constant or uniform distribution.
+func (d Distribution) Longest() time.Duration {
+	// Median × e^(3σ) is less than Median × 2^(4.5σ).
+	logNormal := d.Median
+	for range (9*d.Sigma + 1999) / 2000 {
+		logNormal = min(2*logNormal, MaxDelay)
+	}
+	return max(d.Min, d.Max, 7*d.Mean, logNormal) + d.Spike.Max
+}
+
 // Draw returns a random delay between 0 and MaxDelay. A constant distribution takes no random
 // number from s, an exponential one takes several, and the others take one.
 // If the distribution has a spike (a rare extra delay), one

@@ -174,7 +174,7 @@ type Advisory interface {
 
 // Handshake is a Message with which an application asks a server for a connection, or with which the server
 // accepts or finally refuses it. A healthy server must answer some of those that it gets (the property
-// "progress").
+// "liveness").
 type Handshake interface {
 	// IsHandshake is a marker method and is never called.
 	IsHandshake()

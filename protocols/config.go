@@ -25,6 +25,9 @@ type Parameter struct {
 	// SwarmValues lists values other than the default that randomized test runs (swarm testing) may
 	// choose. The protocol must give the same guarantees with each of them.
 	SwarmValues []string `json:"swarm_values,omitempty"`
+	// WrongValues lists values that stand for an operator's mistakes. Randomized test runs start a node with
+	// one of them, and later correct it. The node need not serve meanwhile, but no harm may remain.
+	WrongValues []string `json:"wrong_values,omitempty"`
 	// Fixed is true if safety requires all nodes to use the same value for the lifetime of the cluster.
 	// Other parameters may differ between nodes and between restarts.
 	Fixed bool `json:"fixed,omitempty"`

@@ -90,6 +90,8 @@ const (
 	NotLeader = "not-leader"
 	// NoQuorum means that the node is not part of a working quorum.
 	NoQuorum = "no-quorum"
+	// Busy means that the node has more requests than it can serve in time.
+	Busy = "busy"
 	// Aborted means that the transaction was aborted.
 	Aborted = "abort"
 	// Conflict means that the command conflicted with a concurrent one.

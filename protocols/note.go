@@ -53,6 +53,9 @@ const (
 	// Diverged reports that the node discards entries that conflict with the history of the other
 	// nodes. Writes that only this node had are lost.
 	Diverged NoteKind = "diverged"
+	// Started reports that a wrapper now passes the event Recovered to the node inside it. The remaining
+	// effects of the step are those of a starting node.
+	Started NoteKind = "started"
 	// Halted reports that the node stops working until it is restarted. Text gives the reason.
 	Halted NoteKind = "halted"
 	// VotesLost reports that the node's disk has lost its promises and votes. The node counts as a new

@@ -38,6 +38,9 @@ type Protocol struct {
 	SupportsNewNodes bool
 	// Sharded is true if each key is stored on one node only, so that every node is needed.
 	Sharded bool
+	// ComparesClocks is true if nodes compare readings of each other's clocks. A real node's clock is then set
+	// to the wall-clock time at its start. Otherwise it counts from an arbitrary moment.
+	ComparesClocks bool
 	// Timeouts names the parameters that set how long nodes wait for each other.
 	Timeouts Timeouts
 	// ServerDefaults overrides, by parameter name, the defaults of timeouts and limits on a real
@@ -117,6 +120,9 @@ type Lab struct {
 
 	// The remaining fields guide the runs that `sweep PROTOCOL` generates.
 
+	// Combinations is for a protocol that wraps another one, and holds the same wrapper around further protocols
+	// of the catalog. Scenarios can name them, and a sweep of the protocol includes them, but no list shows them.
+	Combinations []Protocol
 	// SweepValues lists, by parameter name, the values that generated runs draw from, separated by
 	// spaces. A value that is listed twice is drawn twice as often. The values may change the
 	// Guarantees, and need not fit each other: a combination that New rejects is drawn again. Any
@@ -158,8 +164,8 @@ type Lab struct {
 
 // Guarantees says what one configuration of a protocol promises, so that a generated run expects
 // neither more nor less. The zero value promises linearizability, the protocol's invariants,
-// termination and convergence under every kind of fault except gray failures. Properties and kinds
-// of fault have the names that scenarios use.
+// liveness and convergence under every kind of fault except gray failures, overload and lasting partial partitions.
+// Properties and kinds of fault have the names that scenarios use.
 type Guarantees struct {
 	// Waived lists the properties that the configuration does not promise.
 	Waived []string
@@ -178,6 +184,21 @@ type Guarantees struct {
 	// ToleratesGrayFailures is true if a majority makes progress while the other nodes have hung
 	// disks or links that lose large messages.
 	ToleratesGrayFailures bool
+	// ToleratesPartialPartitions is true if a connected quorum makes progress while the links of the other nodes are
+	// cut in any way, also in one direction only.
+	ToleratesPartialPartitions bool
+	// ToleratesOverload is true if the nodes go on serving while clients offer more than the links and disks carry.
+	ToleratesOverload bool
+	// ElectsWithoutFault is true if the settings make the leader change although nothing fails.
+	ElectsWithoutFault bool
+	// ServesOnlyAtLeader is true if the other nodes may refuse or ignore requests without saying NotLeader.
+	ServesOnlyAtLeader bool
+	// Owner, if not nil, returns the node of a Sharded protocol that stores a key. Healthy nodes must then
+	// serve their own keys while others are away, unless an interrupted transaction has locked those.
+	Owner func(key string) NodeID
+	// CanDecide, if not nil, reports whether the given healthy nodes of a Sharded protocol suffice to decide
+	// any transaction, even one whose coordinator has failed. If they do not, they need serve nothing.
+	CanDecide func(healthy []NodeID) bool
 	// IsSilentWhenIdle is true if healthy nodes send no messages once all requests are finished.
 	IsSilentWhenIdle bool
 	// DetectsDivergence is true if the replicas converge again after disks were rolled back without
@@ -200,7 +221,7 @@ type Guarantees struct {
 	// neither must not grow with the length of a run.
 	Capacities map[string]int
 	// ServingTicks is the time for which the settings may make a request wait for a node that has failed,
-	// although a quorum is healthy. A client that gives up sooner does not count for "progress".
+	// although a quorum is healthy. A client that gives up sooner does not count for "liveness".
 	ServingTicks int
 }
 
@@ -219,6 +240,19 @@ type Rollout struct {
 
 // DrawRollout returns a random Rollout for a cluster. below returns a random number from 0 to n-1.
 type DrawRollout func(config Config, below func(n int) int) Rollout
+
+// Find returns the protocol with the given name from a list, or from the Lab.Combinations of its protocols.
+func Find(list []Protocol, name string) (Protocol, bool) {
+	if at := slices.IndexFunc(list, func(p Protocol) bool { return p.Name == name }); at >= 0 {
+		return list[at], true
+	}
+	for i := range list {
+		if combination, ok := Find(list[i].Lab.Combinations, name); ok {
+			return combination, true
+		}
+	}
+	return Protocol{}, false
+}
 
 // AllCheckModels returns l.CheckModels, followed by l.DeepCheckModels.
 func (l *Lab) AllCheckModels() []CheckModel { return slices.Concat(l.CheckModels, l.DeepCheckModels) }

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"quorumlab/checker/builtin"
-	"quorumlab/checker/property"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -105,9 +104,6 @@ func verdictsOf(t *testing.T, lab *scenarios.Lab, scenario *scenarios.Scenario, 
 func TestEveryMonitorFindsAMutant(t *testing.T) {
 	lab := newLab(t)
 	for _, monitor := range builtin.Monitors() {
-		if monitor.Property == property.CatchUp { // No built-in scenario expects it. See TestCatchUp.
-			continue
-		}
 		mutant := "zab-ack-before-durable" // Mutants name the harm that they do, and not the specification.
 		for _, m := range lab.Catalog.Mutants() {
 			if m.Property == monitor.Property {

@@ -20,7 +20,7 @@ import (
 
 // Monitors returns the definitions of all monitors besides the protocols' invariants.
 func Monitors() []checker.MonitorDefinition {
-	return []checker.MonitorDefinition{refine.Specification(), zkmodel.Model(), checker.Stability(), zkmodel.SessionExpiry(), checker.Progress(), checker.CatchUp(), checker.BoundedCost()}
+	return []checker.MonitorDefinition{refine.Specification(), zkmodel.Model(), zkmodel.SessionExpiry(), checker.Liveness(), checker.BoundedCost()}
 }
 
 // ApplicationProperties returns the names of the properties that simulated applications can violate

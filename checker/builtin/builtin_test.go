@@ -15,7 +15,7 @@ func TestWhereAPropertyIsChecked(t *testing.T) {
 	}{
 		{"prefix", true, true},
 		{"commit-quorum", false, false}, // This is a step rule.
-		{property.Stability, false, false},
+		{property.Liveness, false, false},
 		{property.SessionExpiry, false, false},
 		{property.ZooKeeperModel, false, false},
 	} {

@@ -28,7 +28,7 @@ type Expectations struct {
 	// they are listed here.
 	Properties map[string]string
 	// Liveness is how soon after the last fault some client operation must succeed. This is
-	// checked, as the property "termination", only if the duration is positive.
+	// checked, as the property "liveness", only if the duration is positive.
 	Liveness time.Duration
 	// Availability lists, for groups of clients, the expected share of operations that succeed in
 	// time.

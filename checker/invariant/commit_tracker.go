@@ -96,12 +96,18 @@ func (c *commitTracker) beginStep(s *Set) {
 	switch e := step.Event.(type) {
 	case protocols.Recovered:
 		delete(c.halted, step.Node)
-		c.unfinished, c.stepIsRelevant = slices.Clone(c.transactions), true // A restart can undo applied transactions.
+		c.reopenTransactions()
 	case protocols.TimerFired:
 		if t := c.byID[e.Timer.Key]; t != nil {
 			t.timedOut = true
 		}
 	}
+}
+
+// reopenTransactions makes endStep look at all transactions, because a restart can undo applied ones.
+func (c *commitTracker) reopenTransactions() {
+	c.unfinished = slices.Clone(c.transactions)
+	c.stepIsRelevant = true
 }
 
 // endStep checks the locks and account balances of the node that acted in the current simulator
@@ -179,6 +185,8 @@ func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
 func (c *commitTracker) recordNote(s *Set, note *protocols.Note) {
 	c.stepIsRelevant = c.stepIsRelevant || note.Kind != protocols.Halted
 	switch note.Kind {
+	case protocols.Started:
+		c.reopenTransactions()
 	case protocols.TxnStarted:
 		t := c.transaction(note.Slot)
 		if u, ok := note.Value.(protocols.TxnInfo); ok && !t.started {

@@ -182,7 +182,7 @@ func (m *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *proto
 	if note.Kind != protocols.Promised && note.Kind != protocols.Accepted || !m.beginCheck() {
 		return
 	}
-	if _, isBoot := s.step.Event.(protocols.Recovered); isBoot && note.Kind == protocols.Accepted {
+	if s.summary.started && note.Kind == protocols.Accepted {
 		return // The acceptor is reporting a vote that it read from its disk.
 	}
 	highest := s.ballots.minAllowedBallot(node, note.Slot)

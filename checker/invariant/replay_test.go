@@ -204,6 +204,22 @@ func TestReplayWithoutCommands(t *testing.T) {
 	}
 }
 
+// A repeated request may be delivered, as in Paxos, but must not change the members again.
+func TestRepeatedChangeOfMembers(t *testing.T) {
+	request := protocols.Requested{Client: 1, Request: 1, Command: protocols.Reconfigure{Members: []protocols.NodeID{1}}}
+	first, second := tx{1, 1, request}, tx{1, 2, request}
+	changes := func(change tx) testStep {
+		step := delivers(1, change)
+		step.effects = append(step.effects, protocols.Note{Kind: protocols.MembershipChanged, Value: request.Command})
+		return step
+	}
+	for want, last := range map[verdict.Status]testStep{verdict.Holds: delivers(1, second), verdict.Violated: changes(second)} {
+		if f := checkRun(t, []testStep{broadcasts(1, first, second), changes(first), last})["exactly-once"]; f.Status != want {
+			t.Errorf("want %v: %+v", want, f)
+		}
+	}
+}
+
 // A Reconfigure command is not applied to the state machine.
 func TestReplayOfAChangeOfMembers(t *testing.T) {
 	change := tx{1, 2, protocols.Requested{Client: 1, Request: 2, Command: protocols.Reconfigure{Members: []protocols.NodeID{1}}}}

@@ -55,6 +55,8 @@ type Set struct {
 // stepSummary records what a node did while handling one event, such as delivering a transaction or
 // replying to a client. It determines which invariants are checked afterwards.
 type stepSummary struct {
+	// started is true if the protocol's node has read its disk.
+	started bool
 	// delivered is true if the node delivered a transaction.
 	delivered bool
 	// restored is true if the node restored a snapshot that covers at least one transaction.
@@ -195,11 +197,13 @@ func (s *Set) checkNodeStep(node protocols.NodeID) {
 	if _, isBoot := s.step.Event.(protocols.Recovered); isBoot {
 		e := s.step.Event.(protocols.Recovered) // e escapes to the heap, so it is copied only at a boot.
 		s.recordBoot(node, &e.Disk)
+		s.summary.started = true
 	}
 	for i := range s.step.Effects {
 		switch e := s.step.Effects[i].(type) {
 		case protocols.Note:
 			s.currentNote, s.summary.hasNoteOrReply = e, true
+			s.summary.started = s.summary.started || e.Kind == protocols.Started
 			s.dispatchNote(node, &s.currentNote)
 		case protocols.Reply:
 			s.summary.replied, s.summary.hasNoteOrReply = true, true
@@ -230,7 +234,7 @@ func topicOf(kind protocols.NoteKind) (t topic, known bool) {
 	case protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, protocols.VotesLost,
 		protocols.MembershipChanged, protocols.LeaseAcquired, protocols.LeaseExpired:
 		return topicBallots, true
-	case protocols.TxnStarted, protocols.Voted, protocols.Decided, protocols.Halted:
+	case protocols.TxnStarted, protocols.Voted, protocols.Decided, protocols.Halted, protocols.Started:
 		return topicTransactions, true
 	case protocols.LockAcquired, protocols.LockReleased, protocols.TokenAccepted, protocols.JobDue, protocols.JobDone:
 		return topicCoordination, true

@@ -56,6 +56,9 @@ func (m *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 			}
 		}
 	}
+	if s.summary.delivered {
+		m.checkMembershipChanges(s, node)
+	}
 	at := s.tree.cursorOf(node).at
 	routine := s.summary.delivered && at.depth > 0 && at.depth%compareInterval == 0 && at == s.tree.tip(int(at.branch))
 	if !s.summary.deliveredRetry && !routine {
@@ -64,6 +67,41 @@ func (m *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
 	if difference := s.compareWithReplay(&m.baseMonitor, node); !difference.IsZero() {
 		m.violate(s, i18n.New("invariant.exactly-once.wrong-state",
 			"Node", s.nodeName(node), "Count", at.depth, "Difference", difference))
+	}
+}
+
+// checkMembershipChanges checks that the node has not changed the members for a request that was
+// executed before, or that its client has replaced by a later one. The members are not part of the state
+// machine, so the comparison of states would miss that. A node reports a change directly after the
+// delivery that causes it.
+func (m *exactlyOnceMonitor) checkMembershipChanges(s *Set, node protocols.NodeID) {
+	var previous protocols.Note
+	for _, effect := range s.step.Effects {
+		note, isNote := effect.(protocols.Note)
+		if !isNote {
+			continue
+		}
+		if note.Kind == protocols.MembershipChanged && previous.Kind == protocols.Delivered {
+			m.checkMembershipChange(s, node, previous)
+		}
+		previous = note
+	}
+}
+
+// checkMembershipChange checks one delivery after which the node has reported new members.
+func (m *exactlyOnceMonitor) checkMembershipChange(s *Set, node protocols.NodeID, delivered protocols.Note) {
+	carrier, ok := delivered.Value.(protocols.CommandCarrier)
+	if !ok || s.tree.cursorOf(node).unknown {
+		return
+	}
+	client, request := carrier.Origin()
+	_, isChange := carrier.ClientCommand().(protocols.Reconfigure)
+	if !isChange || client == 0 || !m.beginCheck() {
+		return
+	}
+	tx := s.tree.findOrAdd(&delivered)
+	if int(tx) >= len(s.replay.executions) || !s.replay.executions[tx].executed {
+		m.violate(s, i18n.New("invariant.exactly-once.members", "Node", s.nodeName(node), "Client", s.clientName(client), "Request", request))
 	}
 }
 

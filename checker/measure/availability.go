@@ -139,7 +139,7 @@ func Availability(ops iter.Seq[Operation], windows []Window, maxLatency, runEnd 
 
 // isRefusal reports whether the error of a failed operation is a node's answer, and not the lack of one.
 func isRefusal(reason string) bool {
-	return reason == protocols.Conflict || reason == protocols.NotLeader || reason == protocols.NoQuorum
+	return reason == protocols.Conflict || reason == protocols.NotLeader || reason == protocols.NoQuorum || reason == protocols.Busy
 }
 
 // count adds one operation to s.Total, and also to s.Answered if answered is true.

@@ -18,12 +18,9 @@ const (
 	Causal         = "causal"
 	Eventual       = "eventual"
 	Convergence    = "convergence"
-	Termination    = "termination"
-	Progress       = "progress"
-	CatchUp        = "catch-up"
+	Liveness       = "liveness"
 	BoundedCost    = "bounded-cost"
 	LockAvailable  = "lock-available"
-	Stability      = "stability"
 	SessionExpiry  = "session-expiry"
 	ZooKeeperModel = "zookeeper-model"
 	Workload       = "workload"
@@ -63,12 +60,7 @@ func StrictestIsolation() string { return history.StrictSerializable }
 // NeedsEnd reports whether the named property can be decided only once a run has ended. The model
 // checker cannot check such a property by looking at a single state.
 func NeedsEnd(name string) bool {
-	return HasTimeLimit(name) || name == Convergence || name == Eventual || name == LockAvailable
-}
-
-// HasTimeLimit reports whether the named property is about the scenario's time limit for recovering from faults.
-func HasTimeLimit(name string) bool {
-	return name == Termination || name == Progress || name == CatchUp
+	return name == Liveness || name == Convergence || name == Eventual || name == LockAvailable
 }
 
 // All returns the definitions of the session guarantees, the isolation levels and the other
@@ -95,7 +87,7 @@ func isolationLevels() []invariant.Description {
 }
 
 // otherProperties returns the definitions of the properties that are neither session guarantees nor
-// isolation levels, such as linearizability, convergence and termination.
+// isolation levels, such as linearizability, convergence and liveness.
 func otherProperties() []invariant.Description {
 	return slices.Concat(consistencyModels(), propertiesOfTime(), propertiesOfWholeRuns())
 }
@@ -135,19 +127,9 @@ func consistencyModels() []invariant.Description {
 func propertiesOfTime() []invariant.Description {
 	return []invariant.Description{
 		{
-			Name:      Termination,
-			Statement: "Once the last fault is over and a quorum is up, some operation succeeds within the scenario's time limit.",
-			Source:    "without a bound and a majority it is impossible: Fischer, Lynch, Paterson: Impossibility of distributed consensus with one faulty process, JACM 1985",
-		},
-		{
-			Name:      Progress,
-			Statement: "While no fault begins or ends, each node that is connected to a healthy quorum finds the leader, catches up, serves each kind of request, finishes changes of the members, and falls quiet when it has no work.",
+			Name:      Liveness,
+			Statement: "While no fault begins or ends, each node of the healthy core serves every kind of request in time, finds the leader, catches up and learns the outcomes of its transactions. A halt, a failed request and a change of leader each need a cause.",
 			Source:    "Dwork, Lynch, Stockmeyer: Consensus in the presence of partial synchrony, JACM 1988; TigerBeetle: Simulation Testing for Liveness, 2023",
-		},
-		{
-			Name:      CatchUp,
-			Statement: "Within the scenario's time limit after the last fault, a healthy majority follows one leader in one term, and applies what that leader commits after a request. A leader without requests stays in office for two seconds.",
-			Source:    "Ongaro and Ousterhout: In Search of an Understandable Consensus Algorithm, 2014, section 5.6",
 		},
 		{
 			Name:      BoundedCost,
@@ -164,11 +146,6 @@ func propertiesOfWholeRuns() []invariant.Description {
 			Name:      LockAvailable,
 			Statement: "Once the last fault is over, some application holds the lock again: it is not stuck with an owner that has crashed.",
 			Source:    "Redis: Distributed Locks with Redis, liveness property A (deadlock free)",
-		},
-		{
-			Name:      Stability,
-			Statement: "Without a fault, no client is disconnected, no session expires and no leader is deposed, however slow links and disks are within the timeouts.",
-			Source:    "Aguilera, Delporte-Gallet, Fauconnier, Toueg: Stable leader election, DISC 2001",
 		},
 		{
 			Name:      ZooKeeperModel,

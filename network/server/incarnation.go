@@ -45,12 +45,13 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	}
 	driver := tcp.Config{
 		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Links: s.protocol.Links, Dial: dialPeer,
-		Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
+		Clock: tcp.BootTime, Codec: typeCodec, Observers: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
 		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
 	if err := s.recallPeers(&driver, parameters); err != nil {
 		return err
 	}
+	driver.HasFixedNodes = !s.protocol.SupportsLearners
 	driver.OnWaiting = s.reportMissingMembers
 	driver.AwaitsData = s.awaitsRestore.Load()
 	driver.OnAwaitsData = s.awaitOthersData
@@ -66,6 +67,9 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	if s.injector != nil {
 		installInjector(s.injector, &driver, &disk)
 	}
+	if s.protocol.ComparesClocks {
+		driver.Clock = setToWallTime(driver.Clock)
+	}
 	s.restrictFolderAccess(c.Data)
 	s.restrictFolderAccess(c.DataLog)
 	store := wal.New(c.Data, disk)
@@ -79,6 +83,12 @@ func (s *server) startIncarnation(ctx context.Context) error {
 	}
 	s.addPeerLogins(&driver)
 	return s.startDriver(ctx, driver, s.describeIncarnation(parameters))
+}
+
+// setToWallTime returns a clock that advances like the given one, and now reads the time since 1970.
+func setToWallTime(clock func() time.Duration) func() time.Duration {
+	offset := time.Duration(time.Now().UnixNano()) - clock()
+	return func() time.Duration { return clock() + offset }
 }
 
 // newCodec returns the codec for all that the node sends and stores.
@@ -242,7 +252,7 @@ func (s *server) requestReload(ctx context.Context) error {
 }
 
 // reload reads the configuration file again, and restarts the node if its peers have changed. If any
-// other setting has changed, reload returns an error and leaves the node running.
+// other setting has changed, or the peers do not fit the cluster, reload returns an error and leaves the node running.
 func (s *server) reload(ctx context.Context) error {
 	next, err := s.config.Reread()
 	switch {
@@ -254,6 +264,9 @@ func (s *server) reload(ctx context.Context) error {
 		return nil
 	case s.admin.DiskStall() != "": // The restart would hang, with the node stopped.
 		return errors.New(s.admin.DiskStall())
+	}
+	if err := s.checkPeers(next); err != nil {
+		return err
 	}
 	s.log.Info("the node restarts with other peers", "peers", slices.Sorted(maps.Keys(next.Peers)))
 	s.transferLeadership()

@@ -98,6 +98,38 @@ func TestReloadRestartsTheNodeOnlyForOtherPeers(t *testing.T) {
 	})
 }
 
+func TestExtraPeerOfAFixedClusterIsRefusedAndChangesNothing(t *testing.T) {
+	for _, protocol := range []string{"twopc", "primarybackup"} {
+		withCluster(t, func(c *testCluster) {
+			s := c.add(1, protocol, "").start()
+			s.addPeer()
+			s.want("POST /reload", "409", "lists node 9")
+			c.wantText(s.put(), "200 OK")
+			c.must(s.stop())
+			s.onSync(func(name string) error {
+				c.Errorf("%s: the refused start writes %s", protocol, name)
+				return nil
+			})
+			c.wantText(s.start().wait(), "lists node 9")
+			s.onSync(func(string) error { return nil })
+			s.edit(`9: "127.0.0.9:1"`, "")
+			c.wantText(s.start().put(), "200 OK")
+		})
+	}
+}
+
+// The clock of a test server counts from its start, as that of a machine does from its boot.
+func TestLastWriterWinsAfterAReboot(t *testing.T) {
+	withCluster(t, func(c *testCluster) {
+		s := c.add(1, "quorumstore", "parameters: {n: 1, r: 1, w: 1, conflicts: lww}").start()
+		virtualtime.Sleep(time.Second)
+		c.wantText(s.call("POST /v1/command", `{"op":"put","key":"a","value":"old"}`), "200 OK")
+		c.must(s.stop())
+		s.start().put()
+		c.wantText(s.call("POST /v1/command", `{"op":"get","key":"a"}`), "kept")
+	})
+}
+
 func TestHangupReloads(t *testing.T) {
 	dir := t.TempDir()
 	runServer(t.Context(), t, raft.Protocol(), writeConfig(t, dir, ""))

@@ -18,6 +18,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
+	"quorumlab/protocols/bootstrap"
 )
 
 // startPlan holds the results of the checks that precede the start of a node.
@@ -83,6 +84,9 @@ func (s *server) preflight() (p startPlan, err error) {
 	if err = cmp.Or(err, checkWritable(c.Data), checkWritable(c.DataLog)); err != nil {
 		return p, failure(fmt.Errorf("the disk cannot be used: %w", err))
 	}
+	if err := s.checkPeers(c); err != nil {
+		return p, err
+	}
 	_, err = os.Stat(s.awaitsRestoreFile())
 	p.awaitsRestore = err == nil || c.AwaitRestore && !p.hasLog
 	err = s.planTakeover(&p)
@@ -106,6 +110,40 @@ func (s *server) checkDisk(parameters map[string]string) (hasLog bool, err error
 	}
 	c.ID = id
 	return hasLog, err
+}
+
+// checkPeers returns an error if the node cannot run with the peers of c in the cluster that its disk records.
+// The start would fail too, but only after it has opened the log and, in a reload, stopped the running node.
+func (s *server) checkPeers(c *nodeconfig.Config) error {
+	parameters, err := Parameters(s.protocol, c)
+	if err != nil {
+		return err
+	}
+	typeCodec, err := s.newCodec()
+	if err != nil {
+		return err
+	}
+	record, err := wal.New(c.Data, wal.Options{Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: c.DataLog}).ReadLabel()
+	if err != nil {
+		return failure(fmt.Errorf("the disk cannot be used: %w", err))
+	}
+	label, _ := record.(bootstrap.Label)
+	trial := s.describeIncarnation(parameters)
+	trial.Members = protocols.Config{Nodes: c.Nodes(), Members: c.Members}.Voters()
+	if label.Complete {
+		trial.Members = label.Members()
+	}
+	if !s.protocol.SupportsLearners {
+		if err := bootstrap.CheckFixedNodes(c.Nodes(), trial.Members); err != nil {
+			return c.ErrorAt("$.peers", "remove that node from the configuration", "%v", err)
+		}
+		return nil
+	}
+	nodes := slices.Concat(label.Nodes, trial.Members, c.Nodes())
+	slices.Sort(nodes)
+	trial.Nodes = slices.Compact(nodes)
+	_, err = s.newNode(trial)
+	return err
 }
 
 // checkOwnFolder returns an error if another user may have put files into the folder. Its absence and other

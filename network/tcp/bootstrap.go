@@ -46,6 +46,7 @@ func Bootstrap(ctx context.Context, config Config, members []protocols.NodeID, n
 	d.bootstrap = bootstrap.New(protocols.Config{Self: config.Self, Nodes: nodes, Members: members}, d.root)
 	d.bootstrap.MayHaveGrown = config.AdmitsUnknown
 	d.bootstrap.AwaitsData = config.AwaitsData
+	d.bootstrap.HasFixedNodes = config.HasFixedNodes
 	d.root, d.node, d.newNode = d.bootstrap, nil, newNode
 	label, _ := content.Label.(bootstrap.Label)
 	d.identity.Store(uint64(label.Identity()))

@@ -62,6 +62,8 @@ type Config struct {
 	// OnWaiting, if not nil, is called by the event loop whenever a new cluster begins to wait for
 	// another set of its initial members and observers.
 	OnWaiting func(missing []protocols.NodeID)
+	// HasFixedNodes is bootstrap.Node.HasFixedNodes.
+	HasFixedNodes bool
 	// AwaitsData is bootstrap.Node.AwaitsData at the start.
 	AwaitsData bool
 	// OnAwaitsData, if not nil, is called by the event loop if the node forms or joins a cluster that awaits

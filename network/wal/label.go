@@ -18,6 +18,12 @@ import (
 // label file with an empty label before its first segment, so a log without a label file is always
 // a sign of damage or of a wrong folder.
 
+// ReadLabel returns protocols.Disk.Label. Like Check it changes no file, so it may run while the node does.
+func (s *Store) ReadLabel() (protocols.Record, error) {
+	label, _, err := s.loadLabel()
+	return label, s.wrapError(err)
+}
+
 // loadLabel returns the label, the record that identifies this disk and its cluster, and its encoding.
 // Both are empty if the node has not written one.
 func (s *Store) loadLabel() (label protocols.Record, payload []byte, err error) {

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -51,6 +52,9 @@ type testCluster struct {
 	notes    map[protocols.NodeID][]protocols.NoteKind
 	watchers []protocols.Watcher
 	now      time.Duration
+	// keptIncarnations, if not 0, is the nodes' KeptIncarnations.
+	keptIncarnations int
+	hasFixedNodes    bool
 }
 
 // newTestCluster returns a cluster of the given size with empty disks. All its nodes are down.
@@ -63,7 +67,7 @@ func newTestCluster(t testing.TB, size protocols.NodeID) *testCluster {
 	for id := protocols.NodeID(1); id <= size; id++ {
 		c.ids, c.disks[id] = append(c.ids, id), &protocols.Disk{}
 	}
-	for _, invariant := range invariants() {
+	for _, invariant := range invariants(false) {
 		c.watchers = append(c.watchers, invariant.NewWatcher())
 	}
 	return c
@@ -117,6 +121,8 @@ func (c *testCluster) boot(ids ...protocols.NodeID) {
 			file.Nodes = c.ids
 		}
 		c.nodes[id], c.timers[id] = New(file, &recorder{}), map[protocols.Timer]time.Duration{}
+		c.nodes[id].KeptIncarnations = cmp.Or(c.keptIncarnations, defaultKeptIncarnations)
+		c.nodes[id].HasFixedNodes = c.hasFixedNodes
 		c.step(id, protocols.Recovered{Disk: c.copyDisk(id)})
 	}
 }

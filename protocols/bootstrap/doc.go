@@ -1,6 +1,8 @@
 // Package bootstrap provides a node that wraps the node of any other protocol and decides which
 // disk that node may vote with. Every real server runs it, and the catalog's protocol "bootstrap"
-// lets the simulator and the model checker run the same code.
+// lets the simulator and the model checker run the same code around Raft. "bootstrap-zab",
+// "bootstrap-twopc" and so on simulate it around the other protocols, and `sweep bootstrap` includes them.
+// Around the ZooKeeper service it is simulated only as part of the real server.
 //
 // A consensus protocol assumes that a disk keeps every promise written to it. An empty disk may
 // belong to a new cluster, or it may replace a disk that held promises. A disk with data may be an
@@ -44,6 +46,14 @@
 // [Identity.Believes] and [Identity.IsImpostor]. Unit tests reach them and the wait for a Call, but sweeps and
 // searches do not.
 //
+// # Wrong configuration files
+//
+// The label lists all nodes that the cluster has had, and peers copy that list. A file's nodes are added
+// only when the node has a cluster. If the protocol has no learners, a node whose file lists anybody but the
+// initial members halts instead ([CheckFixedNodes]), so that correcting the file is enough. The invariant
+// "refused-start" states the guarantee. Another protocol, or other fixed parameters, are refused by the
+// storage and the transport, before this node runs.
+//
 // # Rollback detection
 //
 // Every start of a node is an incarnation with a random ID. The label lists the incarnations, each
@@ -54,6 +64,9 @@
 // them. A disk that lacks an observed incarnation or write has been rolled back, and gets a new
 // serial. If the wrapped node is already running, it halts and has to be restarted. The invariant
 // "rollback-detected" states the guarantee.
+//
+// Restarts alone never cost a disk its serial. While a peer is away, the list of incarnations grows with
+// every start. It is trimmed to the last 1000 once the observations of all configured peers have been checked.
 //
 // A starting node gives its peers time to answer before it starts the wrapped node, so a rollback
 // is normally found before the disk has voted.
@@ -69,12 +82,25 @@
 //     than ten seconds, within one incarnation, can go unnoticed for good.
 //   - A peer remembers the last eight disks of a node. An older copy of an earlier disk is unknown
 //     to it.
+//   - If the only evidence is on a disk that no configured peer uses, it can go unnoticed once the
+//     older copy has been started 1000 times.
 //   - If all disks are rolled back to the same instant, no evidence is left. If all members' disks
 //     that knew of the bootstrap are lost, the members bootstrap a new, empty cluster. Nodes with
 //     different initial disks never exchange messages of the wrapped protocol.
 //   - A node without data cannot know of a cluster that its configuration does not name and that does
 //     not call it. It joins a foreign node if it reaches no node of its own cluster, and the foreign node has
 //     never seen a node with its ID, or a second foreign node agrees.
+//
+// # Premises, and what guards each
+//
+//   - All initial members decide on the same disks: the invariant "bootstrap-once".
+//   - A proposal, a serial or an incarnation is on disk before a peer hears of it (Node.BarrierMark). No step
+//     rule checks that; after a crash, "bootstrap-once" and "rollback-detected" show a violation.
+//   - No message of the wrapped nodes passes before both disks are checked, and an intact disk passes
+//     every check: "rollback-detected", in generated runs with as little as one kept incarnation.
+//   - A peer keeps its evidence until the node has seen it: "rollback-detected".
+//   - A node without data follows most of its peers: "joins-majority".
+//   - A file that is refused leaves no trace: "refused-start", in generated runs with wrong files.
 //
 // # Requirements
 //

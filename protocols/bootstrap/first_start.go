@@ -14,10 +14,7 @@ import (
 func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 	if n.seesCluster() {
 		disks := n.chooseCluster()
-		if disks != nil {
-			n.completeBootstrap(disks, out)
-		}
-		return disks != nil
+		return disks != nil && n.completeBootstrap(disks, out)
 	}
 	if !slices.Contains(n.Members, n.Self) {
 		return false // A node without a vote only learns the outcome.
@@ -46,10 +43,7 @@ func (n *Node) advanceBootstrap(out *protocols.Effects) bool {
 		n.Label.InitialDisks = proposal
 		return true
 	}
-	if unanimous {
-		n.completeBootstrap(proposal, out)
-	}
-	return unanimous
+	return unanimous && n.completeBootstrap(proposal, out)
 }
 
 // CallInterval is the longest pause between two calls to a node that is not connected (see Call).
@@ -83,8 +77,11 @@ func (n *Node) sharesNoMember(m Hello) bool {
 
 // completeBootstrap records, in memory, that the initial members have agreed to start a new
 // cluster. disks identifies the disk that each member has at that moment. The caller must make the
-// decision durable.
-func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) {
+// decision durable, unless the result is false: the node has then refused that cluster.
+func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) bool {
+	if !n.acceptConfiguration(nodesOf(disks), out) {
+		return false
+	}
 	n.Label.InitialDisks, n.Label.Complete = disks, true
 	n.AwaitsData = n.AwaitsData || n.peersAwaitData()
 	out.Note(protocols.Note{Kind: Bootstrapped, Value: disks})
@@ -95,6 +92,7 @@ func (n *Node) completeBootstrap(disks []InitialDisk, out *protocols.Effects) {
 			n.recordHello(p, out)
 		}
 	}
+	return true
 }
 
 // peersAwaitData reports whether the cluster that the node has just formed or joined awaits data. One peer

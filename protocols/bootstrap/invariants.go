@@ -13,8 +13,9 @@ import (
 // invariants returns the properties that this package guarantees. First, all nodes agree on
 // which disks the members had when the cluster first started. Second, if a disk is restored from a
 // backup, the loss of its later writes is detected, provided that some peer knew of them. Third,
-// a node without data is not captured by another cluster if it can know better.
-func invariants() []protocols.Invariant {
+// a node without data is not captured by another cluster if it can know better. Fourth, a refused start
+// leaves no trace. hasFixedNodes is as in Node.
+func invariants(hasFixedNodes bool) []protocols.Invariant {
 	return []protocols.Invariant{
 		{
 			Name: "bootstrap-once",
@@ -42,7 +43,76 @@ func invariants() []protocols.Invariant {
 			Notes:      []protocols.NoteKind{Booted, Bootstrapped, Unreachable},
 			NewWatcher: func() protocols.Watcher { return &JoinWatcher{Nodes: map[protocols.NodeID]JoinHistory{}} },
 		},
+		{
+			Name: "refused-start",
+			Statement: "A node whose configuration does not fit its cluster records nothing, " +
+				"and no disk lists a node that was only in configurations with which nobody has been part of a cluster.",
+			Source: "etcd, which compares --initial-cluster with the cluster's members before it creates its log",
+			Notes:  []protocols.NoteKind{Booted, Bootstrapped},
+			NewWatcher: func() protocols.Watcher {
+				return &ConfigurationWatcher{HasFixedNodes: hasFixedNodes, Starts: map[protocols.NodeID]ConfiguredStart{}}
+			},
+		},
 	}
+}
+
+// ConfigurationWatcher checks the invariant "refused-start". It decides itself which starts must be refused,
+// and learns what they have written from the disks at later starts.
+type ConfigurationWatcher struct {
+	// HasFixedNodes is as in Node.
+	HasFixedNodes bool
+	// Starts holds the latest start of each node.
+	Starts map[protocols.NodeID]ConfiguredStart
+	// Accepted lists, in increasing order, the nodes that a disk may record.
+	Accepted []protocols.NodeID
+}
+
+// ConfiguredStart is what a ConfigurationWatcher knows about one start of a node.
+type ConfiguredStart struct {
+	// Nodes lists the nodes in its configuration.
+	Nodes []protocols.NodeID
+	// Refused is its incarnation if it had to be refused at once, and otherwise 0.
+	Refused uint64
+}
+
+// Observe returns a violation if a node joins a cluster that its configuration does not fit, or if a disk
+// shows a trace of such a configuration. exercised is true unless the node has a new disk.
+func (w *ConfigurationWatcher) Observe(event protocols.NoteEvent) (exercised bool, violation i18n.Message) {
+	isViolated := false
+	switch value := event.Value.(type) {
+	case Boot:
+		exercised = value.Previous != 0
+		recordsRefusedStart := exercised && value.Previous == w.Starts[event.Node].Refused
+		isViolated = recordsRefusedStart || !isSubset(value.Nodes, w.Accepted)
+		start := ConfiguredStart{Nodes: append(slices.Clone(value.Peers), event.Node)}
+		if value.Complete && !w.accept(start.Nodes, value.Members) {
+			start.Refused = value.Incarnation
+		}
+		w.Starts[event.Node] = start
+	case []InitialDisk:
+		exercised = true
+		isViolated = !w.accept(w.Starts[event.Node].Nodes, nodesOf(value))
+	}
+	if isViolated {
+		violation = i18n.New("bootstrap.wrong-file", "Node", event.Name)
+	}
+	return exercised, violation
+}
+
+// accept reports whether a cluster with the given initial members can have the nodes, and records them if so.
+func (w *ConfigurationWatcher) accept(nodes, members []protocols.NodeID) bool {
+	if w.HasFixedNodes && !isSubset(nodes, members) {
+		return false
+	}
+	all := slices.Concat(w.Accepted, nodes, members)
+	slices.Sort(all)
+	w.Accepted = slices.Compact(all)
+	return true
+}
+
+// isSubset reports whether every node of part is in whole.
+func isSubset(part, whole []protocols.NodeID) bool {
+	return !slices.ContainsFunc(part, func(id protocols.NodeID) bool { return !slices.Contains(whole, id) })
 }
 
 // InitialDisksWatcher checks the invariant "bootstrap-once", which says that a cluster is formed

@@ -9,10 +9,8 @@ import (
 // These constants limit the bookkeeping with which nodes detect that a disk has lost writes, for
 // example because it was restored from a backup.
 const (
-	// maxIncarnations is how many of a node's most recent process starts are recorded on its disk.
-	// If a peer last saw the node in a start that is no longer recorded, the disk is assumed to
-	// have lost writes, which errs on the safe side.
-	maxIncarnations = 1000
+	// defaultKeptIncarnations is the value of Node.KeptIncarnations on a real server.
+	defaultKeptIncarnations = 1000
 	// maxDisksPerPeer limits how many different disks of one peer a node keeps records of. More
 	// than one is needed because an operator may put back a disk that had been replaced.
 	maxDisksPerPeer = 8
@@ -41,11 +39,13 @@ type Label struct {
 	// disks of one peer, the most recently seen is first.
 	Observations []Observation
 	// Nodes lists, in increasing order, every node that this node or one of its peers has ever had
-	// in its configuration. The replicated log may still name them as former members.
+	// in an accepted configuration. The replicated log may still name them as former members.
 	Nodes []protocols.NodeID
 	// Draws counts the random IDs that the node has generated, for its disk and for each of its
 	// starts. The count is mixed into each new ID to make it unique.
 	Draws uint64
+	// IsTrimmed is true if the oldest boots have been removed from Incarnations.
+	IsTrimmed bool
 }
 
 // InitialDisk names the disk that an initial member had when the cluster first started.
@@ -116,12 +116,26 @@ func (l *Label) isBehind(o Observation, writeCount uint64) bool {
 	}
 	i := slices.IndexFunc(l.Incarnations, func(i Incarnation) bool { return i.ID == o.Incarnation })
 	if i < 0 {
-		return true
+		wasRemoved := l.IsTrimmed && o.Writes <= l.Incarnations[0].Writes // See trim.
+		return !wasRemoved
 	}
 	if i+1 < len(l.Incarnations) {
 		writeCount = l.Incarnations[i+1].Writes
 	}
 	return o.Writes > writeCount
+}
+
+// trim removes all but the latest incarnations, provided that the disk has been written to since the
+// first of those began. writeCount is the number of writes that it holds now.
+//
+// The number of writes then tells the two kinds of unknown incarnation apart. One that was removed had
+// at most Incarnations[0].Writes. One that is lost by a rollback to this label had at least writeCount.
+func (l *Label) trim(kept int, writeCount uint64) {
+	first := len(l.Incarnations) - kept
+	if first > 0 && l.Incarnations[first].Writes < writeCount {
+		l.Incarnations = l.Incarnations[first:]
+		l.IsTrimmed = true
+	}
 }
 
 // observationsOf finds the entries of l.Observations that record what this node has seen of one

@@ -31,7 +31,7 @@ type Hello struct {
 	Running bool
 	// Observations holds what the sender has seen of the receiver's disks.
 	Observations []Observation
-	// Nodes lists every node that the sender or one of its peers has ever had in its configuration.
+	// Nodes lists the nodes in the sender's Label.Nodes.
 	Nodes []protocols.NodeID
 	// Members lists the initial voters in the sender's configuration. It is nil if Complete is true, or
 	// if the sender runs an older version.
@@ -125,6 +125,10 @@ type Boot struct {
 	Complete bool
 	// Peers lists the other nodes in the configuration.
 	Peers []protocols.NodeID
+	// Members lists the initial members that the disk records. Unless Complete is true, they are a proposal.
+	Members []protocols.NodeID
+	// Nodes is Label.Nodes on the disk.
+	Nodes []protocols.NodeID
 }
 
 // Link describes a connection over which a node has just begun to allow consensus messages. The

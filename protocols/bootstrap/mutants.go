@@ -24,7 +24,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a node with an empty disk takes its cluster for a new one, although a peer says that it was bootstrapped",
 		Source:   "ZOOKEEPER-261; etcd with --initial-cluster-state=new after the loss of a data directory",
 		Scenario: "bootstrap-first-start", Seeds: 20,
-		Check: protocols.MutantCheck{Violates: "bootstrap-once", Steps: 16, Bounds: protocols.ParseSettings("clients=0 timers=0")},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.Before(ignoreCompletedBootstrap),
 	},
 	{
@@ -32,7 +32,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a node compares only its incarnations with its peers' observations, and so misses a copy of its disk from the last incarnation",
 		Source:   "Microsoft: USN rollback in Active Directory after the restore of a virtual machine (KB 875495)",
 		Scenario: "bootstrap-rollback", Seeds: 20,
-		Check: protocols.MutantCheck{Violates: "rollback-detected", Steps: 5, Bounds: protocols.ParseSettings("start=leader timers=0")},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule: mutant.AlterReceived(func(m *Hello) {
 			m.Observations = slices.Clone(m.Observations)
 			for i := range m.Observations {
@@ -45,7 +45,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "new members form a cluster although they cannot reach their observers, which are the members of the old one",
 		Source:   "Elasticsearch: cluster.initial_master_nodes on nodes that are added to an existing cluster",
 		Scenario: "bootstrap-second-cluster", Seeds: 20,
-		Check: protocols.MutantCheck{Violates: "bootstrap-once", Steps: 7, Bounds: protocols.ParseSettings(newServersBounds)},
+		Check: protocols.MutantCheck{DefaultModel: "new-servers"},
 		Rule:  mutant.AlterState(presumeObserversEmpty),
 	},
 	{
@@ -53,7 +53,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a node without data joins the cluster of the first peer that answers",
 		Source:   "etcd, issue 16002: an outdated address leads to a member of another cluster",
 		Scenario: "bootstrap-second-cluster", Seeds: 20,
-		Check: protocols.MutantCheck{Violates: "joins-majority", Steps: 6, Bounds: protocols.ParseSettings(secondClusterBounds)},
+		Check: protocols.MutantCheck{DefaultModel: "second-cluster"},
 		Rule:  mutant.Before(believeFirstAnswer),
 	},
 }

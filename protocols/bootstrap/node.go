@@ -49,6 +49,8 @@ const (
 	// Halted means that the disk turned out to be rolled back while the wrapped node was running.
 	// The wrapped node receives no more events.
 	Halted Phase = "halted"
+	// Refused means that the configuration does not fit the cluster. The wrapped node is never started.
+	Refused Phase = "refused"
 )
 
 // Node wraps a consensus node, and starts it once the initial members have agreed to form the
@@ -115,6 +117,12 @@ type Node struct {
 	// caller of New sets it. A node also learns it from its peers, just before its note Bootstrapped. The
 	// caller must then record it durably before the node's next write, and is responsible for the wait.
 	AwaitsData bool
+	// KeptIncarnations is how many starts the label lists even if no configured peer needs them. They serve
+	// to check the observations of a node that is not in the configuration.
+	KeptIncarnations int
+	// HasFixedNodes is true if the wrapped protocol has no learners, so that the cluster can have no nodes
+	// but its initial members. The caller of New sets it.
+	HasFixedNodes bool
 }
 
 // PendingPersist describes a request to write to disk that is not durable yet.
@@ -144,23 +152,25 @@ func New(config protocols.Config, inner protocols.Node) *Node {
 		}
 	}
 	n.ConfiguredPeers = len(n.Peers)
+	n.KeptIncarnations = defaultKeptIncarnations
 	return n
 }
 
 // Unwrap returns the consensus node that n wraps, or nil if n has not started that node yet.
 func (n *Node) Unwrap() protocols.Node {
-	if n.Phase == Starting {
+	if n.Phase == Starting || n.Phase == Refused {
 		return nil
 	}
 	return n.Inner
 }
 
 // Withholds reports whether n keeps an event from the consensus node that it wraps, because that
-// node is not running or the handshake with the sender is not complete. It implements
-// steprule.Filter.
+// node is not running or the handshake with the sender is not complete. That includes the Hello
+// which completes it. It implements steprule.Filter.
 func (n *Node) Withholds(event protocols.Event) bool {
 	e, isMessage := event.(protocols.Received)
-	return n.Phase != Running || isMessage && e.From <= protocols.MaxNodeID && !n.peer(e.From).IsOpen
+	_, isHello := e.Message.(Hello)
+	return n.Phase != Running || isHello || isMessage && e.From <= protocols.MaxNodeID && !n.peer(e.From).IsOpen
 }
 
 // IsSavingLabel reports whether the node is waiting for a write of its Label to become durable. The
@@ -178,7 +188,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		n.onPersisted(now, e.Mark, out)
 		return
 	}
-	if n.Phase == Halted {
+	if n.hasStopped() {
 		return
 	}
 	switch e := event.(type) {
@@ -201,6 +211,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
+// hasStopped reports whether the node does nothing more until it is restarted.
+func (n *Node) hasStopped() bool { return n.Phase == Halted || n.Phase == Refused }
+
 // onRecovered handles a start of the node, whose disk has the given content. It generates a unique
 // ID for this start and writes the ID to disk. The node contacts its peers only once the write is
 // durable, so that no peer learns an ID that a crash could make the node forget.
@@ -218,11 +231,12 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	current := Incarnation{ID: n.drawID(), Writes: n.Writes}
 	out.Note(protocols.Note{Kind: Booted, Value: Boot{
 		Entropy: n.Entropy, Incarnation: current.ID, Previous: label.currentIncarnation().ID, Writes: n.Writes, Complete: label.Complete,
-		Peers: peers,
+		Peers: peers, Members: label.Members(), Nodes: label.Nodes,
 	}})
-	earlier := n.Label.Incarnations
-	n.Label.Incarnations = append(earlier[max(0, len(earlier)-maxIncarnations+1):], current)
-	n.Label.addNodes(slices.Concat(peers, []protocols.NodeID{n.Self}))
+	if label.Complete && !n.acceptConfiguration(label.Members(), out) {
+		return
+	}
+	n.Label.Incarnations = append(n.Label.Incarnations, current)
 
 	switch {
 	case n.Writes < label.Writes: // The log is older than the label beside it.
@@ -253,6 +267,7 @@ func (n *Node) drawID() uint64 {
 func (n *Node) changeSerial() {
 	n.Label.Serial = n.drawID()
 	n.Label.Incarnations = []Incarnation{n.Label.currentIncarnation()}
+	n.Label.IsTrimmed = false
 	n.StartDelayOver = true
 }
 
@@ -277,11 +292,14 @@ func (n *Node) onTimer(now time.Duration, timer protocols.Timer, out *protocols.
 // in forming a new cluster, starts the consensus node that n wraps, and tells the peers about
 // changes in this node's state.
 func (n *Node) advance(now time.Duration, out *protocols.Effects) {
-	if n.BarrierMark != 0 || n.Phase == Halted {
+	if n.BarrierMark != 0 || n.hasStopped() {
 		return
 	}
 	if !n.Label.Complete && n.advanceBootstrap(out) {
 		n.saveLabelAndWait(out)
+		return
+	}
+	if n.Phase == Refused {
 		return
 	}
 	if n.Phase == Starting && n.Label.Complete && n.mayStart() {
@@ -313,6 +331,7 @@ func (n *Node) startInner(now time.Duration, out *protocols.Effects) {
 	}
 	out.CancelTimer(startTimer)
 	out.CancelTimer(retryTimer)
+	out.Note(protocols.Note{Kind: protocols.Started})
 	n.stepInner(now, protocols.Recovered{Disk: disk}, out)
 }
 
@@ -371,11 +390,21 @@ func (n *Node) saveLabel(out *protocols.Effects) {
 	if n.LabelDirty {
 		out.CancelTimer(saveTimer)
 	}
+	if n.hasCheckedAllPeers() {
+		n.Label.trim(n.KeptIncarnations, n.Writes)
+	}
 	n.Label.Writes, n.LabelDirty = n.Writes, false
 	label := n.Label.clone()
 	n.LastMark++
 	n.Pending = append(n.Pending, PendingPersist{IsLabel: true, Observations: label.Observations})
 	out.Persist(n.LastMark, protocols.SetLabel{Label: label})
+}
+
+// hasCheckedAllPeers reports whether the node has compared its disk with the observations of every
+// configured peer. Until then it needs all its incarnations, because a peer may have been away for any time.
+func (n *Node) hasCheckedAllPeers() bool {
+	isUnchecked := func(p Peer) bool { return !p.Hello.Complete || n.isOtherCluster(p.Hello) }
+	return !slices.ContainsFunc(n.configuredPeers(), isUnchecked)
 }
 
 // saveLabelAndWait starts to write the node's Label, the record that identifies its disk and its

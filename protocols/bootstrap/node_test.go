@@ -245,6 +245,7 @@ func TestRandomSchedules(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			c := newTestCluster(t, protocols.NodeID(2+random.IntN(3)))
+			c.keptIncarnations = int(seed % 3)
 			copies := map[protocols.NodeID][]protocols.Disk{}
 			for range 600 {
 				c.takeRandomStep(random, copies)
@@ -347,5 +348,87 @@ func TestDataThatComesTooLateIsNotAwaited(t *testing.T) {
 	c.settle()
 	if n := c.nodes[2]; n.AwaitsData || n.Phase != Running {
 		t.Errorf("the new node is %s, and awaits data: %t", n.Phase, n.AwaitsData)
+	}
+}
+
+// restartOften restarts node 1 until its label lists more incarnations than it must keep. Each makes a
+// promise to node 3.
+func (c *testCluster) restartOften() {
+	for range defaultKeptIncarnations + 2 {
+		c.crash(1)
+		c.settle()
+		c.boot(1)
+		c.settle()
+		c.promise(1, 3)
+		c.settle()
+	}
+}
+
+func TestCrashLoopCostsNoVote(t *testing.T) {
+	c := newRunningCluster(t, 3)
+	c.watchers = nil // They are slow with so many starts.
+	c.crash(2)
+	older := c.copyDisk(2)
+	c.restartOften()
+	c.boot(2)
+	c.settle()
+	c.expect(1, Running, true)
+	if count := len(c.nodes[1].Label.Incarnations); count != defaultKeptIncarnations {
+		t.Errorf("all peers are back, and the label lists %d incarnations", count)
+	}
+	c.crash(2)
+	c.replaceDisk(2, older) // It has observed an incarnation that node 1 no longer lists.
+	c.boot(2)
+	c.settle()
+	c.expect(1, Running, true)
+}
+
+func TestCrashLoopHidesNoRollback(t *testing.T) {
+	c := rollBackPromise(t)
+	c.watchers = nil
+	c.crash(2)
+	c.restartOften()
+	c.boot(2)
+	c.settle()
+	c.expect(1, Halted, true)
+}
+
+func TestCorrectedFileLeavesNoExtraPeer(t *testing.T) {
+	wrong := map[protocols.NodeID]protocols.Config{1: {Nodes: []protocols.NodeID{1, 2, 3, 4}}}
+	for name, test := range map[string]struct {
+		prepare func(*testCluster)
+		want    Phase
+	}{
+		"first start": {func(*testCluster) {}, Starting},
+		"restart":     {func(c *testCluster) { c.settle() }, Refused},
+		"new disk":    {func(c *testCluster) { c.settle(); c.replaceDisk(1, protocols.Disk{}) }, Refused},
+		"recorded by an earlier version": {func(c *testCluster) {
+			c.settle()
+			label := c.nodes[1].Label
+			label.Nodes = wrong[1].Nodes
+			c.disks[1].Label = label
+			c.watchers = nil
+		}, Refused},
+	} {
+		c := newTestCluster(t, 3)
+		c.hasFixedNodes = true
+		c.boot(c.ids...)
+		test.prepare(c)
+		restart := func(files map[protocols.NodeID]protocols.Config) {
+			c.files = files
+			c.crash(1)
+			c.boot(1)
+			c.settle()
+		}
+		restart(wrong)
+		if phase := c.nodes[1].Phase; phase != test.want {
+			t.Errorf("%s: with the wrong file the node is %s", name, phase)
+		}
+		restart(nil)
+		for id, n := range c.nodes {
+			if n.Phase != Running || !slices.Equal(n.Label.Nodes, c.ids) {
+				t.Errorf("%s: node %d is %s with the nodes %v", name, id, n.Phase, n.Label.Nodes)
+			}
+		}
 	}
 }

@@ -125,7 +125,9 @@ func (n *Node) recordHello(p *Peer, out *protocols.Effects) (mustSave bool) {
 	if !m.Complete {
 		return false
 	}
-	mustSave = n.Label.addNodes(m.Nodes)
+	if !n.HasFixedNodes {
+		mustSave = n.Label.addNodes(m.Nodes)
+	}
 	// The peer's new incarnation replaces the previous one only after the peer has checked its disk
 	// against that one. Otherwise a lost Hello would destroy the evidence of a rollback.
 	if m.Echo != 0 {

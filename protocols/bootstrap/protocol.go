@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"maps"
 	"slices"
 
 	"quorumlab/protocols"
@@ -11,36 +12,57 @@ import (
 // model checker. Each of its nodes is a node of the consensus protocol inner, wrapped in a Node
 // that forms the cluster and detects wiped or rolled-back disks. As on a real server, nobody tells
 // a node that its disk was replaced. The default bounds of the model checker assume that inner is
-// Raft.
-func Protocol(inner protocols.Protocol) protocols.Protocol {
+// Raft. Each of the others gets a combination, such as "bootstrap-zab".
+func Protocol(inner protocols.Protocol, others ...protocols.Protocol) protocols.Protocol {
+	p := wrap("bootstrap", inner)
+	p.Lab.Mutants = mutant.Of[mutantList]()
+	for _, other := range others {
+		p.Lab.Combinations = append(p.Lab.Combinations, wrap("bootstrap-"+other.Name, other))
+	}
+	// Two nodes start for the first time, elect a leader and replicate one write. At any moment one of
+	// them crashes, and may come back with an empty disk or an older copy.
+	// It may then start before its peer has answered.
+	p.Lab.CheckBounds = protocols.ParseSettings("nodes=2 start=boot clients=1 operations=1 timers=2 fires=election,bootstrap-start prevote=off crashes=1 losses=1")
+	p.Lab.CheckModels = []protocols.CheckModel{
+		{Name: "lost-disks"},
+		{Name: "three-nodes", Bounds: "nodes=3 clients=0 timers=0 losses=0"},
+		{Name: "new-servers", Bounds: newServersBounds},
+		{Name: "second-cluster", Bounds: secondClusterBounds},
+	}
+	return p
+}
+
+// wrap returns a protocol whose nodes are those of inner, each inside a Node. It has no mutants and no models.
+func wrap(name string, inner protocols.Protocol) protocols.Protocol {
 	p := inner
-	p.Name = "bootstrap"
+	p.Name = name
 	p.Summary = "the first start of a cluster and the detection of rolled-back disks, around " + inner.Name
 	p.Links = protocols.Stream
 	p.LabOnly = "every real server runs the bootstrap node already; serve " + inner.Name + " instead"
-	p.Types = inner.Types.With(Types())
-	p.New = func(config protocols.Config) (protocols.Node, error) {
-		node, err := inner.New(config)
-		if err != nil {
-			return nil, err
-		}
-		return New(configFile(config), node), nil
-	}
-	p.Parameters = append(slices.Clone(inner.Parameters), protocols.Parameter{
-		Name: "files", Default: "same", Choices: []string{"same", "moving"}, SwarmValues: []string{"moving"}, Fixed: true,
-		Help: "the nodes' configuration files; moving: the members list only themselves, and the others list themselves as the members",
-	})
-	p.Lab.Invariants = slices.Concat(invariants(), inner.Lab.Invariants)
+	p.Types = inner.Types.With(Types(), protocols.Types{"bootstrap.AbsentPeerFilter": (*absentPeerFilter)(nil)})
+	p.New = func(config protocols.Config) (protocols.Node, error) { return newSimulatedNode(inner, config) }
+	p.Parameters = slices.Concat(inner.Parameters, parameters(inner))
+	p.Lab.SweepValues = map[string]string{"keptStarts": "1 1 2 1000"}
+	maps.Copy(p.Lab.SweepValues, inner.Lab.SweepValues)
+	p.Lab.Invariants = slices.Concat(invariants(!inner.SupportsLearners), inner.Lab.Invariants)
 	p.Lab.Milestones = slices.Concat(
-		protocols.Milestones(Booted, Waiting, Bootstrapped, Linked, Observed, protocols.Leading, protocols.Delivered),
+		protocols.Milestones(Booted, Waiting, Bootstrapped, protocols.Started, Linked, Observed),
 		RolledBack.Milestones(BeforeStart, WhileRunning),
 	)
+	if inner.HasLeader() {
+		p.Lab.Milestones = append(p.Lab.Milestones, protocols.Milestones(protocols.Leading, protocols.Delivered)...)
+	}
 	if inner.Lab.Messages != nil {
 		p.Lab.Messages = append(slices.Clone(inner.Lab.Messages), Hello{}, Progress{})
 	}
 	p.Lab.OtherNotes = append(inner.Notes(), OtherMembers, OtherCluster, Disputed, Unreachable)
+	if !slices.Contains(p.Lab.OtherNotes, protocols.Halted) {
+		p.Lab.OtherNotes = append(p.Lab.OtherNotes, protocols.Halted)
+	}
 	p.Lab.NeverGenerated = neverGenerated()
-	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios, p.Lab.DeepCheckModels = mutant.Of[mutantList](), nil, nil, nil
+	maps.Copy(p.Lab.NeverGenerated, inner.Lab.NeverGenerated)
+	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios, p.Lab.DeepCheckModels = nil, nil, nil, nil
+	p.Lab.CheckModels = nil
 	p.Lab.Blackboard = nil
 	// A node that stays down from the beginning prevents the bootstrap, so a majority is not enough.
 	p.Lab.NeedsLearners = true
@@ -66,16 +88,6 @@ func Protocol(inner protocols.Protocol) protocols.Protocol {
 		// With an outdated file, members that have lost their disks cannot find the nodes that have the data.
 		return parameters["files"] != "moving" && inner.GuaranteesRepair(parameters, members, running, intact)
 	}
-	// Two nodes start for the first time, elect a leader and replicate one write. At any moment one of
-	// them crashes, and may come back with an empty disk or an older copy.
-	// It may then start before its peer has answered.
-	p.Lab.CheckBounds = protocols.ParseSettings("nodes=2 start=boot clients=1 operations=1 timers=2 fires=election,bootstrap-start prevote=off crashes=1 losses=1")
-	p.Lab.CheckModels = []protocols.CheckModel{
-		{Name: "lost-disks"},
-		{Name: "three-nodes", Bounds: "nodes=3 clients=0 timers=0 losses=0"},
-		{Name: "new-servers", Bounds: newServersBounds},
-		{Name: "second-cluster", Bounds: secondClusterBounds},
-	}
 	return p
 }
 
@@ -99,19 +111,3 @@ const (
 	newServersBounds    = "nodes=3 members=1 files=moving clients=0 timers=0 losses=0"
 	secondClusterBounds = "nodes=3 members=1 files=moving clients=0 timers=0 start=leader crashes=2 losses=2"
 )
-
-// configFile returns the nodes and members that a node's own configuration file lists. With the parameter
-// files=moving, an operator is replacing the members by all other nodes, and has not restarted the old ones yet.
-func configFile(config protocols.Config) protocols.Config {
-	if config.Parameters["files"] != "moving" {
-		return config
-	}
-	old := config.Voters()
-	isOld := func(id protocols.NodeID) bool { return slices.Contains(old, id) }
-	if isOld(config.Self) {
-		config.Nodes = old
-	} else {
-		config.Members = slices.DeleteFunc(slices.Clone(config.Nodes), isOld)
-	}
-	return config
-}

@@ -47,7 +47,10 @@ func All() Catalog {
 		zookeeper.Protocol("zookeeper", zab.Protocol()),
 		zookeeper.Protocol("zookeeper-paxos", paxos.Protocol()),
 		zookeeper.Protocol("zookeeper-primarybackup", primarybackup.Protocol()),
-		bootstrap.Protocol(raft.Protocol()),
+		bootstrap.Protocol(
+			raft.Protocol(), zab.Protocol(), paxos.Protocol(), twopc.Protocol(), threepc.Protocol(), paxoscommit.Protocol(),
+			primarybackup.Protocol(), quorumstore.Protocol(),
+		),
 	}
 }
 
@@ -117,8 +120,8 @@ func (c Catalog) ServableNames() []string {
 
 // Lookup returns the protocol with a given name.
 func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
-	if at := slices.Index(c.Names(), name); at >= 0 {
-		return c[at], nil
+	if protocol, ok := protocols.Find(c, name); ok {
+		return protocol, nil
 	}
 	return protocols.Protocol{}, fmt.Errorf("no protocol %q; %s", name, hint.For(name, c.Names()))
 }

@@ -157,6 +157,8 @@ func Description() protocols.Protocol {
 		}),
 		Lab: protocols.Lab{
 			SummaryFields: []string{"phase=Phase", "inputs=Inputs", "sent=Sent"},
+			// Only the program knows which nodes without a vote are members. The host of the services is none.
+			MayDropNonVoters: func(map[string]string) bool { return true },
 			// The program's quorum size is unknown, so progress is required only if all nodes are healthy.
 			CanProgress: func(_ map[string]string, members, healthy []protocols.NodeID) bool {
 				return len(healthy) == len(members)

@@ -281,8 +281,8 @@ func TestWrappersCanBeCloned(t *testing.T) {
 
 func TestZoo(t *testing.T) {
 	invariants := map[string]bool{ // Scenarios check these.
-		"linearizable": true, "termination": true, "convergence": true, "stability": true, "session-expiry": true,
-		"zookeeper-model": true, "progress": true, "bounded-cost": true, "no-failure": true,
+		"linearizable": true, "liveness": true, "convergence": true, "session-expiry": true,
+		"zookeeper-model": true, "bounded-cost": true, "no-failure": true,
 	}
 	var applications protocols.Protocol
 	for _, r := range recipes.All() {

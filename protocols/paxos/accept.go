@@ -22,7 +22,7 @@ import (
 
 // propose sends Accept messages for all slots that the leader may propose now. It reports whether
 // it sent any.
-func (n *Node) propose(out *protocols.Effects) (sent bool) {
+func (n *Node) propose(now time.Duration, out *protocols.Effects) (sent bool) {
 	proposer := &n.Proposer
 	for proposer.Stage >= Recovering && n.Chosen >= proposer.MaxPromiseChosen && proposer.OpenBytes < maxOpenBytes {
 		c := n.configurationAt(proposer.Next)
@@ -34,7 +34,7 @@ func (n *Node) propose(out *protocols.Effects) (sent bool) {
 		if len(values) == 0 {
 			break
 		}
-		n.sendAccept(c, values, out)
+		n.sendAccept(now, c, values, out)
 		sent = true
 	}
 	return sent
@@ -100,7 +100,7 @@ func (proposer *Proposer) proposalReason(value protocols.Record) string {
 // sendAccept proposes the given values for the leader's next free slots, by sending them to the
 // acceptors of configuration c. The leader also writes the values to its own log. That write counts
 // as a vote only if the leader is itself an acceptor for those slots.
-func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *protocols.Effects) {
+func (n *Node) sendAccept(now time.Duration, c *Configuration, values []protocols.Record, out *protocols.Effects) {
 	proposer := &n.Proposer
 	first := proposer.Next
 	protocols.Assert(proposer.Stage >= Recovering, "phase 2 begins only after phase 1")
@@ -118,7 +118,19 @@ func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *prot
 	}
 	proposer.Next += uint64(len(values))
 	proposer.Batches = append(proposer.Batches, proposer.Next-1)
-	n.broadcast(c.Voters, n.newAccept(first, values), out)
+	bytes := wireSize(values)
+	var ready uint64 // These acceptors share one message.
+	for to := range proposer.Peers {
+		p := &proposer.Peers[to]
+		if to != n.Position && c.Voters&bit(to) != 0 && p.Next == first && !p.Window.IsFull() && bytes <= p.Window.BatchBytes() {
+			ready |= bit(to)
+			p.Next = proposer.Next
+			n.recordSent(now, p, bytes)
+		} else {
+			n.sendBacklog(now, to, out)
+		}
+	}
+	n.broadcast(ready, n.newAccept(first, values), out)
 	if n.isAcceptor(first) {
 		n.deferMessage(n.Position, Accepted{
 			Ballot: proposer.Ballot, Disk: n.Incarnation.Disk, First: first, Last: proposer.Next - 1,
@@ -129,8 +141,9 @@ func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *prot
 // newAccept returns the Accept message that proposes values for consecutive slots, beginning at
 // firstSlot.
 func (n *Node) newAccept(firstSlot uint64, values []protocols.Record) Accept {
+	chosen := min(n.Chosen, firstSlot-1) // The receiver would ask for any later slot.
 	return Accept{
-		Ballot: n.Proposer.Ballot, First: firstSlot, Values: values, Chosen: n.Chosen, Lineage: n.Lineage,
+		Ballot: n.Proposer.Ballot, First: firstSlot, Values: values, Chosen: chosen, Lineage: n.lineageAt(chosen),
 	}
 }
 
@@ -140,12 +153,13 @@ func (n *Node) maxAcceptAhead() uint64 { return 4*n.Options.Alpha + 1024 }
 
 // handle makes the acceptor n accept the values that m proposes, unless n has promised a higher
 // ballot. The reply, an Accepted message, is sent once the accepted values are on disk.
-func (m Accept) handle(n *Node, _ time.Duration, from int, out *protocols.Effects) {
+func (m Accept) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.rejectIfStale(from, m.Ballot, out) {
+		n.Grace.observe(wireSize(m.Values))
 		return
 	}
 	n.follow(from, m.Ballot, out)
-	n.learnCommit(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
+	n.learnCommit(now, from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
 	last := m.First + uint64(len(m.Values)) - 1
 	if len(m.Values) > 0 && last <= n.Chosen+n.maxAcceptAhead() && n.isAcceptor(m.First) && n.hasReached(n.configurationAt(m.First)) {
 		n.raisePromise(m.Ballot)
@@ -176,6 +190,8 @@ func (m Accepted) handle(n *Node, now time.Duration, from int, out *protocols.Ef
 	if proposer.Stage < Recovering || m.Ballot != proposer.Ballot {
 		return
 	}
+	proposer.Peers[from].Window.AckThrough(now, m.Last, n.Options.electionTimeout())
+	n.sendBacklog(now, from, out)
 	for slot := max(m.First, n.Chosen+1); slot <= m.Last && slot < proposer.Next; slot++ {
 		c := n.configurationAt(slot)
 		open := &proposer.Open[slot-n.Chosen-1]
@@ -200,18 +216,19 @@ func (m Accepted) handle(n *Node, now time.Duration, from int, out *protocols.Ef
 // them, and propose further values. A leader that is no longer a member steps down.
 func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
-	first := n.Chosen + 1
 	proposer.Progress = grayfailure.Watchdog{}
 	n.Candidacy.OnLeaderWorks()
 	for len(proposer.Open) > 0 && proposer.Open[0].Chosen {
 		proposer.Open = proposer.Open[1:]
-		n.applyNext(out)
+		n.applyNext(now, out)
 		n.onValueApplied(n.Log.entryAt(n.Chosen).Value)
 	}
 	for len(proposer.Batches) > 0 && proposer.Batches[0] <= n.Chosen {
 		proposer.Batches = proposer.Batches[1:]
 	}
-	n.informLearners(first, out) // This comes first, because afterApply may compact these slots.
+	for to := range proposer.Peers {
+		n.sendBacklog(now, to, out) // This comes first, because afterApply may compact the slots.
+	}
 	n.afterApply(out)
 	if !n.isMember(n.Position, n.Chosen+1) {
 		n.broadcastCommit(out)
@@ -219,43 +236,8 @@ func (n *Node) advanceChosen(now time.Duration, out *protocols.Effects) {
 		n.stepDown("is no longer a member", out)
 		return
 	}
-	if !n.propose(out) {
+	if !n.propose(now, out) {
 		n.broadcastCommit(out)
 	}
 	n.establish(now, out)
-}
-
-// resendAccepts proposes the undecided slots again to the acceptors that have not voted for them
-// within a heartbeat interval (half a tick).
-func (n *Node) resendAccepts(out *protocols.Effects) {
-	proposer := &n.Proposer
-	for i := range proposer.Open {
-		proposer.Open[i].Age++
-	}
-	for p, id := range n.Nodes {
-		if p == n.Position {
-			continue
-		}
-		for i := 0; i < len(proposer.Open); i++ {
-			first := i
-			var values []protocols.Record
-			for bytes := 0; i < len(proposer.Open) && len(values) < n.Options.MaxBatchSize && bytes < maxBatchBytes &&
-				n.needsResend(p, &proposer.Open[i], n.Chosen+1+uint64(i)); i++ {
-				values = append(values, n.Log.entryAt(n.Chosen+1+uint64(i)).Value)
-				bytes += sizeOf(values[len(values)-1])
-			}
-			if len(values) > 0 {
-				i--
-				out.Send(id, n.newAccept(n.Chosen+1+uint64(first), values))
-			}
-		}
-	}
-}
-
-// needsResend reports whether it is time to send the leader's Accept for the given slot again to
-// the acceptor n.Nodes[position]. The parameter proposal holds the slot's votes so far, and how
-// long the leader has waited for them.
-func (n *Node) needsResend(position int, proposal *OpenSlot, slot uint64) bool {
-	return proposal.Age > 1 && !proposal.Chosen && proposal.Votes&bit(position) == 0 && n.configurationAt(slot).Voters&bit(position) != 0 &&
-		proposal.Age%resendInterval(sizeOf(n.Log.entryAt(slot).Value)) == 0
 }

@@ -32,7 +32,7 @@ func TestBatchesOfLargeValues(t *testing.T) {
 		if most != c.batch || int(cluster.nodes[1].Chosen) < c.commands {
 			t.Errorf("%d values of %d bytes: up to %d a message, want %d; %d are chosen", c.commands, c.size, most, c.batch, cluster.nodes[1].Chosen)
 		}
-		learned := cluster.nodes[1].newLearn(cluster.nodes[1].Log.First)
+		learned := cluster.nodes[1].newLearn(cluster.nodes[1].Log.First, cluster.nodes[1].Chosen, maxBatchBytes)
 		if len(learned.Values) > max(c.batch, minLearnBatch) || c.size >= 100<<10 && len(learned.Values) > c.batch {
 			t.Errorf("%d values of %d bytes are in one Learn", len(learned.Values), c.size)
 		}

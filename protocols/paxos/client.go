@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -28,10 +29,10 @@ type PendingWrite struct {
 	Submitted bool
 	// Age counts the heartbeat intervals since the client last sent the request.
 	Age uint64
-	// ForwardedTo is the leader to which the command was last forwarded. It is set only for large
-	// commands (at least maxBatchBytes). Those are resent only rarely, and this field lets the node
-	// resend them at once when the leader changes.
-	ForwardedTo protocols.NodeID
+	// Admitted is true once Node.WriteWindow has had room for the command.
+	Admitted bool
+	// SinceSent counts the heartbeat intervals since the command was last submitted.
+	SinceSent uint64
 	// ReplyAfter is the slot that must be chosen before the client gets its reply. It is set only
 	// for an applied membership change, to the first slot of the new configuration; otherwise it is
 	// 0.
@@ -81,13 +82,16 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 		return
 	}
 	w := n.addPendingWrite(e)
+	if w == nil {
+		return
+	}
 	if answered {
 		w.Submitted, w.ReplyAfter = true, n.latestConfiguration().From
 		n.finishWrites(out)
 		return
 	}
 	n.submit(now, w, out)
-	n.proposeIfLeader(out)
+	n.proposeIfLeader(now, out)
 }
 
 // outOfSlots reports whether the log has a fixed number of slots, as in single-decree Paxos, and
@@ -101,7 +105,8 @@ func (n *Node) isPending(e protocols.Requested) bool {
 }
 
 // addPendingWrite adds the client request e to n.Writes and returns its entry. The entry replaces
-// an earlier request of the same client, which the client has abandoned.
+// an earlier request of the same client, which the client has abandoned. It returns nil if e is
+// itself such a request, and has arrived late.
 func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
 	at := slices.IndexFunc(n.Writes, func(w PendingWrite) bool { return w.Client == e.Client && e.Client != 0 })
 	if at < 0 {
@@ -109,6 +114,9 @@ func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
 		at = len(n.Writes) - 1
 	}
 	w := &n.Writes[at]
+	if w.Request > e.Request {
+		return nil
+	}
 	if w.Client == e.Client && w.Request == e.Request {
 		w.Age = 0
 		return w
@@ -123,9 +131,11 @@ func (n *Node) addPendingWrite(e protocols.Requested) *PendingWrite {
 func (n *Node) submit(now time.Duration, w *PendingWrite, out *protocols.Effects) {
 	switch {
 	case w.ReplyAfter > 0:
+	case w.Submitted && w.Client == 0: // Without a session, every copy would be executed.
 	case n.isLeader():
-		w.Submitted = true
-		n.enqueue(Command{Client: w.Client, Request: w.Request, Command: w.Command})
+		if n.admitWrite(now, w) {
+			n.enqueue(Command{Client: w.Client, Request: w.Request, Command: w.Command})
+		}
 	case n.Options.AllPropose:
 		// If the timer runs although nothing has failed, it is only waiting for a leader.
 		if n.Proposer.Stage == 0 && (!n.ElectionTimerSet || n.FailedAttempts == 0) && n.isAcceptor(n.Chosen+1) && !n.DiskHealth.Stalled {
@@ -133,23 +143,63 @@ func (n *Node) submit(now time.Duration, w *PendingWrite, out *protocols.Effects
 			n.prepare(now, out)
 		}
 	case n.Leader != 0 && n.Leader != n.Self:
-		w.Submitted = true
-		if kv.SizeOf(w.Command) >= maxBatchBytes {
-			w.ForwardedTo = n.Leader
+		if n.admitWrite(now, w) {
+			out.Send(n.Leader, Forward{Client: w.Client, Request: w.Request, Command: w.Command})
 		}
-		out.Send(n.Leader, Forward{Client: w.Client, Request: w.Request, Command: w.Command})
 	}
+}
+
+// admitWrite reports whether flow control lets w go to the leader now, and records that if so.
+func (n *Node) admitWrite(now time.Duration, w *PendingWrite) bool {
+	window, timeout := &n.WriteWindow, n.Options.electionTimeout()
+	if n.WriteLeader != n.Leader || window.IsStuck(now, timeout) {
+		n.resetWriteWindow()
+	}
+	bytes := flow.EntryOverhead + kv.SizeOf(w.Command)
+	switch {
+	case w.Admitted:
+		if !window.IsOverdue(n.Options.duration(w.SinceSent), bytes, timeout) {
+			return false
+		}
+	case window.IsFull():
+		return false
+	default:
+		window.Add(now, flow.WriteID(w.Client, w.Request), bytes)
+	}
+	w.Submitted = true
+	w.Admitted = true
+	w.SinceSent = 0
+	return true
+}
+
+// resetWriteWindow makes all writes wait for the window again, because the leader is new or they seem lost.
+func (n *Node) resetWriteWindow() {
+	n.WriteLeader = n.Leader
+	n.WriteWindow.Clear()
+	for i := range n.Writes {
+		n.Writes[i].Admitted = false
+	}
+}
+
+// submitWaiting submits the writes that wait for room in the window, oldest first.
+func (n *Node) submitWaiting(now time.Duration, out *protocols.Effects) {
+	for i := 0; i < len(n.Writes) && !n.WriteWindow.IsFull(); i++ {
+		if !n.Writes[i].Admitted {
+			n.submit(now, &n.Writes[i], out)
+		}
+	}
+	n.proposeIfLeader(now, out)
 }
 
 // handle queues a forwarded command at the leader, unless the command was already executed or the
 // queue is full.
-func (m Forward) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects) {
+func (m Forward) handle(n *Node, now time.Duration, _ int, out *protocols.Effects) {
 	if !n.isLeader() || len(n.Proposer.Queue) >= maxQueueLength {
 		return
 	}
 	if _, answered, obsolete := n.Sessions.CachedResult(m.Client, m.Request); !answered && !obsolete {
 		n.enqueue(Command(m))
-		n.proposeIfLeader(out)
+		n.proposeIfLeader(now, out)
 	}
 }
 
@@ -159,6 +209,9 @@ func (m Forward) handle(n *Node, _ time.Duration, _ int, out *protocols.Effects)
 // (Bronson et al., "Metastable failures in distributed systems", HotOS 2021).
 func (n *Node) enqueue(c Command) {
 	proposer := &n.Proposer
+	if change, ok := c.Command.(protocols.Reconfigure); ok && !n.knowsDisksOfQuorum(change.Members) {
+		return // The request is submitted again, or times out.
+	}
 	c.Nonce = proposer.Nonce
 	if c.Client == 0 {
 		proposer.Queue = append(proposer.Queue, c)
@@ -185,21 +238,17 @@ func (n *Node) enqueue(c Command) {
 }
 
 // proposeIfLeader proposes the queued commands if this node is the established leader.
-func (n *Node) proposeIfLeader(out *protocols.Effects) {
+func (n *Node) proposeIfLeader(now time.Duration, out *protocols.Effects) {
 	if n.isLeader() {
-		n.propose(out)
+		n.propose(now, out)
 	}
 }
 
 // serveWaitingClients submits the writes and reads that arrived before this node became the
 // established leader.
 func (n *Node) serveWaitingClients(now time.Duration, out *protocols.Effects) {
-	for i := range n.Writes {
-		if w := &n.Writes[i]; !w.Submitted || w.Client != 0 {
-			n.submit(now, w, out)
-		}
-	}
-	n.propose(out)
+	n.resetWriteWindow()
+	n.submitWaiting(now, out)
 	n.requestReadIndex(now, out)
 }
 
@@ -221,6 +270,17 @@ func (n *Node) replyToWrite(c *Command, result protocols.Result, fresh bool, out
 	if _, answered, _ := n.Sessions.CachedResult(c.Client, c.Request); fresh || answered { // Otherwise the client has moved on to a later request.
 		out.Reply(c.Client, c.Request, result)
 	}
+}
+
+// finishWritesInSnapshot answers the waiting writes that a snapshot has executed. This node never applies
+// their slots.
+func (n *Node) finishWritesInSnapshot(out *protocols.Effects) {
+	for _, w := range slices.Clone(n.Writes) {
+		if result, answered, _ := n.Sessions.CachedResult(w.Client, w.Request); answered {
+			n.replyToWrite(&Command{Client: w.Client, Request: w.Request, Command: w.Command}, result, false, out)
+		}
+	}
+	n.resetWriteWindow()
 }
 
 // finishWrites replies to the clients whose membership changes have come into force. If the log has
@@ -255,16 +315,18 @@ func (n *Node) finishWriteInFullLog(w *PendingWrite, out *protocols.Effects) {
 // clientsOnTick forwards pending requests again and drops those that have timed out. The leader
 // also proposes the expiry of idle sessions.
 func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
+	n.Overload.OnTick(n.Leader != 0 && len(n.Writes) > 0 && n.WriteWindow.IsFull())
 	for i := 0; i < len(n.Writes); i++ {
 		w := &n.Writes[i]
 		w.Age++
+		w.SinceSent++
 		switch {
-		case !w.Submitted && w.Age > n.requestTimeout():
-			out.Refuse(w.Client, w.Request, protocols.NoQuorum)
+		case !w.Submitted && w.Age > n.Overload.MaxWait(n.requestTimeout(), n.Options.ElectionTimeout):
+			out.Refuse(w.Client, w.Request, n.Overload.Refusal())
 		case w.Age > 8*n.requestTimeout():
 			// The client has given up long ago.
 		default:
-			if n.shouldForward(w) {
+			if !w.Submitted || n.starvedBytes() == 0 { // On a stream a copy would block the report of its loss.
 				n.submit(now, w, out)
 			}
 			continue
@@ -280,5 +342,5 @@ func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
 			n.enqueue(Command{Command: expire})
 		}
 	}
-	n.proposeIfLeader(out)
+	n.proposeIfLeader(now, out)
 }

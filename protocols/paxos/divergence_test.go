@@ -27,12 +27,16 @@ func TestDivergedLog(t *testing.T) {
 			write(here, c.here, "here")
 			write(there, c.there, "there")
 			here.nodes[3] = there.nodes[3]
-			for range 3 {
-				here.tick(1)
-				here.tick(3)
-				here.drain()
+			wait := func() {
+				for range 3 {
+					here.tick(1)
+					here.tick(3)
+					here.drain()
+				}
 			}
+			wait()
 			write(here, c.here+20, "here")
+			wait() // A large reply is repeated only after a heartbeat.
 			one, three := here.nodes[1], here.nodes[3]
 			if three.DivergedFrom != 0 || three.Chosen != one.Chosen || three.Lineage != one.Lineage || !reflect.DeepEqual(three.Sessions.Snapshot(), one.Sessions.Snapshot()) {
 				t.Errorf("node 3 is apart from node %d, with %d slots chosen of %d", three.DivergedFrom, three.Chosen, one.Chosen)

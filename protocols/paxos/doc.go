@@ -22,7 +22,7 @@
 //     (promise_parts.go).
 //   - Phase 2 (accept.go): Accept → Accepted. In steady state a batch of commands costs only
 //     these two message delays and one fsync per acceptor. Large commands get more time
-//     (large_values.go).
+//     (large_values.go), and nothing is sent into a full link (flow_control.go).
 //   - Learning (learn.go): the leader announces how far the log is chosen. A node that
 //     voted in the leader's ballot knows the values. Other nodes request them, and nodes that
 //     are far behind fetch a snapshot in parts (storage.go).
@@ -72,6 +72,9 @@
 // (1-drift)·t and (1+drift)·t, and is never set while the node runs. If that is violated,
 // reads may be stale, but nothing else breaks.
 //
+// Progress needs links that carry one command within the election timeout, and one part of a
+// snapshot within four.
+//
 // Q1 and Q2 may differ (flexible quorums), as long as q1 + q2 is more than the
 // number of members.
 //
@@ -86,6 +89,29 @@
 //   - force-order: no promise or vote is sent before it is on disk.
 //   - one-leader-an-epoch, epoch-established-once: ballots are unique.
 //   - the rules of package steprule, which observer.go checks at each step of a node.
+//
+// # Premises of the proof
+//
+// Each premise is followed by the step rules, invariants and assertions that guard it.
+//
+//   - No ballot is started twice, even after a restart: election-quorum, force-order on Prepare,
+//     and an assertion in prepare.
+//   - A ballot has one value in each slot: one-value-a-ballot, and an assertion in accept.
+//   - A promise never decreases, and nothing is accepted below it: monotonic-state, stale-message,
+//     and assertions in Step and accept.
+//   - Promises and votes are on disk before they are sent, and survive a restart: force-order, recovery.
+//   - A promise reports every vote, and phase 2 waits for a quorum of promises: election-quorum.
+//   - The leader proposes the reported value of the highest ballot: p2c, and assertProposer.
+//   - Quorums of the two phases intersect: quorumProblem rejects any settings, change of members or
+//     received snapshot with which they would not.
+//   - A value is learned only if a quorum has accepted it in one ballot: commit-quorum.
+//   - The members that vote on a slot are known before it is proposed, and a quorum of them has
+//     promised: membership-change, election-quorum, and an assertion in sendAccept.
+//   - Slots are applied in order, and only chosen ones are compacted: assertions in applyNext and
+//     saveSnapshot.
+//   - A read is confirmed by replies to heartbeats that were sent after it began: read-quorum.
+//   - A lease is counted from the sending of the heartbeat. A grant binds until it ends, despite
+//     restarts and grants to other nodes: lease-grant.
 //
 // # Sources
 //

@@ -42,6 +42,7 @@ func (n *Node) follow(from int, ballot Ballot, out *protocols.Effects) {
 // resetElectionTimer restarts the election timeout, because a leader or candidate was heard.
 func (n *Node) resetElectionTimer(out *protocols.Effects) {
 	n.Silence = 0
+	n.IsSuccessor = false
 	if n.ElectionTimerSet {
 		n.ElectionTimerSet = false
 		out.CancelTimer(protocols.Timer{Name: timerElection})
@@ -108,13 +109,22 @@ func (n *Node) handOver(successor protocols.NodeID, out *protocols.Effects) bool
 	return true
 }
 
-// handle makes the receiver take over from a leader that is stepping down. It starts phase 1 at
-// once, without a pre-vote, if it is an acceptor and has promised no higher ballot.
+// handle makes the receiver take over from a leader that is stepping down. It starts phase 1 without a
+// pre-vote as soon as no lease binds it, if it is an acceptor and has promised no higher ballot.
 func (m Handover) handle(n *Node, now time.Duration, _ int, out *protocols.Effects) {
-	if m.Ballot >= n.Promised && n.Proposer.Stage < Preparing && n.isAcceptor(n.Chosen+1) {
-		n.resetElectionTimer(out)
-		n.prepare(now, out)
+	if m.Ballot < n.Promised || n.Proposer.Stage >= Preparing || !n.isAcceptor(n.Chosen+1) {
+		return
 	}
+	n.resetElectionTimer(out)
+	if !n.leaseForbids(now, n.Self) {
+		n.prepare(now, out)
+		return
+	}
+	n.Leader = 0
+	n.IsSuccessor = true
+	n.ElectionTimerSet = true
+	wait := n.Options.GranterLease + n.Options.Tick/2 // The other nodes' grants may end a little later.
+	out.SetTimer(protocols.Timer{Name: timerElection}, wait, wait)
 }
 
 // handle processes m, an acceptor's rejection of a ballot. If that is node n's current ballot, n
@@ -149,7 +159,7 @@ func (n *Node) electionOnTick(now time.Duration, out *protocols.Effects) {
 		if proposer.Age++; proposer.Age > n.stageTimeout() {
 			n.reportQuorumLoss(out)
 			n.stepDownWithoutQuorum("no quorum answered in time", out)
-			n.Silence = n.Options.ElectionTimeout
+			n.Silence = n.silenceTimeout()
 			n.FailedAttempts++
 		} else {
 			n.repeatAttempt(out)
@@ -158,7 +168,7 @@ func (n *Node) electionOnTick(now time.Duration, out *protocols.Effects) {
 	if proposer.Stage != 0 {
 		return
 	}
-	if n.Silence = min(n.Silence+1, n.Options.ElectionTimeout); n.Silence < n.Options.ElectionTimeout {
+	if n.Silence = min(n.Silence+1, n.silenceTimeout()); n.Silence < n.silenceTimeout() {
 		return
 	}
 	n.Leader = 0
@@ -215,12 +225,14 @@ func (n *Node) repeatAttempt(out *protocols.Effects) {
 // has found a leader meanwhile or cannot lead.
 func (n *Node) onElectionTimer(now time.Duration, out *protocols.Effects) {
 	n.ElectionTimerSet = false
+	skipsPreVote := !n.Options.PreVote || n.Options.AllPropose || n.IsSuccessor
+	n.IsSuccessor = false
 	votes := n.isAcceptor(n.Chosen + 1)
 	wanted := votes && n.Options.AllPropose && len(n.Writes) > 0
 	if n.Proposer.Stage != 0 || n.Leader != 0 && !wanted || !n.isMember(n.Position, n.Chosen+1) || n.DiskHealth.Stalled {
 		return
 	}
-	if votes && !n.QuorumLossReported && (!n.Options.PreVote || n.Options.AllPropose) {
+	if votes && !n.QuorumLossReported && skipsPreVote {
 		n.prepare(now, out)
 		return
 	}
@@ -254,7 +266,7 @@ func (m PreVote) handle(n *Node, _ time.Duration, from int, out *protocols.Effec
 	n.observeBallot(m.Ballot)
 	out.Send(n.Nodes[from], PreVoteReply{
 		Ballot: m.Ballot, Disk: n.Incarnation.Disk, Promised: n.Promised, Chosen: n.Chosen,
-		Granted: m.Ballot > n.Promised && n.Proposer.Stage < Preparing && n.Silence >= n.Options.ElectionTimeout,
+		Granted: m.Ballot > n.Promised && n.Proposer.Stage < Preparing && n.Silence >= n.silenceTimeout(),
 	})
 }
 

@@ -23,9 +23,15 @@ import (
 //     attempt without that promise. The other acceptors have those values as votes.
 
 // electionTimeout returns the election timeout as a duration.
-func (o *Options) electionTimeout() time.Duration {
-	return time.Duration(o.ElectionTimeout) * o.Tick / 2
+func (o *Options) electionTimeout() time.Duration { return o.duration(o.ElectionTimeout) }
+
+// duration returns the length of the given number of heartbeat intervals.
+func (o *Options) duration(intervals uint64) time.Duration {
+	return time.Duration(intervals) * o.Tick / 2
 }
+
+// intervals returns the number of whole heartbeat intervals in d.
+func (o *Options) intervals(d time.Duration) uint64 { return uint64(2 * d / o.Tick) }
 
 // commitTimeout returns how long a leader waits for the next slot to be chosen before it steps
 // down. The timeout leaves room for one retransmission, and for an acceptor to finish an earlier
@@ -63,6 +69,7 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	timeout := n.Options.commitTimeout() + time.Duration(proposer.OpenBytes/minBytesPerHalfTick)*n.Options.Tick/2
+	timeout += n.Options.duration(n.Grace.Intervals)
 	isWaiting := proposer.Stage == Preparing || len(proposer.Open) > 0 || n.awaitsNewMembers()
 	if proposer.Progress.Check(now, isWaiting, timeout) && proposer.Stage != Preparing {
 		n.Candidacy.GiveWay(grayfailure.CannotCommit, n.Options.initialBackoff(), out)
@@ -131,7 +138,8 @@ func (n *Node) watchForwardedWrites() {
 // starvedBytes reports whether the network seems to lose the large writes that this follower
 // forwards to the leader. It returns the size in bytes from which writes get lost, or 0 if none do.
 func (n *Node) starvedBytes() int {
-	return n.Starvation.Report(n.Leader, n.Options.ElectionTimeout)
+	usual := n.Options.intervals(n.WriteWindow.RoundTrip)
+	return n.Starvation.Report(n.Leader, n.Options.ElectionTimeout+min(usual, 2*n.Options.ElectionTimeout))
 }
 
 // probeLargeMessages lets the leader test whether large messages get through. m is a heartbeat
@@ -139,7 +147,7 @@ func (n *Node) starvedBytes() int {
 // its heartbeats to the size of those writes. It stops once a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(from int, m *HeartbeatReply) {
 	switch proposer := &n.Proposer; {
-	case proposer.Padding == "" && m.StarvedBytes > 0:
+	case proposer.Padding == "" && m.StarvedBytes > 0 && !proposer.Peers[from].Window.IsBusy(): // A busy link explains the wait.
 		proposer.Padding, proposer.PaddingEchoes = grayfailure.NewPadding(m.StarvedBytes), bit(n.Position)
 	case proposer.Padding != "" && m.Padding == proposer.Padding:
 		proposer.PaddingEchoes |= bit(from)

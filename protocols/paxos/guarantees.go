@@ -40,8 +40,10 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	slots := int(r.Number("snapshot", 1)) + int(r.Number("retain", 0))
 	g.LengthsMax = map[string]int{"Log.Entries": slots, "Disk.Log": slots, "Node.Configurations": slots}
 	if !isLive {
-		g.Waived = []string{"termination", "convergence"}
+		g.Waived = []string{"liveness", "convergence"}
 	}
+	g.ToleratesOverload = true
+	g.ToleratesPartialPartitions = isLive && config.Parameters["prevote"] == "on" // Otherwise a node that hears no leader deposes each.
 	switch config.Parameters["reads"] {
 	case "local":
 		g.Waived = append(g.Waived, "linearizable")

@@ -2,15 +2,12 @@ package paxos
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
-// A few large commands can keep links and disks busy for seconds. If they were resent as
-// often as small ones during that time, nothing else would get done, and the overload would
-// persist after the clients are gone (Bronson, Aghayev, Charapko, Zhu, "Metastable failures
-// in distributed systems", HotOS 2021). So large commands are resent less often; few are in
-// flight at a time, or the heartbeats behind them would be late; and an attempt to lead is
-// given the time it needs.
+// A few large commands can keep links and disks busy for seconds. So few are in progress at a time,
+// and an attempt to lead is given the time it needs.
 
 // maxBatchBytes is the total size of commands at which a message takes no more of them, so that it
 // fits in a transport frame.
@@ -35,24 +32,6 @@ const (
 	minBytesPerHalfTick = 64 << 10
 )
 
-// resendInterval returns the number of heartbeat intervals between retransmissions of a value that
-// is bytes long.
-func resendInterval(bytes int) uint64 { return 1 + uint64(bytes/maxBatchBytes) }
-
-// shouldForward reports whether a client's pending write should be forwarded to the leader now, for
-// the first time or as a retransmission. A command without a session is never retransmitted,
-// because every copy would be executed.
-func (n *Node) shouldForward(w *PendingWrite) bool {
-	if !w.Submitted {
-		return true
-	}
-	if n.starvedBytes() > 0 {
-		return false // On a stream the command would block the report of its loss.
-	}
-	pause := resendInterval(kv.SizeOf(w.Command))
-	return w.Client != 0 && (w.Age%pause == 0 || pause > 1 && w.ForwardedTo != n.Leader)
-}
-
 // openBytes returns the total size of the values that this node has accepted but not yet applied.
 func (n *Node) openBytes() (bytes int) {
 	for slot := max(n.Chosen+1, n.Log.First); slot < n.Log.nextSlot(); slot++ {
@@ -67,8 +46,48 @@ func (n *Node) openBytes() (bytes int) {
 // the leader (pre-vote, phase 1, or finishing earlier leaders' slots). The timeout grows with the
 // size of the values that are accepted but not yet applied.
 func (n *Node) stageTimeout() uint64 {
-	return n.Proposer.Timeout + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
+	return n.Proposer.Timeout + n.Grace.Intervals + uint64(n.Proposer.OpenBytes/minBytesPerHalfTick)
 }
+
+// Grace lengthens a node's timeouts while ballots fail over large values. A link carries no heartbeat while
+// it transmits a value, and every ballot transmits the undecided values again. If that takes longer than the
+// timeouts, no ballot succeeds until both the leader and its followers wait longer.
+type Grace struct {
+	// Intervals is the number of heartbeat intervals that is added to the timeouts.
+	Intervals uint64
+	// Bytes is the largest size that has been observed since the node last promised a ballot, or 0.
+	Bytes int
+}
+
+// minGraceBytes is the size below which values are not taken for the cause of a failed ballot.
+const minGraceBytes = 8 << 10
+
+// observe records that the next ballot may have to transmit values of the given size.
+func (g *Grace) observe(bytes int) {
+	if bytes >= minGraceBytes {
+		g.Bytes = max(g.Bytes, bytes)
+	}
+}
+
+// extendGrace doubles the grace period for a new ballot, up to what the values need on the thinnest link.
+func (n *Node) extendGrace() {
+	g, timeout := &n.Grace, n.Options.ElectionTimeout
+	g.observe(n.openBytes())
+	needed := n.Options.intervals(flow.MaxTransmission(g.Bytes))
+	extended := min(2*g.Intervals+timeout, needed, timeout<<maxBackoffDoublings)
+	*g = Grace{Intervals: max(g.Intervals, extended)}
+}
+
+// graceOnTick shortens the grace period while the node is the established leader, or hears a leader.
+func (n *Node) graceOnTick() {
+	hearsLeader := n.Leader != 0 && n.Leader != n.Self && n.Silence == 0
+	if hearsLeader || n.isLeader() {
+		n.Grace = Grace{Intervals: max(n.Grace.Intervals, 1) - 1}
+	}
+}
+
+// silenceTimeout returns the number of heartbeat intervals after which a silent leader is presumed dead.
+func (n *Node) silenceTimeout() uint64 { return n.Options.ElectionTimeout + n.Grace.Intervals }
 
 // onValueApplied updates the leader's bookkeeping after a value has been applied. It subtracts the
 // value's size from the count of bytes that are proposed but not yet applied.

@@ -14,6 +14,15 @@ func (c *cluster) tick(id protocols.NodeID) {
 	c.step(id, protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
 }
 
+// openWindows gives node 1 the windows of a leader that has measured very fast links.
+func (c *cluster) openWindows() {
+	n := c.nodes[1]
+	n.WriteWindow.Limit = 1 << 30
+	for i := range n.Proposer.Peers {
+		n.Proposer.Peers[i].Window.Limit = 1 << 30
+	}
+}
+
 // TestCommandWithoutSessionIsExecutedOnce checks that a command without a client session is never
 // forwarded twice, because the leader could not detect the duplicate.
 func TestCommandWithoutSessionIsExecutedOnce(t *testing.T) {
@@ -33,9 +42,9 @@ func TestCommandWithoutSessionIsExecutedOnce(t *testing.T) {
 }
 
 // TestLargeCommandsAreRepeatedSeldom checks that in ten half ticks without a reply a large command
-// is forwarded and proposed only once, while a small one is retransmitted.
+// is forwarded and proposed only once, while a small one is retransmitted until its copies add up.
 func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
-	for _, test := range []struct{ bytes, submits, accepts int }{{4 << 20, 1, 2}, {10, 11, 20}} {
+	for _, test := range []struct{ bytes, submits, accepts int }{{4 << 20, 1, 2}, {10, 11, 18}} {
 		c := newCluster(t, nil)
 		command := kv.Command{Op: kv.Put, Key: "k", Value: strings.Repeat("v", test.bytes)}
 		count := func() (submits, accepts int) {
@@ -73,6 +82,7 @@ func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
 // bytes as well as in slots.
 func TestLogOfLargeValuesIsCut(t *testing.T) {
 	c := newCluster(t, nil)
+	c.openWindows()
 	value := strings.Repeat("v", 1<<20)
 	for i := range 100 {
 		c.step(1, protocols.Requested{

@@ -3,6 +3,7 @@ package paxos
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"quorumlab/protocols"
 )
@@ -139,6 +140,23 @@ func (n *Node) isValidMembership(members []protocols.NodeID) bool {
 	return protocols.ValidMembers(members, n.Nodes) && n.Options.quorumProblem(len(members)) == ""
 }
 
+// knowsDisksOfQuorum reports whether enough of the given members could vote with the disks that a change would
+// list for them. Otherwise they could never choose their own readmission. The leader must have heard from
+// a new member, because on a real server only the initial members begin with disk 0.
+func (n *Node) knowsDisksOfQuorum(members []protocols.NodeID) bool {
+	count := 0
+	for p, id := range n.Nodes {
+		isKnown := n.latestConfiguration().Voters&bit(p) != 0
+		if n.Proposer.AckedRound[p] > 0 {
+			isKnown = n.Proposer.AckedDisk[p] == n.Disks[p]
+		}
+		if isKnown && slices.Contains(members, id) {
+			count++
+		}
+	}
+	return count >= max(quorumSize(n.Options.Q1, len(members)), quorumSize(n.Options.Q2, len(members)))
+}
+
 // quorumProblem explains why the configured quorum sizes do not work for the given number of
 // members. It returns "" if they do.
 func (o *Options) quorumProblem(memberCount int) string {
@@ -231,7 +249,7 @@ func (n *Node) readmit(r Readmission, out *protocols.Effects) {
 // proposeReadmissions restores the voting rights of nodes whose disks were replaced. Such a node
 // may not vote, because it has forgotten its promises. When its heartbeat replies reveal the new
 // disk, the leader proposes a log entry that lets the node vote again.
-func (n *Node) proposeReadmissions(out *protocols.Effects) {
+func (n *Node) proposeReadmissions(now time.Duration, out *protocols.Effects) {
 	proposer := &n.Proposer
 	if !n.isLeader() {
 		return
@@ -242,7 +260,7 @@ func (n *Node) proposeReadmissions(out *protocols.Effects) {
 			proposer.Queue = append(proposer.Queue, r)
 		}
 	}
-	n.propose(out)
+	n.propose(now, out)
 }
 
 // isProposing reports whether the leader has value in its queue of values to propose, or has

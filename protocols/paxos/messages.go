@@ -197,6 +197,9 @@ type HeartbeatReply struct {
 	// Padding echoes the filler in the Heartbeat, with which the leader tests whether large
 	// messages get through. It is usually empty.
 	Padding grayfailure.Padding
+	// Learned is the slot up to which the sender has applied the log, if it does not vote. Such a node
+	// acknowledges values in no other way.
+	Learned uint64
 }
 
 // PreVote asks whether the receiver would promise a ballot. It changes no durable state.
@@ -224,6 +227,8 @@ type PreVoteReply struct {
 type LearnRequest struct {
 	// From is the first slot that the sender lacks. The value 0 requests a snapshot in any case.
 	From uint64
+	// Last is the last slot that the sender lacks before a proposal of its leader, or 0 if it has none.
+	Last uint64
 }
 
 // Learn carries the chosen values of consecutive slots.

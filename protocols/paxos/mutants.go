@@ -160,6 +160,14 @@ var mutants = []protocols.Mutant{
 		Rule:            mutant.Before(overrideGrant),
 	},
 	{
+		Name: "paxos-lease-replaced", Property: "lease-grant",
+		Bug:      "a heartbeat, even a late one of a former leader, ends the lease that was granted to another node",
+		Source:   "an earlier version of this package; sofa-jraft #25",
+		Scenario: "paxos-restarts", Seeds: 1000,
+		Check: protocols.MutantCheck{DefaultModel: "leases-and-crashes"},
+		Rule:  mutant.After(forgetEarlierGrants),
+	},
+	{
 		Name: "paxos-read-index-reused", Property: "linearizable",
 		Bug:      "a read index is also used for reads that arrived after it was requested",
 		Source:   "etcd #20418: a read index reused across retries",
@@ -177,7 +185,7 @@ var mutants = []protocols.Mutant{
 		Rule:  mutant.After(endSession),
 	},
 	{
-		Name: "paxos-leader-never-gives-way", Property: "termination",
+		Name: "paxos-leader-never-gives-way", Property: "liveness",
 		Bug:      "a leader stays as long as its heartbeats are answered, although its large messages are lost",
 		Source:   "an earlier version of this package",
 		Scenario: "paxos-gray-failures", Seeds: 20,
@@ -187,7 +195,7 @@ var mutants = []protocols.Mutant{
 		}),
 	},
 	{
-		Name: "paxos-read-index-not-repeated", Property: "progress",
+		Name: "paxos-read-index-not-repeated", Property: "liveness",
 		Bug:      "a follower does not repeat a lost request for a read index, so all its later reads starve",
 		Source:   "TiKV, pull request 6348",
 		Scenario: "paxos-lost-read-request", Seeds: 5,
@@ -346,6 +354,9 @@ func forgetGrants(n *Node, event protocols.Event, _ *protocols.Effects) {
 		n.Lease = LeaseGrant{}
 	}
 }
+
+// forgetEarlierGrants is a planted bug in which a node is bound only by the last lease that it has granted.
+func forgetEarlierGrants(n *Node, _ protocols.Event, _ *protocols.Effects) { n.Lease.EarlierUntil = 0 }
 
 // overrideGrant is a planted bug in which a candidate ignores the lease that it has granted to the
 // current leader, by treating it as granted to itself.

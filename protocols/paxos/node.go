@@ -35,9 +35,10 @@ const (
 
 // Step handles one event, such as a message, a timer or a completed disk write, and appends the
 // node's reactions to out. Timeouts are counted in timer ticks. The current time is used only for
-// leases, to give each ballot a unique nonce, and to detect a stalled disk or leader.
+// leases and flow control, to give each ballot a unique nonce, and to detect a stalled disk or leader.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	promised, chosen, hadDiverged := n.Promised, n.Chosen, n.DivergedFrom != 0
+	wasFull := n.WriteWindow.IsFull()
 	switch e := event.(type) {
 	case protocols.Received:
 		position, known := n.positionOf(e.From)
@@ -60,6 +61,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Recovered:
 		n.onRecovered(now, e.Disk, out)
 	case protocols.Disconnected: // Lost messages are retransmitted on a later tick.
+	}
+	if wasFull && !n.WriteWindow.IsFull() && n.DivergedFrom == 0 {
+		n.submitWaiting(now, out)
 	}
 	n.flush(out)
 	n.checkHealth(now, out)
@@ -105,6 +109,7 @@ func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	n.watchForwardedWrites()
+	n.graceOnTick()
 	n.leaderOnTick(now, out)
 	n.electionOnTick(now, out)
 }

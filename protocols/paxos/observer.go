@@ -136,7 +136,11 @@ func (o *observer) checkStep(after *observedState) {
 		o.checkLeader()
 	}
 	o.trackReads(from, message)
+	grant := o.grant
 	o.checkEffects()
+	if s.Withheld {
+		o.grant = grant // A heartbeat that a wrapper sends late begins no lease.
+	}
 	if after.leaseExpiry > b.leaseExpiry {
 		isGranted := after.leaseExpiry <= s.Clock || o.holdsLeaseUntil(after.leaseExpiry)
 		steprule.Require(s, steprule.LeaseGrant, isGranted && after.leaseExpiry <= s.Clock+n.Options.HolderLease, "steprule.lease.no-quorum", after.leaseExpiry, 0)
@@ -180,11 +184,22 @@ var changedByRestart = []string{
 	// These come from the settings.
 	"Nodes", "Position", "Options",
 	// These are volatile.
-	"HighestSeen", "Storage", "CatchUp", "Outgoing", "Receivers", "Incoming", "Leader", "Silence", "ElectionTimerSet", "FailedAttempts", "Proposer", "Lease", "Writes", "Reads", "LastRead", "RequestedRead",
+	"HighestSeen", "Storage", "CatchUp", "Outgoing", "Receivers", "Incoming", "Leader", "Silence", "ElectionTimerSet", "FailedAttempts", "Grace", "Proposer", "Lease", "Writes", "Reads", "LastRead", "RequestedRead",
+	"LargeReplies", "WriteWindow", "Overload", "WriteLeader", "IsSuccessor",
 	// These describe the health of one process.
 	"DivergedFrom", "QuorumLossReported", "DiskHealth", "Candidacy", "Starvation", "IgnoredPromisers",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
 	"Promised", "LastDamagedSlot", "Incarnation.Boots", "Log", "Chosen", "Lineage", "DurableChosen", "Configurations", "Disks", "Sessions", "Snapshot",
+}
+
+// haveSameDisks reports whether two states agree on the disk of every node that both have in their configuration.
+func haveSameDisks(a, b *Node) bool {
+	for p, id := range a.Nodes {
+		if other, known := b.positionOf(id); known && a.Disks[p] != b.Disks[other] {
+			return false
+		}
+	}
+	return true
 }
 
 // checkRecovery compares a node that has just started with its disk, and with its state before the crash.
@@ -224,7 +239,7 @@ func (o *observer) checkRecovery(boot *steprule.Boot) {
 		}
 		if n.Chosen == previous.Chosen {
 			found, c := n.latestConfiguration(), previous.latestConfiguration()
-			steprule.RequireRecovered(s, found.From == c.From && slices.Equal(n.Disks, previous.Disks), "Configuration.From", found.From, c.From)
+			steprule.RequireRecovered(s, found.From == c.From && haveSameDisks(n, previous), "Configuration.From", found.From, c.From)
 		}
 	}
 	if hasMeta {
@@ -426,10 +441,37 @@ func (o *observer) checkNewPromise(message protocols.Message) {
 	switch message.(type) {
 	case Accept, Learn: // The ballot already has its quorum of promises.
 	default:
-		if n.Options.Reads == ReadLease && o.grant != (LeaseGrant{}) && n.Promised.Leader() != o.grant.To {
-			steprule.Require(s, steprule.LeaseGrant, s.Clock >= o.grant.Until, "steprule.lease.broken", s.Clock, o.grant.Until)
+		if n.Options.Reads == ReadLease {
+			until := o.boundUntil(n.Promised.Leader())
+			steprule.Require(s, steprule.LeaseGrant, until == 0, "steprule.lease.broken", s.Clock, until)
 		}
 	}
+}
+
+// boundUntil returns the end of the running leases that the node has granted to others than candidate,
+// or 0 if there are none.
+func (o *observer) boundUntil(candidate protocols.NodeID) time.Duration {
+	until := o.grant.Until
+	if candidate == o.grant.To {
+		until = o.grant.EarlierUntil
+	}
+	if until <= o.s.Clock {
+		return 0
+	}
+	return until
+}
+
+// checkGrant records that the node grants leader a lease, and checks that its running leases to others
+// still bind it.
+func (o *observer) checkGrant(leader protocols.NodeID) {
+	n, s := o.n, o.s
+	if n.Options.Reads != ReadLease {
+		return
+	}
+	until := o.boundUntil(leader)
+	isKept := until == 0 || n.leaseForbids(until-1, leader)
+	steprule.Require(s, steprule.LeaseGrant, isKept, "steprule.lease.forgotten", s.Clock, until)
+	o.grant = LeaseGrant{To: leader, Until: s.Clock + n.Options.GranterLease, EarlierUntil: until}
 }
 
 // checkChosen checks a step in which the node's last chosen slot has changed.
@@ -603,12 +645,13 @@ func (o *observer) checkSend(to protocols.NodeID, message protocols.Message) {
 	case Learn:
 		announced = m.First + uint64(len(m.Values)) - 1
 	case Heartbeat:
-		announced, o.grant = m.Chosen, LeaseGrant{To: n.Self, Until: s.Clock + n.Options.GranterLease}
+		announced = m.Chosen
+		o.checkGrant(n.Self)
 		if m.Ballot == c.ballot && m.Round > c.sentRound {
 			c.sentRound, c.sentAt[m.Round%observedRounds] = m.Round, s.Clock
 		}
 	case HeartbeatReply:
-		o.grant = LeaseGrant{To: to, Until: s.Clock + n.Options.GranterLease}
+		o.checkGrant(to)
 		steprule.Require(s, steprule.StaleMessage, m.Ballot >= o.before.promised, "steprule.stale-reply", m.Ballot, o.before.promised)
 		_, request := s.Received()
 		if heartbeat, ok := request.(Heartbeat); ok {

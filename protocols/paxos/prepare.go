@@ -37,6 +37,7 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	protocols.Assert(ballot > n.Promised, "a node never starts a ballot twice")
+	n.extendGrace()
 	n.Proposer = n.newProposer(now, ballot)
 	n.Leader = 0
 	n.raisePromise(ballot)
@@ -67,7 +68,7 @@ func (m Prepare) handle(n *Node, now time.Duration, from int, out *protocols.Eff
 	if !n.tryPromise(now, from, m.Ballot, out) {
 		return
 	}
-	n.sendWhenDurable(from, n.promiseOrFirstPart(m), nil, out)
+	n.sendPromise(now, from, m, out)
 	if n.Options.AllPropose && len(n.Writes) > 0 {
 		n.retryElection(now, out)
 	}
@@ -82,6 +83,7 @@ func (n *Node) tryPromise(now time.Duration, from int, ballot Ballot, out *proto
 	}
 	if ballot > n.Promised {
 		n.stepDown("promised a higher ballot", out)
+		n.extendGrace()
 		n.Leader = 0
 		n.raisePromise(ballot)
 	}
@@ -147,6 +149,7 @@ func (n *Node) votesFrom(firstSlot uint64, maxBytes int, skipBallot Ballot) (vot
 // handle processes an acceptor's promise at the candidate n. It keeps the highest-ballot vote
 // reported for each slot, and counts the promise toward a quorum. The sender is n.Nodes[from].
 func (m Promise) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	n.Grace.observe(sizeOfVotes(m.Accepted))
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {
 		return
@@ -234,11 +237,12 @@ func (n *Node) continueAttempt(now time.Duration, out *protocols.Effects) {
 		proposer.Stage, proposer.Age, proposer.OpenBytes = Recovering, 0, 0
 		proposer.Next, proposer.Progress = n.Chosen+1, grayfailure.Watchdog{}
 		proposer.Inherited = slices.DeleteFunc(proposer.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
+		proposer.Peers = slices.Repeat([]Peer{{Next: proposer.Next}}, len(n.Nodes))
 		n.Leader = n.Self
 		out.Note(protocols.Note{Kind: protocols.Role, Term: uint64(proposer.Ballot), Text: "leading"})
 		n.sendHeartbeats(now, out)
 	}
-	n.propose(out)
+	n.propose(now, out)
 	n.establish(now, out)
 }
 

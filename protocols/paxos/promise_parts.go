@@ -35,22 +35,30 @@ type PartialPromise struct {
 // voteBytes is the approximate size of a vote without its value.
 const voteBytes = 64
 
-// fitsInMessage reports whether the votes fit in one Promise.
-func fitsInMessage(votes []Vote) bool {
-	bytes := 0
+// sizeOfVotes returns the approximate size of a message with the given votes.
+func sizeOfVotes(votes []Vote) (bytes int) {
 	for i := range votes {
 		bytes += voteBytes + sizeOf(votes[i].Value)
 	}
-	return bytes < maxBatchBytes
+	return bytes
 }
 
-// promiseOrFirstPart returns the reply to m: the whole promise if it fits in one message, and otherwise
-// its first part.
-func (n *Node) promiseOrFirstPart(m Prepare) protocols.Message {
-	if promise := n.newPromise(m); fitsInMessage(promise.Accepted) {
-		return promise
+// sendPromise answers m with the whole promise if it fits in one message, and otherwise with its first part.
+func (n *Node) sendPromise(now time.Duration, to int, m Prepare, out *protocols.Effects) {
+	promise := n.newPromise(m)
+	if bytes := sizeOfVotes(promise.Accepted); bytes >= maxBatchBytes {
+		n.sendPromisePart(now, to, ContinuePrepare(m), out)
+	} else if n.admitReply(now, to, Subject{Ballot: m.Ballot, Slot: m.From}, bytes) {
+		n.sendWhenDurable(to, promise, nil, out)
 	}
-	return n.newPromisePart(ContinuePrepare(m))
+}
+
+// sendPromisePart answers m with the requested part of a promise.
+func (n *Node) sendPromisePart(now time.Duration, to int, m ContinuePrepare, out *protocols.Effects) {
+	part := n.newPromisePart(m)
+	if n.admitReply(now, to, Subject{Ballot: m.Ballot, Slot: m.From}, sizeOfVotes(part.Accepted)) {
+		n.sendWhenDurable(to, part, nil, out)
+	}
 }
 
 // newPromisePart returns the next part of a phase 1 promise that is too large for one message. The
@@ -68,7 +76,7 @@ func (n *Node) newPromisePart(m ContinuePrepare) PromisePart {
 // Promise, because only a PromisePart says at which slot its votes begin.
 func (m ContinuePrepare) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.tryPromise(now, from, m.Ballot, out) {
-		n.sendWhenDurable(from, n.newPromisePart(m), nil, out)
+		n.sendPromisePart(now, from, m, out)
 	}
 }
 
@@ -76,6 +84,7 @@ func (m ContinuePrepare) handle(n *Node, now time.Duration, from int, out *proto
 // merges the votes in that part with those already received, and requests the next part. The
 // promise counts toward a quorum once its last part has arrived and no earlier part is missing.
 func (m PromisePart) handle(n *Node, now time.Duration, from int, out *protocols.Effects) {
+	n.Grace.observe(sizeOfVotes(m.Accepted))
 	proposer := &n.Proposer
 	if proposer.Stage < Preparing || m.Ballot != proposer.Ballot || proposer.Responders&bit(from) != 0 && proposer.Disks[from] == m.Disk ||
 		n.ignoresPromise(from, m.Chosen) || n.stepDownIfBehind(m.Chosen, out) {

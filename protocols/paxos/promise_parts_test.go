@@ -22,6 +22,7 @@ func TestLeaderIsElectedAmongLargeVotes(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := newCluster(t, nil)
+	c.openWindows()
 	var command kv.Transaction
 	for i := range 8 {
 		command.Commands = append(command.Commands, kv.Command{Op: kv.Put, Key: fmt.Sprint("k", i), Value: strings.Repeat("v", 1<<20-100)})
@@ -242,7 +243,7 @@ func (s *promiseCluster) checkSent(id protocols.NodeID, message protocols.Messag
 		votes = m.Accepted
 		s.parts++
 	}
-	if len(votes) > 0 && !fitsInMessage(votes[:len(votes)-1]) {
+	if len(votes) > 0 && sizeOfVotes(votes[:len(votes)-1]) >= maxBatchBytes {
 		s.t.Fatalf("node %d tells %d votes at once", id, len(votes))
 	}
 }

@@ -88,6 +88,7 @@ func Protocol() protocols.Protocol {
 // ballots in any order, and what the observers remember of them would more than double the states.
 func checkModels() []protocols.CheckModel {
 	const noFaults = " crashes=0 losses=0 edits=0"
+	const oneCrash = "rules=on clients=1 operations=2 losses=0 edits=0 "
 	const leases = "rules=on reads=lease start=leader asks=parts contacts=back "
 	newLeader := []string{string(protocols.Leading)}
 	return []protocols.CheckModel{
@@ -105,12 +106,21 @@ func checkModels() []protocols.CheckModel {
 		{Name: "leases-and-crashes", Bounds: leases + "crashes=2 timers=1 losses=0 edits=0"},
 		{Name: "reordering", Bounds: "rules=on clients=1 links=datagram duplicates=1" + noFaults},
 		{Name: "membership", Bounds: "rules=on proposers=leader start=leader clients=1 changes=1 alpha=1 timers=1" + noFaults, Situations: []string{string(protocols.MembershipChanged)}},
-		{Name: "growth", Bounds: "rules=on members=1 clients=1 changes=1 alpha=1" + noFaults, Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "growth", Bounds: "rules=on start=leader members=1 clients=1 changes=1 alpha=1" + noFaults, Situations: []string{string(protocols.MembershipChanged)}},
 		{Name: "snapshots", Bounds: "rules=on proposers=leader start=leader clients=1 operations=2 snapshot=1 retain=0 disks=any idle=1 losses=0 edits=0"},
 		{Name: "restarting-acceptors", Bounds: "start=leader losses=0 edits=0", Situations: newLeader},
 		{Name: "partitions", Bounds: "rules=on start=leader clients=3 hints=all cuts=2" + noFaults, Situations: []string{"proposed " + textReproposed}},
 		{Name: "damaged-logs", Bounds: "rules=on clients=1 operations=2 damage=1 losses=0 edits=0", Situations: newLeader},
 		{Name: "long-logs", Bounds: "rules=on proposers=leader start=leader clients=1 contacts=all operations=8 hints=all losses=0 edits=0"},
+		{Name: "growth-and-crashes", Bounds: "rules=on members=1 clients=1 changes=1 alpha=1 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "small-phase-1-quorum", Bounds: oneCrash + "q1=1 q2=3 reads=log asks=turns", Situations: newLeader},
+		{Name: "small-phase-2-quorum", Bounds: oneCrash + "q1=3 q2=1 batch=1 pipeline=1", Situations: newLeader},
+		{Name: "single-decree", Bounds: oneCrash + "slots=1 backoff=off reads=local", Situations: newLeader},
+		{
+			Name:       "no-pre-vote",
+			Bounds:     "rules=on proposers=leader prevote=off session=1 start=leader clients=1 electionTimeout=1 idle=3 losses=0 edits=0",
+			Situations: newLeader,
+		},
 	}
 }
 

@@ -210,7 +210,8 @@ func (n *Node) answerReads(out *protocols.Effects) {
 // readsOnTick refuses the reads that have timed out, and repeats the request for a read index.
 func (n *Node) readsOnTick(now time.Duration, out *protocols.Effects) {
 	n.Reads = slices.DeleteFunc(n.Reads, func(r PendingRead) bool {
-		if r.Age <= n.requestTimeout() {
+		// While there is a leader, the answer may only be slow: it takes two round trips.
+		if r.Age <= n.requestTimeout() || n.Leader != 0 && r.Age <= 8*n.requestTimeout() {
 			return false
 		}
 		out.Refuse(r.Client, r.Request, protocols.NoQuorum)
@@ -231,7 +232,9 @@ func (n *Node) sendHeartbeats(now time.Duration, out *protocols.Effects) {
 	proposer.Round++
 	proposer.AckedRound[n.Position], proposer.AckedDisk[n.Position] = proposer.Round, n.Incarnation.Disk
 	n.grantOwnLease(now)
-	n.broadcast(allNodes, Heartbeat{Ballot: proposer.Ballot, Round: proposer.Round, Chosen: n.Chosen, Lineage: n.Lineage, Padding: proposer.Padding}, out)
+	n.announce(allNodes, func(chosen uint64) protocols.Message {
+		return Heartbeat{Ballot: proposer.Ballot, Round: proposer.Round, Chosen: chosen, Lineage: n.lineageAt(chosen), Padding: proposer.Padding}
+	}, out)
 	n.renewLease(out)
 	n.confirmReads(now, out)
 }
@@ -245,11 +248,15 @@ func (m Heartbeat) handle(n *Node, now time.Duration, from int, out *protocols.E
 	n.follow(from, m.Ballot, out)
 	n.grantLease(now, n.Nodes[from])
 	n.Starvation.OnHeartbeat(m.Padding)
-	out.Send(n.Nodes[from], HeartbeatReply{
+	reply := HeartbeatReply{
 		Ballot: m.Ballot, Round: m.Round, Disk: n.Incarnation.Disk, LastLostSlot: n.openLostVotes().Slot,
 		StarvedBytes: n.starvedBytes(), Padding: m.Padding,
-	})
-	n.learnCommit(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
+	}
+	if !n.isAcceptor(n.Chosen + 1) {
+		reply.Learned = n.Chosen
+	}
+	out.Send(n.Nodes[from], reply)
+	n.learnCommit(now, from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
 }
 
 // handle records at the leader n that the follower n.Nodes[from] has answered a heartbeat. This may
@@ -261,6 +268,8 @@ func (m HeartbeatReply) handle(n *Node, now time.Duration, from int, out *protoc
 	}
 	proposer.Silence[from] = 0
 	n.probeLargeMessages(from, &m)
+	proposer.Peers[from].Window.AckThrough(now, m.Learned, n.Options.electionTimeout())
+	n.sendBacklog(now, from, out)
 	proposer.FillUpTo = max(proposer.FillUpTo, m.LastLostSlot)
 	if proposer.Disks[from] != m.Disk && n.configurationAt(n.Chosen+1).hasAcceptor(n.Nodes[from], m.Disk) {
 		proposer.Responders &^= bit(from) // The new disk does not have the promise of the lost disk.
@@ -282,10 +291,13 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	c := n.configurationAt(n.Chosen + 1)
+	timeout := proposer.Timeout + n.Grace.Intervals
 	heard := 0
 	for p := range n.Nodes {
-		proposer.Silence[p]++
-		if p == n.Position || proposer.Silence[p] <= proposer.Timeout && (proposer.AckedRound[p] == 0 || c.hasAcceptor(n.Nodes[p], proposer.AckedDisk[p])) {
+		if !n.isLinkBusy(now, p) {
+			proposer.Silence[p]++
+		}
+		if p == n.Position || proposer.Silence[p] <= timeout && (proposer.AckedRound[p] == 0 || c.hasAcceptor(n.Nodes[p], proposer.AckedDisk[p])) {
 			heard += int(c.Voters >> uint(p) & 1)
 		}
 	}
@@ -293,8 +305,8 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 		n.stepDownWithoutQuorum("no contact with a quorum", out)
 		return
 	}
-	n.proposeReadmissions(out)
-	n.resendAccepts(out)
+	n.proposeReadmissions(now, out)
+	n.resendAccepts(now, out)
 	n.requestPromises(out)
 	n.sendHeartbeats(now, out)
 }
@@ -311,6 +323,9 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 // HolderLease = GranterLease·(1-d)/(1+d). A clock that breaks the assumption can cause stale reads,
 // but cannot change a chosen value.
 //
+// A grant does not end an earlier one to another node. The heartbeat may be a late one of a former
+// leader. Even a higher ballot proves nothing, because former members may have promised it.
+//
 // Grants are not on disk, so a node that restarts makes no promises for GranterLease.
 
 // LeaseGrant is a node's commitment to promise ballots only to one leader for a time.
@@ -319,16 +334,22 @@ type LeaseGrant struct {
 	To protocols.NodeID
 	// Until is the time on the granting node's clock at which the lease expires.
 	Until time.Duration
+	// EarlierUntil is the time at which the leases that were granted to other nodes expire, or 0 if
+	// none was running when To got its lease. Until then not even To is promised a ballot.
+	EarlierUntil time.Duration
 }
 
 // maxTrackedRounds is the number of heartbeat rounds whose start times the leader remembers for its
 // lease.
 const maxTrackedRounds = 8
 
-// leaseForbids reports whether this node has granted a read lease that is still valid at now, and
-// so must not promise a ballot to candidate. It is false if candidate holds that lease.
+// leaseForbids reports whether this node must not promise a ballot to candidate, because it has
+// granted another node a read lease that is still valid at now.
 func (n *Node) leaseForbids(now time.Duration, candidate protocols.NodeID) bool {
-	return n.Options.Reads == ReadLease && n.Lease != (LeaseGrant{}) && n.Lease.To != candidate && now < n.Lease.Until
+	if n.Lease.To == candidate {
+		return n.Lease.EarlierUntil != 0 && now < n.Lease.EarlierUntil
+	}
+	return n.Lease != (LeaseGrant{}) && now < n.Lease.Until
 }
 
 // timeUntilGrantsExpire returns for how long, by this node's clock, other nodes may still be bound
@@ -343,9 +364,16 @@ func (n *Node) timeUntilGrantsExpire(now time.Duration) time.Duration {
 
 // grantLease grants the given leader a read lease that starts now, if leases are on.
 func (n *Node) grantLease(now time.Duration, leader protocols.NodeID) {
-	if n.Options.Reads == ReadLease {
-		n.Lease = LeaseGrant{To: leader, Until: now + n.Options.GranterLease}
+	if n.Options.Reads != ReadLease {
+		return
 	}
+	if !n.leaseForbids(now, leader) {
+		n.Lease.EarlierUntil = 0
+	} else if n.Lease.To != leader {
+		n.Lease.EarlierUntil = n.Lease.Until
+	}
+	n.Lease.To = leader
+	n.Lease.Until = now + n.Options.GranterLease
 }
 
 // grantOwnLease records now as the start time of the current round of heartbeats, and makes the

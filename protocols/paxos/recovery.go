@@ -80,8 +80,8 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 		n.appendVote(n.Log.First+uint64(last), e.Ballot, e.Value)
 	}
 	n.noteVotes(out)
-	n.applyUpTo(min(sure, n.DurableChosen), out)
-	n.applyRecoveredSlots(out)
+	n.applyUpTo(now, min(sure, n.DurableChosen), out)
+	n.applyRecoveredSlots(now, out)
 	if n.Options.Reads == ReadLease && (known || lost) {
 		n.Lease.Until = now + n.Options.GranterLease // The node may have granted a lease before it crashed.
 	}
@@ -126,18 +126,18 @@ func (n *Node) loadVotes(disk protocols.Disk) (lastIntact uint64) {
 
 // applyUpTo applies the log up to lastSlot, but stops at the first slot that has no value. The
 // caller must know that those slots are chosen.
-func (n *Node) applyUpTo(lastSlot uint64, out *protocols.Effects) {
+func (n *Node) applyUpTo(now time.Duration, lastSlot uint64, out *protocols.Effects) {
 	for n.Chosen < lastSlot && n.Log.entryAt(n.Chosen+1) != nil {
-		n.applyNext(out)
+		n.applyNext(now, out)
 	}
 }
 
 // applyRecoveredSlots applies the slots that the disk marked as chosen at startup. If the disk was
 // damaged, it does nothing until the node has fetched from its peers, and applied, every slot that
 // the damage may have affected.
-func (n *Node) applyRecoveredSlots(out *protocols.Effects) {
+func (n *Node) applyRecoveredSlots(now time.Duration, out *protocols.Effects) {
 	if n.Chosen >= n.LastDamagedSlot {
-		n.applyUpTo(n.DurableChosen, out)
+		n.applyUpTo(now, n.DurableChosen, out)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -75,16 +76,20 @@ type Node struct {
 	Outgoing OutgoingSnapshot
 	// Receivers lists the nodes that have been sent a snapshot, and are still catching up.
 	Receivers []Receiver
+	// LargeReplies holds the last large reply to each node that still sends requests.
+	LargeReplies []LargeReply
 	// Incoming is the snapshot that this node is fetching.
 	Incoming IncomingSnapshot
 
 	// Leader is the current leader, which may be this node, or 0 if the node knows of none.
 	Leader protocols.NodeID
 	// Silence counts the half ticks (heartbeat intervals) since a leader or candidate was heard, up
-	// to the election timeout.
+	// to silenceTimeout.
 	Silence uint64
 	// ElectionTimerSet is true while the election timer runs.
 	ElectionTimerSet bool
+	// IsSuccessor is true while a node that the leader has handed over to waits for its lease to end.
+	IsSuccessor bool
 	// FailedAttempts counts this node's attempts to lead since there last was a leader.
 	FailedAttempts uint64
 	// QuorumLossReported is true once the node has reported in the trace that too many acceptors
@@ -109,6 +114,12 @@ type Node struct {
 
 	// Writes are the clients' commands that wait at this node to be applied, oldest first.
 	Writes []PendingWrite
+	// WriteWindow holds the writes that were submitted to WriteLeader, and are not applied yet.
+	WriteWindow flow.Window
+	// Overload says how long a write may wait for room in WriteWindow.
+	Overload flow.Overload
+	// WriteLeader is the leader to which a write was last submitted.
+	WriteLeader protocols.NodeID
 	// Reads are the clients' reads that wait at this node for a read index, oldest first.
 	Reads []PendingRead
 	// LastRead is the sequence number of the latest read that the node has received since it
@@ -117,6 +128,9 @@ type Node struct {
 	// RequestedRead is the sequence number of the last read covered by the unanswered request for a
 	// read index, or 0 if there is no such request.
 	RequestedRead uint64
+
+	// Grace lengthens the timeouts while ballots fail over large values.
+	Grace Grace
 }
 
 // CurrentLeader returns the leader, which may be this node, or 0 if this node knows of none.
@@ -296,6 +310,8 @@ type Proposer struct {
 	OpenBytes int
 	// Batches holds the last slot of each Accept message whose slots are not all chosen yet.
 	Batches []uint64
+	// Peers holds what has been sent to each node. It is nil until phase 1 is complete.
+	Peers []Peer
 	// Queue holds the values that wait to be proposed.
 	Queue []protocols.Record
 	// Pending maps each client to the sequence number of its last request that is queued or

@@ -71,7 +71,11 @@ func (n *Node) submitAll(out *protocols.Effects) {
 func (n *Node) submit(client protocols.ClientID, out *protocols.Effects) {
 	primary := n.Settings.primaryOf(n.Term)
 	if write, open := n.Writes[client]; open {
+		result, answered, _ := n.Sessions.CachedResult(client, write.Request)
 		switch {
+		case answered: // The write has arrived in a snapshot, so no entry will answer it.
+			out.Reply(client, write.Request, result)
+			delete(n.Writes, client)
 		case n.Role == RolePrimary:
 			n.propose(client, write.Request, write.Command, out)
 		case n.Following:

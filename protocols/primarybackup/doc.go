@@ -49,5 +49,20 @@
 // takeover restores reads but not writes, which wait until the failed node is back. Consensus
 // protocols (packages paxos and zab) avoid that wait, because a quorum is enough for them.
 //
-// The protocol needs stream links.
+// The protocol needs stream links. It has no flow control: a backup that returns is sent all that it lacks at once.
+//
+// # Premises, and what guards each
+//
+//   - All nodes have the same list of nodes, from which a term's primary follows: package bootstrap
+//     refuses any other ("refused-start").
+//   - A term has one primary, which leads it once: "one-leader-an-epoch" and "epoch-established-once".
+//   - A term, an acknowledgement or a commit index is on disk before it is sent: "force-order".
+//   - A message of an earlier term changes nothing: the step rule "stale-message".
+//   - A node never takes back its term: the step rule "monotonic-state".
+//   - A log has no gaps, and its entries are applied in the primary's order: a panic in appendEntries,
+//     "local-primary-order" and "global-primary-order".
+//   - An entry is committed only when all awaited backups have it: the step rule "commit-quorum".
+//   - A confirmed read waits for the primary's commit index: the step rule "read-quorum".
+//   - A restarted node knows what it wrote, or that it has lost it: the step rule "recovery".
+//   - A request is executed once: "exactly-once".
 package primarybackup

@@ -34,11 +34,13 @@ func neverGenerated() map[string]string {
 // gives the reasons.
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config, "Node.Log")
+	g.ToleratesOverload = true
 	value := config.Parameters
 	waitsForAll := value["replication"] == replicationSync && value["wait"] == waitAll
 	switch {
 	case value["replication"] == replicationNone:
-		g.Waived = []string{"linearizable", "strict-serializable", "convergence", "progress"}
+		g.Waived = []string{"linearizable", "strict-serializable", "convergence"}
+		g.ServesOnlyAtLeader = true
 	case value["reads"] == readsLocal, value["takeover"] == takeoverTimeout && !waitsForAll, value["empty_disk"] == emptyNew:
 		g.Waived = []string{"linearizable", "strict-serializable"}
 	}

@@ -156,7 +156,7 @@ type RecoveryResponse Recovery
 // CheckDurable verifies that durable, the fsynced part of the backup's disk, holds the term and the
 // entry that m acknowledges. It returns a description of what is missing, or an empty text.
 func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
-	if missing := checkTermDurable(durable, m.Term); !missing.IsZero() || diskHasEntry(durable, m.Last) {
+	if missing := checkTermDurable(durable, m.Term); !missing.IsZero() || diskHasEntry(durable, m.Last) || isSuperseded(durable, m.Term) {
 		return missing
 	}
 	return i18n.New("primarybackup.not-durable.entry", "Index", m.Last.Index, "Term", m.Last.Term)
@@ -203,6 +203,10 @@ func checkTermDurable(disk protocols.Disk, term uint64) i18n.Message {
 	return i18n.Message{}
 }
 
+// isSuperseded reports whether the disk has a later term than a message that has waited for its connection.
+// The primary of that term may have had the log truncated meanwhile.
+func isSuperseded(disk protocols.Disk, term uint64) bool { return metaOf(disk).Term > term }
+
 // checkCommitDurable verifies that the disk holds at least the given term, and all log entries up
 // to the index `commit`. It returns a description of what is missing, or an empty text.
 func checkCommitDurable(disk protocols.Disk, term, commit uint64) i18n.Message {
@@ -212,7 +216,7 @@ func checkCommitDurable(disk protocols.Disk, term, commit uint64) i18n.Message {
 			last = max(last, entry.Index)
 		}
 	}
-	if missing := checkTermDurable(disk, term); !missing.IsZero() || last >= commit {
+	if missing := checkTermDurable(disk, term); !missing.IsZero() || last >= commit || isSuperseded(disk, term) {
 		return missing
 	}
 	return i18n.New("primarybackup.not-durable.commit", "Commit", commit, "Last", last)

@@ -27,7 +27,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a primary whose lost disk was replaced by an empty one leads again, with no data",
 		Source:   "Redis documentation, replication: Safety of replication when master has persistence turned off",
 		Scenario: "primarybackup-lost-disk", Seeds: 100,
-		Check: protocols.MutantCheck{Violates: "epoch-established-once", Steps: 2},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.IgnoreDiskLoss,
 	},
 	{

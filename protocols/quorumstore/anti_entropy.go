@@ -135,7 +135,7 @@ func (n *Node) scheduleAntiEntropy(out *protocols.Effects) {
 
 // onAntiEntropyTimer starts a comparison of Merkle trees with one peer, taking the peers in turn. A
 // node that is recovering lost data instead compares with all peers at once. It skips a peer if
-// that peer has lost no data itself and an earlier comparison found their two trees equal.
+// that peer has lost no data itself and the node has caught up with it.
 func (n *Node) onAntiEntropyTimer(now time.Duration, out *protocols.Effects) {
 	n.scheduleAntiEntropy(out)
 	var peers []protocols.NodeID
@@ -144,24 +144,23 @@ func (n *Node) onAntiEntropyTimer(now time.Duration, out *protocols.Effects) {
 			peers = append(peers, node)
 		}
 	}
-	if len(peers) == 0 {
-		if n.Damaged {
-			n.advanceRepair(out) // No other node has a copy of the data.
-		}
+	if n.Damaged {
+		n.continueRepair(now, peers, out)
 		return
 	}
+	if len(peers) == 0 {
+		return
+	}
+	next := max(0, slices.IndexFunc(peers, func(node protocols.NodeID) bool { return node > n.LastPeer }))
+	n.LastPeer = peers[next]
 	n.Round = n.nextNumber()
-	if !n.Damaged {
-		next := max(0, slices.IndexFunc(peers, func(node protocols.NodeID) bool { return node > n.LastPeer }))
-		peers = peers[next : next+1]
-		n.LastPeer = peers[0]
-	}
-	for _, peer := range peers {
-		if !n.SyncedPeers[peer] {
-			root := Range{Hash: n.buildTree(now, peer).rangeHash(0, 0)}
-			out.Send(peer, Digest{Round: n.Round, Damaged: n.Damaged, Ranges: []Range{root}})
-		}
-	}
+	n.sendRoot(now, n.LastPeer, out)
+}
+
+// sendRoot sends peer the root of the Merkle tree over the keys that they share.
+func (n *Node) sendRoot(now time.Duration, peer protocols.NodeID, out *protocols.Effects) {
+	root := Range{Hash: n.buildTree(now, peer).rangeHash(0, 0)}
+	out.Send(peer, Digest{Round: n.Round, Damaged: n.Damaged, Ranges: []Range{root}, FirstLeaf: n.Copies[peer].NextLeaf})
 }
 
 // sharesKeysWith reports whether this node and the given node both replicate some range of the
@@ -182,7 +181,7 @@ func (s *Settings) sharesKeysWith(node protocols.NodeID) bool {
 // it replies that they are. Otherwise it replies with the child hashes of the tree nodes that
 // differ or, at the bottom level, with the keys and versions in the differing leaves.
 func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
-	if digest.Level < 0 || digest.Level > treeDepth {
+	if digest.Level < 0 || digest.Level > treeDepth || digest.FirstLeaf < 0 || len(digest.Ranges) == 0 {
 		return
 	}
 	own := n.buildTree(now, from)
@@ -196,13 +195,10 @@ func (digest Digest) handle(n *Node, now time.Duration, from protocols.NodeID, o
 		}
 	}
 	switch {
+	case digest.Damaged:
+		n.answerDamagedPeer(now, from, digest, len(differ) == 0, out)
 	case len(differ) == 0:
 		if digest.Level == 0 {
-			for i := range n.Operations {
-				if o := &n.Operations[i]; digest.Damaged && !slices.Contains(o.DamagedNodes, from) {
-					o.DamagedNodes = append(o.DamagedNodes, from)
-				}
-			}
 			out.Send(from, TreesEqual{Round: digest.Round, Hash: own.rangeHash(0, 0), Damaged: n.Damaged})
 		}
 	case digest.Level < treeDepth:
@@ -277,39 +273,117 @@ func (contents LeafContents) handle(n *Node, now time.Duration, from protocols.N
 // and reports that writes may be lost.
 //
 // A write in flight may still count an acknowledgement from the lost disk, and complete long after
-// the comparison. So the trees are compared twice. Every node that agrees the first time stops
+// the comparison. So the trees are compared twice. Every node that answers the first time stops
 // counting this replica in its operations in flight, and the second comparison finds the writes
 // that had completed by then (compare Michael, Ports, Sharma and Szekeres, "Recovering shared
 // objects without stable storage", DISC 2017).
+//
+// Under load two trees are hardly ever equal. So a peer whose tree differs sends all its leaves, a few at a
+// time. Versions only grow, so the node then has all that the peer had when the pass began.
 
-// handle processes a peer's report that its Merkle tree equals the receiver's. A receiver that is
-// recovering data lost from its disk records that it has caught up with that peer, which may
-// complete the recovery.
-func (m TreesEqual) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
-	if !n.Damaged || m.Round != n.Round || m.Hash != n.buildTree(now, from).rangeHash(0, 0) {
+// Copy is the progress of a damaged node in copying the leaves of one peer.
+type Copy struct {
+	// NextLeaf is the first leaf that has not arrived.
+	NextLeaf int
+	// SawDamage is true if the peer was itself damaged when it sent one of the earlier leaves.
+	SawDamage bool
+}
+
+// continueRepair asks the peers from which the node still needs data. A pass keeps its number, so that
+// an answer counts however long it takes.
+func (n *Node) continueRepair(now time.Duration, peers []protocols.NodeID, out *protocols.Effects) {
+	n.advanceRepair(out)
+	if !n.Damaged {
 		return
 	}
-	if n.SyncedPeers == nil {
+	if n.Round == 0 {
+		n.Round = n.nextNumber()
 		n.SyncedPeers = map[protocols.NodeID]bool{}
+		n.Copies = map[protocols.NodeID]Copy{}
 	}
-	n.SyncedPeers[from] = n.SyncedPeers[from] || !m.Damaged
+	for _, peer := range peers {
+		if !n.SyncedPeers[peer] {
+			n.sendRoot(now, peer, out)
+		}
+	}
+}
+
+// answerDamagedPeer stops counting on a peer that has lost data, and sends it the next leaves unless their
+// trees are equal.
+func (n *Node) answerDamagedPeer(now time.Duration, peer protocols.NodeID, digest Digest, isEqual bool, out *protocols.Effects) {
+	for i := range n.Operations {
+		if o := &n.Operations[i]; digest.FirstLeaf == 0 && !slices.Contains(o.DamagedNodes, peer) {
+			o.DamagedNodes = append(o.DamagedNodes, peer)
+		}
+	}
+	if isEqual {
+		out.Send(peer, TreesEqual{Round: digest.Round, Hash: digest.Ranges[0].Hash, Damaged: n.Damaged, DroppedTime: n.expiredTime(now)})
+		return
+	}
+	var remaining []int
+	for leaf := digest.FirstLeaf; leaf < treeLeaves; leaf++ {
+		remaining = append(remaining, leaf)
+	}
+	contents := n.newLeafContents(now, peer, remaining)
+	out.Send(peer, LeafRange{
+		Round: digest.Round, First: digest.FirstLeaf, End: digest.FirstLeaf + len(contents.Leaves),
+		Entries: contents.Entries, Damaged: n.Damaged, DroppedTime: n.expiredTime(now),
+	})
+}
+
+// isCurrentPass reports whether an answer belongs to the current pass of this node's repair.
+func (n *Node) isCurrentPass(round uint64) bool { return n.Damaged && n.Round != 0 && round == n.Round }
+
+// handle stores the next leaves of a peer at a damaged node, and asks for those after them.
+func (m LeafRange) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	progress := n.Copies[from]
+	if !n.isCurrentPass(m.Round) || m.First != progress.NextLeaf || n.SyncedPeers[from] {
+		return
+	}
+	LeafContents{Entries: m.Entries}.handle(n, now, from, out)
+	if _, isRepeated := n.SyncedPeers[from]; !isRepeated || !m.Damaged { // Nothing rests on a second copy from a damaged peer.
+		n.CopiedBefore = n.DiskNext
+	}
+	n.DroppedTime = max(n.DroppedTime, m.DroppedTime)
+	sawDamage := progress.SawDamage || m.Damaged
+	if m.End >= treeLeaves {
+		n.recordSynced(from, !sawDamage, out)
+		return
+	}
+	n.Copies[from] = Copy{NextLeaf: m.End, SawDamage: sawDamage}
+	n.sendRoot(now, from, out)
+}
+
+// handle processes a peer's report that its Merkle tree equals the one that the receiver had when it asked.
+func (m TreesEqual) handle(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	if n.isCurrentPass(m.Round) {
+		n.DroppedTime = max(n.DroppedTime, m.DroppedTime)
+		n.recordSynced(from, !m.Damaged, out)
+	}
+}
+
+// recordSynced records that a damaged node has caught up with a peer, which may complete the repair.
+func (n *Node) recordSynced(peer protocols.NodeID, isIntact bool, out *protocols.Effects) {
+	delete(n.Copies, peer)
+	n.SyncedPeers[peer] = n.SyncedPeers[peer] || isIntact
 	n.advanceRepair(out)
 }
 
-// advanceRepair takes the next step in the recovery of a node that has lost data from its disk. The
-// node gets the data back by anti-entropy: it exchanges keys with a peer until their Merkle trees
-// are equal.
+// advanceRepair takes the next step in the recovery of a node that has lost data from its disk.
 //
-// There are two passes. The first ends when the node has done so with every peer, so that all of
+// There are two passes. The first ends when the node has caught up with every peer, so that all of
 // them know of the loss. The second picks up the writes that completed meanwhile. It ends when, for
-// every key, the node has done so with N-W+1 intact replicas or with all other replicas. After that
-// the node answers reads again.
+// every key, the node has done so with N-W+1 intact replicas or with all other replicas. Once their
+// versions are on its disk, the node answers reads again.
 func (n *Node) advanceRepair(out *protocols.Effects) {
 	if !n.DamageAnnounced {
 		if len(n.SyncedPeers) == len(n.Settings.Members)-1 {
 			n.DamageAnnounced, n.SyncedPeers, n.Round = true, nil, 0
 		}
 		return
+	}
+	if n.DiskApplied < n.CopiedBefore {
+		return // The timer tries again.
 	}
 	lost := false
 	for start := range n.Settings.Ring {
@@ -338,6 +412,7 @@ func (n *Node) advanceRepair(out *protocols.Effects) {
 		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "writes that were only on lost disks are gone"})
 	}
 	n.Damaged, n.DamageAnnounced, n.SyncedPeers = false, false, nil
+	n.Copies = nil
 	out.Note(protocols.Note{Kind: protocols.Synchronized, Text: textDataRestored})
-	n.persist(DiskWrite{}, out, protocols.SetMeta{Meta: Meta{Disk: n.Disk, Incarnation: n.Incarnation}})
+	n.persist(DiskWrite{}, out, protocols.SetMeta{Meta: n.meta()})
 }

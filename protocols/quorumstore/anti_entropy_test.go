@@ -94,3 +94,21 @@ func TestManyDifferencesAreShippedInRounds(t *testing.T) {
 		t.Errorf("%d rounds", rounds)
 	}
 }
+
+func TestRepairCopiesAllLeaves(t *testing.T) {
+	const keys = 3 * maxShippedEntries
+	c := newCluster(t, nil)
+	for i := range keys {
+		c.nodes[2].Cells[fmt.Sprint("key ", i)] = Cell{Versions: []Version{{Stamp: Stamp{Time: 1, Node: 1}}}}
+	}
+	c.nodes[2].DroppedTime = 7
+	n := c.nodes[1]
+	n.Damaged = true
+	for range 2 { // Each pass takes one tick.
+		c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerAntiEntropy}})
+		c.drain()
+	}
+	if n.Damaged || len(n.Cells) != keys || n.DroppedTime != 7 {
+		t.Errorf("damaged: %t, with %d keys and the dropped time %d", n.Damaged, len(n.Cells), n.DroppedTime)
+	}
+}

@@ -67,6 +67,8 @@ type Operation struct {
 	// DamagedNodes lists the nodes that reported disk loss during the operation. Their
 	// acknowledgements do not count towards the write quorum.
 	DamagedNodes []protocols.NodeID
+	// Transmissions lists the messages that may wait in busy links. It is empty under a light load.
+	Transmissions []Transmission
 }
 
 // Response is one replica's reply to a Fetch, as recorded by the coordinator.
@@ -110,11 +112,18 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 		return
 	}
 	n.Clients[r.Client] = protocols.Reply{Client: r.Client, Request: r.Request}
+	n.admit(now, r, out)
+}
+
+// startOperation begins the first phase of a client's get, put or delete.
+func (n *Node) startOperation(now time.Duration, r protocols.Requested, out *protocols.Effects) {
+	command := r.Command.(kv.Command)
 	n.Operations = append(n.Operations, Operation{
 		Number: n.nextNumber(), Client: r.Client, Request: r.Request, Command: command,
 		Phase: PhaseFetch, PreferenceList: n.Settings.preferenceList(command.Key),
 	})
 	o := &n.Operations[len(n.Operations)-1]
+	n.Window.Add(now, o.Number, n.expectedBytes(command))
 	n.scheduleResend(o.Number, out)
 	if command.Op != kv.Get && n.Settings.Conflicts == conflictsLWW {
 		n.startWrite(now, o, nil, out)
@@ -139,7 +148,7 @@ func (n *Node) fetchAll(now time.Duration, o *Operation, nodes []protocols.NodeI
 		case o.hasResponseFrom(node):
 		case node == n.Settings.Self:
 			self = true
-		default:
+		case n.admitMessage(o, Transmission{To: node}):
 			out.Send(node, Fetch{Number: o.Number, Key: o.Command.Key})
 		}
 	}
@@ -234,7 +243,7 @@ func (n *Node) startWrite(now time.Duration, o *Operation, merged []Version, out
 	case conflictsLWW:
 		version.Stamp.Time, version.Stamp.Node = int64(now), n.Settings.Self
 	case conflictsLogical:
-		version.Stamp.Time, version.Stamp.Node = maxTimestamp(merged)+1, n.Settings.Self
+		version.Stamp.Time, version.Stamp.Node = max(maxTimestamp(merged), n.DroppedTime)+1, n.Settings.Self
 	case conflictsSiblings:
 		version.Context = contextOf(merged)
 		if o.Request > 1 {
@@ -288,7 +297,11 @@ func (n *Node) sendStore(
 	message := Store{Number: number, Key: key, Versions: versions, HintFor: hintFor}
 	if node == n.Settings.Self {
 		n.onStore(node, message, out)
-	} else {
+		return
+	}
+	o := n.operation(number)
+	isRepair := o == nil || o.Phase == PhaseRepair // A repair is never repeated.
+	if isRepair || n.admitMessage(o, Transmission{To: node, HintFor: hintFor, IsStore: true}) {
 		out.Send(node, message)
 	}
 }
@@ -400,6 +413,8 @@ func (n *Node) onResendTimer(now time.Duration, number uint64, out *protocols.Ef
 func (n *Node) timeOut(o *Operation, out *protocols.Effects) {
 	if !o.Replied && (o.Phase == PhaseFetch || o.Command.Op == kv.Get) {
 		n.reply(o, protocols.Reply{Refusal: protocols.NoQuorum}, out)
+	} else if !o.Replied {
+		n.Finished = append(n.Finished, o.Number)
 	}
 	n.endOperation(o, out)
 }
@@ -408,6 +423,7 @@ func (n *Node) timeOut(o *Operation, out *protocols.Effects) {
 // request.
 func (n *Node) reply(o *Operation, reply protocols.Reply, out *protocols.Effects) {
 	o.Replied = true
+	n.Finished = append(n.Finished, o.Number)
 	if n.Clients[o.Client].Request == o.Request {
 		reply.Client, reply.Request = o.Client, o.Request
 		n.Clients[o.Client] = reply

@@ -84,9 +84,16 @@ func (*Node) DescribeMessage(message protocols.Message, f display.Formatter) i18
 	case TreesEqual:
 		return i18n.Plain("TreesEqual")
 	case LeafContents:
-		return i18n.Plain("LeafContents [" + display.List(m.Entries, func(e Entry) string { return e.Key + "=" + valuesText(e.Versions) }) + "]")
+		return i18n.Plain("LeafContents " + entriesText(m.Entries))
+	case LeafRange:
+		return i18n.Plain("LeafRange " + entriesText(m.Entries))
 	}
 	return i18n.Message{}
+}
+
+// entriesText lists keys with their values, for the label of a message.
+func entriesText(entries []Entry) string {
+	return "[" + display.List(entries, func(e Entry) string { return e.Key + "=" + valuesText(e.Versions) }) + "]"
 }
 
 // IsRoutine marks Digest, a message of anti-entropy, as background traffic. Pictures of a run hide

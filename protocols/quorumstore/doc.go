@@ -19,6 +19,9 @@
 // fetched, it refuses the request (no-quorum). Otherwise it does not reply, because the write may
 // still take effect.
 //
+// Under load a coordinator limits the bytes of its operations, and retransmits only what has had time to
+// cross its link. Further requests wait, and are refused (busy) if the overload lasts.
+//
 // Three things make replicas converge: hints; read repair, in which a reader sends what
 // it found to owners that lack it; and anti-entropy, in which owners compare Merkle
 // trees, pair by pair, and exchange what differs.
@@ -62,8 +65,8 @@
 //     replica, hint or message that was away for longer may bring the deleted value back,
 //     as in Cassandra with gc_grace_seconds.
 //   - A node whose disk was replaced (even by an older copy), or has lost records, its
-//     snapshot or its metadata, answers no fetch until Merkle trees have shown it equal
-//     to N-W+1 other owners of each key: that many must include one that has any write
+//     snapshot or its metadata, answers no fetch until it has caught up
+//     with N-W+1 other owners of each key: that many must include one that has any write
 //     kept by W owners. Before that, all nodes must have heard of the loss, so that no
 //     coordinator counts on what the node has forgotten. If fewer are left (too many disks
 //     are lost, or W = 1), it waits for all other owners, and reports that something may
@@ -71,6 +74,21 @@
 //     acknowledged write survives the loss of W-1 of its owners' disks between two repairs
 //     (Gifford, "Weighted voting for replicated data", 1979; Michael et al., "Recovering
 //     shared objects without stable storage", DISC 2017).
+//
+// # Premises, and what guards each
+//
+//   - All nodes have the same ring, N, R and W, and every coordinator is on the ring: the parameters are
+//     fixed, and package bootstrap refuses other nodes ("refused-start").
+//   - An answer rests on R or W replies to that very operation: the step rules "read-quorum" and "commit-quorum".
+//   - An acknowledged version is on disk: "force-order".
+//   - A restarted node has all its versions or knows that it is damaged, and reuses no operation's
+//     number: the step rule "recovery".
+//   - Merging is a join: TestMergeIsAJoin.
+//   - A read writes back what it returns, and a damaged replica answers no read. No step rule checks
+//     these; "linearizable" finds the mutant of each.
+//   - A new timestamp is above those of all completed writes, also of deletes whose tombstones are gone
+//     (Node.DroppedTime): "linearizable", and a script test for the tombstones.
+//   - No replica or message is away for longer than tombstone_age. Nothing guards that.
 //
 // # What it cannot do
 //
@@ -81,5 +99,5 @@
 // be linearizable no second node.
 //
 // It is made for datagram links. The clock that lww trusts is the reading that comes with
-// each event.
+// each event. A real server sets it to the wall-clock time when the node starts.
 package quorumstore

@@ -30,6 +30,7 @@ func sweepValues() map[string]string {
 // linearizable only if it is the ABD register.
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config)
+	g.ToleratesOverload = true
 	s := readSettings(config.ReadParameters(nil), config.Voters())
 	g.CopiesMin = s.W
 	if s.Conflicts != conflictsLogical || !s.WriteBack || s.Sloppy || s.R+s.W <= s.N {
@@ -42,7 +43,7 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 		g.Waived = append(g.Waived, "convergence")
 	}
 	if nodes := len(config.Voters()); s.Sloppy && s.N < nodes && s.Timeout < sloppyWriteTicks(s.HandoffAfter, (nodes-1)/2) {
-		g.Waived = append(g.Waived, "termination")
+		g.Waived = append(g.Waived, "liveness")
 	}
 	return g
 }
@@ -59,6 +60,6 @@ func sloppyWriteTicks(handoffAfter uint64, failed int) uint64 {
 // messages returns a value of each type of message.
 func messages() []protocols.Message {
 	return []protocols.Message{
-		Fetch{}, FetchReply{}, Store{}, StoreReply{}, Digest{}, TreesEqual{}, LeafContents{},
+		Fetch{}, FetchReply{}, Store{}, StoreReply{}, Digest{}, TreesEqual{}, LeafContents{}, LeafRange{},
 	}
 }

@@ -22,11 +22,14 @@ type FetchReply struct {
 	Number uint64
 	// Versions are the versions of the key on the replica's disk.
 	Versions []Version
+	// DroppedTime is the replica's Node.DroppedTime.
+	DroppedTime int64
 }
 
 // handle passes the versions of a key that a replica has sent to the client operation for which the
 // coordinator n requested them.
 func (m FetchReply) handle(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
+	n.DroppedTime = max(n.DroppedTime, m.DroppedTime)
 	n.onFetchReply(now, from, m.Number, m.Versions, out)
 }
 
@@ -79,6 +82,8 @@ type Digest struct {
 	Level int
 	// Ranges holds the index and hash of each Merkle tree node to compare.
 	Ranges []Range
+	// FirstLeaf is the leaf from which on a damaged sender wants a LeafRange if the trees differ.
+	FirstLeaf int
 }
 
 // Range is one node of a Merkle tree, which covers a range of key hashes.
@@ -98,6 +103,9 @@ type TreesEqual struct {
 	Hash uint64
 	// Damaged is true if the sender's own disk has lost data that is not yet repaired.
 	Damaged bool
+	// DroppedTime stands in for the sender's expired tombstones, which are not compared. It is set only
+	// for a receiver that has lost data.
+	DroppedTime int64
 }
 
 // LeafContents ships the sender's keys in the leaves where two Merkle trees differ.
@@ -108,6 +116,22 @@ type LeafContents struct {
 	Entries []Entry
 	// WantsReply is true if the receiver should ship back the versions that the sender lacks.
 	WantsReply bool
+}
+
+// LeafRange ships all the sender's keys in consecutive leaves of the Merkle tree to a node that has lost data.
+type LeafRange struct {
+	// Round is copied from the request.
+	Round uint64
+	// First is the first leaf.
+	First int
+	// End is the leaf after the last one.
+	End int
+	// Entries holds the keys with their versions.
+	Entries []Entry
+	// Damaged is as in TreesEqual.
+	Damaged bool
+	// DroppedTime is as in TreesEqual.
+	DroppedTime int64
 }
 
 // Entry is a key with its versions, as shipped by anti-entropy.

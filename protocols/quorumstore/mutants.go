@@ -19,7 +19,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a read is answered before W replicas have the value returned",
 		Source:   "Dynamo-style stores with R+W > N, taken for linearizable; Attiya, Bar-Noy, Dolev (1995) say why they are not",
 		Scenario: "quorum-rw", Seeds: 100,
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9},
+		Check: protocols.MutantCheck{DefaultModel: "concurrent-reads"},
 		Rule:  mutant.AlterState(func(n *Node) { n.Settings.WriteBack = false }),
 	},
 	{
@@ -48,7 +48,7 @@ check: {from: 2s, clients: 2, timers: 1}
 		Bug:      "a restarted node reuses the numbers of its operations, and mistakes late answers to old ones for answers to new ones",
 		Source:   "request ids that are unique in a process only; Birrell and Nelson: Implementing Remote Procedure Calls, 1984",
 		Scenario: "quorum-restarts", Seeds: 100,
-		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("crashes=1")},
+		Check: protocols.MutantCheck{DefaultModel: "crashes"},
 		Rule:  mutant.After(reuseNumbers),
 	},
 	{

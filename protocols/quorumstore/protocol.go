@@ -45,8 +45,11 @@ func Protocol() protocols.Protocol {
 			"quorumstore.Digest":       Digest{},
 			"quorumstore.TreesEqual":   TreesEqual{},
 			"quorumstore.LeafContents": LeafContents{},
+			"quorumstore.LeafRange":    LeafRange{},
 		}),
 		New: newFromConfig,
+		// Last-writer-wins and the age of a tombstone rest on the coordinator's clock.
+		ComparesClocks: true,
 		Lab: protocols.Lab{
 			CanProgress: canProgress,
 			CanRepair:   canRepair,

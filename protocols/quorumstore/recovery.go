@@ -20,19 +20,25 @@ func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.
 	n.Cells, n.Clients = map[string]Cell{}, map[protocols.ClientID]protocols.Reply{}
 	meta, _ := disk.Meta.(Meta)
 	n.Damaged = meta.Damaged || len(disk.Damaged) > 0 || disk.SnapshotDamaged || meta.Disk != disk.Serial
+	n.DroppedTime = meta.DroppedTime
 	n.recoverSnapshot(disk)
 	for i, record := range disk.Log {
 		n.recoverRecord(record, disk.First+uint64(i))
 	}
 	n.DiskApplied = n.DiskNext
 	n.Incarnation = meta.Incarnation + 1
-	setMeta := protocols.SetMeta{Meta: Meta{Disk: n.Disk, Incarnation: n.Incarnation, Damaged: n.Damaged}}
+	setMeta := protocols.SetMeta{Meta: n.meta()}
 	if n.Damaged {
 		// The snapshot replaces the unreadable records, and the metadata remembers the damage.
 		n.saveSnapshot(out, []protocols.Write{setMeta})
 	} else {
 		n.persist(DiskWrite{}, out, setMeta)
 	}
+}
+
+// meta returns the node's metadata record.
+func (n *Node) meta() Meta {
+	return Meta{Disk: n.Disk, Incarnation: n.Incarnation, Damaged: n.Damaged, DroppedTime: n.DroppedTime}
 }
 
 // recoverSnapshot loads the snapshot or, if there never was one, the keys' initial values. A
@@ -46,6 +52,7 @@ func (n *Node) recoverSnapshot(disk protocols.Disk) {
 			}
 		}
 	}
+	n.DroppedTime = max(n.DroppedTime, snapshot.DroppedTime)
 	n.Hints = slices.Clone(snapshot.Hints)
 	for _, key := range ordered.Keys(snapshot.Cells) {
 		n.Cells[key] = Cell{Versions: snapshot.Cells[key]}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/ordered"
 )
 
@@ -28,7 +29,7 @@ func (fetch Fetch) handle(n *Node, _ time.Duration, from protocols.NodeID, out *
 	if n.Damaged {
 		return // The replica may have lost the newest version.
 	}
-	out.Send(from, FetchReply{Number: fetch.Number, Versions: n.localVersions(fetch.Key)})
+	out.Send(from, FetchReply{Number: fetch.Number, Versions: n.localVersions(fetch.Key), DroppedTime: n.DroppedTime})
 }
 
 // handle writes the versions to disk and then acknowledges them.
@@ -168,17 +169,29 @@ func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	}
 	for _, key := range ordered.Keys(n.Cells) {
 		if isExpired(n.Cells[key].Versions, now, n.Settings.TombstoneAge) {
+			n.DroppedTime = max(n.DroppedTime, maxTimestamp(n.Cells[key].Versions))
 			delete(n.Cells, key)
 		}
 	}
 	n.saveSnapshot(out, nil)
 }
 
+// expiredTime returns what DroppedTime would be if the node dropped its expired tombstones now.
+func (n *Node) expiredTime(now time.Duration) int64 {
+	highest := n.DroppedTime
+	for _, key := range ordered.Keys(n.Cells) {
+		if versions := n.Cells[key].Versions; isExpired(versions, now, n.Settings.TombstoneAge) {
+			highest = max(highest, maxTimestamp(versions))
+		}
+	}
+	return highest
+}
+
 // saveSnapshot writes to disk a snapshot of the node's keys, and of the writes that it holds for
 // other replicas (hinted handoff). precedingWrites holds other disk writes, if any, that go before
 // the snapshot in the same batch.
 func (n *Node) saveSnapshot(out *protocols.Effects, precedingWrites []protocols.Write) {
-	snapshot := Snapshot{Cells: make(map[string][]Version, len(n.Cells)), Hints: slices.Clone(n.Hints)}
+	snapshot := Snapshot{Cells: make(map[string][]Version, len(n.Cells)), Hints: slices.Clone(n.Hints), DroppedTime: n.DroppedTime}
 	for _, key := range ordered.Keys(n.Cells) {
 		snapshot.Cells[key] = n.Cells[key].Versions
 	}
@@ -214,7 +227,7 @@ const (
 // are picked on each tick, so that an unavailable one is skipped.
 func (n *Node) sendHints(number uint64, out *protocols.Effects) {
 	o := n.operation(number)
-	if o == nil || o.Ticks < n.Settings.HandoffAfter || len(o.PreferenceList) == n.Settings.N {
+	if o == nil || o.Ticks < n.Settings.HandoffAfter || len(o.PreferenceList) == n.Settings.N || n.canHintsWait(o) {
 		return
 	}
 	fallbacks, hints := o.PreferenceList[n.Settings.N:], o.Hinted
@@ -259,14 +272,16 @@ func (n *Node) addHint(owner protocols.NodeID, key string, versions []Version, r
 	n.dropHint(owner, key) // An acknowledgement of the older hint no longer counts.
 	n.Hints = append(n.Hints, Hint{Number: n.nextNumber(), Owner: owner, Key: key, Versions: versions, RecordIndex: recordIndex})
 	if len(n.Hints) == 1 {
-		n.scheduleHandoff(out)
+		n.scheduleHandoff(0, out)
 	}
 }
 
 // scheduleHandoff sets the timer for the next attempt to deliver the writes that this node keeps
-// for unreachable replicas (hinted handoff).
-func (n *Node) scheduleHandoff(out *protocols.Effects) {
-	out.SetTimer(protocols.Timer{Name: timerHandoff}, n.Settings.HandoffEvery, n.Settings.HandoffEvery*3/2)
+// for unreachable replicas (hinted handoff). The sentBytes of the last attempt get time to leave the links.
+func (n *Node) scheduleHandoff(sentBytes int, out *protocols.Effects) {
+	transmission := min(flow.MaxTransmission(sentBytes), 2*n.Settings.duration(n.Settings.Timeout))
+	pause := max(n.Settings.HandoffEvery, transmission)
+	out.SetTimer(protocols.Timer{Name: timerHandoff}, pause, pause*3/2)
 }
 
 // maxHandoffBatch is the maximum number of hinted writes that a node sends to their intended
@@ -279,14 +294,16 @@ func (n *Node) onHandoffTimer(out *protocols.Effects) {
 	if len(n.Hints) == 0 {
 		return
 	}
+	sentBytes := 0
 	for _, hint := range n.Hints[:min(len(n.Hints), maxHandoffBatch)] {
+		sentBytes += valueBytes(hint.Versions)
 		out.Send(hint.Owner, Store{Number: hint.Number, Key: hint.Key, Versions: hint.Versions})
 	}
 	// Hints whose owner is away must not hold up the others.
 	if len(n.Hints) > maxHandoffBatch {
 		n.Hints = slices.Concat(n.Hints[maxHandoffBatch:], n.Hints[:maxHandoffBatch])
 	}
-	n.scheduleHandoff(out)
+	n.scheduleHandoff(sentBytes, out)
 }
 
 // onHintDelivered deletes a hinted write once the replica for which it was kept has acknowledged it
@@ -313,6 +330,6 @@ func (n *Node) resumeHandoff(out *protocols.Effects) {
 		n.Hints[i].Number = n.nextNumber()
 	}
 	if len(n.Hints) > 0 {
-		n.scheduleHandoff(out)
+		n.scheduleHandoff(0, out)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/ordered"
 	"quorumlab/protocols/kv"
 )
@@ -21,6 +22,9 @@ type Node struct {
 	// Hints holds the durable writes that the node keeps on behalf of unreachable replicas, until
 	// it can deliver them (hinted handoff).
 	Hints []Hint `cost:"data"`
+	// DroppedTime is the highest timestamp of a tombstone that this node has dropped, or of which a
+	// peer has told it. Another replica may still have that tombstone, so logical timestamps must be above it.
+	DroppedTime int64
 
 	// DiskFirst is the index of the first record in the log on disk.
 	DiskFirst uint64
@@ -47,19 +51,31 @@ type Node struct {
 	// Damaged is true if the disk was replaced or has lost records. Until anti-entropy has repaired
 	// the disk, the node does not answer coordinators' read requests (Fetch).
 	Damaged bool
-	// SyncedPeers has an entry for each peer whose Merkle tree has matched this node's during the
+	// SyncedPeers has an entry for each peer with which this node has caught up during the
 	// repair of this node's damaged disk. The value is true if that peer's own disk was intact.
 	SyncedPeers map[protocols.NodeID]bool
+	// Copies holds the progress of that repair with each peer that has sent only some of its leaves.
+	Copies map[protocols.NodeID]Copy
+	// CopiedBefore is the index of the log record after the last one that the repair has written.
+	CopiedBefore uint64
 	// DamageAnnounced is true once all peers know that this node has lost data, and so no longer
 	// count its earlier acknowledgements in their unfinished writes.
 	DamageAnnounced bool
-	// Round is the number of the current anti-entropy round.
+	// Round is the number of the current anti-entropy round, or pass of a repair. It is 0 before a pass.
 	Round uint64
 	// LastPeer is the node with which the last anti-entropy round was started.
 	LastPeer protocols.NodeID
 
 	// Operations are the requests that the node coordinates, in increasing order of Number.
 	Operations []Operation
+	// Window holds the operations whose clients wait for a reply.
+	Window flow.Window
+	// Finished lists the operations that leave Window at the end of this step. It is empty between steps.
+	Finished []uint64
+	// Backlog holds the requests for which Window has no room, oldest first.
+	Backlog []QueuedRequest
+	// BacklogSince is the time at which Backlog last ceased to be empty.
+	BacklogSince time.Duration
 	// EarlyRequests are the client requests that arrived just after a start, before the node could
 	// serve them.
 	EarlyRequests []protocols.Requested
@@ -189,6 +205,8 @@ type Meta struct {
 	Incarnation uint64
 	// Damaged is true if the disk has lost data that anti-entropy has not yet repaired.
 	Damaged bool
+	// DroppedTime is Node.DroppedTime. A repair raises it without taking a snapshot.
+	DroppedTime int64
 }
 
 // Snapshot is the disk record that replaces a compacted prefix of the log.
@@ -198,6 +216,8 @@ type Snapshot struct {
 	// Hints holds the undelivered writes that the node keeps for unreachable replicas (hinted
 	// handoff).
 	Hints []Hint
+	// DroppedTime is Node.DroppedTime.
+	DroppedTime int64
 }
 
 // These are the names of the timers. There is one timerResend for each operation, keyed by the
@@ -227,6 +247,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Persisted:
 		n.onPersisted(now, event.Mark, out)
 	}
+	n.serveBacklog(now, out)
 	n.compact(now, out)
 }
 

@@ -49,7 +49,7 @@ func sketchedDisk(s protocols.Sketch) protocols.Disk {
 func resume(node protocols.Node, all []protocols.Sketch, out *protocols.Effects) {
 	n := node.(*Node)
 	s := &all[n.Self.Node-1]
-	n.commitTo(s.Committed, out)
+	n.commitTo(0, s.Committed, out)
 	if !s.Leads {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 )
 
 // A command must take effect once, however often and to whichever nodes the client sends it
@@ -22,6 +23,10 @@ const maxUncommittedEntries = 4096
 type Clients struct {
 	// Writes lists the waiting writes in order of arrival.
 	Writes []Write
+	// Window holds the writes that were sent to the current leader, and are not applied yet.
+	Window flow.Window
+	// Overload says how long a write may wait for room in Window.
+	Overload flow.Overload
 	// Reads lists the waiting reads in order of arrival.
 	Reads []Read
 	// ReadCount counts the reads since the node started, and so numbers them.
@@ -37,8 +42,12 @@ type Write struct {
 	Command Command
 	// Sent is true once the command has been proposed or forwarded to the leader.
 	Sent bool
+	// Admitted is true once Clients.Window has had room for the write.
+	Admitted bool
 	// Age is the number of ticks for which the write has waited.
 	Age uint64
+	// SinceSent is the number of ticks since the write was last sent.
+	SinceSent uint64
 }
 
 // onRequested handles a client's read, write, membership change or leadership transfer. If a write
@@ -68,11 +77,14 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 		if earlier.Command.Request > e.Request {
 			return
 		}
-		w.Sent = earlier.Sent && earlier.Command.Request == e.Request
+		if earlier.Command.Request == e.Request {
+			w = earlier
+			w.Age = 0
+		}
 		n.Clients.Writes = slices.Delete(n.Clients.Writes, i, i+1) // A client waits for one request at a time.
 	}
 	if !n.answerFromSession(&w, out) {
-		n.submit(&w, out)
+		n.submit(now, &w, out)
 		n.Clients.Writes = append(n.Clients.Writes, w)
 	}
 }
@@ -92,16 +104,38 @@ func (n *Node) answerFromSession(w *Write, out *protocols.Effects) bool {
 	return answered || superseded
 }
 
-// submit proposes the client's write w or forwards it to the leader, if a leader is known. A write
-// without a session (client ID 0) is sent only once, because its duplicates could not be detected.
-func (n *Node) submit(w *Write, out *protocols.Effects) {
+// submit proposes the client's write w or forwards it to the leader, if a leader is known and flow control
+// allows it. A write without a session (client ID 0) is sent only once, because its duplicates could not
+// be detected.
+func (n *Node) submit(now time.Duration, w *Write, out *protocols.Effects) {
+	window, bytes := &n.Clients.Window, flow.EntryOverhead+w.Command.Size()
 	switch {
-	case n.Leader == 0 || w.Sent && w.Command.Client == 0:
-	case n.Role == Leader:
-		w.Sent = n.proposeCommand(w.Command, out) || w.Sent
-	default:
-		w.Sent = true
+	case n.Leader == 0, w.Sent && w.Command.Client == 0, !w.Admitted && window.IsFull():
+		return
+	case w.Admitted && !window.IsOverdue(time.Duration(w.SinceSent)*n.Options.Tick, bytes, n.Options.electionTimeout()):
+		return
+	case n.Role != Leader:
 		out.Send(n.Leader, Forward{Command: w.Command})
+	default:
+		if !n.proposeCommand(w.Command, out) {
+			return
+		}
+	}
+	if !w.Admitted {
+		window.Add(now, flow.WriteID(w.Command.Origin()), bytes)
+	}
+	w.Sent = true
+	w.Admitted = true
+	w.SinceSent = 0
+}
+
+// submitWaiting submits the writes that wait for room in the window, oldest first.
+func (n *Node) submitWaiting(now time.Duration, out *protocols.Effects) {
+	c := &n.Clients
+	for i := 0; i < len(c.Writes) && !c.Window.IsFull(); i++ {
+		if !c.Writes[i].Admitted {
+			n.submit(now, &c.Writes[i], out)
+		}
 	}
 }
 
@@ -163,11 +197,13 @@ func (n *Node) applyCommand(c Command, out *protocols.Effects) {
 	n.Clients.Writes = slices.Delete(n.Clients.Writes, i, i+1)
 }
 
-// resubmit sends all waiting writes and reads to a new leader.
+// resubmit sends all waiting writes and reads again, because the leader is new or they seem lost.
 func (n *Node) resubmit(now time.Duration, out *protocols.Effects) {
+	n.Clients.Window.Clear()
 	for i := range n.Clients.Writes {
-		n.submit(&n.Clients.Writes[i], out)
+		n.Clients.Writes[i].Admitted = false
 	}
+	n.submitWaiting(now, out)
 	n.requestReadIndex(now, out)
 }
 
@@ -176,15 +212,21 @@ func (n *Node) resubmit(now time.Duration, out *protocols.Effects) {
 func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
 	c, timeoutTicks := &n.Clients, 2*n.Options.ElectionTicks
 	c.RetryTimerSet = false
+	if c.Window.IsStuck(now, n.Options.electionTimeout()) {
+		n.resubmit(now, out)
+	}
+	c.Overload.OnTick(n.Leader != 0 && c.Window.IsFull())
 	waiting := c.Writes[:0]
 	for _, w := range c.Writes {
-		switch w.Age++; {
+		w.Age++
+		w.SinceSent++
+		switch {
 		case n.answerFromSession(&w, out): // The write was applied as part of a snapshot.
-		case !w.Sent && w.Age > timeoutTicks:
-			out.Refuse(w.Command.Client, w.Command.Request, protocols.NoQuorum)
+		case !w.Sent && w.Age > c.Overload.MaxWait(timeoutTicks, n.Options.ElectionTicks):
+			out.Refuse(w.Command.Client, w.Command.Request, c.Overload.Refusal())
 		case w.Age <= 4*timeoutTicks:
-			if powerOfTwo := w.Age&(w.Age-1) == 0; !w.Sent || powerOfTwo && w.Age > 1 {
-				n.submit(&w, out)
+			if powerOfTwo := w.Age&(w.Age-1) == 0; !w.Admitted || powerOfTwo && w.Age > 1 {
+				n.submit(now, &w, out)
 			}
 			waiting = append(waiting, w)
 		}
@@ -205,6 +247,7 @@ func (n *Node) serveClients(out *protocols.Effects) {
 		out.SetTimer(retryTimer, n.Options.Tick, n.Options.Tick)
 	case !waiting && c.RetryTimerSet:
 		c.RetryTimerSet = false
+		c.Overload = flow.Overload{}
 		out.CancelTimer(retryTimer)
 	}
 }

@@ -12,8 +12,8 @@
 // can be elected. Every server applies the committed entries, in order, to its state machine.
 //
 //   - election.go: terms, votes, pre-vote and check-quorum (sections 3.4, 3.6.1, 6.2, 9.6).
-//   - replication.go, log.go: AppendEntries with batching and pipelining, and the commit rule
-//     (sections 3.5, 3.6.2, 10.2).
+//   - replication.go, log.go: AppendEntries with batching, pipelining and flow control, and the
+//     commit rule (sections 3.5, 3.6.2, 10.2).
 //   - storage.go: what must be on disk before which message (section 3.8).
 //   - transfer.go: leadership transfer (section 3.10).
 //   - membership.go: learners, single-server changes and joint consensus (chapter 4).
@@ -35,7 +35,32 @@
 //   - mutants.go has well-known bugs, which prove that the checks can fail.
 //   - testdata has script tests: small scripted runs with their expected output.
 //
+// # Premises of the proof
+//
+// Each premise is followed by the step rules, invariants and assertions that guard it.
+//
+//   - Terms never decrease, and a message of an earlier term changes nothing: monotonic-state,
+//     stale-message, and an assertion in Step.
+//   - A server votes once in a term: monotonic-state, and an assertion in saveVote.
+//   - It votes only for a log that is up to date, and a leader has a quorum's votes: election-quorum.
+//   - Terms, votes and entries are on disk before they count, and survive a restart: force-order,
+//     recovery.
+//   - A leader only appends. A follower appends only after a matching entry, and drops only entries
+//     that conflict: monotonic-state, and assertions in log.go.
+//   - A leader commits by counting only entries of its own term, and a follower commits only what
+//     matches its leader's log: commit-quorum.
+//   - Members change one step at a time, after an entry of the leader's term is committed:
+//     membership-change, and an assertion in proposeConfiguration.
+//   - Entries are applied in order, and only committed ones are compacted: assertions in commitTo,
+//     installSnapshot and assertState.
+//   - A read is confirmed by replies to heartbeats that were sent after it began: read-quorum.
+//   - A lease is counted from the sending of the heartbeat. A grant binds until it ends, despite
+//     restarts and new terms, unless the leader has handed over: lease-grant.
+//
 // # What it assumes
+//
+// Progress needs links that carry one command within the election timeout, and one chunk of a
+// snapshot within four.
 //
 // Links may lose, duplicate, delay and reorder messages, but not forge them. Safety depends on
 // clocks only with reads=lease; read.go states the bound. Any minority of the voters may lose

@@ -78,7 +78,8 @@ func (n *Node) watchForwardedWrites() {
 // It returns the size in bytes of a write that seems to get lost, or 0 if there is no such
 // suspicion.
 func (n *Node) starvedBytes() int {
-	return n.Starvation.Report(n.Leader, n.Options.ElectionTicks)
+	usualTicks := uint64(n.Clients.Window.RoundTrip / n.Options.Tick)
+	return n.Starvation.Report(n.Leader, n.Options.ElectionTicks+min(usualTicks, 2*n.Options.ElectionTicks))
 }
 
 // probeLargeMessages lets the leader test whether large messages get through. If m, a reply from
@@ -86,7 +87,7 @@ func (n *Node) starvedBytes() int {
 // to the size of those writes. It stops once a quorum has echoed the padding.
 func (n *Node) probeLargeMessages(p *Progress, m *AppendReply) {
 	switch l := &n.Leadership; {
-	case l.Padding == "" && m.StarvedBytes > 0:
+	case l.Padding == "" && m.StarvedBytes > 0 && !p.Window.IsBusy(): // A busy link explains the wait.
 		l.Padding = grayfailure.NewPadding(m.StarvedBytes)
 		for i := range n.Peers {
 			n.Peers[i].EchoedPadding = n.Peers[i].Server == n.Self

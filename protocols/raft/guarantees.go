@@ -30,6 +30,8 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 	entries := int(r.Number("snapshot", 1))
 	kept := entries + int(r.Number("retain", 0))
 	g.LengthsMax = map[string]int{"Log.Entries": kept, "Node.Configurations": kept, "Disk.Log": entries}
+	g.ToleratesOverload = true
+	g.ToleratesPartialPartitions = config.Parameters["prevote"] == "on" // Otherwise a node that hears no leader deposes each.
 	switch config.Parameters["reads"] {
 	case "local":
 		g.Waived = append(g.Waived, "linearizable")

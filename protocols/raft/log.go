@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -164,7 +166,7 @@ func (n *Node) appendInMemory(e Entry) {
 
 // commitTo advances the commit index to the given index, applies the newly committed entries, and
 // takes a snapshot if one is due.
-func (n *Node) commitTo(index uint64, out *protocols.Effects) {
+func (n *Node) commitTo(now time.Duration, index uint64, out *protocols.Effects) {
 	protocols.Assert(index <= n.Log.last().Index, "only entries in the log are committed")
 	for n.CommitIndex < index {
 		e := n.Log.entriesAfter(n.CommitIndex)[0]
@@ -173,6 +175,7 @@ func (n *Node) commitTo(index uint64, out *protocols.Effects) {
 		out.Note(protocols.Note{Kind: protocols.Delivered, Term: e.At.Term, Slot: e.At.Index, Value: e.Value})
 		switch value := e.Value.(type) {
 		case Command:
+			n.Clients.Window.Ack(now, flow.WriteID(value.Origin()), n.Options.electionTimeout())
 			n.applyCommand(value, out)
 		case Configuration:
 			n.applyConfiguration(e.At, value, out)

@@ -28,7 +28,7 @@ var mutants = []protocols.Mutant{
 		Check: protocols.MutantCheck{DefaultModel: "small-batches"},
 		Rule: mutant.After(func(n *Node, _ protocols.Event, out *protocols.Effects) {
 			if index := n.quorumMatchIndex(); n.Role == Leader && index > n.CommitIndex {
-				n.commitAsLeader(index, out)
+				n.commitAsLeader(0, index, out)
 			}
 		}),
 	},
@@ -132,7 +132,7 @@ var mutants = []protocols.Mutant{
 		Rule:  mutant.AlterState(func(n *Node) { n.Meta.LastBeforeDamage = Position{} }),
 	},
 	{
-		Name: "raft-leader-never-gives-way", Property: "termination",
+		Name: "raft-leader-never-gives-way", Property: "liveness",
 		Bug:      "a leader stays as long as its heartbeats are answered, although its large messages are lost",
 		Source:   "an earlier version of this package",
 		Scenario: "raft-gray-failures", Seeds: 20,
@@ -164,10 +164,10 @@ func changeMembersEarly(n *Node, _ protocols.Event, out *protocols.Effects) {
 	}
 	n.Leadership.NoopIndex = 0
 	for i := range n.Clients.Writes {
-		n.submit(&n.Clients.Writes[i], out)
+		n.submit(0, &n.Clients.Writes[i], out)
 	}
 	n.Leadership.NoopIndex = first
-	n.replicate(out)
+	n.replicate(0, out)
 }
 
 // compareLengths is a planted bug. It makes a candidate's log count as up to date if it is at least as long.

@@ -28,6 +28,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		return
 	}
 	term, commitIndex := n.Meta.Term, n.CommitIndex
+	wasFull := n.Clients.Window.IsFull()
 	switch e := event.(type) {
 	case protocols.Recovered:
 		n.onRecovered(now, e.Disk, out)
@@ -53,10 +54,15 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Disconnected: // Lost messages are resent on timeouts.
 	}
 	if n.Role == Leader {
-		n.advanceCommit(out)
+		n.advanceCommit(now, out)
+	}
+	if wasFull {
+		n.submitWaiting(now, out)
+	}
+	if n.Role == Leader {
 		n.advanceMembership(out)
 		n.confirmReads(out)
-		n.replicate(out)
+		n.replicate(now, out)
 		n.finishTransfer(out)
 	}
 	n.checkHealth(now, out)
@@ -95,9 +101,9 @@ func (n *Node) receive(now time.Duration, from protocols.NodeID, message protoco
 		n.onTimeoutNow(out)
 	case AppendEntries:
 		n.followLeader(now, from, out)
-		n.onAppendEntries(m, out)
+		n.onAppendEntries(now, m, out)
 	case AppendReply:
-		n.onAppendReply(from, m, out)
+		n.onAppendReply(now, from, m, out)
 	case InstallSnapshot:
 		n.followLeader(now, from, out)
 		n.onInstallSnapshot(m, out)

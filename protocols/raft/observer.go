@@ -143,6 +143,7 @@ func (o *observer) checkStep(peers progressTotals) {
 	o.checkMonotonic(isMetaChanged)
 	o.checkLog()
 	o.checkElection(from, message)
+	o.checkGrant()
 	leads := n.Role == Leader || b.role == Leader && n.Meta.Term == b.meta.Term
 	if leads {
 		o.checkLeader(&oldConfig, peers)
@@ -407,6 +408,14 @@ func (o *observer) checkAppendEntries(m *AppendEntries) (mayCommit uint64) {
 		steprule.Require(s, steprule.CommitProgress, n.CommitIndex >= mayCommit, "steprule.progress.follower", n.CommitIndex, mayCommit)
 	}
 	return mayCommit
+}
+
+// checkGrant checks that the lease that the node has granted still binds it, whatever its term is now.
+func (o *observer) checkGrant() {
+	n, s := o.n, o.s
+	if n.Options.Lease > 0 && o.grantedUntil != 0 && s.Clock < o.grantedUntil {
+		steprule.Require(s, steprule.LeaseGrant, n.isBoundByLease(s.Clock), "steprule.lease.forgotten", s.Clock, o.grantedUntil)
+	}
 }
 
 // leaseTime returns how long a follower's reply binds it.

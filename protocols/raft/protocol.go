@@ -81,6 +81,8 @@ func Protocol() protocols.Protocol {
 
 // checkModels lists the small models that `check raft` explores.
 func checkModels() []protocols.CheckModel {
+	const oneCrash = "rules=on losses=0 edits=0 "
+	newMembers := []string{string(protocols.MembershipChanged)}
 	newLeader := []string{string(protocols.Leading)}
 	return []protocols.CheckModel{
 		{Name: "crashes", Bounds: "rules=on losses=0 edits=0", Situations: newLeader},
@@ -103,6 +105,10 @@ func checkModels() []protocols.CheckModel {
 		},
 		{Name: "damaged-logs", Bounds: "rules=on operations=1 damage=1 timers=0 idle=1 losses=0 edits=0", Situations: newLeader},
 		{Name: "long-logs", Bounds: "rules=on asks=writes operations=8 hints=all timers=0 idle=1 losses=0 edits=0", Situations: newLeader},
+		{Name: "pre-votes-and-crashes", Bounds: oneCrash + "start=rest prevote=on operations=1 asks=writes reads=local batch=1 pipeline=1", Situations: newLeader},
+		{Name: "leases-and-crashes", Bounds: oneCrash + "reads=lease electionTimeout=2 operations=1 ticks=2 timers=0"},
+		{Name: "joint-changes-and-crashes", Bounds: oneCrash + "clients=0 changes=1 timers=0", Situations: newMembers},
+		{Name: "single-changes-and-crashes", Bounds: oneCrash + "clients=0 changes=1 timers=0 membership=single", Situations: newMembers},
 	}
 }
 

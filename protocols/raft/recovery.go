@@ -44,7 +44,7 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "the disk was replaced: no vote until the others accept it"})
 	}
 	if at := n.Meta.AppliedConfig; n.Log.matches(at) {
-		n.commitTo(at.Index, out) // This lets operators see the current members at once.
+		n.commitTo(now, at.Index, out) // This lets operators see the current members at once.
 	}
 	if known {
 		n.LeaderLeaseEnd = now + n.Options.electionTimeout() // The node may have granted a lease just before it stopped.

@@ -1,10 +1,11 @@
 package raft
 
 import (
-	"slices"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -14,9 +15,6 @@ import (
 // The leader sends batches without waiting for replies (section 10.2.2), and writes to its
 // own disk in parallel (section 10.2.1). After a rejection it probes, with heartbeats, for
 // the point up to which the logs match.
-
-// maxBatchBytes is the size at which no more entries are added to an AppendEntries.
-const maxBatchBytes = 256 << 10
 
 // maxProbes is the number of fruitless probes after which the leader waits for its next heartbeat.
 // If a link keeps losing one batch, rejection, probe and retransmission would otherwise repeat at the
@@ -47,18 +45,18 @@ func (n *Node) propose(value protocols.Record, out *protocols.Effects) {
 	}
 }
 
-// replicate sends each follower the entries that it lacks, up to the limit on unacknowledged
-// batches. A new commit index normally travels with the next batch or heartbeat, but is sent at
+// replicate sends each follower the entries that it lacks, as far as its window
+// allows. A new commit index normally travels with the next batch or heartbeat, but is sent at
 // once to a follower that is waiting for it.
-func (n *Node) replicate(out *protocols.Effects) {
+func (n *Node) replicate(now time.Duration, out *protocols.Effects) {
 	last := n.Log.last().Index
 	for id := range n.otherNodes {
 		p := n.progressOf(id)
-		for !p.Probing && p.Next <= last && len(p.InFlight) < n.Options.MaxInFlight {
-			entries := n.nextBatch(p.Next)
+		for !p.Probing && p.Next <= last && len(p.Window.InFlight) < n.Options.MaxInFlight && !p.Window.IsFull() {
+			entries, bytes := n.nextBatch(p)
 			n.sendAppend(p, p.Next-1, entries, out)
 			p.Next += uint64(len(entries))
-			p.InFlight = append(p.InFlight, p.Next-1)
+			p.Window.Add(now, p.Next-1, bytes)
 		}
 		if p.SentCommit < min(n.CommitIndex, p.Match, p.AwaitedIndex) {
 			n.sendAppend(p, p.Match, nil, out)
@@ -66,15 +64,14 @@ func (n *Node) replicate(out *protocols.Effects) {
 	}
 }
 
-// nextBatch returns the entries for one AppendEntries message, beginning at firstIndex. It returns
-// at least one.
-func (n *Node) nextBatch(firstIndex uint64) []Entry {
-	entries := n.Log.entriesAfter(firstIndex - 1)
+// nextBatch returns the entries for the next AppendEntries to the follower p, at least one, and their size.
+func (n *Node) nextBatch(p *Progress) (batch []Entry, bytes int) {
+	entries := n.Log.entriesAfter(p.Next - 1)
 	count := 0
-	for bytes := 0; count < min(len(entries), n.Options.MaxBatchEntries) && bytes < maxBatchBytes; count++ {
-		bytes += kv.SizeOf(entries[count].Value)
+	for ; count < min(len(entries), n.Options.MaxBatchEntries) && bytes < p.Window.BatchBytes(); count++ {
+		bytes += flow.EntryOverhead + kv.SizeOf(entries[count].Value)
 	}
-	return entries[:count:count]
+	return entries[:count:count], bytes
 }
 
 // sendAppend sends entries to the server p in an AppendEntries message. prevIndex is the log index
@@ -91,7 +88,7 @@ func (n *Node) sendAppend(p *Progress, prevIndex uint64, entries []Entry, out *p
 
 // onAppendEntries appends the leader's entries if the log matches at m.Prev, and advances the
 // commit index. The reply is sent once the entries are on disk.
-func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
+func (n *Node) onAppendEntries(now time.Duration, m AppendEntries, out *protocols.Effects) {
 	n.Starvation.OnHeartbeat(m.Padding)
 	reply := AppendReply{Term: m.Term, Disk: n.Self.Disk, Match: m.Prev, Round: m.Round, Lease: m.Lease, StarvedBytes: n.starvedBytes(), Padding: m.Padding}
 	// Entries that the log has are skipped: a late message must not cut off later ones.
@@ -111,7 +108,7 @@ func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
 		reply.Match = entries[len(entries)-1].At
 	}
 	if reply.Rejected == 0 {
-		n.commitTo(min(m.Commit, reply.Match.Index), out) // Beyond Match the log may differ from the leader's.
+		n.commitTo(now, min(m.Commit, reply.Match.Index), out) // Beyond Match the log may differ from the leader's.
 	}
 	if n.CommitIndex >= m.Commit {
 		n.checkDiskAccepted(out)
@@ -121,7 +118,7 @@ func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
 
 // onAppendReply records, at the leader, how far a follower's log matches. After a rejection the
 // leader tries an earlier index, or sends a snapshot if its log no longer reaches back far enough.
-func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocols.Effects) {
+func (n *Node) onAppendReply(now time.Duration, from protocols.NodeID, m AppendReply, out *protocols.Effects) {
 	p := n.progressOf(from)
 	if n.Role != Leader || p == nil || m.Rejected == 0 && m.Match.Index > n.Log.last().Index {
 		return
@@ -139,7 +136,7 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 		if m.Match.Index > p.Match {
 			p.Match, p.Probes = m.Match.Index, 0
 		}
-		p.InFlight = slices.DeleteFunc(p.InFlight, func(last uint64) bool { return last <= p.Match })
+		p.Window.AckThrough(now, p.Match, n.Options.electionTimeout())
 		if p.Match >= p.Next-1 || len(p.PendingSnapshot.Chunks) > 0 && p.Match >= p.PendingSnapshot.Last.Index {
 			p.Next, p.Probing = p.Match+1, false
 			n.endSnapshotTransfer(p)
@@ -153,7 +150,8 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 		if guess.Index == p.Match {
 			limit = maxResends
 		}
-		p.Match, p.Next, p.InFlight, p.Probing = min(p.Match, m.Match.Index), guess.Index+1, nil, true
+		p.Match = min(p.Match, m.Match.Index)
+		p.probeAt(guess.Index)
 		if !inLog {
 			n.sendSnapshot(p, out)
 		} else if p.Probes < limit { // Otherwise the next heartbeat is the probe.
@@ -163,12 +161,30 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 	}
 }
 
+// probeAt stops sending entries to the follower until it confirms that its log matches at index.
+func (p *Progress) probeAt(index uint64) {
+	p.Next = index + 1
+	p.Probing = true
+	p.Window.Clear()
+}
+
+// sendHeartbeat sends the follower p a heartbeat, which it rejects if a batch was lost. It would also
+// reject one that overtakes a batch, and get the whole window again. So batches that are on time are
+// not tested.
+func (n *Node) sendHeartbeat(now time.Duration, p *Progress, out *protocols.Effects) {
+	if p.Window.IsOnTime(now) {
+		n.sendAppend(p, p.Match, nil, out)
+	} else {
+		n.sendAppend(p, p.Next-1, nil, out)
+	}
+}
+
 // advanceCommit commits the entries that a quorum has on disk, if the last of them is from the
 // current term. An entry of an earlier term can be on a majority and still be overwritten, so it is
 // committed only together with a later one (Raft thesis, section 3.6.2; figure 8 of the paper).
-func (n *Node) advanceCommit(out *protocols.Effects) {
+func (n *Node) advanceCommit(now time.Duration, out *protocols.Effects) {
 	if index := n.quorumMatchIndex(); index > n.CommitIndex && n.Log.positionAt(index).Term == n.Meta.Term {
-		n.commitAsLeader(index, out)
+		n.commitAsLeader(now, index, out)
 	}
 }
 
@@ -184,10 +200,10 @@ func (n *Node) quorumMatchIndex() uint64 {
 
 // commitAsLeader commits the leader's log up to the given index. At the first commit of its term,
 // the node also reports in the trace that it now leads.
-func (n *Node) commitAsLeader(index uint64, out *protocols.Effects) {
+func (n *Node) commitAsLeader(now time.Duration, index uint64, out *protocols.Effects) {
 	established := n.CommitIndex < n.Leadership.NoopIndex && index >= n.Leadership.NoopIndex
 	out.Note(protocols.Note{Kind: Committed, Term: n.Meta.Term, Value: n.Log.positionAt(index)})
-	n.commitTo(index, out)
+	n.commitTo(now, index, out)
 	n.Leadership.CommitWatchdog = grayfailure.Watchdog{}
 	if established {
 		n.Candidacy.OnLeaderWorks()

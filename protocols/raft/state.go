@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/internal/compaction"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -142,8 +143,8 @@ type Progress struct {
 	Match uint64
 	// Next is the index of the first entry that has not been sent to the server yet.
 	Next uint64
-	// InFlight holds the last index of each batch that is not acknowledged yet.
-	InFlight []uint64
+	// Window holds the batches that are not acknowledged yet, each under its last index.
+	Window flow.Window
 	// Probing is true while the leader is still searching for the point up to which the server's
 	// log matches its own. No entries are sent until the server confirms a match.
 	Probing bool

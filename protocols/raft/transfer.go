@@ -11,7 +11,10 @@ func (n *Node) onTransferRequested(e protocols.Requested, successor protocols.No
 	switch {
 	case n.Role != Leader:
 		out.Refuse(e.Client, e.Request, protocols.NotLeader)
-	case successor == n.Self.Node || n.startTransfer(successor):
+	case successor == n.Self.Node:
+		n.Leadership.Transferee = 0 // The latest request counts.
+		out.Reply(e.Client, e.Request, nil)
+	case n.startTransfer(successor):
 		out.Reply(e.Client, e.Request, nil)
 	default:
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)

@@ -52,6 +52,11 @@ func TestTransfer(t *testing.T) {
 	step(ack(1))
 	write(1)
 	expect(transfer(3), protocols.Reply{Refusal: protocols.NoQuorum}) // n3 has acknowledged nothing
+	expect(transfer(2), protocols.Reply{})
+	expect(transfer(1), protocols.Reply{})
+	if n.Leadership.Transferee != 0 {
+		t.Fatal("the node has confirmed that it stays the leader, but still hands over")
+	}
 	expect(transfer(0), protocols.Reply{})
 	if write(2); n.Role != Leader || n.Log.last().Index != 2 {
 		t.Fatalf("while its successor lags, the node is %v and its log ends at %v", n.Role, n.Log.last())

@@ -12,17 +12,18 @@ import (
 
 // broadcast makes the leader log a client's command as the next transaction of its epoch, and
 // propose it to the followers. The parameter request is the sequence number that the client gave to
-// the command. The method does nothing and returns false if the leader has stopped proposing in
+// the command. The method does nothing if the leader has stopped proposing in
 // order to hand over to a successor.
 func (n *Node) broadcast(
 	client protocols.ClientID, request uint64, command protocols.Command, out *protocols.Effects,
-) bool {
+) {
 	leading := &n.Leading
 	if n.isHandingOver() {
-		return false
+		return
 	}
 	protocols.Assert(n.Role == LeadingFollowers && n.Phase == Broadcast, "only an established leader broadcasts")
 	protocols.Assert(leading.Epoch == n.AcceptedEpoch, "a leader broadcasts only while it has accepted no later epoch")
+	protocols.Assert(leading.Epoch == n.CurrentEpoch, "a leader broadcasts only on top of its epoch's initial history")
 	leading.Counter++
 	zxid := makeZxid(leading.Epoch, leading.Counter)
 	made := Transaction{Zxid: zxid, Nonce: leading.Nonce, Client: client, Request: request, Command: command}
@@ -31,15 +32,13 @@ func (n *Node) broadcast(
 	out.Note(protocols.Note{
 		Kind: protocols.Broadcast, Term: uint64(leading.Epoch), Slot: uint64(zxid), Value: transaction,
 	})
-	n.sendToLearners(true, Propose{Epoch: leading.Epoch, Transaction: transaction}, out)
-	return true
+	n.sendToFollowers(Propose{Epoch: leading.Epoch, Transaction: transaction}, out)
 }
 
-// sendToLearners sends a message to all followers and observers that have been sent the leader's
-// history and NEWLEADER. If votersOnly is true, it leaves out the observers.
-func (n *Node) sendToLearners(votersOnly bool, message protocols.Message, out *protocols.Effects) {
+// sendToFollowers sends a message to all voters that have been sent the leader's history and NEWLEADER.
+func (n *Node) sendToFollowers(message protocols.Message, out *protocols.Effects) {
 	for p := range n.Leading.Learners {
-		if n.Leading.Learners[p].Stage >= NewLeaderSent && (!votersOnly || n.isVoter(p)) {
+		if n.Leading.Learners[p].Stage >= NewLeaderSent && n.isVoter(p) {
 			out.Send(n.Nodes[p], message)
 		}
 	}
@@ -49,8 +48,11 @@ func (n *Node) sendToLearners(votersOnly bool, message protocols.Message, out *p
 // transaction to its log. The ACK is sent when the disk write completes.
 func (m Propose) handleAtLearner(n *Node, out *protocols.Effects) {
 	transaction := m.Transaction.(Transaction)
-	if n.Following.Stage == ReceivingHistory && n.Following.SyncMode == syncTrunc {
-		n.Following.SyncMode = syncTruncDiff
+	if f := &n.Following; f.Stage == ReceivingHistory {
+		f.SyncProgressed = true
+		if f.SyncMode == syncTrunc {
+			f.SyncMode = syncTruncDiff
+		}
 	}
 	n.appendLog(&transaction, m.Transaction, out)
 }

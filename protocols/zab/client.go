@@ -1,7 +1,11 @@
 package zab
 
 import (
+	"slices"
+	"time"
+
 	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/internal/queue"
 	"quorumlab/protocols/kv"
 )
@@ -18,13 +22,13 @@ type Write struct {
 	Request uint64
 	// Command is the change to apply to the state machine.
 	Command protocols.Command
-	// Sent is true once the write has been proposed or forwarded to the leader.
-	Sent bool
+	// QueuedAt is the clock reading when the write was added to Node.Backlog.
+	QueuedAt time.Duration
 }
 
 // onRequested handles a client's request. A repeated write is answered from the client's session if
 // possible.
-func (n *Node) onRequested(e protocols.Requested, out *protocols.Effects) {
+func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protocols.Effects) {
 	if transfer, ok := e.Command.(protocols.TransferLeadership); ok {
 		n.onTransferRequested(e, transfer.To, out)
 		return
@@ -37,44 +41,55 @@ func (n *Node) onRequested(e protocols.Requested, out *protocols.Effects) {
 		n.onRead(e, result, out)
 		return
 	}
-	result, answered, superseded := n.Sessions.CachedResult(e.Client, e.Request)
-	switch {
-	case superseded && n.Sessions.SessionEnded(e.Client, e.Request):
-		out.Refuse(e.Client, e.Request, protocols.SessionExpired)
-	case superseded: // The client has moved on to a later request.
-	case answered:
-		out.Reply(e.Client, e.Request, result)
-	default:
-		n.submitWrite(Write{Client: e.Client, Request: e.Request, Command: e.Command}, out)
+	w := Write{Client: e.Client, Request: e.Request, Command: e.Command, QueuedAt: now}
+	if !n.answerFromSession(w, out) && !n.isWaiting(w) {
+		n.Backlog = append(n.Backlog, w)
 	}
 }
 
-// submitWrite proposes the client's write w, or forwards it to the leader, and remembers it until
-// it can be answered. While leadership is being handed over, the write is only queued for the next
-// epoch.
-func (n *Node) submitWrite(w Write, out *protocols.Effects) {
-	if n.Role == LeadingFollowers {
-		n.touchSession(w.Client)
+// isCopyOf reports whether two writes are the same request of the same client.
+func (w Write) isCopyOf(other Write) bool {
+	return w.Client == other.Client && w.Request == other.Request
+}
+
+// isWaiting reports whether an earlier copy of w waits at this node. Its answer serves for both.
+func (n *Node) isWaiting(w Write) bool {
+	return w.Client != 0 && (slices.ContainsFunc(n.Writes, w.isCopyOf) || slices.ContainsFunc(n.Backlog, w.isCopyOf))
+}
+
+// answerFromSession reports whether the client's session shows that w must not be executed any more. If so,
+// it answers the client, unless that has moved on to a later request.
+func (n *Node) answerFromSession(w Write, out *protocols.Effects) bool {
+	result, answered, superseded := n.Sessions.CachedResult(w.Client, w.Request)
+	switch {
+	case answered:
+		out.Reply(w.Client, w.Request, result)
+	case superseded && n.Sessions.SessionEnded(w.Client, w.Request):
+		out.Refuse(w.Client, w.Request, protocols.SessionExpired)
 	}
-	switch command, change := w.Command.(protocols.Reconfigure); {
-	case !n.isServing() || n.Role == LeadingFollowers && n.isHandingOver():
-	case n.Role != LeadingFollowers:
-		w.Sent = true
-		out.Send(n.Following.Leader, Request{
-			Epoch: n.Following.Epoch, Client: w.Client, Request: w.Request, Command: w.Command,
-		})
-	case change:
-		if refusal := n.reconfigure(w, command, out); refusal != "" {
-			if !n.isPendingRequest(w) {
-				out.Refuse(w.Client, w.Request, refusal)
-			}
-			return
-		}
-		w.Sent = true
-	default:
-		w.Sent = n.broadcast(w.Client, w.Request, w.Command, out)
+	return answered || superseded
+}
+
+// refuseWrite passes the leader's refusal on to the client, unless another copy of w has been executed.
+func (n *Node) refuseWrite(w Write, refusal string, out *protocols.Effects) {
+	if !n.answerFromSession(w, out) && refusal != "" {
+		out.Refuse(w.Client, w.Request, refusal)
 	}
-	n.Writes = append(n.Writes, w)
+}
+
+// submitWrite proposes the client's write w, or forwards it to the leader. It returns "" if the write
+// is then on its way, and otherwise the reason for refusal.
+func (n *Node) submitWrite(w Write, out *protocols.Effects) (refusal string) {
+	if n.Role != LeadingFollowers {
+		out.Send(n.Following.Leader, Request{Epoch: n.Following.Epoch, Client: w.Client, Request: w.Request, Command: w.Command})
+		return ""
+	}
+	n.touchSession(w.Client)
+	if command, isChange := w.Command.(protocols.Reconfigure); isChange {
+		return n.reconfigure(w, command, out)
+	}
+	n.broadcast(w.Client, w.Request, w.Command, out)
+	return ""
 }
 
 // handleAtLeader proposes a write that the follower or observer n.Nodes[position] has forwarded. If
@@ -85,32 +100,35 @@ func (m Request) handleAtLeader(n *Node, position int, out *protocols.Effects) {
 	if n.Phase != Broadcast || l.Stage != Serving || n.isHandingOver() {
 		return
 	}
-	n.touchSession(m.Client)
-	command, change := m.Command.(protocols.Reconfigure)
-	if !change {
-		n.broadcast(m.Client, m.Request, m.Command, out)
-		return
-	}
-	w := Write{Client: m.Client, Request: m.Request}
-	if refusal := n.reconfigure(w, command, out); refusal != "" {
-		if n.isPendingRequest(w) {
-			refusal = ""
-		}
+	w := Write{Client: m.Client, Request: m.Request, Command: m.Command}
+	if refusal := n.submitWrite(w, out); refusal != "" {
 		out.Send(n.Nodes[position], RequestRefused{
 			Epoch: m.Epoch, Client: m.Client, Request: m.Request, Refusal: refusal,
 		})
 	}
 }
 
+// removeWrite removes the write that the delivered transaction t carries from n.Writes, and reports
+// whether it was there. A node's writes are delivered in the order in which it sent them, so only the
+// oldest can match. The exception is a change of members, of which the leader proposes only one copy.
+func (n *Node) removeWrite(t *Transaction) bool {
+	w := Write{Client: t.Client, Request: t.Request}
+	count := len(n.Writes)
+	if _, isChange := t.Command.(protocols.Reconfigure); isChange {
+		n.Writes = slices.DeleteFunc(n.Writes, w.isCopyOf)
+	} else if count > 0 && n.Writes[0].isCopyOf(w) {
+		n.Writes = queue.DropFirst(n.Writes)
+	}
+	return len(n.Writes) < count
+}
+
 // answerWrite sends result to the client of the delivered transaction t, if that client waits at
-// this node. Only the oldest waiting write can match, because a node's writes are delivered in
-// order of arrival. The parameter `fresh` is false if t repeats a request that was executed before.
+// this node. The parameter `fresh` is false if t repeats a request that was executed before.
 // In that case no reply is sent if the request's stored result has been discarded.
 func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, out *protocols.Effects) {
-	if len(n.Writes) == 0 || n.Writes[0].Client != t.Client || n.Writes[0].Request != t.Request {
+	if !n.removeWrite(t) {
 		return
 	}
-	n.Writes = queue.DropFirst(n.Writes)
 	n.Starvation.OnApplied(kv.SizeOf(t.Command))
 	if _, _, superseded := n.Sessions.CachedResult(t.Client, t.Request); fresh || !superseded { // Otherwise the session no longer has the result.
 		out.Reply(t.Client, t.Request, result)
@@ -147,12 +165,13 @@ func (n *Node) expireSessions(out *protocols.Effects) {
 // abandonRequests drops all waiting client requests. Reads and unsent writes had no effect, and are
 // refused. Writes that were sent may still be delivered, so their clients get no reply.
 func (n *Node) abandonRequests(out *protocols.Effects) {
-	for i := range n.Writes {
-		if w := &n.Writes[i]; !w.Sent {
-			out.Refuse(w.Client, w.Request, protocols.NoQuorum)
-		}
+	for _, w := range n.Backlog {
+		out.Refuse(w.Client, w.Request, protocols.NoQuorum)
 	}
-	n.Writes, n.TouchedClients = nil, nil
+	n.Backlog = nil
+	n.Writes = nil
+	n.Window = flow.Window{}
+	n.TouchedClients = nil
 	for _, read := range n.Reads {
 		out.Refuse(read.Client, read.Request, protocols.NoQuorum)
 	}

@@ -170,7 +170,7 @@ func (n *Node) ReportStatus() display.Status {
 		learnersWith(func(_ int, l *Learner) bool { return l.Acked <= n.History.Committed() })...)
 	s.AddWait(n.Leading.Successor != 0, display.AwaitsSuccessor, n.Leading.Successor)
 	s.AddWait(len(n.Reads) > 0, display.AwaitsReadIndex, n.Following.Leader)
-	s.AddWait(len(n.Writes) > 0, display.AwaitsCommit)
+	s.AddWait(len(n.Writes)+len(n.Backlog) > 0, display.AwaitsCommit)
 	return s
 }
 

@@ -24,6 +24,10 @@
 //   - Broadcast (broadcast.go): PROPOSAL → ACK, after the write to disk →
 //     COMMIT, with a quorum of ACKs and in order.
 //
+//   - Flow control (flow_control.go): a node has only as many of its clients' writes in flight as
+//     links and disks carry promptly. Others wait, and are refused as busy within syncLimit. No
+//     message is split, so a link must carry the largest write within half of syncLimit.
+//
 //   - Observers, the nodes that are not members, do everything that followers do but do
 //     not count: they are synchronized, receive what is committed (INFORM), answer reads
 //     and forward writes (membership.go).
@@ -79,6 +83,10 @@
 //   - A restarted node delivers nothing until an established leader tells it what is
 //     committed. ZooKeeper applies its whole log at once, and undoes what the next leader
 //     does not have.
+//   - Elections end in partial partitions too: a candidate that hears no quorum stays out of later
+//     rounds, and a node may join a leader whose followers it cannot reach (election.go). As in
+//     ZooKeeper, a node that cannot reach a working leader serves nobody.
+//   - A follower that is late with its ACKs is dropped only if a quorum has committed without it.
 //   - ACK and COMMIT are cumulative: one stands for all before it.
 //   - A follower logs every proposal of a DIFF, committed or not, before it acks
 //     NEWLEADER. Its log is then ahead of its currentEpoch for a while, which
@@ -137,7 +145,34 @@
 //   - force-order: no node sends a promise or acknowledgement before its content is on disk.
 //   - one-leader-an-epoch: no two nodes lead the same epoch.
 //   - snapshot: a state received from another node is what delivering the history up to
-//     that point gives; exactly-once: a request delivered again changes nothing.
+//     that point gives; exactly-once: a request delivered again changes neither
+//     the state nor the members.
+//
+// # Premises of the proof
+//
+// The proofs in the papers rest on these premises. Each is followed by what checks it at the step that
+// would break it: an assertion, a step rule (observer.go), an invariant, or the refinement check, which
+// compares each step with Zab.tla (package checker/refine).
+//
+//   - A new epoch is above all that a quorum has accepted: refinement; assertion in chooseEpoch.
+//   - A node's ACKEPOCH counts for at most one leader of an epoch: refinement.
+//   - Epochs and transactions are on disk before a message relies on them: force-order.
+//   - They survive a restart, and a node with another disk has no vote: rule recovery; refinement.
+//   - acceptedEpoch and currentEpoch never decrease: rule monotonic-state; assertions in Step.
+//   - A node takes part in no epoch below the accepted one: rule stale-message; assertions in
+//     assertState and broadcast.
+//   - The initial history is the most recent one in a quorum of ACKEPOCH: refinement.
+//   - A node stores currentEpoch only after that epoch's initial history: refinement.
+//   - A leader broadcasts only after a quorum has acknowledged NEWLEADER and it has delivered the initial
+//     history: refinement; primary-integrity; assertions in establishEpochIfQuorum and broadcast.
+//   - Transactions are proposed and logged in zxid order, without gaps: refinement; assertion in appendLog.
+//   - Nothing from an earlier connection counts for a later one: rules stale-message and recovery.
+//   - A commit needs a quorum's ACKs in its own epoch: rule commit-quorum; refinement.
+//   - Only committed transactions are delivered, in order: refinement. They are never truncated:
+//     assertion in truncateLog.
+//   - At most one configuration is pending: assertion in trackConfiguration. It is the last one in the
+//     log: rule membership-change. It needs quorums of the old and the new members: rule commit-quorum.
+//   - A read is confirmed by a round of pings that began after it: rule read-quorum.
 //
 // # Sources
 //

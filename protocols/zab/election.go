@@ -16,6 +16,10 @@ import (
 // A node may end the election just before its candidate changes to a better vote. In ZooKeeper the
 // node then times out and starts a new round, in which the same can happen again, forever if
 // finalizeWait is short compared with the links' delays. Here it returns to its candidate's round.
+//
+// Votes are passed on, so a quorum can elect a node that only one of its members reaches. That node
+// never learns of its victory, and in ZooKeeper it wins the next round too. Here a node brings its
+// candidacy into a later round only if it hears from a quorum itself.
 
 // Election is the state of fast leader election.
 type Election struct {
@@ -25,7 +29,7 @@ type Election struct {
 	// nodes that are still looking for a leader.
 	Vote Vote
 	// Votes holds each node's vote in this round (ZooKeeper's recvset). It is indexed like
-	// Node.Nodes.
+	// Node.Nodes. It also holds the votes of later rounds that this node has not joined.
 	Votes []Notification
 	// OutOfElection holds the votes, of any round, from nodes that already follow or lead. It is
 	// indexed like Node.Nodes.
@@ -35,6 +39,8 @@ type Election struct {
 	// Finalizing is true during the short wait between the moment when a quorum supports Vote and
 	// the end of the election. A better vote may still arrive in that time.
 	Finalizing bool
+	// TimedOut is true once the node has had to resend its vote in this election.
+	TimedOut bool
 }
 
 // maxNotificationTicks caps the time, in ticks, that a node in leader election waits before it
@@ -157,6 +163,7 @@ func (n *Node) setNotificationTimer(out *protocols.Effects) {
 // the timeout.
 func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	e := &n.Election
+	e.TimedOut = true
 	if n.isCandidate() { // Only candidates back off; other votes disturb no election.
 		e.NotificationTimeout = min(2*e.NotificationTimeout, maxNotificationTicks*n.Options.Tick)
 	}
@@ -252,6 +259,12 @@ func (n *Node) resumeElection(position int, m Notification, out *protocols.Effec
 // each other forever.
 func (n *Node) onLookingVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
+	if m.Vote.Round > e.Round && n.isCandidate() && !m.Vote.isBetterThan(n.initialVote()) {
+		e.Votes[position] = m
+		if !n.hasQuorum(func(p int) bool { return e.Votes[p].State != 0 }) {
+			return // The others ignore this node's vote for as long as its round is behind theirs.
+		}
+	}
 	switch {
 	case m.Vote.Round > e.Round || e.Vote.Leader == 0: // A node that supports no candidate adopts the sender's round.
 		e.Round = m.Vote.Round
@@ -326,6 +339,8 @@ func (n *Node) onFinalizeTimeout(out *protocols.Effects) {
 // node adopts the sender's leader once a quorum names that leader and the leader confirms it. Only
 // a quorum of the committed membership is required, because the ensemble may have abandoned an
 // uncommitted membership change that is still in this node's log.
+//
+// After a timeout the leader's word is enough, because its followers may be out of this node's reach.
 func (n *Node) onOutOfElectionVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	if m.Vote.Round == e.Round {
@@ -336,7 +351,8 @@ func (n *Node) onOutOfElectionVote(position int, m Notification, out *protocols.
 		}
 	}
 	e.OutOfElection[position] = m
-	if n.ActiveConfig.containsQuorum(n.Disks, votesLike(e.OutOfElection, m)) && n.leaderConfirms(m.Vote, e.OutOfElection) {
+	trustsLeader := e.TimedOut && m.Vote.Leader == n.Nodes[position]
+	if (trustsLeader || n.ActiveConfig.containsQuorum(n.Disks, votesLike(e.OutOfElection, m))) && n.leaderConfirms(m.Vote, e.OutOfElection) {
 		e.Round = m.Vote.Round
 		n.finishElection(m.Vote, out)
 	}

@@ -34,11 +34,11 @@ func (o *Options) commitTimeout() time.Duration {
 	return max(time.Duration(o.InitLimit)*o.Tick, grayfailure.StallTimeout(o.syncTimeout())+o.syncTimeout())
 }
 
-// awaitsSnapshot reports whether this leader is waiting for a voting follower to finish installing
-// a snapshot: the follower has acknowledged some parts of it, but not yet NEWLEADER.
-func (n *Node) awaitsSnapshot() bool {
+// awaitsSync reports whether this leader is waiting for a voting follower to finish installing
+// a snapshot or history: the follower has acknowledged some parts of it, but not yet NEWLEADER.
+func (n *Node) awaitsSync() bool {
 	for p, l := range n.Leading.Learners {
-		if l.SnapshotProgressed && n.isVoter(p) {
+		if l.SyncProgressed && n.isVoter(p) {
 			return true
 		}
 	}
@@ -57,7 +57,7 @@ func (n *Node) stepDownAndBackOff(reason string, out *protocols.Effects) {
 func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	if leading := &n.Leading; n.Role == LeadingFollowers {
 		waiting := n.Phase != Broadcast || leading.Committed < n.History.Last()
-		if leading.Progress.Check(now, waiting, n.Options.commitTimeout()) && n.Phase == Broadcast && !n.awaitsSnapshot() {
+		if leading.Progress.Check(now, waiting, n.Options.commitTimeout()) && n.Phase == Broadcast && !n.awaitsSync() {
 			n.stepDownAndBackOff(grayfailure.CannotCommit, out)
 		}
 	}
@@ -129,7 +129,7 @@ func (n *Node) onBackoffTimeout(out *protocols.Effects) {
 // checkLeadership resets that backoff once the node has led for long enough.
 func (n *Node) checkLeadership(tick uint64, out *protocols.Effects) bool {
 	leading := &n.Leading
-	if leading.Probe.Round != 0 && tick > leading.Probe.Deadline && !n.awaitsSnapshot() {
+	if leading.Probe.Round != 0 && tick > leading.Probe.Deadline && !n.awaitsSync() {
 		n.stepDownAndBackOff(grayfailure.LosesLargeMessages, out)
 		return false
 	}
@@ -150,9 +150,7 @@ func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation 
 func (n *Node) watchForwardedWrites() {
 	largest := 0
 	for i := range n.Writes {
-		if w := &n.Writes[i]; w.Sent {
-			largest = max(largest, kv.SizeOf(w.Command))
-		}
+		largest = max(largest, kv.SizeOf(n.Writes[i].Command))
 	}
 	n.Starvation.OnTick(n.Following.Leader, largest)
 }
@@ -167,7 +165,7 @@ func (n *Node) starvedBytes() int {
 
 // Probe is a leader's test of whether a quorum can exchange large messages with it.
 type Probe struct {
-	// Padding is the filler that makes each of the leader's pings large during the test. It is
+	// Padding is the filler that makes one ping on each connection large during the test. It is
 	// empty if no test is running.
 	Padding grayfailure.Padding
 	// Round is the number of the first round of pings that carried Padding, or 0 if no padded ping
@@ -203,7 +201,8 @@ func (n *Node) pingPadding() grayfailure.Padding {
 	case leading.Probe.Padding == "" || n.Phase != Broadcast:
 		return ""
 	case leading.Probe.Round == 0:
-		leading.Probe.Round, leading.Probe.Deadline = leading.Round, leading.HalfTicks/2+n.Options.SyncLimit+1
+		leading.Probe.Round = leading.Round
+		leading.Probe.Deadline = leading.HalfTicks/2 + n.Options.InitLimit + n.Options.SyncLimit // The ping may wait behind writes.
 	}
 	return leading.Probe.Padding
 }

@@ -13,7 +13,7 @@ import (
 func sweepValues() map[string]string {
 	return map[string]string{
 		"reads":          "sync sync sync sync sync sync sync local",
-		"syncLimit":      "2 2 3 5",
+		"syncLimit":      "2 2 2 3 3 5 5 20",
 		"initLimit":      "4 5 10",
 		"finalizeWait":   "tick 0s 2ms 10ms 10ms",
 		"counterMax":     "3 5 25 4294967295 4294967295 4294967295 4294967295",
@@ -21,6 +21,7 @@ func sweepValues() map[string]string {
 		"commitLogCount": "0 1 3 10 500",
 		"sessionTimeout": "0 5 20 600 600",
 		"snapChunk":      "128 300 65536",
+		"readWindow":     "1 16",
 	}
 }
 
@@ -33,6 +34,9 @@ func guarantees(config protocols.Config) protocols.Guarantees {
 		retained = math.MaxInt32
 	}
 	g.LengthsMax = map[string]int{"History.Entries": retained, "Disk.Log": retained + between}
+	g.ToleratesOverload = true
+	g.ToleratesPartialPartitions = true
+	g.ElectsWithoutFault = r.Number("counterMax", 1) < math.MaxUint32 // An epoch ends when its zxids are used up.
 	if config.Parameters["reads"] == "local" {
 		g.Waived = []string{"linearizable"}
 	}

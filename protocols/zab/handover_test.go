@@ -216,3 +216,26 @@ func TestTransfer(t *testing.T) {
 		t.Errorf("%d operations are refused, the longest takes %v", l.refused, l.longest)
 	}
 }
+
+// While a transfer waits for the last commit, it may be repeated but not contradicted. If the successor
+// fails in that time, the others must not wait for it.
+func TestPendingTransfer(t *testing.T) {
+	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+	p.finishWrite()
+	p.lead(1)
+	p.receive(2, FollowerInfo{Attempt: 7})
+	p.receive(2, AckEpoch{Attempt: 7, Epoch: 1})
+	p.receive(2, AckNewLeader{Attempt: 7, Epoch: 1})
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: increment{}})
+	p.finishWrite()
+	for _, c := range []struct {
+		to      protocols.NodeID
+		refusal string
+	}{{2, ""}, {2, ""}, {0, ""}, {1, protocols.Conflict}, {3, protocols.Conflict}} {
+		p.step(protocols.Requested{Request: 1, Command: protocols.TransferLeadership{To: c.to}})
+		p.expectReply(protocols.Reply{Request: 1, Refusal: c.refusal})
+	}
+	p.step(protocols.Disconnected{Peer: 2})
+	p.receive(1, Ack{Epoch: 1, Zxid: makeZxid(1, 1)})
+	p.expectSent(HandOver{Epoch: 1, Leader: 3})
+}

@@ -3,6 +3,7 @@ package zab
 import (
 	"slices"
 	"sort"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/compaction"
@@ -111,6 +112,8 @@ type Storage struct {
 	DurableIndex uint64
 	// FirstIndex is the index at which the log on disk begins.
 	FirstIndex uint64
+	// FsyncTime is how long the latest batch of writes took, in whole ticks so that a fast disk leaves it 0.
+	FsyncTime time.Duration
 }
 
 // Last returns the zxid at the log's end.
@@ -217,6 +220,7 @@ func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 		return
 	}
 	n.Storage.DurableIndex = n.Storage.SubmittedIndex
+	n.Storage.FsyncTime = n.DiskHealth.Fsync.Waited.Round(n.Options.Tick)
 	if n.DiskHealth.OnPersisted(out) {
 		n.startElectionRound(out)
 	}

@@ -245,6 +245,7 @@ func (n *Node) trackConfiguration(zxid Zxid, transaction *Transaction, out *prot
 		return
 	}
 	if n.PendingConfig.Quorum > 0 { // A leader proposes a configuration only when the previous one is committed.
+		protocols.Assert(n.Role != LeadingFollowers, "a leader has at most one pending configuration")
 		n.activateConfiguration(n.PendingConfig.Configuration, out)
 	}
 	n.PendingConfig = n.newQuorumVerifier(configurationOf(zxid, command))
@@ -285,10 +286,14 @@ func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
 // unknownDisk, and gets its vote like one whose disk was replaced.
 
 // reconfigure makes the leader propose the membership change in command on behalf of the client
-// request w. It returns "" on success, and otherwise the reason for refusal to send to the client.
+// request w. It returns "" if the change is then pending, and otherwise the reason for refusal.
 func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
 	leading := &n.Leading
 	switch {
+	case n.isPendingRequest(w):
+		return ""
+	case n.isOutdatedRequest(w):
+		return protocols.Conflict
 	case !n.isValidChange(command):
 		return protocols.Aborted
 	case n.PendingConfig.Quorum > 0:
@@ -415,6 +420,20 @@ func (n *Node) isPendingRequest(w Write) bool {
 	return transaction.Client == w.Client && transaction.Request == w.Request
 }
 
+// isOutdatedRequest reports whether the leader's history has the request w, or a later one of its client.
+// Other commands are checked when they are delivered, but a configuration counts as soon as it is logged.
+func (n *Node) isOutdatedRequest(w Write) bool {
+	if w.Client == 0 {
+		return false
+	}
+	_, answered, superseded := n.Sessions.CachedResult(w.Client, w.Request)
+	undelivered := n.History.entriesBetween(n.History.Committed(), n.History.Last())
+	return answered || superseded || slices.ContainsFunc(undelivered, func(e Entry) bool {
+		t := e.Transaction.(Transaction)
+		return t.Client == w.Client && t.Request >= w.Request
+	})
+}
+
 // commitPending makes the leader commit all transactions up to and including the proposed
 // membership change, which thereby takes effect.
 func (n *Node) commitPending(out *protocols.Effects) {
@@ -440,16 +459,14 @@ func (n *Node) updateLearnerRole(out *protocols.Effects) {
 }
 
 // handleAtLearner processes the leader's notice that it will not propose a write that this node
-// forwarded. The node drops the write, and passes any reason for refusal on to the client.
+// forwarded. The node drops the write, and passes any reason for refusal on to the client. If
+// another copy was executed, its COMMIT has come first, and the client gets that result.
 func (m RequestRefused) handleAtLearner(n *Node, out *protocols.Effects) {
-	at := slices.IndexFunc(n.Writes, func(w Write) bool {
-		return w.Client == m.Client && w.Request == m.Request
-	})
+	w := Write{Client: m.Client, Request: m.Request}
+	at := slices.IndexFunc(n.Writes, w.isCopyOf)
 	if at < 0 {
 		return
 	}
 	n.Writes = slices.Delete(n.Writes, at, at+1)
-	if m.Refusal != "" {
-		out.Refuse(m.Client, m.Request, m.Refusal)
-	}
+	n.refuseWrite(w, m.Refusal, out)
 }

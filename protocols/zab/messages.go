@@ -158,7 +158,8 @@ func (m SnapPart) SnapshotChunk() kv.Chunk { return m.Chunk }
 
 // SnapNext acknowledges parts of a snapshot and requests more. ZooKeeper leaves this flow control
 // to TCP and to a thread for each follower or observer. Without SnapNext, the leader would have to
-// queue the entire snapshot at once.
+// queue the entire snapshot at once. A learner also sends it at each tick at which more of the snapshot
+// or of the history has arrived.
 type SnapNext struct {
 	// Attempt is the sequence number of the sender's attempt to join the leader. Messages of
 	// earlier attempts are dropped.
@@ -299,8 +300,8 @@ type RequestRefused struct {
 	Client protocols.ClientID
 	// Request is the client's sequence number for the request.
 	Request uint64
-	// Refusal is the reason to give to the client. It is empty if the request is a retry of one
-	// that the leader has already proposed; the client then gets no refusal.
+	// Refusal is the reason to give to the client. An older version leaves it empty for a retry of
+	// the pending change of members; the client then gets no refusal.
 	Refusal string
 }
 

@@ -190,7 +190,7 @@ var learnerMutants = []protocols.Mutant{
 		Rule:  mutant.After(ackEpochEarly),
 	},
 	{
-		Name: "zab-proposal-before-newleader", Property: "termination",
+		Name: "zab-proposal-before-newleader", Property: "liveness",
 		Bug:      "a follower acknowledges the proposals of its history before NEWLEADER",
 		Source:   "ZOOKEEPER-4685",
 		Scenario: "zab-leader-crash", Seeds: 1000,

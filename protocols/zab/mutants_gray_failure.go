@@ -12,7 +12,7 @@ import (
 // healthy majority.
 var grayFailureMutants = []protocols.Mutant{
 	{
-		Name: "zab-stalled-node-stands", Property: "termination",
+		Name: "zab-stalled-node-stands", Property: "liveness",
 		Bug:      "a node whose disk hangs keeps standing for election, wins, and cannot write its epoch",
 		Source:   "an earlier version of this package",
 		Scenario: "zab-gray-failures", Seeds: 20,
@@ -25,7 +25,7 @@ var grayFailureMutants = []protocols.Mutant{
 		}),
 	},
 	{
-		Name: "zab-leader-never-gives-way", Property: "termination",
+		Name: "zab-leader-never-gives-way", Property: "liveness",
 		Bug:      "a leader whose large messages are lost stays, or wins every election with its longer log",
 		Source:   "Apache ZooKeeper 3.9 behind an MTU black hole",
 		Scenario: "zab-gray-failures", Seeds: 20,

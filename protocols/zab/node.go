@@ -31,7 +31,7 @@ const (
 
 // Step handles one event, such as a message, a timer or a completed disk write, and appends the
 // node's reactions to out. Timeouts are counted in timer ticks. now is used only to detect a
-// stalled disk or leader, and to tag each new epoch with a unique value.
+// stalled disk or leader, to limit the writes in flight, and to tag each new epoch with a unique value.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
@@ -43,7 +43,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Persisted:
 		n.onPersisted(e.Mark, out)
 	case protocols.Requested:
-		n.onRequested(e, out)
+		n.onRequested(now, e, out)
 	case protocols.TimerFired:
 		n.onTimer(e.Timer, out)
 	case protocols.Disconnected:
@@ -55,6 +55,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		leading.Nonce = protocols.Nonce(now)
 	}
 	if !n.Halted {
+		n.submitBacklog(now, out)
 		n.flush(out)
 		n.checkHealth(now, out)
 		protocols.Assert(n.AcceptedEpoch >= accepted, "the accepted epoch never decreases")
@@ -70,6 +71,7 @@ func (n *Node) assertState() {
 	protocols.Assert(h.First <= h.Applied+1, "only delivered transactions are compacted")
 	protocols.Assert(h.Applied < h.nextIndex(), "the log reaches the last delivered transaction")
 	protocols.Assert(n.Storage.DurableIndex < h.nextIndex(), "only transactions in the log count as durable")
+	protocols.Assert(n.Following.Epoch == 0 || n.Following.Epoch == n.AcceptedEpoch, "a learner follows only the epoch that it has accepted last")
 }
 
 // These are the three interfaces through which messages handle their own arrival. Messages between
@@ -176,7 +178,7 @@ func (n *Node) expectsFromLearner(l *Learner, message learnerMessage) bool {
 	case AckEpoch:
 		return l.Stage == LeaderInfoSent
 	case SnapNext:
-		return l.Stage == SendingSnapshot
+		return l.Stage == SendingSnapshot || l.Stage == NewLeaderSent
 	case AckNewLeader:
 		return l.Stage == NewLeaderSent && m.Zxid <= n.History.Last()
 	case Pong:

@@ -185,7 +185,7 @@ var changedByRestart = []string{
 	// These come from the settings.
 	"Nodes", "Position", "Options",
 	// These are volatile.
-	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Reads", "ReadCount", "TouchedClients",
+	"Disks", "Role", "Phase", "Attempts", "Storage", "Election", "Following", "Leading", "HandoverEpoch", "EarlyFollowers", "Writes", "Window", "Backlog", "Overloaded", "Reads", "ReadCount", "TouchedClients",
 	// These describe the health of one process.
 	"Diverged", "QuorumLossReported", "DiskHealth", "Candidacy", "BackingOff", "Starvation",
 	// These come from the disk, but may lag or advance. checkRecovery says how.
@@ -395,8 +395,8 @@ func (o *observer) checkAttempt(s *steprule.Step, attempt uint64) {
 }
 
 // checkElection records the votes that a looking node receives, and checks the leader that it
-// chooses: a majority must have voted for that node. If the deciding vote came from a node that has
-// finished the election, the leader itself must also have said that it leads.
+// chooses. If the deciding vote came from a node that has finished the election, the leader itself
+// must have said that it leads. Otherwise a majority must have voted for it.
 func (o *observer) checkElection(s *steprule.Step, n *Node) {
 	if !o.before.isLooking && n.Role != Looking {
 		return
@@ -413,10 +413,11 @@ func (o *observer) checkElection(s *steprule.Step, n *Node) {
 	hasVoted := func(p int) bool {
 		return p == n.Position || slices.ContainsFunc(o.votes, func(v receivedVote) bool { return v.voter == n.Nodes[p] && v.leader == leader })
 	}
-	steprule.Require(s, steprule.Election, isMajority(n, &n.ActiveConfig.Configuration, hasVoted), "steprule.election.no-majority", uint64(leader), n.Election.Round)
 	if isVote && m.State != Looking && leader != n.Self {
 		isConfirmed := slices.Contains(o.votes, receivedVote{leader, leader, true})
 		steprule.Require(s, steprule.Election, isConfirmed, "steprule.election.unconfirmed", uint64(leader), n.Election.Round)
+	} else {
+		steprule.Require(s, steprule.Election, isMajority(n, &n.ActiveConfig.Configuration, hasVoted), "steprule.election.no-majority", uint64(leader), n.Election.Round)
 	}
 	o.votes = o.votes[:0]
 }

@@ -26,10 +26,10 @@ func Protocol() protocols.Protocol {
 		Types:               stableTypes(),
 		New:                 newNode,
 		Timeouts:            protocols.Timeouts{Failure: "syncLimit", Join: "initLimit", Latencies: latencies},
-		// A leader drops a follower that does not have its proposals on disk within syncLimit. Half
-		// a second is too short for a real disk that writes a snapshot or megabytes of log. The
-		// death of a leader's process is noticed at once, whatever the limit.
-		ServerDefaults: protocols.ParseSettings("syncLimit=20 initLimit=40"),
+		// Half a second is too short for a real node that writes a snapshot or megabytes of log. The
+		// death of a leader's process is noticed at once, whatever the limit. A part of a snapshot
+		// must arrive within initLimit, so with either set of defaults a link needs about 20 KB/s.
+		ServerDefaults: protocols.ParseSettings("syncLimit=20 initLimit=40 snapChunk=65536"),
 		Lab: protocols.Lab{
 			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, LogRepaired, protocols.Diverged, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			SummaryFields: []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
@@ -64,6 +64,7 @@ func Protocol() protocols.Protocol {
 
 // checkModels lists the small models that `check zab` explores.
 func checkModels() []protocols.CheckModel {
+	const crashInFsync = "rules=on disks=any breaks=0 losses=0 edits=0 "
 	newLeader := []string{string(protocols.Leading)}
 	return []protocols.CheckModel{
 		{Name: "crashes", Bounds: "rules=on disks=any breaks=0 losses=0 edits=0", Situations: newLeader},
@@ -78,6 +79,12 @@ func checkModels() []protocols.CheckModel {
 		{Name: "membership-and-snapshots", Bounds: "rules=on operations=1 changes=1 snapCount=1 commitLogCount=0 crashes=0 losses=0 edits=0", Situations: []string{string(protocols.MembershipChanged), "received zab.Snap"}},
 		{Name: "damaged-logs", Bounds: "rules=on operations=1 damage=1 breaks=0 losses=0 edits=0", Situations: newLeader},
 		{Name: "long-logs", Bounds: "rules=on operations=8 hints=all breaks=0 losses=0 edits=0", Situations: newLeader},
+		// These have the other settings and sizes of a quorum, each with a crash during an fsync.
+		{Name: "observer-crashes", Bounds: crashInFsync + "nodes=2 members=1 snapCount=1 commitLogCount=0", Situations: []string{"received zab.Inform", "received zab.Snap"}},
+		{Name: "growth-crashes", Bounds: crashInFsync + "nodes=2 members=1 changes=1 operations=1", Situations: []string{string(protocols.MembershipChanged)}},
+		{Name: "rollover-crashes", Bounds: crashInFsync + "nodes=2 counterMax=1", Situations: []string{"received zab.HandOver"}},
+		// Local reads are linearizable only if there is one node.
+		{Name: "local-reads", Bounds: crashInFsync + "nodes=1 reads=local asks=sides clients=2", Situations: newLeader},
 	}
 }
 
@@ -163,14 +170,15 @@ func parameters() []protocols.Parameter {
 		{Name: "snapCount", Default: "10000", SwarmValues: []string{"3"}, Help: "maximum number of transactions between two snapshots of a node; 0: no snapshots"},
 		{Name: "commitLogCount", Default: "500", SwarmValues: []string{"1"}, Help: "transactions before a snapshot that the log keeps for nodes that lag behind"},
 		{Name: "sessionTimeout", Default: "600", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
-		{Name: "snapChunk", Default: "65536", SwarmValues: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
+		{Name: "snapChunk", Default: "16384", SwarmValues: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
 		{Name: "snapWindow", Default: strconv.Itoa(defaultSnapWindow), Help: "maximum number of unacknowledged parts of a snapshot"},
+		{Name: "readWindow", Default: "16", Help: "maximum number of a follower's unanswered requests to confirm reads; further reads share one"},
 	}
 }
 
 // latencies returns the lowest sensible value of each of Zab's timeout parameters, by name. The
 // unit is the commit latency: a round trip plus two fsyncs. With shorter timeouts, even a healthy
-// cluster may lose its leader or its sessions. For example, a proposal must be on a follower's disk
+// cluster may lose its leader or its sessions. For example, a ping must be answered
 // within syncLimit, and discovery and synchronization need three disk writes in a row within
 // initLimit.
 func latencies(parameters map[string]string) map[string]int {
@@ -207,6 +215,7 @@ func parseOptions(r *protocols.ParameterReader) Options {
 		CommitLogCount: r.Between("commitLogCount", 0, maxValue),
 		SnapChunk:      int(r.Between("snapChunk", 128, maxValue)),
 		SnapWindow:     uint32(r.Between("snapWindow", 1, maxValue)),
+		ReadWindow:     int(r.Between("readWindow", 1, maxValue)),
 		SessionTimeout: r.Between("sessionTimeout", 0, maxValue),
 	}
 	if wait := r.Parameters["finalizeWait"]; wait != "tick" {

@@ -350,7 +350,7 @@ func checkRecovered(t *testing.T, w *testCluster, seed uint64, writes int) {
 		if count := w.nodes[id].node.Sessions.Machine.(*counterMachine).Count; count > len(distinct) || count <= writes {
 			t.Fatalf("seed %d: node %d counts %d of %d requests, %d answered", seed, id, count, len(distinct), writes)
 		}
-		if n := w.nodes[id].node; len(n.Writes)+len(n.Reads)+len(n.Leading.Reads) != 0 {
+		if n := w.nodes[id].node; len(n.Writes)+len(n.Backlog)+len(n.Reads)+len(n.Leading.Reads) != 0 {
 			t.Fatalf("seed %d: node %d still waits for %v %v", seed, id, n.Writes, n.Reads)
 		}
 	}

@@ -16,7 +16,8 @@ import (
 // sync leaves out the quorum.)
 //
 // One round serves all reads that arrived before it began. Reads that arrive while a round is in
-// flight wait for the next.
+// flight wait for the next. Likewise, a learner with readWindow unanswered requests for a read index
+// waits for an answer, and then sends one request for all further reads.
 
 // Read is a client's read that waits for its read index: the zxid, confirmed by the leader, up to
 // which the node must apply transactions before it answers.
@@ -74,9 +75,12 @@ func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 		n.queueRead(n.Position, read.Number, out)
 		return
 	}
-	out.Send(n.Following.Leader, ReadIndex{
-		Epoch: n.Following.Epoch, Number: read.Number, Client: read.Client,
-	})
+	f := &n.Following
+	f.HasUnsentRead = f.ReadsInFlight >= n.Options.ReadWindow
+	if !f.HasUnsentRead {
+		f.ReadsInFlight++
+		out.Send(f.Leader, ReadIndex{Epoch: f.Epoch, Number: read.Number, Client: read.Client})
+	}
 }
 
 // handleAtLeader holds the read of the follower or observer n.Nodes[position] until the next round
@@ -109,7 +113,19 @@ func (n *Node) ping(out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Round++
 	leading.Learners[n.Position].AnsweredRound = leading.Round
-	n.sendToLearners(false, Ping{Epoch: leading.Epoch, Round: leading.Round, Padding: n.pingPadding()}, out)
+	padding := n.pingPadding()
+	var plain protocols.Message = Ping{Epoch: leading.Epoch, Round: leading.Round}
+	for p := range leading.Learners {
+		l := &leading.Learners[p]
+		switch {
+		case l.Stage < NewLeaderSent:
+		case l.PaddedRound < leading.Probe.Round:
+			l.PaddedRound = leading.Round
+			out.Send(n.Nodes[p], Ping{Epoch: leading.Epoch, Round: leading.Round, Padding: padding})
+		default:
+			out.Send(n.Nodes[p], plain)
+		}
+	}
 	n.confirmRound(out)
 }
 
@@ -174,7 +190,12 @@ func (n *Node) releaseRead(read UnconfirmedRead, out *protocols.Effects) {
 // answers the waiting reads whose sequence number is at most m.Number. The node's state is recent
 // enough, because the leader sent all commits up to m.Zxid ahead of m on the same connection.
 func (m ReadIndexReply) handleAtLearner(n *Node, out *protocols.Effects) {
-	if f := &n.Following; n.IsSealed() && n.History.Committed() < m.Zxid {
+	f := &n.Following
+	f.ReadsInFlight--
+	if f.HasUnsentRead && len(n.Reads) > 0 {
+		n.requestReadIndex(n.Reads[len(n.Reads)-1], out)
+	}
+	if n.IsSealed() && n.History.Committed() < m.Zxid {
 		f.ConfirmedRead = m.Number
 		return
 	}

@@ -162,7 +162,9 @@ func TestOneReconfigurationAtATime(t *testing.T) {
 		t.Fatalf("the retry of a pending change is answered: %v", p.out)
 	}
 	p.receive(1, Request{Epoch: 1, Client: 1, Request: 1, Command: members(1, 3)})
-	p.expectSent(RequestRefused{Epoch: 1, Client: 1, Request: 1})
+	if len(p.out) != 0 {
+		t.Fatalf("a copy of the pending change has the effects %#v", p.out)
+	}
 	if len(p.node.History.Entries) != 1 {
 		t.Fatalf("%d are proposed", len(p.node.History.Entries))
 	}

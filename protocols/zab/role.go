@@ -2,6 +2,7 @@ package zab
 
 import (
 	"cmp"
+	"slices"
 
 	"quorumlab/protocols"
 )
@@ -186,7 +187,7 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 		return
 	}
 	inContact := func(p int) bool {
-		return p == n.Position || leading.Learners[p].Stage != 0 && leading.Learners[p].Deadline >= tick
+		return p == n.Position || leading.Learners[p].Stage != 0 && !n.isSilent(&leading.Learners[p], tick)
 	}
 	if n.Phase == Broadcast && !n.hasQuorum(inContact) {
 		n.stepDownWithoutQuorum("no contact to a quorum within syncLimit", out)
@@ -208,27 +209,37 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 	n.readmitReplacedDisks(out)
 }
 
+// isSilent reports whether the leader has waited too long for a message from l. A padded ping and its
+// echo may each occupy the link for up to syncLimit.
+func (n *Node) isSilent(l *Learner, tick uint64) bool {
+	if l.AnsweredRound < l.PaddedRound {
+		return tick > l.Deadline+n.Options.SyncLimit
+	}
+	return tick > l.Deadline
+}
+
 // learnerTimedOut reports whether the leader should drop the follower or observer
-// n.Nodes[position], because that node has been silent, has taken too long to join, or is late with
-// an ACK. tick is the current time, in ticks since the leader was elected. As a side effect, a
-// follower that has sent the ACK that was due gets a deadline for acknowledging the latest
-// proposal.
+// n.Nodes[position], because that node has been silent, has taken too long to join, or lags far behind
+// the quorum. tick is the current time, in ticks since the leader was elected. As a side effect, a
+// follower that has sent the ACK that was due gets a deadline for acknowledging the latest committed
+// transaction. Uncommitted ones are never due, because under load all followers are late with those.
 func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 	l := &n.Leading.Learners[position]
 	switch {
 	case l.Stage == 0:
 		return false
-	case n.Phase == Broadcast && l.Deadline < tick:
+	case n.Phase == Broadcast && n.isSilent(l, tick):
 		return true
 	case l.Stage == SendingSnapshot && l.SnapshotZxid < n.History.Base:
 		return true // The log no longer reaches back to the snapshot that is being sent.
 	case l.Stage < Serving:
 		return tick > max(l.JoinTick, n.Leading.PhaseStartTick)+n.Options.InitLimit+n.Options.SyncLimit
-	case !n.isVoter(position):
-		return false // An observer sends no ACKs.
+	case !n.isVoter(position): // An observer sends no ACKs.
+		l.DueZxid = 0
+		return false
 	case l.Acked >= l.DueZxid:
-		l.DueZxid = n.History.Last()
-		l.DueTick = tick + n.Options.SyncLimit
+		l.DueZxid = n.Leading.Committed
+		l.DueTick = tick + n.Options.InitLimit + n.Options.SyncLimit
 		return false
 	}
 	return tick > l.DueTick
@@ -243,9 +254,10 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 		limit = n.Options.InitLimit
 	}
 	n.watchForwardedWrites()
+	n.reportSyncProgress(out)
 	f.SilentTicks++
 	if f.SilentTicks > limit {
-		n.startLooking("the leader was not heard in time", out)
+		n.startLooking(cmp.Or(f.Failure, "the leader was not heard in time"), out)
 		return
 	}
 	out.SetTimer(protocols.Timer{Name: timerTick}, n.Options.Tick, n.Options.Tick)
@@ -279,7 +291,10 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 	case !n.ActiveConfig.isVoter(n.Disks, n.Position):
 		why, successor = "the leader is no longer a member", n.bestSuccessor()
 	case leading.Successor != 0:
-		why, successor = "an operator requested it", leading.Successor
+		why = "an operator requested it"
+		if position, _ := n.positionOf(leading.Successor); n.canTakeOver(position) { // It may have failed or been removed since.
+			successor = leading.Successor
+		}
 	case leading.Probe.Round != 0: // A new epoch discards the test of this node's links, which may be about to fail.
 		successor = cmp.Or(n.bestSuccessor(), n.Self)
 	}
@@ -305,17 +320,17 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 // successor. If successor is 0, the most up-to-date follower is chosen.
 func (n *Node) onTransferRequested(e protocols.Requested, successor protocols.NodeID, out *protocols.Effects) {
 	if successor == 0 {
-		successor = n.bestSuccessor()
+		successor = cmp.Or(n.Leading.Successor, n.bestSuccessor())
 	}
 	position, known := n.positionOf(successor)
 	switch {
 	case n.Role != LeadingFollowers || n.Phase != Broadcast:
 		out.Refuse(e.Client, e.Request, protocols.NotLeader)
-	case successor == n.Self:
+	case successor == n.Self && n.Leading.Successor == 0:
 		out.Reply(e.Client, e.Request, nil)
-	case !known || !n.canTakeOver(position):
+	case successor != n.Self && (!known || !n.canTakeOver(position)):
 		out.Refuse(e.Client, e.Request, protocols.NoQuorum)
-	case n.isHandingOver():
+	case n.isHandingOver() && successor != n.Leading.Successor:
 		out.Refuse(e.Client, e.Request, protocols.Conflict)
 	default:
 		out.Reply(e.Client, e.Request, nil)
@@ -376,17 +391,14 @@ func (n *Node) resubmitRequests(out *protocols.Effects) {
 		return
 	}
 	n.HandoverEpoch = 0
-	writes := n.Writes
+	repeatable := slices.DeleteFunc(n.Writes, func(w Write) bool { return w.Client == 0 })
+	writes := slices.Concat(repeatable, n.Backlog)
 	n.Writes = nil
-	for i := range writes {
-		w := &writes[i]
-		result, answered, superseded := n.Sessions.CachedResult(w.Client, w.Request)
-		switch {
-		case answered:
-			out.Reply(w.Client, w.Request, result)
-		case !superseded && (w.Client != 0 || !w.Sent):
-			w.Sent = false
-			n.submitWrite(*w, out)
+	n.Backlog = nil
+	n.Window.Clear()
+	for _, w := range writes {
+		if !n.answerFromSession(w, out) {
+			n.Backlog = append(n.Backlog, w)
 		}
 	}
 	if len(n.Reads) > 0 {

@@ -168,6 +168,13 @@ func TestInterruptedSnap(t *testing.T) {
 			for _, chunk := range chunks[1:] {
 				p.receive(3, SnapPart{Attempt: attempt, Epoch: 3, Chunk: chunk})
 			}
+			p.expectSent(Close{Attempt: attempt})
+			for range p.node.Options.InitLimit + 1 {
+				if p.node.Role == Looking {
+					t.Error("the node asks for the next snapshot without a pause")
+				}
+				p.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+			}
 		},
 		"proposal": func(p *nodeDriver, _ []kv.Chunk, _ uint64) {
 			p.receive(3, Propose{Epoch: 3, Transaction: txn(1, 3)})

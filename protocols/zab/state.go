@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/internal/flow"
 	"quorumlab/protocols/kv"
 )
 
@@ -92,9 +93,15 @@ type Node struct {
 
 	// Sessions is the replicated state: the state machine and the clients' sessions.
 	kv.Sessions
-	// Writes lists, in order of arrival, the unanswered writes of this node's clients. Each was
-	// proposed or forwarded to the leader, or will be when a planned change of leader is complete.
+	// Writes lists, in order of arrival, the unanswered writes of this node's clients that it has
+	// proposed or forwarded to the leader.
 	Writes []Write
+	// Window limits the size of Writes, and has one message for each of them (flow_control.go).
+	Window flow.Window
+	// Backlog lists the later writes, which wait for room in Window or for the end of a handover.
+	Backlog []Write
+	// Overloaded is true if the node has refused a write as busy since Window last had room to spare.
+	Overloaded bool
 	// Reads lists, in order of arrival, the reads that wait for their read index.
 	Reads []Read
 	// ReadCount counts the reads since the node started, and so numbers them.
@@ -176,8 +183,10 @@ type Options struct {
 	CommitLogCount uint64
 	// SnapChunk is the size in bytes of the parts in which a snapshot is sent.
 	SnapChunk int
-	// SnapWindow is the maximum number of unacknowledged parts of a snapshot. By default, 2 MiB are in flight.
+	// SnapWindow is the maximum number of unacknowledged parts of a snapshot.
 	SnapWindow uint32
+	// ReadWindow is the maximum number of a learner's unanswered requests for a read index.
+	ReadWindow int
 	// SessionTimeout is the number of ticks after which a leader expires the session of a silent
 	// client. Zero disables expiry.
 	SessionTimeout uint64
@@ -256,6 +265,15 @@ type FollowerState struct {
 	Acked Zxid
 	// SilentTicks counts the ticks since the last message from the leader.
 	SilentTicks uint64
+	// SyncProgressed is true if a part of the leader's snapshot or history has arrived since the last tick.
+	SyncProgressed bool
+	// Failure says why the node has closed the connection, if it now waits for initLimit before it looks
+	// for a leader again. Leader is 0 in that time.
+	Failure string
+	// ReadsInFlight counts the unanswered requests for a read index.
+	ReadsInFlight int
+	// HasUnsentRead is true if the latest read came after the latest of those requests.
+	HasUnsentRead bool
 	// ConfirmedRead is the number of the last read whose read index was beyond a seal (seal.go).
 	ConfirmedRead uint64
 }
@@ -361,9 +379,9 @@ type Learner struct {
 	// Chunks holds the unsent parts of the snapshot that is being sent to this follower or
 	// observer.
 	Chunks []kv.Chunk `cost:"data"`
-	// SnapshotProgressed is true once this follower or observer has acknowledged parts of the
-	// snapshot that is being sent to it.
-	SnapshotProgressed bool
+	// SyncProgressed is true once this follower or observer has acknowledged parts of the
+	// snapshot or history that is being sent to it.
+	SyncProgressed bool
 	// Acked is the last zxid that the follower or observer is known to have on disk.
 	Acked Zxid
 	// LastSent is the last zxid that the leader has sent to this node. It is kept up to date only
@@ -371,14 +389,17 @@ type Learner struct {
 	LastSent Zxid
 	// AnsweredRound is the latest round of pings that the follower or observer has answered.
 	AnsweredRound uint64
+	// PaddedRound is the round of the last padded ping on this connection. A probe needs only one, because
+	// later pings cannot overtake it, and more would fill a thin link.
+	PaddedRound uint64
 	// JoinTick is the time, in the leader's timer ticks, from which the time limit for joining is
 	// counted. It is set when the follower or observer connects, and moved forward as that node
-	// receives a snapshot.
+	// receives a snapshot or the history.
 	JoinTick uint64
 	// Deadline is the tick by which the next message from the follower or observer must arrive.
 	Deadline uint64
-	// DueZxid is a proposal that the follower or observer must acknowledge by the time DueTick, to
-	// show that it is making progress.
+	// DueZxid is a committed transaction that the follower must acknowledge by the time DueTick. That
+	// bounds what waits in the link to a follower that is slower than the quorum.
 	DueZxid Zxid
 	// DueTick is the tick after which the follower or observer is dropped unless it has
 	// acknowledged DueZxid.

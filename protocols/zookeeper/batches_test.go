@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper/tree"
@@ -117,5 +118,35 @@ func TestOldestBatchTimesOut(t *testing.T) {
 	b.now += b.server.Options.Tick
 	if b.commitOnly(0); b.server.ResubmitAt != deadline {
 		t.Errorf("after the commit of the first batch, the deadline is %v, want %v", b.server.ResubmitAt, deadline)
+	}
+}
+
+// A batch must cross a thin link well within the failure timeout. A fast link gets large batches, however
+// long it is.
+func TestBatchSizeFollowsTheBandwidth(t *testing.T) {
+	for name, c := range map[string]struct {
+		latency, perWrite time.Duration
+		atLeast, atMost   int
+	}{
+		"thin":    {perWrite: 50 * time.Millisecond, atLeast: 3, atMost: 7},
+		"fast":    {latency: time.Millisecond, atLeast: 100, atMost: 105},
+		"distant": {latency: 600 * time.Millisecond, atLeast: 50, atMost: 105},
+	} {
+		b := newFixture(t)
+		b.connect(5, "a")
+		write := setRoot(10_000)
+		for range 400 {
+			b.call(5, write, false)
+		}
+		longest := 0
+		for len(b.log.Held) > 0 {
+			length := b.proposedLengths()[0]
+			longest = max(longest, length)
+			b.now += c.latency + time.Duration(length)*c.perWrite
+			b.commitOnly(0)
+		}
+		if longest < c.atLeast || longest > c.atMost {
+			t.Errorf("%s link: the longest batch has %d writes, want %d to %d", name, longest, c.atLeast, c.atMost)
+		}
 	}
 }

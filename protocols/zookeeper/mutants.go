@@ -150,7 +150,7 @@ check: {from: 6100ms, clients: 1, operations: 1, timers: 0, crashes: 1}
 		}),
 	},
 	{
-		Name: "zookeeper-latest-probe-only", Property: "stability",
+		Name: "zookeeper-latest-probe-only", Property: "liveness",
 		Bug:      "a server counts only the answer to its latest probe of the leader, which never comes if a round trip takes longer than a tick",
 		Source:   "this project, with servers 35 ms apart",
 		Scenario: "zookeeper-failover", Seeds: 100,

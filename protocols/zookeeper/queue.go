@@ -145,6 +145,9 @@ func (s *Server) dequeue(now time.Duration, positions []int) {
 		start += length
 	}
 	isOldestApplied := len(s.InFlight) > 0 && s.InFlight[0] == 0
+	if isOldestApplied {
+		s.BatchLimit.onApplied(now, s.Options.Tick)
+	}
 	s.InFlight = slices.DeleteFunc(s.InFlight, func(length int) bool { return length == 0 })
 	if isOldestApplied && len(s.InFlight) > 0 && now < s.ResubmitAt {
 		s.ResubmitAt = s.NextResubmitAt
@@ -249,6 +252,7 @@ func (s *Server) limitRequests(out *protocols.Effects) {
 // presumeBatchesLost has the operations in flight submitted again, which is safe even if they arrive twice. It leaves
 // out the abandoned ones: while nothing is committed, clients give up and connect again, each time with a new request.
 func (s *Server) presumeBatchesLost() {
+	s.BatchLimit = BatchLimit{} // The path is new, or slower than it was.
 	s.InFlight = nil
 	s.dropAbandoned()
 }

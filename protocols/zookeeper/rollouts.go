@@ -103,7 +103,7 @@ func drawTakeover(config protocols.Config, below func(int) int) protocols.Rollou
 	}
 	rollout := protocols.Rollout{
 		Shared:   map[string]string{"reconfigure": "no", "addServers": "no", "servers": formatFile(config.Nodes, config.Voters())},
-		Versions: [][]map[string]string{version}, Waived: []string{"termination", "convergence"},
+		Versions: [][]map[string]string{version}, Waived: []string{"liveness", "convergence"},
 	}
 	if isLate {
 		rollout.Versions = [][]map[string]string{nil, version}

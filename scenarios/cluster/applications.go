@@ -125,6 +125,7 @@ func (b *backend) injectIntoApplication(f sim.Fault) error {
 	signal, isSignal := signals[f.Kind]
 	switch restart := f.Kind == sim.RestartNode; {
 	case arguments == nil && (restart || f.Kind == sim.ResumeNode): // A client in this process is never down.
+		b.config.Table.Record(f) // Only its first start takes effect.
 		return nil
 	case arguments == nil:
 		b.skip(i18n.New("cluster.skipped.client-fault", "Fault", string(f.Kind)))

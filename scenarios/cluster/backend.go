@@ -502,14 +502,23 @@ func (b *backend) Finish(ctx context.Context) (runner.BackendReport, error) {
 	if err != nil {
 		return c, err
 	}
-	for i := range clientSteps {
-		b.config.Table.Publish(&clientSteps[i])
-	}
 	if b.fuzzers != nil {
 		c.FuzzerWrites = zkmodel.WriteTimes(b.transcripts())
 	}
+	b.publishIf(clientSteps, func(step *sim.Step) bool { return step.Client.Client == 0 }) // These are the applications' notes.
 	c.Verdicts, err = b.checkRecords(ctx, ownVerdicts)
+	// The requests come last, because what they are owed depends on when the nodes have repaired their disks.
+	b.publishIf(clientSteps, func(step *sim.Step) bool { return step.Client.Client != 0 })
 	return c, err
+}
+
+// publishIf passes the steps that satisfy a condition to the scenario's observers.
+func (b *backend) publishIf(steps []sim.Step, condition func(*sim.Step) bool) {
+	for i := range steps {
+		if condition(&steps[i]) {
+			b.config.Table.Publish(&steps[i])
+		}
+	}
 }
 
 // checkRecords checks what the fuzzers, the applications and the nodes have recorded. It returns those verdicts with the given ones.

@@ -34,7 +34,7 @@ type Space struct {
 	// Faults lists the kinds of fault to inject. If it is nil, they are crashes and partitions. An
 	// empty slice that is not nil means no faults.
 	Faults []sim.FaultClass
-	// Liveness is the time after the last repair within which some operation must succeed. If it is
+	// Liveness is the time after the last repair within which every healthy node must serve. If it is
 	// 0, progress is not required.
 	Liveness time.Duration
 	// Expect overrides the expected result of properties, which otherwise must hold.
@@ -166,8 +166,8 @@ func (p *propertyTest) checkOneRun(t *rapid.T) {
 
 // failsCheck reports whether the verdict v should fail a property-based test. Any verdict that the
 // scenario did not expect fails the test, with one exception: the status "unknown" is tolerated for
-// termination and for events that are required to occur, because the random faults may have left no
+// liveness and for events that are required to occur, because the random faults may have left no
 // quorum.
 func failsCheck(v verdict.Verdict) bool {
-	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != property.Termination && v.Property != property.Happens)
+	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != property.Liveness && v.Property != property.Happens)
 }

@@ -154,7 +154,7 @@ func TestEmptyChecksFail(t *testing.T) {
 	}
 }
 
-// Unexpected violations and unknown verdicts fail a check. An unknown verdict on termination does
+// Unexpected violations and unknown verdicts fail a check. An unknown verdict on liveness does
 // not, because the drawn faults may have left no quorum.
 func TestFailsCheck(t *testing.T) {
 	for _, test := range []struct {
@@ -165,8 +165,8 @@ func TestFailsCheck(t *testing.T) {
 		{verdict.Verdict{Property: "prefix", Status: verdict.Violated, AsExpected: true}, false},
 		{verdict.Verdict{Property: "prefix", Status: verdict.Violated}, true},
 		{verdict.Verdict{Property: "prefix", Status: verdict.Unknown}, true},
-		{verdict.Verdict{Property: property.Termination, Status: verdict.Unknown}, false},
-		{verdict.Verdict{Property: property.Termination, Status: verdict.Violated}, true},
+		{verdict.Verdict{Property: property.Liveness, Status: verdict.Unknown}, false},
+		{verdict.Verdict{Property: property.Liveness, Status: verdict.Violated}, true},
 	} {
 		if got := failsCheck(test.verdict); got != test.wrong {
 			t.Errorf("%+v: %v", test.verdict, got)

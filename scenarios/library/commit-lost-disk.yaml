@@ -41,6 +41,6 @@ expect:
     linearizable: holds
     ac1: holds
     in-doubt-locks: holds
-    termination: holds
+    liveness: holds
     happens:
       - {note: halted, node: South, phrase: South reports that its disk is lost}

@@ -71,12 +71,12 @@ expect:
       - {fault: partition, phrase: n5 no longer hears anybody}
       - {operation: write, during: before, outcome: ok, phrase: writes succeed before}
   without-cure:
-    termination: violated
+    liveness: violated
     happens:
       - {note: promised, during: partition, count: ">= 20", phrase: the others promise it one ballot after another}
       - {operation: write, during: partition, outcome: ok, count: 0, phrase: nothing is written any more}
   with-prevote:
-    termination: holds
+    liveness: holds
     availability: {n1: ">= 95%", n2: ">= 95%", n3: ">= 95%"}
     happens:
       - {note: leading, during: partition, count: 0, phrase: the leader stays}

@@ -71,19 +71,19 @@ expect:
   all:
     linearizable: any # nobody reads
   without-backoff:
-    termination: violated
+    liveness: violated
     happens:
       - {note: promised, count: ">= 300", phrase: one ballot after another is promised}
       - {note: deposed, count: ">= 100", phrase: the proposers keep deposing each other}
       - {operation: write, outcome: ok, count: 0, phrase: nothing is chosen}
   with-backoff:
     agreement: holds
-    termination: holds
+    liveness: holds
     happens:
       - {note: deposed, count: ">= 1", phrase: the proposers collide}
       - {operation: write, outcome: ok, count: 4, phrase: all values are chosen in the end}
   one-leader:
     agreement: holds
-    termination: holds
+    liveness: holds
     happens:
       - {operation: write, outcome: ok, count: 4, phrase: all are chosen at once}

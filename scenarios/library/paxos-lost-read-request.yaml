@@ -21,5 +21,5 @@ swarm: {faults: [links, partition, crash], from: 3s, until: 6s}
 expect:
   all:
     linearizable: holds
-    progress: holds
+    liveness: holds
     happens: [{operation: read, outcome: ok, count: ">= 50", phrase: reads are answered}]

@@ -65,7 +65,7 @@ expect:
     configuration: holds
     agreement: holds
     durability: holds
-    termination: holds
+    liveness: holds
     happens:
       - {note: configured, count: ">= 7", phrase: every node has the new members in the end}
       - {operation: write, during: before, outcome: ok, phrase: writes succeed before}

@@ -99,7 +99,7 @@ expect:
       - {note: synchronized, node: n3, phrase: n3 recovers its data}
       - {operation: read, outcome: ok, phrase: n3 answers readers again}
   under-load:
-    termination: holds
+    liveness: holds
     happens:
       - {note: synchronized, node: n3, phrase: the last of the three recovers its data}
       - {operation: write, outcome: ok, count: ">= 100", phrase: clients write}

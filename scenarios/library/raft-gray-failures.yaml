@@ -79,7 +79,7 @@ runs:
 expect:
   all:
     linearizable: holds
-    termination: holds
+    liveness: holds
     happens: [{note: leading, count: ">= 2", phrase: another leader is established}]
   hung-disk:
     happens:

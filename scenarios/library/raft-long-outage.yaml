@@ -20,6 +20,6 @@ liveness: {within: 10s}
 expect:
   all:
     linearizable: holds
-    progress: holds
+    liveness: holds
     bounded-cost: holds
     happens: [{operation: write, outcome: ok, count: ">= 40", phrase: clients write while the follower is down}]

@@ -48,7 +48,7 @@ runs:
 expect:
   all:
     linearizable: holds
-    termination: holds
+    liveness: holds
     happens:
       - {note: configured, count: ">= 5", phrase: every node learns of the new members}
       - {operation: write, during: crash, outcome: ok, count: ">= 5", phrase: writes succeed with the new members alone}

@@ -44,5 +44,5 @@ expect:
   all:
     linearizable: holds
     single-system-image: holds
-    termination: holds
+    liveness: holds
     happens: [{note: leading, count: ">= 2", phrase: another leader is established}]

@@ -25,7 +25,7 @@ until: 10s
 expect:
   all:
     linearizable: any # the users ask for nothing but the lock
-    stability: holds
+    liveness: holds
     session-expiry: holds
     lock: holds
     lock-available: holds

@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # seed: 1
 #
 # n2 and n3 lost power after the first Hello of n4 had reached them, and before they answered. The
@@ -20,4 +20,4 @@ timeline:
 until: 20s
 liveness: {within: 10s}
 expect:
-  all: {progress: holds}
+  all: {liveness: holds}

@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # seed: 1
 #
 # The leader kept the slots after a snapshot only while parts were being requested. n3 needed several round
@@ -30,4 +30,4 @@ timeline:
 until: 50s
 liveness: {within: 40s}
 expect:
-  all: {progress: holds}
+  all: {liveness: holds}

@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # seed: 1
 #
 # While the learner n3 fetched a snapshot, the leader compacted the slots after it. n3 then needed another
@@ -20,4 +20,4 @@ timeline:
 until: 40s
 liveness: {within: 15s}
 expect:
-  all: {progress: holds}
+  all: {liveness: holds}

@@ -12,4 +12,4 @@ cluster: {nodes: 4, members: 2, tick: 50ms, disk: {latency: {uniform: [10ms, 280
 links: {delay: {uniform: [17ms, 19ms]}}
 until: 2s
 expect:
-  all: {stability: holds}
+  all: {liveness: holds}

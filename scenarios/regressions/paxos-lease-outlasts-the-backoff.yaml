@@ -31,5 +31,5 @@ runs:
       - {at: 2s, links: {mtu: 1500}, between: [n1 -> leader, n2 -> leader, n3 -> leader]}
 expect:
   all:
-    termination: holds
+    liveness: holds
     happens: [{note: giving-way, count: "1", phrase: the faulty node gives way once and is not elected again}]

@@ -27,6 +27,6 @@ runs:
 expect:
   all:
     linearizable: holds
-    termination: holds
+    liveness: holds
     happens:
       - {operation: write, outcome: ok, count: ">= 3"}

@@ -14,4 +14,4 @@ cluster: {nodes: 3, tick: 50ms}
 links: {delay: 40ms}
 until: 6s
 expect:
-  all: {stability: holds}
+  all: {liveness: holds}

@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # seed: 1
 #
 # A false alarm: a sloppy quorum asks a fallback node only after an owner has been silent for some ticks. A client
@@ -21,4 +21,4 @@ timeline:
 until: 20s
 liveness: {within: 10s}
 expect:
-  all: {linearizable: any, progress: holds}
+  all: {linearizable: any, liveness: holds}

@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # seed: 1
 #
 # The leader gave up the transfer of a snapshot as soon as the follower had been silent for one election timeout.
@@ -18,4 +18,4 @@ timeline:
 until: 50s
 liveness: {within: 30s}
 expect:
-  all: {progress: holds}
+  all: {liveness: holds}

@@ -22,4 +22,4 @@ until: 20s
 liveness: {within: 10s}
 expect:
   all:
-    termination: holds
+    liveness: holds

@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # seed: 1
 #
 # A false alarm. The leader had a follower and lacked no entry, so it was given only a few timeouts to serve.
@@ -19,4 +19,4 @@ timeline:
 until: 30s
 liveness: {within: 15s}
 expect:
-  all: {progress: holds}
+  all: {liveness: holds}

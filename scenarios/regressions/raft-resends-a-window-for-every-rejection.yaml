@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # seed: 1
 #
 # The link to n3 lost one large batch. Each rejection of a later one made the leader send a whole window again.
@@ -19,4 +19,4 @@ timeline:
 until: 75s
 liveness: {within: 10s}
 expect:
-  all: {progress: holds}
+  all: {liveness: holds}

@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # seed: 288
 #
 # The check counted the refused retries as a starved request.
@@ -73,4 +73,4 @@ runs:
     liveness: {within: 30s}
     check: {}
 expect:
-  main: {progress: holds}
+  main: {liveness: holds}

@@ -1,4 +1,4 @@
-# failed: termination
+# failed: liveness
 # seed: 20
 #
 # The leader tested its links with large pings, but began a new epoch whenever its zxids were used up, and forgot the

@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # seed: 1
 #
 # n1 acknowledged parts by its own window, which was larger than the leader's. Each waited for the other.
@@ -16,4 +16,4 @@ timeline:
 until: 20s
 liveness: {within: 10s}
 expect:
-  all: {progress: holds}
+  all: {liveness: holds}

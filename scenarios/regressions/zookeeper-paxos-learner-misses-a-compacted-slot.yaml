@@ -12,4 +12,4 @@ cluster: {nodes: 3, members: 1, tick: 100ms}
 links: {kind: stream}
 until: 5s
 expect:
-  all: {stability: holds, linearizable: any}
+  all: {liveness: holds, linearizable: any}

@@ -56,7 +56,7 @@ func TestExchangedDisks(t *testing.T) {
 		if got := findVerdict(t, result, property.Linearizable, ""); got.Status != want || compares != (refused == 3) {
 			t.Errorf("compares %t: %+v, %d nodes do not start", compares, got, refused)
 		}
-		if got := findVerdict(t, result, property.Termination, ""); got.Status != verdict.Holds {
+		if got := findVerdict(t, result, property.Liveness, ""); got.Status != verdict.Holds {
 			t.Errorf("compares %t: %+v", compares, got)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"quorumlab/checker"
 	"quorumlab/checker/builtin"
@@ -143,7 +142,8 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 	plan := planOf(x.run)
 	plan.Clients, plan.Real = clients, options.NewBackend != nil
 	config := checker.RecorderConfig{
-		Plan: plan, Expect: x.expect, Monitors: builtin.Monitors(), Links: initialLinks(x.run), FirstFault: firstFaultTime(x.run),
+		Plan: plan, Expect: x.expect, Monitors: builtin.Monitors(), Links: initialLinks(x.run),
+		Fsync: x.run.Cluster.Disk.Latency, ClientDelay: x.run.Links.ClientDelay,
 		Refine: options.Refine, GroundTruth: options.GroundTruth, OnNote: x.observeNote, Membership: x.membership,
 	}
 	if x.sim != nil {
@@ -195,16 +195,6 @@ func planOf(run *spec.Run) checker.Plan {
 		plan.ApplicationProperties = builtin.ApplicationProperties()
 	}
 	return plan
-}
-
-// firstFaultTime returns the time of the first scheduled action of a run other than commentary, or
-// sim.Forever if there is none.
-func firstFaultTime(run *spec.Run) time.Duration {
-	i := slices.IndexFunc(run.Timeline, func(entry spec.Entry) bool { return !entry.IsNarration() })
-	if i < 0 {
-		return sim.Forever
-	}
-	return run.Timeline[i].At
 }
 
 // Run returns the definition of the run that is being executed: its cluster, faults and client

@@ -298,7 +298,7 @@ timeline:
 until: 15s
 liveness: {within: 8s}
 `, Options{Seed: 1})
-	if v := findVerdict(t, result, property.Termination, ""); v.Status != verdict.Unknown {
+	if v := findVerdict(t, result, property.Liveness, ""); v.Status != verdict.Unknown {
 		t.Errorf("%+v", v)
 	}
 }

@@ -69,7 +69,7 @@ func (r *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
 		}
 	}
 	if protocol.HasLeader() {
-		properties[property.Stability] = expect.Holds
+		properties[property.Liveness] = expect.Holds
 	}
 	if swarm.CrashesApplications(&run) {
 		properties[property.SessionExpiry] = expect.Holds

@@ -157,15 +157,15 @@ const finalReplyInterval = 10 * time.Millisecond
 
 // runToEnd executes the run until its last moment. A program's test with a time limit ends earlier,
 // when its clients have finished their final requests, as in Maelstrom. Later gossip would only add
-// to the messages per operation. A program that is expected to catch up runs only until it has, because its steps are slow.
+// to the messages per operation. A student's Raft runs only until it has recovered from the faults, because its steps are slow.
 func (x *Execution) runToEnd(ctx context.Context) error {
 	at := x.run.Until
 	isBusy := func() bool {
 		return slices.ContainsFunc(x.World().Clients, func(c sim.Client) bool { return c.Open || c.Next < len(c.Script) })
 	}
-	if x.programs != nil && x.expect.Names(property.CatchUp) && !x.run.IsAnchored() {
+	if x.programs != nil && x.run.Program.Raft && x.expect.Names(property.Liveness) && !x.run.IsAnchored() {
 		at = min(at, LastFaultEnd(x.run))
-		isBusy = func() bool { return !x.recorder.HasCaughtUp() }
+		isBusy = func() bool { return !x.recorder.HasRecovered() }
 	}
 	if p := x.run.Program; p != nil && p.TimeLimit > 0 && workloads.ByName(p.Workload).FinalRequests != nil {
 		final := max(0, at-p.FinalRequestLead())

@@ -10,7 +10,6 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
-	"quorumlab/sim/render/rendertest"
 )
 
 // TestSlowClustersAreStable runs every replicated protocol and the service at the slowest
@@ -43,11 +42,7 @@ func TestSlowClustersAreStable(t *testing.T) {
 					t.Errorf("seed %d: %s", seed, render.English(v.Line()))
 				}
 			}
-			name := property.Stability
-			if run.Protocol == "quorumstore" { // It has neither a leader nor sessions.
-				name = property.Termination
-			}
-			if v := findVerdict(t, result, name, ""); v.Status != verdict.Holds {
+			if v := findVerdict(t, result, property.Liveness, ""); v.Status != verdict.Holds {
 				t.Errorf("seed %d: %s", seed, render.English(v.Line()))
 			}
 		})
@@ -68,32 +63,21 @@ func findSlowestRun(t *testing.T, lab *Runner, written spec.Run) (spec.Run, uint
 	return written, 0
 }
 
-// TestStabilityVerdicts checks each verdict of the property, with timeouts that are too short.
-func TestStabilityVerdicts(t *testing.T) {
-	const service = `protocol: zookeeper, applications: {lock: ann}, cluster: {tick: 100ms}`
+func TestElectionsWithACause(t *testing.T) {
 	for _, c := range []struct {
 		name, scenario string
-		want           verdict.Status
-		wantDetail     string
 	}{
-		{"healthy", `protocol: raft`, verdict.Holds, ""},
-		{"a fault ends the check", `protocol: raft, timeline: [{at: 8s, crash: leader}]`, verdict.Holds, ""},
-		{"a planned handover ends it", `protocol: zab, parameters: {counterMax: 3}`, verdict.Holds, ""},
-		{"no time without a fault", `protocol: raft, timeline: [{at: 0s, crash: n1}]`, verdict.Unknown, `<check.stability.no-leader>`},
-		{"heartbeats are lost", `protocol: raft, links: {loss: 60%}`, verdict.Violated, `<check.stability.stopped-leading>|<check.stability.stopped-following>`},
-		{
-			"the session is too short for the distance",
-			service + `, parameters: {ttl: 20, syncLimit: 50, initLimit: 100}, links: {delay: 5ms, between: [` +
-				`{from: n1, to: n3, delay: 350ms}, {from: n2, to: n3, delay: 350ms}]}`,
-			verdict.Violated, `<check.stability.disconnected Node=ann>`,
-		},
+		{"healthy", `protocol: raft`},
+		{"a crash", `protocol: raft, timeline: [{at: 8s, crash: leader, for: 2s}]`},
+		{"the end of an epoch", `protocol: zab, parameters: {counterMax: 3}`},
+		{"lost heartbeats are a cause", `protocol: raft, parameters: {electionTimeout: 3}, links: {loss: 20%}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			lab, err := New(catalog.All())
 			if err != nil {
 				t.Fatal(err)
 			}
-			text := "{name: stable, " + c.scenario + ", clients: [{name: c, at: n1}], workload: {random: {rate: 2/s}}, expect: {all: {stability: holds}}}"
+			text := "{name: stable, " + c.scenario + ", clients: [{name: c, at: n1}], workload: {random: {rate: 2/s}}, expect: {all: {liveness: holds}}}"
 			scenario, err := lab.Parse("stable.yaml", strings.NewReader(text))
 			if err != nil {
 				t.Fatal(err)
@@ -102,8 +86,8 @@ func TestStabilityVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v := findVerdict(t, result, property.Stability, ""); v.Status != c.want || !rendertest.Says(v.Detail, c.wantDetail) {
-				t.Errorf("got %s; want %s with %q", render.English(v.Line()), c.want, c.wantDetail)
+			if v := findVerdict(t, result, property.Liveness, ""); v.Status != verdict.Holds {
+				t.Error(render.English(v.Line()))
 			}
 		})
 	}

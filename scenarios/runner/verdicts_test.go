@@ -100,8 +100,8 @@ func TestSequential(t *testing.T) {
 	}
 }
 
-// TestTermination covers each status and reason of the verdict on termination.
-func TestTermination(t *testing.T) {
+// TestLivenessVerdicts covers each status and reason of the verdict on liveness.
+func TestLivenessVerdicts(t *testing.T) {
 	const work = "workload: {random: {from: 1s, rate: 5/s}}, "
 	const writes = "workload: {random: {from: 1s, rate: 50/s, mix: {write: 100}}}, "
 	tests := []struct {
@@ -112,42 +112,42 @@ func TestTermination(t *testing.T) {
 		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}, {at: 5s, restart: all}]", verdict.Holds, ""},
 		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}]", verdict.Holds, ""},
 		{"zab", work + "liveness: {within: 4s}", verdict.Holds, ""},
-		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: [n1, n2]}]", verdict.Unknown, "check.termination.no-quorum"},
-		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, partition: [[n1], [n2], [n3]]}]", verdict.Unknown, "check.termination.no-quorum"},
-		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, pause: [n1, n2]}]", verdict.Unknown, "check.termination.no-quorum"},
-		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], full: true}]", verdict.Unknown, "check.termination.no-quorum"},
+		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: [n1, n2]}]", verdict.Unknown, "check.liveness.no-quorum"},
+		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, partition: [[n1], [n2], [n3]]}]", verdict.Unknown, "check.liveness.no-quorum"},
+		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, pause: [n1, n2]}]", verdict.Unknown, "check.liveness.no-quorum"},
+		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], full: true}]", verdict.Unknown, "check.liveness.no-quorum"},
 		// All are up, but a majority of the disks is lost; or only one is.
-		{"zab", "" + work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], lost: true}, {at: 5s, restart: all}]", verdict.Unknown, "check.termination.no-quorum"},
-		{"paxos", "" + work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], lost: true}, {at: 5s, restart: all}]", verdict.Unknown, "check.termination.no-quorum"},
+		{"zab", "" + work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], lost: true}, {at: 5s, restart: all}]", verdict.Unknown, "check.liveness.no-quorum"},
+		{"paxos", "" + work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], lost: true}, {at: 5s, restart: all}]", verdict.Unknown, "check.liveness.no-quorum"},
 		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: n1, lost: true}, {at: 5s, restart: all}]", verdict.Holds, ""},
 		{"paxos", work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: n1, lost: true}, {at: 5s, restart: all}]", verdict.Holds, ""},
-		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: [n1, n2]}, {at: 11900ms, restart: all}]", verdict.Unknown, "check.termination.run-too-short"},
-		{"zab", "liveness: {within: 4s}, workload: {script: [{at: 1s, client: c1, read: x}]}, timeline: [{at: 4s, crash: leader}]", verdict.Unknown, "check.termination.no-request"},
-		{"zab", "clients: [{at: n1}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, crash: n1}]", verdict.Unknown, "check.termination.no-request"},
-		{"zab", "clients: [{at: n1}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, partition: {isolate: n1}}]", verdict.Unknown, "check.termination.no-request"},
+		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: [n1, n2]}, {at: 11900ms, restart: all}]", verdict.Unknown, "check.liveness.unfinished"},
+		{"zab", "liveness: {within: 4s}, workload: {script: [{at: 1s, client: c1, read: x}]}, timeline: [{at: 4s, crash: leader}]", verdict.Unknown, "check.liveness.no-request"},
+		{"zab", "clients: [{at: n1}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, crash: n1}]", verdict.Unknown, "check.liveness.no-request"},
+		{"zab", "clients: [{at: n1}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, partition: {isolate: n1}}]", verdict.Unknown, "check.liveness.no-request"},
 		// n1 and n3 are cut off from each other. One of them leads, and may ignore the other.
-		{"zab", "clients: [{at: n1}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, partition: {bridge: n2}}]", verdict.Unknown, "check.termination.no-request"},
+		{"zab", "clients: [{at: n1}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, partition: {bridge: n2}}]", verdict.Unknown, "check.liveness.no-request"},
 		{"zab", "clients: [{at: n2}], liveness: {within: 4s}, " + work + "timeline: [{at: 4s, partition: {bridge: n2}}]", verdict.Holds, ""},
-		{"zab", work + "expect: {all: {termination: holds}}", verdict.Unknown, "check.termination.no-limit"},
+		{"zab", work + "expect: {all: {liveness: holds}}", verdict.Holds, ""},
 		// A majority is left, but not a quorum for writes (paxos), or of the owners (quorumstore).
-		{"paxos", "parameters: {q1: 1, q2: 3}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}]", verdict.Unknown, "check.termination.no-quorum"},
+		{"paxos", "parameters: {q1: 1, q2: 3}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}]", verdict.Unknown, "check.liveness.no-quorum"},
 		{"paxos", "parameters: {q1: 2, q2: 2}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}]", verdict.Holds, ""},
-		{"quorumstore", "parameters: {r: 3}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n2}]", verdict.Unknown, "check.termination.no-quorum"},
+		{"quorumstore", "parameters: {r: 3}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n2}]", verdict.Unknown, "check.liveness.no-quorum"},
 		// The primary waits for all backups, or nobody replaces a crashed primary, or neither is
 		// the case.
-		{"primarybackup", "parameters: {takeover: timeout}, " + writes + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n3}]", verdict.Unknown, "check.termination.no-quorum"},
-		{"primarybackup", "parameters: {replication: async}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n1}]", verdict.Unknown, "check.termination.no-quorum"},
+		{"primarybackup", "parameters: {takeover: timeout}, " + writes + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n3}]", verdict.Unknown, "check.liveness.no-quorum"},
+		{"primarybackup", "parameters: {replication: async}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n1}]", verdict.Unknown, "check.liveness.no-quorum"},
 		{"primarybackup", "parameters: {replication: async}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: n3}]", verdict.Holds, ""},
 		{"primarybackup", "parameters: {takeover: timeout, wait: alive}, " + work + "liveness: {within: 5s}, timeline: [{at: 4s, crash: n1}]", verdict.Holds, ""},
-		{"paxos", "parameters: {slots: 1}, " + writes + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}]", verdict.Unknown, "check.termination.no-quorum"},
-		{"twopc", "clients: [{at: n1}], " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: [n1, n2]}]", verdict.Unknown, "check.termination.no-quorum"},
-		{"zab", "deadline: 20ms, " + writes + "liveness: {within: 60ms}, timeline: [{at: 4s, crash: leader}]", verdict.Violated, "check.termination.stalled"},
+		{"paxos", "parameters: {slots: 1}, " + writes + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}]", verdict.Unknown, "check.liveness.no-quorum"},
+		{"twopc", "clients: [{at: n1}], " + work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: [n1, n2]}]", verdict.Unknown, "check.liveness.no-request"},
+		{"zab", "deadline: 20ms, " + writes + "liveness: {within: 60ms}, timeline: [{at: 4s, crash: leader}]", verdict.Violated, "check.liveness.late"},
 		// The followers notice the crash after 100 ms, and the run ends during their election.
-		{"zab", "deadline: 20ms, " + writes + "liveness: {within: 140ms}, timeline: [{at: 11850ms, crash: leader}]", verdict.Violated, "check.termination.no-leader"},
+		{"zab", "deadline: 20ms, " + writes + "liveness: {within: 140ms}, timeline: [{at: 11850ms, crash: leader}]", verdict.Violated, "check.liveness.calm"},
 	}
 	for _, test := range tests {
 		result := runScenario(t, scenarioHead(test.protocol, 3)+test.rest+"}", Options{Seed: 1})
-		v := findVerdict(t, result, property.Termination, "")
+		v := findVerdict(t, result, property.Liveness, "")
 		if v.Status != test.want || !v.Detail.Has(test.message) || v.AsExpected != (test.want == verdict.Holds) {
 			t.Errorf("%s: %+v, want %s", test.rest, v, test.want)
 		}
@@ -184,12 +184,12 @@ func TestCheckerRegressions(t *testing.T) {
 	}{
 		"links that stay bad": {
 			"paxos", "workload: {random: {from: 2s, rate: 2/s}}, liveness: {within: 4s}, timeline: [{at: 4s, links: {loss: 100%}}]",
-			property.Termination, "", verdict.Unknown, "check.termination.links-degraded",
+			property.Liveness, "", verdict.Unknown, "check.liveness.links-degraded",
 		},
 		"a refusal for want of money is an answer": {
 			"twopc", "initial: {a: 1, z: 1}, clients: [{at: n1}], liveness: {within: 4s}, timeline: [{at: 3s, crash: n2}, {at: 4s, restart: n2}], " +
 				"workload: {script: [{at: 6s, client: c1, transfer: {from: a, to: z, amount: 5}}]}",
-			property.Termination, "", verdict.Holds, "",
+			property.Liveness, "", verdict.Holds, "",
 		},
 		"a late transfer": {
 			"primarybackup", "parameters: {replication: async}, initial: {q: 5}, clients: [{at: n1}], expect: {all: {convergence: holds}}, " +

@@ -19,10 +19,6 @@ import (
 // bounds were written, and the model checker has no clock. This file is the only place that removes
 // expectations from a run. It records a reason for each, which the reports then show.
 
-// livenessKey is the scenario's YAML key for the time within which the cluster must make progress.
-// It is the one expectation outside the `expect` section.
-const livenessKey = "liveness"
-
 // expectationItem is one thing that a scenario expects of a run: the verdict on a property, a limit
 // on a measurement, or an event that must occur.
 type expectationItem struct {
@@ -95,7 +91,7 @@ func waive(run *spec.Run, reasonFor func(expectationItem) i18n.Message) {
 		}
 		return kept
 	})
-	if run.Liveness > 0 && !keeps(expectationItem{key: livenessKey, text: fmt.Sprint("liveness within ", run.Liveness)}) {
+	if run.Liveness > 0 && !keeps(expectationItem{key: property.Liveness, text: fmt.Sprint("liveness within ", run.Liveness)}) {
 		run.Liveness = 0
 	}
 	if run.IsAnchored() && !run.IsTimelineWaived && !keeps(expectationItem{key: property.Timeline, text: property.Timeline}) {
@@ -110,7 +106,7 @@ func waiveUnderDrawnParameters(run *spec.Run, protocol protocols.Protocol, writt
 		return
 	}
 	isLive := func(given map[string]string) bool {
-		return !slices.Contains(swarm.GuaranteesOf(run, protocol, given).Waived, property.Termination)
+		return !slices.Contains(swarm.GuaranteesOf(run, protocol, given).Waived, property.Liveness)
 	}
 	if isLive(run.Parameters) || !isLive(written) {
 		return
@@ -124,7 +120,7 @@ func waiveUnderDrawnParameters(run *spec.Run, protocol protocols.Protocol, writt
 		}
 	}
 	waive(run, func(item expectationItem) i18n.Message {
-		if (item.key == livenessKey || item.key == property.Progress || item.key == property.BoundedCost) && !item.required {
+		if (item.key == property.Liveness || item.key == property.BoundedCost) && !item.required {
 			return i18n.New("run.unchecked.random-parameters", "Parameters", strings.Join(culprits, ", "))
 		}
 		return i18n.Message{}
@@ -194,7 +190,7 @@ func AllUnchecked(run spec.Run, reason i18n.Message) []spec.Unchecked {
 // hadFaults says whether the run had any scripted fault.
 func waiveUnderDrawnFaults(run *spec.Run, hadFaults bool) {
 	waive(run, func(item expectationItem) i18n.Message {
-		isGeneral := item.key == livenessKey || item.key == property.Stats || item.verdict == expect.Holds
+		isGeneral := item.key == property.Liveness && item.verdict == "" || item.key == property.Stats || item.verdict == expect.Holds
 		isMinimumWork := run.Episodic && !hadFaults && item.condition != nil && item.condition.RequiresProgress()
 		if item.required || isGeneral || isMinimumWork {
 			return i18n.Message{}
@@ -206,7 +202,7 @@ func waiveUnderDrawnFaults(run *spec.Run, hadFaults bool) {
 // WaiveForForeignServer stops enforcing the expectations of a run that need more than what clients see, and lists them in run.Unchecked.
 func (r *Runner) WaiveForForeignServer(run *spec.Run) {
 	protocol, _ := r.vocabulary.Protocol(run)
-	needsNodes := []string{property.Convergence, property.Progress, property.CatchUp, property.BoundedCost, property.Stability, property.SessionExpiry, property.Stats, property.InDoubt}
+	needsNodes := []string{property.Convergence, property.BoundedCost, property.SessionExpiry, property.Stats, property.InDoubt}
 	lockNotes := []protocols.NoteKind{"", protocols.LockAcquired, protocols.LockReleased, protocols.TokenAccepted}
 	losesDisk := slices.ContainsFunc(run.Timeline, func(e spec.Entry) bool {
 		disk, _ := e.Action.(spec.DiskFault)
@@ -217,9 +213,9 @@ func (r *Runner) WaiveForForeignServer(run *spec.Run) {
 		switch {
 		case isOfServers, slices.Contains(needsNodes, item.key), item.condition != nil && (!slices.Contains(lockNotes, item.condition.Note) || item.condition.Lost):
 			return i18n.New("run.unchecked.foreign")
-		case losesDisk && (item.key == livenessKey || item.key == property.Termination):
+		case losesDisk && item.key == property.Liveness:
 			return i18n.New("run.unchecked.foreign-repair")
-		case item.key == livenessKey && run.Episodic && run.Until-run.Swarm.Until < run.Liveness:
+		case item.key == property.Liveness && run.Episodic && run.Until-run.Swarm.Until < run.Liveness:
 			return i18n.New("run.unchecked.foreign-short")
 		}
 		return i18n.Message{}
@@ -240,8 +236,8 @@ func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 			return i18n.New("run.unchecked.model-moves-requests")
 		case item.boundName != "" && expected[item.boundName] == expect.Any:
 			return i18n.New("run.unchecked.model-moves-faults")
-		case item.key == livenessKey && cmp.Or(expected[property.Termination], expect.Any) == expect.Any:
-			return i18n.New("run.unchecked.model-needs-termination")
+		case item.key == property.Liveness && cmp.Or(expected[property.Liveness], expect.Any) == expect.Any:
+			return i18n.New("run.unchecked.model-needs-liveness")
 		}
 		return i18n.Message{}
 	})
@@ -262,10 +258,10 @@ func expectationPath(override string) (runName, key string, ok bool) {
 	text, _, _ := strings.Cut(override, "=")
 	path := append(strings.Split(text, "."), "", "")
 	switch {
-	case path[0] == livenessKey:
-		return "", livenessKey, true
-	case path[0] == "runs" && path[2] == livenessKey:
-		return path[1], livenessKey, true
+	case path[0] == property.Liveness:
+		return "", property.Liveness, true
+	case path[0] == "runs" && path[2] == property.Liveness:
+		return path[1], property.Liveness, true
 	case path[0] == "expect" && path[1] == "all":
 		return "", path[2], true
 	}
@@ -289,7 +285,7 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 				continue
 			}
 			given := filter(expectationItems(*run), func(item expectationItem) bool {
-				return item.key == key || key == "" && item.key != livenessKey && item.key != property.Timeline
+				return item.key == key || key == "" && item.key != property.Liveness && item.key != property.Timeline
 			})
 			// The file may have other items under the same key, so only changed items are marked.
 			// If the override changed nothing, all are.
@@ -312,9 +308,9 @@ func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 // transactions, and events that must occur. They are kept only if failedProperty is one of them.
 func ExpectOnly(run spec.Run, failedProperty string) spec.Run {
 	boundFailed := slices.Contains([]string{property.Availability, property.Waits, property.InDoubt, property.Happens}, failedProperty)
-	hasTimeLimit := property.HasTimeLimit(failedProperty)
+	hasTimeLimit := failedProperty == property.Liveness
 	waive(&run, func(item expectationItem) i18n.Message {
-		if item.verdict != "" || item.key == livenessKey && hasTimeLimit || item.key != livenessKey && item.key != property.Timeline && boundFailed {
+		if item.verdict != "" || item.key == property.Liveness && hasTimeLimit || item.key != property.Liveness && item.key != property.Timeline && boundFailed {
 			return i18n.Message{}
 		}
 		return i18n.New("run.unchecked.shrunk")

@@ -55,12 +55,11 @@ const NoProtocol = "none"
 // Protocol looks up the protocol that run names. If run also has application nodes, such as users
 // of a lock, the result includes their code. known is false if there is no such protocol.
 func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool) {
-	at := slices.IndexFunc(v.Protocols, func(p protocols.Protocol) bool { return p.Name == run.Protocol })
+	protocol, known = protocols.Find(v.Protocols, run.Protocol)
 	switch {
 	case run.Program != nil:
 		return v.describeProgram(run.Program, &run.Cluster), true
-	case at >= 0:
-		protocol = v.Protocols[at]
+	case known:
 	case run.Protocol != NoProtocol || len(run.Applications) == 0:
 		return protocol, false
 	default:

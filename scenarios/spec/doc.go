@@ -52,15 +52,13 @@
 //
 // All other properties are checked only if `expect` lists them: sequential, causal, eventual,
 // the session guarantees (read-your-writes, monotonic-reads, monotonic-writes and
-// writes-follow-reads), the isolation levels, convergence, termination, progress, catch-up, bounded-cost,
-// availability, waits, in-doubt and happens. The key `liveness` also turns on the check of termination,
-// which asks for one success after the last fault.
+// writes-follow-reads), the isolation levels, convergence, liveness, bounded-cost, availability, waits,
+// in-doubt and happens.
 //
-// progress asks more, and needs `liveness.within`: whenever no fault has begun or ended for that long, each node that is
-// connected to a healthy quorum must have found the leader, caught up and served its clients. bounded-cost
-// asks that no node's state or traffic grows steadily. It needs clients for about 80 election timeouts, and
-// parameters with which the nodes compact their logs in that time. catch-up is for nodes that report their role and term. It asks
-// that the healthy ones agree on a leader and apply a new entry within `liveness.within`, and a program's run ends once they have.
+// liveness asks that each node of a healthy quorum serves its clients, and that no node gives up without a
+// cause. The key `liveness.within` sets the time for recovery from a fault, and turns that check on, too. Without it the
+// time is 120 election timeouts. bounded-cost asks that no node's state or traffic grows steadily. It needs clients
+// for about 80 election timeouts, and parameters with which the nodes compact their logs in that time.
 //
 // # Faults
 //
@@ -79,7 +77,7 @@
 // Gray failures leave a node running and reachable. After `{at: …, disk: n1, hung: true}` no
 // fsync of n1 returns. After `{at: …, links: {mtu: 1500}, between: [n1 -> n2]}` the link loses
 // only messages above 1500 bytes. With `swarm: {gray: [hung-disk, mtu]}` sweeps inject both, and
-// termination then requires the healthy nodes to serve writes during the failure.
+// liveness then requires the healthy nodes to serve writes during the failure.
 //
 // `cluster: {members: …}` sets the initial voters. `{at: …, reconfigure: …}` changes them: a
 // simulated operator sends the request to one node after another until it gets a reply. With

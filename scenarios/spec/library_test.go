@@ -19,7 +19,7 @@ func libraryVocabulary() spec.Vocabulary {
 		Properties: []string{
 			"linearizable", "causal", "read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads",
 			"read-uncommitted", "read-committed", "consistent-view", "serializable", "strict-serializable",
-			"sequential", "convergence", "termination", "progress", "bounded-cost", "lock-available", "stability", "session-expiry", "zookeeper-model",
+			"sequential", "convergence", "liveness", "bounded-cost", "lock-available", "session-expiry", "zookeeper-model",
 		},
 		Bounds: []string{"from", "idle", "clients", "operations", "crashes", "cuts", "losses", "timers", "ticks", "fires", "hints", "endings"},
 	}

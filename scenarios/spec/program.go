@@ -99,6 +99,9 @@ func (v *Vocabulary) describeProgram(p *Program, cluster *Cluster) protocols.Pro
 	case p.Consensus:
 		lab.Invariants = append(lab.Invariants, protocols.StandardInvariants("one-leader-an-epoch", "prefix")...)
 	}
+	if p.Raft { // The course's Raft does not forward commands.
+		lab.Guarantees = func(protocols.Config) protocols.Guarantees { return protocols.Guarantees{ServesOnlyAtLeader: true} }
+	}
 	if p.Majority {
 		lab.CanProgress = nil
 	}

@@ -19,7 +19,8 @@ type Swarm struct {
 	Faults []sim.FaultClass `yaml:"faults"`
 	// Patterns replaces independent faults by sequences in which each builds on the one before:
 	// disturbed-election, absence, unnoticed-transfer, interrupted-change, membership-churn, late-messages,
-	// lost-writes, rolling-replacement, short-terms, unreliable-links, reelection or late-after-restart. They use the kinds in `faults`,
+	// lost-writes, rolling-replacement, late-request, early-request, crash-loop, overload, lasting-partition, stranded-transaction,
+	// short-terms, unreliable-links, reelection or late-after-restart. They use the kinds in `faults`,
 	// and take the longest fault in `last` for the time of an election. Default: none, but three in four seeds of a program with
 	// `consensus` draw some of the first eight.
 	Patterns []string `yaml:"patterns,omitempty"`

@@ -433,7 +433,7 @@ var keyBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // memoryPerKeyByte estimates how many bytes of memory a stored value, such as a node's state, takes
 // for each byte of its binary encoding. That encoding is the key under which the model checker
 // looks the value up.
-const memoryPerKeyByte = 5
+const memoryPerKeyByte = 7
 
 // internEncoded returns the ID under which the given table, `interner`, knows the value. The lookup
 // uses the value's canonical encoding. If the value is new, it gets a new ID, and the table stores

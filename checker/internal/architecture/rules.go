@@ -29,7 +29,7 @@ var PublicPackages = []string{
 // import.
 var commonImports = []string{
 	"protocols", "protocols/i18n", "protocols/hint", "protocols/display", "protocols/steprule", "protocols/lazyregexp",
-	"protocols/internal/ordered", "protocols/internal/queue",
+	"protocols/internal/flow", "protocols/internal/ordered", "protocols/internal/queue",
 }
 
 // table says what each package may import. Imports run one way: protocols, network (the virtual
@@ -62,6 +62,7 @@ protocols/codec/codectest pure tests reflection: protocols/codec pgregory.net/ra
 protocols/internal/pages pure:
 protocols/internal/ordered pure ranges:
 protocols/internal/queue pure:
+protocols/internal/flow pure:
 protocols/internal/compaction pure: protocols/kv
 protocols/kv pure: protocols/codec protocols/internal/pages
 
@@ -128,6 +129,7 @@ checker/shrink pure:
 checker/internal/cycles pure:
 checker/internal/depgraph pure: checker/internal/cycles checker/verdict
 checker/internal/architecture: golang.org/x/tools/go/packages
+checker/internal/mutate:
 checker/effort tests:
 checker/history/elements pure:
 checker/history pure: protocols/codec checker/history/elements checker/internal/cycles checker/internal/depgraph checker/shrink checker/verdict github.com/anishathalye/porcupine

@@ -66,7 +66,9 @@ func (n *Node) onProposePrepared(from protocols.NodeID, m ProposePrepared, out *
 	case a == nil || a.minBallot() > 0 || !slices.Contains(a.Managers, from):
 		return
 	case a.Values != nil:
-		n.sendPhase2b(a, out)
+		if from == a.Managers[0] && a.Mark <= n.DurableMark { // All managers repeat their votes, and one answer is enough.
+			n.sendPhase2b(a, out)
+		}
 		return
 	case slices.ContainsFunc(a.Proposals, func(o Proposal) bool { return o.Manager == from }):
 		return
@@ -119,6 +121,9 @@ func (n *Node) onPhase1a(from protocols.NodeID, m Phase1a, out *protocols.Effect
 		return
 	case m.Ballot > a.Promised:
 		a.Promised = m.Ballot
+		if p := n.Processes.Find(m.Transaction); p != nil && from != n.Self { // That leader gets time to finish.
+			n.ResetTimeout(p, out)
+		}
 		n.forceAcceptorRecord(a, Promised{Transaction: m.Transaction, Managers: a.Managers, Ballot: m.Ballot}, reasonPromised, out)
 	}
 	n.SendWhenDurable(&a.Outbox, from, Phase1b{Transaction: m.Transaction, Ballot: m.Ballot, Accepted: a.Ballot, Values: a.Values}, out)
@@ -192,11 +197,11 @@ func (a *Acceptor) emitRecoveredNotes(out *protocols.Effects) {
 
 // forgetBelow makes the acceptor discard its state for those of the given coordinator's transactions
 // from firstSeq on that watermark covers. The caller must know that each of them has finished at every
-// participant at which it changes data.
+// participant at which it changes data, or can never commit.
 func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark resource.Watermark, firstSeq uint64, out *protocols.Effects) {
 	at, _ := n.Acceptors.Search(resource.NewID(coordinator, max(firstSeq, 1)))
 	for at < len(n.Acceptors) && n.Acceptors[at].Transaction.Coordinator() == coordinator {
-		if a := &n.Acceptors[at]; watermark.Covers(a.Transaction.Seq()) {
+		if a := &n.Acceptors[at]; watermark.Covers(a.Transaction.Seq()) && !n.owesAnswer(a) {
 			n.forget(a, out)
 			n.Acceptors = slices.Delete(n.Acceptors, at, at+1)
 		} else {
@@ -204,6 +209,10 @@ func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark resource.Wate
 		}
 	}
 }
+
+// owesAnswer reports whether the acceptor's answer to the leader of a higher ballot waits for the disk. A participant
+// that has missed an abort needs that answer, although the coordinator is done with the transaction.
+func (n *Node) owesAnswer(a *Acceptor) bool { return a.Promised > 0 && a.Mark > n.DurableMark }
 
 // forget discards a finished transaction at this acceptor; the argument `a` is the acceptor's state
 // for that transaction. forget records this in the log and cancels the transaction's timer. All

@@ -25,10 +25,19 @@ func (n *Node) watermark() resource.Watermark {
 	return resource.NewWatermark(n.IDs.Next, open)
 }
 
-// CountOverdue implements txnmanager.Protocol.
-func (n *Node) CountOverdue(node protocols.NodeID, now time.Duration) (count int) {
+// VisitUndecided implements txnmanager.Protocol.
+func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)) {
 	for i := range n.Leaders {
-		if l := &n.Leaders[i]; n.Coordinates(l.Transaction) && l.IsOverdue(node, now, n.Settings.Timing) {
+		if l := &n.Leaders[i]; l.Phase != Announcing {
+			visit(l.Transaction, &l.ClientRequest)
+		}
+	}
+}
+
+// CountOverdue implements txnmanager.Protocol.
+func (n *Node) CountOverdue(node protocols.NodeID, _ time.Duration) (count int) {
+	for i := range n.Leaders {
+		if n.Leaders[i].IsOverdue(node) {
 			count++
 		}
 	}
@@ -88,7 +97,11 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 	case Accepting:
 		n.Send(to, Phase2a{Transaction: id, Managers: l.Managers, Ballot: l.Ballot, Values: l.Values}, out)
 	case Announcing:
-		n.Send(to, Decide{Transaction: id, Decision: l.Decision, NeedsDone: n.Coordinates(id)}, out)
+		m := Decide{Transaction: id, Decision: l.Decision, NeedsDone: n.Coordinates(id)}
+		if l.LacksResults {
+			m.ResultsFor = l.ClientRequest.Client
+		}
+		n.Send(to, m, out)
 	}
 }
 
@@ -101,15 +114,15 @@ func (l *Leader) readOnlyParticipants() []protocols.NodeID {
 }
 
 // onRetryTimer resends the unanswered requests that this node has made as the leader of the given
-// transaction. If the current phase has timed out, the node does one of three things instead. If no
-// participant has been asked to prepare yet, it aborts. Otherwise the transaction's coordinator
-// starts a higher Paxos ballot, and any other leader abandons its ballot.
-func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
+// transaction. A coordinator that times out aborts if no participant has been asked to prepare, and
+// otherwise starts a higher ballot. That ballot lasts until it succeeds or is rejected.
+func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
 	if l == nil {
 		return
 	}
-	if l.CountRetry(n.Settings.Timing) {
+	timing := n.Settings.Timing
+	if l.CountRetry(timing) {
 		switch l.Phase {
 		case Executing, Releasing:
 			n.abortWithoutBallot(l, 0, out)
@@ -118,12 +131,27 @@ func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 			l.ClientRequest.Refusal = cmp.Or(l.ClientRequest.Refusal, protocols.Aborted)
 			n.startBallot(l, out)
 			return
-		case Promising, Accepting, Waiting:
-			n.onBallotTimeout(l, out)
-			return
+		case Promising, Accepting:
+			n.recordBallotTimeout(l)
+			timing.Tick = timing.Timeout() // The acceptors are away or overloaded, so slow retries are enough.
+		case Waiting:
+			if p := n.Processes.Find(id); p == nil || p.Mark <= n.DurableMark { // Another ballot would not speed up the disk.
+				n.startBallot(l, out)
+				return
+			}
 		}
 	}
-	n.sendRequests(l, out)
+	hasCommands := l.Phase == Performing || l.Phase == Executing || l.Phase == Releasing || l.Phase == Preparing
+	for _, to := range l.Unanswered {
+		// A ballot may be due to overload, and needs only a quorum, so it is repeated once in each timeout.
+		if l.Phase != Announcing && l.Ballot > 0 && l.Retries%timing.TimeoutTicks != 0 || n.IsCongested() && l.MayBeQueued(timing) {
+			continue
+		}
+		if !hasCommands || n.AllowResend(n, id, &l.ClientRequest, to, now, out) {
+			n.sendRequest(l, to, out)
+		}
+	}
+	l.SetRetryTimer(timing, out)
 }
 
 // onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
@@ -181,11 +209,12 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 func (n *Node) onNoVote(l *Leader, from protocols.NodeID, answer txnmanager.Answer, out *protocols.Effects) {
 	l.ClientRequest.RecordAnswer(from, answer)
 	switch {
-	case l.Phase == Preparing && answer.Refusal == protocols.Aborted:
-		// The sender had aborted already, perhaps after its YES, in a ballot that this node knows nothing of. The
+	case answer.Duplicate && len(l.Unanswered) > 0:
+	case l.Phase == Preparing && (answer.Refusal == protocols.Aborted || l.ClientRequest.Refusal == protocols.Aborted):
+		// A sender had aborted already, perhaps after its YES, in a ballot that this node knows nothing of. The
 		// acceptors must remember that ballot until all have the decision, so the watermark must wait for them.
 		n.announce(l, resource.Abort, out)
-	case !answer.Duplicate || len(l.Unanswered) == 0:
+	default:
 		n.abortWithoutBallot(l, from, out)
 	}
 }
@@ -202,13 +231,14 @@ func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Ef
 	if n.Coordinates(id) {
 		txnmanager.NoteDecision(id, decision, out)
 		l.ClientRequest.Reply(l.Decision, out)
+		l.LacksResults = decision == resource.Commit && l.ClientRequest.Client != 0 && !l.ClientRequest.HasAllResults()
 		if decision == resource.Abort {
 			recipients = append(l.readOnlyParticipants(), recipients...) // Read-only participants may still hold locks.
 		}
 	} else {
 		recipients = txnmanager.Union(recipients, id.Coordinator())
 	}
-	faster := n.Settings.Faster && l.Phase == Preparing && decision == resource.Commit
+	faster := n.Settings.Faster && l.Phase == Preparing && decision == resource.Commit && !l.LacksResults
 	l.Enter(Announcing, recipients)
 	l.Responders = nil
 	for _, to := range recipients {
@@ -243,8 +273,17 @@ func (n *Node) abortWithoutBallot(l *Leader, refuser protocols.NodeID, out *prot
 // the last one.
 func (n *Node) onDone(from protocols.NodeID, m Done, out *protocols.Effects) {
 	l := n.Leaders.Find(m.Transaction)
-	if l == nil || l.Phase != Announcing || !l.MarkAnswered(from) || len(l.Unanswered) > 0 {
+	if l == nil || l.Phase != Announcing || l.LacksResults && !m.HasResults || !l.MarkAnswered(from) {
 		return
+	}
+	if l.LacksResults {
+		l.ClientRequest.RecordAnswer(from, txnmanager.Answer{Results: m.Results})
+	}
+	if len(l.Unanswered) > 0 {
+		return
+	}
+	if l.LacksResults {
+		l.ClientRequest.Reply(l.Decision, out)
 	}
 	n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
 }

@@ -30,8 +30,9 @@
 //
 // When an RM in doubt or the coordinator times out, it leads a ballot above 0. Phase 1 asks the
 // acceptors what they have accepted, and phase 2 proposes that again, or "aborted" if nothing can
-// have been chosen. Two leaders may preempt each other, which costs only time. If the answers to a
-// ballot arrive too late, its leader doubles its timeout. The coordinator logs nothing: the RMs
+// have been chosen. Two leaders may preempt each other, which costs only time. A leader gives up
+// its ballot only if a quorum has answered and one of them has rejected it. If the answers to a
+// ballot arrive late, its leader doubles its timeout. The coordinator logs nothing: the RMs
 // finish in this way any transaction that it forgets in a crash.
 //
 // With variant=faster the acceptors send Phase2b to the RMs too (Faster Paxos Commit), which saves
@@ -52,7 +53,25 @@
 //   - A YES, a promise, an acceptance and, if F>0, a NO are durable before they are sent. An RM also
 //     forces each ballot that it leads, so that it never leads the ballot twice.
 //
-// Links may lose, duplicate and reorder messages: a leader repeats its request every tick.
+// Links may lose, duplicate and reorder messages: a leader repeats its request every tick, or once
+// in each timeout in a higher ballot.
+//
+// # Premises of the proof
+//
+// Each is followed by the invariants, step rules and assertions that guard it.
+//
+//   - No transaction ID is used twice, and a restart loses nothing that was forced: recovery.
+//   - Conflicting locks exclude each other, and last while in doubt: assertions in package resource;
+//     in-doubt-locks.
+//   - A vote, a promise, an acceptance and a ballot that an RM leads are on disk before they are
+//     sent: force-order.
+//   - Only a prepared RM proposes in ballot 0: an assertion in proposePrepared; validity.
+//   - A ballot has one value: one-value-a-ballot.
+//   - A leader proposes the latest value that a quorum of promises reports: p2c.
+//   - An acceptor keeps its promises, even those of transactions that it has forgotten: promise,
+//     stale-message and monotonic-state.
+//   - A value is chosen only by F+1 acceptances in one ballot: commit-quorum.
+//   - A transaction commits only if all instances choose "prepared": ac3.
 //
 // # Lost disks
 //

@@ -1,7 +1,10 @@
 package paxoscommit
 
 import (
+	"slices"
+
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/internal/compaction"
 )
 
@@ -15,6 +18,8 @@ func sweepValues() map[string]string {
 		"variant":        "plain faster",
 		"timeout":        "2 3 5",
 		"snapshot_every": "0 1 2 5 20 1000",
+		"lock_queue":     "1 8 8",
+		"window":         "512 2048 2048",
 	}
 }
 
@@ -22,8 +27,20 @@ func sweepValues() map[string]string {
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config)
 	g.IsSilentWhenIdle = true
+	g.ToleratesOverload = true
+	g.ToleratesPartialPartitions = true
+	g.Owner = resource.ReadOwnership(config.ReadParameters(nil)).Owner
+	if faults := int(config.ReadParameters(nil).Number("faults", 0)); faults > 0 {
+		g.CanDecide = func(healthy []protocols.NodeID) bool {
+			isNoAcceptor := func(id protocols.NodeID) bool { return slices.Index(config.Nodes, id) > 2*faults }
+			return len(slices.DeleteFunc(slices.Clone(healthy), isNoAcceptor)) > faults
+		}
+	}
 	return g
 }
+
+// latencies implements protocols.Timeouts.Latencies.
+func latencies(map[string]string) map[string]int { return map[string]int{"timeout": 2} }
 
 // messages returns a value of each type of message.
 func messages() []protocols.Message {

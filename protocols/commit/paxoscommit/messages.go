@@ -5,6 +5,7 @@ import (
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
 )
 
 // Prepare is the coordinator's request for a participant's vote. The participant first executes its
@@ -138,6 +139,8 @@ type Decide struct {
 	// NeedsDone is true if the sender is the coordinator and wants the receiver to acknowledge the
 	// decision.
 	NeedsDone bool
+	// ResultsFor is the transaction's client if the acknowledgement is to carry the results, and otherwise 0.
+	ResultsFor protocols.ClientID
 }
 
 // Done is a participant's acknowledgement of the decision on a transaction, sent once the decision
@@ -147,6 +150,10 @@ type Done struct {
 	Transaction resource.ID
 	// Decision is the acknowledged decision.
 	Decision resource.Decision
+	// HasResults is true if the message answers a Decide that asked for the results.
+	HasResults bool
+	// Results then holds them, or nil if the client has since made another request.
+	Results []kv.Result
 }
 
 // AskFinished is an acceptor's question whether a transaction has finished at a resource manager (a

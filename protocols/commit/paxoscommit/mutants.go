@@ -19,7 +19,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "the leader of a higher ballot proposes abort, whatever the acceptors have accepted",
 		Source:   "the presumed abort of two-phase commit, applied to Paxos Commit contrary to Gray and Lamport (2006), section 4.2",
 		Scenario: "paxoscommit-coordinator-cut", Seeds: 100,
-		Check: protocols.MutantCheck{Violates: "p2c", Steps: 7, Bounds: protocols.ParseSettings("ranges=hash idle=1 timers=1 contacts=own")},
+		Check: protocols.MutantCheck{DefaultModel: "early-timeouts"},
 		Rule:  mutant.Around(ignoreAcceptedValues),
 	},
 }

@@ -33,6 +33,7 @@ func (*Node) NewObserver() steprule.Observer { return &observer{} }
 // Observe checks one step of the node.
 func (o *observer) Observe(s *steprule.Step) {
 	n := s.Node.(*Node)
+	n.CheckPreparedRecords(s)
 	if previous, ok := steprule.PreviousNode[*Node](s); ok && n.CheckRecovery(s, &previous.Site) {
 		checkRecovery(s, n, previous)
 	}

@@ -52,7 +52,8 @@ func Protocol() protocols.Protocol {
 			"paxoscommit.AskFinished":     AskFinished{},
 			"paxoscommit.Finished":        Finished{},
 		}),
-		New: newNode,
+		New:      newNode,
+		Timeouts: protocols.Timeouts{Latencies: latencies},
 		Lab: protocols.Lab{
 			SettleTicks: txnmanager.SettleTicks,
 			Invariants: append(steprule.Invariants(
@@ -66,12 +67,7 @@ func Protocol() protocols.Protocol {
 			Milestones: append(txnmanager.Milestones(), protocols.Milestones(
 				protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, Recovering)...),
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
-			CheckModels: []protocols.CheckModel{
-				{Name: "crashes", Bounds: "losses=0 edits=0"},
-				{Name: "lost-disks", Bounds: "contacts=own edits=0"},
-				{Name: "early-timeouts", Bounds: "timers=1 contacts=own crashes=0 losses=0 edits=0"},
-				{Name: "faster", Bounds: "variant=faster losses=0 edits=0"},
-			},
+			CheckModels: checkModels(),
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),
@@ -88,6 +84,21 @@ func Protocol() protocols.Protocol {
 				Description: "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
 			}},
 		},
+	}
+}
+
+// checkModels returns the models of the default check.
+func checkModels() []protocols.CheckModel {
+	return []protocols.CheckModel{
+		{Name: "crashes", Bounds: "losses=0 edits=0"},
+		{Name: "lost-disks", Bounds: "contacts=own edits=0"},
+		{Name: "early-timeouts", Bounds: "rules=on timers=1 contacts=own crashes=0 losses=0 edits=0"},
+		{Name: "faster", Bounds: "variant=faster losses=0 edits=0"},
+		{Name: "fsync", Bounds: "rules=on disks=any contacts=own idle=0 losses=0 edits=0"},
+		{Name: "faster-fsync", Bounds: "rules=on variant=faster disks=any contacts=own idle=0 losses=0 edits=0"},
+		{Name: "one-acceptor", Bounds: "rules=on nodes=2 faults=0 disks=any timers=1 losses=0 edits=0"},
+		{Name: "five-acceptors", Bounds: "rules=on nodes=5 faults=2 ranges=k2,x,y,z contacts=own disks=any idle=0 losses=0 edits=0"},
+		{Name: "conflicts", Bounds: "rules=on clients=2 contacts=own crashes=0 idle=0 losses=0 edits=0"},
 	}
 }
 
@@ -128,5 +139,5 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	for _, id := range r.Nodes {
 		r.Require(id <= maxNodeID, "node ID %d is above the maximum of %d", id, maxNodeID)
 	}
-	return r.Result(&Node{Site: txnmanager.NewSite(r), Settings: settings})
+	return r.Result(&Node{Site: txnmanager.NewSite(r, settings.Timeout()), Settings: settings})
 }

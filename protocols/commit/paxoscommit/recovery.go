@@ -61,6 +61,7 @@ func (n *Node) startBallot(l *Leader, out *protocols.Effects) {
 		highest = max(highest, p.Ballot)
 	}
 	l.Ballot, l.MaxAccepted, l.Values = highest.After(n.Self), 0, nil
+	l.HasRival = false
 	out.Note(protocols.Note{Kind: Recovering, Term: uint64(l.Ballot), Slot: uint64(l.Transaction)})
 	if p == nil || p.State != StatePrepared {
 		// This is the coordinator. It forgets the transaction in a crash, so it cannot reuse the
@@ -82,54 +83,57 @@ func (n *Node) onBallotForced(p *Process, out *protocols.Effects) {
 	}
 }
 
-// onBallotTimeout abandons a ballot in which too few acceptors have answered. The coordinator
-// starts another one at once; a resource manager (a participant that writes) waits for its next
-// timeout.
-func (n *Node) onBallotTimeout(l *Leader, out *protocols.Effects) {
+// recordBallotTimeout records that too few acceptors have answered in time. The leader keeps asking in the same
+// ballot: a higher one would reach no more of them, and would preempt a leader that does reach a quorum.
+func (n *Node) recordBallotTimeout(l *Leader) {
 	l.Backoff.RecordTimeout(l.Ballot)
 	if p := n.Processes.Find(l.Transaction); p != nil {
 		p.Backoff.RecordTimeout(l.Ballot)
 	}
-	if n.Coordinates(l.Transaction) {
-		n.startBallot(l, out)
-	} else {
-		n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
-	}
 }
 
-// onNack handles an acceptor's rejection of this leader's ballot. Normally m.Ballot is a higher
-// ballot that another node leads, and this leader yields to that node. If m.IsFloor is true, there
-// is no rival: m.Ballot is merely the lowest ballot that the acceptor allows. This leader then
-// retries at once with a higher ballot.
-func (n *Node) onNack(m Nack, out *protocols.Effects) {
+// isRejected reports whether an acceptor has rejected the leader's current ballot.
+func (l *Leader) isRejected() bool { return l.MaxPreempting > l.Ballot }
+
+// onNack handles an acceptor's rejection of this leader's ballot.
+func (n *Node) onNack(from protocols.NodeID, m Nack, out *protocols.Effects) {
 	l, p := n.Leaders.Find(m.Transaction), n.Processes.Find(m.Transaction)
 	if l == nil && p != nil {
-		// The first rejection ended the ballot, but it need not have named the highest rival. Each
+		// The rejection that ended the ballot need not have named the highest rival. Each
 		// rival that the node overlooks costs it a whole timeout.
 		p.Ballot = max(p.Ballot, m.Ballot)
 	}
 	if l == nil || m.Ballot <= l.Ballot || l.Phase != Promising && l.Phase != Accepting {
 		return
 	}
+	n.adaptTimeout(l.Transaction, l.Ballot)
 	l.MaxPreempting = max(l.MaxPreempting, m.Ballot)
-	if m.IsFloor {
-		n.startBallot(l, out)
-		return
-	}
-	if n.Coordinates(l.Transaction) {
-		n.enterPhase(l, Waiting, nil, out)
-		return
-	}
-	if p != nil {
-		p.Ballot = max(p.Ballot, m.Ballot)
-	}
-	n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
+	l.HasRival = l.HasRival || !m.IsFloor
+	l.MarkAnswered(from)
+	n.yieldIfRejected(l, out)
 }
 
-// onLateAnswer handles an acceptor's reply that arrives after this node has abandoned the given
-// ballot of the transaction with the given ID. If the node abandoned that ballot because of a
-// timeout, the timeout was too short, so the next ballot gets a longer one.
-func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
+// yieldIfRejected ends a rejected ballot once a quorum has answered, one way or the other. A leader that hears no
+// quorum thus never outbids one that does. The node starts its next ballot after a timeout, or at once if it has no rival.
+func (n *Node) yieldIfRejected(l *Leader, out *protocols.Effects) {
+	answers := len(n.Settings.acceptors(l.Transaction)) - len(l.Unanswered)
+	switch {
+	case !l.isRejected() || answers < n.Settings.quorum():
+	case !l.HasRival:
+		n.startBallot(l, out)
+	case n.Coordinates(l.Transaction):
+		n.enterPhase(l, Waiting, nil, out)
+	default:
+		if p := n.Processes.Find(l.Transaction); p != nil {
+			p.Ballot = max(p.Ballot, l.MaxPreempting)
+		}
+		n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
+	}
+}
+
+// adaptTimeout is called for each reply of an acceptor. If the ballot has outlasted the timeout, that is
+// too short for a rival to finish, so the node doubles it.
+func (n *Node) adaptTimeout(id resource.ID, ballot Ballot) {
 	if l := n.Leaders.Find(id); l != nil {
 		l.Backoff.RecordLateAnswer(ballot)
 	}
@@ -142,9 +146,9 @@ func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
 // accepted in the highest ballot. If no acceptor has accepted any, it proposes Aborted for every
 // participant that writes.
 func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effects) {
+	n.adaptTimeout(m.Transaction, m.Ballot)
 	l := n.Leaders.Find(m.Transaction)
 	if l == nil || l.Phase != Promising || m.Ballot != l.Ballot || m.Values != nil && len(m.Values) != len(l.Managers) || !l.MarkAnswered(from) {
-		n.onLateAnswer(m.Transaction, m.Ballot)
 		return
 	}
 	l.Responders = append(l.Responders, from)
@@ -152,6 +156,7 @@ func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effect
 		l.MaxAccepted, l.Values = m.Accepted, m.Values
 	}
 	if len(l.Responders) < n.Settings.quorum() {
+		n.yieldIfRejected(l, out)
 		return
 	}
 	if l.Values == nil {
@@ -168,10 +173,8 @@ func (n *Node) onPhase1b(from protocols.NodeID, m Phase1b, out *protocols.Effect
 // onPhase2b records an acceptance. When a quorum has accepted in the same ballot, the values are
 // chosen and the leader announces the decision.
 func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effects) {
+	n.adaptTimeout(m.Transaction, m.Ballot)
 	l := n.Leaders.Find(m.Transaction)
-	if l == nil || m.Ballot < l.Ballot {
-		n.onLateAnswer(m.Transaction, m.Ballot)
-	}
 	if l == nil {
 		n.learnFromAcceptors(from, m, out)
 		return
@@ -187,10 +190,14 @@ func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effect
 		return
 	}
 	l.Responders = append(l.Responders, from)
-	l.MarkAnswered(from)
-	if len(l.Responders) >= n.Settings.quorum() {
-		n.announce(l, n.learnChosen(m.Transaction, l.Managers, m, out), out)
+	if !first { // In ballot 0 the requests go to the resource managers, whose votes other acceptors may still lack.
+		l.MarkAnswered(from)
 	}
+	if len(l.Responders) < n.Settings.quorum() {
+		n.yieldIfRejected(l, out)
+		return
+	}
+	n.announce(l, n.learnChosen(m.Transaction, l.Managers, m, out), out)
 }
 
 // learnChosen returns the decision on the transaction with the given ID, once a quorum of acceptors

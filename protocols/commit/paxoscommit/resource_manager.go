@@ -36,6 +36,9 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	n.participant().Execute(m.Request, out)
 }
 
+// Resume executes a request that has waited for locks. It implements txnmanager.Protocol.
+func (n *Node) Resume(r resource.Request, out *protocols.Effects) { n.participant().Execute(r, out) }
+
 // reader is the node as a participant that only reads in a transaction. It replaces Node.Refuse for
 // a Prepare that is refused before the node has a Process, which would say that it only reads.
 type reader struct{ *Node }
@@ -136,6 +139,7 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	if p == nil || p.State.IsDecided() {
 		return
 	}
+	n.Store.MarkStalled(id)
 	switch {
 	case n.Leaders.Find(id) != nil:
 		n.ResetTimeout(p, out) // This node is the leader.
@@ -158,7 +162,13 @@ func (n *Node) onDecide(from protocols.NodeID, m Decide, out *protocols.Effects)
 		n.announce(l, m.Decision, out)
 	}
 	p := n.Processes.Find(id)
-	done := Done{Transaction: id, Decision: m.Decision}
+	done := Done{Transaction: id, Decision: m.Decision, HasResults: m.ResultsFor != 0}
+	if done.HasResults {
+		done.Results = n.Store.Branches[id].Results
+		if session := n.Store.Sessions[m.ResultsFor]; session.Transaction == id {
+			done.Results = session.Results
+		}
+	}
 	switch {
 	case p == nil:
 		n.onDecideWithoutProcess(from, m, done, out)
@@ -192,6 +202,9 @@ func (n *Node) onDecideWithoutProcess(from protocols.NodeID, m Decide, done Done
 	known, finished := n.Store.IsFinished(m.Transaction)
 	switch {
 	case !m.NeedsDone:
+		if !finished && m.Decision == resource.Abort { // It may have overtaken the request, which must then take no locks.
+			n.Store.Resolve(m.Transaction, resource.Abort)
+		}
 	case finished && known != resource.Abort && m.Decision == resource.Commit:
 		n.Send(from, done, out)
 	case m.Decision == resource.Abort:
@@ -208,15 +221,14 @@ func (n *Node) onResolvedForced(p *Process, out *protocols.Effects) {
 	n.applyDecision(p, p.State.Decision(), out)
 }
 
-// applyDecision commits or aborts the transaction in the store, sends the messages that waited for
-// the decision, and resumes the requests that waited for its locks.
+// applyDecision commits or aborts the transaction in the store, and sends the messages that waited for
+// the decision.
 func (n *Node) applyDecision(p *Process, decision resource.Decision, out *protocols.Effects) {
 	id, pending := p.Transaction, p.Outbox
 	n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
-	free := n.Store.Resolve(id, decision)
+	n.Store.Resolve(id, decision)
 	txnmanager.NoteDecision(id, decision, out)
 	n.FlushOutbox(&pending, out)
-	n.participant().Resume(free, out)
 	if l := n.Leaders.Find(id); l != nil && !n.Coordinates(id) {
 		n.Leaders.RemoveAndCancel(id, txnmanager.TimerRetry, out)
 	}

@@ -250,6 +250,10 @@ type Leader struct {
 	// MaxPreempting is the highest ballot that an acceptor has named when it rejected this leader's
 	// ballot.
 	MaxPreempting Ballot
+	// HasRival is true if an acceptor has rejected the current ballot for another leader's, and not for a Floor.
+	HasRival bool
+	// LacksResults is true if the transaction has committed, but its results, which travel with ballot 0, did not arrive.
+	LacksResults bool
 }
 
 // timerForget names the timer at which an acceptor asks whether it may forget a transaction. The
@@ -285,17 +289,26 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 }
 
 // HandleDuplicate reports whether the node is already coordinating an undecided transaction for the
-// client's request. It implements txnmanager.Protocol.
-func (n *Node) HandleDuplicate(r protocols.Requested, _ *protocols.Effects) bool {
-	return slices.ContainsFunc(n.Leaders, func(l Leader) bool { return l.Serves(r) })
+// client's request. It also forgets a transaction that the client has given up. It implements txnmanager.Protocol.
+func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool {
+	for i := len(n.Leaders) - 1; i >= 0; i-- {
+		l := &n.Leaders[i]
+		if l.Serves(r) {
+			return true
+		}
+		if l.IsAbandonedBy(r) {
+			n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
+		}
+	}
+	return false
 }
 
 // OnTimer passes a timer that has fired to its handler. It implements txnmanager.Protocol.
-func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
+func (n *Node) OnTimer(timer protocols.Timer, now time.Duration, out *protocols.Effects) {
 	id := resource.ID(timer.Key)
 	switch timer.Name {
 	case txnmanager.TimerRetry:
-		n.onRetryTimer(id, out)
+		n.onRetryTimer(id, now, out)
 	case txnmanager.TimerTimeout:
 		n.onLeaderTimeout(id, out)
 	case timerForget:
@@ -366,7 +379,7 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 	case Phase2b:
 		n.onPhase2b(from, m, out)
 	case Nack:
-		n.onNack(m, out)
+		n.onNack(from, m, out)
 	case Decide:
 		n.onDecide(from, m, out)
 	case Done:

@@ -27,10 +27,19 @@ func (n *Node) watermark() resource.Watermark {
 	return resource.NewWatermark(n.IDs.Next, open)
 }
 
-// CountOverdue implements txnmanager.Protocol.
-func (n *Node) CountOverdue(node protocols.NodeID, now time.Duration) (count int) {
+// VisitUndecided implements txnmanager.Protocol.
+func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)) {
 	for i := range n.Leaders {
-		if l := &n.Leaders[i]; n.Coordinates(l.Transaction) && l.IsOverdue(node, now, n.Settings.Timing) {
+		if l := &n.Leaders[i]; l.Phase != Announcing {
+			visit(l.Transaction, &l.ClientRequest)
+		}
+	}
+}
+
+// CountOverdue implements txnmanager.Protocol.
+func (n *Node) CountOverdue(node protocols.NodeID, _ time.Duration) (count int) {
+	for i := range n.Leaders {
+		if n.Leaders[i].IsOverdue(node) {
 			count++
 		}
 	}
@@ -91,7 +100,9 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 			Request: l.ClientRequest.RequestFor(id, to), Watermark: watermark.Below, AboveWatermark: watermark.Above, Cohort: l.Cohort, Executed: executed,
 		}, out)
 	case Polling:
-		n.Send(to, Poll{Transaction: id, Ballot: l.Ballot}, out)
+		if to == n.Self || !n.isForcingBallot(l) {
+			n.Send(to, Poll{Transaction: id, Ballot: l.Ballot}, out)
+		}
 	case Predeciding:
 		if l.Target == Precommitted {
 			n.Send(to, PreCommit{Transaction: id, Ballot: l.Ballot, Up: l.Group}, out)
@@ -111,9 +122,9 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 // node is the coordinator or backup coordinator. Once the participants have timed out, the node
 // stops resending. If votes are missing it then aborts; in later phases it tries to decide from the
 // answers that it has.
-func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
+func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
 	l := n.Leaders.Find(id)
-	if l == nil {
+	if l == nil || n.isForcingBallot(l) { // The leader's own report starts the timer again.
 		return
 	}
 	if l.CountRetry(n.Settings.Timing) {
@@ -131,7 +142,16 @@ func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
 			}
 		}
 	}
-	n.sendRequests(l, out)
+	hasCommands := l.Phase == Performing || l.Phase == Executing || l.Phase == Voting
+	for _, to := range l.Unanswered {
+		if n.IsCongested() && l.MayBeQueued(n.Settings.Timing) {
+			continue
+		}
+		if !hasCommands || n.AllowResend(n, id, &l.ClientRequest, to, now, out) {
+			n.sendRequest(l, to, out)
+		}
+	}
+	l.SetRetryTimer(n.Settings.Timing, out)
 }
 
 // onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the
@@ -178,6 +198,7 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 		l.ClientRequest.Reply(l.Decision, out)
 		n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
 	default:
+		protocols.Assert(len(l.Unanswered) == 0 && m.Vote != resource.No, "a coordinator precommits only after all votes")
 		l.Target, l.Group = Precommitted, l.Cohort
 		n.enterPhase(l, Predeciding, l.Cohort, out)
 	}
@@ -200,9 +221,11 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 // original termination protocol, "enough" means every participant that was asked. Under the
 // quorum-based protocols it means a quorum.
 func (n *Node) decideIfReady(l *Leader, out *protocols.Effects) {
+	size := len(l.Cohort)
+	protocols.Assert(n.Settings.quorum(Precommitted, size)+n.Settings.quorum(Preaborted, size) > size, "commit and abort quorums intersect")
 	switch {
 	case n.Settings.Termination == terminationSimple && len(l.Unanswered) > 0:
-	case n.Settings.Termination != terminationSimple && len(l.InTarget) < n.Settings.quorum(l.Target, len(l.Cohort)):
+	case n.Settings.Termination != terminationSimple && len(l.InTarget) < n.Settings.quorum(l.Target, size):
 	case l.Target == Precommitted:
 		n.decide(l, resource.Commit, out)
 	default:
@@ -214,6 +237,9 @@ func (n *Node) decideIfReady(l *Leader, out *protocols.Effects) {
 // as the transaction's coordinator or backup coordinator. The other nodes are told only when the
 // record is durable.
 func (n *Node) decide(l *Leader, decision resource.Decision, out *protocols.Effects) {
+	if decision == resource.Commit && n.Settings.Termination != terminationSimple {
+		protocols.Assert(l.Target == Precommitted && len(l.InTarget) >= n.Settings.quorum(Precommitted, len(l.Cohort)), "a commit rests on a quorum of precommits")
+	}
 	id := l.Transaction
 	n.enterPhase(l, Idle, nil, out)
 	p := n.Processes.Find(id)

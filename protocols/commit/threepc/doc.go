@@ -40,6 +40,9 @@
 //     systems", 1998) numbers the attempts on disk, and a majority adopts the latest attempt that
 //     it knows. Any connected majority of the cohort can decide.
 //
+// With quorums, a process whose first attempt has failed takes another ballot only after a quorum
+// has answered a poll that binds nobody (a pre-vote). So a minority cannot keep preempting a majority.
+//
 // # Recovery
 //
 // With termination=simple, a process that has crashed since its YES takes no part in termination,
@@ -58,6 +61,28 @@
 //     With simple, that holds only while every silent process has really failed.
 //
 // Links may lose, duplicate and reorder messages: a leader repeats its request every tick.
+//
+// # Premises of the proof
+//
+// Each is followed by the invariants, step rules and assertions that guard it.
+//
+//   - No transaction ID is used twice, and a restart loses nothing that was forced: recovery.
+//   - Conflicting locks exclude each other, and last while in doubt: assertions in package resource;
+//     in-doubt-locks.
+//   - A vote, a state and a decision are on disk before they are reported: force-order.
+//   - A process votes once and decides once: assertions in voteYes and Site.Decide; ac2.
+//   - The first PreCommit follows all votes: an assertion in onVote; ac3.
+//   - A process obeys no leader below the ballot that it has joined: stale-message and
+//     monotonic-state.
+//   - A ballot has one value. A process changes sides only with e3pc, in a higher ballot:
+//     monotonic-state.
+//   - With e3pc a ballot is on disk before it is led (recovery) or promised (force-order). With
+//     quorum it need not be, because no process changes sides.
+//   - A commit rests on a quorum, which intersects every abort quorum: assertions in decide and
+//     decideIfReady.
+//   - With e3pc a leader proposes the latest attempt that a majority reports: an assertion in
+//     terminateByQuorum.
+//   - With simple, a silent process has crashed. Nothing can guard that.
 //
 // # Lost disks
 //

@@ -2,6 +2,7 @@ package threepc
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/internal/compaction"
 )
 
@@ -15,6 +16,8 @@ func sweepValues() map[string]string {
 		"timeout":        "2 3 5",
 		"commit_quorum":  "0 0 0 0 1 2 3",
 		"snapshot_every": "0 1 2 5 20 1000",
+		"lock_queue":     "1 8 8",
+		"window":         "512 2048 2048",
 	}
 }
 
@@ -23,12 +26,18 @@ func sweepValues() map[string]string {
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config)
 	g.IsSilentWhenIdle = true
+	g.ToleratesOverload = true
+	g.ToleratesPartialPartitions = true
+	g.Owner = resource.ReadOwnership(config.ReadParameters(nil)).Owner
 	if config.Parameters["termination"] == terminationSimple {
 		g.Conditional = []string{"linearizable", "strict-serializable", "ac1", "conservation"}
 		g.ToleratedFaults = []string{"crash"}
 	}
 	return g
 }
+
+// latencies implements protocols.Timeouts.Latencies.
+func latencies(map[string]string) map[string]int { return map[string]int{"timeout": 2} }
 
 // messages returns a value of each type of message.
 func messages() []protocols.Message {

@@ -1,6 +1,8 @@
 package threepc
 
 import (
+	"slices"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/mutant"
 )
@@ -20,11 +22,26 @@ var mutants = []protocols.Mutant{
 		Bug:      "a process accepts a PreCommit from an old coordinator although it has joined a higher ballot",
 		Source:   "Keidar and Dolev (1998), section 6: without Last_Elected a connected quorum may split",
 		Scenario: "3pc-deposed-coordinator", Seeds: 100,
-		Check: protocols.MutantCheck{
-			Violates: "ac1", Steps: 14, Bounds: protocols.ParseSettings("termination=e3pc timers=3 cuts=0 idle=0 contacts=own"),
-		},
-		Rule: mutant.Around(obeyDeposed),
+		Check: protocols.MutantCheck{DefaultModel: "e3pc"},
+		Rule:  mutant.Around(obeyDeposed),
 	},
+	{
+		Name: "threepc-ballot-before-durable", Property: "recovery",
+		Bug:      "a backup coordinator of E3PC uses its ballot before that is on its disk, and may lead it again after a crash",
+		Source:   "an earlier version of this package; Keidar and Dolev (1998) keep Last_Elected on stable storage",
+		Scenario: "3pc-deposed-coordinator", Seeds: 100,
+		Check: protocols.MutantCheck{DefaultModel: "e3pc"},
+		Rule:  mutant.SkipFsync(writesOwnBallot),
+	},
+}
+
+// writesOwnBallot reports whether the writes save a ballot that the node is about to lead.
+func writesOwnBallot(m *protocols.MutantNode, writes []protocols.Write) bool {
+	return slices.ContainsFunc(writes, func(w protocols.Write) bool {
+		write, _ := w.(protocols.Append)
+		record, _ := write.Record.(StateChange)
+		return record.LastElected > record.LastAttempt && record.LastElected.Leader() == m.Inner.(*Node).Self
+	})
 }
 
 // obeyDeposed is a planted bug that makes a participant accept a PreCommit even though it has

@@ -1,6 +1,8 @@
 package threepc
 
 import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/commit/internal/txnmanager"
 	"quorumlab/protocols/steprule"
 )
@@ -18,18 +20,33 @@ func (*Node) NewObserver() steprule.Observer { return &observer{} }
 // Observe checks one step of the node.
 func (o *observer) Observe(s *steprule.Step) {
 	n := s.Node.(*Node)
+	n.CheckPreparedRecords(s)
 	if previous, ok := steprule.PreviousNode[*Node](s); ok && n.CheckRecovery(s, &previous.Site) {
 		checkRecovery(s, n, previous)
 	}
 	o.processes.BeginStep()
 	for i := range n.Processes {
 		p := &n.Processes[i]
-		o.processes.Add(txnmanager.BallotState{Transaction: p.Transaction, Ballot: p.LastElected, Accepted: p.LastAttempt})
+		state := txnmanager.BallotState{Transaction: p.Transaction, Ballot: p.LastElected, Accepted: p.LastAttempt}
+		if p.State == Precommitted || p.State == Preaborted {
+			state.Value = p.State
+		}
+		o.processes.Add(state)
 	}
 	o.leaders.BeginStep()
 	for i := range n.Leaders {
 		l := &n.Leaders[i]
-		o.leaders.Add(txnmanager.BallotState{Transaction: l.Transaction, Ballot: l.Ballot, Awaited: len(l.Unanswered)})
+		state := txnmanager.BallotState{Transaction: l.Transaction, Ballot: l.Ballot, Awaited: len(l.Unanswered)}
+		if l.Phase == Predeciding {
+			state.Accepted, state.Value = l.Ballot, l.Target
+		}
+		o.leaders.Add(state)
+	}
+	isE3PC := n.Settings.Termination == terminationE3PC
+	o.processes.CheckValues(s, isE3PC)
+	o.leaders.CheckValues(s, true)
+	if isE3PC {
+		checkSentBallots(s)
 	}
 	switch _, message := s.Received(); m := message.(type) {
 	case PreCommit:
@@ -63,5 +80,29 @@ func checkRecovery(s *steprule.Step, n, previous *Node) {
 			ok = after.State.IsDecided() || after.State == before.State && after.LastAttempt == before.LastAttempt && keepsBallot
 		}
 		txnmanager.RequireRecoveredTransaction(s, ok, before.Transaction)
+	}
+}
+
+// checkSentBallots checks that a leader uses only ballots that are on its disk. It could otherwise lead one again
+// after a crash, with the opposite proposal.
+func checkSentBallots(s *steprule.Step) {
+	for _, effect := range s.Effects {
+		send, _ := effect.(protocols.Send)
+		switch m := send.Message.(type) {
+		case Poll:
+			requireDurableBallot(s, m.Transaction, m.Ballot)
+		case PreCommit:
+			requireDurableBallot(s, m.Transaction, m.Ballot)
+		case PreAbort:
+			requireDurableBallot(s, m.Transaction, m.Ballot)
+		}
+	}
+}
+
+// requireDurableBallot checks one ballot. The first needs no record, because no transaction ID is used twice.
+func requireDurableBallot(s *steprule.Step, id resource.ID, ballot Ballot) {
+	if ballot > firstBallot(id) {
+		_, _, elected := readDurableState(s.Durable(), id, Waiting)
+		steprule.Require(s, steprule.Recovery, elected >= ballot, "commit.ballot-not-durable", ballot, id)
 	}
 }

@@ -35,6 +35,9 @@ func (n *Node) onCanCommit(from protocols.NodeID, m CanCommit, out *protocols.Ef
 	n.participant().Execute(m.Request, out)
 }
 
+// Resume executes a request that has waited for locks. It implements txnmanager.Protocol.
+func (n *Node) Resume(r resource.Request, out *protocols.Effects) { n.participant().Execute(r, out) }
+
 // RepeatVote sends this participant's YES vote on a transaction again, if it has voted and has not
 // yet precommitted, preaborted or decided. p is the participant's state for that transaction.
 // RepeatVote implements txnmanager.Voter.
@@ -55,9 +58,8 @@ func (n *Node) Vote(p *Process, answer txnmanager.Response, out *protocols.Effec
 		// A read-only coordinator releases its locks like any read-only participant, but still
 		// votes YES as a member of the cohort.
 		txnmanager.NoteVote(p.Transaction, resource.ReadOnly, out)
-		free := n.Store.Release(p.Transaction)
+		n.Store.Release(p.Transaction)
 		n.voteYes(p, true, out)
-		n.participant().Resume(free, out)
 	default:
 		n.participant().FinishReadOnly(p.Task, answer, out)
 	}
@@ -72,7 +74,7 @@ func (n *Node) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.An
 		if task == txnmanager.TaskVote {
 			txnmanager.NoteVote(id, resource.No, out)
 		}
-		n.participant().Resume(n.Store.Resolve(id, resource.Abort), out)
+		n.Store.Resolve(id, resource.Abort)
 	}
 	n.participant().Respond(task, txnmanager.Response{Transaction: id, Vote: resource.No, Answer: answer}, out)
 }
@@ -136,8 +138,11 @@ func (n *Node) predecide(from protocols.NodeID, id resource.ID, ballot Ballot, t
 	case n.Settings.Termination == terminationSimple && p.Recovered:
 		return // A recovered process counts as failed, and waits for the decision.
 	}
-	n.ResetTimeout(p, out)
-	if n.shouldPredecide(p, ballot, target, up) {
+	isNew := n.shouldPredecide(p, ballot, target, up)
+	if isNew || n.Settings.Termination == terminationSimple { // A leader that hears no quorum must not hold up the others.
+		n.ResetTimeout(p, out)
+	}
+	if isNew {
 		protocols.Assert(ballot >= p.LastElected, "a process obeys no leader below the ballot that it has joined")
 		p.LastElected, p.LastAttempt, p.State = ballot, ballot, target
 		if up != nil {
@@ -240,8 +245,7 @@ func (n *Node) onResolvedForced(id resource.ID, out *protocols.Effects) {
 		n.FlushOutbox(&p.Outbox, out)
 		n.Processes.RemoveAndCancel(id, txnmanager.TimerTimeout, out)
 	}
-	free := n.Store.Resolve(id, decision)
+	n.Store.Resolve(id, decision)
 	txnmanager.NoteDecision(id, decision, out)
 	n.announce(id, decision, out)
-	n.participant().Resume(free, out)
 }

@@ -43,7 +43,8 @@ func Protocol() protocols.Protocol {
 			"threepc.Poll":        Poll{},
 			"threepc.Report":      Report{},
 		}),
-		New: newNode,
+		New:      newNode,
+		Timeouts: protocols.Timeouts{Latencies: latencies},
 		Lab: protocols.Lab{
 			SettleTicks: txnmanager.SettleTicks,
 			// With termination=simple, ac1 and conservation hold only while every silent node has
@@ -61,12 +62,7 @@ func Protocol() protocols.Protocol {
 			// clients contact other nodes is not needed for that, and multiplies the states by more
 			// than forty.
 			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
-			CheckModels: []protocols.CheckModel{
-				{Name: "crashes", Bounds: "rules=on cuts=0 crashes=1 idle=3"},
-				{Name: "quorum-termination", Bounds: "rules=on termination=quorum idle=4"},
-				{Name: "e3pc", Bounds: "rules=on termination=e3pc cuts=0 timers=2 idle=0"},
-				{Name: "partition", Bounds: "rules=on"}, // It comes last, because it finds the known violation of ac1.
-			},
+			CheckModels: checkModels(),
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
 			Messages:    messages(),
@@ -83,6 +79,21 @@ func Protocol() protocols.Protocol {
 				Description: "As two-phase commit, but a quorum of the participants can finish a transaction without its coordinator.",
 			}},
 		},
+	}
+}
+
+// checkModels returns the models of the default check.
+func checkModels() []protocols.CheckModel {
+	return []protocols.CheckModel{
+		{Name: "crashes", Bounds: "rules=on cuts=0 crashes=1 idle=3"},
+		{Name: "quorum-termination", Bounds: "rules=on termination=quorum idle=4"},
+		{Name: "e3pc", Bounds: "rules=on termination=e3pc cuts=0 timers=2 idle=0"},
+		{Name: "fsync", Bounds: "rules=on nodes=2 cuts=0 crashes=1 disks=any idle=2"},
+		{Name: "quorum-fsync", Bounds: "rules=on nodes=2 cuts=0 crashes=1 disks=any idle=2 timers=1 termination=quorum"},
+		{Name: "commit-quorum", Bounds: "rules=on nodes=2 cuts=0 crashes=1 disks=any idle=2 timers=1 termination=quorum commit_quorum=1"},
+		{Name: "e3pc-fsync", Bounds: "rules=on nodes=2 cuts=0 crashes=1 disks=any idle=2 timers=1 termination=e3pc"},
+		{Name: "conflicts", Bounds: "rules=on nodes=2 clients=2 cuts=0 crashes=1 idle=1"},
+		{Name: "partition", Bounds: "rules=on"}, // It comes last, because it finds the known violation of ac1.
 	}
 }
 
@@ -115,5 +126,5 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	if settings.CommitQuorum > 0 && settings.Termination != terminationQuorum {
 		r.Fail("commit_quorum", "0 unless termination="+terminationQuorum, "termination")
 	}
-	return r.Result(&Node{Settings: settings, Site: txnmanager.NewSite(r)})
+	return r.Result(&Node{Settings: settings, Site: txnmanager.NewSite(r, settings.Timeout())})
 }

@@ -1,6 +1,7 @@
 package threepc
 
 import (
+	"cmp"
 	"slices"
 
 	"quorumlab/protocols"
@@ -20,7 +21,8 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	if p == nil || p.State.IsDecided() {
 		return
 	}
-	if l := n.Leaders.Find(id); l != nil && l.Phase != Idle {
+	n.Store.MarkStalled(id)
+	if l := n.Leaders.Find(id); l != nil && l.Phase != Idle && !n.isPreVoting(l, p) {
 		n.ResetTimeout(p, out) // This node is the leader.
 		return
 	}
@@ -31,11 +33,41 @@ func (n *Node) onLeaderTimeout(id resource.ID, out *protocols.Effects) {
 	}
 	p.Timeouts++
 	n.ResetTimeout(p, out)
-	ballot := Ballot(0)
-	if n.Settings.Termination != terminationSimple || !p.Recovered {
-		ballot = p.LastElected.After(n.Self)
-		out.Note(protocols.Note{Kind: Elected, Term: uint64(ballot), Slot: uint64(id), Text: "takes over as coordinator"})
+	if n.Settings.Termination == terminationSimple && p.Recovered || n.needsPreVote(p) {
+		n.poll(p, 0, out)
+		return
 	}
+	n.takeOver(p, p.LastElected, out)
+}
+
+// needsPreVote reports whether the process must hear a quorum in ballot 0, which binds nobody, before it takes over.
+// It must after its first attempt. One that can send but not receive would otherwise preempt every other leader
+// (compare Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 9.6).
+func (n *Node) needsPreVote(p *Process) bool {
+	return n.Settings.Termination != terminationSimple && p.Timeouts > 1
+}
+
+// isPreVoting reports whether l is collecting pre-votes. It does so until the next timeout of its process p.
+func (n *Node) isPreVoting(l *Leader, p *Process) bool {
+	return l.Phase == Polling && l.Ballot == 0 && p != nil && n.needsPreVote(p)
+}
+
+// countPreVotes takes over the transaction if the reports that l has would allow a decision.
+func (n *Node) countPreVotes(l *Leader, p *Process, out *protocols.Effects) {
+	if p.State.IsDecided() || n.chooseTarget(l) == "" {
+		return
+	}
+	highest := p.LastElected
+	for _, received := range l.Reports {
+		highest = max(highest, received.Report.LastElected)
+	}
+	n.takeOver(p, highest, out)
+}
+
+// takeOver makes this node the backup coordinator of p's transaction, in a ballot above the given one.
+func (n *Node) takeOver(p *Process, highest Ballot, out *protocols.Effects) {
+	ballot := highest.After(n.Self)
+	out.Note(protocols.Note{Kind: Elected, Term: uint64(ballot), Slot: uint64(p.Transaction), Text: "takes over as coordinator"})
 	n.poll(p, ballot, out)
 }
 
@@ -50,6 +82,13 @@ func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	l.Backoff = p.Backoff
 	l.Ballot, l.Reports, l.InTarget, l.Group = ballot, nil, nil, nil
 	n.enterPhase(l, Polling, l.Cohort, out)
+}
+
+// isForcingBallot reports whether a backup coordinator of E3PC still waits for its own report, which shows that its
+// ballot is on its disk. Until then it polls nobody else: after a crash it would lead the same ballot again, perhaps
+// with the opposite proposal.
+func (n *Node) isForcingBallot(l *Leader) bool {
+	return n.Settings.Termination == terminationE3PC && l.Phase == Polling && l.Ballot != 0 && slices.Contains(l.Unanswered, n.Self)
 }
 
 // onPoll answers a backup coordinator's request for this participant's state in a transaction. The
@@ -96,7 +135,7 @@ func (n *Node) joinBallot(p *Process, leader protocols.NodeID, ballot Ballot, ou
 		n.Force(&p.Outbox, p.Transaction, p.stateRecord(), reasonElected, out)
 	}
 	l := n.Leaders.Find(p.Transaction)
-	if l == nil || l.Ballot == ballot && leader == n.Self || l.Phase == Announcing || l.Ballot == 0 {
+	if l == nil || l.Ballot == ballot && leader == n.Self || l.Phase == Announcing || l.Ballot == 0 && !n.needsPreVote(p) {
 		return
 	}
 	n.stopLeading(l, out)
@@ -126,7 +165,8 @@ func (n *Node) reportWithoutProcess(to protocols.NodeID, m Poll, out *protocols.
 // is adopted at once. Other states are collected, and the termination rule runs when all
 // participants have answered.
 func (n *Node) onReport(from protocols.NodeID, m Report, out *protocols.Effects) {
-	if p := n.Processes.Find(m.Transaction); m.State.IsDecided() && p != nil {
+	p := n.Processes.Find(m.Transaction)
+	if m.State.IsDecided() && p != nil {
 		switch {
 		case p.State == Working: // Only a process that has voted polls.
 		case !p.State.IsDecided():
@@ -137,13 +177,19 @@ func (n *Node) onReport(from protocols.NodeID, m Report, out *protocols.Effects)
 		return
 	}
 	l := n.Leaders.Find(m.Transaction)
+	wasForcing := l != nil && n.isForcingBallot(l)
 	if l == nil || l.Phase != Polling || l.Ballot != m.Ballot || !l.MarkAnswered(from) {
 		n.onLateAnswer(m.Transaction, m.Ballot)
 		return
 	}
 	l.Reports = append(l.Reports, ReceivedReport{From: from, Report: m})
-	if len(l.Unanswered) == 0 {
+	switch {
+	case n.isPreVoting(l, p):
+		n.countPreVotes(l, p, out)
+	case len(l.Unanswered) == 0:
 		n.terminate(l, out)
+	case wasForcing:
+		n.sendRequests(l, out)
 	}
 }
 
@@ -160,19 +206,20 @@ func (n *Node) onLateAnswer(id resource.ID, ballot Ballot) {
 // termination rule to the states that the participants have reported. None of those states is
 // Committed or Aborted, because a reported decision is adopted at once.
 func (n *Node) terminate(l *Leader, out *protocols.Effects) {
-	if p := n.Processes.Find(l.Transaction); p == nil || p.State.IsDecided() {
+	p := n.Processes.Find(l.Transaction)
+	if p == nil || p.State.IsDecided() {
 		n.enterPhase(l, Idle, nil, out) // The decision is already being forced.
 		return
 	}
 	switch {
+	case n.isPreVoting(l, p):
+		txnmanager.Note(Stuck, l.Transaction, noQuorum, out) // The polls stop, but late reports still count.
 	case l.Ballot == 0:
 		n.terminateAfterRecovery(l, out)
 	case n.Settings.Termination == terminationSimple:
 		n.terminateSimple(l, out)
-	case n.Settings.Termination == terminationQuorum:
-		n.terminateByQuorum(l, out)
 	default:
-		n.terminateE3PC(l, out)
+		n.terminateByQuorum(l, out)
 	}
 }
 
@@ -204,46 +251,56 @@ func (n *Node) terminateSimple(l *Leader, out *protocols.Effects) {
 	n.enterPhase(l, Predeciding, l.Group, out)
 }
 
-// terminateByQuorum lets a backup coordinator move the waiting participants to Precommitted or
-// Preaborted, if that can complete a commit or an abort quorum. Otherwise the transaction stays
-// blocked. No participant ever switches between those two states, so only one of the two quorums
-// can form (Skeen, "A quorum-based commit protocol", 1982).
+// terminateByQuorum lets a backup coordinator move the participants to Precommitted or Preaborted, if that can
+// complete a quorum. Otherwise the transaction stays blocked.
 func (n *Node) terminateByQuorum(l *Leader, out *protocols.Effects) {
-	size := len(l.Cohort)
-	waiting, precommitted, preaborted := l.processesIn(Waiting), l.processesIn(Precommitted), l.processesIn(Preaborted)
+	l.Target = n.chooseTarget(l)
 	switch {
-	case len(precommitted) > 0 && len(precommitted)+len(waiting) >= n.Settings.quorum(Precommitted, size):
-		l.Target, l.InTarget = Precommitted, precommitted
-	case len(preaborted)+len(waiting) >= n.Settings.quorum(Preaborted, size):
-		l.Target, l.InTarget = Preaborted, preaborted
-	default:
+	case l.Target == "":
 		n.abandonBallot(l, noQuorum, out)
-		return
+	case n.Settings.Termination == terminationQuorum:
+		l.InTarget = l.processesIn(l.Target)
+		n.startPredeciding(l, l.processesIn(Waiting), out)
+	default:
+		latest := slices.MaxFunc(l.Reports, func(a, b ReceivedReport) int { return cmp.Compare(a.Report.LastAttempt, b.Report.LastAttempt) }).Report
+		isLatest := latest.LastAttempt == 0 || latest.State == l.Target
+		protocols.Assert(2*len(l.Reports) > len(l.Cohort) && isLatest, "a leader proposes the latest attempt that a majority reports")
+		n.startPredeciding(l, slices.Concat(l.processesIn(Waiting), l.processesIn(Precommitted), l.processesIn(Preaborted)), out)
 	}
-	n.startPredeciding(l, waiting, out)
 }
 
-// terminateE3PC applies the termination rule of enhanced three-phase commit (Keidar and Dolev,
-// 1998), once a majority of the participants has reported its state to the backup coordinator l. If
-// the report with the highest ballot says Precommitted or Preaborted, all participants are asked to
-// enter that state. If no participant has been in either state, they are asked to enter Preaborted.
-// A participant may switch between the two states, because a later ballot overrides earlier ones.
-func (n *Node) terminateE3PC(l *Leader, out *protocols.Effects) {
-	if len(l.Reports) < n.Settings.quorum(Precommitted, len(l.Cohort)) {
-		n.abandonBallot(l, noQuorum, out)
-		return
+// chooseTarget returns the state, Precommitted or Preaborted, for which the processes that have reported to l can
+// form a quorum, or "". With termination=quorum no process ever switches between those two states, so only one of the
+// two quorums can form (Skeen, "A quorum-based commit protocol", 1982).
+func (n *Node) chooseTarget(l *Leader) State {
+	if n.Settings.Termination == terminationE3PC {
+		return n.chooseLatestAttempt(l)
 	}
-	latest := Ballot(0)
-	l.Target = Preaborted
-	var all []protocols.NodeID
+	waiting := len(l.processesIn(Waiting))
+	precommitted := len(l.processesIn(Precommitted))
+	switch {
+	case precommitted > 0 && precommitted+waiting >= n.Settings.quorum(Precommitted, len(l.Cohort)):
+		return Precommitted
+	case len(l.processesIn(Preaborted))+waiting >= n.Settings.quorum(Preaborted, len(l.Cohort)):
+		return Preaborted
+	}
+	return ""
+}
+
+// chooseLatestAttempt applies the rule of enhanced three-phase commit (Keidar and Dolev, 1998). It returns "" unless
+// a majority has reported to l. Otherwise it returns the state that a process has entered in the highest ballot, or
+// Preaborted if all are waiting. A process may switch sides, because a later ballot overrides earlier ones.
+func (n *Node) chooseLatestAttempt(l *Leader) State {
+	if len(l.Reports) < n.Settings.quorum(Precommitted, len(l.Cohort)) {
+		return ""
+	}
+	latest, target := Ballot(0), Preaborted
 	for _, received := range l.Reports {
-		all = append(all, received.From)
 		if r := &received.Report; r.LastAttempt > latest {
-			latest, l.Target = r.LastAttempt, r.State
+			latest, target = r.LastAttempt, r.State
 		}
 	}
-	l.InTarget = nil
-	n.startPredeciding(l, all, out)
+	return target
 }
 
 // startPredeciding begins the last round before the decision in three-phase commit. It asks the

@@ -40,13 +40,22 @@ func (n *Node) HandleDuplicate(r protocols.Requested, out *protocols.Effects) bo
 	return answered
 }
 
+// VisitUndecided implements txnmanager.Protocol.
+func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)) {
+	for i := range n.Transactions {
+		if t := &n.Transactions[i]; t.Stage != StageAnnouncing {
+			visit(t.ID, &t.ClientRequest)
+		}
+	}
+}
+
 // CountOverdue implements txnmanager.Protocol.
 func (n *Node) CountOverdue(node protocols.NodeID, now time.Duration) (count int) {
 	owesAck := func(p ParticipantStatus) bool { return p.Node == node && p.NeedsDecision && !p.Acked }
 	for i := range n.Transactions {
 		t := &n.Transactions[i]
-		isAwaited := t.Stage == StagePerforming && t.ClientRequest.Parts[0].Node == node || slices.ContainsFunc(t.Participants, owesAck)
-		if isAwaited && now-t.ClientRequest.StartTime > n.Settings.VoteTimeout {
+		// The request may have been deferred for one timeout, and the votes may have taken two.
+		if now-t.ClientRequest.StartTime > 4*n.Settings.VoteTimeout && slices.ContainsFunc(t.Participants, owesAck) {
 			count++
 		}
 	}
@@ -77,6 +86,7 @@ func (n *Node) Begin(id resource.ID, request txnmanager.ClientRequest, out *prot
 // is read-only, a round comes first in which the participants only execute their commands, without
 // voting.
 func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
+	protocols.Assert(!n.isForcing(t.ID, reasonCollecting), "the list of participants is durable before they are asked")
 	t.Stage = StageVoting
 	if t.ClientRequest.NeedsExecuteRound() {
 		t.Stage = StageExecuting
@@ -86,21 +96,23 @@ func (n *Node) startVoting(t *Transaction, out *protocols.Effects) {
 	n.sendRequests(t, out)
 }
 
-// sendRequests sends Execute or Prepare, depending on how far transaction t has got, to the
-// participants that have not yet answered that message. It also sets the retry timer.
+// sendRequests asks all participants of t to execute or to prepare, and sets the retry timer.
 func (n *Node) sendRequests(t *Transaction, out *protocols.Effects) {
 	watermark := n.watermark()
-	executed := t.ClientRequest.NeedsExecuteRound()
 	for i := range t.Participants {
-		p := &t.Participants[i]
-		switch {
-		case t.Stage == StageExecuting && !p.Executed:
-			n.Send(p.Node, txnmanager.Execute{Request: t.requestFor(p.Node), Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
-		case t.Stage == StageVoting && p.Vote == "":
-			n.Send(p.Node, Prepare{Request: t.requestFor(p.Node), Executed: executed, Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
-		}
+		n.sendRequest(t, t.Participants[i].Node, watermark, out)
 	}
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+}
+
+// sendRequest sends one participant Execute or Prepare, depending on how far t has got.
+func (n *Node) sendRequest(t *Transaction, to protocols.NodeID, watermark resource.Watermark, out *protocols.Effects) {
+	if t.Stage == StageExecuting {
+		n.Send(to, txnmanager.Execute{Request: t.requestFor(to), Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
+		return
+	}
+	executed := t.ClientRequest.NeedsExecuteRound()
+	n.Send(to, Prepare{Request: t.requestFor(to), Executed: executed, Watermark: watermark.Below, AboveWatermark: watermark.Above}, out)
 }
 
 // requestFor returns the request that asks the given participant to execute its part of transaction
@@ -176,8 +188,7 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 		return
 	}
 	p.Vote = m.Vote
-	// After a round of Execute, the results are those from when all held their locks. A reader that has released
-	// its locks executes again for a duplicate, and may repeat its vote with later values.
+	// After a round of Execute, the results are those from when all held their locks. A repeated vote has none.
 	if !p.Executed {
 		t.ClientRequest.RecordAnswer(from, m.Answer)
 	}
@@ -348,21 +359,31 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 }
 
 // onRetryTimer repeats the unanswered messages of a transaction's current stage.
-func (n *Node) onRetryTimer(id resource.ID, out *protocols.Effects) {
+func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Effects) {
 	switch t := n.Transactions.Find(id); {
 	case t == nil || t.Stage == StageDeciding || t.Stage == StageCollecting:
-	case t.Stage == StagePerforming:
+	case t.Stage == StagePerforming && n.AllowResend(n, id, &t.ClientRequest, t.ClientRequest.Parts[0].Node, now, out):
 		n.sendPerform(t, out)
 	case t.Stage == StageAnnouncing:
 		n.sendDecision(t, out)
 	default:
-		n.sendRequests(t, out)
+		for _, p := range t.Participants {
+			isAwaited := t.Stage == StageExecuting && !p.Executed || t.Stage == StageVoting && p.Vote == ""
+			if isAwaited && n.AllowResend(n, id, &t.ClientRequest, p.Node, now, out) {
+				n.sendRequest(t, p.Node, n.watermark(), out)
+			}
+		}
+		n.setTimer(timerRetry, id, n.Settings.Retry, out)
 	}
 }
 
 // forget removes transaction id from n.Transactions, the transactions that this node coordinates,
 // and cancels its timers.
 func (n *Node) forget(id resource.ID, out *protocols.Effects) {
+	if t := n.Transactions.Find(id); t != nil && n.Settings.mustLog(t.Decision) {
+		isAwaited := slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.NeedsDecision && !p.Acked })
+		protocols.Assert(!isAwaited, "a decision is forgotten only if it is presumed or acknowledged")
+	}
 	n.Transactions.Remove(id)
 	out.CancelTimer(txnmanager.TimerOf(timerRetry, id))
 	out.CancelTimer(txnmanager.TimerOf(timerVote, id))

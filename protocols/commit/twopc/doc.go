@@ -57,6 +57,21 @@
 // reorder messages, and clocks affect only fairness. There is no guarantee of progress while a
 // coordinator is down.
 //
+// # Premises of the proof
+//
+// Each is followed by the invariants, step rules and assertions that guard it.
+//
+//   - No transaction ID is used twice, and a restart loses nothing that was forced: recovery.
+//   - Conflicting locks exclude each other, and last while in doubt: assertions in package resource;
+//     in-doubt-locks.
+//   - A YES, a decision and an acknowledgement are on disk before they are sent: force-order.
+//   - A participant that has voted YES never votes NO or decides alone: an assertion in voteNo; ac1.
+//   - A coordinator decides once, and commits only with all votes: assertions in decide; ac2 and ac3.
+//   - It forgets a decision only if that is presumed or acknowledged: an assertion in forget;
+//     recovery.
+//   - Under presumed commit the participants are on disk before they are asked: an assertion in
+//     startVoting.
+//
 // # Lost disks
 //
 // Nothing is replicated, so a node halts if its disk was lost or replaced by an older copy, rather

@@ -2,6 +2,7 @@ package twopc
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/internal/compaction"
 )
 
@@ -19,6 +20,8 @@ func sweepValues() map[string]string {
 		"doubt_after":     "1 3",
 		"retry":           "1 2",
 		"snapshot_every":  "0 1 2 5 20 1000",
+		"lock_queue":      "1 8 8",
+		"window":          "512 2048 2048",
 	}
 }
 
@@ -27,11 +30,17 @@ func sweepValues() map[string]string {
 func guarantees(config protocols.Config) protocols.Guarantees {
 	g := compaction.Guarantees(config)
 	g.IsSilentWhenIdle = true
+	g.ToleratesOverload = true
+	g.ToleratesPartialPartitions = true
+	g.Owner = resource.ReadOwnership(config.ReadParameters(nil)).Owner
 	if config.Parameters["heuristic"] != heuristicOff {
 		g.Waived = []string{"linearizable", "strict-serializable", "ac1", "ac2", "ac3", "conservation"}
 	}
 	return g
 }
+
+// latencies implements protocols.Timeouts.Latencies.
+func latencies(map[string]string) map[string]int { return map[string]int{"vote_timeout": 2} }
 
 // messages returns a value of each type of message.
 func messages() []protocols.Message {

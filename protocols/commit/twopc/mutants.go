@@ -24,7 +24,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a coordinator replies to the client and notifies the participants before its commit record is durable",
 		Source:   "Gray: Notes on Data Base Operating Systems, 1978, on the commit record; any group commit that replies before it syncs",
 		Scenario: "2pc-in-doubt-inquiry", Seeds: 500,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Bounds: protocols.ParseSettings("ranges=hash crashes=0")},
+		Check: protocols.MutantCheck{DefaultModel: "crashes"},
 		Rule:  skipForceOf(func(r Decision) bool { return r.Decision == resource.Commit }),
 	},
 	{
@@ -32,7 +32,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a participant votes YES before the prepared record is on its disk",
 		Source:   "MySQL before 5.7, where a prepared XA transaction did not survive (bug 12161)",
 		Scenario: "2pc-coordinator-crash", Seeds: 500,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2},
+		Check: protocols.MutantCheck{DefaultModel: "crashes"},
 		Rule:  skipForceOf(func(resource.Prepared) bool { return true }),
 	},
 	{
@@ -40,7 +40,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a coordinator whose lost disk was replaced by an empty one presumes that what it had committed was aborted",
 		Source:   "presumed abort (Mohan, Lindsay and Obermarck, 1986) after the loss of the log",
 		Scenario: "2pc-lost-disk", Seeds: 100,
-		Check: protocols.MutantCheck{Violates: "in-doubt-locks", Steps: 4},
+		Check: protocols.MutantCheck{DefaultModel: "lost-disks"},
 		Rule:  mutant.IgnoreDiskLoss,
 	},
 	{
@@ -48,7 +48,7 @@ var mutants = []protocols.Mutant{
 		Bug:      "a participant that has not voted tells a peer in doubt to abort before its own abort record is durable, and votes YES after a crash",
 		Source:   "Bernstein, Hadzilacos, Goodman, 1987, section 7.4: in cooperative termination, a participant that has not voted aborts unilaterally",
 		Scenario: "2pc-in-doubt-inquiry", Seeds: 500,
-		Check: protocols.MutantCheck{Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("inquiry=cooperative timers=1")},
+		Check: protocols.MutantCheck{DefaultModel: "presumed-commit"},
 		Rule:  skipForceOf(func(r resource.Resolved) bool { return r.Decision == resource.Abort }),
 	},
 	{
@@ -56,27 +56,16 @@ var mutants = []protocols.Mutant{
 		Bug:      "a participant that has voted YES aborts when it times out waiting for the decision",
 		Source:   "Bernstein, Hadzilacos, Goodman, 1987, section 7.4: the classic error in handling the time-out",
 		Scenario: "2pc-coordinator-crash", Seeds: 100,
-		Check: protocols.MutantCheck{
-			Violates: "ac1", Steps: 4, Bounds: protocols.ParseSettings("ranges=hash crashes=0 timers=1 idle=0 contacts=own"),
-		},
-		Rule: mutant.Before(abortInDoubt),
+		Check: protocols.MutantCheck{DefaultModel: "crashes"},
+		Rule:  mutant.Before(abortInDoubt),
 	},
 	{
 		Name: "2pc-shipped-and-forgotten", Property: "linearizable",
 		Bug:      "a coordinator that is also a participant sends its decision before it has applied it, and forgets its own branch when it recovers",
 		Source:   "MySQL bug 98288: XA COMMIT reaches the binary log, and so the replicas, before the storage engine",
 		Scenario: "2pc-coordinator-crash", Seeds: 100,
-		Check: protocols.MutantCheck{Violates: "conservation", Steps: 7, Scenario: `
-parameters: {ranges: "k2,k3"}
-workload:
-  script:
-    - {at: 1s, client: c1, write: k1, value: 2}
-    - {at: 9s, client: c1, transfer: {from: k1, to: k2, amount: 1}}
-    - {at: 9s, client: c2, read: k2}
-    - {at: 9s, client: c2, read: k1}
-check: {from: 2s, clients: 2, operations: 2, crashes: 1}
-`},
-		Rule: mutant.Before(forgetOwnBranch),
+		Check: protocols.MutantCheck{DefaultModel: "fsync"},
+		Rule:  mutant.Before(forgetOwnBranch),
 	},
 	{
 		Name: "2pc-votes-before-locks", Property: "linearizable",
@@ -84,8 +73,9 @@ check: {from: 2s, clients: 2, operations: 2, crashes: 1}
 		Source:   "Mohan, Lindsay and Obermarck, 1986, section 3.3: a read-only vote is safe only after all locks are taken; Eswaran et al., 1976, on two-phase locking",
 		Scenario: "2pc-readers", Seeds: 500,
 		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Scenario: `
-parameters: {ranges: "k2,k3"}
-clients: [{at: n3, count: 2}]
+parameters: {ranges: "k2,k3,k4"}
+cluster: {nodes: 4}
+clients: [{name: c1, at: n3}, {name: c2, at: n4}]
 workload:
   script:
     - {at: 1s, client: c1, write: k1, value: 2}

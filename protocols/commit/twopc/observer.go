@@ -18,6 +18,7 @@ func (*Node) NewObserver() steprule.Observer { return observer{} }
 // Observe checks what a node knows after a restart, and that a coordinator decides on the last vote.
 func (observer) Observe(s *steprule.Step) {
 	n := s.Node.(*Node)
+	n.CheckPreparedRecords(s)
 	if previous, ok := steprule.PreviousNode[*Node](s); ok && n.CheckRecovery(s, &previous.Site) {
 		checkRecovery(s, n, previous)
 	}

@@ -29,14 +29,10 @@ func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.R
 	return outcome
 }
 
-// resume retries the given requests, which were waiting for locks that have now been released. It
-// queues the messages that carried those requests, so that they are handled again right after the
-// current event.
-func (n *Node) resume(requests []resource.Request) {
-	for i := range requests {
-		if waiter, waits := n.LockWaiters[requests[i].Transaction]; waits {
-			n.Inbox = append(n.Inbox, waiter)
-		}
+// Resume handles again the message whose request has waited for locks. It implements txnmanager.Protocol.
+func (n *Node) Resume(r resource.Request, out *protocols.Effects) {
+	if waiter, waits := n.LockWaiters[r.Transaction]; waits {
+		n.Receive(waiter.From, waiter.Message, out)
 	}
 }
 
@@ -90,7 +86,7 @@ func (n *Node) onExecute(from protocols.NodeID, m txnmanager.Execute, out *proto
 func (n *Node) onUnpreparedTimeout(id resource.ID) {
 	if branch, executed := n.Store.Branches[id]; executed && !branch.Prepared {
 		n.Rejected[id] = true
-		n.resume(n.Store.Release(id))
+		n.Store.Release(id)
 	}
 }
 
@@ -111,12 +107,15 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 	case finished:
 		n.cancelWait(id)
 		if decision == resource.Abort {
-			n.voteNo(from, id, txnmanager.Answer{Refusal: protocols.Aborted}, out)
+			n.voteNo(from, id, n.AbortedAnswer(&m.Request), out)
+		} else if m.Executed && m.Request.IsReadOnly() {
+			n.Send(from, Vote{Transaction: id, Vote: resource.ReadOnly}, out)
 		}
 		return
 	case n.Rejected[id], m.Executed && !executed, n.HasRestartedSince(&m.Request):
-		n.resume(n.Store.Release(id))
-		n.voteNo(from, id, txnmanager.Answer{Refusal: protocols.Aborted}, out)
+		n.cancelWait(id)
+		n.Store.Release(id)
+		n.voteNo(from, id, n.AbortedAnswer(&m.Request), out)
 		return
 	}
 	outcome := n.execute(from, m, &m.Request, out)
@@ -128,7 +127,7 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 		txnmanager.NoteVote(id, resource.ReadOnly, out)
 		n.Send(from, Vote(response), out)
 		out.CancelTimer(txnmanager.TimerOf(timerUnprepared, id))
-		n.resume(n.Store.Release(id))
+		n.Store.ReleaseReadOnly(id)
 	default:
 		out.CancelTimer(txnmanager.TimerOf(timerUnprepared, id))
 		n.Journal.Force(n.Store.Prepare(id), id, reasonPrepared, out)
@@ -208,8 +207,7 @@ func (n *Node) onDecide(m Decide, out *protocols.Effects) {
 	}
 }
 
-// resolve commits or aborts a transaction in the store, discards its volatile state, and resumes
-// the requests that waited for its locks.
+// resolve commits or aborts a transaction in the store, and discards its volatile state.
 func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	if _, executed := n.Store.Branches[id]; executed {
 		txnmanager.Note(protocols.Decided, id, string(decision), out)
@@ -220,7 +218,7 @@ func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocol
 	for _, timer := range []string{timerDoubt, timerHeuristic, timerUnprepared} {
 		out.CancelTimer(txnmanager.TimerOf(timer, id))
 	}
-	n.resume(n.Store.Resolve(id, decision))
+	n.Store.Resolve(id, decision)
 }
 
 // isForcing reports whether a log record about transaction id is still waiting for its fsync.
@@ -296,15 +294,13 @@ func (n *Node) onPerform(from protocols.NodeID, m txnmanager.Perform, out *proto
 	case outcome.Wait:
 	case outcome.Superseded:
 		n.Send(from, txnmanager.Performed{Transaction: id, Answer: txnmanager.Answer{Superseded: true}}, out)
-	case outcome.Duplicate:
+	case outcome.Duplicate, m.Request.IsReadOnly():
+		n.Store.Release(id)
 		answer := txnmanager.Answer{Results: outcome.Results, Refusal: outcome.Refusal}
 		n.Send(from, txnmanager.Performed{Transaction: id, Answer: answer}, out)
 	case outcome.Vote == resource.No:
 		n.OnePhase[id] = resource.RefuseOnePhase(&m.Request, outcome.Refusal)
 		n.Journal.Force(n.OnePhase[id], id, reasonOnePhase, out)
-	case outcome.Vote == resource.ReadOnly:
-		n.Send(from, txnmanager.Performed{Transaction: id, Answer: txnmanager.Answer{Results: outcome.Results}}, out)
-		n.resume(n.Store.Release(id))
 	default:
 		n.OnePhase[id] = n.Store.PrepareOnePhase(id)
 		n.Journal.Force(n.OnePhase[id], id, reasonOnePhase, out)
@@ -317,7 +313,7 @@ func (n *Node) onPerform(from protocols.NodeID, m txnmanager.Perform, out *proto
 func (n *Node) onOnePhaseForced(id resource.ID, out *protocols.Effects) {
 	record := n.OnePhase[id]
 	delete(n.OnePhase, id)
-	n.resume(n.Store.ApplyOnePhase(record))
+	n.Store.ApplyOnePhase(record)
 	answer := txnmanager.Answer{Results: record.Branch.Results, Refusal: record.Refusal}
 	n.Send(id.Coordinator(), txnmanager.Performed{Transaction: id, Answer: answer, Logged: true}, out)
 }

@@ -55,8 +55,9 @@ func Protocol() protocols.Protocol {
 			"twopc.HeuristicResolved": HeuristicResolved{},
 			"twopc.Checkpoint":        Checkpoint{},
 		}),
-		New:     newNode,
-		Sharded: true,
+		New:      newNode,
+		Sharded:  true,
+		Timeouts: protocols.Timeouts{Latencies: latencies},
 		Lab: protocols.Lab{
 			SettleTicks: settleTicks,
 			Invariants: slices.Concat(
@@ -77,6 +78,8 @@ func Protocol() protocols.Protocol {
 				{Name: "conflicts", Bounds: "rules=on nodes=2 clients=2 losses=0 edits=0"},
 				{Name: "presumed-commit", Bounds: "rules=on presume=commit inquiry=cooperative links=stream idle=1 losses=0 edits=0"},
 				{Name: "duplicates", Bounds: "rules=on nodes=2 presume=nothing disks=any duplicates=1 losses=0 edits=0"},
+				{Name: "fsync", Bounds: "rules=on inquiry=cooperative disks=any idle=1 links=stream contacts=own losses=0 edits=0"},
+				{Name: "presumed-commit-fsync", Bounds: "rules=on nodes=2 presume=commit disks=any idle=1 contacts=own losses=0 edits=0"},
 			},
 			SweepValues: sweepValues(),
 			Guarantees:  guarantees,
@@ -154,7 +157,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 		settings.Heuristic = resource.Decision(value)
 	}
 	return r.Result(&Node{
-		Settings: settings, Site: txnmanager.NewSite(r),
+		Settings: settings, Site: txnmanager.NewSite(r, settings.VoteTimeout),
 		ActiveRequests: map[protocols.ClientID]ActiveRequest{}, Replies: kv.Sessions{Limit: kv.SessionLimit}, InDoubt: map[resource.ID]Doubt{},
 		Rejected: map[resource.ID]bool{}, Heuristics: map[resource.ID]Heuristic{},
 		LockWaiters: map[resource.ID]protocols.Received{}, OnePhase: map[resource.ID]resource.OnePhase{},

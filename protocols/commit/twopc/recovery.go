@@ -121,6 +121,7 @@ func (n *Node) onDoubtTimeout(id resource.ID, out *protocols.Effects) {
 	if h, isHeuristic := n.Heuristics[id]; !inDoubt && (!isHeuristic || h.Global != resource.Undecided) {
 		return
 	}
+	n.Store.MarkStalled(id)
 	n.Send(id.Coordinator(), Inquire{Transaction: id}, out)
 	if n.Settings.Cooperative {
 		for _, peer := range n.Store.Branches[id].Writers {

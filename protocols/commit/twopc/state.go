@@ -178,13 +178,13 @@ func (n *Node) Receive(from protocols.NodeID, message protocols.Message, out *pr
 }
 
 // OnTimer passes a timer that has fired to its handler. It implements txnmanager.Protocol.
-func (n *Node) OnTimer(timer protocols.Timer, out *protocols.Effects) {
+func (n *Node) OnTimer(timer protocols.Timer, now time.Duration, out *protocols.Effects) {
 	id := resource.ID(timer.Key)
 	switch timer.Name {
 	case timerVote:
 		n.onVoteTimeout(id, out)
 	case timerRetry:
-		n.onRetryTimer(id, out)
+		n.onRetryTimer(id, now, out)
 	case timerDoubt:
 		n.onDoubtTimeout(id, out)
 	case timerHeuristic:

@@ -93,7 +93,7 @@ func Example() {
 	})
 	// Unlike a consensus protocol, this one stops while any node is down.
 	protocol.Lab.Guarantees = func(protocols.Config) protocols.Guarantees {
-		return protocols.Guarantees{Waived: []string{"termination", "convergence"}}
+		return protocols.Guarantees{Waived: []string{"liveness", "convergence"}}
 	}
 	lab, _ := scenarios.NewLab(protocol) // A program would call command.Main(protocol).
 	report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{Protocols: []string{"mine"}, From: 1, To: 100})

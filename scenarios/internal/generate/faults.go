@@ -80,6 +80,7 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	}
 	*run = d.runner.Swarm(before, d.seed)
 	// The nemesis varies these for scenarios that fix them. Here they were drawn to fit the timeouts.
+	before.Links.Default.Bandwidth = run.Links.Default.Bandwidth // An overload may have set it.
 	run.Links, run.Cluster.Disk, run.Parameters = before.Links, before.Cluster.Disk, before.Parameters
 	run.Expect, run.Sometimes, run.Unchecked = before.Expect, nil, nil
 	d.limitDataLoss(run)
@@ -111,7 +112,7 @@ func sortKey(entry spec.Entry) time.Duration {
 // One run in patternRuns has patterns in place of independent faults. Of an adapted library only the outcome
 // is seen, and no rule is checked at its steps, so a bug shows only if the run goes on to exploit it. It
 // therefore gets patterns in one run of libraryPatternRuns.
-const patternRuns, libraryPatternRuns = 6, 2
+const patternRuns, libraryPatternRuns = 4, 2
 
 // choosePatterns may give run patterns of faults. It sets their times, also if the user has chosen them.
 func (d *draft) choosePatterns(run *spec.Run) {
@@ -121,9 +122,13 @@ func (d *draft) choosePatterns(run *spec.Run) {
 	}
 	settings := &run.Swarm
 	random := sim.Stream(d.seed, "patterns "+d.protocol.Name, 0)
-	if network.Below(&random, runs) == 0 && d.mayChangeQuorums() && !d.hasOwnFaults() {
+	if network.Below(&random, runs) == 0 && len(d.config.Nodes) > 2 && !d.isRestricted && !d.hasGrayFailures && !d.isFixed("swarm", "until") && !d.hasOwnFaults() {
 		settings.Patterns = swarm.ChoosePatterns(run, d.combined, d.seed)
+		if d.isFixed("links", "clients", "workload") {
+			settings.Patterns = slices.DeleteFunc(settings.Patterns, swarm.AddsLoad)
+		}
 	}
+	d.hasAddedLoad = slices.ContainsFunc(settings.Patterns, swarm.AddsLoad)
 	if len(settings.Patterns) == 0 {
 		settings.Patterns = nil
 		return

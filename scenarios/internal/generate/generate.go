@@ -177,7 +177,7 @@ func (d *draft) drawRun() (*Run, error) {
 	isSlow := d.drawFaults(&scenario.Runs[0])
 	if !isSlow && !d.isFixed("until", "liveness", "swarm.until", "workload", "deadline", "expect") {
 		run.earlyLiveness, run.earlyEnd = d.probesEnd-d.faultsEnd, d.quietEnd
-		if d.hasGrayFailures || d.ownFaults == distantNode {
+		if d.hasGrayFailures || d.ownFaults == distantNode || d.hasAddedLoad {
 			run.earlyLiveness = grayLivenessTimeouts * d.timeout
 			run.earlyEnd = d.quietEnd + run.earlyLiveness
 		} else if tick := d.config.Tick; d.specialty == rollout {

@@ -58,7 +58,7 @@ func (d *draft) drawLongFault(run *spec.Run) {
 		entry.Action = spec.Crash{Node: node, Keep: spec.KeepAll, Power: d.oneIn(2)}
 	case kind < 3:
 		entry.Action = spec.Crash{Node: node, Keep: spec.KeepAll, Power: d.oneIn(2), For: length}
-	case kind < 5:
+	case kind < 5, kind < 7 && !d.guarantees.ToleratesPartialPartitions && length >= d.liveness:
 		entry.Action = spec.Partition{Cut: swarm.Isolate(node), For: length}
 	case kind < 7:
 		entry.Action = spec.Partition{Cut: spec.Cut{Shape: spec.ShapePairs, Pairs: pick(d, outgoing, incoming, outgoing[:1])}, For: length}

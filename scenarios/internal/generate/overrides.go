@@ -40,16 +40,16 @@ func (g *Generator) SafetyOnlyOverride() string {
 	return ""
 }
 
-// RequiresTermination reports whether an override sets the time limit for recovery, and thereby asks
-// for a verdict on termination.
-func (g *Generator) RequiresTermination() bool { return g.isFixed("liveness") }
+// RequiresLiveness reports whether an override sets the time limit for recovery, and thereby asks
+// for a verdict on liveness.
+func (g *Generator) RequiresLiveness() bool { return g.isFixed("liveness") }
 
 // commitTermination is the built-in invariant that every participant of a transaction decides in time.
 const commitTermination = "ac5"
 
 // progressProperties returns the properties that a correct cluster violates if it is too slow.
 func (d *draft) progressProperties() []string {
-	names := []string{property.Termination, property.Convergence, commitTermination}
+	names := []string{property.Liveness, property.Convergence, commitTermination}
 	for _, i := range d.combined.Lab.Invariants {
 		if invariant.IsCheckedAtEnd(i) {
 			names = append(names, i.Name)

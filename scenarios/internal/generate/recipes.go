@@ -253,5 +253,5 @@ func (r *recipeRun) drawDistantServers() {
 		// The time is rounded up, and a timer that counts ticks may fire up to a tick early.
 		r.parameters[name] = strconv.Itoa(max(given, int(time.Duration(minimums[name])*r.commitLatency()/recipeTick)+3))
 	}
-	r.expected[property.Stability] = expect.Holds
+	r.expected[property.Liveness] = expect.Holds
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"quorumlab/checker"
 	"quorumlab/checker/expect"
 	"quorumlab/checker/property"
 	"quorumlab/protocols"
@@ -39,14 +40,14 @@ type schedule struct {
 	hasGrayFailures bool
 	// isSteady is true if the load goes on after the faults, so that nodes must recover while clients write.
 	isSteady bool
+	// hasAddedLoad is true if a pattern adds clients, whose work may outlast the faults.
+	hasAddedLoad bool
 	// ownFaults is the specialty whose faults replace those of the nemesis, or noSpecialty.
 	ownFaults specialty
 }
 
 // These constants set the lengths of a run's periods.
 const (
-	// livenessTimeouts is the number of failure timeouts within which a cluster must recover.
-	livenessTimeouts = 120
 	// grayLivenessTimeouts is the number of failure timeouts within which a cluster usually overcomes
 	// a gray failure, and sends a snapshot to a distant node. It takes longer if it must do both.
 	grayLivenessTimeouts = 40
@@ -91,7 +92,7 @@ func (d *draft) drawSchedule() {
 	if until, err := time.ParseDuration(d.fixed["swarm.until"]); err == nil && until > d.timeout {
 		d.faultsEnd = until
 	}
-	d.probesEnd, d.liveness = d.faultsEnd+6*d.timeout, livenessTimeouts*d.timeout
+	d.probesEnd, d.liveness = d.faultsEnd+6*d.timeout, checker.RecoveryTimeouts*d.timeout
 	if d.hasManyKeys() { // A node needs a second snapshot if the leader changes during the first.
 		d.liveness *= 2
 	}
@@ -162,7 +163,7 @@ func (d *draft) expect(run *spec.Run) {
 		waived = slices.Concat(waived, d.progressProperties())
 	}
 	if d.isOverloaded || d.ownFaults == rollback && !d.guarantees.DetectsDivergence {
-		waived = slices.Concat(waived, []string{property.Termination, property.Convergence})
+		waived = slices.Concat(waived, []string{property.Liveness, property.Convergence})
 	}
 	if d.hasGrayFailures || d.isSteady { // Clients write until the early end of such a run, which leaves no time to converge.
 		waived = slices.Concat(waived, []string{property.Convergence})
@@ -180,11 +181,8 @@ func (d *draft) expect(run *spec.Run) {
 	for _, name := range d.guarantees.Extra {
 		expected[name] = expect.Holds
 	}
-	if d.isOverloaded || d.SafetyOnlyOverride() != "" || slices.Contains(waived, property.Termination) { // Requests may then pile up.
+	if d.isOverloaded || d.SafetyOnlyOverride() != "" || slices.Contains(waived, property.Liveness) { // Requests may then pile up.
 		delete(expected, property.BoundedCost)
-	}
-	if (run.Liveness > 0 || !slices.Contains(waived, property.Termination)) && !slices.Contains(waived, property.Progress) {
-		expected[property.Progress] = expect.Holds
 	}
 	for _, name := range waived {
 		if d.isChecked(name) {
@@ -193,7 +191,7 @@ func (d *draft) expect(run *spec.Run) {
 	}
 	maps.Copy(expected, run.Expect.Properties)
 	run.Expect.Properties = expected
-	if run.Liveness == 0 && !slices.Contains(waived, property.Termination) {
+	if run.Liveness == 0 && !slices.Contains(waived, property.Liveness) {
 		run.Liveness = d.liveness
 	}
 }

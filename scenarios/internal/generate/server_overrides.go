@@ -59,7 +59,7 @@ func (g *Generator) maySlowServer(override string) bool {
 		settings := realserver.Settings{Protocol: name, Parameters: map[string]string{key: value}}
 		protocol, config := settings.NewProtocol(), settings.Config(nil)
 		_, isTimeout := protocol.Timeouts.Latencies(config.Parameters)[key]
-		return isTimeout || slices.Contains(protocol.Lab.Guarantees(config).Waived, property.Termination)
+		return isTimeout || slices.Contains(protocol.Lab.Guarantees(config).Waived, property.Liveness)
 	})
 }
 

@@ -41,7 +41,7 @@ func TestSpecialtiesExposeTheirBugs(t *testing.T) {
 	}
 }
 
-// A snapshot of many keys takes more round trips than a slow run lasts. Only slow runs expect stability.
+// A snapshot of many keys takes more round trips than a slow run lasts. Only slow runs name liveness.
 func TestRunsWithManyKeysAreNotSlow(t *testing.T) {
 	r, err := runner.New(catalog.All())
 	if err != nil {
@@ -56,7 +56,7 @@ func TestRunsWithManyKeysAreNotSlow(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if run.Scenario.Runs[0].Expect.Properties[property.Stability] != "" {
+		if run.Scenario.Runs[0].Expect.Properties[property.Liveness] != "" {
 			t.Errorf("seed %d: the run is slow", seed)
 		}
 	}

@@ -51,7 +51,7 @@ func (d *draft) writeWorkload() {
 	for i := range d.drawLoaderCount() {
 		loaders = append(loaders, "c"+strconv.Itoa(i+1))
 		place := places[(first+i)%len(places)]
-		if i >= 2 && d.mayRetry() && !d.protocol.Sharded && !d.isFixed("cluster.nodes") && d.oneIn(insistentClients) {
+		if i >= 2 && d.mayRetry() && !d.isFixed("cluster.nodes") && d.oneIn(insistentClients) {
 			d.writeInsistentClient(loaders[i], place)
 			continue
 		}
@@ -163,12 +163,14 @@ func (d *draft) writeOperations(loaders, probes []string) {
 	case d.specialty == grayFailures && d.hasGrayFailures:
 		write(loaders, 0, d.faultsEnd-d.timeout, writers*d.timeout, "[large]", fmt.Sprintf("{write: 1}, size: %d", largeValueBytes))
 	}
-	// One success shows progress, so the probes are of one kind: reads must not hide that writes fail.
+	// The probes are of one kind, so that a few of them show whether a node serves it.
 	probeKeys, probeMix := "[probe]", pick(d, "{write: 1}", "{write: 1}", "{write: 1}", "{read: 1}", "{read: 1}")
 	if hasLargeProbes {
 		probeMix = fmt.Sprintf("{write: 1}, size: %d", largeValueBytes)
 	} else if d.hasGrayFailures || d.ownFaults == rollback { // Reads need no disk, and nodes compare their logs only as these grow.
 		probeMix = "{write: 1}"
+	} else if d.protocol.Sharded && !d.oneIn(4) { // These span nodes, and need the locks that the faults may have left behind.
+		probeKeys, probeMix = keys, mix
 	} else if probeMix == "{read: 1}" && !strings.Contains(mix, "transaction") {
 		probeKeys = keys
 	}

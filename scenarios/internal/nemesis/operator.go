@@ -24,6 +24,9 @@ func countOperatorSessions(run *spec.Run) (sessions int) {
 	return sessions
 }
 
+// OperatorTicks is how long the operator waits for a node's reply before it asks the next.
+const OperatorTicks = 10
+
 // OperatorClients returns the client sessions through which the fault injector requests membership
 // changes and leadership transfers. Their IDs follow those of the run's own clients. They are not
 // located at a node, so no partition cuts them off.
@@ -32,7 +35,7 @@ func OperatorClients(run *spec.Run) []sim.Client {
 	for i := range countOperatorSessions(run) {
 		clients = append(clients, sim.Client{
 			ID: protocols.ClientID(len(run.Clients) + 1 + i), Name: spec.Operator, Side: spec.Operator,
-			Contacts: []protocols.NodeID{1}, Timeout: 10 * run.Cluster.Tick,
+			Contacts: []protocols.NodeID{1}, Timeout: OperatorTicks * run.Cluster.Tick,
 		})
 	}
 	return clients

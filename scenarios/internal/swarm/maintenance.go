@@ -220,6 +220,9 @@ func (s *swarm) drawEdit(node spec.Target, at, duration time.Duration) {
 			initial = own
 		}
 	}
+	if tunes && s.drawMistake(initial, at, duration) {
+		return
+	}
 	edit := spec.Edit{Node: node, Tick: initial.Tick, Parameters: maps.Clone(initial.Parameters), Newer: s.below(2) == 0}
 	if s.allows(sim.FaultPartition) && s.below(3) == 0 {
 		edit.Peers = spec.Targets(s.shuffleNodes()[:1+s.below(s.nodes)])

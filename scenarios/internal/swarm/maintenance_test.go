@@ -36,7 +36,7 @@ func TestRandomEditsGiveUpNoGuarantee(t *testing.T) {
 	protocol.Parameters = []protocols.Parameter{{Name: "backoff", Default: "on", SwarmValues: []string{"off"}}}
 	protocol.Lab.Guarantees = func(config protocols.Config) (g protocols.Guarantees) {
 		if config.Parameters["backoff"] == "off" {
-			g.Waived = []string{"termination"}
+			g.Waived = []string{"liveness"}
 		}
 		return g
 	}
@@ -49,7 +49,7 @@ func TestRandomEditsGiveUpNoGuarantee(t *testing.T) {
 			if edit, ok := entry.Action.(spec.Edit); ok && drawn.Parameters["backoff"] != "off" {
 				edits++
 				if edit.Parameters["backoff"] == "off" {
-					t.Errorf("seed %d: the edit at %v gives up termination", seed, entry.At)
+					t.Errorf("seed %d: the edit at %v gives up liveness", seed, entry.At)
 				}
 			}
 		}

@@ -27,7 +27,15 @@ type pattern struct {
 	needsRepair bool
 	// needsDatagrams is true if the links must be able to lose and reorder messages.
 	needsDatagrams bool
-	votersMin      int
+	// needsLoad is true if the pattern adds clients of the key-value store.
+	needsLoad bool
+	// needsShards is true if the protocol must serve the keys of its healthy nodes while others are down.
+	needsShards bool
+	// needsPartialPartitions is true if the protocol must tolerate those.
+	needsPartialPartitions bool
+	// isLeaderless is true if the protocol need have no leader.
+	isLeaderless bool
+	votersMin    int
 	// weight is how often the pattern is chosen, compared with the others. With 0, it is drawn only if a scenario names it.
 	weight int
 	// draw schedules the faults from the given time on, and returns when the next sequence may begin.
@@ -37,7 +45,10 @@ type pattern struct {
 // outageKinds lists the kinds of fault that take a node out.
 var outageKinds = []sim.FaultClass{sim.FaultPartition, sim.FaultCrash, sim.FaultPause}
 
-// patterns lists all patterns. Each needs a protocol with a leader.
+// lastingPartition names the pattern with which independent faults may end, too.
+const lastingPartition = "lasting-partition"
+
+// patterns lists all patterns.
 var patterns = []pattern{
 	{name: "disturbed-election", needsOutage: true, votersMin: 1, weight: 1, draw: (*swarm).drawDisturbedElection},
 	{name: "absence", needsOutage: true, votersMin: 1, weight: 1, draw: (*swarm).drawAbsence},
@@ -47,6 +58,18 @@ var patterns = []pattern{
 	{name: "late-messages", kinds: []sim.FaultClass{sim.FaultHold}, votersMin: 2, weight: 2, draw: (*swarm).drawLateMessages},
 	{name: "lost-writes", kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash, sim.FaultPartition}, votersMin: 3, weight: 2, draw: (*swarm).drawLostWrites},
 	{name: "rolling-replacement", kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultCrash}, needsRepair: true, votersMin: 3, weight: 2, draw: (*swarm).drawRollingReplacement},
+	{name: "late-request", kinds: []sim.FaultClass{sim.FaultMembership, sim.FaultHold}, votersMin: 2, weight: 3, draw: (*swarm).drawLateRequest},
+	{name: "early-request", kinds: []sim.FaultClass{sim.FaultMembership}, needsOutage: true, votersMin: 2, weight: 1, draw: (*swarm).drawEarlyRequest},
+	{name: "crash-loop", kinds: []sim.FaultClass{sim.FaultCrash}, isLeaderless: true, votersMin: 1, weight: 1, draw: (*swarm).drawCrashLoop},
+	{name: "overload", needsLoad: true, isLeaderless: true, votersMin: 2, weight: 2, draw: (*swarm).drawOverload},
+	{
+		name: lastingPartition, kinds: []sim.FaultClass{sim.FaultPartition}, needsPartialPartitions: true, isLeaderless: true, votersMin: 3, weight: 2,
+		draw: (*swarm).drawLastingPartition,
+	},
+	{
+		name: "stranded-transaction", kinds: []sim.FaultClass{sim.FaultCrash}, needsLoad: true, needsShards: true, isLeaderless: true, votersMin: 2, weight: 2,
+		draw: (*swarm).drawStrandedTransaction,
+	},
 	{name: "short-terms", kinds: []sim.FaultClass{sim.FaultPartition}, votersMin: 3, draw: (*swarm).drawShortTerms},
 	{name: "unreliable-links", kinds: []sim.FaultClass{sim.FaultLinks}, needsDatagrams: true, votersMin: 2, draw: (*swarm).drawUnreliableLinks},
 	{name: "reelection", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold}, needsDatagrams: true, votersMin: 3, draw: (*swarm).drawReelection},
@@ -66,6 +89,9 @@ func PatternNames() (names []string) {
 
 func patternNamed(name string) *pattern { return &patterns[slices.Index(PatternNames(), name)] }
 
+// AddsLoad reports whether the named pattern adds clients and operations to a run, and may limit its bandwidth.
+func AddsLoad(name string) bool { return patternNamed(name).needsLoad }
+
 // CheckPattern returns an error if a run of protocol lacks something that the named pattern needs. The name
 // must be one of PatternNames.
 func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error {
@@ -73,7 +99,7 @@ func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error
 	isAllowed := func(kind sim.FaultClass) bool { return slices.Contains(run.Swarm.Faults, kind) }
 	missing := slices.IndexFunc(p.kinds, func(kind sim.FaultClass) bool { return !isAllowed(kind) })
 	switch {
-	case !protocol.HasLeader():
+	case !p.isLeaderless && !protocol.HasLeader():
 		return fmt.Errorf("the pattern %s needs a protocol with a leader", name)
 	case missing >= 0:
 		return fmt.Errorf("the pattern %s needs %s among the `faults`", name, p.kinds[missing])
@@ -83,6 +109,14 @@ func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error
 		return fmt.Errorf("the pattern %s needs a protocol that repairs lost disks", name)
 	case p.needsDatagrams && run.Links.Kind != protocols.Datagram:
 		return fmt.Errorf("the pattern %s needs links of the kind datagram", name)
+	case p.needsLoad && (len(run.Random) == 0 || run.Program != nil || run.Service != nil || len(run.Applications) > 0):
+		return fmt.Errorf("the pattern %s needs a `random` workload for the key-value store, without a program or applications", name)
+	case p.needsLoad && !GuaranteesOf(run, protocol, run.Parameters).ToleratesOverload:
+		return fmt.Errorf("the pattern %s needs a protocol that declares Guarantees.ToleratesOverload", name)
+	case p.needsShards && GuaranteesOf(run, protocol, run.Parameters).Owner == nil:
+		return fmt.Errorf("the pattern %s needs a protocol that stores each key at one node", name)
+	case p.needsPartialPartitions && !GuaranteesOf(run, protocol, run.Parameters).ToleratesPartialPartitions:
+		return fmt.Errorf("the pattern %s needs a protocol and settings that tolerate partial partitions", name)
 	case len(votersOf(run, protocol)) < p.votersMin:
 		return fmt.Errorf("the pattern %s needs at least %d voters", name, p.votersMin)
 	}

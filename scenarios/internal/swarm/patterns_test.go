@@ -16,7 +16,7 @@ var withLeader = protocols.Protocol{Lab: protocols.Lab{OtherNotes: []protocols.N
 
 // consensusRun returns a run of an external program with four nodes, in which the given faults are allowed.
 func consensusRun(faults ...sim.FaultClass) spec.Run {
-	var run spec.Run
+	run := spec.Run{Until: 10 * time.Second}
 	run.Program = &spec.Program{Workload: "lin-kv", Disk: true, Streams: true, Consensus: true, Reconfigure: true}
 	run.Cluster.Nodes = []spec.Node{{ID: 1, Name: "n1"}, {ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}, {ID: 4, Name: "n4"}}
 	run.Swarm = spec.Swarm{
@@ -79,7 +79,7 @@ func TestNewPatternChangesOnlyTheRunsThatGetIt(t *testing.T) {
 	changed := 0
 	for seed := range uint64(200) {
 		before, after := ChoosePatterns(&without, withLeader, seed), ChoosePatterns(&with, withLeader, seed)
-		if slices.Contains(after, "late-messages") {
+		if slices.Contains(after, "late-messages") || slices.Contains(after, "late-request") {
 			changed++
 		} else if !slices.Equal(before, after) {
 			t.Errorf("seed %d had %v, and has %v", seed, before, after)

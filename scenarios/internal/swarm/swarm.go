@@ -39,6 +39,9 @@ func Draw(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
 	}
 	s.drawTimeline()
 	// The operations come last, because the timeline may add bursts. They have their own random streams.
+	for i := range s.bursts {
+		s.bursts[i].Until = min(s.bursts[i].Until, run.Until)
+	}
 	run.Random = slices.Concat(run.Random, s.bursts)
 	run = workload.Generate(run, seed)
 	if run.Foreign != nil {
@@ -112,6 +115,10 @@ type swarm struct {
 	needNewDisk []protocols.NodeID
 	// grayUntil is the time at which the latest temporary gray failure ends.
 	grayUntil time.Duration
+	// hasLastingFault is true if a pattern has drawn a fault that no repair may end.
+	hasLastingFault bool
+	// isOverloaded is true once the run has an overload.
+	isOverloaded bool
 }
 
 // drawTimeline generates the whole schedule of random faults, including the final repair, and
@@ -134,7 +141,7 @@ func (s *swarm) drawTimeline() {
 	default:
 		s.drawPhases()
 	}
-	if len(settings.Faults) > 0 {
+	if len(settings.Faults) > 0 && !s.hasLastingFault {
 		s.endFaults(settings.Until)
 	}
 	slices.SortStableFunc(s.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
@@ -281,6 +288,10 @@ func (s *swarm) endFaults(at time.Duration) {
 		return // As in Maelstrom, everything is healed, because the final reads go to every node. Nor need a foreign server fail over.
 	}
 	if s.drawPermanentGrayFailure(order, at) {
+		return
+	}
+	if s.mayEndInPartialPartition() {
+		s.drawLastingPartition(at)
 		return
 	}
 	outside := order[len(core):]

@@ -27,9 +27,9 @@ const successKey = "a successful operation"
 // that have reads.
 const readSuccessKey = "a successful read"
 
-// terminationKey names the event that a run decided termination, in Report.Reached. It is counted only
+// livenessKey names the event that a run decided liveness, in Report.Reached. It is counted only
 // if the user has asked for that property.
-const terminationKey = "a verdict on termination"
+const livenessKey = "a verdict on liveness"
 
 // runGenerated executes the run that generator draws from a seed, and adds it to report.
 //
@@ -59,7 +59,9 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 		if result, err = execution.Check(ctx); err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status != verdict.Unknown }) {
+		if !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
+			return !v.AsExpected && (v.Status != verdict.Unknown || checker.IsUnfinished(v))
+		}) {
 			break
 		}
 		if slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == property.Linearizable && v.Fails() }) {
@@ -83,9 +85,9 @@ func (s *sweeper) runGenerated(ctx context.Context, generator *generate.Generato
 	if protocol, err := s.runner.Catalog.Lookup(result.Run.Protocol); err == nil { // The real server is in no catalog.
 		report.addDeclared(protocol, result.World.Setup().Parameters, &seen)
 	}
-	if generator.RequiresTermination() {
-		countIf(report.Reached, result.Run.Protocol+": "+terminationKey, slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
-			return v.Property == property.Termination && v.Status != verdict.Unknown
+	if generator.RequiresLiveness() {
+		countIf(report.Reached, result.Run.Protocol+": "+livenessKey, slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
+			return v.Property == property.Liveness && v.Status != verdict.Unknown
 		}))
 	}
 	return nil

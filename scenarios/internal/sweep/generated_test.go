@@ -275,12 +275,12 @@ func TestSomeClientsRetryAtTheSameNode(t *testing.T) {
 func TestGeneratedRunsLeaveTimeToCatchUp(t *testing.T) {
 	for i, scenario := range drawRuns(t, catalogRunner(t), "raft", 600) {
 		run := &scenario.Runs[0]
-		isGray := run.Expect.Properties[property.Convergence] == "" && run.Expect.Properties[property.Stability] == ""
+		isGray := run.Expect.Properties[property.Convergence] == "" && run.Expect.Properties[property.Liveness] == ""
 		if run.Liveness == 0 || isGray {
 			continue
 		}
 		roundTrips := len(run.Initial)
-		if run.Expect.Properties[property.Stability] == "" { // In a slow run no node loses its log.
+		if run.Expect.Properties[property.Liveness] == "" { // In a slow run no node loses its log.
 			roundTrips += len(run.Script)
 		}
 		delay := run.Links.Default.Delay

@@ -433,8 +433,8 @@ func (r *Report) Inconclusive() i18n.Message {
 		return i18n.New("run.sweep.no-success")
 	case slices.ContainsFunc(r.Protocols, func(name string) bool { return slices.Contains(r.NeverReached, name+": "+readSuccessKey) }):
 		return i18n.New("run.sweep.no-read")
-	case slices.ContainsFunc(r.Protocols, func(name string) bool { return slices.Contains(r.NeverReached, name+": "+terminationKey) }):
-		return i18n.New("run.sweep.termination-undecided")
+	case slices.ContainsFunc(r.Protocols, func(name string) bool { return slices.Contains(r.NeverReached, name+": "+livenessKey) }):
+		return i18n.New("run.sweep.liveness-undecided")
 	case r.Unknown > 0:
 		return i18n.New("run.sweep.unknown-verdicts", "Count", r.Unknown)
 	}

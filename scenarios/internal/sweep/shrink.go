@@ -226,7 +226,7 @@ func (s *shrinker) isExhausted() bool { return s.steps >= s.stepLimit || s.ctx.E
 // isMeasurement reports whether the failure is a measured value that is out of bounds. Another seed
 // or other times would then give another measurement, such as that of the first election.
 func (s *shrinker) isMeasurement() bool {
-	return !s.failure.Measured.IsZero() || s.failure.Property == property.Stability || s.failure.Status != verdict.Violated
+	return !s.failure.Measured.IsZero() || s.failure.Status != verdict.Violated
 }
 
 // seedsFor returns the number of seeds for each of some candidates that share an allowance of work.
@@ -273,10 +273,10 @@ func (s *shrinker) try(candidate spec.Run, seeds int) bool {
 // earlyRecoveryShare is the part of the time limit for recovery within which most clusters serve again.
 const earlyRecoveryShare = 16
 
-// recoversSoon reports whether a candidate for a failure of termination serves a request soon after its
+// recoversSoon reports whether a candidate for a failure of liveness recovers soon after its
 // last fault. Most candidates do, and executing only that part of them takes a fraction of the work.
 func (s *shrinker) recoversSoon(candidate spec.Run, seed uint64) bool {
-	if s.failure.Property != property.Termination || s.lacksRepair(s.original) {
+	if s.failure.Property != property.Liveness || !isOverdue(s.violationIn(s.original)) {
 		return false
 	}
 	end := runner.LastFaultEnd(&candidate) + candidate.Liveness/earlyRecoveryShare
@@ -286,7 +286,7 @@ func (s *shrinker) recoversSoon(candidate spec.Run, seed uint64) bool {
 	early := endingAt(candidate, end)
 	result := s.execute(&early, seed, s.failure.Mutant)
 	return result != nil && slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool {
-		return v.Property == property.Termination && v.Status == verdict.Holds
+		return v.Property == property.Liveness && v.Status == verdict.Holds
 	})
 }
 

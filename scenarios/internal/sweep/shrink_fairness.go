@@ -2,7 +2,6 @@ package sweep
 
 import (
 	"slices"
-	"time"
 
 	"quorumlab/checker"
 	"quorumlab/checker/property"
@@ -10,13 +9,9 @@ import (
 	"quorumlab/sim"
 )
 
-// A liveness property holds only in a fair run: one in which the faults are repaired and clients keep
-// trying. Removing a restart, a heal or the clients' retries may therefore make correct code fail, and
+// A liveness property holds only in a fair run: one in which the faults are repaired.
+// Removing a restart or a heal may therefore make correct code fail, and
 // the shrunk run would no longer show the bug. The functions in this file reject such candidates.
-
-// retriesMin is the number of late requests that a client keeps in a run that fails to terminate. A
-// single request may fail in a healthy cluster, for example by being the first on a broken connection.
-const retriesMin = 3
 
 // isFair reports whether the result of a candidate is as fair as that of the original run, and fails
 // in the same way. Every candidate is fair to a safety property.
@@ -27,26 +22,12 @@ func (s *shrinker) isFair(candidate *runner.Result) bool {
 	if hasNewOpenFault(candidate.Faults, s.original.Faults) {
 		return false
 	}
-	if s.failure.Property != property.Termination {
-		return true
-	}
-	if s.lacksRepair(candidate) || s.lacksRepair(s.original) { // Such a failure needs no request.
-		return s.lacksRepair(candidate) == s.lacksRepair(s.original)
-	}
-	before := countLateRequests(s.original)
-	for client, count := range countLateRequests(candidate) {
-		if 0 < count && count < retriesMin && (count < before[client] || before[client] == 0) {
-			return false
-		}
-	}
-	return true
+	// Which duty is overdue first may vary, but a node that gives up is another failure than one that is late.
+	return s.failure.Property != property.Liveness || isOverdue(s.violationIn(candidate)) == isOverdue(s.violationIn(s.original))
 }
 
-// lacksRepair reports whether a run that fails to terminate does so because a damaged disk is not
-// repaired in time.
-func (s *shrinker) lacksRepair(result *runner.Result) bool {
-	return s.violationIn(result).Detail.Has("check.termination.not-repaired")
-}
+// isOverdue reports whether liveness is violated because a time limit has passed.
+func isOverdue(v *checker.Verdict) bool { return v.Detail.Has("check.liveness.calm") }
 
 // hasNewOpenFault reports whether one of the faults lasts until the end of its run, although no such
 // fault among the original ones does. Only a crash or a partition must affect the same nodes. Any
@@ -67,19 +48,4 @@ func hasNewOpenFault(faults, original []checker.FaultSpan) bool {
 		unmatched = slices.Delete(unmatched, i, i+1)
 	}
 	return false
-}
-
-// countLateRequests returns, for each client, the number of requests that were in flight in the
-// second half of the time allowed for recovery. Only those count against termination.
-func countLateRequests(result *runner.Result) []int {
-	counts := make([]int, len(result.Run.Clients))
-	from, limit := result.LastFaultChange(), result.Run.Liveness
-	for i := range result.History {
-		op := &result.History[i]
-		invoked, returned := time.Duration(op.Invoke), time.Duration(op.Return)
-		if from <= invoked && invoked < from+limit && returned >= from+limit/2 {
-			counts[op.Session-1]++
-		}
-	}
-	return counts
 }

@@ -44,7 +44,7 @@ func (s *shrinker) round(allowance uint64) (isComplete bool) {
 // endEarlier ends the run soon after the violation, which it finds by bisection. A property such as
 // convergence would fail in any run that is cut short, so it keeps its quiet time instead.
 func (s *shrinker) endEarlier() {
-	if property.NeedsEnd(s.failure.Property) && !property.HasTimeLimit(s.failure.Property) {
+	if property.NeedsEnd(s.failure.Property) && s.failure.Property != property.Liveness {
 		if end := lastActivity(&s.run) + s.quietTime; end < s.run.Until {
 			s.try(endingAt(s.run, end), 1)
 		}

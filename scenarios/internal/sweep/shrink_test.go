@@ -248,7 +248,7 @@ func TestFailureOfANode(t *testing.T) {
 	for _, v := range report.Verdicts[1:] {
 		want := verdict.Holds
 		switch {
-		case slices.Contains([]string{property.Termination, property.Convergence, property.Availability, property.Waits, property.Happens}, v.Property):
+		case slices.Contains([]string{property.Liveness, property.Convergence, property.Availability, property.Waits, property.Happens}, v.Property):
 			want = verdict.Unknown
 		case v.IsVacuous():
 			want = verdict.Vacuous
@@ -350,8 +350,8 @@ func (n *stallingNode) Step(now time.Duration, event protocols.Event, out *proto
 
 func (n *stallingNode) Unwrap() protocols.Node { return n.Inner }
 
-// A run that fails to terminate keeps the repair of its fault and several requests, although it would
-// also fail without them.
+// A run that fails to terminate keeps the repair of its fault, although it would also fail without it. Three
+// requests must fail, and the run may end during a fourth.
 func TestShrinkKeepsARunFair(t *testing.T) {
 	lab := runnerWithZab(t, func(p *protocols.Protocol) {
 		m := p.Lab.Mutants[0]
@@ -365,7 +365,7 @@ func TestShrinkKeepsARunFair(t *testing.T) {
 		text := head("zab", 3) + `liveness: {within: 6s}, clients: [{name: a, at: n3, timeout: 200ms}],
 			workload: {random: {from: 1s, rate: 3/s}}, timeline: ` + timeline + "}"
 		report := mustSweep(t, lab, Options{Scenarios: parseScenario(t, lab, text), From: 1, To: 1, Mode: Scripted, Mutant: "stall"})
-		if len(report.Failed) != 1 || report.Failed[0].Property != property.Termination {
+		if len(report.Failed) != 1 || report.Failed[0].Property != property.Liveness {
 			t.Fatalf("%s: %+v", timeline, report.Failed)
 		}
 		shrunk, err := Shrink(t.Context(), lab, report.Failed[0], nil)
@@ -377,7 +377,7 @@ func TestShrinkKeepsARunFair(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(result.Faults) != 1 || result.Faults[0].Open || shrunk.Operations != retriesMin {
+		if len(result.Faults) != 1 || result.Faults[0].Open || shrunk.Operations < 3 || shrunk.Operations > 4 {
 			t.Errorf("%s: %d operations and the faults %+v are left", timeline, shrunk.Operations, result.Faults)
 		}
 	}

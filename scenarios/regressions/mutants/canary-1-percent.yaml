@@ -50,4 +50,4 @@ runs:
     deadline: 6.6s
     check: {}
 expect:
-  three-nodes: {linearizable: holds, stability: holds, availability: {}, waits: [], happens: []}
+  three-nodes: {linearizable: holds, liveness: holds, availability: {}, waits: [], happens: []}

@@ -44,4 +44,4 @@ runs:
     deadline: 5s
     check: {}
 expect:
-  without-backoff: {linearizable: any, termination: any, availability: {}, waits: [], happens: []}
+  without-backoff: {linearizable: any, liveness: any, availability: {}, waits: [], happens: []}

@@ -1,4 +1,4 @@
-# failed: termination
+# failed: liveness
 # mutant: paxos-leader-never-gives-way
 # seed: 1
 # To repeat the failure, run this file with --seed 1 --mutant paxos-leader-never-gives-way.
@@ -46,4 +46,4 @@ runs:
     deadline: 1s
     liveness: {within: 14s}
     check: {}
-expect: {outgoing: {termination: holds, availability: {}, waits: [], happens: []}}
+expect: {outgoing: {liveness: holds, availability: {}, waits: [], happens: []}}

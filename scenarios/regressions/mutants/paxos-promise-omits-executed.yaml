@@ -44,4 +44,4 @@ runs:
     until: 2.512s
     deadline: 1s
     check: {}
-expect: {without-cure: {termination: any, availability: {}, waits: [], happens: []}}
+expect: {without-cure: {liveness: any, availability: {}, waits: [], happens: []}}

@@ -1,4 +1,4 @@
-# failed: progress
+# failed: liveness
 # mutant: paxos-read-index-not-repeated
 # seed: 1
 # To repeat the failure, run this file with --seed 1 --mutant paxos-read-index-not-repeated.
@@ -49,4 +49,4 @@ runs:
     deadline: 1s
     liveness: {within: 15s}
     check: {}
-expect: {main: {progress: holds, availability: {}, waits: [], happens: []}}
+expect: {main: {liveness: holds, availability: {}, waits: [], happens: []}}

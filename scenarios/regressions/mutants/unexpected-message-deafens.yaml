@@ -1,4 +1,4 @@
-# failed: termination
+# failed: liveness
 # mutant: unexpected-message-deafens
 # seed: 2
 # To repeat the failure, run this file with --seed 2 --mutant unexpected-message-deafens.

@@ -1,7 +1,7 @@
 # failed: durability
 # mutant: zab-epoch-before-history
-# seed: 1342
-# To repeat the failure, run this file with --seed 1342 --mutant zab-epoch-before-history.
+# seed: 813
+# To repeat the failure, run this file with --seed 813 --mutant zab-epoch-before-history.
 name: zab-epoch-before-history
 about: "a follower writes the leader's epoch as its current one before the leader's history"
 source: "ZOOKEEPER-4643, ZOOKEEPER-4785"
@@ -34,21 +34,22 @@ runs:
     initial: {}
     workload:
       script:
-        - {at: 1.103148953s, client: c1, write: k3, value: 1.0.20}
-        - {at: 1.161024817s, client: c3, write: k1, value: 3.0.25}
-        - {at: 1.238242595s, client: c3, cas: k3, from: 3.0.18, to: 3.0.26}
+        - {at: 2.429191018s, client: c3, write: k1, value: 3.0.97}
+        - {at: 2.521823706s, client: c3, write: k1, value: 3.0.98}
       random: []
     timeline:
-      - {at: 1s, partition: [[n3, n1], [n2]], for: 1.083961s}
-      - {at: 2.083961s, crash: n3, keep: all, torn: false, power: true, for: 2.048015s}
-      - {at: 2.828797s, crash: n2, keep: all, torn: false, power: false, for: 1.023287s}
-      - {at: 3.285968s, hold: {cut: ["n3 -> n1", "n2 -> n1"]}, for: 2.0133s}
-      - {at: 3.459913s, partition: {cut: ["n3 -> n2"]}, for: 1.082621s}
-      - {at: 4.332752s, partition: [[n3], [n2, n1]], for: 1.80763175s}
-      - {at: 4.440434s, hold: {cut: ["n1 -> n3", "n1 -> n2"]}, for: 3.072180375s}
-      - {at: 6.992667s, crash: n2, keep: all, torn: false, power: true, on-fsync: 3, when: after, for: 2.133178s}
-      - {at: 8.242185s, hold: {cut: ["n3 -> n2", "n3 -> n1"]}, for: 1.994757s}
-    until: 9.684s
+      - {at: 961.508ms, pause: n3, for: 1.375303s}
+      - {at: 992.032ms, crash: n1, keep: all, torn: false, power: false, for: 862.593ms}
+      - {at: 1.296515s, partition: [[n2], [n1, n3]], for: 1.44234s}
+      - {at: 2.703301s, partition: [[n3], [n2, n1]], for: 1.353438s}
+      - {at: 3.103929s, partition: [[n1], [n2, n3]], for: 1.309943s}
+      - {at: 3.471711s, flap: [[n3], [n1, n2]], every: 664.789ms, for: 2.975557s}
+      - {at: 3.786887s, crash: n2, keep: all, torn: false, power: false, for: 1.207777s}
+      - {at: 5.375667s, crash: n2, keep: all, torn: false, power: true, on-fsync: 3, when: after, for: 4.629178s}
+      - {at: 5.749985s, pause: n3, for: 2.30444s}
+      - {at: 6.949156s, hold: {cut: ["n3 -> n1", "n2 -> n1"]}, for: 2.844881s}
+      - {at: 9.121185s, hold: {cut: ["n3 -> n2", "n3 -> n1"]}, for: 1.994757s}
+    until: 10.645s
     deadline: 1s
     check: {}
-expect: {main: {durability: holds, linearizable: holds, availability: {}, waits: [], happens: []}}
+expect: {main: {durability: holds, availability: {}, waits: [], happens: []}}

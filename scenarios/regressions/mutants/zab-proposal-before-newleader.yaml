@@ -1,4 +1,4 @@
-# failed: termination
+# failed: liveness
 # mutant: zab-proposal-before-newleader
 # seed: 1
 # To repeat the failure, run this file with --seed 1 --mutant zab-proposal-before-newleader.

@@ -1,7 +1,7 @@
 # failed: prefix
 # mutant: zab-ring-with-hole
-# seed: 596
-# To repeat the failure, run this file with --seed 596 --mutant zab-ring-with-hole.
+# seed: 3
+# To repeat the failure, run this file with --seed 3 --mutant zab-ring-with-hole.
 name: zab-ring-with-hole
 about: "a leader leaves out one of the committed transactions that a follower lacks"
 source: ZOOKEEPER-4925
@@ -34,20 +34,16 @@ runs:
     initial: {}
     workload:
       script:
-        - {at: 2.675234309s, client: c3, cas: k1, from: 3.0.59, to: 3.0.63}
-        - {at: 3.465448076s, client: c1, delete: k1}
-        - {at: 3.535089914s, client: c3, write: k3, value: 3.0.73}
-        - {at: 3.556094052s, client: c1, write: k2, value: 1.0.78}
+        - {at: 672.751322ms, client: c1, delete: k1}
+        - {at: 1.080162858s, client: c3, cas: k1, from: 3.0.27, to: 3.0.29}
       random: []
     timeline:
-      - {at: 2.009547s, crash: n1, keep: all, torn: false, power: false, for: 1.2529605s}
-      - {at: 2.677709831s, hold: {cut: ["n2 -> n1"]}, for: 2.797885s}
-      - {at: 3.398752s, edit: n2, peers: [n1, n2], newer: true}
-      - {at: 3.398752s, crash: n2, keep: all, torn: false, power: false, for: 517.687ms}
-      - {at: 4.434126s, edit: n2}
-      - {at: 4.515469s, within: 200ms, hold: {cut: ["leader -> n2", "leader -> n3", "leader -> n1"]}, for: 694.531ms}
-      - {at: 5.224360651s, hold: [[n3], [rest]], for: 376.234ms}
-    until: 5.736s
+      - {at: 566.084ms, hold: {cut: ["n3 -> n1"]}, for: 1.198103s}
+      - {at: 1.764187s, crash: n3, keep: all, torn: false, power: false, for: 701.456ms}
+      - {at: 2.187184353s, hold: {cut: ["n3 -> n2", "n1 -> n2"]}, for: 1.076301s}
+      - {at: 3.074533s, disk: n2, older: 692.884ms, if-recoverable: true}
+      - {at: 3.447013s, restart: n2}
+    until: 3.694s
     deadline: 1s
     check: {}
 expect: {main: {durability: holds, linearizable: holds, availability: {}, waits: [], happens: []}}

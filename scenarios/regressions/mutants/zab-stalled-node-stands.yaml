@@ -1,4 +1,4 @@
-# failed: termination
+# failed: liveness
 # mutant: zab-stalled-node-stands
 # seed: 1
 # To repeat the failure, run this file with --seed 1 --mutant zab-stalled-node-stands.
@@ -47,4 +47,4 @@ runs:
     deadline: 1s
     liveness: {within: 14s}
     check: {}
-expect: {outgoing: {termination: holds, availability: {}, waits: [], happens: []}}
+expect: {outgoing: {liveness: holds, availability: {}, waits: [], happens: []}}

@@ -50,7 +50,7 @@ expect:
     lock: holds
     lock-available: holds
     session-expiry: holds
-    stability: holds
+    liveness: holds
     availability: {}
     waits: []
     happens: []

@@ -1,4 +1,4 @@
-# failed: stability
+# failed: liveness
 # mutant: zookeeper-latest-probe-only
 # seed: 4
 # To repeat the failure, run this file with --seed 4 --mutant zookeeper-latest-probe-only.
@@ -40,4 +40,4 @@ runs:
     until: 13.622s
     deadline: 27.8s
     check: {}
-expect: {sync: {stability: holds, availability: {}, waits: [], happens: []}}
+expect: {sync: {liveness: holds, availability: {}, waits: [], happens: []}}

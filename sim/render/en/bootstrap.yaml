@@ -2,3 +2,4 @@ bootstrap.twice: "{{.Node}} takes the cluster to be bootstrapped with other disk
 bootstrap.rollback-missed: "{{.Node}} talks to node {{.Peer}} with an older copy of its disk, although that node has recorded a state of the disk (at write {{.Writes}}) that the copy lacks."
 bootstrap.false-alarm: "{{.Node}} reports that its disk is an older copy, although the disk was never replaced."
 bootstrap.captured: "{{.Node}} joins a cluster although at least as many of the peers that it could have asked belong to another."
+bootstrap.wrong-file: "{{.Node}} has recorded a start or a peer from a wrong configuration file, so correcting the file does not undo the mistake."

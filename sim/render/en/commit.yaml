@@ -6,6 +6,7 @@ commit.missing.precommit: "The sender's disk has no precommit record for transac
 commit.missing.preabort: "The sender's disk has no preabort record for transaction {{.Transaction}}."
 commit.missing.promise: "The sender's disk has no record that it joined ballot {{.Ballot}} of transaction {{.Transaction}}."
 commit.missing.ballot: "The sender's disk has no record that it leads ballot {{.Ballot}} of transaction {{.Transaction}}."
+commit.ballot-not-durable: "The node leads ballot {{.Actual}} of transaction {{.Expected}} before that is on its disk, so it may lead it again after a crash."
 commit.missing.accepted: "The sender's disk has no record of the values that it accepted in ballot {{.Ballot}} of transaction {{.Transaction}}."
 commit.decision.commit: "commit"
 commit.decision.abort: "abort"

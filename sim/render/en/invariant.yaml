@@ -71,6 +71,7 @@ invariant.exactly-once.wrong-state:
   one: "Wrong state: {{.Node}} has delivered 1 transaction, but {{.Difference}}."
   other: "Wrong state: {{.Node}} has delivered {{.Count}} transactions, but {{.Difference}}."
 invariant.exactly-once.wrong-reply: "Wrong reply: {{.Node}} answered {{.Client}}'s request {{.Request}} with {{.Got}}, but its first execution returned {{.Want}}."
+invariant.exactly-once.members: "Repeated change of members: {{.Node}} changed the members for {{.Client}}'s request {{.Request}}, although that request or a later one had already been executed."
 invariant.difference.state: "its state is {{.Got}} instead of {{.Want}}"
 invariant.difference.field: "its {{.Field}} is {{.Got}} instead of {{.Want}}"
 invariant.difference.missing-reply: "it has no record that {{.Client}}'s request {{.Request}} was executed"

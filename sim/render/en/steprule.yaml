@@ -29,6 +29,7 @@ steprule.progress.ack: "The leader did not count an acknowledgement of {{.Expect
 steprule.progress.append: "The follower did not store the leader's entry {{.Expected}}; its log ends at {{.Actual}}."
 steprule.progress.follower: "The follower has applied only up to {{.Actual}}, although it has the entries that the leader reported as committed, up to {{.Expected}}."
 steprule.progress.commit: "A quorum has acknowledged {{.Expected}}, but the leader has committed only up to {{.Actual}}."
+steprule.lease.forgotten: "At {{.Actual}} by its clock, the node forgot a lease that it had granted until {{.Expected}}."
 steprule.lease.broken: "The node supported another leader at {{.Actual}} by its clock, while it led or had granted a lease until {{.Expected}}."
 steprule.lease.no-quorum: "The leader relies on a lease until {{.Actual}} by its clock, which no quorum's replies grant."
 steprule.lease.too-long: "The node requested or granted a lease until {{.Actual}}, but the time of the request allows only {{.Expected}}."

@@ -6,6 +6,7 @@ commit.missing.precommit: "发送方的磁盘上没有事务 {{.Transaction}} �
 commit.missing.preabort: "发送方的磁盘上没有事务 {{.Transaction}} 的预中止记录。"
 commit.missing.promise: "发送方的磁盘上没有它加入事务 {{.Transaction}} 的轮次 {{.Ballot}} 的记录。"
 commit.missing.ballot: "发送方的磁盘上没有它主持事务 {{.Transaction}} 的轮次 {{.Ballot}} 的记录。"
+commit.ballot-not-durable: "节点在事务 {{.Expected}} 的轮次 {{.Actual}} 写入磁盘之前就使用了它，因此崩溃后可能再次使用。"
 commit.missing.accepted: "发送方的磁盘上没有它在事务 {{.Transaction}} 的轮次 {{.Ballot}} 中所接受的值的记录。"
 commit.decision.commit: "提交"
 commit.decision.abort: "中止"

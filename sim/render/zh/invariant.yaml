@@ -65,6 +65,7 @@ invariant.lease.overlap: "两个租约持有者：{{.Peer}}（{{.PeerTerm}}，�
 invariant.snapshot.wrong-state: "快照错误：{{.Node}} 恢复了 {{.Count}} 个事务之后的状态，但{{.Difference}}。"
 invariant.exactly-once.wrong-state: "状态错误：{{.Node}} 已交付 {{.Count}} 个事务，但{{.Difference}}。"
 invariant.exactly-once.wrong-reply: "回复错误：{{.Node}} 对 {{.Client}} 的请求 {{.Request}} 回复了 {{.Got}}，而该请求首次执行的结果是 {{.Want}}。"
+invariant.exactly-once.members: "成员变更重复：{{.Node}} 为 {{.Client}} 的请求 {{.Request}} 变更了成员，而该请求或其后的请求已经执行过。"
 invariant.difference.state: "它的状态是 {{.Got}}，而不是 {{.Want}}"
 invariant.difference.field: "它的 {{.Field}} 是 {{.Got}}，而不是 {{.Want}}"
 invariant.difference.missing-reply: "它没有 {{.Client}} 的请求 {{.Request}} 已执行的记录"

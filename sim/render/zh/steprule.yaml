@@ -29,6 +29,7 @@ steprule.progress.ack: "领导者没有计入对 {{.Expected}} 的确认，只�
 steprule.progress.append: "跟随者没有存储领导者的条目 {{.Expected}}，其日志以 {{.Actual}} 结尾。"
 steprule.progress.follower: "跟随者只应用到 {{.Actual}}，但它已拥有领导者宣告已提交的、直到 {{.Expected}} 的条目。"
 steprule.progress.commit: "法定人数已确认 {{.Expected}}，但领导者只提交到 {{.Actual}}。"
+steprule.lease.forgotten: "节点在其时钟的 {{.Actual}} 忘记了它已授予的、直到 {{.Expected}} 的租约。"
 steprule.lease.broken: "节点在其时钟的 {{.Actual}} 支持了另一个领导者，而此时它仍在领导，或已授予直到 {{.Expected}} 的租约。"
 steprule.lease.no-quorum: "领导者依赖一个直到其时钟 {{.Actual}} 的租约，但并没有法定人数的回复授予该租约。"
 steprule.lease.too-long: "节点请求或授予了直到 {{.Actual}} 的租约，但按请求的时间最多只能到 {{.Expected}}。"

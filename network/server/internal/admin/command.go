@@ -79,6 +79,8 @@ func answerError(answer tcp.Response) error {
 		return adminapi.NewUnknownError(adminapi.Timeout, "the node did not get a result in time", checkOutcome)
 	case answer.Refusal == protocols.SessionExpired:
 		return adminapi.NewUnknownError(answer.Refusal, "the replicas no longer know whether they have executed this request", checkOutcome)
+	case answer.Refusal == protocols.Busy:
+		return busyError("the node has more requests than the cluster can replicate")
 	case answer.Refusal != "":
 		return adminapi.NewError(answer.Refusal, refusalMessages[answer.Refusal], "")
 	}
@@ -144,7 +146,7 @@ func (s *Service) submitAcrossEpochs(ctx context.Context, client protocols.Clien
 		stop()
 		cancel()
 		unanswered := errors.Is(answer.Err, tcp.ErrUnknown)
-		isTransient := answer.Refusal == protocols.NoQuorum || answer.Refusal == protocols.NotLeader ||
+		isTransient := answer.Refusal == protocols.NoQuorum || answer.Refusal == protocols.NotLeader || answer.Refusal == protocols.Busy ||
 			errors.Is(answer.Err, tcp.ErrBusy) || errors.Is(answer.Err, tcp.ErrStopped)
 		switch {
 		case answer.Err == nil && answer.Refusal == "", !unanswered && attempt == 1:

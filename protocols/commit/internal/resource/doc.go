@@ -9,7 +9,8 @@
 //
 //	Execute ── locks all keys, waits, or votes NO; creates a Branch in memory
 //	Prepare ── returns the record Prepared, which is forced before a YES is sent
-//	Resolve ── commits or aborts, releases the locks, and returns the waiting requests
+//	Resolve ── commits or aborts, and releases the locks
+//	Wake    ── returns the waiting requests whose turn has come
 //
 // A transaction with a single participant commits in one phase: after Execute, PrepareOnePhase
 // returns the only record to force, and ApplyOnePhase commits it. A read-only participant writes no
@@ -24,7 +25,12 @@
 // or if it is older than all conflicting transactions. Otherwise it votes NO with
 // protocols.Conflict. This is wait-die (Rosenkrantz, Stearns and Lewis, "System Level Concurrency
 // Control for Distributed Database Systems", 1978), which cannot deadlock. Age is measured by the
-// coordinator's clock, so a wrong clock affects fairness but not safety.
+// coordinator's clock, so a wrong clock affects fairness but not safety. A request also waits for a
+// holder with a single participant, and for its own predecessor (see Store.mayWaitFor).
+//
+// Waiters are served in order of arrival, so neither readers nor small transactions starve the others.
+// Only a waiter for a transaction that has timed out in doubt may be overtaken. A queue that is both
+// long and slow is cut short: see [Store.Wake].
 //
 // A read-only participant may release its locks when it votes only if the transaction has taken all
 // its locks at all nodes by then. Otherwise locking would not be two-phase, and the transaction not

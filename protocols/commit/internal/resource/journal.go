@@ -24,6 +24,8 @@ type Journal struct {
 	Forcing []PendingForce
 	// FirstIndex is the index of the first record after the latest snapshot.
 	FirstIndex uint64
+	// IsGrouping is true during a call of Group.
+	IsGrouping bool
 }
 
 // PendingForce describes a log record whose write and fsync have been started but are not complete.
@@ -57,17 +59,30 @@ func (j *Journal) Append(record protocols.Record) {
 func (j *Journal) Force(record protocols.Record, transaction ID, reason string, out *protocols.Effects) {
 	index := j.Next
 	j.Append(record)
-	j.flush(out)
+	j.Mark++
+	if !j.IsGrouping {
+		j.flush(out)
+	}
 	j.Forcing = append(j.Forcing, PendingForce{Mark: j.Mark, Index: index, Transaction: transaction, Reason: reason})
 }
 
-// flush starts one disk write with all buffered log records, followed by extraWrites.
+// Group calls work, and writes all the records that it forces with one fsync (group commit).
+func (j *Journal) Group(work func(), out *protocols.Effects) {
+	mark := j.Mark
+	j.IsGrouping = true
+	work()
+	j.IsGrouping = false
+	if j.Mark > mark {
+		j.flush(out)
+	}
+}
+
+// flush starts the disk write j.Mark with all buffered log records, followed by extraWrites.
 func (j *Journal) flush(out *protocols.Effects, extraWrites ...protocols.Write) {
 	writes := make([]protocols.Write, 0, len(j.Unforced)+len(extraWrites))
 	for _, record := range j.Unforced {
 		writes = append(writes, protocols.Append{Record: record})
 	}
-	j.Mark++
 	out.Persist(j.Mark, append(writes, extraWrites...)...)
 	j.Unforced = slices.Delete(j.Unforced, 0, len(j.Unforced))
 }
@@ -102,6 +117,7 @@ func (j *Journal) SnapshotDue(interval uint64) (through uint64, due bool) {
 // every durable record has taken effect in memory.
 func (j *Journal) Compact(snapshot Snapshot, out *protocols.Effects) {
 	j.FirstIndex = snapshot.Through + 1
+	j.Mark++
 	j.flush(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: j.FirstIndex, Redundant: true})
 }
 

@@ -14,10 +14,10 @@ import (
 // keeps the request number of an expired session, so that it can refuse a retry with
 // protocols.SessionExpired instead of executing the request again.
 
-// checkDuplicate keeps a client's write from being executed twice. If r is a retry, or is older
+// CheckDuplicate keeps a client's write from being executed twice. If r is a retry, or is older
 // than its client's latest request, it returns the answer to give instead of executing r, and true.
 // It returns false for a new request and for any read-only one.
-func (s *Store) checkDuplicate(r *Request) (ExecResult, bool) {
+func (s *Store) CheckDuplicate(r *Request) (ExecResult, bool) {
 	if r.Client == 0 || r.IsReadOnly() {
 		return ExecResult{}, false
 	}
@@ -30,7 +30,7 @@ func (s *Store) checkDuplicate(r *Request) (ExecResult, bool) {
 	case r.RequestNumber < session.RequestNumber:
 		return ExecResult{Vote: No, Superseded: true}, true
 	}
-	return ExecResult{Vote: No, Duplicate: true, Results: session.Results, Refusal: session.Refusal}, true
+	return ExecResult{Vote: No, Duplicate: true, Results: session.Results, Refusal: session.Refusal, Reply: session.Reply}, true
 }
 
 // checkExpired handles a request r whose client has no open session. It returns a NO vote and true
@@ -68,7 +68,8 @@ func (s *Store) updateSession(branch *Branch, refusal string) {
 		s.expireOldestSessions()
 	}
 	s.Sessions[branch.Client] = Session{
-		RequestNumber: branch.RequestNumber, Transaction: branch.Transaction, StartTime: branch.StartTime, Results: branch.Results, Refusal: refusal,
+		RequestNumber: branch.RequestNumber, Transaction: branch.Transaction, StartTime: branch.StartTime,
+		Results: branch.Results, Refusal: refusal, Reply: branch.Reply,
 	}
 }
 

@@ -23,7 +23,7 @@ type Store struct {
 	// decided.
 	Branches map[ID]Branch
 	// Waiting holds the requests that wait for locks, in order of arrival.
-	Waiting []Request
+	Waiting []Waiter
 	// Sessions holds the answer to each client's last request, for the kv.SessionLimit
 	// most recent clients.
 	Sessions map[protocols.ClientID]Session
@@ -40,6 +40,10 @@ type Store struct {
 	// Watermarks holds, for each coordinator, the transactions that it has reported as finished. This
 	// node treats them as finished too, except for those that are still in progress here.
 	Watermarks map[protocols.NodeID]Watermark
+	// Stalled holds the transactions that have held their locks for longer than a timeout, in increasing order.
+	Stalled []ID
+	// ShouldWake is true if the locks or the waiters have changed since the last call of Wake.
+	ShouldWake bool
 }
 
 // Lock lists the transactions that have locked one key. At most one of its fields is set.
@@ -72,8 +76,8 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 // ExecResult is the outcome of trying to lock and tentatively execute a participant's part of a
 // transaction.
 type ExecResult struct {
-	// Wait is true if the request has to wait for locks. When their holder finishes, the Store
-	// method that frees the locks returns the request, and the caller must execute it again.
+	// Wait is true if the request has to wait for locks. When its turn has come,
+	// Store.Wake returns the request, and the caller must execute it again.
 	Wait bool
 	// Vote is the vote that the participant can give. It is empty if Wait is true.
 	Vote Vote
@@ -89,7 +93,13 @@ type ExecResult struct {
 	// Blocker is a prepared transaction that holds a lock which the request needs, or 0 if there is
 	// none.
 	Blocker ID
+	// Reply is the Request.Reply of the original, for a duplicate.
+	Reply protocols.Result
 }
+
+// resultBytesMax limits the results of a transaction, so that they fit into one message with the smallest frame that
+// a server allows. Each participant has an equal share, because an acceptor of Paxos Commit sends them all together.
+const resultBytesMax = 8 << 20
 
 // Execute locks the keys of r, this node's part of a transaction, and executes its commands
 // tentatively. The result includes this node's vote. If the vote is Yes or ReadOnly, the
@@ -97,17 +107,21 @@ type ExecResult struct {
 // that was executed, or that is waiting for locks, gets the same result as the original.
 func (s *Store) Execute(r Request) ExecResult {
 	if branch, executed := s.Branches[r.Transaction]; executed {
+		if r.Reply != nil {
+			branch.Reply = r.Reply
+			s.Branches[r.Transaction] = branch
+		}
 		return ExecResult{Vote: s.voteOf(&branch), Results: branch.Results}
 	}
-	if outcome, known := s.checkDuplicate(&r); known {
+	if outcome, known := s.CheckDuplicate(&r); known {
 		s.CancelWait(r.Transaction) // Its client may have moved on while it waited.
 		return outcome
 	}
-	shared, exclusive := keysOf(r.Commands)
-	mayWait, blocked, blocker := s.findConflicts(&r, shared, exclusive)
+	mayWait, blocked, blocker := s.findConflicts(&r)
 	if blocked && mayWait {
 		if !s.IsWaiting(r.Transaction) {
-			s.Waiting = append(s.Waiting, r)
+			s.Waiting = append(s.Waiting, Waiter{Request: r})
+			s.ShouldWake = true
 		}
 		return ExecResult{Wait: true, Blocker: blocker}
 	}
@@ -115,11 +129,16 @@ func (s *Store) Execute(r Request) ExecResult {
 	if blocked {
 		return ExecResult{Vote: No, Refusal: protocols.Conflict, Blocker: blocker}
 	}
+	shared, exclusive := keysOf(r.Commands)
 	branch := Branch{
 		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber,
 		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive,
 	}
-	if !s.applyTentatively(&r, &branch) {
+	succeeded := s.applyTentatively(&r, &branch)
+	if (kv.TransactionResult{Results: branch.Results}).Size()*len(r.Participants) > resultBytesMax {
+		return ExecResult{Vote: No, Refusal: protocols.Unsupported}
+	}
+	if !succeeded {
 		return ExecResult{Vote: No, Refusal: protocols.Declined, Results: branch.Results}
 	}
 	s.lock(&branch)
@@ -205,15 +224,14 @@ func RefuseOnePhase(r *Request, refusal string) OnePhase {
 	}}
 }
 
-// Resolve commits or aborts a transaction and releases its locks. It returns the waiting requests
-// that should be executed again, in order of arrival. The decision is remembered even if the
+// Resolve commits or aborts a transaction and releases its locks. The decision is remembered even if the
 // transaction never ran here, so that a late request cannot start it.
-func (s *Store) Resolve(id ID, decision Decision) []Request {
+func (s *Store) Resolve(id ID, decision Decision) {
 	protocols.Assert(decision.IsFinal(), "a transaction either commits or aborts")
 	if branch, executed := s.Branches[id]; executed && decision == Commit {
 		s.commitBranch(&branch)
 	}
-	return s.finish(id, decision)
+	s.finish(id, decision)
 }
 
 // commitBranch commits this node's part (branch) of a transaction. It makes the new values the
@@ -228,53 +246,40 @@ func (s *Store) commitBranch(branch *Branch) {
 }
 
 // ApplyOnePhase commits or aborts a transaction in which this node is the only participant. The
-// decision is taken from record, which is already on disk. The result lists the requests that were
-// blocked by the transaction's locks; the caller should execute them again.
-func (s *Store) ApplyOnePhase(record OnePhase) []Request {
+// decision is taken from record, which is already on disk.
+func (s *Store) ApplyOnePhase(record OnePhase) {
 	id := record.Branch.Transaction
 	if record.Refusal != "" {
 		s.updateSession(&record.Branch, record.Refusal)
-		return s.Resolve(id, Abort)
+		s.Resolve(id, Abort)
+		return
 	}
 	s.Branches[id] = record.Branch // During recovery the branch does not exist yet.
-	return s.Resolve(id, Commit)
+	s.Resolve(id, Commit)
 }
 
-// Release discards this node's part of a transaction and frees its locks, without recording a
-// commit or an abort. It returns the requests of other transactions that were waiting for locks,
-// which the caller should now retry.
-func (s *Store) Release(id ID) []Request {
-	branch, executed := s.Branches[id]
-	if !executed {
-		return nil
+// Release discards this node's part of a transaction and frees its locks, or its place among the
+// waiters, without recording a commit or an abort.
+func (s *Store) Release(id ID) {
+	s.CancelWait(id)
+	if branch, executed := s.Branches[id]; executed {
+		s.unlock(&branch)
+		delete(s.Branches, id)
+		s.Stalled = slices.DeleteFunc(s.Stalled, func(other ID) bool { return other == id })
+		s.ShouldWake = true
 	}
-	s.unlock(&branch)
-	delete(s.Branches, id)
-	freed := func(c kv.Command) bool {
-		return slices.Contains(branch.Exclusive, c.Key) || slices.Contains(branch.Shared, c.Key)
-	}
-	var free []Request
-	for _, r := range s.Waiting {
-		if slices.ContainsFunc(r.Commands, freed) {
-			free = append(free, r)
-		}
-	}
-	return free
 }
 
 // ReleaseReadOnly frees the locks of a transaction on which this participant votes read-only, and
-// marks it as finished with an unknown decision. It returns the requests of other transactions that
-// were waiting for locks and should now be executed again.
-func (s *Store) ReleaseReadOnly(id ID) []Request { return s.finish(id, Undecided) }
+// marks it as finished with an unknown decision.
+func (s *Store) ReleaseReadOnly(id ID) { s.finish(id, Undecided) }
 
-// finish marks a transaction as finished with the given decision and releases its locks. It returns
-// the requests of other transactions that were waiting for locks and should now be executed again.
-func (s *Store) finish(id ID, decision Decision) []Request {
-	s.CancelWait(id)
+// finish marks a transaction as finished with the given decision and releases its locks.
+func (s *Store) finish(id ID, decision Decision) {
 	if !s.Watermarks[id.Coordinator()].Covers(id.Seq()) {
 		s.Finished[id] = decision
 	}
-	return s.Release(id)
+	s.Release(id)
 }
 
 // IsFinished reports whether a transaction has finished at this participant. It also returns the
@@ -354,90 +359,4 @@ func parseAmount(text string) int64 {
 		return 0
 	}
 	return value
-}
-
-// keysOf returns the keys that the commands only read (shared) and the keys that they may write
-// (exclusive), without duplicates.
-func keysOf(commands []kv.Command) (shared, exclusive []string) {
-	for _, c := range commands {
-		if c.Op != kv.Get && !slices.Contains(exclusive, c.Key) {
-			exclusive = append(exclusive, c.Key)
-		}
-	}
-	for _, c := range commands {
-		if c.Op == kv.Get && !slices.Contains(exclusive, c.Key) && !slices.Contains(shared, c.Key) {
-			shared = append(shared, c.Key)
-		}
-	}
-	return shared, exclusive
-}
-
-// findConflicts checks whether the transaction r can take read locks on the first list of keys and
-// write locks on the second.
-//
-// The result blocked is true if another transaction holds a conflicting lock. mayWait is true if r
-// can wait without risking a deadlock, because it is older than all holders (wait-die) or runs at
-// this node only. blocker is a holder that has already prepared, or 0 if none has.
-func (s *Store) findConflicts(r *Request, shared, exclusive []string) (mayWait, blocked bool, blocker ID) {
-	mayWait = true
-	addHolder := func(holder ID) {
-		if holder == 0 {
-			return
-		}
-		branch := s.Branches[holder]
-		blocked = true
-		mayWait = mayWait && (r.hasOneParticipant() || isOlder(r.StartTime, r.Transaction, branch.StartTime, branch.Transaction))
-		if branch.Prepared {
-			blocker = holder
-		}
-	}
-	for _, key := range shared {
-		addHolder(s.Locks[key].Exclusive)
-	}
-	for _, key := range exclusive {
-		lock := s.Locks[key]
-		addHolder(lock.Exclusive)
-		for _, holder := range lock.Shared {
-			addHolder(holder)
-		}
-	}
-	return mayWait, blocked, blocker
-}
-
-// lock enters the locks of b, this node's part of a transaction, in the lock table. The caller has
-// checked that they do not conflict.
-func (s *Store) lock(b *Branch) {
-	for _, key := range b.Exclusive {
-		s.Locks[key] = Lock{Exclusive: b.Transaction}
-	}
-	for _, key := range b.Shared {
-		holders := slices.Clone(s.Locks[key].Shared)
-		at, _ := slices.BinarySearch(holders, b.Transaction)
-		s.Locks[key] = Lock{Shared: slices.Insert(holders, at, b.Transaction)}
-	}
-}
-
-// unlock removes the locks of b, this node's part of a transaction, from the lock table.
-func (s *Store) unlock(b *Branch) {
-	for _, key := range b.Exclusive {
-		delete(s.Locks, key)
-	}
-	for _, key := range b.Shared {
-		holders := slices.DeleteFunc(slices.Clone(s.Locks[key].Shared), func(id ID) bool { return id == b.Transaction })
-		if len(holders) == 0 {
-			delete(s.Locks, key)
-		} else {
-			s.Locks[key] = Lock{Shared: holders}
-		}
-	}
-}
-
-// IsWaiting reports whether the transaction's request is waiting for locks.
-func (s *Store) IsWaiting(id ID) bool {
-	return slices.ContainsFunc(s.Waiting, func(r Request) bool { return r.Transaction == id })
-}
-
-// CancelWait removes the transaction's request from the queue of requests that wait for locks.
-func (s *Store) CancelWait(id ID) {
-	s.Waiting = slices.DeleteFunc(s.Waiting, func(r Request) bool { return r.Transaction == id })
 }

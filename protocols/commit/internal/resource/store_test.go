@@ -2,6 +2,7 @@ package resource_test
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -114,16 +115,20 @@ func TestReadsShareLocks(t *testing.T) {
 	first, second := request(1, 1, both, get("a")), request(2, 2, both, get("a"))
 	expectVote(t, s.Execute(first), resource.ReadOnly, "")
 	expectVote(t, s.Execute(second), resource.ReadOnly, "")
-	expectVote(t, s.Execute(request(3, 3, both, put("a", "2"))), resource.No, protocols.Conflict)
+	younger := request(3, 3, both, put("a", "2"))
+	younger.Transaction = resource.NewID(3, 3)
+	expectVote(t, s.Execute(younger), resource.No, protocols.Conflict)
 	older := request(1, 4, both, put("a", "3"))
 	older.StartTime, older.Transaction = 0, resource.NewID(3, 1)
 	if o := s.Execute(older); !o.Wait {
 		t.Errorf("the older one must wait: %+v", o)
 	}
-	if free := s.Release(first.Transaction); len(free) != 1 || !s.Execute(free[0]).Wait {
+	s.Release(first.Transaction)
+	if free := wake(&s); len(free) != 0 {
 		t.Errorf("one reader is left: %+v", free)
 	}
-	free := s.Release(second.Transaction)
+	s.Release(second.Transaction)
+	free := wake(&s)
 	if len(free) != 1 {
 		t.Fatalf("no waiting request was resumed: %+v", s)
 	}
@@ -138,6 +143,7 @@ func TestWaitDie(t *testing.T) {
 	holder := request(5, 1, both, put("a", "1"))
 	s.Execute(holder)
 	younger, older := request(6, 2, both, put("a", "2")), request(4, 3, both, put("a", "3"))
+	younger.Transaction = resource.NewID(3, 6) // It would wait for a predecessor from its own coordinator.
 	single := request(7, 4, alone, get("a"))
 	o := s.Execute(younger)
 	expectVote(t, o, resource.No, protocols.Conflict)
@@ -156,7 +162,8 @@ func TestWaitDie(t *testing.T) {
 	if len(s.Waiting) != 2 {
 		t.Errorf("waiting: %+v", s.Waiting)
 	}
-	if free := s.Resolve(holder.Transaction, resource.Commit); len(free) != 2 || free[0].Transaction != older.Transaction {
+	s.Resolve(holder.Transaction, resource.Commit)
+	if free := wake(&s); len(free) != 1 || free[0].Transaction != older.Transaction {
 		t.Errorf("let in: %+v", free)
 	}
 	s.Resolve(single.Transaction, resource.Abort)
@@ -229,10 +236,88 @@ func TestSupersededRequestStopsWaiting(t *testing.T) {
 	s.Execute(waiter)
 	s.Execute(next)
 	s.Resolve(next.Transaction, resource.Commit)
-	for _, r := range s.Resolve(holder.Transaction, resource.Commit) {
+	s.Resolve(holder.Transaction, resource.Commit)
+	for _, r := range wake(&s) {
 		s.Execute(r)
 	}
 	if len(s.Waiting) != 0 {
 		t.Errorf("waiting: %+v", s.Waiting)
+	}
+}
+
+func TestResultsAreLimited(t *testing.T) {
+	s := newStore(t, map[string]string{"a": strings.Repeat("x", 3<<20)})
+	for i, r := range []resource.Request{
+		request(1, 1, alone, get("a"), get("a"), get("a")),
+		request(2, 2, both, get("a"), get("a"), put("b", "1")),
+		request(3, 3, both, get("a"), get("a"), add("b", "-1")), // A failed condition has results too.
+	} {
+		if o := s.Execute(r); o.Refusal != protocols.Unsupported || o.Results != nil || len(s.Locks) > 0 {
+			t.Errorf("request %d: refusal %q, %d results, %d locks", i+1, o.Refusal, len(o.Results), len(s.Locks))
+		}
+	}
+	if o := s.Execute(request(4, 4, both, get("a"))); o.Vote != resource.ReadOnly {
+		t.Errorf("results within the limit were refused: %q", o.Refusal)
+	}
+}
+
+func wake(s *resource.Store) []resource.Request { return s.Wake(time.Second, time.Second, 2) }
+
+func TestWaiterIsOvertakenOnlyBehindStalledHolder(t *testing.T) {
+	for _, later := range []kv.Command{get("a"), put("b", "1")} {
+		s := newStore(t, nil)
+		holder := request(1, 1, both, get("a"))
+		s.Execute(holder)
+		s.Execute(request(2, 2, alone, put("a", "1"), get("b")))
+		if !s.Execute(request(3, 3, alone, later)).Wait || len(wake(&s)) > 0 {
+			t.Errorf("%v overtook a waiter", later)
+		}
+		s.MarkStalled(holder.Transaction)
+		if woken := wake(&s); len(woken) != 1 || s.Execute(woken[0]).Wait {
+			t.Errorf("%v waits for a stalled transaction with which it has no conflict", later)
+		}
+	}
+}
+
+func TestYoungerWaitsUnlessThatMayDeadlock(t *testing.T) {
+	for _, participants := range [][]protocols.NodeID{alone, both} {
+		s := newStore(t, nil)
+		holder := request(1, 1, participants, put("a", "1"))
+		holder.Transaction = resource.NewID(3, 1)
+		s.Execute(holder)
+		s.Execute(request(2, 2, alone, put("a", "2"), put("b", "2")))
+		if o := s.Execute(request(3, 3, both, put("b", "3"))); o.Wait != (len(participants) == 1) || o.Vote == resource.Yes {
+			t.Errorf("behind a waiter for a transaction at %v: %+v", participants, o)
+		}
+	}
+}
+
+func TestLongSlowQueueIsCutShort(t *testing.T) {
+	s := newStore(t, nil)
+	for n := range uint64(4) {
+		s.Execute(request(n+1, 0, alone, put("a", "1")))
+	}
+	if woken := wake(&s); len(woken) > 0 {
+		t.Errorf("refused at once: %+v", woken)
+	}
+	s.Execute(request(5, 0, alone, get("a")))
+	woken := s.Wake(4*time.Second, time.Second, 2)
+	if len(woken) != 1 || woken[0].RequestNumber != 4 {
+		t.Fatalf("woken: %+v, want the third waiter", woken)
+	}
+	expectVote(t, s.Execute(woken[0]), resource.No, protocols.Conflict)
+}
+
+func TestRetryWaitsForItsEarlierAttempt(t *testing.T) {
+	s := newStore(t, nil)
+	for n := range uint64(4) {
+		r := request(n+1, 1, alone, put("a", "1"))
+		r.RequestNumber = 1
+		s.Execute(r)
+	}
+	wake(&s)
+	s.MarkStalled(resource.NewID(2, 1))
+	if woken := s.Wake(time.Minute, time.Second, 2); len(woken) != 1 || !s.Execute(woken[0]).Wait {
+		t.Errorf("a request that is being committed was refused: %+v", woken)
 	}
 }

@@ -88,6 +88,9 @@ type Request struct {
 	// Incarnation is that of the participant when it reported that it had executed the commands, or 0 if it
 	// has not reported that.
 	Incarnation uint64
+	// Reply is the client's result if the transaction commits. It is set if this participant writes and another only
+	// reads. A reader logs nothing, so the writers must keep what it has read in order to answer a retry.
+	Reply protocols.Result
 }
 
 // hasOneParticipant reports whether all keys of the transaction belong to one node.
@@ -129,6 +132,8 @@ type Branch struct {
 	// Prepared is true once the participant may no longer abort unilaterally. It is always true in a
 	// log record.
 	Prepared bool
+	// Reply is that of the Request.
+	Reply protocols.Result
 }
 
 // isOlder reports whether transaction a, which began at startA, is older than transaction b, which
@@ -167,6 +172,8 @@ type Session struct {
 	Results []kv.Result
 	// Refusal is the reason why the request was refused, or "" if it was committed.
 	Refusal string
+	// Reply is that of the Request.
+	Reply protocols.Result
 }
 
 // Prepared is the log record that a participant force-writes (fsyncs) before it votes YES.

@@ -38,6 +38,8 @@ type ClientRequest struct {
 	MayHaveExecuted bool
 	// Incarnations holds each participant's Executed.Incarnation in the order of Parts. It is nil before the first.
 	Incarnations []uint64
+	// OriginalReply is the result of an earlier transaction for the same request, if a participant has reported it.
+	OriginalReply protocols.Result
 }
 
 // Answer is what a participant in a distributed transaction tells the coordinator after trying to
@@ -51,6 +53,8 @@ type Answer struct {
 	Duplicate bool
 	// Superseded is true if the client has made a later request, and no longer waits for this one.
 	Superseded bool
+	// Reply is the client's whole original result, for a duplicate of a transaction with a read-only participant.
+	Reply protocols.Result
 }
 
 // NeedsExecuteRound reports whether the coordinator needs an extra round before the vote, in which
@@ -79,9 +83,21 @@ func (c *ClientRequest) RequestFor(id resource.ID, node protocols.NodeID) resour
 		r.Commands = c.Parts[at].Commands
 		if c.Incarnations != nil {
 			r.Incarnation = c.Incarnations[at]
+			if !r.IsReadOnly() {
+				r.Reply = c.resultToKeep()
+			}
 		}
 	}
 	return r
+}
+
+// resultToKeep returns the result with which a retry is to be answered, or nil if that is not known yet.
+func (c *ClientRequest) resultToKeep() protocols.Result {
+	result := c.Result()
+	if kv.SizeOf(result) > kv.MaxCachedResult {
+		return kv.Result{Error: kv.ResultTooLarge}
+	}
+	return result
 }
 
 // RecordExecuted stores a participant's response to Execute.
@@ -107,6 +123,9 @@ func (c *ClientRequest) RecordAnswer(from protocols.NodeID, answer Answer) {
 	if answer.Duplicate {
 		c.Duplicates++
 	}
+	if answer.Reply != nil {
+		c.OriginalReply = answer.Reply
+	}
 	c.MayHaveExecuted = c.MayHaveExecuted || answer.Duplicate || answer.Superseded
 	c.Refusal = cmp.Or(c.Refusal, answer.Refusal)
 }
@@ -118,7 +137,9 @@ func (c *ClientRequest) RecordAnswer(from protocols.NodeID, answer Answer) {
 func (c *ClientRequest) Reply(decision resource.Decision, out *protocols.Effects) {
 	switch {
 	case c.Client == 0: // The request was made before the node restarted.
-	case decision == resource.Commit && !c.hasAllResults():
+	case c.OriginalReply != nil:
+		out.Reply(c.Client, c.Request, c.OriginalReply)
+	case decision == resource.Commit && !c.HasAllResults():
 		// Another node finished the transaction, and some results never reached this one.
 	case decision == resource.Commit || c.Duplicates == len(c.Parts):
 		out.Reply(c.Client, c.Request, c.Result())
@@ -130,14 +151,14 @@ func (c *ClientRequest) Reply(decision resource.Decision, out *protocols.Effects
 // Result returns the result to send to the client if the transaction commits. It returns nil as
 // long as some participant has not reported the results of its commands.
 func (c *ClientRequest) Result() protocols.Result {
-	if !c.hasAllResults() {
+	if !c.HasAllResults() {
 		return nil
 	}
 	return resource.Join(c.Parts, c.Conditional, c.Results)
 }
 
-// hasAllResults reports whether the results of all participants are known.
-func (c *ClientRequest) hasAllResults() bool {
+// HasAllResults reports whether the results of all participants are known.
+func (c *ClientRequest) HasAllResults() bool {
 	return len(c.Parts) > 0 && slices.EqualFunc(c.Parts, c.Results, areResultsOf)
 }
 

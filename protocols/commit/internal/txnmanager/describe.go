@@ -124,6 +124,10 @@ func MessageLabel(message protocols.Message, f display.Formatter) i18n.Message {
 		return i18n.Plain("Executed " + strings.ToUpper(string(m.Vote)))
 	case Performed:
 		return i18n.Plain("Performed")
+	case Probe:
+		return i18n.Plain("Probe")
+	case ProbeReply:
+		return i18n.Plain("ProbeReply")
 	}
 	return i18n.Message{}
 }

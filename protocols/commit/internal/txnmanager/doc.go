@@ -7,6 +7,7 @@
 //	event ─→ Site.Step ─→ Recover: the node has started
 //	                      HandleDuplicate, Begin: a client has sent a request
 //	                      Receive: a message has arrived, perhaps from the node itself
+//	                      Resume: a request has waited for locks
 //	                      OnForced: a forced record is durable
 //	                      OnTimer: a timer has fired
 //	                      Checkpoint: a snapshot is due
@@ -26,9 +27,16 @@
 // durable, and [Participant] implements a participant up to its YES vote.
 //
 // Two-phase commit uses neither LeaderState nor Participant. Its participant does not mark a
-// transaction as finished when it votes NO or read-only, and sets no timer while it waits for locks;
+// transaction as finished when it votes NO, and sets no timer while it waits for locks;
 // its coordinator has one timeout for all votes. In the other two protocols a participant keeps
 // track of each transaction from its first message, because a backup leader may ask at any time.
+//
+// # Overload
+//
+// A request waits at its coordinator while the link to a participant is full (see [Link]), or while it
+// conflicts with an undecided transaction of the same coordinator. After a timeout it is refused, with
+// protocols.Busy or protocols.Conflict. It is refused at once if a participant has failed to
+// acknowledge several decisions. A request that waits for a lock counts toward neither limit on that node.
 //
 // # Lost disks
 //
@@ -44,6 +52,7 @@
 //
 // # Invariants
 //
-//   - A client is never told that its request was refused if the request may have been executed.
+//   - A client is never told that its request was refused if that attempt may have been executed,
+//     or if a participant has reported that an earlier one was.
 //   - An Outbox sends a message only after all records that were forced before it are durable.
 package txnmanager

@@ -52,17 +52,28 @@ func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 // the wire and on disk.
 func Types() protocols.Types {
 	return resource.Types().With(protocols.Types{
-		"txnmanager.Perform":   Perform{},
-		"txnmanager.Performed": Performed{},
-		"txnmanager.Execute":   Execute{},
-		"txnmanager.Executed":  Executed{},
+		"txnmanager.Perform":    Perform{},
+		"txnmanager.Performed":  Performed{},
+		"txnmanager.Execute":    Execute{},
+		"txnmanager.Executed":   Executed{},
+		"txnmanager.Probe":      Probe{},
+		"txnmanager.ProbeReply": ProbeReply{},
 	})
 }
 
 // NewResponse returns a participant's response for a transaction whose execution gave the result r.
 func NewResponse(id resource.ID, r resource.ExecResult) Response {
-	answer := Answer{Results: r.Results, Refusal: r.Refusal, Duplicate: r.Duplicate, Superseded: r.Superseded}
+	answer := Answer{Results: r.Results, Refusal: r.Refusal, Duplicate: r.Duplicate, Superseded: r.Superseded, Reply: r.Reply}
 	return Response{Transaction: id, Vote: r.Vote, Answer: answer}
+}
+
+// AbortedAnswer returns the answer to r if its transaction has already aborted here. If that was because r is a retry,
+// the coordinator must learn so even though the first answer was lost.
+func (s *Site) AbortedAnswer(r *resource.Request) Answer {
+	original, _ := s.Store.CheckDuplicate(r)
+	answer := NewResponse(r.Transaction, original).Answer
+	answer.Refusal = protocols.Aborted
+	return answer
 }
 
 // NoteStarted reports to the trace and the checkers that a coordinator has begun a transaction for
@@ -135,10 +146,10 @@ func (l *LeaderState) RecordExecuted(from protocols.NodeID, m Executed) Progress
 // ProgressAfter returns whether the coordinator must keep waiting, abort or proceed, now that it
 // has recorded the participant's response r. A NO normally aborts the transaction at once. If the
 // NO only says that the client's request was executed before, the coordinator first waits for all
-// responses, to collect the original results for the client.
+// responses, to collect the original results for the client, unless that NO has them all.
 func (l *LeaderState) ProgressAfter(r Response) Progress {
 	switch {
-	case r.Vote == resource.No && !r.Answer.Duplicate:
+	case r.Vote == resource.No && (!r.Answer.Duplicate || r.Answer.Reply != nil):
 		return MustAbort
 	case len(l.Unanswered) > 0:
 		return KeepWaiting

@@ -62,9 +62,20 @@ func (l *LeaderState) CountRetry(timing Timing) bool {
 	return l.Retries >= limit
 }
 
-// IsOverdue reports whether the transaction has outlasted the timeout, and waits for the given node.
-func (l *LeaderState) IsOverdue(node protocols.NodeID, now time.Duration, timing Timing) bool {
-	return now-l.ClientRequest.StartTime > timing.Timeout() && slices.Contains(l.Unanswered, node)
+// MayBeQueued reports whether the answers of this phase could still arrive in time over a congested link.
+func (l *LeaderState) MayBeQueued(timing Timing) bool {
+	return l.Phase != Performing && l.Phase != Announcing && l.Retries < timing.WithBackoff(l.Backoff).TimeoutTicks-1
+}
+
+// IsOverdue reports whether the given node has failed to acknowledge the decision within a timeout.
+func (l *LeaderState) IsOverdue(node protocols.NodeID) bool {
+	return l.Phase == Announcing && l.Retries > 0 && slices.Contains(l.Unanswered, node)
+}
+
+// IsAbandonedBy reports whether r shows that the client has given up this transaction, and the coordinator may
+// forget it. It may if there is only one participant, which decides alone.
+func (l *LeaderState) IsAbandonedBy(r protocols.Requested) bool {
+	return r.Client != 0 && l.ClientRequest.Client == r.Client && l.ClientRequest.Request < r.Request && l.Phase == Performing
 }
 
 // MarkAnswered records that a node has replied in the current phase of a transaction's commit
@@ -108,7 +119,7 @@ func SettleTicks(parameters map[string]string) int {
 }
 
 // Backoff adapts the timeout of a node that is trying to decide a transaction. It doubles the
-// timeout whenever an answer arrives for a ballot that the node has already abandoned as timed out.
+// timeout whenever an answer arrives for a ballot that has timed out.
 type Backoff struct {
 	// Doublings is the number of times that the timeout has doubled, at most maxDoublings.
 	Doublings int
@@ -120,13 +131,10 @@ type Backoff struct {
 // maxDoublings limits how often a Backoff doubles the timeout.
 const maxDoublings = 6
 
-// RecordTimeout records that this node, while trying to decide a transaction, has abandoned the
-// given ballot because too few nodes answered in time. If an answer for that ballot arrives later,
-// the node's timeout is doubled.
+// RecordTimeout records that too few nodes have answered the given ballot in time.
 func (b *Backoff) RecordTimeout(ballot protocols.Ballot) { b.TimedOut = ballot }
 
-// RecordLateAnswer is called when a reply arrives for a ballot that this node has already given up.
-// If the node gave up that ballot because of a timeout, the timeout was too short and is doubled.
+// RecordLateAnswer doubles the timeout if a reply arrives for a ballot that has timed out.
 func (b *Backoff) RecordLateAnswer(ballot protocols.Ballot) {
 	if ballot != 0 && ballot == b.TimedOut {
 		b.Doublings, b.TimedOut = min(b.Doublings+1, maxDoublings), 0

@@ -39,6 +39,21 @@ func (s *Site) CheckRecovery(step *steprule.Step, previous *Site) bool {
 	return true
 }
 
+// CheckPreparedRecords checks that a site that has just started knows each transaction that its log shows as
+// prepared. Unlike CheckRecovery, it also applies after a crash during an fsync.
+func (s *Site) CheckPreparedRecords(step *steprule.Step) {
+	if step.Boot == nil || s.Halted {
+		return
+	}
+	for _, record := range step.Boot.Disk.Log {
+		if r, ok := record.(resource.Prepared); ok {
+			id := r.Branch.Transaction
+			_, isFinished := s.Store.IsFinished(id)
+			RequireRecoveredTransaction(step, isFinished || s.Store.Branches[id].Prepared, id)
+		}
+	}
+}
+
 // RequireRecoveredTransaction checks the rule steprule.Recovery for one transaction. ok says whether
 // the node knows what it had forced to its log about it.
 func RequireRecoveredTransaction(step *steprule.Step, ok bool, id resource.ID) {
@@ -51,8 +66,10 @@ type BallotState struct {
 	Transaction resource.ID
 	// Ballot is the ballot that the leader runs, or the highest that the voter has joined.
 	Ballot protocols.Ballot
-	// Accepted is the last ballot in which the voter accepted a value. It is 0 for a leader.
+	// Accepted is the last ballot in which the voter accepted a value, or the one in which the leader proposes Value.
 	Accepted protocols.Ballot
+	// Value is that value in three-phase commit, or "". Paxos Commit reports its values in notes.
+	Value State
 	// Awaited is the number of nodes whose replies the leader lacks. It is 0 for a voter.
 	Awaited int
 }
@@ -83,5 +100,21 @@ func (h *BallotHistory) CheckMessage(step *steprule.Step, id resource.ID, ballot
 	if ballot < before.Ballot {
 		steprule.RequireUnchanged(step, "Accepted", after.Accepted, before.Accepted)
 		steprule.RequireUnchanged(step, "len(Unanswered)", after.Awaited, before.Awaited)
+	}
+}
+
+// CheckValues checks that the step has replaced no value by another, except in a higher ballot if those may override
+// lower ones.
+func (h *BallotHistory) CheckValues(step *steprule.Step, mayOverride bool) {
+	for _, after := range h.after {
+		if after.Value == "" {
+			continue
+		}
+		for _, before := range h.before {
+			if before.Transaction == after.Transaction && before.Value != "" {
+				ok := after.Value == before.Value || mayOverride && after.Accepted > before.Accepted
+				steprule.RequireMonotonic(step, ok, "State", after.Value, before.Value)
+			}
+		}
 	}
 }

@@ -88,6 +88,7 @@ func (n Participant[P]) OnExecute(from protocols.NodeID, m Execute, out *protoco
 // already executed its part of the transaction.
 func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest, executed bool, out *protocols.Effects) *P {
 	n.Store.AdvanceWatermark(from, resource.Watermark{Below: m.Watermark, Above: m.AboveWatermark})
+	n.dropAbandoned(out)
 	id := m.Request.Transaction
 	p := n.Processes.Find(id)
 	switch decision, finished := n.Store.IsFinished(id); {
@@ -108,7 +109,7 @@ func (n Participant[P]) Join(from protocols.NodeID, task Task, m ExecuteRequest,
 	case task == TaskPerform:
 		n.Respond(task, n.onePhaseResponse(&m.Request, decision), out)
 	case decision == resource.Abort:
-		n.Voter.Refuse(task, id, Answer{Refusal: protocols.Aborted}, out)
+		n.Voter.Refuse(task, id, n.AbortedAnswer(&m.Request), out)
 	case task == TaskVote && len(m.Request.Commands) > 0 && m.Request.IsReadOnly():
 		n.Respond(task, Response{Transaction: id, Vote: resource.ReadOnly}, out)
 	}
@@ -137,7 +138,7 @@ func (n Participant[P]) Respond(task Task, r Response, out *protocols.Effects) {
 // them, the response says that a later request has superseded r.
 func (n Participant[P]) onePhaseResponse(r *resource.Request, decision resource.Decision) Response {
 	done := Response{Transaction: r.Transaction, Vote: resource.No, Answer: Answer{Superseded: true}}
-	if session := n.Store.Sessions[r.Client]; session.Transaction == r.Transaction {
+	if session := n.Store.Sessions[r.Client]; session.RequestNumber == r.RequestNumber {
 		done.Answer = Answer{Results: session.Results, Refusal: session.Refusal}
 		if decision == resource.Commit {
 			done.Vote = resource.Yes
@@ -163,6 +164,8 @@ func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	answer := NewResponse(id, o)
 	switch {
 	case o.Wait:
+	case state.Task == TaskPerform && r.IsReadOnly(): // Not even a refusal needs a record.
+		n.FinishReadOnly(TaskPerform, answer, out)
 	case state.Task == TaskPerform && o.Vote == resource.Yes:
 		state.State, state.OnePhase = Committed, n.Store.PrepareOnePhase(id)
 		n.Force(&state.Outbox, id, state.OnePhase, ReasonOnePhase, out)
@@ -178,11 +181,13 @@ func (n Participant[P]) Execute(r resource.Request, out *protocols.Effects) {
 	}
 }
 
-// Resume retries the coordinators' requests to execute commands that had to wait for locks at this
-// participant. It is called after those locks have been released.
-func (n Participant[P]) Resume(requests []resource.Request, out *protocols.Effects) {
-	for _, r := range requests {
-		n.Execute(r, out)
+// dropAbandoned aborts the transactions that wait for locks although their coordinators are done with them.
+func (n Participant[P]) dropAbandoned(out *protocols.Effects) {
+	for i := len(n.Store.Waiting) - 1; i >= 0; i-- {
+		id := n.Store.Waiting[i].Transaction
+		if n.Store.Watermarks[id.Coordinator()].Covers(id.Seq()) {
+			n.AbortUnprepared(id, out)
+		}
 	}
 }
 
@@ -198,7 +203,7 @@ func (n Participant[P]) FinishReadOnly(task Task, answer Response, out *protocol
 		release = n.Store.ReleaseReadOnly
 	}
 	n.Respond(task, answer, out)
-	n.Resume(release(id), out)
+	release(id)
 }
 
 // FinishOnePhase completes a transaction in which this node is the only participant, so that one
@@ -214,14 +219,14 @@ func (n Participant[P]) FinishOnePhase(record resource.OnePhase, out *protocols.
 	NoteVote(id, done.Vote, out)
 	NoteDecision(id, decision, out)
 	n.Respond(TaskPerform, done, out)
-	n.Resume(n.Store.ApplyOnePhase(record), out)
+	n.Store.ApplyOnePhase(record)
 }
 
 // AbortUnprepared aborts a transaction for which this node has not voted YES. It writes nothing to
 // the log.
 func (n Participant[P]) AbortUnprepared(id resource.ID, out *protocols.Effects) {
 	n.Processes.RemoveAndCancel(id, TimerTimeout, out)
-	n.Resume(n.Store.Resolve(id, resource.Abort), out)
+	n.Store.Resolve(id, resource.Abort)
 }
 
 // AbortDurably aborts a transaction for which this node has not voted YES. It writes the abort to

@@ -25,17 +25,37 @@ type Site struct {
 	Journal resource.Journal
 	// IDs assigns IDs to the transactions that the node coordinates.
 	IDs resource.IDAllocator
-	// Deferred holds the client requests that wait for transaction IDs to be reserved.
-	Deferred []protocols.Requested
+	// Deferred holds the client requests that wait for their transactions to begin, oldest first.
+	Deferred []ClientRequest
 	// DurableMark is the sequence number of the latest disk write that has completed.
 	DurableMark uint64
 	// Inbox holds messages to handle before the node finishes its current event: its messages to
-	// itself, and messages that waited for locks. It is empty between events.
+	// itself. It is empty between events.
 	Inbox []protocols.Received
 	// Halted is true if the disk is damaged or was replaced. The node then ignores all events.
 	Halted bool
 	// Incarnation tells this start of the node from all earlier ones, once MayExecute is true.
 	Incarnation uint64
+	// Limits says how much work may wait at the node, and for how long.
+	Limits Limits
+	// Links holds the state of flow control for each participant that has needed any.
+	Links map[protocols.NodeID]Link
+	// ShouldAdmit is true if a deferred request may be able to begin. It is false between events.
+	ShouldAdmit bool
+	// HasAdmissionTimer is true while timerAdmission is running.
+	HasAdmissionTimer bool
+}
+
+// Limits holds the settings that protect a node from overload.
+type Limits struct {
+	// Timeout is the time for which a coordinator waits for votes.
+	Timeout time.Duration
+	// LockQueue is the number of requests that may wait for one key for longer than half of Timeout.
+	LockQueue int
+	// Tick is the unit of the node's timers.
+	Tick time.Duration
+	// Window is the initial Link.Window.
+	Window int
 }
 
 // Protocol is the part of a node that differs between two-phase commit, three-phase commit and
@@ -50,26 +70,32 @@ type Protocol interface {
 	HandleDuplicate(r protocols.Requested, out *protocols.Effects) bool
 	// Begin starts coordinating a new transaction for a client's request.
 	Begin(id resource.ID, request ClientRequest, out *protocols.Effects)
-	// CountOverdue returns the number of transactions that this node coordinates, that have outlasted
-	// the protocol's timeout, and that wait for an answer from the given node.
+	// VisitUndecided calls visit for each transaction that this node has begun, and whose decision it has not announced.
+	VisitUndecided(visit func(resource.ID, *ClientRequest))
+	// CountOverdue returns the number of this coordinator's decisions that the given node has failed to
+	// acknowledge in time. An acknowledgement waits for no lock.
 	CountOverdue(node protocols.NodeID, now time.Duration) int
 	// Receive handles a message from another node or from the node itself.
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
+	// Resume executes again a request that has waited for locks.
+	Resume(r resource.Request, out *protocols.Effects)
 	// OnForced continues transaction id after one of its log records has been fsynced. reason is
 	// the tag that the protocol gave when it wrote the record.
 	OnForced(id resource.ID, reason string, out *protocols.Effects)
 	// OnTimer handles a timer that has fired.
-	OnTimer(timer protocols.Timer, out *protocols.Effects)
+	OnTimer(timer protocols.Timer, now time.Duration, out *protocols.Effects)
 	// Checkpoint returns the protocol's durable state, for inclusion in a snapshot.
 	Checkpoint() protocols.Record
 }
 
 // Parameters describes the parameters that all commit protocols share: the assignment of keys to
-// nodes, and the interval between snapshots.
+// nodes, the interval between snapshots, and the Limits.
 func Parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		resource.RangesParameter(),
 		{Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "1", "5"}, Help: "number of log records after which a snapshot replaces the log, or 0 for never"},
+		{Name: "lock_queue", Default: "8", Help: "number of requests that may wait for one key however long it takes; further ones are refused after half a timeout"},
+		{Name: "window", Default: "2048", Help: "bytes of unanswered requests to one node at which a coordinator begins to adapt its rate to the link; a request counts for 256 or more"},
 	}
 }
 
@@ -85,9 +111,11 @@ func Milestones() []protocols.Milestone {
 
 // NewSite returns the protocol-independent state of a node that has not yet recovered from its
 // disk. It reports an invalid configuration through r.
-func NewSite(r *protocols.ParameterReader) Site {
+func NewSite(r *protocols.ParameterReader, timeout time.Duration) Site {
 	r.Require(slices.Equal(r.Voters(), r.Nodes), "the members are %v, but must be all nodes, because each node owns keys", r.Members)
 	s := Site{Self: r.Self, SnapshotEvery: r.Number("snapshot_every", 0), Ownership: resource.ReadOwnership(r)}
+	s.Limits = Limits{Timeout: timeout, LockQueue: int(r.Number("lock_queue", 1)), Tick: r.Tick, Window: int(r.Number("window", 1))}
+	s.Links = map[protocols.NodeID]Link{}
 	if r.Err == nil {
 		s.Store, r.Err = resource.NewStore(r.Self, s.Ownership, r.Machine)
 	}
@@ -105,7 +133,7 @@ func (s *Site) Resource() commit.Resource {
 
 // Step is the event handler that all commit protocols share. It handles the given event, and calls
 // p for the parts that depend on the protocol. It then delivers the messages that the node has sent
-// to itself, and takes a snapshot if one is due.
+// to itself, begins the transactions whose turn has come, and takes a snapshot if one is due.
 //
 // The argument `now` becomes the start time of any new transaction. In a lock conflict, start times
 // decide which transaction waits and which aborts (wait-die).
@@ -113,27 +141,67 @@ func (s *Site) Step(p Protocol, now time.Duration, event protocols.Event, out *p
 	if s.Halted {
 		return
 	}
+	undecided := s.countUndecided(p)
 	switch e := event.(type) {
 	case protocols.Received:
-		p.Receive(e.From, e.Message, out)
+		s.onReceived(p, now, e, out)
 	case protocols.Persisted:
-		s.onPersisted(p, now, e.Mark, out)
+		s.onPersisted(p, e.Mark, out)
 	case protocols.Requested:
 		s.onRequested(p, now, e, out)
 	case protocols.TimerFired:
-		p.OnTimer(e.Timer, out)
+		if e.Timer.Name == timerAdmission {
+			s.onAdmissionTimer(p, now, out)
+		} else {
+			p.OnTimer(e.Timer, now, out)
+		}
 	case protocols.Recovered:
 		s.onRecovered(p, e.Disk, out)
 	}
-	for i := 0; i < len(s.Inbox); i++ {
-		p.Receive(s.Inbox[i].From, s.Inbox[i].Message, out)
+	s.finishEvent(p, now, out)
+	for s.ShouldAdmit || s.countUndecided(p) < undecided {
+		s.admit(p, now, out)
+		undecided = s.countUndecided(p)
+		s.finishEvent(p, now, out)
 	}
-	clear(s.Inbox)
-	s.Inbox = s.Inbox[:0]
 	if !s.Halted { // A snapshot would hide the damage from the next recovery.
 		if through, due := s.Journal.SnapshotDue(s.SnapshotEvery); due {
 			s.Journal.Compact(s.Store.Snapshot(through, s.IDs.Reserved, p.Checkpoint()), out)
 		}
+	}
+}
+
+// onReceived handles a message from another node.
+func (s *Site) onReceived(p Protocol, now time.Duration, e protocols.Received, out *protocols.Effects) {
+	switch m := e.Message.(type) {
+	case Probe:
+		out.Send(e.From, ProbeReply(m))
+		return
+	case ProbeReply:
+		s.onProbeReply(e.From, m, now)
+		return
+	case Performed:
+		s.recordResults(e.From, m.Answer.Results)
+	case Executed:
+		s.recordResults(e.From, m.Answer.Results)
+	}
+	p.Receive(e.From, e.Message, out)
+}
+
+// finishEvent handles the node's messages to itself and the waiters whose turn has come, until none is left.
+func (s *Site) finishEvent(p Protocol, now time.Duration, out *protocols.Effects) {
+	for len(s.Inbox) > 0 || s.Store.ShouldWake {
+		for i := 0; i < len(s.Inbox); i++ {
+			p.Receive(s.Inbox[i].From, s.Inbox[i].Message, out)
+		}
+		clear(s.Inbox)
+		s.Inbox = s.Inbox[:0]
+		woken := s.Store.Wake(now, s.Limits.Timeout/2, s.Limits.LockQueue)
+		s.Journal.Group(func() {
+			for _, r := range woken {
+				p.Resume(r, out)
+			}
+		}, out)
 	}
 }
 
@@ -183,7 +251,7 @@ func (s *Site) ReserveIDs(out *protocols.Effects) {
 
 // onPersisted resumes the work that was waiting for disk writes to become durable. mark is the
 // sequence number of the latest write that is now durable.
-func (s *Site) onPersisted(p Protocol, now time.Duration, mark uint64, out *protocols.Effects) {
+func (s *Site) onPersisted(p Protocol, mark uint64, out *protocols.Effects) {
 	s.DurableMark = mark
 	for _, force := range s.Journal.Persisted(mark) {
 		if force.Reason != reasonReserved {
@@ -191,45 +259,8 @@ func (s *Site) onPersisted(p Protocol, now time.Duration, mark uint64, out *prot
 			continue
 		}
 		s.IDs.ConfirmReservation()
-		deferred := s.Deferred
-		s.Deferred = nil
-		for _, r := range deferred {
-			s.onRequested(p, now, r, out)
-		}
+		s.ShouldAdmit = true
 	}
-}
-
-// overdueMax is the number of overdue transactions with one participant at which a coordinator begins no
-// more with it. Each of them repeats its messages until that participant answers, so without a limit the
-// coordinator's memory and traffic would grow for as long as the participant is away.
-const overdueMax = 4
-
-// onRequested begins a distributed transaction for a client's request, with this node as the
-// coordinator. It divides the request's commands among the participants that store their keys. A
-// duplicate or invalid request starts no transaction. If the node cannot assign a transaction ID
-// yet, the request waits.
-func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested, out *protocols.Effects) {
-	if p.HandleDuplicate(r, out) {
-		return
-	}
-	parts, conditional, err := s.Ownership.Split(r.Command)
-	if err != nil {
-		out.Reply(r.Client, r.Request, resource.ErrorResult(r.Command, err))
-		return
-	}
-	if slices.ContainsFunc(parts, func(part resource.Part) bool { return p.CountOverdue(part.Node, now) >= overdueMax }) {
-		out.Refuse(r.Client, r.Request, protocols.Aborted)
-		return
-	}
-	id, ok := s.IDs.Allocate(s.Self)
-	if !ok {
-		s.Deferred = append(s.Deferred, r)
-		return
-	}
-	s.ReserveIDs(out)
-	p.Begin(id, ClientRequest{
-		Client: r.Client, Request: r.Request, StartTime: now, Parts: parts, Conditional: conditional,
-	}, out)
 }
 
 // Send sends a message to a node. A message to the node itself is handled right after the current

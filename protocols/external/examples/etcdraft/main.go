@@ -61,13 +61,10 @@ func guarantees(config protocols.Config) (g protocols.Guarantees) {
 	if config.Parameters["reads"] == "lease" { // A lease is unsafe if clocks drift, and also if not (finding 5).
 		g.Waived = append(g.Waived, "linearizable")
 	}
-	if config.Parameters["checkQuorum"] == "off" { // A leader that can send but not receive then stays the leader.
-		g.Waived = append(g.Waived, "progress")
-	}
 	if config.Parameters["removal"] == "on" { // A removed node gets no more entries.
 		g.Waived = append(g.Waived, "convergence")
 		if config.Parameters["stepDown"] == "off" { // A removed leader then goes on leading, but drops proposals.
-			g.Waived = append(g.Waived, "termination")
+			g.Waived = append(g.Waived, "liveness")
 		}
 	}
 	return g

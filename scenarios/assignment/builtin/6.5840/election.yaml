@@ -21,6 +21,5 @@ runs:
 
 expect:
   all:
-    catch-up: holds
-    termination: any
+    liveness: holds
     workload: any

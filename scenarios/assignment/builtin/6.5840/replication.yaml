@@ -34,7 +34,6 @@ runs:
 
 expect:
   all:
-    catch-up: holds
-    termination: any
+    liveness: holds
     happens:
       - {note: delivered, during: faults, phrase: a command is committed between two faults or despite one}

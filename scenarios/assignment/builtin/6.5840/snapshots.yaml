@@ -26,8 +26,7 @@ runs:
 
 expect:
   all:
-    catch-up: holds
-    termination: any
+    liveness: holds
     happens:
       - {note: compacted, phrase: a node saves a snapshot and drops the entries in it}
       - {note: restored, text: from the leader, phrase: a follower applies a snapshot from its leader}

@@ -139,7 +139,7 @@ func (l *lab) uncheckedProperties(report *smallModelsReport) (names []string) {
 			names = append(names, invariant.Name)
 		}
 	}
-	return append(names, property.Termination, property.Progress, property.Convergence, property.BoundedCost)
+	return append(names, property.Liveness, property.Convergence, property.BoundedCost)
 }
 
 // describeProperty returns the name of a property as it is shown to the user. The property may be

@@ -234,7 +234,8 @@ const generatedPrefix = "generated:"
 // may lack generatedPrefix unless a scenario has the same name as the protocol.
 func (l *lab) generatedProtocol(argument string) (protocol string, ok bool) {
 	protocol, ok = strings.CutPrefix(argument, generatedPrefix)
-	return protocol, ok || argument == realserver.Name || slices.Contains(l.Catalog.Names(), argument) && !slices.Contains(l.BuiltinNames(), argument)
+	_, isKnown := protocols.Find(l.Catalog, argument)
+	return protocol, ok || argument == realserver.Name || isKnown && !slices.Contains(l.BuiltinNames(), argument)
 }
 
 // runNames returns the names of a scenario's runs, the variants in which it is executed, for

@@ -76,7 +76,7 @@ const sweepHelp = "Sweep looks for bugs by simulating many runs, each of which i
 	schedulerHelp +
 	"For one seed in four, a swarm of a replicated protocol adds a run that is slow but healthy:\n" +
 	"round trips of up to 300 ms and fsyncs of up to 1 s, with the timeouts raised to match. Until\n" +
-	"its only crash, no client may be disconnected and no leader deposed (property stability).\n\n" +
+	"its only crash, no client may be disconnected and no leader deposed (property liveness).\n\n" +
 	"Every step of Zab is compared with the published specification, unless --refine=false is\n" +
 	"given. A step that matches none of its actions is a failure.\n\n" +
 	"`sweep server` runs the real server, with its TCP driver, its log and its ZooKeeper port, on\n" +
@@ -184,6 +184,21 @@ func (l *lab) sweepOptions(flags *sweepFlags) (scenarios.SweepOptions, error) {
 	return sweep, cmp.Or(wrongSeeds, wrongShard)
 }
 
+// withCombinations returns the names of protocols, followed by the Lab.Combinations of those that the
+// arguments name without generatedPrefix.
+func (l *lab) withCombinations(names, arguments []string) []string {
+	all := slices.Clone(names)
+	for _, argument := range arguments {
+		protocol, _ := l.Catalog.Lookup(argument) // Any other argument has no combinations.
+		for _, combination := range protocol.Lab.Combinations {
+			if !slices.Contains(all, combination.Name) {
+				all = append(all, combination.Name)
+			}
+		}
+	}
+	return all
+}
+
 // addSweepTargets adds the scenarios and protocols that names stand for to sweep. The result maps
 // each scenario's name to the argument that selected it.
 func (l *lab) addSweepTargets(sweep *scenarios.SweepOptions, names []string, flags *sweepFlags) (map[string]string, error) {
@@ -211,6 +226,9 @@ func (l *lab) addSweepTargets(sweep *scenarios.SweepOptions, names []string, fla
 		}
 		sweep.Scenarios = append(sweep.Scenarios, scenario)
 		arguments[scenario.Name] = argument
+	}
+	if len(flags.sets) == 0 && sweep.Mutant == "" { // Parameters and mutants belong to one protocol.
+		sweep.Protocols = l.withCombinations(sweep.Protocols, names)
 	}
 	swept := slices.Clone(sweep.Scenarios)
 	for _, protocol := range sweep.Protocols {

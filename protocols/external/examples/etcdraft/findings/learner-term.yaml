@@ -1,4 +1,4 @@
-# failed: termination
+# failed: liveness
 # seed: 802
 # To repeat the failure, run this file with --seed 802.
 name: learner-term

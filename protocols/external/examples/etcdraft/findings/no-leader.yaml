@@ -1,4 +1,4 @@
-# failed: termination
+# failed: liveness
 # seed: 225
 # To repeat the failure, run this file with --seed 225.
 name: no-leader

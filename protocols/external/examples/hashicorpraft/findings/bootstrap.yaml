@@ -7,4 +7,4 @@ timeline:
   - {at: 1s, restart: n1}
 until: 6s
 liveness: {within: 3s}
-expect: {all: {termination: violated, workload: any}}
+expect: {all: {liveness: violated, workload: any}}

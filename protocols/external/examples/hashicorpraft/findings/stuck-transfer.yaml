@@ -15,4 +15,4 @@ timeline:
   - {at: 5s, lead: n1}
 until: 9s
 liveness: {within: 3s}
-expect: {all: {termination: violated, workload: any}}
+expect: {all: {liveness: violated, workload: any}}

@@ -10,4 +10,4 @@ timeline:
   - {at: 2s, on: {fsync: any, count: 3}, crash: n2, for: 500ms}
 until: 8s
 liveness: {within: 4s}
-expect: {all: {termination: violated, workload: any}}
+expect: {all: {liveness: violated, workload: any}}

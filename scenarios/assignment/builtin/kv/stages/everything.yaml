@@ -12,4 +12,4 @@ swarm: {faults: [crash, partition, links, hold, pause], from: 1s, until: 10s, ev
 until: 17s
 liveness: {within: 5s}
 expect:
-  all: {linearizable: holds, progress: holds}
+  all: {linearizable: holds, liveness: holds}

@@ -19,4 +19,4 @@ runs:
   n3: {timeline: [{at: 3s, partition: {isolate: n3}, for: 500ms}, {at: 3400ms, crash: n3}]}
 liveness: {within: 5s}
 expect:
-  all: {linearizable: holds, progress: holds}
+  all: {linearizable: holds, liveness: holds}

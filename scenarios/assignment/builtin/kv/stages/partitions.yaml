@@ -18,4 +18,4 @@ swarm: {faults: [partition, links, hold, pause], from: 1s, until: 10s, every: [2
 until: 17s
 liveness: {within: 5s}
 expect:
-  all: {linearizable: holds, progress: holds}
+  all: {linearizable: holds, liveness: holds}

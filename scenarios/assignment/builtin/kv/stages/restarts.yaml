@@ -17,4 +17,4 @@ swarm: {faults: [crash], from: 1s, until: 10s, every: [200ms, 1500ms], last: [50
 until: 17s
 liveness: {within: 5s}
 expect:
-  all: {linearizable: holds, progress: holds}
+  all: {linearizable: holds, liveness: holds}

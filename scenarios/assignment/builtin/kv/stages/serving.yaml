@@ -9,4 +9,4 @@ workload:
 until: 11s
 liveness: {within: 5s}
 expect:
-  all: {linearizable: holds, progress: holds}
+  all: {linearizable: holds, liveness: holds}

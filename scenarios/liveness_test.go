@@ -26,8 +26,16 @@ type flawedNode struct {
 
 func (f *flawedNode) Unwrap() protocols.Node { return f.Inner }
 
+func (f *flawedNode) Repaired() bool {
+	return f.Flaw != "unrepaired" && f.Inner.(*raft.Node).Repaired()
+}
+
 func (f *flawedNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
-	if f.withholds(event, out) {
+	_, isMessage := event.(protocols.Received)
+	if f.Flaw == "halt" && now > 5*time.Second {
+		out.Note(protocols.Note{Kind: protocols.Halted, Text: "on a whim"})
+	}
+	if f.withholds(event, out) || f.Flaw == "hiccup" && isMessage && now > 30*time.Second && now < 32*time.Second {
 		return
 	}
 	f.Inner.Step(now, event, out)
@@ -53,6 +61,10 @@ func (f *flawedNode) withholds(event protocols.Event, out *protocols.Effects) bo
 	case protocols.Requested:
 		if _, isChange := e.Command.(protocols.Reconfigure); isChange && f.Flaw == "conflict" {
 			out.Refuse(e.Client, e.Request, protocols.Conflict)
+			return true
+		}
+		if f.Flaw == "one-refusal" && e.Client == 1 && e.Request == 60 {
+			out.Refuse(e.Client, e.Request, protocols.NoQuorum)
 			return true
 		}
 		if f.Flaw == "grudge" && e.Client == 2 && e.Request == 1 {
@@ -99,7 +111,7 @@ workload: {random: {from: 2s, until: `+until.String()+`, rate: 2/s, keys: [x], m
 timeline: [{at: 3s, reconfigure: {members: [n1, n2]}}]
 until: `+until.String()+`
 liveness: {within: 10s}
-expect: {all: {progress: holds, bounded-cost: holds}}
+expect: {all: {liveness: holds, bounded-cost: holds}}
 `), overrides...)
 	if err != nil {
 		t.Fatal(err)
@@ -108,23 +120,29 @@ expect: {all: {progress: holds, bounded-cost: holds}}
 	return verdicts[slices.IndexFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == name })]
 }
 
-func TestProgressAndCostOfEachNode(t *testing.T) {
+func TestLivenessAndCostOfEachNode(t *testing.T) {
 	for _, test := range []struct{ flaw, property, want string }{
-		{"deaf", property.Progress, "check.progress.no-leader"},
-		{"lag", property.Progress, "check.progress.behind"},
-		{"no-reads", property.Progress, "check.progress.no-read"},
-		{"no-writes", property.Progress, "check.progress.no-write"},
-		{"conflict", property.Progress, "check.progress.no-change"},
-		{"ignored-file", property.Progress, "check.progress.no-change"},
-		{"chatter", property.Progress, "check.progress.busy"},
-		{"grudge", property.Progress, "check.progress.starved"},
-		{"heartbeats", property.Progress, "check.progress.not-silent"},
+		{"deaf", property.Liveness, "check.liveness.no-leader"},
+		{"lag", property.Liveness, "check.liveness.behind"},
+		{"no-reads", property.Liveness, "check.liveness.no-read"},
+		{"no-writes", property.Liveness, "check.liveness.no-write"},
+		{"conflict", property.Liveness, "check.liveness.no-change"},
+		{"ignored-file", property.Liveness, "check.liveness.wrong-voters"},
+		{"halt", property.Liveness, "check.liveness.halted"},
+		{"hiccup", property.Liveness, "check.liveness.leader-lost"},
+		{"one-refusal", property.Liveness, "check.liveness.no-cause"},
+		{"unrepaired", property.Liveness, "check.liveness.not-repaired"},
+		{"chatter", property.Liveness, "check.liveness.busy"},
+		{"grudge", property.Liveness, "check.liveness.starved"},
+		{"heartbeats", property.Liveness, "check.liveness.not-silent"},
 		{"leak", property.BoundedCost, "check.bounded-cost.length"},
 		{"crescendo", property.BoundedCost, "check.bounded-cost.messages"},
 	} {
 		overrides := map[string][]string{
 			"lag":        {"clients=[{name: c1, at: n1}]"}, // The victim's client would notice first.
 			"grudge":     {"clients=[{name: c1, at: n1}, {name: c2, at: n1, timeout: 1s, retry: [" + strings.Repeat("n1, ", 30) + "n1]}]"},
+			"unrepaired": {"timeline=[{at: 3s, disk: n1, lost: true}, {at: 4s, restart: n1}]"},
+			"deaf":       {"clients=[{name: c1, at: n1}]"},
 			"heartbeats": {"workload.random.until=5s"},
 		}[test.flaw]
 		if v := verdictWithFlaw(t, test.flaw, test.property, 90*time.Second, overrides...); v.Status != verdict.Violated || !v.Detail.Has(test.want) {
@@ -133,17 +151,8 @@ func TestProgressAndCostOfEachNode(t *testing.T) {
 	}
 }
 
-func TestCatchUp(t *testing.T) {
-	for _, test := range []struct{ flaw, want string }{{"", ""}, {"deaf", "check.catch-up.no-leader"}} {
-		v := verdictWithFlaw(t, test.flaw, property.CatchUp, 20*time.Second, "cluster={nodes: 4}", "timeline=[]", "expect.all={catch-up: holds}")
-		if test.want == "" && v.Status != verdict.Holds || test.want != "" && (v.Status != verdict.Violated || !v.Detail.Has(test.want)) {
-			t.Errorf("with the flaw %q it is %v: %s", test.flaw, v.Status, render.English(v.Detail))
-		}
-	}
-}
-
 // A node behind slow links must still catch up, but the verdict is not "holds", since its clients are excused.
-func TestProgressBehindSlowLinks(t *testing.T) {
+func TestLivenessBehindSlowLinks(t *testing.T) {
 	for _, test := range []struct {
 		flaw, delay string
 		want        verdict.Status
@@ -154,14 +163,14 @@ func TestProgressBehindSlowLinks(t *testing.T) {
 		{"", "20ms", verdict.Unknown},
 	} {
 		timeline := "timeline=[{at: 1s, between: [n4 <-> n1, n4 <-> n2, n4 <-> n3], links: {delay: " + test.delay + "}}]"
-		if v := verdictWithFlaw(t, test.flaw, property.Progress, 40*time.Second, timeline); v.Status != test.want {
+		if v := verdictWithFlaw(t, test.flaw, property.Liveness, 40*time.Second, timeline); v.Status != test.want {
 			t.Errorf("%+v: it is %v: %s", test, v.Status, render.English(v.Detail))
 		}
 	}
 }
 
 // A message that a fault has delayed blocks its stream long after the fault has ended.
-func TestProgressWaitsForDelayedMessages(t *testing.T) {
+func TestLivenessWaitsForDelayedMessages(t *testing.T) {
 	for _, faults := range []string{
 		"links: {delay: 30s}}",
 		"links: {delay: {exponential: 8s}}}",
@@ -169,16 +178,14 @@ func TestProgressWaitsForDelayedMessages(t *testing.T) {
 		"links: {delay: 30s}}, {at: 8s, crash: [n1, n2, n3], for: 100ms}",
 	} {
 		timeline := "timeline=[{at: 3s, for: 2s, between: [n4 -> n1, n4 -> n2, n4 -> n3], " + faults + "]"
-		for _, name := range []string{property.Progress, property.Termination} {
-			if v := verdictWithFlaw(t, "", name, 90*time.Second, "links.kind=stream", "clients=[{name: c4, at: n4, timeout: 400ms}]", timeline); v.Status != verdict.Holds {
-				t.Errorf("after %s, %s is %v: %s", timeline, name, v.Status, render.English(v.Detail))
-			}
+		if v := verdictWithFlaw(t, "", property.Liveness, 90*time.Second, "links.kind=stream", "clients=[{name: c4, at: n4, timeout: 400ms}]", timeline); v.Status != verdict.Holds {
+			t.Errorf("after %s, it is %v: %s", timeline, v.Status, render.English(v.Detail))
 		}
 	}
 }
 
 // A commit protocol takes no step once it has finished its work, so the monitor gets no step to check.
-func TestProgressHoldsForAnIdleCommitProtocol(t *testing.T) {
+func TestLivenessHoldsForAnIdleCommitProtocol(t *testing.T) {
 	lab := newLab(t)
 	for _, timeline := range []string{"[]", "[{at: 3s, links: {delay: 15s}, for: 2s}]"} {
 		scenario, err := lab.Parse("idle", strings.NewReader(`
@@ -188,25 +195,23 @@ workload: {random: {from: 1s, until: 5s, rate: 5/s, keys: 6}, script: [{at: 40s,
 timeline: `+timeline+`
 until: 60s
 liveness: {within: 10s}
-expect: {all: {progress: holds}}
+expect: {all: {liveness: holds}}
 `))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, v := range verdictsOf(t, lab, scenario, runner.Options{Seed: 1}) {
-			if v.Property == property.Progress && v.Status != verdict.Holds {
+			if v.Property == property.Liveness && v.Status != verdict.Holds {
 				t.Errorf("with the faults %s it is %v: %s", timeline, v.Status, render.English(v.Detail))
 			}
 		}
 	}
 }
 
-func TestProgressAndCostHoldOnlyAfterEnoughTime(t *testing.T) {
+func TestCostHoldsOnlyAfterEnoughTime(t *testing.T) {
 	for until, want := range map[time.Duration]verdict.Status{8 * time.Second: verdict.Unknown, 90 * time.Second: verdict.Holds} {
-		for _, name := range []string{property.Progress, property.BoundedCost} {
-			if v := verdictWithFlaw(t, "", name, until); v.Status != want {
-				t.Errorf("after %v, %s is %v, want %v: %s", until, name, v.Status, want, render.English(v.Detail))
-			}
+		if v := verdictWithFlaw(t, "", property.BoundedCost, until); v.Status != want {
+			t.Errorf("after %v, it is %v, want %v: %s", until, v.Status, want, render.English(v.Detail))
 		}
 	}
 }
@@ -230,14 +235,13 @@ func TestCostIsUnknownWithoutCompaction(t *testing.T) {
 func TestNothingHoldsWithoutEvidence(t *testing.T) {
 	const twoReads = "workload={script: [{at: 5s, client: c4, read: x}, {at: 9s, client: c4, read: x}]}"
 	for what, test := range map[string]struct{ flaw, property, want, override string }{
-		"a leak at slow nodes":               {"leak", property.BoundedCost, "check.bounded-cost.too-short", "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
-		"a leak at one slow node":            {"leak", property.BoundedCost, "check.bounded-cost.still-growing", "clients=[{name: c4, at: n4, timeout: 400ms}]; timeline=[{at: 1s, slow: n4, by: 1us}]"},
-		"growth before a restart":            {"", property.BoundedCost, "check.bounded-cost.still-growing", "parameters.snapshot=10000; timeline=[{at: 85s, crash: all, for: 1s}]"},
-		"no request while calm":              {"", property.Progress, "check.progress.never-calm", "workload.random.until=5s; timeline=[{at: 8s, crash: all, for: 1s}]"},
-		"lossy links at the end":             {"", property.Progress, "check.progress.degraded", "timeline=[{at: 30s, links: {loss: 1%}}]"},
-		"large messages are lost at the end": {"", property.Progress, "check.progress.degraded", "timeline=[{at: 30s, links: {mtu: 60000}, between: [n1 -> n4]}]"},
-		"a few unserved reads":               {"no-reads", property.Progress, "check.progress.too-few", twoReads},
-		"the same before a fault":            {"no-reads", property.Progress, "check.progress.too-few", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
+		"a leak at slow nodes":    {"leak", property.BoundedCost, "check.bounded-cost.too-short", "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
+		"a leak at one slow node": {"leak", property.BoundedCost, "check.bounded-cost.still-growing", "clients=[{name: c4, at: n4, timeout: 400ms}]; timeline=[{at: 1s, slow: n4, by: 1us}]"},
+		"growth before a restart": {"", property.BoundedCost, "check.bounded-cost.still-growing", "parameters.snapshot=10000; timeline=[{at: 85s, crash: all, for: 1s}]"},
+		"no request while calm":   {"", property.Liveness, "check.liveness.no-request", "workload.random.until=5s; timeline=[{at: 8s, crash: all, for: 1s}]"},
+		"lossy links at the end":  {"", property.Liveness, "check.liveness.links-degraded", "timeline=[{at: 30s, links: {loss: 1%}}]"},
+		"a few unserved reads":    {"no-reads", property.Liveness, "check.liveness.unfinished", twoReads},
+		"the same before a fault": {"no-reads", property.Liveness, "check.liveness.interrupted", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
 	} {
 		if v := verdictWithFlaw(t, test.flaw, test.property, 90*time.Second, strings.Split(test.override, "; ")...); v.Status != verdict.Unknown || !v.Detail.Has(test.want) {
 			t.Errorf("%s: it is %v: %s", what, v.Status, render.English(v.Detail))
@@ -246,10 +250,39 @@ func TestNothingHoldsWithoutEvidence(t *testing.T) {
 }
 
 func TestLivenessFailureDescribesEachNode(t *testing.T) {
-	text := render.English(verdictWithFlaw(t, "deaf", property.Progress, 20*time.Second).Detail)
+	text := render.English(verdictWithFlaw(t, "deaf", property.Liveness, 20*time.Second).Detail)
 	for _, want := range []string{"n1: ", "n4: ", "leader; term", "its voters are n1 and n2"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the failure does not say %q: %s", want, text)
+		}
+	}
+}
+
+// These runs once got a false verdict.
+func TestLivenessIsNeitherBlindNorUnfair(t *testing.T) {
+	const starvedReads = `protocol: paxos, parameters: {reads: index}, links: {delay: 20ms}, until: 26s, liveness: {within: 30s},
+		clients: [{name: r, at: n2, timeout: 1s}, {name: w, at: n1, count: 3}],
+		workload: {random: [{from: 4s, rate: 2/s, mix: {read: 1}, clients: [r]}, {from: 4s, rate: 10/s, mix: {write: 1}, clients: [w1, w2, w3]}]},
+		timeline: [{at: 3s, lead: n1}, {at: 6s, partition: {cut: [n2 -> n1]}, for: 450ms}`
+	lab := newLab(t)
+	for name, test := range map[string]struct {
+		scenario, mutant string
+		want             verdict.Status
+	}{
+		"reads starve under ordinary load": {starvedReads + "]", "paxos-read-index-not-repeated", verdict.Violated},
+		"a restart cures them in time":     {starvedReads + ", {at: 13s, crash: n2, for: 1s}]", "paxos-read-index-not-repeated", verdict.Unknown},
+		"a fault follows an idle time": {`protocol: twopc, links: {delay: 10ms}, until: 210s, liveness: {within: 60s}, timeline: [{at: 200s, crash: n1, for: 1s}],
+			workload: {random: {until: 3s, rate: 10/s, mix: {transaction: 1}}, script: [{at: 205s, client: c1, read: x}]}`, "", verdict.Holds},
+		"clients are far away": {`protocol: raft, links: {client-delay: {uniform: [1ms, 300ms]}}, until: 30s, liveness: {within: 10s},
+			clients: [{timeout: 500ms}], workload: {random: {until: 25s, rate: 2/s}}`, "", verdict.Holds},
+	} {
+		scenario, err := lab.Parse("once", strings.NewReader("{name: once, "+test.scenario+"}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		verdicts := verdictsOf(t, lab, scenario, runner.Options{Seed: 1, Mutant: test.mutant})
+		if v := verdicts[slices.IndexFunc(verdicts, func(v verdict.Verdict) bool { return v.Property == property.Liveness })]; v.Status != test.want {
+			t.Errorf("%s: it is %v: %s", name, v.Status, render.English(v.Detail))
 		}
 	}
 }

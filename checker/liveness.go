@@ -1,0 +1,324 @@
+package checker
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"quorumlab/checker/expect"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/property"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim"
+)
+
+// The rule for liveness is stated in verified.md. A period is a time in which no fault begins or ends. In each, the
+// monitor writes into a ledger what the core (healthy_core.go) has yet to do for its clients (liveness_requests.go) and
+// by itself (liveness_nodes.go). A debt that outlasts the ledger's limit is a violation.
+
+// These constants are times in failure timeouts.
+const (
+	// RecoveryTimeouts is the time within which a core must recover, unless the scenario sets another. It is
+	// long because elections are random and snapshots take many round trips.
+	RecoveryTimeouts = 120
+	// steadyTimeouts is the limit once the core has recovered.
+	steadyTimeouts = 16
+	// trafficTimeouts is the time for which nodes may keep sending what serves nobody.
+	trafficTimeouts = 40
+	// aftermathTimeouts is the time for which a fault or a lost message explains an election or a failed request.
+	aftermathTimeouts = 8
+	// usualTimeouts is the age up to which a debt at the end of a run is ordinary work in progress.
+	usualTimeouts = 4
+)
+
+// These are the numbers of failed requests in a row that rule out chance, within the two limits.
+const recoveryFailures, steadyFailures = 3, 6
+
+// period is what the monitor knows of the time since a fault last began or ended.
+type period struct {
+	start time.Duration
+	// state and core describe the cluster at the last sample. state is nil until they are needed.
+	state *Recording
+	core  core
+	// hasServed is true once the core has served a request. servedAt is when it first did, and servedSlot the last slot
+	// that a node had applied then.
+	hasServed  bool
+	servedAt   time.Duration
+	servedSlot uint64
+	// isRequested is true if a client has sent the core a request.
+	isRequested bool
+	// steadySince is the time since which the core has followed one leader and kept up with it, or sim.Forever.
+	steadySince time.Duration
+	// lossAt is the last time at which the network has lost a message within the core. It is start at first.
+	lossAt time.Duration
+}
+
+// livenessMonitor checks property.Liveness.
+type livenessMonitor struct {
+	period
+	requestTracker
+	nodeTracker
+	run        MonitoredRun
+	guarantees protocols.Guarantees
+	timing     timing
+	// recovery holds all debts of the period. steady holds those that have arisen since steadySince.
+	recovery, steady ledger
+	// traffic holds the debts of nodes that flood their peers, or do not fall silent.
+	traffic ledger
+	// sampledAt is the time of the last sample of the nodes.
+	sampledAt time.Duration
+	// doubt describes a debt of an earlier period that looked like a violation when the next fault came.
+	doubt  i18n.Message
+	result Verdict
+}
+
+// Liveness defines the monitor of property.Liveness. It watches the runs that expect that property or limit the time for
+// recovery. A real cluster's clients report after the run, so there it judges only the time after the last fault.
+func Liveness() MonitorDefinition {
+	return MonitorDefinition{Property: property.Liveness, Rank: RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults}, New: newLivenessMonitor}
+}
+
+func newLivenessMonitor(run MonitoredRun) Monitor {
+	if run.Expect.Liveness == 0 && !run.Expect.Names(property.Liveness) {
+		return nil
+	}
+	m := &livenessMonitor{
+		period: period{steadySince: sim.Forever}, requestTracker: newRequestTracker(run.Setup), nodeTracker: newNodeTracker(run.Setup),
+		run: run, guarantees: guaranteesOf(run.Setup, nil), timing: timingOf(&run),
+		result: Verdict{Property: property.Liveness, Status: verdict.Holds},
+	}
+	m.recovery = ledger{limit: cmp.Or(run.Expect.Liveness, RecoveryTimeouts*m.timing.timeout), failuresMin: recoveryFailures}
+	m.steady = ledger{limit: max(steadyTimeouts*m.timing.timeout, m.timing.settling), failuresMin: steadyFailures}
+	m.traffic = ledger{limit: max(trafficTimeouts*m.timing.timeout, 2*m.timing.settling)}
+	return m
+}
+
+func (m *livenessMonitor) ledgers() [3]*ledger {
+	return [...]*ledger{&m.recovery, &m.steady, &m.traffic}
+}
+
+// CheckStep implements Monitor.
+func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
+	if m.result.Status == verdict.Violated {
+		return
+	}
+	if changedAt := m.run.Faults.changedAt; changedAt > m.start {
+		m.beginPeriod(step, changedAt)
+	} else if changedAt == step.Time { // Several faults may share an instant.
+		m.state = nil
+	}
+	if step.Client.Client != 0 {
+		m.observeClient(&step.Client, step.Time)
+		m.violate(step, m.describeOverdueDebt(step.Time, false))
+	}
+	if step.Stopped != 0 && int(step.Stopped) <= len(m.nodes) {
+		m.forgetNode(step.Stopped)
+	}
+	m.observeNetwork(step)
+	if step.Node != 0 {
+		m.observeNode(view, step)
+	}
+	if step.Time-m.sampledAt >= m.timing.timeout && (!m.run.Real || step.Client.Client != 0) {
+		m.sample(step.Time)
+		m.violate(step, m.describeOverdueDebt(step.Time, false))
+	}
+}
+
+// beginPeriod closes the ledgers when a fault begins or ends.
+func (m *livenessMonitor) beginPeriod(step *sim.Step, now time.Duration) {
+	m.violate(step, m.describeOverdueDebt(now, true))
+	if d, ok := m.recovery.findBinding(&m.core, func(d debt) bool { return d.failures > 0 && m.isSuspicious(d, now) && now-d.since >= m.recovery.limit }); ok {
+		m.doubt = m.describe(d, now)
+	}
+	if d, ok := m.steady.findBinding(&m.core, func(d debt) bool { return d.failures >= recoveryFailures && m.isSuspicious(d, now) }); ok {
+		m.doubt = m.describe(d, now)
+	}
+	m.period = period{start: now, steadySince: sim.Forever, lossAt: now}
+	for _, l := range m.ledgers() {
+		l.debts = nil
+	}
+	m.sampledAt = now
+	m.blockKeys(now)
+}
+
+// currentCore returns the core. While links lose or hold messages, or are very slow, there is none.
+func (m *livenessMonitor) currentCore() *core {
+	if m.state == nil {
+		m.state = m.run.State()
+		m.core = m.state.healthyCore(m.start)
+		isUnusable := m.state.Health.LinksDegraded && !m.state.areLinksMerelySlow(m.start, m.timing.shortest)
+		if isUnusable || m.core.lacksShards && m.guarantees.Owner == nil {
+			m.core = core{}
+		}
+	}
+	return &m.core
+}
+
+// isWatched reports whether a server can run into debt.
+func (m *livenessMonitor) isWatched(id protocols.NodeID) bool {
+	c := m.currentCore()
+	return slices.Contains(c.nodes, id) || slices.Contains(c.quorum, id)
+}
+
+// observeNetwork notices what the scenario's own links lose, and connections that turn out to be broken.
+func (m *livenessMonitor) observeNetwork(step *sim.Step) {
+	from, to := step.Choice.Node, step.Choice.Peer
+	if e, ok := step.Event.(protocols.Disconnected); ok && len(m.run.Faults.spans) > 0 { // Otherwise its peer had not started yet.
+		from, to = e.Peer, step.Node
+	} else if step.Choice.Kind == sim.Lose && step.Done {
+		m.observeLostCall(step.Choice.ID)
+		return
+	} else if step.Choice.Kind != sim.Drop && step.Choice.Kind != sim.Corrupt {
+		return
+	}
+	if m.isWatched(from) && m.isWatched(to) {
+		m.lossAt = step.Time
+		m.steady.cancel(func(d debt) bool { return d.duty == explainFailure })
+	}
+}
+
+// isUndisturbed reports whether nothing could explain an election or a failed request at the given time: the timeouts
+// suit the links and disks, and the core has been steady and has lost no message for long.
+func (m *livenessMonitor) isUndisturbed(at time.Duration) bool {
+	if m.steadySince == sim.Forever || !m.timing.areTimeoutsSufficient(m.largestRequest) || !m.isCoreClosed() {
+		return false
+	}
+	return at >= max(m.steadySince, m.lossAt)+aftermathTimeouts*m.timing.timeout
+}
+
+// isCoreClosed reports whether the clocks of the core are right, and no faulty server can disturb it with messages.
+func (m *livenessMonitor) isCoreClosed() bool {
+	nodes := m.currentCore().nodes
+	w := m.state.World
+	for id := protocols.NodeID(1); int(id) <= m.run.Setup.Servers(); id++ {
+		if slices.Contains(nodes, id) {
+			if w.Nodes[id-1].Clock.Drift != 0 || m.run.Faults.edits[id].Tick != 0 {
+				return false
+			}
+		} else if m.state.isRunning(id) && slices.ContainsFunc(nodes, func(peer protocols.NodeID) bool { return w.Network.Reachable(id, peer) }) {
+			return false
+		}
+	}
+	return len(nodes) > 0
+}
+
+// violate records the first violation. It does nothing if detail is the zero Message.
+func (m *livenessMonitor) violate(step *sim.Step, detail i18n.Message) {
+	if !detail.IsZero() && m.result.Status != verdict.Violated {
+		m.result = m.violation(detail)
+		m.result.Step = step.Number
+	}
+}
+
+// violation returns the verdict on a violation. Unless the scenario is about one, it says what each node waits for.
+func (m *livenessMonitor) violation(detail i18n.Message) Verdict {
+	if cmp.Or(m.run.Expect.Properties[property.Liveness], expect.Holds) == expect.Holds && !m.run.Expect.Waived {
+		detail = i18n.Sentences(detail, m.run.State().describeNodes())
+	}
+	return Verdict{Property: property.Liveness, Status: verdict.Violated, Detail: detail, Exercised: 1}
+}
+
+// describeOverdueDebt describes a debt that has outlasted its limit, or returns the zero Message. isFinal is true at the
+// end of a period.
+func (m *livenessMonitor) describeOverdueDebt(now time.Duration, isFinal bool) i18n.Message {
+	for _, l := range m.ledgers() {
+		if d, ok := l.findBinding(&m.core, func(d debt) bool { return l.isOverdue(d, now, isFinal && l == &m.recovery && d.lastSeen > m.servedAt) }); ok {
+			return i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.calm", "Now", roundTime(now), "Since", roundTime(m.start)))
+		}
+	}
+	return i18n.Message{}
+}
+
+func (m *livenessMonitor) describe(d debt, now time.Duration) i18n.Message {
+	if d.node == anyNode {
+		return d.describe(i18n.New("check.liveness.core"), now)
+	}
+	return d.describe(i18n.Plain(m.run.Setup.Name(d.node)), now)
+}
+
+// isSuspicious reports whether a debt is more than work in progress, chance, or a failure before the core's recovery.
+func (m *livenessMonitor) isSuspicious(d debt, now time.Duration) bool {
+	if d.duty == fallSilent { // Backoffs make the last retries rare.
+		return now-d.since >= m.steady.limit
+	}
+	if d.failures == 0 {
+		return now-d.since >= usualTimeouts*m.timing.timeout
+	}
+	observed := d.lastSeen - d.since
+	return (d.failures > 1 && observed >= 2*m.timing.timeout || observed >= m.recovery.limit) && d.lastSeen > m.servedAt
+}
+
+// hasRecovered reports whether the period has shown that the core works: it has served a request, which all its nodes
+// have applied. Without requests it must have kept one leader for a while.
+func (m *livenessMonitor) hasRecovered(now time.Duration) bool {
+	return len(m.currentCore().quorum) > 0 && (m.hasServed || !m.hasClients && m.run.Setup.Protocol.HasLeader()) &&
+		!slices.ContainsFunc(m.core.nodes, func(id protocols.NodeID) bool {
+			n := &m.nodes[id-1]
+			if m.hasServed {
+				return n.applied < m.servedSlot && !m.run.Real && m.mustReplicate()
+			}
+			return !m.hasKeptLeader(n, now)
+		})
+}
+
+// Verdicts implements Monitor.
+func (m *livenessMonitor) Verdicts() []Verdict {
+	if m.result.Status == verdict.Violated {
+		return []Verdict{m.result}
+	}
+	// The last sample must leave no trace, because the run may go on.
+	final := *m
+	final.nodes = slices.Clone(m.nodes)
+	final.keys = nil
+	final.sent = slices.Clone(m.sent)
+	for _, l := range final.ledgers() {
+		l.debts = slices.Clone(l.debts)
+	}
+	now := m.run.State().Duration
+	final.sample(now)
+	if detail := final.describeOverdueDebt(now, true); !detail.IsZero() {
+		return []Verdict{m.violation(detail)}
+	}
+	if why := final.whyUnknown(now); !why.IsZero() {
+		return []Verdict{{Property: property.Liveness, Status: verdict.Unknown, Detail: why}}
+	}
+	return []Verdict{{Property: property.Liveness, Status: verdict.Holds, Exercised: 1}}
+}
+
+// unfinishedID is the ID of the message that says that a longer run would decide liveness.
+const unfinishedID = "check.liveness.unfinished"
+
+// IsUnfinished reports whether v is unknown because the run has ended while the core still owed something.
+func IsUnfinished(v Verdict) bool { return v.Status == verdict.Unknown && v.Detail.Has(unfinishedID) }
+
+// whyUnknown says why a run without a violation does not show liveness, or returns the zero Message if it does.
+func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
+	for _, l := range m.ledgers() {
+		if d, ok := l.findBinding(&m.core, func(d debt) bool { return m.isSuspicious(d, now) }); ok {
+			return i18n.Sentences(m.describe(d, now), i18n.New(unfinishedID))
+		}
+	}
+	switch {
+	case !m.doubt.IsZero():
+		return i18n.Sentences(m.doubt, i18n.New("check.liveness.interrupted"))
+	case m.state.Health.LinksDegraded:
+		return i18n.New("check.liveness.links-degraded")
+	case len(m.core.quorum) == 0:
+		return i18n.New("check.liveness.no-quorum", "From", m.start)
+	case m.hasRecovered(now):
+		return i18n.Message{}
+	case m.hasClients && !m.isRequested:
+		return i18n.New("check.liveness.no-request", "From", m.start)
+	}
+	return i18n.Sentences(i18n.New("check.liveness.not-recovered", "From", m.start), i18n.New(unfinishedID))
+}
+
+// HasRecovered reports whether the run checks liveness, and that would hold if the run ended now.
+func (r *Recorder) HasRecovered() bool {
+	return slices.ContainsFunc(r.monitors[RankTiming], func(m Monitor) bool {
+		liveness, ok := m.(*livenessMonitor)
+		return ok && liveness.hasRecovered(r.world.Now) && liveness.Verdicts()[0].Status == verdict.Holds
+	})
+}

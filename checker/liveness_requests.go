@@ -1,0 +1,369 @@
+package checker
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/checker/expect"
+	"quorumlab/protocols"
+	"quorumlab/protocols/external"
+	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/kv"
+	"quorumlab/sim"
+)
+
+// latenciesPerRequest is the number of commit latencies that a request may take in an idle cluster.
+const latenciesPerRequest = 4
+
+// attempt is a client's request at one node.
+type attempt struct {
+	operation int
+	command   protocols.Command
+	// keys holds the keys that the command locks. It is nil unless the protocol is sharded.
+	keys  []string
+	node  protocols.NodeID
+	start time.Duration
+	// backlog is the result of livenessMonitor.backlog at its start.
+	backlog time.Duration
+	// refusal is the node's reason, or "" if it has given none.
+	refusal string
+	// isOwed is true if the core must serve the request.
+	isOwed bool
+	// isContended is true if another request may hold one of its locks.
+	isContended bool
+	isRetry     bool
+	isOpen      bool
+}
+
+// keyUse describes the requests that have locked a key.
+type keyUse struct {
+	// operation is the last of them that has ended, and lockedUntil the time by which they must have released the key.
+	operation   int
+	lockedUntil time.Duration
+	// othersUntil is that time for the requests before operation, which its retries may still meet.
+	othersUntil time.Duration
+	// mayBeBlocked is true if one of them may wait for a node outside the core.
+	mayBeBlocked bool
+}
+
+// requestTracker is what the monitor of liveness knows of the clients.
+type requestTracker struct {
+	// attempts holds the latest attempt of client i at index i-1.
+	attempts []attempt
+	keys     map[string]*keyUse
+	// busyUntil is when the links and disks would have carried all requests so far, one after another.
+	busyUntil time.Duration
+	// abandonedUntil is when the requests that clients have given up would be done, at one commit latency each.
+	abandonedUntil time.Duration
+	// openWork is the sum of the commit latencies of the open requests.
+	openWork time.Duration
+	// requestedAt is the time of the last request, and largestRequest the size of the largest, in bytes.
+	requestedAt    time.Duration
+	largestRequest int
+	// hasClients is true if any operation is planned.
+	hasClients bool
+}
+
+func newRequestTracker(setup *sim.Setup) requestTracker {
+	return requestTracker{
+		attempts: make([]attempt, len(setup.Clients)), keys: map[string]*keyUse{},
+		hasClients: slices.ContainsFunc(setup.Clients, func(c sim.Client) bool { return len(c.Script) > 0 }),
+	}
+}
+
+// observeClient records that a client has begun, repeated or ended an operation.
+func (m *livenessMonitor) observeClient(c *sim.ClientStep, now time.Duration) {
+	if int(c.Client) > len(m.attempts) {
+		return
+	}
+	a := &m.attempts[c.Client-1]
+	if a.isOpen {
+		if c.Returned && c.Reason != sim.TimedOut {
+			a.refusal = c.Reason
+		}
+		m.endAttempt(c.Client, a, c.Outcome == sim.OK || isAnswer(a), now)
+	}
+	if c.Returned {
+		m.settle(obligation{duty: serveRetry, subject: uint64(c.Client)})
+	} else {
+		m.beginAttempt(c, now)
+	}
+}
+
+// isAnswer reports whether the refusal of an attempt is all that a healthy cluster could say.
+func isAnswer(a *attempt) bool {
+	_, isChange := a.command.(protocols.Reconfigure) // Aborted then says that the settings do not allow these members.
+	return a.refusal == protocols.Declined || isChange && a.refusal == protocols.Aborted
+}
+
+func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
+	a := &m.attempts[c.Client-1]
+	*a = attempt{operation: c.Operation, command: c.Command, node: c.Node, start: now, backlog: m.backlog(now), isRetry: !c.Invoked}
+	if m.run.Setup.Protocol.Sharded {
+		a.keys = keysOf(c.Command)
+	}
+	for _, key := range a.keys {
+		if m.keys[key] == nil {
+			m.keys[key] = &keyUse{}
+		}
+		use := m.keys[key]
+		a.isContended = a.isContended || now < use.othersUntil || now < use.lockedUntil && use.operation != a.operation
+		for i := range m.attempts {
+			if other := &m.attempts[i]; other.isOpen && slices.Contains(other.keys, key) {
+				a.isContended, other.isContended = true, true
+			}
+		}
+	}
+	a.isOpen = true
+	a.isOwed = now >= m.start && m.isOwed(c.Client, a)
+	for _, key := range a.keys {
+		m.keys[key].mayBeBlocked = m.keys[key].mayBeBlocked || !a.isOwed
+	}
+	m.busyUntil = min(max(m.busyUntil, now)+m.timing.occupancyOf(sizeOf(c.Command)), now+m.recovery.limit/2)
+	m.openWork += m.timing.latencyOf(sizeOf(c.Command))
+	m.requestedAt = now
+	m.largestRequest = max(m.largestRequest, sizeOf(c.Command))
+}
+
+// backlog returns for how long a new request may have to wait behind others. Either the links and disks are full, or
+// the protocol works on one request at a time. The speed of real links and disks is not known.
+func (m *livenessMonitor) backlog(now time.Duration) time.Duration {
+	if m.run.Real {
+		return 0
+	}
+	return max(m.busyUntil-now, m.openWork+max(0, m.abandonedUntil-now))
+}
+
+// isOwed reports whether the core must serve an attempt of a client.
+func (m *livenessMonitor) isOwed(id protocols.ClientID, a *attempt) bool {
+	c, setup := m.currentCore(), m.run.Setup
+	client := &setup.Clients[id-1]
+	isInCore := func(id protocols.NodeID) bool { return slices.Contains(c.nodes, id) }
+	switch command := a.command.(type) {
+	case protocols.TransferLeadership:
+		return false
+	case protocols.Reconfigure:
+		return isInCore(a.node) && len(selectNodes(command.Members, isInCore)) == len(command.Members)
+	}
+	switch {
+	case a.node == 0, client.Place != 0 && !reachEachOther(m.state.World, client.Place, a.node):
+		return false
+	case client.Timeout < time.Duration(m.guarantees.ServingTicks)*setup.Tick:
+		return false
+	case int(a.node) > setup.Servers(): // An application chooses its server.
+		return len(c.nodes) > 0 && m.state.isRunning(a.node) && !m.state.IsImpaired(a.node) && m.state.isConnectedToAll(a.node, c.nodes)
+	case c.lacksShards:
+		isOutOfReach := func(key string) bool { return m.keys[key].mayBeBlocked || !isInCore(m.guarantees.Owner(key)) }
+		canDecide := m.guarantees.CanDecide == nil || m.guarantees.CanDecide(c.nodes)
+		return isInCore(a.node) && canDecide && !slices.ContainsFunc(a.keys, isOutOfReach)
+	}
+	return m.isWatched(a.node)
+}
+
+// observeLostCall records that the network has lost a client's request or its reply.
+func (m *livenessMonitor) observeLostCall(call uint64) {
+	m.currentCore()
+	for i := range m.attempts {
+		if m.state.World.Clients[i].Call == call {
+			m.attempts[i].isOwed = false
+		}
+	}
+}
+
+func (m *livenessMonitor) endAttempt(client protocols.ClientID, a *attempt, isServed bool, now time.Duration) {
+	a.isOpen = false
+	latency := m.timing.latencyOf(sizeOf(a.command))
+	m.openWork -= latency
+	lockedUntil := now + m.timing.timeout + latenciesPerRequest*latency
+	if !isServed && a.refusal == "" {
+		lockedUntil = now + m.steady.limit
+		m.abandonedUntil = min(max(m.abandonedUntil, now)+latency, now+m.recovery.limit/2)
+	}
+	for _, key := range a.keys {
+		use := m.keys[key]
+		if use.operation != a.operation {
+			use.othersUntil = use.lockedUntil
+		}
+		use.operation = a.operation
+		use.lockedUntil = max(use.lockedUntil, lockedUntil)
+	}
+	isUnanswerable := a.refusal == protocols.Unsupported || a.refusal == protocols.SessionExpired && a.isRetry
+	if a.start < m.start || isUnanswerable {
+		return
+	}
+	m.checkWait(a, isServed, now)
+	_, isTransfer := a.command.(protocols.TransferLeadership)
+	if isServed && !isTransfer && (a.isOwed || m.isWatched(a.node)) {
+		m.serve(m.dutyOf(a.command), a.node, now)
+	} else if a.isOwed {
+		m.blame(client, a, now)
+	}
+}
+
+// checkWait judges a client that is more patient than the time limit, and so causes no series of failures. One request that is
+// never answered may have been lost in an election, so it proves nothing if the core serves others.
+func (m *livenessMonitor) checkWait(a *attempt, isServed bool, now time.Duration) {
+	since, limit := m.startOfOutage(a.start), m.recovery.limit
+	if !a.isOwed || a.start < m.start || now-since < limit || now-a.start < limit/2+latenciesPerRequest*a.backlog {
+		return
+	}
+	if !m.mustServe(a.node) || m.state.Health.LinksDegraded {
+		return
+	}
+	if isServed || !m.hasServed {
+		m.recovery.owe(obligation{duty: answerInTime, node: a.node}, since, now)
+	} else {
+		d := m.recovery.owe(obligation{duty: m.dutyOf(a.command), node: a.node}, since, now)
+		d.failures = max(d.failures, 1)
+	}
+}
+
+// mustServe reports whether a node that gets an owed request must serve it itself: it is in the core, or is an application.
+func (m *livenessMonitor) mustServe(id protocols.NodeID) bool {
+	return slices.Contains(m.currentCore().nodes, id) || int(id) > m.run.Setup.Servers()
+}
+
+// blame records a failed attempt. If it has a cause, the core must still serve some request of its kind.
+func (m *livenessMonitor) blame(client protocols.ClientID, a *attempt, now time.Duration) {
+	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().nodes, a.node)
+	if m.state.Health.LinksDegraded || !m.isOwed(client, a) {
+		return
+	}
+	if !m.hasCause(a, now) {
+		m.fail(obligation{duty: duty, node: a.node}, a.start, now)
+		if isInCore {
+			m.fail(obligation{duty: serveRetry, subject: uint64(client)}, a.start, now)
+			if !a.isContended && m.isUndisturbed(a.start) {
+				m.steady.owe(obligation{duty: explainFailure, node: a.node}, a.start, now)
+			}
+		}
+	}
+	if m.mustServe(a.node) {
+		m.isRequested = true
+		m.recovery.owe(obligation{duty: duty, node: anyNode}, m.startOfOutage(a.start), now).failures++
+	}
+}
+
+// hasCause reports whether a correct node may fail an attempt while the core serves others.
+func (m *livenessMonitor) hasCause(a *attempt, now time.Duration) bool {
+	_, isChange := a.command.(protocols.Reconfigure)
+	backlog := max(a.backlog, m.backlog(now))
+	isLeader := int(a.node) <= len(m.nodes) && m.nodes[a.node-1].leader == a.node && m.nodes[a.node-1].leaderSince < a.start
+	switch {
+	case isChange, a.refusal == protocols.NotLeader && !isLeader, m.guarantees.ServesOnlyAtLeader:
+		return true // A protocol need not forward requests.
+	case a.isRetry && m.run.Expect.Properties["ac1"] == expect.Any:
+		return true // The first attempt may have both committed and aborted, and then no answer is true.
+	case len(m.state.Health.FaultyMTUs) > 0:
+		return true // The node may need a large message from a leader that has not noticed its fault.
+	case a.refusal == "":
+		return now-a.start < backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(sizeOf(a.command)) // The client gave up too soon.
+	}
+	return a.isContended || backlog > m.timing.timeout
+}
+
+// startOfOutage returns the time from which a failure of a request that began at the given time counts. One soon after a
+// fault continues that fault's outage, unless the core has served since.
+func (m *livenessMonitor) startOfOutage(start time.Duration) time.Duration {
+	if !m.hasServed && start < m.start+m.recovery.limit/2 {
+		return m.start
+	}
+	return start
+}
+
+// fail records a request that began at the time start, and has not been served.
+func (m *livenessMonitor) fail(o obligation, start, now time.Duration) {
+	m.recovery.owe(o, m.startOfOutage(start), now).failures++
+	if start >= m.steadySince {
+		m.steady.owe(o, start, now).failures++
+	}
+}
+
+// serve records that a node has served a request.
+func (m *livenessMonitor) serve(duty duty, node protocols.NodeID, now time.Duration) {
+	m.settle(obligation{duty: duty, node: node})
+	m.settle(obligation{duty: duty, node: anyNode})
+	if duty == serveConnection || duty == serveChange {
+		return
+	}
+	m.isRequested = true
+	m.lastServedAt = now
+	if !m.hasServed {
+		m.hasServed = true
+		m.servedAt = now
+		m.servedSlot = m.newestSlot()
+	}
+}
+
+func (m *livenessMonitor) settle(o obligation) {
+	m.recovery.settle(o)
+	m.steady.settle(o)
+}
+
+// dutyOf returns the duty to serve a command.
+func (m *livenessMonitor) dutyOf(command protocols.Command) duty {
+	switch c := command.(type) {
+	case protocols.Reconfigure:
+		return serveChange
+	case kv.Command:
+		if c.Op == kv.Get {
+			return serveRead
+		} else if c.Op == kv.CAS {
+			return serveSwap
+		}
+	case kv.Transaction:
+		owner := m.guarantees.Owner
+		if owner != nil && slices.ContainsFunc(c.Commands, func(part kv.Command) bool { return owner(part.Key) != owner(c.Commands[0].Key) }) {
+			return serveTransaction
+		}
+		if !slices.ContainsFunc(c.Commands, func(part kv.Command) bool { return part.Op != kv.Get }) {
+			return serveRead
+		}
+	case external.Request:
+		switch maelstrom.ParseHeader(string(c)).Type {
+		case "read":
+			return serveRead
+		case "cas":
+			return serveSwap
+		}
+	}
+	for _, mtu := range m.run.Faults.faultyMTUs {
+		if uint64(sizeOf(command)) > mtu {
+			return serveLargeWrite
+		}
+	}
+	return serveWrite
+}
+
+// keysOf returns the keys that a command reads or writes.
+func keysOf(command protocols.Command) (keys []string) {
+	switch c := command.(type) {
+	case kv.Command:
+		keys = append(keys, c.Key)
+	case kv.Transaction:
+		for _, part := range c.Commands {
+			keys = append(keys, part.Key)
+		}
+	}
+	return keys
+}
+
+// sizeOf returns the approximate size of a command in bytes, or 0 if it does not say.
+func sizeOf(command protocols.Command) int {
+	if sized, ok := command.(protocols.Sized); ok {
+		return sized.Size()
+	}
+	return 0
+}
+
+// blockKeys records that a fault may have interrupted the transactions that held locks at the given time.
+func (t *requestTracker) blockKeys(now time.Duration) {
+	for _, use := range t.keys {
+		use.mayBeBlocked = use.mayBeBlocked || now < use.lockedUntil
+	}
+	for i := range t.attempts {
+		for _, key := range t.attempts[i].keys {
+			t.keys[key].mayBeBlocked = t.keys[key].mayBeBlocked || t.attempts[i].isOpen
+		}
+	}
+}

@@ -1,0 +1,166 @@
+// Package flow limits the data that a node has sent and that is not acknowledged yet, like the type
+// Inflights of etcd's Raft library. Without a limit, heartbeats wait behind data in a full link.
+//
+// No fixed limit suits both a thin and a fast link. The limit therefore follows the measured round
+// trips, as in TCP Vegas: it is what the path delivers in a fraction of the failure timeout. Safety
+// never depends on it. Light traffic is not measured, so that it adds few states to a model.
+package flow
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// EntryOverhead is the approximate size of a log entry on the wire, without its command.
+	EntryOverhead = 48
+	// minLimit is the limit, in bytes, for a path that is slow or not measured yet.
+	minLimit = 8 << 10
+	// maxGrowth is the factor by which the limit may exceed what the path has been seen to carry.
+	maxGrowth = 4
+	// lightLoad is the number of bytes in flight up to which a round trip cannot raise the limit.
+	lightLoad = minLimit / maxGrowth
+	// maxBatchBytes keeps a message within a frame of the transport.
+	maxBatchBytes = 256 << 10
+)
+
+// Window tracks the unacknowledged messages on one path. The zero value is an empty window. The
+// parameter timeout of its methods is the time after which nodes suspect a silent peer.
+type Window struct {
+	// InFlight lists the unacknowledged messages, oldest first. The smallest window holds up to 171.
+	InFlight []Message `cost:"171"`
+	// Bytes is their total size.
+	Bytes int
+	// Limit is the value of Bytes at which the window is full, if that is more than minLimit.
+	Limit int
+	// RoundTrip is the latest measured round trip, or 0.
+	RoundTrip time.Duration
+	// BaseRoundTrip is the round trip of a message that does not wait behind others.
+	BaseRoundTrip time.Duration
+}
+
+// Message is an unacknowledged message.
+type Message struct {
+	// ID is what its acknowledgement names, such as the index of its last entry.
+	ID uint64
+	// Bytes is its size.
+	Bytes int
+	// Load is the number of bytes in flight just after it was sent, or 0 if the load was light.
+	Load int
+	// SentAt is the time at which it was sent, or 0 if the load was light.
+	SentAt time.Duration
+}
+
+// IsFull reports whether the sender must wait. A window that is not full takes a message of any size.
+func (w *Window) IsFull() bool { return w.Bytes >= max(w.Limit, minLimit) }
+
+// BatchBytes returns the size at which a message should take no more entries. The receiver hears
+// nothing while a message is being transmitted, so that must take much less than the timeout.
+func (w *Window) BatchBytes() int { return min(max(w.Limit, minLimit)/2, maxBatchBytes) }
+
+// Add records that a message has been sent.
+func (w *Window) Add(now time.Duration, id uint64, bytes int) {
+	w.Bytes += bytes
+	m := Message{ID: id, Bytes: bytes}
+	if w.Bytes > lightLoad {
+		m.Load = w.Bytes
+		m.SentAt = now
+	}
+	w.InFlight = append(w.InFlight, m)
+}
+
+// AckThrough removes the messages with IDs up to id. It is for IDs that never decrease.
+func (w *Window) AckThrough(now time.Duration, id uint64, timeout time.Duration) {
+	count := 0
+	for count < len(w.InFlight) && w.InFlight[count].ID <= id {
+		count++
+	}
+	w.ackOldest(now, count, timeout)
+}
+
+// Ack removes the message with the given ID, if there is one. It also removes the older messages,
+// which have arrived or are lost.
+func (w *Window) Ack(now time.Duration, id uint64, timeout time.Duration) {
+	at := slices.IndexFunc(w.InFlight, func(m Message) bool { return m.ID == id })
+	w.ackOldest(now, at+1, timeout)
+}
+
+// AckOnly removes only the message with the given ID, if there is one. It is for messages that take
+// different paths.
+func (w *Window) AckOnly(now time.Duration, id uint64, timeout time.Duration) {
+	at := slices.IndexFunc(w.InFlight, func(m Message) bool { return m.ID == id })
+	if at < 0 {
+		return
+	}
+	m := w.InFlight[at]
+	if at > 0 {
+		m.Load = 0 // It has overtaken a part of its load, so its round trip says nothing about that.
+	}
+	copy(w.InFlight[1:], w.InFlight[:at])
+	w.InFlight[0] = m
+	w.ackOldest(now, 1, timeout)
+}
+
+// ackOldest removes the oldest count messages, and measures their round trips.
+func (w *Window) ackOldest(now time.Duration, count int, timeout time.Duration) {
+	for _, m := range w.InFlight[:count] {
+		w.Bytes -= m.Bytes
+		if m.Load > 0 {
+			w.adaptLimit(m, max(now-m.SentAt, 1), timeout)
+		}
+	}
+	if count == len(w.InFlight) {
+		w.InFlight = w.InFlight[:0] // The next message needs no allocation.
+	} else {
+		w.InFlight = w.InFlight[count:]
+	}
+}
+
+// adaptLimit sets the limit, given that the path has delivered m.Load bytes within roundTrip.
+func (w *Window) adaptLimit(m Message, roundTrip, timeout time.Duration) {
+	w.RoundTrip = min(roundTrip, 2*timeout) // A longer one comes from an outage.
+	if m.Load-m.Bytes <= lightLoad || roundTrip < w.BaseRoundTrip {
+		w.BaseRoundTrip = roundTrip
+	}
+	target := w.targetRoundTrip(timeout)
+	limit := int(float64(m.Load) * min(float64(target)/float64(roundTrip), maxGrowth))
+	if roundTrip > target || limit > w.Limit { // A prompt reply under a low load says nothing against the limit.
+		w.Limit = limit
+	}
+}
+
+// targetRoundTrip returns the round trip that a full window should have. The base counts twice,
+// because a message may have to wait for an earlier fsync before its own.
+func (w *Window) targetRoundTrip(timeout time.Duration) time.Duration {
+	return min(2*w.BaseRoundTrip+timeout/4, timeout)
+}
+
+// Clear forgets the messages in flight, because they are known to have left the path.
+func (w *Window) Clear() {
+	w.InFlight = w.InFlight[:0]
+	w.Bytes = 0
+}
+
+// ResendDelay returns how long a sender should wait before it repeats an unacknowledged message, so
+// that the first copy has left the path. It is 0 if only a few bytes are in flight.
+func (w *Window) ResendDelay(timeout time.Duration) time.Duration {
+	expected := timeout
+	if w.RoundTrip > 0 {
+		expected = max(w.RoundTrip, w.targetRoundTrip(timeout))
+	}
+	return min(2*expected, MaxTransmission(w.Bytes))
+}
+
+// MaxTransmission returns how long the given number of bytes occupy the thinnest link that the
+// protocols allow for, which carries about 5 KB/s. It rounds down to a tenth of a second.
+func MaxTransmission(bytes int) time.Duration {
+	return time.Duration(bytes/512) * 100 * time.Millisecond
+}
+
+// IsBusy reports whether enough is in flight to hold up other messages on a thin link.
+func (w *Window) IsBusy() bool { return w.Bytes > lightLoad }
+
+// IsOnTime reports whether the path is busy, and its newest message is not late yet.
+func (w *Window) IsOnTime(now time.Duration) bool {
+	return w.IsBusy() && (now-w.InFlight[len(w.InFlight)-1].SentAt).Abs() < 2*w.RoundTrip
+}

@@ -1,0 +1,233 @@
+package paxos
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
+)
+
+// A full link must carry new data, not copies of what waits in it. Otherwise an overload outlasts its
+// cause (Bronson et al., "Metastable failures in distributed systems", HotOS 2021).
+//
+//   - The leader sends each peer the log as fast as that peer's window allows, so a thin link holds
+//     up no other.
+//   - Each node limits the writes that it has submitted (client.go).
+//   - Much data is repeated only when the first copy has left the link. A leader knows that when the
+//     peer answers a later heartbeat. Other nodes wait longer after each copy.
+
+// Peer is what a leader has sent to one other node.
+type Peer struct {
+	// Next is the first slot that has not been sent to the node.
+	Next uint64
+	// Window holds the unacknowledged messages with values, each under the last slot sent by then.
+	Window flow.Window
+	// Round is the round of heartbeats that preceded the last of those messages, if they are large.
+	Round uint64
+	// Age counts the heartbeat intervals since that message.
+	Age uint64
+}
+
+// recordSent records that the leader has sent the peer p a message with values of the given size.
+func (n *Node) recordSent(now time.Duration, p *Peer, bytes int) {
+	p.Window.Add(now, p.Next-1, bytes)
+	if flow.MaxTransmission(p.Window.Bytes) > 0 {
+		p.Round = n.Proposer.Round
+		p.Age = 0
+	}
+}
+
+// sendBacklog sends n.Nodes[to] the slots that it has not been sent, as far as its window allows. An
+// acceptor gets proposals, and any other node gets the values once they are chosen.
+func (n *Node) sendBacklog(now time.Duration, to int, out *protocols.Effects) {
+	p := &n.Proposer.Peers[to]
+	if p.Next < n.Log.First {
+		p.Next = n.Chosen + 1 // The node will ask for a snapshot.
+	}
+	for to != n.Position && p.Next < n.Proposer.Next && !p.Window.IsFull() {
+		var values []protocols.Record
+		switch {
+		case n.isMember(to, p.Next):
+			values = n.batchFrom(p.Next, p.Window.BatchBytes(), func(uint64) bool { return true })
+			out.Send(n.Nodes[to], n.newAccept(p.Next, values))
+		case p.Next <= n.Chosen:
+			m := n.newLearn(p.Next, n.Chosen, p.Window.BatchBytes())
+			values = m.Values
+			m.Chosen = p.Next + uint64(len(values)) - 1 // The node need not ask for the rest.
+			out.Send(n.Nodes[to], m)
+		default:
+			return
+		}
+		p.Next += uint64(len(values))
+		n.recordSent(now, p, wireSize(values))
+	}
+}
+
+// batchFrom returns the proposed values for one Accept that begins at the slot first. It ends at maxBytes,
+// at a slot that is not wanted, or where the configuration changes.
+func (n *Node) batchFrom(first uint64, maxBytes int, isWanted func(slot uint64) bool) (values []protocols.Record) {
+	last := min(n.Proposer.Next-1, first+uint64(n.Options.MaxBatchSize)-1, n.lastProposableSlot(n.configurationAt(first)))
+	for slot, bytes := first, 0; slot <= last && bytes < maxBytes && isWanted(slot); slot++ {
+		value := n.Log.entryAt(slot).Value
+		values = append(values, value)
+		bytes += flow.EntryOverhead + sizeOf(value)
+	}
+	return values
+}
+
+// wireSize returns the approximate size of a message with the given values.
+func wireSize(values []protocols.Record) (bytes int) {
+	for _, value := range values {
+		bytes += flow.EntryOverhead + sizeOf(value)
+	}
+	return bytes
+}
+
+// resendAccepts proposes the undecided slots again to the acceptors that have not voted for them. It
+// runs once per heartbeat interval.
+func (n *Node) resendAccepts(now time.Duration, out *protocols.Effects) {
+	proposer := &n.Proposer
+	for i := range proposer.Open {
+		proposer.Open[i].Age++
+	}
+	for to := range proposer.Peers {
+		p := &proposer.Peers[to]
+		delay := p.Window.ResendDelay(n.Options.electionTimeout())
+		if delay > 0 {
+			p.Age++
+			if proposer.AckedRound[to] <= p.Round || n.Options.duration(p.Age) < delay {
+				continue // The values may still wait in the link, or for the peer's disk.
+			}
+			p.Window.Clear()
+			p.Next = max(p.Next, n.Chosen+1) // The node will ask for the chosen values.
+		}
+		if to != n.Position {
+			n.resendTo(now, to, out)
+			n.sendBacklog(now, to, out)
+		}
+	}
+}
+
+// resendTo repeats the proposals that n.Nodes[to] has not accepted within a heartbeat interval.
+func (n *Node) resendTo(now time.Duration, to int, out *protocols.Effects) {
+	p := &n.Proposer.Peers[to]
+	isMissing := func(slot uint64) bool {
+		open := &n.Proposer.Open[slot-n.Chosen-1]
+		return slot < p.Next && open.Age > 1 && !open.Chosen && open.Votes&bit(to) == 0 && n.isMember(to, slot)
+	}
+	for slot := n.Chosen + 1; slot < p.Next && !p.Window.IsFull(); {
+		values := n.batchFrom(slot, p.Window.BatchBytes(), isMissing)
+		if len(values) > 0 {
+			out.Send(n.Nodes[to], n.newAccept(slot, values))
+			n.recordSent(now, p, wireSize(values))
+		}
+		slot += max(uint64(len(values)), 1)
+	}
+}
+
+// announce sends each of the receivers the message that build returns for the last chosen slot. A peer is
+// told only of the slots that it has been sent, or it would ask for those that wait for its window.
+func (n *Node) announce(receivers uint64, build func(chosen uint64) protocols.Message, out *protocols.Effects) {
+	for to := range n.Proposer.Peers {
+		if next := n.Proposer.Peers[to].Next; to != n.Position && receivers&bit(to) != 0 && next <= n.Chosen {
+			out.Send(n.Nodes[to], build(next-1))
+			receivers &^= bit(to)
+		}
+	}
+	n.broadcast(receivers, build(n.Chosen), out)
+}
+
+// Subject says what a peer has asked for: a promise, chosen values, or a part of a snapshot.
+type Subject struct {
+	// Ballot is the ballot of the promise, or 0.
+	Ballot Ballot
+	// Slot is the first slot of the votes or values, or the last slot of the snapshot.
+	Slot uint64
+	// Part is the number of the snapshot's part, from 1, or 0.
+	Part uint32
+}
+
+// LargeReply is the last large reply to a peer, which repeats its request until the reply arrives.
+type LargeReply struct {
+	// To is the index of the peer in Node.Nodes.
+	To int
+	// Subject is what the peer has asked for.
+	Subject Subject
+	// Window holds the reply until the peer asks for something else, and sets the size of the next.
+	Window flow.Window
+	// Round is the round of heartbeats that preceded the last copy, if this node led then.
+	Round uint64
+	// Age counts the heartbeat intervals since the first copy.
+	Age uint64
+	// ResendAge is the Age from which a node that does not lead may send the next copy.
+	ResendAge uint64
+	// Idle counts the heartbeat intervals since the last request.
+	Idle uint64
+}
+
+// largeReplyTo returns the last large reply to n.Nodes[to], or nil.
+func (n *Node) largeReplyTo(to int) *LargeReply {
+	for i := range n.LargeReplies {
+		if n.LargeReplies[i].To == to {
+			return &n.LargeReplies[i]
+		}
+	}
+	return nil
+}
+
+// replyBytes returns the size at which a reply to n.Nodes[to] takes no more chosen values.
+func (n *Node) replyBytes(to int) int {
+	if r := n.largeReplyTo(to); r != nil {
+		return r.Window.BatchBytes()
+	}
+	return new(flow.Window).BatchBytes()
+}
+
+// admitReply reports whether a reply of the given size may be sent to n.Nodes[to], and records it if so. It
+// may not while an earlier copy can still be in the link.
+func (n *Node) admitReply(now time.Duration, to int, subject Subject, bytes int) bool {
+	transmission := flow.MaxTransmission(bytes)
+	if transmission == 0 {
+		return true
+	}
+	if n.largeReplyTo(to) == nil {
+		n.LargeReplies = append(n.LargeReplies, LargeReply{To: to})
+	}
+	r, proposer := n.largeReplyTo(to), &n.Proposer
+	r.Idle = 0
+	switch {
+	case r.Subject != subject:
+		r.Window.Ack(now, 0, n.Options.electionTimeout())
+		r.Window.Add(now, 0, bytes)
+		r.Subject = subject
+		r.Age = 0
+	case proposer.Stage >= Recovering && r.Round <= proposer.Round:
+		if proposer.AckedRound[to] <= r.Round {
+			return false
+		}
+	case r.Age < r.ResendAge:
+		return false
+	}
+	r.Round = proposer.Round
+	pause := n.Options.duration(r.Age) + max(n.Options.electionTimeout()/2, 2*r.Window.RoundTrip)
+	r.ResendAge = r.Age + n.Options.intervals(min(pause, transmission))
+	return true
+}
+
+// isLinkBusy reports whether the leader's heartbeats to n.Nodes[to] wait behind data, so that its silence means
+// nothing yet.
+func (n *Node) isLinkBusy(now time.Duration, to int) bool {
+	r := n.largeReplyTo(to)
+	isReplyInLink := r != nil && r.Window.IsBusy() && n.Proposer.AckedRound[to] <= r.Round && r.Age <= n.receiverTimeout()
+	return isReplyInLink || n.Proposer.Peers[to].Window.IsOnTime(now)
+}
+
+// largeRepliesOnTick forgets the replies to the peers that have stopped asking.
+func (n *Node) largeRepliesOnTick() {
+	for i := range n.LargeReplies {
+		n.LargeReplies[i].Age++
+		n.LargeReplies[i].Idle++
+	}
+	n.LargeReplies = slices.DeleteFunc(n.LargeReplies, func(r LargeReply) bool { return r.Idle > 2*n.transferTimeout() })
+}

@@ -1,0 +1,140 @@
+package quorumstore
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/internal/flow"
+	"quorumlab/protocols/internal/queue"
+	"quorumlab/protocols/kv"
+)
+
+// If operations wait in full links until they time out, and are repeated meanwhile, the links carry
+// nothing of use. A coordinator therefore starts only as many operations as its window allows. Other
+// requests wait in its backlog, where they can still be refused.
+
+// QueuedRequest is a client's request that waits for room in the coordinator's window.
+type QueuedRequest struct {
+	// Requested is the request. Its command is a kv.Command.
+	Requested protocols.Requested
+	// QueuedAt is the time at which it arrived.
+	QueuedAt time.Duration
+}
+
+// Transmission records that an operation has sent a message while the links were busy.
+type Transmission struct {
+	// To is the receiver.
+	To protocols.NodeID
+	// HintFor is as in Store.
+	HintFor protocols.NodeID
+	// IsStore is true for a Store, and false for a Fetch.
+	IsStore bool
+	// Tick is the age that the operation had at the last copy.
+	Tick uint64
+}
+
+// duration returns the length of the given number of ticks.
+func (s *Settings) duration(ticks uint64) time.Duration { return time.Duration(ticks) * s.Tick }
+
+// latencyMax returns the longest time that operations should take if the window is full.
+func (s *Settings) latencyMax() time.Duration { return s.duration(s.Timeout) / 2 }
+
+// valueBytes returns the total size of the values of the given versions.
+func valueBytes(versions []Version) (bytes int) {
+	for i := range versions {
+		bytes += len(versions[i].Value)
+	}
+	return bytes
+}
+
+// expectedBytes estimates the largest message of an operation. The replicas will probably send what
+// this node has.
+func (n *Node) expectedBytes(c kv.Command) int {
+	return flow.EntryOverhead + max(c.Size(), valueBytes(n.Cells[c.Key].Versions))
+}
+
+// admit starts an operation for a new request, or else adds the request to the backlog.
+func (n *Node) admit(now time.Duration, r protocols.Requested, out *protocols.Effects) {
+	if len(n.Backlog) == 0 {
+		if !n.Window.IsFull() {
+			n.startOperation(now, r, out)
+			return
+		}
+		n.BacklogSince = now
+	}
+	n.Backlog = append(n.Backlog, QueuedRequest{Requested: r, QueuedAt: now})
+}
+
+// serveBacklog runs after every event. It starts the waiting requests for which the window has room, and
+// refuses those that have waited too long. It needs no timer, because the operations in the window have theirs.
+func (n *Node) serveBacklog(now time.Duration, out *protocols.Effects) {
+	n.releaseFinished(now)
+	for len(n.Backlog) > 0 {
+		r := n.Backlog[0].Requested
+		switch {
+		case n.Clients[r.Client].Request != r.Request: // The client has moved on.
+		case !n.Window.IsFull():
+			n.startOperation(now, r, out)
+			n.releaseFinished(now) // A read may need no other node.
+		case (now - n.Backlog[0].QueuedAt).Abs() > n.backlogTimeout(now):
+			n.Clients[r.Client] = protocols.Reply{Client: r.Client, Request: r.Request, Refusal: protocols.Busy}
+			out.Refuse(r.Client, r.Request, protocols.Busy)
+		default:
+			return
+		}
+		n.Backlog = queue.DropFirst(n.Backlog)
+	}
+}
+
+// releaseFinished removes the operations that have finished in this step from the window.
+func (n *Node) releaseFinished(now time.Duration) {
+	for _, number := range n.Finished {
+		n.Window.AckOnly(now, number, n.Settings.latencyMax())
+	}
+	n.Finished = n.Finished[:0]
+}
+
+// backlogTimeout returns how long a request may wait in the backlog. That is less in a lasting overload
+// than in a burst (see flow.Overload).
+func (n *Node) backlogTimeout(now time.Duration) time.Duration {
+	timeout := n.Settings.duration(n.Settings.Timeout)
+	if (now - n.BacklogSince).Abs() > 2*timeout {
+		return timeout / 4
+	}
+	return timeout
+}
+
+// isOverdue reports whether a message that o sent at the given age must have left its link by now.
+func (n *Node) isOverdue(o *Operation, tick uint64) bool {
+	waited := n.Settings.duration(o.Ticks - tick)
+	if len(n.Backlog) == 0 && waited >= n.Settings.latencyMax() {
+		return true // A later copy would be of no use, and this one displaces no request.
+	}
+	return n.Window.IsOverdue(waited, n.expectedBytes(o.Command), n.Settings.latencyMax())
+}
+
+// admitMessage reports whether o may send the message t, and records it if so. It may not while an earlier
+// copy can still be in the link.
+func (n *Node) admitMessage(o *Operation, t Transmission) bool {
+	t.Tick = o.Ticks
+	at := slices.IndexFunc(o.Transmissions, func(earlier Transmission) bool {
+		return earlier.To == t.To && earlier.HintFor == t.HintFor && earlier.IsStore == t.IsStore
+	})
+	switch {
+	case at >= 0 && !n.isOverdue(o, o.Transmissions[at].Tick):
+		return false
+	case at >= 0:
+		o.Transmissions[at] = t
+	case n.Window.IsBusy():
+		o.Transmissions = append(o.Transmissions, t)
+	}
+	return true
+}
+
+// canHintsWait reports whether busy links explain the silence of o's owners, and nothing is lost if
+// hints are sent at a later tick.
+func (n *Node) canHintsWait(o *Operation) bool {
+	isUrgent := n.Settings.Sloppy && !o.Replied || o.Ticks+1 >= n.Settings.Timeout
+	return !isUrgent && len(o.Transmissions) > 0 && !n.isOverdue(o, 0)
+}

@@ -1,0 +1,32 @@
+package swarm
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+)
+
+// drawMistake may restart a node with one of the protocol's WrongValues, and after duration with its correct
+// configuration. It reports whether it has done so.
+func (s *swarm) drawMistake(correct spec.Edit, at, duration time.Duration) bool {
+	parameters := slices.DeleteFunc(slices.Clone(s.protocol.Parameters), func(p protocols.Parameter) bool { return p.WrongValues == nil })
+	if len(parameters) == 0 || s.oneIn(3) {
+		return false
+	}
+	p := parameters[s.below(len(parameters))]
+	wrong := correct
+	wrong.Parameters = map[string]string{}
+	maps.Copy(wrong.Parameters, correct.Parameters)
+	wrong.Parameters[p.Name] = p.WrongValues[s.below(len(p.WrongValues))]
+	restartWith := func(at time.Duration, edit spec.Edit) {
+		s.add(at, edit)
+		s.add(at, spec.Crash{Node: edit.Node, Keep: spec.KeepAll})
+		s.add(at, spec.Restart{Node: edit.Node})
+	}
+	restartWith(at, wrong)
+	restartWith(at+duration, correct)
+	return true
+}
