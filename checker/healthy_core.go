@@ -40,7 +40,8 @@ func (r *Recording) healthyCore(since time.Duration) core {
 	if setup.Protocol.Lab.NeedsLearners && len(r.largestGroup(healthy)) < setup.Servers() {
 		return core{}
 	}
-	quorum := r.findQuorum(selectNodes(healthy, r.mayVote), since)
+	hasVote := func(id protocols.NodeID) bool { return r.mayVote(id) && !slices.Contains(r.Membership.Unseen, id) }
+	quorum := r.findQuorum(selectNodes(healthy, hasVote), since)
 	if quorum == nil {
 		return core{}
 	}
