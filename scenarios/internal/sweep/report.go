@@ -237,6 +237,14 @@ func (r *Report) addUndecided(scenario *spec.Scenario, result *runner.Result, v 
 	r.Undecided = append(r.Undecided, newFailure(scenario, result, v, mode, options))
 }
 
+// isUnaskedLiveness reports whether v says that a run had no occasion to show liveness, which the scenario does not ask
+// of the named run. The slow variant adds that check, although it may end with the crash of all applications.
+func isUnaskedLiveness(scenario *spec.Scenario, name string, v verdict.Verdict) bool {
+	return v.Property == property.Liveness && !checker.IsUnfinished(v) && slices.ContainsFunc(scenario.Runs, func(run spec.Run) bool {
+		return run.Name == name && run.Liveness == 0 && run.Expect.Properties[property.Liveness] == ""
+	})
+}
+
 // addResult adds one run to the report: its verdicts, and which properties and events of interest
 // it exercised.
 func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode Mode, options runner.Options) {
@@ -253,7 +261,7 @@ func (r *Report) addResult(scenario *spec.Scenario, result *runner.Result, mode 
 		if !v.IsVacuous() && (v.Named || !v.Invariant) {
 			r.Tested[expectationKey(scenario.Name, run.Name, v.Property, v.Subject)]++
 		}
-		if mode == Generated && v.Status == verdict.Unknown {
+		if v.Status == verdict.Unknown && (mode == Generated || isUnaskedLiveness(scenario, run.Name, v)) {
 			continue // Nobody promised that this run exercises the property. Tested shows if none does.
 		}
 		if !v.AsExpected && v.IsVacuous() && v.Status != verdict.Unknown {
