@@ -56,6 +56,8 @@ type Recorder struct {
 
 	config RecorderConfig
 	world  *sim.World
+	// initialVoters is nil if all servers vote at first.
+	initialVoters []protocols.NodeID
 	// schedule holds the planned operations of all clients. Operation n is at index n-1.
 	schedule []ScheduledOperation
 	// clients builds the history of client operations.
@@ -98,6 +100,10 @@ func NewRecorder(w *sim.World, config RecorderConfig) (*Recorder, error) {
 		Faults: FaultTracker{normal: config.Links, hasHeldMessage: config.HasHeldMessage, edits: map[protocols.NodeID]sim.Edit{}},
 		config: config, world: w, schedule: scheduleOf(config.Clients),
 		milestones: newMilestoneTracker(protocol.Lab.Milestones), inDoubt: newInDoubtMeter(), noteKinds: config.Expect.NoteKinds(),
+	}
+	r.initialVoters = w.Setup().Members
+	if config.Membership != nil && !config.HasApplications { // The setup may count the host of Maelstrom's services as a server.
+		r.initialVoters = config.Membership().Latest
 	}
 	r.clients = newHistoryRecorder(len(config.Clients), len(r.schedule))
 	r.commits = newCommitOrder(config.Clients, len(r.schedule))
@@ -220,8 +226,8 @@ func (r *Recorder) state() *Recording {
 		recording.Membership = r.config.Membership()
 		return recording
 	}
-	voters := w.Setup().Members
-	for id := 1; w.Setup().Members == nil && id <= w.Setup().Servers(); id++ {
+	voters := r.initialVoters
+	for id := 1; r.initialVoters == nil && id <= w.Setup().Servers(); id++ {
 		voters = append(voters, protocols.NodeID(id))
 	}
 	recording.Membership = Membership{Latest: voters, Possible: [][]protocols.NodeID{voters}}
