@@ -75,7 +75,7 @@ type livenessMonitor struct {
 }
 
 // Liveness defines the monitor of property.Liveness. It watches the runs that expect that property or limit the time for
-// recovery. A real cluster's clients report after the run, so there it judges only the time after the last fault.
+// recovery. A real cluster's clients report after the run, so there it checks only the time after the last fault.
 func Liveness() MonitorDefinition {
 	return MonitorDefinition{Property: property.Liveness, Rank: RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults}, New: newLivenessMonitor}
 }

@@ -195,7 +195,7 @@ func (m *livenessMonitor) observeLeader(step *sim.Step, leader protocols.NodeID)
 }
 
 // hasKeptLeader reports whether a node follows a leader. If the protocol declares no timeouts, by which its elections
-// could be judged, that leader must serve or stay in office for a while.
+// could be checked, that leader must serve or stay in office for a while.
 func (m *livenessMonitor) hasKeptLeader(n *watchedNode, now time.Duration) bool {
 	if n.leader == noLeaderNeeded || m.run.Real {
 		return true

@@ -200,7 +200,7 @@ func (m *livenessMonitor) endAttempt(client protocols.ClientID, a *attempt, isSe
 	}
 }
 
-// checkWait judges a client that is more patient than the time limit, and so causes no series of failures. One request that is
+// checkWait checks a client that is more patient than the time limit, and so causes no series of failures. One request that is
 // never answered may have been lost in an election, so it proves nothing if the core serves others.
 func (m *livenessMonitor) checkWait(a *attempt, isServed bool, now time.Duration) {
 	since, limit := m.startOfOutage(a.start), m.recovery.limit

@@ -129,15 +129,15 @@ func (s *swarm) drawMembershipChurn(at time.Duration) time.Duration {
 // drawLateRequest holds the messages to the leader until the operator has repeated a change of the members at another
 // node. The next change follows, and some messages arrive only after it.
 func (s *swarm) drawLateRequest(at time.Duration) time.Duration {
-	patience := nemesis.OperatorTicks * s.run.Cluster.Tick
+	timeout := nemesis.OperatorTicks * s.run.Cluster.Tick
 	for id := range protocols.NodeID(s.servers()) {
 		link := spec.Cut{Shape: spec.ShapePairs, Pairs: []spec.TargetPair{{From: spec.Target{Node: id + 1}, To: currentLeader}}}
-		length := []time.Duration{patience * 21 / 20, s.between(patience*3/2, 2*patience)}[s.below(2)]
+		length := []time.Duration{timeout * 21 / 20, s.between(timeout*3/2, 2*timeout)}[s.below(2)]
 		s.addInPeriod(spec.Entry{At: at, Action: spec.Hold{Links: link, For: length}})
 	}
 	s.addInPeriod(spec.Entry{At: at, Action: s.drawMembershipChange()})
-	s.addInPeriod(spec.Entry{At: at + s.between(patience*11/10, patience*3/2), Action: s.drawMembershipChange()})
-	return at + 2*patience
+	s.addInPeriod(spec.Entry{At: at + s.between(timeout*11/10, timeout*3/2), Action: s.drawMembershipChange()})
+	return at + 2*timeout
 }
 
 // drawEarlyRequest causes an election, and sends an operator's request to the winner at once.

@@ -147,9 +147,9 @@ func (s *Store) isAnyStalled(ids []ID) bool {
 }
 
 // Wake returns the waiting requests that the caller must execute again, in order of arrival. These are the ones
-// whose turn has come, and the ones to refuse: those that have waited for longer than patience, and still have
+// whose turn has come, and the ones to refuse: those that have waited for longer than timeout, and still have
 // queueMax others ahead of them on one key. A longer queue would serve only clients that have given up.
-func (s *Store) Wake(now, patience time.Duration, queueMax int) (woken []Request) {
+func (s *Store) Wake(now, timeout time.Duration, queueMax int) (woken []Request) {
 	shouldWake := s.ShouldWake && len(s.Waiting) > 0
 	s.ShouldWake = false
 	if !shouldWake {
@@ -164,7 +164,7 @@ func (s *Store) Wake(now, patience time.Duration, queueMax int) (woken []Request
 		}
 		holders := s.holdersAgainst(&w.Request)
 		// A refusal is logged. If the queue moves, it shares the fsync of the next holder, and does not delay that.
-		isLate := now-w.Since > patience && len(woken) > 0 || now-w.Since > 2*patience
+		isLate := now-w.Since > timeout && len(woken) > 0 || now-w.Since > 2*timeout
 		w.IsExpired = isLate && slices.ContainsFunc(w.Commands, isFull)
 		if w.IsExpired || len(holders) == 0 && !reserved.Conflicts(w.Commands) {
 			woken = append(woken, w.Request)
