@@ -34,14 +34,14 @@ var upgradeEdits = []struct{ dir, pattern, replacement string }{
 	{"protocols/zab", `(?s)(type Transaction struct \{.*?)\n\}`, "$1\nAdded any\n}"},
 	{"protocols/zab", `(Transaction\{Zxid: .*Command: command)\}`, "$1, Added: Novelty{Text: novelty}}"},
 	{"protocols/zab", `"zab.Ping":`, `"zab.Novelty": Novelty{}, $0`},
-	{"protocols/zab", `(\tn\.\w+\(\w+, )Ping\{Epoch: ([\w.]+)`, "${1}Novelty{$2, novelty}, out)\n$0"},
+	{"protocols/zab", `(out\.Send\([^,]+, )plain\)`, "${1}Novelty{leading.Epoch, novelty})\n$0"},
 	{"protocols/zab", `func \(m Ping\) (\w+\(\) \((?:\w+ )?Epoch.*)`, "$0\nfunc (m Novelty) $1"},
 	{"protocols/zab", `func \(m Ping\) (\w+\(n \*Node.*\)) \{`, noveltyHandler + "type Novelty struct { Epoch Epoch; Text string }\n$0"},
 
 	{"protocols/paxos", `(?s)(type Vote struct \{.*?)\n\}`, "$1\nAdded any\n}"},
 	{"protocols/paxos", `(Append\{Record: Vote\{.*)\}\}`, "$1, Added: Novelty{Text: novelty}}}"},
 	{"protocols/paxos", `"paxos.Heartbeat":`, `"paxos.Novelty": Novelty{}, $0`},
-	{"protocols/paxos", `(\tn\.\w+\(\w+, )Heartbeat\{`, "${1}Novelty{novelty}, out)\n$0"},
+	{"protocols/paxos", `(n\.announce\(.*\s+return )Heartbeat\{`, "${1}Novelty{novelty} }, out)\n$0"},
 	{"protocols/paxos", `func \(m Heartbeat\) (\w+\(n \*Node.*\)) \{`, noveltyHandler + "type Novelty struct{ Text string }\n$0"},
 }
 
@@ -50,10 +50,13 @@ const noveltyHandler = `const novelty = "of a later version"
 func (m Novelty) $1 { println("received", m.Text) }
 `
 
-// buildLater builds the program with upgradeEdits applied, and returns the path of the executable.
-func buildLater(t *testing.T) string {
+// moduleRoot is the folder of go.mod.
+const moduleRoot = "../../../.."
+
+// writeLaterSource applies upgradeEdits to copies of the source, and returns the path of a file for `go build -overlay`.
+func writeLaterSource(t *testing.T) string {
 	t.Helper()
-	root, err := filepath.Abs("../../../..")
+	root, err := filepath.Abs(moduleRoot)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,9 +89,18 @@ func buildLater(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program := filepath.Join(dir, cli.ProgramName)
-	build := exec.Command("go", "build", "-buildvcs=false", "-overlay", filepath.Join(dir, "overlay.json"), "-o", program, ".")
-	build.Dir = root
+	return filepath.Join(dir, "overlay.json")
+}
+
+// The upgrade itself is a long test, so a change of a protocol would otherwise break it unnoticed.
+func TestUpgradeEditsFitTheSource(t *testing.T) { writeLaterSource(t) }
+
+// buildLater builds the program with upgradeEdits applied, and returns the path of the executable.
+func buildLater(t *testing.T) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), cli.ProgramName)
+	build := exec.Command("go", "build", "-buildvcs=false", "-overlay", writeLaterSource(t), "-o", program, ".")
+	build.Dir = moduleRoot
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
