@@ -23,8 +23,12 @@ func (m mutant) String() string {
 	return fmt.Sprintf("%d\t%s:%d\t%s\t%s", m.number, m.position.Filename, m.position.Line, m.change, m.code)
 }
 
-// reachedLine is what a program prints to standard error when its mutant first changes a result.
-const reachedLine = "the mutant is reached"
+// reachedPrefix begins the line that a program prints to standard error when a mutant first changes a result. The
+// mutant's number follows.
+const reachedPrefix = "reached mutant"
+
+// noMutant selects no mutant, and has the program print each one that would change a result.
+const noMutant = -1
 
 // switchSource is added to each mutated package, after its package clause.
 const switchSource = `
@@ -32,20 +36,25 @@ const switchSource = `
 import (
 	"os"
 	"strconv"
-	"sync"
+	"sync/atomic"
 )
 
 var (
 	selectedMutant, _ = strconv.Atoi(os.Getenv("MUTANT"))
-	reportMutant      = sync.OnceFunc(func() { println("` + reachedLine + `") })
+	reachedMutants    [1 << 16]atomic.Bool
 )
 
 func isMutant(number int) bool {
-	if number != selectedMutant {
-		return false
+	return (number == selectedMutant || selectedMutant < 0) && reachMutant(number)
+}
+
+//go:noinline
+func reachMutant(number int) bool {
+	if isReached := &reachedMutants[number]; !isReached.Load() {
+		isReached.Store(true)
+		println("` + reachedPrefix + `", number)
 	}
-	reportMutant()
-	return true
+	return number == selectedMutant
 }
 `
 

@@ -4,10 +4,9 @@
 //	go run ./checker/internal/mutate -sample 300 -out FOLDER twopc protocols/commit/twopc protocols/commit/internal/*
 //
 // The first argument is the protocol to sweep, and the others are the packages to mutate, which must have tests.
-// A mutant meets the tests of
-// those packages, and then a sweep of generated runs. It gets one line: "tests", "sweep" or "hangs" if it was noticed,
-// and otherwise "survives", or "unreached" if it has never changed a result. Many survivors are harmless, so read
-// them rather than count them.
+// A mutant meets the short form of those tests, and then a sweep of generated runs. It gets one line: "tests", "sweep"
+// or "hangs" if it was noticed, and otherwise "survives", or "unreached" if it never changes a result. Many survivors
+// are harmless, so read them rather than count them.
 //
 // All mutants are in one build, which stays in the folder. To search longer for one of them:
 //
@@ -35,7 +34,7 @@ import (
 var labFile = regexp.MustCompile(`_test\.go$|^(mutants|observer|describe|blackboard|guarantees|invariants|protocol|models)\w*\.go$`)
 
 // A check hangs if it takes hangFactor times as long as without a mutant, and hangMargin more.
-const hangFactor, hangMargin = 5, 10 * time.Second
+const hangFactor, hangMargin = 4, 5 * time.Second
 
 // check is a command that fails if it notices a mutant.
 type check struct {
@@ -43,6 +42,8 @@ type check struct {
 	folder    string
 	arguments []string
 	timeLimit time.Duration
+	// baseline is its output with noMutant.
+	baseline []byte
 }
 
 func main() {
@@ -120,7 +121,7 @@ func buildChecks(folder, protocol string, packages []string, runs int) (checks [
 	for _, name := range packages {
 		tests := filepath.Join(folder, name+".test")
 		builds = append(builds, []string{"test", overlay, "-vet=off", "-c", "-o", tests, "./" + name})
-		checks = append(checks, check{name: "tests", folder: name, arguments: []string{tests, "-test.failfast"}})
+		checks = append(checks, check{name: "tests", folder: name, arguments: []string{tests, "-test.short", "-test.failfast"}})
 	}
 	// With --for, the first failure ends the sweep.
 	sweep := []string{lab, "sweep", "generated:" + protocol, "--seeds", "1.." + strconv.Itoa(runs), "--for", "24h", "--jobs", "1"}
@@ -132,8 +133,8 @@ func buildChecks(folder, protocol string, packages []string, runs int) (checks [
 	}
 	for i := range checks {
 		start := time.Now()
-		if output, err := checks[i].run(context.Background(), 0); err != nil {
-			return nil, fmt.Errorf("%v fails without a mutant: %w\n%s", checks[i].arguments, err, output)
+		if checks[i].baseline, err = checks[i].run(context.Background(), noMutant); err != nil {
+			return nil, fmt.Errorf("%v fails without a mutant: %w\n%s", checks[i].arguments, err, checks[i].baseline)
 		}
 		checks[i].timeLimit = hangFactor*time.Since(start) + hangMargin
 	}
@@ -150,14 +151,17 @@ func (c *check) run(ctx context.Context, number int) (output []byte, err error) 
 
 // try returns what becomes of the mutant with the given number.
 func try(number int, checks []check) string {
-	result := "unreached"
+	result, reachedLine := "unreached", fmt.Appendln(nil, reachedPrefix, number)
 	for _, c := range checks {
+		if !bytes.Contains(c.baseline, reachedLine) {
+			continue
+		}
 		ctx, cancel := context.WithTimeout(context.Background(), c.timeLimit)
 		output, err := c.run(ctx, number)
 		hasHung := ctx.Err() != nil
 		cancel()
 		switch {
-		case !bytes.Contains(output, []byte(reachedLine)): // Any failure has another cause.
+		case !bytes.Contains(output, reachedLine): // Any failure has another cause.
 		case hasHung:
 			return "hangs"
 		case err != nil:
