@@ -21,6 +21,8 @@ type FaultTracker struct {
 	degraded []degradedLink
 	// draining lists the links whose messages an ended fault may still delay.
 	draining []drainingLink
+	// slowFsyncs is Health.slowFsyncs. It is replaced, not changed in place.
+	slowFsyncs []protocols.NodeID
 	// drainedAt is as in Health.DrainedAt.
 	drainedAt time.Duration
 	// currentMTUs holds the MTU, or 0 for none, of each link whose settings a fault has changed.
@@ -109,29 +111,48 @@ func (t *FaultTracker) observe(w *sim.World, step *sim.Step) {
 	}
 	for i := range t.diskLosses {
 		if loss := &t.diskLosses[i]; loss.Node == step.Node || step.Fault != nil { // Nothing else changes the node.
-			loss.update(w, now)
+			loss.update(w, step)
 		}
+	}
+	if len(t.slowFsyncs) > 0 {
+		t.observeSlowFsyncs(step)
 	}
 	if len(t.draining) > 0 {
 		t.observeDraining(w, now)
 	}
 }
 
+// observeSlowFsyncs notices the end of an fsync that has outlasted the fault of its disk.
+func (t *FaultTracker) observeSlowFsyncs(step *sim.Step) {
+	node := step.Stopped
+	if step.Choice.Kind == sim.Sync {
+		node = step.Choice.Node
+	}
+	if slices.Contains(t.slowFsyncs, node) {
+		t.slowFsyncs = selectNodes(t.slowFsyncs, func(id protocols.NodeID) bool { return id != node })
+		t.changedAt = step.Time
+	}
+}
+
 // update checks whether the node whose disk was lost or damaged has recovered its data, and if so
 // sets l.RepairedAt. A node reads its disk only when it starts. If it keeps running after the
 // damage, it still has its data in memory, and so counts as repaired until it restarts.
-func (l *DiskLoss) update(w *sim.World, now time.Duration) {
+func (l *DiskLoss) update(w *sim.World, step *sim.Step) {
 	node := w.Nodes[l.Node-1].Node
-	if node == nil {
+	if node == nil || step.Time < l.at { // The traces of a real cluster are read after all its faults.
 		return
 	}
-	switch r, ok := protocols.As[protocols.Repairable](node); {
-	case ok && !r.Repaired():
+	l.isRead = l.isRead || step.Choice.Kind == sim.Restart && step.Node == l.Node
+	if r, ok := protocols.As[protocols.Repairable](node); ok && !r.Repaired() {
 		l.RepairedAt = sim.Forever
-	case l.RepairedAt == sim.Forever:
-		l.RepairedAt = now
+		l.isNoticed = l.isRead
+	} else if l.RepairedAt == sim.Forever {
+		l.RepairedAt = step.Time
 	}
 }
+
+// isOvercome reports whether the node had found and repaired the loss before the given time.
+func (l *DiskLoss) isOvercome(at time.Duration) bool { return l.isNoticed && l.RepairedAt < at }
 
 // observeNote handles a node's report that it has halted itself. The node counts as crashed until
 // it is restarted, because a real process would have exited. That is no excuse: a halt violates
@@ -142,15 +163,16 @@ func (t *FaultTracker) observeNote(step *sim.Step, note *protocols.Note) {
 	}
 }
 
-// explainsHalt reports whether an injected fault may force a node to halt: its disk has lost data, its configuration
+// explainsHalt reports whether an injected fault may force a node to halt: its disk still lacks data, its configuration
 // may contradict that of the cluster, or a rollback has made the logs diverge.
-func (t *FaultTracker) explainsHalt(node protocols.NodeID, protocol *protocols.Protocol) bool {
+func (t *FaultTracker) explainsHalt(node protocols.NodeID, at time.Duration, protocol *protocols.Protocol) bool {
 	edit := t.edits[node]
 	mayBeWrong := func(p protocols.Parameter) bool {
 		return edit.Parameters[p.Name] != "" && (p.Fixed || p.WrongValues != nil)
 	}
 	isEdited := edit.Tick != 0 || edit.Peers != nil || slices.ContainsFunc(protocol.Parameters, mayBeWrong)
-	return isEdited || t.hasUnnoticedRollback || slices.ContainsFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == node })
+	lacksData := slices.ContainsFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == node && !l.isOvercome(at) })
+	return isEdited || lacksData || t.hasUnnoticedRollback
 }
 
 // mayHaveChangedMembers reports whether an operator has asked for other members, or has edited a configuration.
@@ -192,11 +214,14 @@ func (t *FaultTracker) observeFault(w *sim.World, f *sim.Fault, now time.Duratio
 		if f.Kind == sim.EditConfig {
 			t.edits[f.Node] = f.Edit
 		}
+		if f.Kind == sim.SlowDisk && !f.Starts() && t.activeSpan(affected) >= 0 && w.Nodes[f.Node-1].Disk.Syncing > 0 {
+			t.slowFsyncs = append(slices.Clip(t.slowFsyncs), f.Node)
+		}
 		t.hasUnnoticedRollback = t.hasUnnoticedRollback || f.Unnoticed
 		traits := f.Kind.Traits()
 		if traits.LosesData {
 			t.diskLosses = slices.DeleteFunc(t.diskLosses, func(l DiskLoss) bool { return l.Node == f.Node })
-			t.diskLosses = append(t.diskLosses, DiskLoss{Node: f.Node, RepairedAt: sim.Forever})
+			t.diskLosses = append(t.diskLosses, DiskLoss{Node: f.Node, RepairedAt: sim.Forever, at: now})
 		}
 		if traits.IsInterval {
 			t.setActive(f.Starts(), traits.Class, affected, now)
@@ -329,7 +354,7 @@ func (t *FaultTracker) updateMTUs(f *sim.Fault, now time.Duration) {
 // health summarizes which links are degraded, and which disks hang or have lost data, in a cluster
 // of nodeCount nodes at the time now.
 func (t *FaultTracker) health(nodeCount int, now time.Duration) Health {
-	h := Health{FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses, DrainedAt: t.drainedAt}
+	h := Health{FaultyMTUs: t.faultyMTUs, MTUsChangedAt: t.mtusChangedAt, DiskLosses: t.diskLosses, DrainedAt: t.drainedAt, slowFsyncs: t.slowFsyncs}
 	degraded := slices.Clip(t.degraded)
 	for _, link := range t.draining {
 		if now > link.lateAt {
@@ -337,7 +362,6 @@ func (t *FaultTracker) health(nodeCount int, now time.Duration) Health {
 		}
 	}
 	for _, link := range degraded {
-		h.DegradedLinks = append(h.DegradedLinks, link.pair)
 		h.LinksDegraded, h.DelayMax = true, max(h.DelayMax, link.delayMax)
 	}
 	for i := range t.spans {

@@ -48,8 +48,6 @@ type Health struct {
 	// LinksDegraded is true if some link is still slower or less reliable than at the start, or
 	// still holds messages.
 	LinksDegraded bool
-	// DegradedLinks lists the links that are slower or less reliable than at the start.
-	DegradedLinks []network.Pair
 	// DelayMax is the longest delay on a degraded link. It is sim.Forever if such a link does more than delay
 	// messages, if its delay has no limit, or if any link holds messages.
 	DelayMax time.Duration
@@ -66,6 +64,9 @@ type Health struct {
 	HungDisks []protocols.NodeID
 	// DiskLosses lists the nodes whose disks were lost or damaged during the run.
 	DiskLosses []DiskLoss
+
+	// slowFsyncs lists the nodes that still wait for an fsync that began while their disks were slow.
+	slowFsyncs []protocols.NodeID
 }
 
 // DiskLoss records that a node's disk was lost or damaged.
@@ -74,6 +75,11 @@ type DiskLoss struct {
 	Node protocols.NodeID
 	// RepairedAt is when the node had recovered all lost data, or sim.Forever if it has not.
 	RepairedAt time.Duration
+
+	// at is the time of the fault.
+	at time.Duration
+	// isRead is true if the node has started since, and isNoticed if it has then known that it lacks data.
+	isRead, isNoticed bool
 }
 
 // NeedsRepair reports whether, at the given time, a node had yet to recover data that its disk lost.
@@ -153,7 +159,7 @@ func (r *Recording) HistoryFaults() []history.Fault {
 // was still active at the end of the run.
 func (r *Recording) IsImpaired(node protocols.NodeID) bool {
 	name := r.World.Setup().Name(node)
-	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Open && f.Node == name })
+	return slices.Contains(r.Health.slowFsyncs, node) || slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Open && f.Node == name })
 }
 
 // CountFaults returns how many faults of a kind took effect. A hold does so by keeping back a message.

@@ -183,11 +183,3 @@ func reachEachOther(w *sim.World, a, b protocols.NodeID) bool {
 
 // A degraded link is merely slow if delaysPerTimeout of its longest delays fit into the shortest timeout.
 const delaysPerTimeout = 8
-
-// areLinksMerelySlow reports whether all degraded links are merely slow, and a quorum works without them from
-// the given time on. timeout is the protocol's shortest timeout.
-func (r *Recording) areLinksMerelySlow(since, timeout time.Duration) bool {
-	without := *r
-	without.Health.LinksWithMTU = slices.Concat(r.Health.LinksWithMTU, r.Health.DegradedLinks) // No quorum relies on these.
-	return r.Health.DelayMax <= timeout/delaysPerTimeout && without.healthyCore(since).quorum != nil
-}

@@ -67,15 +67,21 @@ type livenessMonitor struct {
 	recovery, steady ledger
 	// traffic holds the debts of nodes that flood their peers, or do not fall silent.
 	traffic ledger
+	// unserved holds the failed requests with or without a cause, for as long as the core consists of unservedCore. No
+	// cause is evidence of service, so liveness is unknown if one of these debts outlasts the limit.
+	unserved     ledger
+	unservedCore []protocols.NodeID
 	// sampledAt is the time of the last sample of the nodes.
 	sampledAt time.Duration
-	// doubt describes a debt of an earlier period that looked like a violation when the next fault came.
+	// past holds the periods of a real run, from the one that is being checked on.
+	past []pastPeriod
+	// doubt describes a debt that looked like a violation, and says why that is not certain.
 	doubt  i18n.Message
 	result Verdict
 }
 
 // Liveness defines the monitor of property.Liveness. It watches the runs that expect that property or limit the time for
-// recovery. A real cluster's clients report after the run, so there it checks only the time after the last fault.
+// recovery.
 func Liveness() MonitorDefinition {
 	return MonitorDefinition{Property: property.Liveness, Rank: RankTiming, Needs: []invariant.Evidence{invariant.Time, invariant.Faults}, New: newLivenessMonitor}
 }
@@ -91,6 +97,7 @@ func newLivenessMonitor(run MonitoredRun) Monitor {
 	}
 	m.recovery = ledger{limit: cmp.Or(run.Expect.Liveness, RecoveryTimeouts*m.timing.timeout), failuresMin: recoveryFailures}
 	m.steady = ledger{limit: max(steadyTimeouts*m.timing.timeout, m.timing.settling), failuresMin: steadyFailures}
+	m.unserved = ledger{limit: max(m.recovery.limit, m.steady.limit), failuresMin: steadyFailures}
 	m.traffic = ledger{limit: max(trafficTimeouts*m.timing.timeout, 2*m.timing.settling)}
 	return m
 }
@@ -102,6 +109,10 @@ func (m *livenessMonitor) ledgers() [3]*ledger {
 // CheckStep implements Monitor.
 func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
 	if m.result.Status == verdict.Violated {
+		return
+	}
+	if m.run.Real {
+		m.checkRealStep(step)
 		return
 	}
 	if changedAt := m.run.Faults.changedAt; changedAt > m.start {
@@ -120,7 +131,7 @@ func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
 	if step.Node != 0 {
 		m.observeNode(view, step)
 	}
-	if step.Time-m.sampledAt >= m.timing.timeout && (!m.run.Real || step.Client.Client != 0) {
+	if step.Time-m.sampledAt >= m.timing.timeout {
 		m.sample(step.Time)
 		m.violate(step, m.describeOverdueDebt(step.Time, false))
 	}
@@ -130,10 +141,10 @@ func (m *livenessMonitor) CheckStep(view invariant.View, step *sim.Step) {
 func (m *livenessMonitor) beginPeriod(step *sim.Step, now time.Duration) {
 	m.violate(step, m.describeOverdueDebt(now, true))
 	if d, ok := m.recovery.findBinding(&m.core, func(d debt) bool { return d.failures > 0 && m.isSuspicious(d, now) && now-d.since >= m.recovery.limit }); ok {
-		m.doubt = m.describe(d, now)
+		m.doubt = i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.interrupted"))
 	}
 	if d, ok := m.steady.findBinding(&m.core, func(d debt) bool { return d.failures >= recoveryFailures && m.isSuspicious(d, now) }); ok {
-		m.doubt = m.describe(d, now)
+		m.doubt = i18n.Sentences(m.describe(d, now), i18n.New("check.liveness.interrupted"))
 	}
 	m.period = period{start: now, steadySince: sim.Forever, lossAt: now}
 	for _, l := range m.ledgers() {
@@ -146,11 +157,15 @@ func (m *livenessMonitor) beginPeriod(step *sim.Step, now time.Duration) {
 // currentCore returns the core. While links lose or hold messages, or are very slow, there is none.
 func (m *livenessMonitor) currentCore() *core {
 	if m.state == nil {
-		m.state = m.run.State()
+		m.state = m.stateOfPeriod()
 		m.core = m.state.healthyCore(m.start)
-		isUnusable := m.state.Health.LinksDegraded && !m.state.areLinksMerelySlow(m.start, m.timing.shortest)
+		isUnusable := m.state.Health.LinksDegraded && m.state.Health.DelayMax > m.timing.shortest/delaysPerTimeout
 		if isUnusable || m.core.lacksShards && m.guarantees.Owner == nil {
 			m.core = core{}
+		}
+		if !slices.Equal(m.unservedCore, m.core.nodes) {
+			m.unservedCore = m.core.nodes
+			m.unserved.debts = nil
 		}
 	}
 	return &m.core
@@ -271,12 +286,19 @@ func (m *livenessMonitor) Verdicts() []Verdict {
 	// The last sample must leave no trace, because the run may go on.
 	final := *m
 	final.nodes = slices.Clone(m.nodes)
-	final.keys = nil
+	final.keys = map[string]*keyUse{}
+	for key, use := range m.keys {
+		final.keys[key] = new(*use)
+	}
 	final.sent = slices.Clone(m.sent)
 	for _, l := range final.ledgers() {
 		l.debts = slices.Clone(l.debts)
 	}
 	now := m.run.State().Duration
+	final.advanceTo(&sim.Step{Time: now})
+	if final.result.Status == verdict.Violated {
+		return []Verdict{final.result}
+	}
 	final.sample(now)
 	if detail := final.describeOverdueDebt(now, true); !detail.IsZero() {
 		return []Verdict{m.violation(detail)}
@@ -302,7 +324,7 @@ func (m *livenessMonitor) whyUnknown(now time.Duration) i18n.Message {
 	}
 	switch {
 	case !m.doubt.IsZero():
-		return i18n.Sentences(m.doubt, i18n.New("check.liveness.interrupted"))
+		return m.doubt
 	case m.state.Health.LinksDegraded:
 		return i18n.New("check.liveness.links-degraded")
 	case len(m.core.quorum) == 0:

@@ -46,7 +46,7 @@ const anyNode protocols.NodeID = 0
 type obligation struct {
 	duty duty
 	node protocols.NodeID
-	// subject is the transaction of learnOutcome, and the client of serveRetry.
+	// subject is the transaction of learnOutcome, or else a client, or 0.
 	subject uint64
 }
 

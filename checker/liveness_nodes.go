@@ -68,7 +68,7 @@ func newNodeTracker(setup *sim.Setup) nodeTracker {
 // observeNode records what a node has done in a step.
 func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
 	servers := len(m.nodes)
-	isServer := int(step.Node) <= servers && !m.run.Real
+	isServer := int(step.Node) <= servers
 	if e, ok := step.Event.(protocols.Received); ok && isServer && int(e.From) > servers {
 		if _, ok := e.Message.(protocols.Handshake); ok && m.isWatched(step.Node) && m.hasHealthyLinks() {
 			m.fail(obligation{duty: serveConnection, node: step.Node}, step.Time, step.Time)
@@ -82,7 +82,7 @@ func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
 				m.observeNote(step, &e)
 			}
 		case protocols.Reply:
-			if 0 < e.Client && int(e.Client) <= len(m.attempts) && !m.run.Real && len(step.Calls) > 0 && m.attempts[e.Client-1].node == step.Node {
+			if 0 < e.Client && int(e.Client) <= len(m.attempts) && len(step.Calls) > 0 && m.attempts[e.Client-1].node == step.Node {
 				m.attempts[e.Client-1].refusal = e.Refusal
 			}
 		case protocols.Send:
@@ -90,7 +90,7 @@ func (m *livenessMonitor) observeNode(view invariant.View, step *sim.Step) {
 				m.sent[int(step.Node-1)*servers+int(e.To-1)]++
 				m.sentAt = step.Time
 			} else if _, ok := e.Message.(protocols.Handshake); ok && isServer {
-				m.serve(serveConnection, step.Node, step.Time)
+				m.serve(obligation{duty: serveConnection, node: step.Node}, step.Time)
 			}
 		}
 	}
@@ -120,7 +120,7 @@ func (m *livenessMonitor) hasHealthyLinks() bool {
 func (m *livenessMonitor) checkCause(step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Halted:
-		if int(step.Node) <= len(m.nodes) && !m.run.Faults.explainsHalt(step.Node, &m.run.Setup.Protocol) {
+		if int(step.Node) <= len(m.nodes) && !m.run.Faults.explainsHalt(step.Node, step.Time, &m.run.Setup.Protocol) {
 			m.violate(step, i18n.New("check.liveness.halted", "Node", m.run.Setup.Name(step.Node), "At", roundTime(step.Time), "Reason", note.Text))
 		}
 	case protocols.Suspended, protocols.ExpiryLearned:
@@ -158,7 +158,7 @@ func (m *livenessMonitor) observeNote(step *sim.Step, note *protocols.Note) {
 		}
 	}
 	if late, ok := note.Value.(maelstrom.IgnoredReply); ok && m.guarantees.ServesOnlyAtLeader && m.isWatched(step.Node) && maelstrom.ParseHeader(late.Message.Body).Type != "error" {
-		m.serve(serveWrite, step.Node, step.Time)
+		m.serve(obligation{duty: serveWrite, node: step.Node}, step.Time)
 	}
 }
 

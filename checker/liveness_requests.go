@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
 	"quorumlab/protocols/external/maelstrom"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 )
@@ -17,8 +18,11 @@ const latenciesPerRequest = 4
 
 // attempt is a client's request at one node.
 type attempt struct {
+	client    protocols.ClientID
 	operation int
 	command   protocols.Command
+	// bytes is the approximate size of the command and its result.
+	bytes int
 	// keys holds the keys that the command locks. It is nil unless the protocol is sharded.
 	keys  []string
 	node  protocols.NodeID
@@ -51,6 +55,8 @@ type requestTracker struct {
 	// attempts holds the latest attempt of client i at index i-1.
 	attempts []attempt
 	keys     map[string]*keyUse
+	// valueBytes holds the size of the largest write to each key, if that is large.
+	valueBytes map[string]int
 	// busyUntil is when the links and disks would have carried all requests so far, one after another.
 	busyUntil time.Duration
 	// abandonedUntil is when the requests that clients have given up would be done, at one commit latency each.
@@ -66,7 +72,7 @@ type requestTracker struct {
 
 func newRequestTracker(setup *sim.Setup) requestTracker {
 	return requestTracker{
-		attempts: make([]attempt, len(setup.Clients)), keys: map[string]*keyUse{},
+		attempts: make([]attempt, len(setup.Clients)), keys: map[string]*keyUse{}, valueBytes: map[string]int{},
 		hasClients: slices.ContainsFunc(setup.Clients, func(c sim.Client) bool { return len(c.Script) > 0 }),
 	}
 }
@@ -78,10 +84,10 @@ func (m *livenessMonitor) observeClient(c *sim.ClientStep, now time.Duration) {
 	}
 	a := &m.attempts[c.Client-1]
 	if a.isOpen {
-		if c.Returned && c.Reason != sim.TimedOut {
+		if (c.Returned || m.run.Real) && c.Reason != sim.TimedOut {
 			a.refusal = c.Reason
 		}
-		m.endAttempt(c.Client, a, c.Outcome == sim.OK || isAnswer(a), now)
+		m.endAttempt(a, c.Outcome == sim.OK || isAnswer(a), now)
 	}
 	if c.Returned {
 		m.settle(obligation{duty: serveRetry, subject: uint64(c.Client)})
@@ -93,12 +99,19 @@ func (m *livenessMonitor) observeClient(c *sim.ClientStep, now time.Duration) {
 // isAnswer reports whether the refusal of an attempt is all that a healthy cluster could say.
 func isAnswer(a *attempt) bool {
 	_, isChange := a.command.(protocols.Reconfigure) // Aborted then says that the settings do not allow these members.
-	return a.refusal == protocols.Declined || isChange && a.refusal == protocols.Aborted
+	return a.refusal == protocols.Declined && !isPlain(a.command) || isChange && a.refusal == protocols.Aborted
+}
+
+// isPlain reports whether a command reads or writes one key without a condition, which every store can do.
+func isPlain(command protocols.Command) bool {
+	c, ok := command.(kv.Command)
+	return ok && (c.Op == kv.Get || c.Op == kv.Put)
 }
 
 func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 	a := &m.attempts[c.Client-1]
-	*a = attempt{operation: c.Operation, command: c.Command, node: c.Node, start: now, backlog: m.backlog(now), isRetry: !c.Invoked}
+	*a = attempt{client: c.Client, operation: c.Operation, command: c.Command, node: c.Node, start: now, backlog: m.backlog(now), isRetry: !c.Invoked}
+	a.bytes = m.measureCommand(c.Command)
 	if m.run.Setup.Protocol.Sharded {
 		a.keys = keysOf(c.Command)
 	}
@@ -115,14 +128,25 @@ func (m *livenessMonitor) beginAttempt(c *sim.ClientStep, now time.Duration) {
 		}
 	}
 	a.isOpen = true
-	a.isOwed = now >= m.start && m.isOwed(c.Client, a)
+	a.isOwed = now >= m.start && m.isOwed(a)
 	for _, key := range a.keys {
 		m.keys[key].mayBeBlocked = m.keys[key].mayBeBlocked || !a.isOwed
 	}
-	m.busyUntil = min(max(m.busyUntil, now)+m.timing.occupancyOf(sizeOf(c.Command)), now+m.recovery.limit/2)
-	m.openWork += m.timing.latencyOf(sizeOf(c.Command))
+	m.busyUntil = min(max(m.busyUntil, now)+m.timing.occupancyOf(a.bytes), now+m.recovery.limit/2)
+	m.openWork += m.timing.latencyOf(a.bytes)
 	m.requestedAt = now
-	m.largestRequest = max(m.largestRequest, sizeOf(c.Command))
+	m.largestRequest = max(m.largestRequest, a.bytes)
+}
+
+// measureCommand returns the size of a command, with that of the value that it may read.
+func (t *requestTracker) measureCommand(command protocols.Command) int {
+	bytes := sizeOf(command)
+	if c, ok := command.(kv.Command); ok && c.Op == kv.Get {
+		bytes += t.valueBytes[c.Key]
+	} else if ok && bytes > envelopeBytes {
+		t.valueBytes[c.Key] = max(t.valueBytes[c.Key], bytes)
+	}
+	return bytes
 }
 
 // backlog returns for how long a new request may have to wait behind others. Either the links and disks are full, or
@@ -134,10 +158,10 @@ func (m *livenessMonitor) backlog(now time.Duration) time.Duration {
 	return max(m.busyUntil-now, m.openWork+max(0, m.abandonedUntil-now))
 }
 
-// isOwed reports whether the core must serve an attempt of a client.
-func (m *livenessMonitor) isOwed(id protocols.ClientID, a *attempt) bool {
+// isOwed reports whether the core must serve an attempt.
+func (m *livenessMonitor) isOwed(a *attempt) bool {
 	c, setup := m.currentCore(), m.run.Setup
-	client := &setup.Clients[id-1]
+	client := &setup.Clients[a.client-1]
 	isInCore := func(id protocols.NodeID) bool { return slices.Contains(c.nodes, id) }
 	switch command := a.command.(type) {
 	case protocols.TransferLeadership:
@@ -170,9 +194,9 @@ func (m *livenessMonitor) observeLostCall(call uint64) {
 	}
 }
 
-func (m *livenessMonitor) endAttempt(client protocols.ClientID, a *attempt, isServed bool, now time.Duration) {
+func (m *livenessMonitor) endAttempt(a *attempt, isServed bool, now time.Duration) {
 	a.isOpen = false
-	latency := m.timing.latencyOf(sizeOf(a.command))
+	latency := m.timing.latencyOf(a.bytes)
 	m.openWork -= latency
 	lockedUntil := now + m.timing.timeout + latenciesPerRequest*latency
 	if !isServed && a.refusal == "" {
@@ -187,17 +211,48 @@ func (m *livenessMonitor) endAttempt(client protocols.ClientID, a *attempt, isSe
 		use.operation = a.operation
 		use.lockedUntil = max(use.lockedUntil, lockedUntil)
 	}
-	isUnanswerable := a.refusal == protocols.Unsupported || a.refusal == protocols.SessionExpired && a.isRetry
-	if a.start < m.start || isUnanswerable {
+	m.updateUnserved(a, isServed, now)
+	isRejected := !isServed && (a.refusal == protocols.Unsupported || a.refusal == protocols.Declined)
+	if a.start < m.start || isRejected || a.refusal == protocols.SessionExpired && a.isRetry {
 		return
 	}
 	m.checkWait(a, isServed, now)
 	_, isTransfer := a.command.(protocols.TransferLeadership)
 	if isServed && !isTransfer && (a.isOwed || m.isWatched(a.node)) {
-		m.serve(m.dutyOf(a.command), a.node, now)
+		m.serve(m.obligationOf(a), now)
 	} else if a.isOwed {
-		m.blame(client, a, now)
+		m.blame(a, now)
 	}
+}
+
+// updateUnserved records the end of an attempt in the ledger unserved, whatever the cause of a failure.
+func (m *livenessMonitor) updateUnserved(a *attempt, isServed bool, now time.Duration) {
+	if isServed {
+		m.unserved.settle(m.obligationOf(a))
+		return
+	}
+	isUnsupported := a.refusal == protocols.Unsupported && !isPlain(a.command)
+	couldServe := a.isOwed && m.mustServe(a.node) || m.reachesLeaderOfCore(a)
+	if !couldServe || a.isRetry || isUnsupported || m.mayReferToLeader(a) {
+		return
+	}
+	d := m.unserved.owe(m.obligationOf(a), a.start, now)
+	d.failures++
+	if m.unserved.isOverdue(*d, now, false) {
+		m.doubt = i18n.Sentences(m.describe(*d, now), i18n.New("check.liveness.excused"))
+	}
+}
+
+// reachesLeaderOfCore reports whether a plain request has gone to a healthy voter outside the core, which is connected
+// to the node that happens to lead.
+func (m *livenessMonitor) reachesLeaderOfCore(a *attempt) bool {
+	nodes, place := m.currentCore().nodes, m.run.Setup.Clients[a.client-1].Place
+	if len(nodes) == 0 || m.mustServe(a.node) || !isPlain(a.command) || !m.state.mayVote(a.node) || place != 0 && place != a.node {
+		return false
+	}
+	leader := m.nodes[nodes[0]-1].leader
+	isHealthy := m.state.isRunning(a.node) && !m.state.IsImpaired(a.node) && !m.state.Health.NeedsRepair(a.node, m.start)
+	return isHealthy && slices.Contains(nodes, leader) && m.state.areConnected(a.node, leader)
 }
 
 // checkWait checks a client that is more patient than the time limit, and so causes no series of failures. One request that is
@@ -213,7 +268,7 @@ func (m *livenessMonitor) checkWait(a *attempt, isServed bool, now time.Duration
 	if isServed || !m.hasServed {
 		m.recovery.owe(obligation{duty: answerInTime, node: a.node}, since, now)
 	} else {
-		d := m.recovery.owe(obligation{duty: m.dutyOf(a.command), node: a.node}, since, now)
+		d := m.recovery.owe(m.obligationOf(a), since, now)
 		d.failures = max(d.failures, 1)
 	}
 }
@@ -224,15 +279,15 @@ func (m *livenessMonitor) mustServe(id protocols.NodeID) bool {
 }
 
 // blame records a failed attempt. If it has a cause, the core must still serve some request of its kind.
-func (m *livenessMonitor) blame(client protocols.ClientID, a *attempt, now time.Duration) {
+func (m *livenessMonitor) blame(a *attempt, now time.Duration) {
 	duty, isInCore := m.dutyOf(a.command), slices.Contains(m.currentCore().nodes, a.node)
-	if m.state.Health.LinksDegraded || !m.isOwed(client, a) {
+	if m.state.Health.LinksDegraded || !m.isOwed(a) {
 		return
 	}
 	if !m.hasCause(a, now) {
-		m.fail(obligation{duty: duty, node: a.node}, a.start, now)
+		m.fail(m.obligationOf(a), a.start, now)
 		if isInCore {
-			m.fail(obligation{duty: serveRetry, subject: uint64(client)}, a.start, now)
+			m.fail(obligation{duty: serveRetry, subject: uint64(a.client)}, a.start, now)
 			if !a.isContended && m.isUndisturbed(a.start) {
 				m.steady.owe(obligation{duty: explainFailure, node: a.node}, a.start, now)
 			}
@@ -240,24 +295,44 @@ func (m *livenessMonitor) blame(client protocols.ClientID, a *attempt, now time.
 	}
 	if m.mustServe(a.node) {
 		m.isRequested = true
-		m.recovery.owe(obligation{duty: duty, node: anyNode}, m.startOfOutage(a.start), now).failures++
+		if a.refusal != "" || now-a.start >= m.shortestFairWait() {
+			m.recovery.owe(obligation{duty: duty, node: anyNode}, m.startOfOutage(a.start), now).failures++
+		}
 	}
+}
+
+// shortestFairWait returns the time before which a client that gives up says nothing about the core. A slow server
+// may lead for as long as it answers within the failure timeout.
+func (m *livenessMonitor) shortestFairWait() time.Duration {
+	for id := protocols.NodeID(1); int(id) <= len(m.nodes); id++ {
+		if m.state.isRunning(id) && m.state.IsImpaired(id) && !slices.Contains(m.state.Health.HungDisks, id) {
+			return m.timing.usualResponse + m.timing.timeout
+		}
+	}
+	return m.timing.usualResponse
+}
+
+// mayReferToLeader reports whether an attempt has failed only because a protocol need not forward requests.
+func (m *livenessMonitor) mayReferToLeader(a *attempt) bool {
+	_, isChange := a.command.(protocols.Reconfigure)
+	isLeader := int(a.node) <= len(m.nodes) && m.nodes[a.node-1].leader == a.node && m.nodes[a.node-1].leaderSince < a.start
+	return isChange || a.refusal == protocols.NotLeader && !isLeader || m.guarantees.ServesOnlyAtLeader
 }
 
 // hasCause reports whether a correct node may fail an attempt while the core serves others.
 func (m *livenessMonitor) hasCause(a *attempt, now time.Duration) bool {
-	_, isChange := a.command.(protocols.Reconfigure)
 	backlog := max(a.backlog, m.backlog(now))
-	isLeader := int(a.node) <= len(m.nodes) && m.nodes[a.node-1].leader == a.node && m.nodes[a.node-1].leaderSince < a.start
 	switch {
-	case isChange, a.refusal == protocols.NotLeader && !isLeader, m.guarantees.ServesOnlyAtLeader:
-		return true // A protocol need not forward requests.
+	case m.mayReferToLeader(a):
+		return true
 	case a.isRetry && m.run.Expect.Properties["ac1"] == expect.Any:
 		return true // The first attempt may have both committed and aborted, and then no answer is true.
+	case a.isRetry && m.run.Real:
+		return true // The client returns to its first node, so it could not settle the debt of this one.
 	case len(m.state.Health.FaultyMTUs) > 0:
 		return true // The node may need a large message from a leader that has not noticed its fault.
 	case a.refusal == "":
-		return now-a.start < backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(sizeOf(a.command)) // The client gave up too soon.
+		return now-a.start < backlog+m.timing.clientRoundTrip+latenciesPerRequest*m.timing.latencyOf(a.bytes) // The client gave up too soon.
 	}
 	return a.isContended || backlog > m.timing.timeout
 }
@@ -274,16 +349,16 @@ func (m *livenessMonitor) startOfOutage(start time.Duration) time.Duration {
 // fail records a request that began at the time start, and has not been served.
 func (m *livenessMonitor) fail(o obligation, start, now time.Duration) {
 	m.recovery.owe(o, m.startOfOutage(start), now).failures++
-	if start >= m.steadySince {
+	if start >= max(m.steadySince, m.lossAt) {
 		m.steady.owe(o, start, now).failures++
 	}
 }
 
 // serve records that a node has served a request.
-func (m *livenessMonitor) serve(duty duty, node protocols.NodeID, now time.Duration) {
-	m.settle(obligation{duty: duty, node: node})
-	m.settle(obligation{duty: duty, node: anyNode})
-	if duty == serveConnection || duty == serveChange {
+func (m *livenessMonitor) serve(o obligation, now time.Duration) {
+	m.settle(o)
+	m.settle(obligation{duty: o.duty, node: anyNode})
+	if o.duty == serveConnection || o.duty == serveChange {
 		return
 	}
 	m.isRequested = true

@@ -20,6 +20,8 @@ type timing struct {
 	settling time.Duration
 	// commitLatency is the longest time that a round trip and two fsyncs take without faults.
 	commitLatency time.Duration
+	// usualResponse is the time that a forwarded request typically takes over the slowest link.
+	usualResponse time.Duration
 	// fsync is the longest time that a disk takes, and clientRoundTrip the longest between a client and its node.
 	fsync, clientRoundTrip time.Duration
 	// toleratedLatency is the longest such time for which the timeouts suffice, or 0 if the protocol does not say.
@@ -41,11 +43,12 @@ func timingOf(run *MonitoredRun) timing {
 	if settleTicks := setup.Protocol.Lab.SettleTicks; settleTicks != nil {
 		t.settling = time.Duration(settleTicks(setup.Parameters)) * setup.Tick
 	}
-	var delay time.Duration
+	var delay, usualDelay time.Duration
 	for from := range protocols.NodeID(len(setup.Names)) {
 		for to := range protocols.NodeID(len(setup.Names)) {
 			link := run.Faults.normal(from+1, to+1)
 			delay = max(delay, link.LongestDelay())
+			usualDelay = max(usualDelay, link.Delay.Typical())
 			if link.Bandwidth > 0 && (t.narrowest.Bandwidth == 0 || link.Bandwidth < t.narrowest.Bandwidth) {
 				t.narrowest = link
 			}
@@ -54,6 +57,7 @@ func timingOf(run *MonitoredRun) timing {
 	t.fsync = run.Fsync.Longest()
 	t.clientRoundTrip = 2 * run.ClientDelay.Longest()
 	t.commitLatency = 2 * (delay + t.fsync)
+	t.usualResponse = 4*usualDelay + 2*(run.Fsync.Typical()+run.ClientDelay.Typical())
 	if timeouts.Latencies == nil {
 		return t
 	}

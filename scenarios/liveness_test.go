@@ -32,7 +32,7 @@ func (f *flawedNode) Repaired() bool {
 
 func (f *flawedNode) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	_, isMessage := event.(protocols.Received)
-	if f.Flaw == "halt" && now > 5*time.Second {
+	if f.Flaw == "halt" && now > 5*time.Second || f.Flaw == "relapse" && now > 20*time.Second && f.Inner.(*raft.Node).Self.Node == 1 {
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "on a whim"})
 	}
 	if f.withholds(event, out) || f.Flaw == "hiccup" && isMessage && now > 30*time.Second && now < 32*time.Second {
@@ -74,6 +74,10 @@ func (f *flawedNode) withholds(event protocols.Event, out *protocols.Effects) bo
 			f.Seen = append(f.Seen, e.Request)
 		}
 		command, isData := e.Command.(kv.Command)
+		if f.Flaw == "declined-reads" && isData && command.Op == kv.Get {
+			out.Refuse(e.Client, e.Request, protocols.Declined)
+			return true
+		}
 		return isVictim && isData && (f.Flaw == "no-reads" && command.Op == kv.Get || f.Flaw == "no-writes" && command.Op != kv.Get)
 	}
 	return false
@@ -129,6 +133,7 @@ func TestLivenessAndCostOfEachNode(t *testing.T) {
 		{"conflict", property.Liveness, "check.liveness.no-change"},
 		{"ignored-file", property.Liveness, "check.liveness.wrong-voters"},
 		{"halt", property.Liveness, "check.liveness.halted"},
+		{"relapse", property.Liveness, "check.liveness.halted"},
 		{"hiccup", property.Liveness, "check.liveness.leader-lost"},
 		{"one-refusal", property.Liveness, "check.liveness.no-cause"},
 		{"unrepaired", property.Liveness, "check.liveness.not-repaired"},
@@ -142,6 +147,7 @@ func TestLivenessAndCostOfEachNode(t *testing.T) {
 			"lag":        {"clients=[{name: c1, at: n1}]"}, // The victim's client would notice first.
 			"grudge":     {"clients=[{name: c1, at: n1}, {name: c2, at: n1, timeout: 1s, retry: [" + strings.Repeat("n1, ", 30) + "n1]}]"},
 			"unrepaired": {"timeline=[{at: 3s, disk: n1, lost: true}, {at: 4s, restart: n1}]"},
+			"relapse":    {"timeline=[{at: 3s, disk: n1, lost: true}, {at: 4s, restart: n1}]"},
 			"deaf":       {"clients=[{name: c1, at: n1}]"},
 			"heartbeats": {"workload.random.until=5s"},
 		}[test.flaw]
@@ -235,13 +241,17 @@ func TestCostIsUnknownWithoutCompaction(t *testing.T) {
 func TestNothingHoldsWithoutEvidence(t *testing.T) {
 	const twoReads = "workload={script: [{at: 5s, client: c4, read: x}, {at: 9s, client: c4, read: x}]}"
 	for what, test := range map[string]struct{ flaw, property, want, override string }{
-		"a leak at slow nodes":    {"leak", property.BoundedCost, "check.bounded-cost.too-short", "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
-		"a leak at one slow node": {"leak", property.BoundedCost, "check.bounded-cost.still-growing", "clients=[{name: c4, at: n4, timeout: 400ms}]; timeline=[{at: 1s, slow: n4, by: 1us}]"},
-		"growth before a restart": {"", property.BoundedCost, "check.bounded-cost.still-growing", "parameters.snapshot=10000; timeline=[{at: 85s, crash: all, for: 1s}]"},
-		"no request while calm":   {"", property.Liveness, "check.liveness.no-request", "workload.random.until=5s; timeline=[{at: 8s, crash: all, for: 1s}]"},
-		"lossy links at the end":  {"", property.Liveness, "check.liveness.links-degraded", "timeline=[{at: 30s, links: {loss: 1%}}]"},
-		"a few unserved reads":    {"no-reads", property.Liveness, "check.liveness.unfinished", twoReads},
-		"the same before a fault": {"no-reads", property.Liveness, "check.liveness.interrupted", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
+		"a leak at slow nodes":      {"leak", property.BoundedCost, "check.bounded-cost.too-short", "timeline=[{at: 1s, slow: [n1, n2, n3, n4], by: 1us}]"},
+		"a leak at one slow node":   {"leak", property.BoundedCost, "check.bounded-cost.still-growing", "clients=[{name: c4, at: n4, timeout: 400ms}]; timeline=[{at: 1s, slow: n4, by: 1us}]"},
+		"growth before a restart":   {"", property.BoundedCost, "check.bounded-cost.still-growing", "parameters.snapshot=10000; timeline=[{at: 85s, crash: all, for: 1s}]"},
+		"no request while calm":     {"", property.Liveness, "check.liveness.no-request", "workload.random.until=5s; timeline=[{at: 8s, crash: all, for: 1s}]"},
+		"lossy links at the end":    {"", property.Liveness, "check.liveness.links-degraded", "timeline=[{at: 30s, links: {loss: 1%}}]"},
+		"a delay that is rare":      {"no-reads", property.Liveness, "check.liveness.excused", "links.delay={exponential: 10ms}"},
+		"all links a little slower": {"no-reads", property.Liveness, "check.liveness.excused", "timeline=[{at: 1s, for: 87s, links: {delay: 20ms}}]"},
+		"a cut between followers":   {"no-reads", property.Liveness, "check.liveness.excused", "cluster.members=[n1, n2, n4]; timeline=[{at: 3s, lead: n1}, {at: 5s, partition: {cut: [n2 <-> n4]}}]"},
+		"reads that are declined":   {"declined-reads", property.Liveness, "check.liveness.excused", "timeline=[]"},
+		"a few unserved reads":      {"no-reads", property.Liveness, "check.liveness.unfinished", twoReads},
+		"the same before a fault":   {"no-reads", property.Liveness, "check.liveness.interrupted", twoReads + "; timeline=[{at: 40s, crash: n1, for: 1s}]"},
 	} {
 		if v := verdictWithFlaw(t, test.flaw, test.property, 90*time.Second, strings.Split(test.override, "; ")...); v.Status != verdict.Unknown || !v.Detail.Has(test.want) {
 			t.Errorf("%s: it is %v: %s", what, v.Status, render.English(v.Detail))
@@ -273,6 +283,10 @@ func TestLivenessIsNeitherBlindNorUnfair(t *testing.T) {
 		"a restart cures them in time":     {starvedReads + ", {at: 13s, crash: n2, for: 1s}]", "paxos-read-index-not-repeated", verdict.Unknown},
 		"a fault follows an idle time": {`protocol: twopc, links: {delay: 10ms}, until: 210s, liveness: {within: 60s}, timeline: [{at: 200s, crash: n1, for: 1s}],
 			workload: {random: {until: 3s, rate: 10/s, mix: {transaction: 1}}, script: [{at: 205s, client: c1, read: x}]}`, "", verdict.Holds},
+		"an fsync outlasts its fault": {`protocol: twopc, until: 60s, liveness: {within: 10s}, timeline: [{at: 3s, for: 3s, disk: n1, slow: 25s}],
+			workload: {random: {until: 50s, rate: 2/s, keys: 6}}`, "", verdict.Holds},
+		"clients give up too soon": {`protocol: raft, links: {delay: 60ms}, until: 30s, liveness: {within: 10s},
+			clients: [{timeout: 100ms}], workload: {random: {rate: 2/s, mix: {read: 1}}}`, "", verdict.Unknown},
 		"clients are far away": {`protocol: raft, links: {client-delay: {uniform: [1ms, 300ms]}}, until: 30s, liveness: {within: 10s},
 			clients: [{timeout: 500ms}], workload: {random: {until: 25s, rate: 2/s}}`, "", verdict.Holds},
 	} {

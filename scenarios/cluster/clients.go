@@ -60,9 +60,15 @@ func (c *clients) start(b *backend) error {
 	ctx, cancel := context.WithCancel(b.ctx)
 	c.ctx, c.cancel = ctx, cancel
 	for i := range b.config.Clients {
-		config := &b.config.Clients[i]
-		client := b.connect(ctx, config, adminapi.RetryOptions{AttemptTimeout: config.Timeout, SingleRound: true})
-		c.goroutines.Go(func() { b.runClient(ctx, config, client) })
+		config, step := &b.config.Clients[i], &sim.ClientStep{}
+		recordRetry := func(next int, err error) {
+			step.Node = config.Contacts[next%len(config.Contacts)] // A client at an application has only that contact.
+			retry := *step
+			_, retry.Reason = outcomeOf(step.Command, err)
+			b.recordClientStep(retry)
+		}
+		client := b.connect(ctx, config, adminapi.RetryOptions{AttemptTimeout: config.Timeout, SingleRound: true, OnRetry: recordRetry})
+		c.goroutines.Go(func() { b.runClient(ctx, config, client, step) })
 	}
 	if b.attacker != nil {
 		c.goroutines.Go(func() { b.attacker.Run(ctx) })
@@ -91,8 +97,8 @@ func (b *backend) recordClientStep(step sim.ClientStep) {
 
 // runClient plays one of a scenario's clients against a real cluster. c lists the operations, and
 // client is the connection through which they are sent, in order and each at its scheduled time. As
-// in the simulator, an operation is tried at most once at each node.
-func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
+// in the simulator, an operation is tried at most once at each node. step holds the operation in progress.
+func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client, step *sim.ClientStep) {
 	defer client.Close()
 	for i := range c.Script {
 		operation := &c.Script[i]
@@ -103,10 +109,11 @@ func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 			b.clients.skipped.Add(1)
 			continue
 		}
-		step := sim.ClientStep{
+		*step = sim.ClientStep{
 			Client: c.ID, Operation: operation.Number, Node: c.Contacts[0], Command: operation.Command, Invoked: true,
 		}
-		b.recordClientStep(step)
+		b.recordClientStep(*step)
+		step.Invoked = false
 		result, err := client.Do(ctx, operation.Command)
 		if ctx.Err() != nil {
 			return
@@ -116,12 +123,13 @@ func (b *backend) runClient(ctx context.Context, c *sim.Client, client Client) {
 		} else if errors.Is(err, foreign.ErrEnded) {
 			b.clients.ended.Add(1)
 		}
-		step.Invoked, step.Returned, step.Outcome, step.Result = false, true, sim.OK, result
+		step.Returned = true
+		step.Outcome, step.Result = sim.OK, result
 		if err != nil {
 			step.Result = nil
 			step.Outcome, step.Reason = outcomeOf(operation.Command, err)
 		}
-		b.recordClientStep(step)
+		b.recordClientStep(*step)
 	}
 }
 

@@ -69,7 +69,7 @@ func sendToEach[T any](ctx context.Context, addresses []string, method, path str
 // may have been made.
 func Reconfigure(ctx context.Context, addresses []string, members []protocols.NodeID, options RetryOptions) error {
 	r := request{method: http.MethodPut, path: "/members", idempotencyKey: strconv.Itoa(1 + rand.IntN(MaxIdempotencyKey)), body: Members{members}}
-	nodes := failover{addresses: addresses, singleRound: options.SingleRound}
+	nodes := failover{addresses: addresses, singleRound: options.SingleRound, onRetry: options.OnRetry}
 	outcomeUnknown, err := nodes.try(ctx, false, func(address string) error {
 		ctx, cancel := context.WithTimeout(ctx, options.attemptTimeout())
 		defer cancel()

@@ -25,7 +25,7 @@ type CommandClient struct {
 // NewCommandClient returns a client for the nodes with the given client addresses (host:port), of which
 // there must be at least one. It opens no connection yet.
 func NewCommandClient(addresses []string, options RetryOptions) *CommandClient {
-	return &CommandClient{options: options, failover: failover{addresses: addresses, singleRound: options.SingleRound}}
+	return &CommandClient{options: options, failover: failover{addresses: addresses, singleRound: options.SingleRound, onRetry: options.OnRetry}}
 }
 
 // Do executes a kv.Command or a kv.Transaction, and returns its kv.Result or kv.TransactionResult. A write

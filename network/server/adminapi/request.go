@@ -174,6 +174,8 @@ type failover struct {
 	next int
 	// singleRound limits the attempts to one for each node.
 	singleRound bool
+	// onRetry is RetryOptions.OnRetry.
+	onRetry func(next int, err error)
 }
 
 // try calls the function attempt with one node's address after another, until a call succeeds or
@@ -208,6 +210,9 @@ func (f *failover) try(ctx context.Context, unsafeToRepeat bool, attempt func(ad
 		if endsRound {
 			backoff = min(2*backoff, maxBackoff)
 		}
+		if f.onRetry != nil {
+			f.onRetry(f.next%len(f.addresses), err)
+		}
 	}
 }
 
@@ -218,6 +223,8 @@ type RetryOptions struct {
 	// SingleRound sends a request to each node at most once, starting with the first node, as a
 	// simulated client does.
 	SingleRound bool
+	// OnRetry, if not nil, is called when an attempt has failed with err, before the address with the index next is tried.
+	OnRetry func(next int, err error)
 }
 
 // attemptTimeout returns how long one node gets to answer a request: o.AttemptTimeout, or the

@@ -28,6 +28,7 @@ check.liveness.halted: "{{.Node}} halted at {{.At}} ({{.Reason}}), although noth
 check.liveness.leader-lost: "{{.Node}} gave up the leader {{.Leader}} at {{.At}}, although no fault explains that."
 check.liveness.disconnected: "{{.Node}} lost its connection or its session at {{.At}}, although nothing had failed."
 check.liveness.unfinished: "The run is too short, or has too few requests, to show whether that would last."
+check.liveness.excused: "Faults, slow links, the load or a short timeout of the clients may explain that, but the run does not show that the node can serve."
 check.liveness.interrupted: "The next fault came before that was shown to last."
 check.liveness.links-degraded: "The links are still degraded when the run ends."
 check.liveness.no-quorum: "The protocol waits by design: after {{.From}}, no set of healthy, connected nodes is sure to form its quorum."

@@ -28,6 +28,7 @@ check.liveness.halted: "{{.Node}} 在 {{.At}} 自行停机（{{.Reason}}），�
 check.liveness.leader-lost: "{{.Node}} 在 {{.At}} 放弃了领导者 {{.Leader}}，而没有任何故障可以解释。"
 check.liveness.disconnected: "{{.Node}} 在 {{.At}} 失去了连接或会话，尽管没有发生任何故障。"
 check.liveness.unfinished: "这次运行太短或请求太少，无法说明这种情况是否会持续。"
+check.liveness.excused: "故障、慢速链路、负载或客户端过短的超时也许可以解释这一点，但这次运行没有表明该节点能够提供服务。"
 check.liveness.interrupted: "还未证实这种情况会持续，下一个故障就发生了。"
 check.liveness.links-degraded: "运行结束时链路仍未恢复正常。"
 check.liveness.no-quorum: "协议按设计在等待：{{.From}} 之后，健康且连通的节点不一定能构成它所需的法定人数。"
