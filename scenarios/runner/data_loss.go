@@ -16,12 +16,15 @@ import (
 // A swarm has at most one node that loses data regardless of the others. If a write has several copies,
 // that loss is made conditional too, so that one copy remains. If it has only one, the faults stay,
 // because the nodes must still recover and converge, and linearizability is waived.
-func FitDataLoss(run *spec.Run, guarantees protocols.Guarantees) {
+func FitDataLoss(run *spec.Run, protocol protocols.Protocol, guarantees protocols.Guarantees) {
 	var waived []string
 	for i, entry := range run.Timeline {
 		fault, _ := entry.Action.(spec.DiskFault)
 		if !fault.ReplacesDisk() && !fault.CorruptsData() {
 			continue
+		}
+		if fault.Unnoticed {
+			waived = append(waived, brokenByUnnoticedRollback(protocol, guarantees)...)
 		}
 		if fault.Older > 0 {
 			waived = append(waived, guarantees.WaivedAfterRollback...)
@@ -50,4 +53,16 @@ func FitDataLoss(run *spec.Run, guarantees protocols.Guarantees) {
 			run.Expect.Properties[name] = expect.Any
 		}
 	}
+}
+
+// brokenByUnnoticedRollback returns the properties that need not hold once a quorum has forgotten what it has decided.
+func brokenByUnnoticedRollback(protocol protocols.Protocol, guarantees protocols.Guarantees) []string {
+	names := []string{property.Linearizable, property.StrictestIsolation()}
+	for _, invariant := range protocol.Lab.Invariants {
+		names = append(names, invariant.Name)
+	}
+	if !guarantees.DetectsDivergence {
+		names = append(names, property.Liveness, property.Convergence, property.BoundedCost)
+	}
+	return names
 }

@@ -34,7 +34,7 @@ func (r *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
 	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))
 	drawn := swarm.Draw(run, protocol, seed)
 	waiveUnderDrawnParameters(&drawn, protocol, run.Parameters)
-	FitDataLoss(&drawn, swarm.GuaranteesOf(&drawn, protocol, drawn.Parameters))
+	FitDataLoss(&drawn, protocol, swarm.GuaranteesOf(&drawn, protocol, drawn.Parameters))
 	return drawn
 }
 

@@ -70,7 +70,10 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	}
 	d.choosePatterns(&before)
 	changesQuorums := d.mayChangeQuorums() && !d.hasOwnFaults() && d.oneIn(3) && before.Swarm.Patterns == nil
-	if d.hasOwnFaults() {
+	if pattern := specialties[d.ownFaults].pattern; pattern != "" {
+		before.Swarm.Patterns = []string{pattern}
+		before.Swarm.From = 0
+	} else if d.hasOwnFaults() {
 		before.Swarm.Faults = nil
 	} else if !d.isFixed("swarm.faults") {
 		before.Swarm.Faults = weighFaults(before.Swarm.Faults, changesQuorums)
@@ -78,23 +81,24 @@ func (d *draft) drawFaults(run *spec.Run) (isSlow bool) {
 	if changesQuorums {
 		before.Swarm.Every.Max = max(before.Swarm.Every.Max, 4*d.timeout)
 	}
-	*run = d.runner.Swarm(before, d.seed)
+	settled := before
+	settled.Parameters = d.config.Parameters // The nemesis would draw other timeouts, and fit its patterns to those.
+	*run = d.runner.Swarm(settled, d.seed)
 	// The nemesis varies these for scenarios that fix them. Here they were drawn to fit the timeouts.
 	before.Links.Default.Bandwidth = run.Links.Default.Bandwidth // An overload may have set it.
 	run.Links, run.Cluster.Disk, run.Parameters = before.Links, before.Cluster.Disk, before.Parameters
-	run.Expect, run.Sometimes, run.Unchecked = before.Expect, nil, nil
+	run.Expect, run.Sometimes = before.Expect, nil
 	d.limitDataLoss(run)
 	if d.guarantees.NeedsClocks && d.guarantees.DriftMax > 0 && allowsDrift {
 		d.drawDrift(run)
 	}
 	if changesQuorums {
 		d.drawChangingQuorums(run)
-	} else if draw := specialties[d.ownFaults].draw; draw != nil {
-		draw(d, run)
 	}
 	d.drawRollout(run)
 	d.drawTuning(run)
-	runner.FitDataLoss(run, d.guarantees)
+	runner.FitDataLoss(run, d.combined, d.guarantees)
+	run.Unchecked = nil // What has been waived was the generator's expectation, not the user's.
 	d.drawSuccessors(run)
 	d.limitWaiting(run)
 	slices.SortStableFunc(run.Timeline, func(a, b spec.Entry) int { return cmp.Compare(sortKey(a), sortKey(b)) })

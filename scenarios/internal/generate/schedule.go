@@ -42,7 +42,7 @@ type schedule struct {
 	isSteady bool
 	// hasAddedLoad is true if a pattern adds clients, whose work may outlast the faults.
 	hasAddedLoad bool
-	// ownFaults is the specialty whose faults replace those of the nemesis, or noSpecialty.
+	// ownFaults is the specialty whose faults replace the usual ones, or noSpecialty.
 	ownFaults specialty
 }
 
@@ -162,14 +162,11 @@ func (d *draft) expect(run *spec.Run) {
 	if d.SafetyOnlyOverride() != "" {
 		waived = slices.Concat(waived, d.progressProperties())
 	}
-	if d.isOverloaded || d.ownFaults == rollback && !d.guarantees.DetectsDivergence {
+	if d.isOverloaded {
 		waived = slices.Concat(waived, []string{property.Liveness, property.Convergence})
 	}
 	if d.hasGrayFailures || d.isSteady { // Clients write until the early end of such a run, which leaves no time to converge.
 		waived = slices.Concat(waived, []string{property.Convergence})
-	}
-	if d.ownFaults == rollback {
-		waived = slices.Concat(waived, d.safetyProperties())
 	}
 	if _, hasClients := d.applications[clientApplication]; len(d.applications) > 1 || d.applications != nil && !hasClients {
 		waived = slices.Concat(waived, []string{property.Convergence}) // The other applications write until the end.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/network"
-	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/internal/swarm"
 	"quorumlab/sim"
 )
 
@@ -50,30 +50,44 @@ type specialtyRules struct {
 	// suits reports whether the drawn configuration promises what the specialty tests. If it is nil, all do.
 	suits func(*draft) bool
 
-	// The remaining fields are for a specialty whose faults replace those of the nemesis. Those take a
+	// The remaining fields are for a specialty whose faults replace the usual ones. Those take a
 	// node away, so it needs three voters.
 
 	// allows reports whether the drawn cluster can have those faults.
 	allows func(*draft) bool
 	// timeouts is the length of the period of faults, in failure timeouts, unless the run is long.
 	timeouts time.Duration
-	// draw adds the faults to a run.
-	draw func(*draft, *spec.Run)
+	// pattern names the faults, in the table of package swarm. Without one, the nemesis draws none.
+	pattern string
 }
+
+// These are the lengths of some specialties' periods of faults, in failure timeouts.
+const grayNodeTimeouts, catchUpTimeouts, rollbackTimeouts = 10, 24, 32
+
+// These constants describe the heavy load under which a node catches up. It begins when the node stops.
+const (
+	// catchUpLoadTimeouts is its length, in failure timeouts.
+	catchUpLoadTimeouts = 6
+	// catchUpClients is the number of clients that produce it.
+	catchUpClients = 16
+	// catchUpWrites is the number of writes that they attempt. It is enough to make a leader compact
+	// its log during the transfer of a snapshot.
+	catchUpWrites = 2000
+)
 
 // specialties holds the rules of each specialty.
 var specialties = [...]specialtyRules{
 	hugeValues:   {runs: 2},
 	manyKeys:     {runs: 2},
-	catchUp:      {runs: 1, allows: (*draft).maySometimesCatchUp, timeouts: catchUpTimeouts, draw: (*draft).drawCatchUp},
-	rollback:     {runs: 2, suits: (*draft).noticesDivergence, allows: (*draft).mayRollBack, timeouts: rollbackTimeouts, draw: (*draft).drawRollback},
+	catchUp:      {runs: 1, allows: (*draft).maySometimesCatchUp, timeouts: catchUpTimeouts, pattern: swarm.CatchUp},
+	rollback:     {runs: 2, suits: (*draft).noticesDivergence, allows: (*draft).mayRollBack, timeouts: rollbackTimeouts, pattern: swarm.Rollback},
 	grayFailures: {runs: 2, suits: (*draft).toleratesGrayFailures},
-	grayNode:     {runs: 5, suits: (*draft).toleratesGrayFailures, allows: (*draft).mayLoseOneNode, timeouts: grayNodeTimeouts, draw: (*draft).drawGrayNode},
+	grayNode:     {runs: 5, suits: (*draft).toleratesGrayFailures, allows: (*draft).mayLoseOneNode, timeouts: grayNodeTimeouts, pattern: swarm.GrayNode},
 	leaseExpiry:  {runs: 3, suits: (*draft).hasDriftingLeases, allows: (*draft).mayLoseLeader, timeouts: leaseExpiryTimeouts}, // See drawDrift.
 	manyFaults:   {runs: 1, suits: (*draft).hasShortLogs},
-	longFault:    {runs: 3, suits: (*draft).hasShortLogs, allows: (*draft).mayHaveLongFault, draw: (*draft).drawLongFault},
+	longFault:    {runs: 3, suits: (*draft).hasShortLogs, allows: (*draft).mayHaveLongFault, pattern: swarm.LongFault},
 	rollout:      {runs: 10, allows: func(d *draft) bool { return d.oneIn(2) }, timeouts: rolloutTimeouts},
-	distantNode:  {runs: 1, suits: (*draft).hasShortLogs, allows: (*draft).mayCatchUp, timeouts: catchUpTimeouts, draw: (*draft).drawDistantNode},
+	distantNode:  {runs: 1, suits: (*draft).hasShortLogs, allows: (*draft).mayCatchUp, timeouts: catchUpTimeouts, pattern: swarm.DistantNode},
 }
 
 // drawSpecialty draws the specialty of the run.
@@ -97,7 +111,7 @@ func (d *draft) suitsSpecialty() bool {
 	return suits == nil || suits(d)
 }
 
-// chooseOwnFaults decides whether the faults of the run's specialty replace those of the nemesis.
+// chooseOwnFaults decides whether the faults of the run's specialty replace the usual ones.
 func (d *draft) chooseOwnFaults() {
 	if allows := specialties[d.specialty].allows; allows != nil && d.suitsSpecialty() && allows(d) {
 		d.ownFaults = d.specialty
@@ -129,4 +143,17 @@ const largeDriftPercent = 10
 
 func (d *draft) hasDriftingLeases() bool {
 	return d.guarantees.NeedsClocks && d.guarantees.DriftMax >= largeDriftPercent
+}
+
+// mayLoseOneNode reports whether the run may have its specialty's faults, and the
+// cluster then makes progress without one of its voters.
+func (d *draft) mayLoseOneNode() bool {
+	voters := d.config.Voters()
+	return d.applications == nil && d.node != nil && len(voters) > 2 && d.mayChangeQuorums() &&
+		d.protocol.GuaranteesProgress(d.config.Parameters, voters, voters[1:])
+}
+
+// mayRollBack reports whether the run may have unnoticed rollbacks in place of the usual faults.
+func (d *draft) mayRollBack() bool {
+	return d.applications == nil && len(d.config.Voters()) > 2 && d.mayChangeQuorums()
 }

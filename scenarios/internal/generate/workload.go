@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/swarm"
 )
 
 // clientApplication is the kind of application that passes on the requests of clients, in a run that
@@ -153,7 +154,7 @@ func (d *draft) writeOperations(loaders, probes []string) {
 	case d.specialty == hugeValues:
 		write(loaders, 0, d.faultsEnd-d.timeout, d.faultsEnd*writers/hugeValueCount, "[huge1, huge2]", fmt.Sprintf("{write: 1}, size: %d", hugeValueBytes))
 	case d.ownFaults == catchUp:
-		from, length := catchUpLoadStart*d.timeout, catchUpLoadTimeouts*d.timeout
+		from, length := swarm.DepartureTimeouts*d.timeout, catchUpLoadTimeouts*d.timeout
 		for _, client := range loaders { // Writes to different keys are cheap to check.
 			write([]string{client}, from, from+length, length*writers/catchUpWrites, "[of-"+client+"]", "{write: 1}")
 		}

@@ -66,7 +66,7 @@ const strandedClients = 12
 // drawStrandedTransaction stops a coordinator for good, just after it has asked for votes. Many clients then want the
 // keys that its transaction has locked, and a few others want keys that nobody has used.
 func (s *swarm) drawStrandedTransaction(at time.Duration) time.Duration {
-	timeout := s.declaredTimeout()
+	timeout := s.timeoutWithin(s.from, 4)
 	crash := spec.Crash{Node: thatNode, Keep: s.drawKeep()}
 	if at+4*timeout > s.until || !s.reserveDowntime(s.drawNode(), at, s.run.Until) { // Any node stands in for the coordinator.
 		return at

@@ -33,6 +33,12 @@ type pattern struct {
 	needsShards bool
 	// needsPartialPartitions is true if the protocol must tolerate those.
 	needsPartialPartitions bool
+	// needsGrayFailures is true if the protocol must tolerate those.
+	needsGrayFailures bool
+	// needsDivergence is true if the nodes must notice that their logs have diverged. All of them may then be down.
+	needsDivergence bool
+	// isSole is true if a run with this pattern has no other fault.
+	isSole bool
 	// isLeaderless is true if the protocol need have no leader.
 	isLeaderless bool
 	votersMin    int
@@ -70,12 +76,27 @@ var patterns = []pattern{
 		name: "stranded-transaction", kinds: []sim.FaultClass{sim.FaultCrash}, needsLoad: true, needsShards: true, isLeaderless: true, votersMin: 2, weight: 2,
 		draw: (*swarm).drawStrandedTransaction,
 	},
+	{
+		name: "interrupted-commit", kinds: []sim.FaultClass{sim.FaultPartition}, needsShards: true, isLeaderless: true, votersMin: 2, weight: 4,
+		draw: (*swarm).drawInterruptedCommit,
+	},
 	{name: "short-terms", kinds: []sim.FaultClass{sim.FaultPartition}, votersMin: 3, draw: (*swarm).drawShortTerms},
 	{name: "unreliable-links", kinds: []sim.FaultClass{sim.FaultLinks}, needsDatagrams: true, votersMin: 2, draw: (*swarm).drawUnreliableLinks},
 	{name: "reelection", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold}, needsDatagrams: true, votersMin: 3, draw: (*swarm).drawReelection},
 	{
 		name: "late-after-restart", kinds: []sim.FaultClass{sim.FaultPartition, sim.FaultHold, sim.FaultCrash}, needsDatagrams: true, votersMin: 3,
 		draw: (*swarm).drawLateAfterRestart,
+	},
+	{
+		name: GrayNode, kinds: []sim.FaultClass{sim.FaultDisk, sim.FaultLinks}, needsGrayFailures: true, isSole: true, isLeaderless: true, votersMin: 3,
+		draw: (*swarm).drawGrayNode,
+	},
+	{name: CatchUp, kinds: []sim.FaultClass{sim.FaultCrash, sim.FaultLinks}, isSole: true, votersMin: 3, draw: (*swarm).drawCatchUp},
+	{name: DistantNode, kinds: []sim.FaultClass{sim.FaultCrash, sim.FaultLinks}, isSole: true, votersMin: 3, draw: (*swarm).drawDistantNode},
+	{name: LongFault, kinds: []sim.FaultClass{sim.FaultCrash, sim.FaultPartition}, isSole: true, isLeaderless: true, votersMin: 2, draw: (*swarm).drawLongFault},
+	{
+		name: Rollback, kinds: []sim.FaultClass{sim.FaultCrash, sim.FaultDisk}, needsDivergence: true, isSole: true, isLeaderless: true, votersMin: 3,
+		draw: (*swarm).drawRollback,
 	},
 }
 
@@ -95,7 +116,7 @@ func AddsLoad(name string) bool { return patternNamed(name).needsLoad }
 // CheckPattern returns an error if a run of protocol lacks something that the named pattern needs. The name
 // must be one of PatternNames.
 func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error {
-	p := patternNamed(name)
+	p, guarantees := patternNamed(name), GuaranteesOf(run, protocol, run.Parameters)
 	isAllowed := func(kind sim.FaultClass) bool { return slices.Contains(run.Swarm.Faults, kind) }
 	missing := slices.IndexFunc(p.kinds, func(kind sim.FaultClass) bool { return !isAllowed(kind) })
 	switch {
@@ -111,12 +132,22 @@ func CheckPattern(name string, run *spec.Run, protocol protocols.Protocol) error
 		return fmt.Errorf("the pattern %s needs links of the kind datagram", name)
 	case p.needsLoad && (len(run.Random) == 0 || run.Program != nil || run.Service != nil || len(run.Applications) > 0):
 		return fmt.Errorf("the pattern %s needs a `random` workload for the key-value store, without a program or applications", name)
-	case p.needsLoad && !GuaranteesOf(run, protocol, run.Parameters).ToleratesOverload:
+	case p.needsLoad && !guarantees.ToleratesOverload:
 		return fmt.Errorf("the pattern %s needs a protocol that declares Guarantees.ToleratesOverload", name)
-	case p.needsShards && GuaranteesOf(run, protocol, run.Parameters).Owner == nil:
+	case p.needsShards && guarantees.Owner == nil:
 		return fmt.Errorf("the pattern %s needs a protocol that stores each key at one node", name)
-	case p.needsPartialPartitions && !GuaranteesOf(run, protocol, run.Parameters).ToleratesPartialPartitions:
+	case p.needsPartialPartitions && !guarantees.ToleratesPartialPartitions:
 		return fmt.Errorf("the pattern %s needs a protocol and settings that tolerate partial partitions", name)
+	case p.needsGrayFailures && !guarantees.ToleratesGrayFailures:
+		return fmt.Errorf("the pattern %s needs a protocol and settings that tolerate gray failures", name)
+	case p.needsGrayFailures && run.Liveness > 0 && run.Liveness < grayRecoveryTicks*run.Cluster.Tick:
+		return fmt.Errorf("the pattern %s needs a `liveness` of at least %d ticks", name, grayRecoveryTicks)
+	case p.needsDivergence && !guarantees.DetectsDivergence && !guarantees.HaltsOnDivergence:
+		return fmt.Errorf("the pattern %s needs a protocol that notices diverged logs", name)
+	case p.needsDivergence && run.Swarm.MaxDown < len(votersOf(run, protocol)):
+		return fmt.Errorf("the pattern %s stops all voters, so it needs `down: %d`", name, len(votersOf(run, protocol)))
+	case slices.Contains(p.kinds, sim.FaultCrash) && run.Swarm.MaxDown == 0:
+		return fmt.Errorf("the pattern %s stops a node, so it needs `down: 1`", name)
 	case len(votersOf(run, protocol)) < p.votersMin:
 		return fmt.Errorf("the pattern %s needs at least %d voters", name, p.votersMin)
 	}
@@ -150,6 +181,15 @@ func ChoosePatterns(run *spec.Run, protocol protocols.Protocol, seed uint64) []s
 func (s *swarm) drawPatterns(names []string) {
 	settings := &s.run.Swarm
 	s.from, s.until, s.kinds = settings.From, settings.Until, settings.Faults
+	isSole := func(name string) bool { return patternNamed(name).isSole }
+	if slices.ContainsFunc(names, isSole) {
+		if name := names[s.below(len(names))]; isSole(name) {
+			names = []string{name}
+			s.hasLastingFault = true
+		} else {
+			names = slices.DeleteFunc(slices.Clone(names), isSole)
+		}
+	}
 	streams := make([]sim.Random, len(names))
 	for i, name := range names {
 		streams[i] = streamOf(s.run, s.seed, name)

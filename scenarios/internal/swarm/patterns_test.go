@@ -89,3 +89,26 @@ func TestNewPatternChangesOnlyTheRunsThatGetIt(t *testing.T) {
 		t.Error("no run gets the new pattern")
 	}
 }
+
+func TestSolePatternsFitAShortPeriodAndItsFaults(t *testing.T) {
+	for _, p := range patterns {
+		for seed := uint64(0); p.isSole && seed < 50; seed++ {
+			run := consensusRun(p.kinds...)
+			run.Cluster.Tick = time.Second
+			s := &swarm{run: &run, protocol: withLeader, seed: seed, random: streamOf(&run, seed, "swarm"), nodes: 4}
+			s.drawPatterns([]string{p.name})
+			if len(s.entries) == 0 {
+				t.Errorf("%s, seed %d: there is no fault", p.name, seed)
+			}
+			for _, e := range s.entries {
+				length := nemesis.LengthOf(e.Action)
+				if e.At < run.Swarm.From || length < 0 || e.At+e.Within+length > run.Swarm.Until {
+					t.Errorf("%s, seed %d: %+v is outside the period of faults", p.name, seed, e)
+				}
+				if _, isRestart := e.Action.(spec.Restart); !isRestart && !slices.Contains(p.kinds, e.Action.Kind()) {
+					t.Errorf("%s, seed %d: %+v is not allowed", p.name, seed, e)
+				}
+			}
+		}
+	}
+}

@@ -95,6 +95,22 @@ func (s *swarm) drawUnnoticedTransfer(at time.Duration) time.Duration {
 	return transfer + election/3
 }
 
+// drawInterruptedCommit cuts off a node that has just received a message of a transaction, for so long that both sides
+// try to finish without the other. Further faults may hit the nodes that write to their disks meanwhile.
+func (s *swarm) drawInterruptedCommit(at time.Duration) time.Duration {
+	timeout := s.failureTimeout()
+	length := s.between(2*timeout, 4*timeout)
+	s.addBurst(at, timeout)
+	s.addInPeriod(spec.Entry{
+		At: at, On: &spec.Event{Receive: spec.AnyName, Distinct: true, Count: 1 + s.below(4)}, Within: timeout,
+		Action: spec.Partition{Cut: s.drawCutAround(thatNode), For: length},
+	})
+	for range s.below(3) {
+		s.addFaultAfter(&spec.Event{Fsync: spec.AnyName, Count: 1 + s.below(4)}, at+timeout, length)
+	}
+	return at + timeout + length
+}
+
 // drawInterruptedChange changes the voters, down to a single one, and often injects a fault while the
 // change is being written.
 func (s *swarm) drawInterruptedChange(at time.Duration) time.Duration {
