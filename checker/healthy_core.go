@@ -40,8 +40,7 @@ func (r *Recording) healthyCore(since time.Duration) core {
 	if setup.Protocol.Lab.NeedsLearners && len(r.largestGroup(healthy)) < setup.Servers() {
 		return core{}
 	}
-	hasVote := func(id protocols.NodeID) bool { return r.mayVote(id) && !slices.Contains(r.Membership.Unseen, id) }
-	quorum := r.findQuorum(selectNodes(healthy, hasVote), since)
+	quorum := r.findQuorum(selectNodes(healthy, r.mayVote), since)
 	if quorum == nil {
 		return core{}
 	}

@@ -155,8 +155,6 @@ type Membership struct {
 	// Requested lists the sets of voters that an operator has asked for without getting a reply.
 	// They are a subset of Possible.
 	Requested [][]protocols.NodeID
-	// Unseen lists the nodes of Latest that a client has added in their absence. A quorum of the others must admit them.
-	Unseen []protocols.NodeID
 }
 
 // InitialValues converts the initial values of keys to the type that package history uses.

@@ -103,6 +103,8 @@
 //     the older configuration accepts a leader from either.
 //   - A node that votes only in the leader's pending configuration, and has not logged it, counts
 //     in discovery even if its currentEpoch is later than the leader's (discovery.go).
+//   - A member that is added before it starts neither votes nor enlarges the quorum until it has
+//     synchronized with a leader (membership.go).
 //   - Reads are linearizable (parameter reads=sync): the leader confirms by a round of
 //     pings that it still leads, and the node that answers has applied everything that
 //     was committed when the read arrived (read.go). ZooKeeper's sync asks no quorum, so a
@@ -121,7 +123,7 @@
 //
 // # Lost disks
 //
-// Any minority of the members' disks may be lost, or replaced by older copies, without
+// Any minority of the voters' disks may be lost, or replaced by older copies, without
 // losing an acknowledged write. A member has no vote with its new disk until a quorum of the
 // others has accepted that disk by a configuration (membership.go; ZOOKEEPER-261 is the bug,
 // Kafka's KIP-853 the rule). After that the next minority may be lost.

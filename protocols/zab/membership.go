@@ -40,6 +40,18 @@ func configurationOf(version Zxid, command protocols.Reconfigure) Configuration 
 	return Configuration{Version: version, Members: command.Members, Disks: command.Disks, Addresses: command.Addresses, Context: command.Context}
 }
 
+// VoterCount returns the number of members of which a quorum is a majority. It leaves out those that were
+// added in their absence, and have not been admitted with a disk yet.
+func (c Configuration) VoterCount() int {
+	count := len(c.Members)
+	for _, disk := range c.Disks {
+		if DiskID(disk) == unknownDisk {
+			count--
+		}
+	}
+	return count
+}
+
 // QuorumVerifier is a configuration prepared for counting votes, like ZooKeeper's class of that
 // name.
 type QuorumVerifier struct {
@@ -48,7 +60,7 @@ type QuorumVerifier struct {
 	// Voters holds, for each node in Node.Nodes, the ID of the disk that the node must have for its
 	// vote to count, or noDisk for a non-member.
 	Voters []DiskID
-	// Quorum is the size of a majority of the members. It is 0 if there is no configuration.
+	// Quorum is the size of a majority of the voters. It is 0 if there is no configuration.
 	Quorum int
 }
 
@@ -104,7 +116,7 @@ func (n *Node) newQuorumVerifier(c Configuration) QuorumVerifier {
 	for _, id := range c.Members {
 		n.addNode(id)
 	}
-	v := QuorumVerifier{Configuration: c, Voters: slices.Repeat([]DiskID{noDisk}, len(n.Nodes)), Quorum: len(c.Members)/2 + 1}
+	v := QuorumVerifier{Configuration: c, Voters: slices.Repeat([]DiskID{noDisk}, len(n.Nodes)), Quorum: c.VoterCount()/2 + 1}
 	for i, id := range c.Members {
 		position, _ := n.positionOf(id)
 		v.Voters[position] = 0
@@ -119,7 +131,7 @@ func (n *Node) newQuorumVerifier(c Configuration) QuorumVerifier {
 // admitted; a member whose disk was replaced has no vote. disks holds each node's current disk,
 // indexed like Node.Nodes.
 func (v *QuorumVerifier) isVoter(disks []DiskID, position int) bool {
-	return v.Voters[position] == disks[position]
+	return v.Voters[position] == disks[position] && disks[position] != unknownDisk
 }
 
 // containsQuorum reports whether supports is true for a majority of the members. supports receives
@@ -140,7 +152,7 @@ func (v *QuorumVerifier) containsQuorum(disks []DiskID, supports func(position i
 func (v *QuorumVerifier) hasLostQuorum(disks []DiskID) bool {
 	count := 0
 	for p, disk := range v.Voters {
-		if disk != noDisk && (disks[p] == disk || disks[p] == unknownDisk) {
+		if disk != noDisk && disk != unknownDisk && (disks[p] == disk || disks[p] == unknownDisk) {
 			count++
 		}
 	}
@@ -283,7 +295,11 @@ func (n *Node) activateConfiguration(c Configuration, out *protocols.Effects) {
 //
 // A new member must have been heard from, unless the command gives its address. ZooKeeper's
 // clients add servers in that way before they start them. Such a member is recorded with
-// unknownDisk, and gets its vote like one whose disk was replaced.
+// unknownDisk, and gets its vote like one whose disk was replaced. Until then a quorum is a majority
+// of the other members, so the ensemble tolerates the same failures as without the new one.
+//
+// It cannot vote earlier, because its first disk and a replacement look alike. Let C be added to A and B.
+// A and C would commit a write. After the loss of C's disk, B and C would elect a leader that lacks it.
 
 // reconfigure makes the leader propose the membership change in command on behalf of the client
 // request w. It returns "" if the change is then pending, and otherwise the reason for refusal.
@@ -307,6 +323,7 @@ func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocol
 		}
 	}
 	next := n.newQuorumVerifier(configurationOf(0, command))
+	next.Quorum = len(command.Members)/2 + 1 // As in ZooKeeper, most of the new members must be present.
 	acknowledges := func(p int) bool {
 		return p == n.Position || leading.Learners[p].Stage == Serving && (next.isVoter(n.Disks, p) || n.isVoter(p))
 	}

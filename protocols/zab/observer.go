@@ -294,15 +294,16 @@ func (o *observer) checkMonotonic(s *steprule.Step, n *Node, after *observedStat
 	}
 }
 
-// isMajority reports whether the positions of most members of c satisfy `holds`.
+// isMajority reports whether the positions of most voters of c satisfy `holds`.
 func isMajority(n *Node, c *Configuration, holds func(position int) bool) bool {
 	count := 0
-	for _, id := range c.Members {
-		if p := slices.Index(n.Nodes, id); p >= 0 && holds(p) {
+	for i, id := range c.Members {
+		isAdmitted := c.Disks == nil || DiskID(c.Disks[i]) != unknownDisk
+		if p := slices.Index(n.Nodes, id); p >= 0 && isAdmitted && holds(p) {
 			count++
 		}
 	}
-	return 2*count > len(c.Members)
+	return 2*count > c.VoterCount()
 }
 
 // checkCommit compares what an established leader has committed with the ACKs that it has received.

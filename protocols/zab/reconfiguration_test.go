@@ -369,3 +369,31 @@ func TestMemberIsAddedBeforeItStarts(t *testing.T) {
 		t.Errorf("after further changes the addresses are %q", got)
 	}
 }
+
+// TestAbsentMemberDoesNotEnlargeTheQuorum adds a node before it starts. The leader then fails. With
+// three former voters the others go on. With two, the new node must not stand in for the leader.
+func TestAbsentMemberDoesNotEnlargeTheQuorum(t *testing.T) {
+	for voters, wantsLeader := range map[int]bool{2: false, 3: true} {
+		w := newTestCluster(1, voters+1, nil)
+		w.config.Members = w.ids[:voters]
+		for _, id := range w.config.Members {
+			w.boot(id)
+		}
+		w.run(2 * time.Second)
+		change := protocols.Reconfigure{Members: w.ids[voters-1:], Addresses: []string{"a", "b"}}
+		if reply := w.request(1, operator, 1, change); reply == nil || reply.Refusal != protocols.NoQuorum {
+			t.Fatalf("half of the new members are absent, and the reply is %+v", reply)
+		}
+		change = protocols.Reconfigure{Members: w.ids, Addresses: slices.Repeat([]string{"a"}, voters+1)}
+		if reply := w.request(1, operator, 2, change); reply == nil || reply.Refusal != "" {
+			t.Fatalf("the reply is %+v", reply)
+		}
+		w.crash(w.leader(), 0)
+		added := w.ids[voters]
+		w.boot(added)
+		w.run(5 * time.Second)
+		if hasVote := w.nodes[added].node.isEligible(); hasVote != wantsLeader || (w.leader() != 0) != wantsLeader {
+			t.Errorf("with %d voters the leader is %d, and the new member has a vote: %v", voters, w.leader(), hasVote)
+		}
+	}
+}

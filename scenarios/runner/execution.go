@@ -166,7 +166,7 @@ func (x *Execution) addObservers(clients []sim.Client, options Options) (err err
 
 // membership returns the sets of voters that may be in force now.
 func (x *Execution) membership() checker.Membership {
-	return checker.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed(), Unseen: x.members.Unseen()}
+	return checker.Membership{Latest: x.members.Latest(), Possible: x.members.Possible(), Requested: x.members.Unconfirmed()}
 }
 
 // observeNote passes a note, a milestone that a node reports, such as winning an election, to the

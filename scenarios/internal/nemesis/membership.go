@@ -31,7 +31,6 @@ type Membership struct {
 type configuration struct {
 	slot    uint64             // the log slot from which members vote; 0 for the initial members
 	members []protocols.NodeID // the voters from slot on, in ascending order
-	disks   []uint64           // the disks with which they vote, or nil
 	earlier []earlierVoters    // the voters before slot; in Paxos, several changes can be waiting to take effect
 }
 
@@ -64,9 +63,22 @@ func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 		if change, ok := note.Value.(protocols.Reconfigure); ok && len(change.Members) > 0 {
 			c := &m.configurations[step.Node-1]
 			earlier := append(m.stillVoting(step.Node), earlierVoters{c.members, note.Slot})
-			*c = configuration{slot: note.Slot, members: change.Members, disks: change.Disks, earlier: earlier}
+			*c = configuration{slot: note.Slot, members: votersOf(change), earlier: earlier}
 		}
 	}
+}
+
+// unknownDisk is the disk that Zab records for a member that a client has added before the leader has heard from it.
+const unknownDisk = math.MaxUint64 - 2
+
+// votersOf returns the voters after a change. A member with an unknown disk becomes one by a further change.
+func votersOf(change protocols.Reconfigure) (voters []protocols.NodeID) {
+	for i, id := range change.Members {
+		if i >= len(change.Disks) || change.Disks[i] != unknownDisk {
+			voters = append(voters, id)
+		}
+	}
+	return voters
 }
 
 // stillVoting returns the sets of voters that the given node knows to be replaced, but that vote on
@@ -81,7 +93,7 @@ func (m *Membership) recordProposal(slot uint64, command protocols.Command) {
 	change, ok := command.(protocols.Reconfigure)
 	isRequested := func(members []protocols.NodeID) bool { return slices.Equal(members, change.Members) }
 	if ok && len(change.Members) > 0 && !slices.ContainsFunc(m.unconfirmed, isRequested) && slot > slices.Max(m.delivered) {
-		m.proposed = append(m.proposed, configuration{slot: slot, members: change.Members})
+		m.proposed = append(m.proposed, configuration{slot: slot, members: votersOf(change)})
 	}
 }
 
@@ -99,24 +111,8 @@ func (m *Membership) setForAllNodes(members []protocols.NodeID) {
 
 // Latest returns the newest set of voters that any node uses, which is the one that takes effect at
 // the highest log position.
-func (m *Membership) Latest() []protocols.NodeID { return m.latest().members }
-
-func (m *Membership) latest() configuration {
-	return slices.MaxFunc(m.configurations, func(a, b configuration) int { return cmp.Compare(a.slot, b.slot) })
-}
-
-// unknownDisk is the disk that Zab records for a member that a client has added before the leader has heard from it.
-const unknownDisk = math.MaxUint64 - 2
-
-// Unseen returns the latest members that were added by their address alone. They get their votes with a further change.
-func (m *Membership) Unseen() (unseen []protocols.NodeID) {
-	latest := m.latest()
-	for i, id := range latest.members {
-		if i < len(latest.disks) && latest.disks[i] == unknownDisk {
-			unseen = append(unseen, id)
-		}
-	}
-	return unseen
+func (m *Membership) Latest() []protocols.NodeID {
+	return slices.MaxFunc(m.configurations, func(a, b configuration) int { return cmp.Compare(a.slot, b.slot) }).members
 }
 
 // Unconfirmed returns the target sets of nodes of all membership changes that were requested but
