@@ -41,6 +41,8 @@ type Election struct {
 	Finalizing bool
 	// TimedOut is true once the node has had to resend its vote in this election.
 	TimedOut bool
+	// AskedForRepair lists the nodes that were sent a RepairRequest, and have neither replied nor voted since.
+	AskedForRepair []protocols.NodeID
 }
 
 // maxNotificationTicks caps the time, in ticks, that a node in leader election waits before it
@@ -193,6 +195,7 @@ func (m Notification) handle(n *Node, position int, out *protocols.Effects) {
 		}
 		return
 	}
+	n.allowRepairRequest(position)
 	known := n.ActiveConfig.Configuration.Version
 	if m.Configuration.Version > known {
 		n.activateConfiguration(m.Configuration, out)

@@ -82,12 +82,27 @@ func (n *Node) firstGap() (from, to int, next Zxid) {
 	return from, to, next
 }
 
-// requestRepair asks all other nodes for copies of the first group of consecutive damaged records
+// requestRepair asks the other nodes for copies of the first group of consecutive damaged records
 // in this node's log. It does nothing if it cannot tell which transactions those records held.
 func (n *Node) requestRepair(out *protocols.Effects) {
-	if from, to, before := n.firstGap(); from != to && before != 0 {
-		out.SendOthers(n.Self, n.Nodes, RepairRequest{Before: before, Count: to - from})
+	from, to, before := n.firstGap()
+	if from == to || before == 0 {
+		return
 	}
+	e := &n.Election
+	for _, id := range n.Nodes {
+		if id != n.Self && !slices.Contains(e.AskedForRepair, id) {
+			e.AskedForRepair = append(e.AskedForRepair, id)
+			out.Send(id, RepairRequest{Before: before, Count: to - from})
+		}
+	}
+}
+
+// allowRepairRequest records that n.Nodes[position] has been heard, and so may be asked again. A silent
+// peer may be sending a large reply, and further copies would keep its votes waiting in the link.
+func (n *Node) allowRepairRequest(position int) {
+	e := &n.Election
+	e.AskedForRepair = slices.DeleteFunc(e.AskedForRepair, func(id protocols.NodeID) bool { return id == n.Nodes[position] })
 }
 
 // handle answers a peer that is repairing its damaged log. The reply holds the requested
@@ -168,7 +183,8 @@ func (n *Node) appendLogTail(records []protocols.Record, out *protocols.Effects)
 // handle repairs the node's log with the transactions that a peer has sent in m. If the log has
 // damaged records, the transactions replace the first consecutive range of them. Otherwise they are
 // appended to the log.
-func (m RepairReply) handle(n *Node, _ int, out *protocols.Effects) {
+func (m RepairReply) handle(n *Node, position int, out *protocols.Effects) {
+	n.allowRepairRequest(position)
 	if n.isEligible() && n.Role == Looking && len(m.Transactions) > 0 {
 		n.appendLogTail(m.Transactions, out)
 		return
