@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"math"
 	"slices"
 
 	"quorumlab/protocols"
@@ -103,13 +104,20 @@ func (n *Node) queueRead(position int, readNumber uint64, out *protocols.Effects
 		From: position, Number: readNumber, Zxid: leading.Committed, Round: leading.Round + 1,
 	})
 	if leading.ConfirmedRound == leading.Round {
-		n.ping(out)
+		n.ping(maxRoundsBehind, out)
 	}
 }
 
-// ping makes the leader send a new round of pings (heartbeats) to its followers. The leader counts
-// itself toward the quorum that must answer the round.
-func (n *Node) ping(out *protocols.Effects) {
+// Rounds for reads follow each other as fast as the fastest quorum answers, which would fill the link to
+// a slower learner. So they leave out a learner that lags by more than maxRoundsBehind. Heartbeats do not.
+const (
+	maxRoundsBehind = 16
+	anyRoundsBehind = math.MaxUint64
+)
+
+// ping makes the leader send a new round of pings to the learners that lag by at most roundsBehind. The
+// leader counts itself toward the quorum that must answer the round.
+func (n *Node) ping(roundsBehind uint64, out *protocols.Effects) {
 	leading := &n.Leading
 	leading.Round++
 	leading.Learners[n.Position].AnsweredRound = leading.Round
@@ -122,7 +130,7 @@ func (n *Node) ping(out *protocols.Effects) {
 		case l.PaddedRound < leading.Probe.Round:
 			l.PaddedRound = leading.Round
 			out.Send(n.Nodes[p], Ping{Epoch: leading.Epoch, Round: leading.Round, Padding: padding})
-		default:
+		case leading.Round-l.AnsweredRound <= roundsBehind:
 			out.Send(n.Nodes[p], plain)
 		}
 	}
@@ -167,7 +175,7 @@ func (n *Node) confirmRound(out *protocols.Effects) {
 		n.releaseRead(read, out)
 	}
 	if len(leading.Reads) > 0 && leading.ConfirmedRound == leading.Round {
-		n.ping(out)
+		n.ping(maxRoundsBehind, out)
 	}
 }
 

@@ -178,7 +178,7 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, half, half)
 	leading.HalfTicks++
 	if leading.HalfTicks%2 == 1 {
-		n.ping(out)
+		n.ping(anyRoundsBehind, out)
 		return
 	}
 	tick := leading.HalfTicks / 2
@@ -204,7 +204,7 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 			}
 		}
 	}
-	n.ping(out)
+	n.ping(anyRoundsBehind, out)
 	n.expireSessions(out)
 	n.readmitReplacedDisks(out)
 }
