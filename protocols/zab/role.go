@@ -234,11 +234,9 @@ func (n *Node) learnerTimedOut(position int, tick uint64) bool {
 		return true // The log no longer reaches back to the snapshot that is being sent.
 	case l.Stage < Serving:
 		return tick > max(l.JoinTick, n.Leading.PhaseStartTick)+n.Options.InitLimit+n.Options.SyncLimit
-	case !n.isVoter(position): // An observer sends no ACKs.
-		l.DueZxid = 0
-		return false
-	case l.Acked >= l.DueZxid:
+	case n.isVoter(position) && l.Acked >= l.DueZxid, !n.isVoter(position) && l.AnsweredRound >= l.DueRound:
 		l.DueZxid = n.Leading.Committed
+		l.DueRound = n.Leading.ConfirmedRound
 		l.DueTick = tick + n.Options.InitLimit + n.Options.SyncLimit
 		return false
 	}

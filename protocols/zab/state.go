@@ -401,8 +401,11 @@ type Learner struct {
 	// DueZxid is a committed transaction that the follower must acknowledge by the time DueTick. That
 	// bounds what waits in the link to a follower that is slower than the quorum.
 	DueZxid Zxid
+	// DueRound takes the place of DueZxid for an observer, which sends no ACKs. It is a round of pings
+	// that a quorum has answered.
+	DueRound uint64
 	// DueTick is the tick after which the follower or observer is dropped unless it has
-	// acknowledged DueZxid.
+	// acknowledged DueZxid or DueRound.
 	DueTick uint64
 	// ReportedEpoch is true if this follower reported its accepted epoch (FOLLOWERINFO) before the
 	// leader chose the new one. It stays true after a disconnection, because the report counts for
