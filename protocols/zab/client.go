@@ -135,11 +135,30 @@ func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, 
 	}
 }
 
-// touchSession records at the leader that client is active, which postpones the expiry of its
-// session.
+// touchSession records that client is active, which postpones the expiry of its session.
 func (n *Node) touchSession(client protocols.ClientID) {
-	if n.Options.SessionTimeout > 0 {
+	switch {
+	case n.Options.SessionTimeout == 0:
+	case n.Role == LeadingFollowers:
 		n.Leading.Activity.Touch(&n.Sessions, client)
+	case !slices.Contains(n.TouchedClients, client):
+		n.TouchedClients = append(n.TouchedClients, client)
+	}
+}
+
+// reportTouchedClients runs at every tick of a learner, and tells the leader which clients have been active.
+// It collects them for a small part of the session timeout, so that many readers do not fill a thin link.
+func (n *Node) reportTouchedClients(out *protocols.Effects) {
+	const reportsPerTimeout = 50
+	if len(n.TouchedClients) == 0 || !n.isServing() {
+		return
+	}
+	f := &n.Following
+	f.TouchTicks++
+	if f.TouchTicks >= n.Options.SessionTimeout/reportsPerTimeout {
+		out.Send(f.Leader, Touch{Epoch: f.Epoch, Clients: n.TouchedClients})
+		n.TouchedClients = nil // The message now owns the slice.
+		f.TouchTicks = 0
 	}
 }
 

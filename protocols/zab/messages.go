@@ -276,7 +276,7 @@ type Pong Ping
 type Touch struct {
 	// Epoch is the leader's epoch.
 	Epoch Epoch
-	// Clients lists the clients that have read at the sender since the leader's last ping.
+	// Clients lists the clients that have read at the sender since its last Touch.
 	Clients []protocols.ClientID
 }
 

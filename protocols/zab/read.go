@@ -2,7 +2,6 @@ package zab
 
 import (
 	"math"
-	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/internal/queue"
@@ -51,11 +50,7 @@ type UnconfirmedRead struct {
 // the node asks the leader for a read index.
 func (n *Node) onRead(e protocols.Requested, localResult protocols.Result, out *protocols.Effects) {
 	if n.Options.LocalReads {
-		if n.Role == LeadingFollowers {
-			n.touchSession(e.Client)
-		} else if n.Options.SessionTimeout > 0 && !slices.Contains(n.TouchedClients, e.Client) {
-			n.TouchedClients = append(n.TouchedClients, e.Client)
-		}
+		n.touchSession(e.Client)
 		out.Reply(e.Client, e.Request, localResult)
 		return
 	}
@@ -78,10 +73,12 @@ func (n *Node) requestReadIndex(read Read, out *protocols.Effects) {
 	}
 	f := &n.Following
 	f.HasUnsentRead = f.ReadsInFlight >= n.Options.ReadWindow
-	if !f.HasUnsentRead {
-		f.ReadsInFlight++
-		out.Send(f.Leader, ReadIndex{Epoch: f.Epoch, Number: read.Number, Client: read.Client})
+	if f.HasUnsentRead {
+		n.touchSession(read.Client) // The shared request will name only one client.
+		return
 	}
+	f.ReadsInFlight++
+	out.Send(f.Leader, ReadIndex{Epoch: f.Epoch, Number: read.Number, Client: read.Client})
 }
 
 // handleAtLeader holds the read of the follower or observer n.Nodes[position] until the next round
@@ -137,15 +134,10 @@ func (n *Node) ping(roundsBehind uint64, out *protocols.Effects) {
 	n.confirmRound(out)
 }
 
-// handleAtLearner answers the leader's ping. It also tells the leader which clients were active
-// here since the last ping, so that their sessions stay alive.
+// handleAtLearner answers the leader's ping.
 func (m Ping) handleAtLearner(n *Node, out *protocols.Effects) {
 	n.Starvation.OnHeartbeat(m.Padding)
 	out.Send(n.Following.Leader, Pong(m))
-	if len(n.TouchedClients) > 0 {
-		out.Send(n.Following.Leader, Touch{Epoch: m.Epoch, Clients: n.TouchedClients})
-		n.TouchedClients = nil // The message now owns the slice.
-	}
 }
 
 // handleAtLeader records, at the leader, that the follower or observer n.Nodes[position] has

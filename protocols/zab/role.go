@@ -253,6 +253,7 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 	}
 	n.watchForwardedWrites()
 	n.reportSyncProgress(out)
+	n.reportTouchedClients(out)
 	f.SilentTicks++
 	if f.SilentTicks > limit {
 		n.startLooking(cmp.Or(f.Failure, "the leader was not heard in time"), out)

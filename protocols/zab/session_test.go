@@ -87,3 +87,16 @@ func TestReadsKeepSessions(t *testing.T) {
 		}
 	}
 }
+
+func TestReadsThatShareAReadIndexKeepTheirSessions(t *testing.T) {
+	w := newServingCluster(t, 3, map[string]string{"sessionTimeout": "5", "readWindow": "1"})
+	follower := otherNode(w, w.leader())
+	w.mustIncrement(t, follower, 1, 1)
+	for i := range uint64(10) {
+		for _, client := range []protocols.ClientID{2, 1, 3} {
+			w.step(follower, protocols.Requested{Client: client, Request: i + 2, Command: readCount{}})
+		}
+		w.run(2 * testTick)
+	}
+	w.mustIncrement(t, follower, 1, 1)
+}

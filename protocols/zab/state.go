@@ -106,9 +106,8 @@ type Node struct {
 	Reads []Read
 	// ReadCount counts the reads since the node started, and so numbers them.
 	ReadCount uint64
-	// TouchedClients lists the clients whose reads this node has answered without the leader since
-	// the leader's last ping. The node reports them to the leader, which would otherwise expire
-	// their sessions.
+	// TouchedClients lists the clients that have read at this node, unknown to the leader, since
+	// its last Touch. Without the next one, the leader would expire their sessions.
 	TouchedClients []protocols.ClientID
 
 	// DiskHealth detects a stalled disk (gray_failure.go).
@@ -270,6 +269,8 @@ type FollowerState struct {
 	// Failure says why the node has closed the connection, if it now waits for initLimit before it looks
 	// for a leader again. Leader is 0 in that time.
 	Failure string
+	// TouchTicks counts the ticks for which Node.TouchedClients has waited to be sent.
+	TouchTicks uint64
 	// ReadsInFlight counts the unanswered requests for a read index.
 	ReadsInFlight int
 	// HasUnsentRead is true if the latest read came after the latest of those requests.
