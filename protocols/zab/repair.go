@@ -237,7 +237,6 @@ func (n *Node) discardDamagedTail() {
 		n.Storage.Queue(protocols.SaveSnapshot{Snapshot: n.SavedSnapshot}) // An empty snapshot replaces the damaged one.
 	}
 	n.DamagedTail = DamagedTail{}
-	n.updateOwnDisk()
 }
 
 // unknownZxid stands for the end of a damaged log whose former length cannot be determined.

@@ -1,0 +1,203 @@
+package zab
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
+)
+
+// These tests show rules on which random runs seldom depend.
+
+// newLeader returns node 3 as the leader of epoch 1, with node 1 as its follower.
+func newLeader(t *testing.T) *nodeDriver {
+	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+	p.finishWrite()
+	p.lead(1)
+	return p
+}
+
+// newFollower returns node 1 as a follower of node 3 in epoch 1.
+func newFollower(t *testing.T) *nodeDriver {
+	p := newNodeDriver(t, 1, protocols.Disk{}, nil)
+	p.finishWrite()
+	p.join(1)
+	return p
+}
+
+func (p *nodeDriver) fireTick() {
+	p.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+}
+
+func TestLeaderGivesWayUnlessAQuorumAnswersItsProbe(t *testing.T) {
+	for name, c := range map[string]struct {
+		reply    protocols.Message
+		givesWay bool
+	}{
+		"answered":     {Pong{Epoch: 1, Round: 1}, false},
+		"unanswered":   {Touch{Epoch: 1}, true},
+		"disconnected": {Close{Attempt: 7}, true},
+	} {
+		p := newLeader(t)
+		p.receive(2, FollowerInfo{Attempt: 8, StarvedBytes: 600})
+		p.receive(2, Close{Attempt: 8})
+		for round, padding := range []int{600, 0, 0, 0, 0} {
+			p.fireTick()
+			p.expectSent(Ping{Epoch: 1, Round: uint64(round + 1), Padding: grayfailure.NewPadding(padding)})
+		}
+		for range 40 {
+			p.receive(1, c.reply)
+			p.fireTick()
+		}
+		if p.node.BackingOff != c.givesWay || p.node.isServing() == c.givesWay {
+			t.Errorf("%s: the node is %v, and backs off: %v", name, p.node.Role, p.node.BackingOff)
+		}
+	}
+}
+
+func TestLeaderWaitsWhileItsHistoryArrives(t *testing.T) {
+	p := newNodeDriver(t, 3, diskOf(1, 1, txn(1, 1)), nil)
+	p.finishWrite()
+	p.electLeader(3)
+	p.receive(1, FollowerInfo{Attempt: 7})
+	p.finishWrite()
+	p.receive(1, AckEpoch{Attempt: 7, Epoch: 2, CountsForQuorum: true})
+	p.finishWrite()
+	for range 10 * p.node.Options.InitLimit {
+		p.receive(1, SnapNext{Attempt: 7, Epoch: 2})
+		p.fireTick()
+	}
+	if p.node.CurrentLeader() != 0 {
+		t.Error("a leader is named before its epoch is established")
+	}
+	p.receive(1, AckNewLeader{Attempt: 7, Epoch: 2, Zxid: makeZxid(1, 1)})
+	p.expectSent(UpToDate{Attempt: 7, Epoch: 2, Committed: makeZxid(1, 1)})
+}
+
+func TestReplacedDiskIsReadmittedOnlyInAnEstablishedEpoch(t *testing.T) {
+	p := newNodeDriver(t, 3, protocols.Disk{}, nil)
+	p.finishWrite()
+	p.electLeader(3)
+	p.receive(1, FollowerInfo{Attempt: 7})
+	p.receive(2, FollowerInfo{Attempt: 7, Disk: 1})
+	p.finishWrite()
+	for disk, id := range []protocols.NodeID{1, 2} {
+		p.receive(id, AckEpoch{Attempt: 7, Epoch: 1, CountsForQuorum: true})
+		p.receive(id, AckNewLeader{Attempt: 7, Epoch: 1, Disk: DiskID(disk)})
+	}
+	p.fireTick()
+	p.fireTick()
+	p.finishWrite()
+	if len(sent[Propose](p)) != 2 {
+		t.Errorf("the epoch begins with %v", p.out)
+	}
+}
+
+func TestOverloadShortensTheWaitOfClientsOnly(t *testing.T) {
+	p := newLeader(t)
+	for client := protocols.ClientID(10); !p.node.Window.IsFull(); client++ {
+		p.step(protocols.Requested{Client: client, Request: 1, Command: increment{}})
+	}
+	p.step(protocols.Requested{Request: 1, Command: increment{}})
+	p.step(protocols.Requested{Client: 9, Request: 1, Command: members(1, 3)})
+	if len(p.node.Backlog) != 0 {
+		t.Fatalf("%v must wait", p.node.Backlog)
+	}
+	// A burst may wait for 500 ms. Once that was not enough, writes wait for an eighth of it.
+	for i, c := range []struct{ milliseconds, refusals int }{{0, 0}, {490, 0}, {510, 1}, {600, 2}} {
+		p.out = nil
+		write := protocols.Requested{Client: protocols.ClientID(i + 1), Request: 1, Command: increment{}}
+		p.node.Step(time.Duration(c.milliseconds)*time.Millisecond, write, &p.out)
+		if len(replies(p)) != c.refusals {
+			t.Errorf("after %d ms the replies are %v", c.milliseconds, replies(p))
+		}
+	}
+}
+
+func TestExecutedRequestIsNeverRefused(t *testing.T) {
+	p := newFollower(t)
+	executed := txn(1, 1)
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: increment{}})
+	p.step(protocols.Requested{Client: executed.Client, Request: executed.Request, Command: increment{}})
+	p.receive(3, Propose{Epoch: 1, Transaction: executed})
+	p.receive(3, Commit{Epoch: 1, Zxid: executed.Zxid})
+	p.receive(3, RequestRefused{Epoch: 1, Client: executed.Client, Request: executed.Request, Refusal: protocols.Conflict})
+	if got := replies(p); len(got) != 1 || got[0].Refusal != "" {
+		t.Errorf("the replies are %v", got)
+	}
+}
+
+func TestChangeDoesNotFollowALaterRequestOfItsClient(t *testing.T) {
+	p := newLeader(t)
+	p.step(protocols.Requested{Client: 1, Request: 2, Command: increment{}})
+	p.receive(1, Request{Epoch: 1, Client: 1, Request: 1, Command: members(1, 3)})
+	p.expectSent(RequestRefused{Epoch: 1, Client: 1, Request: 1, Refusal: protocols.Conflict})
+}
+
+func TestDamagedDiskIsNotAdmitted(t *testing.T) {
+	p := newLeader(t)
+	p.receive(4, ObserverInfo{Attempt: 8, Disk: damagedDisk})
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: members(1, 3, 4)})
+	p.expectReply(protocols.Reply{Client: 1, Request: 1, Refusal: protocols.NoQuorum})
+}
+
+func TestUnknownNodeConnectsDuringAChange(t *testing.T) {
+	p := newLeader(t)
+	p.step(protocols.Requested{Client: 1, Request: 1, Command: members(1, 3)})
+	p.receive(4, ObserverInfo{Attempt: 8})
+	if position, _ := p.node.positionOf(4); p.node.isMember(position) {
+		t.Error("it is a member")
+	}
+}
+
+func TestLaterEpochIsIgnoredOnlyAtANewMemberWithoutTheChange(t *testing.T) {
+	change := txn(1, 2)
+	change.Command = members(1, 3, 4)
+	n := newNodeDriver(t, 3, diskOf(1, 1, txn(1, 1), change), nil).node
+	for _, c := range []struct {
+		from    protocols.NodeID
+		last    Zxid
+		isAhead bool
+	}{{4, change.Zxid - 1, false}, {4, change.Zxid, true}, {1, change.Zxid - 1, true}} {
+		if n.isAheadOfLeader(n.addNode(c.from), AckEpoch{CurrentEpoch: 2, LastZxid: c.last}) != c.isAhead {
+			t.Errorf("the answer is wrong for %+v", c)
+		}
+	}
+}
+
+func TestTruncReplacesADamagedTail(t *testing.T) {
+	disk := diskOf(1, 1, txn(1, 1), txn(1, 2), txn(1, 3))
+	disk.Damaged = []uint64{3}
+	p := newNodeDriver(t, 1, copyDisk(disk), nil)
+	p.finishWrite()
+	if p.node.Repaired() {
+		t.Error("the damaged log counts as repaired")
+	}
+	p.electLeader(3)
+	attempt := p.node.Following.Attempt
+	p.receive(3, LeaderInfo{Attempt: attempt, Epoch: 2})
+	p.finishWrite()
+	p.receive(3, Trunc{Attempt: attempt, Epoch: 2, Zxid: makeZxid(1, 1)})
+	p.receive(3, Propose{Epoch: 2, Transaction: txn(2, 1)})
+	p.finishWrite()
+	p.finishWrite()
+	if !slices.Equal(p.disk.Log, []protocols.Record{txn(1, 1), txn(2, 1)}) {
+		t.Errorf("the log is %v", p.disk.Log)
+	}
+}
+
+func TestRepairAcrossTheSnapshotSurvivesARestart(t *testing.T) {
+	disk := diskOf(1, 1, txn(1, 1), txn(1, 2), txn(1, 3), txn(1, 4))
+	disk.Snapshot = Snapshot{Zxid: makeZxid(1, 2), State: newFollower(t).node.Sessions.Snapshot()}
+	disk.Damaged = []uint64{2, 3}
+	p := newNodeDriver(t, 1, copyDisk(disk), nil)
+	p.finishWrite()
+	p.receive(3, RepairReply{Before: makeZxid(1, 4), Transactions: disk.Log[:2]}) // These would leave a gap.
+	p.receive(2, RepairReply{Before: makeZxid(1, 4), Transactions: disk.Log[1:3]})
+	p.finishWrite()
+	if n := newNodeDriver(t, 1, p.disk, nil).node; !n.Repaired() || n.History.Last() != makeZxid(1, 4) {
+		t.Errorf("the node cannot use its disk %+v", p.disk)
+	}
+}
