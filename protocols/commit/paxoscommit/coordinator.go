@@ -230,7 +230,7 @@ func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Ef
 	recipients := l.Managers
 	if n.Coordinates(id) {
 		txnmanager.NoteDecision(id, decision, out)
-		l.ClientRequest.Reply(l.Decision, out)
+		n.Reply(&l.ClientRequest, l.Decision, out)
 		l.LacksResults = decision == resource.Commit && l.ClientRequest.Client != 0 && !l.ClientRequest.HasAllResults()
 		if decision == resource.Abort {
 			recipients = append(l.readOnlyParticipants(), recipients...) // Read-only participants may still hold locks.
@@ -260,7 +260,7 @@ func (n *Node) abortWithoutBallot(l *Leader, refuser protocols.NodeID, out *prot
 	id := l.Transaction
 	l.Decision = resource.Abort
 	txnmanager.NoteDecision(id, resource.Abort, out)
-	l.ClientRequest.Reply(l.Decision, out)
+	n.Reply(&l.ClientRequest, l.Decision, out)
 	for _, node := range resource.Nodes(l.ClientRequest.Parts) {
 		if node != refuser {
 			n.Send(node, Decide{Transaction: id, Decision: resource.Abort}, out)
@@ -283,7 +283,7 @@ func (n *Node) onDone(from protocols.NodeID, m Done, out *protocols.Effects) {
 		return
 	}
 	if l.LacksResults {
-		l.ClientRequest.Reply(l.Decision, out)
+		n.Reply(&l.ClientRequest, l.Decision, out)
 	}
 	n.Leaders.RemoveAndCancel(m.Transaction, txnmanager.TimerRetry, out)
 }

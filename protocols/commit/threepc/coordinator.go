@@ -195,7 +195,7 @@ func (n *Node) onVote(from protocols.NodeID, m Vote, out *protocols.Effects) {
 	case len(l.Cohort) == 0: // All participants were read-only.
 		txnmanager.NoteDecision(l.Transaction, resource.Commit, out)
 		l.Decision = resource.Commit
-		l.ClientRequest.Reply(l.Decision, out)
+		n.Reply(&l.ClientRequest, l.Decision, out)
 		n.Leaders.RemoveAndCancel(l.Transaction, txnmanager.TimerRetry, out)
 	default:
 		protocols.Assert(len(l.Unanswered) == 0 && m.Vote != resource.No, "a coordinator precommits only after all votes")
@@ -276,7 +276,7 @@ func (n *Node) announce(id resource.ID, decision resource.Decision, out *protoco
 	}
 	others = n.Others(others)
 	if n.Coordinates(id) {
-		l.ClientRequest.Reply(l.Decision, out)
+		n.Reply(&l.ClientRequest, l.Decision, out)
 	}
 	n.enterPhase(l, Announcing, others, out)
 	if !n.Coordinates(id) || len(others) == 0 {

@@ -336,7 +336,7 @@ func (n *Node) replyToClient(t *Transaction, decision resource.Decision, out *pr
 		return
 	}
 	delete(n.ActiveRequests, e.Client)
-	e.Reply(decision, out)
+	n.Reply(e, decision, out)
 }
 
 // onAck records a participant's acknowledgement of the decision. It reports in the trace if that

@@ -25,7 +25,7 @@
 // or if it is older than all conflicting transactions. Otherwise it votes NO with
 // protocols.Conflict. This is wait-die (Rosenkrantz, Stearns and Lewis, "System Level Concurrency
 // Control for Distributed Database Systems", 1978), which cannot deadlock. Age is measured by the
-// coordinator's clock, so a wrong clock affects fairness but not safety. A request also waits for a
+// conflicts that the coordinator has lost (Request.Priority), and then by its clock. A request also waits for a
 // holder with a single participant, and for its own predecessor (see Store.mayWaitFor).
 //
 // Waiters are served in order of arrival, so neither readers nor small transactions starve the others.

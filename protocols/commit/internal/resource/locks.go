@@ -100,7 +100,7 @@ func (s *Store) findConflicts(r *Request) (mayWait, blocked bool, blocker ID) {
 			needed.Add(w.Commands)
 			mayWait = mayWait && s.mayWaitForHolders(r, s.holdersAgainst(w))
 		} else {
-			mayWait = mayWait && s.mayWaitFor(r, w.Transaction, w.StartTime, w.Client)
+			mayWait = mayWait && s.mayWaitFor(r, w)
 		}
 	}
 	return mayWait, blocked, blocker
@@ -116,19 +116,21 @@ func (b *Branch) executes(r *Request) bool {
 func (s *Store) mayWaitForHolders(r *Request, holders []ID) bool {
 	return !slices.ContainsFunc(holders, func(id ID) bool {
 		b := s.Branches[id]
-		return len(b.Participants) > 1 && !b.executes(r) && !s.mayWaitFor(r, id, b.StartTime, b.Client)
+		holder := Request{Transaction: id, StartTime: b.StartTime, Client: b.Client, Priority: b.Priority}
+		return len(b.Participants) > 1 && !b.executes(r) && !s.mayWaitFor(r, &holder)
 	})
 }
 
 // mayWaitFor reports whether r may wait for a transaction with several participants. It may if it holds no locks
 // elsewhere or is older (wait-die). It may also wait for its predecessor, which is normally decided already:
 // neither a client nor a coordinator begins a transaction while it waits for one that conflicts with it.
-func (s *Store) mayWaitFor(r *Request, other ID, startTime time.Duration, client protocols.ClientID) bool {
-	if r.hasOneParticipant() || isOlder(r.StartTime, r.Transaction, startTime, other) {
+// Waiting for a stalled transaction would only block the keys that r has locked elsewhere.
+func (s *Store) mayWaitFor(r, other *Request) bool {
+	if r.hasOneParticipant() {
 		return true
 	}
-	isPredecessor := client == r.Client || other.Coordinator() == r.Transaction.Coordinator()
-	return isPredecessor && !slices.Contains(s.Stalled, other)
+	isPredecessor := other.Client == r.Client || other.Transaction.Coordinator() == r.Transaction.Coordinator()
+	return (r.isOlder(other) || isPredecessor) && !slices.Contains(s.Stalled, other.Transaction)
 }
 
 // MarkStalled records that a transaction has held its locks for longer than a timeout. Those who wait for it may be

@@ -132,7 +132,7 @@ func (s *Store) Execute(r Request) ExecResult {
 	shared, exclusive := keysOf(r.Commands)
 	branch := Branch{
 		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber,
-		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive,
+		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive, Priority: r.Priority,
 	}
 	succeeded := s.applyTentatively(&r, &branch)
 	if (kv.TransactionResult{Results: branch.Results}).Size()*len(r.Participants) > resultBytesMax {

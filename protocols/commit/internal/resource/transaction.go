@@ -91,6 +91,8 @@ type Request struct {
 	// Reply is the client's result if the transaction commits. It is set if this participant writes and another only
 	// reads. A reader logs nothing, so the writers must keep what it has read in order to answer a retry.
 	Reply protocols.Result
+	// Priority is the number of conflicts in a row that the coordinator has lost on one of the transaction's keys.
+	Priority int
 }
 
 // hasOneParticipant reports whether all keys of the transaction belong to one node.
@@ -134,12 +136,18 @@ type Branch struct {
 	Prepared bool
 	// Reply is that of the Request.
 	Reply protocols.Result
+	// Priority is that of the Request.
+	Priority int
 }
 
-// isOlder reports whether transaction a, which began at startA, is older than transaction b, which
-// began at startB. The IDs break ties.
-func isOlder(startA time.Duration, a ID, startB time.Duration, b ID) bool {
-	return cmp.Or(cmp.Compare(startA, startB), cmp.Compare(a.Seq(), b.Seq()), cmp.Compare(a, b)) < 0
+// isOlder reports whether r counts as older than other in wait-die: by priority, then by start time, then by ID.
+func (r *Request) isOlder(other *Request) bool {
+	return cmp.Or(
+		cmp.Compare(other.Priority, r.Priority),
+		cmp.Compare(r.StartTime, other.StartTime),
+		cmp.Compare(r.Transaction.Seq(), other.Transaction.Seq()),
+		cmp.Compare(r.Transaction, other.Transaction),
+	) < 0
 }
 
 // Image records how a transaction changes one key.

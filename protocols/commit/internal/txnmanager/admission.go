@@ -93,6 +93,7 @@ func (s *Site) begin(p Protocol, c *ClientRequest, out *protocols.Effects) bool 
 	id, ok := s.IDs.Allocate(s.Self)
 	if ok {
 		s.ReserveIDs(out)
+		s.inheritPriority(c)
 		p.Begin(id, *c, out)
 	}
 	return ok

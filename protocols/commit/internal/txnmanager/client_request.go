@@ -40,6 +40,8 @@ type ClientRequest struct {
 	Incarnations []uint64
 	// OriginalReply is the result of an earlier transaction for the same request, if a participant has reported it.
 	OriginalReply protocols.Result
+	// Priority is the transaction's resource.Request.Priority.
+	Priority int
 }
 
 // Answer is what a participant in a distributed transaction tells the coordinator after trying to
@@ -77,7 +79,7 @@ func (c *ClientRequest) PartIndex(node protocols.NodeID) int {
 func (c *ClientRequest) RequestFor(id resource.ID, node protocols.NodeID) resource.Request {
 	r := resource.Request{
 		Transaction: id, StartTime: c.StartTime, Client: c.Client, RequestNumber: c.Request,
-		Participants: resource.Nodes(c.Parts), Conditional: c.Conditional,
+		Participants: resource.Nodes(c.Parts), Conditional: c.Conditional, Priority: c.Priority,
 	}
 	if at := c.PartIndex(node); at >= 0 {
 		r.Commands = c.Parts[at].Commands

@@ -44,6 +44,8 @@ type Site struct {
 	ShouldAdmit bool
 	// HasAdmissionTimer is true while timerAdmission is running.
 	HasAdmissionTimer bool
+	// Priorities holds the priority of this coordinator's next transaction on each key, if that is above 0.
+	Priorities map[string]int `cost:"1024"`
 }
 
 // Limits holds the settings that protect a node from overload.
@@ -116,6 +118,7 @@ func NewSite(r *protocols.ParameterReader, timeout time.Duration) Site {
 	s := Site{Self: r.Self, SnapshotEvery: r.Number("snapshot_every", 0), Ownership: resource.ReadOwnership(r)}
 	s.Limits = Limits{Timeout: timeout, LockQueue: int(r.Number("lock_queue", 1)), Tick: r.Tick, Window: int(r.Number("window", 1))}
 	s.Links = map[protocols.NodeID]Link{}
+	s.Priorities = map[string]int{}
 	if r.Err == nil {
 		s.Store, r.Err = resource.NewStore(r.Self, s.Ownership, r.Machine)
 	}
