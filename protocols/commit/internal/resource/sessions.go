@@ -67,9 +67,10 @@ func (s *Store) updateSession(branch *Branch, refusal string) {
 	if !open && len(s.Sessions) >= kv.SessionLimit {
 		s.expireOldestSessions()
 	}
+	s.LastSerial++
 	s.Sessions[branch.Client] = Session{
 		RequestNumber: branch.RequestNumber, Transaction: branch.Transaction, StartTime: branch.StartTime,
-		Results: branch.Results, Refusal: refusal, Reply: branch.Reply,
+		Results: branch.Results, Refusal: refusal, Reply: branch.Reply, Serial: s.LastSerial,
 	}
 }
 
@@ -78,7 +79,8 @@ func (s *Store) updateSession(branch *Branch, refusal string) {
 // drops the lowest client IDs, which belong to the oldest clients.
 func (s *Store) expireOldestSessions() {
 	clients := slices.SortedFunc(maps.Keys(s.Sessions), func(x, y protocols.ClientID) int {
-		return cmp.Or(cmp.Compare(s.Sessions[x].StartTime, s.Sessions[y].StartTime), cmp.Compare(x, y))
+		a, b := s.Sessions[x], s.Sessions[y]
+		return cmp.Or(cmp.Compare(a.Serial, b.Serial), cmp.Compare(a.StartTime, b.StartTime), cmp.Compare(x, y))
 	})
 	for _, client := range clients[:kv.SessionLimit/8] {
 		at, _ := kv.FindEnded(s.ExpiredSessions, client)

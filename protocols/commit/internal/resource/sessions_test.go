@@ -3,6 +3,7 @@ package resource_test
 import (
 	"strconv"
 	"testing"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
@@ -38,6 +39,7 @@ func TestSessionsAreBounded(t *testing.T) {
 	disk.Pending = []protocols.Persist{{Mark: 1, Writes: []protocols.Write{protocols.SaveSnapshot{Snapshot: s.Snapshot(0, 0, nil)}}}}
 	disk.StartSync()
 	disk.CompleteSync()
+	s = newStore(t, nil)
 	if _, err := s.Recover(disk.Image()); err != nil {
 		t.Fatal(err)
 	}
@@ -80,5 +82,45 @@ func TestForgottenClientGetsNoSession(t *testing.T) {
 	}
 	if len(s.Sessions) != 0 {
 		t.Errorf("%+v", s.Sessions)
+	}
+}
+
+// commitAs commits a write with the given request number, whose coordinator's clock shows startTime.
+func commitAs(s *resource.Store, client protocols.ClientID, number uint64, startTime time.Duration) {
+	s.ApplyOnePhase(resource.OnePhase{Branch: resource.Branch{
+		Transaction: resource.NewID(2, uint64(client)), Client: client, RequestNumber: number, StartTime: startTime, Exclusive: []string{"a"},
+	}})
+}
+
+func TestSessionsExpireInOrderOfUseWhateverTheClocks(t *testing.T) {
+	before := newStore(t, nil)
+	for client := range protocols.ClientID(kv.SessionLimit) {
+		commitAs(&before, client+1, 1, time.Hour)
+	}
+	s := newStore(t, nil)
+	if _, err := s.Recover(protocols.Disk{Snapshot: before.Snapshot(0, 0, nil)}); err != nil {
+		t.Fatal(err)
+	}
+	commitAs(&s, 1, 2, time.Second)
+	commitAs(&s, kv.SessionLimit+1, 1, time.Hour)
+	if s.Sessions[1].RequestNumber != 2 || s.Sessions[2].RequestNumber != 0 {
+		t.Errorf("the newest session is %+v, and the oldest %+v", s.Sessions[1], s.Sessions[2])
+	}
+}
+
+// A transaction in doubt may commit after a later request of its client, even after that one's session has expired.
+func TestLateCommitDoesNotTurnASessionBack(t *testing.T) {
+	s := newStore(t, nil)
+	s.ExpiredSessions = []kv.EndedSession{{Client: 1, Request: 2}}
+	for _, latest := range []uint64{2, 3} {
+		commitAs(&s, 1, 1, 0)
+		retry := request(latest, 1, alone, put("a", "1"))
+		if _, isKnown := s.CheckDuplicate(&retry); !isKnown {
+			t.Errorf("request %d would be executed again", latest)
+		}
+		commitAs(&s, 1, 3, 0)
+	}
+	if len(s.ExpiredSessions) > 0 {
+		t.Errorf("an open session counts as expired: %v", s.ExpiredSessions)
 	}
 }

@@ -44,6 +44,8 @@ type Store struct {
 	Stalled []ID
 	// ShouldWake is true if the locks or the waiters have changed since the last call of Wake.
 	ShouldWake bool
+	// LastSerial is the highest Session.Serial.
+	LastSerial uint64
 }
 
 // Lock lists the transactions that have locked one key. At most one of its fields is set.

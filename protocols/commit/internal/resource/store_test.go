@@ -321,3 +321,44 @@ func TestRetryWaitsForItsEarlierAttempt(t *testing.T) {
 		t.Errorf("a request that is being committed was refused: %+v", woken)
 	}
 }
+
+func TestHigherPriorityWaitsUnlessTheHolderIsStalled(t *testing.T) {
+	s := newStore(t, nil)
+	holder := request(1, 1, both, put("a", "1"))
+	holder.Transaction = resource.NewID(3, 1)
+	holder.Priority = 1
+	s.Execute(holder)
+	r := request(2, 2, both, put("a", "2"))
+	r.Priority = 1
+	expectVote(t, s.Execute(r), resource.No, protocols.Conflict)
+	r.Priority = 2
+	if o := s.Execute(r); !o.Wait {
+		t.Errorf("with a higher priority: %+v", o)
+	}
+	s.MarkStalled(holder.Transaction)
+	expectVote(t, s.Execute(r), resource.No, protocols.Conflict)
+}
+
+func TestRequestDiesIfAnyoneAheadOfItIsOlder(t *testing.T) {
+	for _, participants := range [][]protocols.NodeID{alone, both} {
+		s := newStore(t, nil)
+		s.Execute(request(1, 1, both, put("a", "1")))
+		s.Execute(request(3, 3, alone, put("b", "1")))
+		s.Execute(request(4, 4, participants, put("b", "2")))
+		r := request(2, 2, both, put("a", "2"), put("b", "3"))
+		r.Transaction = resource.NewID(3, 2)
+		expectVote(t, s.Execute(r), resource.No, protocols.Conflict)
+	}
+}
+
+func TestMovingQueueIsCutShortAfterOneTimeout(t *testing.T) {
+	s := newStore(t, nil)
+	for n := range uint64(4) {
+		s.Execute(request(n+1, 0, alone, put("a", "1")))
+	}
+	wake(&s)
+	s.Resolve(resource.NewID(2, 1), resource.Commit)
+	if woken := s.Wake(2500*time.Millisecond, time.Second, 2); len(woken) != 2 {
+		t.Errorf("woken: %+v, want the first waiter and the third", woken)
+	}
+}

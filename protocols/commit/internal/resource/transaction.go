@@ -174,7 +174,7 @@ type Session struct {
 	RequestNumber uint64
 	// Transaction is the transaction that executed the request.
 	Transaction ID
-	// StartTime is the time at which the transaction began. The oldest sessions expire first.
+	// StartTime is the time at which the transaction began. It orders the sessions that have no Serial.
 	StartTime time.Duration
 	// Results holds the results of the commands that this participant executed.
 	Results []kv.Result
@@ -182,6 +182,9 @@ type Session struct {
 	Refusal string
 	// Reply is that of the Request.
 	Reply protocols.Result
+	// Serial numbers the updates of all sessions at this participant. The lowest expire first. StartTime would not
+	// do, because the clocks of different coordinators may be days apart.
+	Serial uint64
 }
 
 // Prepared is the log record that a participant force-writes (fsyncs) before it votes YES.
