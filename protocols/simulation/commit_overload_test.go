@@ -61,6 +61,37 @@ func TestCommitUnderOverload(t *testing.T) {
 	}
 }
 
+// Links of 2 KB/s carry about ten transfers a second, so that each repeated message delays the next vote.
+func TestPaxosCommitDoesNotFloodThinLinks(t *testing.T) {
+	o := overload{"thin links", "2KB/s", "1ms", "mix: {transfer: 1}", 300}
+	for _, clients := range []int{1, 10} {
+		if served := o.throughput(t, "paxoscommit", clients, 12); served < 60 {
+			t.Errorf("%d clients complete %d operations in 10 s", 2*clients, served)
+		}
+	}
+}
+
+// On real machines the clocks count from the boot, so they may differ by days.
+func TestNoCoordinatorStarves(t *testing.T) {
+	for _, s := range commitProtocols {
+		served := map[string]int{}
+		for _, op := range play(t, s.protocol, `parameters: {ranges: "h,p"}
+cluster: {nodes: 3, tick: 100ms, disk: {latency: 10ms}, clocks: {n2: {skew: 1h}, n3: {skew: -1h}}}
+clients: [{name: a, at: n1, count: 6}, {name: b, at: n2, count: 6}, {name: c, at: n3, count: 6}]
+initial: {a: 10000, i: 10000, z: 10000}
+workload: {random: {from: 1s, rate: 8/s, keys: [a, i, z], mix: {transfer: 1}}}
+until: 6s
+`, 1) {
+			if op.Outcome == history.OK {
+				served[op.Node]++
+			}
+		}
+		if 3*min(served["n1"], served["n2"], served["n3"]) <= max(served["n1"], served["n2"], served["n3"]) {
+			t.Errorf("%s: the nodes complete %v transfers", s.protocol, served)
+		}
+	}
+}
+
 // Links without a limit on their bandwidth carry all that is offered, although their delays vary.
 func TestCommitUnderJitter(t *testing.T) {
 	const offered = 60 * 3 * 2

@@ -301,8 +301,11 @@ func (n *Node) onFinished(from protocols.NodeID, m Finished, out *protocols.Effe
 	if a == nil || slices.Contains(a.FinishedAt, from) || !slices.Contains(a.possibleLeaders(), from) {
 		return
 	}
+	if a.Mark > n.DurableMark {
+		return // It could not forget yet, so it must ask again.
+	}
 	a.FinishedAt = append(a.FinishedAt, from)
-	if len(a.FinishedAt) == len(a.possibleLeaders()) && a.Mark <= n.DurableMark {
+	if len(a.FinishedAt) == len(a.possibleLeaders()) {
 		n.forget(a, out)
 		n.Acceptors.Remove(m.Transaction)
 	}

@@ -90,7 +90,7 @@ func (n *Node) sendRequest(l *Leader, to protocols.NodeID, out *protocols.Effect
 		watermark := n.watermark()
 		n.Send(to, Prepare{
 			Request: l.ClientRequest.RequestFor(id, to), Watermark: watermark.Below, AboveWatermark: watermark.Above, FirstSeq: n.FirstSeq,
-			Managers: l.Managers, Executed: l.ClientRequest.NeedsExecuteRound(),
+			Managers: l.Managers, Executed: l.ClientRequest.NeedsExecuteRound(), Quorum: n.Quorum,
 		}, out)
 	case Promising:
 		n.Send(to, Phase1a{Transaction: id, Managers: l.Managers, Ballot: l.Ballot}, out)
@@ -122,6 +122,12 @@ func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Ef
 		return
 	}
 	timing := n.Settings.Timing
+	if l.Phase == Preparing && n.IsCongested() {
+		if l.Retries+1 == 2*timing.TimeoutTicks { // An acceptor may be down.
+			n.Quorum = n.Settings.acceptors(id)
+		}
+		timing.TimeoutTicks *= 4 // A ballot would add four rounds of messages to the queues that delay the votes.
+	}
 	if l.CountRetry(timing) {
 		switch l.Phase {
 		case Executing, Releasing:
@@ -143,8 +149,7 @@ func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Ef
 	}
 	hasCommands := l.Phase == Performing || l.Phase == Executing || l.Phase == Releasing || l.Phase == Preparing
 	for _, to := range l.Unanswered {
-		// A ballot may be due to overload, and needs only a quorum, so it is repeated once in each timeout.
-		if l.Phase != Announcing && l.Ballot > 0 && l.Retries%timing.TimeoutTicks != 0 || n.IsCongested() && l.MayBeQueued(timing) {
+		if !n.isResendDue(l) {
 			continue
 		}
 		if !hasCommands || n.AllowResend(n, id, &l.ClientRequest, to, now, out) {
@@ -152,6 +157,21 @@ func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Ef
 		}
 	}
 	l.SetRetryTimer(timing, out)
+}
+
+// isResendDue reports whether the leader repeats its requests at this firing of its retry timer.
+func (n *Node) isResendDue(l *Leader) bool {
+	timeout := n.Settings.TimeoutTicks
+	mayBeQueued := n.IsCongested() && l.MayBeQueued(n.Settings.Timing)
+	switch {
+	case l.Phase == Preparing && n.IsCongested(): // Unless a later transaction has overtaken it, it is probably queued.
+		return n.ChosenSeq > l.Transaction.Seq() && (l.Retries+1)%timeout == 0
+	case l.Phase == Preparing: // It makes every RM write to every acceptor. The last repetition is a tick before the timeout.
+		return (timeout-l.Retries)%2 == 1
+	case l.Phase != Announcing && l.Ballot > 0: // A ballot may be due to overload, and needs only a quorum.
+		return l.Retries%timeout == 0 && !mayBeQueued
+	}
+	return !mayBeQueued
 }
 
 // onPerformed passes the outcome of a one-phase transaction on to the client, and forgets the

@@ -21,7 +21,8 @@
 // Every node owns part of the keys, and coordinates the requests of its own clients. The instances
 // of one transaction are batched: they share promises, acceptances and messages. An RM first sends
 // its proposal to F+1 acceptors, including the coordinator if that is an acceptor, and to all
-// acceptors when Prepare is repeated. An RM that cannot prepare forces an abort and tells the
+// acceptors when Prepare is repeated. The F+1 that then answer are asked first in the coordinator's
+// later transactions. An RM that cannot prepare forces an abort and tells the
 // coordinator directly; its instance can then only choose "aborted". A read-only participant has no
 // instance: it votes and releases its locks before the RMs are asked to prepare. A transaction with
 // a single participant commits in one phase (Perform).
@@ -53,8 +54,8 @@
 //   - A YES, a promise, an acceptance and, if F>0, a NO are durable before they are sent. An RM also
 //     forces each ballot that it leads, so that it never leads the ballot twice.
 //
-// Links may lose, duplicate and reorder messages: a leader repeats its request every tick, or once
-// in each timeout in a higher ballot.
+// Links may lose, duplicate and reorder messages: a leader repeats its request every tick, but
+// Prepare every other tick, and those of a higher ballot once in each timeout.
 //
 // # Premises of the proof
 //

@@ -27,6 +27,8 @@ type Prepare struct {
 	Executed bool
 	// AboveWatermark holds the later transactions that have finished too (see resource.Watermark).
 	AboveWatermark []resource.Range
+	// Quorum lists the acceptors that are to get the vote first, or is nil for the usual ones.
+	Quorum []protocols.NodeID
 }
 
 // Vote carries a NO or a read-only vote to the coordinator. A YES goes to the acceptors instead, as

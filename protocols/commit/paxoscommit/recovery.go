@@ -197,6 +197,12 @@ func (n *Node) onPhase2b(from protocols.NodeID, m Phase2b, out *protocols.Effect
 		n.yieldIfRejected(l, out)
 		return
 	}
+	if first && n.IsCongested() {
+		n.ChosenSeq = m.Transaction.Seq()
+	}
+	if first && (l.Retries > 0 || len(n.Quorum) > len(l.Responders)) {
+		n.Quorum = txnmanager.Union(l.Responders)
+	}
 	n.announce(l, n.learnChosen(m.Transaction, l.Managers, m, out), out)
 }
 

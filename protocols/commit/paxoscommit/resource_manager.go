@@ -32,6 +32,7 @@ func (n *Node) onPrepare(from protocols.NodeID, m Prepare, out *protocols.Effect
 		return
 	}
 	p.Task, p.Managers = txnmanager.TaskVote, m.Managers
+	p.Quorum = m.Quorum
 	p.Watermark, p.AboveWatermark, p.FirstSeq = m.Watermark, m.AboveWatermark, m.FirstSeq
 	n.participant().Execute(m.Request, out)
 }
@@ -55,6 +56,7 @@ func (r reader) Refuse(task txnmanager.Task, id resource.ID, answer txnmanager.A
 // and some of those may have failed. RepeatVote implements txnmanager.Voter.
 func (n *Node) RepeatVote(p *Process, out *protocols.Effects) {
 	if p.State == StatePrepared && p.Mark <= n.DurableMark {
+		n.ResetTimeout(p, out) // The coordinator is alive, and will start a ballot itself.
 		n.proposePrepared(p, n.Settings.acceptors(p.Transaction), out)
 	}
 }

@@ -34,6 +34,12 @@ type Node struct {
 	Floors []Floor
 	// Closing holds the Finished messages that wait for a Closed record to reach the disk.
 	Closing txnmanager.Outbox
+	// Quorum lists the acceptors that answered first when this coordinator last had to wait for a tick or more, or is
+	// nil. They replace the preferred acceptors, so that one that is down does not delay every transaction.
+	// It lists all acceptors while the coordinator looks for such a quorum on congested links.
+	Quorum []protocols.NodeID
+	// ChosenSeq is the sequence number of this coordinator's latest commit in ballot 0 on congested links.
+	ChosenSeq uint64
 }
 
 // Floor is what an acceptor keeps of its promises after it has discarded its state for a
@@ -73,9 +79,13 @@ func (s *Settings) acceptors(id resource.ID) []protocols.NodeID {
 	return s.Nodes[:2*s.Faults+1]
 }
 
-// preferredAcceptors returns the minimal quorum of acceptors to which a participant sends its YES
-// vote first. It includes the coordinator if that is an acceptor.
-func (s *Settings) preferredAcceptors(id resource.ID) []protocols.NodeID {
+// preferredAcceptors returns the quorum of acceptors to which a participant sends its YES
+// vote first. Unless the coordinator has named one, it includes the coordinator if that is an acceptor.
+func (s *Settings) preferredAcceptors(p *Process) []protocols.NodeID {
+	if len(p.Quorum) > 0 {
+		return p.Quorum
+	}
+	id := p.Transaction
 	acceptors := s.acceptors(id)
 	at := max(slices.Index(acceptors, id.Coordinator()), 0)
 	preferred := make([]protocols.NodeID, 0, s.quorum())
@@ -151,6 +161,8 @@ type Process struct {
 	AcceptedBy []protocols.NodeID
 	// AboveWatermark holds the later transactions that have finished too (see resource.Watermark).
 	AboveWatermark []resource.Range
+	// Quorum is that of the coordinator's Prepare.
+	Quorum []protocols.NodeID
 }
 
 // Acceptor is a node's state as a Paxos acceptor for one transaction. Each participant that writes
@@ -342,7 +354,7 @@ func (n *Node) OnForced(id resource.ID, reason string, out *protocols.Effects) {
 		return
 	case reasonPrepared:
 		if p.State == StatePrepared {
-			n.onPreparedForced(p, n.Settings.preferredAcceptors(id), out)
+			n.onPreparedForced(p, n.Settings.preferredAcceptors(p), out)
 		}
 	case reasonBallot:
 		n.onBallotForced(p, out)

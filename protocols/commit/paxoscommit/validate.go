@@ -12,7 +12,7 @@ import (
 func (n *Node) isWellFormed(message protocols.Message) bool {
 	switch m := message.(type) {
 	case Prepare:
-		return n.namesInstances(m.Request.Transaction, m.Managers) && max(m.Watermark, m.FirstSeq) <= maxSeq
+		return n.namesInstances(m.Request.Transaction, slices.Concat(m.Managers, m.Quorum)) && max(m.Watermark, m.FirstSeq) <= maxSeq
 	case ProposePrepared:
 		return n.namesInstances(m.Transaction, m.Managers) && max(m.Watermark, m.FirstSeq) <= maxSeq
 	case Phase1a:

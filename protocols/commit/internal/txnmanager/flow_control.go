@@ -14,9 +14,14 @@ import (
 // does not show that they are, because a request may wait for a lock or a disk. So when the window is full, the
 // coordinator sends a Probe, which is answered at once. That empties the window, and the delay of the answer sets its
 // new size, as in TCP Vegas (Brakmo and Peterson, 1995). Under a light load no probe is sent.
+// A flow.Window would not do: it takes each answer for an acknowledgement, so one locked key would close the link.
 
 // requestOverhead is the number of bytes that a request counts for per participant, beside its keys, values and results.
 const requestOverhead = 256
+
+// congestionTimeouts is the number of timeouts for which a link counts as congested after a probe has had to queue.
+// It spans several transactions on a thin link, whose repeated messages would fill it again in any short lull.
+const congestionTimeouts = 6
 
 // Probe asks a participant for an immediate ProbeReply.
 type Probe struct {
@@ -51,7 +56,7 @@ type Link struct {
 	Round uint64
 	// ProbedLoad is the load ahead of the unanswered probe, or 0 if there is none.
 	ProbedLoad int
-	// Silence is how long that probe has been unanswered, up to just over a timeout.
+	// Silence is how long that probe has been unanswered. From two timeouts it goes back to one.
 	Silence time.Duration
 	// HasResent is true if a large request has been repeated in this round.
 	HasResent bool
@@ -121,7 +126,7 @@ func (s *Site) onProbeReply(from protocols.NodeID, m ProbeReply, now time.Durati
 	link.PassedSeq = max(link.PassedSeq, m.NextSeq)
 	link.Window = cmp.Or(link.Window, s.Limits.Window)
 	if link.adaptWindow(max(now-m.SentAt, 1), s.Limits.Tick/2, s.Limits.Timeout/2) {
-		link.Congestion = 2 * s.Limits.Timeout
+		link.Congestion = congestionTimeouts * s.Limits.Timeout
 	}
 	link.endRound()
 	s.Links[from] = link
@@ -173,10 +178,9 @@ func (s *Site) onAdmissionTimer(p Protocol, now time.Duration, out *protocols.Ef
 			link.endRound()
 			link.Window = max(link.Window, s.Limits.Window)
 		case link.ProbedLoad > 0:
-			if link.Silence > link.Congestion/2 {
+			if link.countSilence(s.Limits) {
 				out.Send(node, Probe{Round: link.Round, SentAt: now, NextSeq: s.IDs.Next})
 			}
-			link.Silence = min(link.Silence, s.Limits.Timeout) + s.Limits.Tick
 		}
 		if link.ProbedLoad > 0 || link.Congestion > 0 {
 			s.setAdmissionTimer(out)
@@ -184,6 +188,17 @@ func (s *Site) onAdmissionTimer(p Protocol, now time.Duration, out *protocols.Ef
 		link.Congestion = max(link.Congestion-s.Limits.Tick, 0)
 		s.Links[node] = link
 	}
+}
+
+// countSilence records that the probe has been unanswered for another tick, and reports whether to repeat it. That
+// happens once in each timeout, or the probes alone would fill a thin link, and once early if there is no congestion.
+func (l *Link) countSilence(limits Limits) bool {
+	if l.Silence >= 2*limits.Timeout {
+		l.Silence = limits.Timeout
+	}
+	isDue := l.Silence == limits.Timeout || l.Silence == 2*limits.Tick && l.Congestion == 0
+	l.Silence += limits.Tick
+	return isDue
 }
 
 // isLinkNeeded reports whether the node takes part in a deferred request or an undecided transaction.
@@ -202,10 +217,13 @@ func (s *Site) recordResults(from protocols.NodeID, results []kv.Result) {
 	}
 }
 
-// IsCongested reports whether this node's probes have lately had to queue. A missing answer is then more likely
-// late than lost, and the request should be repeated less often. An answer may depend on several links.
+// IsCongested reports whether this node's probes have lately had to queue, or one may be doing so. A missing answer is
+// then more likely late than lost, and the request should be repeated less often. An answer may depend on several links.
 func (s *Site) IsCongested() bool {
-	return slices.ContainsFunc(s.Ownership.Nodes, func(node protocols.NodeID) bool { return s.Links[node].Congestion > 0 })
+	return slices.ContainsFunc(s.Ownership.Nodes, func(node protocols.NodeID) bool {
+		link := s.Links[node]
+		return link.Congestion > 0 || link.ProbedLoad > 0 && link.Silence <= s.Limits.Timeout
+	})
 }
 
 // AllowResend reports whether the coordinator may repeat the commands of transaction id to a node. On a loaded link
