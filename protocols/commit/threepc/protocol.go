@@ -88,10 +88,12 @@ func checkModels() []protocols.CheckModel {
 		{Name: "crashes", Bounds: "rules=on cuts=0 crashes=1 idle=3"},
 		{Name: "quorum-termination", Bounds: "rules=on termination=quorum idle=4"},
 		{Name: "e3pc", Bounds: "rules=on termination=e3pc cuts=0 timers=2 idle=0"},
-		{Name: "fsync", Bounds: "rules=on nodes=2 cuts=0 crashes=1 disks=any idle=2"},
+		{Name: "fsync", Bounds: "rules=on cuts=0 crashes=1 disks=any idle=2"},
 		{Name: "quorum-fsync", Bounds: "rules=on nodes=2 cuts=0 crashes=1 disks=any idle=2 timers=1 termination=quorum"},
 		{Name: "commit-quorum", Bounds: "rules=on nodes=2 cuts=0 crashes=1 disks=any idle=2 timers=1 termination=quorum commit_quorum=1"},
 		{Name: "e3pc-fsync", Bounds: "rules=on nodes=2 cuts=0 crashes=1 disks=any idle=2 timers=1 termination=e3pc"},
+		{Name: "quorum-fsync-3", Bounds: "rules=on cuts=0 crashes=1 disks=any idle=1 termination=quorum"},
+		{Name: "e3pc-fsync-3", Bounds: "rules=on cuts=0 crashes=1 disks=any idle=1 termination=e3pc"},
 		{Name: "conflicts", Bounds: "rules=on nodes=2 clients=2 cuts=0 crashes=1 idle=1"},
 		{Name: "partition", Bounds: "rules=on"}, // It comes last, because it finds the known violation of ac1.
 	}
