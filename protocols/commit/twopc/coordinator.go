@@ -51,15 +51,19 @@ func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)
 
 // CountOverdue implements txnmanager.Protocol.
 func (n *Node) CountOverdue(node protocols.NodeID, now time.Duration) (count int) {
-	owesAck := func(p ParticipantStatus) bool { return p.Node == node && p.NeedsDecision && !p.Acked }
 	for i := range n.Transactions {
 		t := &n.Transactions[i]
 		// The request may have been deferred for one timeout, and the votes may have taken two.
-		if now-t.ClientRequest.StartTime > 4*n.Settings.VoteTimeout && slices.ContainsFunc(t.Participants, owesAck) {
+		if now-t.ClientRequest.StartTime > 4*n.Settings.VoteTimeout && t.awaitsAck(node) {
 			count++
 		}
 	}
 	return count
+}
+
+// awaitsAck reports whether the node has yet to acknowledge the decision on t.
+func (t *Transaction) awaitsAck(node protocols.NodeID) bool {
+	return slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.Node == node && p.NeedsDecision && !p.Acked })
 }
 
 // Begin starts coordinating a transaction. Under presumed commit it first force-writes (fsyncs) the
@@ -323,6 +327,36 @@ func (n *Node) sendDecision(t *Transaction, out *protocols.Effects) {
 	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 }
 
+// resendDecision repeats the decision on t to the participants for which it is the oldest unacknowledged one. One that
+// is down may owe hundreds of acknowledgements, so the other decisions wait until it answers.
+func (n *Node) resendDecision(t *Transaction, out *protocols.Effects) {
+	at, _ := n.Transactions.Search(t.ID)
+	for i := range t.Participants {
+		if p := &t.Participants[i]; p.NeedsDecision && !p.Acked {
+			p.IsResendDue = slices.ContainsFunc(n.Transactions[:at], func(older Transaction) bool {
+				return older.Stage == StageAnnouncing && older.awaitsAck(p.Node)
+			})
+			if !p.IsResendDue {
+				n.Send(p.Node, n.decideMessage(t), out)
+			}
+		}
+	}
+	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+}
+
+// resendDueDecisions sends a participant the decisions that resendDecision has held back.
+func (n *Node) resendDueDecisions(node protocols.NodeID, out *protocols.Effects) {
+	for i := range n.Transactions {
+		t := &n.Transactions[i]
+		for k := range t.Participants {
+			if p := &t.Participants[k]; p.Node == node && p.IsResendDue && !p.Acked {
+				p.IsResendDue = false
+				n.Send(node, n.decideMessage(t), out)
+			}
+		}
+	}
+}
+
 // decideMessage returns the message that announces the decision on t.
 func (n *Node) decideMessage(t *Transaction) Decide {
 	return Decide{Transaction: t.ID, Decision: t.Decision, Logged: n.Settings.mustLog(t.Decision) || t.Decision == resource.Commit}
@@ -351,6 +385,7 @@ func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
 		return
 	}
 	p.Acked = true
+	n.resendDueDecisions(from, out)
 	if slices.ContainsFunc(t.Participants, func(p ParticipantStatus) bool { return p.NeedsDecision && !p.Acked }) {
 		return
 	}
@@ -365,7 +400,7 @@ func (n *Node) onRetryTimer(id resource.ID, now time.Duration, out *protocols.Ef
 	case t.Stage == StagePerforming && n.AllowResend(n, id, &t.ClientRequest, t.ClientRequest.Parts[0].Node, now, out):
 		n.sendPerform(t, out)
 	case t.Stage == StageAnnouncing:
-		n.sendDecision(t, out)
+		n.resendDecision(t, out)
 	default:
 		for _, p := range t.Participants {
 			isAwaited := t.Stage == StageExecuting && !p.Executed || t.Stage == StageVoting && p.Vote == ""

@@ -123,6 +123,8 @@ type ParticipantStatus struct {
 	NeedsDecision bool
 	// Acked is true if the participant has acknowledged the decision.
 	Acked bool
+	// IsResendDue is true if the decision is to be repeated as soon as the participant acknowledges another.
+	IsResendDue bool
 }
 
 // Doubt is a participant's volatile state for a transaction that it is in doubt about.
