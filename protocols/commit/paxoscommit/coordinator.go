@@ -252,9 +252,6 @@ func (n *Node) announce(l *Leader, decision resource.Decision, out *protocols.Ef
 		txnmanager.NoteDecision(id, decision, out)
 		n.Reply(&l.ClientRequest, l.Decision, out)
 		l.LacksResults = decision == resource.Commit && l.ClientRequest.Client != 0 && !l.ClientRequest.HasAllResults()
-		if decision == resource.Abort {
-			recipients = append(l.readOnlyParticipants(), recipients...) // Read-only participants may still hold locks.
-		}
 	} else {
 		recipients = txnmanager.Union(recipients, id.Coordinator())
 	}
