@@ -82,6 +82,7 @@ func TestRejectedCoordinatorLeadsAgainOnceAQuorumHasAnswered(t *testing.T) {
 					c.receive(answer, 2, 3)
 					answer = Phase2b{Transaction: transaction, Ballot: first, Values: []Value{Aborted, Aborted}}
 				}
+				c.receive(Nack{Transaction: transaction, Ballot: first}, 3) // It is about an older ballot.
 				c.receive(Nack{Transaction: transaction, Ballot: rival, IsFloor: isFloor}, 2)
 				c.expect(t, phase, first)
 				c.receive(answer, 3)

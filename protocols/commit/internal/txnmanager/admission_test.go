@@ -105,6 +105,7 @@ func (c *coordinator) record(out protocols.Effects) {
 		case protocols.Reply:
 			c.refusals = append(c.refusals, e.Refusal)
 		case protocols.SetTimer:
+			protocols.Assert(!c.hasTimer, "requests do not postpone the running timer")
 			c.hasTimer = true
 		}
 	}
@@ -160,11 +161,14 @@ func TestNewRequestReplacesTheDeferredOneOfItsClient(t *testing.T) {
 
 func TestRequestWaitsForTheNextBlockOfIDs(t *testing.T) {
 	c := newCoordinator()
-	c.site.IDs.Reserved = 2
-	c.ask(kv.Transfer("a", "z", 1), kv.Transfer("b", "y", 1))
-	c.expect(t, 1, 1)
+	c.site.IDs.Reserved = 3
+	c.ask(writes(3, 1)...)
+	c.expect(t, 2, 1)
 	c.step(protocols.Persisted{Mark: 1})
-	c.expect(t, 2, 0)
+	c.expect(t, 3, 0)
+	if len(c.site.Journal.Forcing) > 0 {
+		t.Error("a second reservation counts before it is durable")
+	}
 }
 
 func TestPriorityCountsTheConflictsLostInARow(t *testing.T) {
