@@ -37,7 +37,7 @@ func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)
 }
 
 // CountOverdue implements txnmanager.Protocol.
-func (n *Node) CountOverdue(node protocols.NodeID, _ time.Duration) (count int) {
+func (n *Node) CountOverdue(node protocols.NodeID) (count int) {
 	for i := range n.Leaders {
 		if n.Leaders[i].IsOverdue(node) {
 			count++

@@ -50,11 +50,10 @@ func (n *Node) VisitUndecided(visit func(resource.ID, *txnmanager.ClientRequest)
 }
 
 // CountOverdue implements txnmanager.Protocol.
-func (n *Node) CountOverdue(node protocols.NodeID, now time.Duration) (count int) {
+func (n *Node) CountOverdue(node protocols.NodeID) (count int) {
 	for i := range n.Transactions {
 		t := &n.Transactions[i]
-		// The request may have been deferred for one timeout, and the votes may have taken two.
-		if now-t.ClientRequest.StartTime > 4*n.Settings.VoteTimeout && t.awaitsAck(node) {
+		if t.AckWait >= n.Settings.VoteTimeout && t.awaitsAck(node) {
 			count++
 		}
 	}
@@ -330,6 +329,7 @@ func (n *Node) sendDecision(t *Transaction, out *protocols.Effects) {
 // resendDecision repeats the decision on t to the participants for which it is the oldest unacknowledged one. One that
 // is down may owe hundreds of acknowledgements, so the other decisions wait until it answers.
 func (n *Node) resendDecision(t *Transaction, out *protocols.Effects) {
+	t.AckWait = min(t.AckWait+n.Settings.Retry, n.Settings.VoteTimeout)
 	at, _ := n.Transactions.Search(t.ID)
 	for i := range t.Participants {
 		if p := &t.Participants[i]; p.NeedsDecision && !p.Acked {

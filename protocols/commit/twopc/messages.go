@@ -92,6 +92,9 @@ func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 type Inquire struct {
 	// Transaction identifies the transaction.
 	Transaction resource.ID
+	// Watermark passes that of the transaction's coordinator on to another participant. One that is cut off from
+	// the coordinator would otherwise remember every abort that an inquiry causes.
+	Watermark resource.Watermark
 }
 
 // Collecting is the log record that a coordinator force-writes (fsyncs) before it requests votes

@@ -126,7 +126,7 @@ func (n *Node) onDoubtTimeout(id resource.ID, out *protocols.Effects) {
 	if n.Settings.Cooperative {
 		for _, peer := range n.Store.Branches[id].Writers {
 			if peer != n.Self && peer != id.Coordinator() {
-				n.Send(peer, Inquire{Transaction: id}, out)
+				n.Send(peer, Inquire{Transaction: id, Watermark: n.Store.Watermarks[id.Coordinator()]}, out)
 			}
 		}
 	}
@@ -138,6 +138,9 @@ func (n *Node) onDoubtTimeout(id resource.ID, out *protocols.Effects) {
 func (n *Node) onInquire(from protocols.NodeID, m Inquire, out *protocols.Effects) {
 	switch t := n.Transactions.Find(m.Transaction); {
 	case !n.Coordinates(m.Transaction):
+		if !m.Watermark.Covers(m.Transaction.Seq()) { // Otherwise this node would forget the answer.
+			n.advanceWatermark(m.Transaction.Coordinator(), m.Watermark)
+		}
 		n.answerPeerInquiry(from, m.Transaction, out)
 	case t == nil:
 		n.Send(from, Decide{Transaction: m.Transaction, Decision: n.Settings.presumedDecision()}, out)

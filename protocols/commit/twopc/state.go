@@ -105,6 +105,8 @@ type Transaction struct {
 	// Decision is the coordinator's decision. It is set as soon as the coordinator starts to write
 	// it to disk.
 	Decision resource.Decision
+	// AckWait is how long, at least, the decision has waited for acknowledgements, up to Settings.VoteTimeout.
+	AckWait time.Duration
 }
 
 // TransactionID returns the ID of the transaction. It implements txnmanager.Keyed.

@@ -37,7 +37,7 @@ func (s *Site) onRequested(p Protocol, now time.Duration, r protocols.Requested,
 		out.Reply(r.Client, r.Request, resource.ErrorResult(r.Command, err))
 		return
 	}
-	if slices.ContainsFunc(parts, func(part resource.Part) bool { return p.CountOverdue(part.Node, now) >= overdueMax }) {
+	if slices.ContainsFunc(parts, func(part resource.Part) bool { return p.CountOverdue(part.Node) >= overdueMax }) {
 		out.Refuse(r.Client, r.Request, protocols.Aborted)
 		return
 	}

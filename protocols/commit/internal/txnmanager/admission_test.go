@@ -21,7 +21,7 @@ func (idleProtocol) HandleDuplicate(protocols.Requested, *protocols.Effects) boo
 
 func (idleProtocol) VisitUndecided(func(resource.ID, *ClientRequest)) {}
 
-func (p idleProtocol) CountOverdue(protocols.NodeID, time.Duration) int { return p.overdue }
+func (p idleProtocol) CountOverdue(protocols.NodeID) int { return p.overdue }
 
 // deferRequest returns a site with a full link, and the request that waits for that link.
 func deferRequest() (*Site, protocols.Requested) {

@@ -76,7 +76,7 @@ type Protocol interface {
 	VisitUndecided(visit func(resource.ID, *ClientRequest))
 	// CountOverdue returns the number of this coordinator's decisions that the given node has failed to
 	// acknowledge in time. An acknowledgement waits for no lock.
-	CountOverdue(node protocols.NodeID, now time.Duration) int
+	CountOverdue(node protocols.NodeID) int
 	// Receive handles a message from another node or from the node itself.
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
 	// Resume executes again a request that has waited for locks.
