@@ -44,6 +44,8 @@ type Store struct {
 	Stalled []ID
 	// ShouldWake is true if the locks or the waiters have changed since the last call of Wake.
 	ShouldWake bool
+	// LastSerial is the highest Session.Serial.
+	LastSerial uint64
 }
 
 // Lock lists the transactions that have locked one key. At most one of its fields is set.
@@ -132,7 +134,7 @@ func (s *Store) Execute(r Request) ExecResult {
 	shared, exclusive := keysOf(r.Commands)
 	branch := Branch{
 		Transaction: r.Transaction, StartTime: r.StartTime, Client: r.Client, RequestNumber: r.RequestNumber,
-		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive,
+		Participants: r.Participants, Writers: r.Writers, Shared: shared, Exclusive: exclusive, Priority: r.Priority,
 	}
 	succeeded := s.applyTentatively(&r, &branch)
 	if (kv.TransactionResult{Results: branch.Results}).Size()*len(r.Participants) > resultBytesMax {
