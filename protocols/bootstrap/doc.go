@@ -65,6 +65,10 @@
 // serial. If the wrapped node is already running, it halts and has to be restarted. The invariant
 // "rollback-detected" states the guarantee.
 //
+// An intact disk can be out of date too: the node has run with another folder for a while, for example because
+// of a wrong path. Zab, Paxos and Raft know which disk has the vote. Under a protocol with fixed nodes, the first
+// message that a node sends with one disk makes its earlier disks count as rolled back.
+//
 // Restarts alone never cost a disk its serial. While a peer is away, the list of incarnations grows with
 // every start. It is trimmed to the last 1000 once the observations of all configured peers have been checked.
 //
@@ -80,8 +84,8 @@
 //   - A node saves an observed number of writes when the connection breaks, and otherwise within
 //     ten seconds. If a node and its leader lose power at once, a rollback of that node's disk by less
 //     than ten seconds, within one incarnation, can go unnoticed for good.
-//   - A peer remembers the last eight disks of a node. An older copy of an earlier disk is unknown
-//     to it.
+//   - A peer remembers the last eight disks of a node. An earlier disk, or one that it has never seen,
+//     is unknown to it.
 //   - If the only evidence is on a disk that no configured peer uses, it can go unnoticed once the
 //     older copy has been started 1000 times.
 //   - If all disks are rolled back to the same instant, no evidence is left. If all members' disks

@@ -76,6 +76,9 @@ type Observation struct {
 	// Writes is the highest number of durable disk writes that the observed node has reported since
 	// its latest known boot.
 	Writes uint64
+	// IsSuperseded is true if the node has since taken part in the wrapped protocol with another disk, and
+	// that protocol cannot tell the two apart. This disk then lacks promises, like an older copy.
+	IsSuperseded bool
 }
 
 // Members returns the initial members of the cluster in increasing order.
@@ -113,6 +116,9 @@ func (l *Label) currentIncarnation() Incarnation {
 func (l *Label) isBehind(o Observation, writeCount uint64) bool {
 	if o.Serial != l.Serial {
 		return false
+	}
+	if o.IsSuperseded {
+		return true
 	}
 	i := slices.IndexFunc(l.Incarnations, func(i Incarnation) bool { return i.ID == o.Incarnation })
 	if i < 0 {
@@ -180,6 +186,16 @@ func (l *Label) observeWrites(peer protocols.NodeID, writes uint64) bool {
 	}
 	l.Observations[start].Writes = writes
 	return true
+}
+
+// supersedeEarlierDisks marks all disks of a peer but its current one, and reports whether that is a change.
+func (l *Label) supersedeEarlierDisks(peer protocols.NodeID) (hasChanged bool) {
+	start, end := l.observationsOf(peer)
+	for i := start + 1; i < end; i++ {
+		hasChanged = hasChanged || !l.Observations[i].IsSuperseded
+		l.Observations[i].IsSuperseded = true
+	}
+	return hasChanged
 }
 
 // addNodes adds the given IDs to the durable list of all nodes that the cluster has ever had. It

@@ -192,7 +192,7 @@ func TestIsBehind(t *testing.T) {
 		"an unknown incarnation":               {serial, 4, 0, true},
 		"an unknown incarnation, another disk": {serial + 1, 4, 900, false},
 	} {
-		if got := label.isBehind(Observation{1, c.serial, c.incarnation, c.writes}, 250); got != c.want {
+		if got := label.isBehind(Observation{Serial: c.serial, Incarnation: c.incarnation, Writes: c.writes}, 250); got != c.want {
 			t.Errorf("%s: isBehind is %v", name, got)
 		}
 	}
@@ -430,5 +430,30 @@ func TestCorrectedFileLeavesNoExtraPeer(t *testing.T) {
 				t.Errorf("%s: node %d is %s with the nodes %v", name, id, n.Phase, n.Label.Nodes)
 			}
 		}
+	}
+}
+
+func TestDiskIsOutOfDateOnceAnotherHasSpokenForItsNode(t *testing.T) {
+	for _, test := range []struct{ hasFixedNodes, hasSpoken, staysInitial bool }{
+		{true, true, false}, {true, false, true}, {false, true, true},
+	} {
+		c := newTestCluster(t, 3)
+		c.hasFixedNodes = test.hasFixedNodes
+		c.boot(c.ids...)
+		c.settle()
+		c.crash(1)
+		original := c.copyDisk(1)
+		c.replaceDisk(1, protocols.Disk{})
+		c.boot(1)
+		c.settle()
+		if test.hasSpoken {
+			c.emit(1, protocols.Send{To: 2, Message: "promise"})
+			c.settle()
+		}
+		c.crash(c.ids...)
+		c.replaceDisk(1, original)
+		c.boot(c.ids...)
+		c.settle()
+		c.expect(1, Running, test.staysInitial)
 	}
 }

@@ -80,9 +80,14 @@ func (n *Node) onReceived(now time.Duration, event protocols.Event, out *protoco
 			n.observeWrites(p.ID, m.Writes, out)
 		}
 	default:
-		if p.IsOpen {
-			n.stepInner(now, event, out)
+		if !p.IsOpen {
+			return
 		}
+		// A Hello supersedes nothing: a node that halts on a new disk needs its old one back.
+		if n.HasFixedNodes && n.Label.supersedeEarlierDisks(p.ID) {
+			n.saveLabel(out)
+		}
+		n.stepInner(now, event, out)
 	}
 }
 
@@ -131,7 +136,8 @@ func (n *Node) recordHello(p *Peer, out *protocols.Effects) (mustSave bool) {
 	// The peer's new incarnation replaces the previous one only after the peer has checked its disk
 	// against that one. Otherwise a lost Hello would destroy the evidence of a rollback.
 	if m.Echo != 0 {
-		mustSave = n.Label.observeIncarnation(Observation{p.ID, m.Serial, m.Incarnation, m.Writes}) || mustSave
+		observation := Observation{Node: p.ID, Serial: m.Serial, Incarnation: m.Incarnation, Writes: m.Writes}
+		mustSave = n.Label.observeIncarnation(observation) || mustSave
 		n.observeWrites(p.ID, m.Writes, out)
 	}
 	return mustSave
